@@ -42,7 +42,7 @@ TEST_F(Parts, EachHostMustHaveTheFeaturesOfItsPart) {
 }
 
 TEST_F(Parts, WhatAPartCannotHaveIsRefused) {
-  EXPECT_TRUE(refusal(with_parts(std::vector<JobPart>(17))).is(code::kTooManyParts));
+  EXPECT_TRUE(refusal(with_parts(std::vector<JobPart>(129))).is(code::kTooManyParts));
   EXPECT_TRUE(refusal(with_parts({{0, 1}})).is(code::kPartIsEmpty));
   EXPECT_TRUE(refusal(with_parts({{1, 1, 0, {{"shard", 1}}}})).is(code::kPartSharesGpu));
   EXPECT_TRUE(refusal(with_parts({{1, 1, 0, {}, "[a|b]"}})).is(code::kPartHasInvalidFeatures));
@@ -66,6 +66,109 @@ TEST_F(Parts, TheSizeOfTheWholeJobCannotBeChanged) {
 TEST_F(Parts, APartThatNoHostCouldRunCausesAWarning) {
   EXPECT_EQ(refusal(with_parts({{1, 1}, {1, 8}})), "");
   EXPECT_NE(refusal(with_parts({{1, 1}, {1, 9}})), "");
+}
+
+TEST_F(Parts, TheFirstHostsGetTheRemainderOfTheTasks) {
+  const JobId id = c.run(alice(), with_parts({{2, 1, 0, {}, "", 3}})).job;
+  for (const uint32_t first : {1U, 2U}) {
+    Dispatch item = c.plan(id, {"a", "b"}, 2);
+    item.allocs[0].tasks = first;
+    item.allocs[1].tasks = 3 - first;
+    c.dispatch(item);
+    EXPECT_EQ(has_hosts(c.job(id).state), first == 2);
+  }
+}
+
+TEST_F(Parts, OnlyAHeterogeneousJobReservesIdsForItsParts) {
+  const JobSpec plain = with_parts(std::vector<JobPart>(3));
+  JobSpec spec = Cluster::with([](JobOptions& options) { options.heterogeneous = true; }, plain);
+  const JobId first = c.run(alice(), plain).job, id = c.run(alice(), spec).job;
+  EXPECT_EQ(id, first + 1);
+  EXPECT_EQ(c.run(alice(), a_job()).job, id + 3);
+  EXPECT_TRUE(
+      c.run(alice(), JobControl{{id + 2}, JobAction::kKill}).message.is(code::kIdNamesPart));
+  JobSpec dependent = a_job();
+  dependent.dependencies = std::vector<Dependency>{{DependencyKind::kAfterOk, id + 1}};
+  EXPECT_TRUE(refusal(dependent).is(code::kIdNamesPart));
+  spec.array = std::vector<uint32_t>{0, 1};
+  EXPECT_TRUE(refusal(spec).is(code::kInvalidHeterogeneousJob));
+}
+
+class PartQueues : public Parts {
+ protected:
+  PartQueues() {
+    cpu.name = "cpu";
+    cpu.hosts = "a,b";
+    gpu.name = "gpu";
+    gpu.hosts = "c";
+    for (const Queue& queue : {cpu, gpu})
+      EXPECT_EQ(c.run(root(), QueueControl{QueueAction::kCreate, queue}).message, "");
+  }
+  void update_queues() {
+    for (const Queue& queue : {cpu, gpu}) {
+      const QueueControl control{QueueAction::kUpdate, queue, kAllChanges<QueueChange>};
+      EXPECT_EQ(c.run(root(), control).message, "");
+    }
+  }
+  Result submit(uint32_t time_s = 0) {
+    std::vector<JobPart> parts(2);
+    parts[0].queue = "cpu";
+    parts[1].queue = "gpu";
+    JobSpec spec = with_parts(parts);
+    spec.time_limit_s = time_s;
+    return c.run(alice(), spec);
+  }
+  bool starts_on(JobId id, const std::vector<std::string>& hosts) {
+    c.dispatch(c.plan(id, hosts));
+    return has_hosts(c.job(id).state);
+  }
+
+  Queue cpu, gpu;
+};
+
+TEST_F(PartQueues, EachPartGetsHostsOfItsOwnQueue) {
+  const JobId id = submit().job;
+  EXPECT_FALSE(starts_on(id, {"a", "b"}));
+  EXPECT_FALSE(starts_on(id, {"c", "a"}));
+  EXPECT_TRUE(starts_on(id, {"a", "c"}));
+  EXPECT_EQ(c.run(root(), QueueControl{QueueAction::kRemove, gpu}).message.code(),
+            "queue_has_jobs");
+}
+
+TEST_F(PartQueues, EachQueueMustAdmitTheJobAndLetItStart) {
+  gpu.max_time_s = 600;
+  update_queues();
+  EXPECT_EQ(submit(601).message.code(), "time_over_queue_limit");
+  const JobId id = submit().job;
+  EXPECT_EQ(c.job(id).spec.time_limit_s, 600U);
+  c.run(root(), QueueControl{QueueAction::kStop, gpu});
+  EXPECT_FALSE(starts_on(id, {"a", "c"}));
+  gpu.allowed_users = {"bob"};
+  update_queues();
+  EXPECT_NE(submit().status, 0);
+}
+
+TEST_F(PartQueues, TheJobCountsInTheStrictestQueue) {
+  EXPECT_EQ(c.job(submit().job).spec.queue, "cpu");
+  gpu.billing_weights = "CPU=3";
+  update_queues();
+  EXPECT_EQ(c.job(submit().job).spec.queue, "gpu");
+  cpu.max_running = 1;
+  update_queues();
+  EXPECT_TRUE(submit().message.is(code::kPartQueuesConflict));
+}
+
+TEST_F(PartQueues, AWaitingJobCannotBypassALaterLimit) {
+  const JobId moved = submit().job, held = submit().job;
+  gpu.max_running = 5;
+  update_queues();
+  EXPECT_FALSE(starts_on(moved, {"a", "c"}));
+  EXPECT_EQ(c.job(moved).spec.queue, "gpu");
+  EXPECT_TRUE(starts_on(moved, {"a", "c"}));
+  cpu.max_running = 5;
+  update_queues();
+  EXPECT_FALSE(starts_on(held, {"a", "c"}));
+  EXPECT_EQ(c.job(held).state, JobState::kHeld);
 }
 
 // The scheduler has always added them up, so such a job could never start.

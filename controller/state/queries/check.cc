@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/gpu_fractions.h"
 #include "libxce/model/pauses.h"
 #include "libxce/model/size.h"
@@ -172,7 +173,7 @@ Recount recount(const Tables& tables, Faults& faults) {
     const Job& job = tables.jobs.row(entry);
     faults.unless(id == job.id, "job ", job.id, " is kept under ", id);
     faults.unless(id >= next, "job ", id, " is part of two records");
-    next = id + job.tasks;
+    next = id + job.tasks + fit::reserved_ids(job.spec);
     check_job(tables, job, faults);
     sum.ended += is_ended(job.state);
     if (is_ended(job.state)) sum.ended_bytes += JobTable::bytes_of(job);

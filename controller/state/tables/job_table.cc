@@ -8,6 +8,7 @@
 #include "controller/state/tables/policy_table.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/base/check.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/gpu_devices.h"
 #include "libxce/model/job_queues.h"
@@ -59,6 +60,12 @@ const Job* JobTable::find(JobId id) const {
   --it;
   if (it->second == nullptr) return it->first == id ? &open_row(id) : nullptr;
   return it->second->stands_for(id) ? it->second : nullptr;
+}
+
+const Job* JobTable::find_by_part(JobId id) const {
+  const auto after = jobs_.lower_bound(id);
+  const Job* const job = after == jobs_.begin() ? nullptr : std::prev(after)->second;
+  return job != nullptr && id - job->id <= fit::reserved_ids(job->spec) ? job : nullptr;
 }
 
 Job& JobTable::at(JobId id) {
@@ -226,14 +233,17 @@ void JobTable::index_deadline(const Job& job, bool add) {
 }
 
 void JobTable::index_other_queues(const Job& job, bool add) {
-  if (!waits_in_queues(job)) return;
-  for (const std::string& queue : job.spec.options->queues) {
-    if (queue == job.spec.queue) continue;
+  if (job.spec.options.empty()) return;  // as with most jobs
+  const auto index = [&](const std::string& queue) {
+    if (queue.empty() || queue == job.spec.queue) return;
     if (add)
       by_queue_[queue].insert(job.id);
     else
       drop(by_queue_, queue, job.id);
-  }
+  };
+  for (const JobPart& part : job.spec.options->parts) index(part.queue);
+  if (!waits_in_queues(job)) return;
+  for (const std::string& queue : job.spec.options->queues) index(queue);
 }
 
 void JobTable::set_avoided(Job& job, AvoidedHosts avoided) {
@@ -289,7 +299,7 @@ Job& JobTable::append(Job&& job) {
 
 Job& JobTable::add(Job&& job) {
   job.id = next_id_;
-  next_id_ += job.tasks;
+  next_id_ += job.tasks + fit::reserved_ids(job.spec);
   return append(std::move(job));
 }
 

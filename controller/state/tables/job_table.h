@@ -46,6 +46,8 @@ class JobTable {
 
   // The record that stands for this id, or null.
   const Job* find(JobId id) const;
+  // The heterogeneous job that has reserved this id for one of its later parts, or null.
+  const Job* find_by_part(JobId id) const;
   // The record that begins with this id, to be changed as a whole. There must be one.
   Job& at(JobId id);
   // By their first ids; read them with row(). A record stays in its place in memory until it is
@@ -70,7 +72,7 @@ class JobTable {
   // Ids below this one have been given away, whether or not their jobs are still kept.
   JobId next_id() const { return next_id_; }
 
-  // Adds a record without allocations; its tasks are given the next ids.
+  // Adds a record without allocations; its tasks or parts are given the next ids.
   Job& add(Job&& job);
   // Gives some tasks of one record, `count` of them from the id `first` on, a record of their own.
   // What is left on either side stays as it was.
@@ -98,7 +100,7 @@ class JobTable {
     IdSet jobs;
   };
   const IdSet& of_state(JobState state) const { return by_state_[static_cast<size_t>(state)]; }
-  // Includes the waiting jobs that name the queue as one of several.
+  // Includes the waiting jobs that name the queue as one of several, and all with a part in it.
   const IdSet& of_queue(const std::string& queue) const { return lookup(by_queue_, queue); }
   const IdSet& of_host(const std::string& host) const { return lookup(by_host_, host); }
   const IdSet& of_user(const std::string& user) const;

@@ -17,6 +17,7 @@
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/part_queues.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/steps.h"
@@ -171,7 +172,9 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   if ((mask & kQueue) && !is_waiting(job.state)) return refused(of, code::kCannotMoveStartedJob);
   if ((mask & ~kWhileRunning) && (!is_waiting(job.state) || job.spec.step))
     return refused(of, code::kChangeNeedsWaitingJob);
-  if (!job.spec.options->parts.empty() && (mask & kInParts))
+  if ((!job.spec.options->parts.empty() && (mask & kInParts)) ||
+      (job.spec.options->heterogeneous && (mask & kMemoryPerCpu)) ||
+      ((mask & (kQueue | kMemoryPerCpu)) && has_part_queues(job.spec)))
     return refused(code::kPartsCannotBeModified(label(of)));
   const std::string& name = mask & kQueue ? to.queue : job.spec.queue;
   const auto queue = request.context.tables.queues.find(name);
@@ -377,8 +380,10 @@ Verdict control_one(const Request& request, const Tasks& of) {
 }
 
 // On an id without a job in the state.
-Verdict of_none(JobAction action, JobId id, JobId next_id) {
-  if (id == 0 || id >= next_id) return refused(code::kNoSuchJob(id));
+Verdict of_none(JobAction action, JobId id, const JobTable& jobs) {
+  if (id == 0 || id >= jobs.next_id()) return refused(code::kNoSuchJob(id));
+  if (const Job* const whole = jobs.find_by_part(id))
+    return refused(code::kIdNamesPart(id, whole->id));
   if (action == JobAction::kKill) return unchanged(code::kJobAlreadyArchived(id));
   return refused(code::kJobArchived(id));
 }
@@ -426,7 +431,7 @@ void control_tasks(const Request& request, const std::vector<JobId>& ids, Sum& s
   for (size_t i = 0; i < ids.size();) {
     const Job* job = jobs.find(ids[i]);
     if (job == nullptr) {
-      sum.add(of_none(request.control.action, ids[i++], jobs.next_id()), 0);
+      sum.add(of_none(request.control.action, ids[i++], jobs), 0);
       continue;
     }
     Tasks tasks{*job, ids[i++], 1};
@@ -577,6 +582,8 @@ JobSpec with_changes(const JobSpec& spec, const JobSpec& to, uint32_t mask) {
     const bool keeps_list = !options.queues.empty() && to.options->queues.empty();
     options.queues = keeps_list ? std::vector<std::string>{to.queue} : to.options->queues;
   }
+  if (mask & bit_of(JobChange::name))
+    for (JobPart& part : options.parts) part.name.clear();
   if (mask & (kMemory | kMemoryPerCpu)) options.all_memory = false;
   if ((mask & kMemory) && !(mask & kMemoryPerCpu)) options.memory_per_cpu_mb = 0;
   out.options = std::move(options);

@@ -14,6 +14,7 @@
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/imex_channels.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/part_queues.h"
 #include "controller/state/operations/jobs/queue_time.h"
 #include "controller/state/operations/jobs/racks.h"
 #include "controller/state/operations/jobs/reasons.h"
@@ -49,8 +50,13 @@ bool has_changed(const Tables& tables, const Job& job, uint32_t judged_version) 
 // Whether the job's queue, accounts or QOS have changed since the scheduler judged it.
 bool has_newer_rules(const Tables& tables, const Job& job, const Dispatch& item) {
   if (!tables.follows(rule::kCheckDecisions) || item.job_version == 0) return false;
-  const auto queue = tables.queues.find(job.spec.queue);
-  if (queue != tables.queues.end() && queue->second.modify_index > item.rules_index) return true;
+  const auto is_newer = [&](const std::string& name) {
+    const auto queue = tables.queues.find(name);
+    return queue != tables.queues.end() && queue->second.modify_index > item.rules_index;
+  };
+  const std::vector<std::string> of_parts = fit::queues_of_parts(job.spec);
+  if (is_newer(job.spec.queue) || std::any_of(of_parts.begin(), of_parts.end(), is_newer))
+    return true;
   if (tables.policies.all().empty()) return false;
   const std::vector<std::string> keys = policy_keys_of(tables, job.spec);
   return std::any_of(keys.begin(), keys.end(), [&](const std::string& key) {
@@ -77,6 +83,8 @@ int place_one(ApplyContext& context, const Dispatch& item) {
   if (job->spec.step || !has_shape(item.allocs, job->spec)) return E_XCE_INVALID;
   const auto queue = context.tables.queues.find(job->spec.queue);
   if (queue != context.tables.queues.end() && !queue->second.active) return E_XCE_STALE;
+  if (has_part_queues(job->spec) && !part_queues_permit_start(context, item.job))
+    return E_XCE_STALE;
   std::set<std::string> names;
   const std::vector<JobSpec> parts = fit::parts_of(job->spec);
   for (const Alloc& alloc : item.allocs) {

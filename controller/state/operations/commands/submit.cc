@@ -18,6 +18,7 @@
 #include "controller/state/operations/site/limits.h"
 #include "libxce/base/version.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/codes/parts.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/restores.h"
 #include "libxce/codes/rights.h"
@@ -97,9 +98,13 @@ Result check_gres(const std::vector<Gres>& wanted, bool bounded = true) {
 Result check_options(const Tables& tables, const JobSpec& spec) {
   const JobOptions& options = spec.options;
   if (const CodedText why = fit::check_parts(spec); !why.empty()) return refuse(why);
-  for (const JobPart& part : options.parts)
+  uint64_t tasks = options.tasks;
+  for (const JobPart& part : options.parts) {
     if (Result r = check_gres(part.gres); r.status) return r;
-  if (options.tasks > kMaxTasks) return refuse(code::kTooManyTasks(kMaxTasks, options.tasks));
+    if (Result r = check_gres(part.task_gres); r.status) return r;
+    tasks += part.tasks;
+  }
+  if (tasks > kMaxTasks) return refuse(code::kTooManyTasks(kMaxTasks, tasks));
   if (options.max_nodes > kMaxNodes || (options.max_nodes != 0 && options.max_nodes < spec.nodes))
     return refuse(code::kInvalidHostCountRange(spec.nodes, options.max_nodes, kMaxNodes));
   if (options.tasks != 0 && (options.tasks < spec.nodes ||
@@ -173,6 +178,8 @@ Result check_dependencies(const Tables& tables, const JobSpec& spec) {
       return refuse(code::kDependencyOnUnissuedJob(name_of(dependency.kind), dependency.job));
     if (was_skipped(tables.lineage, dependency.job))
       return refuse(code::kDependencyOnDiscardedJob(dependency.job));
+    if (const Job* const whole = tables.jobs.find_by_part(dependency.job))
+      return refuse(code::kIdNamesPart(dependency.job, whole->id));
   }
   return {};
 }

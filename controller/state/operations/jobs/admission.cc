@@ -7,6 +7,7 @@
 #include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/part_queues.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/several_queues.h"
 #include "controller/state/operations/site/reservations.h"
@@ -34,6 +35,7 @@ size_t bytes_with_old_reason(const Job& job) {
 Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
   if (!spec.options->queues.empty() && tables.follows(rule::kSeveralQueues))
     return admit_to_queues(tables, admission, spec);
+  if (has_part_queues(spec)) return admit_to_part_queues(tables, admission, spec);
   return admit_to_queue(tables, admission, spec);
 }
 
@@ -54,6 +56,7 @@ uint64_t admission_work(const Tables& tables, const JobSpec& spec) {
   };
   uint64_t work = spec.options->queues.empty() ? work_in(spec.queue) : 0;
   for (const std::string& queue : spec.options->queues) work += work_in(queue);
+  for (const std::string& queue : fit::queues_of_parts(spec)) work += work_in(queue);
   return work;
 }
 

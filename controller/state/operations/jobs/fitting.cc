@@ -157,11 +157,21 @@ bool seems_to_fit(const Tables& tables, const JobSpec& spec) {
                           rack_shortage(tables, spec, *choice).empty());
 }
 
+// There must be an allocation for each host of each part.
+bool has_tasks_of_parts(const std::vector<Alloc>& allocs, const std::vector<JobPart>& parts) {
+  size_t rank = 0;
+  for (const JobPart& part : parts)
+    for (uint32_t place = 0; place < part.nodes; ++place)
+      if (std::max(1U, allocs[rank++].tasks) != fit::tasks_on_host(part, place)) return false;
+  return true;
+}
+
 }  // namespace
 
 bool has_shape(const std::vector<Alloc>& allocs, const JobSpec& spec) {
   const JobOptions& options = spec.options;
   if (allocs.size() < std::max(1U, spec.nodes) || allocs.size() > most_hosts(spec)) return false;
+  if (fit::has_parts(spec)) return has_tasks_of_parts(allocs, options.parts);
   const uint32_t most = options.tasks == 0            ? 1
                         : options.tasks_per_host != 0 ? options.tasks_per_host
                                                       : options.tasks;
@@ -181,6 +191,7 @@ bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<All
     if (!may_run_on(tables, part, {first, first + part.nodes})) return false;
     first += part.nodes;
   }
+  if (!fit::queues_of_parts(spec).empty()) return true;  // no one queue has all its hosts
   const absl::StatusOr<HostChoice> choice = tables.choices.of(spec, queue);
   if (!choice.ok()) return false;
   const std::vector<std::string> wanted = choice->wanted().expand(allocs.size() + 1);
@@ -200,8 +211,10 @@ bool may_run_on(const Tables& tables, const JobSpec& spec, const std::vector<All
 CodedText fit_warning(const Tables& tables, const JobSpec& spec) {
   if (spec.options->must_fit || !may_not_fit(spec)) return {};
   if (tables.hosts.all().empty() && !tables.policies.has(PolicyKind::kPool)) return {};
-  for (const JobSpec& part : fit::parts_of(spec))
+  const std::vector<JobSpec> by_queue = fit::split_by_queue(spec);
+  for (const JobSpec& part : by_queue.empty() ? fit::parts_of(spec) : by_queue)
     if (CodedText warning = fit_warning(tables, part); !warning.empty()) return warning;
+  if (!by_queue.empty()) return {};
   for (const std::string& queue : spec.options->queues)  // one in which it fits is enough
     if (seems_to_fit(tables, only_in_queue(spec, queue))) return {};
   const absl::StatusOr<HostChoice> choice = choice_of(tables, spec);
@@ -225,8 +238,10 @@ Result check_hosts(const Tables& tables, const JobSpec& spec, bool must_fit) {
                               : code::kInvalidFeatureRule(choice.status().message()));
   }
   if (!must_fit) return {};
-  for (const JobSpec& part : fit::parts_of(spec))
+  const std::vector<JobSpec> by_queue = fit::split_by_queue(spec);
+  for (const JobSpec& part : by_queue.empty() ? fit::parts_of(spec) : by_queue)
     if (Result r = check_hosts(tables, part, must_fit); r.status) return r;
+  if (!by_queue.empty()) return {};
   if (Result r = check_fit(tables, *choice, spec); r.status) {
     r.message = with_stopped_pool(tables, spec, r.message);
     return r;

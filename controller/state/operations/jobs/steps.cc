@@ -16,9 +16,11 @@
 #include "controller/state/operations/jobs/step_room.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
+#include "libxce/codes/parts.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/steps.h"
 #include "libxce/container/container_options.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/packed_step.h"
 #include "libxce/model/pauses.h"
 #include "libxce/sheet/sheet_rows.h"
@@ -192,6 +194,7 @@ Result check_tasks(const Tables& tables, const JobSpec& spec, const Job& job,
   for (const auto list : {&Step::gpus, &Step::memory_mb})
     if (!(step.*list).empty() && (step.*list).size() != places.size())
       return refuse(code::kStepListsMismatch(places.size()));
+  if (step.part_hosts.size() > fit::kMaxParts) return refuse(code::kTooManyParts(fit::kMaxParts));
   if (step.gpu_type.size() > kMaxHostName) return refuse(code::kStepGpuTypeTooLong(kMaxHostName));
   JobSpec placed = spec;
   placed.step = std::make_shared<const Step>(placed_step(step, job, places));
@@ -211,6 +214,13 @@ Result check_tasks(const Tables& tables, const JobSpec& spec, const Job& job,
     if (!room.offer(placed, place, place))
       return refuse(code::kStepExceedsJobResources(job.allocs[place].host));
   return {};
+}
+
+// A step of a heterogeneous job cannot move out of its part.
+bool may_move_step(const Job& job, size_t from, size_t to) {
+  const std::vector<JobPart>& parts = job.spec.options->parts;
+  return !fit::is_heterogeneous(job.spec) ||
+         fit::part_of_rank(parts, from) == fit::part_of_rank(parts, to);
 }
 
 // Starts a waiting step, given as its records, if there is room. A movable step that does not fit
@@ -239,6 +249,7 @@ void start_step(ApplyContext& context, const Job& job, const std::vector<JobId>&
     if (!spec.step->movable) return;
     allocs.clear();
     for (size_t place = 0; place < job.allocs.size() && to.size() < ids.size(); ++place) {
+      if (!may_move_step(job, from[to.size()], place)) continue;
       std::optional<Alloc> alloc = offer(from[to.size()], place);
       if (!alloc) continue;
       allocs.push_back(*std::move(alloc));
@@ -268,6 +279,8 @@ bool is_own_ssh_step(const Identity& who, const JobSpec& spec) {
 Result find_owner(const Tables& tables, const Command& command, const JobSpec& spec) {
   const JobId id = spec.step->job;
   const Job* job = tables.jobs.find(id);
+  if (const Job* const whole = job ? nullptr : tables.jobs.find_by_part(id))
+    return refuse(code::kIdNamesPart(id, whole->id));
   if (!job)
     return refuse(id < tables.jobs.next_id() ? code::kStepJobArchived(id)
                                              : code::kStepJobUnknown(id));

@@ -163,14 +163,15 @@ Result check_pending(const Tables& tables, const Queue& queue, const std::string
 Result check_queue_settings(const Queue& queue) { return check(queue); }
 
 Result check_queue_is_unused(const Tables& tables, const Queue& queue) {
-  uint64_t pending = queue.pending;  // which counts only the jobs whose first queue this is
+  // These count only the jobs whose first queue this is.
+  uint64_t pending = queue.pending, running = queue.running;
   for (const JobId id : tables.jobs.of_queue(queue.name)) {
     tables.count_progress();
-    if (const Job* const job = tables.jobs.all().at(id); job && job->spec.queue != queue.name)
-      pending += job->tasks;
+    const Job* const job = tables.jobs.all().at(id);
+    if (job != nullptr && job->spec.queue != queue.name && !is_ended(job->state))
+      (is_waiting(job->state) ? pending : running) += job->tasks;
   }
-  if (pending || queue.running)
-    return refuse(code::kQueueHasJobs(queue.name, pending, queue.running));
+  if (pending || running) return refuse(code::kQueueHasJobs(queue.name, pending, running));
   for (const JobId id : tables.jobs.of_queue(queue.name))
     if (!is_ended(tables.jobs.find(id)->state)) return refuse(code::kQueueHasStep(queue.name, id));
   return {};

@@ -1,0 +1,180 @@
+#include "controller/state/operations/jobs/part_queues.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/recovery.h"
+#include "controller/state/tables/tables.h"
+#include "libxce/accounting/budget.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/parts.h"
+#include "libxce/fit/parts.h"
+
+namespace xce::state {
+namespace {
+
+// Whether a limit is at most another one, where 0 is none.
+bool is_as_strict(uint32_t limit, uint32_t other) {
+  return other == 0 || (limit != 0 && limit <= other);
+}
+
+BillingWeights weights_of_queue(const Queue& queue) {
+  return BillingWeights::parse(queue.billing_weights).value_or(BillingWeights());
+}
+
+// The setting of `other` that a job would bypass if it counted only in `own`, or null.
+const char* bypassed_setting(const Queue& own, const Queue& other) {
+  if ((other.max_running | other.max_running_per_user | other.max_cpus_per_user |
+       other.max_pending_per_user) != 0)
+    return "limits on jobs and CPUs";
+  if (!other.limits_qos.empty() && other.limits_qos != own.limits_qos) return "QOS limits";
+  if (!weights_of_queue(own).is_at_least(weights_of_queue(other))) return "billing weights";
+  if (own.priority > other.priority || own.priority_factor > other.priority_factor)
+    return "priority";
+  if ((other.preemptible && !own.preemptible) || own.min_run_s > other.min_run_s)
+    return "preemption settings";
+  if (!is_as_strict(own.idle_gpu_warn_s, other.idle_gpu_warn_s) ||
+      !is_as_strict(own.idle_gpu_end_s, other.idle_gpu_end_s))
+    return "rules for idle GPUs";
+  return nullptr;
+}
+
+// Why the job cannot count in the queue `own`, or nothing. All these queues must exist.
+CodedText conflict_of_queues(const Tables& tables, const std::string& own,
+                             const std::vector<std::string>& all) {
+  for (const std::string& other : all) {
+    if (other == own) continue;
+    tables.count_progress();
+    if (const char* const setting =
+            bypassed_setting(tables.queues.at(own), tables.queues.at(other)))
+      return code::kPartQueuesConflict(own, other, setting);
+  }
+  return {};
+}
+
+Result choose_counting_queue(const Tables& tables, JobSpec& spec) {
+  const std::vector<std::string> all = fit::queues_of_parts(spec);
+  for (const std::string& name : all) {
+    if (!conflict_of_queues(tables, name, all).empty()) continue;
+    spec.queue = name;
+    return {};
+  }
+  return refuse(conflict_of_queues(tables, all.front(), all));
+}
+
+// Gives each part an existing queue, and the job that of its first part.
+Result name_part_queues(const Tables& tables, JobSpec& spec) {
+  for (const auto& [name, queue] : tables.queues)
+    if (queue.is_default && spec.queue.empty()) spec.queue = name;
+  JobOptions options = spec.options;
+  for (JobPart& part : options.parts) {
+    if (part.queue.empty()) part.queue = spec.queue;
+    if (part.queue.empty()) return refuse(code::kNoDefaultQueue());
+    if (tables.queues.count(part.queue) == 0) return refuse(code::kNoSuchQueue(part.queue));
+  }
+  spec.queue = options.parts.front().queue;
+  spec.options = std::move(options);
+  return {};
+}
+
+void forget_part_queues(JobSpec& spec) {
+  JobOptions options = spec.options;
+  for (JobPart& part : options.parts) part.queue.clear();
+  spec.options = std::move(options);
+}
+
+void give_parts_default_memory(const Tables& tables, JobSpec& spec) {
+  JobOptions options = spec.options;
+  if (options.all_memory || options.memory_per_cpu_mb != 0) return;
+  for (JobPart& part : options.parts)
+    if (part.memory_mb == 0 && part.memory_per_cpu_mb == 0)
+      part.memory_per_cpu_mb = tables.queues.at(part.queue).default_memory_per_cpu_mb;
+  spec.options = std::move(options);
+}
+
+// A job that waits again without a request is admitted with its owner's rights in that queue.
+Result admit_as_owner_if_automatic(const Tables& tables, const Admission& admission,
+                                   JobSpec& spec) {
+  if (admission.route != Route::kRepeat && admission.route != Route::kRestart)
+    return admit_to_queue(tables, admission, spec);
+  return admit_to_queue(
+      tables, {admission.route, owner_identity(tables, spec), 1, nullptr, admission.job}, spec);
+}
+
+// Admits the parts that are in a queue in which the job does not count.
+Result admit_guest_parts(const Tables& tables, Admission admission, JobSpec& parts) {
+  if (admission.route != Route::kModify)
+    return admit_as_owner_if_automatic(tables, admission, parts);
+  JobSpec before = *admission.before;
+  before.queue = parts.queue;  // they are not new to it
+  const uint32_t most_s = tables.queues.at(parts.queue).max_time_s;
+  if (parts.time_limit_s != before.time_limit_s && !is_as_strict(parts.time_limit_s, most_s) &&
+      !is_privileged(admission.who))
+    return refuse(parts.time_limit_s == 0
+                      ? code::kTimeUnlimited(parts.queue, most_s)
+                      : code::kTimeOverQueueLimit(parts.queue, most_s, parts.time_limit_s));
+  admission.before = &before;
+  return admit_to_queue(tables, admission, parts);
+}
+
+// Lowers the job's times to what the queue of some of its parts has given them.
+void keep_to_times_of(const Queue& queue, const JobSpec& parts, JobSpec& spec) {
+  if (!is_as_strict(spec.time_limit_s, parts.time_limit_s)) spec.time_limit_s = parts.time_limit_s;
+  spec.warn_before_s = std::min(spec.warn_before_s, parts.warn_before_s);
+  Recovery recovery = spec.recovery;
+  recovery.grace_s = std::min(recovery.grace_s, max_grace_s(queue));
+  spec.recovery = std::move(recovery);
+}
+
+}  // namespace
+
+bool has_part_queues(const JobSpec& spec) {
+  const std::vector<JobPart>& parts = spec.options->parts;
+  return std::any_of(parts.begin(), parts.end(),
+                     [](const JobPart& part) { return !part.queue.empty(); });
+}
+
+Result admit_to_part_queues(const Tables& tables, const Admission& admission, JobSpec& spec) {
+  if (Result r = name_part_queues(tables, spec); r.status) return r;
+  if (fit::queues_of_parts(spec).empty()) {
+    forget_part_queues(spec);
+    return admit_to_queue(tables, admission, spec);
+  }
+  if (Result r = choose_counting_queue(tables, spec); r.status) return r;
+  give_parts_default_memory(tables, spec);
+  const JobSpec asked = spec;
+  if (Result r = admit_as_owner_if_automatic(tables, admission, spec); r.status) return r;
+  JobOptions options = spec.options;  // one queue's default memory is not for the other parts
+  options.memory_per_cpu_mb = asked.options->memory_per_cpu_mb;
+  spec.options = std::move(options);
+  for (JobSpec& parts : fit::split_by_queue(asked)) {
+    if (parts.queue == spec.queue) continue;
+    if (Result r = admit_guest_parts(tables, admission, parts); r.status) return r;
+    keep_to_times_of(tables.queues.at(parts.queue), parts, spec);
+  }
+  return {};
+}
+
+bool part_queues_permit_start(ApplyContext& context, JobId id) {
+  Tables& tables = context.tables;
+  const Job& waiting = *tables.jobs.find(id);
+  const std::vector<std::string> all = fit::queues_of_parts(waiting.spec);
+  const auto exists = [&tables](const std::string& name) { return tables.queues.count(name) != 0; };
+  if (std::all_of(all.begin(), all.end(), exists) &&
+      conflict_of_queues(tables, waiting.spec.queue, all).empty()) {
+    return std::all_of(all.begin(), all.end(), [&tables](const std::string& name) {
+      return tables.queues.at(name).active;
+    });
+  }
+  Job& job = tables.jobs.at(waiting.id);
+  admit_or_hold(context, job, Route::kRestart);
+  ++job.version;
+  context.touch(job);
+  return false;
+}
+
+}  // namespace xce::state

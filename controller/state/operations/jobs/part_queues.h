@@ -1,0 +1,32 @@
+// Jobs whose parts are in different queues. PURE.
+//
+// A part gets hosts of its own queue. That queue must admit it, limits the job's time and grace
+// period, and keeps the job waiting while it is stopped.
+//
+// For everything else the whole job counts in one queue, JobSpec::queue: limits on running jobs,
+// price, priority and preemption. That is the first of the parts' queues whose settings are at least
+// as strict as those of all the others. If there is none, the job is refused.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_PART_QUEUES_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_PART_QUEUES_H_
+
+#include "controller/state/operations/jobs/queue_admission.h"
+#include "libxce/model/command.h"
+
+namespace xce::state {
+
+struct ApplyContext;
+struct Tables;
+
+// Whether any part names a queue. After admission, they then all do, and not all the same one.
+bool has_part_queues(const JobSpec& spec);
+
+// admit() for such a job.
+Result admit_to_part_queues(const Tables& tables, const Admission& admission, JobSpec& spec);
+
+// Whether the queues of a waiting job's parts let it start now. If their settings have changed so
+// that it counts in the wrong one, it is admitted again, or else held.
+bool part_queues_permit_start(ApplyContext& context, JobId id);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_PART_QUEUES_H_
