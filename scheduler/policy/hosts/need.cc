@@ -1,5 +1,8 @@
 #include "scheduler/policy/hosts/need.h"
 
+#include <utility>
+
+#include "absl/strings/str_cat.h"
 #include "libxce/fit/parts.h"
 #include "libxce/model/host_names.h"
 
@@ -35,7 +38,53 @@ uint32_t equal_share(const Shape& shape) {
   return must && share * shape.nodes == shape.tasks && share <= shape.tasks_per_host ? share : 0;
 }
 
+// The hosts of one part that have this number of tasks.
+Part host_group(const JobSpec& part, uint32_t tasks, uint32_t hosts, const std::string& queue) {
+  Part group{fit::host_need_of(part, tasks), hosts, part.options->features};
+  const fit::HostNeed& need = group.need;
+  group.queue = queue;
+  group.key = absl::StrCat(need.tasks, " ", need.cpus, " ", need.memory_mb, " ",
+                           need.memory_per_cpu_mb, " ", need.exclusive, need.all_memory,
+                           need.whole_host, " ", group.features, "\n", part.options->wanted_hosts,
+                           "\n", queue, "\n");
+  for (const Gres& gres : need.gres) absl::StrAppend(&group.key, gres.name, "=", gres.count, ",");
+  return group;
+}
+
+// What the whole job asks of its hosts is in its own Terms::choice.
+HostChoice own_choice_of(const JobPart& part) {
+  JobOptions options;
+  options.features = part.features;
+  options.wanted_hosts = part.wanted_hosts;
+  JobSpec spec;
+  spec.options = std::move(options);
+  return HostChoice::of(spec, Queue()).value_or(HostChoice());
+}
+
 }  // namespace
+
+std::vector<Part> host_groups_of(const JobSpec& spec) {
+  std::vector<Part> groups;
+  const bool spans_queues = !fit::queues_of_parts(spec).empty();
+  uint32_t number = 0;
+  for (const JobSpec& alone : fit::parts_of(spec)) {
+    const JobPart& part = spec.options->parts[number++];
+    const uint32_t fuller = part.tasks % part.nodes;
+    for (const auto& [first, hosts] : {std::pair(0U, fuller), {fuller, part.nodes - fuller}}) {
+      if (hosts == 0) continue;
+      Part group = host_group(alone, fit::tasks_on_host(part, first), hosts,
+                              spans_queues ? alone.queue : "");
+      if (spec.options->heterogeneous && !groups.empty() && groups.back().key == group.key) {
+        groups.back().nodes += hosts;
+        continue;
+      }
+      group.number = number;
+      group.choice = own_choice_of(part);
+      groups.push_back(std::move(group));
+    }
+  }
+  return groups;
+}
 
 bool share_a_resource(const Need& a, const Need& b) {
   return std::find_first_of(a.gres.begin(), a.gres.end(), b.gres.begin(), b.gres.end(),

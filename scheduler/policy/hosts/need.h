@@ -57,13 +57,20 @@ struct Judged {
   std::shared_ptr<const std::vector<std::vector<bool>>> ways;
 };
 
-// Equal hosts of a job with parts (libxce/fit/parts.h).
+// Equal hosts of a job with parts (libxce/fit/parts.h). A part with uneven tasks makes two of
+// these, and equal neighbors in a heterogeneous job make one.
 struct Part {
   fit::HostNeed need;
   uint32_t nodes = 1;
   std::string features;
-  HostChoice choice;  // by those
+  HostChoice choice;    // by those, and by the hosts that it names
+  uint32_t number = 1;  // of the job's first part in it, from 1
+  std::string queue;    // "": all parts are in the queue of the job's class
+  std::string key;      // the same for all that ask for the same of each host
 };
+
+// Empty if the job has no parts.
+std::vector<Part> host_groups_of(const JobSpec& spec);
 
 // What few jobs ask for beyond a need of so many hosts. Jobs that ask for the same share it.
 struct Terms {
@@ -74,7 +81,11 @@ struct Terms {
   Need licenses;                     // of the whole cluster, as if it were a host; no gres: none
   std::optional<Shape> shape;        // none: each host has the same share
   std::vector<Part> parts;           // none: the job has one shape
+  size_t job_parts = 0;              // how many the job itself has
+  std::vector<std::string> queues;   // of the parts; none: they are in the queue of the job's class
   mutable Judged judged;             // the view's: other threads that have the terms leave it alone
+  mutable Judged in_queues;          // the same, narrowed to `queues` as of `queues_index`
+  mutable Index queues_index = 0;
 };
 
 // JobOptions documents these.
@@ -105,6 +116,7 @@ struct Demand {
     return terms && !terms->licenses.gres.empty() ? &terms->licenses : nullptr;
   }
   size_t parts() const { return terms ? terms->parts.size() : 0; }
+  bool spans_queues() const { return terms && !terms->queues.empty(); }
   bool has_equal_shares() const { return shape() == nullptr && parts() == 0; }
   // That part as a job of its own, without terms.
   Demand part(size_t number) const;

@@ -96,6 +96,51 @@ TEST(Parts, LimitsApplyToTheSum) {
   EXPECT_THAT(s.round(), ElementsAre(2));
 }
 
+TEST(Parts, TheFirstHostsOfAPartGetTheRemainderOfItsTasks) {
+  Story s;
+  s.host("a", 2);
+  s.host("b", 4);
+  s.host("c", 1);
+  submit(&s, 1, {{1, 1}, {2, 2, 0, {}, "", 3}});
+  ASSERT_THAT(s.round(), ElementsAre(1));
+  EXPECT_EQ(s.tasks_of(1), "c:1 b:2 a:1");
+}
+
+TEST(Parts, APartUsesItsOwnQueueAndWaitsWhileThatIsStopped) {
+  Story s;
+  for (const char* const name : {"a", "b", "c"}) s.host(name, 8);
+  s.queue("default").hosts = "b,c";
+  s.queue("other").hosts = "a";
+  s.queue("other").active = false;
+  s.tell_queues();
+  std::vector<JobPart> parts(2);
+  parts[0].queue = "default";
+  parts[1].queue = "other";
+  submit(&s, 1, parts);
+  s.job(2);
+  s.tell(2);
+  EXPECT_THAT(s.round(), ElementsAre(2));
+  EXPECT_EQ(s.why(1), Why::kQueueStopped);
+  s.queue("other").active = true;
+  s.tell_queues();
+  ASSERT_THAT(s.round(), ElementsAre(1));
+  EXPECT_EQ(s.jobs[1].allocs.back().host, "a");
+}
+
+// Each part fits only the hosts that are at least as large, so there is one solution.
+TEST(Parts, AJobCanHave128DifferentParts) {
+  Story s;
+  std::vector<JobPart> parts;
+  std::vector<std::string> hosts;
+  for (uint32_t cpus = 1; cpus <= 128; ++cpus) {
+    s.host(hosts.emplace_back("n" + std::to_string(cpus)), cpus);
+    parts.push_back({1, cpus});
+  }
+  submit(&s, 1, parts);
+  ASSERT_THAT(s.round(), ElementsAre(1));
+  EXPECT_EQ(s.jobs[1].allocs.hosts(), hosts);
+}
+
 // By part and host; kNoOffer: the host has no room for the part.
 using Costs = std::vector<std::vector<int64_t>>;
 constexpr int64_t kNoOffer = 9;
