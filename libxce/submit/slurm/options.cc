@@ -96,8 +96,8 @@ constexpr Row kHostRows[] = {
      {"wait-all-nodes", 0, kNeeded, kHarmless, "",
       "a job always starts with all of its hosts ready"}},
     {kRun,
-     {"het-group", 0, kNeeded, kRefused, "",
-      "heterogeneous jobs are not supported; submit one job per part"}},
+     {"het-group", 0, kNeeded, kHonoured, "",
+      "parts of a heterogeneous job to run in, e.g. 1 or 0,2-3 (default: 0)"}},
 };
 
 constexpr Row kSizeRows[] = {

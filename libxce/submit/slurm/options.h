@@ -29,6 +29,9 @@ struct Option {
   const char* heading = "Valid <OPTION> values are";  // of its section in --help
 };
 
+// Stands among the options where the next part of a heterogeneous job begins.
+inline constexpr char kNextPart[] = "hetjob";
+
 // What was given, in the order in which it counts: later ones win.
 class Given {
  public:
@@ -36,11 +39,17 @@ class Given {
   void add(std::string option, std::string text = "") {
     options_.emplace_back(std::move(option), std::move(text));
   }
-  // Those of `later` count after these; its words are the words.
-  void add(const Given& later) {
-    options_.insert(options_.end(), later.options_.begin(), later.options_.end());
-    words = later.words;
-  }
+  // Those of `later` count after these; its words are the words. If either has several parts, this
+  // holds for each part, and the last part of `later` also applies to all further ones.
+  void add(const Given& later);
+  // The options between the kNextPart marks. There is at least one part. None has words.
+  std::vector<Given> parts() const;
+  // The reverse, with the words of the last part.
+  static Given of_parts(const std::vector<Given>& parts);
+  // Without the options of this name that came from variables.
+  Given without_inherited(std::string_view option) const;
+  // With only those that did not, and the words.
+  Given only_typed() const;
   bool has(std::string_view option) const {
     for (const auto& [name, text] : options_)
       if (name == option) return true;

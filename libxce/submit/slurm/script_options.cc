@@ -8,13 +8,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/parts.h"
+#include "libxce/fit/parts.h"
 #include "libxce/submit/slurm/directives.h"
 #include "libxce/text/script.h"
 
 namespace xce::slurm {
 namespace {
 
-constexpr size_t kMaxScriptOptions = 1000;
+constexpr size_t kMaxScriptOptions = 1000;  // per part
 
 absl::Status check_option_count(const Given& given, const std::vector<std::string>& warnings) {
   if (given.options().size() + warnings.size() <= kMaxScriptOptions) return absl::OkStatus();
@@ -56,9 +58,6 @@ class LineReader {
     while (next_ < words_.size()) {
       const std::string& word = words_[next_++];
       if (word == "--" && next_ == words_.size()) break;
-      if (word == "hetjob" || word == "packjob") {
-        return absl::InvalidArgumentError(kNoHeterogeneousJobs);
-      }
       if (word.size() < 2 || word[0] != '-' || word == "--") {
         return absl::InvalidArgumentError(word);
       }
@@ -112,6 +111,11 @@ class LineReader {
   Given given_;
 };
 
+bool begins_next_part(const ScriptLine& line) {
+  return !line.words.empty() && (absl::EqualsIgnoreCase(line.words[0], "hetjob") ||
+                                 absl::EqualsIgnoreCase(line.words[0], "packjob"));
+}
+
 // Slurm ignores these lines without a warning, although they are nearly always mistakes.
 void warn_of_ignored_lines(const std::string& name, const std::string& script,
                            std::vector<std::string>* warnings) {
@@ -164,16 +168,27 @@ absl::StatusOr<Given> read_script_options(const std::vector<Option>& options,
         absl::StrCat("Invalid directive found in batch script: ", name, ":", where...));
   };
   warn_of_ignored_lines(name, script, warnings);
-  Given all;
+  std::vector<Given> parts(1);
   for (const auto read : {sbatch_lines, foreign_lines}) {
-    if (read == foreign_lines) RETURN_IF_ERROR(check_memory_options(all));
-    if (read == foreign_lines && (ignore_pbs || all.has("ignore-pbs"))) break;
+    if (read == foreign_lines) {
+      for (const Given& part : parts) RETURN_IF_ERROR(check_memory_options(part));
+      if (ignore_pbs || Given::of_parts(parts).has("ignore-pbs")) break;
+    }
     const auto lines = read(script);
     if (!lines.ok()) return invalid(lines.status().message());
     for (const ScriptLine& line : *lines) {
       if (!line.warning.empty()) {
         warnings->push_back(absl::StrCat(name, ":", line.number, ": ignored: ", line.warning));
       }
+      if (begins_next_part(line)) {
+        if (parts.size() == fit::kMaxParts)
+          return invalid(line.number, ": ", code::kTooManyParts(fit::kMaxParts).text());
+        if (line.words.size() > 1)
+          warnings->push_back(absl::StrCat(name, ":", line.number, ": ignored: all after hetjob"));
+        parts.emplace_back();
+        continue;
+      }
+      Given& all = read == foreign_lines ? parts.front() : parts.back();
       const auto given = LineReader(options, line.words, warnings).read();
       if (!given.ok()) return invalid(line.number, ": ", given.status().message().substr(0, 500));
       all.add(*given);
@@ -182,7 +197,7 @@ absl::StatusOr<Given> read_script_options(const std::vector<Option>& options,
       }
     }
   }
-  return all;
+  return Given::of_parts(parts);
 }
 
 void warn_of_late_lines(const std::string& name, const std::string& script,

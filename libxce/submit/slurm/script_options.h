@@ -13,9 +13,6 @@
 
 namespace xce::slurm {
 
-inline constexpr char kNoHeterogeneousJobs[] =
-    "heterogeneous jobs and steps are not supported; submit one job per part, or use --multi-prog";
-
 // Adds an option that has an effect to `given`, and refuses one whose effect XCE cannot provide.
 // `text` is null if the option has no value.
 absl::Status take_option(const Option& option, const char* text, Given* given,
@@ -25,7 +22,7 @@ absl::Status take_option(const Option& option, const char* text, Given* given,
 absl::Status check_memory_options(const Given& given);
 
 // Reads the #SBATCH, #PBS and #BSUB lines. InvalidArgument names the file and the line. Lines that
-// have no effect are reported in `warnings`.
+// have no effect are reported in `warnings`. "#SBATCH hetjob" becomes kNextPart.
 absl::StatusOr<Given> read_script_options(const std::vector<Option>& options,
                                           const std::string& name, const std::string& script,
                                           bool ignore_pbs, std::vector<std::string>* warnings);

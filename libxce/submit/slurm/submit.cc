@@ -19,6 +19,7 @@
 #include "libxce/model/host_names.h"
 #include "libxce/submit/slurm/container.h"
 #include "libxce/submit/slurm/environment.h"
+#include "libxce/submit/slurm/heterogeneous.h"
 #include "libxce/submit/slurm/racks.h"
 #include "libxce/submit/slurm/sizes.h"
 #include "libxce/submit/slurm/when.h"
@@ -464,6 +465,8 @@ void mark_as_requested(std::string* limits) {
 
 absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings& around,
                                          Program program, Why* refused) {
+  if (given.has(kNextPart))
+    return heterogeneous_submission_of(given, around, std::move(program), refused);
   Draft draft{around};
   draft.spec.work_dir = around.dir;
   draft.options.dead_dependency = DeadDependency::kWait;  // as Slurm does, unless told otherwise

@@ -25,7 +25,7 @@ struct Surroundings {
   int64_t now_ms = 0;
   std::string user = {};
   std::string limits = {};  // resource limits: see resource_limits.h
-  // The cluster's, if the options depend on them: see needs_hosts().
+  // The cluster's, if the options depend on them: see needs_hosts() and heterogeneous.h.
   std::vector<Host> hosts = {};
   std::vector<Queue> queues = {};
 };
@@ -54,7 +54,7 @@ struct Submission {
 };
 
 // InvalidArgument: an option has a wrong value. *refused is set if Slurm lets its controller find
-// that, since the exit code is another then.
+// that, since the exit code is another then. With kNextPart, the job is heterogeneous.
 absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings& around,
                                          Program program, Why* refused);
 
