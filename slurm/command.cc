@@ -15,6 +15,9 @@
 #include "frontend/session/terminal.h"
 #include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/codes/parts.h"
+#include "libxce/fit/parts.h"
+#include "libxce/submit/slurm/part_options.h"
 #include "libxce/submit/slurm/words.h"
 
 namespace xce::slurm {
@@ -126,6 +129,21 @@ absl::Status take(const Option& option, const char* text, Given* given) {
   return taken;
 }
 
+// Moves the words of the last part from the colon at `place` on into a new part.
+absl::Status split_off_part(const Command& command, size_t place, std::vector<Given>* parts) {
+  if (parts->size() == fit::kMaxParts)
+    return absl::InvalidArgumentError(code::kTooManyParts(fit::kMaxParts).text());
+  std::vector<std::string>& words = parts->back().words;
+  const auto colon = words.begin() + static_cast<std::ptrdiff_t>(place);
+  ASSIGN_OR_RETURN(Given next, parse(command, {colon + 1, words.end()}));
+  for (const char* const option : {"help", "usage", "version"})
+    if (next.has(option))
+      return absl::InvalidArgumentError(absl::StrCat("--", option, " must come before any ':'"));
+  words.erase(colon, words.end());
+  parts->push_back(std::move(next));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Given> parse(const Command& command, const std::vector<std::string>& words) {
@@ -169,6 +187,35 @@ absl::StatusOr<Given> parse(const Command& command, const std::vector<std::strin
   RETURN_IF_ERROR(check_memory_options(given));
   given.words.assign(argv.begin() + optind, argv.begin() + argc);
   return given;
+}
+
+absl::StatusOr<Given> with_later_parts(const Command& command, const Given& given) {
+  std::vector<Given> parts = {given};
+  while (!parts.back().words.empty() && parts.back().words[0] == ":")
+    RETURN_IF_ERROR(split_off_part(command, 0, &parts));
+  if (parts.size() == 1) return given;
+  // Variables apply to each part. The later ones get all other options from the first.
+  Given variables;
+  for (size_t i = 0; i < given.options().size() - given.only_typed().options().size(); ++i) {
+    const auto& [option, text] = given.options()[i];
+    if (is_only_for_own_part(option)) variables.add(option, text);
+  }
+  for (size_t i = 1; i < parts.size(); ++i) {
+    Given part = variables;
+    part.add(parts[i]);
+    parts[i] = std::move(part);
+  }
+  return Given::of_parts(parts);
+}
+
+absl::StatusOr<std::vector<Given>> parse_step_parts(const Command& command, const Given& given) {
+  std::vector<Given> parts = {given.only_typed()};
+  while (true) {
+    const std::vector<std::string>& words = parts.back().words;
+    const size_t place = std::find(words.begin(), words.end(), ":") - words.begin();
+    if (place == words.size() || (place != 0 && place + 1 == words.size())) return parts;
+    RETURN_IF_ERROR(split_off_part(command, place, &parts));
+  }
 }
 
 absl::StatusOr<Given> parse_variables(const Command& command) {

@@ -29,6 +29,11 @@ struct Command {
 // unique beginnings of names will do and complaints are worded as everywhere. Harmless options are
 // left out. InvalidArgument: something is wrong; "": getopt_long has said it, unless opterr is 0.
 absl::StatusOr<Given> parse(const Command& command, const std::vector<std::string>& words);
+// For sbatch and salloc: `given` with the parts that follow if its words begin with ":".
+absl::StatusOr<Given> with_later_parts(const Command& command, const Given& given);
+// For srun, where a program may stand before each ":": the typed options and the words of each
+// part. A colon at the end is an argument.
+absl::StatusOr<std::vector<Given>> parse_step_parts(const Command& command, const Given& given);
 // The options that the environment gives by their variables.
 absl::StatusOr<Given> parse_variables(const Command& command);
 // Applies SLURM_UMASK, SLURM_EXIT_ERROR and SLURM_EXIT_IMMEDIATE to this process, if the command is

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/model/gpu_fractions.h"
 #include "libxce/model/host_names.h"
 #include "libxce/stream/layout.h"
 
@@ -14,15 +15,27 @@ namespace xce::cli {
 using absl::InvalidArgumentError;
 using absl::StrCat;
 
+namespace {
+
+uint64_t gpus_of_alloc(const Alloc& alloc) {
+  uint64_t gpus = 0;
+  for (const Gres& gres : alloc.gres) gpus += is_gpu(gres.name) ? gres.count : 0;
+  return gpus;
+}
+
+}  // namespace
+
 absl::StatusOr<TaskPlaces> place_tasks(const std::vector<Alloc>& allocs, const TaskNeed& need) {
   ASSIGN_OR_RETURN(const HostNames wanted, HostNames::parse(need.wanted_hosts));
   ASSIGN_OR_RETURN(const HostNames refused, HostNames::parse(need.refused_hosts));
   TaskPlaces out;
   std::vector<uint32_t> room;  // for tasks
   // The parts of a job can differ in size.
-  const auto is_large_enough = [&need](const Alloc& alloc) { return alloc.cpus >= need.cpus; };
+  const auto is_large_enough = [&need](const Alloc& alloc) {
+    return (need.overlap || alloc.cpus >= need.cpus) && gpus_of_alloc(alloc) >= need.gpus;
+  };
   const bool skips_small_hosts =
-      wanted.empty() && !need.overlap && std::any_of(allocs.begin(), allocs.end(), is_large_enough);
+      wanted.empty() && std::any_of(allocs.begin(), allocs.end(), is_large_enough);
   for (const Alloc& alloc : allocs) {
     if (skips_small_hosts && !is_large_enough(alloc)) continue;
     if (refused.contains(alloc.host) || !(wanted.empty() || wanted.contains(alloc.host))) continue;

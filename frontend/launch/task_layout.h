@@ -18,6 +18,7 @@ struct TaskNeed {
   uint32_t cpus = 1;            // of a task
   bool overlap = false;         // more tasks than the processors are for
   std::string wanted_hosts, refused_hosts;
+  uint32_t gpus = 0;  // of a task
 };
 
 struct TaskPlaces {

@@ -47,6 +47,16 @@ TEST(TaskLayout, HostsWithTooFewCpusForOneTaskAreLeftOut) {
   EXPECT_EQ(placed(job({2, 6, 6}), need), "n2:1 n3:1");
 }
 
+TEST(TaskLayout, HostsWithTooFewGpusForOneTaskAreLeftOut) {
+  std::vector<Alloc> allocs = job({2, 2, 2});
+  allocs[1].gres = {{"gpu:h100", 2}};
+  TaskNeed need;
+  need.gpus = 1;
+  need.tasks = 2;
+  need.overlap = true;
+  EXPECT_EQ(placed(allocs, need), "n2:2");
+}
+
 TEST(TaskLayout, HostsAreWantedOrRefused) {
   const auto three = job({2, 2, 2});
   TaskNeed need;

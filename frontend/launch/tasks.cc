@@ -65,6 +65,12 @@ bool needs_number(const std::string& pattern) {
   return file_name(pattern, {{'s', "\1"}, {'J', "\1"}}).find('\1') != std::string::npos;
 }
 
+const PartFiles& files_of_rank(const std::vector<PartFiles>& parts, uint32_t rank) {
+  size_t part = parts.size() - 1;
+  while (part != 0 && parts[part].first_rank > rank) --part;
+  return parts[part];
+}
+
 // "3", or "[0-2,5]".
 std::string ranks_text(const std::vector<uint32_t>& ranks) {
   std::vector<std::string> ranges;
@@ -191,12 +197,10 @@ absl::StatusOr<JobSpec> TaskRunner::spec_of(const TaskPlaces& places) const {
   if (mpi != "none" && mpi != "pmi" && mpi != "pmix")
     return InvalidArgumentError(StrCat("unknown MPI type ", mpi, "; use none, pmi or pmix"));
   std::vector<std::string> args = {"--mpi=" + mpi};
-  if (!run_.bind) args.push_back("--no-bind");
-  if (run_.gpus_per_task != 0) args.push_back(StrCat("--gpus=", run_.gpus_per_task));
   if (run_.pty)
     args.push_back(StrCat("--pty=", terminal_size().rows, "x", terminal_size().columns));
   if (!run_.order.empty()) args.push_back("--order=" + run_.order);
-  args.insert(args.end(), run_.step_options.begin(), run_.step_options.end());
+  for (std::string& option : options_of_tasks(run_)) args.push_back(std::move(option));
   args.push_back("--");
   JobBody body = *spec.body;
   args.insert(args.end(), body.args.begin(), body.args.end());
@@ -250,6 +254,7 @@ absl::Status TaskRunner::submit(const Job& job) {
   need.overlap = run_.step.step->share == StepShare::kNone;
   need.wanted_hosts = run_.wanted_hosts;
   need.refused_hosts = run_.refused_hosts;
+  need.gpus = run_.gpus_per_task;
   ASSIGN_OR_RETURN(const TaskPlaces places,
                    run_.places ? *run_.places : place_tasks(job.allocs, need));
   layout_ = stream::Layout::ordered(places.tasks, run_.cyclic, run_.order);
@@ -283,7 +288,15 @@ absl::Status TaskRunner::open_files(const Job& job) {
                      {'a', StrCat(job.array_index)},
                      {'x', absl::StrReplaceAll(run_.step.name, {{"/", "_"}})},
                      {'u', job.spec.user}};
-  if (needs_number(run_.in) || needs_number(run_.out) || needs_number(run_.err)) {
+  std::vector<PartFiles> files = run_.part_files;
+  if (files.empty())
+    files.push_back({0, job.id, run_.step.name, run_.out, run_.err, run_.out_rank, run_.err_rank});
+  bool has_files = false, has_number = needs_number(run_.in);
+  for (const PartFiles& part : files) {
+    has_files = has_files || !part.out.empty() || !part.err.empty();
+    has_number = has_number || needs_number(part.out) || needs_number(part.err);
+  }
+  if (has_number) {
     ASSIGN_OR_RETURN(const auto page,
                      session_.read<client::JobPage>("cannot get the step's details",
                                                     [this](xcecli_ctx_t ctx, client::JobPage* out) {
@@ -294,21 +307,24 @@ absl::Status TaskRunner::open_files(const Job& job) {
     parts['s'] = StrCat(number);
     parts['J'] = StrCat(job.id, ".", number);
   }
-  const auto path_of = [this, parts](uint32_t rank, uint32_t stream) {
-    const std::string& pattern = stream == 1 ? run_.out : run_.err;
-    const std::optional<uint32_t>& only = stream == 1 ? run_.out_rank : run_.err_rank;
+  const auto path_of = [this, parts, files](uint32_t rank, uint32_t stream) {
+    const PartFiles& own = files_of_rank(files, rank);
+    const std::string& pattern = stream == 1 ? own.out : own.err;
+    const std::optional<uint32_t>& only = stream == 1 ? own.out_rank : own.err_rank;
     if (only && *only != rank) return std::string("/dev/null");
     if (pattern.empty()) return pattern;
     NameParts all = parts;
     const uint32_t host = layout_->host_of(rank);
+    all['j'] = StrCat(own.job);
+    all['J'] = StrCat(own.job, ".", all['s']);
+    all['x'] = absl::StrReplaceAll(own.name, {{"/", "_"}});
     all['t'] = StrCat(rank);
     all['n'] = StrCat(host);
     all['N'] = hosts_[host].name;
     return file_name(pattern, all);
   };
   output_ = std::make_unique<TaskOutput>(layout_->tasks(), run_.label, run_.append, path_of);
-  for (uint32_t rank = 0; rank < layout_->tasks() && !(run_.out.empty() && run_.err.empty());
-       ++rank) {
+  for (uint32_t rank = 0; has_files && rank < layout_->tasks(); ++rank) {
     for (const uint32_t stream : {1u, 2u}) {
       const auto dir = std::filesystem::path(path_of(rank, stream)).parent_path();
       std::error_code reported_by_open;
@@ -663,6 +679,14 @@ absl::StatusOr<std::unique_ptr<TaskHub>> open_hub(Session& session, size_t hosts
   char master[300] = "";
   xcecli_current_master(session.ctx(), master, sizeof master);
   return TaskHub::open(hosts, ports, master);
+}
+
+std::vector<std::string> options_of_tasks(const TaskRun& run) {
+  std::vector<std::string> options;
+  if (!run.bind) options.emplace_back("--no-bind");
+  if (run.gpus_per_task != 0) options.push_back(StrCat("--gpus=", run.gpus_per_task));
+  options.insert(options.end(), run.step_options.begin(), run.step_options.end());
+  return options;
 }
 
 absl::StatusOr<Job> read_job(Session& session, JobId id) {

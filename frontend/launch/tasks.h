@@ -25,6 +25,15 @@ namespace xce::cli {
 
 class Allocation;
 
+// Where some consecutive ranks of a heterogeneous step write. TaskRun documents the members.
+struct PartFiles {
+  uint32_t first_rank = 0;
+  JobId job = 0;     // for %j
+  std::string name;  // for %x
+  std::string out, err;
+  std::optional<uint32_t> out_rank, err_rank;
+};
+
 struct TaskRun {
   // The command; `step` names the running job, and with it the share of it; `cpus` are of each task.
   JobSpec step;
@@ -58,6 +67,7 @@ struct TaskRun {
   std::string order;                      // of the ranks: see stream::Layout::ordered
   std::vector<std::string> step_options;  // further options of xce_step
   std::optional<uint32_t> out_rank, err_rank;  // show only this task's output or errors
+  std::vector<PartFiles> part_files;           // by rank, instead of those and `out` and `err`
   bool create_dirs = false;                    // of `out` and `err`
   uint32_t start_within_s = 0;                 // give up if it still waits by then; 0: never
   // What Ctrl-C does. kReport prints the state of the tasks, and a second one within a second ends
@@ -75,6 +85,9 @@ struct TaskEnd {
   uint32_t signal = 0;  // that ended it
   std::string words;    // why, when the task itself could not tell: its host was lost
 };
+
+// The options of xce_step that may differ between the parts of a step.
+std::vector<std::string> options_of_tasks(const TaskRun& run);
 
 // Reads a job. NotFound: there is none.
 absl::StatusOr<Job> read_job(Session& session, JobId id);

@@ -36,8 +36,10 @@ absl::StatusOr<JobId> hold_without_shell(cli::Session& session, JobSpec job) {
   }
 }
 
-int run(const Given& given) {
-  if (!given.words.empty() && given.words[0] == ":") return complain(kNoHeterogeneousJobs), kUsage;
+int run(const Given& first_part) {
+  const absl::StatusOr<Given> all_parts = with_later_parts(salloc(), first_part);
+  if (!all_parts.ok()) return complain_of_usage(salloc(), all_parts.status());
+  const Given& given = *all_parts;
   print_options(given);
   const std::string kill = given.text("kill-command");
   const auto end_signal =

@@ -49,8 +49,10 @@ std::string find_script(const std::string& name) {
   return name;
 }
 
-int run(const Given& typed) {
-  if (!typed.words.empty() && typed.words[0] == ":") return complain(kNoHeterogeneousJobs), kUsage;
+int run(const Given& first_part) {
+  const absl::StatusOr<Given> all_parts = with_later_parts(sbatch(), first_part);
+  if (!all_parts.ok()) return complain_of_usage(sbatch(), all_parts.status());
+  const Given& typed = *all_parts;
   Program program;
   Given given;  // the script's first: they count least
   if (typed.has("wrap")) {

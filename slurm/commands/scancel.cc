@@ -14,6 +14,7 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/host_names.h"
 #include "libxce/submit/slurm/words.h"
 #include "libxce/text/words.h"
@@ -97,6 +98,33 @@ absl::Status list_step(cli::Session& session, const cli::Resolved& job, uint32_t
       to->push_back({absl::StrCat(job.id, ".", number), row.id, false, row.state});
     return true;
   });
+}
+
+// Adds the records of all steps that run in one part of a heterogeneous job.
+absl::Status list_steps_in_part(cli::Session& session, const NamedPart& part, Targets* to) {
+  ASSIGN_OR_RETURN(const std::vector<Job> records,
+                   read_steps(session, {fit::views_of_parts(part.job)[part.number]}, false));
+  for (const Job& row : records)
+    if (has_hosts(row.state))
+      to->push_back(
+          {absl::StrCat(part.text(), ".", row.spec.step->number), row.id, false, row.state});
+  return absl::OkStatus();
+}
+
+// The first part stands for its job. Another one can only have its steps signalled. Returns the
+// exit code.
+absl::StatusOr<int> take_parts(cli::Session& session, bool signals_steps, NamedJobs* named,
+                               Targets* to) {
+  int code = 0;
+  for (const NamedPart& part : named->parts) {
+    if (part.number == 0 || is_ended(part.job.state))
+      named->jobs.push_back(part.whole());
+    else if (signals_steps)
+      RETURN_IF_ERROR(list_steps_in_part(session, part, to));
+    else
+      code = refuse_for_part(part);
+  }
+  return code;
 }
 
 // "17_3", which is "17[3]" elsewhere in XCE.
@@ -196,14 +224,16 @@ absl::StatusOr<int> cancel(const Given& given) {
   ASSIGN_OR_RETURN(JobControl control, control_of(given));
   ASSIGN_OR_RETURN(const Choice choice, choice_of(given));
   std::vector<StepRef> named;
-  std::vector<std::pair<cli::JobRef, uint32_t>> steps;
+  std::vector<std::pair<StepRef, uint32_t>> steps;
   for (const std::string& word : given.words) {
     const auto refs = parse_steps(word);
     if (!refs.ok()) return absl::InvalidArgumentError("Invalid job id " + word);
     for (const StepRef& ref : *refs) {
       uint32_t number = 0;
+      if (ref.step.find('+') != std::string::npos)
+        return absl::InvalidArgumentError(word + " is only part of a step; specify the whole step");
       if (absl::SimpleAtoi(ref.step, &number)) {
-        steps.emplace_back(ref.job, number);
+        steps.emplace_back(ref, number).first.all_tasks = true;  // not narrowed to the own task
         control.signal_to = SignalTo::kAll;  // of the step
         continue;
       }
@@ -215,30 +245,31 @@ absl::StatusOr<int> cancel(const Given& given) {
     return absl::InvalidArgumentError("No job identification provided");
 
   ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
-  std::vector<cli::JobRef> jobs;
-  for (const StepRef& ref : named) {
-    ASSIGN_OR_RETURN(jobs.emplace_back(), narrow_to_own_task(*session, ref, IdUse::kCancel));
-  }
+  ASSIGN_OR_RETURN(NamedJobs found, resolve_refs(*session, named, IdUse::kCancel));
   const bool signals = is_signal(control);
+  const bool signals_steps = signals && control.signal_to != SignalTo::kScript;
   Canceller canceller(*session, given, std::move(control));
   Targets targets;
-  std::vector<std::string> missing;
+  ASSIGN_OR_RETURN(const int code_of_parts, take_parts(*session, signals_steps, &found, &targets));
+  std::vector<std::string>& missing = found.missing;
   if (given.words.empty()) RETURN_IF_ERROR(list_jobs(*session, choice, nullptr, signals, &targets));
-  ASSIGN_OR_RETURN(const auto found, cli::resolve(*session, jobs, &missing));
-  for (const cli::Resolved& job : found) {
+  for (const cli::Resolved& job : found.jobs) {
     if (chooses(given) || (job.array && signals))
       RETURN_IF_ERROR(list_jobs(*session, choice, &job, signals, &targets));
     else
       targets.push_back({words_of(job.text), job.id, job.array, job.state});
   }
   for (const auto& [ref, number] : steps) {
-    ASSIGN_OR_RETURN(const auto of, cli::resolve(*session, {ref}, &missing));
-    for (const cli::Resolved& job : of) RETURN_IF_ERROR(list_step(*session, job, number, &targets));
+    ASSIGN_OR_RETURN(NamedJobs of, resolve_refs(*session, {ref}, IdUse::kCancel));
+    missing.insert(missing.end(), of.missing.begin(), of.missing.end());
+    for (const NamedPart& part : of.parts) of.jobs.push_back(part.whole());  // it is one step
+    for (const cli::Resolved& job : of.jobs)
+      RETURN_IF_ERROR(list_step(*session, job, number, &targets));
   }
   for (const std::string& job : missing) canceller.unknown(words_of(job));
   if (targets.empty() && given.has("verbose") && chooses(given))
     complain("No active jobs match ALL job filters");
-  return canceller.run(targets);
+  return std::max(code_of_parts, canceller.run(targets));
 }
 
 int run(const Given& given) {

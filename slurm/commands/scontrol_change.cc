@@ -109,20 +109,22 @@ int with_cluster(const std::string& call, const std::function<absl::StatusOr<int
 absl::StatusOr<int> each_job(Session& session, const Words& lists,
                              const std::function<int(const cli::Resolved& job)>& each,
                              bool whole_arrays = false) {
-  std::vector<cli::JobRef> refs;
+  std::vector<StepRef> refs;
   int code = 0;
   for (const std::string& list : lists) {
     const auto parsed = parse_steps(list);
     if (!parsed.ok()) code = complain("Invalid job id specified for job " + list);
     for (StepRef& one : parsed.value_or(std::vector<StepRef>())) {
       one.all_tasks = one.all_tasks || whole_arrays;
-      ASSIGN_OR_RETURN(refs.emplace_back(), narrow_to_own_task(session, one, IdUse::kControl));
+      refs.push_back(one);
     }
   }
-  Words missing;
-  ASSIGN_OR_RETURN(const auto jobs, cli::resolve(session, refs, &missing));
-  for (const std::string& job : missing) code = complain("Invalid job id specified for job " + job);
-  for (const cli::Resolved& job : jobs) code = std::max(code, each(job));
+  ASSIGN_OR_RETURN(const NamedJobs named, resolve_refs(session, refs, IdUse::kControl));
+  for (const std::string& job : named.missing)
+    code = complain("Invalid job id specified for job " + job);
+  for (const cli::Resolved& job : named.jobs) code = std::max(code, each(job));
+  for (const NamedPart& part : named.parts)  // the first one stands for its job
+    code = std::max(code, part.number == 0 ? each(part.whole()) : refuse_for_part(part));
   return code;
 }
 
@@ -285,7 +287,10 @@ int update_steps(const std::string& ids, const Settings& settings) {
   }
   const StepRef& ref = refs->front();
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
-    ASSIGN_OR_RETURN(const cli::JobRef named, narrow_to_own_task(session, ref, IdUse::kControl));
+    ASSIGN_OR_RETURN(cli::JobRef named, narrow_to_own_task(session, ref, IdUse::kControl));
+    ASSIGN_OR_RETURN(const auto part, find_part(session, ref));
+    if (part && ref.step.empty()) return refuse_for_part(*part);
+    if (part) named.id = part->job.id;
     ASSIGN_OR_RETURN(const cli::Resolved job, cli::resolve_one(session, named));
     JobFilter filter;
     filter.states = cli::kAliveStates;

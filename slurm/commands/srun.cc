@@ -3,6 +3,7 @@
 #include <spawn.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -14,12 +15,16 @@
 #include "libxce/base/argv.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/implicit_fields.h"
+#include "libxce/fit/parts.h"
+#include "libxce/hetjob/variables.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
 #include "libxce/submit/slurm/environment.h"
 #include "libxce/text/words.h"
 #include "slurm/commands.h"
+#include "slurm/display/show.h"
 #include "slurm/submit/broadcast.h"
+#include "slurm/submit/heterogeneous_steps.h"
 #include "slurm/submit/steps.h"
 #include "slurm/submit/submitting.h"
 
@@ -129,14 +134,15 @@ void allow_older_controllers(xcecli_ctx_t ctx, const Given& given, const Job& jo
 }
 
 // Runs the tasks in the job. Returns the exit code.
-int run_in(cli::Session& session, const Job& job, const Given& given, const Surroundings& around,
-           cli::TaskRun tasks) {
+int run_in(cli::Session& session, const Job& job, const std::vector<SrunPart>& parts) {
+  const Given& given = parts.front().given;  // has the options of the whole step
   const auto refuse = [&job](const absl::Status& status) {
     return complain(
         absl::StrCat("Unable to create step for job ", job.id, ": ", status.message()));
   };
-  if (tasks.verbose) print_allocation(job);
-  const auto warnings = place_in(job, given, around, &tasks);
+  if (given.has("verbose")) print_allocation(job);
+  cli::TaskRun tasks;
+  const auto warnings = place_parts(job, parts, &tasks);
   if (!warnings.ok()) return refuse(warnings.status());
   for (const std::string& warning : *warnings) cli::complain("Warning: " + warning);
   tasks.notice = [](const std::string& text) { cli::complain(text); };
@@ -156,9 +162,26 @@ int run_in(cli::Session& session, const Job& job, const Given& given, const Surr
   return code.ok() ? *code : refuse(code.status());
 }
 
-int run_inside(const Given& given, Surroundings around, cli::TaskRun tasks) {
-  const std::string job = given.text("jobid");
-  const auto ref = cli::parse_job_ref(job);
+absl::Status add_cluster_to_parts(std::vector<SrunPart>* parts) {
+  for (SrunPart& part : *parts) RETURN_IF_ERROR(add_cluster(part.given, &part.around));
+  return absl::OkStatus();
+}
+
+// The ID of a part of a heterogeneous job stands for the job, and makes that part the default.
+absl::StatusOr<Job> read_job_or_whole(cli::Session& session, JobId id,
+                                      std::vector<SrunPart>* parts) {
+  absl::StatusOr<Job> job = cli::read_job(session, id);
+  if (!absl::IsNotFound(job.status())) return job;
+  ASSIGN_OR_RETURN(const auto named, find_part(session, {cli::JobRef{id, std::nullopt}}));
+  if (!named) return job;
+  if (parts->size() == 1 && !parts->front().given.has("het-group"))
+    parts->front().group = named->number;
+  return named->job;
+}
+
+int run_inside(std::vector<SrunPart> parts) {
+  const std::string job = parts.front().given.text("jobid");
+  const auto ref = cli::parse_job_ref(job.substr(0, job.find('+')));  // see group_of_job_id()
   if (!ref.ok()) return complain("Invalid job id " + job), kUsage;
   const auto session = connect(kPatientMs);
   if (!session.ok()) return complain(std::string(session.status().message()));
@@ -168,12 +191,12 @@ int run_inside(const Given& given, Surroundings around, cli::TaskRun tasks) {
     if (!found.ok()) return complain(std::string(found.status().message()));
     id = found->id;
   }
-  const auto found = cli::read_job(**session, id);
-  const absl::Status status = found.ok() ? add_cluster(given, &around) : found.status();
+  const auto found = read_job_or_whole(**session, id, &parts);
+  const absl::Status status = found.ok() ? add_cluster_to_parts(&parts) : found.status();
   if (!status.ok())
     return complain(absl::StrCat("Unable to confirm allocation for job ", id, ": ",
                                  std::string(status.message())));
-  return run_in(**session, *found, given, around, std::move(tasks));
+  return run_in(**session, *found, parts);
 }
 
 // Variables that set an option besides those in the table. The options of `typed` override them.
@@ -194,16 +217,8 @@ Given with_older_variables(const Given& typed) {
   return given;
 }
 
-// "srun a : b". A colon at the end is an argument.
-bool is_heterogeneous(const std::vector<std::string>& words) {
-  const auto colon = std::find(words.begin(), words.end(), ":");
-  return colon != words.end() && (colon == words.begin() || colon + 1 != words.end());
-}
-
-int run(const Given& typed) {
-  if (typed.text("mpi") == "list")
-    return cli::print("MPI plugin types are...\n\tnone\n\tpmi2\n\tpmix\n"), 0;
-  if (is_heterogeneous(typed.words)) return complain(kNoHeterogeneousJobs), kUsage;
+// Fills in all but the group. Returns 0, or the exit code after an error.
+int read_srun_part(const Given& typed, SrunPart* part) {
   auto given = with_files(with_older_variables(typed));
   if (!given.ok()) return complain(std::string(given.status().message()));
   if (given->words.empty()) return complain("No command given to execute."), kUsage;
@@ -228,16 +243,86 @@ int run(const Given& typed) {
     body.args = *std::move(command);
     tasks->step.body = std::make_shared<const JobBody>(std::move(body));
   }
-  if (given->has("jobid") && !given->has("test-only"))
-    return run_inside(*given, around, *std::move(tasks));
-  return submit_with(*given, {tasks->step.name, "", {}, "", true}, "Unable to allocate resources",
+  *part = {part->group, *std::move(given), std::move(around), *std::move(tasks)};
+  return 0;
+}
+
+// The same for a part that has only its typed options. It gets the variables of its own group. No
+// other thread runs yet, so the environment can be exchanged.
+int read_srun_part_in_group(SrunPart* part) {
+  std::vector<std::string> env =
+      hetjob::environment_of_part(surroundings().environment, part->group);
+  std::vector<char*> entries = argv_of(&env);
+  char** const original = std::exchange(::environ, entries.data());
+  const int warns = std::exchange(::opterr, 0);  // the warnings about variables have been printed
+  auto given = parse_variables(srun());
+  ::opterr = warns;
+  if (given.ok()) given->add(part->given);
+  const int code =
+      given.ok() ? read_srun_part(*given, part) : complain_of_usage(srun(), given.status());
+  ::environ = original;
+  return code;
+}
+
+// The group that --jobid names, as "17+1" or by the ID of a part of this process's job; or "".
+std::string group_of_job_id(const std::string& id) {
+  if (const size_t plus = id.find('+'); plus != std::string::npos) return id.substr(plus + 1);
+  for (size_t group = 1; group < fit::kMaxParts; ++group) {
+    const char* const own = std::getenv(hetjob::names_for_part("SLURM_JOB_ID", group)[0].c_str());
+    if (own == nullptr) break;
+    if (id == own) return absl::StrCat(group);
+  }
+  return "";
+}
+
+// Returns 0, or the exit code after an error.
+int read_srun_parts(const Given& typed, std::vector<SrunPart>* parts) {
+  auto pieces = parse_step_parts(srun(), typed);
+  if (!pieces.ok()) return complain_of_usage(srun(), pieces.status());
+  Given& first = pieces->front();
+  const std::string group = group_of_job_id(typed.text("jobid"));
+  if (pieces->size() == 1 && !first.has("het-group")) {
+    if (group.empty() && std::getenv("SLURM_HET_SIZE") == nullptr)
+      return read_srun_part(typed, &parts->emplace_back());
+    if (!group.empty()) first.add("het-group", group);
+  }
+  std::vector<std::string> warnings;
+  auto all = parts_by_group(*pieces, &warnings);
+  if (!all.ok()) return complain_of_usage(srun(), all.status());
+  for (const std::string& warning : warnings) cli::complain("Warning: " + warning);
+  *parts = *std::move(all);
+  for (SrunPart& part : *parts)
+    if (const int code = read_srun_part_in_group(&part); code != 0) return code;
+  return 0;
+}
+
+// The options of the job that srun makes for its parts, which are named after their programs.
+Given options_of_own_job(const std::vector<SrunPart>& parts) {
+  if (parts.size() == 1) return parts.front().given;
+  std::vector<Given> all;
+  for (const SrunPart& part : parts)
+    all.emplace_back(part.given).add("job-name", part.tasks.step.name);
+  return Given::of_parts(all);
+}
+
+int run(const Given& typed) {
+  if (typed.text("mpi") == "list")
+    return cli::print("MPI plugin types are...\n\tnone\n\tpmi2\n\tpmix\n"), 0;
+  std::vector<SrunPart> parts;
+  if (const int code = read_srun_parts(typed, &parts); code != 0) return code;
+  const Given given = options_of_own_job(parts);
+  if (given.has("jobid") && !given.has("test-only")) return run_inside(std::move(parts));
+  if (given.has("het-group"))
+    return complain("--het-group works only inside a heterogeneous job"), kUsage;
+  return submit_with(given, {parts.front().tasks.step.name, "", {}, "", true},
+                     "Unable to allocate resources",
                      [&](cli::Session& session, JobSpec job) -> absl::StatusOr<int> {
-                       if (given->has("test-only")) return tell_start(session, std::move(job));
+                       if (given.has("test-only")) return tell_start(session, std::move(job));
                        ASSIGN_OR_RETURN(const auto allocation,
-                                        allocate(session, std::move(job), *given));
-                       tasks->allocation = allocation.get();
-                       RETURN_IF_ERROR(add_cluster(*given, &around));
-                       const int code = run_in(session, allocation->job(), *given, around, *tasks);
+                                        allocate(session, std::move(job), given));
+                       for (SrunPart& part : parts) part.tasks.allocation = allocation.get();
+                       RETURN_IF_ERROR(add_cluster_to_parts(&parts));
+                       const int code = run_in(session, allocation->job(), parts);
                        allocation->end(code);
                        return code;
                      });

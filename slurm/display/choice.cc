@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
@@ -60,9 +61,12 @@ bool Choice::takes(const Job& job) const {
       queues.empty() || std::any_of(queues.begin(), queues.end(), [&job](const std::string& name) {
         return is_in_queue(job, name);
       });
+  bool named = has(names, job.spec.name);
+  for (const JobPart& part : options.parts)
+    named = named || (!part.name.empty() && has(names, part.name));
   return on_hosts && licensed && has(states, state_word(job)) &&
          (has(users, job.spec.user) || has(users, absl::StrCat(job.spec.uid))) &&
-         has(names, job.spec.name) && has(accounts, job.spec.account) &&
+         named && has(accounts, job.spec.account) &&
          queued && has(qos, qos_text(job)) &&
          has(reservations, options.reservation);
 }
@@ -139,6 +143,12 @@ absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text) {
     StepRef ref;
     if (dot != word.npos) ref.step = word.substr(dot + 1);
     std::string job = word.substr(0, dot);
+    if (const size_t plus = job.find('+'); plus != job.npos) {
+      if (job.find_first_not_of("0123456789") != plus ||
+          !absl::SimpleAtoi(job.substr(plus + 1), &ref.part.emplace()))
+        return absl::InvalidArgumentError(word);
+      job.resize(plus);
+    }
     ref.all_tasks = absl::EndsWith(job, "_*");
     if (ref.all_tasks) job.resize(job.size() - 2);
     if (const size_t list = job.find("_["); list != job.npos) job.erase(list, 1);

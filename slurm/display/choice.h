@@ -40,11 +40,12 @@ absl::StatusOr<std::vector<std::string>> parse_states(std::string_view text);
 // With commas: what squeue says can be asked for.
 std::string all_states();
 
-// "17", "17_3", "17_[1-3]", with commas, and with steps: "17.0", "17_3.batch".
+// "17", "17_3", "17_[1-3]", "17+1", with commas, and with steps: "17.0", "17_3.batch".
 struct StepRef {
   cli::JobRef job;
   std::string step;  // "": the job with its steps
   bool all_tasks = false;  // "17_*"
+  std::optional<uint32_t> part = std::nullopt;  // of a heterogeneous job: the 1 of "17+1"
 };
 absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text);
 

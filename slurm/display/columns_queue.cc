@@ -62,12 +62,21 @@ std::string place_text(const JobRow& row) {
 }
 
 std::string per_host(const JobRow& row) {
-  const std::string gres = gres_text(row.job.spec.gres, "gres:");
+  const std::string gres = gres_text(largest_request(row.job).gres, "gres:");
   return gres.empty() ? "N/A" : gres;
 }
 std::string per_task(const JobRow& row) {
   const std::string gres = gres_text(row.job.spec.options->task_gres, "gres:");
   return gres.empty() ? "N/A" : gres;
+}
+
+std::string het_value(const JobRow& row, const std::string& value) {
+  return row.het_job_id == 0 ? "N/A" : value;
+}
+
+// Unlike sacct, squeue names the part of a heterogeneous job by its own ID here: "18.2".
+std::string step_id_text(const JobRow& row) {
+  return row.het_job_id == 0 ? id_text(row) : absl::StrCat(place_of(row.job).job, ".", row.step);
 }
 
 constexpr Field<JobRow> kFields[] = {
@@ -143,7 +152,7 @@ constexpr Field<JobRow> kFields[] = {
      TEXT(absl::StrCat(std::max(job.spec.options->max_nodes, nodes_of(job))))},
     {"MaxCPUs", 0, "MAX_CPUS", 0, TEXT(absl::StrCat(cpus_of(job)))},
     {"MinCpus", 'c', "MIN_CPUS", 0,
-     TEXT(absl::StrCat(std::max(job.spec.cpus, job.spec.options->min_cpus)))},
+     TEXT(absl::StrCat(std::max(largest_request(job).cpus, job.spec.options->min_cpus)))},
     {"cpus-per-task", 0, "CPUS_PER_TASK", 0, TEXT(absl::StrCat(job.spec.cpus))},
     {"MinMemory", 'm', "MIN_MEMORY", 0, TEXT(size_text(facts, least_memory_mb(job), 'M'))},
     {"MinTmpDisk", 'd', "MIN_TMP_DISK", 0, TEXT(disk_text(job.spec.options->min_tmp_mb))},
@@ -192,9 +201,9 @@ constexpr Field<JobRow> kFields[] = {
     {"BurstBufferState", 0, "BURST_BUFFER_STATE", 0, kNull},
     {"Cluster", 0, "CLUSTER", 0, TEXT(facts.cluster)},
     {"Container", 0, "CONTAINER", 0, kNull},
-    {"HetJobID", 0, "HET_JOB_ID", 0, kNone},
-    {"HetJobIDSet", 0, "HET_JOB_ID_SET", 0, kNone},
-    {"HetJobOffset", 0, "HET_JOB_OFFSET", 0, kNone},
+    {"HetJobID", 0, "HET_JOB_ID", 0, TEXT(het_value(row, absl::StrCat(row.het_job_id)))},
+    {"HetJobIDSet", 0, "HET_JOB_ID_SET", 0, TEXT(het_value(row, het_ids_text(row)))},
+    {"HetJobOffset", 0, "HET_JOB_OFFSET", 0, TEXT(het_value(row, absl::StrCat(row.het_offset)))},
     {"MCSLabel", 0, "MCSLABEL", 0, kNull},
     {"Network", 0, "NETWORK", 0, kNull},
     {"Profile", 0, "PROFILE", 0, TEXT("NotSet")},
@@ -208,7 +217,7 @@ constexpr Field<JobRow> kFields[] = {
 };
 
 constexpr Field<JobRow> kStepFields[] = {
-    {"StepID", 'i', "STEPID", 0, id_text},
+    {"StepID", 'i', "STEPID", 0, step_id_text},
     {"JobID", 0, "JOB_ID", 0, TEXT(absl::StrCat(place_of(job).job))},
     {"ArrayJobID", 0, "ARRAY_JOB_ID", 0, TEXT(absl::StrCat(place_of(job).array))},
     {"ArrayTaskID", 0, "ARRAY_TASK_ID", 0,

@@ -27,6 +27,7 @@
 #include "libxce/submit/slurm/words.h"
 #include "libxce/text/words.h"
 #include "slurm/display/attempt_rows.h"
+#include "slurm/display/part_rows.h"
 
 namespace xce::slurm {
 namespace {
@@ -140,15 +141,38 @@ std::string relative_time(tm now, tm when) {
   return std::string(text, ::strftime(text, sizeof(text), format, &when));
 }
 
+std::vector<JobRow> rows_of_parts(const std::vector<Job>& jobs, std::vector<Job> records,
+                                  const Facts& facts) {
+  std::vector<Job> all;
+  for (const Job& job : jobs) {
+    if (!fit::is_heterogeneous(job.spec)) all.push_back(job);
+    for (Job& part : shown_parts_of(job)) all.push_back(std::move(part));
+  }
+  assign_steps_to_parts(all, &records);
+  return rows_of(all, records, facts);
+}
+
+JobRow row_of_step(const Job& step, int step_part, const JobRow& job) {
+  JobRow row{step, absl::StrCat(step.spec.step->number), job.facts};
+  row.het_job_id = job.het_job_id;
+  row.het_offset = job.het_offset;
+  row.het_size = job.het_size;
+  row.step_part = step_part;
+  return row;
+}
+
 }  // namespace
 
 std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>& records,
                             const Facts& facts) {
-  // By job, its attempt, and number: a job that starts again counts its steps anew.
-  std::map<std::tuple<JobId, uint32_t, uint32_t>, Job> steps;
+  const auto is_whole = [](const Job& job) { return fit::is_heterogeneous(job.spec); };
+  if (std::any_of(jobs.begin(), jobs.end(), is_whole)) return rows_of_parts(jobs, records, facts);
+  // By job, its attempt, number and part: a restarted job numbers its steps from 0 again.
+  std::map<std::tuple<JobId, uint32_t, uint32_t, int>, Job> steps;
   for (const Job& record : records) {
     const Step& of = *record.spec.step;
-    const auto [step, first] = steps.emplace(std::tuple{of.job, of.attempt, of.number}, record);
+    const auto [step, first] =
+        steps.emplace(std::tuple{of.job, of.attempt, of.number, step_part_of(record)}, record);
     if (first || paused_s(record, facts.now_ms) > paused_s(step->second, facts.now_ms))
       step->second.attempts = only_pauses(record.attempts);  // as in batch_row()
     if (!first) add_record(record, &step->second);
@@ -165,17 +189,18 @@ std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>
       rows.push_back(std::move(row));
     };
     rows.push_back({job, "", &facts});
-    const bool has_script = job.start_ms != 0 && job.spec.options->launch != Launch::kHold;
+    const bool has_script = job.start_ms != 0 && job.spec.options->launch != Launch::kHold &&
+                            rows[own].het_offset == 0;
     if (has_script) add_part(batch_row(job, facts));
     Rare<Usage> of_steps;
     // A requeued job keeps the number of its previous attempt until it starts again.
     const bool started = job.start_ms != 0 && !is_waiting(job.state);
-    for (auto at = started ? steps.lower_bound({job.id, 0, 0}) : steps.end();
+    for (auto at = started ? steps.lower_bound({job.id, 0, 0, -1}) : steps.end();
          at != steps.end() && at->second.spec.step->job == job.id; ++at) {
       Job& step = at->second;
       if (!is_step_of(step, job)) continue;
       restore_first_failure(job, &step);
-      add_part({step, absl::StrCat(step.spec.step->number), &facts});
+      add_part(row_of_step(step, std::get<3>(at->first), rows[own]));
       derive_exit_code(step, &rows[own]);
       add_usage(step.usage, &of_steps);
     }
@@ -247,11 +272,19 @@ Place place_of(const Job& job) {
 
 std::string id_text(const JobRow& row) {
   const Place place = place_of(row.job);
-  const std::string end = row.step.empty() ? "" : "." + row.step;
+  std::string end = row.step.empty() ? "" : "." + row.step;
+  if (row.step_part >= 0) absl::StrAppend(&end, "+", row.step_part);
+  if (row.het_job_id != 0) return absl::StrCat(row.het_job_id, "+", row.het_offset, end);
   if (place.array == 0) return absl::StrCat(place.job, end);
   if (row.job.tasks > 1 && row.step.empty())
     return absl::StrCat(place.array, "_[", indices_text(row), "]");
   return absl::StrCat(place.array, "_", place.index, end);
+}
+
+std::string het_ids_text(const JobRow& row) {
+  if (row.het_job_id == 0) return "";
+  if (row.het_size == 1) return absl::StrCat(row.het_job_id);
+  return absl::StrCat(row.het_job_id, "-", row.het_job_id + row.het_size - 1);
 }
 
 uint32_t nodes_of(const Job& job) {
@@ -260,6 +293,9 @@ uint32_t nodes_of(const Job& job) {
 }
 
 uint32_t tasks_of(const Job& job) {
+  uint32_t of_parts = 0;
+  for (const JobPart& part : job.spec.options->parts) of_parts += std::max(part.tasks, part.nodes);
+  if (of_parts != 0) return of_parts;
   return job.spec.options->tasks != 0 ? job.spec.options->tasks : nodes_of(job);
 }
 
@@ -337,9 +373,14 @@ int64_t expected_end_ms(const Job& job) {
   return start + (int64_t{limit_s(job)} + finished_pauses_s(job)) * 1000;
 }
 
+JobSpec largest_request(const Job& job) {
+  return fit::has_parts(job.spec) ? fit::with_largest_part(job.spec) : job.spec;
+}
+
 uint64_t least_memory_mb(const Job& job) {
   const uint32_t of_cpu = job.spec.options->memory_per_cpu_mb;
-  return of_cpu != 0 ? of_cpu : job.spec.memory_mb;
+  const uint64_t of_parts = fit::has_parts(job.spec) ? largest_request(job).memory_mb : 0;
+  return of_parts != 0 ? of_parts : of_cpu != 0 ? of_cpu : job.spec.memory_mb;
 }
 
 uint32_t restarts_of(const Job& job) {

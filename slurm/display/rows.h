@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "libxce/fit/parts.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 #include "libxce/submit/slurm/words.h"
@@ -41,12 +42,13 @@ struct JobRow {
   int worst_step = 0, worst_signal = 0;  // of a job: the exit code and signal of its worst step
   uint32_t gpus = 0;                     // of a script with a GpuUsage: those of its whole job
   // Of a part of a heterogeneous job, which `job` then describes alone. 0: it is no such part.
-  JobId het_job_id = 0;
-  uint32_t het_offset = 0, het_size = 0;
+  JobId het_job_id = fit::is_view_of_part(job) ? fit::whole_job_id(job) : 0;
+  uint32_t het_offset = job.spec.options->part_number, het_size = job.spec.options->part_count;
+  int step_part = -1;  // the 1 of 17.0+1; -1: the step has no parts, or its job has them
 };
 
 // The steps of these jobs, in their order, each job before its own. records: jobs that are steps,
-// one a host.
+// one a host. A heterogeneous job has rows for each of its parts.
 std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>& records,
                             const Facts& facts);
 
@@ -55,8 +57,10 @@ void join_arrays(std::vector<Job>* jobs);
 
 // ---- values -------------------------------------------------------------------------------------
 
-// "17", "17_3", "17_[3-9%2]", "17_3.batch".
+// "17", "17_3", "17_[3-9%2]", "17_3.batch", "17+1.0".
 std::string id_text(const JobRow& row);
+// "17-19", the IDs of all parts; "": the job is not heterogeneous.
+std::string het_ids_text(const JobRow& row);
 // "3-9%2", "3"; "": no array.
 std::string indices_text(const JobRow& row);
 // As reason_word, in the words that squeue has for some.
@@ -76,6 +80,8 @@ int64_t ran_before_suspension_s(const Job& job);
 uint32_t limit_s(const Job& job);         // of its time; 0: none
 int64_t expected_end_ms(const Job& job);  // 0: not known
 
+// The job's request. With parts, the most that any of them asks for on one host.
+JobSpec largest_request(const Job& job);
 uint64_t least_memory_mb(const Job& job);  // a processor or a host, as it was asked for
 uint32_t restarts_of(const Job& job);
 int64_t priority_of(const Job& job);          // 0: it is held; nothing else has 0

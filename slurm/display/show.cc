@@ -11,13 +11,16 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/packed_step.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/older_scheduler.h"
 #include "slurm/display/own_task.h"
+#include "slurm/display/part_rows.h"
 
 namespace xce::slurm {
 namespace {
@@ -64,7 +67,90 @@ absl::Status add_finished_hosts(cli::Session& session, std::vector<Job>* records
   return absl::OkStatus();
 }
 
+// Whether the reference is to the row's job, whatever it says of steps.
+bool names_job_of(const JobRow& row, const StepRef& ref) {
+  if (ref.part) return ref.job.id == row.het_job_id && *ref.part == row.het_offset;
+  const Place place = place_of(row.job);
+  return ref.job.id == place.job || ref.job.id == place.array || ref.job.id == row.het_job_id;
+}
+
+// The cluster selects a heterogeneous job if any of its parts matches.
+void each_selected_part(const Job& job, const JobFilter& filter, const std::vector<StepRef>& refs,
+                        const std::function<void(const Job&)>& each) {
+  JobFilter own;
+  own.name = filter.name;
+  own.queue = filter.queue;
+  own.host = filter.host;
+  for (Job& part : shown_parts_of(job)) {
+    const JobRow row{std::move(part), "", nullptr};
+    const auto names_it = [&row](const StepRef& ref) { return names_job_of(row, ref); };
+    if (matches(row.job, own) && (refs.empty() || std::any_of(refs.begin(), refs.end(), names_it)))
+      each(row.job);
+  }
+}
+
 }  // namespace
+
+std::string NamedPart::text() const { return absl::StrCat(job.id, "+", number); }
+
+cli::Resolved NamedPart::whole() const { return {absl::StrCat(job.id), job.id, false, job.state}; }
+
+absl::StatusOr<std::optional<NamedPart>> find_part(cli::Session& session, const StepRef& ref) {
+  const JobId id = ref.job.id;
+  JobFilter filter;  // only the nearest job before an ID can have reserved it
+  filter.steps = Steps::kNone;
+  filter.descending = true;
+  filter.limit = 1;
+  if (ref.part) filter.ids = {id};
+  for (JobId back = 1; !ref.part && back < std::min<JobId>(id, fit::kMaxParts); ++back)
+    filter.ids.push_back(id - back);
+  std::optional<NamedPart> found;
+  if (ref.job.indices || filter.ids.empty()) return found;
+  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
+    const JobId number = id - job.id + ref.part.value_or(0);
+    if (fit::is_heterogeneous(job.spec) && number < job.spec.options->parts.size())
+      found = NamedPart{job, static_cast<uint32_t>(number)};
+    return false;
+  }));
+  return found;
+}
+
+absl::StatusOr<NamedJobs> resolve_refs(cli::Session& session, const std::vector<StepRef>& refs,
+                                       IdUse use) {
+  std::vector<cli::JobRef> jobs;
+  std::vector<StepRef> parts;
+  for (const StepRef& ref : refs) {
+    if (ref.part) {
+      parts.push_back(ref);
+      continue;
+    }
+    ASSIGN_OR_RETURN(jobs.emplace_back(), narrow_to_own_task(session, ref, use));
+  }
+  NamedJobs named;
+  std::vector<std::string> unknown;
+  ASSIGN_OR_RETURN(named.jobs, cli::resolve(session, jobs, &unknown));
+  for (const std::string& text : unknown) {
+    if (StepRef ref; absl::SimpleAtoi(text, &ref.job.id))
+      parts.push_back(std::move(ref));
+    else
+      named.missing.push_back(text);
+  }
+  for (const StepRef& ref : parts) {
+    ASSIGN_OR_RETURN(std::optional<NamedPart> part, find_part(session, ref));
+    if (part)
+      named.parts.push_back(*std::move(part));
+    else
+      named.missing.push_back(
+          absl::StrCat(ref.job.id, ref.part ? absl::StrCat("+", *ref.part) : ""));
+  }
+  return named;
+}
+
+int refuse_for_part(const NamedPart& part) {
+  return complain(absl::StrCat(
+      "job ", part.text(), ": Operation not permitted on individual component of heterogeneous job",
+      "; all parts start, stop and change together, so specify job ", part.job.id));
+}
 
 absl::StatusOr<Facts> read_facts(cli::Session& session) {
   Facts facts;
@@ -90,22 +176,21 @@ absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
   base.steps = Steps::kNone;
   const auto ask = [&](const JobFilter& one) {
     const auto take = [&](const Job& job) {
-      if (job.spec.step == nullptr) each(job);
+      if (fit::is_heterogeneous(job.spec))
+        each_selected_part(job, filter, refs, each);
+      else if (job.spec.step == nullptr)
+        each(job);
       return true;
     };
     return history ? session.ended_jobs(one, take) : session.all_jobs(one, take);
   };
   if (refs.empty()) return ask(base);
 
-  std::vector<cli::JobRef> jobs;
-  for (const StepRef& ref : refs) {
-    ASSIGN_OR_RETURN(jobs.emplace_back(), narrow_to_own_task(session, ref, IdUse::kShow));
-  }
-  std::vector<std::string> unknown;
-  ASSIGN_OR_RETURN(const std::vector<cli::Resolved> found, cli::resolve(session, jobs, &unknown));
-  if (missing != nullptr) *missing = unknown.size();
+  ASSIGN_OR_RETURN(const NamedJobs found, resolve_refs(session, refs, IdUse::kShow));
+  if (missing != nullptr) *missing = found.missing.size();
   std::vector<JobId> ids;
-  for (const cli::Resolved& one : found) {
+  for (const NamedPart& part : found.parts) ids.push_back(part.job.id);
+  for (const cli::Resolved& one : found.jobs) {
     if (!one.array) {
       ids.push_back(one.id);
       continue;
@@ -126,7 +211,9 @@ absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::ve
   std::vector<Job> records;
   std::vector<JobId> ids;
   for (const Job& job : jobs)
-    if (job.start_ms != 0 && (ids.empty() || ids.back() != job.id)) ids.push_back(job.id);
+    if (job.start_ms != 0) ids.push_back(fit::whole_job_id(job));
+  std::sort(ids.begin(), ids.end());
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
   RETURN_IF_ERROR(for_ids(ids, [&](std::vector<JobId> some) {
     JobFilter filter;
     filter.steps = Steps::kOnly;
@@ -138,14 +225,15 @@ absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::ve
     });
   }));
   if (!ended) RETURN_IF_ERROR(add_finished_hosts(session, &records));
+  assign_steps_to_parts(jobs, &records);
   return records;
 }
 
 bool is_meant(const JobRow& row, const std::vector<StepRef>& refs) {
-  const Place place = place_of(row.job);
+  const std::string with_part = absl::StrCat(row.step, "+", row.step_part);
   return refs.empty() || std::any_of(refs.begin(), refs.end(), [&](const StepRef& ref) {
-           return (ref.job.id == place.job || ref.job.id == place.array) &&
-                  (ref.step.empty() || ref.step == row.step);
+           return names_job_of(row, ref) &&
+                  (ref.step.empty() || ref.step == row.step || ref.step == with_part);
          });
 }
 

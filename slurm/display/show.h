@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "libxce/json/json.h"
 #include "slurm/command.h"
 #include "slurm/display/choice.h"
+#include "slurm/display/own_task.h"
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {
@@ -22,9 +24,32 @@ absl::StatusOr<Facts> read_facts(cli::Session& session);
 // Adds what the billing of jobs needs.
 absl::Status read_billing_weights(cli::Session& session, Facts* facts);
 
-// Calls `each` for the jobs that the filter selects: for those of `refs`, if there are any. Steps
-// are no jobs. history: those that have ended, however long ago; else those that the controllers
-// hold in memory. missing: is set to how many references are of no job; may be null.
+// One part of a heterogeneous job.
+struct NamedPart {
+  Job job;  // the whole one
+  uint32_t number = 0;
+
+  std::string text() const;     // "17+1"
+  cli::Resolved whole() const;  // for a control
+};
+// The part that "17+1" names, or that has the ID 18. Nothing for any other job, and for 17 itself.
+absl::StatusOr<std::optional<NamedPart>> find_part(cli::Session& session, const StepRef& ref);
+
+// What cli::resolve() finds, and the parts among the rest.
+struct NamedJobs {
+  std::vector<cli::Resolved> jobs;
+  std::vector<NamedPart> parts;
+  std::vector<std::string> missing;
+};
+absl::StatusOr<NamedJobs> resolve_refs(cli::Session& session, const std::vector<StepRef>& refs,
+                                       IdUse use);
+// Says that a change cannot apply to this part alone. Returns the exit code.
+int refuse_for_part(const NamedPart& part);
+
+// Calls `each` for the jobs that the filter selects: for those of `refs`, if there are any. It gets
+// each part of a heterogeneous job as a job of its own (part_rows.h). Steps are no jobs. history:
+// those that have ended, however long ago; else those that the controllers hold in memory. missing:
+// is set to how many references are of no job; may be null.
 absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
                        const std::vector<StepRef>& refs, bool history,
                        const std::function<void(const Job&)>& each, size_t* missing = nullptr);

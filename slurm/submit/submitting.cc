@@ -32,6 +32,7 @@
 #include "libxce/codes/racks.h"
 #include "libxce/codes/service.h"
 #include "libxce/client/why_json.h"
+#include "libxce/fit/parts.h"
 #include "libxce/json/json.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/job_queues.h"
@@ -105,7 +106,12 @@ absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awa
                                           return client::job(ctx, one.job.id, out);
                                         });
       if (!page.ok() && !absl::IsNotFound(page.status())) return page.status();
-      if (page.ok() && !page->jobs.empty()) ids = {one.job.id};
+      if (page.ok() && !page->jobs.empty()) {
+        ids = {one.job.id};
+      } else {
+        ASSIGN_OR_RETURN(const auto part, find_part(session, {one.job}));
+        if (part) ids = {part->job.id};
+      }
     }
     all = all && !ids.empty();
     if (one.kind == DependencyKind::kAfterCorr && !one.job.indices && !ids.empty())
@@ -155,6 +161,7 @@ bool needs_newer_cluster(const absl::Status& status) {
 
 // Slurm's message for a job that its queue can never run, which names what the queue lacks.
 std::string shortage_words(cli::Session& session, const JobSpec& job, const std::string& usual) {
+  if (fit::has_parts(job)) return usual;
   const auto queues = session.read<std::vector<Queue>>("cannot list queues", client::queues);
   const auto hosts = cli::read_possible_hosts(session);
   if (!queues.ok() || !hosts.ok()) return usual;
@@ -187,7 +194,7 @@ bool is_about_racks(const absl::Status& status) {
 // says more. `session` is null unless the cluster has refused the job.
 int say_refused(const std::string& call, const JobSpec& job, const absl::Status& status, Why why,
                 cli::Session* session = nullptr) {
-  if (why == Why::kBadQueue)
+  if (why == Why::kBadQueue && fit::queues_of_parts(job).empty())
     complain("invalid partition specified: " + job.queue);
   else if (why != Why::kNone || absl::IsPermissionDenied(status) || is_about_racks(status))
     complain(std::string(status.message()));
@@ -270,7 +277,7 @@ Surroundings surroundings() {
 }
 
 absl::Status add_cluster(const Given& given, Surroundings* around) {
-  if (!needs_hosts(given)) return absl::OkStatus();
+  if (!needs_hosts(given) && !given.has(kNextPart)) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto session, connect(kPatientMs));
   ASSIGN_OR_RETURN(around->hosts, cli::read_possible_hosts(*session));
   ASSIGN_OR_RETURN(around->queues,
@@ -414,6 +421,7 @@ absl::StatusOr<std::unique_ptr<cli::Allocation>> allocate(
     set_timer(give_up_ms + kStartMs);
   }
   JobId id = 0;  // once it has had to wait
+  const bool has_parts = fit::is_heterogeneous(job);  // in Slurm, such a job always has to
   auto allocation = cli::Allocation::get(session, std::move(job), [&](const Job& waiting) {
     // Without a reason the scheduler has not looked at it yet.
     if (waiting.why == Why::kNone || std::exchange(id, waiting.id) != 0) return;
@@ -430,6 +438,7 @@ absl::StatusOr<std::unique_ptr<cli::Allocation>> allocate(
     }
     if (id != 0) cli::complain(absl::StrCat("Job allocation ", id, " has been revoked."));
   }
+  if (allocation.ok() && has_parts) id = (*allocation)->job().id;
   if (allocation.ok() && id != 0 && !quiet)
     cli::complain(absl::StrCat("job ", id, " has been allocated resources"));
   return allocation;

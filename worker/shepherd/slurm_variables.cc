@@ -4,8 +4,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <string_view>
 #include <utility>
 
+#include "libxce/fit/parts.h"
+#include "libxce/hetjob/variables.h"
 #include "libxce/layout/task_counts.h"
 #include "libxce/model/gpu_fractions.h"
 #include "libxce/model/host_names.h"
@@ -136,10 +139,71 @@ void replace_variables(const Variables& all, std::vector<std::string>* env) {
   }
 }
 
+// What only the allocation says about each part. `env` has what was requested for them.
+Variables of_parts(const std::vector<Job>& parts, const std::vector<std::string>& env) {
+  Variables all = {{"SLURM_HET_SIZE", std::to_string(parts.size())},
+                   {"SLURM_PACK_SIZE", std::to_string(parts.size())}};
+  for (size_t number = 0; number < parts.size(); ++number) {
+    const Job& part = parts[number];
+    const std::string id = std::to_string(part.id), list = fold(part.allocs.hosts()),
+                      count = std::to_string(part.allocs.size());
+    const std::string& qos = part.spec.options->qos;
+    Variables own = of_job(part, hetjob::environment_of_part(env, number));
+    own.insert(own.end(), {{"SLURM_JOB_ID", id},
+                           {"SLURM_JOBID", id},
+                           {"SLURM_JOB_NODELIST", list},
+                           {"SLURM_NODELIST", list},
+                           {"SLURM_JOB_NUM_NODES", count},
+                           {"SLURM_NNODES", count},
+                           {"SLURM_JOB_PARTITION", part.spec.queue},
+                           {"SLURM_JOB_ACCOUNT", part.spec.account},
+                           {"SLURM_JOB_QOS", qos.empty() ? "normal" : qos}});
+    for (const auto& [name, value] : own) {
+      if (value.empty() || name == "SLURM_RESTART_COUNT") continue;
+      for (std::string& of_part : hetjob::names_for_part(name, number))
+        all.emplace_back(std::move(of_part), value);
+    }
+  }
+  return all;
+}
+
+void tell_of_heterogeneous_job(const ShepherdSpec& spec, std::vector<std::string>* env) {
+  const std::vector<Job> parts = fit::views_of_parts(spec.job);
+  const Variables all = of_parts(parts, *env);
+  const auto is_here = [&spec](const Job& part) {
+    return std::any_of(part.allocs.begin(), part.allocs.end(),
+                       [&spec](const Alloc& alloc) { return alloc.host == spec.host; });
+  };
+  const auto own = std::find_if(parts.begin(), parts.end(), is_here);
+  ShepherdSpec here = spec;
+  here.job = own == parts.end() ? parts.front() : *own;
+  here.job.spec.cpus = spec.job.spec.cpus;  // those on this host
+  tell_slurm(here, env);
+  replace_variables(all, env);
+}
+
+// Takes out the values that srun has asked for: see hetjob::kOverridePrefix.
+Variables take_overrides(std::vector<std::string>* env) {
+  const std::string prefix = std::string(hetjob::kOverridePrefix) + "SLURM_";
+  constexpr size_t kNameAt = std::string_view(hetjob::kOverridePrefix).size();
+  Variables overrides;
+  for (std::string& entry : std::exchange(*env, {})) {
+    const size_t equals = entry.find('=');
+    if (entry.compare(0, prefix.size(), prefix) == 0 && equals != std::string::npos)
+      overrides.emplace_back(entry.substr(kNameAt, equals - kNameAt), entry.substr(equals + 1));
+    else
+      env->push_back(std::move(entry));
+  }
+  return overrides;
+}
+
 }  // namespace
 
 void tell_slurm(const ShepherdSpec& spec, std::vector<std::string>* env) {
+  if (fit::is_heterogeneous(spec.job.spec)) return tell_of_heterogeneous_job(spec, env);
   Variables all = of_process(spec);
+  if (spec.job.spec.step != nullptr)
+    for (auto& variable : take_overrides(env)) all.push_back(std::move(variable));
   if (spec.job.spec.step == nullptr)
     for (auto& variable : of_job(spec.job, *env)) all.push_back(std::move(variable));
   const auto per_host =

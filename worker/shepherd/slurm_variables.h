@@ -12,7 +12,8 @@
 namespace xce::worker {
 
 // Sets these variables in `env`, where those of the job may stand from within which this one was
-// submitted. A step keeps what only its job knows.
+// submitted. A step keeps what only its job knows. In a heterogeneous job they describe the part on
+// this host, and each part also has variables of its own.
 void tell_slurm(const ShepherdSpec& spec, std::vector<std::string>* env);
 
 // Sets SLURM_JOB_START_TIME and SLURM_JOB_END_TIME of a job that starts at the Unix time `start_s`.

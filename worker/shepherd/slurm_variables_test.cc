@@ -77,5 +77,29 @@ TEST(SlurmVariables, AStepIsItsJobsAndKeepsWhatThatOneTold) {
                             "SLURM_TASKS_PER_NODE=3(x2)"}));
 }
 
+TEST(SlurmVariables, AHeterogeneousJobDescribesItsFirstPartAndThenEach) {
+  ShepherdSpec spec = spec_on("n1");
+  spec.job.allocs.push_back({"n3", 2, 0, {}, 1});
+  JobOptions options;
+  options.heterogeneous = true;
+  options.parts = {{1, 2, 0, {}, "", 3}, {2, 2, 0, {}, "", 4}};
+  options.parts[1].queue = "gpu";
+  spec.job.spec.options = options;
+  EXPECT_THAT(told(spec),
+              IsSupersetOf({"SLURM_JOB_ID=17", "SLURM_JOB_NODELIST=n1", "SLURM_HET_SIZE=2",
+                            "SLURM_JOB_ID_HET_GROUP_1=18", "SLURM_JOB_NODELIST_HET_GROUP_1=n[2-3]",
+                            "SLURM_TASKS_PER_NODE_HET_GROUP_1=3,1",
+                            "SLURM_JOB_PARTITION_PACK_GROUP_1=gpu"}));
+}
+
+TEST(SlurmVariables, AStepInSomePartsSeesOnlyTheirHosts) {
+  ShepherdSpec spec = spec_on("n2");
+  spec.job.spec.step = std::make_shared<const Step>(Step{17, {"n1", "n2"}});
+  const auto env = told(spec, {"XCE_SET_SLURM_JOB_NODELIST=n2"});
+  EXPECT_THAT(env, Contains("SLURM_JOB_NODELIST=n2"));
+  EXPECT_THAT(env, Not(Contains("SLURM_JOB_NODELIST=n[1-2]")));
+  EXPECT_THAT(env, Not(Contains(StartsWith("XCE_SET_"))));
+}
+
 }  // namespace
 }  // namespace xce::worker
