@@ -24,6 +24,13 @@ class ClientTest(ClusterTest):
         wait_until("it is in the history", lambda: self.client.jobs(history=True, name="three"))
         self.assertEqual(self.client.output(job_id), "out\n")
 
+    def test_a_job_with_parts_shows_its_largest_host(self):
+        self.addCleanup(self.cluster.end_jobs)
+        parts = [{"memory_mb": 30}, {"nodes": 2, "ntasks": 3, "cpus": 2, "memory_per_cpu_mb": 5}]
+        job = self.client.job(self.client.submit(["true"], parts=parts, hold=True))
+        self.assertEqual((job.cpus, job.memory_mb), (4, 30))
+        self.assertEqual([part["nodes"] for part in job.parts], [1, 2])
+
     def test_says_why_a_job_waits(self):
         self.addCleanup(self.cluster.end_jobs)
         held = self.client.why(self.client.submit(["true"], hold=True))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import datetime
+import math
 from collections.abc import Mapping
 from typing import Any, Literal
 
@@ -40,7 +41,7 @@ class JobInfo:
     array_index: int | None
     tasks: int  # in lists, waiting array tasks with consecutive IDs share one entry
     attempt: int
-    cpus: int
+    cpus: int  # with parts, this and memory_mb are the most that a host of any part has
     memory_mb: int
     hosts: tuple[str, ...]
     submit_time: datetime.datetime | None
@@ -58,6 +59,11 @@ class JobInfo:
         return dict(self.fields.get("reason_arguments") or {})
 
     @property
+    def parts(self) -> list[dict[str, Any]]:
+        """The job's groups of hosts with different resources. Most jobs have none."""
+        return [dict(part) for part in self.fields.get("parts") or ()]
+
+    @property
     def ended(self) -> bool:
         return self.state in ENDED
 
@@ -70,6 +76,7 @@ class JobInfo:
 
 def job_info(row: Mapping[str, Any]) -> JobInfo:
     """Converts a JSON object. Only `id` and `state` are required."""
+    sizes = [_largest_host(part) for part in row.get("parts") or ()]
     return JobInfo(
         id=row["id"],
         name=row.get("name", ""),
@@ -84,14 +91,21 @@ def job_info(row: Mapping[str, Any]) -> JobInfo:
         array_index=row.get("array_index"),
         tasks=row.get("tasks") or 1,
         attempt=row.get("attempt", 0),
-        cpus=row.get("cpus", 0),
-        memory_mb=row.get("memory_mb", 0),
+        cpus=max((cpus for cpus, _ in sizes), default=row.get("cpus", 0)),
+        memory_mb=max((memory for _, memory in sizes), default=row.get("memory_mb", 0)),
         hosts=tuple(row.get("hosts") or ()),
         submit_time=parse_time(row.get("submit_time")),
         start_time=parse_time(row.get("start_time")),
         end_time=parse_time(row.get("end_time")),
         fields=row,
     )
+
+
+def _largest_host(part: Mapping[str, Any]) -> tuple[int, int]:
+    """Returns the CPUs and the memory of a part's first host, which has the most tasks."""
+    tasks = math.ceil((part.get("ntasks") or 1) / (part.get("nodes") or 1))
+    cpus = max(tasks * (part.get("cpus") or 1), part.get("min_cpus") or 0)
+    return cpus, cpus * (part.get("memory_per_cpu_mb") or 0) or part.get("memory_mb") or 0
 
 
 def parse_time(text: str | None) -> datetime.datetime | None:
