@@ -29,6 +29,7 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kSegments, "placements in several segments")               \
   F(kExclusiveRacks, "placements with --exclusive-racks")      \
   F(kParts, "placements of jobs with several parts")           \
+  F(kHeterogeneous, "placements of heterogeneous jobs")        \
   F(kPlanChecked, "checks of the pending jobs")                \
   F(kOtherQueue, "placements in a job's second queue")         \
   F(kQueuePreemption, "preemptions in a preemptible queue")    \

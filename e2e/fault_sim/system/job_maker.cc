@@ -71,6 +71,16 @@ void split_into_parts(JobSpec* spec, JobOptions* options) {
                      std::exchange(spec->memory_mb, 0), std::exchange(spec->gres, {})}};
 }
 
+// The second part gets one more task than it has hosts, if a host has the CPUs for two.
+void make_heterogeneous(const JobSpec& spec, JobOptions* options) {
+  if (options->parts.empty() || !spec.array.empty() || spec.recovery->no_kill) return;
+  options->heterogeneous = true;
+  JobPart& second = options->parts.back();
+  if (second.cpus < 2) return;
+  second.tasks = second.nodes + 1;
+  second.cpus /= 2;
+}
+
 void add_rare_options(Dice& dice, JobSpec* spec, JobOptions* options) {
   if (dice.uses(Feature::kRareOptions, 5)) options->webhook = "unknown";  // nothing is sent
   if (dice.uses(Feature::kRareOptions, 5) && spec->time_limit_s > 1) {
@@ -164,6 +174,7 @@ JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, J
   add_rare_options(dice, &spec, &options);
   if (setup.has(Feature::kRacks)) add_rack_options(number >> 32, spec.nodes, &options);
   if ((number >> 16) % 3 == 0) split_into_parts(&spec, &options);
+  if ((number >> 24) % 4 != 0) make_heterogeneous(spec, &options);
   spec.options = std::move(options);
   return spec;
 }
@@ -197,7 +208,7 @@ std::string describe(const JobSpec& spec) {
   number("gpus", spec.gres.empty() ? 0 : spec.gres.get()[0].count);
   number("gpu-millionths", spec.gres.empty() ? 0 : spec.gres.get()[0].fraction_ppm);
   for (const JobPart& part : spec.options->parts)
-    absl::StrAppend(&text, " --part nodes=", part.nodes, ",cpus=", part.cpus,
+    absl::StrAppend(&text, " --part nodes=", part.nodes, ",tasks=", part.tasks, ",cpus=", part.cpus,
                     ",memory=", part.memory_mb,
                     ",gpus=", part.gres.empty() ? 0 : part.gres[0].count);
   number("licenses", spec.options->licenses.size());
@@ -208,6 +219,7 @@ std::string describe(const JobSpec& spec) {
   number("array-tasks", spec.array.size());
   for (const Dependency& on : spec.dependencies) number(name_of(on.kind), on.job);
   flag("singleton", spec.name == kSingletonName);
+  flag("heterogeneous", spec.options->heterogeneous);
   flag("exclusive", spec.exclusive);
   number("max-racks", spec.options->max_racks);
   number("max-racks-wait", spec.options->max_racks_wait_s);

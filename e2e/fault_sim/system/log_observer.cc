@@ -62,6 +62,7 @@ void count_placement(Scene& scene, const Job& job) {
   if (options.max_racks != 0 && hosts > 1) coverage.count(Situation::kMaxRacks);
   if (options.segment != 0 && hosts > options.segment) coverage.count(Situation::kSegments);
   if (!options.parts.empty()) coverage.count(Situation::kParts);
+  if (options.heterogeneous) coverage.count(Situation::kHeterogeneous);
   if (options.exclusive_racks) coverage.count(Situation::kExclusiveRacks);
   if (!options.queues.empty() && job.spec.queue != options.queues.front())
     coverage.count(Situation::kOtherQueue);

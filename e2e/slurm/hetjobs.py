@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+"""Heterogeneous jobs and steps, in a site with four hosts."""
+
+import pathlib
+import sys
+
+import cases
+from checks import eventually, expect, expect_match, submit
+
+# The forms that TorchX and NeMo Run write.
+SCRIPT = """#!/bin/bash
+#SBATCH --job-name=a --requeue --ntasks-per-node=1 --cpus-per-task=2 --mem=100 -p short
+#SBATCH hetjob
+#SBATCH --job-name=b --requeue --nodes=2 --ntasks=3 --mem=100 --nodelist=n[3-4]
+scontrol show hostnames=$SLURM_JOB_NODELIST_HET_GROUP_1 | xargs
+srun --het-group=1 printenv SLURM_JOB_NODELIST | uniq -c | xargs
+say='echo $0 $SLURM_PROCID/$SLURM_NTASKS $X'
+srun --output=a.out --export=ALL,X=1 sh -c "$say" a : --output=b.out --export=ALL,X=2 sh -c "$say" b
+"""
+
+
+def script_with_two_parts(folder: pathlib.Path) -> None:
+    (folder / "job.sh").write_text(SCRIPT)
+    job = submit(folder, "--wait -o out job.sh")
+    expect(folder, "cat out", "n3 n4\n3 n[3-4]")
+    expect(folder, "sort a.out b.out", "a 0/4 1\nb 1/4 2\nb 2/4 2\nb 3/4 2")
+    steps = " ".join(job + end for end in ("+0", "+0.batch", "+0.1", "+1", "+1.0", "+1.1"))
+    eventually(folder, f"sacct -j {job} -nP -o jobid | xargs", steps)
+    second = int(job) + 1
+    fields = "jobidraw,jobname,partition,alloccpus,state"
+    eventually(folder, f"sacct -j {second} -XnP -o {fields}", f"{second}|b|normal|3|COMPLETED")
+
+
+def parts_are_controlled_together(folder: pathlib.Path) -> None:
+    job = submit(folder, "-o /dev/null --requeue -n1 : -n2 --wrap 'sleep 100'")
+    second = int(job) + 1
+    rows = f"squeue -h -j {job} -o '%i %A %C %t' | sort"
+    eventually(folder, rows, f"{job}+0 {job} 1 R\n{job}+1 {second} 2 R")
+    record = f"JobId={second} HetJobId={job} HetJobOffset=1 "
+    expect_match(folder, f"scontrol show job {job}+1", record)
+    expect(folder, f"srun --jobid={second} -n2 echo in", "in\nin")
+    expect_match(folder, f"scancel {second}", f"specify job {job}$", code=1)
+    cases.sh(f"scontrol requeue {job}", folder)
+    eventually(folder, f"scontrol -o show job {job} | grep -c 'RUNNING.*Restarts=1'", "2")
+    cases.sh(f"scancel {job}+0", folder)
+    eventually(folder, rows, "")
+
+
+def salloc_and_ordinary_jobs(folder: pathlib.Path) -> None:
+    expect(folder, "salloc -Q -n1 : -n2 srun -l --het-group=1 echo b | sort", "0: b\n1: b")
+    expect(folder, "salloc -Q -N2 srun -l echo a : echo b | sort", "0: a\n1: b")
+    expect_match(folder, "salloc -Q -N1 srun true : true", "needs hosts of its own", code=1)
+
+
+def each_partition_limits_the_time(folder: pathlib.Path) -> None:
+    expect_match(folder, "sbatch -t 11 : -p short --wrap true", "short", code=1)
+
+
+ALL = [
+    script_with_two_parts,
+    parts_are_controlled_together,
+    salloc_and_ordinary_jobs,
+    each_partition_limits_the_time,
+]
+
+if __name__ == "__main__":
+    chosen = [case for case in ALL if case.__name__ in sys.argv[1:]] or ALL
+    sys.exit(cases.run([(case.__name__, case) for case in chosen]))
