@@ -43,6 +43,12 @@ const char* conflict_with_parts(const JobSpec& spec, JsonRequest* changes) {
     if (changes->contains(key) && changes->at(key) != shown.at(key)) return key;
     changes->erase(key);
   }
+  const std::vector<JobPart>& parts = spec.options->parts;
+  if (std::any_of(parts.begin(), parts.end(), [](const JobPart& p) { return !p.queue.empty(); }))
+    for (const char* const key : {"queue", "queues"}) {
+      if (changes->contains(key) && changes->at(key) != shown.at(key)) return key;
+      changes->erase(key);
+    }
   for (const char* const key : {"memory_per_cpu_mb", "all_memory"})
     if (largest.memory_mb != 0 && changes->contains(key) && changes->at(key) != shown.at(key))
       return key;

@@ -162,6 +162,20 @@ Resources BillingWeights::of(const JobSpec& spec, bool exact) const {
   return exact ? exactly(cpus, memory_mb, nodes, gres) : of(cpus, memory_mb, nodes, gres);
 }
 
+bool BillingWeights::is_at_least(const BillingWeights& other) const {
+  constexpr uint32_t kMany = 1'000'000;  // so that no weight is rounded
+  const auto costs_as_much = [&](uint64_t cpus, uint64_t memory_mb, uint64_t nodes,
+                                 const std::vector<Gres>& gres) {
+    return of(cpus, memory_mb, nodes, gres)[Resources::kBilling] >=
+           other.of(cpus, memory_mb, nodes, gres)[Resources::kBilling];
+  };
+  for (const auto& weight : other.gres_)
+    if (!costs_as_much(0, 0, 0, {{weight.first, kMany}})) return false;
+  const uint64_t memory_mb = kMany * std::max(memory_unit_mb_, other.memory_unit_mb_);
+  return costs_as_much(kMany, 0, 0, {}) && costs_as_much(0, memory_mb, 0, {}) &&
+         costs_as_much(0, 0, kMany, {});
+}
+
 const std::vector<TimeBudget>& budgets_of(const Policy& policy) {
   return policy.kind == PolicyKind::kQos ? policy.qos.budgets : policy.association.budgets;
 }

@@ -63,6 +63,8 @@ class BillingWeights {
   Resources exactly(const std::vector<Alloc>& allocs) const;
   // The least that a job with this request gets.
   Resources of(const JobSpec& spec, bool exact = false) const;
+  // Whether no resource costs less than with the other weights.
+  bool is_at_least(const BillingWeights& other) const;
 
  private:
   bool given_ = false;

@@ -169,7 +169,9 @@ JobSpec job_of_sbatch_script(const std::string& name, const std::string& script,
   slurm::Given given = value_or_refuse(
       slurm::read_script_options(slurm::sbatch_options(), name, script, false, warnings));
   slurm::warn_of_late_lines(name, script, warnings);
-  add_as_sbatch_options(options, &given);
+  slurm::Given typed;  // for all parts
+  add_as_sbatch_options(options, &typed);
+  given.add(typed);
   check_without_sbatch(given);
   if (given.has("propagate") && given.text("propagate") != "NONE") {
     warnings->push_back("--propagate has no effect; only sbatch can pass on your resource limits");

@@ -21,7 +21,15 @@ bool sets(const std::vector<std::string>& env, const std::string& name) {
 
 }  // namespace
 
+bool describes_heterogeneous_job(std::string_view entry) {
+  const std::string_view name = entry.substr(0, entry.find('='));
+  return begins_with_any(entry, {"SLURM_HET_SIZE=", "SLURM_PACK_SIZE="}) ||
+         (begins_with_any(name, {"SLURM_", "XCE_"}) &&
+          (name.find("_HET_GROUP_") != name.npos || name.find("_PACK_GROUP_") != name.npos));
+}
+
 bool describes_slurm_job(std::string_view entry) {
+  if (describes_heterogeneous_job(entry)) return true;
   constexpr std::string_view kSlurm = "SLURM_";
   if (!begins_with_any(entry, {kSlurm})) {
     return begins_with_any(entry, {"SLURMD_", "XCE_CPUS_PER_TASK="});

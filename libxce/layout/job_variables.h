@@ -15,6 +15,9 @@ inline constexpr char kRankVariables[] = "XCE_RANK_VARIABLES";
 // Whether an entry, NAME=VALUE, is one of Slurm's that describe a job or one of its steps.
 bool describes_slurm_job(std::string_view entry);
 
+// Whether it is one of those that a heterogeneous job has in addition.
+bool describes_heterogeneous_job(std::string_view entry);
+
 // Whether `env` was taken inside a Slurm job.
 bool is_of_slurm_job(const std::vector<std::string>& env);
 

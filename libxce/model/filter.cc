@@ -14,13 +14,20 @@ bool contains(const std::string& text, const std::string& part) {
          absl::AsciiStrToLower(text).find(absl::AsciiStrToLower(part)) != std::string::npos;
 }
 
+bool has_name(const JobSpec& spec, const std::string& name) {
+  const std::vector<JobPart>& parts = spec.options->parts;
+  return spec.name == name || std::any_of(parts.begin(), parts.end(), [&name](const JobPart& part) {
+           return part.name == name;
+         });
+}
+
 }  // namespace
 
 bool matches(const Job& job, const JobFilter& filter) {
   if (filter.states && !(filter.states & (1u << static_cast<unsigned>(job.state)))) return false;
   if (!filter.user.empty() && job.spec.user != filter.user) return false;
   if (!filter.queue.empty() && !is_in_queue(job, filter.queue)) return false;
-  if (!filter.name.empty() && job.spec.name != filter.name) return false;
+  if (!filter.name.empty() && !has_name(job.spec, filter.name)) return false;
   if (!filter.name_contains.empty() && !contains(job.spec.name, filter.name_contains)) return false;
   if (filter.submitted_since_ms && job.submit_ms < filter.submitted_since_ms) return false;
   if (filter.submitted_until_ms && job.submit_ms >= filter.submitted_until_ms) return false;

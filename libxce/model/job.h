@@ -39,7 +39,7 @@ struct Step {
   XCE_MEMBERS(Step);
 };
 
-// Some equal hosts of a job whose hosts differ. See libxce/fit/parts.h.
+// Some hosts of a job whose hosts differ. See libxce/fit/parts.h.
 struct JobPart {
   XCE_MEMBERS(JobPart);
 };
@@ -47,6 +47,9 @@ struct JobPart {
 // What few jobs ask for: one field a property of client.capnp's JobOptions, which documents them.
 struct JobOptions {
   XCE_MEMBERS(JobOptions);
+
+  // Set only by fit::views_of_parts(), and never stored or sent. A count of 0: a whole job.
+  uint8_t part_number = 0, part_count = 0;
 
   bool notifies() const { return !mail.empty() || !webhook.empty(); }
 };

@@ -14,9 +14,17 @@ namespace xce {
 
 inline constexpr size_t kMaxJobQueues = 16;
 
+inline bool has_part_in_queue(const JobSpec& spec, const std::string& queue) {
+  const std::vector<JobPart>& parts = spec.options->parts;
+  return !queue.empty() && std::any_of(parts.begin(), parts.end(), [&queue](const JobPart& part) {
+    return part.queue == queue;
+  });
+}
+
 inline bool names_queue(const JobSpec& spec, const std::string& queue) {
   const std::vector<std::string>& all = spec.options->queues;
-  return spec.queue == queue || std::find(all.begin(), all.end(), queue) != all.end();
+  return spec.queue == queue || std::find(all.begin(), all.end(), queue) != all.end() ||
+         has_part_in_queue(spec, queue);
 }
 
 // A job is in all its queues while it waits. After that it is only in JobSpec::queue.
@@ -25,7 +33,8 @@ inline bool waits_in_queues(const Job& job) {
 }
 
 inline bool is_in_queue(const Job& job, const std::string& queue) {
-  return job.spec.queue == queue || (waits_in_queues(job) && names_queue(job.spec, queue));
+  return job.spec.queue == queue || has_part_in_queue(job.spec, queue) ||
+         (waits_in_queues(job) && names_queue(job.spec, queue));
 }
 
 // For listings: "short,long".

@@ -31,6 +31,7 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>    ? 3
                              : std::is_same_v<T, Attempt>     ? 20  // the last two are optional
                              : std::is_same_v<T, AttemptLog>  ? 21  // as in 0.4
                              : std::is_same_v<T, Reservation> ? 10  // as in 0.4
+                             : std::is_same_v<T, JobPart>     ? 5   // its first fields in 0.6
                              : std::is_same_v<T, JobOptions>  ? 27
                              : std::is_same_v<T, Job>         ? 28
                              : std::is_same_v<T, JobSpec>     ? 29
@@ -46,7 +47,10 @@ constexpr size_t kFields04 = std::is_same_v<T, JobOptions> ? 51
 
 // The same for release 0.5. Each later field counts only if it is set itself.
 template <typename T>
-constexpr size_t kFields05 = std::is_same_v<T, JobOptions> ? 60 : SIZE_MAX;
+constexpr size_t kFields05 = std::is_same_v<T, JobOptions> ? 60
+                             : std::is_same_v<T, Step>     ? 16
+                             : std::is_same_v<T, JobPart>  ? 5
+                                                           : SIZE_MAX;
 
 // The rules of a record count for nothing, so that it has the same size under each of them.
 template <typename T>

@@ -633,17 +633,29 @@ struct JobOptions $model $hasEmpty $outOfLine {
   parts @61 :List(JobPart) $since("0.6") $public $scheduler("jobs with several parts")
       $description("groups of hosts with different resources, which start together; instead of nodes, cpus, "
                    "memory_mb, gres and features");
+  heterogeneous @62 :Bool $since("0.6") $public $worker("heterogeneous jobs")
+      $description("the parts have consecutive job IDs, and Slurm's commands show each part as a job");
 }
 
 struct JobPart $model {
   nodes @0 :UInt32 $since("0.6") $public $anyDaemon $cxxDefault("1") $json("fromOne")
       $description("number of hosts; default 1");
   cpus @1 :UInt32 $since("0.6") $public $anyDaemon $cxxDefault("1") $json("fromOne")
-      $description("CPUs per host; default 1");
+      $description("CPUs per task, or per host if ntasks is not set; default 1");
   memoryMb @2 :UInt64 $since("0.6") $public $anyDaemon $jsonMax(0x1000000000000000)
       $description("memory per host, in MiB");
   gres @3 :List(Gres) $since("0.6") $public $anyDaemon $description("generic resources per host, such as {\"gpu\": 2}");
   features @4 :Text $since("0.6") $public $anyDaemon $jsonMax(256) $description("required host features");
+  tasks @5 :UInt32 $since("0.6") $public $anyDaemon $jsonName("ntasks") $jsonMax(1000000)
+      $description("number of tasks, which are divided evenly among the part's hosts; 0: one per host");
+  memoryPerCpuMb @6 :UInt32 $since("0.6") $public $anyDaemon $description("memory per CPU in MiB, instead of memory_mb");
+  minCpus @7 :UInt32 $since("0.6") $public $anyDaemon $description("minimum number of CPUs per host");
+  taskGres @8 :List(Gres) $since("0.6") $public $anyDaemon $description("generic resources per task");
+  wantedHosts @9 :Text $since("0.6") $public $anyDaemon $jsonMax(256)
+      $description("all of the part's hosts, such as \"n[1-3,7]\"; empty: any");
+  queue @10 :Text $since("0.6") $public $anyDaemon $jsonMax(255)
+      $description("queue whose hosts the part uses; default: the job's queue");
+  name @11 :Text $since("0.6") $public $anyDaemon $jsonMax(256) $description("name of the part; default: the job's name");
 }
 enum Launch $model {
   program @0;                 # script or args, once, on the first host
@@ -699,6 +711,8 @@ struct Step $model {
   # Instead of hosts, and of tasks, gpus and memoryMb, in larger jobs (libxce/model/packed_step.h). The controllers' to fill in
   packedHosts @14 :Text $since("0.5") $public $anyDaemon $rare $json("hidden");
   packedCounts @15 :Text $since("0.5") $public $anyDaemon $rare $json("hidden");
+  # of a step that runs several programs: the hosts of each, such as "n[1-3]" (libxce/hetjob/step_parts.h)
+  partHosts @16 :List(Text) $since("0.6") $public $worker("heterogeneous steps") $rare $json("hidden");
 }
 enum StepShare $model {              # of the job's CPUs on its host
   none @0;                    # it shares them with all other steps, and starts at once

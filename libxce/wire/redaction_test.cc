@@ -90,6 +90,9 @@ TEST(Redaction, OnlyTheseTextsArePublic) {
       "JobOptions.resourceLimits",
       "JobOptions.wantedHosts",
       "JobPart.features",
+      "JobPart.name",
+      "JobPart.queue",
+      "JobPart.wantedHosts",
       "JobSpec.account",
       "JobSpec.comment",
       "JobSpec.name",
@@ -103,6 +106,7 @@ TEST(Redaction, OnlyTheseTextsArePublic) {
       "Step.hosts",
       "Step.packedCounts",
       "Step.packedHosts",
+      "Step.partHosts",
       "TaskFailure.host",
   };
   EXPECT_EQ(names, expected);

@@ -304,7 +304,9 @@ int show_body(cli::Session& session, const Question& question, bool script) {
     return complain(
         "When requesting job scripts you must also request specific jobs with the '-j' option.");
   std::vector<JobId> ids;
-  const auto keep = [&](const Job& job) { ids.push_back(job.id); };
+  const auto keep = [&](const Job& job) {
+    if (job.spec.options->part_number == 0) ids.push_back(job.id);
+  };
   const absl::Status status = read_jobs(session, {}, question.refs, false, keep);
   if (!status.ok()) return complain(kCall, status);
   for (const JobId id : ids) {
@@ -415,7 +417,8 @@ Command sacct() {
           {"user", 'u', kNeeded, kHonoured, "", "only jobs of these users"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
           {"wckeys", 'W', kNeeded, kRefused, "", "select the jobs with --name or --accounts"},
-          {"whole-hetjob", 0, kMay, kHarmless, "", "XCE does not support heterogeneous jobs"},
+          {"whole-hetjob", 0, kMay, Effect::kWarned, "",
+           "-j ID selects all parts of a heterogeneous job, and -j ID+N one part"},
           {"yaml", 0, kNo, kHonoured, "", "same as --json (JSON is valid YAML)"},
       },
       run};

@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "frontend/session/terminal.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/fit/parts.h"
 #include "slurm/commands.h"
 #include "slurm/display/show.h"
 #include "slurm/submit/broadcast.h"
@@ -39,7 +40,8 @@ absl::Status copy_file(const Given& given) {
     return absl::InvalidArgumentError("Need a job id to run this command; use --jobid");
   const std::string id = given.has("jobid") ? given.text("jobid") : own;
   const size_t dot = id.find('.');
-  ASSIGN_OR_RETURN(const cli::JobRef ref, cli::parse_job_ref(id.substr(0, dot)));
+  ASSIGN_OR_RETURN(const cli::JobRef ref, cli::parse_job_ref(id.substr(0, id.find_first_of("+."))));
+  ASSIGN_OR_RETURN(const std::vector<StepRef> refs, parse_steps(id));
 
   Broadcast copy;
   copy.job = ref.id;  // inside the first task of an array, that is the array's ID
@@ -55,6 +57,12 @@ absl::Status copy_file(const Given& given) {
   if (ref.indices) {
     ASSIGN_OR_RETURN(const cli::Resolved task, cli::resolve_one(*session, ref));
     copy.job = task.id;
+  }
+  ASSIGN_OR_RETURN(const auto part, find_part(*session, refs.front()));
+  if (!part && refs.front().part) return cli::no_such_job(id);
+  if (part) {
+    copy.job = part->job.id;
+    copy.hosts = fit::views_of_parts(part->job)[part->number].allocs.hosts();
   }
   if (dot != std::string::npos) {
     ASSIGN_OR_RETURN(copy.hosts, hosts_of_step(*session, copy.job, id.substr(dot + 1)));

@@ -11,6 +11,7 @@
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
+#include "slurm/display/part_rows.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {
@@ -70,7 +71,7 @@ absl::Status read_row_usage(cli::Session& session, const std::vector<Job>& recor
   for (const Job& record : records) {
     const Step& of = *record.spec.step;
     if (step != nullptr && of.job == step->job && of.attempt == step->attempt &&
-        of.number == step->number)
+        of.number == step->number && step_part_of(record) == row->step_part)
       parts.push_back(record);
   }
   Usage total;

@@ -17,7 +17,8 @@ namespace {
 
 // Names in braces are of the functions below, or of the columns of squeue and sinfo.
 constexpr char kJob[] =
-    "JobId={JobID}{Array} JobName={Name}\n"
+    "JobId={JobID}{Array}{Part} JobName={Name}\n"
+    "?   HetJobIdSet={PartIds}\n"
     "   UserId={UserName}({UserID}) GroupId={GroupName}({GroupID}) MCS_label=N/A\n"
     "   Priority={PriorityLong} Nice={Nice} Account={Account} QOS={QOS}\n"
     "   JobState={State} Reason={Why} Dependency={Dependency}\n"
@@ -154,6 +155,11 @@ std::string job_value(const JobRow& row, std::string_view name) {
         " ArrayJobId=", job.array_id, " ArrayTaskId=", indices_text(row),
         job.spec.array_limit == 0 ? "" : absl::StrCat(" ArrayTaskThrottle=", job.spec.array_limit));
   }
+  if (name == "Part") {
+    if (row.het_job_id == 0) return "";
+    return absl::StrCat(" HetJobId=", row.het_job_id, " HetJobOffset=", row.het_offset);
+  }
+  if (name == "PartIds") return het_ids_text(row);
   if (name == "Code") return exit_text(job);
   if (name == "RunTime") return long_duration(facts, elapsed_s(job, facts.now_ms));
   if (name == "PausedAt") return time_text(facts, suspend_time_ms(job), "None");
@@ -184,7 +190,9 @@ std::string job_value(const JobRow& row, std::string_view name) {
     return job.allocs.empty() && most > 1 ? absl::StrCat(nodes, "-", most) : absl::StrCat(nodes);
   }
   if (name == "MemoryKey")
-    return job.spec.options->memory_per_cpu_mb != 0 ? "MinMemoryCPU" : "MinMemoryNode";
+    return options.memory_per_cpu_mb != 0 && options.memory_per_cpu_mb == least_memory_mb(job)
+               ? "MinMemoryCPU"
+               : "MinMemoryNode";
   if (name == "SwitchLimit") {
     if (options.max_racks == 0) return "";
     return absl::StrCat(

@@ -18,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "libxce/base/new_file.h"
 #include "libxce/codes/worker.h"
+#include "libxce/hetjob/step_parts.h"
 #include "libxce/model/gpu_fractions.h"
 #include "libxce/model/host_choice.h"
 #include "worker/agent/former_jobs.h"
@@ -157,6 +158,8 @@ ShepherdSpec JobStore::spec_of(const Job& job, const std::optional<UserOnHost>& 
     spec.env = to.body->env;
   }
   to.body = nullptr;
+  if (const auto part = to.step ? hetjob::step_part_on(*to.step, host_) : std::nullopt)
+    hetjob::unpack_step_part(*part, &spec.args, &spec.env, &to.work_dir);
   refresh_request_variables(job.spec, &spec.env);
   if (!settings_.worker_tag.empty())
     set_variable(&spec.env, kWorkerTagVariable, settings_.worker_tag);

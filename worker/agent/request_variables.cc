@@ -70,6 +70,7 @@ void refresh_memory(const JobSpec& request, uint64_t threads, NumericVariables* 
 
 void refresh_request_variables(const JobSpec& request, std::vector<std::string>* env) {
   if (!request.options->slurm || request.step != nullptr) return;
+  if (!request.options->parts.empty()) return;  // whose resources cannot change
   NumericVariables variables(env);
   if (request.options->tasks != 0) {
     variables.set("SLURM_NTASKS", request.options->tasks);

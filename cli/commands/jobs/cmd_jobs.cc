@@ -146,7 +146,8 @@ std::string request_words(const JobSpec& spec) {
   std::vector<std::string> parts, per_host;
   for (const JobSpec& part : fit::parts_of(spec)) {
     const std::string& features = part.options->features;
-    parts.push_back(request_words(part) + (features.empty() ? "" : ", with features " + features));
+    parts.push_back(request_words(part) + (features.empty() ? "" : ", with features " + features) +
+                    (part.queue == spec.queue ? "" : ", in queue " + printable(part.queue)));
   }
   if (!parts.empty()) return absl::StrJoin(parts, "; and ");
   const std::string cpus = count_words(spec.cpus, "cpu", "cpus");

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Iterator
 
 import accepted
 import equivalent
+import heterogeneous
 import model
 import newer
 import options
@@ -57,10 +58,29 @@ def _apply(changes: Iterable[Change], answer: Answer, rules: set[str]) -> Answer
     return {key: value for key, value in changed.items() if value}
 
 
+def _of_heterogeneous(
+    case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer
+) -> tuple[Answer, set[str]]:
+    """24.11's answer. In XCE, the job's script also has the usual variables of its first part."""
+    new = ask_slurm(case)[1]
+    changes = list(_of_environment(case, new, host_limits))
+    if case.tool != "srun" and "job.tasks" in new:
+        alone = expected(heterogeneous.first_part(case), ask_slurm, host_limits)[0]
+        changes += (
+            ("a heterogeneous job has the variables of its first part", key, value)
+            for key, value in alone.items()
+            if key.startswith("job.") and key not in (*new, "job.SLURM_CPUS_PER_TASK")
+        )
+    rules: set[str] = set()
+    return _apply(changes, new, rules), rules
+
+
 def expected(
     case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer
 ) -> tuple[Answer, set[str]]:
     """Returns the answer, and the rules by which it differs from Slurm 22.05's."""
+    if heterogeneous.covers(case):
+        return _of_heterogeneous(case, ask_slurm, host_limits)
     old, new = ask_slurm(case)
     if found := equivalent.rewrite(case, old):
         answer, rules = expected(found[1], ask_slurm, host_limits)

@@ -3,6 +3,7 @@
 import dataclasses
 import random
 
+import heterogeneous
 from case import Case, Option, Options
 
 LETTERS = {
@@ -192,6 +193,8 @@ def _account(rng: random.Random) -> Case:
 
 
 def generate(seed: int) -> Case:
+    if seed >= heterogeneous.FIRST_SEED:
+        return heterogeneous.generate(seed)
     rng = random.Random(seed)
     families = [_layout, _gpus, _environment, _submission, _dependency, _account]
     case = rng.choices(families, [50, 25, 9, 12, 3, 1])[0](rng)

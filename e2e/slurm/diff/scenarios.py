@@ -168,10 +168,9 @@ printf '#!/bin/bash\\necho $APPS; module; srun echo found' >job
 sbatch -Q -W -o out --export=HOME="$PWD",SHELL=/bin/bash job; cat out""",
         "/a loaded found",
     ),
-    "heterogeneous jobs are refused": (
-        """{ srun true : false; sbatch : job; salloc -n1 : -n2 true
-printf '#!/bin/sh\\n#SBATCH hetjob\\n' | sbatch; } 2>&1 | grep -c heterogeneous""",
-        "4",
+    "the parts of a heterogeneous step have consecutive ranks": (
+        "srun -Q -l -n1 echo a : -n2 echo b | sort",
+        "0: a 1: b 2: b",
     ),
     "--profile warns, unless it is off": (
         "for type in task none; do srun --profile=$type echo ran 2>&1 | cut -c1-24; done",

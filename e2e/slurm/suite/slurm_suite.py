@@ -16,7 +16,7 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".ca
 SUITE = CACHE / "slurm-suite-8c8f6a26"  # see fetch_suite.sh
 # The tests of srun, scontrol, sinfo, squeue, scancel, sacct, sbcast, salloc, sbatch, sstat, sprio,
 # sdiag, arrays and GPUs. The others need Slurm's daemons, plugins or C library.
-GROUPS = (1, 2, 4, 5, 6, 12, 14, 15, 17, 23, 25, 27, 28, 39)
+GROUPS = (1, 2, 4, 5, 6, 12, 14, 15, 17, 23, 25, 27, 28, 38, 39)
 SLURM = [str(HERE.parent / "diff/real_slurm.sh"), "--suite"]
 XCE = [
     *("unshare", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"),

@@ -7,6 +7,7 @@
 #include "libxce/codes/scheduler.h"
 #include "libxce/configuration/pool_rules.h"
 #include "scheduler/policy/explain/limit_reason.h"
+#include "scheduler/policy/view/part_queues.h"
 
 namespace xce::sched {
 namespace {
@@ -42,7 +43,8 @@ size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, c
     return (only == nullptr || only == &part) && has_room(part.need, total, total, true) &&
            part.choice.allows(host);
   };
-  const auto queue = view.queues().find(key.queue);
+  const NameId of_part = only == nullptr ? 0 : queue_id_of(view.rules(), only->queue);
+  const auto queue = view.queues().find(key.spans_queues() ? of_part : key.queue);
   TermsJudge of_job(key.terms.get());
   TermsJudge of_queue(queue == view.queues().end() ? nullptr : queue->second.hosts.get());
   const int64_t until_ms = later(view.now_ms(), view.duration_ms(key));

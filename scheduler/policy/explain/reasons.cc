@@ -424,10 +424,11 @@ PartReasons explain_parts(const View& view, const ClassKey& key, const Where& wh
     const Demand part = key.part(number);
     const Where of_part = where.of_part(number);
     const Survey s = survey(view.hosts(), part, of_part, view.now_ms(), until_ms);
-    const std::string remark = absl::StrCat(" (part ", number + 1, ")");
+    const uint32_t in_job = key.terms->parts[number].number;
+    const std::string remark = absl::StrCat(" (part ", in_job, ")");
     const std::string& features = key.terms->parts[number].features;
     if (s.allowed + s.capable_but_away == 0)
-      return {with_remark(code::kNoHostSuitsPart(number + 1, need_words(part.need)),
+      return {with_remark(code::kNoHostSuitsPart(in_job, need_words(part.need)),
                           features.empty() ? "" : ", and the features " + features)};
     if (const CodedText why = too_few_hosts(view, part, s); !why.empty())
       return {with_remark(why, remark)};
@@ -435,7 +436,7 @@ PartReasons explain_parts(const View& view, const ClassKey& key, const Where& wh
       found.busy = with_remark(busy_words(s, part), remark);
   }
   if (select_if_idle(view.hosts(), key, where).empty()) return {code::kPartsNeedMoreHosts()};
-  if (found.busy.empty()) found.busy = code::kWaitingForHostsOfParts(key.parts());
+  if (found.busy.empty()) found.busy = code::kWaitingForHostsOfParts(key.terms->job_parts);
   return found;
 }
 

@@ -86,7 +86,7 @@ std::optional<Suggestion> largest_that_helps(Forecast* forecast, JobId id, const
 }
 
 bool is_another_choice(const View& view, const Queue& queue, NameId id, const JobRecord& job) {
-  bool is_own = false;
+  bool is_own = job.key.spans_queues();  // such a job cannot be moved
   job.each_key([&](const ClassKey& key) { is_own = is_own || key.queue == id; });
   ClassKey moved = job.key;
   moved.queue = id;

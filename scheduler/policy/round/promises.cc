@@ -108,7 +108,7 @@ bool Promises::is_open(const std::vector<bool>& taken, const HostSlot& host) con
 }
 
 const std::vector<const HostSlot*>& Promises::open_hosts(const ClassKey& key, const Where& where) {
-  const auto [it, is_new] = open_.try_emplace({key.queue, kind_of(key)});
+  const auto [it, is_new] = open_.try_emplace({key.spans_queues() ? 0 : key.queue, kind_of(key)});
   if (!is_new) return it->second;
   const std::vector<bool>& taken = taken_[it->first.second];
   for (const auto& [name, host] : view_.hosts().hosts())

@@ -10,6 +10,7 @@
 #include "libxce/accounting/quota.h"
 #include "libxce/model/gpu_fractions.h"
 #include "scheduler/policy/placement/selector.h"
+#include "scheduler/policy/view/part_queues.h"
 
 namespace xce::sched {
 namespace {
@@ -126,6 +127,23 @@ void check_amounts(const View& view, const ClassKey& key, const GetJob& get_job,
   });
 }
 
+// The queues in which a job has parts, but does not count. False: `report` has asked to stop.
+bool check_part_queues(const View& view, const ClassKey& key, const Report& report) {
+  const uint32_t time_s = view.rules().time_limit_s(key);
+  for (const std::string& name : key.terms->queues) {
+    const NameId id = queue_id_of(view.rules(), name);
+    const Queue* const queue = view.queue(id);
+    if (queue == nullptr || id == key.queue) continue;
+    const Holder holder{Holder::kQueue, id};
+    if (!queue->active && !report({Why::kQueueStopped, Limit::kOther, 0, holder})) return false;
+    if (queue->max_time_s != 0 && (time_s == 0 || time_s > queue->max_time_s) &&
+        !key.admin_time_limit &&
+        !report({Why::kQueueLimit, Limit::kTime, queue->max_time_s, holder}))
+      return false;
+  }
+  return true;
+}
+
 void check_class(const View& view, const ClassKey& key, const Report& report) {
   if (key.limited_array != 0) {  // Slurm names this limit before any other
     const Holder array{Holder::kArray, key.limited_array};
@@ -142,6 +160,7 @@ void check_class(const View& view, const ClassKey& key, const Report& report) {
       !key.admin_time_limit &&
       !report({Why::kQueueLimit, Limit::kTime, queue->max_time_s, in_queue}))
     return;
+  if (key.spans_queues() && !check_part_queues(view, key, report)) return;
   if (key.terms && !key.terms->reservation.empty()) {
     const HostReservation* const in = view.reservation(key);
     if ((in == nullptr || !in->times.is_active(view.now_ms()) ||

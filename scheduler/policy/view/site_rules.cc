@@ -8,6 +8,7 @@
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/model/gpu_fractions.h"
 #include "scheduler/policy/hosts/host_profile.h"
+#include "scheduler/policy/view/part_queues.h"
 #include "scheduler/policy/view/terms_cache.h"
 
 namespace xce::sched {
@@ -359,6 +360,8 @@ SiteRules::Budgets SiteRules::budgets(const Holder& holder) const {
 }
 
 Where where_of(const SiteRules& rules, const HostPool& hosts, const ClassKey& key, size_t* looks) {
+  if (key.spans_queues())
+    return hosts.where(key, judge_hosts_in_queues(rules, hosts, *key.terms, looks), nullptr);
   const auto queue = rules.queues().find(key.queue);
   const Terms* const of_queue = queue == rules.queues().end() ? nullptr : queue->second.hosts.get();
   return hosts.where(key, judge_hosts(hosts, key.terms.get(), looks),

@@ -58,19 +58,6 @@ std::string words_of(const JobOptions& asked, const std::optional<Shape>& shape)
   return out;
 }
 
-void append(std::string* out, const JobSpec& part) {
-  const fit::HostNeed need = fit::host_need_of(part, 1);
-  absl::StrAppend(out, "part ", part.nodes, " ", need.cpus, " ", need.memory_mb, " ",
-                  need.memory_per_cpu_mb, " ", need.exclusive, need.all_memory, need.whole_host, " ",
-                  part.options->features, "\n");
-  append(out, need.gres);
-}
-
-Part part_of(const JobSpec& part) {
-  return {fit::host_need_of(part, 1), part.nodes, part.options->features,
-          HostChoice::of(part, Queue()).value_or(HostChoice())};
-}
-
 // Narrows the hosts that the whole job may use to those of each part.
 void judge_parts(const HostPool& hosts, const std::vector<Part>& parts, Judged* judged, size_t* looks) {
   auto ways = std::make_shared<std::vector<std::vector<bool>>>();
@@ -78,9 +65,11 @@ void judge_parts(const HostPool& hosts, const std::vector<Part>& parts, Judged* 
   for (const Part& part : parts) {
     std::vector<bool>& way = ways->emplace_back(hosts.numbers());
     HostJudge judge(part.choice);
+    const HostNames& wanted = part.choice.wanted();
     for (const auto& [name, host] : hosts.hosts()) {
       way[host.number] = (*judged->hosts)[host.number] != Verdict::kRefused &&
                          has_room(part.need, host.total, host.total, true) &&
+                         (wanted.empty() || wanted.contains(name)) &&
                          judge.ways_of(*host.attrs).any();
       if (way[host.number]) (*of_any)[host.number] = Verdict::kAllowed;
     }
@@ -96,8 +85,10 @@ std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::opti
   const JobOptions& asked = spec.options.get();
   const DaemonRelease worker = worker_release_for(spec);
   std::string words = words_of(asked, shape);
-  const std::vector<JobSpec> parts = fit::parts_of(spec);
-  for (const JobSpec& part : parts) append(&words, part);
+  std::vector<Part> parts = host_groups_of(spec);
+  for (const Part& part : parts)
+    absl::StrAppend(&words, "part ", part.number, " of ", asked.parts.size(), " ", part.nodes, " ",
+                    part.key, "\n");
   if (worker.version != 0) absl::StrAppend(&words, "worker for ", worker.options);
   if (words.empty()) return nullptr;
   std::weak_ptr<const Terms>& known = terms_[words];
@@ -113,7 +104,9 @@ std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::opti
   terms->licenses.cpus = 0;
   terms->licenses.gres = normal_gres(asked.licenses);
   terms->shape = std::move(shape);
-  std::transform(parts.begin(), parts.end(), std::back_inserter(terms->parts), part_of);
+  terms->parts = std::move(parts);
+  terms->job_parts = asked.parts.size();
+  terms->queues = fit::queues_of_parts(spec);
   known = terms;
   if (terms_.size() >= sweep_terms_at_) {
     for (auto it = terms_.begin(); it != terms_.end();)
