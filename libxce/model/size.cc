@@ -22,6 +22,7 @@ size_t whole_words(size_t bytes) { return (bytes + kWord - 1) / kWord * kWord; }
 template <typename T>
 constexpr size_t kFields03 = std::is_same_v<T, Dependency>    ? 3
                              : std::is_same_v<T, Gres>        ? 3
+                             : std::is_same_v<T, Usage>       ? 3
                              : std::is_same_v<T, Alloc>       ? 5
                              : std::is_same_v<T, Step>        ? 9
                              : std::is_same_v<T, Host>        ? 13
@@ -146,6 +147,9 @@ class Size {
   }
   void add(const Rare<EarlierOutput>& output) {
     if (!output.empty()) add(output.get());
+  }
+  void add(const Rare<JobHosts>& hosts) {
+    if (!hosts.empty()) add(hosts.get());
   }
   void add(const Rare<GpuUsage>& usage) {
     if (!usage.empty()) add(usage.get());

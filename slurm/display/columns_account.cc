@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "libxce/model/cpu_time.h"
 #include "libxce/model/gpu_series.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/pauses.h"
@@ -210,7 +211,7 @@ constexpr Field<JobRow> kFields[] = {
     field("SubmitLine", 20, JOB_TEXT(job.spec.options->command)),
     field("Suspended", 10, TEXT(long_duration(facts, paused_s(job, facts.now_ms)))),
     field("SystemComment", 15, kNothing),
-    field("SystemCPU", 10, kNothing),
+    field("SystemCPU", 10, TEXT(cpu_text(facts, job.usage->system_cpu_ms))),
     field("Timelimit", 10, TEXT(limit_text(row, false))),
     field("TimelimitRaw", 10, TEXT(limit_text(row, true))),
     field("TotalCPU", 10, TEXT(cpu_text(facts, job.usage->cpu_ms))),
@@ -232,7 +233,7 @@ constexpr Field<JobRow> kFields[] = {
     field("TRESUsageOutTot", 15, kNothing),
     field("UID", 6, JOB_TEXT(absl::StrCat(job.spec.uid))),
     field("User", 9, JOB_TEXT(job.spec.user)),
-    field("UserCPU", 10, kNothing),
+    field("UserCPU", 10, TEXT(cpu_text(facts, non_system_cpu_ms(job.usage)))),
     field("WCKey", 10, kNothing),
     field("WCKeyID", 10, kNothing),
     field("WorkDir", 20, JOB_TEXT(job.spec.work_dir)),

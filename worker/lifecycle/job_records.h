@@ -139,6 +139,8 @@ struct StatusExit {
   uint64_t cpu_ms = 0, peak_memory_kb = 0, wall_ms = 0;
   CodedText message;
   uint32_t why = 0;  // a Why
+  // The parts of cpu_ms. Shepherds before 0.6 write neither.
+  uint64_t user_cpu_ms = 0, system_cpu_ms = 0;
 };
 #define XCE_STATUS_EXIT_FIELDS(F) \
   F(time_ms)                      \
@@ -149,7 +151,9 @@ struct StatusExit {
   F(peak_memory_kb)               \
   F(wall_ms)                      \
   F(message)                      \
-  F(why)
+  F(why)                          \
+  F(user_cpu_ms)                  \
+  F(system_cpu_ms)
 
 struct StatusChange {  // suspended or resumed
   bool suspended = false;

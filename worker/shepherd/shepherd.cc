@@ -47,10 +47,7 @@ constexpr int kIdleMs = 100;  // that a shepherd waits for another job
 static_assert(kSigKill == SIGKILL && kSigTerm == SIGTERM && kSigCont == SIGCONT &&
               kSigStop == SIGSTOP && kSigTstp == SIGTSTP);
 
-int64_t cpu_us(const rusage& usage) {
-  return (usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * 1000000 + usage.ru_utime.tv_usec +
-         usage.ru_stime.tv_usec;
-}
+int64_t microseconds_of(const timeval& time) { return time.tv_sec * 1000000 + time.tv_usec; }
 
 // Of this process and the children that it has waited for, as /proc counts it.
 uint64_t own_cpu_ms() {
@@ -132,7 +129,7 @@ class Shepherd final : private ShepherdedJob {
   pid_t under_session_ = 0;  // the job's first process, where pid_ holds a PAM session
   bool first_ended_ = false, no_children_ = false, completed_ = false;
   uint64_t earlier_cpu_ms_ = 0;
-  int64_t children_cpu_us_ = 0;
+  int64_t children_user_us_ = 0, children_system_us_ = 0;
   uint64_t peak_memory_kb_ = 0, cgroup_peak_kb_ = 0;
 };
 
@@ -239,7 +236,8 @@ Shepherd::Reaped Shepherd::reap() {
     const pid_t pid = wait4(-1, &status, WNOHANG, &usage);
     if (pid < 0 && errno != EINTR) no_children_ = true;
     if (pid <= 0) break;
-    children_cpu_us_ += cpu_us(usage);
+    children_user_us_ += microseconds_of(usage.ru_utime);
+    children_system_us_ += microseconds_of(usage.ru_stime);
     peak_memory_kb_ = std::max<uint64_t>(peak_memory_kb_, usage.ru_maxrss);
     if (pid != pid_ || std::exchange(first_ended_, true)) continue;
     const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
@@ -352,7 +350,9 @@ void Shepherd::describe_exit(const ShepherdSpec& spec, const Course& course, Sta
   }
   completed_ = exit->outcome == "COMPLETED";
   cgroup_peak_kb_ = cgroup_->peak_memory_kb();
-  exit->cpu_ms = static_cast<uint64_t>(children_cpu_us_ / 1000);
+  exit->cpu_ms = static_cast<uint64_t>((children_user_us_ + children_system_us_) / 1000);
+  exit->system_cpu_ms = static_cast<uint64_t>(children_system_us_ / 1000);
+  exit->user_cpu_ms = exit->cpu_ms - exit->system_cpu_ms;
   exit->peak_memory_kb = std::max(peak_memory_kb_, cgroup_peak_kb_);
 }
 
