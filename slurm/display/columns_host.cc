@@ -2,12 +2,14 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "frontend/text/labels.h"
 #include "libxce/codes/worker.h"
@@ -67,6 +69,28 @@ std::string least(const HostRow& row, const Number& number) {
 }
 #define LEAST(member) \
   [](const HostRow& row) { return least(row, [](const Host& host) { return host.attrs.member; }); }
+
+// The lowest and the highest of a figure that hosts measure: "0.50-3.66", or "0.50-N/A" if some of
+// them report none.
+std::string measured_range(const HostRow& row, std::optional<uint64_t> (*figure)(const Host&),
+                           std::string (*text)(uint64_t)) {
+  constexpr uint64_t kUnknown = UINT64_MAX;
+  std::set<uint64_t> all;
+  for (const Host* host : row.hosts) all.insert(figure(*host).value_or(kUnknown));
+  const auto shown = [text](uint64_t value) { return value == kUnknown ? "N/A" : text(value); };
+  if (all.size() < 2) return shown(all.empty() ? kUnknown : *all.begin());
+  return absl::StrCat(shown(*all.begin()), "-", shown(*all.rbegin()));
+}
+
+std::string load_range(const HostRow& row) {
+  return measured_range(row, load_average_percent, [](uint64_t percent) {
+    return absl::StrFormat("%d.%02d", percent / 100, percent % 100);
+  });
+}
+
+std::string free_memory_range(const HostRow& row) {
+  return measured_range(row, free_memory_mb, [](uint64_t mb) { return absl::StrCat(mb); });
+}
 
 std::string names_text(const HostRow& row) {
   std::vector<std::string> names;
@@ -231,11 +255,11 @@ constexpr Field<HostRow> kFields[] = {
     {"Cores", 'Y', "CORES", 0, HOST_TEXT("0", part_of(cores_text(host), 1)), kApart},
     {"Threads", 'Z', "THREADS", 0, HOST_TEXT("0", part_of(cores_text(host), 2)), kApart},
     {"Version", 'v', "VERSION", 0, HOST_TEXT("", host.attrs.version), kApart},
+    {"FreeMem", 'e', "FREE_MEM", 0, free_memory_range, kExact},
+    {"CPUsLoad", 'O', "CPU_LOAD", 0, load_range, kExact},
     // what XCE does not have or know
     {"Disk", 'd', "TMP_DISK", 0, HOST_TEXT("0", absl::StrCat(host.attrs.tmp_mb)), kApart},
     {"Weight", 'w', "WEIGHT", 0, TEXT("1")},
-    {"FreeMem", 'e', "FREE_MEM", 0, TEXT("N/A")},
-    {"CPUsLoad", 'O', "CPU_LOAD", 0, TEXT("N/A")},
     {"Cluster", 'V', "CLUSTER", 0, TEXT("N/A")},
     {"Port", 0, "PORT", 0, TEXT("0")},
     {"Comment", 0, "COMMENT", 0, TEXT("(null)")},
@@ -369,6 +393,18 @@ int64_t reason_time_ms(const Host& host) {
 std::string reason_user(const Host& host) {
   if (reason_time_ms(host) == 0) return "Unknown";
   return host.drained_by.empty() ? "root" : host.drained_by;
+}
+
+// A worker that reports no boot time reports no load average either.
+std::optional<uint64_t> load_average_percent(const Host& host) {
+  if (host.load->boot_ms == 0) return std::nullopt;
+  return host.load->load_average_percent;
+}
+
+std::optional<uint64_t> free_memory_mb(const Host& host) {
+  const HostLoad& load = host.load;
+  if (load.empty()) return std::nullopt;
+  return load.total_memory_mb - std::min(load.total_memory_mb, load.used_memory_mb);
 }
 
 std::string used_gres_text(const Host& host, const Facts& facts) {

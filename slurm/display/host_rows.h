@@ -4,6 +4,7 @@
 #define XCE_SLURM_DISPLAY_HOST_ROWS_H_
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -39,6 +40,10 @@ bool is_drained_while_off(const Host& host);
 int64_t reason_time_ms(const Host& host);
 // Who caused that. Like Slurm, it names root for what the daemons did.
 std::string reason_user(const Host& host);
+// The load average times 100, and the memory that programs could still get. Nothing: the host is
+// unreachable, or its worker is too old.
+std::optional<uint64_t> load_average_percent(const Host& host);
+std::optional<uint64_t> free_memory_mb(const Host& host);
 // Every kind of resource, with how many of it are taken: "gpu:0" also where there are none.
 std::string used_gres_text(const Host& host, const Facts& facts);
 std::string cores_text(const Host& host);  // "2:16:1": sockets, their cores, threads of a core

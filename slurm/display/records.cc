@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "libxce/model/host_names.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/reservation_words.h"
 
@@ -66,17 +67,19 @@ constexpr char kStep[] =
 
 constexpr char kHost[] =
     "NodeName={NodeList} Arch={Arch} CoresPerSocket={Cores}\n"
-    "   CPUAlloc={UsedCpus} CPUEfctv={CPUs} CPUTot={CPUs} CPULoad=N/A\n"
+    "   CPUAlloc={UsedCpus} CPUEfctv={CPUs} CPUTot={CPUs} CPULoad={CPUsLoad}\n"
     "   AvailableFeatures={Features}\n"
     "   ActiveFeatures={Features}\n"
     "   Gres={Gres}\n"
+    "?   GresDrain={DrainedGres}\n"
+    "?   GresUsed={UsedGres}\n"
     "   NodeAddr={NodeAddr} NodeHostName={NodeHost} Port=0 Version={Version}\n"
     "   OS=Linux\n"
-    "   RealMemory={Memory} AllocMem={AllocMem} FreeMem=N/A Sockets={Sockets} Boards=1\n"
+    "   RealMemory={Memory} AllocMem={AllocMem} FreeMem={FreeMem} Sockets={Sockets} Boards=1\n"
     "   State={State} ThreadsPerCore={Threads} TmpDisk={Disk} Weight=1 Owner=N/A MCS_label=N/A\n"
     "?   NextState={NextState}\n"
     "   Partitions={Queues}\n"
-    "   BootTime=None SlurmdStartTime={Joined}\n"
+    "   BootTime={Booted} SlurmdStartTime={Joined}\n"
     "   LastBusyTime=Unknown\n"
     "   CfgTRES={AllTres}\n"
     "   AllocTRES={UsedTres}\n"
@@ -161,6 +164,7 @@ std::string job_value(const JobRow& row, std::string_view name) {
   }
   if (name == "PartIds") return het_ids_text(row);
   if (name == "Code") return exit_text(job);
+  if (name == "WorstStep") return column(account_fields(), "DerivedExitCode", row);
   if (name == "RunTime") return long_duration(facts, elapsed_s(job, facts.now_ms));
   if (name == "PausedAt") return time_text(facts, suspend_time_ms(job), "None");
   if (name == "RanBefore") return absl::StrCat(ran_before_suspension_s(job));
@@ -273,15 +277,34 @@ void append_held_gres(std::string* out, const Gres& gres) {
   if (!all.empty()) out->push_back(')');
 }
 
+// Only a host's worker knows which CPUs a job has, so they are numbered from 0 within the job.
+std::string held_on_host(const Alloc& alloc) {
+  return absl::StrCat("CPU_IDs=0", alloc.cpus > 1 ? absl::StrCat("-", alloc.cpus - 1) : "",
+                      " Mem=", alloc.memory_mb,
+                      " GRES=", absl::StrJoin(alloc.gres, ",", append_held_gres));
+}
+
+// Consecutive hosts on which the job holds the same share have one line.
+std::string allocation_lines(const Job& job) {
+  if (job.allocs.empty()) return "";
+  std::string lines = absl::StrCat("   JOB_GRES=", or_null(gres_text(gres_of(job))), "\n");
+  for (size_t next = 0; next < job.allocs.size();) {
+    const std::string held = held_on_host(job.allocs[next]);
+    std::vector<std::string> hosts;
+    for (; next < job.allocs.size() && held_on_host(job.allocs[next]) == held; ++next)
+      hosts.push_back(job.allocs[next].host);
+    absl::StrAppend(&lines, "     Nodes=", fold(hosts), " ", held, "\n");
+  }
+  return lines;
+}
+
 }  // namespace
 
 std::string job_record(const JobRow& row, bool one_line, bool details) {
   std::string text = kJob;
-  if (details && !row.job.allocs.empty()) {
-    absl::StrAppend(&text, "\n   JOB_GRES=", or_null(gres_text(gres_of(row.job))));
-    for (const Alloc& alloc : row.job.allocs)
-      absl::StrAppend(&text, "\n     Nodes=", alloc.host, " CPU_IDs=(null) Mem=", alloc.memory_mb,
-                      " GRES=", absl::StrJoin(alloc.gres, ",", append_held_gres));
+  if (details) {
+    text.insert(text.find("   RunTime="), "   DerivedExitCode={WorstStep}\n");
+    text.insert(text.find("   MinCPUsNode="), allocation_lines(row.job));
   }
   return record(
       text.c_str(), [&](std::string_view name) { return job_value(row, name); }, one_line);
@@ -300,7 +323,7 @@ std::string step_record(const JobRow& row, bool one_line) {
 }
 
 std::string host_record(const Host& host, const std::vector<std::string>& queues,
-                        const Facts& facts, bool one_line) {
+                        const Facts& facts, bool one_line, bool details) {
   const Queue none;
   const HostRow row{&none, {&host}, &facts};
   const HostAttrs& attrs = host.attrs;
@@ -314,6 +337,10 @@ std::string host_record(const Host& host, const std::vector<std::string>& queues
     if (name == "Reservation")
       return facts.reserved.count(attrs.name) == 0 ? "" : facts.reserved.at(attrs.name).reservation;
     if (name == "Queues") return absl::StrJoin(queues, ",");
+    if (name == "DrainedGres") return details ? "N/A" : "";
+    if (name == "UsedGres")
+      return details && !attrs.gres.empty() ? used_gres_text(host, facts) : "";
+    if (name == "Booted") return time_text(facts, host.load->boot_ms, "None");
     if (name == "Joined") return time_text(facts, host.joined_ms, "None");
     if (name == "AllTres") return tres_text(facts, attrs.cpus, attrs.memory_mb, 0, attrs.gres);
     if (name == "UsedTres" && busy_cpus(host) == 0) return "";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <fstream>
 #include <limits>
 
@@ -13,16 +14,21 @@ HostLoad LoadMeter::load() {
 }
 
 HostLoad LoadMeter::load(int64_t now_ms) {
-  if (!load_.empty() && now_ms - read_ms_ < kIntervalMs) return load_;
-  read_ms_ = now_ms;
-  const std::optional<CpuTicks> before = std::exchange(ticks_, read_ticks());
-  load_ = {};
+  if (!load_.empty() && now_ms < next_reading_ms_) return load_;
+  next_reading_ms_ = now_ms + (load_.empty() ? kFirstIntervalMs : kIntervalMs);
+  const std::optional<CpuTicks> ticks = read_ticks();
+  load_ = ticks ? read_memory() : HostLoad();
+  if (!ticks || load_.empty()) return load_;
+  const CpuTicks before = std::exchange(ticks_, *ticks);
   // The counters go back when a CPU is taken offline.
-  if (!before || !ticks_ || ticks_->all <= before->all || ticks_->busy < before->busy) return load_;
-  const uint64_t all = ticks_->all - before->all;
-  const uint64_t busy = std::min(ticks_->busy - before->busy, all);
-  load_ = read_memory();
-  load_.cpu_percent = static_cast<uint32_t>((100 * busy + all / 2) / all);
+  if (ticks_.all > before.all && ticks_.busy >= before.busy) {
+    const uint64_t all = ticks_.all - before.all;
+    const uint64_t busy = std::min(ticks_.busy - before.busy, all);
+    cpu_percent_ = static_cast<uint32_t>((100 * busy + all / 2) / all);
+  }
+  load_.cpu_percent = cpu_percent_;
+  load_.load_average_percent = read_load_average_percent();
+  load_.boot_ms = read_boot_ms();
   return load_;
 }
 
@@ -54,6 +60,23 @@ HostLoad LoadMeter::read_memory() const {
     file.ignore(std::numeric_limits<std::streamsize>::max(), '\n');
   }
   return {};
+}
+
+uint32_t LoadMeter::read_load_average_percent() const {
+  std::ifstream file(proc_ + "/loadavg");
+  double average = 0;
+  file >> average;
+  return static_cast<uint32_t>(std::lround(average * 100));
+}
+
+int64_t LoadMeter::read_boot_ms() const {
+  std::ifstream file(proc_ + "/stat");
+  std::string label;
+  while (file >> label) {
+    if (int64_t boot_s = 0; label == "btime" && file >> boot_s) return boot_s * 1000;
+    file.ignore(std::numeric_limits<std::streamsize>::max(), '\n');
+  }
+  return 0;
 }
 
 }  // namespace xce::worker

@@ -13,12 +13,12 @@ namespace xce::worker {
 
 class LoadMeter {
  public:
-  static constexpr int64_t kIntervalMs = 5000;
+  static constexpr int64_t kFirstIntervalMs = 500, kIntervalMs = 5000;
 
   explicit LoadMeter(std::string proc = "/proc") : proc_(std::move(proc)) {}
 
-  // The load between the last two readings, which are kIntervalMs apart once there is a value.
-  // Empty at the first call, and while the files cannot be read. `now_ms` is monotonic.
+  // The newest reading; empty while the files cannot be read. Its cpu_percent covers the time since
+  // the previous reading, or at first since the boot. `now_ms` is monotonic.
   HostLoad load(int64_t now_ms);
   HostLoad load();  // by the system's clock
 
@@ -29,10 +29,13 @@ class LoadMeter {
 
   std::optional<CpuTicks> read_ticks() const;
   HostLoad read_memory() const;
+  uint32_t read_load_average_percent() const;
+  int64_t read_boot_ms() const;
 
   std::string proc_;
-  std::optional<CpuTicks> ticks_;
-  int64_t read_ms_ = 0;
+  CpuTicks ticks_;
+  uint32_t cpu_percent_ = 0;
+  int64_t next_reading_ms_ = 0;
   HostLoad load_;
 };
 
