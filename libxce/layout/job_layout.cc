@@ -36,6 +36,10 @@ class JobSettler {
 
   absl::StatusOr<JobLayout> run(JobSpec* spec, JobOptions* options) {
     RETURN_IF_ERROR(check_exclusions());
+    if (r_.drops_node_sizes) {
+      out_.warnings.push_back(
+          absl::StrCat("--nodes lists sizes with gaps; using only the smallest, ", r_.min_nodes));
+    }
     RETURN_IF_ERROR(settle_named_hosts());
     RETURN_IF_ERROR(settle_contiguous_hosts());
     if (r_.of_srun) drop_tasks_per_node();

@@ -41,7 +41,8 @@ bool describes_slurm_job(std::string_view entry) {
                           "LOCALID=",    "MEM_PER_",  "NNODES=",   "NODE",
                           "NPROCS=",     "NTASKS",    "PRIO_",     "PROCID=",
                           "OVERCOMMIT=", "RESTART_",  "SRUN_",     "STEP",
-                          "SUBMIT_",     "TASK",      "TOPOLOGY_", "WORKING_CLUSTER="});
+                          "SUBMIT_",     "TASK",      "TOPOLOGY_", "WORKING_CLUSTER=",
+                          "TRES_"});
 }
 
 bool is_of_slurm_job(const std::vector<std::string>& env) { return sets(env, "SLURM_JOB_ID"); }

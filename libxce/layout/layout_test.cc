@@ -2,7 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "libxce/layout/binding.h"
+#include "libxce/layout/early_warning.h"
 #include "libxce/layout/job_layout.h"
+#include "libxce/layout/newer_values.h"
 #include "libxce/layout/step_layout.h"
 
 namespace xce::layout {
@@ -59,6 +61,45 @@ TEST(Binding, ReadsListsWithRepetitions) {
   for (const char* text : {"map_gpu:", "map_gpu:1*99999", "mask_gpu:0", "per_task:0", "x:1"}) {
     EXPECT_FALSE(Binding::parse(text)) << text;
   }
+}
+
+TEST(NewerValues, BindingsGetTheSpellingThatEveryWorkerReads) {
+  EXPECT_EQ(older_gpu_binding("Map:1,0"), "map_gpu:1,0");
+  EXPECT_EQ(older_gpu_binding("mask:0x2,0x1"), "mask_gpu:0x2,0x1");
+  EXPECT_EQ(older_gpu_binding("per_task:2"), "per_task:2");
+  EXPECT_EQ(gpu_part_of_binding("gres/nic:none+gres/gpu:map:1,0").value(), "map:1,0");
+  EXPECT_FALSE(gpu_part_of_binding("gres/gpu:closest+gres/nic:closest").ok());
+}
+
+TEST(NewerValues, SizesWithoutGapsAreARangeAndOthersTheSmallest) {
+  const auto range_of = [](const char* text) {
+    Request request;
+    if (!read_node_sizes(text, &request)) return Numbers{};
+    return Numbers{request.min_nodes, request.max_nodes, request.drops_node_sizes ? 1U : 0U};
+  };
+  EXPECT_EQ(range_of("4,2-3"), (Numbers{2, 4, 0}));
+  EXPECT_EQ(range_of("8,2,4"), (Numbers{2, 2, 1}));
+  EXPECT_EQ(range_of("2-16:2"), (Numbers{2, 2, 1}));
+  for (const char* text : {"1,", "0,1", "4-2:1", "2-4:0", "2:2", "1-2-3,4", "1-4:2:2"}) {
+    EXPECT_EQ(range_of(text), Numbers{}) << text;
+  }
+}
+
+TEST(NewerValues, AnExclusiveAllocationDoesNotConfineItsStep) {
+  Request request;
+  request.tasks = 2;
+  request.exclusive = Request::kWholeHosts;
+  EXPECT_EQ(step_of(request).step.share, StepShare::kExact);
+  request.step_gets_allocation = true;
+  EXPECT_EQ(step_of(request).step.share, StepShare::kWhole);
+}
+
+TEST(EarlyWarning, OnlyOneThatIsDueFromTheStartIsDelayed) {
+  EXPECT_EQ(slurm_warning_s(90, 60), 30U);
+  EXPECT_EQ(slurm_warning_s(600, 600), 570U);
+  EXPECT_EQ(slurm_warning_s(60, 20), 10U);
+  EXPECT_EQ(slurm_warning_s(60, 1), 0U);
+  EXPECT_EQ(slurm_warning_s(55, 60), 55U);
 }
 
 TEST(JobLayout, TotalGpusTakeAsManyHostsAsTheyNeed) {

@@ -21,6 +21,7 @@ inline constexpr uint32_t kMaxTasks = 1'000'000;
 // A number of 0 means that the option was not given.
 struct Request {
   uint32_t min_nodes = 0, max_nodes = 0;
+  bool drops_node_sizes = false;  // --nodes has listed larger sizes too
   uint32_t tasks = 0, tasks_per_node = 0, tasks_per_socket = 0, tasks_per_gpu = 0;
   uint32_t cpus_per_task = 0, cpus_per_gpu = 0, min_cpus = 0;
   // Hardware threads that each requested CPU occupies. More than 1 with --hint=nomultithread.
@@ -41,6 +42,7 @@ struct Request {
   enum Exclusive { kShared, kWholeHosts, kOwnHosts } exclusive = kShared;
   bool overcommit = false, contiguous = false, spread = false, use_min_nodes = false;
   bool exact = false, whole = false, overlap = false;  // of steps
+  bool step_gets_allocation = false;  // --exclusive=allocation, which does not imply --exact
   bool of_srun = false;  // srun drops some contradicting options that sbatch and salloc refuse
 
   bool asks_for_gpus() const { return gpus || gpus_per_node || gpus_per_task; }

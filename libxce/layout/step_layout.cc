@@ -337,8 +337,9 @@ class StepSettler {
   }
 
   absl::Status give_cpus() {
-    const bool exact = !r_.whole && (r_.exact || r_.exclusive != Request::kShared ||
-                                     r_.cpus_per_task != 0 || typed_.cpus_per_gpu != 0);
+    const bool exclusive = r_.exclusive != Request::kShared && !r_.step_gets_allocation;
+    const bool exact =
+        !r_.whole && (r_.exact || exclusive || r_.cpus_per_task != 0 || typed_.cpus_per_gpu != 0);
     out_.step.share = r_.overlap || r_.overcommit ? StepShare::kNone
                       : exact                     ? StepShare::kExact
                                                   : StepShare::kWhole;

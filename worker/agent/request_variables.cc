@@ -85,7 +85,9 @@ void refresh_request_variables(const JobSpec& request, std::vector<std::string>*
   }
   const uint64_t task_cpus = std::max<uint64_t>(variables.get("SLURM_CPUS_PER_TASK"), 1);
   const uint64_t threads = std::max<uint64_t>(task_threads / task_cpus, 1);
-  variables.update("SLURM_CPUS_PER_TASK", std::max<uint64_t>(request.cpus / threads, 1));
+  const uint64_t cpus = std::max<uint64_t>(request.cpus / threads, 1);
+  if (cpus != task_cpus) variables.set("SLURM_TRES_PER_TASK", 0);  // it has the old number
+  variables.update("SLURM_CPUS_PER_TASK", cpus);
   variables.update("XCE_CPUS_PER_TASK", request.cpus);
   refresh_memory(request, threads, &variables);
 }

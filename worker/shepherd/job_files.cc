@@ -124,7 +124,12 @@ std::string output_path(const Job& job, std::string_view pattern) {
     size_t digits = 0;
     while (i + 2 < pattern.size() && pattern[i + 1] >= '0' && pattern[i + 1] <= '9')
       digits = std::min<size_t>(digits * 10 + (pattern[++i] - '0'), kMostDigits);
-    switch (pattern[++i]) {
+    const char letter = pattern[++i];
+    if (job.spec.options->slurm && (letter == 'b' || letter == 'r')) {
+      path += padded(letter == 'b' ? job.array_index % 10 : job.starts, digits);
+      continue;
+    }
+    switch (letter) {
       case 'j': path += padded(job.id, digits); break;
       case 'A': path += padded(job.array_id != 0 ? job.array_id : job.id, digits); break;
       case 'a': path += padded(job.array_index, digits); break;

@@ -56,7 +56,7 @@ std::vector<std::string> hosts_of(const Job& job);
 // The output file that a pattern names: %j job, %A array (or job), %a array index, %x name, %N
 // host, and for who is used to it %J job or "17.2" of a step, %s step, %n and %t 0; "%5j" has 5
 // digits; %u user, %% a percent sign. `pattern` "" means the default. Relative results are made
-// absolute with the work dir.
+// absolute with the work dir. A Slurm job also has %b (index modulo 10) and %r (restarts).
 std::string output_path(const Job& job, std::string_view pattern);
 
 // "17.2" and back.

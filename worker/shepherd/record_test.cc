@@ -119,6 +119,14 @@ TEST(JobFiles, OutputPatterns) {
   spec.job.array_id = 15;
   spec.job.array_index = 2;
   EXPECT_EQ(output_path(spec.job, ""), "/w/xce-15_2.out");
+  Job of_slurm = spec.job;
+  of_slurm.array_index = 37;
+  of_slurm.starts = 2;
+  EXPECT_EQ(output_path(of_slurm, "%b.%r"), "/w/%b.%r");
+  JobOptions options;
+  options.slurm = true;
+  of_slurm.spec.options = options;
+  EXPECT_EQ(output_path(of_slurm, "%3b.%r"), "/w/007.2");
   spec.job.allocs = {{"n1"}};
   EXPECT_EQ(output_path(spec.job, "%5j_%3a.%N.%J.%s.%t"), "/w/00017_002.n1.17.batch.0");
   EXPECT_EQ(output_path(spec.job, "100%5"), "/w/100%5");

@@ -131,7 +131,8 @@ TEST_F(ShepherdTest, EndedBySignal) {
 TEST_F(ShepherdTest, UsageIsMeasured) {
   script("#!/bin/sh\ni=0; while [ $i -lt 200000 ]; do i=$((i+1)); done\n");
   const StatusExit exit = run();
-  EXPECT_GT(exit.cpu_ms, 0u);
+  EXPECT_GT(exit.user_cpu_ms, exit.system_cpu_ms);
+  EXPECT_EQ(exit.user_cpu_ms + exit.system_cpu_ms, exit.cpu_ms);
   EXPECT_GT(exit.wall_ms, 0u);
   EXPECT_GT(exit.peak_memory_kb, 100u);
 }
@@ -249,6 +250,17 @@ TEST_F(ShepherdTest, TheWarningCanBeForTheScriptAloneOrForStepsAlone) {
     EXPECT_EQ(out.find("child USR1"), std::string::npos) << out;
     EXPECT_EQ(out.find("script USR1") != std::string::npos, to == SignalTo::kScript) << out;
   }
+}
+
+TEST_F(ShepherdTest, ALaterAttemptTruncatesItsOutputOnRequest) {
+  std::ofstream(work_ + "/xce-17.out") << "first\n";
+  JobOptions options;
+  options.always_truncate = true;
+  spec_.job.spec.options = options;
+  spec_.job.starts = 2;
+  spec_.args = {"echo", "second"};
+  run();
+  EXPECT_EQ(output("xce-17.out"), "second\n");
 }
 
 TEST_F(ShepherdTest, OutputCanBeAppended) {

@@ -144,9 +144,10 @@ bool is_ours(const std::string& entry) {
   _exit(127);
 }
 
-// A first attempt starts its output anew; a later one keeps what the earlier ones wrote.
+// By default, a first attempt empties its output files, and a later one appends to them.
 bool truncates_output(const Job& job) {
-  return !has_earlier_attempt(job) && !job.spec.options->append;
+  const JobOptions& options = job.spec.options;
+  return options.always_truncate || (!has_earlier_attempt(job) && !options.append);
 }
 
 // The sizes of the output files, which are open as descriptors 1 and 2, unless they will be emptied.
