@@ -28,6 +28,16 @@ class EpilogTest : public ::testing::Test, protected AttemptCluster {
     item.message = "no scratch disk";
     notify(name, {item});
   }
+  // Workers from 0.6 report it like this.
+  void prolog_fails(const std::string& name, JobId id, uint32_t attempt = 1) {
+    Report item = report(name, NotifyKind::kChkpt, 0);
+    item.site_event = SiteEvent::kPrologFailed;
+    item.site_job = id;
+    item.attempt = attempt;
+    item.why = Why::kLaunch;
+    item.message = "no scratch disk";
+    notify(name, {item});
+  }
   void epilog_ends(const std::string& name, JobId id) {
     site_event(name, SiteEvent::kEpilogEnded, id);
   }
@@ -162,6 +172,43 @@ TEST_F(EpilogTest, AFailureKeepsTheReasonOfAnEarlierDrain) {
   run(root(), HostControl{HostAction::kDrain, "n1", "repair"});
   site_event("n1", SiteEvent::kPrologFailed, 1);
   EXPECT_EQ(host("n1").drain_reason, "repair");
+}
+
+TEST_F(EpilogTest, AJobListsItsHostsForTheSiteOnlyWhileItHoldsThem) {
+  const JobId id = completing_job({"n1", "n2", "n3"});
+  EXPECT_EQ(job(id).attempts->job_hosts->names, "n[1-3]");
+  epilog_ends("n1", id);
+  epilog_ends("n2", id);
+  EXPECT_TRUE(job(id).attempts->job_hosts.empty());
+}
+
+TEST_F(EpilogTest, AFailedPrologOnAnotherHostHoldsTheJobOnceItsFirstHostHasReported) {
+  JobSpec spec = a_job();
+  spec.nodes = 2;
+  const JobId id = run(alice(), spec).job;
+  dispatch(plan(id, {"n1", "n2"}));
+  prolog_fails("n2", id);
+  EXPECT_EQ(host("n2").state, HostState::kDrained);
+  EXPECT_EQ(job(id).desired, Desired::kKill);
+  EXPECT_FALSE(is_completing(job(id))) << "n1 may be starting the script";
+  end(id, JobState::kKilled);
+  epilog_ends("n1", id);
+  epilog_ends("n2", id);
+  EXPECT_EQ(job(id).state, JobState::kHeld);
+  EXPECT_EQ(job(id).reason, "no scratch disk");
+}
+
+TEST_F(EpilogTest, AFailedPrologStopsOnlyAnAttemptThatNeedsThatHost) {
+  Recovery no_kill;
+  no_kill.no_kill = true;
+  const JobId tolerant = start(job_with(/*requeue=*/false, no_kill));
+  const JobId id = start(a_job());
+  prolog_fails("n2", tolerant);
+  prolog_fails("n2", id, /*attempt=*/7);
+  prolog_fails("n3", id);
+  site_event("n2", SiteEvent::kPrologFailed, id);  // an older worker also gives a step back
+  EXPECT_EQ(job(tolerant).desired, Desired::kRun);
+  EXPECT_EQ(job(id).desired, Desired::kRun);
 }
 
 }  // namespace

@@ -7,7 +7,9 @@ import machine
 from machine import BIN, HOME, TOP, ClusterTest, wait_until
 
 # It waits while the file PROGRAM.slow exists, and fails while PROGRAM.fails exists.
+# It leaves its environment in PROGRAM.JOB.RESTARTS.
 PROGRAM = """#!/bin/sh
+env > $0.$$ && mv $0.$$ $0.$SLURM_JOB_ID.$SLURM_JOB_RESTART_COUNT
 while [ -e $0.slow ]; do sleep 0.05; done
 [ ! -e $0.fails ] || { echo no scratch disk; exit 3; }
 """
@@ -22,9 +24,14 @@ def program(name: str) -> str:
 
 
 class PrologsTest(ClusterTest):
-    def worker(self, host: str) -> subprocess.Popen[bytes]:
+    def worker(self, host: str, *more: str) -> subprocess.Popen[bytes]:
         options = (f"--{kind}={program(f'{host}.{kind}')}" for kind in ("prolog", "epilog"))
-        return self.start_worker(host, *options)
+        return self.start_worker(host, *options, *more)
+
+    def variables(self, name: str, job: str, restarts: int = 0) -> dict[str, str]:
+        path = TOP / f"{name}.{job}.{restarts}"
+        wait_until(str(path), path.exists)
+        return dict(line.split("=", 1) for line in path.read_text().splitlines())
 
     def flag(self, name: str) -> None:
         (TOP / name).touch()
@@ -69,15 +76,55 @@ class PrologsTest(ClusterTest):
     def test_failed_prolog_on_another_host_holds_the_job(self) -> None:
         self.worker("c1")
         self.worker("c2")
-        script = "echo $SLURMD_NODENAME > first; until [ -e go ]; do sleep .05; done; srun true"
-        job = self.sbatch(f"-N 2 -w c1,c2 --wrap '{script}; sleep 600'")
-        wait_until("the script", lambda: self.attempt("test -s first").returncode == 0)
-        self.flag("c1.prolog.fails")
         self.flag("c2.prolog.fails")
-        (HOME / "go").touch()
+        job = self.sbatch("-N 2 -w c1,c2 --wrap 'sleep 600'")
         self.shows(f"squeue -h -j {job} -o %T,%r", "PENDING,launch failed requeued held")
         up = [host for host in ("c1", "c2") if self.host(host)["state"] == "UP"]
-        self.assertEqual(up, [self.sh("cat first")])
+        self.assertEqual(up, ["c1"])
+
+    def test_every_host_gets_the_variables_of_the_whole_job_without_a_step(self) -> None:
+        hosts = ("v1", "v2", "v3")
+        for host in hosts:
+            self.worker(host, "--gres=gpu:2", "--features=fast")
+        job = self.sbatch(
+            "-N 3 -n 4 -w v[1-3] --gres=gpu:2 -C fast --comment='$(id) x' "
+            "--export=ALL,LD_PRELOAD=/none,SLURM_JOB_LICENSES=forged "
+            "--wrap 'until [ -e v.go ]; do sleep .05; done; exit 3'"
+        )
+        expected = {
+            "SLURM_JOB_COMMENT": "$(id) x",
+            "SLURM_JOB_CONSTRAINTS": "fast",
+            "SLURM_JOB_GPUS": "0,1",
+            "SLURM_JOB_NODELIST": "v[1-3]",
+            "SLURM_JOB_NTASKS": "4",
+            "SLURM_JOB_WORK_DIR": str(HOME),
+            "SLURM_SCRIPT_CONTEXT": "prolog_slurmd",
+            "LD_PRELOAD": None,
+            "SLURM_JOB_LICENSES": None,
+        }
+        for host in hosts:
+            seen = self.variables(f"{host}.prolog", job)
+            self.assertEqual({name: seen.get(name) for name in expected}, expected)
+        (HOME / "v.go").touch()
+        expected |= {"SLURM_SCRIPT_CONTEXT": "epilog_slurmd", "SLURM_JOB_EXIT_CODE2": "3:0"}
+        for host in hosts:
+            seen = self.variables(f"{host}.epilog", job)
+            self.assertEqual({name: seen.get(name) for name in expected}, expected)
+
+    def test_each_attempt_has_its_own_programs_across_a_worker_restart(self) -> None:
+        self.worker("r1")
+        worker = self.worker("r2")
+        job = self.sbatch("-N 2 -w r1,r2 --wrap 'srun true; touch r.started; sleep 600'")
+        wait_until("the step", (HOME / "r.started").exists)
+        worker.terminate()
+        worker.wait()
+        (TOP / f"r2.prolog.{job}.0").unlink()
+        self.worker("r2")
+        self.sh(f"xce-slurm scontrol requeue {job}")
+        self.assertEqual(self.variables("r2.epilog", job)["SLURM_JOB_NODELIST"], "r[1-2]")
+        self.variables("r2.prolog", job, restarts=1)
+        self.assertFalse((TOP / f"r2.prolog.{job}.0").exists())
+        self.sh(f"scancel {job}")
 
     def test_job_is_running_during_its_prolog(self) -> None:
         self.worker("d1")

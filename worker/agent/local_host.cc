@@ -57,6 +57,11 @@ class LocalHost final : public JobHost {
   std::string site_fault() override { return site_.fault(); }
   bool owes_epilog(Key job) override { return site_.owes_epilog(job); }
   std::vector<SiteFailure> take_site_failures() override { return site_.take_failures(); }
+  bool has_site_programs() const override { return site_.has_programs(); }
+  void describe(const Job& job) override;
+  bool begin_prolog(Key job) override { return site_.begin_prolog(job); }
+  void owe_epilog(Key job) override { site_.owe_epilog(job); }
+  void note_result(Key job, const SiteResult& result) override { site_.note_result(job, result); }
 
   std::optional<Lease> read_lease() override;
   void share_lease(const Lease& lease) override {
@@ -303,6 +308,12 @@ Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held
   if (status.ok()) status = store_.create(launch.key, spec, body ? body->script : "");
   if (status.ok()) return {};
   return {Preparation::Result::kHostFault, code::kJobDirectorySetupFailed(status.message())};
+}
+
+void LocalHost::describe(const Job& job) {
+  ShepherdSpec spec = store_.spec_of(job, std::nullopt, {});
+  spec.job.spec.work_dir = job.spec.work_dir;  // its default is in the job's environment
+  site_.describe({job.id, job.attempt}, std::move(spec));
 }
 
 void LocalHost::release(Key key) {

@@ -14,19 +14,22 @@
 #include <utility>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "libxce/base/detached.h"
 #include "libxce/base/site_program.h"
 #include "worker/agent/clock.h"
+#include "worker/agent/site_variables.h"
 #include "worker/lifecycle/prologs.h"
 #include "worker/shepherd/process_tree.h"
-#include "worker/shepherd/start_job.h"
+#include "worker/shepherd/record.h"
 
 namespace xce::worker {
 namespace {
 
 constexpr char kNotDone[] = ".prolog";
+constexpr char kResultSuffix[] = ".result";
 constexpr int kOnlyGpusFailed = 3;  // exit code of a health check
 
 // Passes on the findings about GPUs, and returns why the whole host is unhealthy, or "".
@@ -39,14 +42,33 @@ std::string judge_health_check(const Site::Settings& settings, const ProgramEnd&
   return "";
 }
 
-// Nothing that its user chose: the program may run as root.
-std::vector<std::string> environment_of(ShepherdSpec spec) {
-  spec.env.clear();
-  spec.job.attempts = AttemptLog();  // has the checkpoint's path
-  JobOptions options = spec.job.spec.options;
-  options.slurm = true;  // sites bring programs that know no other names
-  spec.job.spec.options = std::move(options);
-  return job_environment(spec, "", false);
+std::string encode_site_result(const SiteResult& result) {
+  Record record;
+  record.add("end_ms", result.end_ms);
+  record.add("exit_code", result.exit_code);
+  record.add("exit_signal", result.exit_signal);
+  if (result.first_failure) {
+    record.add("task_exit_code", result.first_failure->exit_code);
+    record.add("task_exit_signal", result.first_failure->exit_signal);
+  }
+  return record.encode();
+}
+
+std::optional<SiteResult> decode_site_result(const std::string& bytes) {
+  std::vector<Record> records;
+  decode_records(bytes, &records);
+  if (records.empty()) return std::nullopt;
+  const Record& record = records.front();
+  SiteResult result;
+  record.get("end_ms", &result.end_ms);
+  record.get("exit_code", &result.exit_code);
+  record.get("exit_signal", &result.exit_signal);
+  if (!record.text("task_exit_code").empty()) {
+    TaskFailure& task = result.first_failure.emplace();
+    record.get("task_exit_code", &task.exit_code);
+    record.get("task_exit_signal", &task.exit_signal);
+  }
+  return result;
 }
 
 }  // namespace
@@ -59,6 +81,14 @@ struct Site::State {
   // True: the job's epilog is due.
   bool ended(Key job, bool epilog, const std::string& failure);
   void tell_news();
+  void write_file(Key job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
+  std::vector<std::string> environment(Key job, bool epilog);
+
+  struct Known {
+    ShepherdSpec spec;
+    std::optional<SiteResult> result;
+    bool left = false;  // it is kept only for its epilog
+  };
 
   const Settings settings;
   const std::string dir;
@@ -67,7 +97,7 @@ struct Site::State {
   std::function<void()> on_news ABSL_GUARDED_BY(news_mutex);
   absl::Mutex mutex;
   Prologs prologs ABSL_GUARDED_BY(mutex);
-  std::map<Key, std::vector<std::string>> environments ABSL_GUARDED_BY(mutex);
+  std::map<Key, Known> jobs ABSL_GUARDED_BY(mutex);
   std::string illness ABSL_GUARDED_BY(mutex);
   int64_t next_check_ms ABSL_GUARDED_BY(mutex) = 0;
   bool checking ABSL_GUARDED_BY(mutex) = false;
@@ -105,26 +135,40 @@ bool Site::State::ended(Key job, bool epilog, const std::string& why) {
   }
   const bool epilog_due = prologs.ended(job, why.empty());
   if (!prologs.knows(job)) {
-    environments.erase(job);
+    if (jobs[job].left) jobs.erase(job);
+    unlink((file(job) + kResultSuffix).c_str());
     unlink(file(job).c_str());
     unlink((file(job) + kNotDone).c_str());
   }
   return epilog_due;
 }
 
+void Site::State::write_file(Key job) {
+  std::ofstream out(file(job) + kNotDone, std::ios::binary);
+  out << encode_spec(jobs[job].spec);
+  if (!out.flush())
+    spdlog::warn("cannot write {}; if the worker crashes now, the job's epilog will not run",
+                 file(job));
+}
+
+std::vector<std::string> Site::State::environment(Key job, bool epilog) {
+  Known known;
+  {
+    absl::MutexLock lock(&mutex);
+    known = jobs[job];
+  }
+  return epilog ? epilog_environment(known.spec, known.result) : prolog_environment(known.spec);
+}
+
 // Also the epilog that is due after it.
 void Site::run(const std::shared_ptr<State>& state, Key job, bool epilog) {
   const bool runs = run_detached([state, job, epilog] {
-    std::vector<std::string> env;
-    {
-      absl::MutexLock lock(&state->mutex);
-      env = state->environments[job];
-    }
     const Settings& settings = state->settings;
     const auto run_one = [&](bool is_epilog) {
       const std::string& program = is_epilog ? settings.epilog : settings.prolog;
       if (program.empty()) return state->ended(job, is_epilog, "");
       const std::chrono::milliseconds limit(settings.limit_ms);
+      const std::vector<std::string> env = state->environment(job, is_epilog);
       return state->ended(job, is_epilog,
                           run_site_program(program, env, limit, &state->gone).failure);
     };
@@ -139,22 +183,55 @@ void Site::run(const std::shared_ptr<State>& state, Key job, bool epilog) {
   if (!runs) state->tell_news();
 }
 
+bool Site::has_programs() const {
+  return !state_->settings.prolog.empty() || !state_->settings.epilog.empty();
+}
+
+void Site::describe(Key job, ShepherdSpec spec) {
+  spec.env.clear();
+  spec.args.clear();
+  absl::MutexLock lock(&state_->mutex);
+  const auto [it, added] = state_->jobs.try_emplace(job);
+  State::Known& known = it->second;
+  known.left = false;
+  const bool replaces_step = known.spec.job.spec.step != nullptr && spec.job.spec.step == nullptr;
+  if (added || replaces_step) known.spec = std::move(spec);
+}
+
+bool Site::begin_prolog(Key job) {
+  {
+    absl::MutexLock lock(&state_->mutex);
+    if (state_->prologs.enter(job) != Prologs::Next::kRunProlog)
+      return state_->prologs.has_begun(job);
+    state_->write_file(job);
+  }
+  run(state_, job, false);
+  return true;
+}
+
+void Site::owe_epilog(Key job) {
+  absl::MutexLock lock(&state_->mutex);
+  if (state_->prologs.owe_epilog(job)) state_->write_file(job);
+}
+
+void Site::note_result(Key job, const SiteResult& result) {
+  absl::MutexLock lock(&state_->mutex);
+  if (state_->settings.epilog.empty() || !state_->prologs.owes_epilog(job)) return;
+  state_->jobs[job].result = result;
+  std::ofstream out(state_->file(job) + kResultSuffix, std::ios::binary);
+  if (!(out << encode_site_result(result)).flush())
+    spdlog::warn("cannot write {}{}; if the worker restarts, the job's epilog gets no exit code",
+                 state_->file(job), kResultSuffix);
+}
+
 bool Site::prepare(Key job, const ShepherdSpec& given) {
-  const Settings& settings = state_->settings;
-  if (settings.prolog.empty() && settings.epilog.empty()) return true;
+  if (!has_programs()) return true;
+  describe(job, given);
   {
     absl::MutexLock lock(&state_->mutex);
     const Prologs::Next next = state_->prologs.enter(job);
     if (next != Prologs::Next::kRunProlog) return next == Prologs::Next::kStart;
-    ShepherdSpec spec = given;
-    spec.env.clear();
-    spec.args.clear();
-    std::ofstream out(state_->file(job) + kNotDone, std::ios::binary);
-    out << encode_spec(spec);
-    if (!out.flush())
-      spdlog::warn("cannot write {}; if the worker crashes now, the job's epilog will not run",
-                   state_->file(job));
-    state_->environments[job] = environment_of(std::move(spec));
+    state_->write_file(job);
   }
   run(state_, job, false);
   return false;
@@ -163,7 +240,12 @@ bool Site::prepare(Key job, const ShepherdSpec& given) {
 void Site::leave(Key job) {
   {
     absl::MutexLock lock(&state_->mutex);
-    if (!state_->prologs.leave(job)) return;
+    const bool epilog_due = state_->prologs.leave(job);
+    if (state_->prologs.knows(job))
+      state_->jobs[job].left = true;
+    else
+      state_->jobs.erase(job);
+    if (!epilog_due) return;
   }
   run(state_, job, true);
 }
@@ -211,6 +293,7 @@ std::vector<Site::Left> Site::restore() {
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(state_->dir, error)) {
     std::string name = entry.path().filename().string();
+    if (absl::EndsWith(name, kResultSuffix)) continue;
     const size_t mark = name.find(kNotDone);
     ShepherdSpec spec;
     Key job;
@@ -224,7 +307,8 @@ std::vector<Site::Left> Site::restore() {
     const std::vector<std::string> hosts = hosts_of(spec.job);
     left.push_back({job, hosts.empty() ? spec.host : hosts.front()});
     state_->prologs.restore(job, mark == std::string::npos);
-    state_->environments[job] = environment_of(std::move(spec));
+    state_->jobs[job] = {std::move(spec),
+                         decode_site_result(read_small_file(state_->file(job) + kResultSuffix))};
   }
   return left;
 }

@@ -4,7 +4,7 @@
 //
 // A job has a file in DATA/site from the beginning of its prolog to the end of its epilog, called
 // 17.2.prolog until that has ended well. So a worker that starts anew knows what is owed; what was
-// running then runs again.
+// running then runs again. 17.2.result has the job's result for the epilog.
 // Thread safe.
 #ifndef XCE_WORKER_AGENT_SITE_H_
 #define XCE_WORKER_AGENT_SITE_H_
@@ -18,6 +18,7 @@
 #include "worker/agent/gpu_evidence.h"
 #include "worker/lifecycle/lifecycle.h"
 #include "worker/lifecycle/prologs.h"
+#include "worker/lifecycle/site_programs.h"
 #include "worker/shepherd/job_files.h"
 
 namespace xce::worker {
@@ -40,8 +41,15 @@ class Site {
   // nullptr.
   void set_news_handler(std::function<void()> handler);
 
+  // See SitePrograms.
+  bool has_programs() const;
+  void describe(Key job, ShepherdSpec spec);
+  bool begin_prolog(Key job);
+  void owe_epilog(Key job);
+  void note_result(Key job, const SiteResult& result);
+
   // Whether processes of the job can start here; if not, ask again after news. `spec`: of the job,
-  // or of a step of it.
+  // or of a step of it. It is used if the job has no description.
   bool prepare(Key job, const ShepherdSpec& spec);
   // Nothing of the job runs here any more.
   void leave(Key job);

@@ -101,6 +101,18 @@ TEST_F(SiteTest, TheEpilogOfAJobThatEndsWhileNoWorkerRunsComesLater) {
   EXPECT_TRUE(log_becomes("prolog\nepilog\n")) << log();
 }
 
+TEST_F(SiteTest, AnEpilogThatARestartInterruptsStillGetsTheExitCode) {
+  start_with("", "echo $SLURM_SCRIPT_CONTEXT $SLURM_JOB_EXIT_CODE $SLURM_JOB_EXIT_CODE2 >> log; "
+                 "while [ ! -e go ]; do sleep 0.01; done");
+  daemon_->link.dispatch(17, 1, {"sh", "-c", "exit 3"}, data_);
+  ASSERT_TRUE(log_becomes("epilog_slurmd 768 3:0\n")) << log();
+  ASSERT_TRUE(reaches(17, JobState::kFailed));
+  restart();
+  EXPECT_TRUE(log_becomes("epilog_slurmd 768 3:0\nepilog_slurmd 768 3:0\n")) << log();
+  touch("go");
+  EXPECT_TRUE(eventually([&] { return rmdir((data_ + "/site").c_str()) == 0; }));
+}
+
 // Job 17 runs its script on n0. Here are two steps of it.
 TEST_F(SiteTest, OnAnotherHostAPrologComesBeforeTheFirstStepAndAnEpilogAfterTheJob) {
   start_with("echo prolog $SLURM_JOB_ID >> log", "echo epilog $SLURM_JOB_ID >> log");

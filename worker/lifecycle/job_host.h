@@ -19,6 +19,7 @@
 #include "worker/lifecycle/lease.h"
 #include "worker/lifecycle/lifecycle.h"
 #include "worker/lifecycle/prologs.h"
+#include "worker/lifecycle/site_programs.h"
 
 namespace xce::worker {
 
@@ -72,10 +73,8 @@ struct JobProcess {
   Key key;           // job 0 if the mark is invalid
 };
 
-class JobHost {
+class JobHost : public SitePrograms {
  public:
-  virtual ~JobHost() = default;
-
   // Creates the data directory's layout and starts the launcher. Before all other calls.
   virtual absl::Status open() = 0;
   // Waits for events, for wake(), or until the time has passed.

@@ -81,6 +81,11 @@ const LocalJob* Lifecycle::find(Key key) const {
   return it == jobs_.end() ? nullptr : &it->second;
 }
 
+bool Lifecycle::is_new(const Job& job) const {
+  return has_hosts(job.state) && part_on(host_, job) != nullptr &&
+         newest_seen(job.id) < job.attempt;
+}
+
 uint32_t Lifecycle::newest_seen(JobId job) const {
   auto tombstone = tombstones_.find(job);
   uint32_t newest = tombstone == tombstones_.end() ? 0 : tombstone->second;
@@ -170,11 +175,8 @@ void Lifecycle::take_in(const Job& job, LocalJob* local) {
 }
 
 void Lifecycle::observe_unknown(const Job& job, int64_t now_ms, Actions* out) {
-  if (!has_hosts(job.state) || part_on(host_, job) == nullptr) return;
+  if (!is_new(job)) return;  // an old record, or one that we have finished already
   const Key key{job.id, job.attempt};
-  if (newest_seen(job.id) >= job.attempt)
-    return;  // an old record, or one that we have finished already
-
   LocalJob local;
   local.modify_index = job.modify_index;
   if (is_completing(job)) {  // a step of it may have run the prolog here

@@ -205,6 +205,8 @@ class Lifecycle {
 
   const std::map<Key, LocalJob>& jobs() const { return jobs_; }
   const LocalJob* find(Key key) const;
+  // Whether the record is of an attempt on this host that has not been seen before.
+  bool is_new(const Job& job) const;
   // Whether processes of an abandoned attempt are still being killed.
   bool has_remains() const { return !remains_.empty(); }
   // Whether the controllers need frequent heartbeats: this host belongs to an expedited attempt, or

@@ -13,7 +13,9 @@ Prologs::Next Prologs::enter(Key job) {
   if (state.stage == Stage::kReady) return Next::kStart;
   if (state.stage == Stage::kProlog || state.stage == Stage::kEpilog) return Next::kWait;
   const bool behind = std::any_of(jobs_.begin(), jobs_.end(), [&state](const auto& other) {
-    return other.second.stage == Stage::kEpilog && other.second.epilog <= state.epilog;
+    const State& earlier = other.second;
+    const bool due = earlier.stage == Stage::kEpilog || !earlier.here;
+    return due && earlier.epilog <= state.epilog;
   });
   if (behind || !failures_.empty()) return Next::kWait;
   state.stage = Stage::kProlog;
@@ -22,7 +24,13 @@ Prologs::Next Prologs::enter(Key job) {
 
 bool Prologs::begin_epilog(State* state) {
   state->stage = Stage::kEpilog;
-  state->epilog = ++epilogs_;
+  return true;
+}
+
+bool Prologs::owe_epilog(Key job) {
+  State& state = jobs_[job];
+  if (state.stage != Stage::kNew) return false;
+  state.stage = Stage::kBroken;
   return true;
 }
 
@@ -30,6 +38,7 @@ bool Prologs::leave(Key job) {
   const auto it = jobs_.find(job);
   if (it == jobs_.end()) return false;
   State& state = it->second;
+  if (state.here && state.stage != Stage::kEpilog) state.epilog = ++epilogs_;
   state.here = false;
   if (state.stage == Stage::kReady || state.stage == Stage::kBroken) return begin_epilog(&state);
   if (state.stage == Stage::kNew) jobs_.erase(it);
@@ -44,6 +53,7 @@ bool Prologs::ended(Key job, bool well) {
     jobs_.erase(it);
     return false;
   }
+  if (!well && state.here) state.epilog = ++epilogs_;
   if (!well || !state.here) return begin_epilog(&state);
   state.stage = Stage::kReady;
   return false;

@@ -76,5 +76,25 @@ TEST(Prologs, OverARestart) {
   EXPECT_FALSE(site.leave({4, 1})) << "one that never came";
 }
 
+TEST(Prologs, TheNextAttemptWaitsForTheEpilogAfterAnAbandonedProlog) {
+  Prologs site;
+  site.enter(k1);
+  site.leave(k1);
+  EXPECT_EQ(site.enter({1, 2}), Next::kWait);
+  EXPECT_TRUE(site.ended(k1, true));
+  EXPECT_EQ(site.enter({1, 2}), Next::kWait);
+  site.ended(k1, true);
+  EXPECT_EQ(site.enter({1, 2}), Next::kRunProlog);
+}
+
+TEST(Prologs, AnEpilogCanBeOwedWithoutAProlog) {
+  Prologs site;
+  EXPECT_TRUE(site.owe_epilog(k1));
+  EXPECT_FALSE(site.has_begun(k1));
+  EXPECT_TRUE(site.leave(k1));
+  EXPECT_FALSE(site.owe_epilog(k1));
+  EXPECT_FALSE(site.ended(k1, true));
+}
+
 }  // namespace
 }  // namespace xce::worker

@@ -14,6 +14,7 @@ Report site_report(SiteEvent event, Key job, CodedText message = {}) {
   report.site_job = job.job;
   report.attempt = job.attempt;
   report.message = std::move(message);
+  if (event == SiteEvent::kPrologFailed) report.why = Why::kLaunch;
   return report;
 }
 

@@ -21,7 +21,8 @@ Exited exited_event(Key key, const StatusExit& exit) {
   parse_job_state(exit.outcome, &event.outcome);
   event.exit_code = exit.exit_code;
   event.exit_signal = exit.exit_signal;
-  event.usage = {exit.cpu_ms, exit.peak_memory_kb, exit.wall_ms};
+  event.usage = {exit.cpu_ms, exit.peak_memory_kb, exit.wall_ms, exit.user_cpu_ms,
+                 exit.system_cpu_ms};
   event.message = exit.message;
   event.why = static_cast<Why>(exit.why);
   return event;
@@ -39,6 +40,7 @@ Supervision::Supervision(Settings settings, JobHost* host, Journal* journal, con
       lifecycle_(settings_.host),
       health_(settings_.data_dir, settings_.health),
       remains_(host, clocks),
+      site_jobs_(settings_.host, host),
       site_reports_(settings_.host, host, journal),
       gpu_meter_(settings_.host, settings_.gpu_report_interval_ms, journal, clocks) {}
 
@@ -83,6 +85,8 @@ void Supervision::finish_turn() {
     launch_deferred();
   }
   report_site_events();
+  if (!may_have_remains() && !out_of_contact_ && !daemon_->has_lost_contact())
+    site_jobs_.begin_prologs();
   if (lifecycle_.needs_fast_hellos() != fast_hellos_) {
     fast_hellos_ = !fast_hellos_;
     daemon_->fast_hellos_changed(fast_hellos_);
@@ -138,6 +142,7 @@ bool Supervision::is_launching(Key key) const {
 // ---- what the controllers say -------------------------------------------------------------------
 
 void Supervision::on(const Observed& input) {
+  site_jobs_.observe(input.job, lifecycle_);
   step(input);
   const Key key{input.job.id, input.job.attempt};
   if (is_completing(input.job)) site_reports_.await_epilog(key);
@@ -181,11 +186,12 @@ void Supervision::on(const JoinAnswered& input) {
   }
   for (const Launch& launch : std::exchange(deferred_, {})) {
     step(NotLaunched{launch.key});
-    host_->release(launch.key);
+    act(Release{launch.key});
   }
   joined_fault_ = input.fault;
   revision_ = input.revision;
   reconciling_ = !alive().empty();
+  site_jobs_.joined();
   site_reports_.joined(input.controllers_drain);
   // Another cluster's count of reports says nothing about those in the journal.
   if (!is_new_cluster) on(ReportsApplied{input.applied});
@@ -194,6 +200,7 @@ void Supervision::on(const JoinAnswered& input) {
 
 void Supervision::on(const Reconciled& /*input*/) {
   reconciling_ = out_of_contact_ = false;
+  site_jobs_.reconciled();
   site_reports_.reconciled();
 }
 
@@ -255,7 +262,10 @@ void Supervision::act(const Send& send) {
   daemon_->log(Severity::kDebug, absl::StrCat("job ", report.job, " (attempt ", report.attempt,
                                               "): report ", static_cast<int>(report.kind), " ",
                                               name_of(report.outcome), " ", report.message.text()));
-  if (!runs({report.job, report.attempt})) gpu_meter_.end({report.job, report.attempt});
+  if (!runs({report.job, report.attempt})) {
+    gpu_meter_.end({report.job, report.attempt});
+    site_jobs_.ended(report);
+  }
   journal_->add_report(report);
 }
 
@@ -275,6 +285,7 @@ void Supervision::act(const Remove& remove) { to_remove_.push_back(remove.key); 
 
 void Supervision::act(const Release& release) {
   gpu_meter_.end(release.key);
+  site_jobs_.release(release.key);
   host_->release(release.key);
 }
 
@@ -300,6 +311,10 @@ void Supervision::launch(const Launch& launch) {
       spec.step != nullptr && local != nullptr && local->phase != Phase::kElsewhere;
   if (!script_has_waited && may_have_remains()) {
     waits_for_remains_ = true;
+    return deferred_.push_back(launch);
+  }
+  if (spec.step != nullptr && site_jobs_.awaits_record(job)) {
+    waits_for_remains_ = true;  // so that each turn tries it again
     return deferred_.push_back(launch);
   }
   const HeldResources held =

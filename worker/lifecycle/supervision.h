@@ -29,6 +29,7 @@
 #include "worker/lifecycle/lease_keeper.h"
 #include "worker/lifecycle/lifecycle.h"
 #include "worker/lifecycle/remains.h"
+#include "worker/lifecycle/site_jobs.h"
 #include "worker/lifecycle/site_reports.h"
 
 namespace xce::worker {
@@ -182,6 +183,7 @@ class Supervision {
   LeaseKeeper leases_;  // only under Daemon::exclusively()
   HostHealth health_;
   Remains remains_;
+  SiteJobs site_jobs_;
   SiteReports site_reports_;
   GpuMeter gpu_meter_;
 
