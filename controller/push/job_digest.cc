@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "libxce/layout/job_hosts.h"
 #include "libxce/sheet/sheet_rows.h"
 
 namespace xce::push {
@@ -28,7 +29,8 @@ Job without_other_rows(Job job) {
 
 Job digest_of(Job job) {
   job.spec.body = nullptr;
-  job.spec.options.clear();
+  job.spec.options =
+      job.attempts->job_hosts.empty() ? JobOptions() : layout::options_for_site(job.spec.options);
   job.spec.dependencies.clear();
   if (job.allocs.size() > 1) job.allocs = {job.allocs.front()};
   if (job.spec.step != nullptr) job = without_step_lists(std::move(job));

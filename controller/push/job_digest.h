@@ -14,7 +14,8 @@ bool may_launch(const Job& job);
 Job without_step_lists(Job step);
 
 // For a worker that does not launch the job: the record without its script, environment, options,
-// earlier attempts and lists of hosts. Of its allocations, only the first remains.
+// earlier attempts and lists of hosts. Of its allocations, only the first remains. What a prolog
+// needs is kept (libxce/layout/job_hosts.h).
 Job digest_of(Job job);
 // The allocation at `place`; null if the digest has it already, or the job has no such place.
 const Alloc* alloc_beyond_digest(const Job& job, size_t place);

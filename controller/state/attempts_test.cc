@@ -482,15 +482,29 @@ TEST_F(Attempts, DrainsAHostAfterThreeOutagesButNotTheWholeCluster) {
   EXPECT_TRUE(c.host("n1").losses.empty());
 }
 
+TEST_F(Attempts, OnlyASlurmJobsWarningMayBeDueFromTheStart) {
+  JobSpec spec = a_job();
+  spec.time_limit_s = 60;
+  spec.warn_signal = 12;
+  spec.warn_before_s = 90;
+  EXPECT_NE(c.run(alice(), spec).status, 0);
+  JobOptions options;
+  options.slurm = true;
+  spec.options = options;
+  EXPECT_EQ(c.job(c.run(alice(), spec).job).spec.warn_before_s, 30u);
+}
+
 TEST_F(Attempts, UsageIsTheSumOfTheScriptAndItsSteps) {
   const JobId id = start(false), step = c.start_step(id), late = c.start_step(id);
   EXPECT_EQ(c.state.queues().at("default").running, 1u);
   EXPECT_EQ(c.state.stats().running, 1u);
-  c.end(step, JobState::kCompleted, 0, {1000, 200, 5});
+  c.end(step, JobState::kCompleted, 0, {1000, 200, 5, 900, 100});
   c.end(step + 1, JobState::kCompleted, 0, {2000, 300, 5});
-  c.end(id, JobState::kCompleted, 0, {10, 20, 9});
+  c.end(id, JobState::kCompleted, 0, {10, 20, 9, 7, 3});
   c.end(late, JobState::kKilled, 0, {500, 1, 5});
   EXPECT_EQ(c.job(id).usage->cpu_ms, 3510u);
+  EXPECT_EQ(c.job(id).usage->user_cpu_ms, 907u);
+  EXPECT_EQ(c.job(id).usage->system_cpu_ms, 103u);
   EXPECT_EQ(c.job(id).usage->peak_memory_kb, 500u);
   EXPECT_EQ(c.job(id).usage->wall_ms, 9u);
   c.control(alice(), JobAction::kRequeue, {id});

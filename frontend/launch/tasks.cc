@@ -288,6 +288,10 @@ absl::Status TaskRunner::open_files(const Job& job) {
                      {'a', StrCat(job.array_index)},
                      {'x', absl::StrReplaceAll(run_.step.name, {{"/", "_"}})},
                      {'u', job.spec.user}};
+  if (job.spec.options->slurm) {
+    parts['b'] = StrCat(job.array_index % 10);
+    parts['r'] = StrCat(job.starts - (job.start_ms != 0 && job.starts != 0 ? 1 : 0));
+  }
   std::vector<PartFiles> files = run_.part_files;
   if (files.empty())
     files.push_back({0, job.id, run_.step.name, run_.out, run_.err, run_.out_rank, run_.err_rank});

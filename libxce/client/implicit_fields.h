@@ -12,7 +12,7 @@ namespace xce::client {
 enum ImplicitField : uint32_t {
   kImplicitLimits = 1U << 0,       // resource_limits of a Slurm job or of a step
   kImplicitLayout = 1U << 1,       // fill_hosts and whole_hosts of a Slurm job; Step::movable
-  kImplicitOutputDirs = 1U << 2,   // create_output_dirs
+  kImplicitOutputDirs = 1U << 2,   // create_output_dirs and always_truncate
   kImplicitComplete = 1U << 3,     // PolicyControl::complete
   kImplicitEnvironment = 1U << 4,  // Step::own_environment
   kImplicitStepShare = 1U << 5,    // Step::gpus, gpu_type and memory_mb

@@ -43,7 +43,7 @@ bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion versi
   }
   if (!job.hasOptions()) return dropped;
   auto options = job.getOptions();
-  drop(kImplicitOutputDirs, options, {"createOutputDirs"});
+  drop(kImplicitOutputDirs, options, {"createOutputDirs", "alwaysTruncate"});
   if (options.getSlurm()) drop(kImplicitLayout, options, {"fillHosts", "wholeHosts"});
   if (options.getSlurm() || job.hasStep()) drop(kImplicitLimits, options, {"resourceLimits"});
   return dropped;

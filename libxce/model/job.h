@@ -92,6 +92,11 @@ struct EarlierOutput {
   XCE_MEMBERS(EarlierOutput);
 };
 
+// All hosts of an attempt in a short form.
+struct JobHosts {
+  XCE_MEMBERS(JobHosts);
+};
+
 // One run of a job. client.capnp documents the fields; attempts.h lists the attempts of a job.
 struct Attempt {
   XCE_MEMBERS(Attempt);

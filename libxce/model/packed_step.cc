@@ -22,7 +22,14 @@ constexpr size_t kBytesPerHost = 96;
 
 constexpr std::array kCountLists = {&Step::gpus, &Step::tasks, &Step::memory_mb};
 
-// The inverse of fold(). Empty unless the text stands for exactly `size` numbers.
+bool is_same_step(const Step& a, const Step& b) {
+#define XCE_IS_SAME(member, Name) &&a.member == b.member
+  return true XCE_STEP_FIELDS(XCE_IS_SAME);
+#undef XCE_IS_SAME
+}
+
+}  // namespace
+
 std::vector<uint32_t> unfold_counts(absl::string_view text, size_t size) {
   std::vector<uint32_t> counts;
   for (absl::string_view run : absl::StrSplit(text, ',')) {
@@ -43,14 +50,6 @@ std::vector<std::string> unfold_hosts(const std::string& text, size_t size) {
   const auto names = HostNames::parse(text);
   return names.ok() ? names->expand(size) : std::vector<std::string>();
 }
-
-bool is_same_step(const Step& a, const Step& b) {
-#define XCE_IS_SAME(member, Name) &&a.member == b.member
-  return true XCE_STEP_FIELDS(XCE_IS_SAME);
-#undef XCE_IS_SAME
-}
-
-}  // namespace
 
 Step packed(Step step) {
   const size_t hosts = job_hosts_of(step);

@@ -7,11 +7,19 @@
 #define XCE_LIBXCE_MODEL_PACKED_STEP_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <string>
+#include <vector>
 
+#include "absl/strings/string_view.h"
 #include "libxce/model/job.h"
 
 namespace xce {
+
+// The inverses of fold(). The counts are empty unless the text stands for exactly `size` numbers.
+std::vector<uint32_t> unfold_counts(absl::string_view text, size_t size);
+std::vector<std::string> unfold_hosts(const std::string& text, size_t size);
 
 inline bool is_packed(const Step& step) { return !step.packed_counts.empty(); }
 

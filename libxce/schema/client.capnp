@@ -387,6 +387,14 @@ struct EarlierOutput $model $hasEmpty {
   stderrFile @2 :Text $public;
 }
 
+# All hosts of an attempt in a short form, for the prologs on hosts that get only a digest (libxce/layout/job_hosts.h).
+struct JobHosts $model $hasEmpty {
+  count @0 :UInt32 $public;
+  names @1 :Text $public;  # "n[1-3]"
+  cpus @2 :Text $public;  # "8(x2),4"
+  tasks @3 :Text $public;
+}
+
 # What a text stands for, as defined in libxce/codes. Earlier releases send only the text.
 struct Code { name @0 :Text $public; arguments @1 :List(Text) $public; }
 
@@ -500,6 +508,8 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   earlierOutput @36 :EarlierOutput $since("0.6") $public $rare $json("none")
       $description("first host and output files of the last attempt that started before the job returned to the "
                    "queue");
+  # only while it holds several hosts, of which one has a prolog or an epilog
+  jobHosts @39 :JobHosts $since("0.6") $public $rare $json("hidden");
 }
 
 # What few jobs ask for.
@@ -635,6 +645,8 @@ struct JobOptions $model $hasEmpty $outOfLine {
                    "memory_mb, gres and features");
   heterogeneous @62 :Bool $since("0.6") $public $worker("heterogeneous jobs")
       $description("the parts have consecutive job IDs, and Slurm's commands show each part as a job");
+  # later attempts empty the output files too; an older worker appends to them
+  alwaysTruncate @63 :Bool $since("0.6") $public $anyDaemon $json("hidden");
 }
 
 struct JobPart $model {
@@ -1580,6 +1592,7 @@ struct Report $model {
   stderrFile @11 :Text;
   why @12 :Why $since("0.3");
   # A report about a prolog or epilog has the kind chkpt and no jobId, so older controllers skip it.
+  # From 0.6, a failed prolog has the `why` launch, which also stops a job whose script runs on another host.
   siteEvent @15 :SiteEvent $since("0.5");
   siteJob @16 :UInt64 $since("0.5");
   inherited @18 :Bool $since("0.6");  # the attempt was launched before a restore, which may have reused its number

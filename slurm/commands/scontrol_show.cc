@@ -94,8 +94,10 @@ int show_jobs(const Request& request) {
   if (status.ok()) status = estimate_nodes(request.session, &jobs);
   if (!status.ok()) return complain("slurm_load_jobs", status);
   if (jobs.empty()) cli::print("No jobs in the system\n");
-  for (const Job& job : jobs)
-    cli::print(job_record({job, "", &request.facts}, request.one_line, request.details));
+  const auto steps = request.details ? read_steps(request.session, jobs, true) : std::vector<Job>();
+  if (!steps.ok()) return complain("slurm_load_jobs", steps.status());
+  for (const JobRow& row : rows_of(jobs, *steps, request.facts))
+    if (row.step.empty()) cli::print(job_record(row, request.one_line, request.details));
   return 0;
 }
 
@@ -153,7 +155,8 @@ int show_hosts(const Request& request) {
     const Host* const host = by_name[name];
     if (host == nullptr) code = 1;
     cli::print(host == nullptr ? "Node " + name + " not found\n"
-                               : host_record(*host, queues[host], facts, request.one_line));
+                               : host_record(*host, queues[host], facts, request.one_line,
+                                             request.details));
   }
   return code;
 }

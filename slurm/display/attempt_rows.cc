@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "libxce/model/attempt_numbers.h"
 #include "libxce/model/attempts.h"
+#include "libxce/model/cpu_time.h"
 #include "libxce/model/gpu_fractions.h"
 #include "libxce/model/gpu_series.h"
 #include "libxce/model/host_names.h"
@@ -110,7 +111,7 @@ Usage script_usage(const Job& job, const Usage& steps) {
   if (!job.attempts->usage_has_steps) return job.usage;
   if (!job.attempts->script_usage.empty()) return job.attempts->script_usage;
   Usage rest = job.usage;
-  rest.cpu_ms -= std::min(rest.cpu_ms, steps.cpu_ms);
+  subtract_cpu_time(steps, &rest);
   if (steps.peak_memory_kb != 0) rest.peak_memory_kb = 0;  // unknown
   return rest;
 }
@@ -118,7 +119,7 @@ Usage script_usage(const Job& job, const Usage& steps) {
 Usage total_usage(const Job& job, const Usage& steps) {
   Usage total = job.usage;
   if (job.attempts->usage_has_steps) return total;
-  total.cpu_ms += steps.cpu_ms;
+  add_cpu_time(steps, &total);
   total.peak_memory_kb = std::max(total.peak_memory_kb, steps.peak_memory_kb);
   return total;
 }

@@ -240,5 +240,26 @@ TEST(Completing, ARequeuedTaskIsNotNextInItsArray) {
   EXPECT_EQ(tasks_behind_epilogs(&tasks), std::vector<Job*>{tasks.data()});
 }
 
+TEST_F(HostRows, MeasuredFiguresAreRangesOverTheHostsOfALine) {
+  hosts_[0].load = HostLoad{10, 1000, 64000, 5, 1'700'000'000'000};
+  hosts_[1].load = HostLoad{90, 9000, 64000, 1207, 1'700'000'000'000};
+  EXPECT_EQ(text("%R %O %e"), "day 0.05-N/A 55000-N/A\nnight 0.05-12.07 55000-63000\n");
+  EXPECT_EQ(text("%N %O %e", /*exact=*/true), "n1 0.05 63000\nn2 12.07 55000\nn[3-4] N/A N/A\n");
+  facts_.time_format = "%s";
+  const std::string record = host_record(hosts_[1], {}, facts_, true);
+  for (const char* const part : {" CPULoad=12.07 ", " FreeMem=55000 ", " BootTime=1700000000 "})
+    EXPECT_NE(record.find(part), std::string::npos) << part << " is not in " << record;
+}
+
+TEST_F(HostRows, OnlyADetailedRecordHasTheUsedResources) {
+  hosts_[3].used_gres = {{"gpu", 1}};
+  const auto has = [this](size_t host, bool details, const char* part) {
+    return host_record(hosts_[host], {}, facts_, true, details).find(part) != std::string::npos;
+  };
+  EXPECT_TRUE(has(3, true, " Gres=gpu:2 GresDrain=N/A GresUsed=gpu:1 NodeAddr="));
+  EXPECT_TRUE(has(3, false, " Gres=gpu:2 NodeAddr="));
+  EXPECT_TRUE(has(0, true, " Gres=(null) GresDrain=N/A NodeAddr="));
+}
+
 }  // namespace
 }  // namespace xce::slurm

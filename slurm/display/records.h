@@ -11,11 +11,12 @@
 
 namespace xce::slurm {
 
+// With `details`, the row needs its worst step.
 std::string job_record(const JobRow& row, bool one_line, bool details);
 std::string step_record(const JobRow& row, bool one_line);
 // queues: the names of those whose jobs run there.
 std::string host_record(const Host& host, const std::vector<std::string>& queues,
-                        const Facts& facts, bool one_line);
+                        const Facts& facts, bool one_line, bool details = false);
 std::string queue_record(const HostRow& row, bool one_line);  // with all of the queue's hosts
 std::string reservation_record(const ReservationRow& row, const std::vector<Host>& hosts,
                                bool one_line);

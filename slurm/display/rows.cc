@@ -19,6 +19,7 @@
 #include "libxce/codes/code.h"
 #include "libxce/fit/parts.h"
 #include "libxce/model/attempts.h"
+#include "libxce/model/cpu_time.h"
 #include "libxce/model/exit_severity.h"
 #include "libxce/model/gpu_fractions.h"
 #include "libxce/model/host_names.h"
@@ -64,7 +65,7 @@ JobState state_of_part(const Job& part, const Job& job) {
 
 void add_usage(const Usage& more, Rare<Usage>* to) {
   Usage sum = *to;
-  sum.cpu_ms += more.cpu_ms;
+  add_cpu_time(more, &sum);
   sum.peak_memory_kb = std::max(sum.peak_memory_kb, more.peak_memory_kb);
   *to = sum;
 }

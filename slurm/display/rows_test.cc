@@ -275,5 +275,27 @@ TEST(RestoredRows, AFinishedJobKeepsItsSteps) {
   EXPECT_FALSE(shows_step(1001));
 }
 
+TEST(JobRows, CpuTimeOfAnUnknownKindCountsAsUserTime) {
+  Job parent = job(17, "work", JobState::kCompleted);
+  parent.usage = Usage{1000, 0, 0};
+  Job record = job(100, "solver", JobState::kCompleted);
+  record.spec.step = std::make_shared<Step>(Step{17});
+  record.usage = Usage{2000, 0, 0, 1500, 500};
+  EXPECT_EQ(account_text("totalcpu%9,usercpu%9,systemcpu%9", rows_of({parent}, {record}, kFacts)),
+            "00:03.000 00:02.500 00:00.500 \n"
+            "00:01.000 00:01.000  00:00:00 \n"
+            "00:02.000 00:01.500 00:00.500 \n");
+}
+
+TEST(JobRows, ADetailedRecordJoinsHostsWithTheSameShare) {
+  JobRow row{job(17, "work", JobState::kRunning), "", &kFacts, /*worst_step=*/5};
+  row.job.allocs = {{"n2", 4, 400}, {"n3", 1, 100}, {"n4", 1, 100}};
+  const std::string record = job_record(row, false, true);
+  for (const char* const part : {"\n   DerivedExitCode=5:0\n   RunTime=",
+                                 "\n   JOB_GRES=(null)\n     Nodes=n2 CPU_IDs=0-3 Mem=400 GRES=\n"
+                                 "     Nodes=n[3-4] CPU_IDs=0 Mem=100 GRES=\n   MinCPUsNode="})
+    EXPECT_NE(record.find(part), std::string::npos) << record;
+}
+
 }  // namespace
 }  // namespace xce::slurm

@@ -158,11 +158,14 @@ absl::StatusOr<cli::TaskRun> tasks_of(const Given& given, const Surroundings& ar
   read_output(given.text("output"), &run.out, &run.out_rank);
   read_output(given.text(given.has("error") ? "error" : "output"), &run.err, &run.err_rank);
   run.create_dirs = true;
-  run.append = absl::StartsWith(given.text("open-mode"), "a");
+  run.append = absl::StartsWithIgnoreCase(given.text("open-mode"), "a");
   run.label = given.has("label");
   run.pty = given.has("pty");
   run.end_all_on_failure = given.has("kill-on-bad-exit") && given.text("kill-on-bad-exit") != "0";
   run.keep_on_host_loss = given.has("no-kill") && given.text("no-kill") != "off";
+  const std::string mode = given.text("open-mode");
+  if (!mode.empty() && !run.append && !absl::StartsWithIgnoreCase(mode, "t"))
+    return wrong("open-mode");
   if (!read_mpi(given.text("mpi"), &run.mpi)) return wrong("mpi");
 
   if (given.has("time")) {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands/admin/device_words.h"
 #include "cli/commands/admin/maintenance_windows.h"
@@ -73,6 +74,10 @@ std::string host_sheet(const Host& host, const std::vector<Reservation>& mainten
     sheet.line("Load", absl::StrCat(load.cpu_percent, "% of the machine's CPUs, and ",
                                     memory_words(load.used_memory_mb), " of its ",
                                     memory_words(load.total_memory_mb), " of memory"));
+  }
+  if (const HostLoad& load = host.load; load.boot_ms != 0) {
+    sheet.line("Load average", absl::StrFormat("%.2f", load.load_average_percent / 100.0));
+    sheet.line("Booted", at(load.boot_ms));
   }
   for (const HostLoss& loss : host.losses)
     sheet.line("Outage", absl::StrCat(at(loss.time_ms), ", which stopped job ", loss.job));

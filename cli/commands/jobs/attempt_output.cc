@@ -16,7 +16,8 @@ namespace {
 std::optional<uint64_t> start_offset(const Job& job, const Attempt& attempt, Stream stream) {
   const OutputStart& start = attempt.output_start;
   if (start.known) return stream == Stream::kStderr ? start.stderr_bytes : start.stdout_bytes;
-  const bool truncated = attempt.number == 1 && !job.spec.options->append;
+  const bool truncated =
+      job.spec.options->always_truncate || (attempt.number == 1 && !job.spec.options->append);
   return truncated ? std::optional<uint64_t>(0) : std::nullopt;
 }
 

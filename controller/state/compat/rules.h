@@ -190,6 +190,10 @@ inline constexpr Rule kSharedFit{kVersion06};
 inline constexpr Rule kRequeueIsNewWork{kVersion06};
 // A preempted job that cannot restart keeps the reason for its preemption.
 inline constexpr Rule kKeepPreemptionReason{kVersion06};
+// A prolog runs on each host when the job is placed, and its failure there stops the job.
+inline constexpr Rule kPrologsOnEveryHost{kVersion06};
+// A Slurm job's warning signal that is due from the start comes later (early_warning.h).
+inline constexpr Rule kDelayedEarlyWarnings{kVersion06};
 
 }  // namespace rule
 

@@ -53,6 +53,13 @@ class FieldHash {
   void add(const Rare<HostLoad>& load) {
     if (!load.empty()) add(load.get());
   }
+  // It repeats the job's allocations.
+  void add(const Rare<JobHosts>& /*hosts*/) {}
+  // Without the parts of the CPU time, its hash is the same as in earlier releases.
+  void add(const Usage& usage) {
+    all(usage.cpu_ms, usage.peak_memory_kb, usage.wall_ms);
+    if (usage.user_cpu_ms + usage.system_cpu_ms != 0) all(usage.user_cpu_ms, usage.system_cpu_ms);
+  }
   template <typename T>
   void add(const Rare<T>& value) {
     add(value.get());

@@ -53,6 +53,14 @@ class SimulatedJobHost final : public worker::JobHost {
   std::vector<worker::SiteFailure> take_site_failures() override {
     return prologs_.take_failures();
   }
+  bool has_site_programs() const override { return host_->options.prolog; }
+  void describe(const Job& job) override { described_.emplace(Key{job.id, job.attempt}, job); }
+  bool begin_prolog(Key job) override;
+  void owe_epilog(Key job) override {
+    if (!process_->ending() && prologs_.owe_epilog(job))
+      data_.prologs[job] = {false, /*script_is_elsewhere=*/true};
+  }
+  void note_result(Key /*job*/, const worker::SiteResult& /*result*/) override {}
 
   std::optional<worker::Lease> read_lease() override {
     if (host_->lease == nullptr) host_->lease = std::make_shared<worker::Lease>();
@@ -173,6 +181,7 @@ class SimulatedJobHost final : public worker::JobHost {
   uint64_t cluster_id_ = 0;
   std::map<Key, int32_t> watched_;
   worker::Prologs prologs_;
+  std::map<Key, Job> described_;
 };
 
 Preparation SimulatedJobHost::prepare(const worker::Launch& launch, Key job,
@@ -184,7 +193,9 @@ Preparation SimulatedJobHost::prepare(const worker::Launch& launch, Key job,
   if (!obstacle->empty()) return {Preparation::Result::kDeviceFault, *obstacle};
   if (host_->options.prolog) {
     const worker::Prologs::Next next = prologs_.enter(job);
-    if (next == worker::Prologs::Next::kRunProlog) run_prolog(launch.job, job);
+    const auto whole = described_.find(job);
+    if (next == worker::Prologs::Next::kRunProlog)
+      run_prolog(whole == described_.end() ? launch.job : whole->second, job);
     if (next != worker::Prologs::Next::kStart) return {Preparation::Result::kWait};
   }
   std::shared_ptr<JobDirectory>& directory = data_.jobs[launch.key];
@@ -197,10 +208,16 @@ Preparation SimulatedJobHost::prepare(const worker::Launch& launch, Key job,
   return {};
 }
 
+bool SimulatedJobHost::begin_prolog(Key job) {
+  if (process_->ending()) return false;
+  if (prologs_.enter(job) == worker::Prologs::Next::kRunProlog) run_prolog(described_.at(job), job);
+  return prologs_.has_begun(job);
+}
+
 void SimulatedJobHost::run_prolog(const Job& launched, Key job) {
   const Step* const step = launched.spec.step.get();
-  data_.prologs[job] = {false, step != nullptr && !step->hosts.empty() &&
-                                   step->hosts.front() != host_->options.attrs.name};
+  const std::vector<std::string> hosts = step != nullptr ? step->hosts : launched.allocs.hosts();
+  data_.prologs[job] = {false, !hosts.empty() && hosts.front() != host_->options.attrs.name};
   host_->world->after(0, [this, launched, job, lifetime = std::weak_ptr<bool>(lifetime_)] {
     if (lifetime.expired()) return;
     process_->after(host_->workload->prolog(launched, host_->self),
@@ -228,6 +245,7 @@ void SimulatedJobHost::end_site_program(Key job, bool is_epilog) {
 }
 
 void SimulatedJobHost::release(Key key) {
+  described_.erase(key);
   if (!process_->ending() && prologs_.leave(key)) run_epilog(key);
 }
 

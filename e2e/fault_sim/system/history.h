@@ -48,7 +48,8 @@ struct AttemptFacts {
   uint64_t cpus = 0;
   uint64_t uncharged = 0;  // the length of an administrator's pauses
   std::deque<Execution> executions;
-  std::set<std::string> epilogs_owed;  // by these hosts
+  std::set<std::string> epilogs_owed;   // by these hosts
+  std::set<std::string> epilogs_ended;  // on these
   bool prolog_failed = false;
   // From the log.
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;

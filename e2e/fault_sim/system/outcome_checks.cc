@@ -135,6 +135,15 @@ bool wants_restart(const AttemptFacts& attempt, const Attempt& recorded, uint32_
          (recorded.state == JobState::kFailed && retried < spec.recovery->retries);
 }
 
+void check_epilog_on_each_host(Scene& scene, const AttemptFacts& attempt) {
+  if (!scene.setup.prolog || attempt.script() == nullptr ||
+      !undisturbed(scene, attempt, earlier(attempt.placed, kDelay)))
+    return;
+  for (const std::string& host : attempt.hosts)
+    if (attempt.epilogs_ended.count(host) == 0)
+      scene.findings.broken(Rule::kEpilog, attempt.name(), " had no epilog on ", host);
+}
+
 void check_restart(Scene& scene, const AttemptFacts& attempt, const Attempt& recorded,
                    const Job& job) {
   if (attempt.requeued) return;
@@ -255,6 +264,7 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
   if (!attempt.epilogs_owed.empty() && undisturbed(scene, attempt, earlier(attempt.placed, kDelay)))
     scene.findings.broken(Rule::kEpilog, attempt.name(), " is over before its epilog on ",
                           *attempt.epilogs_owed.begin());
+  check_epilog_on_each_host(scene, attempt);
   if (attempt.prolog_failed && recorded.why == Why::kLaunch) {
     if (job.state == JobState::kPending && scene.history.jobs.at(job.id).changed < attempt.placed)
       scene.findings.broken(Rule::kEpilog, "job ", job.id, " is not held after a failed prolog");

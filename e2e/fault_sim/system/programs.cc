@@ -191,6 +191,10 @@ std::unique_ptr<Program> Programs::execute(const Job& job, ComputeHost* host, Ex
   const JobId id = step != nullptr ? step->job : job.id;
   AttemptFacts& attempt =
       scene_.history.jobs.at(id).attempts.at(step != nullptr ? step->attempt : job.attempt);
+  if (scene_.setup.prolog && attempt.epilogs_owed.count(host->name()) == 0 &&
+      !scene_.troubles.any_on(host->name(), attempt.placed))
+    scene_.findings.broken(Rule::kEpilog, attempt.name(), " starts on ", host->name(),
+                           " before its prolog there, or after its epilog");
   Execution& execution = attempt.executions.emplace_back();
   execution.record = job.id;
   execution.host = host->name();
@@ -209,6 +213,12 @@ std::unique_ptr<Program> Programs::execute(const Job& job, ComputeHost* host, Ex
 }
 
 uint64_t Programs::prolog(const Job& job, ComputeHost* host) {
+  if (job.spec.step == nullptr) {
+    const AttemptFacts& facts = scene_.history.jobs.at(job.id).attempts.at(job.attempt);
+    if (job.allocs.hosts() != facts.hosts)
+      scene_.findings.broken(Rule::kEpilog, "the prolog of ", facts.name(), " on ", host->name(),
+                             " does not get the job's hosts");
+  }
   Random random(job.id * 1000 + job.attempt * 100 + host->address());
   return random.below(random.one_in(4) && !scene_.peace ? 8 * kSecond : 200 * kMs);
 }
@@ -227,6 +237,7 @@ bool Programs::site_program_ended(JobId job, uint32_t attempt, ComputeHost* host
     facts.epilogs_owed.erase(host->name());
   else
     facts.epilogs_owed.insert(host->name());
+  if (is_epilog) facts.epilogs_ended.insert(host->name());
   if (fails && !is_epilog) facts.prolog_failed = true;
   return !fails;
 }

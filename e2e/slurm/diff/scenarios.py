@@ -118,6 +118,15 @@ done""",
         "srun --gres=gpu:2 sh -c 'scontrol -d show job $SLURM_JOB_ID' | grep -o '[A-Z_]*GRES=.*'",
         "JOB_GRES=gpu:2 GRES=gpu:2(IDX:0-1)",
     ),
+    "sbatch hands its open mode to srun": (
+        """echo old >log; sbatch -WQ -o /dev/null --open-mode=append --wrap 'srun -o log echo new'
+cat log""",
+        "old new",
+    ),
+    "a node has a load and free memory": (
+        "scontrol -o show node n1 | grep -cE 'CPULoad=[0-9.]+ .*FreeMem=[0-9]+ .*BootTime=2'",
+        "1",
+    ),
     "a pending task shares the ID of its array until it is changed": (
         """job=$(sbatch --parsable -a 4-6 --begin=now+1hour --wrap true)
 for id in ${job}_5 0_5; do

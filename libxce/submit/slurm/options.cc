@@ -178,7 +178,7 @@ constexpr Row kBindingRows[] = {
     {kRun, {"accel-bind", 0, kNeeded, kWarned, "", "use --gpu-bind"}},
     {kAll,
      {"gpu-bind", 0, kNeeded, kHonoured, "GPU_BIND",
-      "GPU binding: none, closest, per_task:N, single:N, map_gpu:LIST or mask_gpu:LIST"}},
+      "GPU binding: none, closest, per_task:N, single:N, map:LIST or mask:LIST"}},
     {kAll,
      {"tres-bind", 0, kNeeded, kHonoured, "TRES_BIND",
       "GPU binding in the form gres/gpu:BINDING, where BINDING is a --gpu-bind value"}},

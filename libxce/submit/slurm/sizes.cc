@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/layout/binding.h"
+#include "libxce/layout/newer_values.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
 #include "libxce/text/list_limits.h"
@@ -34,6 +35,8 @@ bool read_count(std::string text, uint32_t* to, uint32_t least) {
 }
 
 bool read_node_range(const std::string& text, Request* request) {
+  if (text.find_first_of(",:") != std::string::npos) return layout::read_node_sizes(text, request);
+  request->drops_node_sizes = false;
   const size_t dash = text.find('-');
   if (!read_count(text.substr(0, dash), &request->min_nodes, 1)) return false;
   request->max_nodes = request->min_nodes;
@@ -161,6 +164,8 @@ bool read_size_option(const std::string& option, const std::string& text, Reques
   if (option == "exclusive") {
     const bool by_group = word == "user" || word == "mcs";
     request->exclusive = by_group ? Request::kOwnHosts : Request::kWholeHosts;
+    request->step_gets_allocation = word == "allocation";
+    if (request->step_gets_allocation) return true;
     return by_group || word.empty() || word == "exclusive" || word == "1" || word == "topo";
   }
   if (option != "distribution") return true;
@@ -224,7 +229,8 @@ absl::StatusOr<std::string> gpu_binding_of(const Given& given) {
   const bool overridden = given.typed("gpu-bind") && !given.typed("tres-bind");
   const char* const option = given.has("tres-bind") && !overridden ? "tres-bind" : "gpu-bind";
   const std::string text = given.text(option);
-  const std::string type = binding_type(std::string(absl::StripPrefix(text, "gres/gpu:")));
+  ASSIGN_OR_RETURN(const std::string gpus, layout::gpu_part_of_binding(text));
+  const std::string type = layout::older_gpu_binding(binding_type(gpus));
   if (type == "closest" || type == "none") return type;
   if (type.empty() || (!absl::StrContains(type, "_cpu") && layout::Binding::parse(type)))
     return type;

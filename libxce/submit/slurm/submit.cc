@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/layout/early_warning.h"
 #include "libxce/layout/job_layout.h"
 #include "libxce/model/array_spec.h"
 #include "libxce/model/host_choice.h"
@@ -242,7 +243,8 @@ bool recovery(const std::string& text, Draft& draft) {
 
 bool read_open_mode(const std::string& text, Draft& draft) {
   draft.options.append = absl::StartsWithIgnoreCase(text, "a");
-  return draft.options.append || absl::StartsWithIgnoreCase(text, "t");
+  draft.options.always_truncate = absl::StartsWithIgnoreCase(text, "t");
+  return draft.options.append || draft.options.always_truncate;
 }
 
 bool read_chdir(const std::string& text, Draft& draft) {
@@ -337,9 +339,8 @@ void settle(Draft& draft) {
     options.mail.clear();
   else if (options.mail.empty() || options.mail.find_first_of("<>[]{}$%; ") != std::string::npos)
     options.mail = draft.around.user;
-  // Slurm warns at once when the limit is nearer than the warning.
   if (spec.time_limit_s != 0)
-    spec.warn_before_s = std::min(spec.warn_before_s, spec.time_limit_s - 1);
+    spec.warn_before_s = layout::slurm_warning_s(spec.warn_before_s, spec.time_limit_s);
 }
 
 // The controllers check the deadline too, but do not say which option contradicts it.
@@ -393,11 +394,15 @@ std::vector<std::string> variables_of(const Given& given, const Draft& draft,
     const bool stepped = array.size() > 1 && absl::StrContains(given.text("array"), ":");
     add("SLURM_ARRAY_TASK_STEP", stepped ? array[1] - array[0] : 1);
   }
+  if (given.has("open-mode"))
+    out.emplace_back(draft.options.append ? "SLURM_OPEN_MODE=a" : "SLURM_OPEN_MODE=t");
   constexpr std::pair<const char*, const char*> kAsGiven[] = {
       {"ntasks-per-core", "SLURM_NTASKS_PER_CORE"},
       {"threads-per-core", "SLURM_THREADS_PER_CORE"},
       {"hint", "SLURM_HINT"},
       {"gpu-bind", "SLURM_GPU_BIND"},
+      {"tres-bind", "SLURM_TRES_BIND"},
+      {"tres-per-task", "SLURM_TRES_PER_TASK"},
       {"gpus", "SLURM_GPUS"},
       {"gpus-per-node", "SLURM_GPUS_PER_NODE"},
       {"gpus-per-task", "SLURM_GPUS_PER_TASK"},
@@ -586,7 +591,8 @@ absl::StatusOr<std::vector<Awaited>> parse_dependencies(std::string_view text, b
 std::string script_pattern(const std::string& pattern, bool array) {
   if (pattern.find('\\') != pattern.npos)
     return absl::StrReplaceAll(pattern, {{"\\", ""}, {"%", "%%"}});
-  return array ? pattern : absl::StrReplaceAll(pattern, {{"%%", "%%"}, {"%a", "4294967294"}});
+  if (array) return pattern;
+  return absl::StrReplaceAll(pattern, {{"%%", "%%"}, {"%a", "4294967294"}, {"%b", "4"}});
 }
 
 void settle_script_files(JobSpec* job) {

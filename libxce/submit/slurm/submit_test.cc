@@ -115,8 +115,18 @@ TEST_F(Submit, ASignalGoesToTheScriptOrToTheSteps) {
   EXPECT_EQ(script.options->warn_to, SignalTo::kScript);
   const JobSpec steps = ask({{"signal", "10"}, {"time", "1"}}).spec;
   EXPECT_EQ(steps.options->warn_to, SignalTo::kSteps);
-  EXPECT_EQ(steps.warn_before_s, 59u) << "at once: the whole limit is a minute";
+  EXPECT_EQ(steps.warn_before_s, 30u) << "it would be due from the start";
   EXPECT_NE(refusal("signal", "X:USR1"), "");
+}
+
+TEST_F(Submit, AScriptHandsItsOptionsToSrunAndNotToOtherJobs) {
+  around_.environment.emplace_back("SLURM_TRES_PER_TASK=cpu=8");
+  const JobSpec job = ask({{"open-mode", "Truncate"}, {"tres-bind", "gres/gpu:map:1,0"}}).spec;
+  const std::vector<std::string>& env = job.body->env;
+  EXPECT_TRUE(job.options->always_truncate);
+  EXPECT_EQ(std::count(env.begin(), env.end(), "SLURM_OPEN_MODE=t"), 1);
+  EXPECT_EQ(std::count(env.begin(), env.end(), "SLURM_TRES_BIND=gres/gpu:map:1,0"), 1);
+  EXPECT_EQ(std::count(env.begin(), env.end(), "SLURM_TRES_PER_TASK=cpu=8"), 0);
 }
 
 TEST_F(Submit, TimeLimitsAreWholeMinutes) {

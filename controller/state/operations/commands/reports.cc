@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <csignal>  // pure: only for the numbers of signals
+#include <iterator>
 #include <utility>
 
 #include "controller/state/operations/commands/hosts.h"
@@ -174,11 +175,29 @@ void end_reported(ApplyContext& context, Job& job, ScriptEnd end) {
   note_step_failure(context, job);
 }
 
+// Whether a failed prolog on any but the job's first host stops it.
+bool needs_every_prolog(const Job& job) {
+  return job.desired != Desired::kKill && !script_has_ended(job) && !job.spec.recovery->no_kill;
+}
+
 void fail_prolog_of_step(ApplyContext& context, const Job& step, const Report& report) {
   Job* const job = running_owner(context.tables, step);
-  if (job != nullptr && job->desired != Desired::kKill && !script_has_ended(*job) &&
-      !job->spec.recovery->no_kill)
+  if (job != nullptr && needs_every_prolog(*job))
     fail_prolog(context, *job, message_of(context, report));
+}
+
+// The first host may be starting the script at this moment, so the attempt waits for its report.
+void fail_prolog_on_other_host(ApplyContext& context, const Host& host, const Report& report) {
+  if (report.site_event != SiteEvent::kPrologFailed || report.why != Why::kLaunch ||
+      report.inherited || !context.tables.follows(rule::kPrologsOnEveryHost))
+    return;
+  const Job* const job = context.tables.jobs.find(report.site_job);
+  if (job == nullptr || !has_hosts(job->state) || job->attempt != report.attempt ||
+      !needs_every_prolog(*job))
+    return;
+  if (std::any_of(std::next(job->allocs.begin()), job->allocs.end(),
+                  [&host](const Alloc& alloc) { return alloc.host == host.attrs.name; }))
+    stop_for_prolog(context, context.tables.jobs.at(job->id), message_of(context, report));
 }
 
 void ended(ApplyContext& context, Job& job, const Report& report) {
@@ -265,6 +284,7 @@ void apply_site_event(ApplyContext& context, Host& host, const Report& report) {
     end_epilog(context, host, report.site_job, report.attempt);
   else
     drain_automatically(context, host, report.message);
+  fail_prolog_on_other_host(context, host, report);
 }
 
 }  // namespace

@@ -29,6 +29,7 @@
 #include "libxce/codes/steps.h"
 #include "libxce/codes/worker.h"
 #include "libxce/model/attempts.h"
+#include "libxce/model/cpu_time.h"
 #include "libxce/model/gpu_devices.h"
 #include "libxce/model/gpu_series.h"
 #include "libxce/model/host_names.h"
@@ -287,7 +288,7 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   if (unconfirmed) blame_unreachable_host(context, job);
 }
 
-void fail_prolog(ApplyContext& context, Job& job, const CodedText& reason) {
+void stop_for_prolog(ApplyContext& context, Job& job, const CodedText& reason) {
   const bool restarts = !job.spec.options->never_again;
   if (restarts) {
     job.user_hold = true;
@@ -301,6 +302,10 @@ void fail_prolog(ApplyContext& context, Job& job, const CodedText& reason) {
     log.outcome_reason = reason;
   });
   stop_attempt(context, job, restarts ? StopCause::kRequeued : StopCause::kCancelled);
+}
+
+void fail_prolog(ApplyContext& context, Job& job, const CodedText& reason) {
+  stop_for_prolog(context, job, reason);
   if (job.state != JobState::kStarting) return;
   // As in Slurm, the attempt counts as a start.
   job.start_ms = job.placed_ms != 0 ? std::min(job.placed_ms, context.now_ms) : context.now_ms;
@@ -379,8 +384,10 @@ void add_script_usage(const Tables& tables, Job& job, const Usage& usage) {
       log.usage_has_steps = true;
       log.script_usage = usage;
     });
-  job.usage = Usage{job.usage->cpu_ms + usage.cpu_ms,
-                    std::max(job.usage->peak_memory_kb, usage.peak_memory_kb), usage.wall_ms};
+  Usage sum = usage;
+  add_cpu_time(job.usage, &sum);
+  sum.peak_memory_kb = std::max(job.usage->peak_memory_kb, usage.peak_memory_kb);
+  job.usage = sum;
 }
 
 // The job is not touched: an event for each step would go to all of its hosts.
@@ -391,7 +398,7 @@ void add_step_usage(ApplyContext& context, const Job& step) {
   Job& job = jobs.at(owner->id);
   const uint64_t peak_kb = peak_memory_of_step_kb(jobs, step);
   const auto with_step = [&](Usage usage) {
-    usage.cpu_ms += step.usage->cpu_ms;
+    add_cpu_time(step.usage, &usage);
     usage.peak_memory_kb = std::max(usage.peak_memory_kb, peak_kb);
     return usage;
   };

@@ -13,6 +13,7 @@
 #include "controller/state/operations/jobs/racks.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
+#include "controller/state/operations/jobs/site_hosts.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
@@ -63,6 +64,7 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   job.signals = job.signal = 0;
   job.signal_to = SignalTo::kAll;
   begin_attempt(context, job);
+  list_hosts_for_site(context.tables, job);
   start_charge(context, job);
   if (const std::string& first = job.allocs.front().host;
       context.tables.follows(rule::kSitePrograms) &&
@@ -87,6 +89,8 @@ void release_hosts(ApplyContext& context, Job& job) {
   }
   if (!job.attempts->lent_cpus.empty())
     edit_attempts(job, [](AttemptLog& log) { log.lent_cpus.clear(); });
+  if (!job.attempts->job_hosts.empty())
+    edit_attempts(job, [](AttemptLog& log) { log.job_hosts.clear(); });
 }
 
 void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, CodedText reason) {

@@ -12,6 +12,7 @@
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
+#include "libxce/layout/early_warning.h"
 
 namespace xce::state {
 namespace {
@@ -78,6 +79,8 @@ Result settle_new_job(const Tables& tables, const Queue& queue, JobSpec& spec) {
     spec.time_limit_s = queue.default_time_s ? queue.default_time_s : queue.max_time_s;
   if (queue.max_time_s && spec.time_limit_s > queue.max_time_s) return refuse_time(queue, spec);
   // sbatch does the same with a limit that it knows.
+  if (spec.options->slurm && spec.time_limit_s != 0 && tables.follows(rule::kDelayedEarlyWarnings))
+    spec.warn_before_s = layout::slurm_warning_s(spec.warn_before_s, spec.time_limit_s);
   if (spec.options->slurm && spec.time_limit_s != 0 && tables.follows(rule::kEarlySlurmWarnings))
     spec.warn_before_s = std::min(spec.warn_before_s, spec.time_limit_s - 1);
   if (spec.warn_signal && spec.time_limit_s && spec.warn_before_s >= spec.time_limit_s)
