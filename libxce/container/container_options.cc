@@ -46,6 +46,32 @@ absl::Status check_name(const std::string& text) {
       "use at most 128 letters, digits, '_', '.' or '-'; the first character cannot be '.'");
 }
 
+int count_name_flags(const JobOptions& options) {
+  const auto flags = {options.container_create, options.container_exec, options.container_no_exec};
+  return static_cast<int>(std::count(flags.begin(), flags.end(), true));
+}
+
+absl::Status read_name(const std::string& text, JobOptions* to) {
+  const size_t colon = text.find(':');
+  const std::string flag = colon == std::string::npos ? "auto" : text.substr(colon + 1);
+  to->container_create = flag == "create";
+  to->container_exec = flag == "exec";
+  to->container_no_exec = flag == "no_exec";
+  if (flag != "auto" && count_name_flags(*to) == 0)
+    return invalid("name", text, "the flag after ':' must be auto, create, exec or no_exec");
+  return check_name(to->container_name = text.substr(0, colon));
+}
+
+absl::Status check_name_flags(const JobOptions& options) {
+  if (count_name_flags(options) > (options.container_name.empty() ? 0 : 1))
+    return absl::InvalidArgumentError(
+        "container_create, container_exec and container_no_exec require a container name, and "
+        "exclude each other");
+  if (options.container_create && options.container_image.empty())
+    return absl::InvalidArgumentError("creating a container requires a container image");
+  return absl::OkStatus();
+}
+
 absl::Status check_workdir(const std::string& text) {
   if (is_path_text(text) && text.front() == '/') return absl::OkStatus();
   return invalid("working directory", text, "the path must be absolute");
@@ -121,23 +147,26 @@ std::string image_source(const std::string& image) {
 absl::Status read_container_option(const std::string& name, const std::string& text,
                                    JobOptions* to) {
   if (name == "container-image") return check_image(to->container_image = text);
-  if (name == "container-name") return check_name(to->container_name = text);
+  if (name == "container-name") return read_name(text, to);
   if (name == "container-workdir") return check_workdir(to->container_workdir = text);
   if (name == "container-mounts") return add_items(text, check_mount, &to->container_mounts);
   if (name == "container-env") return add_items(text, check_variable, &to->container_env);
   const bool on = !absl::StartsWith(name, "no-");
   if (absl::EndsWith(name, "container-mount-home")) to->container_mount_home = on;
   if (absl::EndsWith(name, "container-remap-root")) to->container_remap_root = on;
+  if (absl::EndsWith(name, "container-entrypoint")) to->container_entrypoint = on;
   if (name == "container-readonly") to->container_readonly = true;
   if (name == "container-writable") to->container_readonly = false;
   return absl::OkStatus();
 }
 
 absl::Status check_container(const JobOptions& options) {
+  RETURN_IF_ERROR(check_name_flags(options));
   if (!has_container(options)) {
     if (options.container_workdir.empty() && options.container_mounts.empty() &&
         options.container_env.empty() && !options.container_mount_home &&
-        !options.container_readonly && !options.container_remap_root)
+        !options.container_readonly && !options.container_remap_root &&
+        !options.container_entrypoint)
       return absl::OkStatus();
     return absl::InvalidArgumentError(
         "container options require a container image or a container name");
@@ -167,6 +196,15 @@ void copy_container(const JobOptions& from, const std::string& dir, JobOptions* 
   to->container_mount_home = from.container_mount_home;
   to->container_readonly = from.container_readonly;
   to->container_remap_root = from.container_remap_root;
+  to->container_create = from.container_create;
+  to->container_exec = from.container_exec;
+  to->container_no_exec = from.container_no_exec;
+  to->container_entrypoint = from.container_entrypoint;
+}
+
+void inherit_container(const JobSpec& job, JobOptions* step) {
+  copy_container(job.options, job.work_dir, step);
+  if (job.options->launch != Launch::kHold) step->container_create = false;
 }
 
 }  // namespace xce

@@ -31,7 +31,8 @@ bool is_image_path(const std::string& image);
 std::string image_source(const std::string& image);
 
 // Applies one command-line option, named without its dashes. `text` is ignored for flags. Mounts
-// and variables add up. InvalidArgument says what is wrong with the value.
+// and variables add up. A name may end with :auto, :create, :exec or :no_exec. InvalidArgument says
+// what is wrong with the value.
 absl::Status read_container_option(const std::string& name, const std::string& text,
                                    JobOptions* to);
 
@@ -41,6 +42,10 @@ absl::Status check_container(const JobOptions& options);
 
 // Copies the container options. Relative host paths are resolved against `dir`, unless it is "".
 void copy_container(const JobOptions& from, const std::string& dir, JobOptions* to);
+
+// Gives a step that names no container the options of its job. A job that runs a command has
+// created the container itself, so the step does not inherit :create from it.
+void inherit_container(const JobSpec& job, JobOptions* step);
 
 }  // namespace xce
 

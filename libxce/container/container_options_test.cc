@@ -47,7 +47,7 @@ TEST(ContainerOptions, ListsAddUpAndTheLastFlagWins) {
 TEST(ContainerOptions, RefusesMalformedValues) {
   for (const auto& [name, values] : std::vector<std::pair<std::string, Texts>>{
            {"container-image", {"", "--bind=/", "a\nb", std::string(5000, 'a')}},
-           {"container-name", {"", "..", "a/b", "a:exec", std::string("a\0b", 3)}},
+           {"container-name", {"", "..", "a/b", "a:", "a:join", ":exec", std::string("a\0b", 3)}},
            {"container-workdir", {"", "work"}},
            {"container-mounts", {"", "/a,", "tmpfs:/a", "./a", "/a:b", "/a:", "/a:/b:noexec"}},
            {"container-env", {"", "A=1", "1A", "A B"}}}) {
@@ -67,6 +67,34 @@ TEST(ContainerOptions, OtherOptionsNeedAnImageOrAName) {
   EXPECT_TRUE(check_container(options).ok());
   options.container_mounts.assign(257, "/a");
   EXPECT_FALSE(check_container(options).ok());
+}
+
+TEST(ContainerOptions, TheLastNameDecidesTheFlag) {
+  JobOptions options;
+  ASSERT_TRUE(read_container_option("container-name", "a:create", &options).ok());
+  EXPECT_TRUE(options.container_create);
+  EXPECT_FALSE(check_container(options).ok()) << "it has no image";
+  ASSERT_TRUE(read_container_option("container-name", "b:exec", &options).ok());
+  EXPECT_EQ(options.container_name, "b");
+  EXPECT_TRUE(options.container_exec);
+  EXPECT_TRUE(check_container(options).ok());
+  options.container_no_exec = true;
+  EXPECT_FALSE(check_container(options).ok()) << "it has two flags";
+  ASSERT_TRUE(read_container_option("container-name", "c:auto", &options).ok());
+  EXPECT_FALSE(options.container_create || options.container_exec || options.container_no_exec);
+}
+
+TEST(ContainerOptions, StepsInheritCreateOnlyFromAnAllocation) {
+  for (const Launch launch : {Launch::kProgram, Launch::kHold}) {
+    JobOptions options;
+    options.launch = launch;
+    options.container_create = true;
+    JobSpec job;
+    job.options = options;
+    JobOptions step;
+    inherit_container(job, &step);
+    EXPECT_EQ(step.container_create, launch == Launch::kHold);
+  }
 }
 
 TEST(ContainerOptions, CopyResolvesRelativePaths) {

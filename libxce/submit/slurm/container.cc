@@ -29,21 +29,13 @@ std::string opposite_flag(const std::string& option) {
   return option == "container-writable" ? "container-readonly" : "no-" + option;
 }
 
-absl::Status read_pyxis_option(const std::string& name, std::string text, JobOptions* to) {
-  // These flags ask for what XCE always does.
-  if (name == "container-name" &&
-      (absl::EndsWith(text, ":auto") || absl::EndsWith(text, ":no_exec")))
-    text.erase(text.rfind(':'));
-  return read_container_option(name, text, to);
-}
-
 absl::Status read_pyxis_variable(const Option& option, const std::string& text, JobOptions* to) {
   bool on = true;
   if (option.value == Option::kNo && !absl::SimpleAtob(text, &on))
     return absl::InvalidArgumentError("expected 1 or 0");
   if (on && option.effect == Effect::kRefused)
     return absl::InvalidArgumentError(absl::StrCat("not supported; ", option.note));
-  return read_pyxis_option(on ? option.name : opposite_flag(option.name), text, to);
+  return read_container_option(on ? option.name : opposite_flag(option.name), text, to);
 }
 
 // A profile may set defaults for all containers, so they do not affect a command without one.
@@ -73,7 +65,7 @@ std::vector<Option> container_options() {
       honoured("container-image", Option::kNeeded,
                "run in this image: a .sif or .sqsh file, or [REGISTRY#]IMAGE[:TAG]"),
       honoured("container-name", Option::kNeeded,
-               "keep the container on the host under this name, so that it can be reused"),
+               "keep the container under this name, or join it: NAME[:create|:exec|:no_exec]"),
       honoured("container-mounts", Option::kNeeded,
                "directories to mount in the container, e.g. /data:/in:ro,/scratch"),
       honoured("container-workdir", Option::kNeeded, "working directory in the container"),
@@ -88,12 +80,11 @@ std::vector<Option> container_options() {
       honoured("container-remap-root", Option::kNo, "map your user ID to root in the container"),
       honoured("no-container-remap-root", Option::kNo,
                "keep your own user ID in the container (the default)"),
-      {"no-container-entrypoint", 0, Option::kNo, Effect::kHarmless, "",
-       "XCE never runs the image's entry point"},
-      {"container-entrypoint", 0, Option::kNo, Effect::kRefused, "",
-       "to run the image's entry point, include it in your command"},
+      honoured("container-entrypoint", Option::kNo, "pass the command to the image's entry point"),
+      honoured("no-container-entrypoint", Option::kNo,
+               "do not run the image's entry point (the default)"),
       {"container-entrypoint-log", 0, Option::kNo, Effect::kHarmless, "",
-       "XCE never runs the image's entry point"},
+       "the entry point's output is always part of the job's output"},
       {"container-save", 0, Option::kNeeded, Effect::kRefused, "",
        "use --container-name to keep the container, or 'apptainer build' to save an image"},
   };
@@ -105,7 +96,7 @@ absl::Status read_container(const Given& given, const std::vector<std::string>& 
   RETURN_IF_ERROR(read_pyxis_variables(given, environment, &read));
   for (const auto& [name, text] : given.options())
     if (absl::StrContains(name, "container-"))
-      RETURN_IF_ERROR(read_pyxis_option(name, text, &read));
+      RETURN_IF_ERROR(read_container_option(name, text, &read));
   copy_container(read, dir, to);
   return check_container(*to);
 }
