@@ -1,9 +1,8 @@
 // Runs a job or step in a container, through Apptainer. The runtime is an ordinary part of the job:
 // it runs as the job's user and in its cgroup. For a single-threaded process.
 //
-// An unnamed container uses its image directly. A named one is unpacked once per host, to
-// CONTAINER_DIR/xce-containers-UID/NAME/rootfs, and stays until its user deletes it. An image from a
-// registry is pulled to CONTAINER_DIR/xce-containers-UID/.images.
+// An unnamed container uses its image directly, and each task starts its own. A named one is
+// unpacked once per host, and steps can join it (container_named.h).
 #ifndef XCE_WORKER_SHEPHERD_CONTAINER_H_
 #define XCE_WORKER_SHEPHERD_CONTAINER_H_
 
@@ -17,6 +16,9 @@ namespace xce::worker {
 
 // Whether the job's command is to run in a container. An allocation has no command of its own.
 bool runs_in_container(const ShepherdSpec& spec);
+
+// Adds the variable with which the enroot command finds the host's containers, if it needs that.
+void add_container_dir(const ShepherdSpec& spec, std::vector<std::string>* env);
 
 // Prepares the container, checks that it starts, and changes the words and the environment of the
 // job's first process so that its command runs there. The caller must already be the job's user, in

@@ -1,5 +1,7 @@
 #include "worker/shepherd/container_command.h"
 
+#include <algorithm>
+#include <set>
 #include <unordered_map>
 
 #include "absl/strings/ascii.h"
@@ -8,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "libxce/container/running_container.h"
 
 namespace xce::worker {
 namespace {
@@ -46,6 +49,47 @@ fi
 shift 4
 exec "$@")sh";
 
+// Apptainer turns an entry point into a runscript, and gives other images one that only complains.
+// enroot turns it into /etc/rc, which must not change the working directory again.
+constexpr char kEntrypointScript[] = R"sh(xce_run=/.singularity.d/runscript
+if [ -x $xce_run ] && [ -s $xce_run ]; then
+  while IFS= read -r xce_line; do
+    case $xce_line in *'There is no runscript defined'*) xce_run= ;; esac
+  done <$xce_run
+  [ -z "$xce_run" ] || exec $xce_run "$@"
+fi
+if [ -f /etc/rc ] && [ -f /etc/environment ]; then
+  cd() { unset -f cd; }
+  . /etc/rc
+fi
+exec "$@")sh";
+
+constexpr char kRemapRootProperty[] = "--container-remap-root";
+constexpr char kOwnTmpProperty[] = "own /tmp";
+constexpr char kRootHomeProperty[] = "HOME=/root";
+
+bool has_word(const std::vector<std::string>& words, const std::string& word) {
+  return std::find(words.begin(), words.end(), word) != words.end();
+}
+
+std::string mount_property(const ContainerMount& mount) {
+  return absl::StrCat("the mount ", mount.source, ":", mount.target, mount.readonly ? ":ro" : "");
+}
+
+std::vector<std::string> requested_properties(const Container& container, bool options_only) {
+  std::vector<std::string> properties;
+  if (container.remap_root) properties.emplace_back(kRemapRootProperty);
+  if (container.readonly) properties.emplace_back(kReadonlyProperty);
+  for (const ContainerMount& mount : container.mounts) properties.push_back(mount_property(mount));
+  if (options_only) return properties;
+  if (!container.readonly) properties.emplace_back("--container-writable");
+  if (container.gpus != Container::Gpus::kNone) properties.emplace_back("the GPU driver");
+  if (!container.imex_device.empty()) properties.push_back(container.imex_device);
+  if (!container.tmp_dir.empty())
+    properties.push_back(mount_property({container.tmp_dir, container.tmp_dir}));
+  return properties;
+}
+
 // A field of the CSV record that --mount takes.
 std::string csv_field(const char* key, const std::string& value) {
   return absl::StrCat("\"", key, "=", absl::StrReplaceAll(value, {{"\"", "\"\""}}), "\"");
@@ -75,27 +119,87 @@ std::string failure_reason(const std::string& output) {
   return reason;
 }
 
-std::vector<std::string> container_prefix(const Container& container) {
-  std::vector<std::string> words = {container.runtime,     "--silent", "exec", "--no-eval",
-                                    "--no-mount=home,cwd", "--pwd=/"};
-  if (container.writes == Container::Writes::kDiscarded) words.emplace_back("--writable-tmpfs");
-  if (container.writes == Container::Writes::kKept) words.emplace_back("--writable");
+std::vector<ContainerMount> all_mounts(const Container& container) {
+  std::vector<ContainerMount> mounts;
+  if (!container.tmp_dir.empty()) mounts.push_back({container.tmp_dir, container.tmp_dir});
+  mounts.insert(mounts.end(), container.mounts.begin(), container.mounts.end());
+  mounts.insert(mounts.end(), container.internal_mounts.begin(), container.internal_mounts.end());
+  return mounts;
+}
+
+std::vector<std::string> runtime_prefix(const Container& container) {
+  // A mounted /etc/localtime could not be replaced by the tzdata package.
+  const char* const no_mount =
+      container.own_tmp ? "--no-mount=home,cwd,tmp,/etc/localtime" : "--no-mount=home,cwd";
+  std::vector<std::string> words = {container.runtime, "--silent", "exec",
+                                    "--no-eval",       no_mount,   "--pwd=/"};
+  if (container.named) words.emplace_back("--writable");
+  if (!container.named && !container.readonly) words.emplace_back("--writable-tmpfs");
+  // A user cannot enter a container that a setuid Apptainer has started without a user namespace.
+  if (container.named && !container.user_is_root) words.emplace_back("--userns");
   if (container.gpus == Container::Gpus::kNvidia) words.emplace_back("--nv");
   if (container.gpus == Container::Gpus::kAmd) words.emplace_back("--rocm");
   // For sites where Apptainer does not pass on all of /dev.
   if (!container.imex_device.empty()) words.push_back("--bind=" + container.imex_device);
   // Only the user's own ID is mapped, so the user can still delete a named container.
-  if (container.remap_root)
+  if (container.remap_root && !container.user_is_root)
     words.insert(words.end(), {"--fakeroot", "--ignore-subuid", "--ignore-fakeroot-command"});
-  for (const ContainerMount& mount : container.mounts) {
+  for (const ContainerMount& mount : all_mounts(container)) {
     words.push_back(absl::StrCat("--mount=type=bind,", csv_field("source", mount.source), ",",
                                  csv_field("destination", mount.target),
                                  mount.readonly ? ",ro" : ""));
   }
-  words.insert(words.end(),
-               {container.root, "/bin/sh", "-c", kEnterScript, "container", container.workdir,
-                container.job_dir, container.home, absl::StrJoin(container.own_names, ",")});
+  words.push_back(container.root);
   return words;
+}
+
+std::vector<std::string> setup_prefix(const Container& container) {
+  const bool root_home = container.root_home && !has_word(container.own_names, "HOME");
+  std::vector<std::string> words = {"/bin/sh", "-c", kEnterScript, "container"};
+  words.insert(words.end(),
+               {container.workdir, container.job_dir, root_home ? "/root" : container.home,
+                absl::StrJoin(container.own_names, ",")});
+  return words;
+}
+
+std::vector<std::string> entrypoint_prefix() {
+  return {"/bin/sh", "-c", kEntrypointScript, "entrypoint"};
+}
+
+std::vector<std::string> properties_of(const Container& container) {
+  std::vector<std::string> properties = requested_properties(container, /*options_only=*/false);
+  if (container.own_tmp) properties.emplace_back(kOwnTmpProperty);
+  if (container.root_home) properties.emplace_back(kRootHomeProperty);
+  return properties;
+}
+
+std::string missing_property(const Container& wanted, const std::vector<std::string>& properties,
+                             bool options_only) {
+  for (const std::string& property : requested_properties(wanted, options_only))
+    if (!has_word(properties, property)) return property;
+  return "";
+}
+
+void adopt_properties(const std::vector<std::string>& properties, Container* container) {
+  container->remap_root = has_word(properties, kRemapRootProperty);
+  container->own_tmp = has_word(properties, kOwnTmpProperty);
+  container->root_home = has_word(properties, kRootHomeProperty);
+}
+
+std::vector<std::string> environment_changes(const std::vector<std::string>& before,
+                                             const std::vector<std::string>& after) {
+  const std::set<std::string> unchanged(before.begin(), before.end());
+  std::vector<std::string> changes;
+  std::set<std::string> names;
+  for (const std::string& entry : after) {
+    names.insert(entry.substr(0, entry.find('=')));
+    if (unchanged.count(entry) == 0) changes.push_back(entry);
+  }
+  for (const std::string& entry : before) {
+    const std::string name = entry.substr(0, entry.find('='));
+    if (names.insert(name).second) changes.push_back(name);
+  }
+  return changes;
 }
 
 void add_container_overrides(const Container& container, std::vector<std::string>* env) {

@@ -1,0 +1,214 @@
+#include "worker/shepherd/container_named.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "libxce/base/new_file.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/base/unique_fd.h"
+#include "libxce/container/container_store.h"
+#include "worker/shepherd/container_runtime.h"
+#include "worker/shepherd/process_tree.h"
+
+namespace xce::worker {
+namespace {
+
+// Takes the arguments KIND PATH... APT would switch to its own user, and notice that this fails.
+constexpr char kPrepareScript[] = R"sh(while [ $# -gt 0 ]; do
+  case $1 in
+    directory) mkdir -p "$2" ;;
+    file) mkdir -p "${2%/*}/" && : >>"$2" ;;
+    apt) echo 'APT::Sandbox::User "root";' >"$2" ;;
+  esac || exit
+  shift 2
+done)sh";
+
+// One request, from the time that it has the container's lock.
+class NamedOpener {
+ public:
+  explicit NamedOpener(NamedRequest request)
+      : request_(std::move(request)),
+        name_(request_.options.container_name),
+        dir_(absl::StrCat(request_.store, "/", name_)),
+        owner_(container_owner(
+            [this](const char* name) { return find_variable(request_.env, name); })) {
+    request_.container.root = dir_ + "/rootfs";
+  }
+
+  absl::StatusOr<NamedContainer> open() {
+    const JobOptions& options = request_.options;
+    const bool may_create = !options.container_image.empty() && !options.container_exec;
+    const auto lock = lock_container(request_.store, name_, may_create);
+    if (!lock.ok() && !absl::IsNotFound(lock.status())) return lock.status();
+    if (lock.ok() && is_directory(request_.container.root)) {
+      RETURN_IF_ERROR(check_existing());
+    } else {
+      RETURN_IF_ERROR(may_create ? unpack() : missing());
+    }
+    if (options.container_no_exec) return start();
+    ASSIGN_OR_RETURN(std::optional<RunningContainer> running, find_running());
+    return running ? join(*std::move(running)) : start();
+  }
+
+ private:
+  static bool is_directory(const std::string& path) {
+    std::error_code error;
+    return std::filesystem::is_directory(path, error);
+  }
+
+  absl::Status missing() const {
+    if (request_.options.container_exec)
+      return absl::NotFoundError(absl::StrCat("the container ", name_,
+                                              " is not running in this job, which :exec requires"));
+    return absl::NotFoundError(
+        absl::StrCat("there is no container named ", name_, "; specify an image to create it"));
+  }
+
+  std::string creator() const {
+    return absl::StrCat(owner_.job, " ", owner_.attempt, " ", request_.step);
+  }
+
+  // :create does not fail because a job restarts, or because a step's hosts share the directory.
+  bool repeats_creation() const {
+    const std::string first = read_small_file(dir_ + "/creator");
+    return first == creator() ||
+           (absl::StartsWith(first, owner_.job + " ") &&
+            !absl::StartsWith(first, absl::StrCat(owner_.job, " ", owner_.attempt, " ")));
+  }
+
+  absl::Status check_existing() const {
+    const JobOptions& options = request_.options;
+    if (options.container_create && !repeats_creation())
+      return absl::AlreadyExistsError(
+          absl::StrCat("the container ", name_,
+                       " already exists; remove :create from its name, or delete ", dir_));
+    if (!options.container_image.empty() &&
+        read_small_file(dir_ + "/image") != options.container_image) {
+      return absl::AlreadyExistsError(
+          absl::StrCat("the container ", name_,
+                       " was created from a different image; use another name or delete ", dir_));
+    }
+    return options.container_create ? write_new_file(dir_ + "/creator", creator(), 0600)
+                                    : absl::OkStatus();
+  }
+
+  // An interrupted attempt never leaves a partial rootfs.
+  absl::Status unpack() const {
+    const std::string& image = request_.options.container_image;
+    const std::string& runtime = request_.container.runtime;
+    const std::string partial = dir_ + "/partial";
+    RETURN_IF_ERROR(check_image_file(image));
+    RETURN_IF_ERROR(run_to_end({runtime, "--silent", "build", "--force", "--fix-perms", "--sandbox",
+                                partial, image_source(image)},
+                               request_.env));
+    RETURN_IF_ERROR(write_new_file(dir_ + "/image", image, 0600));
+    RETURN_IF_ERROR(write_new_file(dir_ + "/runtime", runtime, 0600));
+    RETURN_IF_ERROR(write_new_file(dir_ + "/creator", creator(), 0600));
+    if (rename(partial.c_str(), request_.container.root.c_str()) == 0) return absl::OkStatus();
+    return container_error("cannot rename " + partial, errno);
+  }
+
+  // The oldest of the job's running containers that has all that the request asks for.
+  absl::StatusOr<std::optional<RunningContainer>> find_running() const {
+    const bool must_join = request_.options.container_exec;
+    absl::Status refusal = missing();
+    for (RunningContainer& running : running_containers()) {
+      if (!(running.owner == owner_) || !running.has_root(request_.container.root)) continue;
+      const std::string lacks = missing_property(request_.container, running.properties, must_join);
+      if (lacks.empty()) return std::optional<RunningContainer>(std::move(running));
+      refusal = absl::FailedPreconditionError(
+          absl::StrCat("the container ", name_, " was started without ", lacks,
+                       ", and a step with :exec cannot change that"));
+    }
+    if (must_join) return refusal;
+    return std::optional<RunningContainer>();
+  }
+
+  // The runtime starts a bare container, only so that it applies the image's variables.
+  absl::StatusOr<NamedContainer> join(RunningContainer running) const {
+    NamedContainer named{std::move(running), true, {}};
+    RETURN_IF_ERROR(visit_container(runtime_prefix(bare_container()), request_.env, [&](pid_t pid) {
+      named.env = initial_environment(pid);
+      return check_environment(named.env);
+    }));
+    return named;
+  }
+
+  absl::StatusOr<NamedContainer> start() const {
+    const std::string path = dir_ + "/mark";
+    unlink(path.c_str());
+    const UniqueFd mark(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (!mark) return container_error("cannot create " + path, errno);
+    Container container = request_.container;
+    container.internal_mounts.push_back({path, kContainerMark, true});
+    RETURN_IF_ERROR(prepare_files(container));
+    NamedContainer named;
+    RETURN_IF_ERROR(visit_container(runtime_prefix(container), request_.env, [&](pid_t pid) {
+      if (!write_all(mark.get(), container_mark(pid, owner_, properties_of(container))))
+        return container_error("cannot write " + path, errno);
+      std::optional<RunningContainer> running = container_of(pid);
+      if (!running)
+        return absl::FailedPreconditionError(
+            absl::StrCat("the runtime did not mount ", kContainerMark, " in a new namespace"));
+      named = {*std::move(running), false, initial_environment(pid)};
+      return check_environment(named.env);
+    }));
+    return named;
+  }
+
+  static absl::Status check_environment(const std::vector<std::string>& env) {
+    return env.empty() ? absl::FailedPreconditionError("cannot read the container's environment")
+                       : absl::OkStatus();
+  }
+
+  Container bare_container() const {
+    Container bare;
+    bare.runtime = request_.container.runtime;
+    bare.root = request_.container.root;
+    bare.user_is_root = request_.container.user_is_root;
+    bare.named = bare.own_tmp = true;
+    return bare;
+  }
+
+  // Apptainer cannot add mount points to a writable container, so they are created in advance. That
+  // is done from the inside, where symbolic links resolve correctly.
+  absl::Status prepare_files(const Container& container) const {
+    std::vector<std::string> missing;
+    const auto need = [&](const char* kind, const std::string& target) {
+      if (access((container.root + target).c_str(), F_OK) != 0)
+        missing.insert(missing.end(), {kind, target});
+    };
+    for (const ContainerMount& mount : all_mounts(container))
+      need(is_directory(mount.source) ? "directory" : "file", mount.target);
+    if (container.gpus == Container::Gpus::kNvidia) need("file", "/usr/bin/nvidia-smi");
+    if (container.root_home) need("directory", "/root");
+    if (container.remap_root && is_directory(container.root + "/etc/apt/apt.conf.d"))
+      need("apt", "/etc/apt/apt.conf.d/99-xce");
+    if (missing.empty()) return absl::OkStatus();
+    std::vector<std::string> words = runtime_prefix(bare_container());
+    words.insert(words.end(), {"/bin/sh", "-c", kPrepareScript, "container"});
+    words.insert(words.end(), missing.begin(), missing.end());
+    return run_to_end(std::move(words), request_.env);
+  }
+
+  NamedRequest request_;
+  const std::string name_, dir_;
+  const ContainerOwner owner_;
+};
+
+}  // namespace
+
+absl::StatusOr<NamedContainer> open_named_container(NamedRequest request) {
+  return NamedOpener(std::move(request)).open();
+}
+
+}  // namespace xce::worker

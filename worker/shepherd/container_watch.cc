@@ -1,0 +1,57 @@
+#include "worker/shepherd/container_watch.h"
+
+#include <chrono>
+#include <cstdlib>
+#include <utility>
+
+#include "libxce/base/detached.h"
+#include "libxce/container/container_store.h"
+
+namespace xce::worker {
+namespace {
+
+constexpr std::chrono::seconds kRuntimeSearchPeriod(5);
+constexpr std::chrono::seconds kRuntimeSearchLimit(2);
+
+}  // namespace
+
+ContainerRuntimeWatch::ContainerRuntimeWatch(std::string runtime) : runtime_(std::move(runtime)) {
+  missing_ = search();
+}
+
+// Returns whether the runtime is missing. At most one search hangs at a time.
+bool ContainerRuntimeWatch::search() {
+  if (*searching_) return false;
+  const char* const variable = std::getenv("PATH");
+  const std::string path = variable == nullptr ? "" : variable;
+  const auto lacks_runtime = [runtime = runtime_, path, searching = searching_] {
+    *searching = true;
+    const bool found = find_container_runtime(runtime, path).ok();
+    *searching = false;
+    return !found;
+  };
+  return call_within(kRuntimeSearchLimit, lacks_runtime).value_or(false);
+}
+
+void ContainerRuntimeWatch::start(std::function<void()> on_change) {
+  thread_ = std::thread([this, on_change = std::move(on_change)] { run(on_change); });
+}
+
+void ContainerRuntimeWatch::run(const std::function<void()>& on_change) {
+  std::unique_lock<std::mutex> lock(mutex_);
+  while (!stop_requested_.wait_for(lock, kRuntimeSearchPeriod, [this] { return stopping_; })) {
+    const bool missing = search();
+    if (missing_.exchange(missing) != missing) on_change();
+  }
+}
+
+void ContainerRuntimeWatch::stop() {
+  {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    stopping_ = true;
+  }
+  stop_requested_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+}  // namespace xce::worker
