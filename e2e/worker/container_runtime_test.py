@@ -2,7 +2,7 @@
 """How workers call the container runtime, which is a stand-in here. See also containers_test."""
 
 import machine
-from machine import BIN, HOME, TOP, ClusterTest
+from machine import BIN, HOME, TOP, ClusterTest, wait_until
 
 # The file "registry" is the remote image. A container prints its image and the runtime's options.
 RUNTIME = r"""#!/bin/sh
@@ -56,6 +56,17 @@ class ContainerRuntimeTest(ClusterTest):
         for name, message in [("SAVE", "not supported"), ("READONLY", "expected 1 or 0")]:
             result = self.attempt(f"{defaults} PYXIS_CONTAINER_{name}=x srun id")
             self.assertIn(f"PYXIS_CONTAINER_{name}: {message}", result.stdout)
+
+    def test_a_job_waits_until_its_host_has_the_runtime(self) -> None:
+        self.start_worker("bare", f"--container-runtime={BIN}/later")
+        self.addCleanup(self.admin, "xce drain bare")
+        self.assertTrue(self.host("bare")["lacks_container_runtime"])
+        submit = "xce submit --hosts bare --container-image a.sif -o late -- id"
+        self.assertIn("too few eligible hosts have a container runtime", self.sh(submit))
+        job_id = self.submit("--hosts bare --container-image a.sif -o late -- id 2> /dev/null")
+        wait_until("the reason", lambda: "runtime is missing on 1" in self.job(job_id)["reason"])
+        (BIN / "later").symlink_to("apptainer")
+        self.wait_for_state(job_id, "COMPLETED")
 
 
 if __name__ == "__main__":

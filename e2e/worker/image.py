@@ -8,7 +8,7 @@ from pathlib import Path
 
 import mpi_programs
 
-TOOLS = "sh cat cut env grep id mkdir sleep touch"
+TOOLS = "bash cat chown cut env grep id mkdir sh sleep test touch"
 CUDA_PROGRAM = """#include <dlfcn.h>
 #include <stdio.h>
 int main(void) { puts(dlopen("libcuda.so.1", RTLD_NOW) ? "loaded" : dlerror()); }
@@ -27,6 +27,7 @@ LD_LIBRARY_PATH=/usr/local/nvidia/lib
 PYTORCH_VERSION=2.5.0
 """
 ENROOT_RC = 'mkdir -p "/opt" 2> /dev/null\ncd "/opt" && unset OLDPWD || exit 1\n'
+ENTRY_POINT = 'export ENTERED=yes\nexec "$@"\n'
 
 
 def _write(path: Path, text: str) -> None:
@@ -43,9 +44,7 @@ def _copy_with_libraries(program: Path, root: Path, place: str) -> None:
         shutil.copy(source, copy)
 
 
-def build(apptainer: Path, out: Path) -> None:
-    """Writes the same tree as `out`/test.sif and, in enroot's format, as `out`/test.sqsh."""
-    root = out / "root"
+def _build_base(root: Path) -> None:
     for name in ("usr/bin", "usr/lib", "usr/lib64", "dev", "proc", "sys", "tmp", "var/tmp"):
         (root / name).mkdir(parents=True)
     for name in ("bin", "lib", "lib64"):
@@ -55,6 +54,22 @@ def build(apptainer: Path, out: Path) -> None:
     _write(root / "opt/bin/in-image", "#!/bin/sh\necho in the image\n")
     _write(root / "etc/passwd", "root:x:0:0::/root:/bin/sh\n")
     _write(root / "etc/group", "root:x:0:\n")
+
+
+def build_trees(docker: Path, enroot: Path) -> None:
+    """Writes two directories with an entry point, in Apptainer's format and in enroot's."""
+    for root in (docker, enroot):
+        _build_base(root)
+    _write(docker / ".singularity.d/env/10-docker2singularity.sh", DOCKER_ENV)
+    _write(docker / ".singularity.d/runscript", f"#!/bin/sh\n{ENTRY_POINT}")
+    _write(enroot / "etc/environment", ENROOT_ENVIRONMENT)
+    _write(enroot / "etc/rc", ENROOT_RC + ENTRY_POINT)
+
+
+def build(apptainer: Path, out: Path) -> None:
+    """Writes the same tree as `out`/test.sif and, in enroot's format, as `out`/test.sqsh."""
+    root = out / "root"
+    _build_base(root)
     compile_cuda = ["gcc", "-xc", "-", "-o", str(root / "opt/bin/load-cuda"), "-ldl"]
     subprocess.run(compile_cuda, input=CUDA_PROGRAM, text=True, check=True)
     for program in mpi_programs.build(out):

@@ -1,0 +1,24 @@
+#!/bin/bash
+# As much of Apptainer as named containers need, for machines without it. An image is a directory.
+set -e
+if [ "$2" = build ]; then exec cp -a "${@: -1}" "${@: -2:1}"; fi
+if [ -z "${IN_NAMESPACE:-}" ]; then
+  user=--map-current-user
+  [[ " $* " != *" --fakeroot "* ]] || user=--map-root-user
+  IN_NAMESPACE=1 exec unshare "$user" --keep-caps --mount "$0" "$@"
+fi
+unset IN_NAMESPACE
+shift 2
+mounts=(/dev /dev /proc /proc)
+[[ " $* " == *" --no-mount=home,cwd,tmp"* ]] || mounts+=(/tmp /tmp)
+while [[ $1 == -* ]]; do
+  [[ ! $1 =~ \"source=(.*)\",\"destination=(.*)\" ]] || mounts+=("${BASH_REMATCH[@]:1}")
+  shift
+done
+root=$1
+shift
+mount --bind "$root" "$root"
+for ((i = 0; i < ${#mounts[@]}; i += 2)); do mount --rbind "${mounts[i]}" "$root${mounts[i + 1]}"; done
+# shellcheck disable=SC2016  # for the shell in the container
+exec /usr/sbin/chroot "$root" /bin/sh -c 'for f in /.singularity.d/env/*; do [ ! -f "$f" ] || . "$f"; done
+exec "$@"' sh "$@"
