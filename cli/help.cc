@@ -50,7 +50,7 @@ constexpr std::pair<const char*, const char*> kJobOptionTopics[] = {
      "progress-timeout submit-key"},
     {"Containers",
      "container-image container-name container-mounts container-workdir container-env "
-     "container-mount-home container-readonly container-remap-root"},
+     "container-mount-home container-readonly container-remap-root container-entrypoint"},
     {"Accounts and notifications",
      "account qos reservation comment mail webhook notify-failure-only"}};
 

@@ -53,6 +53,7 @@ commands=$TEST_TMPDIR/slurm$prefix/lib/xce/slurm
 for name in sbatch srun squeue scancel sacct sinfo scontrol; do
   [ "$("$commands/$name" --version)" = 'slurm 22.05.8' ] || fail "$name does not work"
 done
+[[ $(PATH=$commands "$commands/srun" --help) == *'[pyxis]'* ]] || fail "srun does not find enroot"
 [ ! -e "$root$prefix/bin/sbatch" ] || fail "sbatch hides a real one"
 
 # The optional links in PREFIX/bin need no environment.

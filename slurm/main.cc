@@ -5,6 +5,7 @@
 
 #include "frontend/session/terminal.h"
 #include "slurm/commands.h"
+#include "slurm/enroot/enroot.h"
 
 namespace xce::slurm {
 namespace {
@@ -42,7 +43,8 @@ int run(const Command& command, const std::vector<std::string>& words) {
   if (!given.ok()) return complain_of_usage(command, given.status());
   const auto typed = parse(command, words);
   if (!typed.ok()) return complain_of_usage(command, typed.status());
-  if (typed->has("help")) return cli::print(help_text(command)), 0;
+  if (typed->has("help"))
+    return cli::print(help_text(command) + (command.run == srun().run ? pyxis_notice() : "")), 0;
   if (typed->has("usage")) return cli::print(usage_text(command)), 0;
   if (typed->has("version")) return cli::print("slurm 22.05.8\n"), 0;
   if (const absl::Status applied = apply_submit_variables(command); !applied.ok())
@@ -75,6 +77,9 @@ int main(std::vector<std::string> words) {
 }  // namespace xce::slurm
 
 int main(int argc, char** argv) {
+  const std::string path = argc > 0 ? argv[0] : "";
+  if (path.substr(path.rfind('/') + 1) == "enroot")  // it needs the default signal handling
+    return xce::slurm::enroot_main({argv + 1, argv + argc});
   xce::cli::set_program_name("xce-slurm");
   xce::cli::install_signal_handlers();
   return xce::slurm::main({argv, argv + argc});

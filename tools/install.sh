@@ -59,6 +59,7 @@ if [ $part = slurm ]; then
     ln -sfn xce-slurm "$root/$folder/$name"
     from_help "../$folder/man/man1/$name.1" man "$root/$folder/$name" 1 "$version" # man looks there by PATH
   done
+  ln -sfn xce-slurm "$root/$folder/enroot" # not linked by --slurm-compat: a real one may be installed
   printf 'install.sh: put %s/%s first on PATH to use them\n' "${prefix%/}" $folder >&2
   exit
 fi

@@ -46,6 +46,7 @@
 #include "worker/isolation.h"
 #include "worker/options.h"
 #include "worker/pool_link.h"
+#include "worker/shepherd/container_watch.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/ssh/ssh_logins.h"
 
@@ -364,7 +365,11 @@ int run(Options options) {
   for_connector.host = host_attrs(options, *worker, processors.get());
   for_connector.host.data_dir_id = *directory;
   for_connector.host.enforces = *limits;
-  for_connector.devices = [&](HostAttrs* host) { settings.gpus->announce(host); };
+  ContainerRuntimeWatch container_runtime(options.container_runtime);
+  for_connector.devices = [&](HostAttrs* host) {
+    settings.gpus->announce(host);
+    host->lacks_container_runtime = container_runtime.is_missing();
+  };
   for_connector.load = [meter = LoadMeter()]() mutable { return meter.load(); };
   const FormerJobs former_jobs{options.name, options.data_dir, settings.worker_tag};
   for_connector.signal_former_jobs = [&](uint64_t cluster_id, int signal) {
@@ -401,6 +406,7 @@ int run(Options options) {
   logs.start();
   reporter.start();
   settings.gpus->start([&] { return supervisor.specs(); }, [&] { connector.rejoin(); });
+  container_runtime.start([&] { connector.rejoin(); });
   connector.start();
   SshLogins ssh_logins(options.data_dir, options.name, &link);
   if (const absl::Status listening = geteuid() == 0 ? ssh_logins.start() : absl::OkStatus();
@@ -411,6 +417,7 @@ int run(Options options) {
   link.stop();
   ssh_logins.stop();
   settings.gpus->stop();
+  container_runtime.stop();
   connector.stop();
   reporter.stop();
   if (!logs.stop()) _exit(exit_status);  // a file server is away: nobody waits for it

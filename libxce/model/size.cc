@@ -51,6 +51,7 @@ template <typename T>
 constexpr size_t kFields05 = std::is_same_v<T, JobOptions> ? 60
                              : std::is_same_v<T, Step>     ? 16
                              : std::is_same_v<T, JobPart>  ? 5
+                             : std::is_same_v<T, HostAttrs> ? 21
                                                            : SIZE_MAX;
 
 // The rules of a record count for nothing, so that it has the same size under each of them.

@@ -246,6 +246,8 @@ struct HostAttrs $model $outOfLine {
   hardware @19 :Hardware $since("0.5") $rare $json("none")
       $description("the host's devices; null if its worker does not report them");
   ownLocation @20 :Text $since("0.5") $json("hidden");  # from the worker's settings; empty: none
+  lacksContainerRuntime @21 :Bool $since("0.6")
+      $description("the worker cannot find Apptainer, so the host gets no jobs with a container");
 }
 
 struct GpuDevice $model {  # a card, or a MIG instance or partition of one
@@ -647,6 +649,16 @@ struct JobOptions $model $hasEmpty $outOfLine {
       $description("the parts have consecutive job IDs, and Slurm's commands show each part as a job");
   # later attempts empty the output files too; an older worker appends to them
   alwaysTruncate @63 :Bool $since("0.6") $public $anyDaemon $json("hidden");
+  containerCreate @64 :Bool $since("0.6") $public $worker("containers with :create or :exec")
+      $description("like NAME:create: fail if the named container exists already");
+  containerExec @65 :Bool $since("0.6") $public $worker("containers with :create or :exec")
+      $description("like NAME:exec: join the named container, and fail if it is not running in the job");
+  containerNoExec @66 :Bool $since("0.6") $public $anyDaemon  # older workers never join one
+      $description("like NAME:no_exec: use the named container's files, but never join it");
+  containerEntrypoint @67 :Bool $since("0.6") $public $worker("entry points of containers")
+      $description("pass the command to the container image's entry point");
+  # set when the private image and name are removed from a copy of the job, as for the scheduler
+  hidesContainer @68 :Bool $since("0.6") $public $anyDaemon $json("hidden");
 }
 
 struct JobPart $model {

@@ -422,9 +422,9 @@ const std::vector<SubmitOption>& option_table() {
        "set RANK, LOCAL_RANK, WORLD_SIZE, MASTER_ADDR and MASTER_PORT for torch.distributed"},
       {"--container-image", "IMAGE", 0, container("container-image"),
        "run in this image: a .sif or .sqsh file, a directory, or [REGISTRY#]IMAGE[:TAG]"},
-      {"--container-name", "NAME", 0, container("container-name"),
-       "name the container and keep it on the host; if a container with this name exists, reuse "
-       "it"},
+      {"--container-name", "NAME[:FLAG]", 0, container("container-name"),
+       "keep the container on the host under this name, or reuse or join the one that has it; "
+       "FLAG is create, exec or no_exec"},
       {"--container-mounts", "SRC:DST[:ro],...", kMany | kSum, container("container-mounts"),
        "bind mounts in the container"},
       {"--container-workdir", "DIR", 0, container("container-workdir"),
@@ -437,6 +437,8 @@ const std::vector<SubmitOption>& option_table() {
        flag(&JobOptions::container_readonly), "make the container's file system read-only"},
       {"--container-remap-root,--no-container-remap-root", "", kFlag,
        flag(&JobOptions::container_remap_root), "appear as root in the container"},
+      {"--container-entrypoint,--no-container-entrypoint", "", kFlag,
+       flag(&JobOptions::container_entrypoint), "pass the command to the image's entry point"},
       {"--hold,--no-hold", "", kFlag | kOwn, flag(&JobSpec::hold),
        "hold the job until 'xce release'"},
       {"--requeue,--no-requeue", "", kFlag | kOwn, flag(&JobSpec::requeue),

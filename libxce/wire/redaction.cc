@@ -1,5 +1,6 @@
 #include "libxce/wire/redaction.h"
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "libxce/container/container_options.h"
 #include "libxce/model/fields.h"
 #include "libxce/schema/client.capnp.h"
 
@@ -19,12 +21,13 @@ namespace {
 constexpr uint64_t kPublicAnnotation = 0xe41b7c09a35d82f6;
 
 // One bit per field of a list, set if the field is public. `names`: as in the list, such as "WorkDir".
-uint64_t public_bits(capnp::StructSchema schema, std::initializer_list<const char*> names) {
-  uint64_t bits = 0, bit = 1;
+using FieldBits = std::bitset<128>;
+FieldBits public_bits(capnp::StructSchema schema, std::initializer_list<const char*> names) {
+  FieldBits bits;
+  size_t place = 0;
   for (std::string name : names) {
     name[0] = absl::ascii_tolower(name[0]);
-    if (is_public(schema.getFieldByName(name))) bits |= bit;
-    bit <<= 1;  // a field behind the 64th is private
+    bits.set(place++, is_public(schema.getFieldByName(name)));  // throws if there are too many
   }
   return bits;
 }
@@ -32,16 +35,14 @@ uint64_t public_bits(capnp::StructSchema schema, std::initializer_list<const cha
 // each_marked(part, visit) calls visit(is_public, member) for each listed field of a part of a job.
 // A new part that is missing here does not compile.
 #define XCE_NAME_OF_FIELD(member, Name) #Name,
-#define XCE_VISIT_MARKED(member, Name) \
-  visit((bits & 1) != 0, part.member); \
-  bits >>= 1;
+#define XCE_VISIT_MARKED(member, Name) visit(kBits[place++], part.member);
 #define XCE_EACH_MARKED(Struct, FIELDS)                                                        \
   template <typename Part, typename Visit>                                                     \
   std::enable_if_t<std::is_same_v<const Part, const Struct>> each_marked(Part& part,           \
                                                                          const Visit& visit) { \
-    static const uint64_t kBits =                                                              \
+    static const FieldBits kBits =                                                             \
         public_bits(capnp::Schema::from<wire::Struct>(), {FIELDS(XCE_NAME_OF_FIELD)});         \
-    uint64_t bits = kBits;                                                                     \
+    size_t place = 0;                                                                          \
     FIELDS(XCE_VISIT_MARKED)                                                                   \
   }
 XCE_EACH_MARKED(Job, XCE_JOB_FIELDS)
@@ -134,6 +135,11 @@ bool has_private_fields(const Job& job) {
 }
 
 void remove_private_fields(Job* job) {
+  if (has_container(job->spec.options)) {
+    JobOptions options = job->spec.options;
+    options.hides_container = true;
+    job->spec.options = std::move(options);
+  }
   job->spec.body = nullptr;
   job->spec.array.clear();
   remove_private(job->spec);

@@ -14,7 +14,7 @@ bool is_public(capnp::StructSchema::Field field);
 
 // Whether any private field is set.
 bool has_private_fields(const Job& job);
-// Gives every private field its default value.
+// Gives every private field its default value. Sets hides_container if the job has a container.
 void remove_private_fields(Job* job);
 
 }  // namespace xce

@@ -122,6 +122,7 @@ TEST(Redaction, RemovesEveryPrivateFieldAndNoOther) {
     auto from = message.initRoot<wire::Job>();
     wire::Filler(seed, 3, 10).fill(from);
     from.setTasks(1);
+    from.getSpec().getOptions().setHidesContainer(true);  // which the next test covers
     const Job whole = wire::read_job(from.asReader());
     const Names secrets = set_fields(whole, /*visible=*/false);
     Job job = whole;
@@ -134,6 +135,20 @@ TEST(Redaction, RemovesEveryPrivateFieldAndNoOther) {
   }
   for (const char* name : {"JobSpec.args", "JobOptions.command", "AttemptLog.checkpoint"})
     EXPECT_EQ(removed.count(name), 1U) << name;
+}
+
+TEST(Redaction, KeepsOnlyTheFactThatAJobHasAContainer) {
+  for (const std::string image : {"/a.sif", ""}) {
+    JobOptions options;
+    options.container_image = image;
+    options.container_entrypoint = true;  // a public field behind the 64th
+    Job job;
+    job.spec.options = options;
+    remove_private_fields(&job);
+    EXPECT_EQ(job.spec.options->container_image, "");
+    EXPECT_EQ(job.spec.options->hides_container, !image.empty());
+    EXPECT_TRUE(job.spec.options->container_entrypoint);
+  }
 }
 
 }  // namespace

@@ -31,6 +31,7 @@ from xce._workspace import Workspace
 _CONTEXT = (
     *("work_dir", "stdin_path", "script", "args", "array", "sheet"),
     *("container_image", "container_mounts", "container_workdir", "container_env"),
+    "container_entrypoint",
 )
 # Variables that describe a login session, a terminal, or the job in which the program runs.
 _SESSION_VARIABLE = re.compile(

@@ -228,7 +228,7 @@ int read_srun_part(const Given& typed, SrunPart* part) {
     return complain("Can not execute " + given->words[0]);
   // Tasks that do not get this PATH still run the program that it names.
   if (!exports_all(given->text("export")) && !given->has("multi-prog") &&
-      !given->has("container-image"))
+      !given->has("container-image") && !given->has("container-name"))
     if (const std::string path = find_command(given->words[0]); !path.empty())
       given->words[0] = path;
   Surroundings around = surroundings();

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <iostream>
 
+#include "worker/shepherd/container_entry.h"
 #include "worker/shepherd/jobs_unit.h"
 #include "worker/shepherd/shepherd.h"
 
@@ -15,6 +16,8 @@ int main(int argc, char** argv) {
     return xce::worker::start_jobs_unit(argv[2]);
   if (argc == 3 && std::strcmp(argv[1], "stop-unit") == 0)
     return xce::worker::stop_jobs_unit(argv[2]);
+  if (argc > 2 && std::strcmp(argv[1], xce::worker::kEnterContainerCommand) == 0)
+    return xce::worker::enter_container_main({argv + 2, argv + argc});
   std::cerr << "xce_shepherd is started by the worker, xcecd; run xcecd --help instead\n";
   return 2;
 }

@@ -130,6 +130,7 @@ bool is_ours(const std::string& entry) {
                           "XCE_STEP_CYCLIC",
                           "XCE_CORES",
                           "XCE_CHECKPOINT",
+                          "XCE_CONTAINER_DIR",
                           kImexVariable,
                           kMarkVariable}) {
     if (name == own) return true;
@@ -442,6 +443,7 @@ std::vector<std::string> job_environment(const ShepherdSpec& spec, const std::st
   tell_gpus(spec, gpus_ruled, &env);
   if (const uint32_t channel = imex_channel_of(spec); channel != 0)
     env.push_back(std::string(kImexVariable) + "=" + std::to_string(channel));
+  add_container_dir(spec, &env);
   add_rank_variables(spec, &env);
   if (gets_slurm_variables(spec)) tell_slurm(spec, &env);
   return env;

@@ -337,7 +337,7 @@ bool is_of_allocation(const char* variable) {
        {"XCE_ALLOCATION_LINK=", "XCE_JOB_MARK=", "XCE_HOST=", "XCE_HOST_INDEX=", "XCE_CORES=",
         "XCE_CPUS=", "SLURM_NODEID=", "SLURM_PROCID=", "SLURM_LOCALID=", "SLURM_TASK_PID=",
         "SLURM_GTIDS=", "SLURM_CPUS_ON_NODE=", "SLURM_GPUS_ON_NODE=", "SLURM_JOB_GPUS=",
-        "XCE_LOCATION=", "XCE_WORKER_TAG="})
+        "XCE_LOCATION=", "XCE_WORKER_TAG=", "XCE_CONTAINER_DIR="})
     if (absl::StartsWith(variable, name)) return false;
   return absl::StartsWith(variable, "XCE_") || absl::StartsWith(variable, "SLURM_");
 }

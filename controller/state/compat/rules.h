@@ -194,6 +194,8 @@ inline constexpr Rule kKeepPreemptionReason{kVersion06};
 inline constexpr Rule kPrologsOnEveryHost{kVersion06};
 // A Slurm job's warning signal that is due from the start comes later (early_warning.h).
 inline constexpr Rule kDelayedEarlyWarnings{kVersion06};
+// A submission gets a warning if too few hosts have a container runtime.
+inline constexpr Rule kContainerWarnings{kVersion06};
 
 }  // namespace rule
 

@@ -12,6 +12,7 @@
 #include "libxce/codes/parts.h"
 #include "libxce/codes/placement.h"
 #include "libxce/codes/scheduler.h"
+#include "libxce/fit/containers.h"
 #include "libxce/model/gpu_fractions.h"
 #include "scheduler/policy/explain/limit_reason.h"
 #include "scheduler/policy/explain/pool_reason.h"
@@ -507,6 +508,18 @@ void mention_old_workers(const HostPool& pool, const DaemonRelease& needed, Reas
                                     " or later, which rules out ", plural(too_old, "host")));
 }
 
+// Adds to a reason that hosts are ruled out because they cannot run containers.
+void mention_missing_runtime(const HostPool& pool, Reason* reason) {
+  size_t lacking = 0;
+  for (const auto& [name, host] : pool.hosts())
+    if (host.usable() && !fit::has_container_runtime(*host.attrs)) ++lacking;
+  if (lacking == 0) return;
+  reason->words = lacking == pool.usable_hosts()
+                      ? code::kNoHostHasContainerRuntime()
+                      : with_remark(reason->words, "; the container runtime is missing on " +
+                                                       plural(lacking, "host"));
+}
+
 // The hosts that a reason describes are those of the job's queue.
 void mention_other_queue(const View& view, const ClassKey& key, size_t* looks, Reason* reason) {
   constexpr size_t kMostQueues = 8;
@@ -542,9 +555,10 @@ Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& ref
   }
   Reason reason = explain_hosts(view, key, refusal, looks);
   if (reason.why == Why::kNoHost) mention_other_queue(view, key, looks, &reason);
-  if (key.terms && key.terms->worker.version != 0 &&
-      (reason.why == Why::kNoHost || reason.why == Why::kResources))
-    mention_old_workers(view.hosts(), key.terms->worker, &reason);
+  if (key.terms && (reason.why == Why::kNoHost || reason.why == Why::kResources)) {
+    if (key.terms->worker.version != 0) mention_old_workers(view.hosts(), key.terms->worker, &reason);
+    if (key.terms->container) mention_missing_runtime(view.hosts(), &reason);
+  }
   return view.rules().has_pools() ? with_pools(view, key, reason, looks) : reason;
 }
 

@@ -335,7 +335,7 @@ void HostPool::put(const Host& host, uint32_t seen) {
     if (is_gpu(slot.total.gres[i].name)) gpu_types_.insert(slot.total.gres[i].name);
   const auto chosen_by = [](const HostAttrs& a) {
     return std::tie(a.features, a.tmp_mb, a.cpus, a.sockets, a.cores, a.threads, a.version,
-                    a.memory_mb, a.gres);
+                    a.memory_mb, a.gres, a.lacks_container_runtime);
   };
   if (slot.attrs == nullptr || is_other_kind || chosen_by(*slot.attrs) != chosen_by(host.attrs)) {
     slot.attrs = std::make_shared<const HostAttrs>(host.attrs);

@@ -77,6 +77,7 @@ struct Terms {
   uint64_t number = 0;               // tells it from others
   std::optional<HostChoice> choice;  // none: any host
   DaemonRelease worker;              // that its hosts must have
+  bool container = false;            // its hosts must have a container runtime
   std::string reservation;           // "": none by name
   Need licenses;                     // of the whole cluster, as if it were a host; no gres: none
   std::optional<Shape> shape;        // none: each host has the same share

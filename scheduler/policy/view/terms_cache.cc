@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/fit/containers.h"
 #include "libxce/fit/parts.h"
 
 namespace xce::sched {
@@ -90,6 +91,7 @@ std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::opti
     absl::StrAppend(&words, "part ", part.number, " of ", asked.parts.size(), " ", part.nodes, " ",
                     part.key, "\n");
   if (worker.version != 0) absl::StrAppend(&words, "worker for ", worker.options);
+  if (fit::needs_container_runtime(asked)) words += "\ncontainer";
   if (words.empty()) return nullptr;
   std::weak_ptr<const Terms>& known = terms_[words];
   if (auto terms = known.lock()) return terms;
@@ -100,6 +102,7 @@ std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::opti
     if (choice.ok()) terms->choice = *std::move(choice);  // else refused when it was submitted
   }
   terms->worker = worker;
+  terms->container = fit::needs_container_runtime(asked);
   terms->reservation = asked.reservation;
   terms->licenses.cpus = 0;
   terms->licenses.gres = normal_gres(asked.licenses);
@@ -119,7 +122,7 @@ std::shared_ptr<const Terms> TermsCache::terms_of(const JobSpec& spec, std::opti
 const Judged* judge_hosts(const HostPool& hosts, const Terms* terms, size_t* looks) {
   if (terms == nullptr) return nullptr;
   if (!terms->choice && terms->reservation.empty() && terms->worker.version == 0 &&
-      terms->parts.empty())
+      !terms->container && terms->parts.empty())
     return nullptr;
   Judged& judged = terms->judged;
   if (judged.when == hosts.changes()) return &judged;
@@ -132,6 +135,7 @@ const Judged* judge_hosts(const HostPool& hosts, const Terms* terms, size_t* loo
                                       std::vector<bool>(hosts.numbers()));
   for (const auto& [name, host] : hosts.hosts()) {
     if (host.attrs == nullptr || !terms->worker.is_met_by(*host.attrs)) continue;
+    if (terms->container && !fit::has_container_runtime(*host.attrs)) continue;
     const auto keeps = [&](const auto& kept) { return kept->record.name == terms->reservation; };
     if (!terms->reservation.empty() && std::none_of(host.kept.begin(), host.kept.end(), keeps))
       continue;

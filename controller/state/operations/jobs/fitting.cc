@@ -16,6 +16,7 @@
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/pools.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/fit/containers.h"
 #include "libxce/fit/parts.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/job_queues.h"
@@ -145,6 +146,22 @@ CodedText shortage_warning(const Tables& tables, const HostChoice& choice, const
   return code::kUnfitHostCount(spec.nodes);
 }
 
+// This is never a refusal, because workers notice a runtime as soon as it is installed.
+bool lacks_container_hosts(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
+  if (!fit::needs_container_runtime(spec.options) || !tables.follows(rule::kContainerWarnings))
+    return false;
+  HostSearch search(tables, choice, spec);
+  size_t missing = std::max(1U, spec.nodes);
+  bool any_lacks = false;
+  each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
+    if (!search.allows(host)) return Look::kUnsuitable;
+    if (fit::has_container_runtime(host)) return --missing == 0 ? Look::kDone : Look::kSuitable;
+    any_lacks = true;
+    return Look::kUnsuitable;
+  });
+  return any_lacks && missing != 0 && !tables.work.is_spent();
+}
+
 absl::StatusOr<HostChoice> choice_of(const Tables& tables, const JobSpec& spec) {
   return tables.choices.of(spec, queue_of(tables, spec));
 }
@@ -220,6 +237,7 @@ CodedText fit_warning(const Tables& tables, const JobSpec& spec) {
   const absl::StatusOr<HostChoice> choice = choice_of(tables, spec);
   if (!choice.ok()) return {};
   const CodedText why = check_fit(tables, *choice, spec).message;
+  if (why.empty() && lacks_container_hosts(tables, *choice, spec)) return code::kUnfitContainer();
   if (why.empty()) return rack_shortage(tables, spec, *choice);
   const std::vector<std::string>& facts = why.arguments();
   if (why.is(code::kRequiredHostUnknown)) return code::kUnfitUnknownHost(facts[0]);

@@ -146,7 +146,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   if (has_container(spec.options)) {
     copy_container(spec.options, "", &options);
   } else if (options.launch != Launch::kHold) {
-    copy_container(job.spec.options, job.spec.work_dir, &options);
+    inherit_container(job.spec, &options);
   }
   made.options = std::move(options);
   made.recovery = recovery_of_steps(job.spec);
