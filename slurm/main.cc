@@ -6,6 +6,7 @@
 #include "frontend/session/terminal.h"
 #include "slurm/commands.h"
 #include "slurm/enroot/enroot.h"
+#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
@@ -46,7 +47,9 @@ int run(const Command& command, const std::vector<std::string>& words) {
   if (typed->has("help"))
     return cli::print(help_text(command) + (command.run == srun().run ? pyxis_notice() : "")), 0;
   if (typed->has("usage")) return cli::print(usage_text(command)), 0;
-  if (typed->has("version")) return cli::print("slurm 22.05.8\n"), 0;
+  if (typed->has("version")) return print_version();
+  if (const auto release = release_of_variable(); !release.ok())
+    return complain_of_usage(command, release.status());
   if (const absl::Status applied = apply_submit_variables(command); !applied.ok())
     return complain_of_usage(command, applied);
   given->add(*typed);

@@ -54,6 +54,7 @@ struct ClusterNames {
   uint64_t cluster_id = 0, founder_id = 0;
   wire::Compatibility compatibility = wire::Compatibility::UNSET;
   wire::Compatibility earlier_compatibility = wire::Compatibility::UNSET;
+  std::string slurm_release;
 };
 
 struct RecordKind {
@@ -82,6 +83,8 @@ RecordKind kind_of_record(std::string_view record) {
     if (!is_valid(totals.getCompatibility()) || !is_valid(totals.getEarlierCompatibility())) return;
     kind.names.compatibility = totals.getCompatibility();
     kind.names.earlier_compatibility = totals.getEarlierCompatibility();
+    if (totals.getSlurmRelease().size() == 5)
+      kind.names.slurm_release = totals.getSlurmRelease().cStr();
   });
   return kind;
 }
@@ -187,6 +190,7 @@ class CounterSurvey final : public state::StateBuilder {
       totals.setFounderId(names.founder_id);
       totals.setCompatibility(names.compatibility);
       totals.setEarlierCompatibility(names.earlier_compatibility);
+      if (!names.slurm_release.empty()) totals.setSlurmRelease(names.slurm_release);
       totals.setApplied(counters_.applied);
       totals.setNowMs(counters_.now_ms);
       totals.setServedMs(counters_.now_ms);

@@ -77,6 +77,7 @@ class Encoder final : public state::StateSink {
       to.setRestoredMs(from.lineage.restored_ms);
       to.setCompatibility(static_cast<wire::Compatibility>(from.meanings.current));
       to.setEarlierCompatibility(static_cast<wire::Compatibility>(from.meanings.earlier));
+      if (!from.slurm_release.empty()) to.setSlurmRelease(from.slurm_release);
       if (const std::vector<JobId>& skipped = from.lineage.skipped_ids; !skipped.empty())
         to.setSkippedIds(kj::arrayPtr(skipped.data(), skipped.size()));
       if (const std::vector<uint64_t>& former = from.lineage.former_ids; !former.empty())
@@ -459,6 +460,7 @@ class Decoder {
     for (const uint64_t id : from.getFormerIds()) totals.lineage.former_ids.push_back(id);
     wire::read_value(from.getCompatibility(), &totals.meanings.current, "compatibility");
     wire::read_value(from.getEarlierCompatibility(), &totals.meanings.earlier, "compatibility");
+    totals.slurm_release = string_of(from.getSlurmRelease());
     totals.ledger = read_ledger_head(from.getLedger());
     to_.totals(totals);
   }

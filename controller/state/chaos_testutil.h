@@ -36,6 +36,7 @@ class Chaos {
     if (state.version() >= kVersion06 && one_in(40)) {
       ConfigChange change;
       change.put.compatibility = one_in(3) ? Compatibility::k05 : Compatibility::k04;
+      change.put.slurm_release = change.put.compatibility == Compatibility::k05 ? "24.11" : "";
       command.who = root();
       command.op = change;
       return command;

@@ -48,6 +48,24 @@ TEST(CompatibilitySetting, FollowsTheReleaseThatTheClusterComesFrom) {
   EXPECT_EQ(after_upgrade(kVersion05, k04), "0.4 0.5");
 }
 
+TEST(SlurmReleaseSetting, IsCheckedStoredAndRestored) {
+  AttemptCluster c(0, kVersion06, kUnset);
+  ConfigChange change;
+  for (const char* wrong : {"24.1", "24-11", "2.411", "24.11.5", "24.1x"}) {
+    change.put.slurm_release = wrong;
+    EXPECT_EQ(words(c.run(root(), change).status), "INVALID") << wrong;
+  }
+  change.put.slurm_release = "24.11";
+  EXPECT_EQ(words(c.run(alice(), change).status), "PERM");
+  EXPECT_EQ(c.run(root(), change).status, 0);
+  EXPECT_EQ(set_compatibility(c, k05), 0);
+  std::string next;
+  EXPECT_EQ(c.state.configuration("", &next).configuration.slurm_release, "24.11");
+  const auto restored = restore(c.state, {c.index + kRestoreIndexes, true, "yesterday"});
+  ASSERT_TRUE(restored.ok());
+  EXPECT_EQ((*restored)->slurm_release(), "24.11");
+}
+
 TEST(CompatibilitySetting, IsChangedOnlyByAnAdministratorAndSurvivesARestore) {
   AttemptCluster c(0, kVersion06, kUnset);
   EXPECT_EQ(words(set_compatibility(c, k05, alice())), "PERM");

@@ -23,6 +23,7 @@ void State::save(StateSink& sink) const {
   totals.scheduler = tables.scheduler;
   totals.lineage = tables.lineage;
   totals.meanings = tables.meanings;
+  totals.slurm_release = tables.slurm_release;
   totals.to_notify.assign(tables.jobs.to_notify().begin(), tables.jobs.to_notify().end());
   totals.ledger = tables.ledger.head();
   sink.totals(totals);
@@ -87,6 +88,7 @@ void StateBuilder::totals(const SavedTotals& totals) {
   tables.lineage = totals.lineage;
   // Totals that were salvaged may lack the setting.
   if (tables.follows(rule::kCompatibility)) tables.meanings = totals.meanings.at(totals.version);
+  tables.slurm_release = totals.slurm_release;
   tables.ledger.restore(totals.ledger);
   tables.jobs.restore_counts(totals.next_job, totals.finished);
   tables.jobs.to_notify().insert(totals.to_notify.begin(), totals.to_notify.end());

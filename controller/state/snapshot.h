@@ -30,6 +30,7 @@ struct SavedTotals {
   State::Scheduler scheduler;
   Lineage lineage;
   Meanings meanings;
+  std::string slurm_release;
   std::vector<JobId> to_notify;
   LedgerHead ledger;
 };

@@ -412,6 +412,7 @@ State::Stats State::stats() const {
 const State::Scheduler& State::scheduler() const { return impl_->tables.scheduler; }
 const Lineage& State::lineage() const { return impl_->tables.lineage; }
 Meanings State::meanings() const { return impl_->tables.meanings.at(version()); }
+const std::string& State::slurm_release() const { return impl_->tables.slurm_release; }
 int64_t State::now_ms() const { return impl_->tables.now_ms; }
 Index State::applied() const { return impl_->tables.applied; }
 ClusterVersion State::version() const { return impl_->tables.version; }

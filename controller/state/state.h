@@ -145,6 +145,7 @@ class State {
   const Scheduler& scheduler() const;
   const Lineage& lineage() const;
   Meanings meanings() const;  // neither value is unset
+  const std::string& slurm_release() const;  // empty if it is not set
 
   // The cluster's time, since the epoch: that of the newest entry. Where that would go back by no
   // more than kMaxStandstillMs, it stands still: clocks differ a little. By more, it was wrong.

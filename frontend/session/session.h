@@ -71,6 +71,8 @@ class Session {
   absl::StatusOr<Compatibility> compatibility() {
     return read<Compatibility>("cannot read the cluster's settings", client::compatibility);
   }
+  // The release that the Slurm commands imitate, such as "24.11". Empty if none is set.
+  std::string slurm_release() const { return client::slurm_release(ctx_); }
   // One write; gives how many jobs a control has changed. Prints the notices that come with an
   // accepted submission.
   absl::StatusOr<int> write(const std::string& what, const Op& op, Result* result = nullptr);

@@ -8,6 +8,7 @@
 #include "cli/commands/config/keys.h"
 #include "libxce/configuration/records.h"
 #include "libxce/model/compatibility.h"
+#include "libxce/submit/slurm/release.h"
 #include "libxce/text/words.h"
 
 namespace xce::cli {
@@ -55,6 +56,8 @@ class ConfigReader {
         read_record(Topology(), *node);
       else if (name == "compatibility")
         read_compatibility(*node);
+      else if (name == "slurm_release")
+        read_slurm_release(*node);
       else if (name == "undefined")
         read_undefined(*node);
       else
@@ -172,6 +175,15 @@ class ConfigReader {
     file_->configuration.compatibility = *value;
   }
 
+  void read_slurm_release(const toml::node& node) {
+    const std::optional<std::string> name = node.value_exact<std::string>();
+    if (!name)
+      throw TomlError(node, R"(slurm_release: expected a release in quotes, like "24.11")");
+    if (const absl::Status known = slurm::release_named(*name).status(); !known.ok())
+      throw TomlError(node, absl::StrCat("slurm_release: ", known.message()));
+    file_->configuration.slurm_release = *name;
+  }
+
   void read_undefined(const toml::node& node) {
     for (const auto& [name, value] : entries_of(as_table(node, kUndefinedHeader)))
       read_key(keys_of(&file_->undefined), kUndefinedHeader, name, *value);
@@ -222,6 +234,8 @@ absl::StatusOr<std::string> write_config_file(const Configuration& configuration
   std::string text;
   absl::Status status;
   if (configuration.compatibility == Compatibility::k05) text = "compatibility = \"0.5\"\n";
+  if (!configuration.slurm_release.empty())
+    absl::StrAppend(&text, "slurm_release = \"", configuration.slurm_release, "\"\n");
   each_record(configuration, [&](const auto& record) {
     std::string table = header_of(record) + "\n";
     for (const auto& [key, value] : written_keys(record))

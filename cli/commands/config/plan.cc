@@ -68,7 +68,7 @@ class ConfigPlanner {
     if (!prune_) keep_other_records();
     RETURN_IF_ERROR(choose_default_queue());
     RETURN_IF_ERROR(choose_default_accounts());
-    compare_compatibility();
+    compare_cluster_settings();
     each_record_list([this](auto list) { compare(current_.*list, wanted_.*list); });
     compare(topology_records(current_), topology_records(wanted_));
     RETURN_IF_ERROR(check_references());
@@ -220,17 +220,22 @@ class ConfigPlanner {
     return absl::OkStatus();
   }
 
-  // A file without this key leaves it unchanged, even with --prune.
-  void compare_compatibility() {
-    const Compatibility wanted = wanted_.compatibility;
-    if (wanted == Compatibility::kUnset || wanted == current_.compatibility) return;
-    const auto keys_with = [](Compatibility value) {
-      if (value == Compatibility::kUnset) return WrittenKeys();
-      return WrittenKeys{{"compatibility", absl::StrCat("\"", name_of(value), "\"")}};
+  // A file without one of these keys leaves it unchanged, even with --prune.
+  void compare_cluster_settings() {
+    const auto differs = [this](const char* key, const std::string& now,
+                                const std::string& wanted) {
+      if (wanted.empty() || wanted == now) return false;
+      const auto keys_with = [key](const std::string& value) {
+        return value.empty() ? WrittenKeys() : WrittenKeys{{key, absl::StrCat("\"", value, "\"")}};
+      };
+      plan_.differences.push_back(
+          {ConfigDifference::kChange, key, "", keys_with(now), keys_with(wanted)});
+      return true;
     };
-    plan_.change.put.compatibility = wanted;
-    plan_.differences.push_back({ConfigDifference::kChange, "compatibility", "",
-                                 keys_with(current_.compatibility), keys_with(wanted)});
+    if (differs("compatibility", name_of(current_.compatibility), name_of(wanted_.compatibility)))
+      plan_.change.put.compatibility = wanted_.compatibility;
+    if (differs("slurm_release", current_.slurm_release, wanted_.slurm_release))
+      plan_.change.put.slurm_release = wanted_.slurm_release;
   }
 
   template <typename Record>

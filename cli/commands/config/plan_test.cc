@@ -57,6 +57,18 @@ TEST(ConfigPlan, ChangesTheCompatibilityOnlyIfTheFileHasIt) {
             "f:1: compatibility: expected \"0.4\" or \"0.5\", in quotes");
 }
 
+TEST(ConfigPlan, ChangesTheSlurmReleaseOnlyIfTheFileHasIt) {
+  Configuration cluster = cluster_with("");
+  EXPECT_EQ(plan_for(cluster, "slurm_release = '24.11'"), "+slurm_release = \"24.11\"\n");
+  cluster.slurm_release = "24.11";
+  const std::string exported = write_config_file(cluster).value();
+  EXPECT_EQ(read_config_file("f", exported)->configuration.slurm_release, "24.11");
+  EXPECT_EQ(plan_for(cluster, exported, /*prune=*/true), "");
+  EXPECT_EQ(plan_for(cluster, kDefaultQueue, /*prune=*/true), "");
+  EXPECT_FALSE(read_config_file("f", "slurm_release = 24.11").ok());
+  EXPECT_FALSE(read_config_file("f", "slurm_release = '24.12'").ok());
+}
+
 TEST(ConfigPlan, RemovesRecordsOnlyWhenPruning) {
   const Configuration cluster = cluster_with("max_time = 60\n[qos.old]\npriority = 1\n");
   EXPECT_EQ(plan_for(cluster, ""), "");

@@ -108,6 +108,7 @@ ConfigPage read_configuration(const Tables& tables, PolicyHashes* hashes, const 
   ConfigPage page;
   page.digest = digest_with(tables, hashes->sum());
   page.configuration.compatibility = tables.meanings.current;
+  page.configuration.slurm_release = tables.slurm_release;
   next_after->clear();
   size_t position = 0, bytes = 0;
   const auto add = [&](const auto& record) {

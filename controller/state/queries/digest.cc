@@ -72,6 +72,7 @@ class Sample {
               tables.limits.all(), tables.scheduler.epoch, tables.scheduler.client,
               tables.scheduler.name);
     hash_.all(tables.meanings.current, tables.meanings.earlier);
+    if (!tables.slurm_release.empty()) hash_.all(tables.slurm_release);
   }
 
   // Halves the range of IDs until one record is left. IDs have large gaps, so a random ID would

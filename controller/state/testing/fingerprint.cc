@@ -42,6 +42,7 @@ std::string State::fingerprint() const {
   digest.all(tables.version, tables.applied, tables.now_ms, tables.served_ms, tables.jobs.next_id(),
              tables.jobs.finished(), tables.jobs.all().size());
   digest.all(tables.meanings.current, tables.meanings.earlier);
+  if (!tables.slurm_release.empty()) digest.all(tables.slurm_release);
   for (const auto& entry : tables.jobs.all()) digest.add_job(tables.jobs.row(entry));
   for (const auto& [name, record] : tables.jobs.users()) {
     const User& user = record.user;

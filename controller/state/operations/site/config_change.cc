@@ -77,6 +77,12 @@ void erase_record(ApplyContext& context, const PolicyRecord& record) {
   context.tables.policies.remove(key);
 }
 
+// Clients know the releases, so that a new one needs no new cluster version.
+bool has_form_of_slurm_release(const std::string& text) {
+  return text.size() == 5 && text.find_first_not_of("0123456789") == 2 && text[2] == '.' &&
+         text.find_last_not_of("0123456789") == 2;
+}
+
 }  // namespace
 
 Result change_config(ApplyContext& context, const Command& command, const ConfigChange& change) {
@@ -85,11 +91,17 @@ Result change_config(ApplyContext& context, const Command& command, const Config
     return refuse(code::kConfigChanged());
   if (change.remove.compatibility != Compatibility::kUnset)
     return refuse(code::kCompatibilityNotRemovable());
+  const std::string& slurm_release = change.put.slurm_release;
+  if (!slurm_release.empty() && !has_form_of_slurm_release(slurm_release))
+    return refuse(code::kInvalidSlurmRelease());
   Result result = check_config_change(context.tables, change);
   if (result.status != 0 || change.check_only) return result;
   if (change.put.compatibility != Compatibility::kUnset &&
       context.tables.follows(rule::kCompatibility))
     context.tables.meanings.current = change.put.compatibility;
+  if (!change.remove.slurm_release.empty()) context.tables.slurm_release.clear();
+  if (!slurm_release.empty() && context.tables.follows(rule::kSlurmRelease))
+    context.tables.slurm_release = slurm_release;
   each_record(change.remove, [&context](const auto& record) { erase_record(context, record); });
   each_record(change.put, [&context](const auto& record) { store_record(context, record); });
   if (!change.put.topology.empty() || !change.remove.topology.empty()) locate_all_hosts(context);
