@@ -86,6 +86,8 @@ def _of_job(tool: str, job: Named, allocation: Allocation) -> Answer:
     }
     if tool != "srun":
         found |= _echo(job, OF_STEPS + OF_JOBS) | _memory(job)
+        if allocation.newer:
+            found.pop("SLURM_GPUS_PER_TASK", None)
         per_host = options.gpus_per_host(job)
         if tool == "salloc" and "gpus-per-task" in job and per_host:
             found["SLURM_NTASKS_PER_NODE"] = str(per_host // number(job, "gpus-per-task"))
@@ -106,13 +108,17 @@ def _of_job(tool: str, job: Named, allocation: Allocation) -> Answer:
     return found
 
 
-def _of_tasks(step: Named, placed: model_step.Step, outer: Answer, added: Answer) -> Answer:
+def _of_tasks(
+    step: Named, placed: model_step.Step, outer: Answer, added: Answer, newer: bool
+) -> Answer:
     ranks = model_step.ranks(step, placed.tasks)
     gpus = _per_task(
         ",".join(map(str, model_step.visible_gpus(step, local, placed.gpus[host])))
         for host, local in ranks
     )
-    default = "cyclic" if len(ranks) == len(placed.hosts) else "block"
+    counted = number(step, "ntasks") or "ntasks-per-node" in step
+    by_cpus = newer and "cpus-per-task" in step and not counted
+    default = "cyclic" if len(ranks) == len(placed.hosts) and not by_cpus else "block"
     distribution = step.get("distribution", default).replace("*", "block").partition("=")[0]
     found = outer | _echo(step, OF_STEPS)
     found |= {
@@ -131,15 +137,18 @@ def _of_tasks(step: Named, placed: model_step.Step, outer: Answer, added: Answer
     if "HOSTNAME" in outer:
         found["HOSTNAME"] = _per_task("other" if placed.hosts[host] else "own" for host, _ in ranks)
     per_node, nodes = number(step, "ntasks-per-node"), len(placed.hosts)
-    holds = len(ranks) // nodes <= per_node
+    holds = len(ranks) <= per_node * nodes if newer else len(ranks) // nodes <= per_node
     found |= {name: added[name] for name in added if holds or name != "SLURM_NTASKS_PER_NODE"}
     return found if "preserve-env" in step else found | _sizes(len(ranks), placed.tasks)
 
 
 def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) -> Answer:
+    """Advances `allocation.next_host`."""
     if per_node := outer.get("SLURM_NTASKS_PER_NODE"):
         job = job | {"ntasks-per-node": per_node}
     step = model_step.inherit(job, typed, allocation)
+    if allocation.newer:  # these limit the step's CPUs even if it inherits them
+        typed = {name: step[name] for name in step if name.startswith("cpus-per-")} | typed
     each = number(job, "gpus-per-task")
     try:
         placed = model_step.lay_out(step, typed, allocation, each)
@@ -154,7 +163,10 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
         return {"result": "refused"}
     if each and placed.gpus == [tasks * each for tasks in placed.tasks]:
         step = {"gpus-per-task": str(each)} | step
-    return _of_tasks(step, placed, outer, added_variables(typed, False)) | {"result": "ok"}
+    if allocation.newer:
+        allocation.next_host = placed.hosts[-1] + 1
+    added = added_variables(typed, False)
+    return _of_tasks(step, placed, outer, added, allocation.newer) | {"result": "ok"}
 
 
 def _of_own_step(job: Named, allocation: Allocation, outer: Answer) -> Answer:
@@ -163,11 +175,13 @@ def _of_own_step(job: Named, allocation: Allocation, outer: Answer) -> Answer:
     if "exclusive" not in job:
         settled |= {"gres", "gpus", "gpus-per-node"}
     step = {name: job[name] for name in job.keys() - settled} | {"ntasks": str(allocation.tasks)}
-    exact = "exclusive" in job and job.keys() & {"ntasks", "ntasks-per-node", "cpus-per-task"}
+    sizes = {"ntasks", "ntasks-per-node", "cpus-per-task"}
+    exact = "exclusive" in job and job.keys() & sizes
+    exact = exact or (allocation.newer and job.keys() >= {"exclusive", "cpus-per-gpu"})
     placed = model_step.lay_out(step, {"exact": ""} if exact else {}, allocation)
     if "exclusive" not in job:
         placed.gpus = allocation.gpus
-    found = _of_tasks(step, placed, outer, added_variables(job, True))
+    found = _of_tasks(step, placed, outer, added_variables(job, True), allocation.newer)
     if not job.keys() & {"distribution", "mem", "mem-per-cpu"}:
         del found["SLURM_DISTRIBUTION"]
     if not job.keys() & {"nodes", "nodelist"}:
@@ -175,11 +189,12 @@ def _of_own_step(job: Named, allocation: Allocation, outer: Answer) -> Answer:
     return found
 
 
-def predict(case: Case) -> Answer:
+def predict(case: Case, newer: bool = False) -> Answer:
+    """With `newer`, XCE imitates Slurm 24.11."""
     job = options.of_job(case)
     try:
         require(len(job.keys() & MEMORY) < 2)
-        allocation = allocate(job, case.tool == "srun")
+        allocation = allocate(job, case.tool == "srun", newer)
         outer = _of_job(case.tool, job, allocation)
         parts = {"job": _of_own_step(job, allocation, outer) if case.tool == "srun" else outer}
     except Refused:

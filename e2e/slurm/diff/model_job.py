@@ -27,6 +27,7 @@ class Sizes:
     tasks_per_node: int
     gpus_per_node: int
     gpus_per_task: int
+    newer: bool  # XCE imitates 24.11
 
 
 @dataclasses.dataclass
@@ -35,6 +36,8 @@ class Allocation:
     slots: list[int]  # tasks per host
     cpus: list[int]
     gpus: list[int]
+    newer: bool = False  # XCE imitates 24.11
+    next_host: int = 0  # the first that a step tries
 
 
 def require(condition: object) -> None:
@@ -54,7 +57,7 @@ def deal(room: list[int], tasks: int, each: int = 1) -> list[int]:
     return dealt
 
 
-def _sizes(job: Named, named: list[int], of_srun: bool) -> Sizes:
+def _sizes(job: Named, named: list[int], of_srun: bool, newer: bool) -> Sizes:
     nodes = job.get("nodes", "0").split("-")
     low, high = int(nodes[0]), int(nodes[-1])
     tasks, per_node = number(job, "ntasks"), number(job, "ntasks-per-node")
@@ -64,10 +67,10 @@ def _sizes(job: Named, named: list[int], of_srun: bool) -> Sizes:
     if "contiguous" in job and len(named[:low]) > 1:
         low = max(low, named[-1] - named[0] + 1)
         require(low <= min(high or MANY, tasks or MANY))
-    if of_srun and 0 < high * per_node < tasks:
+    if of_srun and not newer and 0 < high * per_node < tasks:
         per_node = 0
     gpus = options.gpus_per_host(job), number(job, "gpus-per-task")
-    return Sizes(max(low, 1), high, tasks, per_node, *gpus)
+    return Sizes(max(low, 1), high, tasks, per_node, *gpus, newer)
 
 
 def _apply_gpus(job: Named, s: Sizes, of_srun: bool) -> None:
@@ -80,8 +83,13 @@ def _apply_gpus(job: Named, s: Sizes, of_srun: bool) -> None:
         require(not rest and s.min_nodes <= nodes <= min(s.max_nodes or MANY, s.tasks or MANY))
         s.min_nodes = s.max_nodes = nodes
     elif total and s.tasks_per_node and not (s.tasks or s.max_nodes or s.gpus_per_task):
-        if of_srun or 2 * s.tasks_per_node < total:
+        if of_srun or s.newer or 2 * s.tasks_per_node < total:
             s.min_nodes = ceil(total / 2)
+    if s.newer and s.gpus_per_task and not s.tasks:
+        require(of_srun or job.keys() & {"gpus", "nodes"})
+        if "nodes" in job and not s.tasks_per_node:  # one task per host
+            require(s.gpus_per_node in (0, s.gpus_per_task))
+            require(total <= s.max_nodes * s.gpus_per_task)
     s.tasks = s.tasks or s.min_nodes * s.tasks_per_node
     s.tasks = s.tasks or per_gpu * (total or s.min_nodes * s.gpus_per_node)
     if s.gpus_per_task:
@@ -122,24 +130,35 @@ def _spread(tasks: int, nodes: int, room: int, fills: bool) -> list[int]:
     return slots
 
 
-def allocate(job: Named, of_srun: bool) -> Allocation:
+def _least_cpus(job: Named, s: Sizes, each: int) -> int:
+    """What --mincpus gives each host."""
+    least = number(job, "mincpus")
+    if not s.newer or not least or "overcommit" in job:
+        return least
+    require(least <= (s.tasks_per_node or MANY) * each)
+    if "exclusive" in job:
+        return least
+    return 0 if "ntasks" in job else least // each * each
+
+
+def allocate(job: Named, of_srun: bool, newer: bool) -> Allocation:
     """Raises Refused."""
     named = options.hosts(job.get("nodelist", ""))
-    s = _sizes(job, named, of_srun)
+    s = _sizes(job, named, of_srun, newer)
     if job.keys() & options.GPU_OPTIONS:
         _apply_gpus(job, s, of_srun)
     hosts = _candidates(job, named[: s.min_nodes])
     nodes = max(s.min_nodes, min(s.max_nodes, len(hosts), s.tasks or MANY))
     if not s.tasks and s.tasks_per_node:
-        if s.tasks_per_node == 1 or "ntasks-per-socket" in job:
+        if (s.tasks_per_node == 1 and not newer) or "ntasks-per-socket" in job:
             nodes = s.min_nodes
         s.max_nodes, s.tasks = nodes, nodes * s.tasks_per_node
 
     each = number(job, "cpus-per-gpu") * s.gpus_per_task or number(job, "cpus-per-task") or 1
     usable = min(HOST_CPUS, HOST_MEMORY_MB // options.megabytes(job.get("mem-per-cpu", "1")))
-    least = number(job, "mincpus")
-    fills = least // each <= 1 and not job.get("distribution", "").startswith("cyclic")
-    least = max(least, number(job, "cpus-per-gpu") * s.gpus_per_node)
+    cyclic = job.get("distribution", "").startswith("cyclic")
+    fills = number(job, "mincpus") // each <= 1 and not cyclic
+    least = max(_least_cpus(job, s, each), number(job, "cpus-per-gpu") * s.gpus_per_node)
     room = s.tasks_per_node or MANY
     if "overcommit" in job:
         require(s.tasks_per_node <= (number(job, "ntasks-per-socket") or MANY))
@@ -147,7 +166,10 @@ def allocate(job: Named, of_srun: bool) -> Allocation:
         slots = [1] * nodes
     else:
         if s.tasks_per_node and s.tasks > 1 and (s.tasks % room or s.tasks < s.min_nodes * room):
-            least = max(least, room * each)
+            if newer:
+                room = ceil(s.tasks / max(s.min_nodes, ceil(s.tasks / room)))
+            else:
+                least = max(least, room * each)
         room = min(room, usable // each, number(job, "ntasks-per-socket") or MANY)
         room = min(room, 2 // s.gpus_per_task) if s.gpus_per_task else room
         slots = _spread(s.tasks or nodes, nodes, room, fills)
@@ -163,7 +185,7 @@ def allocate(job: Named, of_srun: bool) -> Allocation:
         cpus, gpus = [HOST_CPUS] * nodes, [HOST_GPUS[host] for host in sorted(hosts[:nodes])]
     if least or job.keys() & {"exclusive", "overcommit"}:
         slots = _slots(job, s.tasks, cpus)
-    return Allocation(s.tasks, slots, cpus, gpus)
+    return Allocation(s.tasks, slots, cpus, gpus, newer)
 
 
 def _slots(job: Named, tasks: int, cpus: list[int]) -> list[int]:

@@ -21,29 +21,35 @@ class Step:
 def inherit(job: Named, typed: Named, allocation: Allocation) -> Named:
     """A step's own options, and those that it has from its job."""
     names = {"ntasks-per-node", "overcommit", "distribution", "cpus-per-gpu"}
+    if allocation.newer:
+        names.add("cpus-per-task")
     if not typed.keys() & GPU_OPTIONS:
         names |= GPU_OPTIONS | {"ntasks-per-gpu"}
     found = {name: job[name] for name in names & job.keys()}
     if "gpus-per-node" in found:  # which is in a variable, unlike --gres
         found.pop("gres", None)
-    found |= {"ntasks": str(allocation.tasks)} | typed
+    recounts = allocation.newer and "ntasks-per-node" in found | typed
+    recounts = recounts and 0 < number(typed, "nodes") <= allocation.tasks
+    found |= {"ntasks": "0" if recounts else str(allocation.tasks)} | typed
     if 0 < number(typed, "gpus") == number(found, "ntasks") * number(job, "gpus-per-task"):
         found["gpus-per-task"] = job["gpus-per-task"]
     return found
 
 
-def _candidates(step: Named, count: int) -> list[int]:
+def _candidates(step: Named, count: int, first: int) -> list[int]:
     """The job's hosts that the step may use, beginning with the one that it names."""
     require("relative" not in step or not step.keys() & {"nodelist", "exclude"})
     hosts = list(range(1 if "exclude" in step else number(step, "relative"), count))
     named = {"$FIRST": [0], "$LAST": [count - 1]}.get(step.get("nodelist", ""), [])
     require(hosts and set(named) <= set(hosts))
+    if "relative" not in step:
+        hosts.sort(key=lambda host: host < first)
     return named + [host for host in hosts if host not in named]
 
 
 def _place(step: Named, job: Allocation) -> tuple[list[int], list[int]]:
     """The hosts, and the number of tasks on each."""
-    hosts = _candidates(step, len(job.cpus))
+    hosts = _candidates(step, len(job.cpus), job.next_host)
     tasks, per_node = number(step, "ntasks"), number(step, "ntasks-per-node")
     each, gpus_each = number(step, "cpus-per-task"), number(step, "gpus-per-task")
     distribution = step.get("distribution", "")
@@ -53,7 +59,7 @@ def _place(step: Named, job: Allocation) -> tuple[list[int], list[int]]:
     require(nodes <= len(hosts))
     if tasks not in (0, nodes * per_node):
         per_node = 0
-    tasks = tasks or (least if packs else nodes) * per_node
+    tasks = tasks or (least if packs and not job.newer else nodes) * per_node
     if not tasks:
         tasks = sum(max(job.cpus[host] // each, 1) for host in hosts[:nodes]) if each else nodes
     room = [MANY if "overcommit" in step else cpus // (each or 1) for cpus in job.cpus]
@@ -94,9 +100,10 @@ def lay_out(step: Named, typed: Named, job: Allocation, job_gpus_per_task: int =
     gets = [min(pair) for pair in zip(gpus, has, strict=True)]
     require(gets == gpus or not typed.keys() & GPU_OPTIONS)
     cpus = [job.cpus[host] for host in hosts]
-    exact = typed.keys() & {"exact", "exclusive", "cpus-per-task"}
+    exact = typed.keys() & {"exact", "exclusive", "cpus-per-task", "cpus-per-gpu"}
     if exact and not step.keys() & {"overlap", "overcommit"}:
         for_gpus = ceil(number(step, "cpus-per-gpu") * gets[-1] / tasks[-1])
+        for_gpus = min(for_gpus, *(there // n for there, n in zip(cpus, tasks, strict=True)))
         cpus = [count * (number(step, "cpus-per-task") or for_gpus or 1) for count in tasks]
     return Step(hosts, tasks, cpus, gets)
 

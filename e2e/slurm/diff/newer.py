@@ -1,6 +1,7 @@
 """Where Slurm 24.11's answer replaces 22.05's (docs/slurm/differences.md). No I/O.
 
-XCE follows 24.11 unless that changes what a command did in an XCE release.
+This is about XCE's default release, 22.05. There it follows 24.11 unless that changes what a
+command did in an XCE release.
 """
 
 from collections.abc import Iterator

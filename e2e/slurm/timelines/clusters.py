@@ -13,8 +13,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 Cluster = list[str]
 
 
-def xce(built: pathlib.Path) -> Cluster:
-    return [str(HERE / "xce_cluster.sh"), str(built.resolve())]
+def xce(built: pathlib.Path, release: str = "24.11") -> Cluster:
+    return [str(HERE / "xce_cluster.sh"), "--release", release, str(built.resolve())]
 
 
 def slurm(release: str) -> Cluster:

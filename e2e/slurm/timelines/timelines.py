@@ -59,7 +59,9 @@ def main() -> int:
     if arguments.record:
         replay.record(reference(arguments.slurm, seeds, arguments.fresh))
         return 0
-    cluster = clusters.slurm(arguments.slurm) if arguments.self_check else clusters.xce(BUILT)
+    cluster = clusters.xce(BUILT, arguments.slurm)
+    if arguments.self_check:
+        cluster = clusters.slurm(arguments.slurm)
     options = f"--slurm {arguments.slurm}" + " --self-check" * arguments.self_check
     kinds = collections.defaultdict(list)
     failed = corrected = 0

@@ -1,11 +1,16 @@
 #!/bin/bash
-# usage: xce_cluster.sh BUILT DIR COMMAND [ARGUMENT...]
+# usage: xce_cluster.sh [--release RELEASE] BUILT DIR COMMAND [ARGUMENT...]
 #
 # XCE's counterpart of "real_slurm.sh --timelines DIR", with the programs in the folder BUILT. The
 # daemons and jobs end with the command, because they share its PID namespace. Cgroups would outlive
-# it, so none are used.
+# it, so none are used. XCE imitates Slurm's RELEASE.
 set -euo pipefail
 [ $$ = 1 ] || exec unshare --pid --fork --mount-proc --kill-child "$0" "$@"
+release=
+if [ "$1" = --release ]; then
+  release=$2
+  shift 2
+fi
 built=$1 dir=$2
 shift 2
 
@@ -27,7 +32,7 @@ for name in sacct sacctmgr sbatch scancel scontrol sinfo squeue sreport srun ssh
 done
 unset "${!XCE_@}"
 [ ! -d /etc/xce ] || mount -t tmpfs tmpfs /etc/xce
-export PATH=$dir/bin:$PATH XDG_CONFIG_HOME=$dir
+export PATH=$dir/bin:$PATH XDG_CONFIG_HOME=$dir XCE_SLURM_RELEASE=$release
 
 start controller/xce_controller --single --listen 127.0.0.1:0 --port-file "$dir/port" \
   --data-dir "$dir/controller"

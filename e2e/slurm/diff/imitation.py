@@ -1,0 +1,46 @@
+#!/usr/bin/env python3
+"""Replays the recorded cases whose answers depend on the release, with XCE imitating 24.11."""
+
+import subprocess
+import sys
+
+import compare
+import recorded
+from case import Case
+from generate import generate
+from observe import Answer, host_limits, observe
+
+RELEASE = "24.11"
+# Recorded cases in which XCE still differs from 24.11. "./dev slurm-diff" counts them as failures.
+DIFFERING_SEEDS = (544, 691, 1374)
+
+
+def expected_answers() -> dict[Case, Answer]:
+    slurm = dict(recorded.read())
+    differing = set(map(generate, DIFFERING_SEEDS))
+    found = {}
+    for case in slurm:
+        old, new = (
+            compare.expected(case, slurm.__getitem__, host_limits(), release)[0]
+            for release in compare.RELEASES
+        )
+        if new != old and case not in differing:
+            found[case] = new
+    return found
+
+
+def main() -> int:
+    subprocess.run(["xce", "cluster", "slurm-release", RELEASE], check=True)
+    answers = expected_answers()
+    failed = 0
+    for case, expected in answers.items():
+        answer, messages = observe(case)
+        if found := compare.differences(expected, answer):
+            failed += 1
+            print(f"FAILED {case}\n  (expected, XCE): {found}\n{messages}")
+    print(f"{len(answers) - failed} passed, {failed} failed")
+    return 1 if failed or not answers else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

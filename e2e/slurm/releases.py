@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""The imitated release, the queues' defaults for srun, and refusals at limits. Run it in a site."""
+
+import pathlib
+import sys
+
+import cases
+from checks import expect, expect_match
+
+ONE_HOST_STEP = (
+    "sbatch -QW -N2 --exclusive --ntasks-per-node=1 -o out"
+    " --wrap 'srun --overlap -N1 -w $SLURMD_NODENAME echo driver'"
+)
+# Rank 0 ends at once with the code in $1, and rank 1 a little later or never.
+UNEVEN_TASKS = "-Q -n2 sh -c '[ $SLURM_PROCID = 1 ] || exit $1; sleep $2; echo finished' sh"
+
+
+def the_variable_overrides_the_setting(folder: pathlib.Path) -> None:
+    expect(folder, "xce cluster slurm-release; sinfo -V", "22.05\nslurm 22.05.8")
+    cases.sh("xce cluster slurm-release 24.11", folder)
+    try:
+        for command in ("sinfo -V", "scontrol version", "sacctmgr version"):
+            expect(folder, command, "slurm 24.11.5")
+        expect_match(folder, "scontrol show config", r"^SLURM_VERSION += 24\.11\.5$")
+        expect_match(folder, "xce config export", '^slurm_release = "24.11"$')
+        expect(folder, "XCE_SLURM_RELEASE=23.02 sinfo -V", "slurm 23.02.8")
+        expect(folder, "XCE_MASTERS=127.0.0.1:0 sinfo -V", "slurm 22.05.8")
+        expect(folder, f"{ONE_HOST_STEP}; cat out", "driver")
+    finally:
+        cases.sh("xce cluster slurm-release 22.05", folder)
+    expect_match(folder, f"{ONE_HOST_STEP}; cat out", r"can't honor .*\ndriver\ndriver$")
+    expect_match(folder, "XCE_SLURM_RELEASE=24 squeue", "XCE_SLURM_RELEASE: invalid", code=1)
+    expect_match(folder, "xce cluster slurm-release 24", "expected one of 22.05", code=2)
+
+
+def the_import_takes_the_release_of_the_installed_slurm(folder: pathlib.Path) -> None:
+    expect_match(folder, "xce import /dev/null", "use --slurm-release")
+    (folder / "slurmctld").write_text("#!/bin/sh\necho slurm-wlm 25.05.3\n")
+    (folder / "slurmctld").chmod(0o755)
+    try:
+        cases.sh("PATH=$PWD:$PATH xce import /dev/null --apply", folder)
+        expect(folder, "xce cluster slurm-release", "25.05")
+    finally:
+        cases.sh("xce import /dev/null --slurm-release 22.05 --apply", folder)
+    expect(folder, "xce cluster slurm-release", "22.05")
+
+
+def a_queue_gives_srun_its_defaults(folder: pathlib.Path) -> None:
+    cases.sh("xce queue add strict --kill-on-bad-exit yes", folder)
+    cases.sh("scontrol create PartitionName=hasty Nodes=ALL WaitTime=1", folder)
+    count = "2>&1 | grep -c finished || true"
+    expect(folder, f"srun -p strict {UNEVEN_TASKS} 1 600 {count}", "0")
+    expect(folder, f"srun -p strict -K0 {UNEVEN_TASKS} 1 0.5 {count}", "1")
+    expect(folder, f"srun -p hasty {UNEVEN_TASKS} 0 600 {count}", "0")
+    expect(folder, f"srun -p hasty -W0 {UNEVEN_TASKS} 0 1.5 {count}", "1")
+    expect_match(folder, "scontrol show partition hasty", "WaitTime=1$")
+
+
+def a_submit_limit_is_named_as_in_slurm(folder: pathlib.Path) -> None:
+    cases.sh("sacctmgr -i add qos few set MaxSubmitJobsPU=3", folder)
+    expect_match(
+        folder,
+        "sbatch -q few -a 1-4 -H --wrap true",
+        r"alone has 4; submit fewer at once\nsbatch: error: QOSMaxSubmitJobPerUserLimit$",
+        code=1,
+    )
+
+
+def main() -> int:
+    every_case = (
+        the_variable_overrides_the_setting,
+        the_import_takes_the_release_of_the_installed_slurm,
+        a_queue_gives_srun_its_defaults,
+        a_submit_limit_is_named_as_in_slurm,
+    )
+    return int(cases.run([(case.__name__, case) for case in every_case]))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
