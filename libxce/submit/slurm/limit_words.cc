@@ -1,0 +1,42 @@
+#include "libxce/submit/slurm/limit_words.h"
+
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/oversized.h"
+#include "libxce/codes/site.h"
+
+namespace xce::slurm {
+
+std::string refusing_limit_word(const absl::Status& status) {
+  const CodedText refusal = coded_text_of(status);
+  const bool of_user = !argument_of(refusal, "user").empty();
+  if (refusal.is(code::kAccountSubmitLimit, code::kAccountPendingLimit, code::kAccountAllowsNoJobs,
+                 code::kRequestOverAccountLimit))
+    return of_user ? "AssocMaxSubmitJobLimit" : "AssocGrpSubmitJobsLimit";
+  if (refusal.is(code::kQosSubmitLimit, code::kQosPendingLimit, code::kQosAllowsNoJobs,
+                 code::kRequestOverQosLimit, code::kQueuePendingLimit,
+                 code::kRequestOverQueueLimit))
+    return of_user ? "QOSMaxSubmitJobPerUserLimit" : "QOSGrpSubmitJobsLimit";
+  constexpr struct {
+    code::Code<5> refusal;
+    const char* word;
+  } kPerJobLimits[] = {{code::kAccountJobCpuLimit, "AssocMaxCpuPerJobLimit"},
+                       {code::kAccountJobGpuLimit, "AssocMaxGRESPerJob"},
+                       {code::kAccountJobHostLimit, "AssocMaxNodePerJobLimit"},
+                       {code::kAccountJobMemoryLimit, "AssocMaxMemPerJob"},
+                       {code::kAccountJobTimeLimit, "AssocMaxWallDurationPerJobLimit"},
+                       {code::kQosJobCpuLimit, "QOSMaxCpuPerJobLimit"},
+                       {code::kQosJobGpuLimit, "QOSMaxGRESPerJob"},
+                       {code::kQosJobHostLimit, "QOSMaxNodePerJobLimit"},
+                       {code::kQosJobMemoryLimit, "QOSMaxMemoryPerJob"},
+                       {code::kQosJobTimeLimit, "QOSMaxWallDurationPerJobLimit"}};
+  for (const auto& limit : kPerJobLimits)
+    if (refusal.is(limit.refusal)) return limit.word;
+  return "";
+}
+
+bool is_final_refusal(const absl::Status& status) {
+  const CodeRow* const row = find_code(coded_text_of(status).code());
+  return row != nullptr && row->retry == Retry::kNever;
+}
+
+}  // namespace xce::slurm
