@@ -51,6 +51,7 @@ std::string comment_line(Queue queue, bool job_requeue) {
     if (*setting.saved_key != '\0' && setting.type != SettingType::kYesNo)
       line += saved_setting(setting.saved_key, saved_count(*setting.value<uint32_t>()));
   if (queue.requeue != job_requeue) line += saved_setting("Requeue", saved_flag(queue.requeue));
+  if (queue.kill_on_bad_exit) line += saved_setting("KillOnBadExit", saved_flag(true));
   return line + "\n";
 }
 

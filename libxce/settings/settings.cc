@@ -149,7 +149,12 @@ RecordSettings settings_of(Queue* record) {
           .saved("IdleGpuWarnSeconds"),
       XCE_QUEUE("idle_gpu_end", idle_gpu_end_s, kDuration)
           .slurm("IdleGpuEndTime")
-          .saved("IdleGpuEndSeconds")};
+          .saved("IdleGpuEndSeconds"),
+      // In Slurm, these two are settings of the whole cluster.
+      XCE_QUEUE("kill_on_bad_exit", kill_on_bad_exit, kYesNo)
+          .slurm("KillOnBadExit")
+          .saved("KillOnBadExit"),
+      XCE_QUEUE("wait_time", wait_time_s, kDuration).slurm("WaitTime").saved("WaitSeconds")};
 }
 
 RecordSettings settings_of(Association* record) {
