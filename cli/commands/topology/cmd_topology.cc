@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
+#include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
 #include "libxce/base/files.h"
 #include "libxce/base/status_macros.h"
@@ -87,15 +88,14 @@ absl::StatusOr<int> run_show(const Context& context) {
 }
 
 // An empty topology removes the stored one.
-absl::Status store(const Context& context, Topology topology) {
+absl::Status store(Session& session, Topology topology) {
   Policy policy;
   policy.kind = PolicyKind::kTopology;
   policy.topology = std::move(topology);
   const bool remove = policy.topology.empty();
-  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   return session
-      ->write(remove ? "cannot clear the topology" : "cannot import the topology",
-              PolicyControl{remove, std::move(policy)})
+      .write(remove ? "cannot clear the topology" : "cannot import the topology",
+             PolicyControl{remove, std::move(policy)})
       .status();
 }
 
@@ -129,17 +129,24 @@ absl::StatusOr<int> run_import(const Context& context, const TopologyImportOptio
   const bool is_stdin = options.path == "-";
   const auto text = read_whole_file(is_stdin ? "/dev/stdin" : options.path, kMaxTopologyFileBytes);
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
-  const absl::StatusOr<ImportedTopology> imported = read_topology_file(*text, options.name);
+  absl::StatusOr<ImportedTopology> imported = read_topology_file(*text, options.name);
   if (!imported.ok())
     return absl::InvalidArgumentError(printable(absl::StrCat(
         is_stdin ? "(standard input)" : options.path, ": ", imported.status().message())));
-  if (!options.dry_run) RETURN_IF_ERROR(store(context, imported->topology));
+  if (!options.dry_run) {
+    ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+    ASSIGN_OR_RETURN(const auto hosts,
+                     session->read<std::vector<Host>>("cannot list hosts", client::hosts));
+    imported->topology = with_full_host_names(std::move(imported->topology), hosts);
+    RETURN_IF_ERROR(store(*session, imported->topology));
+  }
   show_import(context, *imported, /*applied=*/!options.dry_run);
   return kOk;
 }
 
 absl::StatusOr<int> run_clear(const Context& context) {
-  RETURN_IF_ERROR(store(context, {}));
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  RETURN_IF_ERROR(store(*session, {}));
   if (context.json)
     print_json(Json{{"cleared", true}});
   else

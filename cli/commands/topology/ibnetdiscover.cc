@@ -1,5 +1,6 @@
 #include "cli/commands/topology/ibnetdiscover.h"
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <set>
@@ -13,6 +14,7 @@
 #include "cli/commands/import/slurm_syntax.h"
 #include "cli/commands/topology/switch_tree.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/model/host_names.h"
 #include "libxce/model/rack_rules.h"
 
 namespace xce::cli {
@@ -21,7 +23,7 @@ namespace {
 struct FabricSwitch {
   std::string name;
   std::set<std::string> hosts, neighbors;  // neighbors: IDs of switches
-  int level = -1;                          // 0 if it has adapters; -1: not known
+  size_t adapters = 0;
 };
 
 struct Fabric {
@@ -52,7 +54,7 @@ void add_link(const std::string& id, const std::string& description, FabricSwitc
   if (absl::StartsWith(id, "S-")) from->neighbors.insert(id);
   // An aggregation node is a part of the switch.
   if (!absl::StartsWith(id, "H-") || absl::StrContains(description, "Aggregation Node")) return;
-  from->level = 0;
+  ++from->adapters;
   if (std::string host = host_name(description); !host.empty())
     from->hosts.insert(std::move(host));
   else
@@ -93,23 +95,66 @@ absl::Status make_names_unique(Fabric* fabric) {
   return absl::OkStatus();
 }
 
-// A switch's level is its distance from the nearest switch that has adapters.
-absl::Status assign_levels(Fabric* fabric) {
-  std::deque<const FabricSwitch*> reached;
-  for (const auto& [id, one] : fabric->switches)
-    if (one.level == 0) reached.push_back(&one);
-  for (; !reached.empty(); reached.pop_front()) {
-    for (const std::string& id : reached.front()->neighbors) {
-      const auto next = fabric->switches.find(id);
-      if (next == fabric->switches.end())
+absl::Status check_links(const Fabric& fabric) {
+  for (const auto& [id, one] : fabric.switches) {
+    for (const std::string& neighbor : one.neighbors)
+      if (fabric.switches.count(neighbor) == 0)
         return absl::InvalidArgumentError(
-            absl::StrCat("switch ", id, " has a link but no section; is the file complete?"));
-      if (next->second.level != -1) continue;
-      next->second.level = reached.front()->level + 1;
-      reached.push_back(&next->second);
-    }
+            absl::StrCat("switch ", neighbor, " has a link but no section; is the file complete?"));
   }
   return absl::OkStatus();
+}
+
+using Distances = std::map<std::string, int>;  // in links, by ID; only of reachable switches
+
+Distances distances_from(const std::vector<std::string>& starts, const Fabric& fabric) {
+  Distances distances;
+  for (const std::string& id : starts) distances[id] = 0;
+  for (std::deque<std::string> reached(starts.begin(), starts.end()); !reached.empty();
+       reached.pop_front()) {
+    const int next = distances.at(reached.front()) + 1;
+    for (const std::string& id : fabric.switches.at(reached.front()).neighbors)
+      if (distances.emplace(id, next).second) reached.push_back(id);
+  }
+  return distances;
+}
+
+// Of the switches that have adapters. `from` is the one at distance 0.
+std::string farthest_switch(const std::string& from, const Distances& distances,
+                            const Fabric& fabric) {
+  std::string farthest = from;
+  for (const auto& [id, distance] : distances)
+    if (fabric.switches.at(id).adapters != 0 && distance > distances.at(farthest)) farthest = id;
+  return farthest;
+}
+
+// Management servers are often plugged into a spine or core switch. Such a switch has fewer
+// adapters than neighbors, and is nearer to both ends of the network than they are apart.
+std::vector<std::string> find_leaves(const Fabric& fabric) {
+  std::vector<std::string> leaves;
+  std::set<std::string> seen;
+  for (const auto& [start, first] : fabric.switches) {
+    if (first.adapters == 0 || seen.count(start) != 0) continue;
+    const std::string end = farthest_switch(start, distances_from({start}, fabric), fabric);
+    const Distances from_end = distances_from({end}, fabric);
+    const std::string other_end = farthest_switch(end, from_end, fabric);
+    const Distances from_other_end = distances_from({other_end}, fabric);
+    for (const auto& [id, distance] : from_end) {
+      const FabricSwitch& one = fabric.switches.at(id);
+      const bool is_inner = std::max(distance, from_other_end.at(id)) < from_end.at(other_end);
+      const bool is_new = seen.insert(id).second;
+      if (is_new && one.adapters != 0 && !(is_inner && one.adapters < one.neighbors.size()))
+        leaves.push_back(id);
+    }
+  }
+  return leaves;
+}
+
+// Each link is listed at both of its ends, unless the file was edited.
+void add_reverse_links(Fabric* fabric) {
+  for (const auto& [id, one] : fabric->switches)
+    for (const std::string& neighbor : one.neighbors)
+      fabric->switches.at(neighbor).neighbors.insert(id);
 }
 
 }  // namespace
@@ -117,16 +162,29 @@ absl::Status assign_levels(Fabric* fabric) {
 absl::StatusOr<ImportedTopology> read_ibnetdiscover(std::string_view text) {
   ASSIGN_OR_RETURN(Fabric fabric, read_fabric(text));
   RETURN_IF_ERROR(make_names_unique(&fabric));
-  RETURN_IF_ERROR(assign_levels(&fabric));
+  RETURN_IF_ERROR(check_links(fabric));
+  add_reverse_links(&fabric);
+  const Distances levels = distances_from(find_leaves(fabric), fabric);
   std::vector<Switch> switches;
-  for (const auto& [id, one] : fabric.switches) {
-    if (one.level == -1) continue;
-    switches.push_back({one.name, {one.hosts.begin(), one.hosts.end()}, {}});
+  std::set<std::string> above_leaves;  // hosts
+  for (const auto& [id, level] : levels) {
+    const FabricSwitch& one = fabric.switches.at(id);
+    switches.push_back({one.name, {}, {}});
+    if (level == 0)
+      switches.back().hosts.assign(one.hosts.begin(), one.hosts.end());
+    else
+      above_leaves.insert(one.hosts.begin(), one.hosts.end());
     for (const std::string& neighbor : one.neighbors)
-      if (const FabricSwitch& other = fabric.switches.at(neighbor); other.level == one.level - 1)
-        switches.back().children.push_back(other.name);
+      if (levels.at(neighbor) == level - 1)
+        switches.back().children.push_back(fabric.switches.at(neighbor).name);
   }
+  for (const Switch& one : switches)
+    for (const std::string& host : one.hosts) above_leaves.erase(host);
   ASSIGN_OR_RETURN(ImportedTopology result, topology_of_switches(std::move(switches)));
+  if (!above_leaves.empty())
+    result.warnings.push_back(
+        "hosts that are connected only to spine or core switches get no rack: " +
+        fold(std::vector<std::string>(above_leaves.begin(), above_leaves.end())));
   if (fabric.unnamed_adapters != 0)
     result.warnings.push_back(absl::StrCat(
         "adapters whose descriptions name no host were skipped: ", fabric.unnamed_adapters));

@@ -2,11 +2,15 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "cli/commands/topology/full_names.h"
 
 namespace xce::cli {
 namespace {
@@ -106,6 +110,46 @@ Ca 1 "H-11" # "n1 mlx5_0"
 )";
   EXPECT_EQ(imported(kFabric), "S-03/leaf1=n[1-2] S-03/leaf2=n3");
   EXPECT_EQ(read_topology_file(kFabric)->warnings.size(), 1U);
+}
+
+// Two pods of one spine and two leaves below a core, with a management server on one switch.
+std::string fabric_with_server_on(const std::string& name) {
+  std::map<std::string, std::string> ports;
+  const auto add_host = [&ports](const std::string& to, const std::string& host) {
+    absl::StrAppend(&ports[to], "[1] \"H-", host, "\"[1] # \"", host, " mlx5_0\"\n");
+  };
+  const std::vector<std::pair<std::string, std::string>> links = {
+      {"a1", "a"}, {"a2", "a"}, {"b1", "b"}, {"b2", "b"}, {"a", "core"}, {"b", "core"}};
+  for (const auto& [lower, upper] : links) {
+    absl::StrAppend(&ports[lower], "[2] \"S-", upper, "\"[1] # \"", upper, "\"\n");
+    absl::StrAppend(&ports[upper], "[2] \"S-", lower, "\"[1] # \"", lower, "\"\n");
+    if (upper != "core") add_host(lower, "n" + lower);
+  }
+  add_host(name, "ufm");
+  std::string text;
+  for (const auto& [id, lines] : ports)
+    absl::StrAppend(&text, "switchguid=0x1(1)\nSwitch 8 \"S-", id, "\" # \"", id, "\"\n", lines);
+  return text;
+}
+
+TEST(TopologyFile, AServerAboveTheLeavesChangesNoRack) {
+  for (const char* name : {"core", "a"}) {
+    const std::string text = fabric_with_server_on(name);
+    EXPECT_EQ(imported(text), "core/a/a1=na1 core/a/a2=na2 core/b/b1=nb1 core/b/b2=nb2") << name;
+    EXPECT_EQ(read_topology_file(text)->warnings,
+              std::vector<std::string>{
+                  "hosts that are connected only to spine or core switches get no rack: ufm"});
+  }
+  EXPECT_NE(imported(fabric_with_server_on("a1")).find("ufm"), std::string::npos);
+}
+
+TEST(TopologyFile, AShortNameStandsForTheOnlyHostThatHasIt) {
+  std::vector<Host> hosts;
+  for (const char* name : {"a.example.org", "b", "b.example.org", "c.x", "c.y", "d.example.org"})
+    hosts.emplace_back().attrs.name = name;
+  Topology topology;
+  topology.racks = {{"r1", "a,b,c,d,e"}, {"r2", "d.example.org"}};
+  EXPECT_EQ(with_full_host_names(topology, hosts).racks[0].hosts, "a.example.org,b,c,d,e");
 }
 
 TEST(TopologyFile, NamesTheCauseOfARefusal) {
