@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "frontend/text/slurm_keys.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/base/status_macros.h"
@@ -58,7 +60,7 @@ absl::Status read_names(Text value, std::vector<std::string>* to) {
 // A key that the table of settings lacks, or whose value is not read as its type suggests.
 template <typename T>
 struct Key {
-  const char* key;
+  std::string_view key;
   absl::Status (*read)(Text value, T* to);  // null: there is no such thing
   const char* instead = "";
 };
@@ -93,8 +95,8 @@ std::string full_key(const std::vector<std::string>& keys, Text name) {
 absl::Status read_by_type(const RecordSetting& setting, Text value);
 
 // `settings` are those of the record in `to`.
-template <typename T, size_t n>
-absl::Status take(const Key<T> (&own_keys)[n], const RecordSettings& settings,
+template <typename T, typename Keys>
+absl::Status take(const Keys& own_keys, const RecordSettings& settings,
                   const Setting& setting, T* to, uint32_t* mask) {
   static const auto* const rows = [&settings] {  // the table is the same for every record
     auto* const by_key = new std::map<std::string, size_t>;
@@ -106,15 +108,15 @@ absl::Status take(const Key<T> (&own_keys)[n], const RecordSettings& settings,
   static const auto* const names = [&own_keys] {
     auto* const all = new std::vector<std::string>;
     for (const auto& [key, row] : *rows) all->push_back(key);
-    for (const Key<T>& own : own_keys) all->push_back(own.key);
+    for (const Key<T>& own : own_keys) all->emplace_back(own.key);
     return all;
   }();
   const std::string name = full_key(*names, setting.key);
   if (name.empty()) return absl::FailedPreconditionError("unknown setting");
   const auto row = rows->find(name);
-  const Key<T>* const own = std::find_if(own_keys, own_keys + n,
-                                         [&name](const Key<T>& key) { return name == key.key; });
-  if (own == own_keys + n)
+  const auto own = std::find_if(std::begin(own_keys), std::end(own_keys),
+                                [&name](const Key<T>& key) { return name == key.key; });
+  if (own == std::end(own_keys))
     RETURN_IF_ERROR(read_by_type(settings[row->second], setting.value));
   else if (own->read == nullptr)
     return absl::UnimplementedError(own->instead);
@@ -190,11 +192,18 @@ absl::Status read_min_nodes(Text value, QueueSettings* to) {
   return unenforced_above_0(value == "1" ? "" : value, to);
 }
 
+absl::Status read_kill_on_bad_exit(Text value, QueueSettings* to) {
+  return absl::SimpleAtob(value, &to->queue.kill_on_bad_exit) ? absl::OkStatus() : wrong(value);
+}
+
 constexpr Key<QueueSettings> kPartition[] = {
     {"AllowAccounts", read_allowed_accounts},
     {"AllowGroups", read_groups},
     {"GraceTime",
      [](Text value, QueueSettings* to) { return read_count(value, &to->queue.grace_s); }},
+    {"KillOnBadExit", read_kill_on_bad_exit},
+    {"WaitTime",
+     [](Text value, QueueSettings* to) { return read_count(value, &to->queue.wait_time_s); }},
     {"MaxNodes", read_queue_limit<&Queue::max_nodes, read_count>},
     {"MaxTime", read_queue_limit<&Queue::max_time_s, read_time>},
     {"Nodes", read_hosts},
@@ -209,26 +218,22 @@ constexpr Key<QueueSettings> kPartition[] = {
     {"MaxMemPerNode", unenforced_above_0<QueueSettings>},
     {"MinNodes", read_min_nodes},
     {"ReqResv", unenforced<QueueSettings>},
-    {"Alternate", nullptr, "XCE has no alternate queues; a closed queue refuses new jobs"},
-    {"CpuBind", nullptr, "use srun --cpu-bind"},
-    {"DefCpuPerGPU", nullptr, "use a submit filter to set this default"},
-    {"DefMemPerGPU", nullptr, "use DefMemPerCPU"},
-    {"DefMemPerNode", nullptr, "use DefMemPerCPU"},
-    {"DisableRootJobs", nullptr,
-     "each worker decides whether root may run jobs; see xcecd --allow-root-jobs"},
-    {"ExclusiveUser", nullptr, "jobs can request whole hosts with --exclusive"},
-    {"Hidden", nullptr, "XCE has no hidden queues"},
-    {"JobDefaults", nullptr, "use a submit filter to set these defaults"},
-    {"LLN", nullptr, "submit jobs with --spread-job to spread them over hosts"},
-    {"OverSubscribe", nullptr, "jobs never share a CPU; use --exclusive to request whole hosts"},
-    {"OverTimeLimit", nullptr, "increase the queue's MaxTime instead"},
-    {"PowerDownOnIdle", nullptr, "use 'xce pool modify POOL --idle 1s'"},
-    {"ResumeTimeout", nullptr, "use 'xce pool modify POOL --join-timeout'"},
-    {"SelectTypeParameters", nullptr, "XCE always allocates both CPUs and memory"},
-    {"Shared", nullptr, "jobs never share a CPU; use --exclusive to request whole hosts"},
-    {"SuspendTime", nullptr, "use 'xce pool modify POOL --idle'"},
-    {"SuspendTimeout", nullptr, "use 'xce pool modify POOL --set suspend_timeout=N'"},
 };
+
+// Those, and the keys that have no equivalent.
+const std::vector<Key<QueueSettings>>& partition_keys() {
+  static const auto* const keys = [] {
+    auto* const all =
+        new std::vector<Key<QueueSettings>>(std::begin(kPartition), std::end(kPartition));
+    for (const SlurmKeys& row : all_slurm_keys()) {
+      if (!same_word(row.scope, "PartitionName") || row.effect == SlurmKeys::kConverted) continue;
+      for (const absl::string_view name : absl::StrSplit(row.names, ' '))
+        all->push_back({{name.data(), name.size()}, nullptr, row.xce});
+    }
+    return all;
+  }();
+  return *keys;
+}
 
 // ---- accounts and qualities of service
 
@@ -552,7 +557,7 @@ absl::StatusOr<uint32_t> parse_slurm_time(const std::string& text) {
 }
 
 absl::Status take_setting(const Setting& setting, QueueSettings* to) {
-  return take(kPartition, settings_of(&to->queue), setting, to, &to->mask);
+  return take(partition_keys(), settings_of(&to->queue), setting, to, &to->mask);
 }
 absl::Status take_setting(const Setting& setting, Association* to, const InheritedQos& inherited) {
   const size_t sign = setting.key.find_first_of("+-");

@@ -12,8 +12,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
+#include "cli/commands/import/installed_slurm.h"
 #include "cli/commands/import/scheduler_table.h"
 #include "cli/commands/import/slurm_import.h"
+#include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
 #include "libxce/base/new_file.h"
 #include "libxce/base/status_macros.h"
@@ -26,7 +28,7 @@ constexpr size_t kMaxConfigBytes = size_t{64} << 20;
 
 struct ImportOptions {
   SlurmImport::Files files;
-  std::string scheduler_config;
+  std::string scheduler_config, slurm_release;
   bool apply = false, accept_wider = false;
 };
 
@@ -49,9 +51,8 @@ absl::StatusOr<std::string> read_file(const std::string& path) {
 }
 
 const char* word_of(ImportReport::Fate fate) {
-  return fate == ImportReport::kMade     ? "made"
-         : fate == ImportReport::kByHand ? "by hand"
-                                         : "missing";
+  constexpr const char* kWords[] = {"made", "by hand", "missing", "no effect"};  // by Fate
+  return kWords[fate];
 }
 
 void show(const Context& context, const SlurmImport& import) {
@@ -69,7 +70,8 @@ void show(const Context& context, const SlurmImport& import) {
     const char* title;
   } kParts[] = {{ImportReport::kMade, "IMPORTED AS"},
                 {ImportReport::kByHand, "MANUAL STEP"},
-                {ImportReport::kMissing, "NOT SUPPORTED"}};
+                {ImportReport::kMissing, "NOT SUPPORTED"},
+                {ImportReport::kNoEffect, "NO EFFECT"}};
   for (const auto& part : kParts) {
     Table table({{"WHERE"}, {"SLURM", Align::kLeft, 60}, {part.title}});
     for (const ImportReport::Row& row : import.report().rows)
@@ -101,11 +103,25 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
   ASSIGN_OR_RETURN(const auto all_policies,
                    session->read<std::vector<Policy>>("cannot list accounts", client::policies));
   for (const Policy& policy : all_policies) policies.insert(key_of(policy));
+  ASSIGN_OR_RETURN(const auto hosts,
+                   session->read<std::vector<Host>>("cannot list hosts", client::hosts));
+  std::vector<SlurmImport::Change> changes = import.changes(queues, policies);
+  const std::string stored = session->slurm_release();
+  if (!import.release().empty() &&
+      import.release() != (stored.empty() ? slurm::release_name({}) : stored)) {
+    ConfigChange change;
+    change.put.slurm_release = import.release();
+    changes.push_back({"the Slurm release", change});
+  }
   absl::Status last;
   size_t done = 0;
-  for (SlurmImport::Change& change : import.changes(queues, policies)) {
-    if (auto* const control = std::get_if<PolicyControl>(&change.op))
-      keep_own_pool_settings(all_policies, &control->policy);
+  for (SlurmImport::Change& change : changes) {
+    if (auto* const control = std::get_if<PolicyControl>(&change.op)) {
+      Policy& policy = control->policy;
+      keep_own_pool_settings(all_policies, &policy);
+      if (policy.kind == PolicyKind::kTopology)
+        policy.topology = with_full_host_names(policy.topology.get(), hosts);
+    }
     const absl::Status status = session->write("cannot import " + change.name, change.op).status();
     if (status.ok()) {
       ++done;
@@ -130,6 +146,18 @@ void read_topology(const std::string& conf, SlurmImport* import) {
   import->take_topology(path, text.ok() ? read_topology_file(*text) : text.status());
 }
 
+absl::Status find_site_release(const std::string& given, SlurmImport* import) {
+  if (!given.empty()) {
+    RETURN_IF_ERROR(slurm::release_named(given).status());
+    import->take_release("--slurm-release", given, given);
+  } else if (const std::optional<SiteRelease> found = find_installed_slurm()) {
+    import->take_release(found->source, found->version, slurm::release_name(found->release));
+  } else {
+    import->take_release("this machine", "", "");
+  }
+  return absl::OkStatus();
+}
+
 // Without `apply`, only checks that the file could be changed.
 absl::Status set_scheduler_settings(const std::string& path, const ImportReport& report,
                                     bool apply) {
@@ -152,9 +180,12 @@ absl::Status set_scheduler_settings(const std::string& path, const ImportReport&
 absl::StatusOr<int> run_import(const Context& context, const ImportOptions& options) {
   const std::string& config = options.scheduler_config;
   SlurmImport import(options.accept_wider, !config.empty());
+  RETURN_IF_ERROR(find_site_release(options.slurm_release, &import));
   RETURN_IF_ERROR(import.read(options.files, read_file));
   read_topology(options.files.conf, &import);
   show(context, import);
+  for (const std::string& warning : import.report().warnings)
+    complain("warning: " + printable(warning));
   if (import.report().any_closed)
     complain(
         "some queues, accounts or QOS will refuse all jobs, because XCE cannot enforce their "
@@ -190,6 +221,10 @@ void register_import(Registry* registry) {
   app->add_option("--scheduler-config", options.scheduler_config,
                   "a scheduler's xce.toml, in which --apply sets the priority weights")
       ->type_name("FILE");
+  app->add_option("--slurm-release", options.slurm_release,
+                  "release for the Slurm commands to imitate, such as 24.11 (default: that of the "
+                  "Slurm on this machine)")
+      ->type_name("RELEASE");
   app->add_flag("--accept-wider", options.accept_wider,
                 "drop restrictions that XCE cannot enforce (by default, the affected queue, "
                 "account or QOS refuses all jobs)");

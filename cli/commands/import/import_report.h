@@ -12,11 +12,17 @@
 
 namespace xce::cli {
 
+// "MaxTime=60", or only the key if there is no value.
+inline std::string text_of(const Setting& setting) {
+  return setting.value.empty() ? setting.key : setting.key + "=" + setting.value;
+}
+
 struct ImportReport {
   enum Fate {
-    kMade,     // by a change of the cluster
-    kByHand,   // a flag of a daemon, or a line of xce.toml
-    kMissing,  // XCE has nothing like it
+    kMade,      // by a change of the cluster
+    kByHand,    // a flag of a daemon, or a line of xce.toml
+    kMissing,   // XCE has nothing like it
+    kNoEffect,  // nothing is lost without it
   };
   struct Row {
     Fate fate;
@@ -33,7 +39,7 @@ struct ImportReport {
   // holder must be closed to jobs, because it would otherwise allow more than it does in Slurm.
   bool refused(const Setting& setting, const absl::Status& status, const std::string& holder) {
     const bool closes = !absl::IsUnimplemented(status) && !accept_wider;
-    add(kMissing, setting.value.empty() ? setting.key : setting.key + "=" + setting.value,
+    add(kMissing, text_of(setting),
         std::string(status.message()) + (closes ? "; " + holder + " will refuse all jobs" : ""));
     any_closed = any_closed || closes;
     return closes;
@@ -45,6 +51,7 @@ struct ImportReport {
   std::map<std::string, std::string> scheduler_settings;  // TOML values by key; "": not set
   std::string where;                                      // the line that is being read
   std::vector<Row> rows;
+  std::vector<std::string> warnings;  // about rows that nobody may overlook
 };
 
 }  // namespace xce::cli

@@ -203,10 +203,14 @@ void PowerImport::group_nodes(const NodeLine& line) {
   const std::vector<std::string> all = names->expand(kMaxAllPoolHosts - seen_nodes_.size() + 1);
   if (seen_nodes_.size() + all.size() > kMaxAllPoolHosts)
     return leave_out(absl::StrCat("the limit is ", kMaxAllPoolHosts, " hosts"));
+  const Setting own_time{"SuspendTime", value_of(line.settings, "SuspendTime")};
+  const absl::StatusOr<int64_t> own_s = power_seconds(own_time);
+  if (!own_time.value.empty() && !own_s.ok()) return leave_out("its SuspendTime is invalid");
   std::vector<std::pair<std::string, Times>> nodes;
   for (const std::string& name : all) {
     if (!seen_nodes_.insert(name).second || is_excluded(name)) continue;
-    const Times times = times_of(name);
+    Times times = times_of(name);
+    if (own_s.ok()) times.suspend_s = static_cast<uint32_t>(*own_s);
     if (times.suspend_s != kNeverS || same_word(state, "CLOUD")) nodes.emplace_back(name, times);
   }
   if (nodes.empty()) return;
@@ -276,7 +280,10 @@ void PowerImport::finish(const ExpandNodeSets& expand_node_sets) {
   std::string obstacle;
   std::map<const Line*, std::string> errors;
   for (const Line& line : lines_) {
-    if (find(line.setting.key.c_str(), line.partition) != &line) continue;  // a later one counts
+    if (find(line.setting.key.c_str(), line.partition) != &line) {
+      report(line, ImportReport::kNoEffect, "a later line replaces it");
+      continue;
+    }
     errors[&line] = read_line(line, expand_node_sets);
     if (!errors[&line].empty()) obstacle = line.setting.key + " is invalid";
   }

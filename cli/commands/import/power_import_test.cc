@@ -80,6 +80,13 @@ TEST(PowerImport, TheHighestTimeOfANodesPartitionsApplies) {
               ElementsAre("slurm-n n1 60", "slurm-n-2 n[2-3] 300", "slurm-n-3 n5 900"));
 }
 
+TEST(PowerImport, ANodesOwnSuspendTimeComesFirst) {
+  EXPECT_THAT(import_pools("SuspendTime=900\nNodeName=a1 SuspendTime=60\nNodeName=b1\n"
+                           "NodeName=c1 SuspendTime=INFINITE\nNodeName=d1 SuspendTime=soon\n")
+                  .summary(),
+              ElementsAre("slurm-a a1 60", "slurm-b b1 900"));
+}
+
 TEST(PowerImport, WithoutASuspendTimeOnlyCloudNodesAreInAPool) {
   EXPECT_THAT(import_pools("NodeName=n1\nNodeName=aws-[1-2] State=cloud\n").summary(),
               ElementsAre("slurm-aws aws-[1-2] 2592000"));

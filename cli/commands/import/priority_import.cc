@@ -70,17 +70,29 @@ void PriorityImport::finish() {
     report_->where = line.where;
     if (absl::StartsWithIgnoreCase(line.setting.key, "Preempt"))
       convert_preemption(line.setting);
-    else if (weighted && !same_word(line.setting.key, "PriorityType"))
+    else if (same_word(line.setting.key, "PriorityType"))
+      report_->add(ImportReport::kNoEffect, text_of(line.setting),
+                   "XCE weighs priorities if any weight is set");
+    else if (weighted)
       convert_priority(line.setting);
+    else
+      report_->add(ImportReport::kNoEffect, text_of(line.setting),
+                   "priority/basic does not use it");
   }
 }
 
 void PriorityImport::convert_priority(const Setting& setting) {
-  const std::string text = setting.key + "=" + setting.value;
+  const std::string text = text_of(setting);
+  // In XCE, a half-life alone would turn fair share on.
+  uint32_t fair_share = 0;
+  if (same_word(setting.key, "PriorityDecayHalfLife") &&
+      (!absl::SimpleAtoi(value_of("PriorityWeightFairshare"), &fair_share) || fair_share == 0))
+    return report_->add(ImportReport::kNoEffect, text,
+                        "fair share has no weight, and the usage of budgets never decays");
   const absl::StatusOr<Setting> xce = scheduler_setting_for(setting);
   if (!xce.ok())
     return report_->add(ImportReport::kMissing, text, std::string(xce.status().message()));
-  if (xce->key.empty()) return;
+  if (xce->key.empty()) return report_->add(ImportReport::kNoEffect, text, "this is the default");
   set(text, *xce);
   weighs_queues_ = weighs_queues_ || same_word(setting.key, "PriorityWeightPartition");
   // The scheduler refuses this weight without a half-life.
@@ -107,7 +119,8 @@ void PriorityImport::convert_preemption(const Setting& setting) {
     return add(ImportReport::kMade, by_qos_ ? "minimum run time of each QOS without its own"
                                             : "minimum run time of all queues");
   }
-  if (same_word(value, "OFF") || same_word(value, "preempt/none")) return;
+  if (same_word(value, "OFF") || same_word(value, "preempt/none"))
+    return add(ImportReport::kNoEffect, "by default, no job is preempted");
   if (same_word(key, "PreemptMode") && !same_word(value, "REQUEUE"))
     return add(ImportReport::kMissing, "preempted jobs are always requeued");
   if (by_qos_) return add(ImportReport::kMade, "each QOS preempts those in its Preempt list");

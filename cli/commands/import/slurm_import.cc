@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "cli/commands/import/slurm_syntax.h"
+#include "cli/commands/import/unconverted.h"
 #include "frontend/text/saved_queue.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/text/parse.h"
@@ -19,50 +20,9 @@
 namespace xce::cli {
 namespace {
 
-struct Global {
-  const char* key;
-  const char* xce;  // %: its value
-};
-constexpr Global kByHandGlobals[] = {
-    {"Epilog", "xcecd --epilog %"},
-    {"HealthCheckProgram", "xcecd --health-check %"},
-    {"JobSubmitPlugins", "port the plugin's rules to a script for xce_controller --submit-filter"},
-    {"MaxJobCount", "xce limits set --all jobs=%"},
-    {"MpiDefault", "mpi = \"%\" in xce.toml (none, pmi or pmix)"},
-    {"Prolog", "xcecd --prolog %"},
-    {"RebootProgram", "xcecd --reboot-program '%'"},
-    {"SrunPortRange", "step_ports = \"%\" in xce.toml"},
-    {"UsePAM", "xcecd --pam"},
-};
-constexpr Global kMissingGlobals[] = {
-    {"BurstBufferType", "XCE has no burst buffers; make the job script copy its files"},
-    {"DefMemPerNode", "use DefMemPerCPU"},
-    {"EpilogSlurmctld", "watch the event stream at /api/v1/events instead"},
-    {"MailProg", "XCE uses sendmail; set its path with xce_scheduler --sendmail"},
-    {"PrologSlurmctld", "watch the event stream at /api/v1/events instead"},
-    {"ResumeRate", "a pool does not limit how many hosts it starts per minute"},
-    {"SrunEpilog", "use srun --epilog"},
-    {"SrunProlog", "use srun --prolog"},
-    {"SuspendExcStates", "a pool keeps a host running only if you drain it"},
-    {"SuspendRate", "a pool does not limit how many hosts it stops per minute"},
-    {"TaskEpilog", "use srun --task-epilog"},
-    {"TaskProlog", "use srun --task-prolog"},
-};
-// How settings begin that are about Slurm's own daemons, or that XCE does by itself.
-constexpr char kOwnGlobals[] =
-    "Accounting AcctGather Auth BatchStart BcastParameters ClusterName "
-    "CommunicationParameters CompleteWait Core Cred Crypto Debug Disable EnforcePartLimits "
-    "EpilogMsg Fair FastSchedule FirstJob GetEnv Gres GroupUpdate HealthCheck InactiveLimit "
-    "JobAcct JobComp JobContainer KillOnBadExit KillWait Launch Log MaxArraySize "
-    "MaxDBDMsgs MaxStepCount MaxTasksPerNode MessageTimeout MinJobAge Mpi Node Plug Priority "
-    "Private Proctrack PrologFlags PrologEpilogTimeout Propagate Reconfig ResvEpilog "
-    "ResvProlog ReturnToService Route Sched Select Slurm StateSave Switch Task TCPTimeout "
-    "TmpFS Track Tree Unkillable VSize Wait";
-
-std::string text_of(const std::vector<Setting>& settings) {
-  return absl::StrJoin(settings, " ", [](std::string* out, const Setting& one) {
-    absl::StrAppend(out, one.key, one.value.empty() ? "" : "=", one.value);
-  });
+std::string line_text(const std::vector<Setting>& settings) {
+  return absl::StrJoin(settings, " ",
+                       [](std::string* out, const Setting& one) { *out += text_of(one); });
 }
 
 constexpr int kMaxIncludeDepth = 16;
@@ -70,7 +30,7 @@ constexpr size_t kMaxConfigFiles = 1000;
 constexpr char kFirstQueue[] = "default";  // of a new cluster
 constexpr char kSavedQueueKey[] = "XceQueue";  // replaces kSavedQueueComment
 constexpr auto kMade = ImportReport::kMade, kByHand = ImportReport::kByHand,
-               kMissing = ImportReport::kMissing;
+               kMissing = ImportReport::kMissing, kNoEffect = ImportReport::kNoEffect;
 
 // The path of an Include line, or "".
 std::string included_path(const std::string& line) {
@@ -83,6 +43,12 @@ std::string included_path(const std::string& line) {
 bool names_accounts_or_qos(const std::string& key) {
   return same_word(key, "AllowAccounts") || same_word(key, "DenyAccounts") ||
          same_word(key, "AllowQos") || same_word(key, "DenyQos") || same_word(key, "QOS");
+}
+
+// The other keys on such a line are not settings of the cluster.
+bool begins_own_record(const std::string& key) {
+  return same_word(key, "DownNodes") || same_word(key, "FrontendName") ||
+         same_word(key, "PowerAction");
 }
 
 bool is_gpu_entry(const std::string& gres) {
@@ -149,11 +115,13 @@ absl::Status SlurmImport::read_conf(const std::string& path, const ReadFile& rea
     report_.where = absl::StrCat(path, ":", line.number);
     const std::string included =
         absl::StrReplaceAll(included_path(line.text), {{"%c", cluster_name_}});
-    if (included.empty())
+    if (included.empty()) {
       take_line(conf_settings(line.text));
-    else
-      RETURN_IF_ERROR(read_conf(included[0] == '/' ? included : directory_ + included, read_file,
-                                depth + 1, take_line));
+      continue;
+    }
+    report_.add(kMade, line.text, "see the rows of that file");
+    RETURN_IF_ERROR(read_conf(included[0] == '/' ? included : directory_ + included, read_file,
+                              depth + 1, take_line));
   }
   return absl::OkStatus();
 }
@@ -165,12 +133,16 @@ void SlurmImport::take_conf_line(Settings settings) {
   if (first.key == kSavedQueueKey) {
     saved_queues_[first.value].assign(settings.begin() + 1, settings.end());
   } else if (same_word(first.key, "NodeSet")) {
-    report_.add(kMade, text_of(settings),
+    report_.add(kMade, line_text(settings),
                 "expanded to a host list in each queue that uses this node set");
+    for (const Setting& setting : settings) report_unconverted("NodeSet", setting, &report_);
     node_sets_[first.value] = std::move(settings);
+  } else if (begins_own_record(first.key)) {
+    report_unconverted("", first, &report_, line_text(settings));
   } else if (!same_word(first.key, "PartitionName")) {
     for (const Setting& setting : settings) take_global(setting);
   } else if (same_word(first.value, "DEFAULT") && saved_queues_.count(first.value) == 0) {
+    report_.add(kMade, line_text(settings), "defaults of the partitions that follow");
     partition_defaults_.insert(partition_defaults_.end(), settings.begin() + 1, settings.end());
   } else {
     partitions_.push_back({report_.where, std::move(settings), partition_defaults_});
@@ -196,7 +168,7 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   const std::string& name = own[0].value;
   QueueSettings& queue = queues_[name];
   queue.queue.name = name;
-  report_.add(kMade, text_of(own), "queue " + name);
+  report_.add(kMade, line_text(own), "queue " + name);
   settings.insert(settings.begin(), cluster_defaults_.begin(), cluster_defaults_.end());
   settings.insert(settings.begin(), Setting{"Nodes", ""});
   settings.insert(settings.end(), own.begin() + 1, own.end());
@@ -226,7 +198,11 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   // Slurm ignores a Deny list beside an Allow list.
   if (from_slurm && !queue.queue.allowed_accounts.empty()) queue.queue.denied_accounts.clear();
   if (from_slurm && !queue.queue.allowed_qos.empty()) queue.queue.denied_qos.clear();
-  if (from_slurm && queue.queue.allow_sub_accounts)
+  if (from_slurm && kill_wait_s_ > queue.queue.grace_s) {
+    queue.queue.grace_s = kill_wait_s_;
+    queue.mask |= bit_of(QueueChange::grace_s);
+  }
+  if (from_slurm && queue.queue.allow_sub_accounts && release_ < "23.02")
     report_.add(kByHand, "AllowAccounts=" + absl::StrJoin(queue.queue.allowed_accounts, ","),
                 "XCE also allows sub-accounts, unlike Slurm 22.05; to exclude them, run: xce queue "
                 "modify " +
@@ -262,8 +238,10 @@ bool SlurmImport::replaces_default_queue() const {
 }
 
 void SlurmImport::take_nodes(Settings settings) {
-  const std::string name = settings[0].value, line = text_of(settings);
+  const std::string name = settings[0].value, line = line_text(settings);
+  for (const Setting& setting : settings) report_unconverted("NodeName", setting, &report_);
   if (same_word(name, "DEFAULT")) {
+    report_.add(kMade, line, "defaults of the nodes that follow");
     node_defaults_.insert(node_defaults_.end(), settings.begin() + 1, settings.end());
     return;
   }
@@ -291,35 +269,70 @@ void SlurmImport::take_nodes(Settings settings) {
 }
 
 void SlurmImport::take_global(const Setting& setting) {
-  const std::string text = text_of({setting});
-  if (priorities_.take(setting) || power_.take_global(setting)) return;
-  if (same_word(setting.key, "Licenses")) return take_licenses(setting.value);
-  if (same_word(setting.key, "TopologyPlugin")) {
+  const std::string& key = setting.key;
+  if (same_word(key, "ClusterName")) cluster_name_ = absl::AsciiStrToLower(setting.value);
+  if (same_word(key, "MaxMemPerCPU") || same_word(key, "MaxMemPerNode"))
+    cluster_defaults_.push_back(setting);  // each queue refuses it
+  if (take_several_programs(setting) || report_unconverted("", setting, &report_) ||
+      priorities_.take(setting) || power_.take_global(setting))
+    return;
+  if (same_word(key, "Licenses")) return take_licenses(setting.value);
+  if (same_word(key, "KillWait")) return take_kill_wait(setting);
+  if (same_word(key, "TopologyPlugin")) {
     has_topology_plugin_ = !absl::EndsWith(setting.value, "/none") &&
                            !absl::EndsWith(setting.value, "/default") &&
                            !absl::EndsWith(setting.value, "/flat");
-    return;
+    return report_.add(has_topology_plugin_ ? kMade : kNoEffect, text_of(setting),
+                       has_topology_plugin_ ? "see the row of the topology" : "XCE needs no racks");
   }
-  if (same_word(setting.key, "ClusterName")) cluster_name_ = absl::AsciiStrToLower(setting.value);
-  if (same_word(setting.key, "JobRequeue")) {
+  if (same_word(key, "JobRequeue")) {
     requeue_ = setting.value == "1";
-    return report_.add(kMade, text, "applied to all queues");
+    return report_.add(kMade, text_of(setting), "applied to all queues");
   }
-  if (same_word(setting.key, "DefMemPerCPU") ||
-      absl::StartsWithIgnoreCase(setting.key, "MaxMemPer")) {
-    cluster_defaults_.push_back(setting);
-    if (same_word(setting.key, "DefMemPerCPU"))
-      report_.add(kMade, text, "default memory per CPU for queues that do not set their own");
-    return;
-  }
-  for (const Global& known : kByHandGlobals)
-    if (same_word(known.key, setting.key))
-      return report_.add(kByHand, text, absl::StrReplaceAll(known.xce, {{"%", setting.value}}));
-  for (const Global& known : kMissingGlobals)
-    if (same_word(known.key, setting.key)) return report_.add(kMissing, text, known.xce);
-  for (const absl::string_view beginning : absl::StrSplit(kOwnGlobals, ' '))
-    if (absl::StartsWithIgnoreCase(setting.key, beginning)) return;
-  report_.add(kMissing, text, "no equivalent");
+  take_queue_default(setting);
+}
+
+// Slurm runs all programs that match a pattern, and all that several lines name.
+bool SlurmImport::take_several_programs(const Setting& setting) {
+  if (!same_word(setting.key, "Prolog") && !same_word(setting.key, "Epilog")) return false;
+  const std::string name = absl::AsciiStrToLower(setting.key);
+  const bool is_first = site_programs_.insert(name).second;
+  if (is_first && setting.value.find_first_of("*?[") == std::string::npos) return false;
+  report_.add(kByHand, text_of(setting),
+              absl::StrCat("the worker's option --", name,
+                           " takes one program, so write a script that runs all of Slurm's"));
+  return true;
+}
+
+void SlurmImport::take_kill_wait(const Setting& setting) {
+  constexpr int64_t kLongestGraceS = 3600;
+  const absl::StatusOr<int64_t> seconds = parse_number(setting.value, 0, UINT16_MAX);
+  if (!seconds.ok())
+    return report_.add(kMissing, text_of(setting), std::string(seconds.status().message()));
+  // In a queue, 0 would mean the default.
+  kill_wait_s_ = static_cast<uint32_t>(std::clamp<int64_t>(*seconds, 1, kLongestGraceS));
+  report_.add(kMade, text_of(setting),
+              absl::StrCat("a grace period of ", kill_wait_s_,
+                           " s in each queue without a longer GraceTime"));
+}
+
+void SlurmImport::take_queue_default(const Setting& setting) {
+  QueueSettings trial;
+  if (const absl::Status taken = take_setting(setting, &trial); !taken.ok())
+    return report_.add(kMissing, text_of(setting), std::string(taken.message()));
+  cluster_defaults_.push_back(setting);
+  report_.add(kMade, text_of(setting), "applied to the queues that do not set their own");
+}
+
+void SlurmImport::take_release(const std::string& source, const std::string& version,
+                               const std::string& release) {
+  report_.where = source;
+  release_ = release;
+  if (release.empty())
+    report_.add(kByHand, "the release of Slurm",
+                "unknown; use --slurm-release, or run: xce cluster slurm-release RELEASE");
+  else
+    report_.add(kMade, "Slurm " + version, "the Slurm commands imitate release " + release);
 }
 
 void SlurmImport::take_topology(const std::string& path,
@@ -335,6 +348,7 @@ void SlurmImport::take_topology(const std::string& path,
 
 // "matlab:10,ansys@server:2".
 void SlurmImport::take_licenses(const std::string& text) {
+  if (split_commas(text).empty()) report_.add(kNoEffect, "Licenses", "there are none");
   for (const std::string& part : split_commas(text)) {
     const auto license = parse_gres(part);
     if (!license.ok()) {
@@ -355,7 +369,7 @@ void SlurmImport::take_gres_line(const Settings& settings) {
   const std::string type = value_of(settings, "Type");
   const bool found = kind.empty() || (same_word(kind, "gpu") && type.empty());  // "AutoDetect=nvml"
   const std::string count = value_of(settings, "Count");
-  report_.add(kByHand, text_of(settings),
+  report_.add(kByHand, line_text(settings),
               found ? "not needed: xcecd detects GPUs and their types"
                     : absl::StrCat("xcecd --gres ", kind, type.empty() ? "" : ":", type, ":",
                                    count.empty() ? "N" : count));

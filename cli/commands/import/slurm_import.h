@@ -36,6 +36,12 @@ class SlurmImport {
   SlurmImport(const SlurmImport&) = delete;
   SlurmImport& operator=(const SlurmImport&) = delete;
 
+  // Notes the release that the Slurm commands are to imitate, such as "24.11", or "" if it is not
+  // known. `source` has reported `version`. Call it before read().
+  void take_release(const std::string& source, const std::string& version,
+                    const std::string& release);
+  const std::string& release() const { return release_; }
+
   // Reads the files and those that they include. Call it once. After an error nothing may be
   // applied, because the part that was not read may hold restrictions.
   absl::Status read(const Files& files, const ReadFile& read_file);
@@ -68,6 +74,9 @@ class SlurmImport {
   bool complete_saved_queue(const Settings& comment, QueueSettings* queue);
   void take_nodes(Settings settings);
   void take_global(const Setting& setting);
+  bool take_several_programs(const Setting& setting);
+  void take_kill_wait(const Setting& setting);
+  void take_queue_default(const Setting& setting);
   void take_licenses(const std::string& text);
   std::string without_node_sets(const std::string& list) const;
   bool replaces_default_queue() const;
@@ -90,6 +99,9 @@ class SlurmImport {
   std::multimap<std::string, std::string> nodes_by_feature_;
   std::map<std::string, QueueSettings> queues_;
   bool requeue_ = false;
+  uint32_t kill_wait_s_ = 0;
+  std::set<std::string> site_programs_;  // "prolog" and "epilog", once they have appeared
+  std::string release_;
   std::vector<Policy> licenses_;
   bool has_topology_plugin_ = false;
   Policy topology_;
