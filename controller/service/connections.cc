@@ -231,6 +231,7 @@ HelloReply Connections::hello_body(const Request& request) const {
   body.members = members();
   body.compatibility = state_->meanings().current;
   body.earlier_compatibility = state_->meanings().earlier;
+  body.slurm_release = state_->slurm_release();
   const ConnectionInfo* const connection = find(request.conn);
   body.joined = connection != nullptr && connection->joined && hub_->subscribed(request.conn) &&
                 (connection->left_out == 0 || connection->left_out > state_->version());
@@ -245,13 +246,15 @@ HelloReply Connections::hello_body(const Request& request) const {
 
 // A client learns the controllers from the answer to its hello, so that answer is sent again, even
 // to an idle client. Standbys do this too: their clients connected when they were the primary, and
-// may not have noticed the change. The same answer carries the compatibility setting.
+// may not have noticed the change. The same answer carries the cluster's settings.
 void Connections::announce_members() {
   std::vector<HostPort> current = members();
   const state::Meanings meanings = state_->meanings();
   if (current == announced_members_ && meanings.current == announced_meanings_.current &&
-      meanings.earlier == announced_meanings_.earlier)
+      meanings.earlier == announced_meanings_.earlier &&
+      state_->slurm_release() == announced_slurm_release_)
     return;
+  announced_slurm_release_ = state_->slurm_release();
   announced_meanings_ = meanings;
   announced_members_ = std::move(current);
   for (const auto& [id, connection] : connections_) answer_hello_again(id, connection);

@@ -93,7 +93,7 @@ class Connections {
   void add_loads(std::vector<Host>* hosts) const;
 
   HelloReply hello_body(const Request& request) const;
-  // If the set of controllers or the compatibility has changed, sends it to every connection.
+  // If the set of controllers or a cluster setting has changed, sends it to every connection.
   void announce_members();
   // This node has become the primary. In a large cluster, schedules an announcement for each
   // connected worker. spread_ms: see reconnect_spread_ms().
@@ -120,6 +120,7 @@ class Connections {
   std::optional<OlderScheduler> closed_scheduler_;  // it was active when its connection closed
   std::vector<HostPort> announced_members_;
   state::Meanings announced_meanings_ = state::Meanings().at(kFirstVersion);
+  std::string announced_slurm_release_;
   std::deque<std::pair<uint64_t, ConnId>> announcements_;  // by the time at which they are due
 };
 

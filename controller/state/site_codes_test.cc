@@ -4,6 +4,7 @@
 
 #include "controller/state/state_testutil.h"
 #include "controller/state/tables/sessions.h"
+#include "libxce/codes/oversized.h"
 #include "libxce/codes/site.h"
 
 namespace xce::state {
@@ -56,6 +57,24 @@ TEST(SiteCodes, AQuotaNamesItsAccountAndUser) {
   EXPECT_EQ(result.message.text(),
             "user alice in account lab has 1 waiting jobs; the limit is 1; wait for some jobs to "
             "start");
+}
+
+TEST(SiteCodes, AnArrayThatCanNeverFitIsNotToldToWait) {
+  Cluster c;
+  Entry upgrade;
+  upgrade.time_ms = c.time_ms;
+  upgrade.version = kVersion06;
+  c.state.apply(++c.index, upgrade);
+  Quota quota;
+  quota.max_submitted = 3;
+  ASSERT_EQ(put_association(c, "").status, 0);
+  ASSERT_EQ(put_association(c, "alice", quota).status, 0);
+  JobSpec array = a_job();
+  array.array = std::vector<uint32_t>{1, 2, 3, 4};
+  EXPECT_TRUE(c.run(alice(), array).message.is(code::kRequestOverAccountLimit));
+  array.array = std::vector<uint32_t>{1, 2, 3};
+  EXPECT_EQ(c.run(alice(), array).status, 0);
+  EXPECT_TRUE(c.run(alice(), array).message.is(code::kAccountSubmitLimit));
 }
 
 TEST(SiteCodes, AShortenedMessageKeepsItsCode) {

@@ -445,6 +445,10 @@ Compatibility Context::earlier_compatibility() {
   return look([](const Engine& engine) { return engine.earlier_compatibility(); });
 }
 
+std::string Context::slurm_release() {
+  return look([](const Engine& engine) { return engine.slurm_release(); });
+}
+
 std::string Context::stats_json() {
   return look([this](const Engine& engine) {
     const Engine::Stats& stats = engine.stats();

@@ -109,6 +109,7 @@ class Context {
   std::string current_master();
   Compatibility compatibility();  // unset without a connection to the primary
   Compatibility earlier_compatibility();  // see HelloReply
+  std::string slurm_release();            // likewise
   std::string stats_json();
   const uint64_t* client_id() const { return client_id_; }
   const char* name() const { return config_.name; }

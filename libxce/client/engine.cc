@@ -287,6 +287,7 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
 void Engine::learn_compatibility(const ReplyHeader& hello) {
   compatibility_ = hello.compatibility;
   earlier_compatibility_ = hello.earlier_compatibility;
+  slurm_release_ = hello.slurm_release;
 }
 
 void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms) {

@@ -99,6 +99,7 @@ struct ReplyHeader {
   bool is_older = false;     // that release, than this client's
   Compatibility compatibility = Compatibility::kUnset;  // of hello, with the next one
   Compatibility earlier_compatibility = Compatibility::kUnset;
+  std::string slurm_release = {};  // of hello
 };
 
 struct CallResult {
@@ -190,6 +191,7 @@ class Engine {
   // As the last primary reported them in its HelloReply; unset before the first connection.
   Compatibility compatibility() const { return compatibility_; }
   Compatibility earlier_compatibility() const { return earlier_compatibility_; }
+  const std::string& slurm_release() const { return slurm_release_; }
   // Before it hands in a reply on a spare, the driver checks that it would still accept that
   // controller's certificate. If not, it closes the connection and calls closed().
   bool is_spare(ConnectionId connection) const { return spares_.address_of(connection) != nullptr; }
@@ -308,6 +310,7 @@ class Engine {
   const std::vector<Address> candidates_;
   Compatibility compatibility_ = Compatibility::kUnset;
   Compatibility earlier_compatibility_ = Compatibility::kUnset;
+  std::string slurm_release_;
   const FailoverConfig config_;
   const std::function<double()> random_;
   int64_t now_ms_ = 0, last_tick_ms_ = 0;

@@ -58,6 +58,7 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
       reply.compatibility = known(hello.getCompatibility());
       reply.earlier_compatibility = known(hello.getEarlierCompatibility());
     }
+    reply.slurm_release = hello.getSlurmRelease().cStr();
     for (const auto node : hello.getMembers())
       if (node.getPort() != 0 && node.getHost().size() > 0)
         reply.members.push_back({node.getHost().cStr(), node.getPort()});

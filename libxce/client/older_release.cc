@@ -11,11 +11,13 @@
 namespace xce::client {
 namespace {
 
-// The request has no values for the settings of 0.5, so it need not name them.
+// The request has no values for settings newer than `version`, so it need not name them.
 void drop_newer_queue_settings(wire::Op::Builder op, ClusterVersion version) {
   constexpr uint32_t kSettingsOf04 = (bit_of(QueueChange::grace_s) << 1) - 1;
-  if (!op.isQueueCtrl() || version >= version_of("0.5.0")) return;
-  const uint32_t known = op.getQueueCtrl().getMask() & kSettingsOf04;
+  constexpr uint32_t kSettingsOf05 = (bit_of(QueueChange::priority_factor) << 1) - 1;
+  if (!op.isQueueCtrl() || version >= version_of("0.6.0")) return;
+  const uint32_t known = op.getQueueCtrl().getMask() &
+                         (version >= version_of("0.5.0") ? kSettingsOf05 : kSettingsOf04);
   if (known != 0) op.getQueueCtrl().setMask(known);
 }
 

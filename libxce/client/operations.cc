@@ -293,6 +293,8 @@ int compatibility(xcecli_ctx_t ctx, Compatibility* out) {
   return 0;
 }
 
+std::string slurm_release(xcecli_ctx_t ctx) { return ctx == nullptr ? "" : ctx->slurm_release(); }
+
 int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out) {
   const int rc = read(
       ctx, [&](OpBuilder to) { wire::write_fields(request, to.initJobLog()); },

@@ -62,6 +62,8 @@ int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out);
 // The cluster's setting (libxce/model/compatibility.h), which is never unset. It costs no request
 // while the context is connected to the primary.
 int compatibility(xcecli_ctx_t ctx, Compatibility* out);
+// The cluster's setting as of the last hello, such as "24.11", or "". It costs no request.
+std::string slurm_release(xcecli_ctx_t ctx);
 int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out);  // of a job
 // A piece of a backup; id 0 begins one. -E_XCE_STALE: the primary has changed, begin anew.
 int backup(xcecli_ctx_t ctx, const BackupPosition& from, BackupPart* out);

@@ -78,6 +78,7 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
       changed = changed || (whole.digest != 0 && whole.digest != page.digest);
       whole.digest = page.digest;
       whole.configuration.compatibility = page.configuration.compatibility;
+      whole.configuration.slurm_release = page.configuration.slurm_release;
       each_record(page.configuration,
                   [&](const auto& record) { add_record(record, &whole.configuration); });
       return true;

@@ -35,17 +35,21 @@ class JobSettler {
   JobSettler(Request request, uint32_t most_gpus) : r_(std::move(request)), most_gpus_(most_gpus) {}
 
   absl::StatusOr<JobLayout> run(JobSpec* spec, JobOptions* options) {
+    const bool has_task_count = r_.tasks != 0;
     RETURN_IF_ERROR(check_exclusions());
     if (r_.drops_node_sizes) {
       out_.warnings.push_back(
           absl::StrCat("--nodes lists sizes with gaps; using only the smallest, ", r_.min_nodes));
     }
+    if (r_.follows(change::kGpusPerTaskNeedTasks)) RETURN_IF_ERROR(check_tasks_for_gpus());
     RETURN_IF_ERROR(settle_named_hosts());
     RETURN_IF_ERROR(settle_contiguous_hosts());
-    if (r_.of_srun) drop_tasks_per_node();
+    if (r_.of_srun && !r_.follows(change::kTasksPerNodeIsMaximum)) drop_tasks_per_node();
     RETURN_IF_ERROR(settle_hosts_by_gpus());
     RETURN_IF_ERROR(settle_tasks());
     RETURN_IF_ERROR(share_total_gpus());
+    room_for_several_ = r_.min_cpus / cpus_per_task() > 1;
+    if (r_.follows(change::kMinCpusFollowsTasks)) RETURN_IF_ERROR(lower_min_cpus(has_task_count));
     fill_hosts_and_tasks(spec, options);
     fill_resources(spec, options);
     return out_;
@@ -75,6 +79,31 @@ class JobSettler {
     const bool one_task_per_node = r_.min_nodes != 0 && r_.cpus_per_task == 0;
     if (per_task() != 0 && total() + r_.tasks + r_.tasks_per_node == 0 && !one_task_per_node) {
       return InvalidArgumentError("--gpus-per-task needs --ntasks or --gpus");
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status check_tasks_for_gpus() const {
+    if (per_task() == 0 || r_.tasks != 0) return absl::OkStatus();
+    if (r_.min_nodes == 0 && total() == 0 && !r_.of_srun) {
+      return InvalidArgumentError("--gpus-per-task needs --ntasks, --nodes or --gpus");
+    }
+    if (r_.min_nodes == 0 || r_.tasks_per_node != 0) return absl::OkStatus();
+    if (per_node() <= per_task() && total() <= product(r_.max_nodes, per_task())) {
+      return absl::OkStatus();
+    }
+    return InvalidArgumentError(
+        "--nodes means one task per node, which cannot use all the GPUs with this --gpus-per-task; "
+        "add --ntasks or --ntasks-per-node");
+  }
+
+  absl::Status lower_min_cpus(bool has_task_count) {
+    if (r_.overcommit || r_.distribution.hosts == Distribution::kArbitrary) return absl::OkStatus();
+    if (r_.tasks_per_node != 0 && r_.min_cpus > product(r_.tasks_per_node, cpus_per_task())) {
+      return InvalidArgumentError("--mincpus is more than the tasks of one node can use");
+    }
+    if (r_.exclusive == Request::kShared) {
+      r_.min_cpus = has_task_count ? 0 : r_.min_cpus - r_.min_cpus % cpus_per_task();
     }
     return absl::OkStatus();
   }
@@ -138,13 +167,14 @@ class JobSettler {
     r_.tasks_per_node = 0;
   }
 
-  // --ntasks-per-node counts for each host that --gpus needs. As in Slurm 22.05, sbatch and salloc
+  // --ntasks-per-node counts for each host that --gpus needs. In Slurm 22.05, sbatch and salloc
   // instead spread the tasks of one host if there are enough of them.
   void add_hosts_for_total_gpus() {
     if (r_.tasks != 0 || r_.max_nodes != 0 || per_task() != 0) return;
     if (r_.tasks_per_node == 0 || most_gpus_ == 0) return;
     const uint32_t hosts = std::max(divide_up(total(), most_gpus_), nodes());
-    if (hosts > (r_.of_srun ? nodes() : product(nodes(), r_.tasks_per_node))) {
+    const bool for_each_host = r_.of_srun || r_.follows(change::kTasksFollowTotalGpus);
+    if (hosts > (for_each_host ? nodes() : product(nodes(), r_.tasks_per_node))) {
       r_.min_nodes = r_.max_nodes = hosts;
     }
   }
@@ -175,7 +205,7 @@ class JobSettler {
     if (r_.tasks == 0 && r_.tasks_per_node != 0) {
       r_.tasks = product(nodes(), r_.tasks_per_node);
       tasks_follow_hosts_ = r_.tasks_per_socket == 0 && r_.max_nodes > nodes() && total() == 0 &&
-                            r_.tasks_per_node > 1;
+                            (r_.tasks_per_node > 1 || r_.follows(change::kRangeGrowsWithOneTask));
       // Otherwise the scheduler could spread these tasks over more hosts, with fewer on each.
       if ((r_.max_nodes == 0 || r_.tasks_per_socket != 0) && total() == 0) r_.max_nodes = nodes();
     }
@@ -298,10 +328,14 @@ class JobSettler {
       for (Gres& gres : *r_.gpus_per_node) gres.count = product(gres.count, each);
       return;
     }
-    // Each host gets CPUs for --ntasks-per-node tasks, even if the job has fewer in total.
+    // In 22.05, each host gets CPUs for --ntasks-per-node tasks, even if the job has fewer.
     if (const uint32_t each = r_.tasks_per_node;
         each != 0 && r_.tasks > 1 && (r_.tasks % each != 0 || r_.tasks < product(nodes(), each))) {
-      options->min_cpus = std::max(r_.min_cpus, product(each, spec->cpus));
+      if (r_.follows(change::kTasksPerNodeIsMaximum)) {
+        r_.tasks_per_node = divide_up(r_.tasks, std::max(nodes(), divide_up(r_.tasks, each)));
+      } else {
+        options->min_cpus = std::max(r_.min_cpus, product(each, spec->cpus));
+      }
     }
     options->tasks = r_.tasks;
     options->tasks_per_host = r_.tasks_per_node;
@@ -311,8 +345,7 @@ class JobSettler {
     const bool in_blocks = r_.distribution.hosts == Distribution::kDefault ||
                            r_.distribution.hosts == Distribution::kBlock;
     // Filling the first host would leave the CPUs of --mincpus unused on the others.
-    const bool room_for_several = r_.min_cpus / spec->cpus > 1;
-    options->fill_hosts = r_.tasks > 1 && in_blocks && !r_.spread && !room_for_several;
+    options->fill_hosts = r_.tasks > 1 && in_blocks && !r_.spread && !room_for_several_;
   }
 
   void fill_resources(JobSpec* spec, JobOptions* options) const {
@@ -337,6 +370,7 @@ class JobSettler {
   const uint32_t most_gpus_;
   std::vector<std::string> named_;   // the hosts of --nodelist, each once
   bool tasks_follow_hosts_ = false;  // --ntasks-per-node on a range of nodes
+  bool room_for_several_ = false;    // in the CPUs of --mincpus, as it was given
   JobLayout out_;
 };
 

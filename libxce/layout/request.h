@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "libxce/layout/release_changes.h"
 #include "libxce/layout/task_counts.h"
 #include "libxce/model/job.h"
 
@@ -45,6 +46,10 @@ struct Request {
   bool step_gets_allocation = false;  // --exclusive=allocation, which does not imply --exact
   bool of_srun = false;  // srun drops some contradicting options that sbatch and salloc refuse
 
+  int release = kOldestSlurm;  // that is imitated
+  std::string last_step_host;  // the last host of the job's previous step; may be empty
+
+  bool follows(ReleaseChange change) const { return release >= change.since; }
   bool asks_for_gpus() const { return gpus || gpus_per_node || gpus_per_task; }
 };
 

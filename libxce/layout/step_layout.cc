@@ -31,6 +31,7 @@ class StepSettler {
       RETURN_IF_ERROR(place_as_listed());
     } else {
       RETURN_IF_ERROR(settle_sizes());
+      tasks_by_cpus_ = r_.tasks == 0 && r_.cpus_per_task != 0;
       if (r_.distribution.pack) settle_packing();
       RETURN_IF_ERROR(place());
     }
@@ -146,8 +147,17 @@ class StepSettler {
           absl::StrCat("--relative and --nodes option incompatible with count of allocated nodes (",
                        *r_.relative, "+", least, ">", job_.allocs.size(), ")"));
     }
+    if (r_.follows(change::kStepsTakeTurns) && !r_.relative) begin_behind_last_step();
     if (found == named_.size() && !hosts_.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError("Requested node configuration is not available");
+  }
+
+  void begin_behind_last_step() {
+    const auto last = std::find_if(job_.allocs.begin(), job_.allocs.end(),
+                                   [this](const Alloc& a) { return a.host == r_.last_step_host; });
+    if (last == job_.allocs.end()) return;
+    std::stable_partition(hosts_.begin(), hosts_.end(),
+                          [&last](const Alloc* host) { return host > &*last; });
   }
 
   absl::Status settle_sizes() {
@@ -167,15 +177,17 @@ class StepSettler {
           absl::StrCat("Only allocated ", available, " nodes asked for ", nodes_));
     }
     if (r_.tasks_per_node == 0) return absl::OkStatus();
-    if (r_.distribution.pack && r_.tasks == 0) {
+    const bool is_maximum = r_.follows(change::kTasksPerNodeIsMaximum);
+    if (r_.distribution.pack && r_.tasks == 0 && !is_maximum) {
       r_.tasks = product(least_nodes(), r_.tasks_per_node);
       out_.keeps_tasks_per_node = true;
       return absl::OkStatus();
     }
     const uint32_t most = product(nodes_, r_.tasks_per_node);
     if (r_.tasks == 0) r_.tasks = most;
-    out_.keeps_tasks_per_node = r_.tasks / nodes_ <= r_.tasks_per_node;
-    if (r_.tasks > most && typed_.tasks_per_node != 0) {
+    out_.keeps_tasks_per_node =
+        is_maximum ? r_.tasks <= most : r_.tasks / nodes_ <= r_.tasks_per_node;
+    if (r_.tasks > most && !r_.of_srun) {  // the layout of srun's own job has warned already
       out_.warnings.push_back(absl::StrCat("can't honor --ntasks-per-node set to ",
                                            r_.tasks_per_node, " with ", r_.tasks, " tasks on ",
                                            nodes_, " nodes"));
@@ -337,9 +349,10 @@ class StepSettler {
   }
 
   absl::Status give_cpus() {
+    const Request& counted = r_.follows(change::kStepsInheritCpus) ? r_ : typed_;
     const bool exclusive = r_.exclusive != Request::kShared && !r_.step_gets_allocation;
     const bool exact =
-        !r_.whole && (r_.exact || exclusive || r_.cpus_per_task != 0 || typed_.cpus_per_gpu != 0);
+        !r_.whole && (r_.exact || exclusive || r_.cpus_per_task != 0 || counted.cpus_per_gpu != 0);
     out_.step.share = r_.overlap || r_.overcommit ? StepShare::kNone
                       : exact                     ? StepShare::kExact
                                                   : StepShare::kWhole;
@@ -381,9 +394,11 @@ class StepSettler {
     const Distribution& distribution = r_.distribution;
     out_.step.cyclic = distribution.hosts == Distribution::kCyclic;
     if (distribution.plane != 0) out_.order = absl::StrCat("plane=", distribution.plane);
+    const bool in_blocks =
+        r_.tasks > nodes_ || (tasks_by_cpus_ && r_.follows(change::kStepsInheritCpus));
     out_.distribution = !distribution.text.empty() ? distribution.text
-                        : r_.tasks <= nodes_       ? "cyclic"
-                                                   : "block";
+                        : in_blocks                ? "block"
+                                                   : "cyclic";
     out_.step.movable = nodes_ < job_.allocs.size() && named_.empty() && r_.exclude.empty() &&
                         !r_.relative && out_.step.share != StepShare::kNone;
   }
@@ -396,6 +411,7 @@ class StepSettler {
   std::vector<const Alloc*> hosts_;  // the candidates, and after placement the step's
   uint32_t nodes_ = 0;
   uint32_t inherited_per_task_ = 0;  // --gpus-per-task, before other GPU options replace it
+  bool tasks_by_cpus_ = false;       // only --cpus-per-task determines the number of tasks
   StepLayout out_;
 };
 
@@ -403,11 +419,12 @@ class StepSettler {
 
 absl::StatusOr<StepLayout> lay_out_step(const Request& all, const Request& typed, const Job& job) {
   if (job.allocs.empty()) return absl::InvalidArgumentError("the job is not running");
-  absl::StatusOr<StepLayout> placed = StepSettler(all, typed, job).run();
-  if (placed.ok() || typed.tasks != 0 || typed.min_nodes == 0 || all.tasks_per_node == 0) {
-    return placed;
+  const bool may_recount = typed.tasks == 0 && typed.min_nodes != 0 && all.tasks_per_node != 0;
+  if (!may_recount || !all.follows(change::kNodesRecountTasks) || typed.min_nodes > all.tasks) {
+    absl::StatusOr<StepLayout> placed = StepSettler(all, typed, job).run();
+    if (placed.ok() || !may_recount) return placed;
   }
-  // The job's tasks do not fit on the step's --nodes, so --ntasks-per-node decides.
+  // --ntasks-per-node decides. In 22.05, that is only if the job's tasks do not fit on --nodes.
   Request recounted = all;
   recounted.tasks = 0;
   return StepSettler(std::move(recounted), typed, job).run();
@@ -424,8 +441,9 @@ absl::StatusOr<StepLayout> lay_out_only_step(Request request, const Job& job) {
   request.min_nodes = request.max_nodes = static_cast<uint32_t>(job.allocs.size());
   request.memory_mb = 0;
   request.relative.reset();
-  request.whole = request.tasks + request.tasks_per_node + request.cpus_per_task == 0 ||
-                  request.exclusive == Request::kShared;
+  const bool has_size = request.tasks + request.tasks_per_node + request.cpus_per_task != 0 ||
+                        (request.cpus_per_gpu != 0 && request.follows(change::kStepsInheritCpus));
+  request.whole = !has_size || request.exclusive == Request::kShared;
   if (request.tasks_per_node == 0) request.tasks = sizes.tasks;
   if (request.exclusive == Request::kShared) {
     request.gpus.reset();

@@ -78,7 +78,9 @@ struct Join {
   F(idle_gpu_warn_s)           \
   F(idle_gpu_end_s)            \
   F(min_run_s)                 \
-  F(priority_factor)
+  F(priority_factor)           \
+  F(kill_on_bad_exit)          \
+  F(wait_time_s)
 #define XCE_RESERVATION_CHANGES(F) \
   F(hosts)                         \
   F(cpus)                          \

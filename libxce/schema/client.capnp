@@ -1146,6 +1146,11 @@ struct Queue $model $outOfLine {
   # for weighted priorities, as Slurm's PriorityJobFactor
   priorityFactor @32 :UInt32 $since("0.5") $scheduler("a queue's priority factor")
       $description("the queue's part in weighted priorities, relative to the other queues");
+  # Only srun reads these two.
+  killOnBadExit @33 :Bool $since("0.6") $anyDaemon
+      $description("whether srun stops all tasks when one fails, unless it has --kill-on-bad-exit=0");
+  waitTimeS @34 :UInt32 $since("0.6") $anyDaemon $json("none")
+      $description("default of srun --wait: stop the other tasks this long after the first has ended");
 }
 
 struct User $model {
@@ -1433,6 +1438,7 @@ struct Configuration $model $outOfLine {
   pools @7 :List(Pool) $since("0.5") $scheduler("pools");
   # unset: unchanged. It cannot be removed
   compatibility @8 :Compatibility $since("0.6") $anyDaemon $description("see Cluster; empty: unchanged");
+  slurmRelease @9 :Text $since("0.6") $anyDaemon $description("see Cluster; empty: unchanged");
 }
 struct ConfigPage $model {
   configuration @0 :Configuration;
@@ -1681,6 +1687,7 @@ struct HelloReply $model {
   leaseMs @9 :UInt32;  # of a joined worker: its jobs with requeue may run so long after this hello was sent
   compatibility @10 :Compatibility $since("0.6");  # the cluster's; the answer is sent again when it changes
   earlierCompatibility @11 :Compatibility $since("0.6");  # of the jobs and reservations that have none
+  slurmRelease @12 :Text $since("0.6");  # the cluster's; the answer is sent again when it changes
 }
 struct BackupPart $model {  # of the bytes of a backup; the answer to `backup` has none
   id @0 :UInt64;  # for the next backupRead, on the same connection
@@ -1747,6 +1754,7 @@ struct ClusterStatus $model $outOfLine {
   restoredMs @24 :Int64 $since("0.6") $json("hidden");  # when it was last restored from a backup; 0: never
   alarms @22 :List(Alarm) $since("0.6") $description("conditions that need an administrator");
   compatibility @25 :Compatibility $since("0.6") $description("release whose meanings apply where 0.4 and 0.5 differ");
+  slurmRelease @26 :Text $since("0.6") $description("release that the Slurm commands imitate, such as 24.11; empty: 22.05");
   # the cluster's, "0.2": see docs/internals/storage.md
   version @21 :Text $description("cluster version; every controller must run this release or a newer one");
 }

@@ -49,6 +49,7 @@ struct SavedTotals {
   compatibility @17 :Client.Compatibility $Client.since("0.6");  # with the next one: controller/state/compat/meanings.h
   earlierCompatibility @18 :Client.Compatibility $Client.since("0.6");
   formerIds @19 :List(UInt64) $Client.since("0.6");  # controller/state/tables/lineage.h
+  slurmRelease @20 :Text $Client.since("0.6");
 }
 
 struct SavedHost { host @0 :Client.Host; shrunk @1 :Bool; holder @2 :UInt64; }

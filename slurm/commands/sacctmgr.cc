@@ -13,6 +13,7 @@
 #include "slurm/commands/accounts.h"
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/format.h"
+#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
@@ -87,7 +88,7 @@ absl::StatusOr<int> answer(const Given& given) {
   const Verb* verb = nullptr;
   for (const Verb& known : kVerbs)
     if (is(known.name)) verb = &known;
-  if (is("version")) return cli::print("slurm 22.05.8\n"), 0;
+  if (is("version")) return print_version();
   if (is("help")) return cli::print(help_text(sacctmgr())), 0;
   if (is("load"))
     return absl::InvalidArgumentError(

@@ -13,6 +13,7 @@
 #include "slurm/commands/scontrol_local.h"
 #include "slurm/commands/scontrol_show.h"
 #include "slurm/display/format.h"
+#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
@@ -57,7 +58,7 @@ int run_one(const Given& given) {
   };
   if (is("show", 3)) return scontrol_show(given, rest);
   if (is("ping", 3)) return scontrol_ping();
-  if (is("version", 4)) return cli::print("slurm 22.05.8\n"), 0;
+  if (is("version", 4)) return print_version();
   if (is("help", 2)) return cli::print(help_text(scontrol()) + kScontrolCommands), 0;
   if (is("completing", 2)) return scontrol_completing();
   if (is("listpids", 1)) return scontrol_listpids(rest);

@@ -26,6 +26,7 @@
 #include "slurm/display/records.h"
 #include "slurm/display/show.h"
 #include "slurm/display/topology_records.h"
+#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
@@ -273,7 +274,8 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
     line(absl::StrCat("SlurmctldHost[", i, "]"), conf.nodes[i].host);
   line("SlurmdUser", "root(0)");
   line("SlurmUser", "root(0)");  // the administrator
-  line("SLURM_VERSION", "22.05.8");
+  ASSIGN_OR_RETURN(const Release release, imitated_release(session));
+  line("SLURM_VERSION", version_text(release));
   line("TmpFS", "/tmp");
   line("TopologyPlugin", topology_plugin(policies));
   line("WaitTime", "0 sec");

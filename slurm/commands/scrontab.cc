@@ -19,6 +19,7 @@
 #include "slurm/commands.h"
 #include "slurm/commands/crontab.h"
 #include "slurm/display/show.h"
+#include "slurm/imitated_release.h"
 #include "slurm/submit/submitting.h"
 
 namespace xce::slurm {
@@ -78,13 +79,15 @@ std::string cron_job_name(const std::string& command) {
 }
 
 // As under cron, the job starts in the home directory and without the caller's environment.
-absl::StatusOr<JobSpec> cron_job(const CronEntry& entry, const std::string& table) {
+absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
+                                 const std::string& table) {
   ASSIGN_OR_RETURN(Given given, parse(sbatch(), entry.options));
   if (!given.words.empty()) return absl::InvalidArgumentError("invalid option " + given.words[0]);
   for (const char* const option : {"array", "begin", "dependency", "test-only", "wait", "wrap"})
     if (given.has(option))
       return absl::InvalidArgumentError(absl::StrCat("--", option, " cannot be used in a crontab"));
   Surroundings around = surroundings();
+  ASSIGN_OR_RETURN(around.release, imitated_release(session));
   if (const passwd* const user = ::getpwuid(::getuid())) around.dir = user->pw_dir;
   around.environment = around.login;
   around.environment.insert(around.environment.end(), entry.variables.begin(),
@@ -129,7 +132,7 @@ absl::Status install_crontab(cli::Session& session, const std::string& user, std
                      " from the current crontab is held by an administrator; ask for its release"));
   std::vector<JobId> made;
   for (const CronEntry& entry : entries) {
-    const absl::StatusOr<JobSpec> job = cron_job(entry, table);
+    const absl::StatusOr<JobSpec> job = cron_job(session, entry, table);
     const absl::StatusOr<JobId> id = job.ok() ? submit(session, *job) : job.status();
     if (id.ok()) {
       made.push_back(*id);

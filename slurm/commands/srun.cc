@@ -23,6 +23,7 @@
 #include "libxce/text/words.h"
 #include "slurm/commands.h"
 #include "slurm/display/show.h"
+#include "slurm/step_context.h"
 #include "slurm/submit/broadcast.h"
 #include "slurm/submit/heterogeneous_steps.h"
 #include "slurm/submit/steps.h"
@@ -134,16 +135,21 @@ void allow_older_controllers(xcecli_ctx_t ctx, const Given& given, const Job& jo
 }
 
 // Runs the tasks in the job. Returns the exit code.
-int run_in(cli::Session& session, const Job& job, const std::vector<SrunPart>& parts) {
+int run_in(cli::Session& session, const Job& job, std::vector<SrunPart> parts) {
   const Given& given = parts.front().given;  // has the options of the whole step
   const auto refuse = [&job](const absl::Status& status) {
     return complain(
         absl::StrCat("Unable to create step for job ", job.id, ": ", status.message()));
   };
   if (given.has("verbose")) print_allocation(job);
+  for (SrunPart& part : parts)
+    if (const absl::Status read = add_step_context(session, job, part.given, &part.around); !read.ok())
+      return refuse(read);
   cli::TaskRun tasks;
   const auto warnings = place_parts(job, parts, &tasks);
   if (!warnings.ok()) return refuse(warnings.status());
+  if (const absl::Status read = apply_queue_defaults(session, job, given, &tasks); !read.ok())
+    return refuse(read);
   for (const std::string& warning : *warnings) cli::complain("Warning: " + warning);
   tasks.notice = [](const std::string& text) { cli::complain(text); };
   if (given.has("bcast"))

@@ -107,7 +107,9 @@ constexpr char kPartition[] =
     "?   TRESBillingWeights={Weights}\n"
     "?   PreemptExemptTime={MinRun}\n"
     "?   IdleGpuWarnTime={IdleWarn}\n"
-    "?   IdleGpuEndTime={IdleEnd}";
+    "?   IdleGpuEndTime={IdleEnd}\n"
+    "?   KillOnBadExit={KillOnBadExit}\n"
+    "?   WaitTime={WaitTime}";
 
 constexpr char kReservation[] =
     "ReservationName={Name} StartTime={StartTime} EndTime={EndTime} Duration={Duration}\n"
@@ -237,6 +239,8 @@ std::string queue_value(const HostRow& row, std::string_view name) {
   if (name == "MinRun") return if_set(queue.min_run_s);
   if (name == "IdleWarn") return if_set(queue.idle_gpu_warn_s);
   if (name == "IdleEnd") return if_set(queue.idle_gpu_end_s);
+  if (name == "KillOnBadExit") return queue.kill_on_bad_exit ? "1" : "";
+  if (name == "WaitTime") return queue.wait_time_s == 0 ? "" : absl::StrCat(queue.wait_time_s);
   if (name == "RootOnly")
     return queue.allowed_groups.empty() && all_or(queue.allowed_users) == "root" ? "YES" : "NO";
   if (name == "Default") return queue.is_default ? "YES" : "NO";

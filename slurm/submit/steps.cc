@@ -16,6 +16,7 @@
 #include "libxce/model/host_names.h"
 #include "libxce/submit/slurm/container.h"
 #include "libxce/submit/slurm/environment.h"
+#include "libxce/submit/slurm/release_variables.h"
 #include "libxce/submit/slurm/sizes.h"
 #include "libxce/submit/slurm/words.h"
 #include "slurm/display/rows.h"
@@ -185,8 +186,11 @@ absl::StatusOr<cli::TaskRun> tasks_of(const Given& given, const Surroundings& ar
 absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& given,
                                                   const Surroundings& around, cli::TaskRun* run) {
   const bool own_job = run->allocation != nullptr;
-  ASSIGN_OR_RETURN(const layout::Request all, request_of(given, around.hosts));
+  ASSIGN_OR_RETURN(layout::Request all, request_of(given, around.hosts));
   ASSIGN_OR_RETURN(const layout::Request typed, request_of(given, around.hosts, !own_job));
+  all.release = around.release.number();
+  all.last_step_host = around.last_step_host;
+  if (!own_job) inherit_cpus_per_task(around.environment, typed, &all);
   ASSIGN_OR_RETURN(layout::StepLayout placed, own_job ? layout::lay_out_only_step(all, job)
                                                       : layout::lay_out_step(all, typed, job));
   ASSIGN_OR_RETURN(std::string gpus, gpu_binding_of(given));

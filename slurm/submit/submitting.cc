@@ -36,11 +36,13 @@
 #include "libxce/json/json.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/job_queues.h"
+#include "libxce/submit/slurm/limit_words.h"
 #include "libxce/submit/slurm/sizes.h"
 #include "libxce/submit/slurm/words.h"
 #include "slurm/command.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/show.h"
+#include "slurm/imitated_release.h"
 #include "slurm/submit/stored_names.h"
 
 extern char** environ;  // POSIX
@@ -198,6 +200,7 @@ int say_refused(const std::string& call, const JobSpec& job, const absl::Status&
     complain("invalid partition specified: " + job.queue);
   else if (why != Why::kNone || absl::IsPermissionDenied(status) || is_about_racks(status))
     complain(std::string(status.message()));
+  if (const std::string limit = refusing_limit_word(status); !limit.empty()) complain(limit);
   if (const std::string words = specific_refusal_words(status); !words.empty())
     return complain(absl::StrCat(call, ": ", words));
   std::string words = refusal_words(status, why);
@@ -331,13 +334,18 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   Surroundings around = surroundings();
   if (const absl::Status read = add_cluster(*given, &around); !read.ok())
     return say_refused(call, {}, read, why);
-  auto asked = submission_of(*given, around, std::move(program), &why);
+  auto asked = submission_of(*given, around, program, &why);
   if (!asked.ok() && why == Why::kNone)
     return complain(std::string(asked.status().message())), kUsage;
   if (!asked.ok()) return say_refused(call, {}, asked.status(), why);
+  // Only now is the release known. The first reading reports wrong options without a cluster.
+  const auto session = connect(kPatientMs);
+  if (session.ok()) around.release = imitated_release(**session).value_or(Release());
+  if (around.release.number() != Release().number())
+    asked = submission_of(*given, around, std::move(program), &why);
+  if (!asked.ok()) return say_refused(call, {}, asked.status(), why);
   for (const std::string& warning : asked->warnings) cli::complain("Warning: " + warning);
   JobSpec& job = asked->spec;
-  const auto session = connect(kPatientMs);
   absl::Status status = session.status();
   if (status.ok()) status = find_awaited(**session, asked->awaited, &job);
   if (status.ok()) status = use_stored_names(**session, &job);
@@ -386,7 +394,7 @@ absl::StatusOr<JobId> submit(cli::Session& session, JobSpec job) {
     xcecli_last_error(&last);
     if (absl::IsAlreadyExists(status) && last.same_body) return last.job;
     const bool busy = absl::IsResourceExhausted(status) && last.why == XCE_WHY_NONE &&
-                      cli::steady_ms() < busy_until;
+                      !is_final_refusal(status) && cli::steady_ms() < busy_until;
     in_doubt = in_doubt || absl::IsUnknown(status);
     if (!busy && !absl::IsUnavailable(status) && !absl::IsUnknown(status)) {
       if (!in_doubt) return status;

@@ -388,6 +388,7 @@ void register_cluster(Registry* registry) {
              "ID of the controller to make primary (default: chosen automatically)", "ID");
   register_members(registry, cluster.app);
   register_compatibility(registry, cluster.app);
+  register_slurm_release(registry, cluster.app);
 }
 
 }  // namespace xce::cli

@@ -132,6 +132,8 @@ std::string sheet_of(const Queue& queue) {
     sheet.line("Idle GPU warning", "after " + time_words(queue.idle_gpu_warn_s));
   if (queue.idle_gpu_end_s != 0)
     sheet.line("Idle GPUs end a job", "after " + time_words(queue.idle_gpu_end_s));
+  if (queue.kill_on_bad_exit) sheet.line("When a task fails", "srun stops the others by default");
+  if (queue.wait_time_s != 0) sheet.line("Default of srun --wait", time_words(queue.wait_time_s));
   return sheet.text();
 }
 

@@ -68,6 +68,7 @@ inline constexpr Rule kNumberedSteps{kSlurmVersion};
 inline constexpr Rule kJobChangesOf03{kSlurmVersion}, kJobChangesOf04{kVersion04};
 inline constexpr Rule kQueueChangesOf03{kSlurmVersion}, kQueueChangesOf04{kVersion04};
 inline constexpr Rule kQueueChangesOf05{kVersion05};
+inline constexpr Rule kQueueChangesOf06{kVersion06};
 
 // attempts.h and lost_hosts.h.
 inline constexpr Rule kAttempts{kVersion04};
@@ -182,6 +183,8 @@ inline constexpr Rule kLedgerCorrections{kVersion06};
 inline constexpr Rule kBoundedWork{kVersion06};
 // The cluster, its jobs and its reservations have a compatibility (meanings.h).
 inline constexpr Rule kCompatibility{kVersion06};
+// The cluster stores the release that the Slurm commands imitate.
+inline constexpr Rule kSlurmRelease{kVersion06};
 // A job pays for what it blocks, and for fractions of GPUs. New limits count in the same way.
 inline constexpr Rule kFootprints{kVersion06};
 // Whether a job fits is decided as in the scheduler (libxce/fit/host_need.h).

@@ -46,7 +46,9 @@ class Walk {
     if (!filter.user.empty()) offer({&jobs_.of_user(filter.user)});
     if (!filter.queue.empty()) offer({&jobs_.of_queue(filter.queue)});
     if (!filter.host.empty()) offer({&jobs_.of_host(filter.host)});
-    if (!filter.steps_of.empty()) {
+    if (filter.steps_of.size() == 1) {  // srun may ask before each step, so nothing is copied
+      offer({&jobs_.all_steps_of(filter.steps_of[0])});
+    } else if (!filter.steps_of.empty()) {
       const auto first = filter.steps_of.begin();
       for (const JobId job : IdSet(first, first + std::min(filter.steps_of.size(), kMaxVisits))) {
         const IdSet& steps = jobs_.all_steps_of(job);

@@ -280,6 +280,8 @@ AdminRequest apply_configuration(Caller& caller) {
     change.put.topology = make_topology(caller.scene.setup, caller.random.next());
   change.check_only = caller.random.one_in(5);
   change.put.compatibility = static_cast<Compatibility>(caller.random.below(3));
+  if (change.put.compatibility != Compatibility::kUnset)
+    change.put.slurm_release = change.put.queues[0].max_running % 2 == 0 ? "24.11" : "22.05";
   return {change,
           absl::StrCat(change.check_only ? "check" : "apply", " a configuration with queue ",
                        now.name, " at max-running=", change.put.queues[0].max_running,

@@ -35,14 +35,16 @@ def _of_environment(case: Case, slurm: Answer, host_limits: Answer) -> Iterator[
             yield "a value in --export overrides the shell's", key, "given"
 
 
-def _of_sizes(case: Case, slurm: Answer) -> Iterator[Change]:
+def _of_sizes(case: Case, slurm: Answer, imitated: bool = False) -> Iterator[Change]:
+    """`imitated`: the answer is from 24.11, which XCE imitates."""
     if not model.covers(case):
         return
-    predicted = model.predict(case)
+    predicted = model.predict(case, imitated)
+    rules = accepted.RULES | accepted.RULES_OF_24_11 if imitated else accepted.RULES
     for key, (_, value) in differences(slurm, predicted).items():
         part, _, name = key.rpartition(".")
         difference = accepted.Difference(case, part, name, slurm, predicted)
-        for rule, applies in accepted.RULES.items():
+        for rule, applies in rules.items():
             if applies(difference):
                 yield rule, key, value
                 break
@@ -59,13 +61,13 @@ def _apply(changes: Iterable[Change], answer: Answer, rules: set[str]) -> Answer
 
 
 def _of_heterogeneous(
-    case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer
+    case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer, release: str
 ) -> tuple[Answer, set[str]]:
     """24.11's answer. In XCE, the job's script also has the usual variables of its first part."""
     new = ask_slurm(case)[1]
     changes = list(_of_environment(case, new, host_limits))
     if case.tool != "srun" and "job.tasks" in new:
-        alone = expected(heterogeneous.first_part(case), ask_slurm, host_limits)[0]
+        alone = expected(heterogeneous.first_part(case), ask_slurm, host_limits, release)[0]
         changes += (
             ("a heterogeneous job has the variables of its first part", key, value)
             for key, value in alone.items()
@@ -76,16 +78,20 @@ def _of_heterogeneous(
 
 
 def expected(
-    case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer
+    case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer, release: str = "22.05"
 ) -> tuple[Answer, set[str]]:
-    """Returns the answer, and the rules by which it differs from Slurm 22.05's."""
+    """Returns XCE's answer as this release, and the rules by which it differs from Slurm's."""
     if heterogeneous.covers(case):
-        return _of_heterogeneous(case, ask_slurm, host_limits)
+        return _of_heterogeneous(case, ask_slurm, host_limits, release)
     old, new = ask_slurm(case)
+    slurm = new if release == "24.11" else old
     if found := equivalent.rewrite(case, old):
-        answer, rules = expected(found[1], ask_slurm, host_limits)
-        return answer, rules | {found[0]} if differences(answer, old) else set()
+        answer, rules = expected(found[1], ask_slurm, host_limits, release)
+        return answer, rules | {found[0]} if differences(answer, slurm) else set()
     rules = set()
+    if release == "24.11":
+        changes = (*_of_environment(case, new, host_limits), *_of_sizes(case, new, imitated=True))
+        return _apply(changes, new, rules), rules
     old = _apply((*_of_environment(case, old, host_limits), *_of_sizes(case, old)), old, rules)
     # The accepted differences apply to 24.11 only where 22.05 has no answer to apply them to.
     of_sizes = (

@@ -98,9 +98,10 @@ class CachedSlurm:
 
 
 class References:
-    """Both releases of Slurm."""
+    """Both releases of Slurm, and the one that XCE imitates."""
 
-    def __init__(self, count: int) -> None:
+    def __init__(self, count: int, imitated: str) -> None:
+        self._imitated = imitated
         self._clusters = {
             name: Clusters([str(HERE / "real_slurm.sh"), "--release", name], count, "reference.py")
             for name in compare.RELEASES
@@ -112,7 +113,7 @@ class References:
         return old, new
 
     def expected(self, case: Case) -> tuple[Answer, set[str]]:
-        return compare.expected(case, self.ask, host_limits())
+        return compare.expected(case, self.ask, host_limits(), self._imitated)
 
     def close(self) -> None:
         for clusters in self._clusters.values():
@@ -160,7 +161,12 @@ def parse_arguments() -> argparse.Namespace:
         description=__doc__,
         epilog="To compare what happens to jobs later, see ./dev slurm-diff --timelines 1 --help.",
     )
-    parser.add_argument("--slurm", help=argparse.SUPPRESS)
+    parser.add_argument(
+        "--slurm",
+        choices=compare.RELEASES,
+        default="24.11",
+        help="release that XCE imitates (default: 24.11)",
+    )
     parser.add_argument(
         "--seeds", type=int, default=100, metavar="N", help="number of cases (default: 100)"
     )
@@ -181,8 +187,6 @@ def parse_arguments() -> argparse.Namespace:
     arguments = parser.parse_args()
     if not 1 <= arguments.seeds <= MAX_SEEDS or not 1 <= arguments.clusters <= 16:
         parser.error(f"--seeds must be 1 to {MAX_SEEDS}, and --clusters 1 to 16")
-    if arguments.slurm:
-        parser.error("--slurm needs --timelines; layouts are always compared with both releases")
     return arguments
 
 
@@ -192,8 +196,10 @@ def main() -> int:
     for release in compare.RELEASES:
         if subprocess.run([HERE / "fetch_slurm.sh", release], check=False).returncode:
             return 2
-    xce = Clusters([str(ROOT / "bazel-bin/e2e/slurm/site"), "--gpu-hosts", "2"], arguments.clusters)
-    slurm = References(arguments.clusters)
+    site = [str(ROOT / "bazel-bin/e2e/slurm/site"), "--gpu-hosts", "2"]
+    imitate = ["sh", "-c", 'xce cluster slurm-release "$0" >/dev/null && exec "$@"']
+    xce = Clusters([*site, *imitate, arguments.slurm], arguments.clusters)
+    slurm = References(arguments.clusters, arguments.slurm)
     pool = concurrent.futures.ThreadPoolExecutor(arguments.clusters)
     different = identical = 0
     documented: collections.Counter[str] = collections.Counter()
@@ -223,7 +229,9 @@ def main() -> int:
         xce.close()
     if skipped := documented.pop(KILLS_SLURM, 0):
         print(f"{skipped} cases were {KILLS_SLURM}.")
-    print(f"{identical} cases are identical to 22.05. Cases with documented differences:")
+    print(
+        f"{identical} cases are identical to {arguments.slurm}. Cases with documented differences:"
+    )
     for rule, count in documented.most_common():
         print(f"{count:6} {rule}")
     print(f"{len(seeds) - different - skipped} passed, {different} failed")

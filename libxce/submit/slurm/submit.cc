@@ -22,6 +22,7 @@
 #include "libxce/submit/slurm/environment.h"
 #include "libxce/submit/slurm/heterogeneous.h"
 #include "libxce/submit/slurm/racks.h"
+#include "libxce/submit/slurm/release_variables.h"
 #include "libxce/submit/slurm/sizes.h"
 #include "libxce/submit/slurm/when.h"
 #include "libxce/submit/slurm/words.h"
@@ -493,6 +494,7 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   RETURN_IF_ERROR(check_deadline(draft, refused));
   ASSIGN_OR_RETURN(layout::Request request, request_of(given, around.hosts));
   request.of_srun = program.of_srun;
+  request.release = around.release.number();
   RETURN_IF_ERROR(gpu_binding_of(given).status());
   JobSpec& spec = draft.spec;
   auto sizes = layout::lay_out_job(request, most_gpus(request, draft), &spec, &draft.options);
@@ -510,6 +512,7 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   if (!batch && sizes->tasks_per_node != 0) request.tasks_per_node = sizes->tasks_per_node;
   for (const std::string& entry : variables_of(given, draft, request, sizes->tasks))
     put_variable(entry, &environment);
+  rename_job_variables(request, &environment);
   if (batch) {
     ASSIGN_OR_RETURN(draft.options.resource_limits, select_limits(given, around.limits));
     if (given.has("propagate")) mark_as_requested(&draft.options.resource_limits);

@@ -12,6 +12,7 @@
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 #include "libxce/submit/slurm/options.h"
+#include "libxce/submit/slurm/release.h"
 #include "libxce/text/parse.h"
 
 namespace xce::slurm {
@@ -28,6 +29,8 @@ struct Surroundings {
   // The cluster's, if the options depend on them: see needs_hosts() and heterogeneous.h.
   std::vector<Host> hosts = {};
   std::vector<Queue> queues = {};
+  Release release = {};             // that is imitated
+  std::string last_step_host = {};  // see layout::Request
 };
 
 // What is to run, and what it is called unless --job-name says otherwise.

@@ -11,6 +11,7 @@
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/queue_access.h"
 #include "libxce/accounting/quota.h"
+#include "libxce/codes/oversized.h"
 #include "libxce/codes/site.h"
 
 namespace xce::state {
@@ -70,8 +71,21 @@ uint64_t submitted_jobs(const Tables& tables, const QuotaHolder& holder) {
   return tables.jobs.unfinished_below(holder.name, tables.policies);
 }
 
+// Refuses more jobs than would fit even if the holder had no others.
+Result check_request_size(const QuotaHolder& holder, size_t tasks) {
+  for (const QuotaField field : {&Quota::max_pending, &Quota::max_submitted}) {
+    if (exceeds(holder.quota, field, tasks))
+      return holder.refusal(code::kRequestOverAccountLimit, code::kRequestOverQosLimit,
+                            holder.quota.*field, tasks);
+  }
+  return {};
+}
+
 Result check_job_counts(const Tables& tables, const QuotaHolder& holder, size_t tasks) {
   const Quota& quota = holder.quota;
+  // With a limit of 0, the refusal has another status.
+  if (tables.follows(rule::kWordingIsFree) && quota_limit(quota, &Quota::max_submitted) != 0U)
+    if (Result r = check_request_size(holder, tasks); r.status) return r;
   const uint64_t waiting = tables.jobs.waiting(holder.counted, holder.user);
   // A job that is counted already is only stopped by a limit of 0.
   const bool counted = tasks == 0 && tables.follows(rule::kAdmitOnEveryRoute);

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/tables/tables.h"
+#include "libxce/codes/oversized.h"
 #include "libxce/codes/site.h"
 
 namespace xce::state {
@@ -17,10 +18,24 @@ std::string size_words(uint64_t bytes) {
 
 enum class Counted { kJobs, kSteps };
 
+// Refuses a request that would not fit even if there were no other jobs.
+Result check_alone(const std::string& user, const JobUse::Use& more, const Limits& limits) {
+  const std::string scope = user == kAllUsers ? "--all" : "--user " + user;
+  if (limits.jobs != 0 && more.records > limits.jobs)
+    return refuse(
+        code::kRequestOverUserLimit("jobs", limits.jobs, more.records, scope, 2 * more.records));
+  if (limits.bytes == 0 || more.bytes <= limits.bytes) return {};
+  return refuse(code::kRequestOverUserLimit("bytes", size_words(limits.bytes),
+                                            size_words(more.bytes), scope,
+                                            absl::StrCat((2 * more.bytes >> 20) + 1, "M")));
+}
+
 // Refuses when there would be more than the limits of all users together, or of one.
-Result check(Counted counted, const std::string& user, const JobUse::Use& used,
-             const JobUse::Use& more, const Limits& limits) {
+Result check(const Tables& tables, Counted counted, const std::string& user,
+             const JobUse::Use& used, const JobUse::Use& more, const Limits& limits) {
   const bool all = user == kAllUsers, steps = counted == Counted::kSteps;
+  if (tables.follows(rule::kWordingIsFree))
+    if (Result r = check_alone(user, more, limits); r.status) return r;
   if (const uint64_t sum = used.records + more.records; limits.jobs != 0 && sum > limits.jobs) {
     const auto limit = steps ? (all ? code::kClusterStepLimit : code::kUserStepLimit)
                              : (all ? code::kClusterJobLimit : code::kUserJobLimit);
@@ -43,9 +58,10 @@ Result check_use(const Tables& tables, const Identity& who, const std::string& u
   const bool steps = counted == Counted::kSteps;
   if (!is_privileged(who)) {
     const JobUse::Use used = steps ? live.steps_of(user) : live.of(user);
-    if (Result r = check(counted, user, used, more, tables.limits.of(user)); r.status) return r;
+    if (Result r = check(tables, counted, user, used, more, tables.limits.of(user)); r.status)
+      return r;
   }
-  return check(counted, kAllUsers, steps ? live.all_steps() : live.all(), more,
+  return check(tables, counted, kAllUsers, steps ? live.all_steps() : live.all(), more,
                tables.limits.all());
 }
 

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "controller/state/operations/site/preemption_rights.h"
 #include "libxce/accounting/budget.h"
+#include "libxce/codes/oversized.h"
 #include "libxce/codes/rights.h"
 #include "libxce/codes/site.h"
 #include "libxce/model/host_names.h"
@@ -23,6 +24,7 @@ uint32_t known_changes(const Tables& tables) {
   if (!tables.follows(rule::kQueueChangesOf03)) return bit_of(QueueChange::hosts) - 1;
   if (!tables.follows(rule::kQueueChangesOf04)) return (bit_of(QueueChange::allowed_qos) << 1) - 1;
   if (!tables.follows(rule::kQueueChangesOf05)) return (bit_of(QueueChange::grace_s) << 1) - 1;
+  if (!tables.follows(rule::kQueueChangesOf06)) return bit_of(QueueChange::kill_on_bad_exit) - 1;
   return kAllChanges<QueueChange>;
 }
 
@@ -157,6 +159,8 @@ Result check_pending(const Tables& tables, const Queue& queue, const std::string
   if (most == 0) return {};
   const uint32_t waiting = tables.jobs.waiting("queue " + queue.name, user);
   if (waiting + more <= most) return {};
+  if (more > most && tables.follows(rule::kWordingIsFree))
+    return refuse(code::kRequestOverQueueLimit(user, queue.name, most, more));
   return refuse(code::kQueuePendingLimit(user, waiting, queue.name, most));
 }
 
