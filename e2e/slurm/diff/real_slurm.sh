@@ -1,7 +1,8 @@
 #!/bin/bash
-# usage: real_slurm.sh [--release 22.05|24.11] [--suite | --timelines DIR] COMMAND [ARGUMENT...]
+# usage: real_slurm.sh [--release 22.05|24.11] [--rest] [--suite | --timelines DIR] COMMAND [ARG...]
 #
 # Runs a command in a cluster of Debian's Slurm with the shape of "e2e/slurm/site --gpu-hosts 2".
+# With --rest, which needs 24.11, slurmrestd serves $SLURMRESTD_URL to holders of a `scontrol token`.
 # With --suite, only n4 has GPUs, and the cluster records what Slurm's regression tests ask for.
 # With --timelines, it also has the hosts in DIR/hosts, and runs DIR/prolog and DIR/epilog.
 # The cluster has its own network, mounts, host names and process IDs, and ends with the command.
@@ -20,6 +21,15 @@ release=22.05
 if [ "${1:-}" = --release ]; then
   release=$2
   shift 2
+fi
+tokens=()
+if [ "${1:-}" = --rest ]; then
+  shift
+  [ "$release" != 22.05 ] || {
+    echo "real_slurm.sh: --rest needs --release 24.11" >&2
+    exit 1
+  }
+  tokens=(AuthAltTypes=auth/jwt AuthAltParameters=jwt_key=/run/cluster/jwt.key)
 fi
 unpacked=${XDG_CACHE_HOME:-$HOME/.cache}/xce/slurm-$release
 hosts=(n1 n2 n3 n4)
@@ -102,7 +112,7 @@ SchedulerParameters=sched_interval=1,sched_min_interval=0,batch_sched_delay=0,bf
 SlurmdParameters=config_overrides
 ReturnToService=2
 KillWait=5
-$(printf '%s\n' "${settings[@]}")
+$(printf '%s\n' "${settings[@]}" "${tokens[@]}")
 FirstJobId=70001
 DefMemPerCPU=100
 GresTypes=gpu
@@ -124,9 +134,11 @@ SlurmUser=root
 StorageType=accounting_storage/mysql
 StorageHost=127.0.0.1
 StorageUser=root
+$(printf '%s\n' "${tokens[@]}")
 CONF
 
 (umask 077 && head -c 256 /dev/urandom >"$dir/munge.key")
+(umask 077 && head -c 32 /dev/urandom >"$dir/jwt.key")
 munged --force --key-file="$dir/munge.key" --log-file="$dir/munge.log" --seed-file="$dir/munge.seed"
 mariadb-install-db --no-defaults --user=root --datadir="$dir/db" --skip-test-db \
   --tmpdir="$dir" --innodb-log-file-size=8M >"$dir/install.log" 2>&1
@@ -148,5 +160,13 @@ for host in "${hosts[@]}"; do
 done
 all_idle() { [ "$(scontrol -o show nodes | grep -c 'State=IDLE ')" = ${#hosts[@]} ]; }
 await all_idle
+if ((${#tokens[@]})); then
+  # slurmrestd refuses to run as root.
+  SLURM_JWT=daemon SLURMRESTD_SECURITY=disable_unshare_sysv,disable_unshare_files \
+    setpriv --reuid=daemon --regid=daemon --clear-groups \
+    slurmrestd -a rest_auth/jwt 127.0.0.1:6820 >"$dir/slurmrestd.log" 2>&1 &
+  await bash -c ': </dev/tcp/127.0.0.1/6820'
+  export SLURMRESTD_URL=http://127.0.0.1:6820
+fi
 trap - ERR
 "$@"
