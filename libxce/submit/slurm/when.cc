@@ -3,6 +3,7 @@
 #include <time.h>
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,10 +17,16 @@ namespace xce::slurm {
 namespace {
 
 constexpr size_t kMaxWhenBytes = 256;
+constexpr char kDecimalDigits[] = "0123456789";
+constexpr std::pair<std::string_view, int> kNamedHours[] = {
+    {"midnight", 0}, {"elevenses", 11}, {"noon", 12}, {"fika", 15}, {"teatime", 16}};
+constexpr std::pair<std::string_view, int> kNamedDays[] = {
+    {"today", 0}, {"tomorrow", 1}, {"yesterday", -1}};
 
 struct When {
   tm parts{};
   bool day = false, year = false, clock = false;  // which of them were given
+  std::optional<int> utc_offset_s;
 };
 
 // "12:34:56" as {12, 34, 56}. None: it is not so many numbers of at most four digits.
@@ -54,10 +61,8 @@ bool set_day(int year, int month, int day, When* when) {
 }
 
 bool read_clock(std::string text, When* when) {
-  if (text == "midnight") return set_clock({0}, when);
-  if (text == "noon") return set_clock({12}, when);
-  if (text == "fika") return set_clock({15}, when);
-  if (text == "teatime") return set_clock({16}, when);
+  for (const auto& [word, hour] : kNamedHours)
+    if (text == word) return set_clock({hour}, when);
   const std::string half = text.size() > 2 ? text.substr(text.size() - 2) : "";
   const bool halves = half == "am" || half == "pm";
   if (halves) text.resize(text.size() - 2);
@@ -68,7 +73,7 @@ bool read_clock(std::string text, When* when) {
 }
 
 bool read_day(const std::string& text, When* when) {
-  for (const auto& [word, days] : {std::pair("today", 0), {"tomorrow", 1}, {"yesterday", -1}}) {
+  for (const auto& [word, days] : kNamedDays) {
     if (text != word) continue;
     when->parts.tm_mday += days;
     return when->year = true, !std::exchange(when->day, true);
@@ -82,6 +87,59 @@ bool read_day(const std::string& text, When* when) {
     return false;
   const auto pair = [&](size_t at) { return (text[at] - '0') * 10 + text[at + 1] - '0'; };
   return set_day(text.size() == 6 ? pair(4) : -1, pair(0), pair(2), when);
+}
+
+size_t end_of_run(std::string_view text, const char* characters, size_t from = 0) {
+  return std::min(text.find_first_not_of(characters, from), text.size());
+}
+
+// The length of the day or clock with which the text begins; 0: there is none.
+size_t part_size(std::string_view text) {
+  for (const auto& named : kNamedHours)
+    if (text.rfind(named.first, 0) == 0) return named.first.size();
+  for (const auto& named : kNamedDays)
+    if (text.rfind(named.first, 0) == 0) return named.first.size();
+  // Only a day such as "2027-01-20" contains dashes. In "0120-12:34", the dash is a separator.
+  size_t end = end_of_run(text, kDecimalDigits);
+  for (int dashes = 0; end > 0 && text.substr(end, 1) == "-";) {
+    end = end_of_run(text, kDecimalDigits, end + 1);
+    if (++dashes == 2) return end;
+  }
+  end = end_of_run(text, "0123456789:/.");
+  const size_t half = end_of_run(text, " ", end);
+  return text.substr(half, 2) == "am" || text.substr(half, 2) == "pm" ? half + 2 : end;
+}
+
+// "z", "+01:00", "-0800" or "+01".
+std::optional<int> read_utc_offset_s(std::string_view text) {
+  if (text == "z") return 0;
+  if (text.front() != '+' && text.front() != '-') return std::nullopt;
+  std::string offset(text.substr(1));
+  if (offset.size() == 2) offset += "00";
+  if (offset.size() == 4) offset.insert(2, ":");
+  const std::vector<int> clock = numbers(offset, ':', 2, 2);
+  if (clock.empty() || clock[0] > 23 || clock[1] > 59) return std::nullopt;
+  return (text.front() == '-' ? -60 : 60) * (clock[0] * 60 + clock[1]);
+}
+
+// A day and a clock in either order, separated by blanks, '-' or 't'. Slurm takes an offset from
+// UTC for a second clock, which is never what was meant.
+bool read_parts(std::string_view text, When* when) {
+  while (true) {
+    text.remove_prefix(end_of_run(text, " "));
+    const bool begun = when->day || when->clock;
+    if (text.empty()) return begun;
+    if (when->year && when->clock) {
+      when->utc_offset_s = read_utc_offset_s(text);
+      return when->utc_offset_s.has_value();
+    }
+    if (begun && part_size(text) == 0 && (text.front() == '-' || text.front() == 't'))
+      text.remove_prefix(1);
+    std::string part(text.substr(0, part_size(text)));
+    text.remove_prefix(part.size());
+    part.erase(std::remove(part.begin(), part.end(), ' '), part.end());
+    if (!read_clock(part, when) && !read_day(part, when)) return false;
+  }
 }
 
 // What follows "now": "+1hour", "-60".
@@ -115,23 +173,19 @@ absl::StatusOr<int64_t> parse_when(std::string_view given, int64_t now_ms, bool 
     if (text != "now" && !read_distance(std::string_view(text).substr(3), &distance_ms)) return bad;
     return now_ms + distance_ms;
   }
-  // What separates day and clock becomes a blank: "2027-01-20T12:34", "01/20-12:34".
-  const size_t first_slash = text.find_first_of("/.");
-  for (size_t i = 1; i + 1 < text.size(); ++i) {
-    const bool digits = absl::ascii_isdigit(text[i - 1]) && absl::ascii_isdigit(text[i + 1]);
-    const bool slashes = first_slash < i;
-    if (digits && (text[i] == 't' || (text[i] == '-' && slashes))) text[i] = ' ';
-    const bool by_word = absl::ascii_isalpha(text[i - 1]) || absl::ascii_isalpha(text[i + 1]);
-    if (text[i] == '-' && by_word) text[i] = ' ';  // "noon-tomorrow"
+  if (text.rfind("uts", 0) == 0) {
+    uint32_t seconds = 0;
+    if (!absl::SimpleAtoi(text.substr(3), &seconds)) return bad;
+    return int64_t{seconds} * 1000;
   }
   When when;
   const time_t now = now_ms / 1000;
   ::localtime_r(&now, &when.parts);
   when.parts.tm_hour = when.parts.tm_min = when.parts.tm_sec = 0;
-  const std::vector<std::string> words = absl::StrSplit(text, ' ', absl::SkipEmpty());
-  if (words.empty()) return bad;
-  for (const std::string& word : words)
-    if (!read_clock(word, &when) && !read_day(word, &when)) return bad;
+  const int this_month = when.parts.tm_mon;
+  if (!read_parts(text, &when)) return bad;
+  if (when.utc_offset_s) return (int64_t{::timegm(&when.parts)} - *when.utc_offset_s) * 1000;
+  if (!ahead && !when.year && when.parts.tm_mon > this_month) --when.parts.tm_year;
   const auto ms_of = [](tm parts) {
     parts.tm_isdst = -1;
     return int64_t{::mktime(&parts)} * 1000;

@@ -47,6 +47,36 @@ TEST_F(When, DaysAndClocksMayBeTogetherOrAlone) {
   EXPECT_EQ(at("012027"), "2027-01-20 00:00:00");
 }
 
+TEST_F(When, AnyDayAndAnyClockMayBeJoinedByADashOrATOrABlank) {
+  for (const std::string day : {"2026-12-01", "12/01/26", "12.01", "1201", "120126", "today"})
+    for (const std::string clock : {"16:00", "4:00:00 PM", "4pm", "teatime"})
+      for (const char* const between : {"-", "T", " "}) {
+        const std::string text = day + between + clock;
+        EXPECT_EQ(at(text.c_str()), "2026-12-01 16:00:00") << text;
+      }
+  EXPECT_EQ(at("1970-01-01-00:00:01"), "1970-01-01 00:00:01");
+  EXPECT_EQ(at("elevenses-tomorrow"), "2026-12-02 11:00:00");
+  EXPECT_EQ(at("12:30-11/29"), "2026-11-29 12:30:00");
+}
+
+TEST_F(When, AnOffsetFromUtcReplacesTheTimeZone) {
+  ::setenv("TZ", "LOC-5", 1);
+  ::tzset();
+  EXPECT_EQ(at("2026-12-29T01:11:41"), "2026-12-28 20:11:41");
+  EXPECT_EQ(at("2026-12-29T01:11:41-08:00"), "2026-12-29 09:11:41");
+  EXPECT_EQ(at("2026-12-29T01:11+0530"), "2026-12-28 19:41:00");
+  EXPECT_EQ(at("2026-12-29T01:11:41Z"), "2026-12-29 01:11:41");
+  EXPECT_EQ(at("uts1796131200"), "2026-12-01 13:20:00");
+  for (const char* text : {"2026-12-29T01:11+24:00", "2026-12-29T01:11+", "12:00Z", "uts"})
+    EXPECT_EQ(at(text), "wrong") << text;
+}
+
+TEST_F(When, ALaterMonthWithoutAYearIsLastYearsWhenLookingBack) {
+  constexpr int64_t kNewYear2027Ms = 1798761600000, kDayMs = 86400000;
+  EXPECT_EQ(parse_when("12/31", kNewYear2027Ms).value_or(0), kNewYear2027Ms - kDayMs);
+  EXPECT_EQ(parse_when("01/02", kNewYear2027Ms).value_or(0), kNewYear2027Ms + kDayMs);
+}
+
 TEST_F(When, WhatHasPassedIsTheNextOneOnlyWhenLookingAhead) {
   EXPECT_EQ(at("9:00"), "2026-12-01 09:00:00");
   EXPECT_EQ(at("9:00", true), "2026-12-02 09:00:00");
