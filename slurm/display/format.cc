@@ -32,7 +32,6 @@ std::string stripped(std::string_view text) {
 // ".18": takes it away from `text`.
 void read_size(std::string_view* text, Asked* to) {
   if (take(text, '.')) to->right = true;
-  if (take(text, '#')) to->width = kWidest;
   for (; !text->empty() && is_digit(text->front()); text->remove_prefix(1))
     to->width = std::min(std::max(to->width, 0) * 10 + (text->front() - '0'), kMaxWidth);
 }
@@ -94,6 +93,10 @@ std::vector<Asked> by_letters(std::string_view format) {
     format.remove_prefix(std::min(format.find_first_not_of('%'), format.size()));
     Asked asked;
     read_size(&format, &asked);
+    if (asked.width == 0 && take(&format, '#')) {
+      read_size(&format, &asked);
+      asked.least_width = std::exchange(asked.width, kWidest);
+    }
     if (format.empty()) break;
     asked.field = std::string(1, format.front());
     asked.before = std::exchange(before, "");
@@ -143,7 +146,7 @@ std::string lay_out(const std::vector<Asked>& columns,
                     const std::vector<std::vector<std::string>>& rows, const Look& look) {
   std::vector<std::vector<std::string>> cells;
   std::vector<size_t> widths;
-  for (const Asked& column : columns) widths.push_back(std::max(column.width, 0));
+  for (const Asked& column : columns) widths.push_back(std::max(column.width, column.least_width));
   for (const auto& row : rows) {
     cells.emplace_back();
     for (size_t i = 0; i < columns.size(); ++i) {
@@ -217,12 +220,15 @@ std::vector<size_t> sorted_places(const std::vector<std::vector<std::string>>& k
 }
 
 std::string fill(std::string_view text,
-                 const std::function<std::string(std::string_view name)>& value, bool one_line) {
+                 const std::function<std::string(std::string_view name)>& value, bool one_line,
+                 bool newer) {
   std::string out;
   while (!text.empty()) {
     const size_t end = std::min(text.find('\n'), text.size());
     std::string_view line = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
+    if (take(&line, newer ? '<' : '>')) continue;
+    take(&line, newer ? '>' : '<');
     bool show = !take(&line, '?');
     std::string filled;
     while (!line.empty()) {

@@ -46,6 +46,7 @@ struct Asked {
   bool right = false;
   std::string before = {}, after = {};  // printed as they are
   bool job_ids = false;                 // it grows for IDs that are longer than any of Slurm's
+  int least_width = 0;                  // with kWidest, as in "%#9P"
 };
 
 std::vector<Asked> by_letters(std::string_view format);
@@ -188,9 +189,11 @@ bool sort_rows(Fields<Row> fields, std::string_view sort, std::vector<Row>* rows
 }
 
 // Fills a template: "{name}" stands for a value. A line that begins with '?' is left out when its
-// values are empty. one_line: the lines become one, with a blank between them.
+// values are empty. one_line: the lines become one, with a blank between them. Before the
+// '?' may be '<' for a line of older releases only, or '>' for one of `newer` releases only.
 std::string fill(std::string_view text,
-                 const std::function<std::string(std::string_view name)>& value, bool one_line);
+                 const std::function<std::string(std::string_view name)>& value, bool one_line,
+                 bool newer = false);
 
 }  // namespace xce::slurm
 

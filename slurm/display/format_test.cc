@@ -37,6 +37,7 @@ TEST(Format, LettersHaveSizesAndTextBetween) {
 
 TEST(Format, AWidthSignMakesAColumnAsWideAsItsWidestText) {
   EXPECT_EQ(text(Spelling::kLetters, "%#n %.3a"), "NAME     AGE\nrex        9\npussycat  10\n");
+  EXPECT_EQ(text(Spelling::kLetters, "%#2n|%.#5k", {false}), "rex     |  dog\npussycat|  cat\n");
 }
 
 TEST(Format, LettersThatNobodyKnowsStayAsTheyAre) {
@@ -56,6 +57,11 @@ TEST(Format, NamesTakeTwentyColumnsOrWhatIsAskedFor) {
             "NAME\x1fKIND\x1f\nrex\x1f"
             "dog\x1f\npussycat\x1f"
             "cat\x1f\n");
+}
+
+TEST(Format, AllThatFollowsTheSizeOfANameIsItsSuffix) {
+  EXPECT_EQ(text(Spelling::kNames, "petname:##t##,age:.3#%n", {false}),
+            "rex##t##  9#%n\npussycat##t## 10#%n\n");
 }
 
 TEST(Format, BeginningsOfNamesWillDoAndCutsAreMarked) {
@@ -96,6 +102,13 @@ TEST(Format, ATemplateLeavesOutEmptyLinesThatAskForIt) {
   const char* const lines = "JobId={id}\n?   Comment={comment}\n   Name={name}";
   EXPECT_EQ(fill(lines, value, false), "JobId=17\n   Name=\n");
   EXPECT_EQ(fill(lines, value, true), "JobId=17 Name=\n");
+}
+
+TEST(Format, ATemplateHasLinesForOlderAndNewerReleases) {
+  const auto value = [](std::string_view) { return std::string(); };
+  const char* const lines = "A=1\n<B=2\n>C=3\n>?D={d}";
+  EXPECT_EQ(fill(lines, value, true), "A=1 B=2\n");
+  EXPECT_EQ(fill(lines, value, true, true), "A=1 C=3\n");
 }
 
 TEST(Format, AColumnOfJobIdsGrowsOnlyForIdsThatSlurmCannotHave) {
