@@ -19,12 +19,14 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/client/implicit_fields.h"
 #include "libxce/model/attempts.h"
+#include "libxce/submit/slurm/submit.h"
 #include "libxce/submit/slurm/when.h"
 #include "libxce/submit/slurm/words.h"
 #include "slurm/commands.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/json.h"
+#include "slurm/display/newer_fields.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {
@@ -57,6 +59,8 @@ struct Question {
   std::vector<std::string> features, reasons, groups;
   Range nodes, cpus, minutes;
   bool steps = true, cut = false, attempts = false, each_task = false;
+  bool has_end = false;    // --endtime is given
+  bool only_held = false;  // --nnodes and --ncpus count what a job holds, not what it asks for
 };
 
 // "4", "2-4".
@@ -68,6 +72,22 @@ bool read_range(const std::string& text, Range* to) {
   return dash == text.npos || absl::SimpleAtoi(text.substr(dash + 1), &to->most);
 }
 
+// Minutes, a range of them, or a time as in "sbatch --time".
+bool read_minutes(const std::string& text, Range* to) {
+  if (text.find(':') == text.npos) return read_range(text, to);
+  const auto seconds = parse_limit(text);
+  if (seconds.ok()) to->least = to->most = *seconds / 60;
+  return seconds.ok();
+}
+
+// A job that is named is listed even if it never could start.
+bool is_in_time(const Question& question, const Job& job) {
+  const Window& window = question.window;
+  if (question.refs.empty() || !window.states.empty()) return window.has(job);
+  return (!is_ended(job.state) || job.end_ms >= window.since_ms) &&
+         (!question.has_end || job.submit_ms <= window.until_ms);
+}
+
 bool takes(const Question& question, const Job& job) {
   const auto has = [](const std::vector<std::string>& list, const std::string& value) {
     return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
@@ -76,13 +96,12 @@ bool takes(const Question& question, const Job& job) {
   const bool featured =
       std::all_of(question.features.begin(), question.features.end(),
                   [&](const std::string& one) { return features.find(one) != features.npos; });
-  const bool in_time =
-      (question.window.states.empty() && !question.refs.empty()) || question.window.has(job);
-  return in_time && featured && question.choice.takes(job) &&
+  const uint64_t counts = question.only_held && job.allocs.empty() ? 0 : 1;
+  return is_in_time(question, job) && featured && question.choice.takes(job) &&
          (has(question.groups, group_text(job)) ||
           has(question.groups, absl::StrCat(job.spec.gid))) &&
-         has(question.reasons, reason_word(job)) && question.nodes.has(nodes_of(job)) &&
-         question.cpus.has(cpus_of(job)) && question.minutes.has((limit_s(job) + 59) / 60);
+         has(question.reasons, reason_word(job)) && question.nodes.has(counts * nodes_of(job)) &&
+         question.cpus.has(counts * cpus_of(job)) && question.minutes.has((limit_s(job) + 59) / 60);
 }
 
 int read_time(const Given& given, int64_t now_ms, Question* question) {
@@ -98,6 +117,7 @@ int read_time(const Given& given, int64_t now_ms, Question* question) {
   const auto midnight = parse_when("today", now_ms);
   const int64_t since = jobs ? 0 : states ? now_ms : midnight.ok() ? *midnight : now_ms;
   if (!read("starttime", since, &question->window.since_ms)) return 1;
+  question->has_end = given.has("endtime");
   const bool moment = states && given.has("starttime");
   if (!read("endtime", moment ? question->window.since_ms : now_ms, &question->window.until_ms))
     return 1;
@@ -123,6 +143,8 @@ int read_question(const Given& given, Question* question) {
                                  std::string(states.status().message()), "'"));
   question->window.states = *std::move(states);
   question->steps = !given.has("allocations");
+  for (StepRef& ref : question->refs)
+    if (!question->steps) ref.step.clear();
   question->attempts = given.has("duplicates");
   question->each_task = given.has("array");
   question->cut = given.has("truncate");
@@ -133,11 +155,13 @@ int read_question(const Given& given, Question* question) {
     return complain("Bad --nnodes: " + given.text("nnodes"));
   if (!read_range(given.text("ncpus"), &question->cpus))
     return complain("Bad --ncpus: " + given.text("ncpus"));
-  if (!read_range(given.text("timelimit-min"), &question->minutes))
+  if (!read_minutes(given.text("timelimit-min"), &question->minutes))
     return complain("Bad --timelimit-min: " + given.text("timelimit-min"));
-  if (given.has("timelimit-min") && given.has("timelimit-max") &&
-      !absl::SimpleAtoi(given.text("timelimit-max"), &question->minutes.most))
-    return complain("Bad --timelimit-max: " + given.text("timelimit-max"));
+  if (Range most; given.has("timelimit-min") && given.has("timelimit-max")) {
+    if (!read_minutes(given.text("timelimit-max"), &most))
+      return complain("Bad --timelimit-max: " + given.text("timelimit-max"));
+    question->minutes.most = most.most;
+  }
 
   Choice& choice = question->choice;
   choice.users = users_of(given);
@@ -164,7 +188,18 @@ struct Form {
   bool json = false;
 };
 
-int read_form(const Given& given, Form* form) {
+// Newer releases have renamed three fields. The old names still work, but ALL omits them.
+void omit_old_names(const std::string& format, std::vector<Column<JobRow>>* columns) {
+  const std::vector<std::string> names = cli::split_commas(format);
+  const auto is_all = [](const std::string& name) { return same_name(name, "all"); };
+  if (std::none_of(names.begin(), names.end(), is_all)) return;
+  const auto is_old = [](const Column<JobRow>& column) {
+    return same_name(column.field->name, "Reserved") || begins_with(column.field->name, "ResvCPU");
+  };
+  columns->erase(std::remove_if(columns->begin(), columns->end(), is_old), columns->end());
+}
+
+int read_form(const Given& given, bool newer, Form* form) {
   const char* const variable = std::getenv("SACCT_FORMAT");
   const std::string format = given.has("format")   ? absl::StrJoin(given.texts("format"), ",")
                              : given.has("brief")  ? kBrief
@@ -172,9 +207,11 @@ int read_form(const Given& given, Form* form) {
                              : variable != nullptr ? variable
                                                    : kUsual;
   std::vector<std::string> unknown;
-  form->columns = columns_of(account_fields(), Spelling::kBeginnings, format, &unknown);
+  form->columns = columns_of(newer ? newer_account_fields() : account_fields(),
+                             Spelling::kBeginnings, format, &unknown);
   if (!unknown.empty())
     return complain(absl::StrCat("Invalid field requested: \"", unknown[0], "\""));
+  if (newer) omit_old_names(format, &form->columns);
   form->json = given.has("json") || given.has("yaml");
   form->look = parsed_look(given, &form->columns);
   return 0;
@@ -237,8 +274,11 @@ class Printer {
     }
     std::vector<JobRow> rows = rows_of(jobs_, records, facts_);
     jobs_.clear();
+    Choice on_hosts;
+    on_hosts.hosts = question_.choice.hosts;
     const auto unwanted = [&](const JobRow& row) {
-      return !(question_.steps || row.step.empty()) || !is_meant(row, question_.refs);
+      const bool shown = row.step.empty() || (question_.steps && on_hosts.takes(row.job));
+      return !shown || !is_meant(row, question_.refs);
     };
     rows.erase(std::remove_if(rows.begin(), rows.end(), unwanted), rows.end());
     for (JobRow& row : rows) {
@@ -331,13 +371,17 @@ int run(const Given& given) {
   Question question;
   if (const int code = read_question(given, &question); code != 0) return code;
   Form form;
-  if (const int code = read_form(given, &form); code != 0) return code;
+  // A name that no release has is refused without a cluster.
+  if (const int code = read_form(given, true, &form); code != 0) return code;
   const auto session = connect();
   if (!session.ok()) return complain(kCall, session.status());
   auto facts = read_facts(**session);
   if (!facts.ok()) return complain(kCall, facts.status());
   if (const absl::Status status = read_billing_weights(**session, &*facts); !status.ok())
     return complain(kCall, status);
+  if (const int code = read_form(given, facts->is_newer(), &form); code != 0) return code;
+  question.window.only_eligible = question.only_held = facts->is_newer();
+  facts->expands_patterns = given.has("expand-patterns");
   if (const int code = read_time(given, facts->now_ms, &question); code != 0) return code;
   if (given.has("noconvert")) facts->unit = '-';
   if (given.has("units")) facts->unit = given.text("units")[0];
@@ -374,6 +418,7 @@ Command sacct() {
           {"endtime", 'E', kNeeded, kHonoured, "",
            "end of the period to report, e.g. 14:30 or now-1hour"},
           {"env-vars", 0, kNo, kHonoured, "", "print the environment variables of each job"},
+          {"expand-patterns", 0, kNo, kHonoured, "", "replace %j and the like in file names"},
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"file", 'f', kNeeded, kRefused, "",
            "remove the option; job history is read from the controllers, not from a file"},

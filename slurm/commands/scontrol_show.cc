@@ -22,6 +22,7 @@
 #include "libxce/model/array_spec.h"
 #include "libxce/model/host_names.h"
 #include "libxce/text/words.h"
+#include "slurm/display/job_times.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/records.h"
 #include "slurm/display/show.h"
@@ -115,7 +116,9 @@ int show_steps(const Request& request) {
   if (!status.ok()) return complain("slurm_get_job_steps", status);
   const auto records = read_steps(request.session, jobs, false);
   if (!records.ok()) return complain("slurm_get_job_steps", records.status());
-  for (const JobRow& row : rows_of(jobs, *records, request.facts))
+  std::vector<JobRow> rows = rows_of(jobs, *records, request.facts);
+  if (request.facts.is_newer()) clear_inherited_limits(&rows);
+  for (const JobRow& row : rows)
     if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, *refs))
       cli::print(step_record(row, request.one_line));
   return 0;

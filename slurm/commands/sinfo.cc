@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/status_macros.h"
@@ -12,6 +13,7 @@
 #include "slurm/display/completing.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/json.h"
+#include "slurm/display/newer_fields.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/reservation_words.h"
 #include "slurm/display/show.h"
@@ -29,6 +31,7 @@ struct Question {
   bool header = true, date = false, up = false, down = false;
   Spelling spelling = Spelling::kLetters;
   std::string format, sort;
+  std::string newer_format;  // "": the same as in 22.05
 };
 
 // Words of states, as people ask for them, and as they are shown.
@@ -38,6 +41,7 @@ struct State {
 constexpr State kStates[] = {
     {"alloc", "allocated"},
     {"allocated", "allocated"},
+    {"blocked", "?"},
     {"idle", "idle"},
     {"mix", "mixed"},
     {"mixed", "mixed"},
@@ -125,6 +129,7 @@ void read_look(const Given& given, Question* question) {
     question->format = "%#P %.5a %.10l %.16F %N";
   } else if (is_long) {
     question->format = "%#P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %N";
+    question->newer_format = "%#9P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %.11i %N";
   } else {
     question->format = variable != nullptr ? variable : "%#P %.5a %.10l %.6D %.6t %N";
   }
@@ -154,14 +159,24 @@ int read_question(const Given& given, Question* question) {
   return 0;
 }
 
+// Slurm's columns of names are at least nine wide.
+std::string format_for(const Facts& facts, const std::string& format) {
+  return facts.is_newer() ? absl::StrReplaceAll(format, {{"%#P", "%#9P"},
+                                                         {"%.#P", "%.#9P"},
+                                                         {"%#N", "%#9N"},
+                                                         {"%#n", "%#9n"}})
+                          : format;
+}
+
 int show_reservations(cli::Session& session, const Question& question, Facts facts) {
   const auto all = read_reservations(session, facts.now_ms);
   if (!all.ok()) return complain("slurm_load_reservations", all.status());
   if (all->empty()) return cli::print("No reservations in the system\n"), 0;
   std::vector<ReservationRow> rows;
   for (const Reservation& one : *all) rows.push_back({&one, &facts});
-  return print_rows(reservation_fields(), Spelling::kLetters, "%#n  %.8s  %.19b  %.19e  %.11d  %N",
-                    "", question.header, &facts, &rows);
+  return print_rows(reservation_fields(), Spelling::kLetters,
+                    format_for(facts, "%#n  %.8s  %.19b  %.19e  %.11d  %N"), "", question.header,
+                    &facts, &rows);
 }
 
 int show(cli::Session& session, const Given& given, const Question& question) {
@@ -174,7 +189,7 @@ int show(cli::Session& session, const Given& given, const Question& question) {
   if (!hosts.ok()) return complain("slurm_load_node", hosts.status());
   if (const absl::Status read = read_reserved_hosts(session, *hosts, &*facts); !read.ok())
     return complain("slurm_load_node", read);
-  facts->gres = kinds_of_gres(*hosts);
+  if (!facts->is_newer()) facts->gres = kinds_of_gres(*hosts);
   const auto other_queue = [&](const Queue& queue) {
     return !question.queues.empty() && std::find(question.queues.begin(), question.queues.end(),
                                                  queue.name) == question.queues.end();
@@ -186,6 +201,9 @@ int show(cli::Session& session, const Given& given, const Question& question) {
   std::vector<HostRow> rows = rows_of(*queues, *hosts, *facts);
   if (given.has("json") || given.has("yaml")) return cli::print(host_json(rows)), 0;
 
+  const Fields<HostRow> fields = host_fields(*facts);
+  const bool renewed = facts->is_newer() && !question.newer_format.empty();
+  const std::string format = renewed ? question.newer_format : format_for(*facts, question.format);
   std::string sort = question.sort;
   if (question.by_host) {
     const auto empty = [](const HostRow& row) { return row.hosts.empty(); };
@@ -193,12 +211,10 @@ int show(cli::Session& session, const Given& given, const Question& question) {
     if (sort.empty()) sort = "N";
   } else {
     std::vector<std::string> unknown;  // print_rows tells them
-    rows = joined(rows, columns_of(host_fields(), question.spelling, question.format, &unknown),
-                  question.exact);
+    rows = joined(rows, columns_of(fields, question.spelling, format, &unknown), question.exact);
   }
   if (question.date) cli::print(date_line(facts->now_ms));
-  return print_rows(host_fields(), question.spelling, question.format, sort, question.header,
-                    &*facts, &rows);
+  return print_rows(fields, question.spelling, format, sort, question.header, &*facts, &rows);
 }
 
 int run(const Given& given) {

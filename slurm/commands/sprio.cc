@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "frontend/session/terminal.h"
+#include "libxce/accounting/inheritance.h"
 #include "slurm/commands.h"
 #include "slurm/display/show.h"
 
@@ -50,6 +51,9 @@ constexpr auto kNoPart = TEXT("0.0000000");
 constexpr Field<PriorityRow> kFields[] = {
     {"job", 'i', "JOBID", 0, TEXT(row.is_job() ? absl::StrCat(row.number("id")) : "Weights")},
     {"user", 'u', "USER", 0, TEXT(row.text("user"))},
+    {"account", 'o', "ACCOUNT", 0, TEXT(row.text("account"))},
+    {"qosname", 'n', "QOSNAME", 0,
+     TEXT(row.is_job() && row.text("qos").empty() ? kNormalQos : row.text("qos"))},
     {"partition", 'r', "PARTITION", 0, TEXT(row.text("queue"))},
     {"priority", 'Y', "PRIORITY", 0, TEXT(row.is_job() ? absl::StrCat(row.priority()) : "")},
     {"", 'y', "PRIORITY", 0,
@@ -76,11 +80,13 @@ constexpr Field<PriorityRow> kFields[] = {
 #undef TEXT
 
 // With weights, the usual formats have a column for each factor that counts.
-std::string format_of(const Given& given, const Json& weights) {
+std::string format_of(const Given& given, const Facts& facts, const Json& weights) {
   if (given.has("format")) return given.text("format");
   const bool norm = given.has("norm"), all = !norm && given.has("long");
   const char* const variable = std::getenv("SPRIO_FORMAT");
   if (!norm && !all && variable != nullptr) return variable;
+  if (all && facts.is_newer())
+    return "%.15i %9r %.8u %.8o %.10Y %.10S %.10A %.10B %.10F %.10J %.10P %.10n %.10Q %.11N %.20T";
   std::string format = norm  ? "%.15i %9r %10y"
                        : all ? "%.15i %9r %.8u %.10Y %.10S"
                              : "%.15i %9r %.10Y %.10S";
@@ -98,20 +104,20 @@ std::string format_of(const Given& given, const Json& weights) {
   return all ? format + " %.11N" : format;
 }
 
-int print_priorities(const Given& given, const Json& weights, std::vector<PriorityRow> rows) {
-  Facts facts;
-  return print_rows(Fields<PriorityRow>(kFields), Spelling::kLetters, format_of(given, weights),
-                    given.has("sort") ? given.text("sort") : "i", !given.has("noheader"), &facts,
-                    &rows);
+int print_priorities(const Given& given, Facts facts, const Json& weights,
+                     std::vector<PriorityRow> rows) {
+  return print_rows(Fields<PriorityRow>(kFields), Spelling::kLetters,
+                    format_of(given, facts, weights), given.has("sort") ? given.text("sort") : "i",
+                    !given.has("noheader"), &facts, &rows);
 }
 
-int print_weights(const Given& given, const Json& weights) {
+int print_weights(const Given& given, const Facts& facts, const Json& weights) {
   if (weights.is_null()) {
     return complain(
         "the scheduler has no priority weights; it orders jobs by queue priority, then by QOS, job "
         "priority and fair share");
   }
-  return print_priorities(given, weights, {{Json{{"priority", 1}}, 0, 1, weights}});
+  return print_priorities(given, facts, weights, {{Json{{"priority", 1}}, 0, 1, weights}});
 }
 
 int run(const Given& given) {
@@ -132,7 +138,9 @@ int run(const Given& given) {
   const auto answer = ask_scheduler(**session, "priorities");
   if (!answer.ok()) return complain(kCall, answer.status());
   const Json weights = answer->value("weights", Json());
-  if (given.has("weights")) return print_weights(given, weights);
+  const auto facts = read_facts(**session);
+  if (!facts.ok()) return complain(kCall, facts.status());
+  if (given.has("weights")) return print_weights(given, *facts, weights);
   const Json jobs = answer->value("jobs", Json::array());
   std::vector<PriorityRow> rows;
   const auto has = [](const std::vector<std::string>& list, const std::string& value) {
@@ -150,11 +158,11 @@ int run(const Given& given) {
   if (answer->value("more", false) && (refs->empty() || rows.size() < refs->size()))
     cli::complain(absl::StrCat("warning: only the first ", jobs.size(),
                                " jobs in line are ranked; 'squeue -t PD' lists all"));
-  if (rows.empty() && !(refs->empty() && users.empty())) {
+  if ((facts->is_newer() ? jobs.empty() : rows.empty()) && !(refs->empty() && users.empty())) {
     cli::print("Unable to find jobs matching user/id(s) specified\n");
     return 0;
   }
-  return print_priorities(given, weights, std::move(rows));
+  return print_priorities(given, *facts, weights, std::move(rows));
 }
 
 }  // namespace

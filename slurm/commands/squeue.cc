@@ -20,7 +20,9 @@
 #include "libxce/base/version.h"
 #include "slurm/commands.h"
 #include "slurm/display/completing.h"
+#include "slurm/display/job_times.h"
 #include "slurm/display/json.h"
+#include "slurm/display/newer_fields.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {
@@ -33,6 +35,7 @@ struct Question {
   Choice choice;
   std::vector<StepRef> refs;
   bool steps = false, one_a_task = false, header = true, date = false, json = false, exact = false;
+  bool only_states = false, of_others = false, expands_patterns = false;
   Spelling spelling = Spelling::kLetters;
   std::string format, sort;
 };
@@ -48,13 +51,18 @@ void read_look(const Given& given, Question* question) {
   question->one_a_task = given.has("array");
   question->json = given.has("json") || given.has("yaml");
   question->exact = given.has("noconvert");
+  question->only_states = given.has("only-job-state");
+  question->of_others = given.has("notme");
+  question->expands_patterns = given.has("expand-patterns");
   question->sort = given.has("sort") ? given.text("sort") : question->steps ? "P,i" : "P,t,-p";
+  if (question->only_states && !given.has("sort")) question->sort = question->steps ? "i" : "t";
   if (start && !given.has("sort")) question->sort = "S";
   question->format = question->steps ? "%.15i %.8j %.9P %.8u %.9M %N"
                      : start         ? "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
                      : is_long       ? "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
                                      : "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
   const bool usual = !question->steps && !start && !is_long;
+  if (usual && question->only_states) question->format = "%.18i %.2t";
   if (given.has("format")) {
     question->format = given.text("format");
   } else if (given.has("Format") || (usual && letters == nullptr && names != nullptr)) {
@@ -138,13 +146,16 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
                                       const Facts& facts) {
   std::map<JobId, Job> found;  // a job may end between two questions
   const auto take = [&](const Job& job) {
+    if (question.of_others && job.spec.uid == ::getuid()) return;
     if (question.choice.takes(job)) found[job.id] = job;
   };
   JobFilter filter = question.choice.filter();
   size_t missing = 0;
   if (!question.refs.empty()) {
     RETURN_IF_ERROR(read_jobs(session, filter, question.refs, false, take, &missing));
-    if (missing == 1 && question.refs.size() == 1 && !question.refs[0].job.indices.has_value())
+    // Programs that ask only for the state take an empty list to mean that the job is gone.
+    if (missing == 1 && question.refs.size() == 1 && !question.refs[0].job.indices.has_value() &&
+        !question.only_states && !question.steps)
       return absl::NotFoundError("Invalid job id specified");
   } else {
     const uint32_t states = filter.states == 0 ? ~0u : filter.states;
@@ -172,9 +183,21 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
   return jobs;
 }
 
+// Fills in the exit codes of the jobs' worst steps.
+absl::Status derive_exit_codes(cli::Session& session, const std::vector<Job>& jobs,
+                               std::vector<JobRow>* rows) {
+  if (rows->empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::vector<Job> records, read_steps(session, jobs, true));
+  *rows = rows_of(jobs, records, *rows->front().facts);
+  const auto is_step = [](const JobRow& row) { return !row.step.empty(); };
+  rows->erase(std::remove_if(rows->begin(), rows->end(), is_step), rows->end());
+  return absl::OkStatus();
+}
+
 int show(cli::Session& session, const Question& question) {
   auto facts = read_facts(session);
   if (!facts.ok()) return complain(kCall, facts.status());
+  facts->expands_patterns = question.expands_patterns;
   if (question.exact) facts->unit = '-';
   if (absl::StrContains(absl::AsciiStrToLower(question.format), "tres"))
     if (const absl::Status status = read_billing_weights(session, &*facts); !status.ok())
@@ -187,16 +210,23 @@ int show(cli::Session& session, const Question& question) {
     if (!records.ok()) return complain(kCall, records.status());
     Choice on_hosts;
     on_hosts.hosts = question.choice.hosts;
-    for (JobRow& row : rows_of(*jobs, *records, *facts))
+    std::vector<JobRow> all = rows_of(*jobs, *records, *facts);
+    if (facts->is_newer()) clear_inherited_limits(&all);
+    for (JobRow& row : all)
       if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, question.refs) &&
           on_hosts.takes(row.job))
         rows.push_back(std::move(row));
   } else {
     for (const Job& job : *jobs) rows.push_back({job, "", &*facts});
+    if (absl::StrContains(absl::AsciiStrToLower(question.format), "derivedec"))
+      if (const absl::Status status = derive_exit_codes(session, *jobs, &rows); !status.ok())
+        return complain(kCall, status);
+    if (question.only_states)
+      for (JobRow& row : rows) row.job.spec.array_limit = 0;  // "17_[2-9]", without "%2"
   }
   if (question.json) return cli::print(queue_json(rows)), 0;
   if (question.date) cli::print(date_line(facts->now_ms));
-  return print_rows(question.steps ? step_fields() : queue_fields(), question.spelling,
+  return print_rows(question.steps ? step_fields(*facts) : queue_fields(*facts), question.spelling,
                     question.format, question.sort, question.header, &*facts, &rows);
 }
 
@@ -234,6 +264,7 @@ Command squeue() {
           {"array-unique", 0, kNo, kHarmless, "ARRAY_UNIQUE",
            "pending array tasks are already combined on one line"},
           {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
+          {"expand-patterns", 0, kNo, kHonoured, "", "replace %j and the like in file names"},
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"format", 'o', kNeeded, kHonoured, "", "columns to print, as % codes, e.g. '%i %t'"},
           {"Format", 'O', kNeeded, kHonoured, "", "columns to print, by name, e.g. jobid:10,state"},
@@ -250,7 +281,9 @@ Command squeue() {
           {"noconvert", 0, kNo, kHonoured, "", "print sizes in MiB"},
           {"nodelist", 'w', kNeeded, kHonoured, "", "only jobs on these hosts, e.g. n[1-3]"},
           {"noheader", 'h', kNo, kHonoured, "", "omit the header"},
-          {"only-job-state", 0, kNo, kHarmless, "", "use --format to select the columns"},
+          {"notme", 0, kNo, kHonoured, "", "only the jobs of other users"},
+          {"only-job-state", 0, kNo, kHonoured, "",
+           "print IDs and states; an unknown job is not an error"},
           {"partition", 'p', kNeeded, kHonoured, "PARTITION", "only jobs in these queues"},
           {"priority", 'P', kNo, kHarmless, "PRIORITY",
            "each job is in only one queue, so it is listed once"},

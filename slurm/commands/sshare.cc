@@ -14,24 +14,28 @@
 #include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/display/budgets.h"
+#include "slurm/display/share_tree.h"
 #include "slurm/display/show.h"
+#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
 
 struct ShareRow {
-  Json share;    // as the scheduler tells it
+  Json share;    // a row of share_tree()
   size_t depth;  // in the tree of accounts
   std::string account, user;
   Association of = {};  // with its budgets
 
   double number(const char* name) const { return share.value(name, 0.0); }
+  bool is_root() const { return share_tree_parent(share).empty(); }
 };
 
 #define TEXT(...) []([[maybe_unused]] const ShareRow& row) -> std::string { return __VA_ARGS__; }
 constexpr auto kNothing = TEXT("");
 
 std::string level_text(const ShareRow& row) {
+  if (row.is_root()) return "";
   const double used = row.number("used");
   return used == 0 ? "inf" : absl::StrFormat("%.6f", row.number("share") / used);
 }
@@ -53,10 +57,13 @@ constexpr Field<ShareRow> kFields[] = {
     {"ID", 0, "ID", 6, kNothing},
     {"LevelFS", 0, "LevelFS", 10, level_text},
     {"NormShares", 0, "NormShares", 11, TEXT(absl::StrFormat("%.6f", row.number("share")))},
-    {"NormUsage", 0, "NormUsage", 11, TEXT(absl::StrFormat("%.6f", row.number("used")))},
+    {"NormUsage", 0, "NormUsage", 11,
+     TEXT(row.is_root() ? "" : absl::StrFormat("%.6f", row.number("cluster_used")))},
     {"Partition", 0, "Partition", 12, kNothing},
     {"RawShares", 0, "RawShares", 10,
-     TEXT(row.of.parent_shares ? "parent" : absl::StrFormat("%.0f", row.number("shares")))},
+     TEXT(row.is_root()          ? ""
+          : row.of.parent_shares ? "parent"
+                                 : absl::StrFormat("%.0f", row.number("shares")))},
     {"RawUsage", 0, "RawUsage", 11, TEXT(absl::StrFormat("%.0f", row.number("used_cpu_s")))},
     {"TRESRunMins", 0, "TRESRunMins", 30, kNothing},
     {"User", 0, "User", 10, TEXT(row.user)},
@@ -101,27 +108,32 @@ int run(const Given& given) {
   const auto policies =
       (*session)->read<std::vector<Policy>>("cannot list accounts", client::policies);
   if (!policies.ok()) return complain("slurm_associations_get_shares", policies.status());
+  const auto release = imitated_release(**session);
+  if (!release.ok()) return complain("slurm_associations_get_shares", release.status());
+  Facts facts;
+  facts.release = *release;
   std::map<std::string, Association> associations;
   for (const Policy& policy : *policies) associations[key_of(policy)] = policy.association;
   // Of the users only the one who asks, unless others are named.
   std::vector<std::string> users = users_of(given);
   const std::vector<std::string> accounts = cli::split_commas(given.text("accounts"));
-  if (users.empty() && !given.has("all") && accounts.empty()) users = {user_name(::getuid())};
+  if (users.empty() && !given.has("all") && (accounts.empty() || facts.is_newer()))
+    users = {user_name(::getuid())};
   const auto has = [](const std::vector<std::string>& list, const std::string& value) {
     return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
   };
-  std::map<std::string, size_t> depths;  // of accounts
+  std::map<std::string, size_t> depths;  // of the accounts that are shown
   std::vector<ShareRow> rows;
-  for (const Json& share : *shares) {
+  for (const Json& share : share_tree(*shares)) {
     ShareRow row{share, 0, share.value("account", std::string()),
                  share.value("user", std::string())};
     row.of = associations[association_key(row.account, row.user)];
-    const auto above =
-        depths.find(row.user.empty() ? share.value("parent", std::string()) : row.account);
+    const bool wanted = row.user.empty() ? !given.has("Users") : has(users, row.user);
+    if (!wanted || !has(accounts, row.account)) continue;
+    const auto above = depths.find(share_tree_parent(share));
     if (above != depths.end()) row.depth = above->second + 1;
     if (row.user.empty()) depths[row.account] = row.depth;
-    const bool wanted = row.user.empty() ? !given.has("Users") : has(users, row.user);
-    if (wanted && has(accounts, row.account)) rows.push_back(std::move(row));
+    rows.push_back(std::move(row));
   }
   cli::print(render(columns, rows, look));
   return 0;

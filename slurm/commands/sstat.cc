@@ -11,6 +11,7 @@
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
+#include "slurm/display/newer_fields.h"
 #include "slurm/display/part_rows.h"
 #include "slurm/display/show.h"
 
@@ -36,6 +37,7 @@ Fields<JobRow> fields() {
       for (const char* const begin : {"Ave", "Max", "Min", "Consumed", "ReqCPUF", "TRESU"})
         if (begins_with(name, begin)) made->push_back(field);
       if (name == "JobID" || name == "NTasks") made->push_back(field);
+      if (begins_with(name, "AveDisk")) made->back().width = 12;
     }
     made->push_back(
         {"Nodelist", 0, "Nodelist", 20, [](const JobRow& row) { return hosts_text(row.job); }});
@@ -94,8 +96,13 @@ void choose(const std::vector<StepRef>& refs, bool all, std::vector<JobRow>* row
     for (const JobRow& row : *rows) {
       if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, {ref})) own.push_back(row);
     }
+    const bool newer = !own.empty() && own[0].facts->is_newer();
+    if (own.empty())
+      complain(absl::StrCat("No steps running for job ", ref.job.id, ref.step.empty() ? "" : ".",
+                            ref.step));
     // The script is the first; what it has started says more.
     if (!all && ref.step.empty() && own.size() > 1) own = {own[1]};
+    if (!all && ref.step.empty() && newer && own[0].step == "batch") own.clear();
     chosen.insert(chosen.end(), own.begin(), own.end());
   }
   *rows = std::move(chosen);
@@ -122,6 +129,9 @@ int run(const Given& given) {
   auto facts = read_facts(**session);
   if (!facts.ok()) return complain("slurm_job_step_stat", facts.status());
   if (given.has("noconvert")) facts->unit = '-';
+  for (Column<JobRow>& column : columns)
+    if (facts->is_newer() && begins_with(column.field->name, "ReqCPUFreq"))
+      column.field = find_name(newer_account_fields(), column.field->name);
   std::vector<Job> jobs;
   JobFilter filter;
   filter.states = cli::kAliveStates;
@@ -136,7 +146,7 @@ int run(const Given& given) {
   records->erase(std::remove_if(records->begin(), records->end(), finished), records->end());
   if (jobs.empty()) complain(absl::StrCat("couldn't get steps for job ", ids));
   std::vector<JobRow> rows = rows_of(jobs, *records, *facts);
-  choose(*refs, given.has("allsteps"), &rows);
+  if (!jobs.empty()) choose(*refs, given.has("allsteps"), &rows);
   if (rows.empty()) cli::print(render(columns, rows, look));
   // Each row is printed when its hosts have answered, so a slow host delays only later rows.
   for (JobRow& row : rows) {

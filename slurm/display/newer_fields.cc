@@ -1,0 +1,204 @@
+#include "slurm/display/newer_fields.h"
+
+#include <strings.h>
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "slurm/display/job_times.h"
+#include "slurm/display/records.h"
+
+namespace xce::slurm {
+namespace {
+
+using RowText = std::string (*)(const JobRow&);
+
+// Replaces the text of the field with this name. With a header, it may add the field.
+struct FieldChange {
+  const char* name;
+  RowText text;  // null: removes the field
+  const char* header = nullptr;
+  int width = 0;
+};
+
+std::vector<Field<JobRow>> changed_fields(Fields<JobRow> old,
+                                          absl::Span<const FieldChange> changes) {
+  std::vector<Field<JobRow>> fields(old.begin(), old.end());
+  for (const FieldChange& change : changes) {
+    auto field = std::find_if(fields.begin(), fields.end(), [&change](const Field<JobRow>& one) {
+      return same_name(one.name, change.name);
+    });
+    if (field == fields.end()) field = fields.insert(field, {change.name, '\0', "", 0, nullptr});
+    field->text = change.text;
+    if (change.header != nullptr) field->header = change.header;
+    if (change.width != 0) field->width = change.width;
+    if (change.text == nullptr) fields.erase(field);
+  }
+  return fields;
+}
+
+std::string older_text(Fields<JobRow> fields, const char* name, const JobRow& row) {
+  return find_name(fields, name)->text(row);
+}
+
+bool is_script(const JobRow& row) { return row.step == "batch"; }
+
+// The name as it was asked for, with its patterns; "": the errors go to the output file.
+std::string file_pattern_text(const JobRow& row, File file) {
+  if (file == kStderr && row.job.spec.stderr_path.empty()) return "";
+  if (row.facts->expands_patterns) return expanded_file(row.job, file);
+  Job unopened;
+  unopened.spec = row.job.spec;
+  return file_text(unopened, file);
+}
+
+// "gres:gpu:2,gres:mps:1" becomes "gres/gpu:2,gres/mps:1".
+std::string with_gres_slashes(std::string text) {
+  text.insert(0, ",");
+  for (size_t at = 0; (at = text.find(",gres:", at)) != std::string::npos;) text[at += 5] = '/';
+  return text.substr(1);
+}
+
+std::string tres_per_node_text(const JobRow& row) {
+  return with_gres_slashes(older_text(queue_fields(), "tres-per-node", row));
+}
+
+std::string tres_per_task_text(const JobRow& row, const char* none) {
+  const std::string gres = gres_text(row.job.spec.options->task_gres, "gres/");
+  if (row.job.spec.cpus <= 1) return gres.empty() ? none : gres;
+  return absl::StrCat("cpu=", row.job.spec.cpus, gres.empty() ? "" : ",", gres);
+}
+
+std::string min_cpus_text(const JobRow& row) {
+  const JobSpec& spec = row.job.spec;
+  const uint32_t of_tasks = spec.options->tasks_per_host * std::max(spec.cpus, 1U);
+  return of_tasks > spec.options->min_cpus ? absl::StrCat(of_tasks)
+                                           : older_text(queue_fields(), "MinCpus", row);
+}
+
+// Slurm spreads a step's tasks round-robin if no host gets a second task or CPU.
+std::string task_layout_text(const JobRow& row) {
+  const Job& job = row.job;
+  const bool thin =
+      job.spec.step != nullptr && job.spec.cpus <= 1 && tasks_of(job) <= nodes_of(job);
+  return thin ? "Cyclic" : older_text(account_fields(), "Layout", row);
+}
+
+std::string reservation_name_text(const HostRow& row) {
+  if (row.hosts.empty()) return "";
+  const auto found = row.facts->reserved.find(row.hosts[0]->attrs.name);
+  return found == row.facts->reserved.end() ? "" : found->second.reservation;
+}
+
+#define TEXT(...)                                     \
+  [](const JobRow& row) -> std::string {              \
+    [[maybe_unused]] const Job& job = row.job;        \
+    [[maybe_unused]] const Facts& facts = *row.facts; \
+    return __VA_ARGS__;                               \
+  }
+#define JOB_TEXT(...) TEXT(!row.step.empty() ? "" : __VA_ARGS__)
+
+constexpr RowText kNoFederation = TEXT("NA");
+constexpr RowText kNoContainer = TEXT("(null)");
+constexpr RowText kNotRecorded = TEXT("");
+constexpr RowText kHeldCpus = TEXT(absl::StrCat(job.allocs.empty() ? 0 : cpus_of(job)));
+constexpr RowText kFrequency = TEXT(is_script(row) ? "0" : "Unknown");
+
+constexpr std::array<FieldChange, 20> kQueueChanges = {{
+    {"ContainerID", kNoContainer, "CONTAINERID"},
+    {"DerivedEC", TEXT(older_text(account_fields(), "DerivedExitCode", row))},
+    {"exit_code", TEXT(exit_text(job))},
+    {"EligibleTime", TEXT(time_text(facts, strictly_eligible_time_ms(job), "N/A"))},
+    {"LastSchedEval", TEXT(time_text(facts, std::max(job.submit_ms, job.start_ms), "N/A"))},
+    {"StartTime", TEXT(time_text(facts, start_or_end_time_ms(job), "N/A"))},
+    {"MinCpus", min_cpus_text},
+    {"STDIN", TEXT(file_pattern_text(row, kStdin))},
+    {"STDOUT", TEXT(file_pattern_text(row, kStdout))},
+    {"STDERR", TEXT(or_null(file_pattern_text(row, kStderr)))},
+    {"gres", tres_per_node_text},
+    {"tres-per-node", tres_per_node_text},
+    {"tres-per-task", TEXT(tres_per_task_text(row, "N/A"))},
+    {"Origin", kNoFederation},
+    {"OriginRaw", kNoFederation},
+    {"SiblingsActive", kNoFederation},
+    {"SiblingsActiveRaw", kNoFederation},
+    {"SiblingsViable", kNoFederation},
+    {"SiblingsViableRaw", kNoFederation},
+    {"SelectJobInfo", nullptr},
+}};
+
+// The script holds nothing of its own here, unlike in sacct.
+constexpr std::array<FieldChange, 5> kStepChanges = {{
+    {"ContainerID", kNoContainer, "CONTAINERID"},
+    {"CPUFreq", TEXT(is_script(row) ? "0-0:0" : "Unknown-Unknown:Unknown")},
+    {"NumCPUs", TEXT(absl::StrCat(is_script(row) ? 0 : cpus_of(job)))},
+    {"tres-per-node",
+     TEXT(or_null(is_script(row) || job.allocs.empty() ? ""
+                                                       : gres_text(job.allocs[0].gres, "gres/"))),
+     "TRES_PER_JOB"},
+    {"tres-per-task", TEXT(is_script(row) ? "(null)" : tres_per_task_text(row, "(null)"))},
+}};
+
+constexpr std::array<FieldChange, 19> kAccountChanges = {{
+    {"AllocCPUS", kHeldCpus},
+    {"NCPUS", kHeldCpus},
+    {"DBIndex", TEXT(older_text(account_fields(), "DBIndex", row)), "DBIndex", -21},
+    {"Eligible",
+     TEXT(time_text(facts, row.step.empty() ? strictly_eligible_time_ms(job) : job.start_ms,
+                    "Unknown"))},
+    {"Start", TEXT(time_text(facts, job.start_ms, is_ended(job.state) ? "None" : "Unknown"))},
+    {"Layout", task_layout_text},
+    {"ReqCPUFreq", kFrequency},
+    {"ReqCPUFreqGov", kFrequency},
+    {"ReqCPUFreqMax", kFrequency},
+    {"ReqCPUFreqMin", kFrequency},
+    {"WCKeyID", JOB_TEXT("0")},
+    {"Extra", kNotRecorded, "Extra", 14},
+    {"FailedNode", kNotRecorded, "FailedNode", 8},
+    {"SLUID", kNotRecorded, "SLUID", 14},
+    {"Licenses", JOB_TEXT(gres_text(job.spec.options->licenses)), "Licenses", 10},
+    {"QOSREQ", JOB_TEXT(job.spec.options->qos), "QOSREQ", 10},
+    {"StdErr", JOB_TEXT(file_pattern_text(row, kStderr)), "StdErr", 20},
+    {"StdIn", JOB_TEXT(file_pattern_text(row, kStdin)), "StdIn", 20},
+    {"StdOut", JOB_TEXT(file_pattern_text(row, kStdout)), "StdOut", 20},
+}};
+#undef JOB_TEXT
+#undef TEXT
+
+}  // namespace
+
+Fields<JobRow> queue_fields(const Facts& facts) {
+  static const auto* const newer = new std::vector(changed_fields(queue_fields(), kQueueChanges));
+  return facts.is_newer() ? Fields<JobRow>(*newer) : queue_fields();
+}
+
+Fields<JobRow> step_fields(const Facts& facts) {
+  static const auto* const newer = new std::vector(changed_fields(step_fields(), kStepChanges));
+  return facts.is_newer() ? Fields<JobRow>(*newer) : step_fields();
+}
+
+Fields<HostRow> host_fields(const Facts& facts) {
+  static const auto* const newer = [] {
+    auto* const fields = new std::vector(host_fields().begin(), host_fields().end());
+    fields->push_back(
+        {"Reservation", 'i', "RESERVATION", 0, reservation_name_text, Apart::kAlways});
+    return fields;
+  }();
+  return facts.is_newer() ? Fields<HostRow>(*newer) : host_fields();
+}
+
+Fields<JobRow> newer_account_fields() {
+  static const auto* const sorted = [] {
+    auto* const fields = new std::vector(changed_fields(account_fields(), kAccountChanges));
+    std::sort(fields->begin(), fields->end(), [](const Field<JobRow>& a, const Field<JobRow>& b) {
+      return ::strcasecmp(a.name, b.name) < 0;
+    });
+    return fields;
+  }();
+  return *sorted;
+}
+
+}  // namespace xce::slurm

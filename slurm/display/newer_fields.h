@@ -1,0 +1,21 @@
+// The columns of the imitated release. Those of Slurm 24.11 are the tables in columns_*.cc with
+// some fields replaced or added. The releases between 22.05 and 24.11 were not compared, and switch
+// where Facts::is_newer() does. No I/O.
+#ifndef XCE_SLURM_DISPLAY_NEWER_FIELDS_H_
+#define XCE_SLURM_DISPLAY_NEWER_FIELDS_H_
+
+#include "slurm/display/format.h"
+#include "slurm/display/host_rows.h"
+#include "slurm/display/rows.h"
+
+namespace xce::slurm {
+
+Fields<JobRow> queue_fields(const Facts& facts);
+Fields<JobRow> step_fields(const Facts& facts);
+Fields<HostRow> host_fields(const Facts& facts);
+// What sacct has in any release, in the alphabetical order of Slurm 24.11.
+Fields<JobRow> newer_account_fields();
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_NEWER_FIELDS_H_

@@ -1,0 +1,90 @@
+#include "slurm/display/newer_fields.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "slurm/display/job_times.h"
+#include "slurm/display/records.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr int64_t kSubmittedMs = 1'796'131'200'000;
+
+class ReleaseFields : public testing::Test {
+ protected:
+  ReleaseFields() {
+    older_.time_format = newer_.time_format = "%s";
+    newer_.release = {24, 11};
+    job_.id = 17;
+    job_.state = JobState::kPending;
+    job_.submit_ms = job_.eligible_ms = kSubmittedMs;
+    job_.spec.time_limit_s = 600;
+    job_.spec.work_dir = "/w";
+    job_.spec.stdout_path = std::string("slurm-%j.out");
+    job_.spec.gres = std::vector<Gres>{{"gpu", 2}};
+  }
+
+  std::string shown(const Facts& facts, const char* format) const {
+    std::vector<std::string> unknown;
+    const auto columns = columns_of(queue_fields(facts), Spelling::kNames, format, &unknown);
+    return render<JobRow>(columns, {{job_, "", &facts}}, {false});
+  }
+
+  Facts older_, newer_;
+  Job job_;
+};
+
+TEST_F(ReleaseFields, OnlyANewerReleaseChangesTheColumns) {
+  constexpr char kFormat[] = "tres-per-node:|,exit_code:|,stderr:|";
+  EXPECT_EQ(shown(older_, kFormat), "gres:gpu:2|0|/w/slurm-%j.out|\n");
+  EXPECT_EQ(shown(newer_, kFormat), "gres/gpu:2|0:0|(null)|\n");
+}
+
+TEST_F(ReleaseFields, PatternsInFileNamesAreExpandedOnRequest) {
+  EXPECT_EQ(shown(newer_, "stdout:"), "/w/slurm-%j.out\n");
+  older_.expands_patterns = newer_.expands_patterns = true;
+  EXPECT_EQ(shown(newer_, "stdout:"), "/w/slurm-17.out\n");
+  EXPECT_EQ(shown(older_, "stdout:"), "/w/slurm-17.out\n");
+}
+
+TEST_F(ReleaseFields, ANewerRecordHasRequestedAndAllocatedResources) {
+  const std::string older = job_record({job_, "", &older_}, true, false);
+  const std::string newer = job_record({job_, "", &newer_}, true, false);
+  EXPECT_NE(older.find(" TRES=cpu=1,"), std::string::npos) << older;
+  EXPECT_EQ(older.find("ReqTRES"), std::string::npos) << older;
+  EXPECT_NE(newer.find("gres/gpu=2 AllocTRES=(null) "), std::string::npos) << newer;
+  EXPECT_EQ(newer.find(" TRES="), std::string::npos) << newer;
+}
+
+TEST_F(ReleaseFields, AJobWithABeginTimeIsEligibleAndStartsThenInEveryRelease) {
+  JobOptions options;
+  options.begin_ms = kSubmittedMs + 100'000;
+  job_.spec.options = options;
+  job_.why = Why::kBegin;
+  for (const Facts& facts : {older_, newer_}) {
+    EXPECT_EQ(shown(facts, "accruetime:|,eligibletime:|,starttime:|,endtime:"),
+              "N/A|1796131300|1796131300|1796131900\n");
+  }
+}
+
+TEST_F(ReleaseFields, AStepKeepsOnlyATimeLimitOfItsOwn) {
+  job_.start_ms = kSubmittedMs;
+  Job inherits = job_;
+  inherits.submit_ms = inherits.start_ms = kSubmittedMs + 100'400;
+  inherits.spec.time_limit_s = 500;
+  Job own = inherits;
+  own.spec.time_limit_s = 60;
+  std::vector<JobRow> rows = {
+      {job_, "", &newer_}, {job_, "batch", &newer_}, {inherits, "0", &newer_}, {own, "1", &newer_}};
+  clear_inherited_limits(&rows);
+  std::vector<uint32_t> limits_s;
+  limits_s.reserve(rows.size());
+  for (const JobRow& row : rows) limits_s.push_back(limit_s(row.job));
+  EXPECT_EQ(limits_s, (std::vector<uint32_t>{600, 0, 0, 60}));
+}
+
+}  // namespace
+}  // namespace xce::slurm
