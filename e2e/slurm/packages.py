@@ -4,6 +4,7 @@ import hashlib
 import os
 import pathlib
 import pwd
+import re
 import shutil
 import subprocess
 import sys
@@ -43,13 +44,18 @@ def install(kind, wanted, make):
 
 def python(packages):
     """The programs of these packages of PyPI, in the versions of constraints.txt: a folder for PATH."""
-    constraints = HERE / "constraints.txt"
+    # A line such as "#torchx: urllib3==1.26.20" replaces a version for one client.
+    text = (HERE / "constraints.txt").read_text()
+    for name, version in re.findall(rf"(?m)^#{re.escape(packages[0])}: (\S+)==(\S+)$", text):
+        text = re.sub(rf"(?m)^{name}==.*", f"{name}=={version}", text)
 
     def make(folder):
+        constraints = folder / "constraints.txt"
+        constraints.write_text(text)
         quietly([sys.executable, "-m", "venv", str(folder)])
         quietly([str(folder / "bin/pip"), "install", "--quiet", "--constraint", str(constraints), *packages])
 
-    return install(packages[0], " ".join(packages) + "\n" + constraints.read_text(), make) / "bin"
+    return install(packages[0], " ".join(packages) + "\n" + text, make) / "bin"
 
 
 def debian(packages):

@@ -7,6 +7,8 @@ A page's fenced blocks, from top to bottom:
   ```python title="NAME"   is the file of that name
   ```sh                    is typed; what installs a client fetches it once, in a folder for tests, or skips the page
   ```text                  is what the commands before it have printed, among other things
+
+A full-screen program runs until it has drawn the text block that follows it.
 """
 
 import os
@@ -16,9 +18,11 @@ import sys
 
 import cases
 import packages
+import screen
 
 PAGES = pathlib.Path("docs/slurm/tools").absolute()
 BLOCK = re.compile(r'^```(\w+)(?: title="(\S+)")?\n(.*?)^```$', re.M | re.S)
+FULL_SCREEN = ("turm",)
 
 
 # Tests run as root, on fewer processors than they ask for.
@@ -38,7 +42,7 @@ def installed(command):
 
 def follow(page, only_install=False):
     def case(folder):
-        env, said = {"HOME": str(folder), **AS_ROOT}, ""
+        env, said, full_screen = {"HOME": str(folder), **AS_ROOT}, "", None
         for kind, name, text in BLOCK.findall((PAGES / f"{page}.md").read_text()):
             if kind == "sh" and (programs := installed(text)) is not None:
                 env["PATH"] = ":".join(map(str, [*programs, os.environ["PATH"]]))
@@ -47,6 +51,12 @@ def follow(page, only_install=False):
             elif name:
                 (folder / name).write_text(text)
                 (folder / name).chmod(0o755)
+            elif kind == "sh" and text.split()[0] in FULL_SCREEN:
+                full_screen = text.split()
+            elif kind == "text" and full_screen:
+                if missing := screen.missing_lines(full_screen, folder, env, text.splitlines()):
+                    raise cases.Failed(f"{full_screen[0]} did not show {missing}")
+                full_screen = None
             elif kind == "sh":
                 said = cases.sh(text, folder, env, 300)
             elif kind == "text":
