@@ -159,7 +159,8 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="./dev slurm-diff",
         description=__doc__,
-        epilog="To compare what happens to jobs later, see ./dev slurm-diff --timelines 1 --help.",
+        epilog="To compare what happens to jobs later, see ./dev slurm-diff --timelines 1 --help. "
+        "To compare queries, see ./dev slurm-diff --queries 1 --help.",
     )
     parser.add_argument(
         "--slurm",

@@ -1,0 +1,74 @@
+"""Asks queries in a new cluster of Slurm or XCE, and keeps Slurm's answers in files."""
+
+import json
+import os
+import pathlib
+import subprocess
+import zlib
+
+from query import Answer, Query
+
+HERE = pathlib.Path(__file__).resolve().parent
+RELEASE = "24.11"
+PER_SCENE = 1000  # queries; a scene is good for a few minutes
+# The files on which Slurm's answers depend.
+SOURCES = ("ask.py", "query.py", "scene.py", "../diff/real_slurm.sh")
+# A command that runs its arguments in a cluster.
+Cluster = list[str]
+
+
+def xce(built: pathlib.Path) -> Cluster:
+    site = [str(built / "e2e/slurm/site"), "env", f"XCE_SLURM_RELEASE={RELEASE}"]
+    server = (built / "apiserver/xce_apiserver").resolve()
+    return [*site, "python3", "-B", str(HERE.parent / "with_api_server.py"), str(server)]
+
+
+def slurm() -> Cluster:
+    """Downloads the release if necessary."""
+    subprocess.run([HERE.parent / "diff/fetch_slurm.sh", RELEASE], check=True)
+    return [str(HERE.parent / "diff/real_slurm.sh"), "--release", RELEASE, "--rest", "--queries"]
+
+
+def ask(cluster: Cluster, queries: list[Query]) -> dict[Query, Answer]:
+    answers: dict[Query, Answer] = {}
+    for i in range(0, len(queries), PER_SCENE):
+        some = queries[i : i + PER_SCENE]
+        done = subprocess.run(
+            [*cluster, "python3", "-B", str(HERE / "ask.py")],
+            input="".join(query.to_json() + "\n" for query in some),
+            stdout=subprocess.PIPE,
+            text=True,
+            check=True,
+        )
+        lines = done.stdout.splitlines()
+        answers.update(zip(some, (Answer.from_list(json.loads(x)) for x in lines), strict=True))
+    return answers
+
+
+def read(path: pathlib.Path) -> dict[Query, Answer]:
+    pairs = (line.split("\t") for line in path.read_text().splitlines())
+    return {Query.from_json(query): Answer.from_list(json.loads(answer)) for query, answer in pairs}
+
+
+def lines(answers: dict[Query, Answer]) -> str:
+    compact = json.JSONEncoder(separators=(",", ":")).encode
+    return "".join(f"{query.to_json()}\t{compact(answer)}\n" for query, answer in answers.items())
+
+
+def reference(queries: dict[int, Query]) -> dict[Query, Answer]:
+    """Slurm's answers to these seeds' queries, from the cache where possible."""
+    version = zlib.crc32(b"".join((HERE / name).read_bytes() for name in SOURCES))
+    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"))
+    folder = cache / f"xce/slurm-queries-{RELEASE}-{version:08x}"
+    folder.mkdir(parents=True, exist_ok=True)
+    answers: dict[Query, Answer] = {}
+    for part in sorted({seed // PER_SCENE for seed in queries}):
+        path = folder / f"{part}.jsonl"
+        known = read(path) if path.exists() else {}
+        wanted = {query: None for seed, query in queries.items() if seed // PER_SCENE == part}
+        if missing := [query for query in wanted if query not in known]:
+            known |= ask(slurm(), missing)
+            path.with_suffix(".new").write_text(lines(known))
+            path.with_suffix(".new").replace(path)
+        answers |= {query: known[query] for query in wanted}
+    return answers

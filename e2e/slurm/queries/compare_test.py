@@ -1,0 +1,86 @@
+#!/usr/bin/env python3
+"""The rules accept what must differ, and nothing else."""
+
+import unittest
+
+import clusters
+from compare import compare
+from generate import generate
+from query import ALL, Answer, Column, Facts, Query
+
+SLURM = Facts(1_800_000_000, "2027-01-15", [0, 2, 5, 6], {"14": "13"})
+LATER = Facts(1_800_900_000, "2027-01-25", [1, 4, 8, 9], {"13": "13"})
+
+
+def kinds(query, slurm, xce):
+    verdict = compare(query, Answer(0, slurm, "", SLURM), Answer(0, xce, "", LATER))
+    return [difference.kind for difference in verdict.differences]
+
+
+def table(command, *fields, sorted_by=None):
+    columns = tuple(Column(field, 0, "|") for field in fields)
+    return Query((command,), columns=columns, header=False, sorted_by=sorted_by)
+
+
+class Rules(unittest.TestCase):
+    def test_a_time_must_be_in_the_same_stage(self):
+        query, slurm = table("sacct", "start"), "2027-01-15T13:22:04\n"
+        self.assertEqual(kinds(query, slurm, "2027-01-25T13:22:07\n"), [])
+        for other in ("2027-01-25T13:22:04", "2027-01-24T13:22:07", "Unknown"):
+            self.assertEqual(kinds(query, slurm, other + "\n"), ["sacct start"], other)
+
+    def test_a_generated_time_must_be_exact(self):
+        query, slurm = table("sacct", "start"), "2027-01-14T09:30:07\n"
+        self.assertEqual(kinds(query, slurm, "2027-01-24T09:30:07\n"), [])
+        self.assertEqual(kinds(query, slurm, "2027-01-24T09:30:00\n"), ["sacct start"])
+
+    def test_a_measurement_must_have_its_form(self):
+        query, slurm = table("sacct", "usercpu", "elapsed"), "00:00.013|00:00:05\n"
+        self.assertEqual(kinds(query, slurm, "00:00.200|00:00:09\n"), [])
+        self.assertEqual(kinds(query, slurm, "|00:00:00\n"), ["sacct usercpu", "sacct elapsed"])
+
+    def test_only_the_ids_of_array_tasks_may_differ(self):
+        query = table("squeue", "jobid")
+        self.assertEqual(kinds(query, "14\n", "13\n"), [])
+        self.assertEqual(kinds(query, "4\n", "5\n"), ["squeue jobid"])
+
+    def test_only_rows_with_equal_keys_may_swap(self):
+        query = table("squeue", "name", "state", sorted_by=("state",))
+        self.assertEqual(kinds(query, "a|PD\nb|R\nc|R\n", "a|PD\nc|R\nb|R\n"), [])
+        self.assertEqual(kinds(query, "a|PD\nb|R\n", "b|R\na|PD\n"), ["squeue order of rows"])
+
+    def test_padding_and_separators_count(self):
+        query = Query(("squeue",), columns=(Column("name", 4, "##"),), header=False)
+        self.assertEqual(kinds(query, "ab  ##\n", "  ab##\n"), ["squeue name"])
+        self.assertNotEqual(kinds(query, "ab  ##\n", "ab  #\n"), [])
+
+    def test_a_documented_difference_allows_one_answer(self):
+        query = Query(("sacct",), columns=(Column(ALL, 0, "|"),))
+        self.assertEqual(kinds(query, "AssocID\n4\n", "AssocID\n\n"), [])
+        self.assertEqual(kinds(query, "AssocID\n4\n", "AssocID\n7\n"), ["sacct associd"])
+
+    def test_a_missing_key_is_a_difference(self):
+        records = Query(("scontrol",), form="records")
+        slurm = "NodeName=n4 \n   GresUsed=gpu:1\n   Port=17004\n   \n\n"
+        self.assertEqual(kinds(records, slurm, "NodeName=n4\n   GresUsed=gpu:1\n   Port=0\n\n"), [])
+        self.assertEqual(kinds(records, slurm, "NodeName=n4\n   Port=0\n\n"), ["scontrol gresused"])
+        document = Query(("GET",), form="json")
+        found = kinds(document, '{"jobs": [{"a": 1, "b": []}]}', '{"jobs": [{"a": 1}]}')
+        self.assertEqual(found, ["GET jobs.b"])
+
+    def test_every_recorded_answer_equals_itself_but_not_an_empty_one(self):
+        recorded = clusters.read(clusters.HERE / "answers.jsonl")
+        self.assertGreater(len(recorded), 200)
+        for query, answer in recorded.items():
+            self.assertEqual(compare(query, answer, answer, True).differences, [], str(query))
+            if answer.out:
+                empty = answer._replace(out="")
+                self.assertNotEqual(compare(query, answer, empty, True).differences, [], str(query))
+
+    def test_a_query_survives_its_encoding(self):
+        for query in map(generate, range(500)):
+            self.assertEqual(Query.from_json(query.to_json()), query)
+
+
+if __name__ == "__main__":
+    unittest.main()
