@@ -11,6 +11,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/submit/slurm/words.h"
+#include "slurm/display/job_times.h"
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {
@@ -98,11 +99,12 @@ bool Window::has(const Job& job) const {
     return from != 0 && from <= until_ms && (to == 0 || to >= since_ms);
   };
   const int64_t waited_until = job.start_ms != 0 ? job.start_ms : job.end_ms;
+  const int64_t waited_from = only_eligible ? strictly_eligible_time_ms(job) : job.submit_ms;
   if (states.empty())
-    return (job.eligible_ms != 0 || !is_waiting(job.state)) && within(job.submit_ms, job.end_ms);
+    return (job.eligible_ms != 0 || !is_waiting(job.state)) && within(waited_from, job.end_ms);
   return std::any_of(states.begin(), states.end(), [&](const std::string& state) {
     if (state == "RUNNING") return within(job.start_ms, job.end_ms);
-    if (state == "PENDING") return within(job.submit_ms, waited_until);
+    if (state == "PENDING") return within(waited_from, waited_until);
     return state == state_word(job) &&
            within(is_ended(job.state) ? job.end_ms : job.submit_ms, job.end_ms);
   });

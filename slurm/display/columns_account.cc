@@ -13,6 +13,7 @@
 #include "libxce/model/pauses.h"
 #include "libxce/submit/slurm/words.h"
 #include "libxce/text/parse.h"
+#include "slurm/display/job_times.h"
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {
@@ -84,13 +85,24 @@ int64_t waited_s(const JobRow& row) {
   return std::max<int64_t>(until - since, 0) / 1000;
 }
 
+// The usage of a step is stored when it ends.
+bool has_step_usage(const JobRow& row) {
+  const bool known = is_ended(row.job.state) || !row.job.usage.empty();
+  return !row.step.empty() && (known || !row.facts->is_newer());
+}
+
+// The script, as a step, is submitted when it starts.
+std::string since_text(const JobRow& row, int64_t of_job_ms) {
+  return time_text(*row.facts, row.step == "batch" ? row.job.start_ms : of_job_ms, "Unknown");
+}
+
 std::string memory_text(const JobRow& row) {
-  return row.step.empty() ? "" : size_text(*row.facts, row.job.usage->peak_memory_kb, 'K');
+  return !has_step_usage(row) ? "" : size_text(*row.facts, row.job.usage->peak_memory_kb, 'K');
 }
 
 // A task's share of what all of them used.
 std::string task_cpu_text(const JobRow& row) {
-  if (row.step.empty()) return "";
+  if (!has_step_usage(row)) return "";
   const int64_t s = static_cast<int64_t>(row.job.usage->cpu_ms / 1000);
   return long_duration(*row.facts, s / std::max(tasks_of(row.job), 1u));
 }
@@ -105,7 +117,7 @@ std::string gpu_usage_text(const JobRow& row) {
 }
 
 std::string usage_text(const JobRow& row) {
-  if (row.step.empty()) return "";
+  if (!has_step_usage(row) && row.gpus == 0) return "";
   return absl::StrCat(
       "cpu=", long_duration(*row.facts, static_cast<int64_t>(row.job.usage->cpu_ms / 1000)),
       gpu_usage_text(row), ",mem=", memory_text(row));
@@ -149,7 +161,7 @@ constexpr Field<JobRow> kFields[] = {
     field("DerivedExitCode", 15, JOB_TEXT(derived_code_text(row))),
     field("Elapsed", 10, TEXT(long_duration(facts, ran_s(row)))),
     field("ElapsedRaw", 10, TEXT(absl::StrCat(ran_s(row)))),
-    field("Eligible", 19, TEXT(time_text(facts, job.eligible_ms, "Unknown"))),
+    field("Eligible", 19, TEXT(since_text(row, eligible_time_ms(job)))),
     field("End", 19, TEXT(time_text(facts, job.end_ms, "Unknown"))),
     field("ExitCode", 8, code_text),
     field("Flags", 19, kNothing),
@@ -207,7 +219,7 @@ constexpr Field<JobRow> kFields[] = {
     field("Restarts", 8, JOB_TEXT(absl::StrCat(restarts_of(job)))),
     field("Start", 19, TEXT(time_text(facts, job.start_ms, "Unknown"))),
     field("State", 10, state_text),
-    field("Submit", 19, TEXT(time_text(facts, job.submit_ms, "Unknown"))),
+    field("Submit", 19, TEXT(since_text(row, job.submit_ms))),
     field("SubmitLine", 20, JOB_TEXT(job.spec.options->command)),
     field("Suspended", 10, TEXT(long_duration(facts, paused_s(job, facts.now_ms)))),
     field("SystemComment", 15, kNothing),

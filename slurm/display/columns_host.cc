@@ -96,7 +96,15 @@ std::string names_text(const HostRow& row) {
   std::vector<std::string> names;
   for (const Host* host : row.hosts) names.push_back(host->attrs.name);
   std::sort(names.begin(), names.end(), is_before);
-  return fold(names);
+  return row.facts->sorting && !names.empty() ? names[0] : fold(names);
+}
+
+// Sorts like the numbers that Slurm has for states, which is the reverse of rank_of().
+std::string state_text(const HostRow& row, bool in_short) {
+  if (row.facts->sorting) return absl::StrCat(9 - rank_of(row));
+  if (row.hosts.empty()) return "n/a";
+  const Host& host = *row.hosts[0];
+  return reserved_state(host_state(host, in_short), host, *row.facts, in_short);
 }
 
 // "allocated/idle/other/total", of hosts or of their processors.
@@ -228,13 +236,12 @@ constexpr Field<HostRow> kFields[] = {
     {"NodeAI", 'A', "NODES(A/I)", 0,
      TEXT(absl::StrCat(hosts_of(row).used, "/", hosts_of(row).idle))},
     {"CPUsState", 'C', "CPUS(A/I/O/T)", 0, cpus_text},
-    {"StateCompact", 't', "STATE", 0,
-     HOST_TEXT("n/a", reserved_state(host_state(host, true), host, facts, true)), kApart},
-    {"StateLong", 'T', "STATE", 0,
-     HOST_TEXT("n/a", reserved_state(host_state(host, false), host, facts, false)), kApart},
+    {"StateCompact", 't', "STATE", 0, TEXT(state_text(row, true)), kApart},
+    {"StateLong", 'T', "STATE", 0, TEXT(state_text(row, false)), kApart},
     {"StateComplete", 0, "STATECOMPLETE", 0,
      HOST_TEXT("n/a", full_host_state(host) + reserved_flags(host, facts)), kApart},
-    {"Reason", 'E', "REASON", 0, HOST_TEXT("none", reason_of(host)), kApart},
+    {"Reason", 'E', "REASON", 0,
+     HOST_TEXT("none", facts.sorting && takes_jobs(host) ? "" : reason_of(host)), kApart},
     {"User", 'u', "USER", 0, HOST_TEXT("Unknown", reason_user(host)), kApart},
     {"UserLong", 'U', "USER", 0, HOST_TEXT("Unknown", reason_user_long(host)), kApart},
     {"TimeStamp", 'H', "TIMESTAMP", 0,

@@ -6,6 +6,8 @@
 #include "libxce/codes/reasons.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/submit/slurm/words.h"
+#include "slurm/display/job_times.h"
+#include "slurm/display/records.h"
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {
@@ -28,7 +30,8 @@ std::string number_or(uint32_t number, const char* none) {
 }
 
 // "0", "10M", "2G"
-std::string disk_text(uint32_t mb) {
+std::string disk_text(const Facts& facts, uint32_t mb) {
+  if (facts.sorting) return absl::StrCat(mb);
   return mb == 0 ? "0" : mb % 1024 == 0 ? absl::StrCat(mb / 1024, "G") : absl::StrCat(mb, "M");
 }
 
@@ -37,8 +40,8 @@ std::string shape_text(const JobOptions& options) {
                       ":", number_or(options.min_threads, "*"));
 }
 
-int64_t start_of(const Job& job) {
-  return is_waiting(job.state) ? job.estimated_start_ms : job.start_ms;
+std::string listed_file(const JobRow& row, File file) {
+  return row.facts->expands_patterns ? expanded_file(row.job, file) : file_text(row.job, file);
 }
 
 std::string limit_text(const JobRow& row) {
@@ -90,9 +93,9 @@ constexpr Field<JobRow> kFields[] = {
     {"Comment", 'k', "COMMENT", 0, TEXT(or_null(job.spec.comment))},
     {"Command", 'o', "COMMAND", 0, TEXT(or_null(job.spec.options->command))},
     {"WorkDir", 'Z', "WORK_DIR", 0, TEXT(job.spec.work_dir)},
-    {"STDIN", 0, "STDIN", 0, TEXT(file_text(job, kStdin))},
-    {"STDOUT", 0, "STDOUT", 0, TEXT(file_text(job, kStdout))},
-    {"STDERR", 0, "STDERR", 0, TEXT(file_text(job, kStderr))},
+    {"STDIN", 0, "STDIN", 0, TEXT(listed_file(row, kStdin))},
+    {"STDOUT", 0, "STDOUT", 0, TEXT(listed_file(row, kStdout))},
+    {"STDERR", 0, "STDERR", 0, TEXT(listed_file(row, kStderr))},
     // whose
     {"UserName", 'u', "USER", 0, TEXT(job.spec.user)},
     {"UserID", 'U', "UID", 0, TEXT(absl::StrCat(job.spec.uid))},
@@ -114,23 +117,26 @@ constexpr Field<JobRow> kFields[] = {
      TEXT(job.reason.is(code::kHeldReservationGone) ? "RESV_DEL_HOLD" : state_word(job))},
     {"Reason", 'r', "REASON", 0, TEXT(reason_text(job))},
     {"ReasonList", 'R', "NODELIST(REASON)", 0, place_text},
-    {"NodeList", 'N', "NODELIST", 0, TEXT(hosts_text(job))},
-    {"BatchHost", 'B', "EXEC_HOST", 0, TEXT(job.allocs.empty() ? "n/a" : job.allocs[0].host)},
+    {"NodeList", 'N', "NODELIST", 0, TEXT(hosts_text(facts, job))},
+    {"BatchHost", 'B', "EXEC_HOST", 0,
+     TEXT(!job.allocs.empty() ? job.allocs[0].host : facts.sorting ? "" : "n/a")},
     {"SchedNodes", 'Y', "SCHEDNODES", 0, kNull},
     {"Dependency", 'E', "DEPENDENCY", 0, TEXT(or_null(dependency_text(job)))},
     {"exit_code", 0, "EXIT_CODE", 0,
      TEXT(absl::StrCat(job.exit_signal != 0 ? job.exit_signal : job.exit_code * 256))},
-    {"DerivedEC", 0, "DERIVED_EC", 0, TEXT(absl::StrCat(row.worst_step))},
+    {"DerivedEC", 0, "DERIVED_EC", 0,
+     TEXT(absl::StrCat(row.worst_signal != 0 ? row.worst_signal : row.worst_step * 256))},
     {"RestartCnt", 0, "RESTART_COUNT", 0, TEXT(absl::StrCat(restarts_of(job)))},
     {"Requeue", 0, "REQUEUE", 0, TEXT(job.spec.options->never_again ? "0" : "1")},
     {"BatchFlag", 0, "BATCH_FLAG", 0, TEXT(job.spec.options->launch == Launch::kHold ? "0" : "1")},
     // when
     {"SubmitTime", 'V', "SUBMIT_TIME", 0, TEXT(time_text(facts, job.submit_ms, "N/A"))},
-    {"EligibleTime", 0, "ELIGIBLE_TIME", 0, TEXT(time_text(facts, job.eligible_ms, "N/A"))},
-    {"AccrueTime", 0, "ACCRUE_TIME", 0, TEXT(time_text(facts, job.eligible_ms, "N/A"))},
+    {"EligibleTime", 0, "ELIGIBLE_TIME", 0, TEXT(time_text(facts, eligible_time_ms(job), "N/A"))},
+    {"AccrueTime", 0, "ACCRUE_TIME", 0, TEXT(time_text(facts, accrue_time_ms(job), "N/A"))},
     {"LastSchedEval", 0, "LAST_SCHED_EVAL", 0, TEXT(time_text(facts, job.eligible_ms, "N/A"))},
-    {"StartTime", 'S', "START_TIME", 0, TEXT(time_text(facts, start_of(job), "N/A"))},
-    {"EndTime", 'e', "END_TIME", 0, TEXT(time_text(facts, expected_end_ms(job), "N/A"))},
+    {"StartTime", 'S', "START_TIME", 0, TEXT(time_text(facts, start_time_ms(job), "N/A"))},
+    {"EndTime", 'e', "END_TIME", 0,
+     TEXT(time_text(facts, expected_end_ms(job), facts.sorting ? "0" : "N/A"))},
     {"TimeUsed", 'M', "TIME", 0, TEXT(short_duration(facts, elapsed_s(job, facts.now_ms)))},
     {"TimeLimit", 'l', "TIME_LIMIT", 0, limit_text},
     {"TimeLeft", 'L', "TIME_LEFT", 0, left_text},
@@ -155,7 +161,7 @@ constexpr Field<JobRow> kFields[] = {
      TEXT(absl::StrCat(std::max(largest_request(job).cpus, job.spec.options->min_cpus)))},
     {"cpus-per-task", 0, "CPUS_PER_TASK", 0, TEXT(absl::StrCat(job.spec.cpus))},
     {"MinMemory", 'm', "MIN_MEMORY", 0, TEXT(size_text(facts, least_memory_mb(job), 'M'))},
-    {"MinTmpDisk", 'd', "MIN_TMP_DISK", 0, TEXT(disk_text(job.spec.options->min_tmp_mb))},
+    {"MinTmpDisk", 'd', "MIN_TMP_DISK", 0, TEXT(disk_text(facts, job.spec.options->min_tmp_mb))},
     {"tres-alloc", 0, "TRES_ALLOC", 0, TEXT(job_tres_text(facts, job))},
     {"tres", 0, "TRES_ALLOC", 0, TEXT(job_tres_text(facts, job))},
     {"gres", 0, "TRES_PER_NODE", 0, per_host},
@@ -230,7 +236,7 @@ constexpr Field<JobRow> kStepFields[] = {
     {"StartTime", 'S', "START_TIME", 0, TEXT(time_text(facts, job.start_ms, "N/A"))},
     {"TimeUsed", 'M', "TIME", 0, TEXT(short_duration(facts, elapsed_s(job, facts.now_ms)))},
     {"TimeLimit", 'l', "TIME_LIMIT", 0, limit_text},
-    {"Nodes", 'N', "NODELIST", 0, TEXT(hosts_text(job))},
+    {"Nodes", 'N', "NODELIST", 0, TEXT(hosts_text(facts, job))},
     {"NumTasks", 'A', "TASKS", 0, TEXT(absl::StrCat(tasks_of(job)))},
     {"NumCPUs", 0, "NUM_CPUS", 0, TEXT(absl::StrCat(cpus_of(job)))},
     {"tres-per-node", 'b', "TRES_PER_NODE", 0, TEXT(or_null(gres_text(job.spec.gres, "gres:")))},

@@ -11,6 +11,8 @@
 #include "absl/strings/str_replace.h"
 #include "libxce/model/host_names.h"
 #include "slurm/display/completing.h"
+#include "slurm/display/job_times.h"
+#include "slurm/display/newer_fields.h"
 #include "slurm/display/reservation_words.h"
 
 namespace xce::slurm {
@@ -26,19 +28,23 @@ constexpr char kJob[] =
     "   Requeue={Requeue} Restarts={RestartCnt} BatchFlag={BatchFlag} Reboot=0 ExitCode={Code}\n"
     "   RunTime={RunTime} TimeLimit={Limit} TimeMin={MinTime}\n"
     "   SubmitTime={SubmitTime} EligibleTime={Eligible}\n"
-    "   AccrueTime={Eligible}\n"
+    "   AccrueTime={Accruing}\n"
     "   StartTime={Start} EndTime={End} Deadline={Deadline}\n"
-    "   SuspendTime={PausedAt} SecsPreSuspend={RanBefore} LastSchedEval={Eligible} Scheduler=Main\n"
+    "   SuspendTime={PausedAt} SecsPreSuspend={RanBefore} LastSchedEval={Evaluated} "
+    "Scheduler=Main\n"
     "   Partition={Partition} AllocNode:Sid=(null):0\n"
     "   ReqNodeList={Wanted} ExcNodeList={Refused}\n"
     "   NodeList={NodeList}\n"
     "?   BatchHost={FirstHost}\n"
     "   NumNodes={Nodes} NumCPUs={NumCPUs} NumTasks={NumTasks} CPUs/Task={cpus-per-task} "
     "ReqB:S:C:T=0:{MinSockets}:{Cores}:{Threads}\n"
-    "   TRES={tres-alloc}\n"
+    "<   TRES={tres-alloc}\n"
+    ">   ReqTRES={AskedTres}\n"
+    ">   AllocTRES={HeldTres}\n"
     "   Socks/Node={Sockets} NtasksPerN:B:S:C={NTPerNode}:0:{PerSocket}:* CoreSpec=*\n"
     "   MinCPUsNode={MinCpus} {MemoryKey}={MinMemory} MinTmpDiskNode={MinTmpDisk}\n"
     "   Features={Feature} DelayBoot=00:00:00\n"
+    "?   Reservation={InReservation}\n"
     "   OverSubscribe={OverSubscribe} Contiguous={Contiguous} Licenses={Licenses} Network=(null)\n"
     "   Command={Command}\n"
     "   WorkDir={WorkDir}\n"
@@ -52,7 +58,7 @@ constexpr char kJob[] =
     "?   SpreadSegments={SpreadSegments}\n"
     "?   ConsolidateSegments={ConsolidateSegments}\n"
     "?   Exclusive={ExclusiveRacks}\n"
-    "   Power=\n"
+    "<   Power=\n"
     "?   TresPerNode={PerNode}\n"
     "?   TresPerTask={PerTask}";
 
@@ -62,8 +68,10 @@ constexpr char kStep[] =
     "   Nodes={HostCount} CPUs={NumCPUs} Tasks={NumTasks} Name={StepName} Network=(null)\n"
     "   TRES={Tres}\n"
     "   ResvPorts=(null)\n"
-    "   CPUFreqReq=Default\n"
-    "   SrunHost:Pid=(null):0";
+    "   CPUFreqReq=Default{Distribution}\n"
+    "   SrunHost:Pid=(null):0\n"
+    ">?   TresPerNode={PerNode}\n"
+    ">?   TresPerTask={PerTask}";
 
 constexpr char kHost[] =
     "NodeName={NodeList} Arch={Arch} CoresPerSocket={Cores}\n"
@@ -80,22 +88,24 @@ constexpr char kHost[] =
     "?   NextState={NextState}\n"
     "   Partitions={Queues}\n"
     "   BootTime={Booted} SlurmdStartTime={Joined}\n"
-    "   LastBusyTime=Unknown\n"
+    "<   LastBusyTime=Unknown\n"
+    ">   LastBusyTime=Unknown ResumeAfterTime=None\n"
     "   CfgTRES={AllTres}\n"
     "   AllocTRES={UsedTres}\n"
-    "   CapWatts=n/a\n"
+    "<   CapWatts=n/a\n"
     "   CurrentWatts=0 AveWatts=0\n"
-    "   ExtSensorsJoules=n/s ExtSensorsWatts=0 ExtSensorsTemp=n/s\n"
-    "?   ReservationName={Reservation}\n"
-    "?   Reason={Why}";
+    "<   ExtSensorsJoules=n/s ExtSensorsWatts=0 ExtSensorsTemp=n/s\n"
+    "<?   ReservationName={Reservation}\n"
+    "?   Reason={Why}\n"
+    ">?   ReservationName={Reservation}";
 
 constexpr char kPartition[] =
     "PartitionName={PartitionName}\n"
     "   AllowGroups={Groups} {Accounts} {Qos}\n"
     "   AllocNodes=ALL Default={Default} QoS={LimitsQos}\n"
-    "   DefaultTime={DefaultLimit} DisableRootJobs=NO ExclusiveUser=NO GraceTime={Grace} "
-    "Hidden=NO\n"
-    "   MaxNodes={MaxNodes} MaxTime={Limit} MinNodes=0 LLN=NO MaxCPUsPerNode=UNLIMITED\n"
+    "   DefaultTime={DefaultLimit} DisableRootJobs=NO ExclusiveUser=NO{Topo} "
+    "GraceTime={Grace} Hidden=NO\n"
+    "   MaxNodes={MaxNodes} MaxTime={Limit} MinNodes=0 LLN=NO MaxCPUsPerNode=UNLIMITED{Socket}\n"
     "   Nodes={Nodes}\n"
     "   PriorityJobFactor={PriorityJobFactor} PriorityTier={PriorityTier} RootOnly={RootOnly} "
     "ReqResv=NO OverSubscribe=NO\n"
@@ -117,7 +127,7 @@ constexpr char kReservation[] =
     "PartitionName={PartitionName} Flags={Flags}\n"
     "   TRES=cpu={Cores}\n"
     "   Users={Users} Groups=(null) Accounts={Accounts} Licenses=(null) State={State} "
-    "BurstBuffer=(null) Watts=n/a\n"
+    "BurstBuffer=(null){Watts}\n"
     "   MaxStartDelay=(null)";
 
 constexpr char kLicense[] =
@@ -131,22 +141,13 @@ std::string column(Fields<Row> fields, std::string_view name, const Row& row) {
 }
 
 template <typename Value>
-std::string record(const char* text, const Value& value, bool one_line) {
-  return fill(text, value, one_line) + (one_line ? "" : "\n");
+std::string record(const char* text, const Value& value, bool one_line, bool newer = false) {
+  return fill(text, value, one_line, newer) + (one_line ? "" : "\n");
 }
 
-// The name that the file will have, as far as it is known before the job starts.
-std::string expanded_file(const Job& job, File file) {
-  constexpr uint32_t kNoTask = 4294967294;
-  const std::string name = file_text(job, file);
-  if (job.start_ms != 0) return name;
-  return absl::StrReplaceAll(
-      name, {{"%%", "%"},
-             {"%j", absl::StrCat(job.id)},
-             {"%A", absl::StrCat(job.array_id != 0 ? job.array_id : job.id)},
-             {"%a", absl::StrCat(job.array_id != 0 && job.tasks == 1 ? job.array_index : kNoTask)},
-             {"%u", job.spec.user},
-             {"%x", job.spec.name}});
+// For a line that is left out unless the column has a value.
+std::string unless_none(const std::string& text) {
+  return text == "N/A" || text == "(null)" ? "" : text;
 }
 
 std::string job_value(const JobRow& row, std::string_view name) {
@@ -176,7 +177,24 @@ std::string job_value(const JobRow& row, std::string_view name) {
     std::replace(why.begin(), why.end(), ' ', '_');
     return why;
   }
-  if (name == "Eligible") return unknown(job.state == JobState::kHeld ? 0 : job.eligible_ms);
+  const bool newer = facts.is_newer();
+  if (name == "Eligible")
+    return unknown(newer ? strictly_eligible_time_ms(job) : eligible_time_ms(job));
+  if (name == "Accruing") return unknown(accrue_time_ms(job));
+  if (name == "Evaluated" && newer) return column(queue_fields(facts), "LastSchedEval", row);
+  if (name == "Evaluated") return unknown(job.state == JobState::kHeld ? 0 : job.eligible_ms);
+  if (name == "InReservation") return job.spec.options->reservation;
+  if (name == "HeldTres") return job.allocs.empty() ? "(null)" : job_tres_text(facts, job);
+  if (name == "AskedTres") {
+    Job asked = job;
+    asked.allocs.clear();
+    return job_tres_text(facts, asked);
+  }
+  if (newer && (name == "PerNode" || name == "PerTask")) {
+    const char* const field = name == "PerNode" ? "tres-per-node" : "tres-per-task";
+    return unless_none(column(queue_fields(facts), field, row));
+  }
+  if (name == "Start" && newer) return unknown(start_or_end_time_ms(job));
   if (name == "Start") {
     const int64_t expected_ms = std::max(job.estimated_start_ms, job.spec.options->begin_ms);
     return unknown(job.start_ms != 0 ? job.start_ms : expected_ms);
@@ -215,7 +233,8 @@ std::string job_value(const JobRow& row, std::string_view name) {
   if (name == "Note") return job.spec.comment;
   if (name == "PerNode") return gres_text(job.spec.gres, "gres:");
   if (name == "PerTask") return gres_text(job.spec.options->task_gres, "gres:");
-  return column(queue_fields(), name, row);
+  // The newer column has the pattern of the file's name.
+  return column(name == "STDIN" ? queue_fields() : queue_fields(facts), name, row);
 }
 
 std::string queue_value(const HostRow& row, std::string_view name) {
@@ -233,6 +252,8 @@ std::string queue_value(const HostRow& row, std::string_view name) {
   if (name == "Accounts") return lists("Accounts", queue.allowed_accounts, queue.denied_accounts);
   if (name == "Qos") return lists("Qos", queue.allowed_qos, queue.denied_qos);
   if (name == "LimitsQos") return queue.limits_qos.empty() ? "N/A" : queue.limits_qos;
+  if (name == "Topo") return facts.is_newer() ? " ExclusiveTopo=NO" : "";
+  if (name == "Socket") return facts.is_newer() ? " MaxCPUsPerSocket=UNLIMITED" : "";
   if (name == "Grace") return absl::StrCat(queue.grace_s);
   if (name == "Weights") return queue.billing_weights;
   const auto if_set = [&facts](uint32_t s) { return s == 0 ? "" : long_duration(facts, s); };
@@ -310,20 +331,27 @@ std::string job_record(const JobRow& row, bool one_line, bool details) {
     text.insert(text.find("   RunTime="), "   DerivedExitCode={WorstStep}\n");
     text.insert(text.find("   MinCPUsNode="), allocation_lines(row.job));
   }
-  return record(
-      text.c_str(), [&](std::string_view name) { return job_value(row, name); }, one_line);
+  const auto value = [&](std::string_view name) { return job_value(row, name); };
+  return record(text.c_str(), value, one_line, row.facts->is_newer());
 }
 
 std::string step_record(const JobRow& row, bool one_line) {
   const Job& job = row.job;
+  const bool newer = row.facts->is_newer();
+  const Fields<JobRow> fields = step_fields(*row.facts);
   const auto value = [&](std::string_view name) -> std::string {
     if (name == "HostCount") return absl::StrCat(nodes_of(job));
     if (name == "TimeLimit" && limit_s(job) != 0) return long_duration(*row.facts, limit_s(job));
-    if (name != "Tres") return column(step_fields(), name, row);
+    if (name == "PerNode") return unless_none(column(fields, "tres-per-node", row));
+    if (name == "PerTask") return unless_none(column(fields, "tres-per-task", row));
+    if (name == "Distribution" && (!newer || row.step == "batch")) return "";
+    if (name == "Distribution") return " Dist=" + column(newer_account_fields(), "Layout", row);
+    if (name != "Tres") return column(fields, name, row);
+    if (newer) return row.step == "batch" ? "(null)" : column(account_fields(), "AllocTRES", row);
     return tres_text(*row.facts, cpus_of(job), memory_mb_of(job), nodes_of(job), gres_of(job),
                      false);
   };
-  return record(kStep, value, one_line);
+  return record(kStep, value, one_line, newer);
 }
 
 std::string host_record(const Host& host, const std::vector<std::string>& queues,
@@ -358,7 +386,7 @@ std::string host_record(const Host& host, const std::vector<std::string>& queues
     return absl::StrCat(text, " [", reason_user(host), "@",
                         time_text(facts, reason_time_ms(host), ""), "]");
   };
-  return record(kHost, value, one_line);
+  return record(kHost, value, one_line, facts.is_newer());
 }
 
 std::string queue_record(const HostRow& row, bool one_line) {
@@ -373,7 +401,8 @@ std::string reservation_record(const ReservationRow& row, const std::vector<Host
   for (const Host& host : hosts)
     if (std::count(one.hosts.begin(), one.hosts.end(), host.attrs.name) > 0)
       cpus += one.cpus == 0 ? host.attrs.cpus : one.cpus;
-  const auto value = [&](std::string_view name) {
+  const auto value = [&](std::string_view name) -> std::string {
+    if (name == "Watts") return row.facts->is_newer() ? "" : " Watts=n/a";
     return name == "Cores" ? absl::StrCat(cpus) : column(reservation_fields(), name, row);
   };
   return record(kReservation, value, one_line);
@@ -387,7 +416,20 @@ std::string license_record(const License& license, bool one_line) {
                         : name == "Used" ? used
                                          : license.total - std::min(license.total, used));
   };
-  return record(kLicense, value, one_line);
+  return fill(kLicense, value, one_line);  // no blank line follows
+}
+
+std::string expanded_file(const Job& job, File file) {
+  constexpr uint32_t kNoTask = 4294967294;
+  const std::string name = file_text(job, file);
+  if (job.start_ms != 0) return name;
+  return absl::StrReplaceAll(
+      name, {{"%%", "%"},
+             {"%j", absl::StrCat(job.id)},
+             {"%A", absl::StrCat(job.array_id != 0 ? job.array_id : job.id)},
+             {"%a", absl::StrCat(job.array_id != 0 && job.tasks == 1 ? job.array_index : kNoTask)},
+             {"%u", job.spec.user},
+             {"%x", job.spec.name}});
 }
 
 }  // namespace xce::slurm

@@ -22,6 +22,9 @@ std::string reservation_record(const ReservationRow& row, const std::vector<Host
                                bool one_line);
 std::string license_record(const License& license, bool one_line);
 
+// The name that the file will have, as far as it is known before the job starts.
+std::string expanded_file(const Job& job, File file);
+
 }  // namespace xce::slurm
 
 #endif  // XCE_SLURM_DISPLAY_RECORDS_H_

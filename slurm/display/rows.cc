@@ -28,6 +28,7 @@
 #include "libxce/submit/slurm/words.h"
 #include "libxce/text/words.h"
 #include "slurm/display/attempt_rows.h"
+#include "slurm/display/job_times.h"
 #include "slurm/display/part_rows.h"
 
 namespace xce::slurm {
@@ -347,6 +348,14 @@ std::string hosts_text(const Job& job) {
   return fold(hosts);
 }
 
+std::string hosts_text(const Facts& facts, const Job& job) {
+  if (!facts.sorting) return hosts_text(job);
+  std::string first = "~";
+  for (const Alloc& alloc : job.allocs)
+    if (is_before(alloc.host, first)) first = alloc.host;
+  return first;
+}
+
 int64_t elapsed_s(const Job& job, int64_t now_ms) {
   if (job.start_ms == 0 || is_waiting(job.state)) return 0;
   const int64_t end = job.end_ms != 0 ? job.end_ms : now_ms;
@@ -369,7 +378,7 @@ uint32_t limit_s(const Job& job) {
 
 int64_t expected_end_ms(const Job& job) {
   if (is_ended(job.state)) return job.end_ms;
-  const int64_t start = is_waiting(job.state) ? job.estimated_start_ms : job.start_ms;
+  const int64_t start = start_time_ms(job);
   if (start == 0 || limit_s(job) == 0) return 0;
   return start + (int64_t{limit_s(job)} + finished_pauses_s(job)) * 1000;
 }

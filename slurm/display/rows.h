@@ -11,6 +11,7 @@
 #include "libxce/fit/parts.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
+#include "libxce/submit/slurm/release.h"
 #include "libxce/submit/slurm/words.h"
 #include "slurm/display/format.h"
 
@@ -32,6 +33,11 @@ struct Facts {
     bool planned = false;  // a pending job waits for the host's free CPUs
   };
   std::map<std::string, Reserved> reserved = {};  // by host; see read_reserved_hosts()
+  Release release = {};
+  bool expands_patterns = false;  // in the names of files
+
+  // Whether the output is that of Slurm 24.11 rather than 22.05.
+  bool is_newer() const { return release.at_least(23, 11); }
 };
 
 // A job, or a step of one.
@@ -73,6 +79,8 @@ uint32_t tasks_of(const Job& job);
 uint64_t memory_mb_of(const Job& job);      // on all hosts
 std::vector<Gres> gres_of(const Job& job);  // the same
 std::string hosts_text(const Job& job);     // "n[1-3]"
+// The same, but for sorting it is the first host, and a job without hosts comes last.
+std::string hosts_text(const Facts& facts, const Job& job);
 int64_t elapsed_s(const Job& job, int64_t now_ms);
 // When an administrator last suspended or resumed the job; 0: never.
 int64_t suspend_time_ms(const Job& job);

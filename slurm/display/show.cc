@@ -21,6 +21,7 @@
 #include "slurm/display/older_scheduler.h"
 #include "slurm/display/own_task.h"
 #include "slurm/display/part_rows.h"
+#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
@@ -155,6 +156,7 @@ int refuse_for_part(const NamedPart& part) {
 absl::StatusOr<Facts> read_facts(cli::Session& session) {
   Facts facts;
   ASSIGN_OR_RETURN(facts.now_ms, session.now_ms());
+  ASSIGN_OR_RETURN(facts.release, imitated_release(session));
   if (const char* const format = std::getenv("SLURM_TIME_FORMAT")) facts.time_format = format;
   if (const char* const most = std::getenv("SLURM_BITSTR_LEN"))
     facts.most_indices = std::strtoul(most, nullptr, 10);

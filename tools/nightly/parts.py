@@ -9,6 +9,7 @@ from pathlib import Path
 _SIM_SEEDS_PER_DAY = 1_000_000
 _DIFF_SEEDS_PER_DAY = 100_000
 _DIFF_SEEDS_PER_MINUTE = 20
+_QUERIES_PER_MINUTE = 500
 _SITES_PER_MINUTE = 3000
 _SCENARIOS_PER_MINUTE = 5
 _MINUTES_PER_MUTANT = 2
@@ -98,6 +99,14 @@ def _slurm_diff(settings: Settings, minutes: float) -> Stages:
     line = f"./dev slurm-diff --seeds {round(minutes * _DIFF_SEEDS_PER_MINUTE)} --seed {seed}"
     each = (r"seed (\d+): .*", "./dev slurm-diff --seeds 1 --seed {}")
     return [[Command("slurm-diff", line, each_failure=each)]]
+
+
+def _slurm_queries(settings: Settings, minutes: float) -> Stages:
+    seed = day_number(settings.date) * _DIFF_SEEDS_PER_DAY
+    run = "./dev slurm-diff --queries"
+    line = f"{run} {max(1, round(minutes * _QUERIES_PER_MINUTE))} --seed {seed}"
+    each = (r"seed (\d+): .*", run + " 1 --seed {}")
+    return [[Command("slurm-queries", line, each_failure=each)]]
 
 
 def _fuzz(settings: Settings, minutes: float) -> Stages:
@@ -207,6 +216,7 @@ PARTS = [
     Part("asan-e2e", 45, 0, _sanitized("asan", "e2e", "//e2e/...")),
     Part("asan-unit", 35, 0, _sanitized("asan", "unit", "//... -//e2e/...")),
     Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),
+    Part("slurm-queries", 3, 4, _slurm_queries, needs=("root",)),
     Part("fuzz", 15, 20, _fuzz),
     Part("tsan-e2e", 40, 0, _sanitized("tsan", "e2e", "//e2e/...")),
     Part("tsan-unit", 35, 0, _sanitized("tsan", "unit", "//... -//e2e/...")),

@@ -1,10 +1,11 @@
 #!/bin/bash
-# usage: real_slurm.sh [--release 22.05|24.11] [--rest] [--suite | --timelines DIR] COMMAND [ARG...]
+# usage: real_slurm.sh [--release 22.05|24.11] [--rest] [MODE] COMMAND [ARGUMENT...]
 #
 # Runs a command in a cluster of Debian's Slurm with the shape of "e2e/slurm/site --gpu-hosts 2".
 # With --rest, which needs 24.11, slurmrestd serves $SLURMRESTD_URL to holders of a `scontrol token`.
 # With --suite, only n4 has GPUs, and the cluster records what Slurm's regression tests ask for.
-# With --timelines, it also has the hosts in DIR/hosts, and runs DIR/prolog and DIR/epilog.
+# With --queries, it has the name, the job IDs and the GPUs of "site", and a license.
+# With --timelines DIR, it also has the hosts in DIR/hosts, and runs DIR/prolog and DIR/epilog.
 # The cluster has its own network, mounts, host names and process IDs, and ends with the command.
 # Needs root and the packages that fetch_slurm.sh unpacks.
 set -euo pipefail
@@ -34,12 +35,18 @@ fi
 unpacked=${XDG_CACHE_HOME:-$HOME/.cache}/xce/slurm-$release
 hosts=(n1 n2 n3 n4)
 settings=('AccountingStorageEnforce=limits,qos' MinJobAge=30)
-n3_gpus=Gres=gpu:2 gpu_hosts='n[3-4]'
+n3_gpus=Gres=gpu:2 gpu_hosts='n[3-4]' cluster=reference first_job=70001
 if [ "${1:-}" = --suite ]; then
   shift
   settings=(JobAcctGatherType=jobacct_gather/linux JobAcctGatherFrequency=1 MinJobAge=3600
     AccountingStorageTRES=gres/gpu AccountingStoreFlags=job_comment AuthInfo=cred_expire=5)
   n3_gpus='' gpu_hosts=n4
+elif [ "${1:-}" = --queries ]; then
+  shift
+  settings=('AccountingStorageEnforce=associations,limits,qos' MinJobAge=3600 Licenses=matlab:4
+    JobAcctGatherType=jobacct_gather/linux JobAcctGatherFrequency=1 AccountingStorageTRES=gres/gpu
+    AccountingStoreFlags=job_comment PriorityType=priority/multifactor)
+  n3_gpus='' gpu_hosts=n4 cluster=xce first_job=1
 elif [ "${1:-}" = --timelines ]; then
   # cred_expire is also how long a requeued job waits.
   settings=('AccountingStorageEnforce=limits,qos' MinJobAge=3600 AuthInfo=cred_expire=10
@@ -94,7 +101,7 @@ await() {
 }
 
 cat >/etc/slurm/slurm.conf <<CONF
-ClusterName=reference
+ClusterName=$cluster
 SlurmctldHost=login(127.0.0.1)
 SlurmUser=root
 StateSaveLocation=$dir/state
@@ -113,7 +120,7 @@ SlurmdParameters=config_overrides
 ReturnToService=2
 KillWait=5
 $(printf '%s\n' "${settings[@]}" "${tokens[@]}")
-FirstJobId=70001
+FirstJobId=$first_job
 DefMemPerCPU=100
 GresTypes=gpu
 NodeName=DEFAULT CPUs=16 CoresPerSocket=16 RealMemory=64000 TmpDisk=100
@@ -149,7 +156,7 @@ mariadbd --no-defaults --user=root --datadir="$dir/db" --socket="$dir/db.socket"
 await mariadb --no-defaults --socket="$dir/db.socket" -e 'create database slurm_acct_db'
 slurmdbd -D >"$dir/slurmdbd.log" 2>&1 &
 await sacctmgr show cluster
-sacctmgr -i add cluster reference >/dev/null
+sacctmgr -i add cluster "$cluster" >/dev/null
 sacctmgr -i add account lab >/dev/null
 sacctmgr -i add user root account=lab >/dev/null
 sacctmgr -i modify user root set defaultaccount=lab >/dev/null
