@@ -1,8 +1,10 @@
 #include "slurm/display/json.h"
 
+#include <algorithm>
 #include <map>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -16,16 +18,16 @@
 namespace xce::slurm {
 namespace {
 
-// Keys of squeue's jobs that XCE never has a value for.
+// Keys of squeue's jobs that XCE never has a value for. Slurm 22.05 has none for cpus_per_task.
 constexpr char kJobDefaults[] = R"({
   "association_id": 0, "batch_features": "", "flags": [], "burst_buffer": "",
   "burst_buffer_state": "", "cluster_features": "", "container": "",
   "core_spec": null, "thread_spec": null, "cores_per_socket": null, "billable_tres": null,
+  "cpus_per_task": null,
   "cpu_frequency_minimum": null, "cpu_frequency_maximum": null, "cpu_frequency_governor": null,
   "cpus_per_tres": "", "delay_boot": 0, "federation_origin": "",
   "federation_siblings_active": "", "federation_siblings_viable": "", "mcs_label": "",
   "memory_per_tres": "", "tasks_per_core": null, "tasks_per_board": 0,
-  "het_job_id": 0, "het_job_id_set": "", "het_job_offset": 0,
   "preempt_time": 0, "profile": null,
   "reboot": false, "resize_time": 0, "show_flags": [], "sockets_per_board": 0,
   "sockets_per_node": null, "system_comment": "",
@@ -34,7 +36,7 @@ constexpr char kJobDefaults[] = R"({
 
 constexpr char kHostDefaults[] = R"({
   "burstbuffer_network_address": "", "boards": 1, "comment": "",
-  "cpu_binding": 0, "cpu_load": 0, "extra": "", "free_memory": 0, "last_busy": 0,
+  "cpu_binding": 0, "extra": "", "last_busy": 0,
   "gres_drained": "N/A", "mcs_label": "", "next_state_after_reboot": "invalid",
   "next_state_after_reboot_flags": [], "operating_system": "", "owner": null, "port": 0,
   "reason_changed_at": 0, "reason_set_by_user": null, "weight": 1})";
@@ -57,8 +59,6 @@ Json job_json(const JobRow& row) {
   const Job& job = row.job;
   const JobOptions& options = job.spec.options.get();
   const Facts& facts = *row.facts;
-  const std::string asked =
-      tres_text(facts, cpus_of(job), memory_mb_of(job), nodes_of(job), gres_of(job));
   Json out = {
       {"job_id", job.id},
       {"name", job.spec.name},
@@ -102,7 +102,9 @@ Json job_json(const JobRow& row) {
       {"max_cpus", 0},
       {"tasks", tasks_of(job)},
       {"tasks_per_node", options.tasks_per_host},
-      {"cpus_per_task", job.spec.cpus},
+      {"het_job_id", row.het_job_id},
+      {"het_job_id_set", het_id_set(row)},
+      {"het_job_offset", row.het_offset},
       {"minimum_cpus_per_node", job.spec.cpus},
       {"memory_per_node", none_for(options.memory_per_cpu_mb != 0 ? 0 : job.spec.memory_mb)},
       {"memory_per_cpu", none_for(options.memory_per_cpu_mb)},
@@ -113,8 +115,8 @@ Json job_json(const JobRow& row) {
       {"shared", job.spec.exclusive ? Json("none") : Json(nullptr)},
       {"tres_per_node", gres_text(job.spec.gres, "gres:")},
       {"tres_per_task", gres_text(options.task_gres, "gres:")},
-      {"tres_req_str", asked},
-      {"tres_alloc_str", job.allocs.empty() ? "" : asked},
+      {"tres_req_str", job_tres_text(facts, without_allocation(job))},
+      {"tres_alloc_str", job.allocs.empty() ? "" : job_tres_text(facts, job)},
       {"dependency", dependency_text(job)},
       {"requeue", !options.never_again},
       {"restart_cnt", restarts_of(job)},
@@ -161,17 +163,27 @@ Json exit_json(const Job& job) {
           {"return_code", job.exit_code}};
 }
 
-Json tres_json(const Job& job) {
+Json tres_json(const std::vector<Tres>& all) {
   Json out = Json::array();
-  const auto add = [&](const char* type, int id, uint64_t count) {
-    out.push_back({{"type", type}, {"name", nullptr}, {"id", id}, {"count", count}});
-  };
-  add("cpu", 1, cpus_of(job));
-  add("mem", 2, memory_mb_of(job));
-  add("node", 4, nodes_of(job));
-  for (const Gres& gres : gres_of(job))
-    out.push_back({{"type", "gres"}, {"name", gres.name}, {"id", 1001}, {"count", gres.count}});
+  for (const Tres& one : all)
+    out.push_back({{"type", one.type},
+                   {"name", one.name.empty() ? Json(nullptr) : Json(one.name)},
+                   {"id", one.id},
+                   {"count", one.count}});
   return out;
+}
+
+// The text has the billing and the sums per kind, but may have rounded the memory.
+std::vector<Tres> tres_of(const Facts& facts, const Job& job, bool billing) {
+  const std::string text = job_tres_text(facts, job, billing);
+  std::vector<Tres> all;
+  for (const absl::string_view part : absl::StrSplit(text, ',')) {
+    const std::string name(part.substr(0, part.rfind('=')));
+    uint64_t count = memory_mb_of(job);
+    if (name == "mem" || absl::SimpleAtoi(part.substr(part.rfind('=') + 1), &count))
+      all.push_back(tres_named(name, count));
+  }
+  return all;
 }
 
 Json times_json(const JobRow& row) {
@@ -181,8 +193,8 @@ Json times_json(const JobRow& row) {
           {"end", job.end_ms / 1000},
           {"suspended", paused_s(job, row.facts->now_ms)},
           {"total", seconds_json(job.usage->cpu_ms)},
-          {"user", seconds_json(job.usage->cpu_ms)},  // workers report only the sum
-          {"system", seconds_json(0)}};
+          {"user", seconds_json(user_time_ms(job.usage))},
+          {"system", seconds_json(job.usage->system_cpu_ms)}};
 }
 
 Json ended_json(const JobRow& row) {
@@ -222,8 +234,8 @@ Json ended_json(const JobRow& row) {
       {"allocation_nodes", job.allocs.size()},
       {"required", {{"CPUs", requested_cpus(job)}, {"memory", memory_mb_of(job)}}},
       {"tres",
-       {{"allocated", job.allocs.empty() ? Json::array() : tres_json(job)},
-        {"requested", tres_json(job)}}},
+       {{"allocated", tres_json(allocated_tres(row))},
+        {"requested", tres_json(requested_tres(row))}}},
       {"constraints", options.features},
       {"reservation", {{"id", 0}, {"name", options.reservation}}},
       {"comment",
@@ -232,7 +244,9 @@ Json ended_json(const JobRow& row) {
       {"working_directory", job.spec.work_dir},
       {"container", nullptr},
       {"flags", Json::array()},
-      {"het", {{"job_id", 0}, {"job_offset", nullptr}}},
+      {"het",
+       {{"job_id", row.het_job_id},
+        {"job_offset", row.het_job_id == 0 ? Json(nullptr) : Json(row.het_offset)}}},
       {"mcs", {{"label", ""}}},
       {"wckey", {{"wckey", ""}, {"flags", Json::array()}}},
       {"steps", Json::array()},
@@ -259,7 +273,8 @@ Json step_json(const JobRow& row) {
       {"nodes", {{"list", std::move(hosts)}, {"count", nodes_of(job)}, {"range", hosts_text(job)}}},
       {"tasks", {{"count", tasks_of(job)}}},
       {"tres",
-       {{"requested", {{"max", memory}, {"total", memory}}}, {"allocated", tres_json(job)}}},
+       {{"requested", {{"max", memory}, {"total", memory}}},
+        {"allocated", tres_json(allocated_tres(row))}}},
       {"task", {{"distribution", job.spec.step && job.spec.step->cyclic ? "Cyclic" : "Block"}}},
       {"CPU", {{"requested_frequency", {{"min", 0}, {"max", 0}}}, {"governor", Json::array()}}},
       {"statistics", {{"CPU", {{"actual_frequency", 0}}}, {"energy", {{"consumed", 0}}}}},
@@ -269,6 +284,43 @@ Json step_json(const JobRow& row) {
 }
 
 }  // namespace
+
+Tres tres_named(const std::string& name, uint64_t count) {
+  constexpr int kFirstDynamicId = 1001;
+  const size_t slash = name.find('/');
+  if (slash != name.npos)
+    return {name.substr(0, slash), name.substr(slash + 1), kFirstDynamicId, count};
+  return {name, "", name == "cpu" ? 1 : name == "mem" ? 2 : name == "node" ? 4 : 5, count};
+}
+
+std::vector<Tres> allocated_tres(const JobRow& row) {
+  if (row.job.allocs.empty()) return {};
+  return tres_of(*row.facts, row.job, row.step.empty());
+}
+
+std::vector<Tres> requested_tres(const JobRow& row) {
+  return tres_of(*row.facts, without_allocation(row.job), true);
+}
+
+Job without_allocation(Job job) {
+  job.allocs.clear();
+  return job;
+}
+
+std::string het_id_set(const JobRow& row) {
+  if (row.het_job_id == 0) return "";
+  return absl::StrCat(row.het_job_id, "-", row.het_job_id + row.het_size - 1);
+}
+
+uint64_t user_time_ms(const Usage& usage) {
+  return usage.cpu_ms - std::min(usage.cpu_ms, usage.system_cpu_ms);
+}
+
+int64_t unused_memory_mb(const Host& host) {
+  const HostLoad& load = host.load;
+  return static_cast<int64_t>(load.total_memory_mb -
+                              std::min(load.total_memory_mb, load.used_memory_mb));
+}
 
 std::string queue_json(const std::vector<JobRow>& rows) {
   Json jobs = Json::array();
@@ -334,7 +386,9 @@ std::string host_json(const std::vector<HostRow>& rows) {
                             : tres_text(*row.facts, busy_cpus(*host), host->used_memory_mb, 0,
                                         host->used_gres, false)},
           {"slurmd_start_time", host->joined_ms / 1000},
-          {"boot_time", host->joined_ms / 1000},
+          {"boot_time", host->load->boot_ms / 1000},
+          {"cpu_load", host->load->load_average_percent},
+          {"free_memory", unused_memory_mb(*host)},
           {"slurmd_version", attrs.version},
       };
       out.update(defaults);

@@ -1,8 +1,9 @@
-// What --json prints: the documents of Slurm 22.05, as far as XCE knows what they tell. The rest of
-// their keys are there with the values that Slurm gives when there is nothing to tell.
+// The JSON documents of Slurm 22.05, and the values that they share with later ones (slurm/json).
+// Keys for which XCE has no value have Slurm's empty value.
 #ifndef XCE_SLURM_DISPLAY_JSON_H_
 #define XCE_SLURM_DISPLAY_JSON_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,23 @@
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {
+
+// An amount of a "trackable resource".
+struct Tres {
+  std::string type, name;  // "cpu" and "", or "gres" and "gpu"
+  int id = 0;
+  uint64_t count = 0;
+};
+Tres tres_named(const std::string& name, uint64_t count);  // "cpu", "gres/gpu"
+// The same resources as in sacct's columns AllocTRES and ReqTRES.
+std::vector<Tres> allocated_tres(const JobRow& row);
+std::vector<Tres> requested_tres(const JobRow& row);
+Job without_allocation(Job job);
+
+std::string het_id_set(const JobRow& row);  // "17-19"; "": the job is not heterogeneous
+// Includes the CPU time that older workers report only as a sum.
+uint64_t user_time_ms(const Usage& usage);
+int64_t unused_memory_mb(const Host& host);  // 0 if the host reports no load
 
 std::string queue_json(const std::vector<JobRow>& rows);    // squeue: "jobs"
 std::string account_json(const std::vector<JobRow>& rows);  // sacct: "jobs" with their "steps"

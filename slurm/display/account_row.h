@@ -1,0 +1,47 @@
+// What sacctmgr and the REST API show of an account, a user in one, a QOS or the cluster. No I/O.
+#ifndef XCE_SLURM_DISPLAY_ACCOUNT_ROW_H_
+#define XCE_SLURM_DISPLAY_ACCOUNT_ROW_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "libxce/accounting/quota.h"
+#include "libxce/model/policy.h"
+
+namespace xce::slurm {
+
+struct AccountRow {
+  Association of;
+  Qos qos;
+  Quota group;  // Slurm's Grp limits
+  Quota each;   // its Max limits
+  std::vector<TimeBudget> budgets;
+  std::string default_account, qos_list, default_qos, queue;
+  std::string lineage;  // "/physics/lab/0-ann/"
+};
+
+// Slurm has no limit on pending jobs, so that one is shown as the limit on submitted jobs.
+inline std::optional<uint32_t> shown_limit(const Quota& quota, QuotaField field) {
+  const std::optional<uint32_t> limit = quota_limit(quota, field);
+  return !limit && field == &Quota::max_submitted ? quota_limit(quota, &Quota::max_pending) : limit;
+}
+
+inline std::string parent_text(const AccountRow& row) {
+  if (!row.of.user.empty() || row.of.account.empty() || row.of.account == "root") return "";
+  return row.of.parent.empty() ? "root" : row.of.parent;
+}
+
+inline std::string description_text(const AccountRow& row) {
+  const std::string& given = row.qos.name.empty() ? row.of.description : row.qos.description;
+  return given.empty() ? row.of.account + row.qos.name : given;
+}
+
+inline std::string organization_text(const AccountRow& row) {
+  return row.of.organization.empty() ? row.of.account : row.of.organization;
+}
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_ACCOUNT_ROW_H_

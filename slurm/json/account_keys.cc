@@ -1,0 +1,328 @@
+// Accounts, users, QOS and their shares.
+#include <algorithm>
+#include <limits>
+#include <map>
+
+#include "frontend/text/slurm_settings.h"
+#include "libxce/accounting/budget.h"
+#include "libxce/text/parse.h"
+#include "slurm/json/keys.h"
+
+namespace xce::slurm::json {
+namespace {
+
+// ---- limits -------------------------------------------------------------------------------------
+
+Optional limit_of(const Quota& quota, QuotaField field) {
+  const std::optional<uint32_t> limit = shown_limit(quota, field);
+  if (!limit) return kInfinite;
+  return field == &Quota::max_time_s ? minutes_of(*limit) : int64_t{*limit};
+}
+
+std::vector<Tres> limited_tres(const Quota& quota, const cli::ResourceLimits& limits) {
+  std::vector<Tres> all;
+  for (const cli::ResourceLimit& one : limits) {
+    if (const auto limit = shown_limit(quota, one.field)) {
+      all.push_back(tres_named(one.name, *limit));
+    }
+  }
+  return all;
+}
+
+std::vector<Tres> group_tres(const Quota& quota) {
+  return limited_tres(quota, cli::kGroupResourceLimits);
+}
+
+std::vector<Tres> per_job_tres(const Quota& quota) {
+  return limited_tres(quota, cli::kJobResourceLimits);
+}
+
+Optional budget_minutes(const std::vector<TimeBudget>& budgets, std::string_view resource) {
+  for (const TimeBudget& budget : budgets) {
+    if (budget.resource == resource) return budget.minutes;
+  }
+  return kInfinite;
+}
+
+std::vector<Tres> budget_tres(const std::vector<TimeBudget>& budgets) {
+  std::vector<Tres> all;
+  for (const TimeBudget& budget : budgets) {
+    if (budget.resource != "wall") all.push_back(tres_named(budget.resource, budget.minutes));
+  }
+  return all;
+}
+
+// ---- associations and QOS -----------------------------------------------------------------------
+
+const Table<AccountRow>& association_name_table() {
+  static const auto* const kTable =
+      new Table<AccountRow>("association_name", {{"account", AS_TEXT(row.of.account)},
+                                                 {"user", AS_TEXT(row.of.user)},
+                                                 {"partition", AS_TEXT(row.queue)},
+                                                 {"cluster", AS_TEXT(kClusterName)},
+                                                 {"id", kZero}});
+  return *kTable;
+}
+
+// Slurm's number for Fairshare=parent.
+constexpr int64_t kParentShares = std::numeric_limits<int32_t>::max();
+
+int64_t raw_shares(const Association& of) {
+  return of.parent_shares ? kParentShares : int64_t{std::max(of.shares, 1U)};
+}
+
+const Table<AccountRow>& association_table() {
+  static const auto* const kTable = new Table<AccountRow>(
+      "association",
+      {
+          {"id", AS_OBJECT(association_name_table, row), until(40)},
+          {"id", kZero, since(41)},
+          {"account", AS_TEXT(row.of.account)},
+          {"user", AS_TEXT(row.of.user)},
+          {"partition", AS_TEXT(row.queue)},
+          {"cluster", AS_TEXT(kClusterName)},
+          {"parent_account", AS_TEXT(parent_text(row))},
+          {"lineage", AS_TEXT(row.lineage)},
+          {"is_default", AS_BOOLEAN(!row.of.user.empty() && row.of.account == row.default_account)},
+          {"shares_raw", AS_INTEGER(raw_shares(row.of))},
+          {"qos", AS_TEXTS(cli::split_commas(row.qos_list))},
+          {"default/qos", AS_TEXT(row.default_qos)},
+          {"max/jobs/per/count", AS_OPTIONAL(limit_of(row.group, &Quota::max_running))},
+          {"max/jobs/per/submitted", AS_OPTIONAL(limit_of(row.group, &Quota::max_submitted))},
+          {"max/jobs/per/wall_clock", AS_OPTIONAL(limit_of(row.each, &Quota::max_time_s))},
+          {"max/jobs/active", AS_OPTIONAL(limit_of(row.each, &Quota::max_running))},
+          {"max/jobs/total", AS_OPTIONAL(limit_of(row.each, &Quota::max_submitted))},
+          {"max/per/account/wall_clock", AS_OPTIONAL(budget_minutes(row.budgets, "wall"))},
+          {"max/tres/total", AS_LIST(tres_table, group_tres(row.group))},
+          {"max/tres/per/job", AS_LIST(tres_table, per_job_tres(row.each))},
+          {"max/tres/group/minutes", AS_LIST(tres_table, budget_tres(row.budgets))},
+          {"accounting max/tres/group/active max/tres/minutes/per/job max/tres/minutes/total "
+           "max/tres/per/node",
+           kEmptyList},
+          {"max/jobs/accruing max/jobs/per/accruing min/priority_threshold priority", kNoLimit},
+          {"comment", kNoText},
+          {"flags", kNoTexts},
+      });
+  return *kTable;
+}
+
+const Table<AccountRow>& qos_table() {
+  static const auto* const kTable = new Table<AccountRow>(
+      "qos",
+      {
+          {"name", AS_TEXT(row.qos.name)},
+          {"description", AS_TEXT(description_text(row))},
+          {"priority", AS_OPTIONAL(row.qos.priority)},
+          {"preempt/list", AS_TEXTS(row.qos.preempts)},
+          {"preempt/mode", AS_FLAG("DISABLED")},  // the cluster's mode applies
+          {"preempt/exempt_time", AS_OPTIONAL(infinite_if_zero(row.qos.min_run_s))},
+          {"limits/max/active_jobs/count", AS_OPTIONAL(limit_of(row.group, &Quota::max_running))},
+          {"limits/max/jobs/count", AS_OPTIONAL(limit_of(row.group, &Quota::max_submitted)),
+           since(42)},
+          {"limits/max/jobs/active_jobs/per/user",
+           AS_OPTIONAL(limit_of(row.qos.each_user, &Quota::max_running))},
+          {"limits/max/jobs/active_jobs/per/account",
+           AS_OPTIONAL(limit_of(row.qos.each_account, &Quota::max_running))},
+          {"limits/max/jobs/per/user",
+           AS_OPTIONAL(limit_of(row.qos.each_user, &Quota::max_submitted))},
+          {"limits/max/jobs/per/account",
+           AS_OPTIONAL(limit_of(row.qos.each_account, &Quota::max_submitted))},
+          {"limits/max/wall_clock/per/job", AS_OPTIONAL(limit_of(row.each, &Quota::max_time_s))},
+          {"limits/max/wall_clock/per/qos", AS_OPTIONAL(budget_minutes(row.budgets, "wall"))},
+          {"limits/max/tres/total", AS_LIST(tres_table, group_tres(row.group))},
+          {"limits/max/tres/per/job", AS_LIST(tres_table, per_job_tres(row.each))},
+          {"limits/max/tres/per/user", AS_LIST(tres_table, group_tres(row.qos.each_user))},
+          {"limits/max/tres/per/account", AS_LIST(tres_table, group_tres(row.qos.each_account))},
+          {"limits/max/tres/minutes/total", AS_LIST(tres_table, budget_tres(row.budgets)),
+           since(42)},
+          {"usage_factor", AS_OPTIONAL_NUMBER(1.0)},
+          {"limits/factor usage_threshold", Shape{Kind::kOptionalNumber, kNoLimit.constant}},
+          {"limits/max/accruing/per/account limits/max/accruing/per/user "
+           "limits/max/active_jobs/accruing limits/min/priority_threshold",
+           kNoLimit},
+          {"limits/max/tres/minutes/per/account limits/max/tres/minutes/per/job "
+           "limits/max/tres/minutes/per/qos limits/max/tres/minutes/per/user "
+           "limits/max/tres/per/node limits/min/tres/per/job",
+           kEmptyList},
+          {"id limits/grace_time", kZero},
+          {"flags", kNoTexts},
+      });
+  return *kTable;
+}
+
+// ---- accounts, users and the cluster ------------------------------------------------------------
+
+struct AssociationOwner : AccountRow {
+  std::vector<AccountRow> associations;
+};
+
+// One per value of `name`, in the order of the rows.
+std::vector<AssociationOwner> owners_of(const std::vector<AccountRow>& rows,
+                                        std::string Association::*name, bool with_associations) {
+  std::map<std::string, size_t> places;
+  std::vector<AssociationOwner> owners;
+  for (const AccountRow& row : rows) {
+    const auto place = places.emplace(row.of.*name, owners.size());
+    if (place.second) owners.push_back({row, {}});
+    if (with_associations) owners[place.first->second].associations.push_back(row);
+  }
+  return owners;
+}
+
+const Table<AssociationOwner>& account_table() {
+  static const auto* const kTable = new Table<AssociationOwner>(
+      "account", {{"name", AS_TEXT(row.of.account)},
+                  {"description", AS_TEXT(description_text(row))},
+                  {"organization", AS_TEXT(organization_text(row))},
+                  {"associations", AS_LIST(association_name_table, row.associations)},
+                  {"coordinators", kEmptyList},
+                  {"flags", kNoTexts}});
+  return *kTable;
+}
+
+const Table<AssociationOwner>& user_table() {
+  static const auto* const kTable = new Table<AssociationOwner>(
+      "user", {{"name", AS_TEXT(row.of.user)},
+               {"administrator_level", AS_FLAG(row.of.user == "root" ? "Administrator" : "None")},
+               {"default/account", AS_TEXT(row.default_account)},
+               {"associations", AS_LIST(association_name_table, row.associations)},
+               {"default/qos", kZero, since(44)},
+               {"default/wckey old_name", kNoText},
+               {"coordinators wckeys", kEmptyList},
+               {"flags", AS_FLAG("NONE")}});
+  return *kTable;
+}
+
+const Table<AccountRow>& cluster_table() {
+  static const auto* const kTable = new Table<AccountRow>(
+      "cluster",
+      {{"name associations/root/cluster", AS_TEXT(kClusterName)},
+       {"associations/root/account", AS_TEXT("root")},
+       {"associations/root/partition associations/root/user controller/host nodes", kNoText},
+       {"select_plugin", kNoText, until(44)},
+       {"associations/root/id controller/port rpc_version", kZero},
+       {"flags", kNoTexts},
+       {"tres", kEmptyList}});
+  return *kTable;
+}
+
+// ---- shares -------------------------------------------------------------------------------------
+
+double share_number(const Share& row, const char* name) {
+  const auto found = row.share.find(name);
+  return found != row.share.end() && found->is_number() ? found->get<double>() : 0;
+}
+
+double level_share(const Share& row) {
+  const double used = share_number(row, "used");
+  return used == 0 ? std::numeric_limits<double>::infinity() : share_number(row, "share") / used;
+}
+
+std::string share_parent(const Share& row) {
+  if (!row.user.empty()) return row.account;
+  if (row.account == "root") return "";
+  return row.of.parent.empty() ? "root" : row.of.parent;
+}
+
+struct ResourceUse {
+  const char* name;
+  const Association* of;
+};
+
+std::vector<ResourceUse> uses_of(const Share& row) {
+  std::vector<ResourceUse> uses;
+  for (const char* const name : Resources::kNames) {
+    if (name != std::string_view("wall")) uses.push_back({name, &row.of});
+  }
+  return uses;
+}
+
+const Table<ResourceUse>& budget_table() {
+  static const auto* const kTable = new Table<ResourceUse>(
+      "share_budget", {{"name", AS_TEXT(row.name)},
+                       {"value", AS_OPTIONAL(budget_minutes(row.of->budgets, row.name))}});
+  return *kTable;
+}
+
+const Table<ResourceUse>& use_table() {
+  static const auto* const kTable = new Table<ResourceUse>(
+      "share_usage",
+      {{"name", AS_TEXT(row.name)},
+       {"value", AS_NUMBER(static_cast<double>(used_seconds(row.of->used, row.name)))}});
+  return *kTable;
+}
+
+const Table<Share>& share_table() {
+  static const auto* const kTable = new Table<Share>(
+      "share",
+      {
+          {"name", AS_TEXT(row.user.empty() ? row.account : row.user)},
+          {"type", AS_FLAG(row.user.empty() ? "ASSOCIATION" : "USER")},
+          {"parent", AS_TEXT(share_parent(row))},
+          {"cluster", AS_TEXT(kClusterName)},
+          {"shares", AS_OPTIONAL(raw_shares(row.of))},
+          {"shares_normalized", AS_OPTIONAL_NUMBER(share_number(row, "share"))},
+          {"usage", AS_INTEGER(static_cast<int64_t>(share_number(row, "used_cpu_s")))},
+          {"usage_normalized", AS_OPTIONAL_NUMBER(share_number(row, "used"))},
+          {"effective_usage", AS_NUMBER(share_number(row, "used")), until(41)},
+          {"effective_usage", AS_OPTIONAL_NUMBER(share_number(row, "used")), since(42)},
+          {"fairshare/factor", AS_NUMBER(share_number(row, "fair_share")), until(41)},
+          {"fairshare/factor", AS_OPTIONAL_NUMBER(share_number(row, "fair_share")), since(42)},
+          {"fairshare/level", AS_NUMBER(level_share(row)), until(41)},
+          {"fairshare/level", AS_OPTIONAL_NUMBER(level_share(row)), since(42)},
+          {"tres/group_minutes", AS_LIST(budget_table, uses_of(row))},
+          {"tres/usage", AS_LIST(use_table, uses_of(row))},
+          {"tres/run_seconds", kEmptyList},
+          {"partition", kNoText},
+          {"id", kZero},
+      });
+  return *kTable;
+}
+
+}  // namespace
+
+const Table<Tres>& tres_table() {
+  static const auto* const kTable = new Table<Tres>("tres", {{"type", AS_TEXT(row.type)},
+                                                             {"name", AS_TEXT(row.name)},
+                                                             {"id", AS_INTEGER(row.id)},
+                                                             {"count", AS_INTEGER(row.count)}});
+  return *kTable;
+}
+
+const TableBase* account_table_of(Subject subject) {
+  switch (subject) {
+    case Subject::kAccounts: return &account_table();
+    case Subject::kAssociations: return &association_table();
+    case Subject::kQos: return &qos_table();
+    case Subject::kUsers: return &user_table();
+    case Subject::kClusters: return &cluster_table();
+    case Subject::kResources: return &tres_table();
+    case Subject::kShares: return &share_table();
+    default: return nullptr;
+  }
+}
+
+Content accounts_content(Subject subject, const std::vector<AccountRow>& rows,
+                         bool with_associations, int version) {
+  switch (subject) {
+    case Subject::kAccounts:
+      return {subject, account_table().items(
+                           owners_of(rows, &Association::account, with_associations), version)};
+    case Subject::kUsers:
+      return {subject,
+              user_table().items(owners_of(rows, &Association::user, with_associations), version)};
+    case Subject::kQos: return {subject, qos_table().items(rows, version)};
+    case Subject::kClusters: return {subject, cluster_table().items(rows, version)};
+    default: return {Subject::kAssociations, association_table().items(rows, version)};
+  }
+}
+
+Content resources_content(const std::vector<Tres>& resources, int version) {
+  return {Subject::kResources, tres_table().items(resources, version)};
+}
+
+Content shares_content(const std::vector<Share>& shares, int version) {
+  return {Subject::kShares, share_table().items(shares, version)};
+}
+
+}  // namespace xce::slurm::json

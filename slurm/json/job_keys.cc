@@ -1,0 +1,600 @@
+// Jobs and steps, as the controller and as accounting show them.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "libxce/model/job_queues.h"
+#include "libxce/model/pauses.h"
+#include "libxce/text/parse.h"
+#include "slurm/display/completing.h"
+#include "slurm/display/records.h"
+#include "slurm/json/keys.h"
+
+namespace xce::slurm::json {
+namespace {
+
+// ---- parts of several tables --------------------------------------------------------------------
+
+struct Exit {
+  int code = 0, signal = 0;
+};
+
+Exit exit_of(const Job& job) {
+  return {has_failed_prolog(job) ? 0 : job.exit_code, job.exit_signal};
+}
+
+const char* exit_status(const Exit& exit) {
+  if (exit.signal != 0) return "SIGNALED";
+  return exit.code == 0 ? "SUCCESS" : "ERROR";
+}
+
+std::string short_signal_name(int signal) {
+  return signal == 0 ? "" : std::string(absl::StripPrefix(cli::signal_name(signal), "SIG"));
+}
+
+const Table<Exit>& exit_table() {
+  static const auto* const kTable = new Table<Exit>(
+      "exit_code", {{"status", AS_FLAG(exit_status(row))},
+                    {"return_code", AS_OPTIONAL(only_if(row.signal == 0, row.code))},
+                    {"signal/id", AS_OPTIONAL(unset_if_zero(row.signal))},
+                    {"signal/name", AS_TEXT(short_signal_name(row.signal))}});
+  return *kTable;
+}
+
+// The state that a job will have once its processes have stopped.
+const char* state_after_completing(const Job& job) {
+  const Job accounted = as_accounted(job);
+  if (is_ended(accounted.state)) return state_word(accounted);
+  const StopCause stop = job.attempts->stop;
+  if (stop == StopCause::kTimeLimit) return "TIMEOUT";
+  return stop == StopCause::kCancelled ? "CANCELLED" : "PENDING";
+}
+
+// In Slurm, COMPLETING and CONFIGURING are flags that follow a base state.
+std::vector<std::string> state_flags(const Job& job) {
+  std::vector<std::string> flags(1, state_word(job));
+  if (flags[0] == "COMPLETING") {
+    flags.insert(flags.begin(), state_after_completing(job));
+  } else if (flags[0] == "CONFIGURING") {
+    flags.insert(flags.begin(), "RUNNING");
+  }
+  return flags;
+}
+
+Optional task_index(const Job& job) {
+  return only_if(job.array_id != 0 && job.tasks == 1, job.array_index);
+}
+
+// Unlike in a table, it is not shortened.
+std::string task_range(const JobRow& row) {
+  if (row.job.tasks == 1) return "";
+  Facts facts;
+  facts.most_indices = 0;
+  return indices_text({row.job, "", &facts});
+}
+
+Optional memory_per_cpu(const Job& job) {
+  return unset_if_zero(job.spec.options->memory_per_cpu_mb);
+}
+
+Optional memory_per_node(const Job& job) {
+  if (job.spec.options->all_memory) return 0;
+  return memory_per_cpu(job) ? std::nullopt : unset_if_zero(job.spec.memory_mb);
+}
+
+Optional time_limit_minutes(const Job& job) { return infinite_if_zero(minutes_of(limit_s(job))); }
+
+int64_t eligible_s(const Job& job) {
+  return job.state == JobState::kHeld ? 0 : job.eligible_ms / 1000;
+}
+
+// "17.batch"
+std::string step_name(const JobRow& row) {
+  return absl::StrCat(place_of(row.job).job, ".", row.step);
+}
+
+const char* distribution_of(const Job& step) {
+  if (step.spec.step == nullptr) return "Unknown";
+  return step.spec.step->cyclic ? "Cyclic" : "Block";
+}
+
+// ---- the controller's jobs ----------------------------------------------------------------------
+
+struct HeldHost {
+  const Alloc* alloc;
+  size_t index;
+  bool in_use;
+};
+
+std::vector<HeldHost> held_hosts(const Job& job) {
+  std::vector<HeldHost> hosts;
+  for (const Alloc& alloc : job.allocs) {
+    hosts.push_back({&alloc, hosts.size(), has_hosts(job.state)});
+  }
+  return hosts;
+}
+
+const Table<HeldHost>& held_host_table() {
+  static const auto* const kTable = new Table<HeldHost>(
+      "job_node",
+      {
+          {"nodename", AS_TEXT(row.alloc->host), until(40)},
+          {"cpus_used", AS_INTEGER(row.in_use ? row.alloc->cpus : 0), until(40)},
+          {"memory_used", AS_INTEGER(row.in_use ? row.alloc->memory_mb : 0), until(40)},
+          {"memory_allocated", AS_INTEGER(row.alloc->memory_mb), until(40)},
+          {"sockets", kEmptyObject, until(40)},
+          {"index", AS_INTEGER(row.index), since(41)},
+          {"name", AS_TEXT(row.alloc->host), since(41)},
+          {"cpus/count", AS_INTEGER(row.alloc->cpus), since(41)},
+          {"cpus/used", AS_INTEGER(row.in_use ? row.alloc->cpus : 0), since(41)},
+          {"memory/used", AS_INTEGER(row.in_use ? row.alloc->memory_mb : 0), since(41)},
+          {"memory/allocated", AS_INTEGER(row.alloc->memory_mb), since(41)},
+          {"sockets", kEmptyList, since(41)},  // only the worker knows which cores a job has
+      });
+  return *kTable;
+}
+
+const Table<Job>& allocation_table() {
+  static const auto* const kTable = new Table<Job>(
+      "job_resources",
+      {
+          {"nodes", AS_TEXT(hosts_text(row)), until(40)},
+          {"allocated_cores", kZero, until(40)},
+          {"allocated_cpus", AS_INTEGER(cpus_of(row)), until(40)},
+          {"allocated_hosts", AS_INTEGER(nodes_of(row)), until(40)},
+          {"allocated_nodes", AS_LIST(held_host_table, held_hosts(row)), until(40)},
+          {"select_type", AS_FLAG("CPU"), {41, 44}},
+          {"select_type", AS_FLAG("CR_CPU_MEMORY"), since(45)},
+          {"nodes/count", AS_INTEGER(nodes_of(row)), since(41)},
+          {"nodes/select_type", AS_FLAG(row.spec.exclusive ? "RESERVED" : "ONE_ROW"), since(41)},
+          {"nodes/list", AS_TEXT(hosts_text(row)), since(41)},
+          {"nodes/whole", AS_BOOLEAN(row.spec.exclusive), since(41)},
+          {"nodes/allocation", AS_LIST(held_host_table, held_hosts(row)), since(41)},
+          {"cpus", AS_INTEGER(cpus_of(row)), since(41)},
+          {"threads_per_core", AS_OPTIONAL(unset_if_zero(row.spec.options->min_threads)),
+           since(41)},
+      });
+  return *kTable;
+}
+
+void write_allocation(const Job& job, Writer& out) {
+  if (job.allocs.empty()) {
+    out.json += out.version == 40 ? "{}" : "null";
+  } else {
+    allocation_table().write(job, out);
+  }
+}
+
+std::vector<std::string> gres_details(const Job& job) {
+  std::vector<std::string> details;
+  if (!has_hosts(job.state) || gres_of(job).empty()) return details;
+  for (const Alloc& alloc : job.allocs) details.push_back(held_gres_text(alloc));
+  return details;
+}
+
+std::optional<double> billing_of(const JobRow& row) {
+  if (row.job.allocs.empty()) return std::nullopt;
+  for (const Tres& tres : allocated_tres(row)) {
+    if (tres.type == "billing") return static_cast<double>(tres.count);
+  }
+  return std::nullopt;
+}
+
+const char* mail_type_of(const JobOptions& options) {
+  if (options.mail.empty()) return "";
+  return options.notify_failure_only ? "FAIL" : "END";
+}
+
+int64_t start_s(const Job& job) {
+  const int64_t expected_ms = std::max(job.estimated_start_ms, job.spec.options->begin_ms);
+  return (is_waiting(job.state) ? expected_ms : job.start_ms) / 1000;
+}
+
+int64_t max_nodes_of(const Job& job) {
+  return job.allocs.empty() ? std::max(nodes_of(job), job.spec.options->max_nodes) : 0;
+}
+
+std::string requested_text(const JobRow& row) {
+  return job_tres_text(*row.facts, without_allocation(row.job));
+}
+
+std::string allocated_text(const JobRow& row) {
+  return row.job.allocs.empty() ? "" : job_tres_text(*row.facts, row.job, row.step.empty());
+}
+
+const Table<JobRow>& job_table() {
+  static const auto* const kTable = new Table<JobRow>(
+      "job",
+      {
+          // identity
+          {"job_id", AS_INTEGER(row.job.id)},
+          {"step_id/job_id", AS_OPTIONAL(row.job.id), since(44)},
+          {"step_id/sluid step_id/step_id", kNoText, since(44)},
+          {"step_id/step_het_component", kNotSet, since(44)},
+          {"name", AS_TEXT(row.job.spec.name)},
+          {"array_job_id", AS_OPTIONAL(row.job.array_id)},
+          {"array_task_id", AS_OPTIONAL(task_index(row.job))},
+          {"array_max_tasks", AS_OPTIONAL(row.job.spec.array_limit)},
+          {"array_task_string", AS_TEXT(task_range(row))},
+          {"het_job_id", AS_OPTIONAL(row.het_job_id)},
+          {"het_job_id_set", AS_TEXT(het_id_set(row))},
+          {"het_job_offset", AS_OPTIONAL(row.het_offset)},
+          {"user_id", AS_INTEGER(row.job.spec.uid)},
+          {"user_name", AS_TEXT(row.job.spec.user)},
+          {"group_id", AS_INTEGER(row.job.spec.gid)},
+          {"group_name", AS_TEXT(group_text(row.job))},
+          {"account", AS_TEXT(row.job.spec.account.get())},
+          {"qos", AS_TEXT(qos_text(row.job))},
+          {"partition", AS_TEXT(queues_text(row.job))},
+          {"cluster", AS_TEXT(row.facts->cluster)},
+          {"resv_name", AS_TEXT(row.job.spec.options->reservation)},
+          {"comment", AS_TEXT(row.job.spec.comment.get())},
+          {"admin_comment", AS_TEXT(row.job.spec.options->admin_comment)},
+          // state
+          {"job_state", AS_TEXTS(state_flags(row.job))},
+          {"state_reason", AS_TEXT(reason_word(row.job))},
+          {"state_description", AS_TEXT(is_waiting(row.job.state) ? row.job.reason.text() : "")},
+          {"hold", AS_BOOLEAN(row.job.state == JobState::kHeld)},
+          {"priority", AS_OPTIONAL(priority_of(row.job))},
+          {"nice", AS_INTEGER(std::max<int64_t>(-int64_t{row.job.spec.priority}, 0))},
+          {"dependency", AS_TEXT(dependency_text(row.job))},
+          {"requeue", AS_BOOLEAN(!row.job.spec.options->never_again)},
+          {"restart_cnt", AS_INTEGER(restarts_of(row.job))},
+          {"exit_code", AS_OBJECT(exit_table, exit_of(row.job))},
+          {"derived_exit_code", AS_OBJECT(exit_table, Exit{row.worst_step, row.worst_signal})},
+          // times
+          {"submit_time", AS_OPTIONAL(row.job.submit_ms / 1000)},
+          {"eligible_time accrue_time last_sched_evaluation", AS_OPTIONAL(eligible_s(row.job))},
+          {"start_time", AS_OPTIONAL(start_s(row.job))},
+          {"end_time", AS_OPTIONAL(expected_end_ms(row.job) / 1000)},
+          {"suspend_time", AS_OPTIONAL(suspend_time_ms(row.job) / 1000)},
+          {"pre_sus_time", AS_OPTIONAL(ran_before_suspension_s(row.job))},
+          {"deadline", AS_OPTIONAL(row.job.spec.options->deadline_ms / 1000)},
+          {"time_limit", AS_OPTIONAL(time_limit_minutes(row.job))},
+          {"time_minimum", AS_OPTIONAL(minutes_of(row.job.spec.options->min_time_s))},
+          {"cron", AS_TEXT(row.job.spec.options->calendar)},
+          // program, files and mail
+          {"batch_flag", AS_BOOLEAN(row.job.spec.options->launch != Launch::kHold)},
+          {"command", AS_TEXT(row.job.spec.options->command)},
+          {"submit_line", AS_TEXT(row.job.spec.options->command), since(44)},
+          {"current_working_directory", AS_TEXT(row.job.spec.work_dir)},
+          {"standard_input", AS_TEXT(file_text(row.job, kStdin))},
+          {"standard_output", AS_TEXT(expanded_file(row.job, kStdout))},
+          {"standard_error", AS_TEXT(expanded_file(row.job, kStderr))},
+          {"stdin_expanded", AS_TEXT(expanded_file(row.job, kStdin)), since(43)},
+          {"stdout_expanded", AS_TEXT(expanded_file(row.job, kStdout)), since(43)},
+          {"stderr_expanded", AS_TEXT(expanded_file(row.job, kStderr)), since(43)},
+          {"mail_type", AS_FLAG(mail_type_of(row.job.spec.options))},
+          {"mail_user", AS_TEXT(row.job.spec.options->mail.empty() ? row.job.spec.user
+                                                                   : row.job.spec.options->mail)},
+          // request
+          {"node_count", AS_OPTIONAL(nodes_of(row.job))},
+          {"max_nodes", AS_OPTIONAL(max_nodes_of(row.job))},
+          {"cpus", AS_OPTIONAL(cpus_of(row.job))},
+          {"tasks", AS_OPTIONAL(tasks_of(row.job))},
+          {"tasks_per_node", AS_OPTIONAL(row.job.spec.options->tasks_per_host)},
+          {"tasks_per_socket",
+           AS_OPTIONAL(infinite_if_zero(row.job.spec.options->tasks_per_socket))},
+          {"cpus_per_task", AS_OPTIONAL(row.job.spec.cpus)},
+          {"minimum_cpus_per_node",
+           AS_OPTIONAL(std::max(row.job.spec.cpus, row.job.spec.options->min_cpus))},
+          {"sockets_per_node", AS_OPTIONAL(unset_if_zero(row.job.spec.options->min_sockets))},
+          {"cores_per_socket", AS_OPTIONAL(unset_if_zero(row.job.spec.options->min_cores))},
+          {"threads_per_core", AS_OPTIONAL(unset_if_zero(row.job.spec.options->min_threads))},
+          {"memory_per_cpu", AS_OPTIONAL(memory_per_cpu(row.job))},
+          {"memory_per_node", AS_OPTIONAL(memory_per_node(row.job))},
+          {"minimum_tmp_disk_per_node", AS_OPTIONAL(row.job.spec.options->min_tmp_mb)},
+          {"required_nodes", AS_TEXT(row.job.spec.options->wanted_hosts)},
+          {"excluded_nodes", AS_TEXT(row.job.spec.options->refused_hosts)},
+          {"features", AS_TEXT(row.job.spec.options->features)},
+          {"prefer", AS_TEXT(row.job.spec.options->preferred_features)},
+          {"contiguous", AS_BOOLEAN(row.job.spec.options->contiguous)},
+          {"licenses", AS_TEXT(gres_text(row.job.spec.options->licenses))},
+          {"shared", AS_FLAG(row.job.spec.exclusive ? "none" : "")},
+          {"exclusive", AS_FLAG(row.job.spec.exclusive ? "true" : ""), until(41)},
+          {"oversubscribe", AS_BOOLEAN(!row.job.spec.exclusive), until(41)},
+          {"minimum_switches", AS_INTEGER(row.job.spec.options->max_racks), until(41)},
+          {"required_switches", AS_INTEGER(row.job.spec.options->max_racks), since(42)},
+          {"maximum_switch_wait_time", AS_INTEGER(row.job.spec.options->max_racks_wait_s)},
+          {"segment_size", AS_INTEGER(row.job.spec.options->segment), since(43)},
+          {"tres_per_node", AS_TEXT(gres_text(row.job.spec.gres, "gres/"))},
+          {"tres_per_task", AS_TEXT(gres_text(row.job.spec.options->task_gres, "gres/"))},
+          {"tres_req_str", AS_TEXT(requested_text(row))},
+          // allocation
+          {"nodes", AS_TEXT(hosts_text(row.job))},
+          {"batch_host", AS_TEXT(row.job.allocs.empty() ? "" : row.job.allocs[0].host)},
+          {"job_resources",
+           XCE_JSON_VALUE(kObjectOrNull, &allocation_table(), write_allocation(row.job, out))},
+          {"gres_detail", AS_TEXTS(gres_details(row.job))},
+          {"tres_alloc_str", AS_TEXT(allocated_text(row))},
+          {"billable_tres", AS_OPTIONAL_NUMBER(billing_of(row))},
+          {"licenses_allocated",
+           AS_TEXT(row.job.allocs.empty() ? "" : gres_text(row.job.spec.options->licenses)),
+           since(43)},
+          // what XCE does not have
+          {"allocating_node batch_features burst_buffer burst_buffer_state cluster_features "
+           "container container_id cpus_per_tres extra failed_node federation_origin "
+           "federation_siblings_active federation_siblings_viable mcs_label memory_per_tres "
+           "network scheduled_nodes selinux_context system_comment tres_bind tres_freq "
+           "tres_per_job tres_per_socket wckey",
+           kNoText},
+          {"container_type", kNoText, since(45)},
+          {"association_id core_spec sockets_per_board", kZero},
+          {"memory_update_delay memory_update_margin", kZero, since(45)},
+          {"thread_spec", Shape{Kind::kInteger, "32766"}},
+          {"cpu_frequency_minimum cpu_frequency_maximum cpu_frequency_governor", kNotSet},
+          {"delay_boot max_cpus preempt_time preemptable_time resize_time tasks_per_board "
+           "tasks_per_tres",
+           kSetToZero},
+          {"tasks_per_core", kNoLimit},
+          {"flags job_size_str", kNoTexts},
+          {"show_flags", kNoTexts, until(41)},
+          {"power/flags", kNoTexts, until(44)},
+          {"priority_by_partition", kEmptyList, since(42)},
+          {"profile", AS_FLAG("NOT_SET")},
+          {"reboot", kFalse},
+      });
+  return *kTable;
+}
+
+// Unlike squeue, this names a part of a heterogeneous job by its own ID.
+std::string state_id(const JobRow& row) {
+  return row.het_job_id == 0 ? id_text(row) : absl::StrCat(row.job.id, "+", row.het_offset);
+}
+
+const Table<JobRow>& job_state_table() {
+  static const auto* const kTable = new Table<JobRow>(
+      "job_state", {{"job_id", AS_TEXT(state_id(row))}, {"state", AS_TEXTS(state_flags(row.job))}});
+  return *kTable;
+}
+
+int64_t step_task_index(const Job& step) {
+  constexpr int64_t kNoTask = 4294967294;
+  const Place place = place_of(step);
+  return place.array == 0 ? kNoTask : int64_t{place.index};
+}
+
+const Table<JobRow>& step_table() {
+  static const auto* const kTable = new Table<JobRow>(
+      "step",
+      {
+          {"id", AS_TEXT(step_name(row))},
+          {"name", AS_TEXT(row.job.spec.name)},
+          {"array/job_id", AS_INTEGER(place_of(row.job).array)},
+          {"array/task_id", AS_INTEGER(step_task_index(row.job))},
+          {"cluster", AS_TEXT(row.facts->cluster)},
+          {"partition", AS_TEXT(row.job.spec.queue)},
+          {"user", AS_TEXT(row.job.spec.user)},
+          {"state", AS_TEXTS(state_flags(row.job))},
+          {"nodes", AS_TEXT(hosts_text(row.job))},
+          {"number_cpus", AS_INTEGER(cpus_of(row.job))},
+          {"number_tasks", AS_INTEGER(tasks_of(row.job))},
+          {"task/distribution", AS_TEXT(distribution_of(row.job))},
+          {"time/start", AS_OPTIONAL(row.job.start_ms / 1000)},
+          {"time/running", AS_OPTIONAL(elapsed_s(row.job, row.facts->now_ms))},
+          {"time/limit",
+           AS_OPTIONAL(row.step == "batch" ? kInfinite : time_limit_minutes(row.job))},
+          {"tres/allocation", AS_TEXT(allocated_text(row))},
+          {"container container_id network reserved_ports srun/host submit_line tres/binding "
+           "tres/frequency tres/per/cpu tres/per/memory tres/per/node tres/per/socket "
+           "tres/per/step tres/per/task",
+           kNoText},
+          {"srun/pid", kZero},
+          {"cpu/frequency/min cpu/frequency/max cpu/frequency/governor", kNotSet},
+      });
+  return *kTable;
+}
+
+// ---- accounting ---------------------------------------------------------------------------------
+
+const Table<uint64_t>& cpu_time_table() {
+  static const auto* const kTable = new Table<uint64_t>(
+      "cpu_time",
+      {{"seconds", AS_INTEGER(row / 1000)}, {"microseconds", AS_INTEGER(row % 1000 * 1000)}});
+  return *kTable;
+}
+
+std::vector<std::string> host_names_of(const Job& job) {
+  std::vector<std::string> names;
+  for (const Alloc& alloc : job.allocs) names.push_back(alloc.host);
+  return names;
+}
+
+// CPU time in milliseconds, and memory in bytes.
+std::vector<Tres> used_tres(const Job& step, bool with_cpu) {
+  std::vector<Tres> used;
+  if (step.usage.empty()) return used;
+  if (with_cpu) used.push_back(tres_named("cpu", step.usage->cpu_ms));
+  used.push_back(tres_named("mem", step.usage->peak_memory_kb * 1024));
+  return used;
+}
+
+const Table<JobRow>& accounted_step_table() {
+  static const auto* const kTable = new Table<JobRow>(
+      "accounted_step",
+      {
+          {"step/id", AS_TEXT(step_name(row))},
+          {"step/name", AS_TEXT(row.job.spec.name)},
+          {"state", AS_FLAG(state_word(row.job))},
+          {"exit_code", AS_OBJECT(exit_table, exit_of(row.job))},
+          {"time/start", AS_OPTIONAL(row.job.start_ms / 1000)},
+          {"time/end", AS_OPTIONAL(row.job.end_ms / 1000)},
+          {"time/elapsed", AS_INTEGER(elapsed_s(row.job, row.facts->now_ms))},
+          {"time/suspended", AS_INTEGER(paused_s(row.job, row.facts->now_ms))},
+          {"time/limit", AS_OPTIONAL(time_limit_minutes(row.job)), since(43)},
+          {"time/total", AS_OBJECT(cpu_time_table, row.job.usage->cpu_ms)},
+          {"time/user", AS_OBJECT(cpu_time_table, user_time_ms(row.job.usage))},
+          {"time/system", AS_OBJECT(cpu_time_table, row.job.usage->system_cpu_ms)},
+          {"nodes/count", AS_INTEGER(nodes_of(row.job))},
+          {"nodes/range", AS_TEXT(hosts_text(row.job))},
+          {"nodes/list", AS_TEXTS(host_names_of(row.job))},
+          {"tasks/count", AS_INTEGER(tasks_of(row.job))},
+          {"task/distribution", AS_TEXT(distribution_of(row.job))},
+          {"tres/allocated", AS_LIST(tres_table, allocated_tres(row))},
+          {"tres/requested/max", AS_LIST(tres_table, used_tres(row.job, false))},
+          {"tres/requested/total", AS_LIST(tres_table, used_tres(row.job, true))},
+          {"tres/requested/min tres/requested/average tres/consumed/max tres/consumed/min "
+           "tres/consumed/average tres/consumed/total",
+           kEmptyList},
+          {"CPU/governor", AS_TEXT("Unknown")},
+          {"CPU/requested_frequency/min CPU/requested_frequency/max", kNotSet},
+          {"statistics/CPU/actual_frequency", kZero},
+          {"statistics/energy/consumed", kSetToZero},
+          {"kill_request_user", kNoText},
+          {"pid", kNoText, until(44)},
+          {"step/stdin step/stdout step/stderr step/stdin_expanded step/stdout_expanded "
+           "step/stderr_expanded",
+           kNoText, since(43)},
+          {"submit_line", kNoText, since(45)},
+      });
+  return *kTable;
+}
+
+struct AccountedJob : JobRow {
+  std::vector<JobRow> steps;
+};
+
+// As in sacct, only the steps of a job that was stopped show the signal.
+Exit accounted_exit(const Job& job) {
+  const bool stopped = job.state == JobState::kKilled || job.state == JobState::kTimeout;
+  return stopped ? Exit() : exit_of(job);
+}
+
+std::string killer_of(const Job& job) {
+  if (job.ended_by == 0) return "";
+  const uint32_t uid = job.ended_by - 1;
+  if (uid == job.spec.uid) return job.spec.user;
+  return uid == 0 ? "root" : absl::StrCat(uid);
+}
+
+Optional planned_s(const Job& job) {
+  const bool known = job.start_ms != 0 && job.eligible_ms != 0;
+  return only_if(known, std::max<int64_t>(job.start_ms / 1000 - job.eligible_ms / 1000, 0));
+}
+
+const Table<AccountedJob>& accounted_job_table() {
+  static const auto* const kTable = new Table<AccountedJob>(
+      "accounted_job",
+      {
+          {"job_id", AS_INTEGER(row.job.id)},
+          {"name", AS_TEXT(row.job.spec.name)},
+          {"array/job_id", AS_INTEGER(row.job.array_id)},
+          {"array/task_id", AS_OPTIONAL(task_index(row.job))},
+          {"array/task", AS_TEXT(task_range(row))},
+          {"array/limits/max/running/tasks", AS_INTEGER(row.job.spec.array_limit)},
+          {"het/job_id", AS_INTEGER(row.het_job_id)},
+          {"het/job_offset", AS_OPTIONAL(only_if(row.het_job_id != 0, row.het_offset))},
+          {"user association/user", AS_TEXT(row.job.spec.user)},
+          {"group", AS_TEXT(group_text(row.job))},
+          {"account association/account", AS_TEXT(row.job.spec.account.get())},
+          {"cluster association/cluster", AS_TEXT(row.facts->cluster)},
+          {"partition", AS_TEXT(queues_text(row.job))},
+          {"qos", AS_TEXT(qos_text(row.job))},
+          {"reservation/name", AS_TEXT(row.job.spec.options->reservation)},
+          {"reservation/requested", AS_TEXT(row.job.spec.options->reservation), since(43)},
+          {"comment/job", AS_TEXT(row.job.spec.comment.get())},
+          {"comment/administrator", AS_TEXT(row.job.spec.options->admin_comment)},
+          {"state/current", AS_FLAG(state_word(row.job))},
+          {"state/reason", AS_TEXT(is_waiting(row.job.state) ? reason_word(row.job) : "None")},
+          {"hold", AS_BOOLEAN(row.job.state == JobState::kHeld)},
+          {"priority", AS_OPTIONAL(priority_of(row.job))},
+          {"restart_cnt", AS_INTEGER(restarts_of(row.job)), since(42)},
+          {"exit_code", AS_OBJECT(exit_table, accounted_exit(row.job))},
+          {"derived_exit_code", AS_OBJECT(exit_table, Exit{row.worst_step, row.worst_signal})},
+          {"kill_request_user", AS_TEXT(killer_of(row.job))},
+          {"time/submission", AS_INTEGER(row.job.submit_ms / 1000)},
+          {"time/eligible", AS_INTEGER(eligible_s(row.job))},
+          {"time/planned", AS_OPTIONAL(planned_s(row.job)), since(41)},
+          {"time/start", AS_INTEGER(row.job.start_ms / 1000)},
+          {"time/end", AS_INTEGER(row.job.end_ms / 1000)},
+          {"time/elapsed", AS_INTEGER(elapsed_s(row.job, row.facts->now_ms))},
+          {"time/suspended", AS_INTEGER(paused_s(row.job, row.facts->now_ms))},
+          {"time/limit", AS_OPTIONAL(time_limit_minutes(row.job))},
+          {"time/total", AS_OBJECT(cpu_time_table, row.job.usage->cpu_ms)},
+          {"time/user", AS_OBJECT(cpu_time_table, user_time_ms(row.job.usage))},
+          {"time/system", AS_OBJECT(cpu_time_table, row.job.usage->system_cpu_ms)},
+          {"submit_line", AS_TEXT(row.job.spec.options->command)},
+          {"working_directory", AS_TEXT(row.job.spec.work_dir)},
+          {"stdin stdin_expanded", AS_TEXT(file_text(row.job, kStdin)), since(41)},
+          {"stdout", AS_TEXT(row.job.spec.stdout_path.get()), since(41)},
+          {"stderr", AS_TEXT(row.job.spec.stderr_path.get()), since(41)},
+          {"stdout_expanded", AS_TEXT(expanded_file(row.job, kStdout)), since(41)},
+          {"stderr_expanded",
+           AS_TEXT(row.job.spec.stderr_path.empty() ? "" : expanded_file(row.job, kStderr)),
+           since(41)},
+          {"required/CPUs", AS_INTEGER(requested_cpus(row.job))},
+          {"required/memory_per_cpu", AS_OPTIONAL(memory_per_cpu(row.job))},
+          {"required/memory_per_node", AS_OPTIONAL(memory_per_node(row.job))},
+          {"constraints", AS_TEXT(row.job.spec.options->features)},
+          {"licenses", AS_TEXT(gres_text(row.job.spec.options->licenses))},
+          {"segment_size", AS_INTEGER(row.job.spec.options->segment), since(43)},
+          {"exclusive", AS_TEXT(row.job.spec.exclusive ? "NODE" : "NO"), since(45)},
+          {"oversubscribe", AS_TEXT("NO"), since(45)},
+          {"tres/requested", AS_LIST(tres_table, requested_tres(row))},
+          {"tres/allocated", AS_LIST(tres_table, allocated_tres(row))},
+          {"nodes", AS_TEXT(row.job.allocs.empty() ? "None assigned" : hosts_text(row.job))},
+          {"allocation_nodes", AS_INTEGER(row.job.allocs.size())},
+          {"steps", AS_LIST(accounted_step_table, row.steps)},
+          {"association/partition block comment/system container extra failed_node mcs/label "
+           "script used_gres wckey/wckey",
+           kNoText},
+          {"qosreq", kNoText, since(42)},
+          {"sluid original_sluid", kNoText, since(45)},
+          {"association/id reservation/id", kZero},
+          {"flags wckey/flags", kNoTexts},
+      });
+  return *kTable;
+}
+
+const Table<Uncancelled>& uncancelled_table() {
+  static const auto* const kTable = new Table<Uncancelled>(
+      "cancellation_error", {{"step_id", AS_TEXT(row.name)},
+                             {"job_id", AS_OPTIONAL(unset_if_zero(row.id))},
+                             {"error/code", AS_INTEGER(row.error.number)},
+                             {"error/string error/message", AS_TEXT(row.error.text)},
+                             {"federation/sibling", kNoText}});
+  return *kTable;
+}
+
+}  // namespace
+
+const TableBase* job_table_of(Subject subject) {
+  switch (subject) {
+    case Subject::kJobs: return &job_table();
+    case Subject::kJobStates: return &job_state_table();
+    case Subject::kSteps: return &step_table();
+    case Subject::kAccountedJobs: return &accounted_job_table();
+    case Subject::kCancellation: return &uncancelled_table();
+    default: return nullptr;
+  }
+}
+
+Content jobs_content(const std::vector<JobRow>& rows, int version) {
+  return {Subject::kJobs, job_table().items(rows, version)};
+}
+
+Content job_states_content(const std::vector<JobRow>& rows, int version) {
+  return {Subject::kJobStates, job_state_table().items(rows, version)};
+}
+
+Content steps_content(const std::vector<JobRow>& rows, int version) {
+  return {Subject::kSteps, step_table().items(rows, version)};
+}
+
+Content accounted_jobs_content(const std::vector<JobRow>& rows, int version) {
+  std::vector<AccountedJob> jobs;
+  for (const JobRow& row : rows) {
+    if (row.step.empty()) {
+      jobs.push_back({row, {}});
+    } else if (!jobs.empty()) {
+      jobs.back().steps.push_back(row);
+    }
+  }
+  return {Subject::kAccountedJobs, accounted_job_table().items(jobs, version)};
+}
+
+Content cancellation_content(const std::vector<Uncancelled>& jobs, int version) {
+  return {Subject::kCancellation, uncancelled_table().items(jobs, version)};
+}
+
+}  // namespace xce::slurm::json
