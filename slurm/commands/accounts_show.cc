@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/submit/slurm/words.h"
+#include "slurm/display/account_row.h"
 #include "slurm/display/budgets.h"
 #include "slurm/display/format.h"
 #include "slurm/display/rows.h"
@@ -20,15 +21,17 @@
 namespace xce::slurm {
 namespace {
 
-// A user in an account, an account, a quality of service, or the cluster.
-struct AccountRow {
-  Association of;
-  Qos qos;
-  Quota group;  // Slurm's Grp limits
-  Quota each;   // its Max limits
-  std::vector<TimeBudget> budgets;
-  std::string default_account, qos_list, default_qos, queue;
-};
+std::string lineage_of(const AccountChain& chain) {
+  std::string lineage = "/";
+  for (auto link = chain.rbegin(); link != chain.rend(); ++link) {
+    const Association& of = **link;
+    if (!of.user.empty())
+      absl::StrAppend(&lineage, "0-", of.user, "/");
+    else if (of.account != "root")
+      absl::StrAppend(&lineage, of.account, "/");
+  }
+  return lineage;
+}
 
 // inherited: include the limits and QOS that come from the accounts above.
 AccountRow row_of(const Policy& policy, const AccountTable& table, bool inherited) {
@@ -63,12 +66,12 @@ AccountRow row_of(const Policy& policy, const AccountTable& table, bool inherite
   row.default_qos = default_qos(chain);
   if (!chosen && row.default_qos == kNormalQos) row.default_qos.clear();
   row.queue = absl::StrJoin(of.queues, ",");
+  row.lineage = lineage_of(table.chain(of));
   return row;
 }
 
 std::string limit_text(const Quota& quota, QuotaField field) {
-  std::optional<uint32_t> limit = quota_limit(quota, field);
-  if (!limit && field == &Quota::max_submitted) limit = quota_limit(quota, &Quota::max_pending);
+  const std::optional<uint32_t> limit = shown_limit(quota, field);
   if (!limit) return "";
   if (field == &Quota::max_time_s) return long_duration(Facts(), *limit);
   if (field != &Quota::max_memory_mb && field != &Quota::max_job_memory_mb)
@@ -100,16 +103,6 @@ std::string guarantees_text(const AccountRow& row) {
   if (row.of.guaranteed_gpus != 0)
     parts.push_back(absl::StrCat("gres/gpu=", row.of.guaranteed_gpus));
   return absl::StrJoin(parts, ",");
-}
-
-std::string parent_text(const AccountRow& row) {
-  if (!row.of.user.empty() || row.of.account.empty() || row.of.account == "root") return "";
-  return row.of.parent.empty() ? "root" : row.of.parent;
-}
-
-std::string description_text(const AccountRow& row) {
-  const std::string& given = row.qos.name.empty() ? row.of.description : row.qos.description;
-  return given.empty() ? row.of.account + row.qos.name : given;
 }
 
 #define TEXT(...) []([[maybe_unused]] const AccountRow& row) -> std::string { return __VA_ARGS__; }
@@ -183,8 +176,7 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"MaxWallDurationPerJob", 0, "MaxWall", 11, EACH(max_time_s)},
     {"MinTRESPerJob", 0, "MinTRES", 13, kUnset},
     {"Name", 0, "Name", 10, TEXT(row.qos.name)},
-    {"Organization", 0, "Org", 20,
-     TEXT(row.of.organization.empty() ? row.of.account : row.of.organization)},
+    {"Organization", 0, "Org", 20, organization_text},
     {"ParentName", 0, "Par Name", 10, parent_text},
     {"Partition", 0, "Partition", 10, TEXT(row.queue)},
     {"Preempt", 0, "Preempt", 10, TEXT(absl::StrJoin(row.qos.preempts, ","))},
@@ -265,16 +257,17 @@ std::string dump_line(const char* kind, const std::string& name, const AccountRo
   return line + "\n";
 }
 
-}  // namespace
+AccountRequest with_options(AccountRequest request, const Given& given) {
+  request.associations = request.associations || given.has("associations");
+  return request;
+}
 
-absl::StatusOr<std::string> shown(const AccountRequest& request, const Given& given,
-                                  const std::vector<Policy>& all) {
-  if (!request.settings.empty())
-    return absl::InvalidArgumentError("Unknown condition: " + request.settings[0].key);
+absl::StatusOr<std::vector<AccountRow>> account_rows(const AccountRequest& asked,
+                                                     const std::vector<Policy>& all) {
+  if (!asked.settings.empty())
+    return absl::InvalidArgumentError("Unknown condition: " + asked.settings[0].key);
   const AccountTable table(all);
-  AccountRequest asked = request;
-  asked.associations = request.associations || given.has("associations");
-  const AccountEntity::Kind kind = request.entity->kind;
+  const AccountEntity::Kind kind = asked.entity->kind;
   const bool one_per_user = kind == AccountEntity::kUser && !asked.associations;
   std::vector<AccountRow> rows(kind == AccountEntity::kCluster ? 1 : 0);
   if (!rows.empty()) rows[0].qos_list = kNormalQos;
@@ -282,7 +275,7 @@ absl::StatusOr<std::string> shown(const AccountRequest& request, const Given& gi
   for (const auto& [key, policy] : table.all()) {
     ASSIGN_OR_RETURN(const bool meant, asked.selects(policy, table));
     if (!meant || (one_per_user && !users.insert(policy.association.user).second)) continue;
-    const AccountRow row = row_of(policy, table, !request.own_limits_only);
+    const AccountRow row = row_of(policy, table, !asked.own_limits_only);
     if (one_per_user || row.of.queues.empty()) rows.push_back(row);
     for (size_t i = 0; !one_per_user && i < row.of.queues.size(); ++i)
       rows.emplace_back(row).queue = row.of.queues[i];
@@ -291,13 +284,25 @@ absl::StatusOr<std::string> shown(const AccountRequest& request, const Given& gi
     std::stable_sort(rows.begin(), rows.end(), [](const AccountRow& a, const AccountRow& b) {
       return a.of.user < b.of.user;
     });
-  return table_text(Fields<AccountRow>(kAccountFields),
-                    request.format.empty() ? default_format(asked) : request.format, given, rows);
+  return rows;
 }
 
-absl::StatusOr<std::string> shown_resources(const std::vector<std::string>& words,
-                                            const Given& given, const std::vector<Host>& hosts,
-                                            const std::vector<Policy>& all) {
+json::Subject subject_of(AccountEntity::Kind kind) {
+  switch (kind) {
+    case AccountEntity::kUser: return json::Subject::kUsers;
+    case AccountEntity::kAccount: return json::Subject::kAccounts;
+    case AccountEntity::kAssociation: return json::Subject::kAssociations;
+    case AccountEntity::kQos: return json::Subject::kQos;
+    case AccountEntity::kCluster: break;
+  }
+  return json::Subject::kClusters;
+}
+
+// Sets *format if the words have one.
+absl::StatusOr<std::vector<ResourceRow>> resource_rows(const std::vector<std::string>& words,
+                                                       const std::vector<Host>& hosts,
+                                                       const std::vector<Policy>& all,
+                                                       std::string* format) {
   // The IDs of the first four are fixed in Slurm, and it numbers the others from 1001.
   std::vector<ResourceRow> rows = {
       {"cpu", "", 1}, {"mem", "", 2}, {"node", "", 4}, {"billing", "", 5}};
@@ -311,10 +316,9 @@ absl::StatusOr<std::string> shown_resources(const std::vector<std::string>& word
     if (policy.kind == PolicyKind::kLicense) others.emplace("license", policy.license.name);
   size_t id = 1000;
   for (const auto& [type, name] : others) rows.push_back({type, name, ++id});
-  std::string format = "type,name,id";
   for (const std::string& word : words) {
     const cli::Setting one = cli::read_setting(word);
-    if (same_name(one.key, "format")) format = one.value;
+    if (same_name(one.key, "format")) *format = one.value;
     if (same_name(one.key, "format") || same_name(word, "where")) continue;
     const auto* const field = find_name(Fields<ResourceRow>(kResourceFields), one.key);
     if (field == nullptr) return absl::InvalidArgumentError("Unknown condition: " + word);
@@ -324,7 +328,43 @@ absl::StatusOr<std::string> shown_resources(const std::vector<std::string>& word
     };
     rows.erase(std::remove_if(rows.begin(), rows.end(), other), rows.end());
   }
+  return rows;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> shown(const AccountRequest& request, const Given& given,
+                                  const std::vector<Policy>& all) {
+  const AccountRequest asked = with_options(request, given);
+  ASSIGN_OR_RETURN(const auto rows, account_rows(asked, all));
+  return table_text(Fields<AccountRow>(kAccountFields),
+                    asked.format.empty() ? default_format(asked) : asked.format, given, rows);
+}
+
+absl::StatusOr<json::Content> shown_content(const AccountRequest& request, const Given& given,
+                                            const std::vector<Policy>& all, int version) {
+  const AccountRequest asked = with_options(request, given);
+  ASSIGN_OR_RETURN(const auto rows, account_rows(asked, all));
+  return json::accounts_content(subject_of(asked.entity->kind), rows, asked.associations, version);
+}
+
+absl::StatusOr<std::string> shown_resources(const std::vector<std::string>& words,
+                                            const Given& given, const std::vector<Host>& hosts,
+                                            const std::vector<Policy>& all) {
+  std::string format = "type,name,id";
+  ASSIGN_OR_RETURN(const auto rows, resource_rows(words, hosts, all, &format));
   return table_text(Fields<ResourceRow>(kResourceFields), format, given, rows);
+}
+
+absl::StatusOr<json::Content> shown_resources_content(const std::vector<std::string>& words,
+                                                      const std::vector<Host>& hosts,
+                                                      const std::vector<Policy>& all, int version) {
+  std::string format;
+  ASSIGN_OR_RETURN(const auto rows, resource_rows(words, hosts, all, &format));
+  std::vector<Tres> resources;
+  for (const ResourceRow& row : rows)
+    resources.push_back({row.type, row.name, static_cast<int>(row.id)});
+  return json::resources_content(resources, version);
 }
 
 std::string dumped(const std::vector<Policy>& all) {

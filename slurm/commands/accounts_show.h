@@ -9,6 +9,7 @@
 #include "libxce/model/host.h"
 #include "libxce/submit/slurm/options.h"
 #include "slurm/commands/accounts.h"
+#include "slurm/json/contents.h"
 
 namespace xce::slurm {
 
@@ -20,6 +21,13 @@ absl::StatusOr<std::string> shown(const AccountRequest& request, const Given& gi
 absl::StatusOr<std::string> shown_resources(const std::vector<std::string>& words,
                                             const Given& given, const std::vector<Host>& hosts,
                                             const std::vector<Policy>& all);
+
+// The same two for a JSON document, which has no columns to choose.
+absl::StatusOr<json::Content> shown_content(const AccountRequest& request, const Given& given,
+                                            const std::vector<Policy>& all, int version);
+absl::StatusOr<json::Content> shown_resources_content(const std::vector<std::string>& words,
+                                                      const std::vector<Host>& hosts,
+                                                      const std::vector<Policy>& all, int version);
 
 // All QOS, accounts and users, in the format that `xce import --accounts` reads.
 std::string dumped(const std::vector<Policy>& all);

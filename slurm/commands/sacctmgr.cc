@@ -13,6 +13,7 @@
 #include "slurm/commands/accounts.h"
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/format.h"
+#include "slurm/display/print_json.h"
 #include "slurm/imitated_release.h"
 
 namespace xce::slurm {
@@ -98,6 +99,8 @@ absl::StatusOr<int> answer(const Given& given) {
         absl::StrCat("invalid keyword: ", what, "; use show, add, modify, delete or dump"));
   if (given.has("readonly") && verb != nullptr)
     return absl::InvalidArgumentError("Can't run this command in readonly mode");
+  if (wants_json(given) && !is("show") && !is("list"))
+    return absl::InvalidArgumentError("--json applies only to show and list");
   const std::vector<std::string> words(given.words.begin() + 1, given.words.end());
   const bool resources = verb == nullptr && !words.empty() && same_name(words[0], "tres");
   AccountRequest request;
@@ -109,6 +112,12 @@ absl::StatusOr<int> answer(const Given& given) {
                    session->read<std::vector<Policy>>("cannot list accounts", client::policies));
   if (verb != nullptr) return apply(*session, given, *verb, request, all);
   if (is("dump")) return dump_accounts(words, all);
+  const auto content = [&](int version) -> absl::StatusOr<json::Content> {
+    if (!resources) return shown_content(request, given, all, version);
+    ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(*session));
+    return shown_resources_content({words.begin() + 1, words.end()}, hosts, all, version);
+  };
+  if (wants_json(given)) return print_json(*session, given, "sacctmgr", content);
   std::string text;
   if (resources) {
     ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(*session));
@@ -135,7 +144,7 @@ Command sacctmgr() {
       {
           {"associations", 's', kNo, kHonoured, "", "show users with their accounts"},
           {"immediate", 'i', kNo, kHonoured, "", "apply changes without asking"},
-          {"json", 0, kNo, Effect::kRefused, "", "use 'xce account show --json' instead"},
+          kJsonOption,
           {"noheader", 'n', kNo, kHonoured, "", "omit the header"},
           {"oneliner", 'o', kNo, kHarmless, "", "records are always printed on one line"},
           {"parsable", 'p', kNo, kHonoured, "",
@@ -144,7 +153,7 @@ Command sacctmgr() {
           {"quiet", 'Q', kNo, kHonoured, "", "print only errors"},
           {"readonly", 'r', kNo, kHonoured, "", "do not allow changes"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
-          {"yaml", 0, kNo, Effect::kRefused, "", "use 'xce account show --json' instead"},
+          kYamlOption,
       },
       run};
   command.words = "show|add|modify|delete user|account|association|qos|cluster|tres [...]";

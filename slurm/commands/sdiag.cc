@@ -1,12 +1,12 @@
 // sdiag: the scheduler's statistics, under the labels that monitoring programs parse.
-#include <algorithm>
 #include <cstdint>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
+#include "slurm/display/print_json.h"
+#include "slurm/display/read_contents.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {
@@ -19,19 +19,11 @@ std::string stamp_line(int64_t ms) {
   return absl::StrCat(date, " (", ms / 1000, ")\n");
 }
 
-absl::StatusOr<std::string> diagnostics(bool as_json) {
-  ASSIGN_OR_RETURN(const auto session, connect());
-  ASSIGN_OR_RETURN(const int64_t now_ms, session->now_ms());
-  ASSIGN_OR_RETURN(const auto cluster, session->read<ClusterStatus>("cannot reach the cluster",
-                                                                    client::cluster_status));
-  ASSIGN_OR_RETURN(const Json scheduler, ask_scheduler(*session, "statistics"));
-  const auto of = [&scheduler](const char* name) { return scheduler.value(name, int64_t{0}); };
-  const int64_t rounds = std::max<int64_t>(of("rounds"), 1);
-  const int64_t minutes = std::max<int64_t>((now_ms - of("since_ms")) / 60000, 1);
+std::string diagnostics(const json::Statistics& of, bool as_json) {
   // XCE has no agents, no accounting daemon and no separate backfill pass: their values are 0.
   const struct {
     const char* label;  // with the lines before it
-    const char* key;    // in JSON
+    const char* key;    // in the JSON of a cluster that imitates 22.05
     int64_t value;
   } values[] = {
       {"Server thread count:  ", "server_thread_count", 1},
@@ -39,25 +31,25 @@ absl::StatusOr<std::string> diagnostics(bool as_json) {
       {"Agent count:          ", "agent_count", 0},
       {"Agent thread count:   ", "agent_thread_count", 0},
       {"DBD Agent queue size: ", "dbd_agent_queue_size", 0},
-      {"\nJobs submitted: ", "jobs_submitted", of("submitted")},
-      {"Jobs started:   ", "jobs_started", of("started")},
-      {"Jobs completed: ", "jobs_completed", of("completed")},
-      {"Jobs canceled:  ", "jobs_canceled", of("killed")},
-      {"Jobs failed:    ", "jobs_failed", of("failed")},
-      {"\nJobs pending:   ", "jobs_pending", static_cast<int64_t>(cluster.jobs_pending)},
-      {"Jobs running:   ", "jobs_running", static_cast<int64_t>(cluster.jobs_running)},
+      {"\nJobs submitted: ", "jobs_submitted", of.submitted},
+      {"Jobs started:   ", "jobs_started", of.started},
+      {"Jobs completed: ", "jobs_completed", of.completed},
+      {"Jobs canceled:  ", "jobs_canceled", of.cancelled},
+      {"Jobs failed:    ", "jobs_failed", of.failed},
+      {"\nJobs pending:   ", "jobs_pending", of.pending},
+      {"Jobs running:   ", "jobs_running", of.running},
       {"\nMain schedule statistics (microseconds):\n\tLast cycle:   ", "schedule_cycle_last",
-       of("last_round_us")},
-      {"\tMax cycle:    ", "schedule_cycle_max", of("longest_round_us")},
-      {"\tTotal cycles: ", "schedule_cycle_total", of("rounds")},
-      {"\tMean cycle:   ", "schedule_cycle_mean", of("total_round_us") / rounds},
-      {"\tMean depth cycle:  ", "schedule_cycle_mean_depth", of("tries") / rounds},
-      {"\tCycles per minute: ", "schedule_cycle_per_minute", of("rounds") / minutes},
-      {"\tLast queue length: ", "schedule_queue_length", of("waiting")},
+       of.last_round_us},
+      {"\tMax cycle:    ", "schedule_cycle_max", of.longest_round_us},
+      {"\tTotal cycles: ", "schedule_cycle_total", of.rounds},
+      {"\tMean cycle:   ", "schedule_cycle_mean", of.mean_round_us},
+      {"\tMean depth cycle:  ", "schedule_cycle_mean_depth", of.mean_tries},
+      {"\tCycles per minute: ", "schedule_cycle_per_minute", of.rounds_per_minute},
+      {"\tLast queue length: ", "schedule_queue_length", of.queue_length},
       {"\nBackfilling stats\n\tTotal backfilled jobs (since last slurm start): ",
-       "bf_backfilled_jobs", of("backfilled")},
+       "bf_backfilled_jobs", of.backfilled},
       {"\tTotal backfilled jobs (since last stats cycle start): ", "bf_last_backfilled_jobs",
-       of("backfilled")},
+       of.backfilled},
       {"\tTotal backfilled heterogeneous job components: ", "bf_backfilled_het_jobs", 0},
       {"\tTotal cycles: ", "bf_cycle_counter", 0},
       {"\tLast cycle: ", "bf_cycle_last", 0},
@@ -66,9 +58,9 @@ absl::StatusOr<std::string> diagnostics(bool as_json) {
       {"\tDepth Mean: ", "bf_depth_mean", 0},
   };
   const std::string rule = std::string(55, '*') + "\n";
-  std::string text = absl::StrCat(rule, "sdiag output at ", stamp_line(now_ms), "Data since      ",
-                                  stamp_line(of("since_ms")), rule);
-  Json json = {{"req_time", now_ms / 1000}, {"req_time_start", of("since_ms") / 1000}};
+  std::string text = absl::StrCat(rule, "sdiag output at ", stamp_line(of.now_ms),
+                                  "Data since      ", stamp_line(of.since_ms), rule);
+  Json json = {{"req_time", of.now_ms / 1000}, {"req_time_start", of.since_ms / 1000}};
   for (const auto& one : values) {
     absl::StrAppend(&text, one.label, one.value, "\n");
     json[one.key] = one.value;
@@ -79,9 +71,19 @@ absl::StatusOr<std::string> diagnostics(bool as_json) {
 
 int run_sdiag(const Given& given) {
   if (!given.words.empty()) return complain("Unrecognized option: " + given.words[0]);
-  const auto text = diagnostics(given.has("json") || given.has("yaml"));
-  if (!text.ok()) return complain("slurm_get_statistics", text.status());
-  cli::print(*text);
+  constexpr char kStatisticsCall[] = "slurm_get_statistics";
+  const auto session = connect();
+  if (!session.ok()) return complain(kStatisticsCall, session.status());
+  const auto now_ms = (*session)->now_ms();
+  if (!now_ms.ok()) return complain(kStatisticsCall, now_ms.status());
+  const auto statistics = read_statistics(**session, *now_ms);
+  if (!statistics.ok()) return complain(kStatisticsCall, statistics.status());
+  if (wants_json(given) && !prints_old_json(**session, given)) {
+    return print_json(**session, given, "sdiag", [&statistics](int version) {
+      return json::statistics_content(*statistics, version);
+    });
+  }
+  cli::print(diagnostics(*statistics, wants_json(given)));
   return 0;
 }
 
@@ -95,13 +97,13 @@ Command sdiag() {
           {
               {"all", 'a', kNo, kHarmless, "", "all statistics are printed by default"},
               {"cluster", 'M', Option::kNeeded, kHarmless, "", "XCE has only one cluster"},
-              {"json", 0, kNo, Effect::kHonoured, "", "print JSON"},
+              kJsonOption,
               {"reset", 'r', kNo, Effect::kRefused, "",
                "the counters are reset only when the scheduler restarts"},
               {"sort-by-id", 'i', kNo, kHarmless, "", kNoCalls},
               {"sort-by-time", 't', kNo, kHarmless, "", kNoCalls},
               {"sort-by-time2", 'T', kNo, kHarmless, "", kNoCalls},
-              {"yaml", 0, kNo, Effect::kHonoured, "", "same as --json (JSON is valid YAML)"},
+              kYamlOption,
           },
           run_sdiag};
 }

@@ -1,0 +1,136 @@
+#include "slurm/display/print_json.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "frontend/session/terminal.h"
+#include "frontend/session/unstarted_hosts.h"
+#include "libxce/base/status_macros.h"
+#include "slurm/display/json.h"
+#include "slurm/display/show.h"
+#include "slurm/imitated_release.h"
+#include "slurm/json/document.h"
+
+namespace xce::slurm {
+namespace {
+
+constexpr char kParserPrefix[] = "data_parser/";
+// For commands that have no JSON in Slurm 22.05.
+constexpr int kVersionForOldRelease = 42;
+
+std::string json_option_value(const Given& given) {
+  return given.text(given.has("json") ? "json" : "yaml");
+}
+
+std::optional<int> requested_version(const Given& given) {
+  const std::string value = json_option_value(given);
+  if (value == "latest") return json::kLastVersion;
+  return json::find_version(std::string(absl::StripPrefix(value, kParserPrefix)));
+}
+
+bool has_old_json(const Release& release) { return !release.at_least(23, 2); }
+
+absl::StatusOr<json::Document> new_document(cli::Session& session, const Given& given) {
+  ASSIGN_OR_RETURN(const Release release, imitated_release(session));
+  json::Document document;
+  document.version = requested_version(given).value_or(
+      has_old_json(release) ? kVersionForOldRelease : json::version_of(release));
+  document.release = json::release_for(document.version, release);
+  document.user = user_name(::getuid());
+  document.group = group_name(::getgid());
+  ASSIGN_OR_RETURN(document.now_ms, session.now_ms());
+  return document;
+}
+
+absl::StatusOr<json::Content> states_of_tasks(cli::Session& session,
+                                              const std::vector<JobRow>& rows, int version) {
+  std::vector<JobRow> each;
+  for (const JobRow& row : rows) {
+    std::vector<Job> tasks = {row.job};
+    RETURN_IF_ERROR(split_arrays(session, &tasks));
+    for (Job& task : tasks) each.emplace_back(row).job = std::move(task);
+  }
+  return json::job_states_content(each, version);
+}
+
+}  // namespace
+
+bool wants_json(const Given& given) { return given.has("json") || given.has("yaml"); }
+
+std::optional<int> check_json_option(const Given& given) {
+  const std::string value = json_option_value(given);
+  if (value.empty() || requested_version(given)) return std::nullopt;
+  if (value != "list") {
+    return complain(
+        absl::StrCat("unknown version of JSON: ", value, "; --json=list prints the versions"));
+  }
+  cli::write_all(2, "Possible data_parser plugins:\n");
+  for (int version = json::kFirstVersion; version <= json::kLastVersion; ++version) {
+    cli::print(absl::StrCat(kParserPrefix, json::version_name(version), "\n"));
+  }
+  return 0;
+}
+
+bool prints_old_json(cli::Session& session, const Given& given) {
+  const absl::StatusOr<Release> release = imitated_release(session);  // print_json() reports errors
+  return !requested_version(given) && release.ok() && has_old_json(*release);
+}
+
+int print_json(cli::Session& session, const Given& given, const char* command,
+               const MakeContent& make) {
+  absl::StatusOr<json::Document> document = new_document(session, given);
+  absl::StatusOr<json::Content> content =
+      document.ok() ? make(document->version) : document.status();
+  if (!content.ok()) return complain(std::string(content.status().message()));
+  document->command = command;
+  document->content = *std::move(content);
+  cli::print(json::indented(json::document_text(*document)) + "\n");
+  return 0;
+}
+
+int print_squeue_json(cli::Session& session, const Given& given, const std::vector<JobRow>& rows) {
+  if (prints_old_json(session, given)) {
+    cli::print(queue_json(rows));
+    return 0;
+  }
+  return print_json(session, given, "squeue", [&](int version) -> absl::StatusOr<json::Content> {
+    if (given.has("only-job-state")) return states_of_tasks(session, rows, version);
+    return given.has("steps") ? json::steps_content(rows, version)
+                              : json::jobs_content(rows, version);
+  });
+}
+
+int print_sacct_json(cli::Session& session, const Given& given, const std::vector<JobRow>& rows) {
+  if (prints_old_json(session, given)) {
+    cli::print(account_json(rows));
+    return 0;
+  }
+  return print_json(session, given, "sacct",
+                    [&rows](int version) { return json::accounted_jobs_content(rows, version); });
+}
+
+int print_sinfo_json(cli::Session& session, const Given& given, const std::vector<HostRow>& rows,
+                     const std::vector<Column<HostRow>>& columns) {
+  if (prints_old_json(session, given)) {
+    cli::print(host_json(rows));
+    return 0;
+  }
+  std::vector<HostRow> groups;
+  if (given.has("Node")) {
+    const auto has_host = [](const HostRow& row) { return !row.hosts.empty(); };
+    std::copy_if(rows.begin(), rows.end(), std::back_inserter(groups), has_host);
+  } else {
+    groups = joined(rows, columns, given.has("exact"));
+  }
+  return print_json(session, given, "sinfo", [&](int version) -> absl::StatusOr<json::Content> {
+    ASSIGN_OR_RETURN(const auto all, cli::read_possible_hosts(session));
+    return json::node_groups_content(groups, all, version);
+  });
+}
+
+}  // namespace xce::slurm
