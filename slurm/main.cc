@@ -5,6 +5,7 @@
 
 #include "frontend/session/terminal.h"
 #include "slurm/commands.h"
+#include "slurm/display/print_json.h"
 #include "slurm/enroot/enroot.h"
 #include "slurm/imitated_release.h"
 
@@ -53,6 +54,7 @@ int run(const Command& command, const std::vector<std::string>& words) {
   if (const absl::Status applied = apply_submit_variables(command); !applied.ok())
     return complain_of_usage(command, applied);
   given->add(*typed);
+  if (const auto code = check_json_option(*given)) return *code;
   if (given->has("verbose") && !command.first_word_ends_options && command.run != scancel().run)
     print_options(command, *given);
   return command.run(*given);

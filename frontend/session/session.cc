@@ -135,6 +135,13 @@ absl::StatusOr<std::unique_ptr<Session>> Session::open(const Connection& connect
   return session;
 }
 
+std::unique_ptr<Session> Session::borrow(xcecli_ctx_t ctx) {
+  std::unique_ptr<Session> session(new Session(Connection()));
+  session->ctx_ = ctx;
+  session->borrowed_ = true;
+  return session;
+}
+
 absl::Status Session::start(int deadline_ms) {
   const Tls& tls = connection_.tls;
   auto config = client::config_of({connection_.masters.text, Role::kUser, "", tls.ca, tls.cert,
@@ -171,7 +178,7 @@ Session::~Session() {
   }
   changed_.notify_all();
   if (watcher_.joinable()) watcher_.join();
-  if (ctx_ != nullptr) {
+  if (ctx_ != nullptr && !borrowed_) {
     xcecli_stop(ctx_);
     xcecli_ctx_free(ctx_);
   }

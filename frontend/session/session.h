@@ -44,6 +44,8 @@ class Session {
   // Connects, trying each master within the deadline. Unavailable: none answered; InvalidArgument:
   // masters is wrong.
   static absl::StatusOr<std::unique_ptr<Session>> open(const Connection& connection);
+  // Uses a context that remains the caller's. It has no helper thread, so it gives no notice.
+  static std::unique_ptr<Session> borrow(xcecli_ctx_t ctx);
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -114,6 +116,7 @@ class Session {
 
   const Connection connection_;
   xcecli_ctx_t ctx_ = nullptr;
+  bool borrowed_ = false;
   std::unique_ptr<JobWatch> watch_;
   bool clock_known_ = false;
   int64_t clock_offset_ms_ = 0;  // primary's wall clock - steady clock

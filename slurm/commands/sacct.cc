@@ -25,8 +25,8 @@
 #include "slurm/commands.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
-#include "slurm/display/json.h"
 #include "slurm/display/newer_fields.h"
+#include "slurm/display/print_json.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {
@@ -247,9 +247,9 @@ class Printer {
   }
   absl::Status finish() {
     print();
-    if (status_.ok() && form_.json) cli::print(account_json(kept_));
     return status_;
   }
+  const std::vector<JobRow>& json_rows() const { return kept_; }
 
  private:
   void add_tasks(const Job& record) {
@@ -389,6 +389,8 @@ int run(const Given& given) {
   if (given.has("env-vars")) return show_body(**session, question, false);
   Printer printer(**session, question, std::move(form), *facts);
   const absl::Status status = show(**session, question, &printer);
+  if (status.ok() && wants_json(given))
+    return print_sacct_json(**session, given, printer.json_rows());
   return status.ok() ? 0 : complain(kCall, status);
 }
 
@@ -430,7 +432,7 @@ Command sacct() {
           {"helpformat", 'e', kNo, kHonoured, "", "list the column names that --format accepts"},
           {"jobs", 'j', kNeeded, kHonoured, "",
            "only these jobs, arrays, tasks and steps, e.g. 17,18_3.0"},
-          {"json", 0, kNo, kHonoured, "", "print JSON"},
+          kJsonOption,
           {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},
           {"long", 'l', kNo, kHonoured, "", "print more columns"},
           {"name", 0, kNeeded, kHonoured, "", "only jobs with these names"},
@@ -464,7 +466,7 @@ Command sacct() {
           {"wckeys", 'W', kNeeded, kRefused, "", "select the jobs with --name or --accounts"},
           {"whole-hetjob", 0, kMay, Effect::kWarned, "",
            "-j ID selects all parts of a heterogeneous job, and -j ID+N one part"},
-          {"yaml", 0, kNo, kHonoured, "", "same as --json (JSON is valid YAML)"},
+          kYamlOption,
       },
       run};
   command.variables = "SACCT_";

@@ -10,9 +10,12 @@
 #include "frontend/session/terminal.h"
 #include "slurm/commands.h"
 #include "slurm/commands/scontrol_change.h"
+#include "slurm/commands/scontrol_json.h"
 #include "slurm/commands/scontrol_local.h"
 #include "slurm/commands/scontrol_show.h"
+#include "slurm/commands/scontrol_token.h"
 #include "slurm/display/format.h"
+#include "slurm/display/print_json.h"
 #include "slurm/imitated_release.h"
 
 namespace xce::slurm {
@@ -42,6 +45,7 @@ Valid <COMMAND> values are:
   show hostnames LIST             print one host name per line
   show hostlist[sorted] NAMES     combine host names into ranges
   suspend JOBS, resume JOBS       pause running jobs, or resume paused jobs
+  token [username=U] [lifespan=S] print a token for the REST API, valid for 1800 seconds by default
   top JOBS                        move jobs ahead of the same user's other jobs
   update KEY=VALUE...             change a job, step, node or partition, e.g. JobId=17 Nice=5
   version                         print the Slurm version that this command emulates
@@ -56,6 +60,12 @@ int run_one(const Given& given) {
   const auto is = [&what](const char* verb, size_t letters) {
     return what.size() >= letters && begins_with(verb, what);
   };
+  if (wants_json(given)) {
+    if (is("show", 3)) return scontrol_show_json(given, rest);
+    if (is("ping", 3)) return scontrol_ping_json(given);
+    return complain("--json applies only to show and ping");
+  }
+  if (is("token", 3)) return scontrol_token(rest);
   if (is("show", 3)) return scontrol_show(given, rest);
   if (is("ping", 3)) return scontrol_ping();
   if (is("version", 4)) return print_version();
@@ -106,6 +116,7 @@ Command scontrol() {
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"future", 'F', kNo, kHarmless, "FUTURE", "XCE has no hosts in the FUTURE state"},
           {"hide", 0, kNo, kHarmless, "", "XCE has no hidden queues"},
+          kJsonOption,
           {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},
           {"oneliner", 'o', kNo, kHonoured, "", "print one line per record"},
           {"quiet", 'Q', kNo, kHonoured, "", "print only errors"},
@@ -113,6 +124,7 @@ Command scontrol() {
           {"uid", 'u', kNeeded, Effect::kRefused, "",
            "to act as another user, run the command with sudo -u USER"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
+          kYamlOption,
       },
       run};
   command.variables = "SCONTROL_";

@@ -12,8 +12,8 @@
 #include "slurm/commands.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/host_rows.h"
-#include "slurm/display/json.h"
 #include "slurm/display/newer_fields.h"
+#include "slurm/display/print_json.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/reservation_words.h"
 #include "slurm/display/show.h"
@@ -199,7 +199,10 @@ int show(cli::Session& session, const Given& given, const Question& question) {
                               [&](const Host& host) { return !is_wanted(host, question, *facts); }),
                hosts->end());
   std::vector<HostRow> rows = rows_of(*queues, *hosts, *facts);
-  if (given.has("json") || given.has("yaml")) return cli::print(host_json(rows)), 0;
+  if (std::vector<std::string> unknown; wants_json(given))
+    return print_sinfo_json(
+        session, given, rows,
+        columns_of(host_fields(), question.spelling, question.format, &unknown));
 
   const Fields<HostRow> fields = host_fields(*facts);
   const bool renewed = facts->is_newer() && !question.newer_format.empty();
@@ -244,7 +247,7 @@ Command sinfo() {
            "columns to print, by name, e.g. nodelist:20,cpus"},
           {"hide", 0, kNo, kHarmless, "", "XCE has no hidden queues"},
           {"iterate", 'i', kNeeded, kHonoured, "", "repeat at this interval, in seconds"},
-          {"json", 0, kNo, kHonoured, "", "print the hosts as JSON"},
+          kJsonOption,
           {"list-reasons", 'R', kNo, kHonoured, "", "print why hosts are down or drained"},
           {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},
           {"long", 'l', kNo, kHonoured, "", "print more columns"},
@@ -260,7 +263,7 @@ Command sinfo() {
           {"states", 't', kNeeded, kHonoured, "", "only hosts in these states, e.g. idle,mix"},
           {"summarize", 's', kNo, kHonoured, "", "print one line per queue"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
-          {"yaml", 0, kNo, kHonoured, "", "same as --json (JSON is valid YAML)"},
+          kYamlOption,
       },
       run};
   command.variables = "SINFO_";

@@ -21,8 +21,8 @@
 #include "slurm/commands.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
-#include "slurm/display/json.h"
 #include "slurm/display/newer_fields.h"
+#include "slurm/display/print_json.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {
@@ -194,12 +194,12 @@ absl::Status derive_exit_codes(cli::Session& session, const std::vector<Job>& jo
   return absl::OkStatus();
 }
 
-int show(cli::Session& session, const Question& question) {
+int show(cli::Session& session, const Given& given, const Question& question) {
   auto facts = read_facts(session);
   if (!facts.ok()) return complain(kCall, facts.status());
   facts->expands_patterns = question.expands_patterns;
   if (question.exact) facts->unit = '-';
-  if (absl::StrContains(absl::AsciiStrToLower(question.format), "tres"))
+  if (question.json || absl::StrContains(absl::AsciiStrToLower(question.format), "tres"))
     if (const absl::Status status = read_billing_weights(session, &*facts); !status.ok())
       return complain(kCall, status);
   auto jobs = read(session, question, *facts);
@@ -224,7 +224,7 @@ int show(cli::Session& session, const Question& question) {
     if (question.only_states)
       for (JobRow& row : rows) row.job.spec.array_limit = 0;  // "17_[2-9]", without "%2"
   }
-  if (question.json) return cli::print(queue_json(rows)), 0;
+  if (question.json) return print_squeue_json(session, given, rows);
   if (question.date) cli::print(date_line(facts->now_ms));
   return print_rows(question.steps ? step_fields(*facts) : queue_fields(*facts), question.spelling,
                     question.format, question.sort, question.header, &*facts, &rows);
@@ -247,7 +247,10 @@ int run(const Given& given) {
     for (const std::string& name : question.choice.hosts->expand(known.size() + 1))
       if (known.count(name) == 0) return complain("Invalid node name " + name);
   }
-  return repeat(given, [&] { return show(**session, question); });
+  if (question.json && !given.has("states") && !given.has("start") &&
+      !given.has("only-job-state") && !prints_old_json(**session, given))
+    question.choice.states = *parse_states("PD,R,S,CF,CG");  // only 22.05 lists ended jobs
+  return repeat(given, [&] { return show(**session, given, question); });
 }
 
 }  // namespace
@@ -271,7 +274,7 @@ Command squeue() {
           {"hide", 0, kNo, kHarmless, "", "XCE has no hidden queues"},
           {"iterate", 'i', kNeeded, kHonoured, "", "repeat at this interval, in seconds"},
           {"jobs", 'j', kMay, kHonoured, "", "only these jobs, arrays and tasks, e.g. 17,18_3"},
-          {"json", 0, kNo, kHonoured, "", "print all jobs as JSON"},
+          kJsonOption,
           {"licenses", 'L', kNeeded, kHonoured, "LICENSES",
            "only jobs that request these licenses"},
           {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},
@@ -299,7 +302,7 @@ Command squeue() {
           {"user", 'u', kNeeded, kHonoured, "USERS", "only jobs of these users"},
           {"users", 0, kNeeded, kHonoured, "", "same as --user"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
-          {"yaml", 0, kNo, kHonoured, "", "same as --json (JSON is valid YAML)"},
+          kYamlOption,
       },
       run};
   command.variables = "SQUEUE_";

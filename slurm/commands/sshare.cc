@@ -14,6 +14,7 @@
 #include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/display/budgets.h"
+#include "slurm/display/print_json.h"
 #include "slurm/display/share_tree.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
@@ -135,6 +136,12 @@ int run(const Given& given) {
     if (row.user.empty()) depths[row.account] = row.depth;
     rows.push_back(std::move(row));
   }
+  if (wants_json(given))
+    return print_json(**session, given, "sshare", [&rows](int version) {
+      std::vector<json::Share> all;
+      for (const ShareRow& row : rows) all.push_back({row.share, row.account, row.user, row.of});
+      return json::shares_content(all, version);
+    });
   cli::print(render(columns, rows, look));
   return 0;
 }
@@ -152,6 +159,7 @@ Command sshare() {
           {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
           {"format", 'o', kNeeded, kHonoured, "", "columns to print, e.g. account,rawusage%12"},
           {"helpformat", 'e', kNo, kHonoured, "", "list the column names that --format accepts"},
+          kJsonOption,
           {"long", 'l', kNo, kHonoured, "", "print more columns"},
           {"noheader", 'n', kNo, kHonoured, "", "omit the header"},
           {"parsable", 'p', kNo, kHonoured, "",
@@ -162,6 +170,7 @@ Command sshare() {
           {"users", 'u', kNeeded, kHonoured, "", "only these users"},
           {"Users", 'U', kNo, kHonoured, "", "show only users, not accounts"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
+          kYamlOption,
       },
       run};
 }

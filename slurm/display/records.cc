@@ -432,4 +432,8 @@ std::string expanded_file(const Job& job, File file) {
              {"%x", job.spec.name}});
 }
 
+std::string held_gres_text(const Alloc& alloc) {
+  return absl::StrJoin(alloc.gres, ",", append_held_gres);
+}
+
 }  // namespace xce::slurm

@@ -24,6 +24,7 @@ std::string license_record(const License& license, bool one_line);
 
 // The name that the file will have, as far as it is known before the job starts.
 std::string expanded_file(const Job& job, File file);
+std::string held_gres_text(const Alloc& alloc);  // "gpu:2(IDX:0-1)"
 
 }  // namespace xce::slurm
 

@@ -7,6 +7,7 @@
 #include <cmath>
 #include <csignal>
 #include <map>
+#include <mutex>
 #include <tuple>
 #include <utility>
 
@@ -429,13 +430,22 @@ std::string file_text(const Job& job, File file) {
   return asked.empty() || asked[0] == '/' ? asked : job.spec.work_dir + "/" + asked;
 }
 
-std::string group_text(const Job& job) {
+std::string group_name(uint32_t gid) {
+  static auto* const mutex = new std::mutex;
   static auto* const known = new std::map<uint32_t, std::string>;
-  const auto [name, first] = known->emplace(job.spec.gid, absl::StrCat(job.spec.gid));
-  const group* const found = first ? ::getgrgid(job.spec.gid) : nullptr;
-  if (found != nullptr) name->second = found->gr_name;
-  return name->second;
+  {
+    const std::lock_guard<std::mutex> lock(*mutex);
+    if (const auto found = known->find(gid); found != known->end()) return found->second;
+  }
+  std::vector<char> buffer(size_t{1} << 20);  // for the names of all members
+  group entry{};
+  group* found = nullptr;
+  ::getgrgid_r(gid, &entry, buffer.data(), buffer.size(), &found);
+  const std::lock_guard<std::mutex> lock(*mutex);
+  return (*known)[gid] = found != nullptr ? found->gr_name : absl::StrCat(gid);
 }
+
+std::string group_text(const Job& job) { return group_name(job.spec.gid); }
 
 std::string time_text(const Facts& facts, int64_t ms, const char* none) {
   if (ms == 0) return none;

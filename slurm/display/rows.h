@@ -96,6 +96,7 @@ int64_t priority_of(const Job& job);          // 0: it is held; nothing else has
 std::string dependency_text(const Job& job);  // "afterok:17(unfulfilled)"; "": none is open
 enum File { kStdin, kStdout, kStderr };
 std::string file_text(const Job& job, File file);
+std::string group_name(uint32_t gid);    // any thread; the number, if it has no name
 std::string group_text(const Job& job);  // its name, by this machine
 // The job of a step, with its array and index there; a job's own.
 struct Place {

@@ -71,7 +71,7 @@ run_go() {
   else
     echo "fuzz: $1 for $seconds s" >&2
   fi
-  env -C "$package" GOTOOLCHAIN=local "$go" test "${flags[@]}" | tee "$bin/log" || go_code=1
+  env -C "$package" GOTOOLCHAIN=local "$go" test -tags libxce_only "${flags[@]}" | tee "$bin/log" || go_code=1
   file=$(sed -n 's|^ *Failing input written to .*/||p' "$bin/log")
   [ -z "$file" ] || save "$1" "$inputs/$file"
 }

@@ -20,7 +20,7 @@ case "$*" in
 esac
 """
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
-ROOT_PARTS += ["releases", "release-diff", "slurm-queries"]
+ROOT_PARTS += ["releases", "release-diff", "slurm-queries", "slurm-schema"]
 
 
 class Nightly(unittest.TestCase):

@@ -33,70 +33,20 @@
 namespace xce::cli {
 namespace {
 
+using authority::ask;
+using authority::kExchangeMs;
+using authority::kLogin;
+using authority::receive;
+using authority::send;
+using authority::text_of;
 using net::Deadline;
 using net::TlsContext;
 using Side = net::TlsSession::Side;
 
-constexpr int kExchangeMs = 10000;
-constexpr int kConnectMs = 3500;
 constexpr size_t kMostAtOnce = 256, kMostOfOne = 32;  // connections
 constexpr size_t kMaxRequestBytes = 64 * 1024;
 constexpr size_t kMaxListBytesForOldHosts = 60 * 1024;  // with a certificate, within their 64 KiB
-constexpr char kRenew[] = "renew", kJoin[] = "join ", kLogin[] = "login";
-
-absl::Status broken(int error) {
-  return error == EKEYREJECTED
-             ? absl::UnauthenticatedError("the server rejected the certificate or join token")
-             : absl::UnavailableError(std::strerror(error));
-}
-
-absl::StatusOr<std::string> receive(stream::Socket* socket, size_t max_bytes, Deadline until) {
-  std::string line;
-  while (true) {
-    if (!net::wait_ready(socket->fd(), socket->events(), until)) return broken(ETIMEDOUT);
-    const size_t searched = line.size();
-    const int error = socket->move(&line);
-    if (line.size() > max_bytes)
-      return absl::InvalidArgumentError(
-          absl::StrCat("the message is longer than the limit of ", max_bytes, " bytes"));
-    if (line.find('\n', searched) != std::string::npos) return line;
-    if (error != 0) return broken(error);
-  }
-}
-
-absl::Status send(stream::Socket* socket, const Json& value, Deadline until) {
-  socket->write(value.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n");
-  while (socket->has_output()) {
-    std::string ignored;
-    if (!net::wait_ready(socket->fd(), POLLOUT, until)) return broken(ETIMEDOUT);
-    if (const int error = socket->move(&ignored); error != 0) return broken(error);
-  }
-  return absl::OkStatus();
-}
-
-std::string text_of(const Json& value, const char* key) {
-  if (!value.is_object()) return "";
-  const auto found = value.find(key);
-  return found != value.end() && found->is_string() ? found->get<std::string>() : "";
-}
-
-absl::StatusOr<Json> ask(const std::string& address, const std::string& greeting,
-                         std::shared_ptr<const TlsContext> context, const Json& request) {
-  const Deadline until = net::deadline_in(kExchangeMs);
-  const absl::StatusOr<int> fd = net::dial(address, net::deadline_in(kConnectMs));
-  if (!fd.ok())
-    return absl::UnavailableError(absl::StrCat(
-        "cannot connect to ", address, ": ", fd.status().message(),
-        "; check that xce-certificates is running there and that the firewall allows the port"));
-  stream::Socket socket(*fd, std::move(context), Side::kClient);
-  if (!net::send_line(*fd, greeting)) return broken(errno);
-  RETURN_IF_ERROR(send(&socket, request, until));
-  ASSIGN_OR_RETURN(const std::string text, receive(&socket, kMaxAnswerBytes, until));
-  const Json answer = Json::parse(text, nullptr, false);
-  if (const std::string error = text_of(answer, "error"); !error.empty())
-    return absl::FailedPreconditionError(error);
-  return absl::StatusOr<Json>(absl::in_place, answer);
-}
+constexpr char kRenew[] = "renew", kJoin[] = "join ";
 
 absl::StatusOr<Signed> signed_of(const absl::StatusOr<Json>& answer) {
   if (!answer.ok()) return answer.status();
@@ -221,9 +171,15 @@ class Authority {
     const std::string secret = read_setup_file(people_.token_key).value_or("");
     if (secret.empty())
       return error_of(absl::StrCat("the controller cannot read ", people_.token_key));
+    uint32_t seconds = hours * 3600;
+    if (request.contains("seconds") && (!absl::SimpleAtoi(text_of(request, "seconds"), &seconds) ||
+                                        seconds == 0 || seconds > hours * 3600))
+      return error_of(
+          absl::StrCat("the lifetime must be between 1 and ", hours * 3600, " seconds"));
     const bool administrator = who.uid == 0 && who.name == "root";
-    return Json{{"token", web_token(secret, who, administrator, int64_t{hours} * 3600)},
-                {"hours", absl::StrCat(hours)}};
+    return Json{{"token", web_token(secret, who, administrator, seconds)},
+                {"hours", absl::StrCat(hours)},
+                {"seconds", absl::StrCat(seconds)}};
   }
 
   Json answer(const Json& request, const net::CertIdentity& known) {
@@ -310,18 +266,6 @@ absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& fi
   ASSIGN_OR_RETURN(auto context, TlsContext::load(files));
   return signed_of(ask(address, kRenew, std::move(context),
                        Json{{"key", open_key}, {"revoked_digest", net::pki_digest(known_list)}}));
-}
-
-absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFiles& files,
-                                   uint32_t hours) {
-  ASSIGN_OR_RETURN(auto context, TlsContext::load(files));
-  Json request = Json::object();
-  if (hours != 0) request["hours"] = absl::StrCat(hours);
-  const absl::StatusOr<Json> answer = ask(address, kLogin, std::move(context), request);
-  if (!answer.ok()) return answer.status();
-  if (hours != 0 && text_of(*answer, "hours").empty())
-    return absl::FailedPreconditionError("--hours requires controllers of release 0.4 or later");
-  return text_of(*answer, "token");
 }
 
 absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,

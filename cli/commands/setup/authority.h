@@ -11,9 +11,9 @@
 // "revoked" is left out for a join, and when the host already has that list. Release 0.3 sends no
 // digest, always expects a list, and reads at most 64 KiB.
 // After "login" it is TLS by certificates. The request is {} or {"hours": "48"}, and the answer is
-// {"token": "...", "hours": "48"}; release 0.3 ignores and omits "hours". Any other first line is
-// for a voucher (libxce/net/voucher.h). Every controller serves logins and vouchers: they need no
-// CA key.
+// {"token": "...", "hours": "48"}; release 0.3 ignores and omits "hours". Since 0.6, "seconds" in
+// both shortens the lifetime. Any other first line is for a voucher (libxce/net/voucher.h). Every
+// controller serves logins and vouchers: they need no CA key.
 #ifndef XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 #define XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 
@@ -23,20 +23,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "frontend/session/authority_call.h"
+#include "frontend/session/login.h"
 #include "libxce/model/host_names.h"
 #include "libxce/net/pki.h"
 
 namespace xce::cli {
-
-inline constexpr uint16_t kAuthorityPort = 9989;
-// The longest answer. It holds a list of net::kMaxRevocations certificates.
-inline constexpr size_t kMaxAnswerBytes = size_t{4} << 20;
-// The default lifetime of a token from `xce login`, and the longest that a cluster can allow.
-inline constexpr uint32_t kLoginHours = 12, kMaxLoginHours = 365 * 24;
-// Its address on the machine of the controller "host:port".
-inline std::string authority_beside(const std::string& master) {
-  return master.substr(0, master.rfind(':')) + ":" + std::to_string(kAuthorityPort);
-}
 
 // Lets a host join, as a worker and nothing else, under a name that no other host has.
 struct Token {
@@ -58,11 +50,6 @@ absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
 // `known_list` is the revocation list that the caller has, which is not sent again.
 absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& files,
                              const std::string& open_key, const std::string& known_list = "");
-
-// Asks a controller's machine for a token of the REST interface, for the user of these files.
-// `hours` is its lifetime; 0: the default. FailedPrecondition: the cluster does not allow that.
-absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFiles& files,
-                                   uint32_t hours = 0);
 
 struct PeopleOptions {
   std::string token_key;  // file of the secret that signs tokens of the REST interface

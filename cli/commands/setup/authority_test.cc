@@ -151,8 +151,8 @@ TEST_F(AuthorityTest, TheHostOfAPoolGetsNeitherACertificateNorAToken) {
 
 TEST_F(AuthorityTest, ATokenLastsAsRequestedUpToTheLimit) {
   const net::TlsFiles controller = issue(Role::kController, "2");
-  const auto lifetime_s = [&](uint32_t hours) {
-    const std::string token = log_in(address_, vouched(controller, ann_), hours).value();
+  const auto lifetime_s = [&](uint32_t hours, uint32_t seconds = 0) {
+    const std::string token = log_in(address_, vouched(controller, ann_), hours, seconds).value();
     const std::vector<std::string> parts = absl::StrSplit(token, '.');
     std::string text;
     EXPECT_TRUE(absl::WebSafeBase64Unescape(parts.at(1), &text));
@@ -162,6 +162,8 @@ TEST_F(AuthorityTest, ATokenLastsAsRequestedUpToTheLimit) {
   EXPECT_EQ(lifetime_s(0), 12 * 3600);
   EXPECT_EQ(lifetime_s(1), 3600);
   EXPECT_EQ(lifetime_s(48), 48 * 3600);
+  EXPECT_EQ(lifetime_s(1, 1800), 1800);
+  EXPECT_FALSE(log_in(address_, vouched(controller, ann_), 1, 3601).ok());
   const absl::Status refused = log_in(address_, vouched(controller, ann_), 49).status();
   EXPECT_TRUE(absl::StrContains(refused.message(), "between 1 and 48")) << refused;
 }

@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -150,32 +149,10 @@ absl::StatusOr<int> run_renew(const Context& context, const RenewOptions& option
   return kOk;
 }
 
-absl::StatusOr<std::string> new_token(const Connection& connection, uint32_t hours) {
-  if (connection.masters.origin == up_file()) {
-    ASSIGN_OR_RETURN(const std::string file, find_text("token_file", "", {up_file()}));
-    if (hours != 0) {  // `xce up` keeps its secret next to its token
-      const std::string key = std::filesystem::path(file).replace_extension(".key").string();
-      ASSIGN_OR_RETURN(const std::string secret, read_setup_file(key));
-      return web_token(secret, {Role::kUser, user_name(), true, geteuid(), getegid()}, true,
-                       int64_t{hours} * 3600);
-    }
-    ASSIGN_OR_RETURN(const std::string token, read_setup_file(file));
-    return std::string(absl::StripAsciiWhitespace(token));
-  }
-  const Tls& tls = connection.tls;
-  if (tls.ca.empty())
-    return absl::FailedPreconditionError(
-        "a cluster without TLS cannot authenticate you; create a token with 'xce_apiserver token'");
-  absl::StatusOr<std::string> token;
-  for (const std::string& master : split_commas(connection.masters.text)) {
-    token = log_in(authority_beside(master), {tls.ca, tls.cert, tls.key}, hours);
-    if (!absl::IsUnavailable(token.status())) break;
-  }
-  return token;
-}
-
 absl::StatusOr<int> run_login(const Context& context, uint32_t hours) {
-  ASSIGN_OR_RETURN(const std::string token, new_token(context.connection, hours));
+  const Connection& to = context.connection;
+  ASSIGN_OR_RETURN(const std::string token,
+                   own_token(to.masters, to.tls, user_name(), hours * 3600));
   if (context.json)
     print_json(Json{{"token", token}});
   else

@@ -21,7 +21,6 @@
 namespace xce::cli {
 
 inline const std::string kSettings = "/etc/xce/xce.toml";
-inline const std::string kPki = "/etc/xce/pki";              // this machine's certificates
 inline const std::string kAuthority = "/etc/xce/authority";  // on the first controller
 inline const std::string kVoucherSocket = "/run/xce/voucher";
 
@@ -35,9 +34,6 @@ absl::StatusOr<std::string> read_setup_file_if_any(const std::string& path);
 std::string tls_lines(const std::string& folder, const std::string& name);
 // What tokens of the REST interface are signed with.
 std::string new_web_secret();
-// A token of the REST interface (a JWT, as apiserver/auth reads it) that is good for `life_s` seconds.
-std::string web_token(const std::string& secret, const net::CertIdentity& user, bool administrator,
-                      int64_t life_s);
 
 class MachineFile {
  public:

@@ -1,0 +1,116 @@
+#include "frontend/session/login.h"
+
+#include <pwd.h>
+#include <unistd.h>
+
+#include <array>
+#include <ctime>
+#include <filesystem>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "frontend/session/authority_call.h"
+#include "libxce/base/files.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/text/parse.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr size_t kMaxKeyBytes = size_t{1} << 20;
+
+// `xce up` keeps its secret next to its token.
+absl::StatusOr<std::string> read_up_file(const char* extension) {
+  ASSIGN_OR_RETURN(const std::string token, find_text("token_file", "", {up_file()}));
+  std::filesystem::path path = token;
+  if (extension != nullptr) path.replace_extension(extension);
+  return read_whole_file(path.string(), kMaxKeyBytes);
+}
+
+absl::StatusOr<net::CertIdentity> identity_of_user(const std::string& name) {
+  passwd entry{};
+  passwd* found = nullptr;
+  std::array<char, 16384> buffer{};
+  if (getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found) != 0 ||
+      found == nullptr) {
+    return absl::NotFoundError(absl::StrCat("user ", name, " does not exist on this machine"));
+  }
+  return net::CertIdentity{Role::kUser, name, true, found->pw_uid, found->pw_gid};
+}
+
+}  // namespace
+
+std::string web_token(const std::string& secret, const net::CertIdentity& user, bool administrator,
+                      int64_t life_s) {
+  const int64_t now_s = std::time(nullptr);
+  const Json claims{{"sub", user.name},
+                    {"sun", user.name},  // Slurm's name for it
+                    {"xce_role", administrator ? "admin" : "user"},
+                    {"xce_uid", user.uid},
+                    {"xce_gid", user.gid},
+                    {"iat", now_s},
+                    {"exp", now_s + life_s}};
+  const std::string text = absl::StrCat(absl::WebSafeBase64Escape(R"({"alg":"HS256","typ":"JWT"})"),
+                                        ".", absl::WebSafeBase64Escape(json_text(claims)));
+  return text + "." +
+         absl::WebSafeBase64Escape(
+             net::hmac_sha256(std::string(absl::StripAsciiWhitespace(secret)), text));
+}
+
+absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFiles& files,
+                                   uint32_t hours, uint32_t seconds) {
+  ASSIGN_OR_RETURN(auto context, net::TlsContext::load(files));
+  Json request = Json::object();
+  if (hours != 0) request["hours"] = absl::StrCat(hours);
+  if (seconds != 0) request["seconds"] = absl::StrCat(seconds);
+  const absl::StatusOr<Json> answer =
+      authority::ask(address, authority::kLogin, std::move(context), request);
+  if (!answer.ok()) return answer.status();
+  if (seconds != 0 && authority::text_of(*answer, "seconds").empty()) {
+    return absl::FailedPreconditionError(
+        "controllers before release 0.6 need a lifetime of whole hours, such as 3600 seconds");
+  }
+  if (hours != 0 && authority::text_of(*answer, "hours").empty()) {
+    return absl::FailedPreconditionError("--hours requires controllers of release 0.4 or later");
+  }
+  return authority::text_of(*answer, "token");
+}
+
+absl::StatusOr<std::string> own_token(const Masters& masters, const Tls& tls,
+                                      const std::string& user, uint32_t life_s) {
+  if (masters.origin == up_file()) {
+    ASSIGN_OR_RETURN(const std::string text, read_up_file(life_s == 0 ? nullptr : ".key"));
+    if (life_s == 0) return std::string(absl::StripAsciiWhitespace(text));
+    return web_token(text, {Role::kUser, user, true, geteuid(), getegid()}, true, life_s);
+  }
+  if (tls.ca.empty()) {
+    return absl::FailedPreconditionError(
+        "a cluster without TLS cannot authenticate you; create a token with 'xce_apiserver token'");
+  }
+  absl::StatusOr<std::string> token;
+  for (const std::string& master : split_commas(masters.text)) {
+    token = log_in(authority_beside(master), {tls.ca, tls.cert, tls.key}, (life_s + 3599) / 3600,
+                   life_s % 3600 == 0 ? 0 : life_s);
+    if (!absl::IsUnavailable(token.status())) break;
+  }
+  return token;
+}
+
+absl::StatusOr<std::string> token_for_user(const Masters& masters, const Tls& tls,
+                                           const std::string& user, uint32_t life_s) {
+  ASSIGN_OR_RETURN(const net::CertIdentity who, identity_of_user(user));
+  const bool is_own = who.uid == geteuid();
+  absl::StatusOr<std::string> secret;
+  if (masters.origin == up_file()) {
+    secret = read_up_file(".key");
+  } else if (geteuid() == 0) {
+    secret = read_whole_file(kPki + "/token.key", kMaxKeyBytes);
+  }
+  if (secret.ok()) return web_token(*secret, who, is_own || who.uid == 0, life_s);
+  if (is_own) return own_token(masters, tls, user, life_s);
+  return absl::PermissionDeniedError("only root on a controller can get a token for another user");
+}
+
+}  // namespace xce::cli
