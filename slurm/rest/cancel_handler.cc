@@ -1,0 +1,127 @@
+// Cancels or signals a job, an array or some of its tasks.
+#include <algorithm>
+#include <csignal>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "frontend/session/job_control.h"
+#include "frontend/text/labels.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/text/parse.h"
+#include "slurm/rest/handlers.h"
+#include "slurm/rest/job_pages.h"
+
+namespace xce::slurm::rest {
+namespace {
+
+struct Cancellation {
+  JobControl control;
+  bool only_signals = false;  // it is not meant to end the job
+  bool only_task = false;     // an array's ID means its first task
+};
+
+absl::StatusOr<Cancellation> cancellation_of(Call& call) {
+  Cancellation out;
+  out.control.action = JobAction::kKill;
+  if (const std::string name = call.parameter("signal"); !name.empty()) {
+    const absl::StatusOr<uint32_t> signal = cli::parse_signal(name);
+    if (!signal.ok()) return call.reject("Unknown signal " + name);
+    out.control.signal = *signal;
+  }
+  out.only_signals = out.control.signal != 0 && out.control.signal != SIGKILL;
+  SignalTo whom = SignalTo::kSteps;
+  for (const std::string& flag :
+       cli::split_commas(absl::AsciiStrToUpper(call.parameter("flags")))) {
+    if (flag == "BATCH_JOB" || flag == "FULL_JOB") {
+      whom = flag == "FULL_JOB" ? SignalTo::kAll : SignalTo::kScript;
+    } else if (flag == "ARRAY_TASK") {
+      out.only_task = true;
+    } else if (flag != "HURRY" && flag != "VERBOSE" && flag != "NO_SIBLING_JOBS") {
+      return call.reject(absl::StrCat("the flag ", flag, " is not supported"));
+    }
+  }
+  if (out.only_signals) out.control.signal_to = whom;
+  return out;
+}
+
+// A signal would end the tasks that have not started.
+absl::StatusOr<std::vector<cli::Resolved>> started_tasks(Call& call, JobId array) {
+  JobFilter filter;
+  filter.array_id = array;
+  filter.states = cli::kAliveStates;
+  filter.steps = Steps::kNone;
+  std::vector<cli::Resolved> tasks;
+  RETURN_IF_ERROR(call.session().all_jobs(filter, [&tasks](const Job& task) {
+    if (!is_waiting(task.state))
+      tasks.push_back({absl::StrCat(task.id), task.id, false, task.state});
+    return true;
+  }));
+  return tasks;
+}
+
+// Returns how many jobs were changed.
+absl::StatusOr<int> send_control(Call& call, const Cancellation& asked,
+                                 const std::vector<cli::Resolved>& targets) {
+  absl::Status failure;
+  const auto keep = [&failure](const cli::Resolved&, const absl::Status& error) {
+    if (failure.ok() || absl::IsUnknown(error)) failure = error;
+  };
+  // Unlike a cancellation, a signal that is sent twice also arrives twice.
+  const std::string key =
+      asked.only_signals ? absl::StrCat("slurm:", call.request.user, ":", call.request.key) : "";
+  const cli::ControlOutcome outcome = cli::control_jobs(
+      call.session(), {asked.control, asked.only_signals ? "signal" : "cancel", key, keep},
+      targets);
+  RETURN_IF_ERROR(failure);
+  return outcome.changed;
+}
+
+// Returns why nothing was done, or an Error with the number 0.
+absl::StatusOr<json::Error> cancel_found(Call& call, const Cancellation& asked,
+                                         std::vector<cli::Resolved> targets) {
+  const json::Error ended = call.request.in_doubt
+                                ? json::Error()
+                                : json::Error{2021, "Job/step already completing or completed"};
+  const json::Error pending = {2024, "Job is pending execution"};
+  if (asked.only_task) targets[0].array = false;
+  const bool is_array = targets[0].array;
+  if (is_array && asked.only_signals) {
+    ASSIGN_OR_RETURN(targets, started_tasks(call, targets[0].id));
+  }
+  const auto is_over = [](const cli::Resolved& job) { return !job.array && is_ended(job.state); };
+  targets.erase(std::remove_if(targets.begin(), targets.end(), is_over), targets.end());
+  if (targets.empty()) return is_array ? pending : ended;
+  if (asked.only_signals) {
+    const auto waits = [](const cli::Resolved& job) { return is_waiting(job.state); };
+    targets.erase(std::remove_if(targets.begin(), targets.end(), waits), targets.end());
+    if (targets.empty()) return pending;
+  }
+  ASSIGN_OR_RETURN(const int changed, send_control(call, asked, targets));
+  return changed == 0 && !asked.only_signals ? ended : json::Error();
+}
+
+}  // namespace
+
+absl::StatusOr<json::Content> cancel_job(Call& call) {
+  ASSIGN_OR_RETURN(const Cancellation asked, cancellation_of(call));
+  ASSIGN_OR_RETURN(const std::vector<StepRef> refs, parse_job_ids(call, call.argument));
+  if (refs.size() != 1 || !refs[0].step.empty() || absl::StrContains(call.argument, '+')) {
+    return call.reject("specify one job, array or task; scancel can also cancel steps and parts");
+  }
+  std::vector<std::string> missing;
+  ASSIGN_OR_RETURN(const auto found, cli::resolve(call.session(), {refs[0].job}, &missing));
+  json::Uncancelled job{call.argument, 0, invalid_job_id()};
+  if (!found.empty()) {
+    job.id = found[0].id;
+    ASSIGN_OR_RETURN(job.error, cancel_found(call, asked, found));
+  }
+  if (job.error.number == 0) return json::cancellation_content({}, call.version());
+  if (call.version() < 42) {  // it has no list for this
+    call.document.errors.push_back({"JobId=" + job.name, call.operation, job.error});
+  }
+  return json::cancellation_content({job}, call.version());
+}
+
+}  // namespace xce::slurm::rest

@@ -1,0 +1,190 @@
+// Lists of jobs, as the controller and as accounting have them.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/submit/slurm/when.h"
+#include "libxce/text/parse.h"
+#include "slurm/display/attempt_rows.h"
+#include "slurm/display/completing.h"
+#include "slurm/display/read_contents.h"
+#include "slurm/display/show.h"
+#include "slurm/rest/handlers.h"
+#include "slurm/rest/job_pages.h"
+
+namespace xce::slurm::rest {
+namespace {
+
+constexpr int64_t kListedAfterEndMs = 3'600'000;  // the MinJobAge of scontrol show config
+
+absl::StatusOr<Facts> job_facts(Call& call) {
+  Facts facts;
+  facts.now_ms = call.cursor.now_ms;
+  RETURN_IF_ERROR(read_billing_weights(call.session(), &facts));
+  return facts;
+}
+
+absl::StatusOr<JobSelection> recent_or_named_jobs(Call& call, const std::string& ids) {
+  JobSelection selection;
+  selection.ended_since_ms = call.cursor.now_ms - kListedAfterEndMs;
+  ASSIGN_OR_RETURN(selection.refs, parse_job_ids(call, ids));
+  return selection;
+}
+
+// Drops the parts and steps that the request does not name. Clients take the first record for the
+// job that they asked for, so that one comes first.
+void keep_named_rows(const std::vector<StepRef>& refs, std::vector<JobRow>* rows) {
+  const auto is_other = [&refs](const JobRow& row) { return !is_meant(row, refs); };
+  rows->erase(std::remove_if(rows->begin(), rows->end(), is_other), rows->end());
+  if (refs.size() != 1) return;
+  std::stable_partition(rows->begin(), rows->end(), [&refs](const JobRow& row) {
+    return place_of(row.job).job == refs[0].job.id;
+  });
+}
+
+bool found_nothing(const Call& call, const json::Content& content) {
+  return content.items.empty() && !call.has_more && !call.cursor.has_items;
+}
+
+// ---- accounting ---------------------------------------------------------------------------------
+
+struct AccountingQuery {
+  JobSelection selection;
+  Choice choice;
+  Window window;
+  bool in_window = false;  // only jobs of the window are listed
+  bool truncates = false;
+  bool attempts = false, steps = true;
+};
+
+// The defaults are those of sacct.
+absl::Status read_window(Call& call, AccountingQuery* query) {
+  Window& window = query->window;
+  auto states = parse_states(call.parameter("state"));
+  if (!states.ok()) return call.reject(absl::StrCat("unknown state: ", states.status().message()));
+  window.states = *std::move(states);
+  const int64_t now_ms = call.cursor.now_ms;
+  const bool named = !query->selection.refs.empty(), by_state = !window.states.empty();
+  const int64_t midnight_ms = parse_when("today", now_ms).value_or(now_ms);
+  ASSIGN_OR_RETURN(window.since_ms, call.time_parameter("start_time", named      ? 0
+                                                                      : by_state ? now_ms
+                                                                                 : midnight_ms));
+  const bool has_start = !call.parameter("start_time").empty();
+  ASSIGN_OR_RETURN(
+      window.until_ms,
+      call.time_parameter("end_time", by_state && has_start ? window.since_ms : now_ms));
+  if (window.since_ms > window.until_ms) return call.reject("start_time is after end_time");
+  query->in_window = !named || by_state || has_start || !call.parameter("end_time").empty();
+  query->truncates = !call.is_set("disable_truncate_usage_time");
+  return absl::OkStatus();
+}
+
+absl::StatusOr<AccountingQuery> accounting_query(Call& call) {
+  AccountingQuery query;
+  if (!call.argument.empty()) {
+    ASSIGN_OR_RETURN(query.selection.refs, parse_job_ids(call, call.argument));
+    return query;
+  }
+  ASSIGN_OR_RETURN(query.selection.refs, parse_job_ids(call, call.parameter("step")));
+  RETURN_IF_ERROR(read_window(call, &query));
+  Choice& choice = query.choice;
+  choice.users = cli::split_commas(call.parameter("users"));
+  choice.names = cli::split_commas(call.parameter("job_name"));
+  choice.accounts = cli::split_commas(call.parameter("account"));
+  choice.queues = cli::split_commas(call.parameter("partition"));
+  choice.qos = cli::split_commas(call.parameter("qos"));
+  choice.reservations = cli::split_commas(call.parameter("reservation"));
+  if (const std::string names = call.parameter("node"); !names.empty()) {
+    auto hosts = HostNames::parse(names);
+    if (!hosts.ok()) return call.reject(absl::StrCat("node: ", hosts.status().message()));
+    choice.hosts = *std::move(hosts);
+  }
+  query.attempts = call.is_set("show_duplicates");
+  query.steps = !call.is_set("skip_steps");
+  query.selection.filter = choice.filter();
+  if (query.attempts) query.selection.filter.host.clear();  // they had their own hosts
+  query.selection.ended_since_ms = query.window.since_ms;
+  return query;
+}
+
+std::vector<Job> accounted_attempts(const AccountingQuery& query, const std::vector<Job>& page) {
+  std::vector<Job> jobs;
+  for (const Job& job : page) {
+    std::vector<Job> attempts = query.attempts ? earlier_attempts(job) : std::vector<Job>();
+    attempts.push_back(job);
+    for (Job& attempt : attempts) {
+      attempt = as_accounted(std::move(attempt));
+      if (query.choice.takes(attempt) && (!query.in_window || query.window.has(attempt))) {
+        jobs.push_back(std::move(attempt));
+      }
+    }
+  }
+  return jobs;
+}
+
+bool shows_row(const AccountingQuery& query, const JobRow& row) {
+  const std::vector<StepRef>& refs = query.selection.refs;
+  if (!row.step.empty()) return query.steps && is_meant(row, refs);
+  const auto names_step = [](const StepRef& ref) { return !ref.step.empty(); };
+  return is_meant(row, refs) || std::any_of(refs.begin(), refs.end(), names_step);  // around it
+}
+
+void adjust_for_accounting(const AccountingQuery& query, JobRow* row) {
+  Job& job = row->job;
+  if (job.state == JobState::kStarting) {  // accounting has no CONFIGURING
+    job.state = row->step.empty() ? JobState::kPending : JobState::kRunning;
+  }
+  if (!query.truncates || job.start_ms == 0) return;
+  job.start_ms = std::max(job.start_ms, query.window.since_ms);
+  job.end_ms = std::min(job.end_ms != 0 ? job.end_ms : row->facts->now_ms, query.window.until_ms);
+}
+
+}  // namespace
+
+absl::StatusOr<json::Content> get_jobs(Call& call) {
+  ASSIGN_OR_RETURN(const JobSelection selection, recent_or_named_jobs(call, call.argument));
+  ASSIGN_OR_RETURN(const Facts facts, job_facts(call));
+  ASSIGN_OR_RETURN(std::vector<Job> jobs, next_job_page(call, selection));
+  RETURN_IF_ERROR(estimate_nodes(call.session(), &jobs));
+  join_arrays(&jobs);
+  std::vector<JobRow> rows = rows_without_steps(jobs, facts);
+  keep_named_rows(selection.refs, &rows);
+  json::Content content = json::jobs_content(rows, call.version());
+  if (!call.argument.empty() && call.request.cursor.empty() && found_nothing(call, content)) {
+    return call.refuse(kNotFound, invalid_job_id(), "Unable to query JobId=" + call.argument);
+  }
+  return content;
+}
+
+absl::StatusOr<json::Content> get_job_states(Call& call) {
+  ASSIGN_OR_RETURN(JobSelection selection, recent_or_named_jobs(call, call.parameter("job_id")));
+  selection.each_task = true;
+  ASSIGN_OR_RETURN(const std::vector<Job> jobs, next_job_page(call, selection));
+  const Facts facts;
+  std::vector<JobRow> rows = rows_without_steps(jobs, facts);
+  keep_named_rows(selection.refs, &rows);
+  return json::job_states_content(rows, call.version());
+}
+
+absl::StatusOr<json::Content> get_accounted_jobs(Call& call) {
+  ASSIGN_OR_RETURN(const AccountingQuery query, accounting_query(call));
+  ASSIGN_OR_RETURN(const Facts facts, job_facts(call));
+  ASSIGN_OR_RETURN(const std::vector<Job> page, next_job_page(call, query.selection));
+  const std::vector<Job> jobs = accounted_attempts(query, page);
+  std::vector<Job> records;
+  if (query.steps) {
+    ASSIGN_OR_RETURN(records, read_steps(call.session(), jobs, true));
+  }
+  std::vector<JobRow> rows;
+  for (JobRow& row : rows_of(jobs, records, facts)) {
+    if (!shows_row(query, row)) continue;
+    adjust_for_accounting(query, &row);
+    rows.push_back(std::move(row));
+  }
+  json::Content content = json::accounted_jobs_content(rows, call.version());
+  if (found_nothing(call, content)) call.warn("The query found nothing");
+  return content;
+}
+
+}  // namespace xce::slurm::rest

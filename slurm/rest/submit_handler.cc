@@ -1,0 +1,149 @@
+// Submits a job as sbatch would.
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "frontend/session/unstarted_hosts.h"
+#include "libxce/base/json_depth.h"
+#include "libxce/base/status_macros.h"
+#include "libxce/model/job_queues.h"
+#include "libxce/submit/slurm/sizes.h"
+#include "slurm/rest/handlers.h"
+#include "slurm/rest/job_request.h"
+#include "slurm/submit/stored_names.h"
+#include "slurm/submit/submitting.h"
+
+namespace xce::slurm::rest {
+namespace {
+
+constexpr int kMaxBodyDepth = 8;
+
+int error_number_of(Why why) {
+  switch (why) {
+    case Why::kBadQueue: return 2000;
+    case Why::kBadNodes: return 2006;
+    case Why::kNoHost:
+    case Why::kBadResources: return 2014;
+    case Why::kBadHost: return 2018;
+    case Why::kBadFeature: return 2029;
+    case Why::kBadDependency: return 2038;
+    case Why::kBadAccount: return 2045;
+    case Why::kQueueLimit:
+    case Why::kAccountLimit:
+    case Why::kQosLimit: return 2050;
+    case Why::kDeadline:
+    case Why::kBadTime: return 2051;
+    case Why::kBadReservation: return 2053;
+    case Why::kBadQos: return 2066;
+    case Why::kQueueStopped: return 2070;
+    case Why::kBadArray: return 2081;
+    default: return -1;
+  }
+}
+
+// Slurm 24.11 answers 500 to a job that its controller refuses, and 26.05 answers 422.
+absl::Status refuse_job(Call& call, json::Error error, absl::string_view cause) {
+  return call.refuse(call.version() <= 42 ? kInternalError : kUnprocessable, std::move(error),
+                     absl::StrCat("Batch job submission failed: ", cause));
+}
+
+absl::Status refuse_job(Call& call, const absl::Status& refusal, Why why) {
+  return refuse_job(call, {error_number_of(why), refusal_words(refusal, why)}, refusal.message());
+}
+
+absl::StatusOr<JobRequest> checked_request(Call& call, const JsonRequest& body) {
+  const Request& request = call.request;
+  const Submitter submitter{request.user, call.document.group, request.uid, request.gid,
+                            request.client};
+  absl::StatusOr<JobRequest> job = read_job_request(body, submitter, request.now_ms);
+  if (!job.ok()) return call.reject(std::string(job.status().message()));
+  for (json::Note& warning : job->warnings) call.warn(warning.description, warning.source);
+  if (job->around.dir.empty()) {
+    return refuse_job(
+        call, {2063, "Job cannot be submitted without the current working directory specified."},
+        "current_working_directory is required");
+  }
+  if (job->around.environment.empty()) {
+    return refuse_job(call, {2019, "I/O error writing script/environment to file"},
+                      "environment is required, and needs at least one variable");
+  }
+  return job;
+}
+
+absl::StatusOr<JobSpec> spec_of_request(Call& call, JobRequest job) {
+  if (needs_hosts(job.given) || job.parts > 1) {
+    ASSIGN_OR_RETURN(job.around.hosts, cli::read_possible_hosts(call.session()));
+    ASSIGN_OR_RETURN(job.around.queues,
+                     call.session().read<std::vector<Queue>>("cannot list queues", client::queues));
+  }
+  Why why = Why::kNone;
+  auto asked = submission_of(job.given, job.around, std::move(job.program), &why);
+  if (!asked.ok() && why == Why::kNone) return call.reject(std::string(asked.status().message()));
+  if (!asked.ok()) return refuse_job(call, asked.status(), why);
+  for (const std::string& warning : asked->warnings) call.warn(warning);
+  JobSpec spec = std::move(asked->spec);
+  set_queues(asked->queues, &spec);
+  settle_script_files(&spec);
+  const absl::Status found = find_awaited(call.session(), asked->awaited, &spec);
+  if (absl::IsInvalidArgument(found)) return refuse_job(call, found, Why::kBadDependency);
+  RETURN_IF_ERROR(found);
+  RETURN_IF_ERROR(use_stored_names(call.session(), &spec));
+  return spec;
+}
+
+// The job itself may differ between repetitions, for example with a begin_time of "now+60".
+uint64_t hash_of_request(const JsonRequest& body) {
+  JobSpec spec;
+  spec.body = std::make_shared<const JobBody>(JobBody{body.dump()});
+  return client::body_hash(std::move(spec));
+}
+
+absl::Status send_job(Call& call, const JobSpec& spec) {
+  Result result;
+  const absl::Status status =
+      call.session()
+          .call("", [&](xcecli_ctx_t ctx) { return client::write(ctx, spec, &result); })
+          .status();
+  call.document.submitted = result.job;
+  call.document.message = result.message.text();
+  if (status.ok() || absl::IsUnavailable(status) || absl::IsUnknown(status)) return status;
+  xce_error_t last{};
+  xcecli_last_error(&last);
+  if (absl::IsAlreadyExists(status)) {
+    call.document.submitted = last.job;
+    if (last.same_body) return absl::OkStatus();
+    return call.refuse(kUnprocessable, {2011, "Duplicate job id"},
+                       absl::StrCat("this Idempotency-Key was used for another request, which "
+                                    "created job ",
+                                    last.job));
+  }
+  const Why why = last_refusal();
+  const bool is_about_job =
+      why != Why::kNone || absl::IsFailedPrecondition(status) || absl::IsNotFound(status);
+  return is_about_job ? refuse_job(call, status, why) : status;
+}
+
+}  // namespace
+
+absl::StatusOr<json::Content> submit_job(Call& call) {
+  const std::string_view text = call.request.body;
+  const JsonRequest body = is_json_deeper_than(text, kMaxBodyDepth)
+                               ? JsonRequest()
+                               : JsonRequest::parse(text, nullptr, /*allow_exceptions=*/false);
+  if (!body.is_object()) {
+    return call.refuse(
+        kBadRequest, {9001, "Failure during parsing"},
+        absl::StrCat("the body must be a JSON object with at most ", kMaxBodyDepth, " levels"));
+  }
+  ASSIGN_OR_RETURN(JobRequest job, checked_request(call, body));
+  ASSIGN_OR_RETURN(JobSpec spec, spec_of_request(call, std::move(job)));
+  spec.user = call.request.user;
+  spec.uid = call.request.uid;
+  spec.gid = call.request.gid;
+  spec.submit_key = call.request.key;
+  spec.body_hash = hash_of_request(body);
+  RETURN_IF_ERROR(send_job(call, spec));
+  return json::Content{json::Subject::kSubmission};
+}
+
+}  // namespace xce::slurm::rest
