@@ -118,6 +118,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 	work := workload.NewCollector(client.Ask, log)
 	defer work.Close()
 	options.Workload, options.ControllerMetrics = work, settings.ControllerMetrics
+	options.Slurm = client
 	rest := api.New(client, hub, log, backend.Version(), options)
 	server, serve, err := newServer(settings, rest.Handler(web.Handler()), listener, log)
 	if err != nil {
@@ -203,7 +204,7 @@ func newServer(settings *config.Config, handler http.Handler, listener net.Liste
 // apiOptions says who may ask and how much.
 func apiOptions(settings *config.Config, log *zap.Logger) (api.Options, error) {
 	options := api.Options{BodyBytes: settings.Limits.BodyBytes, Concurrent: settings.Limits.Concurrent, Waiting: settings.Limits.Waiting, WaitingEach: settings.Limits.WaitingEach,
-		Rate: settings.Limits.Rate, Burst: settings.Limits.Burst,
+		Rate: settings.Limits.Rate, Burst: settings.Limits.Burst, Portals: settings.Auth.Portals,
 		AnswerWithin: settings.Backend.Timeout() + time.Minute}
 	tokens := auth.Options{KeyFile: settings.Auth.KeyFile, Issuer: settings.Auth.Issuer, Audience: settings.Auth.Audience}
 	if settings.Auth.OIDC.Issuer != "" {

@@ -69,6 +69,11 @@ func unauthorized(ctx context.Context, detail string) *Problem {
 // refusal says why ctx's person may not ask for op, or nil.
 func (s *Server) refusal(ctx context.Context, op *huma.Operation) *Problem {
 	need, _ := op.Metadata[accessKey].(access)
+	return s.lacks(ctx, need)
+}
+
+// lacks says why ctx's person does not have that access, or nil.
+func (s *Server) lacks(ctx context.Context, need access) *Problem {
 	if need == anybody {
 		return nil
 	}

@@ -45,7 +45,10 @@ func (s *Server) middleware(next http.Handler) http.Handler {
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Content-Security-Policy", contentPolicy)
 		defer func() {
-			if cause := recover(); cause != nil {
+			if cause := recover(); cause == http.ErrAbortHandler {
+				s.access(r, recorder, id, time.Since(start))
+				panic(cause) // the HTTP server breaks the connection
+			} else if cause != nil {
 				s.log.Error("a handler panicked", zap.Any("cause", cause), zap.String("request_id", id), zap.ByteString("stack", debug.Stack()))
 				if recorder.status == 0 {
 					newProblem(http.StatusInternalServerError, "INTERNAL", "internal error; search the server's log for this request_id", id).write(recorder)
@@ -56,7 +59,9 @@ func (s *Server) middleware(next http.Handler) http.Handler {
 		s.metrics.inFlight.Inc()
 		defer s.metrics.inFlight.Dec()
 		problem := s.strangers(r, id)
-		if problem == nil {
+		if problem == nil && isSlurmPath(r.URL.Path) {
+			r = s.authenticateSlurm(r)
+		} else if problem == nil {
 			r, problem = s.authenticate(r)
 		}
 		if problem == nil {
@@ -111,8 +116,12 @@ func (s *Server) access(r *http.Request, w *recorder, id string, took time.Durat
 	if r.URL.Path == "/livez" || r.URL.Path == "/readyz" {
 		write = s.log.Debug
 	}
+	portal := zap.Skip()
+	if person := model.PersonOf(r.Context()); person != nil && person.Portal != "" {
+		portal = zap.String("portal", person.Portal)
+	}
 	write("request", zap.String("method", r.Method), zap.String("path", r.URL.Path), zap.Int("status", w.status), zap.Int64("bytes", w.bytes),
-		zap.Float64("ms", float64(took.Microseconds())/1000), zap.String("remote", r.RemoteAddr), zap.String("user", userOf(r)), zap.String("request_id", id))
+		zap.Float64("ms", float64(took.Microseconds())/1000), zap.String("remote", r.RemoteAddr), zap.String("user", userOf(r)), portal, zap.String("request_id", id))
 }
 
 func userOf(r *http.Request) string {

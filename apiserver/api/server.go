@@ -15,6 +15,7 @@ import (
 
 	"xce.example/apiserver/events"
 	"xce.example/apiserver/model"
+	"xce.example/apiserver/outside"
 	"xce.example/apiserver/samples"
 )
 
@@ -68,6 +69,14 @@ type Options struct {
 	ControllerMetrics string
 	// AnyHost: requests may come under any name. Else only under loopback ones, because a page of another site could send them.
 	AnyHost bool
+	// Slurm answers Slurm's REST API; nil: it is not served.
+	Slurm SlurmBackend
+	// SlurmPatience is how long such a request waits for a primary.
+	SlurmPatience time.Duration
+	// Portals are the users who may act for others with X-SLURM-USER-NAME.
+	Portals []string
+	// Users finds those others; nil: they are this host's.
+	Users *outside.Users
 }
 
 // Server makes the HTTP handler.
@@ -84,6 +93,7 @@ type Server struct {
 	waiting    shares        // of these, by caller
 	scans      *turns
 	parses     *turns
+	slurmParts *turns
 	ended      chan struct{} // closed when the server goes down: streams end
 	keepout    time.Duration // between comments that keep an idle stream open
 	remembered remembered
@@ -110,6 +120,12 @@ func New(backend Backend, hub *events.Hub, log *zap.Logger, version string, opti
 	if options.AnswerWithin == 0 {
 		options.AnswerWithin = 90 * time.Second
 	}
+	if options.SlurmPatience == 0 {
+		options.SlurmPatience = defaultSlurmPatience
+	}
+	if options.Users == nil {
+		options.Users = outside.ThisHost
+	}
 	if options.Samples == nil {
 		options.Samples = &samples.Store{}
 	}
@@ -120,6 +136,8 @@ func New(backend Backend, hub *events.Hub, log *zap.Logger, version string, opti
 		"too many sorted listings are in progress; try again, or sort by id")
 	s.parses = newTurns(maxParses, maxParsesEachUser, parsePatience,
 		"too many submissions are being parsed; try again")
+	s.slurmParts = newTurns(maxSlurmParts, maxSlurmPartsEachUser, slurmTurnPatience,
+		"too many requests to Slurm's REST API are in progress; try again")
 	s.metrics = newMetrics(s)
 	return s
 }
@@ -193,6 +211,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerRaw(api, mux)
 	s.registerControllerMetrics(api, mux)
 	s.registerDescription(mux)
+	s.registerSlurm(mux)
 	if s.options.Verifier == nil {
 		withoutTokens(s.document)
 	}

@@ -17,6 +17,7 @@ type caller struct {
 	health     *Health
 	slots      chan struct{}
 	outputs    chan struct{} // slots of questions that a worker answers: its files may hang, and others are not to wait for them
+	slurmCalls chan struct{} // slots of Slurm's REST API, which also asks the name services
 	slotWait   time.Duration // a request waits for a slot for this long
 	timeout    time.Duration // deadline of one call
 	mu         sync.Mutex
@@ -29,7 +30,8 @@ type caller struct {
 
 func newCaller(health *Health, slots int, timeout time.Duration) *caller {
 	return &caller{health: health, slots: make(chan struct{}, slots),
-		outputs: make(chan struct{}, max(1, slots/4)), slotWait: min(timeout, 2*time.Second), timeout: timeout}
+		outputs: make(chan struct{}, max(1, slots/4)), slurmCalls: make(chan struct{}, max(1, slots/4)),
+		slotWait: min(timeout, 2*time.Second), timeout: timeout}
 }
 
 // The HTTP client has gone; nobody reads this.

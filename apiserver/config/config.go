@@ -43,6 +43,7 @@ type Auth struct {
 	Issuer   string    `yaml:"issuer"`
 	Audience string    `yaml:"audience"`
 	OIDC     auth.OIDC `yaml:"oidc"`
+	Portals  []string  `yaml:"portals"` // users who may act for others in Slurm's REST API
 }
 
 // Limits of requests.
@@ -93,7 +94,7 @@ Usage: xce_apiserver [flags]
                          statistics are kept in memory only.
   --config FILE          read settings from this YAML file, which can have these keys:
                          listen, log_level, exit_if_unreachable, data_dir, controller_metrics,
-                         https: {cert, key}, auth: {key_file, issuer, audience,
+                         https: {cert, key}, auth: {key_file, issuer, audience, portals,
                          oidc: {issuer, client_id, client_secret_file, public_url, user_claim, admins}},
                          limits: {body_bytes, concurrent, waiting, waiting_each, rate, burst}, backend: {peers, address, port, name, timeout_ms,
                          max_calls, tls_ca, tls_cert, tls_key}

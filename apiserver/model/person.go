@@ -31,6 +31,8 @@ type Person struct {
 	IDsLate bool
 	// Trusted marks the one person of a server without authentication on a cluster without TLS: requests are the apiserver's own.
 	Trusted bool
+	// Portal is the user whose token the request has, if that is not User.
+	Portal string
 }
 
 type personKey struct{}
