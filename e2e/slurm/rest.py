@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+"""Slurm's REST API, its tokens and --json, in a site. With --install, only installs the client."""
+
+import contextlib
+import json
+import pathlib
+import sys
+from typing import Any
+
+import cases
+import packages
+from checks import await_state, expect, expect_match, submit
+from rest_server import ask, job, serving, token
+
+API = "/slurm/v0.0.42/"
+REPAIR = "reservationname=repair user=root starttime=now+1day duration=5 nodes=n1"
+CLIENT = ["ebi-slurpy", "urllib3"]
+
+
+def same(seen: object, wanted: object) -> None:
+    if seen != wanted:
+        raise cases.Failed(f"saw {seen!r}, not {wanted!r}")
+
+
+def printed(folder: pathlib.Path, command: str) -> Any:
+    return json.loads(cases.sh(command, folder))
+
+
+def a_job_runs(folder: pathlib.Path) -> None:
+    fields = {"tasks": 2, "argv": ["job.sh", "hello"], "standard_output": "out", "time_limit": 5}
+    _, made = ask("POST", API + "job/submit", {"job": job(folder, 'srun echo "$1"', **fields)})
+    same(made["errors"], [])
+    await_state(folder, str(made["job_id"]), "COMPLETED")
+    expect(folder, "cat out", "hello\nhello")
+    record = ask("GET", f"/slurmdb/v0.0.42/job/{made['job_id']}")[1]["jobs"][0]
+    same([step["step"]["name"] for step in record["steps"]], ["batch", "echo"])
+    same(printed(folder, f"sacct --json=v0.0.42 -j {made['job_id']}")["jobs"], [record])
+
+
+def a_job_has_parts(folder: pathlib.Path) -> None:
+    parts = [job(folder, "true", hold=True), {"nodes": "2"}]
+    leader = ask("POST", API + "job/submit", {"jobs": parts})[1]["job_id"]
+    jobs = ask("GET", f"{API}job/{leader}")[1]["jobs"]
+    same(
+        [(one["job_id"], one["node_count"]["number"]) for one in jobs],
+        [(leader, 1), (leader + 1, 2)],
+    )
+    same(ask("GET", f"{API}job/{leader + 1}")[1]["jobs"][0]["job_id"], leader + 1)
+
+
+def a_signal_arrives(folder: pathlib.Path) -> None:
+    script = "trap 'exit 7' USR1; touch ready; while :; do sleep 0.1; done"
+    number = ask("POST", API + "job/submit", {"job": job(folder, script)})[1]["job_id"]
+    cases.wait_for("the job is ready", (folder / "ready").exists)
+    await_state(folder, str(number), "RUNNING")
+    same(ask("DELETE", f"{API}job/{number}?signal=USR1&flags=BATCH_JOB")[1]["status"], [])
+    await_state(folder, str(number), "FAILED")
+    same(ask("GET", f"{API}job/{number}")[1]["jobs"][0]["exit_code"]["return_code"]["number"], 7)
+
+
+def tokens_and_portals(folder: pathlib.Path) -> None:
+    cases.sh("sacctmgr -i add user nobody account=lab", folder)
+    own = token("username=nobody lifespan=60")
+    body = {"job": job(folder, "true", hold=True)}
+    for headers in ({"token": own}, {"user": "nobody"}):
+        number = ask("POST", API + "job/submit", body, **headers)[1]["job_id"]
+        expect(folder, f"squeue -h -j {number} -o %u", "nobody")
+        same(ask("DELETE", f"{API}job/{number}", None, **headers)[1]["status"], [])
+    same(ask("GET", API + "jobs", token=own, user="daemon")[0], 403)
+    same(ask("GET", API + "jobs", token=own + "x")[0], 511)
+    nobody = "setpriv --reuid 65534 --regid 65534 --clear-groups"
+    expect_match(folder, f"{nobody} scontrol token username=root", "only root", code=1)
+    expect_match(folder, "scontrol token lifespan=infinite", "expected 1 to", code=1)
+
+
+def commands_print_json(folder: pathlib.Path) -> None:
+    number = submit(folder, "-H --wrap true")
+    cases.sh("scontrol create reservation " + REPAIR, folder)
+    shown = printed(folder, f"scontrol show job {number} --json")["jobs"]
+    same(shown, ask("GET", f"{API}job/{number}")[1]["jobs"])
+    same(shown[0]["current_working_directory"], str(folder))
+    same(printed(folder, "scontrol show job 999999 --json")["jobs"], [])
+    same(printed(folder, "scontrol show res --json")["reservations"][0]["name"], "repair")
+    old = printed(folder, f"squeue --json -j {number}")["jobs"][0]
+    same((old["job_state"], old["cpus_per_task"]), ("PENDING", None))
+    new = printed(folder, f"XCE_SLURM_RELEASE=25.05 squeue --json -j {number}")
+    same(new["meta"]["plugin"]["data_parser"], "data_parser/v0.0.43")
+    same(new["jobs"][0]["job_state"], ["PENDING"])
+    for command, key in (
+        ("sinfo", "sinfo"),
+        ("sdiag", "statistics"),
+        ("sshare", "shares"),
+        ("scontrol ping", "pings"),
+        ("scontrol show nodes", "nodes"),
+        ("scontrol show partitions", "partitions"),
+        ("sacctmgr show assoc", "associations"),
+        ("sacctmgr show tres", "TRES"),
+    ):
+        same((command, bool(printed(folder, command + " --json=v0.0.45")[key])), (command, True))
+    expect_match(folder, "squeue --json=list", r"^data_parser/v0\.0\.40$")
+    expect_match(folder, "sinfo --json=v0.0.9", "unknown version", code=1)
+    expect_match(folder, f"scontrol release {number} --json", "only to show and ping", code=1)
+
+
+def typed_client(folder: pathlib.Path) -> None:
+    python = packages.python(CLIENT) / "python"
+    cases.sh(f"{python} {packages.HERE / 'rest_client.py'}", folder)
+
+
+ALL = (
+    a_job_runs,
+    a_job_has_parts,
+    a_signal_arrives,
+    tokens_and_portals,
+    commands_print_json,
+    typed_client,
+)
+
+if __name__ == "__main__":
+    if sys.argv[1:] == ["--install"]:
+        with contextlib.suppress(cases.Skipped):  # its case reports that
+            packages.python(CLIENT)
+        sys.exit(0)
+    with serving("apiserver/xce_apiserver"):
+        sys.exit(cases.run([(case.__name__, case) for case in ALL], at_once=3))
