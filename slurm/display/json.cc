@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "libxce/json/json.h"
+#include "libxce/model/cpu_time.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/pauses.h"
 #include "libxce/submit/slurm/words.h"
@@ -103,7 +104,7 @@ Json job_json(const JobRow& row) {
       {"tasks", tasks_of(job)},
       {"tasks_per_node", options.tasks_per_host},
       {"het_job_id", row.het_job_id},
-      {"het_job_id_set", het_id_set(row)},
+      {"het_job_id_set", het_ids_text(row)},
       {"het_job_offset", row.het_offset},
       {"minimum_cpus_per_node", job.spec.cpus},
       {"memory_per_node", none_for(options.memory_per_cpu_mb != 0 ? 0 : job.spec.memory_mb)},
@@ -193,7 +194,7 @@ Json times_json(const JobRow& row) {
           {"end", job.end_ms / 1000},
           {"suspended", paused_s(job, row.facts->now_ms)},
           {"total", seconds_json(job.usage->cpu_ms)},
-          {"user", seconds_json(user_time_ms(job.usage))},
+          {"user", seconds_json(non_system_cpu_ms(job.usage))},
           {"system", seconds_json(job.usage->system_cpu_ms)}};
 }
 
@@ -307,21 +308,6 @@ Job without_allocation(Job job) {
   return job;
 }
 
-std::string het_id_set(const JobRow& row) {
-  if (row.het_job_id == 0) return "";
-  return absl::StrCat(row.het_job_id, "-", row.het_job_id + row.het_size - 1);
-}
-
-uint64_t user_time_ms(const Usage& usage) {
-  return usage.cpu_ms - std::min(usage.cpu_ms, usage.system_cpu_ms);
-}
-
-int64_t unused_memory_mb(const Host& host) {
-  const HostLoad& load = host.load;
-  return static_cast<int64_t>(load.total_memory_mb -
-                              std::min(load.total_memory_mb, load.used_memory_mb));
-}
-
 std::string queue_json(const std::vector<JobRow>& rows) {
   Json jobs = Json::array();
   for (const JobRow& row : rows) jobs.push_back(job_json(row));
@@ -388,7 +374,7 @@ std::string host_json(const std::vector<HostRow>& rows) {
           {"slurmd_start_time", host->joined_ms / 1000},
           {"boot_time", host->load->boot_ms / 1000},
           {"cpu_load", host->load->load_average_percent},
-          {"free_memory", unused_memory_mb(*host)},
+          {"free_memory", free_memory_mb(*host).value_or(0)},
           {"slurmd_version", attrs.version},
       };
       out.update(defaults);

@@ -24,11 +24,6 @@ std::vector<Tres> allocated_tres(const JobRow& row);
 std::vector<Tres> requested_tres(const JobRow& row);
 Job without_allocation(Job job);
 
-std::string het_id_set(const JobRow& row);  // "17-19"; "": the job is not heterogeneous
-// Includes the CPU time that older workers report only as a sum.
-uint64_t user_time_ms(const Usage& usage);
-int64_t unused_memory_mb(const Host& host);  // 0 if the host reports no load
-
 std::string queue_json(const std::vector<JobRow>& rows);    // squeue: "jobs"
 std::string account_json(const std::vector<JobRow>& rows);  // sacct: "jobs" with their "steps"
 // sinfo: "nodes". One row a host and queue.

@@ -263,7 +263,7 @@ const Table<Share>& share_table() {
           {"shares", AS_OPTIONAL(raw_shares(row.of))},
           {"shares_normalized", AS_OPTIONAL_NUMBER(share_number(row, "share"))},
           {"usage", AS_INTEGER(static_cast<int64_t>(share_number(row, "used_cpu_s")))},
-          {"usage_normalized", AS_OPTIONAL_NUMBER(share_number(row, "used"))},
+          {"usage_normalized", AS_OPTIONAL_NUMBER(share_number(row, "cluster_used"))},
           {"effective_usage", AS_NUMBER(share_number(row, "used")), until(41)},
           {"effective_usage", AS_OPTIONAL_NUMBER(share_number(row, "used")), since(42)},
           {"fairshare/factor", AS_NUMBER(share_number(row, "fair_share")), until(41)},

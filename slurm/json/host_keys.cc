@@ -16,6 +16,10 @@
 namespace xce::slurm::json {
 namespace {
 
+int64_t unused_memory_mb(const Host& host) {
+  return static_cast<int64_t>(free_memory_mb(host).value_or(0));
+}
+
 // ---- values of sinfo's columns ------------------------------------------------------------------
 
 std::string column_text(const HostRow& row, std::string_view name) {

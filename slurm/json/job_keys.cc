@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "libxce/model/cpu_time.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/pauses.h"
 #include "libxce/text/parse.h"
@@ -217,7 +218,7 @@ const Table<JobRow>& job_table() {
           {"array_max_tasks", AS_OPTIONAL(row.job.spec.array_limit)},
           {"array_task_string", AS_TEXT(task_range(row))},
           {"het_job_id", AS_OPTIONAL(row.het_job_id)},
-          {"het_job_id_set", AS_TEXT(het_id_set(row))},
+          {"het_job_id_set", AS_TEXT(het_ids_text(row))},
           {"het_job_offset", AS_OPTIONAL(row.het_offset)},
           {"user_id", AS_INTEGER(row.job.spec.uid)},
           {"user_name", AS_TEXT(row.job.spec.user)},
@@ -423,7 +424,7 @@ const Table<JobRow>& accounted_step_table() {
           {"time/suspended", AS_INTEGER(paused_s(row.job, row.facts->now_ms))},
           {"time/limit", AS_OPTIONAL(time_limit_minutes(row.job)), since(43)},
           {"time/total", AS_OBJECT(cpu_time_table, row.job.usage->cpu_ms)},
-          {"time/user", AS_OBJECT(cpu_time_table, user_time_ms(row.job.usage))},
+          {"time/user", AS_OBJECT(cpu_time_table, non_system_cpu_ms(row.job.usage))},
           {"time/system", AS_OBJECT(cpu_time_table, row.job.usage->system_cpu_ms)},
           {"nodes/count", AS_INTEGER(nodes_of(row.job))},
           {"nodes/range", AS_TEXT(hosts_text(row.job))},
@@ -511,7 +512,7 @@ const Table<AccountedJob>& accounted_job_table() {
           {"time/suspended", AS_INTEGER(paused_s(row.job, row.facts->now_ms))},
           {"time/limit", AS_OPTIONAL(time_limit_minutes(row.job))},
           {"time/total", AS_OBJECT(cpu_time_table, row.job.usage->cpu_ms)},
-          {"time/user", AS_OBJECT(cpu_time_table, user_time_ms(row.job.usage))},
+          {"time/user", AS_OBJECT(cpu_time_table, non_system_cpu_ms(row.job.usage))},
           {"time/system", AS_OBJECT(cpu_time_table, row.job.usage->system_cpu_ms)},
           {"submit_line", AS_TEXT(row.job.spec.options->command)},
           {"working_directory", AS_TEXT(row.job.spec.work_dir)},

@@ -26,7 +26,7 @@ std::string Cursor::text() const {
 Call::Call(xcecli_ctx_t ctx, const Request& its_request, int version)
     : request(its_request), cursor(Cursor::of(its_request)), ctx_(ctx) {
   document.version = version;
-  document.release = json::release_for(version, Release());
+  document.release = json::release_for(version, release());
   document.client = request.client;
   document.user = request.user;
   // A refusal must not wait for the name service.
@@ -34,6 +34,11 @@ Call::Call(xcecli_ctx_t ctx, const Request& its_request, int version)
     document.group = group_name(request.gid);
   }
   document.now_ms = cursor.now_ms;
+}
+
+Release Call::release() const {
+  if (ctx_ == nullptr) return {};
+  return nearest_release(client::slurm_release(ctx_)).value_or(Release());
 }
 
 cli::Session& Call::session() {

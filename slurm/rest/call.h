@@ -51,6 +51,7 @@ class Call {
   Call(xcecli_ctx_t ctx, const Request& its_request, int version);
 
   cli::Session& session();
+  Release release() const;  // that the cluster imitates
   bool has_asked() const { return session_ != nullptr; }
   int version() const { return document.version; }
 

@@ -24,24 +24,6 @@ const JsonRequest& member_of(const JsonRequest& object, const char* name) {
   return found == object.end() ? *kNull : *found;
 }
 
-// Puts what "#SBATCH hetjob" stands for between the parts.
-absl::StatusOr<Given> combine_parts(const std::vector<Given>& parts) {
-  if (parts.size() == 1) return parts[0];
-  std::vector<std::string> warnings;
-  ASSIGN_OR_RETURN(const Given separator,
-                   read_script_options(sbatch_options(), "jobs", "#!/bin/sh\n#SBATCH hetjob\n",
-                                       true, &warnings));
-  Given all;
-  const auto append = [&all](const Given& more) {
-    for (const auto& option : more.options()) all.add(option.first, option.second);
-  };
-  for (const Given& part : parts) {
-    if (&part != &parts.front()) append(separator);
-    append(part);
-  }
-  return all;
-}
-
 absl::StatusOr<std::vector<const JsonRequest*>> descriptions_in(const JsonRequest& body) {
   const JsonRequest& one = member_of(body, "job");
   const JsonRequest& several = member_of(body, "jobs");
@@ -182,7 +164,7 @@ absl::StatusOr<JobRequest> read_job_request(const JsonRequest& body, const Submi
   }
   if (!out.around.limits.empty()) parts[0].add("propagate", "ALL");
   out.parts = parts.size();
-  ASSIGN_OR_RETURN(out.given, combine_parts(parts));
+  out.given = parts.size() == 1 ? parts[0] : Given::of_parts(parts);
   return out;
 }
 

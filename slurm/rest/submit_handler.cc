@@ -76,6 +76,7 @@ absl::StatusOr<JobSpec> spec_of_request(Call& call, JobRequest job) {
     ASSIGN_OR_RETURN(job.around.queues,
                      call.session().read<std::vector<Queue>>("cannot list queues", client::queues));
   }
+  job.around.release = call.release();
   Why why = Why::kNone;
   auto asked = submission_of(job.given, job.around, std::move(job.program), &why);
   if (!asked.ok() && why == Why::kNone) return call.reject(std::string(asked.status().message()));
