@@ -20,6 +20,7 @@ struct Candidate {
   Turn turn = kBeforeAll;
   Claim claim;
   int64_t eligible_ms = 0;
+  int64_t room_due_ms = 0;  // Booking::due_ms, if jobs have been preempted for it
 };
 
 struct Refusal {

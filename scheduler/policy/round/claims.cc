@@ -4,6 +4,12 @@
 #include <utility>
 
 namespace xce::sched {
+namespace {
+
+// Between a round and the time from which the state machine counts its victims' grace periods.
+constexpr int64_t kDelayMs = 1000;
+
+}  // namespace
 
 bool is_gone_by(const Hold& hold, int64_t time_ms) {
   return hold.job != nullptr &&
@@ -13,7 +19,7 @@ bool is_gone_by(const Hold& hold, int64_t time_ms) {
 void Claims::add(const Candidate& job, const Selection& hosts, int64_t from_ms,
                  const std::vector<const JobRecord*>& victims) {
   const auto claim = [&](const HostSlot& host, Need need) {
-    RoomClaim one{job.id, job.turn, std::move(need), from_ms};
+    RoomClaim one{job.id, job.turn, std::move(need), from_ms, job.room_due_ms};
     for (const JobRecord* const victim : victims)
       if (host.holds.count(victim->id) != 0) one.victims.push_back(victim->id);
     claims_[host.number].push_back(std::move(one));
@@ -43,13 +49,14 @@ const std::vector<RoomClaim>& Claims::on(const HostSlot& host) const {
 JobId Claims::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms,
                          const Candidate& job) const {
   std::vector<const RoomClaim*> binding;
-  int64_t from_ms = kNever;
+  int64_t from_ms = kNever, due_ms = kNever;
   for (const RoomClaim& claim : on(host)) {
     if (claim.job == job.id || claim.turn > job.turn || (ends_ms != 0 && ends_ms <= claim.from_ms))
       continue;
     if (claim.need.exclusive || need.exclusive) return claim.job;
     binding.push_back(&claim);
     from_ms = std::min(from_ms, claim.from_ms);
+    if (claim.due_ms != 0) due_ms = std::min(due_ms, std::max(claim.due_ms, now_ms_) + kDelayMs);
   }
   if (binding.empty()) return 0;
   Amounts free = host.total;
@@ -57,8 +64,10 @@ JobId Claims::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms
     const auto preempts_it = [&entry](const RoomClaim* claim) {
       return std::count(claim->victims.begin(), claim->victims.end(), entry.first) != 0;
     };
-    if (!is_gone_by(entry.second, std::max(from_ms, now_ms_)) &&
-        std::none_of(binding.begin(), binding.end(), preempts_it))
+    // A job that is asked to stop after the victims cannot make up for room that is taken now.
+    const bool leaves_in_time = is_gone_by(entry.second, std::max(from_ms, now_ms_)) &&
+                                (entry.second.ends_ms <= due_ms || entry.second.job->in_epilog);
+    if (!leaves_in_time && std::none_of(binding.begin(), binding.end(), preempts_it))
       free.take(entry.second.alloc);
   }
   free.take(HostPool::alloc_of(need, host));

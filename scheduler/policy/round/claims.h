@@ -17,6 +17,7 @@ struct RoomClaim {
   Turn turn = kBeforeAll;
   Need need;
   int64_t from_ms = 0;
+  int64_t due_ms = 0;          // see Candidate::room_due_ms
   std::vector<JobId> victims;  // on this host, and not yet asked to stop
 };
 

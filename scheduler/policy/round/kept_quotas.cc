@@ -28,7 +28,7 @@ bool KeptQuotas::has_overdue_job(const Holder& holder) const {
 
 void KeptQuotas::add(const Candidate& job, const Limit& limit) {
   if (looks_left_ == 0 || (limit && !limit.passes_with_time()) ||
-      now_ms_ - job.eligible_ms < view_.overdue_after_ms())
+      !view_.is_overdue(job.id, now_ms_))
     return;
   const ClassKey& key = *job.key;
   std::vector<Holder> holders;
@@ -69,6 +69,8 @@ void KeptQuotas::book(const Candidate& job, JobUse use) {
 Refusal KeptQuotas::refusal_of(const Candidate& job, const std::vector<Share>& hosts) const {
   if (kept_.empty()) return {};
   const auto binds = [&](const Kept& kept) {
+    // The preemption itself can put an overdue job ahead, by freeing that job's guarantee.
+    if (kept.is_overdue && job.room_due_ms != 0) return false;
     return kept.job != job.id && kept.turn <= job.turn &&
            view_.find(kept.job)->place == Place::kReady;  // it may have started in another queue
   };

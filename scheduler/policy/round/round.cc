@@ -111,12 +111,16 @@ class Round {
       const JobRecord* const record = view_.find(id);
       const size_t before = unserved_.size();
       if (record != nullptr && record->place == Place::kReady && !view_.keeps_hosts(id)) {
-        record->each_key([&, id = id, queue = booking.queue](const ClassKey& key) {
-          if (key.queue == queue) unserved_.push_back(out_of_turn(id, key));
+        record->each_key([&, id = id, own = &booking](const ClassKey& key) {
+          if (key.queue == own->queue)
+            unserved_.emplace_back(out_of_turn(id, key)).room_due_ms = own->due_ms;
         });
       }
       if (unserved_.size() == before) drop_booking(id);
     }
+    std::stable_sort(unserved_.begin(), unserved_.end(), [](const Candidate& a, const Candidate& b) {
+      return a.room_due_ms < b.room_due_ms;
+    });
   }
 
   bool keeps_bookings() const { return each_ != nullptr || limits_.starts_preemptors; }
@@ -154,7 +158,7 @@ class Round {
       way = room_maker_.confirm(job, schedule_.where_of(job), std::move(hosts));
     if (!way) return drop_booking(job.id);
     job.turn = kBeforeAll;
-    if (each_ != nullptr || !(limits_.starts_preemptors || is_free(*job.key, way->hosts)))
+    if (each_ != nullptr || !(limits_.starts_preemptors || is_free(job, way->hosts)))
       return claim(job, *way);
     // The tasks of a record start in their order, so the first one takes this task's room.
     const JobId first = view_.find(job.id)->id;
@@ -168,10 +172,16 @@ class Round {
     start(job, way->hosts);
   }
 
-  static bool is_free(const ClassKey& key, const Selection& hosts) {
+  // Whether the job can start there now, without delaying one whose room is due earlier.
+  bool is_free(const Candidate& job, const Selection& hosts) const {
+    const int64_t ends_ms = view_.latest_end_ms(*job.key, now_ms_);
+    const auto has_room = [&](const Share& share) {
+      const Need need = job.key->of(share);
+      return share.host->fits_now(need) &&
+             schedule_.claims().blocker_on(*share.host, need, ends_ms, job) == 0;
+    };
     return std::all_of(hosts.vacated.begin(), hosts.vacated.end(), std::mem_fn(&HostSlot::idle)) &&
-           std::all_of(hosts.hosts.begin(), hosts.hosts.end(),
-                       [&key](const Share& share) { return share.host->fits_now(key.of(share)); });
+           std::all_of(hosts.hosts.begin(), hosts.hosts.end(), has_room);
   }
 
   // ---- a job's turn
@@ -291,8 +301,10 @@ class Round {
     if (limits_.starts_preemptors && view_.find(job.id)->id == job.id && !view_.keeps_hosts(job.id)) {
       start(job, way->hosts);
     } else {
-      if (!way->victims.empty() && !keeps_bookings())
-        view_.bookings()[job.id] = booking_of(*job.key, way->hosts);
+      if (!way->victims.empty() && !keeps_bookings()) {
+        Booking& booking = view_.bookings()[job.id] = booking_of(*job.key, way->hosts);
+        booking.due_ms = job.room_due_ms = way->start_ms;
+      }
       ++preemptors_;
       claim(job, {way->hosts, {}, way->time_ms, way->start_ms});
     }

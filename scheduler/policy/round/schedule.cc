@@ -44,7 +44,9 @@ JobId Schedule::blocker_on(const Candidate& job, const Source& source, const Hos
     return id != 0 ? id : plan_.blocker_before(host, ends_ms);
   }
   const JobId id = claims_.blocker_on(host, need, ends_ms, job);
-  return id != 0 ? id : plan_.blocker_on(host, need, view_.duration_ms(*job.key));
+  // The end of its reservation can stop the job before its time limit.
+  if (id != 0 || plan_.blocker_before(host, ends_ms) == 0) return id;
+  return plan_.blocker_on(host, need, view_.duration_ms(*job.key));
 }
 
 Fit Schedule::fit(const Candidate& job, const Where& where, const Source& source) {

@@ -20,6 +20,7 @@ struct Booking {
   std::vector<std::pair<std::string, uint32_t>> hosts;  // in the order of ranks, with their tasks
   std::vector<std::string> vacated;                     // see Selection
   bool waits_for_ends = false;  // of running jobs, so that others may backfill
+  int64_t due_ms = 0;           // by which its victims have left; 0: it has none
 
   friend bool operator==(const Booking& a, const Booking& b) {
     return std::tie(a.queue, a.hosts, a.vacated, a.waits_for_ends) ==
