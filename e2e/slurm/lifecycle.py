@@ -122,6 +122,8 @@ def variables_count_as_options(folder: pathlib.Path) -> None:
     checks.expect_match(folder, "SBATCH_NETWORK=x sbatch --wrap true", "--network has no effect")
     batch = "SBATCH_TRES_PER_TASK=cpu=3 sbatch -QW -o out --wrap 'echo $SLURM_CPUS_PER_TASK'"
     checks.expect(folder, f"{batch}; cat out", "3")
+    batch = "SBATCH_TRES_PER_TASK=cpu=3,gres/gpu=1 sbatch -QW -n1 -c2 -o out --wrap"
+    checks.expect(folder, f"{batch} 'echo $SLURM_TRES_PER_TASK'; cat out", "cpu=2,gres/gpu=1")
     checks.expect(folder, "SRUN_OUTPUT=step srun -Q echo hello >/dev/null; cat step", "hello")
 
 

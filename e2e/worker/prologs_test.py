@@ -111,6 +111,15 @@ class PrologsTest(ClusterTest):
             seen = self.variables(f"{host}.epilog", job)
             self.assertEqual({name: seen.get(name) for name in expected}, expected)
 
+    def test_hosts_of_a_heterogeneous_job_get_the_variables_of_their_part(self) -> None:
+        self.worker("p1")
+        self.worker("p2")
+        job = self.sbatch("-w p1 : --mem=100 -w p2 -n 2 --wrap true")
+        for offset, host in enumerate(("p1", "p2")):
+            seen = self.variables(f"{host}.epilog", str(int(job) + offset))
+            names = ("SLURM_HET_JOB_ID", "SLURM_HET_JOB_OFFSET", "SLURM_JOB_NODELIST")
+            self.assertEqual([seen.get(name) for name in names], [job, str(offset), host])
+
     def test_each_attempt_has_its_own_programs_across_a_worker_restart(self) -> None:
         self.worker("r1")
         worker = self.worker("r2")

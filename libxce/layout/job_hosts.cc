@@ -65,6 +65,8 @@ JobOptions options_for_site(const JobOptions& options) {
   kept.segment = options.segment;
   kept.tasks = options.tasks;
   kept.whole_hosts = options.whole_hosts;
+  kept.heterogeneous = options.heterogeneous;
+  if (options.heterogeneous) kept.parts = options.parts;
   return kept;
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "libxce/fit/parts.h"
 #include "libxce/layout/job_hosts.h"
 #include "libxce/submit/slurm/words.h"
 #include "worker/shepherd/slurm_variables.h"
@@ -59,6 +60,17 @@ void add_request_for_site(const Job& job, std::vector<std::string>* env) {
   if (job.placed_ms != 0) set_slurm_times(job, job.placed_ms / 1000, env);
 }
 
+// As in Slurm, each part of a heterogeneous job is a job of its own to the programs on its hosts.
+void add_own_part_for_site(const ShepherdSpec& spec, std::vector<std::string>* env) {
+  const auto is_here = [&spec](const Alloc& alloc) { return alloc.host == spec.host; };
+  for (const Job& part : fit::views_of_parts(spec.job)) {
+    if (std::none_of(part.allocs.begin(), part.allocs.end(), is_here)) continue;
+    add_request_for_site(part, env);
+    set_site_variable("SLURM_HET_JOB_ID", absl::StrCat(spec.job.id), env);
+    set_site_variable("SLURM_HET_JOB_OFFSET", absl::StrCat(part.id - spec.job.id), env);
+  }
+}
+
 std::vector<std::string> site_environment(ShepherdSpec spec, const char* context) {
   spec.env.clear();
   spec.job.attempts.clear();  // has the checkpoint's path
@@ -70,6 +82,7 @@ std::vector<std::string> site_environment(ShepherdSpec spec, const char* context
   set_site_variable("SLURM_SCRIPT_CONTEXT", context, &env);
   set_site_variable("SLURM_UID", absl::StrCat(spec.job.spec.uid), &env);
   if (spec.job.spec.step == nullptr) add_request_for_site(spec.job, &env);
+  add_own_part_for_site(spec, &env);
   const auto is_too_long = [](const std::string& entry) {
     return entry.size() > kMaxSiteVariableBytes;
   };
