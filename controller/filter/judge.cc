@@ -12,6 +12,7 @@
 #include "controller/filter/protocol.h"
 #include "controller/state/operations/commands/control.h"
 #include "controller/state/operations/jobs/recovery.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/job_queues.h"
 
 namespace xce::service {
@@ -69,11 +70,61 @@ bool differ_only_in_queue(const JobSpec& a, const JobSpec& b) {
          submission_input(only_in_queue(b, ""), 0, false);
 }
 
+// The job with the queue and the parts of another one.
+JobSpec with_parts_of(const JobSpec& other, JobSpec spec) {
+  JobOptions options = spec.options;
+  options.parts = other.options->parts;
+  options.max_nodes = other.options->max_nodes;
+  spec.options = std::move(options);
+  spec.queue = other.queue;
+  spec.nodes = other.nodes;
+  return spec;
+}
+
+bool look_alike_to_filter(const JobSpec& a, const JobSpec& b) {
+  return submission_input(a, 0, false) == submission_input(b, 0, false);
+}
+
+FilterVerdict refuse_part_queues(const std::string& cause) {
+  return {true, false,
+          absl::StrCat("the site's submit filter ", cause, "; use one queue for all parts")};
+}
+
+// Judges the parts in each queue as a job in that queue. Changes apply to the whole job, so all
+// runs that make any must make the same ones.
+FilterVerdict judge_part_queues(const Request& request, JobId requeue_of, const RunFilter& run,
+                                Op* op) {
+  const JobSpec asked = std::get<JobSpec>(*op);
+  if (fit::queues_of_parts(asked).size() > kMaxJobQueues)
+    return refuse_part_queues(absl::StrCat("checks at most ", kMaxJobQueues, " queues per job"));
+  JobSpec result = asked;
+  FilterVerdict first;  // that has a message
+  for (const JobSpec& own : fit::split_by_queue(asked)) {
+    Op one = own;
+    FilterVerdict verdict = judge_in_queue(request, requeue_of, run, &one);
+    if (is_final(verdict)) return verdict;
+    if (first.message.empty()) first = std::move(verdict);
+    const JobSpec& judged = std::get<JobSpec>(one);
+    if (requeue_of != 0 || look_alike_to_filter(judged, own)) continue;
+    if (!look_alike_to_filter(judged, with_parts_of(own, judged)))
+      return refuse_part_queues("would change the parts in queue " + own.queue);
+    JobSpec whole = with_parts_of(asked, judged);
+    if (!look_alike_to_filter(result, asked) && !look_alike_to_filter(result, whole))
+      return refuse_part_queues("would change the job differently for each queue");
+    result = std::move(whole);
+  }
+  *op = std::move(result);
+  return first;
+}
+
 // A filter may look only at the field `queue`, so it judges the job once for each queue. A new job
 // keeps the queues for which the filter accepts it with the same changes as for the first of them.
 FilterVerdict judge_job(const Request& request, JobId requeue_of, const RunFilter& run, Op* op) {
-  if (std::get<JobSpec>(*op).options->queues.empty())
-    return judge_in_queue(request, requeue_of, run, op);
+  if (const JobSpec& spec = std::get<JobSpec>(*op); spec.options->queues.empty()) {
+    if (spec.options->parts.size() > fit::kMaxParts) return {};  // the state machine refuses it
+    return fit::queues_of_parts(spec).empty() ? judge_in_queue(request, requeue_of, run, op)
+                                              : judge_part_queues(request, requeue_of, run, op);
+  }
   const JobSpec asked = std::get<JobSpec>(*op);
   if (asked.options->queues.size() > kMaxJobQueues) return {};  // the state machine refuses it
   FilterVerdict first;  // for the first queue that is kept, or else the first rejection

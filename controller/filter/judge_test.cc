@@ -75,6 +75,37 @@ TEST(Judge, AFilterThatKnowsNoPartsSeesTheLargest) {
   EXPECT_FALSE(is_rejected(above_64_mib(R"({"set": {"memory_mb": 65, "comment": "seen"}})")));
 }
 
+TEST(Judge, ThePartsInEachQueueAreAJobInThatQueue) {
+  JobSpec spec = job_of(0);
+  spec.queue = "cpu";
+  JobOptions options;
+  options.parts = {{1, 1, 16}, {2, 1, 65}};
+  options.parts[1].queue = "big";
+  spec.options = options;
+  JobSpec judged;
+  const auto is_rejected = [&](const std::string& for_cpu, const std::string& for_big) {
+    Request submission = request_for(spec);
+    const Filter filter = [&](const JsonRequest& input) {
+      const bool is_big = input.at("job").at("queue") == "big";
+      EXPECT_EQ(input.at("job").at("memory_mb").get<int>(), is_big ? 65 : 16);
+      return is_big ? for_big : for_cpu;
+    };
+    const bool rejected = judge_with(filter, &submission).rejected;
+    judged = std::get<JobSpec>(std::get<Op>(submission.what));
+    return rejected;
+  };
+  const std::string shorten = R"({"set": {"time_limit_s": 60}})";
+  EXPECT_TRUE(is_rejected("", R"({"reject": true})"));
+  EXPECT_TRUE(is_rejected("", R"({"set": {"queue": "other"}})"));
+  EXPECT_TRUE(is_rejected(shorten, R"({"set": {"time_limit_s": 120}})"));
+  EXPECT_FALSE(is_rejected(shorten, shorten));
+  EXPECT_FALSE(is_rejected("", shorten));
+  EXPECT_EQ(judged.time_limit_s, 60U);
+  EXPECT_EQ(judged.queue, "cpu");
+  ASSERT_EQ(judged.options->parts.size(), 2U);
+  EXPECT_EQ(judged.options->parts[1].queue, "big");
+}
+
 TEST(Judge, AJobKeepsOnlyTheQueuesInWhichTheFilterTreatsItAlike) {
   const Filter filter = [](const JsonRequest& input) -> std::string {
     const std::string queue = input.at("job").at("queue");
