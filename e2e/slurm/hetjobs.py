@@ -54,6 +54,15 @@ def salloc_and_ordinary_jobs(folder: pathlib.Path) -> None:
 
 def each_partition_limits_the_time(folder: pathlib.Path) -> None:
     expect_match(folder, "sbatch -t 11 : -p short --wrap true", "short", code=1)
+    expect_match(folder, "sbatch --test-only -t 11 : -p short --wrap true", "short", code=1)
+
+
+def a_group_admits_a_later_part(folder: pathlib.Path) -> None:
+    cases.sh("sacctmgr -i add user nobody account=lab", folder)
+    cases.sh("xce queue add members --hosts n4 --allow-groups nogroup", folder)
+    nobody = "HOME=/ setpriv --reuid 65534 --regid 65534 --clear-groups"
+    cases.sh(f"{nobody} xce submit --hold --part cpus=1 --part queue=members -- true", folder)
+    expect(folder, "squeue -h -p members -o %u", "nobody")
 
 
 ALL = [
@@ -61,6 +70,7 @@ ALL = [
     parts_are_controlled_together,
     salloc_and_ordinary_jobs,
     each_partition_limits_the_time,
+    a_group_admits_a_later_part,
 ]
 
 if __name__ == "__main__":

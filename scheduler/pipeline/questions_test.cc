@@ -184,6 +184,8 @@ TEST_F(QuestionsTest, WhatIsWrongIsTold) {
   const CodedText refusal = ask(R"(try {"command": ["true"], "cpus": 5})").message;
   EXPECT_EQ(refusal.code(), "trial_job_cannot_run");
   EXPECT_EQ(refusal.arguments().at(0), "no_host_has_cpus");
+  EXPECT_EQ(ask(R"(try {"command": ["true"], "parts": [{"queue": "none"}]})").message.code(),
+            "trial_queue_unknown");
 }
 
 }  // namespace

@@ -29,7 +29,8 @@ JobSpec with_defaults(const View& view, JobSpec spec) {
   const Queue& queue = queue_named(view, spec.queue);
   spec.queue = queue.name;
   JobOptions options = spec.options.get();
-  if (spec.memory_mb == 0 && options.memory_per_cpu_mb == 0 && !options.all_memory)
+  if (spec.memory_mb == 0 && options.memory_per_cpu_mb == 0 && !options.all_memory &&
+      fit::queues_of_parts(spec).empty())
     options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
   const Accounts& accounts = view.rules().accounts();
   accounts.each([&](const Member& who, const Association& member) {
@@ -42,6 +43,23 @@ JobSpec with_defaults(const View& view, JobSpec spec) {
   if (options.qos.empty() && options.slurm) options.qos = kNormalQos;
   spec.options = std::move(options);
   return spec;
+}
+
+// If parts name queues, checks each, and gives its parts its default memory.
+void settle_queues_of_trial_parts(const View& view, JobSpec* spec) {
+  if (fit::queues_of_parts(*spec).empty()) return;
+  JobOptions options = spec->options.get();
+  const bool has_memory = options.all_memory || options.memory_per_cpu_mb != 0;
+  for (JobPart& part : options.parts) {
+    const Queue& queue = queue_named(view, part.queue.empty() ? spec->queue : part.queue);
+    if (queue.max_time_s != 0 && spec->time_limit_s > queue.max_time_s)
+      throw BadRequest(code::kTimeOverQueueLimit(queue.name, queue.max_time_s, spec->time_limit_s));
+    part.queue = queue.name;
+    if (!has_memory && part.memory_mb == 0 && part.memory_per_cpu_mb == 0)
+      part.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
+  }
+  spec->queue = options.parts.front().queue;
+  spec->options = std::move(options);
 }
 
 // The controllers refuse the same, so the policy does not expect it.
@@ -74,6 +92,7 @@ JobSpec read_trial_job(const View& view, const std::string& text) {
   check_bounds(spec);
   if (const CodedText why = fit::check_parts(spec); !why.empty()) throw BadRequest(why);
   split_queues(&spec);
+  settle_queues_of_trial_parts(view, &spec);
   std::vector<std::string> kept;
   for (const std::string& name : spec.options->queues) {
     const uint32_t most_s = queue_named(view, name).max_time_s;

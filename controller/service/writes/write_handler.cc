@@ -256,7 +256,7 @@ std::string WriteHandler::user_with_unknown_groups(const Request& request) const
       control != nullptr || who.role == Role::kUser || spec->user.empty() ? who.user : spec->user;
   const bool names_none = spec->queue.empty() && spec->options->queues.empty();
   for (const auto& [name, queue] : state_->queues())
-    if ((names_none ? queue.is_default : names_queue(*spec, name)) &&
+    if (((names_none && queue.is_default) || names_queue(*spec, name)) &&
         !queue.allowed_groups.empty() && !state::is_one_of(queue.allowed_users, user))
       return user;
   return "";
