@@ -38,7 +38,7 @@ def a_job_runs(folder: pathlib.Path) -> None:
 
 
 def a_job_has_parts(folder: pathlib.Path) -> None:
-    parts = [job(folder, "true", hold=True), {"nodes": "2"}]
+    parts = [job(folder, "true", hold=True), {"nodes": "2", "name": "second"}]
     leader = ask("POST", API + "job/submit", {"jobs": parts})[1]["job_id"]
     jobs = ask("GET", f"{API}job/{leader}")[1]["jobs"]
     same(
@@ -46,6 +46,10 @@ def a_job_has_parts(folder: pathlib.Path) -> None:
         [(leader, 1), (leader + 1, 2)],
     )
     same(ask("GET", f"{API}job/{leader + 1}")[1]["jobs"][0]["job_id"], leader + 1)
+    same(ask("DELETE", f"{API}job/{leader + 1}")[0], 422)
+    same(ask("DELETE", f"{API}job/{leader}+0")[1]["status"], [])
+    listed = ask("GET", "/slurmdb/v0.0.42/jobs?job_name=second&state=CA&start_time=1&end_time=now")
+    same([one["job_id"] for one in listed[1]["jobs"]], [leader + 1])
 
 
 def a_signal_arrives(folder: pathlib.Path) -> None:

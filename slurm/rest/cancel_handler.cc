@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/session/job_control.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/text/parse.h"
+#include "slurm/display/show.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_pages.h"
 
@@ -74,6 +74,8 @@ absl::StatusOr<int> send_control(Call& call, const Cancellation& asked,
   const cli::ControlOutcome outcome = cli::control_jobs(
       call.session(), {asked.control, asked.only_signals ? "signal" : "cancel", key, keep},
       targets);
+  // A write that fails early leaves its ID to this thread's next one, which may be another user's.
+  xcecli_set_op_id(call.session().ctx(), nullptr);
   RETURN_IF_ERROR(failure);
   return outcome.changed;
 }
@@ -102,16 +104,29 @@ absl::StatusOr<json::Error> cancel_found(Call& call, const Cancellation& asked,
   return changed == 0 && !asked.only_signals ? ended : json::Error();
 }
 
+// As in scancel, the first part of a heterogeneous job stands for the job.
+absl::StatusOr<std::vector<cli::Resolved>> jobs_to_cancel(Call& call,
+                                                          const std::vector<StepRef>& refs) {
+  ASSIGN_OR_RETURN(NamedJobs named, resolve_refs(call.session(), refs, IdUse::kShow));
+  for (const NamedPart& part : named.parts) {
+    if (part.number != 0 && !is_ended(part.job.state)) {
+      return call.reject(absl::StrCat(
+          "all parts of a heterogeneous job stop together, so specify job ", part.job.id));
+    }
+    named.jobs.push_back(part.whole());
+  }
+  return std::move(named.jobs);
+}
+
 }  // namespace
 
 absl::StatusOr<json::Content> cancel_job(Call& call) {
   ASSIGN_OR_RETURN(const Cancellation asked, cancellation_of(call));
   ASSIGN_OR_RETURN(const std::vector<StepRef> refs, parse_job_ids(call, call.argument));
-  if (refs.size() != 1 || !refs[0].step.empty() || absl::StrContains(call.argument, '+')) {
-    return call.reject("specify one job, array or task; scancel can also cancel steps and parts");
+  if (refs.size() != 1 || !refs[0].step.empty()) {
+    return call.reject("specify one job, array or task; scancel can also cancel steps");
   }
-  std::vector<std::string> missing;
-  ASSIGN_OR_RETURN(const auto found, cli::resolve(call.session(), {refs[0].job}, &missing));
+  ASSIGN_OR_RETURN(const std::vector<cli::Resolved> found, jobs_to_cancel(call, refs));
   json::Uncancelled job{call.argument, 0, invalid_job_id()};
   if (!found.empty()) {
     job.id = found[0].id;

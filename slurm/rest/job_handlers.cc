@@ -64,6 +64,7 @@ absl::Status read_window(Call& call, AccountingQuery* query) {
   auto states = parse_states(call.parameter("state"));
   if (!states.ok()) return call.reject(absl::StrCat("unknown state: ", states.status().message()));
   window.states = *std::move(states);
+  window.only_eligible = true;  // as in all releases that have these versions
   const int64_t now_ms = call.cursor.now_ms;
   const bool named = !query->selection.refs.empty(), by_state = !window.states.empty();
   const int64_t midnight_ms = parse_when("today", now_ms).value_or(now_ms);

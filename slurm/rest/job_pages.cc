@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "slurm/display/part_rows.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm::rest {
@@ -44,7 +45,9 @@ absl::StatusOr<client::JobPage> page_of_all_jobs(Call& call, const JobSelection&
   for (Job& job : ended.jobs) newest[job.id] = &job;
   for (const auto& entry : newest) {
     if (page.next_after_id != 0 && entry.first > page.next_after_id) break;
-    page.jobs.push_back(std::move(*entry.second));
+    std::vector<Job> parts = shown_parts_of(*entry.second);  // filters apply to each part
+    if (parts.empty()) page.jobs.push_back(std::move(*entry.second));
+    for (Job& part : parts) page.jobs.push_back(std::move(part));
   }
   return page;
 }

@@ -7,6 +7,7 @@
 #include "libxce/base/json_depth.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/model/job_queues.h"
+#include "libxce/submit/slurm/limit_words.h"
 #include "libxce/submit/slurm/sizes.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_request.h"
@@ -119,8 +120,10 @@ absl::Status send_job(Call& call, const JobSpec& spec) {
                                     last.job));
   }
   const Why why = last_refusal();
-  const bool is_about_job =
-      why != Why::kNone || absl::IsFailedPrecondition(status) || absl::IsNotFound(status);
+  // Any other ResourceExhausted becomes 503, which the server repeats.
+  const bool is_over_limit = absl::IsResourceExhausted(status) && is_final_refusal(status);
+  const bool is_about_job = why != Why::kNone || is_over_limit || absl::IsNotFound(status) ||
+                            absl::IsFailedPrecondition(status) || absl::IsInvalidArgument(status);
   return is_about_job ? refuse_job(call, status, why) : status;
 }
 
