@@ -176,6 +176,8 @@ def allocate(job: Named, of_srun: bool, newer: bool) -> Allocation:
         if fills and nodes > s.min_nodes and s.tasks:  # the further hosts of a range get one task
             needed = _spread(s.tasks, s.min_nodes, room, fills)
             slots = deal(needed + [1] * (nodes - len(needed)), s.tasks)
+        elif nodes > s.min_nodes:  # in a range, the first hosts get the remainder
+            slots.sort(reverse=True)
         nodes = len(slots)
     require(nodes <= min(len(hosts), s.max_nodes or MANY) and least <= usable)
 
