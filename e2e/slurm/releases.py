@@ -33,6 +33,13 @@ def the_variable_overrides_the_setting(folder: pathlib.Path) -> None:
     expect_match(folder, "xce cluster slurm-release 24", "expected one of 22.05", code=2)
 
 
+def the_helper_of_mpirun_gets_all_cpus(folder: pathlib.Path) -> None:
+    helper = "srun -n1 $OMPI_MCA_plm_slurm_args printenv SLURM_CPUS_ON_NODE"
+    salloc = "XCE_SLURM_RELEASE=24.11 salloc -Q -N1 -n2 -c2"
+    expect(folder, f"{salloc} srun -n1 printenv SLURM_CPUS_ON_NODE", "2")
+    expect(folder, f"{salloc} sh -c '{helper}'", "4")
+
+
 def the_import_takes_the_release_of_the_installed_slurm(folder: pathlib.Path) -> None:
     expect_match(folder, "xce import /dev/null", "use --slurm-release")
     (folder / "slurmctld").write_text("#!/bin/sh\necho slurm-wlm 25.05.3\n")
@@ -69,6 +76,7 @@ def a_submit_limit_is_named_as_in_slurm(folder: pathlib.Path) -> None:
 def main() -> int:
     every_case = (
         the_variable_overrides_the_setting,
+        the_helper_of_mpirun_gets_all_cpus,
         the_import_takes_the_release_of_the_installed_slurm,
         a_queue_gives_srun_its_defaults,
         a_submit_limit_is_named_as_in_slurm,

@@ -339,7 +339,8 @@ bool is_of_allocation(const char* variable) {
         "SLURM_GTIDS=", "SLURM_CPUS_ON_NODE=", "SLURM_GPUS_ON_NODE=", "SLURM_JOB_GPUS=",
         "XCE_LOCATION=", "XCE_WORKER_TAG=", "XCE_CONTAINER_DIR="})
     if (absl::StartsWith(variable, name)) return false;
-  return absl::StartsWith(variable, "XCE_") || absl::StartsWith(variable, "SLURM_");
+  return absl::StartsWith(variable, "XCE_") || absl::StartsWith(variable, "SLURM_") ||
+         absl::EndsWith(variable, "=--external-launcher");  // for mpirun
 }
 
 }  // namespace

@@ -75,6 +75,18 @@ TEST(ReleaseChanges, GpusPerTaskHaveAnotherVariableAndNeedATaskCount) {
   EXPECT_FALSE(submitted_as(kNewer, {{"ntasks-per-node", "2"}, {"gpus-per-task", "1"}}).ok());
 }
 
+TEST(ReleaseChanges, TheHelpersOfMpirunAreNotLimitedToTheCpusOfOneTask) {
+  const auto variables = [](Release release, const char* option) {
+    const auto asked = submitted_as(release, {{option, "2"}});
+    return std::vector<std::string>(asked->spec.body->env.begin(), asked->spec.body->env.end());
+  };
+  for (const std::string name : {"OMPI_MCA_plm_slurm_args", "HYDRA_LAUNCHER_EXTRA_ARGS"}) {
+    EXPECT_THAT(variables(kNewer, "cpus-per-task"), Contains(name + "=--external-launcher"));
+    EXPECT_THAT(variables(kNewer, "ntasks"), Not(Contains(HasSubstr(name))));
+    EXPECT_THAT(variables(kOlder, "cpus-per-task"), Not(Contains(HasSubstr(name))));
+  }
+}
+
 TEST(ReleaseChanges, AStepOnOneHostRunsAllTasksOnlyIn2205AndThenWarns) {
   layout::Request typed;
   typed.min_nodes = typed.max_nodes = 1;

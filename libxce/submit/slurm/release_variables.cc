@@ -9,9 +9,34 @@
 #include "libxce/submit/slurm/environment.h"
 
 namespace xce::slurm {
+namespace {
+
+// Whether the variable chooses another launcher than srun, which would refuse srun's options.
+bool chooses_other_launcher(absl::string_view entry) {
+  for (const char* const name : {"HYDRA_BOOTSTRAP=", "HYDRA_LAUNCHER=", "I_MPI_HYDRA_BOOTSTRAP="})
+    if (absl::ConsumePrefix(&entry, name)) return entry != "slurm";
+  return false;
+}
+
+// mpirun starts one helper per host with srun. If that step took only the CPUs of one task, all the
+// host's ranks would share them.
+void add_mpirun_options(const layout::Request& request, std::vector<std::string>* environment) {
+  if (request.cpus_per_task == 0 && request.cpus_per_gpu == 0) return;
+  const auto add = [environment](const char* name) {
+    put_variable(absl::StrCat(name, "=--external-launcher"), environment, /*replace=*/false);
+  };
+  add("OMPI_MCA_plm_slurm_args");
+  add("PRTE_MCA_plm_slurm_args");
+  if (std::any_of(environment->begin(), environment->end(), chooses_other_launcher)) return;
+  add("HYDRA_LAUNCHER_EXTRA_ARGS");
+  add("I_MPI_HYDRA_BOOTSTRAP_EXEC_EXTRA_ARGS");
+}
+
+}  // namespace
 
 // Slurm also lists the CPUs there, and then refuses steps after a change of SLURM_CPUS_PER_TASK.
 void rename_job_variables(const layout::Request& request, std::vector<std::string>* environment) {
+  if (request.follows(layout::change::kStepsInheritCpus)) add_mpirun_options(request, environment);
   if (!request.follows(layout::change::kTresPerTaskVariable)) return;
   const auto is_old = [](const std::string& entry) {
     return absl::StartsWith(entry, "SLURM_GPUS_PER_TASK=");

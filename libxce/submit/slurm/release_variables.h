@@ -9,7 +9,7 @@
 
 namespace xce::slurm {
 
-// Renames the variables of a new job as the request's release does.
+// Renames and adds variables of a new job as the request's release does.
 void rename_job_variables(const layout::Request& request, std::vector<std::string>* environment);
 
 // Gives a step the job's --cpus-per-task, if its release does so and `typed` does not set the CPUs.
