@@ -148,7 +148,7 @@ ParsedOptions parse_options(int argc, char** argv) {
                  "in the cluster's topology, or else its NVLink domain")
       ->check([](const std::string& given) { return check_location(given).text(); });
   app.add_option("--container-runtime", o.container_runtime,
-                 "path of the Apptainer program, or a command name to look up in PATH")
+                 "path of the Apptainer program, or a command name to look up in the job's PATH")
       ->capture_default_str();
   app.add_option("--container-dir", o.container_dir,
                  "local directory, writable by all users, in which named containers are kept")

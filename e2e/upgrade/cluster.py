@@ -31,11 +31,8 @@ class Cluster:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self.release_of: dict[str, Release] = {}
-        runtime = folder / "runtime/apptainer"  # without one, jobs with an image would wait
-        runtime.parent.mkdir(parents=True, exist_ok=True)
-        runtime.symlink_to("/bin/false")
         self._launcher = launcher = Launcher(
-            folder, folder, {"PATH": f"{_SYSTEM_PATH}:{runtime.parent}"}, len(CONTROLLERS)
+            folder, folder, {"PATH": _SYSTEM_PATH}, len(CONTROLLERS)
         )
         self.kill, self.exited, self.log = launcher.kill, launcher.exited, launcher.log
         self._daemons, self._address, self._masters = (

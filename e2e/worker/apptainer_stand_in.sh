@@ -5,7 +5,7 @@ if [ "$2" = build ]; then exec cp -a "${@: -1}" "${@: -2:1}"; fi
 if [ -z "${IN_NAMESPACE:-}" ]; then
   user=--map-current-user
   [[ " $* " != *" --fakeroot "* ]] || user=--map-root-user
-  IN_NAMESPACE=1 exec unshare "$user" --keep-caps --mount "$0" "$@"
+  IN_NAMESPACE=1 exec unshare "$user" ${APPTAINER_PID:+--pid --fork} --keep-caps --mount "$0" "$@"
 fi
 unset IN_NAMESPACE
 shift 2

@@ -126,6 +126,12 @@ class ContainerJoiningTest(ClusterTest):
         as_root = self.admin(f"enroot exec {pid} id 2>&1 || true")
         self.assertIn("is not in one of your named containers", as_root)
 
+    def test_a_container_with_a_pid_namespace_runs_but_cannot_be_joined(self) -> None:
+        srun = f"APPTAINER_PID=1 srun --quiet -w n1 --container-image={IMAGE} --container-name"
+        self.sh(f"{srun}=pids touch /kept")
+        self.sh(f"{srun}=pids test -e /kept")
+        self.fails(f"{srun}=more-pids:create id", "its own PID namespace")
+
     def test_the_entry_point_gets_the_command(self) -> None:
         show = """sh -c 'echo "$ENTERED|$PWD|$1"' sh '$(id) "x"'"""
         for path in (IMAGE, ENROOT_IMAGE):

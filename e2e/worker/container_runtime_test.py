@@ -57,6 +57,15 @@ class ContainerRuntimeTest(ClusterTest):
             result = self.attempt(f"{defaults} PYXIS_CONTAINER_{name}=x srun id")
             self.assertIn(f"PYXIS_CONTAINER_{name}: {message}", result.stdout)
 
+    def test_the_runtime_may_be_only_on_the_jobs_path(self) -> None:
+        self.start_worker("modules", "--container-runtime=from-module")
+        self.addCleanup(self.admin, "xce drain modules")
+        self.assertFalse(self.host("modules")["lacks_container_runtime"])
+        self.sh(f"mkdir module; ln -s {BIN}/apptainer module/from-module")
+        srun = "srun --quiet -w modules --container-image=a.sif id"
+        self.assertRegex(self.sh(f"PATH=$PATH:~/module {srun}"), "^first ")
+        self.assertIn("the container runtime from-module was not found", self.attempt(srun).stdout)
+
     def test_a_job_waits_until_its_host_has_the_runtime(self) -> None:
         self.start_worker("bare", f"--container-runtime={BIN}/later")
         self.addCleanup(self.admin, "xce drain bare")

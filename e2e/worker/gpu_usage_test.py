@@ -76,8 +76,6 @@ class GpuUsageTest(ClusterTest):
             (BIN / name).symlink_to("xce-slurm")
         (BIN / "on_host").write_text(ON_HOST)
         (BIN / "on_host").chmod(0o755)
-        (BIN / "apptainer").write_text('#!/bin/sh\necho "$XCE_IMEX_CHANNEL $*" | head -n 1\n')
-        (BIN / "apptainer").chmod(0o755)
         (HOME / "open_channels").write_text(OPEN_CHANNELS)
         cls.workers = {host: cls.start_gpu_worker(host) for host in HOSTS}
 
@@ -167,6 +165,8 @@ class GpuUsageTest(ClusterTest):
         wait_until("the removal", lambda: all(channels_on(host) == ["channel0"] for host in HOSTS))
 
     def test_a_container_gets_the_channel(self) -> None:
+        (BIN / "apptainer").write_text('#!/bin/sh\necho "$XCE_IMEX_CHANNEL $*" | head -n 1\n')
+        (BIN / "apptainer").chmod(0o755)
         output = self.sh("touch a.sif; srun --quiet -N 2 --gres gpu:1 --container-image=a.sif id")
         self.assertRegex(output, rf"^(\d+) .* --bind={CHANNELS}/channel\1 ")
 

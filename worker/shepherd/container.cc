@@ -199,6 +199,10 @@ absl::StatusOr<Strings> prepare_named(const ShepherdSpec& spec, ContainerLaunch*
       const NamedContainer named,
       open_named_container({container_store(spec.container_dir), launch->options,
                             job.spec.step != nullptr ? step : 0, launch->container, launch->env}));
+  if (!named.own_prefix.empty()) {
+    launch->script = kScriptInContainer;
+    return named.own_prefix;
+  }
   adopt_properties(named.running.properties, &launch->container);
   if (named.joined && spec.has_script) {  // it is too late to mount the script
     const int inherited = open(launch->script.c_str(), O_RDONLY);

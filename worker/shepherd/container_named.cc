@@ -54,9 +54,10 @@ class NamedOpener {
     } else {
       RETURN_IF_ERROR(may_create ? unpack() : missing());
     }
-    if (options.container_no_exec) return start();
-    ASSIGN_OR_RETURN(std::optional<RunningContainer> running, find_running());
-    return running ? join(*std::move(running)) : start();
+    absl::StatusOr<NamedContainer> named = options.container_no_exec ? start() : join_or_start();
+    const bool must_be_joinable = options.container_create || options.container_exec;
+    if (absl::IsUnimplemented(named.status()) && !must_be_joinable) return leave_to_tasks();
+    return named;
   }
 
  private:
@@ -133,9 +134,24 @@ class NamedOpener {
     return std::optional<RunningContainer>();
   }
 
+  absl::StatusOr<NamedContainer> join_or_start() const {
+    ASSIGN_OR_RETURN(std::optional<RunningContainer> running, find_running());
+    return running ? join(*std::move(running)) : start();
+  }
+
+  // A PID namespace ends with the runtime, so tasks cannot enter it afterwards.
+  absl::StatusOr<NamedContainer> leave_to_tasks() const {
+    Container container = request_.container;
+    RETURN_IF_ERROR(prepare_files(container));
+    container.named = !container.readonly;  // only enter_container() makes a named one read-only
+    NamedContainer named;
+    named.own_prefix = runtime_prefix(container);
+    return named;
+  }
+
   // The runtime starts a bare container, only so that it applies the image's variables.
   absl::StatusOr<NamedContainer> join(RunningContainer running) const {
-    NamedContainer named{std::move(running), true, {}};
+    NamedContainer named{std::move(running), true, {}, {}};
     RETURN_IF_ERROR(visit_container(runtime_prefix(bare_container()), request_.env, [&](pid_t pid) {
       named.env = initial_environment(pid);
       return check_environment(named.env);
@@ -159,7 +175,7 @@ class NamedOpener {
       if (!running)
         return absl::FailedPreconditionError(
             absl::StrCat("the runtime did not mount ", kContainerMark, " in a new namespace"));
-      named = {*std::move(running), false, initial_environment(pid)};
+      named = {*std::move(running), false, initial_environment(pid), {}};
       return check_environment(named.env);
     }));
     return named;

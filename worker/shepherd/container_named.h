@@ -29,6 +29,8 @@ struct NamedContainer {
   RunningContainer running;
   bool joined = false;           // it was running already
   std::vector<std::string> env;  // the request's, as the runtime and the image change it
+  // If this is not empty, nothing is running, and each task starts its own with these words.
+  std::vector<std::string> own_prefix;
 };
 
 // Blocks while an image is unpacked, also by another job. Errors are for the user.

@@ -116,9 +116,9 @@ absl::Status visit_container(std::vector<std::string> words, std::vector<std::st
   if (pid) {
     visited = process.is_ancestor_of(*pid)
                   ? visit(*pid)
-                  : absl::FailedPreconditionError(
-                        "a named container cannot have its own PID namespace; unset variables such "
-                        "as APPTAINER_CONTAINALL");
+                  : absl::UnimplementedError(
+                        "steps cannot join a container with its own PID namespace; unset variables "
+                        "such as APPTAINER_CONTAINALL");
   }
   RETURN_IF_ERROR(process.finish());
   return visited;

@@ -17,7 +17,8 @@ namespace xce::worker {
 absl::Status run_to_end(std::vector<std::string> words, std::vector<std::string> env);
 
 // Starts a container with the words of runtime_prefix(), and calls `visit` with a process that
-// waits in it. That process and the runtime have ended when this returns.
+// waits in it. That process and the runtime have ended when this returns. Unimplemented if
+// the container has its own PID namespace.
 absl::Status visit_container(std::vector<std::string> words, std::vector<std::string> env,
                              const std::function<absl::Status(pid_t)>& visit);
 

@@ -1,11 +1,12 @@
 #include "worker/shepherd/container_watch.h"
 
+#include <unistd.h>
+
+#include <cerrno>
 #include <chrono>
-#include <cstdlib>
 #include <utility>
 
 #include "libxce/base/detached.h"
-#include "libxce/container/container_store.h"
 
 namespace xce::worker {
 namespace {
@@ -19,16 +20,16 @@ ContainerRuntimeWatch::ContainerRuntimeWatch(std::string runtime) : runtime_(std
   missing_ = search();
 }
 
-// Returns whether the runtime is missing. At most one search hangs at a time.
+// Returns whether the runtime is certainly missing. At most one search hangs at a time.
 bool ContainerRuntimeWatch::search() {
-  if (*searching_) return false;
-  const char* const variable = std::getenv("PATH");
-  const std::string path = variable == nullptr ? "" : variable;
-  const auto lacks_runtime = [runtime = runtime_, path, searching = searching_] {
+  // What a name or a relative path refers to depends on the job, such as on its loaded modules.
+  if (runtime_.empty() || runtime_.front() != '/' || *searching_) return false;
+  const auto lacks_runtime = [runtime = runtime_, searching = searching_] {
     *searching = true;
-    const bool found = find_container_runtime(runtime, path).ok();
+    // Other errors prove nothing: a file server may refuse root what it allows the job's user.
+    const bool missing = access(runtime.c_str(), F_OK) != 0 && errno == ENOENT;
     *searching = false;
-    return !found;
+    return missing;
   };
   return call_within(kRuntimeSearchLimit, lacks_runtime).value_or(false);
 }
