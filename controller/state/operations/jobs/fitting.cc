@@ -150,6 +150,13 @@ CodedText shortage_warning(const Tables& tables, const HostChoice& choice, const
 bool lacks_container_hosts(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
   if (!fit::needs_container_runtime(spec.options) || !tables.follows(rule::kContainerWarnings))
     return false;
+  if (!spend_on_search(tables,
+                       kWorkPerExpandedName * choice.wanted().expansion_work(kMaxNodes + 1)))
+    return false;
+  for (const std::string& name : choice.wanted().expand(kMaxNodes + 1)) {
+    const Host* const required = tables.hosts.find(name);
+    if (required != nullptr && !fit::has_container_runtime(required->attrs)) return true;
+  }
   HostSearch search(tables, choice, spec);
   size_t missing = std::max(1U, spec.nodes);
   bool any_lacks = false;
