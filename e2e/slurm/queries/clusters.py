@@ -45,9 +45,13 @@ def ask(cluster: Cluster, queries: list[Query]) -> dict[Query, Answer]:
     return answers
 
 
+def parse(line: str) -> tuple[Query, Answer]:
+    query, answer = line.split("\t")
+    return Query.from_json(query), Answer.from_list(json.loads(answer))
+
+
 def read(path: pathlib.Path) -> dict[Query, Answer]:
-    pairs = (line.split("\t") for line in path.read_text().splitlines())
-    return {Query.from_json(query): Answer.from_list(json.loads(answer)) for query, answer in pairs}
+    return dict(map(parse, path.read_text().splitlines()))
 
 
 def lines(answers: dict[Query, Answer]) -> str:

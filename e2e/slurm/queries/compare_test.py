@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """The rules accept what must differ, and nothing else."""
 
+import contextlib
+import io
 import unittest
 
-import clusters
-from compare import compare
+import queries
+import recorded
+from compare import Difference, Verdict, compare
 from generate import generate
 from query import ALL, Answer, Column, Facts, Query
 
@@ -69,13 +72,30 @@ class Rules(unittest.TestCase):
         self.assertEqual(found, ["GET jobs.b"])
 
     def test_every_recorded_answer_equals_itself_but_not_an_empty_one(self):
-        recorded = clusters.read(clusters.HERE / "answers.jsonl")
-        self.assertGreater(len(recorded), 200)
-        for query, answer in recorded.items():
+        _, answers = recorded.read()
+        self.assertGreater(len(answers), 200)
+        for query, answer in answers.items():
             self.assertEqual(compare(query, answer, answer, True).differences, [], str(query))
             if answer.out:
                 empty = answer._replace(out="")
                 self.assertNotEqual(compare(query, answer, empty, True).differences, [], str(query))
+
+    def test_the_summary_counts_open_and_documented_differences_apart(self):
+        wrong = Verdict([Difference("sacct state", "A", "B")], {"not measured"})
+        verdicts = dict(enumerate([Verdict([], set()), Verdict([], {"a", "b"}), wrong, wrong]))
+        with contextlib.redirect_stdout(io.StringIO()) as out:
+            failed = queries.report({seed: generate(seed) for seed in verdicts}, verdicts, {0, 3})
+        self.assertEqual(failed, 1)
+        summary = [
+            "listed in open.txt, but no longer different: 0",
+            "4 queries: 1 equal, 1 with only documented differences, "
+            "2 with others (1 known and open)",
+            "2 passed, 1 failed",
+        ]
+        self.assertEqual(out.getvalue().splitlines()[-3:], summary)
+
+    def test_every_open_seed_is_recorded(self):
+        self.assertLessEqual(recorded.open_seeds(), recorded.read()[0].keys())
 
     def test_a_query_survives_its_encoding(self):
         for query in map(generate, range(500)):

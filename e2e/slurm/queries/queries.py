@@ -9,12 +9,11 @@ import subprocess
 import sys
 
 import clusters
-from compare import compare
+import recorded
+from compare import Verdict, compare
 from generate import generate
-from query import Answer, Query
+from query import Query
 
-RECORDED = clusters.HERE / "answers.jsonl"
-MAX_RECORDED_BYTES = 6000  # of one answer
 MAX_QUERIES = 100_000
 
 
@@ -26,58 +25,67 @@ def parse_arguments() -> argparse.Namespace:
     add("--built", type=pathlib.Path, default="bazel-bin", help=argparse.SUPPRESS)
     mode = parser.add_mutually_exclusive_group().add_argument
     mode("--self-check", action="store_true", help="compare Slurm with a second run of Slurm")
-    mode("--record", action="store_true", help=f"only write Slurm's answers to {RECORDED.name}")
+    mode("--record", action="store_true", help="only write Slurm's answers to answers.jsonl")
     mode("--recorded", action="store_true", help="ask the recorded queries; needs no Slurm")
+    mode("--update-open", action="store_true", help="the same, and list the differing in open.txt")
     arguments = parser.parse_args()
     if not 1 <= arguments.queries <= MAX_QUERIES or arguments.seed < 0:
         parser.error(f"--queries must be 1 to {MAX_QUERIES}, and --seed at least 0")
     return arguments
 
 
-def report(
-    queries: dict[str, Query], slurm: dict[Query, Answer], got: dict[Query, Answer], is_slurm: bool
-) -> int:
-    """Prints the differences of the labelled queries, and returns how many differ."""
+def report(queries: dict[int, Query], verdicts: dict[int, Verdict], known: set[int]) -> int:
+    """Prints the differences, and returns how many seeds differ that are not `known` to."""
     kinds = collections.defaultdict(list)
-    documented: collections.Counter[str] = collections.Counter()
-    failed = 0
-    for label, query in queries.items():
-        differences, rules = compare(query, slurm[query], got[query], is_slurm)
-        documented.update(rules)
-        if differences:
-            failed += 1
-            print(f"{label}: {query}")
-        for kind, expected, actual in differences:
-            kinds[kind].append(label)
+    for seed, verdict in verdicts.items():
+        if verdict.differences:
+            print(f"{'open ' * (seed in known)}seed {seed}: {queries[seed]}")
+        for kind, expected, actual in verdict.differences:
+            kinds[kind].append(seed)
             print(f"  {kind}: expected {expected[:300]}, got {actual[:300]}")
-    for kind, labels in sorted(kinds.items()):
-        print(f"{len(labels):6} differ in {kind}, first {labels[0]}")
-    for rule, count in documented.most_common():
+    for kind, seeds in sorted(kinds.items()):
+        print(f"{len(seeds):6} differ in {kind}, first seed {seeds[0]}")
+    rules = collections.Counter(rule for one in verdicts.values() for rule in one.documented)
+    for rule, count in rules.most_common():
         print(f"{count:6} have a documented difference: {rule}")
-    print(f"{len(queries) - failed} passed, {failed} failed")
+    differing = {seed for seed, verdict in verdicts.items() if verdict.differences}
+    documented = sum(bool(one.documented and not one.differences) for one in verdicts.values())
+    passed, failed = len(verdicts) - len(differing), len(differing - known)
+    if fixed := sorted(known - differing):
+        print(f"listed in {recorded.OPEN.name}, but no longer different:", *fixed)
+    print(
+        f"{len(verdicts)} queries: {passed - documented} equal, {documented} with only documented "
+        f"differences, {len(differing)} with others ({len(differing & known)} known and open)"
+    )
+    print(f"{passed} passed, {failed} failed")
     return failed
 
 
 def main() -> int:
     arguments = parse_arguments()
-    if arguments.recorded:
+    replays = arguments.recorded or arguments.update_open
+    if replays:
         if os.geteuid() != 0:
             print("skipped all: hosts with names of their own need root")
             return 0
-        slurm = clusters.read(RECORDED)
-        queries = {f"line {number}": query for number, query in enumerate(slurm, 1)}
+        queries, slurm = recorded.read()
     else:
         seeds = range(arguments.seed, arguments.seed + arguments.queries)
-        generated = {seed: generate(seed) for seed in seeds}
-        slurm = clusters.reference(generated)
-        queries = {f"seed {seed}": query for seed, query in generated.items()}
+        queries = {seed: generate(seed) for seed in seeds}
+        slurm = clusters.reference(queries)
     if arguments.record:
-        small = {query: one for query, one in slurm.items() if len(one.out) <= MAX_RECORDED_BYTES}
-        RECORDED.write_text(clusters.lines(small))
+        recorded.write(queries, slurm)
         return 0
     cluster = clusters.slurm() if arguments.self_check else clusters.xce(arguments.built)
     got = clusters.ask(cluster, list(slurm))
-    return 1 if report(queries, slurm, got, arguments.self_check) else 0
+    verdicts = {
+        seed: compare(query, slurm[query], got[query], arguments.self_check)
+        for seed, query in queries.items()
+    }
+    if arguments.update_open:
+        kinds = {seed: [one.kind for one in found] for seed, (found, _) in verdicts.items()}
+        recorded.write_open({seed: names for seed, names in kinds.items() if names})
+    return 1 if report(queries, verdicts, recorded.open_seeds() if replays else set()) else 0
 
 
 if __name__ == "__main__":

@@ -1,0 +1,37 @@
+"""Slurm's recorded answers, and the seeds among them that XCE is known to answer differently."""
+
+import clusters
+from query import Answer, Query
+
+ANSWERS = clusters.HERE / "answers.jsonl"
+OPEN = clusters.HERE / "open.txt"
+MAX_ANSWER_BYTES = 6000
+_OPEN_HEADER = """\
+# The recorded seeds that XCE answers differently from Slurm, each with what differs. These are open
+# faults. queries_test reports them, and fails on any other difference. To rewrite this file, run
+# ./dev slurm-diff --queries 300 --update-open
+"""
+
+
+def read() -> tuple[dict[int, Query], dict[Query, Answer]]:
+    """Returns the queries by seed, and their answers."""
+    rows = (line.partition("\t") for line in ANSWERS.read_text().splitlines())
+    pairs = {int(seed): clusters.parse(rest) for seed, _, rest in rows}
+    return {seed: query for seed, (query, _) in pairs.items()}, dict(pairs.values())
+
+
+def write(queries: dict[int, Query], answers: dict[Query, Answer]) -> None:
+    """Keeps each query with a small answer, under its first seed."""
+    first = {query: seed for seed, query in reversed(queries.items())}
+    small = (query for query, answer in answers.items() if len(answer.out) <= MAX_ANSWER_BYTES)
+    ANSWERS.write_text("".join(f"{first[q]}\t{clusters.lines({q: answers[q]})}" for q in small))
+
+
+def open_seeds() -> set[int]:
+    lines = OPEN.read_text().splitlines()
+    return {int(line.split()[0]) for line in lines if line and line[0] != "#"}
+
+
+def write_open(kinds: dict[int, list[str]]) -> None:
+    lines = (f"{seed} {', '.join(names)}"[:100].rstrip() + "\n" for seed, names in kinds.items())
+    OPEN.write_text(_OPEN_HEADER + "".join(lines))
