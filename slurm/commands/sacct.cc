@@ -104,7 +104,8 @@ bool takes(const Question& question, const Job& job) {
          question.cpus.has(counts * cpus_of(job)) && question.minutes.has((limit_s(job) + 59) / 60);
 }
 
-int read_time(const Given& given, int64_t now_ms, Question* question) {
+int read_time(const Given& given, const Facts& facts, Question* question) {
+  const int64_t now_ms = facts.now_ms;
   const bool jobs = !question->refs.empty(), states = !question->window.states.empty();
   const auto read = [&](const char* option, int64_t usual, int64_t* to) {
     *to = usual;
@@ -122,7 +123,6 @@ int read_time(const Given& given, int64_t now_ms, Question* question) {
   if (!read("endtime", moment ? question->window.since_ms : now_ms, &question->window.until_ms))
     return 1;
   if (question->window.since_ms <= question->window.until_ms) return 0;
-  Facts facts;
   return complain(absl::StrCat("Start time (", time_text(facts, question->window.since_ms, ""),
                                ") requested is after end time (",
                                time_text(facts, question->window.until_ms, ""), ")."));
@@ -277,6 +277,7 @@ class Printer {
     Choice on_hosts;
     on_hosts.hosts = question_.choice.hosts;
     const auto unwanted = [&](const JobRow& row) {
+      if (form_.json && row.step.empty()) return false;  // it holds the steps that are named
       const bool shown = row.step.empty() || (question_.steps && on_hosts.takes(row.job));
       return !shown || !is_meant(row, question_.refs);
     };
@@ -382,7 +383,7 @@ int run(const Given& given) {
   if (const int code = read_form(given, facts->is_newer(), &form); code != 0) return code;
   question.window.only_eligible = question.only_held = facts->is_newer();
   facts->expands_patterns = given.has("expand-patterns");
-  if (const int code = read_time(given, facts->now_ms, &question); code != 0) return code;
+  if (const int code = read_time(given, *facts, &question); code != 0) return code;
   if (given.has("noconvert")) facts->unit = '-';
   if (given.has("units")) facts->unit = given.text("units")[0];
   if (given.has("batch-script")) return show_body(**session, question, true);

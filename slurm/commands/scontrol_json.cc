@@ -4,6 +4,7 @@
 
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "slurm/display/job_times.h"
 #include "slurm/display/print_json.h"
 #include "slurm/display/read_contents.h"
 #include "slurm/display/show.h"
@@ -17,6 +18,7 @@ absl::StatusOr<json::Content> read_job_rows(const ContentQuery& query, bool step
   if (!refs.ok()) return absl::InvalidArgumentError("Invalid job id specified: " + query.name);
   Facts facts;
   facts.now_ms = query.now_ms;
+  facts.release = {24, 11};  // no older release has these documents
   RETURN_IF_ERROR(read_billing_weights(query.session, &facts));
   JobFilter filter;
   if (steps) filter.states = cli::kAliveStates;
@@ -26,9 +28,12 @@ absl::StatusOr<json::Content> read_job_rows(const ContentQuery& query, bool step
   RETURN_IF_ERROR(estimate_nodes(query.session, &jobs));
   if (steps) {
     ASSIGN_OR_RETURN(records, read_steps(query.session, jobs, false));
+  } else if (refs->size() == 1 && !jobs.empty() && jobs[0].array_id != 0) {
+    std::reverse(jobs.begin(), jobs.end());  // as without --json
   }
   std::vector<JobRow> rows =
       steps ? rows_of(jobs, records, facts) : rows_without_steps(jobs, facts);
+  if (steps) clear_inherited_limits(&rows);
   const auto is_unwanted = [&](const JobRow& row) {
     return !is_meant(row, *refs) || (steps && (row.step.empty() || is_ended(row.job.state)));
   };

@@ -96,6 +96,9 @@ int show_jobs(const Request& request) {
   if (status.ok()) status = estimate_nodes(request.session, &jobs);
   if (!status.ok()) return complain("slurm_load_jobs", status);
   if (jobs.empty()) cli::print("No jobs in the system\n");
+  // Slurm starts with the record that has the array's ID, which is that of its last tasks.
+  if (request.facts.is_newer() && refs->size() == 1 && !jobs.empty() && jobs[0].array_id != 0)
+    std::reverse(jobs.begin(), jobs.end());
   const auto steps = request.details ? read_steps(request.session, jobs, true) : std::vector<Job>();
   if (!steps.ok()) return complain("slurm_load_jobs", steps.status());
   for (const JobRow& row : rows_of(jobs, *steps, request.facts))

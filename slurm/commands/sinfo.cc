@@ -14,6 +14,7 @@
 #include "slurm/display/host_rows.h"
 #include "slurm/display/newer_fields.h"
 #include "slurm/display/print_json.h"
+#include "slurm/display/print_listing.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/reservation_words.h"
 #include "slurm/display/show.h"
@@ -213,11 +214,11 @@ int show(cli::Session& session, const Given& given, const Question& question) {
     rows.erase(std::remove_if(rows.begin(), rows.end(), empty), rows.end());
     if (sort.empty()) sort = "N";
   } else {
-    std::vector<std::string> unknown;  // print_rows tells them
+    std::vector<std::string> unknown;  // print_listing reports them
     rows = joined(rows, columns_of(fields, question.spelling, format, &unknown), question.exact);
   }
   if (question.date) cli::print(date_line(facts->now_ms));
-  return print_rows(fields, question.spelling, format, sort, question.header, &*facts, &rows);
+  return print_listing(fields, question.spelling, format, sort, question.header, &*facts, &rows);
 }
 
 int run(const Given& given) {

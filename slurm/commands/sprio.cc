@@ -1,5 +1,6 @@
 // sprio: the order in which waiting jobs would start, and what makes it.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "frontend/session/terminal.h"
 #include "libxce/accounting/inheritance.h"
+#include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/display/show.h"
 
@@ -120,6 +122,27 @@ int print_weights(const Given& given, const Facts& facts, const Json& weights) {
   return print_priorities(given, facts, weights, {{Json{{"priority", 1}}, 0, 1, weights}});
 }
 
+// Slurm gives no priority to tasks that wait for their array's limit.
+absl::Status drop_throttled_tasks(cli::Session& session, Json* ranked) {
+  const Json& jobs = *ranked;
+  constexpr size_t kIdsAtOnce = 500;
+  std::set<JobId> throttled;
+  for (size_t first = 0; first < jobs.size(); first += kIdsAtOnce) {
+    JobFilter filter;
+    for (size_t i = first; i < std::min(first + kIdsAtOnce, jobs.size()); ++i)
+      filter.ids.push_back(jobs[i].value("id", JobId{0}));
+    RETURN_IF_ERROR(session.all_jobs(filter, [&throttled](const Job& job) {
+      if (job.why == Why::kArrayLimit) throttled.insert(job.id);
+      return true;
+    }));
+  }
+  Json kept = Json::array();
+  for (const Json& job : jobs)
+    if (throttled.count(job.value("id", JobId{0})) == 0) kept.push_back(job);
+  *ranked = std::move(kept);
+  return absl::OkStatus();
+}
+
 int run(const Given& given) {
   std::vector<std::string> words = given.words;
   std::string ids = given.text("jobs");
@@ -141,7 +164,11 @@ int run(const Given& given) {
   const auto facts = read_facts(**session);
   if (!facts.ok()) return complain(kCall, facts.status());
   if (given.has("weights")) return print_weights(given, *facts, weights);
-  const Json jobs = answer->value("jobs", Json::array());
+  Json jobs = answer->value("jobs", Json::array());
+  const size_t ranked = jobs.size();
+  if (facts->is_newer())
+    if (const absl::Status read = drop_throttled_tasks(**session, &jobs); !read.ok())
+      return complain(kCall, read);
   std::vector<PriorityRow> rows;
   const auto has = [](const std::vector<std::string>& list, const std::string& value) {
     return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
@@ -156,7 +183,7 @@ int run(const Given& given) {
       rows.push_back(row);
   }
   if (answer->value("more", false) && (refs->empty() || rows.size() < refs->size()))
-    cli::complain(absl::StrCat("warning: only the first ", jobs.size(),
+    cli::complain(absl::StrCat("warning: only the first ", ranked,
                                " jobs in line are ranked; 'squeue -t PD' lists all"));
   if ((facts->is_newer() ? jobs.empty() : rows.empty()) && !(refs->empty() && users.empty())) {
     cli::print("Unable to find jobs matching user/id(s) specified\n");

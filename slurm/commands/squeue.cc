@@ -23,6 +23,7 @@
 #include "slurm/display/job_times.h"
 #include "slurm/display/newer_fields.h"
 #include "slurm/display/print_json.h"
+#include "slurm/display/print_listing.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {
@@ -226,8 +227,9 @@ int show(cli::Session& session, const Given& given, const Question& question) {
   }
   if (question.json) return print_squeue_json(session, given, rows);
   if (question.date) cli::print(date_line(facts->now_ms));
-  return print_rows(question.steps ? step_fields(*facts) : queue_fields(*facts), question.spelling,
-                    question.format, question.sort, question.header, &*facts, &rows);
+  return print_listing(question.steps ? step_fields(*facts) : queue_fields(*facts),
+                       question.spelling, question.format, question.sort, question.header, &*facts,
+                       &rows);
 }
 
 int run(const Given& given) {

@@ -319,8 +319,11 @@ std::vector<HostRow> joined(const std::vector<HostRow>& rows,
   std::map<std::vector<std::string>, size_t> places;
   std::set<std::pair<size_t, const Host*>> known;  // one host may be in several queues
   std::vector<HostRow> out;
-  const bool of_queues = std::any_of(columns.begin(), columns.end(), [](const auto& column) {
-    return column.field != nullptr && column.field->apart == Apart::kQueue;
+  const bool newer = !rows.empty() && rows[0].facts->is_newer();
+  const bool of_queues = std::any_of(columns.begin(), columns.end(), [newer](const auto& column) {
+    if (column.field == nullptr) return false;
+    return newer ? begins_with(column.field->name, "Partition")
+                 : column.field->apart == Apart::kQueue;
   });
   for (const HostRow& row : rows) {
     if (row.hosts.empty() && !of_queues) continue;

@@ -25,7 +25,13 @@ int64_t start_time_ms(const Job& job) {
 }
 
 int64_t start_or_end_time_ms(const Job& job) {
+  const bool blocked = job.why == Why::kDependency || job.why == Why::kArrayLimit;
+  if (is_waiting(job.state) && blocked) return 0;
   return is_ended(job.state) && job.start_ms == 0 ? job.end_ms : start_time_ms(job);
+}
+
+int64_t planned_end_time_ms(const Job& job) {
+  return start_or_end_time_ms(job) == 0 ? 0 : expected_end_ms(job);
 }
 
 void clear_inherited_limits(std::vector<JobRow>* rows) {

@@ -18,8 +18,11 @@ int64_t strictly_eligible_time_ms(const Job& job);
 int64_t accrue_time_ms(const Job& job);
 // When it started, or is expected to.
 int64_t start_time_ms(const Job& job);
-// The same, but a job that ended without running starts at its end.
+// The same, but a job that ended without running starts at its end, and one that waits for a
+// dependency or its array's limit has no expected start.
 int64_t start_or_end_time_ms(const Job& job);
+// The end that follows from that start.
+int64_t planned_end_time_ms(const Job& job);
 
 // A step inherits the time that its job has left, but Slurm shows only a limit of its own. `rows`
 // are as rows_of() returns them.

@@ -5,9 +5,14 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "libxce/accounting/inheritance.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/records.h"
 
@@ -93,6 +98,73 @@ std::string reservation_name_text(const HostRow& row) {
   return found == row.facts->reserved.end() ? "" : found->second.reservation;
 }
 
+// Slurm's values for a queue without hosts.
+std::string text_without_hosts(const HostRow& row, const char* name, const char* text) {
+  return row.hosts.empty() ? text : find_name(host_fields(), name)->text(row);
+}
+
+// XCE stores the QOS that applies, so a job that has the default counts as not having asked.
+std::string requested_qos_text(const Job& job) {
+  const std::string& qos = job.spec.options->qos;
+  return qos == kNormalQos ? "" : qos;
+}
+
+bool heading_overflows(std::string_view heading) {
+  return heading == "NODELIST" || heading == "NODELIST(REASON)" || heading == "SCHEDNODES" ||
+         heading == "HOSTNAMES" || heading == "NODE_ADDR";
+}
+
+bool job_value_overflows(std::string_view heading, const std::string& text) {
+  if (text.empty()) return false;
+  if (heading == "TIME" || heading == "TIME_LIMIT" || heading == "TIME_LEFT")
+    return absl::ascii_isdigit(text[0]);
+  if (heading == "NODELIST(REASON)") return text[0] != '(';
+  return heading == "NODELIST" || heading == "REQ_NODES" || heading == "SCHEDNODES";
+}
+
+// Prepares a column with a fixed width for lay_out(). Its first cell is its heading.
+void cut_like_slurm(bool of_jobs, Asked* asked, std::vector<std::string>* cells) {
+  const std::string heading = cells->front();
+  const auto width = static_cast<size_t>(asked->width);
+  std::vector<bool> overflows;
+  for (std::string& text : *cells) {
+    const bool is_long = text.size() > width;
+    const bool keeps_all = overflows.empty() ? heading_overflows(heading)
+                                             : of_jobs && job_value_overflows(heading, text);
+    overflows.push_back(is_long && asked->right && keeps_all);
+    if (is_long && heading == "PARTITION" && text.back() == '*') text[width - 1] = '*';
+    if (is_long && !asked->right && text == "(null)") text.clear();
+  }
+  if (std::find(overflows.begin(), overflows.end(), true) == overflows.end()) return;
+  for (size_t i = 0; i < cells->size(); ++i) {
+    std::string& text = (*cells)[i];
+    if (overflows[i]) continue;
+    text.resize(std::min(text.size(), width));
+    text.insert(0, width - text.size(), ' ');
+  }
+  asked->width = 0;
+}
+
+template <typename Row>
+std::string render_cut_like_slurm(const std::vector<Column<Row>>& columns,
+                                  const std::vector<Row>& rows, bool header, bool of_jobs) {
+  std::vector<Asked> all;
+  std::vector<std::vector<std::string>> lines(rows.size() + 1);
+  for (const Column<Row>& column : columns) {
+    Asked& asked = all.emplace_back(column.asked);
+    std::vector<std::string> cells(lines.size());
+    if (column.field != nullptr) {
+      asked.job_ids = shows_job_ids(column.field->name);
+      cells[0] = column.field->header;
+      for (size_t i = 0; i < rows.size(); ++i) cells[i + 1] = column.field->text(rows[i]);
+      if (asked.width > 0) cut_like_slurm(of_jobs, &asked, &cells);
+    }
+    for (size_t i = 0; i < lines.size(); ++i) lines[i].push_back(std::move(cells[i]));
+  }
+  if (!header) lines.erase(lines.begin());
+  return lay_out(all, lines, {header});
+}
+
 #define TEXT(...)                                     \
   [](const JobRow& row) -> std::string {              \
     [[maybe_unused]] const Job& job = row.job;        \
@@ -107,13 +179,17 @@ constexpr RowText kNotRecorded = TEXT("");
 constexpr RowText kHeldCpus = TEXT(absl::StrCat(job.allocs.empty() ? 0 : cpus_of(job)));
 constexpr RowText kFrequency = TEXT(is_script(row) ? "0" : "Unknown");
 
-constexpr std::array<FieldChange, 20> kQueueChanges = {{
+constexpr std::array<FieldChange, 23> kQueueChanges = {{
     {"ContainerID", kNoContainer, "CONTAINERID"},
     {"DerivedEC", TEXT(older_text(account_fields(), "DerivedExitCode", row))},
     {"exit_code", TEXT(exit_text(job))},
     {"EligibleTime", TEXT(time_text(facts, strictly_eligible_time_ms(job), "N/A"))},
     {"LastSchedEval", TEXT(time_text(facts, std::max(job.submit_ms, job.start_ms), "N/A"))},
     {"StartTime", TEXT(time_text(facts, start_or_end_time_ms(job), "N/A"))},
+    {"EndTime", TEXT(time_text(facts, planned_end_time_ms(job), facts.sorting ? "0" : "N/A"))},
+    {"Priority",
+     TEXT(absl::StrFormat("%.14f", static_cast<double>(newer_priority_of(job)) / 4294967296.0))},
+    {"PriorityLong", TEXT(absl::StrCat(newer_priority_of(job)))},
     {"MinCpus", min_cpus_text},
     {"STDIN", TEXT(file_pattern_text(row, kStdin))},
     {"STDOUT", TEXT(file_pattern_text(row, kStdout))},
@@ -142,7 +218,7 @@ constexpr std::array<FieldChange, 5> kStepChanges = {{
     {"tres-per-task", TEXT(is_script(row) ? "(null)" : tres_per_task_text(row, "(null)"))},
 }};
 
-constexpr std::array<FieldChange, 19> kAccountChanges = {{
+constexpr std::array<FieldChange, 21> kAccountChanges = {{
     {"AllocCPUS", kHeldCpus},
     {"NCPUS", kHeldCpus},
     {"DBIndex", TEXT(older_text(account_fields(), "DBIndex", row)), "DBIndex", -21},
@@ -155,12 +231,15 @@ constexpr std::array<FieldChange, 19> kAccountChanges = {{
     {"ReqCPUFreqGov", kFrequency},
     {"ReqCPUFreqMax", kFrequency},
     {"ReqCPUFreqMin", kFrequency},
+    {"ReqCPUS", TEXT(absl::StrCat(row.step.empty() ? requested_cpus(job) : cpus_of(job)))},
+    {"ReqNodes",
+     TEXT(absl::StrCat(row.step.empty() ? std::max(job.spec.nodes, 1U) : nodes_of(job)))},
     {"WCKeyID", JOB_TEXT("0")},
     {"Extra", kNotRecorded, "Extra", 14},
     {"FailedNode", kNotRecorded, "FailedNode", 8},
     {"SLUID", kNotRecorded, "SLUID", 14},
     {"Licenses", JOB_TEXT(gres_text(job.spec.options->licenses)), "Licenses", 10},
-    {"QOSREQ", JOB_TEXT(job.spec.options->qos), "QOSREQ", 10},
+    {"QOSREQ", JOB_TEXT(requested_qos_text(job)), "QOSREQ", 10},
     {"StdErr", JOB_TEXT(file_pattern_text(row, kStderr)), "StdErr", 20},
     {"StdIn", JOB_TEXT(file_pattern_text(row, kStdin)), "StdIn", 20},
     {"StdOut", JOB_TEXT(file_pattern_text(row, kStdout)), "StdOut", 20},
@@ -183,6 +262,16 @@ Fields<JobRow> step_fields(const Facts& facts) {
 Fields<HostRow> host_fields(const Facts& facts) {
   static const auto* const newer = [] {
     auto* const fields = new std::vector(host_fields().begin(), host_fields().end());
+    for (Field<HostRow>& field : *fields) {
+      if (field.letter == 'w')
+        field.text = [](const HostRow& row) { return text_without_hosts(row, "Weight", "0"); };
+      if (field.letter == 'u')
+        field.text = [](const HostRow& row) { return text_without_hosts(row, "User", "root"); };
+      if (field.letter == 'U')
+        field.text = [](const HostRow& row) {
+          return text_without_hosts(row, "UserLong", "root(0)");
+        };
+    }
     fields->push_back(
         {"Reservation", 'i', "RESERVATION", 0, reservation_name_text, Apart::kAlways});
     return fields;
@@ -199,6 +288,22 @@ Fields<JobRow> newer_account_fields() {
     return fields;
   }();
   return *sorted;
+}
+
+int64_t newer_priority_of(const Job& job) {
+  const bool was_held = job.state == JobState::kKilled && job.start_ms == 0 &&
+                        job.eligible_ms == 0 && job.spec.dependencies.empty();
+  return was_held ? 0 : priority_of(job);
+}
+
+std::string render_newer(const std::vector<Column<JobRow>>& columns,
+                         const std::vector<JobRow>& rows, bool header) {
+  return render_cut_like_slurm(columns, rows, header, true);
+}
+
+std::string render_newer(const std::vector<Column<HostRow>>& columns,
+                         const std::vector<HostRow>& rows, bool header) {
+  return render_cut_like_slurm(columns, rows, header, false);
 }
 
 }  // namespace xce::slurm

@@ -5,6 +5,10 @@
 #define XCE_SLURM_DISPLAY_NEWER_FIELDS_H_
 
 #include "slurm/display/format.h"
+#include <cstdint>
+#include <string>
+#include <vector>
+
 #include "slurm/display/host_rows.h"
 #include "slurm/display/rows.h"
 
@@ -15,6 +19,16 @@ Fields<JobRow> step_fields(const Facts& facts);
 Fields<HostRow> host_fields(const Facts& facts);
 // What sacct has in any release, in the alphabetical order of Slurm 24.11.
 Fields<JobRow> newer_account_fields();
+
+// A job that was cancelled while it was held keeps the priority 0.
+int64_t newer_priority_of(const Job& job);
+
+// As render() for squeue and sinfo, but narrow columns are cut as in Slurm, where a duration or a
+// list of hosts overflows a right-justified column.
+std::string render_newer(const std::vector<Column<JobRow>>& columns,
+                         const std::vector<JobRow>& rows, bool header);
+std::string render_newer(const std::vector<Column<HostRow>>& columns,
+                         const std::vector<HostRow>& rows, bool header);
 
 }  // namespace xce::slurm
 

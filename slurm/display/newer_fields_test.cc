@@ -70,6 +70,30 @@ TEST_F(ReleaseFields, AJobWithABeginTimeIsEligibleAndStartsThenInEveryRelease) {
   }
 }
 
+TEST_F(ReleaseFields, ADurationOverflowsOnlyARightJustifiedColumn) {
+  job_.spec.time_limit_s = 86400;
+  std::vector<std::string> unknown;
+  const auto columns =
+      columns_of(queue_fields(newer_), Spelling::kLetters, "%.9l|%4l|%4k|%.4k", &unknown);
+  const std::vector<JobRow> rows = {{job_, "", &newer_}};
+  EXPECT_EQ(render_newer(columns, rows, true),
+            "TIME_LIMI|TIME|COMM|COMM\n1-00:00:00|1-00|    |(nul\n");
+}
+
+TEST_F(ReleaseFields, ANewerReleaseExpectsNoStartBehindADependency) {
+  job_.why = Why::kDependency;
+  job_.estimated_start_ms = kSubmittedMs;
+  EXPECT_EQ(shown(older_, "starttime:|,endtime:"), "1796131200|1796131800\n");
+  EXPECT_EQ(shown(newer_, "starttime:|,endtime:"), "N/A|N/A\n");
+}
+
+TEST_F(ReleaseFields, AJobThatWasCancelledWhileHeldHasNoPriority) {
+  job_.state = JobState::kKilled;
+  EXPECT_EQ(shown(newer_, "prioritylong:"), "1\n");
+  job_.eligible_ms = 0;
+  EXPECT_EQ(shown(newer_, "prioritylong:"), "0\n");
+}
+
 TEST_F(ReleaseFields, AStepKeepsOnlyATimeLimitOfItsOwn) {
   job_.start_ms = kSubmittedMs;
   Job inherits = job_;

@@ -58,6 +58,23 @@ absl::StatusOr<json::Content> states_of_tasks(cli::Session& session,
   return json::job_states_content(each, version);
 }
 
+// A group has one value for each key, so its hosts must agree in more than the format's columns.
+std::vector<HostRow> groups_of_equal_hosts(std::vector<HostRow> rows,
+                                           std::vector<Column<HostRow>> columns, bool exact) {
+  for (const char* const name :
+       {"PartitionName", "StateComplete", "Reason", "AllocMem", "Features", "Gres", "GresUsed"}) {
+    columns.push_back({find_name(host_fields(), name), {}});
+  }
+  const auto place = [](const HostRow& row) {  // reserved hosts come first in each queue
+    const bool reserved =
+        !row.hosts.empty() && row.facts->reserved.count(row.hosts[0]->attrs.name) != 0;
+    return std::pair(row.queue, !reserved);
+  };
+  std::stable_sort(rows.begin(), rows.end(),
+                   [&place](const HostRow& a, const HostRow& b) { return place(a) < place(b); });
+  return joined(rows, columns, exact);
+}
+
 }  // namespace
 
 bool wants_json(const Given& given) { return given.has("json") || given.has("yaml"); }
@@ -89,6 +106,10 @@ int print_json(cli::Session& session, const Given& given, const char* command,
   if (!content.ok()) return complain(std::string(content.status().message()));
   document->command = command;
   document->content = *std::move(content);
+  if (document->command == "squeue" && document->content.subject == json::Subject::kJobs &&
+      document->content.items.empty()) {
+    document->warnings.push_back({"Zero jobs to dump", ""});
+  }
   cli::print(json::indented(json::document_text(*document)) + "\n");
   return 0;
 }
@@ -125,7 +146,7 @@ int print_sinfo_json(cli::Session& session, const Given& given, const std::vecto
     const auto has_host = [](const HostRow& row) { return !row.hosts.empty(); };
     std::copy_if(rows.begin(), rows.end(), std::back_inserter(groups), has_host);
   } else {
-    groups = joined(rows, columns, given.has("exact"));
+    groups = groups_of_equal_hosts(rows, columns, given.has("exact"));
   }
   return print_json(session, given, "sinfo", [&](int version) -> absl::StatusOr<json::Content> {
     ASSIGN_OR_RETURN(const auto all, cli::read_possible_hosts(session));

@@ -199,7 +199,7 @@ std::string job_value(const JobRow& row, std::string_view name) {
     const int64_t expected_ms = std::max(job.estimated_start_ms, job.spec.options->begin_ms);
     return unknown(job.start_ms != 0 ? job.start_ms : expected_ms);
   }
-  if (name == "End") return unknown(expected_end_ms(job));
+  if (name == "End") return unknown(newer ? planned_end_time_ms(job) : expected_end_ms(job));
   const JobOptions& options = job.spec.options;
   if (name == "MinTime")
     return options.min_time_s == 0 ? "N/A" : long_duration(facts, options.min_time_s);

@@ -161,6 +161,12 @@ JobRow row_of_step(const Job& step, int step_part, const JobRow& job) {
   row.het_offset = job.het_offset;
   row.het_size = job.het_size;
   row.step_part = step_part;
+  const uint32_t per_cpu_mb = job.job.spec.options->memory_per_cpu_mb;
+  if (job.facts->is_newer() && per_cpu_mb != 0 && memory_mb_of(step) == 0) {
+    JobOptions options = step.spec.options;
+    options.memory_per_cpu_mb = per_cpu_mb;  // the step shows its share of the job's memory
+    row.job.spec.options = std::move(options);
+  }
   return row;
 }
 

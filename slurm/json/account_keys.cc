@@ -136,7 +136,8 @@ const Table<AccountRow>& qos_table() {
           {"limits/max/tres/minutes/total", AS_LIST(tres_table, budget_tres(row.budgets)),
            since(42)},
           {"usage_factor", AS_OPTIONAL_NUMBER(1.0)},
-          {"limits/factor usage_threshold", Shape{Kind::kOptionalNumber, kNoLimit.constant}},
+          {"limits/factor usage_threshold",
+           Shape{Kind::kOptionalNumber, R"({"set":false,"infinite":true,"number":0.0})"}},
           {"limits/max/accruing/per/account limits/max/accruing/per/user "
            "limits/max/active_jobs/accruing limits/min/priority_threshold",
            kNoLimit},
@@ -260,7 +261,7 @@ const Table<Share>& share_table() {
           {"type", AS_FLAG(row.user.empty() ? "ASSOCIATION" : "USER")},
           {"parent", AS_TEXT(share_parent(row))},
           {"cluster", AS_TEXT(kClusterName)},
-          {"shares", AS_OPTIONAL(raw_shares(row.of))},
+          {"shares", AS_OPTIONAL(only_if(!share_parent(row).empty(), raw_shares(row.of)))},
           {"shares_normalized", AS_OPTIONAL_NUMBER(share_number(row, "share"))},
           {"usage", AS_INTEGER(static_cast<int64_t>(share_number(row, "used_cpu_s")))},
           {"usage_normalized", AS_OPTIONAL_NUMBER(share_number(row, "cluster_used"))},

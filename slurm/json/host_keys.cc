@@ -36,7 +36,7 @@ int64_t column_number(const HostRow& row, std::string_view name, size_t place = 
 }
 
 std::vector<std::string> node_state_flags(const HostRow& row) {
-  if (row.hosts.empty()) return {};
+  if (row.hosts.empty()) return {"UNKNOWN"};
   return absl::StrSplit(absl::AsciiStrToUpper(column_text(row, "StateComplete")), '+',
                         absl::SkipEmpty());
 }
@@ -58,8 +58,8 @@ std::string reason_author(const Host& host) {
   return reason_time_ms(host) == 0 ? "" : reason_user(host);
 }
 
-std::string used_gres(const Host& host, const Facts& facts) {
-  return facts.gres.empty() && host.attrs.gres.empty() ? "" : used_gres_text(host, facts);
+std::string used_gres(const Host& host) {
+  return host.attrs.gres.empty() ? "" : used_gres_text(host, Facts());
 }
 
 std::string reservation_on(const Host& host, const Facts& facts) {
@@ -110,7 +110,7 @@ const Table<NodeRow>& node_table() {
           {"alloc_idle_cpus", AS_INTEGER(row.host().attrs.cpus -
                                          std::min(row.host().attrs.cpus, busy_cpus(row.host())))},
           {"alloc_memory", AS_INTEGER(row.host().used_memory_mb)},
-          {"gres_used", AS_TEXT(used_gres(row.host(), *row.facts))},
+          {"gres_used", AS_TEXT(used_gres(row.host()))},
           {"tres_used", AS_TEXT(used_tres_text(row))},
           {"tres_weighted", AS_NUMBER(busy_cpus(row.host())), until(44)},
           {"cpu_load", AS_INTEGER(row.host().load->load_average_percent)},
@@ -169,6 +169,12 @@ const char* partition_state(const Queue& queue) {
   return queue.open ? "DOWN" : "INACTIVE";
 }
 
+// Slurm sets the highest bit of an amount that is per CPU.
+int64_t default_memory_number(const Queue& queue) {
+  const auto mb = static_cast<int64_t>(queue.default_memory_per_cpu_mb);
+  return mb == 0 ? 0 : INT64_MIN + mb;
+}
+
 const Table<HostRow>& partition_table() {
   static const auto* const kTable = new Table<HostRow>(
       "partition",
@@ -188,7 +194,7 @@ const Table<HostRow>& partition_table() {
           {"qos/deny", AS_TEXT(absl::StrJoin(row.queue->denied_qos, ","))},
           {"qos/assigned", AS_TEXT(row.queue->limits_qos)},
           {"defaults/time", AS_OPTIONAL(unset_if_zero(minutes_of(row.queue->default_time_s)))},
-          {"defaults/memory_per_cpu", AS_INTEGER(row.queue->default_memory_per_cpu_mb)},
+          {"defaults/memory_per_cpu", AS_INTEGER(default_memory_number(*row.queue))},
           {"defaults/partition_memory_per_cpu",
            AS_OPTIONAL(unset_if_zero(row.queue->default_memory_per_cpu_mb))},
           {"defaults/partition_memory_per_node",
@@ -256,6 +262,10 @@ std::vector<std::string> names_in(const HostRow& row) {
   return names;
 }
 
+bool has_free_memory(const NodeGroup& group) {
+  return group.hosts.empty() || !group.first.load.empty();
+}
+
 const Table<NodeGroup>& node_group_table() {
   static const auto* const kTable = new Table<NodeGroup>(
       "node_group",
@@ -286,19 +296,19 @@ const Table<NodeGroup>& node_group_table() {
           {"memory/minimum", AS_INTEGER(least_of(row, memory_in))},
           {"memory/maximum", AS_INTEGER(most_of(row, memory_in))},
           {"memory/free/minimum",
-           AS_OPTIONAL(only_if(!row.first.load.empty(), least_of(row, unused_memory_mb)))},
+           AS_OPTIONAL(only_if(has_free_memory(row), least_of(row, unused_memory_mb)))},
           {"memory/free/maximum",
-           AS_OPTIONAL(only_if(!row.first.load.empty(), most_of(row, unused_memory_mb)))},
+           AS_OPTIONAL(only_if(has_free_memory(row), most_of(row, unused_memory_mb)))},
           {"memory/allocated", AS_INTEGER(row.first.used_memory_mb)},
           {"features/total features/active", AS_TEXT(absl::StrJoin(row.first.attrs.features, ","))},
           {"gres/total", AS_TEXT(gres_text(row.first.attrs.gres))},
-          {"gres/used", AS_TEXT(used_gres(row.first, *row.facts))},
+          {"gres/used", AS_TEXT(used_gres(row.first))},
           {"reason/description", AS_TEXT(node_reason(row))},
           {"reason/time", AS_INTEGER(reason_time_ms(row.first) / 1000)},
-          {"reason/user", AS_TEXT(reason_author(row.first))},
+          {"reason/user", AS_TEXT(row.hosts.empty() ? "root" : reason_author(row.first))},
           {"reservation", AS_TEXT(reservation_on(row.first, *row.facts))},
-          {"cpus/per_node/max", kNoLimit},
-          {"weight/minimum weight/maximum", kOne},
+          {"cpus/per_node/max", AS_OPTIONAL(row.hosts.empty() ? 0 : kInfinite)},
+          {"weight/minimum weight/maximum", AS_INTEGER(row.hosts.empty() ? 0 : 1)},
           {"nodes/hostnames nodes/addresses", kNoTexts},
           {"cluster comment extra", kNoText},
           {"port", kZero},
@@ -340,8 +350,9 @@ const Table<ReservedHosts>& reservation_table() {
                          {"burst_buffer features groups licenses", kNoText},
                          {"core_specializations", kEmptyList},
                          {"max_start_delay", kZero},
-                         {"purge_completed/time", kNotSet},
-                         {"watts", kNotSet, until(44)},
+                         {"purge_completed/time", AS_OPTIONAL(300)},  // unused; Slurm's default
+                         {"watts", kNotSet, until(41)},
+                         {"watts", kEmptyObject, {42, 44}},
                      });
   return *kTable;
 }

@@ -8,6 +8,8 @@
 #include "libxce/model/pauses.h"
 #include "libxce/text/parse.h"
 #include "slurm/display/completing.h"
+#include "slurm/display/job_times.h"
+#include "slurm/display/newer_fields.h"
 #include "slurm/display/records.h"
 #include "slurm/json/keys.h"
 
@@ -85,18 +87,40 @@ Optional memory_per_node(const Job& job) {
 
 Optional time_limit_minutes(const Job& job) { return infinite_if_zero(minutes_of(limit_s(job))); }
 
-int64_t eligible_s(const Job& job) {
-  return job.state == JobState::kHeld ? 0 : job.eligible_ms / 1000;
+int64_t eligible_s(const Job& job) { return strictly_eligible_time_ms(job) / 1000; }
+
+// The text of a column of Slurm 24.11, or "" where that shows no value.
+std::string column_value(Fields<JobRow> fields, const char* name, const JobRow& row) {
+  const std::string text = find_name(fields, name)->text(row);
+  return text == "N/A" || text == "(null)" ? "" : text;
 }
+
+Facts facts_of_24_11() {
+  Facts facts;
+  facts.release = {24, 11};
+  return facts;
+}
+
+std::string squeue_value(const char* name, const JobRow& row) {
+  static const Fields<JobRow> kColumns = queue_fields(facts_of_24_11());
+  return column_value(kColumns, name, row);
+}
+
+std::string step_value(const char* name, const JobRow& row) {
+  static const Fields<JobRow> kColumns = step_fields(facts_of_24_11());
+  return column_value(kColumns, name, row);
+}
+
+std::string sacct_value(const char* name, const JobRow& row) {
+  return column_value(newer_account_fields(), name, row);
+}
+
+// A script has no CPU frequency, where that of a step is unknown.
+Optional cpu_frequency(const JobRow& row) { return only_if(row.step == "batch", 0); }
 
 // "17.batch"
 std::string step_name(const JobRow& row) {
   return absl::StrCat(place_of(row.job).job, ".", row.step);
-}
-
-const char* distribution_of(const Job& step) {
-  if (step.spec.step == nullptr) return "Unknown";
-  return step.spec.step->cyclic ? "Cyclic" : "Block";
 }
 
 // ---- the controller's jobs ----------------------------------------------------------------------
@@ -186,13 +210,26 @@ const char* mail_type_of(const JobOptions& options) {
   return options.notify_failure_only ? "FAIL" : "END";
 }
 
-int64_t start_s(const Job& job) {
-  const int64_t expected_ms = std::max(job.estimated_start_ms, job.spec.options->begin_ms);
-  return (is_waiting(job.state) ? expected_ms : job.start_ms) / 1000;
+// Slurm has a description for only a few reasons.
+std::string reason_description(const Job& job) {
+  const std::string text = reason_text(job);
+  return text == reason_word(job) ? "" : text;
+}
+
+Optional task_count(const Job& job) {
+  const bool never_ran = is_ended(job.state) && job.start_ms == 0;
+  return only_if(!never_ran || job.spec.options->tasks != 0, tasks_of(job));
+}
+
+int64_t min_cpus_per_node(const JobSpec& spec) {
+  const uint32_t of_tasks = std::max(spec.options->tasks_per_host, 1U) * spec.cpus;
+  return std::max(of_tasks, spec.options->min_cpus);
 }
 
 int64_t max_nodes_of(const Job& job) {
-  return job.allocs.empty() ? std::max(nodes_of(job), job.spec.options->max_nodes) : 0;
+  if (!job.allocs.empty()) return 0;
+  const uint32_t most = std::max(nodes_of(job), job.spec.options->max_nodes);
+  return most > 1 || is_ended(job.state) ? most : job.spec.options->max_nodes;
 }
 
 std::string requested_text(const JobRow& row) {
@@ -234,9 +271,9 @@ const Table<JobRow>& job_table() {
           // state
           {"job_state", AS_TEXTS(state_flags(row.job))},
           {"state_reason", AS_TEXT(reason_word(row.job))},
-          {"state_description", AS_TEXT(is_waiting(row.job.state) ? row.job.reason.text() : "")},
-          {"hold", AS_BOOLEAN(row.job.state == JobState::kHeld)},
-          {"priority", AS_OPTIONAL(priority_of(row.job))},
+          {"state_description", AS_TEXT(reason_description(row.job))},
+          {"hold", AS_BOOLEAN(newer_priority_of(row.job) == 0)},
+          {"priority", AS_OPTIONAL(newer_priority_of(row.job))},
           {"nice", AS_INTEGER(std::max<int64_t>(-int64_t{row.job.spec.priority}, 0))},
           {"dependency", AS_TEXT(dependency_text(row.job))},
           {"requeue", AS_BOOLEAN(!row.job.spec.options->never_again)},
@@ -245,9 +282,12 @@ const Table<JobRow>& job_table() {
           {"derived_exit_code", AS_OBJECT(exit_table, Exit{row.worst_step, row.worst_signal})},
           // times
           {"submit_time", AS_OPTIONAL(row.job.submit_ms / 1000)},
-          {"eligible_time accrue_time last_sched_evaluation", AS_OPTIONAL(eligible_s(row.job))},
-          {"start_time", AS_OPTIONAL(start_s(row.job))},
-          {"end_time", AS_OPTIONAL(expected_end_ms(row.job) / 1000)},
+          {"eligible_time", AS_OPTIONAL(eligible_s(row.job))},
+          {"accrue_time", AS_OPTIONAL(accrue_time_ms(row.job) / 1000)},
+          {"last_sched_evaluation",
+           AS_OPTIONAL(std::max(row.job.submit_ms, row.job.start_ms) / 1000)},
+          {"start_time", AS_OPTIONAL(start_or_end_time_ms(row.job) / 1000)},
+          {"end_time", AS_OPTIONAL(planned_end_time_ms(row.job) / 1000)},
           {"suspend_time", AS_OPTIONAL(suspend_time_ms(row.job) / 1000)},
           {"pre_sus_time", AS_OPTIONAL(ran_before_suspension_s(row.job))},
           {"deadline", AS_OPTIONAL(row.job.spec.options->deadline_ms / 1000)},
@@ -272,13 +312,12 @@ const Table<JobRow>& job_table() {
           {"node_count", AS_OPTIONAL(nodes_of(row.job))},
           {"max_nodes", AS_OPTIONAL(max_nodes_of(row.job))},
           {"cpus", AS_OPTIONAL(cpus_of(row.job))},
-          {"tasks", AS_OPTIONAL(tasks_of(row.job))},
+          {"tasks", AS_OPTIONAL(task_count(row.job))},
           {"tasks_per_node", AS_OPTIONAL(row.job.spec.options->tasks_per_host)},
           {"tasks_per_socket",
            AS_OPTIONAL(infinite_if_zero(row.job.spec.options->tasks_per_socket))},
           {"cpus_per_task", AS_OPTIONAL(row.job.spec.cpus)},
-          {"minimum_cpus_per_node",
-           AS_OPTIONAL(std::max(row.job.spec.cpus, row.job.spec.options->min_cpus))},
+          {"minimum_cpus_per_node", AS_OPTIONAL(min_cpus_per_node(row.job.spec))},
           {"sockets_per_node", AS_OPTIONAL(unset_if_zero(row.job.spec.options->min_sockets))},
           {"cores_per_socket", AS_OPTIONAL(unset_if_zero(row.job.spec.options->min_cores))},
           {"threads_per_core", AS_OPTIONAL(unset_if_zero(row.job.spec.options->min_threads))},
@@ -299,7 +338,7 @@ const Table<JobRow>& job_table() {
           {"maximum_switch_wait_time", AS_INTEGER(row.job.spec.options->max_racks_wait_s)},
           {"segment_size", AS_INTEGER(row.job.spec.options->segment), since(43)},
           {"tres_per_node", AS_TEXT(gres_text(row.job.spec.gres, "gres/"))},
-          {"tres_per_task", AS_TEXT(gres_text(row.job.spec.options->task_gres, "gres/"))},
+          {"tres_per_task", AS_TEXT(squeue_value("tres-per-task", row))},
           {"tres_req_str", AS_TEXT(requested_text(row))},
           // allocation
           {"nodes", AS_TEXT(hosts_text(row.job))},
@@ -368,20 +407,22 @@ const Table<JobRow>& step_table() {
           {"user", AS_TEXT(row.job.spec.user)},
           {"state", AS_TEXTS(state_flags(row.job))},
           {"nodes", AS_TEXT(hosts_text(row.job))},
-          {"number_cpus", AS_INTEGER(cpus_of(row.job))},
+          {"number_cpus", AS_INTEGER(row.step == "batch" ? 0 : cpus_of(row.job))},
           {"number_tasks", AS_INTEGER(tasks_of(row.job))},
-          {"task/distribution", AS_TEXT(distribution_of(row.job))},
+          {"task/distribution", AS_TEXT(sacct_value("Layout", row))},
           {"time/start", AS_OPTIONAL(row.job.start_ms / 1000)},
           {"time/running", AS_OPTIONAL(elapsed_s(row.job, row.facts->now_ms))},
           {"time/limit",
            AS_OPTIONAL(row.step == "batch" ? kInfinite : time_limit_minutes(row.job))},
-          {"tres/allocation", AS_TEXT(allocated_text(row))},
+          {"tres/allocation", AS_TEXT(row.step == "batch" ? "" : sacct_value("AllocTRES", row))},
+          {"tres/per/node", AS_TEXT(step_value("tres-per-node", row))},
+          {"tres/per/task", AS_TEXT(step_value("tres-per-task", row))},
           {"container container_id network reserved_ports srun/host submit_line tres/binding "
-           "tres/frequency tres/per/cpu tres/per/memory tres/per/node tres/per/socket "
-           "tres/per/step tres/per/task",
+           "tres/frequency tres/per/cpu tres/per/memory tres/per/socket tres/per/step",
            kNoText},
           {"srun/pid", kZero},
-          {"cpu/frequency/min cpu/frequency/max cpu/frequency/governor", kNotSet},
+          {"cpu/frequency/min cpu/frequency/max cpu/frequency/governor",
+           AS_OPTIONAL(cpu_frequency(row))},
       });
   return *kTable;
 }
@@ -430,15 +471,16 @@ const Table<JobRow>& accounted_step_table() {
           {"nodes/range", AS_TEXT(hosts_text(row.job))},
           {"nodes/list", AS_TEXTS(host_names_of(row.job))},
           {"tasks/count", AS_INTEGER(tasks_of(row.job))},
-          {"task/distribution", AS_TEXT(distribution_of(row.job))},
+          {"task/distribution", AS_TEXT(sacct_value("Layout", row))},
           {"tres/allocated", AS_LIST(tres_table, allocated_tres(row))},
           {"tres/requested/max", AS_LIST(tres_table, used_tres(row.job, false))},
           {"tres/requested/total", AS_LIST(tres_table, used_tres(row.job, true))},
           {"tres/requested/min tres/requested/average tres/consumed/max tres/consumed/min "
            "tres/consumed/average tres/consumed/total",
            kEmptyList},
-          {"CPU/governor", AS_TEXT("Unknown")},
-          {"CPU/requested_frequency/min CPU/requested_frequency/max", kNotSet},
+          {"CPU/governor", AS_TEXT(sacct_value("ReqCPUFreqGov", row))},
+          {"CPU/requested_frequency/min CPU/requested_frequency/max",
+           AS_OPTIONAL(cpu_frequency(row))},
           {"statistics/CPU/actual_frequency", kZero},
           {"statistics/energy/consumed", kSetToZero},
           {"kill_request_user", kNoText},
@@ -468,9 +510,17 @@ std::string killer_of(const Job& job) {
   return uid == 0 ? "root" : absl::StrCat(uid);
 }
 
-Optional planned_s(const Job& job) {
-  const bool known = job.start_ms != 0 && job.eligible_ms != 0;
-  return only_if(known, std::max<int64_t>(job.start_ms / 1000 - job.eligible_ms / 1000, 0));
+// How long the job has waited since it became eligible.
+int64_t planned_s(const JobRow& row) {
+  const Job& job = row.job;
+  if (eligible_s(job) == 0) return 0;
+  const int64_t until_ms = is_waiting(job.state) ? row.facts->now_ms : start_or_end_time_ms(job);
+  return std::max<int64_t>(until_ms / 1000 - eligible_s(job), 0);
+}
+
+// The name as it was asked for, with its patterns.
+std::string requested_path(const Job& job, const std::string& name) {
+  return name.empty() || name[0] == '/' ? name : job.spec.work_dir + "/" + name;
 }
 
 const Table<AccountedJob>& accounted_job_table() {
@@ -482,7 +532,8 @@ const Table<AccountedJob>& accounted_job_table() {
           {"array/job_id", AS_INTEGER(row.job.array_id)},
           {"array/task_id", AS_OPTIONAL(task_index(row.job))},
           {"array/task", AS_TEXT(task_range(row))},
-          {"array/limits/max/running/tasks", AS_INTEGER(row.job.spec.array_limit)},
+          {"array/limits/max/running/tasks",
+           AS_INTEGER(is_waiting(row.job.state) ? row.job.spec.array_limit : 0)},
           {"het/job_id", AS_INTEGER(row.het_job_id)},
           {"het/job_offset", AS_OPTIONAL(only_if(row.het_job_id != 0, row.het_offset))},
           {"user association/user", AS_TEXT(row.job.spec.user)},
@@ -505,7 +556,7 @@ const Table<AccountedJob>& accounted_job_table() {
           {"kill_request_user", AS_TEXT(killer_of(row.job))},
           {"time/submission", AS_INTEGER(row.job.submit_ms / 1000)},
           {"time/eligible", AS_INTEGER(eligible_s(row.job))},
-          {"time/planned", AS_OPTIONAL(planned_s(row.job)), since(41)},
+          {"time/planned", AS_OPTIONAL(planned_s(row)), since(41)},
           {"time/start", AS_INTEGER(row.job.start_ms / 1000)},
           {"time/end", AS_INTEGER(row.job.end_ms / 1000)},
           {"time/elapsed", AS_INTEGER(elapsed_s(row.job, row.facts->now_ms))},
@@ -517,8 +568,8 @@ const Table<AccountedJob>& accounted_job_table() {
           {"submit_line", AS_TEXT(row.job.spec.options->command)},
           {"working_directory", AS_TEXT(row.job.spec.work_dir)},
           {"stdin stdin_expanded", AS_TEXT(file_text(row.job, kStdin)), since(41)},
-          {"stdout", AS_TEXT(row.job.spec.stdout_path.get()), since(41)},
-          {"stderr", AS_TEXT(row.job.spec.stderr_path.get()), since(41)},
+          {"stdout", AS_TEXT(requested_path(row.job, row.job.spec.stdout_path.get())), since(41)},
+          {"stderr", AS_TEXT(requested_path(row.job, row.job.spec.stderr_path.get())), since(41)},
           {"stdout_expanded", AS_TEXT(expanded_file(row.job, kStdout)), since(41)},
           {"stderr_expanded",
            AS_TEXT(row.job.spec.stderr_path.empty() ? "" : expanded_file(row.job, kStderr)),
@@ -539,7 +590,7 @@ const Table<AccountedJob>& accounted_job_table() {
           {"association/partition block comment/system container extra failed_node mcs/label "
            "script used_gres wckey/wckey",
            kNoText},
-          {"qosreq", kNoText, since(42)},
+          {"qosreq", AS_TEXT(sacct_value("QOSREQ", row)), since(42)},
           {"sluid original_sluid", kNoText, since(45)},
           {"association/id reservation/id", kZero},
           {"flags wckey/flags", kNoTexts},

@@ -94,7 +94,11 @@ void Writer::optional(Optional value) {
 }
 
 void Writer::optional_number(std::optional<double> value) {
-  if (!value || !std::isfinite(*value)) return optional(only_if(value.has_value(), kInfinite));
+  if (!value || !std::isfinite(*value)) {
+    absl::StrAppend(&json, R"({"set":false,"infinite":)", value ? "true" : "false",
+                    R"(,"number":0.0})");
+    return;
+  }
   json += R"({"set":true,"infinite":false,"number":)";
   number(*value);
   json += '}';

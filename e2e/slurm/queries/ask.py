@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -43,8 +44,10 @@ def _ask(query: Query, facts: Facts, token: str) -> Answer:
     variables = os.environ | dict(query.variables)
     if words[0] == "sreport":
         # Its headings show full hours of UTC. Slurm ends a report at the local hour that is
-        # nearest to now, so usage appears only in the second half of an hour.
-        past_hour_s = facts.start % 3600 if query.header else 31 * 60
+        # nearest to now, so usage appears only in the second half of an hour. XCE warns if local
+        # hours are not those of UTC.
+        follows_utc = query.header or shutil.which("xce")
+        past_hour_s = facts.start % 3600 if follows_utc else 31 * 60
         variables["TZ"] = scene.time_zone(facts.start, START_S // 3600 * 3600 + past_hour_s)
     done = subprocess.run(
         words,

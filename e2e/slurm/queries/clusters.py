@@ -18,7 +18,8 @@ Cluster = list[str]
 
 
 def xce(built: pathlib.Path) -> Cluster:
-    site = [str(built / "e2e/slurm/site"), "env", f"XCE_SLURM_RELEASE={RELEASE}"]
+    imitate = 'xce cluster slurm-release "$0" >/dev/null && exec "$@"'
+    site = [str(built / "e2e/slurm/site"), "sh", "-c", imitate, RELEASE]
     server = (built / "apiserver/xce_apiserver").resolve()
     return [*site, "python3", "-B", str(HERE.parent / "with_api_server.py"), str(server)]
 

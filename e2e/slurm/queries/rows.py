@@ -17,6 +17,7 @@ class Cell(NamedTuple):
 Row = list[Cell]
 HEAD = "header"  # the field of lines above the rows
 UNSPLIT = "line"  # the field of a line that does not have the expected columns
+_DURATIONS = ("timelimit", "timeleft", "timeused")  # they may overflow their columns
 _ABOVE_HEADER = re.compile(r"(\w{3} \w{3} [ \d]\d [\d:]{8} \d{4}\n|-{80}\n(.*\n)+?-{80}\n)?")
 
 
@@ -41,7 +42,9 @@ def _split(line: str, prefix: str, columns: list[Column]) -> Row:
     pattern = re.escape(prefix)
     for column in columns:
         suffix = re.escape(column.suffix)
-        if column.width:
+        if column.width and column.field in _DURATIONS:
+            pattern += f"(.{{{column.width}}}|[0-9:-]{{{column.width},}})({suffix})"
+        elif column.width:
             pattern += f"(.{{{column.width}}})({suffix})"
         else:  # the last one may lack its separator
             pattern += f"((?:(?!{suffix}).)*)({suffix}|$)" if suffix else "(.*)()"
@@ -80,7 +83,7 @@ def _leaves(path: str, value: Any) -> Iterator[Cell]:
         for item in value:
             yield from _leaves(f"{path}[]", item)
     else:
-        yield Cell(path, json.dumps(value))
+        yield Cell(path, json.dumps(round(value, 9) if isinstance(value, float) else value))
 
 
 def _document(text: str) -> list[Row]:
@@ -89,6 +92,8 @@ def _document(text: str) -> list[Row]:
         top = sorted(json.loads(text).items())
     except (ValueError, AttributeError):
         return [[Cell(UNSPLIT, text)]] if text else []
+    # Only XCE's cluster has backup controllers.
+    top = [(key, value[:1] if key == "pings" else value) for key, value in top]
     items = ((key, value if value and isinstance(value, list) else [value]) for key, value in top)
     return [list(_leaves(key, item)) for key, values in items for item in values]
 

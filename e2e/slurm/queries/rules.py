@@ -85,6 +85,7 @@ VARYING = (
     # Slurm numbers the tasks of an array when they start, and XCE when they are submitted.
     Rule("task ID", r"\w+ jobid(raw)?|json jobs\.job_id", r"^\d+(?=$|\.)", _array),
     Rule("task ID", r"json jobs\.(job_id|steps\[\]\.step\.id)", r'(?<=^")\d+(?=[".])', _array),
+    Rule("task ID", r"json steps\.id", r'(?<=^")\d+(?=\.)', _array),
     # Each run has its own folder and database.
     Rule("folder", ".*", r"/tmp/q\.\w*", lambda found, _: found[0][:7].ljust(len(found[0]), "x")),
     Rule("database index", "sacct dbindex", _NUMBER, "<number>"),
@@ -126,13 +127,15 @@ _JSON_IDS = r"json (.*association[._]id|.*reservation\.id|(qos|associations|shar
 DOCUMENTED = (
     Rule("not measured", f"(sacct|sstat) ({_UNMEASURED})|sshare tresrunmins", ".+", ""),
     Rule("not measured", _JSON_UNMEASURED, "", None),
-    Rule("no database IDs", "sacct (associd|qosraw|reservationid|sluid)|sshare id", ".+", ""),
+    Rule("no database IDs", "sacct (associd|qosraw|reservat(ionid)?|sluid)|sshare id", ".+", ""),
     Rule("no database IDs", f"squeue associd|{_JSON_IDS}", r"^\d+$", "0"),
     Rule("no submitting host", "squeue allocnodes", ".+", "(null)"),
     Rule("no submitting host", r"squeue allocsid|json steps\.srun\.pid", ".+", "0"),
     Rule("no submitting host", "scontrol (allocnode:sid|srunhost:pid)", ".+", "(null):0"),
     Rule("no submitting host", r"json (jobs\.allocating_node|steps\.srun\.host)", ".+", '""'),
     Rule("no command line", r"sacct submitline|json .*\.submit_line", "", None),
+    Rule("no arguments in meta", r"json meta\.command\[\]", "", None),
+    Rule("an allocation counts as used", r"json jobs\.job_resources\..*[._]used", "", None),
     Rule("no scheduling flags", "sacct flags", ".+", ""),
     Rule("no scheduling flags", "scontrol scheduler", ".+", "Main"),
     Rule("no scheduling flags", r"json jobs\.flags.*", "", None),
@@ -147,6 +150,9 @@ DOCUMENTED = (
     Rule("Slurm prints no number", "scontrol numtasks", "^N/A$", "1"),
     Rule("Slurm prints no number", "sacct planned(cpu)?", "^INVALID$", "00:00:00"),
 )
+
+# These change a whole JSON document, before it is split.
+DOCUMENTED_IN_JSON = (Rule("not measured", "", r'\{\s*"type": ?"energy",[^{}]*\},\s*', ""),)
 
 # These change all of scontrol's output, before it is split.
 DOCUMENTED_IN_RECORDS = (

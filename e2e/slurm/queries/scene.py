@@ -142,6 +142,7 @@ def play(folder: pathlib.Path) -> Facts:
     for name, text in SCRIPTS.items():
         (folder / name).write_text(f"#!/bin/sh\n{text}\n")
         (folder / name).chmod(0o755)
+    _end_stage(0)  # the daemons started before the scene
     start = int(time.time())
     os.environ["TZ"] = time_zone(start, START_S)
     time.tzset()
