@@ -25,6 +25,17 @@ func TestSharesAddUpAllocationsOverPagesAndSkipSteps(t *testing.T) {
 	require.Equal(t, []Share{{"lab", 6, 1}}, accounts)
 }
 
+func TestAFractionOfAGPUCountsAsThatFraction(t *testing.T) {
+	users, accounts, err := lookAtShares(context.Background(), func(context.Context, string, any) (json.RawMessage, error) {
+		return json.RawMessage(`{"jobs": [{"user": "ann", "account": "lab", "allocations": [
+			{"cpus": 1, "gres": {"gpu:h100": 1}, "gpu_fraction": 0.25},
+			{"cpus": 1, "gres": {"gpu": 2}, "gpu_fraction": null}]}]}`), nil
+	})
+	require.NoError(t, err)
+	require.Equal(t, []Share{{"ann", 2, 2.25}}, users)
+	require.Equal(t, []Share{{"lab", 2, 2.25}}, accounts)
+}
+
 func TestSmallSharesAreSummedAndMeansAreWeighted(t *testing.T) {
 	sums := shareSums{}
 	for i := range 11 {

@@ -84,8 +84,9 @@ func lookAtShares(ctx context.Context, ask Ask) (users, accounts []Share, err er
 				User, Account string
 				StepOf        uint64 `json:"step_of"`
 				Allocations   []struct {
-					CPUs float64
-					Gres map[string]float64
+					CPUs     float64
+					Gres     map[string]float64
+					Fraction float64 `json:"gpu_fraction"`
 				}
 			}
 			Next uint64 `json:"next_after_id"`
@@ -102,9 +103,10 @@ func lookAtShares(ctx context.Context, ask Ask) (users, accounts []Share, err er
 				continue
 			}
 			for _, held := range job.Allocations {
-				byUser.add(job.User, held.CPUs, gpus(held.Gres))
+				heldGPUs := cmp.Or(held.Fraction, gpus(held.Gres))
+				byUser.add(job.User, held.CPUs, heldGPUs)
 				if job.Account != "" {
-					byAccount.add(job.Account, held.CPUs, gpus(held.Gres))
+					byAccount.add(job.Account, held.CPUs, heldGPUs)
 				}
 			}
 		}
