@@ -86,7 +86,10 @@ export function limitsOf(holder, defaults) {
   return meters;
 }
 
-/** A job counts against only one guarantee. @param {Resource} account @returns {Meter[]} */
+/**
+ * A job counts against only one guarantee, and against none while it is being stopped.
+ * @param {Resource} account @returns {Meter[]}
+ */
 export function guaranteesOf(account) {
   const types = account.guaranteed_gres ?? {};
   /** "" if its parts differ. @param {Resource} job @returns {string} */
@@ -104,8 +107,9 @@ export function guaranteesOf(account) {
       unit,
       most,
       used: (jobs, hosts) =>
-        sum(blocked(jobs.filter(({ job }) => unitOf(job) === unit)), (one) =>
-          hosts.dominantShare(one, unit !== "CPUs"),
+        sum(
+          blocked(jobs.filter(({ job }) => job.desired !== "kill" && unitOf(job) === unit)),
+          (one) => hosts.dominantShare(one, unit !== "CPUs"),
         ),
     }));
 }

@@ -15,7 +15,7 @@ const KEPT_MS = 15000,
   MAX_ROWS = 200;
 
 const readJobs = keptFor(KEPT_MS, async (/** @type {boolean} */ withWaiting) => {
-  const fields = ["account", "user", "state", "tasks", ...FIELDS];
+  const fields = ["account", "user", "state", "desired", "tasks", ...FIELDS];
   const [all, ...lists] = await Promise.all([
     allHosts(),
     ...(withWaiting ? [LIVE, WAITING] : [LIVE]).map((states) =>

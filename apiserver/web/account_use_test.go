@@ -37,7 +37,10 @@ func TestAnAccountsMetersCountWhatItsJobsBlock(t *testing.T) {
 	for _, parts := range [][]object{{withGpu, withGpu}, {withGpu, withoutGpu}} {
 		add("parts", "node02", 1, object{"gpu:h100": 1}, object{"gres": object{}, "parts": parts})
 	}
+	add("stopping", "node01", 2, object{}, object{"desired": "run"})
+	add("stopping", "node01", 4, object{}, object{"desired": "kill"})
 	accounts = append(accounts,
+		object{"account": "stopping", "user": "", "guaranteed_cpus": 8, "quota": object{"max_cpus": 9}},
 		object{"account": "parts", "user": "", "guaranteed_cpus": 100, "guaranteed_gpus": 8},
 		object{"account": "racks", "user": "", "quota": object{"max_cpus": 500, "max_gpus": 20}},
 		object{"account": "new", "user": "bob", "max_gres": object{"gpu:h100": 6, "gpu:a1": 0}})
@@ -60,6 +63,7 @@ func TestAnAccountsMetersCountWhatItsJobsBlock(t *testing.T) {
 		"new " + guarantees + " 8.25 of 20 GPUs 3 of 9 hosts 259 GiB of 1024 GiB memory",
 		"old " + guarantees + " 5 of 20 GPUs 4 of 9 hosts 4 GiB of 1024 GiB memory",
 		"parts 0 of 100 CPUs 1 of 8 GPUs",
+		"stopping 2 of 8 CPUs 6 of 9 CPUs",
 		"racks 128 of 500 CPUs 8 of 20 GPUs",
 		"new bob 0 of 0 gpu:a1 5.25 of 6 gpu:h100",
 	}, rows)
