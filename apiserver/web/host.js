@@ -2,7 +2,7 @@
 import { get } from "./api.js";
 import { hostActions } from "./cluster.js";
 import { make } from "./dom.js";
-import { isAway, powerOf, reasonsOf, stateOf, wrongWith } from "./host_status.js";
+import { isAway, isInService, powerOf, reasonsOf, stateOf, wrongWith } from "./host_status.js";
 import { badge, dateTime, facts, jobLink, level, showIn, table } from "./parts.js";
 import { isAdmin } from "./rights.js";
 import { ago, asks, gpusOf, isGpu, LIVE, memory, story, when } from "./words.js";
@@ -51,7 +51,7 @@ function gpuRows(host, jobs, complete = true) {
       for (const index of isGpu(name) ? indices : [])
         holders.set(index, [...(holders.get(index) ?? []), [job, held.gpu_fraction]]);
   }
-  const unused = isAway(host) ? "unavailable" : complete ? "free" : "unknown";
+  const unused = !isInService(host) ? "unavailable" : complete ? "free" : "unknown";
   /** @param {number} number @param {string} otherwise */
   const row = (number, otherwise) => {
     const shares = holders.get(number);
@@ -140,7 +140,7 @@ export async function refreshHost(name) {
       "Outages that interrupted a job",
       ["Time", "Job"],
       (one.losses || []).map((/** @type {Resource} */ loss) => [
-        dateTime(loss.time),
+        dateTime(loss.time_time),
         [jobLink({ id: loss.job_id }), `, attempt ${loss.attempt}`],
       ]),
     ),

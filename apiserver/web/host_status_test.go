@@ -4,6 +4,7 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -45,6 +46,36 @@ func TestAHostHasTheStateAndTheReasonsThatTheServerGives(t *testing.T) {
 	p.selectRow("node06")
 	p.shows("#periods", "On node06")
 	require.NotContains(t, p.text("#periods"), "out of service", "it still takes jobs")
+}
+
+func TestADrainedHostHasNoFreeGPUsAndDatesItsOutages(t *testing.T) {
+	cluster := newMock(6, 0)
+	maps.Copy(cluster.hosts[4], object{"gres": object{"gpu": 2},
+		"losses": []any{object{"time_time": "2024-06-15T12:00:00Z", "job_id": 21, "attempt": 1}}})
+	cluster.more = object{"hosts/node05": cluster.hosts[4]}
+	p := browse(t, cluster, "?view=host&host=node05", 1280, 900)
+	p.shows("#gpus-table", "GPU")
+	require.Equal(t, "unavailable | unavailable", p.text("#gpus-table td:nth-child(2)"))
+	require.Contains(t, p.text("#outages-that-interrupted-a-job-table td:first-child"), "2024")
+}
+
+func TestTheReasonOfADrainIsDrawnAfterTheJobsThatStillRun(t *testing.T) {
+	cluster := newMock(6, 0)
+	maps.Copy(cluster.hosts[1], object{"state": "DRAINED", "drained": true, "drain_reason": "fan",
+		"drained_time": cluster.now.Add(-10 * time.Minute)})
+	cluster.more = object{"reservations": object{"reservations": []any{}}}
+	p := browse(t, cluster, "?view=timeline", 1280, 900)
+	p.selectRow("node02")
+	p.shows("#periods", "drained: fan")
+	require.Equal(t, "true", p.script(`(() => {
+		const track = [...document.querySelectorAll("time-track")].find((one) =>
+			one.content.periods.some((period) => period.text === "drained: fan"));
+		const starts = {};
+		track.canvas.getContext("2d").fillText = (text, x) => (starts[text] = x);
+		track.draw();
+		const job = track.boxes.find((box) => box.period.job === 22);
+		return starts["drained: fan"] > job.x + job.width;
+	})()`))
 }
 
 func TestTheControllersAlarmsAreShownWithTheirRemedies(t *testing.T) {

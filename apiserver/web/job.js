@@ -8,12 +8,12 @@ import { gpuChart, idleGpuWarning } from "./job_gpus.js";
 import { stepTable, usageByHost, usageSummary } from "./job_usage.js";
 import { outlookOf } from "./outlook.js";
 import { refreshOutput } from "./output.js";
-import { badge, commandLine, facts, hostLinks, scriptOf } from "./parts.js";
+import { badge, commandLine, facts, hostLinks, scriptOf, table } from "./parts.js";
 import { figure, round } from "./plot.js";
 import { resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
 import { sheetOf } from "./sheet.js";
-import { ago, asks, count, kindOf, memory, queuesOf, span, story } from "./words.js";
+import { ago, asks, count, kindOf, memory, partsOf, queuesOf, span, story } from "./words.js";
 
 const STEPS = 1000;
 
@@ -184,6 +184,19 @@ const details = (job) =>
     ["Comment", job.comment],
   ]);
 
+// Numbered from 1, as in the server's messages.
+const partTable = (job) =>
+  table(
+    "Parts",
+    ["Part", "Queue", "Request", "Hosts"],
+    partsOf(job).map((part, i) => [
+      [i + 1, part.name && make("small", {}, part.name)],
+      part.queue || queuesOf(job),
+      [asks(part), part.features && make("small", {}, part.features)],
+      part.hosts.length ? hostLinks(part.hosts) : part.wanted_hosts || "–",
+    ]),
+  );
+
 // The identities of the job's GPUs, folded because a large job has thousands.
 function assignedGpus(job) {
   const lines = (job.allocations || []).flatMap((one) =>
@@ -245,6 +258,7 @@ export async function refreshJob(id) {
   show(
     byId("job-details"),
     charts,
+    partTable(job),
     attemptTable(job),
     usageByHost(job, steps, !page.next_page_token),
     stepTable(steps),

@@ -51,12 +51,16 @@ function adviceFor(job) {
     enoughCpus = perHost * hosts,
     scope = hosts > 1 ? ` in total (${perHost} per host)` : job.ntasks > 1 ? " in total" : "",
     enoughMb = Math.max(256, Math.ceil((peakMb * 1.5) / 256) * 256);
+  // One size per host does not suit a job with parts.
+  const isUniform = !job.parts?.length;
   return [
-    usedCpus > 0 &&
+    isUniform &&
+      usedCpus > 0 &&
       usedCpus < cpus * WASTEFUL &&
       enoughCpus < cpus &&
       `The job used ${usedCpus.toFixed(1)} of ${cpus} CPUs on average. Try requesting ${count(enoughCpus, "CPU")}${scope}.`,
-    peakMb > 0 &&
+    isUniform &&
+      peakMb > 0 &&
       peakMb < (memoryMb / hosts) * WASTEFUL &&
       enoughMb < memoryMb / hosts &&
       `The job used at most ${memory(peakMb)} of memory. Try requesting ${memory(enoughMb)}${hosts > 1 ? " per host" : ""}.`,

@@ -336,7 +336,7 @@ func (m *mock) change(path string, body map[string]any) any {
 	return map[string]any{"id": id, "action": parts[2]}
 }
 
-// parse stands in for the server's parser. It knows two options and two lines.
+// parse stands in for the server's parser. It knows two options and three lines.
 func parse(r *http.Request) any {
 	var request struct {
 		Script  string
@@ -349,6 +349,9 @@ func parse(r *http.Request) any {
 	fields, warnings := map[string]any{"script": request.Script, "name": request.Options["name"]}, []string{}
 	if gpus, err := strconv.Atoi(request.Options["gpus"]); err == nil {
 		fields["gres"] = map[string]int{"gpu": gpus}
+	}
+	if strings.Contains(request.Script, "#XCE --part") {
+		fields["parts"] = partsInTwoQueues
 	}
 	if strings.Contains(request.Script, "#XCE -c16") {
 		fields["cpus"], warnings = 16, []string{"ignoring line 4"}

@@ -26,7 +26,7 @@ export function hostLinks(names) {
 
 /** @param {Resource} job @returns {View} */
 export const jobLink = (job) =>
-  make("a", { href: `?job=${job.id}` }, `${job.name || "job"} ${job.id}`);
+  make("a", { href: `?job=${job.id}` }, make("bdi", {}, job.name || "job"), ` ${job.id}`);
 
 /** @param {string | null} time @returns {string} */
 export const dateTime = (time) =>

@@ -13,13 +13,17 @@ const AMOUNTS = {
   cpus: ["CPUs per task", 1],
 };
 
-/** Empty fields that show the job's values as hints. @param {Resource} job @param {string[]} [names] */
-export const amountFields = (job, names = Object.keys(AMOUNTS)) =>
+/** The resources of a running job, and those of parts, cannot be changed. @param {Resource} job */
+const changeable = (job, isRunning = false) =>
+  isRunning || job.parts?.length ? ["time_limit_s"] : Object.keys(AMOUNTS);
+
+/** Empty fields that show the job's values as hints. @param {Resource} job */
+export const amountFields = (job, isRunning = false) =>
   make(
     "div",
     { class: "fields" },
     make("small", { class: "wide" }, "A field that you leave empty keeps its value."),
-    names.map((name) => {
+    changeable(job, isRunning).map((name) => {
       const [label, unit] = AMOUNTS[name],
         limits = unit === 1 ? { min: 1 } : { min: 0.001, step: "any" },
         placeholder = job[name] ? String(+(job[name] / unit).toFixed(3)) : "";
@@ -79,7 +83,7 @@ export function resizeButton(job, state, path, id) {
   const change = () =>
     propose(
       `Change ${what}?`,
-      amountFields(job, kindOf(state) === "running" ? ["time_limit_s"] : undefined),
+      amountFields(job, kindOf(state) === "running"),
       "Change",
       (/** @type {FormData} */ form) => {
         const body = changeOf(form);

@@ -44,12 +44,13 @@ async function submissionOf(form) {
 }
 
 function summaryOf(job, queues) {
-  const queue = job.queues?.join(" or ") || job.queue || queues.find((one) => one.default)?.name;
+  const queue = job.queues?.join(" or ") || job.queue || queues.find((one) => one.default)?.name,
+    partsHaveQueues = job.parts?.length > 0 && job.parts.every((part) => part.queue);
   return [
     job.array ? `Submits an array of ${count(job.array.length, "task")}, each` : "Submits one job",
     `with ${asks({ nodes: 1, cpus: 1, ...job })}`,
     job.time_limit_s && `for up to ${span(job.time_limit_s * 1000)}`,
-    queue && `to the queue ${queue}`,
+    queue && !partsHaveQueues && `to the queue ${queue}`,
   ]
     .filter(Boolean)
     .join(" ");

@@ -85,6 +85,16 @@ class TimeTrack extends HTMLElement {
     pen.fillRect(Math.round(xOf(span.now)), 0, 1, height);
   }
 
+  /**
+   * Where the label of a reservation or an outage begins, so that no job's name is drawn over it.
+   * @param {number} x @param {number} width
+   */
+  afterJobs(x, width) {
+    return this.boxes
+      .filter((box) => isJob(box.period) && box.x < x + width)
+      .reduce((start, box) => Math.max(start, box.x + box.width), x);
+  }
+
   /** What lies ahead is paler. @param {CanvasRenderingContext2D} pen @param {number} nowX */
   drawBoxes(pen, nowX) {
     const kinds = new Set(["text", ...this.boxes.map(({ period }) => period.kind)]);
@@ -107,7 +117,7 @@ class TimeTrack extends HTMLElement {
       if (labelled)
         pen.fillText(
           period.kind === "outage" ? period.text : period.name,
-          x + 4,
+          (isJob(period) ? x : this.afterJobs(x, width)) + 4,
           y + height / 2 + 1,
         );
       pen.restore();

@@ -31,9 +31,41 @@ export const isGpu = (name) => /^gpu($|:)/.test(name);
 export const gpusOf = (gres) =>
   Object.entries(gres || {}).reduce((sum, [name, n]) => sum + (isGpu(name) ? n : 0), 0);
 
+const gresWords = (gres, fraction) =>
+  Object.entries(gres || {}).map(([name, n]) =>
+    fraction && isGpu(name)
+      ? `${fraction} ${name === "gpu" ? "GPU" : name}`
+      : name === "gpu"
+        ? count(n, "GPU")
+        : `${n} ${name}`,
+  );
+
+const NAMED_PARTS = 3;
+
+// Each part with its hosts, if it has any, and with the memory that the job requests for it.
+export function partsOf(job) {
+  const { all_memory, memory_per_cpu_mb } = job,
+    hosts = [...(job.hosts ?? [])],
+    parts = job.parts ?? [],
+    // After a lost host, the list no longer says where a part begins.
+    complete = hosts.length === parts.reduce((sum, part) => sum + part.nodes, 0);
+  return parts.map((part) => ({
+    ...part,
+    ...(!part.memory_mb && !part.memory_per_cpu_mb && { all_memory, memory_per_cpu_mb }),
+    hosts: complete ? hosts.splice(0, part.nodes) : [],
+  }));
+}
+
 // What a job asks for, in all: "2 hosts of 8 CPUs, 64 GiB, 1 GPU".
 export function asks(job) {
-  if (job.parts?.length) return job.parts.map(asks).join("; and ");
+  if (job.parts?.length > NAMED_PARTS) {
+    const hosts = job.parts.reduce((sum, part) => sum + part.nodes, 0);
+    return `${job.parts.length} parts on ${count(hosts, "host")}`;
+  }
+  if (job.parts?.length)
+    return partsOf(job)
+      .map((part) => asks(part) + (part.queue ? ` in queue ${part.queue}` : ""))
+      .join("; and ");
   const parts = [
     job.ntasks > 1
       ? `${count(job.ntasks, "task")} of ${count(job.cpus, "CPU")}${job.nodes > 1 ? ` on ${job.nodes} hosts` : ""}`
@@ -42,13 +74,10 @@ export function asks(job) {
         : count(job.cpus, "CPU"),
     job.memory_mb && memory(job.memory_mb),
     job.memory_per_cpu_mb && `${memory(job.memory_per_cpu_mb)} per CPU`,
-    ...Object.entries(job.gres || {}).map(([name, n]) =>
-      job.gpu_fraction && isGpu(name)
-        ? `${job.gpu_fraction} ${name === "gpu" ? "GPU" : name}`
-        : name === "gpu"
-          ? count(n, "GPU")
-          : `${n} ${name}`,
-    ),
+    job.all_memory && "all memory",
+    ...gresWords(job.gres, job.gpu_fraction),
+    ...gresWords(job.task_gres).map((words) => `${words} per task`),
+    job.exclusive_racks ? "exclusive racks" : job.exclusive && "exclusive",
   ].filter(Boolean);
   return parts.join(", ");
 }
