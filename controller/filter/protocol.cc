@@ -43,8 +43,7 @@ const char* conflict_with_parts(const JobSpec& spec, JsonRequest* changes) {
     if (changes->contains(key) && changes->at(key) != shown.at(key)) return key;
     changes->erase(key);
   }
-  const std::vector<JobPart>& parts = spec.options->parts;
-  if (std::any_of(parts.begin(), parts.end(), [](const JobPart& p) { return !p.queue.empty(); }))
+  if (fit::has_part_queues(spec))
     for (const char* const key : {"queue", "queues"}) {
       if (changes->contains(key) && changes->at(key) != shown.at(key)) return key;
       changes->erase(key);

@@ -74,8 +74,7 @@ CodedText check_heterogeneous(const JobSpec& spec) {
 
 CodedText check_whole_job(const JobSpec& spec) {
   const JobOptions& options = spec.options;
-  const bool has_queue = std::any_of(options.parts.begin(), options.parts.end(),
-                                     [](const JobPart& part) { return !part.queue.empty(); });
+  const bool has_queue = has_part_queues(spec);
   for (const auto& [is_set, resource] : {
            std::pair(spec.nodes != hosts_of(options.parts), "hosts"),
            {options.max_nodes != 0 && options.max_nodes != spec.nodes, "hosts"},
@@ -223,6 +222,12 @@ JobSpec with_largest_part(JobSpec spec) {
   if (options.queues.empty() && parts.size() <= kMaxParts) options.queues = queues_of_parts(spec);
   spec.options = std::move(options);
   return spec;
+}
+
+bool has_part_queues(const JobSpec& spec) {
+  const std::vector<JobPart>& parts = spec.options->parts;
+  return std::any_of(parts.begin(), parts.end(),
+                     [](const JobPart& part) { return !part.queue.empty(); });
 }
 
 std::vector<std::string> queues_of_parts(const JobSpec& spec) {

@@ -58,6 +58,8 @@ std::vector<JobSpec> parts_of(const JobSpec& spec);
 // the queue of any part. It keeps its list of parts.
 JobSpec with_largest_part(JobSpec spec);
 
+// Whether any part names a queue. After admission, they then all do, and not all the same one.
+bool has_part_queues(const JobSpec& spec);
 // The queues of the parts in their order, each once. Empty if all parts are in the job's queue.
 std::vector<std::string> queues_of_parts(const JobSpec& spec);
 // For each of those queues, the job with only the parts that are in it.

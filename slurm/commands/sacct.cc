@@ -212,7 +212,7 @@ int read_form(const Given& given, bool newer, Form* form) {
   if (!unknown.empty())
     return complain(absl::StrCat("Invalid field requested: \"", unknown[0], "\""));
   if (newer) omit_old_names(format, &form->columns);
-  form->json = given.has("json") || given.has("yaml");
+  form->json = wants_json(given);
   form->look = parsed_look(given, &form->columns);
   return 0;
 }

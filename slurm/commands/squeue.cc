@@ -50,7 +50,7 @@ void read_look(const Given& given, Question* question) {
   question->header = !given.has("noheader");
   question->date = question->header && (is_long || given.has("iterate"));
   question->one_a_task = given.has("array");
-  question->json = given.has("json") || given.has("yaml");
+  question->json = wants_json(given);
   question->exact = given.has("noconvert");
   question->only_states = given.has("only-job-state");
   question->of_others = given.has("notme");

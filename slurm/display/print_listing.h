@@ -14,17 +14,10 @@ namespace xce::slurm {
 template <typename Row>
 int print_listing(Fields<Row> fields, Spelling spelling, const std::string& format,
                   const std::string& sort, bool header, Facts* facts, std::vector<Row>* rows) {
-  if (!facts->is_newer()) return print_rows(fields, spelling, format, sort, header, facts, rows);
-  char letter = 0;
-  facts->sorting = true;
-  const bool sorted = sort_rows(fields, sort, rows, &letter);
-  facts->sorting = false;
-  if (!sorted) return complain(std::string("Invalid sort specification: ") + letter);
-  std::vector<std::string> unknown;
-  const auto columns = columns_of(fields, spelling, format, &unknown);
-  for (const std::string& name : unknown) complain("Invalid format specification: " + name);
-  cli::print(render_newer(columns, *rows, header));
-  return 0;
+  return print_rows_with(fields, spelling, format, sort, facts, rows, [&](const auto& columns) {
+    return facts->is_newer() ? render_newer(columns, *rows, header)
+                             : render(columns, *rows, {header});
+  });
 }
 
 }  // namespace xce::slurm

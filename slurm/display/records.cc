@@ -12,6 +12,7 @@
 #include "libxce/model/host_names.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
+#include "slurm/display/json.h"
 #include "slurm/display/newer_fields.h"
 #include "slurm/display/reservation_words.h"
 
@@ -185,11 +186,7 @@ std::string job_value(const JobRow& row, std::string_view name) {
   if (name == "Evaluated") return unknown(job.state == JobState::kHeld ? 0 : job.eligible_ms);
   if (name == "InReservation") return job.spec.options->reservation;
   if (name == "HeldTres") return job.allocs.empty() ? "(null)" : job_tres_text(facts, job);
-  if (name == "AskedTres") {
-    Job asked = job;
-    asked.allocs.clear();
-    return job_tres_text(facts, asked);
-  }
+  if (name == "AskedTres") return job_tres_text(facts, without_allocation(job));
   if (newer && (name == "PerNode" || name == "PerTask")) {
     const char* const field = name == "PerNode" ? "tres-per-node" : "tres-per-task";
     return unless_none(column(queue_fields(facts), field, row));
@@ -305,8 +302,7 @@ void append_held_gres(std::string* out, const Gres& gres) {
 // Only a host's worker knows which CPUs a job has, so they are numbered from 0 within the job.
 std::string held_on_host(const Alloc& alloc) {
   return absl::StrCat("CPU_IDs=0", alloc.cpus > 1 ? absl::StrCat("-", alloc.cpus - 1) : "",
-                      " Mem=", alloc.memory_mb,
-                      " GRES=", absl::StrJoin(alloc.gres, ",", append_held_gres));
+                      " Mem=", alloc.memory_mb, " GRES=", held_gres_text(alloc));
 }
 
 // Consecutive hosts on which the job holds the same share have one line.

@@ -232,10 +232,10 @@ absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::ve
 }
 
 bool is_meant(const JobRow& row, const std::vector<StepRef>& refs) {
-  const std::string with_part = absl::StrCat(row.step, "+", row.step_part);
   return refs.empty() || std::any_of(refs.begin(), refs.end(), [&](const StepRef& ref) {
            return names_job_of(row, ref) &&
-                  (ref.step.empty() || ref.step == row.step || ref.step == with_part);
+                  (ref.step.empty() || ref.step == row.step ||
+                   ref.step == absl::StrCat(row.step, "+", row.step_part));
          });
 }
 

@@ -111,10 +111,11 @@ Look parsed_look(const Given& given, std::vector<Column<Row>>* columns) {
 }
 
 // Sorts and prints rows; gives the exit code. What the format names and nobody knows is said, and
-// printed as it is.
-template <typename Row>
-int print_rows(Fields<Row> fields, Spelling spelling, const std::string& format,
-               const std::string& sort, bool header, Facts* facts, std::vector<Row>* rows) {
+// printed as it is. `render_table` takes the columns and returns the text of the sorted rows.
+template <typename Row, typename Render>
+int print_rows_with(Fields<Row> fields, Spelling spelling, const std::string& format,
+                    const std::string& sort, Facts* facts, std::vector<Row>* rows,
+                    Render render_table) {
   char letter = 0;
   facts->sorting = true;
   const bool sorted = sort_rows(fields, sort, rows, &letter);
@@ -123,8 +124,15 @@ int print_rows(Fields<Row> fields, Spelling spelling, const std::string& format,
   std::vector<std::string> unknown;
   const auto columns = columns_of(fields, spelling, format, &unknown);
   for (const std::string& name : unknown) complain("Invalid format specification: " + name);
-  cli::print(render(columns, *rows, {header}));
+  cli::print(render_table(columns));
   return 0;
+}
+
+template <typename Row>
+int print_rows(Fields<Row> fields, Spelling spelling, const std::string& format,
+               const std::string& sort, bool header, Facts* facts, std::vector<Row>* rows) {
+  return print_rows_with(fields, spelling, format, sort, facts, rows,
+                         [&](const auto& columns) { return render(columns, *rows, {header}); });
 }
 
 }  // namespace xce::slurm

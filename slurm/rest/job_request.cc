@@ -10,13 +10,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "libxce/base/status_macros.h"
-#include "libxce/submit/slurm/script_options.h"
+#include "libxce/fit/parts.h"
 #include "libxce/text/script.h"
 
 namespace xce::slurm::rest {
 namespace {
-
-constexpr size_t kMaxRequestParts = 128;
 
 const JsonRequest& member_of(const JsonRequest& object, const char* name) {
   static const auto* const kNull = new JsonRequest;
@@ -31,9 +29,9 @@ absl::StatusOr<std::vector<const JsonRequest*>> descriptions_in(const JsonReques
     return absl::InvalidArgumentError(R"(specify either "job" or "jobs", not both)");
   }
   const JsonRequest& given = several.empty() ? one : several;
-  if (given.is_array() && given.size() > kMaxRequestParts) {
+  if (given.is_array() && given.size() > fit::kMaxParts) {
     return absl::InvalidArgumentError(
-        absl::StrCat("a heterogeneous job can have at most ", kMaxRequestParts, " parts"));
+        absl::StrCat("a heterogeneous job can have at most ", fit::kMaxParts, " parts"));
   }
   std::vector<const JsonRequest*> all;
   if (!given.is_array()) all.push_back(&given);
@@ -113,7 +111,7 @@ absl::Status read_program(const JsonRequest& body, const JsonRequest& first, Job
   return absl::OkStatus();
 }
 
-absl::Status read_surroundings(const JsonRequest& first, Surroundings* around) {
+absl::Status read_job_context(const JsonRequest& first, Surroundings* around) {
   constexpr char kDirectory[] = "current_working_directory";
   ASSIGN_OR_RETURN(around->dir, scalar_text(member_of(first, kDirectory), kDirectory));
   if (!around->dir.empty() && around->dir[0] != '/') {
@@ -152,7 +150,7 @@ absl::StatusOr<JobRequest> read_job_request(const JsonRequest& body, const Submi
   ASSIGN_OR_RETURN(const auto descriptions, descriptions_in(body));
   const JsonRequest& first = *descriptions[0];
   RETURN_IF_ERROR(read_program(body, first, &out));
-  RETURN_IF_ERROR(read_surroundings(first, &out.around));
+  RETURN_IF_ERROR(read_job_context(first, &out.around));
   std::vector<Given> parts;
   for (const JsonRequest* description : descriptions) {
     const std::string place =

@@ -17,7 +17,6 @@
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
-#include "controller/state/operations/jobs/part_queues.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/steps.h"
@@ -28,6 +27,7 @@
 #include "libxce/codes/parts.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/service.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/job_queues.h"
 
 namespace xce::state {
@@ -174,7 +174,7 @@ Verdict check_modify(const Request& request, const Tasks& of) {
     return refused(of, code::kChangeNeedsWaitingJob);
   if ((!job.spec.options->parts.empty() && (mask & kInParts)) ||
       (job.spec.options->heterogeneous && (mask & kMemoryPerCpu)) ||
-      ((mask & (kQueue | kMemoryPerCpu)) && has_part_queues(job.spec)))
+      ((mask & (kQueue | kMemoryPerCpu)) && fit::has_part_queues(job.spec)))
     return refused(code::kPartsCannotBeModified(label(of)));
   const std::string& name = mask & kQueue ? to.queue : job.spec.queue;
   const auto queue = request.context.tables.queues.find(name);

@@ -83,7 +83,7 @@ int place_one(ApplyContext& context, const Dispatch& item) {
   if (job->spec.step || !has_shape(item.allocs, job->spec)) return E_XCE_INVALID;
   const auto queue = context.tables.queues.find(job->spec.queue);
   if (queue != context.tables.queues.end() && !queue->second.active) return E_XCE_STALE;
-  if (has_part_queues(job->spec) && !part_queues_permit_start(context, item.job))
+  if (fit::has_part_queues(job->spec) && !part_queues_permit_start(context, item.job))
     return E_XCE_STALE;
   std::set<std::string> names;
   const std::vector<JobSpec> parts = fit::parts_of(job->spec);

@@ -35,7 +35,7 @@ size_t bytes_with_old_reason(const Job& job) {
 Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
   if (!spec.options->queues.empty() && tables.follows(rule::kSeveralQueues))
     return admit_to_queues(tables, admission, spec);
-  if (has_part_queues(spec)) return admit_to_part_queues(tables, admission, spec);
+  if (fit::has_part_queues(spec)) return admit_to_part_queues(tables, admission, spec);
   return admit_to_queue(tables, admission, spec);
 }
 

@@ -132,12 +132,6 @@ void keep_to_times_of(const Queue& queue, const JobSpec& parts, JobSpec& spec) {
 
 }  // namespace
 
-bool has_part_queues(const JobSpec& spec) {
-  const std::vector<JobPart>& parts = spec.options->parts;
-  return std::any_of(parts.begin(), parts.end(),
-                     [](const JobPart& part) { return !part.queue.empty(); });
-}
-
 Result admit_to_part_queues(const Tables& tables, const Admission& admission, JobSpec& spec) {
   if (Result r = name_part_queues(tables, spec); r.status) return r;
   if (fit::queues_of_parts(spec).empty()) {

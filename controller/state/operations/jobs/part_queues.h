@@ -17,10 +17,7 @@ namespace xce::state {
 struct ApplyContext;
 struct Tables;
 
-// Whether any part names a queue. After admission, they then all do, and not all the same one.
-bool has_part_queues(const JobSpec& spec);
-
-// admit() for such a job.
+// admit() for a job with fit::has_part_queues().
 Result admit_to_part_queues(const Tables& tables, const Admission& admission, JobSpec& spec);
 
 // Whether the queues of a waiting job's parts let it start now. If their settings have changed so
