@@ -175,6 +175,7 @@ TEST_F(EpilogTest, AFailureKeepsTheReasonOfAnEarlierDrain) {
 }
 
 TEST_F(EpilogTest, AJobListsItsHostsForTheSiteOnlyWhileItHoldsThem) {
+  upgrade_to(kVersion06);
   const JobId id = completing_job({"n1", "n2", "n3"});
   EXPECT_EQ(job(id).attempts->job_hosts->names, "n[1-3]");
   epilog_ends("n1", id);
@@ -183,6 +184,7 @@ TEST_F(EpilogTest, AJobListsItsHostsForTheSiteOnlyWhileItHoldsThem) {
 }
 
 TEST_F(EpilogTest, AFailedPrologOnAnotherHostHoldsTheJobOnceItsFirstHostHasReported) {
+  upgrade_to(kVersion06);
   JobSpec spec = a_job();
   spec.nodes = 2;
   const JobId id = run(alice(), spec).job;
@@ -199,6 +201,7 @@ TEST_F(EpilogTest, AFailedPrologOnAnotherHostHoldsTheJobOnceItsFirstHostHasRepor
 }
 
 TEST_F(EpilogTest, AFailedPrologStopsOnlyAnAttemptThatNeedsThatHost) {
+  upgrade_to(kVersion06);
   Recovery no_kill;
   no_kill.no_kill = true;
   const JobId tolerant = start(job_with(/*requeue=*/false, no_kill));

@@ -75,6 +75,8 @@ template <typename T>
 bool is_given(const Rare<T>& value) {
   return !value.empty();
 }
+// Most reports have no usage. Without it, such a report fits in one sector of the log.
+inline bool is_given(const Usage& usage) { return !usage.empty(); }
 
 template <typename T>
 struct is_vector : std::false_type {};

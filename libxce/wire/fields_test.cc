@@ -78,7 +78,8 @@ TEST(Fields, OfEachStructAreListed) {
   expect_listed<xce::Policy, Policy>({"pool", "association", "qos"});  // too deep for Filler
   expect_listed<xce::Association, Association>();
   expect_listed<xce::Qos, Qos>();
-  expect_listed<xce::JobOptions, JobOptions>();
+  expect_listed<xce::JobOptions, JobOptions>({"parts"});  // too deep for Filler: the next, and below
+  expect_listed<xce::JobPart, JobPart>();
   // All options at once are too much for chance.
   expect_every_field(capnp::Schema::from<JobSpec>(), {"options"}, [](auto from, auto to) {
     write_spec(read_spec(from.template as<JobSpec>()), Detail::kFull, to.template as<JobSpec>());
@@ -120,6 +121,17 @@ TEST(Fields, OfAHostsDevicesSurviveAtEveryDepth) {
     EXPECT_EQ(attrs.hardware->gpus.at(0).peers, std::vector{3U});
     EXPECT_EQ(attrs.gres.at(0).devices.get().at(0).uuid, "GPU-1");
   }
+}
+
+TEST(Fields, OfAJobsPartsSurviveAtEveryDepth) {
+  capnp::MallocMessageBuilder given, copied;
+  auto from = given.initRoot<JobOptions>();
+  from.initParts(2)[1].initTaskGres(1)[0].setCount(4);
+  auto to = copied.initRoot<JobOptions>();
+  write_fields(read<xce::JobOptions>(from.asReader()), to);
+  const auto parts = read<xce::JobOptions>(to.asReader()).parts;
+  ASSERT_EQ(parts.size(), 2U);
+  EXPECT_EQ(parts[1].task_gres.at(0).count, 4U);
 }
 
 TEST(Fields, OfThePolicyInAWriteSurviveAtEveryDepth) {

@@ -4,11 +4,11 @@
 #ifndef XCE_SLURM_DISPLAY_NEWER_FIELDS_H_
 #define XCE_SLURM_DISPLAY_NEWER_FIELDS_H_
 
-#include "slurm/display/format.h"
 #include <cstdint>
 #include <string>
 #include <vector>
 
+#include "slurm/display/format.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/rows.h"
 

@@ -71,13 +71,13 @@ std::string host_sheet(const Host& host, const std::vector<Reservation>& mainten
   sheet.line("Version", printable(attrs.version));
   sheet.line("Joined", at(host.joined_ms));
   if (const HostLoad& load = host.load; !load.empty()) {
-    sheet.line("Load", absl::StrCat(load.cpu_percent, "% of the machine's CPUs, and ",
-                                    memory_words(load.used_memory_mb), " of its ",
-                                    memory_words(load.total_memory_mb), " of memory"));
-  }
-  if (const HostLoad& load = host.load; load.boot_ms != 0) {
-    sheet.line("Load average", absl::StrFormat("%.2f", load.load_average_percent / 100.0));
-    sheet.line("Booted", at(load.boot_ms));
+    std::string words = absl::StrCat(load.cpu_percent, "% of the machine's CPUs, and ",
+                                     memory_words(load.used_memory_mb), " of its ",
+                                     memory_words(load.total_memory_mb), " of memory");
+    if (load.boot_ms != 0)  // older workers report neither
+      absl::StrAppendFormat(&words, "; load average %.2f, up since %s",
+                            load.load_average_percent / 100.0, at(load.boot_ms));
+    sheet.line("Load", words);
   }
   for (const HostLoss& loss : host.losses)
     sheet.line("Outage", absl::StrCat(at(loss.time_ms), ", which stopped job ", loss.job));
