@@ -120,13 +120,14 @@ func run(settings *config.Config, log *zap.Logger) int {
 	options.Workload, options.ControllerMetrics = work, settings.ControllerMetrics
 	options.Slurm = client
 	rest := api.New(client, hub, log, backend.Version(), options)
-	server, serve, err := newServer(settings, rest.Handler(web.Handler()), listener, log)
+	server, serve, err := newServer(settings, rest.Handler(web.Handler()), log)
 	if err != nil {
 		log.Error("--https-cert, --https-key", zap.Error(err))
 		return exitUsage
 	}
+	draining := newDrainer(server, listener.(*net.TCPListener))
 	served := make(chan error, 1)
-	go func() { served <- serve() }()
+	go func() { served <- serve(draining) }()
 	if err := writePort(settings.PortFile, listener.Addr()); err != nil {
 		log.Error("cannot write the port file (--port-file)", zap.Error(err))
 		return exitFailure
@@ -166,7 +167,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 	rest.Shutdown() // streams end with a hint, /readyz says no
 	limit, cancel := context.WithTimeout(context.Background(), shutdownFor)
 	defer cancel()
-	if err := server.Shutdown(limit); err != nil {
+	if err := draining.shutdown(limit, server); err != nil {
 		log.Warn("some requests were aborted because they did not finish before shutdown", zap.Error(err))
 	}
 	hub.Close()
@@ -186,11 +187,11 @@ func backendConfig(settings *config.Config) *backend.Config {
 }
 
 // newServer makes the HTTP server, and what serves with it: HTTPS when there is a certificate.
-func newServer(settings *config.Config, handler http.Handler, listener net.Listener, log *zap.Logger) (*http.Server, func() error, error) {
+func newServer(settings *config.Config, handler http.Handler, log *zap.Logger) (*http.Server, func(net.Listener) error, error) {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute,
 		MaxHeaderBytes: 64 << 10, ErrorLog: zap.NewStdLog(log.Named("http"))}
 	if settings.HTTPS.Cert == "" {
-		return server, func() error { return server.Serve(listener) }, nil
+		return server, server.Serve, nil
 	}
 	certificate, err := newCertificate(settings.HTTPS.Cert, settings.HTTPS.Key, log)
 	if err != nil {
@@ -198,7 +199,7 @@ func newServer(settings *config.Config, handler http.Handler, listener net.Liste
 	}
 	server.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS13,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return certificate.Get(), nil }}
-	return server, func() error { return server.ServeTLS(listener, "", "") }, nil
+	return server, func(listener net.Listener) error { return server.ServeTLS(listener, "", "") }, nil
 }
 
 // apiOptions says who may ask and how much.
