@@ -226,6 +226,10 @@ class DemandFinder {
       const std::vector<Share> hosts = is_judged ? hosts_if_idle(job->key) : std::vector<Share>();
       if (!is_judged || !hosts.empty()) demand_.hopeful.insert(id);
       book(id, job->key, hosts);
+      // The limit may make way for the job before the next plan.
+      const auto earlier = view_.pool_bookings().find(id);
+      if (earlier != view_.pool_bookings().end() && limit_of(view_, job->key))
+        demand_.bookings.insert(*earlier);
     }
     // The other hosts cost money while they wait. A job without a limit is judged by its age.
     const auto may_be_free_soon = [this](const Share& share) {

@@ -71,19 +71,27 @@ bool Guarantees::awaits(const ClassKey& key, const Guarantee& guarantee) const {
   return size_ppm <= amount_ppm(view_.rules(), guarantee) && size_ppm > room_ppm(guarantee);
 }
 
-void Guarantees::book(JobId id, const ClassKey& key) {
+void Guarantees::book(JobId id, const ClassKey& key, bool later) {
   if (!view_.rules().has_guarantees() || guarantors_of(key.account).empty()) return;
   const uint64_t size_ppm = view_.usage().sizes().waiting_ppm(key);
-  if (size_ppm == UINT64_MAX || !sizes_ppm_.emplace(id, size_ppm).second) return;
+  if (size_ppm == UINT64_MAX || !jobs_.emplace(id, Booked{size_ppm, later}).second) return;
+  std::map<Guarantee, uint64_t>& sums_ppm = later ? later_ppm_ : booked_ppm_;
   for (const Claim& claim : guarantors_of(key.account))
-    booked_ppm_[guarantee_for(view_.rules(), claim.account, key)] += size_ppm;
+    sums_ppm[guarantee_for(view_.rules(), claim.account, key)] += size_ppm;
+}
+
+bool Guarantees::is_needed_later(const Guarantee& guarantee, const ClassKey& key) const {
+  const auto later = later_ppm_.find(guarantee);
+  return later != later_ppm_.end() &&
+         saturating_add(later->second, view_.usage().sizes().waiting_ppm(key)) > room_ppm(guarantee);
 }
 
 void Guarantees::cancel(JobId id, const ClassKey& key) {
-  const auto booked = sizes_ppm_.extract(id);
+  const auto booked = jobs_.extract(id);
   if (!booked) return;
+  std::map<Guarantee, uint64_t>& sums_ppm = booked.mapped().later ? later_ppm_ : booked_ppm_;
   for (const Claim& claim : guarantors_of(key.account))
-    booked_ppm_[guarantee_for(view_.rules(), claim.account, key)] -= booked.mapped();
+    sums_ppm[guarantee_for(view_.rules(), claim.account, key)] -= booked.mapped().size_ppm;
 }
 
 std::vector<const JobRecord*> Guarantees::protected_among(

@@ -41,8 +41,11 @@ class Guarantees {
   Rooms rooms_of(NameId account) const;
   // Whether the guarantee would cover the job if the account ran nothing, but does not now.
   bool awaits(const ClassKey& key, const Guarantee& guarantee) const;
-  // Room is made for the job.
-  void book(JobId id, const ClassKey& key);
+  // Room is made for the job. If that happens only `later`, other jobs keep their claims for the
+  // order, but cannot preempt with the job's part of the guarantee.
+  void book(JobId id, const ClassKey& key, bool later);
+  bool has_later_bookings() const { return !later_ppm_.empty(); }
+  bool is_needed_later(const Guarantee& guarantee, const ClassKey& key) const;
   void cancel(JobId id, const ClassKey& key);
 
   // Of these running jobs, some that count against one guarantee and that `by` must not preempt
@@ -61,8 +64,12 @@ class Guarantees {
 
   const View& view_;
   mutable LookupMap<NameId, std::vector<Claim>> guarantors_;
-  std::map<Guarantee, uint64_t> booked_ppm_;
-  std::map<JobId, uint64_t> sizes_ppm_;  // of the booked jobs
+  struct Booked {
+    uint64_t size_ppm = 0;
+    bool later = false;
+  };
+  std::map<Guarantee, uint64_t> booked_ppm_, later_ppm_;
+  std::map<JobId, Booked> jobs_;
 };
 
 }  // namespace xce::sched

@@ -69,12 +69,24 @@ Standing Ranking::standing(const ClassKey& key, JobId id, int64_t eligible_ms, C
   Standing standing = plain_standing(key, eligible_ms);
   if (!view_.rules().has_guarantees()) return standing;
   const Claim own = guarantees_.claim_of(key, [&](const Guarantee& guarantee) {
-    const std::optional<Place>& keeper = keeper_of(guarantee);
-    return keeper && *keeper < Place(standing, key.requeued.arrival(id));
+    return is_kept_from(guarantee, standing, key.requeued.arrival(id));
   });
   standing.negated_claim_depth = -own.depth;
   if (claim != nullptr) *claim = own;
   return standing;
+}
+
+Claim Ranking::claim_to_preempt(const ClassKey& key, JobId id, int64_t eligible_ms) const {
+  const Standing plain = plain_standing(key, eligible_ms);
+  return guarantees_.claim_of(key, [&](const Guarantee& guarantee) {
+    return guarantees_.is_needed_later(guarantee, key) ||
+           is_kept_from(guarantee, plain, key.requeued.arrival(id));
+  });
+}
+
+bool Ranking::is_kept_from(const Guarantee& guarantee, const Standing& plain, Arrival arrival) const {
+  const std::optional<Place>& keeper = keeper_of(guarantee);
+  return keeper && *keeper < Place(plain, arrival);
 }
 
 void Ranking::sketch(const Line& line, const JobIndex::Heads& heads, bool with_sizes,

@@ -61,6 +61,8 @@ class Ranking {
 
   // Of a job of this class that has been eligible since then. `claim` may be null.
   Standing standing(const ClassKey& key, JobId id, int64_t eligible_ms, Claim* claim) const;
+  // The claim with which the job may preempt: see Guarantees::book().
+  Claim claim_to_preempt(const ClassKey& key, JobId id, int64_t eligible_ms) const;
   // The classes of the line, in no order. Empty if they are in the order of their positions. Sizes
   // cost a look at each class, and are left out unless `with_sizes`.
   void sketch(const Line& line, const JobIndex::Heads& heads, bool with_sizes,
@@ -85,6 +87,7 @@ class Ranking {
   Standing line_standing(const Line& line) const;
   Standing plain_standing(const ClassKey& key, int64_t eligible_ms) const;
   const std::optional<Place>& keeper_of(const Guarantee& guarantee) const;
+  bool is_kept_from(const Guarantee& guarantee, const Standing& plain, Arrival arrival) const;
   bool could_start_on_idle_hosts(const ClassKey& key) const;
 
   const View& view_;

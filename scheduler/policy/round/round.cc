@@ -283,6 +283,10 @@ class Round {
                         job.key->need.owner.reservation == 0;
       return {};
     }
+    if (job.claim.account != 0 && guarantees_.has_later_bookings()) {
+      job.claim = walk_.ranking().claim_to_preempt(*job.key, job.id, job.eligible_ms);
+      if (!rights_.can_preempt(job)) return {};
+    }
     const std::optional<Preemption> way = room_maker_.propose(job, where, &result_.held_back);
     if (!way) return {};
     if (way->time_ms > now_ms_ || each_ != nullptr) {
@@ -332,7 +336,7 @@ class Round {
 
   void claim(const Candidate& job, const Preemption& way) {
     schedule_.claim(job, way.hosts, way.time_ms, way.start_ms, way.victims);
-    guarantees_.book(job.id, *job.key);
+    guarantees_.book(job.id, *job.key, /*later=*/way.time_ms > now_ms_);
     walk_.note_guarantees();
     claimed_[job.id] = {way.time_ms > now_ms_ ? Refusal::kMinRunTime : Refusal::kRoomIsMade, 0, {},
                         way.time_ms};

@@ -45,6 +45,15 @@ uint32_t held_seconds(const Job& job, int64_t now_ms) {
   return static_cast<uint32_t>(std::clamp<int64_t>(held_s, 0, UINT32_MAX));
 }
 
+// Only a new time limit can begin a grace period after the old limit has passed.
+uint32_t held_before_grace_s(const JobRecord& before, const Job& job, int64_t now_ms) {
+  const uint32_t held_s = held_seconds(job, now_ms);
+  if (!has_hosts(before.state) || !has_hosts(job.state) || before.attempt != job.attempt ||
+      before.key.time_limit_s != job.spec.time_limit_s)
+    return held_s;
+  return std::max(before.held_s, held_s - std::min<uint32_t>(held_s, job.spec.recovery->grace_s));
+}
+
 }  // namespace
 
 ClassKey JobReader::class_of(const JobSpec& spec, bool heard) {
@@ -68,6 +77,7 @@ ClassKey JobReader::class_of(const JobSpec& spec, bool heard) {
 
 void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   const JobSpec& spec = job.spec;
+  record->held_s = held_before_grace_s(*record, job, now_ms);
   record->array_id = job.array_id;
   record->key = job.attempts->avoided.empty() ? class_of(spec, true)
                                               : class_of(without_avoided_hosts(job), true);
@@ -105,7 +115,6 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
       std::count_if(earlier.begin(), earlier.end(), is_preempted), kManyPreemptions));
   record->vain_preemptions = vain_preemptions(earlier);
   if (job.start_ms != 0 || !has_hosts(job.state)) record->start_ms = job.start_ms;
-  record->held_s = held_seconds(job, now_ms);
   record->suspended_s = finished_pauses_s(job);
   record->paused = is_paused(job);
   record->in_epilog = is_completing(job);

@@ -71,7 +71,7 @@ struct JobRecord {
   int64_t retry_ms = 0;          // not before: its own wish, a dependency's delay or a refusal
   int64_t charged_from_ms = 0;   // fair share counts it from then on, with charged_units
   double charged_units = 0;      // 0: it does not
-  uint32_t held_s = 0;           // how long it had held its hosts when it last changed
+  uint32_t held_s = 0;           // the least time that it holds its hosts before its grace period
   uint32_t suspended_s = 0;      // the length of its finished pauses
   uint32_t counted_limit_s = 0;  // in JobTable::longest_limit_s(); 0: it is not counted
   Member charged_to;
