@@ -19,6 +19,7 @@ import sys
 from pathlib import Path
 
 MAX_FILES_PER_UNIT = 20
+MAX_TESTS_PER_UNIT = 45  # tests are not optimized, so their time goes mostly into shared templates
 
 OPEN, CLOSE = "namespace {", "}  // namespace"
 COMMENT_OR_LITERAL = re.compile(
@@ -106,7 +107,9 @@ def partition(sources: list[Source], max_files: int = MAX_FILES_PER_UNIT) -> lis
 def main(arguments: list[str]) -> None:
     divider = arguments.index("--")
     header, paths, outputs = arguments[0], arguments[1:divider], arguments[divider + 1 :]
-    units = partition([analyse(path, Path(path).read_text("utf-8")) for path in paths])
+    are_tests = all(path.endswith("_test.cc") for path in paths)
+    sources = [analyse(path, Path(path).read_text("utf-8")) for path in paths]
+    units = partition(sources, MAX_TESTS_PER_UNIT if are_tests else MAX_FILES_PER_UNIT)
     if len(units) > len(outputs):
         sys.exit(
             f"combine.py: {' '.join(paths)} need {len(units)} units, but at most {len(outputs)} "
