@@ -18,6 +18,9 @@ void LedgerChecker::applied(const state::Applied& applied,
   for (const Event& event : applied.events)
     if (const auto* const job = std::get_if<Job>(&event); job != nullptr && !job->spec.step)
       job_changed(*job);
+  hosts_before_.clear();
+  for (const auto& [name, host] : scene_.state.hosts())
+    if (host.state != HostState::kGone) hosts_before_.insert(name);
   for (const AttemptFacts* const attempt : released) note_true_time(*attempt);
   if (complete_ && (now_s_ != before_s || !released.empty())) compare();
 }
@@ -37,11 +40,11 @@ void LedgerChecker::pass(uint64_t seconds) {
       continue;
     }
     holding.held_s += seconds;
-    for (size_t i = 0; i < kResources.size(); ++i) holding.sum[i] += holding.now[i] * seconds;
+    for (size_t i = 0; i < kResources.size(); ++i) holding.sum[i] += holding.most[i] * seconds;
   }
 }
 
-LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, bool counts_fractions) const {
+LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, bool counts_fractions, bool most) const {
   std::map<std::string, Amounts> by_host;
   const auto count = [&](const std::string& host, uint64_t cpus, uint64_t memory_mb,
                          const std::vector<Gres>& all) {
@@ -60,9 +63,11 @@ LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, bool counts_fra
       racks.insert(host->second.location);
   }
   for (const auto& [name, host] : scene_.state.hosts()) {
+    const bool is_there = host.state != HostState::kGone, was_there = hosts_before_.count(name) != 0;
+    const bool counts = is_there == was_there ? is_there : most;
     const bool is_blocked = by_host.count(name) != 0
                                 ? job.spec.exclusive || !racks.empty()
-                                : racks.count(host.location) != 0 && host.state != HostState::kGone;
+                                : racks.count(host.location) != 0 && counts;
     if (is_blocked && scene_.state.version() >= kFootprintVersion)
       count(name, host.attrs.cpus, host.attrs.memory_mb, host.attrs.gres);
   }
@@ -87,9 +92,11 @@ void LedgerChecker::job_changed(const Job& job) {
   // A job pays at the rates of its start, less the hosts that it has lost.
   if (std::exchange(holding.hosts, job.allocs.size()) != job.allocs.size()) {
     if (fresh) holding.counts_fractions = scene_.state.version() >= kFootprintVersion;
-    const Amounts blocked = blocked_by(job, holding.counts_fractions);
-    for (size_t i = 0; i < kResources.size(); ++i)
-      holding.now[i] = fresh ? blocked[i] : std::min(holding.now[i], blocked[i]);
+    for (Amounts* const rates : {&holding.least, &holding.most}) {
+      const Amounts blocked = blocked_by(job, holding.counts_fractions, rates == &holding.most);
+      for (size_t i = 0; i < kResources.size(); ++i)
+        (*rates)[i] = fresh ? blocked[i] : std::min((*rates)[i], blocked[i]);
+    }
   }
   if (!fresh) return;
   holding.key = {job.spec.account, job.spec.user, job.spec.queue};
@@ -124,7 +131,7 @@ void LedgerChecker::compare() {
         holding.open ? holding.held_s : std::min(holding.ran_s, holding.shortest_limit_s);
     for (size_t i = 0; i < kResources.size(); ++i) {
       sums.most[i] += holding.sum[i];
-      sums.least[i] += holding.now[i] * least_s;
+      sums.least[i] += holding.least[i] * least_s;
     }
   }
   for (auto& [key, sums] : all) {

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,7 +36,7 @@ class LedgerChecker {
 
   struct Holding {  // of one attempt
     Key key;
-    Amounts now{}, sum{};
+    Amounts least{}, most{}, sum{};  // per second, and the sum of `most`
     uint64_t held_s = 0, shortest_limit_s = UINT64_MAX;
     uint64_t ran_s = 0;  // in true time, if nothing disturbed it
     size_t hosts = 0;
@@ -43,7 +44,8 @@ class LedgerChecker {
   };
 
   void pass(uint64_t seconds);
-  Amounts blocked_by(const Job& job, bool counts_fractions) const;
+  // A host of the job's racks that came or went in this entry counts only for the `most`.
+  Amounts blocked_by(const Job& job, bool counts_fractions, bool most) const;
   void job_changed(const Job& job);
   void note_true_time(const AttemptFacts& attempt);
   void compare();
@@ -51,6 +53,7 @@ class LedgerChecker {
   Scene& scene_;
   std::map<std::pair<JobId, uint32_t>, Holding> holdings_;
   std::map<Key, std::array<int64_t, kResources.size()>> corrections_;
+  std::set<std::string> hosts_before_;  // this entry, unless they were gone
   int64_t now_s_ = 0;     // without the steps of the clock
   bool complete_ = true;  // no attempt began before the ledger did
 };
