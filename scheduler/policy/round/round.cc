@@ -161,15 +161,17 @@ class Round {
     if (each_ != nullptr || !(limits_.starts_preemptors || is_free(job, way->hosts)))
       return claim(job, *way);
     // The tasks of a record start in their order, so the first one takes this task's room.
-    const JobId first = view_.find(job.id)->id;
-    if (first != job.id && !keeps_bookings() && view_.bookings().count(first) != 0) {
-      std::swap(view_.bookings()[first], booking->second);
-      result_.more = true;
-    } else {
+    Candidate first = job;
+    first.id = view_.find(job.id)->id;
+    if (first.id == job.id || keeps_bookings() || view_.bookings().count(first.id) == 0) {
       drop_booking(job.id);
+      return start(first, way->hosts);
     }
-    job.id = first;
-    start(job, way->hosts);
+    std::swap(view_.bookings()[first.id], booking->second);
+    job.room_due_ms = booking->second.due_ms;
+    result_.more = true;
+    start(first, way->hosts);
+    if (result_.dispatches.size() < limits_.max_dispatches) serve_booking(job);
   }
 
   // Whether the job can start there now, without delaying one whose room is due earlier.
@@ -262,12 +264,12 @@ class Round {
 
   Outcome take_turn(const JobClass& cls, const Candidate& job, const Where& where,
                     const Selection& hosts) {
-    if (each_ != nullptr) return waits(cls, {});
     if (limits_.backfill == Backfill::kShortest && !walk_.is_deferred() &&
         schedule_.is_behind(job, where)) {
       walk_.defer();
       return Outcome::kDeferred;
     }
+    if (each_ != nullptr) return waits(cls, {});
     start(job, hosts);
     return Outcome::kStarted;
   }

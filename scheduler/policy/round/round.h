@@ -32,7 +32,7 @@ struct RoundResult {
 RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits = {});
 
 // The same round, but nothing starts or stops. Calls each(class, its first job, the rule that refuses
-// it) in the order of the jobs, until that returns false. Returns the work.
+// it) in the order of the round, until that returns false. Returns the work.
 using EachRefusal = std::function<bool(const JobClass&, JobId, const Refusal&)>;
 size_t judge_waiting(View* view, int64_t now_ms, const RoundLimits& limits, const EachRefusal& each);
 
