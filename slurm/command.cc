@@ -186,6 +186,8 @@ absl::StatusOr<Given> parse(const Command& command, const std::vector<std::strin
   }
   RETURN_IF_ERROR(check_memory_options(given));
   given.words.assign(argv.begin() + optind, argv.begin() + argc);
+  if (given.has("json") || given.has("yaml"))
+    for (int i = 0; i < argc; ++i) given.add(kCommandLineWord, argv[i]);
   return given;
 }
 

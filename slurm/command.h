@@ -25,6 +25,10 @@ struct Command {
   const char* words = "";                // what --help says of the words: "[ID...]"
 };
 
+// With --json or --yaml, parse() adds each word of the command line under this name, in the order
+// in which getopt_long leaves them.
+inline constexpr char kCommandLineWord[] = "(command line)";
+
 // Reads `words`, a command line without the program's name. glibc's getopt_long does it, so that
 // unique beginnings of names will do and complaints are worded as everywhere. Harmless options are
 // left out. InvalidArgument: something is wrong; "": getopt_long has said it, unless opterr is 0.

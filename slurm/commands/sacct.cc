@@ -88,6 +88,14 @@ bool is_in_time(const Question& question, const Job& job) {
          (!question.has_end || job.submit_ms <= window.until_ms);
 }
 
+// Slurm 24.11 has no record of a task that has never started, so only its array's ID finds it.
+bool is_unrecorded_task(const Question& question, const Job& job) {
+  if (question.refs.empty() || job.array_id == 0 || job.starts != 0) return false;
+  for (const StepRef& ref : question.refs)
+    if (!ref.job.indices && (ref.job.id == job.array_id || ref.job.id == job.id)) return false;
+  return true;
+}
+
 bool takes(const Question& question, const Job& job) {
   const auto has = [](const std::vector<std::string>& list, const std::string& value) {
     return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
@@ -232,6 +240,8 @@ class Printer {
 
   void add(Job job) {
     job = as_accounted(std::move(job));
+    if (facts_.is_newer() && job.state == JobState::kPending && is_unrecorded_task(question_, job))
+      return;
     if (question_.each_task && job.tasks > 1) return add_tasks(job);
     const size_t listed = jobs_.size();
     const JobId id = job.id;
@@ -278,7 +288,10 @@ class Printer {
     on_hosts.hosts = question_.choice.hosts;
     const auto unwanted = [&](const JobRow& row) {
       if (form_.json && row.step.empty()) return false;  // it holds the steps that are named
-      const bool shown = row.step.empty() || (question_.steps && on_hosts.takes(row.job));
+      const bool too_early = facts_.is_newer() && !question_.window.states.empty() &&
+                             is_ended(row.job.state) && row.job.end_ms < question_.window.since_ms;
+      const bool shown =
+          row.step.empty() || (question_.steps && !too_early && on_hosts.takes(row.job));
       return !shown || !is_meant(row, question_.refs);
     };
     rows.erase(std::remove_if(rows.begin(), rows.end(), unwanted), rows.end());

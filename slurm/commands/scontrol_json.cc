@@ -12,9 +12,17 @@
 namespace xce::slurm {
 namespace {
 
+// "17_3.0" becomes "17_*.0".
+std::string without_task_index(std::string name) {
+  const size_t index = name.find('_');
+  if (index != name.npos) name.replace(index, name.find('.', index) - index, "_*");
+  return name;
+}
+
 // The rows of the jobs that the query names, or of their running steps.
-absl::StatusOr<json::Content> read_job_rows(const ContentQuery& query, bool steps) {
-  const auto refs = parse_steps(query.name == "0" ? "" : query.name);
+absl::StatusOr<json::Content> read_jobs_or_steps(const ContentQuery& query, bool steps) {
+  // With --json, Slurm ignores the index in "17_3", and lists the whole array.
+  const auto refs = parse_steps(query.name == "0" ? "" : without_task_index(query.name));
   if (!refs.ok()) return absl::InvalidArgumentError("Invalid job id specified: " + query.name);
   Facts facts;
   facts.now_ms = query.now_ms;
@@ -22,18 +30,20 @@ absl::StatusOr<json::Content> read_job_rows(const ContentQuery& query, bool step
   RETURN_IF_ERROR(read_billing_weights(query.session, &facts));
   JobFilter filter;
   if (steps) filter.states = cli::kAliveStates;
-  std::vector<Job> jobs, records;
+  std::vector<Job> jobs;
   RETURN_IF_ERROR(read_jobs(query.session, filter, *refs, false,
                             [&jobs](const Job& job) { jobs.push_back(job); }));
   RETURN_IF_ERROR(estimate_nodes(query.session, &jobs));
+  std::vector<JobRow> rows;
   if (steps) {
-    ASSIGN_OR_RETURN(records, read_steps(query.session, jobs, false));
-  } else if (refs->size() == 1 && !jobs.empty() && jobs[0].array_id != 0) {
-    std::reverse(jobs.begin(), jobs.end());  // as without --json
+    ASSIGN_OR_RETURN(const std::vector<Job> records, read_steps(query.session, jobs, false));
+    rows = rows_of(jobs, records, facts);
+    clear_inherited_limits(&rows);
+  } else {
+    if (refs->size() == 1 && !jobs.empty() && jobs[0].array_id != 0)
+      std::reverse(jobs.begin(), jobs.end());  // as without --json
+    ASSIGN_OR_RETURN(rows, read_job_rows(query.session, jobs, facts));
   }
-  std::vector<JobRow> rows =
-      steps ? rows_of(jobs, records, facts) : rows_without_steps(jobs, facts);
-  if (steps) clear_inherited_limits(&rows);
   const auto is_unwanted = [&](const JobRow& row) {
     return !is_meant(row, *refs) || (steps && (row.step.empty() || is_ended(row.job.state)));
   };
@@ -42,11 +52,11 @@ absl::StatusOr<json::Content> read_job_rows(const ContentQuery& query, bool step
 }
 
 absl::StatusOr<json::Content> read_jobs_content(const ContentQuery& query) {
-  return read_job_rows(query, false);
+  return read_jobs_or_steps(query, false);
 }
 
 absl::StatusOr<json::Content> read_steps_content(const ContentQuery& query) {
-  return read_job_rows(query, true);
+  return read_jobs_or_steps(query, true);
 }
 
 struct JsonEntity {

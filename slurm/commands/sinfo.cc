@@ -94,7 +94,8 @@ bool is_wanted(const Host& host, const Question& question, const Facts& facts) {
   if ((question.up && down) || (question.down && !down)) return false;
   const bool has_reason =
       host.is_changing_power() ? is_drained_while_off(host) : host.state != HostState::kUp;
-  if (question.reasons && !has_reason) return false;
+  const bool overridden = facts.is_newer() && !question.states.empty();  // by --states
+  if (question.reasons && !has_reason && !overridden) return false;
   if (question.hosts.has_value() && !question.hosts->contains(host.attrs.name)) return false;
   const auto in_all = [&](const std::vector<std::string>& states) {
     return std::all_of(states.begin(), states.end(), [&](const std::string& one) {

@@ -147,7 +147,7 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
                                       const Facts& facts) {
   std::map<JobId, Job> found;  // a job may end between two questions
   const auto take = [&](const Job& job) {
-    if (question.of_others && job.spec.uid == ::getuid()) return;
+    if (question.of_others && !(question.steps && facts.is_newer()) && job.spec.uid == ::getuid()) return;
     if (question.choice.takes(job)) found[job.id] = job;
   };
   JobFilter filter = question.choice.filter();
@@ -184,15 +184,11 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
   return jobs;
 }
 
-// Fills in the exit codes of the jobs' worst steps.
-absl::Status derive_exit_codes(cli::Session& session, const std::vector<Job>& jobs,
-                               std::vector<JobRow>* rows) {
-  if (rows->empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const std::vector<Job> records, read_steps(session, jobs, true));
-  *rows = rows_of(jobs, records, *rows->front().facts);
-  const auto is_step = [](const JobRow& row) { return !row.step.empty(); };
-  rows->erase(std::remove_if(rows->begin(), rows->end(), is_step), rows->end());
-  return absl::OkStatus();
+// Slurm 24.11 reads the name of a step, such as "batch", as the number 0.
+std::vector<StepRef> with_step_numbers(std::vector<StepRef> refs) {
+  for (StepRef& ref : refs)
+    if (!ref.step.empty() && !absl::ascii_isdigit(ref.step[0])) ref.step = "0";
+  return refs;
 }
 
 int show(cli::Session& session, const Given& given, const Question& question) {
@@ -213,18 +209,21 @@ int show(cli::Session& session, const Given& given, const Question& question) {
     on_hosts.hosts = question.choice.hosts;
     std::vector<JobRow> all = rows_of(*jobs, *records, *facts);
     if (facts->is_newer()) clear_inherited_limits(&all);
+    const auto refs = facts->is_newer() ? with_step_numbers(question.refs) : question.refs;
     for (JobRow& row : all)
-      if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, question.refs) &&
+      if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, refs) &&
           on_hosts.takes(row.job))
         rows.push_back(std::move(row));
+  } else if ((question.json && !prints_old_json(session, given)) ||
+             absl::StrContains(absl::AsciiStrToLower(question.format), "derivedec")) {
+    auto with_steps = read_job_rows(session, *jobs, *facts);
+    if (!with_steps.ok()) return complain(kCall, with_steps.status());
+    rows = *std::move(with_steps);
   } else {
     for (const Job& job : *jobs) rows.push_back({job, "", &*facts});
-    if (absl::StrContains(absl::AsciiStrToLower(question.format), "derivedec"))
-      if (const absl::Status status = derive_exit_codes(session, *jobs, &rows); !status.ok())
-        return complain(kCall, status);
-    if (question.only_states)
-      for (JobRow& row : rows) row.job.spec.array_limit = 0;  // "17_[2-9]", without "%2"
   }
+  if (question.only_states)
+    for (JobRow& row : rows) row.job.spec.array_limit = 0;  // "17_[2-9]", without "%2"
   if (question.json) return print_squeue_json(session, given, rows);
   if (question.date) cli::print(date_line(facts->now_ms));
   return print_listing(question.steps ? step_fields(*facts) : queue_fields(*facts),

@@ -47,6 +47,15 @@ absl::StatusOr<json::Document> new_document(cli::Session& session, const Given& 
   return document;
 }
 
+// Slurm omits the last word. scontrol has only the words that are not options, and sacctmgr none.
+std::vector<std::string> reported_command(const Given& given, std::string_view command) {
+  if (command == "sacctmgr") return {};
+  std::vector<std::string> words =
+      command == "scontrol" ? given.words : given.texts(kCommandLineWord);
+  if (!words.empty()) words.pop_back();
+  return words;
+}
+
 absl::StatusOr<json::Content> states_of_tasks(cli::Session& session,
                                               const std::vector<JobRow>& rows, int version) {
   std::vector<JobRow> each;
@@ -104,12 +113,14 @@ int print_json(cli::Session& session, const Given& given, const char* command,
   absl::StatusOr<json::Content> content =
       document.ok() ? make(document->version) : document.status();
   if (!content.ok()) return complain(std::string(content.status().message()));
-  document->command = command;
+  document->command = reported_command(given, command);
   document->content = *std::move(content);
-  if (document->command == "squeue" && document->content.subject == json::Subject::kJobs &&
+  if (std::string_view(command) == "squeue" && document->content.subject == json::Subject::kJobs &&
       document->content.items.empty()) {
     document->warnings.push_back({"Zero jobs to dump", ""});
   }
+  if (document->content.subject == json::Subject::kNodes && document->content.items.empty())
+    document->warnings.push_back({"There are no such nodes", ""});
   cli::print(json::indented(json::document_text(*document)) + "\n");
   return 0;
 }

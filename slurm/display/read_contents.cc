@@ -108,11 +108,4 @@ absl::StatusOr<json::Statistics> read_statistics(cli::Session& session, int64_t 
   return out;
 }
 
-std::vector<JobRow> rows_without_steps(const std::vector<Job>& jobs, const Facts& facts) {
-  std::vector<JobRow> rows = rows_of(jobs, {}, facts);
-  const auto is_step = [](const JobRow& row) { return !row.step.empty(); };
-  rows.erase(std::remove_if(rows.begin(), rows.end(), is_step), rows.end());
-  return rows;
-}
-
 }  // namespace xce::slurm

@@ -31,9 +31,6 @@ absl::StatusOr<json::Content> read_statistics_content(const ContentQuery& query)
 
 absl::StatusOr<json::Statistics> read_statistics(cli::Session& session, int64_t now_ms);
 
-// One row per job, or per part of a heterogeneous job. Steps are left out.
-std::vector<JobRow> rows_without_steps(const std::vector<Job>& jobs, const Facts& facts);
-
 }  // namespace xce::slurm
 
 #endif  // XCE_SLURM_DISPLAY_READ_CONTENTS_H_

@@ -211,11 +211,22 @@ std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>
       restore_first_failure(job, &step);
       add_part(row_of_step(step, std::get<3>(at->first), rows[own]));
       derive_exit_code(step, &rows[own]);
+      rows[own].has_steps = true;
+      if (has_hosts(step.state))
+        for (const Alloc& alloc : step.allocs) rows[own].held_by_steps.push_back(alloc);
       add_usage(step.usage, &of_steps);
     }
     rows[own].job.usage = total_usage(job, of_steps);
     if (has_script) rows[own + 1].job.usage = script_usage(job, of_steps);
   }
+  return rows;
+}
+
+std::vector<JobRow> job_rows_of(const std::vector<Job>& jobs, const std::vector<Job>& records,
+                                const Facts& facts) {
+  std::vector<JobRow> rows;
+  for (JobRow& row : rows_of(jobs, records, facts))
+    if (row.step.empty()) rows.push_back(std::move(row));
   return rows;
 }
 

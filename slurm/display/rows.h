@@ -51,12 +51,18 @@ struct JobRow {
   JobId het_job_id = fit::is_view_of_part(job) ? fit::whole_job_id(job) : 0;
   uint32_t het_offset = job.spec.options->part_number, het_size = job.spec.options->part_count;
   int step_part = -1;  // the 1 of 17.0+1; -1: the step has no parts, or its job has them
+  // Of a job: whether it has started a step, and what its running steps hold, per step and host.
+  bool has_steps = false;
+  std::vector<Alloc> held_by_steps = {};
 };
 
 // The steps of these jobs, in their order, each job before its own. records: jobs that are steps,
 // one a host. A heterogeneous job has rows for each of its parts.
 std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>& records,
                             const Facts& facts);
+// The same without the rows of the steps.
+std::vector<JobRow> job_rows_of(const std::vector<Job>& jobs, const std::vector<Job>& records,
+                                const Facts& facts);
 
 // Waiting records of one array become one if nothing but their tasks tells them apart.
 void join_arrays(std::vector<Job>* jobs);

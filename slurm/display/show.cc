@@ -39,6 +39,28 @@ absl::Status for_ids(const std::vector<JobId>& ids, const Ask& ask) {
   return absl::OkStatus();
 }
 
+// `states` are those of JobFilter.
+absl::StatusOr<std::vector<Job>> read_step_records(cli::Session& session,
+                                                   const std::vector<Job>& jobs, uint32_t states) {
+  std::vector<Job> records;
+  std::vector<JobId> ids;
+  for (const Job& job : jobs)
+    if (job.start_ms != 0) ids.push_back(fit::whole_job_id(job));
+  std::sort(ids.begin(), ids.end());
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  RETURN_IF_ERROR(for_ids(ids, [&](std::vector<JobId> some) {
+    JobFilter filter;
+    filter.steps = Steps::kOnly;
+    filter.steps_of = std::move(some);
+    filter.states = states;
+    return session.all_jobs(filter, [&](const Job& step) {
+      if (step.spec.step != nullptr) records.push_back(step);
+      return true;
+    });
+  }));
+  return records;
+}
+
 // Adds to the records of running steps those of the hosts on which they have finished. Asks step by
 // step, because a job may have any number of finished steps.
 absl::Status add_finished_hosts(cli::Session& session, std::vector<Job>* records) {
@@ -210,25 +232,20 @@ absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
 
 absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::vector<Job>& jobs,
                                             bool ended) {
-  std::vector<Job> records;
-  std::vector<JobId> ids;
-  for (const Job& job : jobs)
-    if (job.start_ms != 0) ids.push_back(fit::whole_job_id(job));
-  std::sort(ids.begin(), ids.end());
-  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
-  RETURN_IF_ERROR(for_ids(ids, [&](std::vector<JobId> some) {
-    JobFilter filter;
-    filter.steps = Steps::kOnly;
-    filter.steps_of = std::move(some);
-    filter.states = ended ? 0 : cli::kAliveStates;
-    return session.all_jobs(filter, [&](const Job& step) {
-      if (step.spec.step != nullptr) records.push_back(step);
-      return true;
-    });
-  }));
+  ASSIGN_OR_RETURN(std::vector<Job> records,
+                   read_step_records(session, jobs, ended ? 0 : cli::kAliveStates));
   if (!ended) RETURN_IF_ERROR(add_finished_hosts(session, &records));
   assign_steps_to_parts(jobs, &records);
   return records;
+}
+
+absl::StatusOr<std::vector<JobRow>> read_job_rows(cli::Session& session,
+                                                  const std::vector<Job>& jobs,
+                                                  const Facts& facts) {
+  const uint32_t states = (cli::kAliveStates | cli::kEndedStates) & ~bit_of(JobState::kCompleted);
+  ASSIGN_OR_RETURN(std::vector<Job> records, read_step_records(session, jobs, states));
+  assign_steps_to_parts(jobs, &records);
+  return job_rows_of(jobs, records, facts);
 }
 
 bool is_meant(const JobRow& row, const std::vector<StepRef>& refs) {

@@ -58,6 +58,11 @@ absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
 absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::vector<Job>& jobs,
                                             bool ended);
 
+// One row per job, or per part of a heterogeneous job, with the exit code of its worst step and
+// what its running steps hold. Steps that have succeeded are not read.
+absl::StatusOr<std::vector<JobRow>> read_job_rows(cli::Session& session,
+                                                  const std::vector<Job>& jobs, const Facts& facts);
+
 // Whether the row is a job or step that one of `refs` means; without any, all are.
 bool is_meant(const JobRow& row, const std::vector<StepRef>& refs);
 

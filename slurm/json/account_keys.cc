@@ -5,6 +5,7 @@
 
 #include "frontend/text/slurm_settings.h"
 #include "libxce/accounting/budget.h"
+#include "libxce/accounting/inheritance.h"
 #include "libxce/text/parse.h"
 #include "slurm/json/keys.h"
 
@@ -151,6 +152,17 @@ const Table<AccountRow>& qos_table() {
   return *kTable;
 }
 
+// Associations are in the order of their tree, and the QOS "normal" comes before the others.
+std::vector<AccountRow> in_slurm_order(const std::vector<AccountRow>& rows) {
+  std::multimap<std::string, const AccountRow*> places;
+  for (const AccountRow& row : rows)
+    places.emplace(row.qos.name == kNormalQos ? "" : row.qos.name + row.lineage, &row);
+  std::vector<AccountRow> sorted;
+  sorted.reserve(rows.size());
+  for (const auto& place : places) sorted.push_back(*place.second);
+  return sorted;
+}
+
 // ---- accounts, users and the cluster ------------------------------------------------------------
 
 struct AssociationOwner : AccountRow {
@@ -170,11 +182,18 @@ std::vector<AssociationOwner> owners_of(const std::vector<AccountRow>& rows,
   return owners;
 }
 
+// Without an organization of its own, a sub-account has the name of its topmost account.
+std::string inherited_organization(const AccountRow& row) {
+  if (!row.of.organization.empty() || row.of.parent.empty() || row.lineage.size() < 2)
+    return organization_text(row);
+  return row.lineage.substr(1, row.lineage.find('/', 1) - 1);
+}
+
 const Table<AssociationOwner>& account_table() {
   static const auto* const kTable = new Table<AssociationOwner>(
       "account", {{"name", AS_TEXT(row.of.account)},
                   {"description", AS_TEXT(description_text(row))},
-                  {"organization", AS_TEXT(organization_text(row))},
+                  {"organization", AS_TEXT(inherited_organization(row))},
                   {"associations", AS_LIST(association_name_table, row.associations)},
                   {"coordinators", kEmptyList},
                   {"flags", kNoTexts}});
@@ -232,8 +251,10 @@ struct ResourceUse {
 
 std::vector<ResourceUse> uses_of(const Share& row) {
   std::vector<ResourceUse> uses;
-  for (const char* const name : Resources::kNames) {
-    if (name != std::string_view("wall")) uses.push_back({name, &row.of});
+  // Those of Slurm. The ones that XCE does not count have no budget and no usage.
+  for (const char* const name : {"cpu", "mem", "energy", "node", "billing", "fs/disk", "vmem",
+                                 "pages", "gres/gpu", "gres/gpumem", "gres/gpuutil"}) {
+    uses.push_back({name, &row.of});
   }
   return uses;
 }
@@ -312,9 +333,10 @@ Content accounts_content(Subject subject, const std::vector<AccountRow>& rows,
     case Subject::kUsers:
       return {subject,
               user_table().items(owners_of(rows, &Association::user, with_associations), version)};
-    case Subject::kQos: return {subject, qos_table().items(rows, version)};
+    case Subject::kQos: return {subject, qos_table().items(in_slurm_order(rows), version)};
     case Subject::kClusters: return {subject, cluster_table().items(rows, version)};
-    default: return {Subject::kAssociations, association_table().items(rows, version)};
+    default:
+      return {Subject::kAssociations, association_table().items(in_slurm_order(rows), version)};
   }
 }
 

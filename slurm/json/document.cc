@@ -46,7 +46,7 @@ const Table<Document>& meta_table() {
           {"client/source", AS_TEXT(row.client)},
           {"client/user", AS_TEXT(row.plugin == "slurmdbd" ? "" : row.user)},
           {"client/group", AS_TEXT(row.plugin == "slurmdbd" ? "" : row.group)},
-          {"command", AS_FLAG(row.command)},
+          {"command", AS_TEXTS(row.command)},
           {"slurm/version/major", AS_TEXT(absl::StrCat(row.release.year))},
           {"slurm/version/minor", AS_TEXT(absl::StrFormat("%02d", row.release.month))},
           {"slurm/version/micro", AS_TEXT(absl::StrCat(micro_version(row.release)))},

@@ -28,8 +28,8 @@ struct Note {
 struct Document {
   int version = kLastVersion;
   Release release = {};
-  std::string plugin = {};   // of a REST answer: "slurmctld" or "slurmdbd"
-  std::string command = {};  // that prints it
+  std::string plugin = {};                // of a REST answer: "slurmctld" or "slurmdbd"
+  std::vector<std::string> command = {};  // that prints it
   std::string client = {}, user = {}, group = {};
   int64_t now_ms = 0;
   std::vector<Note> errors = {}, warnings = {};

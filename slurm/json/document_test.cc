@@ -126,7 +126,8 @@ TEST(JsonDocument, BothFormsOfAccountingHaveTheQueuesBilling) {
   const std::vector<JobRow> rows = {{running_job(), "", &facts}};
   for (const JsonRequest& document :
        {parsed(accounted_jobs_content(rows, 42), 42), JsonRequest::parse(account_json(rows))}) {
-    const JsonRequest& billing = document.at("jobs").at(0).at("tres").at("allocated").at(3);
+    const JsonRequest& allocated = document.at("jobs").at(0).at("tres").at("allocated");
+    const JsonRequest& billing = allocated.at(allocated.size() - 2);  // before the GPUs
     EXPECT_EQ(billing.at("type"), "billing");
     EXPECT_EQ(billing.at("count"), 12);
   }

@@ -1,5 +1,6 @@
 // Jobs and steps, as the controller and as accounting show them.
 #include <algorithm>
+#include <map>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
@@ -128,13 +129,25 @@ std::string step_name(const JobRow& row) {
 struct HeldHost {
   const Alloc* alloc;
   size_t index;
-  bool in_use;
+  uint64_t used_cpus = 0, used_memory_mb = 0;  // by steps, of which the script is not one
 };
 
-std::vector<HeldHost> held_hosts(const Job& job) {
+// A step without memory of its own uses the job's: all of it, or the share of its CPUs.
+std::vector<HeldHost> held_hosts(const JobRow& row) {
+  const uint64_t per_cpu_mb = row.job.spec.options->memory_per_cpu_mb;
+  std::multimap<std::string_view, const Alloc*> steps;
+  for (const Alloc& step : row.held_by_steps) steps.emplace(step.host, &step);
   std::vector<HeldHost> hosts;
-  for (const Alloc& alloc : job.allocs) {
-    hosts.push_back({&alloc, hosts.size(), has_hosts(job.state)});
+  for (const Alloc& alloc : row.job.allocs) {
+    uint64_t cpus = 0, mb = 0;
+    for (auto at = steps.lower_bound(alloc.host); at != steps.upper_bound(alloc.host); ++at) {
+      const Alloc& step = *at->second;
+      const uint64_t inherited_mb = per_cpu_mb != 0 ? per_cpu_mb * step.cpus : alloc.memory_mb;
+      cpus += step.cpus;
+      mb += step.memory_mb != 0 ? step.memory_mb : inherited_mb;
+    }
+    hosts.push_back({&alloc, hosts.size(), std::min<uint64_t>(cpus, alloc.cpus),
+                     std::min<uint64_t>(mb, alloc.memory_mb)});
   }
   return hosts;
 }
@@ -144,49 +157,50 @@ const Table<HeldHost>& held_host_table() {
       "job_node",
       {
           {"nodename", AS_TEXT(row.alloc->host), until(40)},
-          {"cpus_used", AS_INTEGER(row.in_use ? row.alloc->cpus : 0), until(40)},
-          {"memory_used", AS_INTEGER(row.in_use ? row.alloc->memory_mb : 0), until(40)},
+          {"cpus_used", AS_INTEGER(row.used_cpus), until(40)},
+          {"memory_used", AS_INTEGER(row.used_memory_mb), until(40)},
           {"memory_allocated", AS_INTEGER(row.alloc->memory_mb), until(40)},
           {"sockets", kEmptyObject, until(40)},
           {"index", AS_INTEGER(row.index), since(41)},
           {"name", AS_TEXT(row.alloc->host), since(41)},
           {"cpus/count", AS_INTEGER(row.alloc->cpus), since(41)},
-          {"cpus/used", AS_INTEGER(row.in_use ? row.alloc->cpus : 0), since(41)},
-          {"memory/used", AS_INTEGER(row.in_use ? row.alloc->memory_mb : 0), since(41)},
+          {"cpus/used", AS_INTEGER(row.used_cpus), since(41)},
+          {"memory/used", AS_INTEGER(row.used_memory_mb), since(41)},
           {"memory/allocated", AS_INTEGER(row.alloc->memory_mb), since(41)},
           {"sockets", kEmptyList, since(41)},  // only the worker knows which cores a job has
       });
   return *kTable;
 }
 
-const Table<Job>& allocation_table() {
-  static const auto* const kTable = new Table<Job>(
+const Table<JobRow>& allocation_table() {
+  static const auto* const kTable = new Table<JobRow>(
       "job_resources",
       {
-          {"nodes", AS_TEXT(hosts_text(row)), until(40)},
+          {"nodes", AS_TEXT(hosts_text(row.job)), until(40)},
           {"allocated_cores", kZero, until(40)},
-          {"allocated_cpus", AS_INTEGER(cpus_of(row)), until(40)},
-          {"allocated_hosts", AS_INTEGER(nodes_of(row)), until(40)},
+          {"allocated_cpus", AS_INTEGER(cpus_of(row.job)), until(40)},
+          {"allocated_hosts", AS_INTEGER(nodes_of(row.job)), until(40)},
           {"allocated_nodes", AS_LIST(held_host_table, held_hosts(row)), until(40)},
           {"select_type", AS_FLAG("CPU"), {41, 44}},
           {"select_type", AS_FLAG("CR_CPU_MEMORY"), since(45)},
-          {"nodes/count", AS_INTEGER(nodes_of(row)), since(41)},
-          {"nodes/select_type", AS_FLAG(row.spec.exclusive ? "RESERVED" : "ONE_ROW"), since(41)},
-          {"nodes/list", AS_TEXT(hosts_text(row)), since(41)},
-          {"nodes/whole", AS_BOOLEAN(row.spec.exclusive), since(41)},
+          {"nodes/count", AS_INTEGER(nodes_of(row.job)), since(41)},
+          {"nodes/select_type", AS_FLAG(row.job.spec.exclusive ? "RESERVED" : "ONE_ROW"),
+           since(41)},
+          {"nodes/list", AS_TEXT(hosts_text(row.job)), since(41)},
+          {"nodes/whole", AS_BOOLEAN(row.job.spec.exclusive), since(41)},
           {"nodes/allocation", AS_LIST(held_host_table, held_hosts(row)), since(41)},
-          {"cpus", AS_INTEGER(cpus_of(row)), since(41)},
-          {"threads_per_core", AS_OPTIONAL(unset_if_zero(row.spec.options->min_threads)),
+          {"cpus", AS_INTEGER(cpus_of(row.job)), since(41)},
+          {"threads_per_core", AS_OPTIONAL(unset_if_zero(row.job.spec.options->min_threads)),
            since(41)},
       });
   return *kTable;
 }
 
-void write_allocation(const Job& job, Writer& out) {
-  if (job.allocs.empty()) {
+void write_allocation(const JobRow& row, Writer& out) {
+  if (row.job.allocs.empty()) {
     out.json += out.version == 40 ? "{}" : "null";
   } else {
-    allocation_table().write(job, out);
+    allocation_table().write(row, out);
   }
 }
 
@@ -344,7 +358,7 @@ const Table<JobRow>& job_table() {
           {"nodes", AS_TEXT(hosts_text(row.job))},
           {"batch_host", AS_TEXT(row.job.allocs.empty() ? "" : row.job.allocs[0].host)},
           {"job_resources",
-           XCE_JSON_VALUE(kObjectOrNull, &allocation_table(), write_allocation(row.job, out))},
+           XCE_JSON_VALUE(kObjectOrNull, &allocation_table(), write_allocation(row, out))},
           {"gres_detail", AS_TEXTS(gres_details(row.job))},
           {"tres_alloc_str", AS_TEXT(allocated_text(row))},
           {"billable_tres", AS_OPTIONAL_NUMBER(billing_of(row))},
@@ -518,6 +532,18 @@ int64_t planned_s(const JobRow& row) {
   return std::max<int64_t>(until_ms / 1000 - eligible_s(job), 0);
 }
 
+// Slurm lists a job's energy as unknown, unless the job has ended and a step has reported 0.
+std::vector<Tres> allocated_tres_with_energy(const JobRow& row) {
+  constexpr int kEnergyId = 3;
+  constexpr auto kUnknown = static_cast<uint64_t>(-2);
+  std::vector<Tres> all = allocated_tres(row);
+  if (all.empty() || (is_ended(row.job.state) && row.has_steps)) return all;
+  auto place = all.begin();
+  while (place != all.end() && place->id < kEnergyId) ++place;
+  all.insert(place, {"energy", "", kEnergyId, kUnknown});
+  return all;
+}
+
 // The name as it was asked for, with its patterns.
 std::string requested_path(const Job& job, const std::string& name) {
   return name.empty() || name[0] == '/' ? name : job.spec.work_dir + "/" + name;
@@ -548,8 +574,8 @@ const Table<AccountedJob>& accounted_job_table() {
           {"comment/administrator", AS_TEXT(row.job.spec.options->admin_comment)},
           {"state/current", AS_FLAG(state_word(row.job))},
           {"state/reason", AS_TEXT(is_waiting(row.job.state) ? reason_word(row.job) : "None")},
-          {"hold", AS_BOOLEAN(row.job.state == JobState::kHeld)},
-          {"priority", AS_OPTIONAL(priority_of(row.job))},
+          {"hold", AS_BOOLEAN(newer_priority_of(row.job) == 0)},
+          {"priority", AS_OPTIONAL(newer_priority_of(row.job))},
           {"restart_cnt", AS_INTEGER(restarts_of(row.job)), since(42)},
           {"exit_code", AS_OBJECT(exit_table, accounted_exit(row.job))},
           {"derived_exit_code", AS_OBJECT(exit_table, Exit{row.worst_step, row.worst_signal})},
@@ -583,7 +609,7 @@ const Table<AccountedJob>& accounted_job_table() {
           {"exclusive", AS_TEXT(row.job.spec.exclusive ? "NODE" : "NO"), since(45)},
           {"oversubscribe", AS_TEXT("NO"), since(45)},
           {"tres/requested", AS_LIST(tres_table, requested_tres(row))},
-          {"tres/allocated", AS_LIST(tres_table, allocated_tres(row))},
+          {"tres/allocated", AS_LIST(tres_table, allocated_tres_with_energy(row))},
           {"nodes", AS_TEXT(row.job.allocs.empty() ? "None assigned" : hosts_text(row.job))},
           {"allocation_nodes", AS_INTEGER(row.job.allocs.size())},
           {"steps", AS_LIST(accounted_step_table, row.steps)},

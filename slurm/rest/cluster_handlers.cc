@@ -23,10 +23,11 @@ absl::StatusOr<json::Content> read_if_modified(Call& call, ReadContent read, con
     return json::Content();
   }
   ASSIGN_OR_RETURN(json::Content content, read_for(call, read));
-  if (content.items.empty() && !call.argument.empty()) {
-    return call.reject(absl::StrCat("Unable to find ", kind, " ", call.argument));
-  }
-  return content;
+  if (!content.items.empty() || call.argument.empty()) return content;
+  const std::string description = absl::StrCat("Unable to find ", kind, " ", call.argument);
+  if (content.subject == json::Subject::kNodes)
+    return call.refuse(kOk, {0, "No error"}, description);  // as Slurm does
+  return call.reject(description);
 }
 
 // A query parameter, and the condition of sacctmgr that it stands for.

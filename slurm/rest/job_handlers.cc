@@ -8,7 +8,6 @@
 #include "libxce/text/parse.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
-#include "slurm/display/read_contents.h"
 #include "slurm/display/show.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_pages.h"
@@ -21,6 +20,7 @@ constexpr int64_t kListedAfterEndMs = 3'600'000;  // the MinJobAge of scontrol s
 absl::StatusOr<Facts> job_facts(Call& call) {
   Facts facts;
   facts.now_ms = call.cursor.now_ms;
+  facts.release = call.release();
   RETURN_IF_ERROR(read_billing_weights(call.session(), &facts));
   return facts;
 }
@@ -138,6 +138,7 @@ void adjust_for_accounting(const AccountingQuery& query, JobRow* row) {
   }
   if (!query.truncates || job.start_ms == 0) return;
   job.start_ms = std::max(job.start_ms, query.window.since_ms);
+  if (!row->step.empty() && job.end_ms == 0) return;  // only a running job gets an end
   job.end_ms = std::min(job.end_ms != 0 ? job.end_ms : row->facts->now_ms, query.window.until_ms);
 }
 
@@ -149,7 +150,7 @@ absl::StatusOr<json::Content> get_jobs(Call& call) {
   ASSIGN_OR_RETURN(std::vector<Job> jobs, next_job_page(call, selection));
   RETURN_IF_ERROR(estimate_nodes(call.session(), &jobs));
   join_arrays(&jobs);
-  std::vector<JobRow> rows = rows_without_steps(jobs, facts);
+  ASSIGN_OR_RETURN(std::vector<JobRow> rows, read_job_rows(call.session(), jobs, facts));
   keep_named_rows(selection.refs, &rows);
   json::Content content = json::jobs_content(rows, call.version());
   if (!call.argument.empty() && call.request.cursor.empty() && found_nothing(call, content)) {
@@ -163,7 +164,7 @@ absl::StatusOr<json::Content> get_job_states(Call& call) {
   selection.each_task = true;
   ASSIGN_OR_RETURN(const std::vector<Job> jobs, next_job_page(call, selection));
   const Facts facts;
-  std::vector<JobRow> rows = rows_without_steps(jobs, facts);
+  std::vector<JobRow> rows = job_rows_of(jobs, {}, facts);
   keep_named_rows(selection.refs, &rows);
   return json::job_states_content(rows, call.version());
 }

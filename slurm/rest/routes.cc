@@ -137,7 +137,7 @@ absl::StatusOr<json::Content> run_route(const Route& route, Call& call) {
   return route.handler(call);
 }
 
-// Like Slurm's, it has an empty list where a success has one.
+// Like Slurm's, it has an empty list where a success has one, except for an unknown host or queue.
 Answer failure_answer(const Route& route, const absl::Status& failure, Call& call) {
   if (call.document.errors.empty()) {
     const int status = http_status_of(failure);
@@ -146,7 +146,10 @@ Answer failure_answer(const Route& route, const absl::Status& failure, Call& cal
   if (call.request.in_doubt) {
     call.document.errors.back().description += "; an earlier attempt may have been applied";
   }
-  const bool has_list = route.subject != Subject::kSubmission;
+  const bool is_of_hosts =
+      route.subject == Subject::kNodes || route.subject == Subject::kPartitions;
+  const bool has_list =
+      route.subject != Subject::kSubmission && !(is_of_hosts && !call.argument.empty());
   call.document.content = {has_list ? route.subject : Subject::kNothing};
   return {call.status, true, call.has_asked(), json::document_text(call.document)};
 }

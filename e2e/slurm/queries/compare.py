@@ -74,9 +74,8 @@ def _tie(query: Query, row: Row) -> tuple[str, ...]:
 def _normalized(query: Query, answer: Answer, used: set[str] | None) -> list[Row]:
     command = "json" if query.form == "json" else query.words[0]
     text = answer.out
-    whole = {"records": rules.DOCUMENTED_IN_RECORDS, "json": rules.DOCUMENTED_IN_JSON}
-    if used is not None:
-        text = _documented(whole.get(query.form, ()), text, answer.facts, used)
+    if used is not None and query.form == "records":
+        text = _documented(rules.DOCUMENTED_IN_RECORDS, text, answer.facts, used)
     found = []
     for row in rows.split(query, text):
         cells = (_masked(command, cell, answer.facts, used) for cell in row)

@@ -197,8 +197,7 @@ def _job_states(line: Line) -> Query:
 
 def _steps(line: Line) -> Query:
     if line.chance(0.2):
-        # Slurm reads the step "batch" as step 0 here.
-        line.words.append(line.rng.choice(("-s", "--steps=")) + line.some(STEPS[4:6]))
+        line.words.append(line.rng.choice(("-s", "--steps=")) + line.some(STEPS[4:]))
     else:
         line.flag(1, "-s --steps")
         line.filter(0.3, "-j --jobs", JOBS)

@@ -134,8 +134,6 @@ DOCUMENTED = (
     Rule("no submitting host", "scontrol (allocnode:sid|srunhost:pid)", ".+", "(null):0"),
     Rule("no submitting host", r"json (jobs\.allocating_node|steps\.srun\.host)", ".+", '""'),
     Rule("no command line", r"sacct submitline|json .*\.submit_line", "", None),
-    Rule("no arguments in meta", r"json meta\.command\[\]", "", None),
-    Rule("an allocation counts as used", r"json jobs\.job_resources\..*[._]used", "", None),
     Rule("no scheduling flags", "sacct flags", ".+", ""),
     Rule("no scheduling flags", "scontrol scheduler", ".+", "Main"),
     Rule("no scheduling flags", r"json jobs\.flags.*", "", None),
@@ -150,9 +148,6 @@ DOCUMENTED = (
     Rule("Slurm prints no number", "scontrol numtasks", "^N/A$", "1"),
     Rule("Slurm prints no number", "sacct planned(cpu)?", "^INVALID$", "00:00:00"),
 )
-
-# These change a whole JSON document, before it is split.
-DOCUMENTED_IN_JSON = (Rule("not measured", "", r'\{\s*"type": ?"energy",[^{}]*\},\s*', ""),)
 
 # These change all of scontrol's output, before it is split.
 DOCUMENTED_IN_RECORDS = (
