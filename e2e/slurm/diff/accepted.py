@@ -196,23 +196,6 @@ def _sets_distribution(d: Difference) -> bool:
     return d.name == "SLURM_DISTRIBUTION" and not d.values(d.name)[0] and all(d.values("tasks"))
 
 
-def _runs_instead_of_hanging(d: Difference) -> bool:
-    """The cluster is idle, so a job or step that waits does so forever."""
-    job_waits = d.slurm["result"] == "waits" or d.slurm.get("states", "").startswith("PENDING")
-    if job_waits and "job.tasks" not in d.slurm:
-        return "job.tasks" in d.model
-    return d.values("result") == ("waits", "ok")
-
-
-def _runs_in_its_own_job(d: Difference) -> bool:
-    """Slurm's srun allocates several hosts, and then refuses its step there."""
-    job = d.job
-    open_hosts = "-" in job.get("nodes", "") or ("gpus" in job and "nodes" not in job)
-    refused = d.case.tool == "srun" and d.slurm["result"] == "refused"
-    several = int(d.model.get("job.SLURM_NNODES", 0)) > 1
-    return refused and several and open_hosts and "ntasks-per-node" in job and "ntasks" not in job
-
-
 RULES: dict[str, Callable[[Difference], bool]] = {
     "steps see the GPUs of --exclusive": _steps_see_exclusive_gpus,
     "--ntasks wins over other task counts": _task_counts_disagree,
@@ -228,9 +211,4 @@ RULES: dict[str, Callable[[Difference], bool]] = {
     "a step overloads no host": _overloads_no_host,
     "--mincpus always holds": _keeps_mincpus,
     "SLURM_DISTRIBUTION is set": _sets_distribution,
-}
-# Faults that only 24.11 has, and that XCE does not imitate.
-RULES_OF_24_11: dict[str, Callable[[Difference], bool]] = {
-    "what fits does not wait forever": _runs_instead_of_hanging,
-    "srun runs in the job that it has allocated": _runs_in_its_own_job,
 }

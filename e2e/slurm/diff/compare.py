@@ -40,11 +40,10 @@ def _of_sizes(case: Case, slurm: Answer, imitated: bool = False) -> Iterator[Cha
     if not model.covers(case):
         return
     predicted = model.predict(case, imitated)
-    rules = accepted.RULES | accepted.RULES_OF_24_11 if imitated else accepted.RULES
     for key, (_, value) in differences(slurm, predicted).items():
         part, _, name = key.rpartition(".")
         difference = accepted.Difference(case, part, name, slurm, predicted)
-        for rule, applies in rules.items():
+        for rule, applies in accepted.RULES.items():
             if applies(difference):
                 yield rule, key, value
                 break

@@ -39,12 +39,6 @@ EXAMPLES = {
     newer.AGREES: (200138, "step2.SLURM_CPUS_ON_NODE", "4", "6"),
 }
 
-# The same for the rules that apply only when XCE imitates 24.11.
-EXAMPLES_OF_24_11 = {
-    "what fits does not wait forever": (3, "step2.tasks", "4"),
-    "srun runs in the job that it has allocated": (200156, "job.tasks", "4"),
-}
-
 
 def expected(case: Case, release: str = "22.05") -> tuple[Answer, set[str]]:
     return compare.expected(case, SLURM.__getitem__, LIMITS, release)
@@ -95,11 +89,6 @@ class RulesTest(unittest.TestCase):
             self.assertEqual(found, {}, str(case))
 
     def test_24_11_needs_no_rule_about_22_05(self) -> None:
-        self.assertEqual(accepted.RULES_OF_24_11.keys(), EXAMPLES_OF_24_11.keys())
-        for rule, (seed, key, right) in EXAMPLES_OF_24_11.items():
-            answer, rules = expected(generate(seed), "24.11")
-            self.assertIn(rule, rules)
-            self.assertEqual(answer[key], right)
         used = set().union(*(expected(case, "24.11")[1] for case in SLURM))
         self.assertFalse(used & {newer.ADDS, newer.RUNS, newer.AGREES})
 

@@ -12,7 +12,7 @@ from observe import Answer, host_limits, observe
 
 RELEASE = "24.11"
 # Recorded cases in which XCE still differs from 24.11. "./dev slurm-diff" counts them as failures.
-DIFFERING_SEEDS = (544, 691, 1374)
+DIFFERING_SEEDS = (3, 544, 691, 824, 1374, 200156, 200517)
 
 
 def expected_answers() -> dict[Case, Answer]:
