@@ -124,6 +124,9 @@ def variables_count_as_options(folder: pathlib.Path) -> None:
     checks.expect(folder, f"{batch}; cat out", "3")
     batch = "SBATCH_TRES_PER_TASK=cpu=3,gres/gpu=1 sbatch -QW -n1 -c2 -o out --wrap"
     checks.expect(folder, f"{batch} 'echo $SLURM_TRES_PER_TASK'; cat out", "cpu=2,gres/gpu=1")
+    show = "printenv SLURM_TRES_PER_TASK"
+    checks.expect(folder, f"SALLOC_TRES_PER_TASK=cpu=3 salloc -Q -c2 {show}", "cpu=2")
+    checks.expect(folder, f"salloc -Q --tres-per-task=cpu=3 srun -n1 -c2 {show}", "cpu=2")
     checks.expect(folder, "SRUN_OUTPUT=step srun -Q echo hello >/dev/null; cat step", "hello")
 
 

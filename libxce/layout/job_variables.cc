@@ -47,6 +47,18 @@ bool describes_slurm_job(std::string_view entry) {
 
 bool is_of_slurm_job(const std::vector<std::string>& env) { return sets(env, "SLURM_JOB_ID"); }
 
+void set_cpus_in_tres(uint64_t cpus, std::vector<std::string>* env) {
+  for (std::string& entry : *env) {
+    if (entry.rfind("SLURM_TRES_PER_TASK=", 0) != 0) continue;
+    for (size_t at = entry.find('='); at != std::string::npos; at = entry.find(',', at + 1)) {
+      if (entry.compare(at + 1, 4, "cpu=") != 0 && entry.compare(at + 1, 4, "cpu:") != 0) continue;
+      const size_t number = at + 5;
+      const size_t end = std::min(entry.find(',', number), entry.size());
+      entry.replace(number, end - number, std::to_string(cpus));
+    }
+  }
+}
+
 void drop_task_variables(std::vector<std::string>* env) {
   const bool of_task = sets(*env, "XCE_RANK");
   const bool has_ranks = sets(*env, kRankVariables);

@@ -3,6 +3,7 @@
 #ifndef XCE_LIBXCE_LAYOUT_JOB_VARIABLES_H_
 #define XCE_LIBXCE_LAYOUT_JOB_VARIABLES_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +21,14 @@ bool describes_heterogeneous_job(std::string_view entry);
 
 // Whether `env` was taken inside a Slurm job.
 bool is_of_slurm_job(const std::vector<std::string>& env);
+
+// Changes the CPUs in SLURM_TRES_PER_TASK, a list such as "cpu=4,gres/gpu=1", if it has any.
+void set_cpus_in_tres(uint64_t cpus, std::vector<std::string>* env);
+
+// The output file of a batch job without --output.
+constexpr const char* default_output(bool array) {
+  return array ? "slurm-%A_%a.out" : "slurm-%j.out";
+}
 
 // Removes the rank variables and the connections to MPI, if `env` was taken inside a task.
 void drop_task_variables(std::vector<std::string>* env);

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/layout/job_variables.h"
 #include "libxce/layout/step_layout.h"
 #include "libxce/model/host_names.h"
 #include "libxce/submit/slurm/container.h"
@@ -211,6 +212,7 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
     if (value != 0) put_variable(absl::StrCat(name, "=", value), &env);
   };
   set("SLURM_CPUS_PER_TASK", all.cpus_per_task);
+  if (all.cpus_per_task != 0) layout::set_cpus_in_tres(all.cpus_per_task, &env);
   set("SLURM_NTASKS_PER_NODE", placed.keeps_tasks_per_node ? all.tasks_per_node : 0);
   set("SLURM_NTASKS_PER_SOCKET", all.tasks_per_socket);
   set("SLURM_OVERCOMMIT", all.overcommit);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <cstdlib>
 
+#include "libxce/layout/job_variables.h"
 #include "libxce/model/host_choice.h"
 
 namespace xce::worker {
@@ -66,19 +67,6 @@ void refresh_memory(const JobSpec& request, uint64_t threads, NumericVariables* 
   }
 }
 
-// SLURM_TRES_PER_TASK is a list such as "cpu=4,gres/gpu=1". Its other items stay.
-void refresh_cpus_in_tres(uint64_t cpus, std::vector<std::string>* env) {
-  for (std::string& entry : *env) {
-    if (entry.rfind("SLURM_TRES_PER_TASK=", 0) != 0) continue;
-    for (size_t at = entry.find('='); at != std::string::npos; at = entry.find(',', at + 1)) {
-      if (entry.compare(at + 1, 4, "cpu=") != 0 && entry.compare(at + 1, 4, "cpu:") != 0) continue;
-      const size_t number = at + 5;
-      const size_t end = std::min(entry.find(',', number), entry.size());
-      entry.replace(number, end - number, std::to_string(cpus));
-    }
-  }
-}
-
 }  // namespace
 
 void refresh_request_variables(const JobSpec& request, std::vector<std::string>* env) {
@@ -99,7 +87,7 @@ void refresh_request_variables(const JobSpec& request, std::vector<std::string>*
   const uint64_t task_cpus = std::max<uint64_t>(variables.get("SLURM_CPUS_PER_TASK"), 1);
   const uint64_t threads = std::max<uint64_t>(task_threads / task_cpus, 1);
   const uint64_t cpus = std::max<uint64_t>(request.cpus / threads, 1);
-  refresh_cpus_in_tres(cpus, env);
+  layout::set_cpus_in_tres(cpus, env);
   variables.update("SLURM_CPUS_PER_TASK", cpus);
   variables.update("XCE_CPUS_PER_TASK", request.cpus);
   refresh_memory(request, threads, &variables);

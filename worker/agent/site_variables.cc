@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "libxce/fit/parts.h"
 #include "libxce/layout/job_hosts.h"
+#include "libxce/layout/job_variables.h"
 #include "libxce/submit/slurm/words.h"
 #include "worker/shepherd/slurm_variables.h"
 #include "worker/shepherd/start_job.h"
@@ -40,6 +41,7 @@ void add_request_for_site(const Job& job, std::vector<std::string>* env) {
   const JobSpec& spec = job.spec;
   const JobOptions& options = spec.options;
   const bool reads_nothing = spec.stdin_path.empty() && options.launch != xce::Launch::kHold;
+  const bool names_output = spec.stdout_path.get() != layout::default_output(job.array_id != 0);
   const auto append_license = [](std::string* out, const Gres& license) {
     absl::StrAppend(out, license.name, ":", license.count);
   };
@@ -54,7 +56,7 @@ void add_request_for_site(const Job& job, std::vector<std::string>* env) {
       {"SLURM_JOB_RESTART_COUNT", absl::StrCat(job.starts)},
       {"SLURM_JOB_STDERR", in_work_dir(spec, spec.stderr_path)},
       {"SLURM_JOB_STDIN", reads_nothing ? "/dev/null" : in_work_dir(spec, spec.stdin_path)},
-      {"SLURM_JOB_STDOUT", in_work_dir(spec, spec.stdout_path)},
+      {"SLURM_JOB_STDOUT", names_output ? in_work_dir(spec, spec.stdout_path) : ""},
       {"SLURM_JOB_WORK_DIR", spec.work_dir}};
   for (const auto& [name, value] : variables) set_site_variable(name, value, env);
   if (job.placed_ms != 0) set_slurm_times(job, job.placed_ms / 1000, env);
@@ -66,7 +68,8 @@ void add_own_part_for_site(const ShepherdSpec& spec, std::vector<std::string>* e
   for (const Job& part : fit::views_of_parts(spec.job)) {
     if (std::none_of(part.allocs.begin(), part.allocs.end(), is_here)) continue;
     add_request_for_site(part, env);
-    set_site_variable("SLURM_HET_JOB_ID", absl::StrCat(spec.job.id), env);
+    for (const char* name : {"SLURM_HET_JOB_ID", "SLURM_PACK_JOB_ID"})
+      set_site_variable(name, absl::StrCat(spec.job.id), env);
     set_site_variable("SLURM_HET_JOB_OFFSET", absl::StrCat(part.id - spec.job.id), env);
   }
 }

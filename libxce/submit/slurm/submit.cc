@@ -15,6 +15,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/layout/early_warning.h"
 #include "libxce/layout/job_layout.h"
+#include "libxce/layout/job_variables.h"
 #include "libxce/model/array_spec.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
@@ -412,6 +413,7 @@ std::vector<std::string> variables_of(const Given& given, const Draft& draft,
       {"dependency", "SLURM_JOB_DEPENDENCY"}};
   for (const auto& [option, name] : kAsGiven)
     if (given.has(option)) out.push_back(absl::StrCat(name, "=", given.text(option)));
+  layout::set_cpus_in_tres(request.cpus_per_task, &out);  // which -c may have overridden
   return out;
 }
 
@@ -601,7 +603,7 @@ std::string script_pattern(const std::string& pattern, bool array) {
 void settle_script_files(JobSpec* job) {
   const bool array = !job->array.empty();
   if (job->stdout_path.empty())
-    job->stdout_path = std::string(array ? "slurm-%A_%a.out" : "slurm-%j.out");
+    job->stdout_path = std::string(layout::default_output(array));
   for (Rare<std::string>* path : {&job->stdin_path, &job->stdout_path, &job->stderr_path})
     *path = script_pattern(*path, array);
 }
