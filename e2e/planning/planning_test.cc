@@ -24,10 +24,9 @@ TEST(Planning, GeneratedSitesFollowTheManual) {
 // reservation in an estimate, among others.
 TEST(Planning, RareSitesFollowTheManual) {
   for (const uint64_t seed :
-       {43043,   50524,   55507,   55726,   60406,   70242,   114832,  7002948,
-        7004057, 7005007, 7008070, 7009370, 7012335, 7014485, 7015191, 7015318,
-        7015518, 7018404, 8018027, 9118084, 9200630, 9205951, 9216019, 9310852,
-        9311649, 9316110, 9324717, 9328371})
+       {43043,   50524,   55507,   55726,   60406,   70242,   114832,  7002948, 7004057, 7005007,
+        7008070, 7009370, 7012335, 7014485, 7015191, 7015318, 7015518, 7018404, 8018027, 9118084,
+        9200630, 9205951, 9216019, 9310852, 9311649, 9316110, 9324717, 9328371})
     for (const Finding& finding : run_site(generate_site(seed)).findings)
       ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
 }

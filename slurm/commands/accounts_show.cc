@@ -362,6 +362,7 @@ absl::StatusOr<json::Content> shown_resources_content(const std::vector<std::str
   std::string format;
   ASSIGN_OR_RETURN(const auto rows, resource_rows(words, hosts, all, &format));
   std::vector<Tres> resources;
+  resources.reserve(rows.size());
   for (const ResourceRow& row : rows)
     resources.push_back({row.type, row.name, static_cast<int>(row.id)});
   return json::resources_content(resources, version);

@@ -102,7 +102,7 @@ uint64_t hash_of_request(const JsonRequest& body) {
 
 absl::Status send_job(Call& call, const JobSpec& spec) {
   Result result;
-  const absl::Status status =
+  absl::Status status =
       call.session()
           .call("", [&](xcecli_ctx_t ctx) { return client::write(ctx, spec, &result); })
           .status();

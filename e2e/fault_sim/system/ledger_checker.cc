@@ -44,7 +44,8 @@ void LedgerChecker::pass(uint64_t seconds) {
   }
 }
 
-LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, bool counts_fractions, bool most) const {
+LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, bool counts_fractions,
+                                                 bool most) const {
   std::map<std::string, Amounts> by_host;
   const auto count = [&](const std::string& host, uint64_t cpus, uint64_t memory_mb,
                          const std::vector<Gres>& all) {
@@ -63,11 +64,11 @@ LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, bool counts_fra
       racks.insert(host->second.location);
   }
   for (const auto& [name, host] : scene_.state.hosts()) {
-    const bool is_there = host.state != HostState::kGone, was_there = hosts_before_.count(name) != 0;
+    const bool is_there = host.state != HostState::kGone,
+               was_there = hosts_before_.count(name) != 0;
     const bool counts = is_there == was_there ? is_there : most;
-    const bool is_blocked = by_host.count(name) != 0
-                                ? job.spec.exclusive || !racks.empty()
-                                : racks.count(host.location) != 0 && counts;
+    const bool is_blocked = by_host.count(name) != 0 ? job.spec.exclusive || !racks.empty()
+                                                     : racks.count(host.location) != 0 && counts;
     if (is_blocked && scene_.state.version() >= kFootprintVersion)
       count(name, host.attrs.cpus, host.attrs.memory_mb, host.attrs.gres);
   }

@@ -54,8 +54,8 @@ class LedgerChecker {
   std::map<std::pair<JobId, uint32_t>, Holding> holdings_;
   std::map<Key, std::array<int64_t, kResources.size()>> corrections_;
   std::set<std::string> hosts_before_;  // this entry, unless they were gone
-  int64_t now_s_ = 0;     // without the steps of the clock
-  bool complete_ = true;  // no attempt began before the ledger did
+  int64_t now_s_ = 0;                   // without the steps of the clock
+  bool complete_ = true;                // no attempt began before the ledger did
 };
 
 }  // namespace xce::sim

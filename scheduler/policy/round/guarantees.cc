@@ -83,7 +83,8 @@ void Guarantees::book(JobId id, const ClassKey& key, bool later) {
 bool Guarantees::is_needed_later(const Guarantee& guarantee, const ClassKey& key) const {
   const auto later = later_ppm_.find(guarantee);
   return later != later_ppm_.end() &&
-         saturating_add(later->second, view_.usage().sizes().waiting_ppm(key)) > room_ppm(guarantee);
+         saturating_add(later->second, view_.usage().sizes().waiting_ppm(key)) >
+             room_ppm(guarantee);
 }
 
 void Guarantees::cancel(JobId id, const ClassKey& key) {

@@ -84,7 +84,8 @@ Claim Ranking::claim_to_preempt(const ClassKey& key, JobId id, int64_t eligible_
   });
 }
 
-bool Ranking::is_kept_from(const Guarantee& guarantee, const Standing& plain, Arrival arrival) const {
+bool Ranking::is_kept_from(const Guarantee& guarantee, const Standing& plain,
+                           Arrival arrival) const {
   const std::optional<Place>& keeper = keeper_of(guarantee);
   return keeper && *keeper < Place(plain, arrival);
 }

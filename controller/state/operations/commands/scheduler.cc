@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/deadlines.h"
 #include "controller/state/operations/jobs/fitting.h"
@@ -63,6 +64,24 @@ bool has_newer_rules(const Tables& tables, const Job& job, const Dispatch& item)
     const Policy* const policy = tables.policies.find(key);
     return policy != nullptr && policy->modify_index > item.rules_index;
   });
+}
+
+// Whether the queues of a waiting job's parts let it start now. If their settings have changed so
+// that it counts in the wrong one, it is admitted again, or else held.
+bool part_queues_permit_start(ApplyContext& context, JobId id) {
+  Tables& tables = context.tables;
+  const Job& waiting = *tables.jobs.find(id);
+  if (counts_in_right_queue(tables, waiting.spec)) {
+    const std::vector<std::string> all = fit::queues_of_parts(waiting.spec);
+    return std::all_of(all.begin(), all.end(), [&tables](const std::string& name) {
+      return tables.queues.at(name).active;
+    });
+  }
+  Job& job = tables.jobs.at(waiting.id);
+  admit_or_hold(context, job, Route::kRestart);
+  ++job.version;
+  context.touch(job);
+  return false;
 }
 
 int place_one(ApplyContext& context, const Dispatch& item) {

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
@@ -153,22 +152,11 @@ Result admit_to_part_queues(const Tables& tables, const Admission& admission, Jo
   return {};
 }
 
-bool part_queues_permit_start(ApplyContext& context, JobId id) {
-  Tables& tables = context.tables;
-  const Job& waiting = *tables.jobs.find(id);
-  const std::vector<std::string> all = fit::queues_of_parts(waiting.spec);
+bool counts_in_right_queue(const Tables& tables, const JobSpec& spec) {
+  const std::vector<std::string> all = fit::queues_of_parts(spec);
   const auto exists = [&tables](const std::string& name) { return tables.queues.count(name) != 0; };
-  if (std::all_of(all.begin(), all.end(), exists) &&
-      conflict_of_queues(tables, waiting.spec.queue, all).empty()) {
-    return std::all_of(all.begin(), all.end(), [&tables](const std::string& name) {
-      return tables.queues.at(name).active;
-    });
-  }
-  Job& job = tables.jobs.at(waiting.id);
-  admit_or_hold(context, job, Route::kRestart);
-  ++job.version;
-  context.touch(job);
-  return false;
+  return std::all_of(all.begin(), all.end(), exists) &&
+         conflict_of_queues(tables, spec.queue, all).empty();
 }
 
 }  // namespace xce::state

@@ -14,15 +14,13 @@
 
 namespace xce::state {
 
-struct ApplyContext;
 struct Tables;
 
 // admit() for a job with fit::has_part_queues().
 Result admit_to_part_queues(const Tables& tables, const Admission& admission, JobSpec& spec);
 
-// Whether the queues of a waiting job's parts let it start now. If their settings have changed so
-// that it counts in the wrong one, it is admitted again, or else held.
-bool part_queues_permit_start(ApplyContext& context, JobId id);
+// False once a queue of the job's parts is gone, or has become stricter than the one it counts in.
+bool counts_in_right_queue(const Tables& tables, const JobSpec& spec);
 
 }  // namespace xce::state
 
