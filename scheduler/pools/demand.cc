@@ -209,10 +209,25 @@ class DemandFinder {
   // A promise does not cover a job for which the cluster is too small, so its hosts would be refilled.
   void book(JobId id, const ClassKey& key, const std::vector<Share>& hosts) {
     const auto is_new = [this](const Share& share) { return trial_.is_imagined(share.host->name); };
-    if (std::none_of(hosts.begin(), hosts.end(), is_new)) return;
+    if (std::none_of(hosts.begin(), hosts.end(), is_new)) {
+      if (!hosts.empty()) keep_booking(id);
+      return;
+    }
     Booking booking = booking_of(key, {hosts});
     booking.waits_for_ends = true;
     demand_.bookings.emplace(id, std::move(booking));
+  }
+
+  // A booking lets other jobs backfill its new hosts in the trial, which then look busy. If that
+  // ended the booking, two plans would alternate.
+  void keep_booking(JobId id) {
+    const auto earlier = view_.pool_bookings().find(id);
+    if (earlier == view_.pool_bookings().end() || !earlier->second.waits_for_ends) return;
+    const auto is_starting = [this](const auto& host) {
+      return trial_.is_imagined(host.first) && offered_.count(host.first) == 0;
+    };
+    if (std::any_of(earlier->second.hosts.begin(), earlier->second.hosts.end(), is_starting))
+      demand_.bookings.insert(*earlier);
   }
 
   // Multi-host jobs that must wait for busy hosts as well as for new ones.
