@@ -8,6 +8,7 @@ from pathlib import Path
 
 _SIM_SEEDS_PER_DAY = 1_000_000
 _DIFF_SEEDS_PER_DAY = 100_000
+_FIRST_LAYOUT_SEEDS = range(1_000_000, 5_000_000, 2000)  # later ones are all heterogeneous jobs
 _DIFF_SEEDS_PER_MINUTE = 20
 _QUERIES_PER_MINUTE = 500
 _SITES_PER_MINUTE = 3000
@@ -95,7 +96,7 @@ def _planning(settings: Settings, minutes: float) -> Stages:
 
 
 def _slurm_diff(settings: Settings, minutes: float) -> Stages:
-    seed = day_number(settings.date) * _DIFF_SEEDS_PER_DAY
+    seed = _FIRST_LAYOUT_SEEDS[day_number(settings.date) % len(_FIRST_LAYOUT_SEEDS)]
     line = f"./dev slurm-diff --seeds {round(minutes * _DIFF_SEEDS_PER_MINUTE)} --seed {seed}"
     each = (r"seed (\d+): .*", "./dev slurm-diff --seeds 1 --seed {}")
     return [[Command("slurm-diff", line, each_failure=each)]]
