@@ -13,7 +13,7 @@ import (
 
 // drainer is a listener whose server can stop without dropping a client that has connected.
 // http.Server.Shutdown alone resets the connections in the kernel's queue, and closes those whose
-// first request it has not read yet.
+// first request it has not read yet. An HTTP/2 client gets GOAWAY instead, after which it can retry.
 type drainer struct {
 	*net.TCPListener
 	unanswered sync.WaitGroup // the connections in fresh, and the listener until it is closed

@@ -243,7 +243,8 @@ class DemandFinder {
       book(id, job->key, hosts);
       // The limit may make way for the job before the next plan.
       const auto earlier = view_.pool_bookings().find(id);
-      if (earlier != view_.pool_bookings().end() && limit_of(view_, job->key))
+      if (earlier != view_.pool_bookings().end() && earlier->second.queue == job->key.queue &&
+          limit_of(view_, job->key))
         demand_.bookings.insert(*earlier);
     }
     // The other hosts cost money while they wait. A job without a limit is judged by its age.

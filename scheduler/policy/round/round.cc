@@ -96,6 +96,12 @@ class Round {
     return job;
   }
 
+  // Turns the claim that has put the job in its place into the one with which it may preempt.
+  void limit_claim(Candidate* job) {
+    if (job->claim.account != 0 && guarantees_.has_later_bookings())
+      job->claim = walk_.ranking().claim_to_preempt(*job->key, job->id, job->eligible_ms);
+  }
+
   // ---- jobs that do not wait for their turn
 
   // An expedited job that found too few hosts: no other job may delay it.
@@ -130,7 +136,9 @@ class Round {
 
   // The room that was made for a job goes to that job before any that could not preempt it. True:
   // the view has changed.
-  bool serve_bookings(const Candidate& next) {
+  bool serve_bookings(Candidate next) {
+    if (unserved_.empty()) return false;
+    limit_claim(&next);
     const size_t starts = result_.dispatches.size();
     const auto waits = [&](const Candidate& job) {
       const bool is_protected =
@@ -170,7 +178,11 @@ class Round {
     std::swap(view_.bookings()[first.id], booking->second);
     job.room_due_ms = booking->second.due_ms;
     result_.more = true;
+    const NameId queue = booking->second.queue;
     start(first, way->hosts);
+    view_.find(job.id)->each_key([&](const ClassKey& key) {
+      if (key.queue == queue) job.key = &keys_.emplace_back(key);
+    });
     if (result_.dispatches.size() < limits_.max_dispatches) serve_booking(job);
   }
 
@@ -285,10 +297,8 @@ class Round {
                         job.key->need.owner.reservation == 0;
       return {};
     }
-    if (job.claim.account != 0 && guarantees_.has_later_bookings()) {
-      job.claim = walk_.ranking().claim_to_preempt(*job.key, job.id, job.eligible_ms);
-      if (!rights_.can_preempt(job)) return {};
-    }
+    limit_claim(&job);
+    if (!rights_.can_preempt(job)) return {};
     const std::optional<Preemption> way = room_maker_.propose(job, where, &result_.held_back);
     if (!way) return {};
     if (way->time_ms > now_ms_ || each_ != nullptr) {
