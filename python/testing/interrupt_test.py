@@ -1,6 +1,9 @@
 #!/usr/bin/python3 -B
 """Ctrl-C and other exceptions leave no job behind in silence."""
 
+import concurrent.futures
+import contextlib
+import itertools
 import signal
 import subprocess
 import sys
@@ -26,6 +29,35 @@ def ready_in_next_wait():
 """
 # Then only other threads can receive the signal, and it does not end the main thread's wait.
 BLOCK_SIGNAL = "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])\n"
+
+
+def is_interrupted(wait, moment):
+    """Calls `wait`, with a KeyboardInterrupt at one of the points where Python handles signals."""
+    moments = itertools.count()
+
+    def profile(_frame, event, _argument):
+        if event in ("call", "c_return") and next(moments) == moment:
+            raise KeyboardInterrupt
+
+    try:
+        sys.setprofile(profile)
+        with contextlib.suppress(concurrent.futures.TimeoutError):
+            wait(0.001)
+        sys.setprofile(None)
+    except KeyboardInterrupt:
+        return True
+    return False
+
+
+class WaitTest(unittest.TestCase):
+    def test_ctrl_c_at_any_moment_of_a_wait_leaves_no_lock_held(self):
+        job, event = xce.Job(None, None), xce._conditions.Event()
+        for wait, lock in ((job.exception, job._condition), (event.wait, event._cond)):
+            moment = 0
+            while is_interrupted(wait, moment):
+                self.assertFalse(lock._is_owned(), moment)
+                moment += 1
+            self.assertGreater(moment, 5)
 
 
 class InterruptTest(ClusterTest):

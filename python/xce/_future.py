@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar
 
+from xce._conditions import Condition
 from xce._connection import connect
 from xce._interrupts import WAIT_SLICE_S
 from xce._job_info import RUNNING
@@ -59,6 +60,7 @@ class Job(concurrent.futures.Future[T]):
         self, owner: Owner, status: Status, stored: Stored | None = None, position: int = 0
     ) -> None:
         super().__init__()
+        self._condition = Condition()
         self._owner = owner
         # For the package's other modules:
         self._status = status

@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from xce import _interrupts
+from xce import _conditions, _interrupts
 from xce._connection import Connection, is_transient
 from xce._errors import Error, log
 from xce._future import Job, Status
@@ -84,7 +84,7 @@ class Tracker:
         self._unreachable = False  # a kill is waiting for the cluster
         self._warned = False
         self._work: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
-        self._finished = threading.Event()
+        self._finished = _conditions.Event()
         self._thread = threading.Thread(target=self._collect, name="xce-collector", daemon=True)
         _live.add(self)
         self._thread.start()

@@ -1,0 +1,31 @@
+"""Conditions and events on which the main thread can wait while the user presses Ctrl-C.
+
+The standard Condition takes and releases its lock in Python code. A KeyboardInterrupt at the wrong
+moment leaves it locked, which blocks the other threads, or turns into a RuntimeError.
+"""
+
+from __future__ import annotations
+
+import operator
+import threading
+from typing import Any
+
+
+class Condition(threading.Condition):
+    # `with` then calls the lock's own methods, which no signal handler interrupts.
+    __enter__: Any = property(operator.attrgetter("_lock.__enter__"))
+    __exit__: Any = property(operator.attrgetter("_lock.__exit__"))
+
+    def wait(self, timeout: float | None = None) -> bool:
+        try:
+            return super().wait(timeout)
+        except BaseException:
+            if not self._is_owned():  # type: ignore[attr-defined]
+                self.acquire()
+            raise
+
+
+class Event(threading.Event):
+    def __init__(self) -> None:
+        super().__init__()
+        self._cond = Condition()
