@@ -68,7 +68,9 @@ int ReflectorState::done(const Outcome& outcome, int64_t now_ms) {
   if (step == Step::kHello) {
     next_hello_ms_ = now_ms + hello_ms_ + outcome.later_ms;
     if (hurried_ms_ != 0) next_hello_ms_ = std::min(next_hello_ms_, now_ms + hurried_ms_);
-    hello_due_ = false;                      // also when it was this hello that connected
+    // A hello that connected counts for its connection. But "joined" came from an earlier one, and
+    // the new controllers must be seen before they are joined.
+    hello_due_ = hello_due_ && outcome.joined;
     if (!outcome.joined && !needs_join()) {  // the controllers have given this follower up
       joined_ = 0;
       return fail(step, -E_XCE_STALE);

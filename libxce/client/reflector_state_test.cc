@@ -50,6 +50,18 @@ class ReflectorStateTest : public testing::Test {
   uint64_t generation_ = 0, joined_on_ = 0, revision_ = 70;
 };
 
+TEST_F(ReflectorStateTest, AnAnswerFromTheLastConnectionDoesNotCountForTheNext) {
+  reconnect();
+  ASSERT_EQ(go(), kFirst);
+  now_ms_ += kHelloMs;
+  ASSERT_EQ(state_.next(now_ms_), Step::kHello);
+  ReflectorState::Outcome answer;
+  answer.joined = true;
+  reconnect();
+  ASSERT_EQ(state_.done(answer, now_ms_), 0);
+  EXPECT_EQ(go(), kFirst);
+}
+
 TEST_F(ReflectorStateTest, HurriesHellosUntilToldOtherwise) {
   reconnect();
   ASSERT_EQ(go(), kFirst);
