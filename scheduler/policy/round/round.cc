@@ -162,10 +162,11 @@ class Round {
     bool all = true;
     Selection hosts = hosts_of(view_, *job.key, booking->second, &all);
     std::optional<Preemption> way;
-    if (all && !schedule_.check_limits(job))
-      way = room_maker_.confirm(job, schedule_.where_of(job), std::move(hosts));
-    if (!way) return drop_booking(job.id);
+    const bool is_allowed = all && !schedule_.check_limits(job);
+    // Once the victims have left, their hosts may look best for an earlier job's promise.
     job.turn = kBeforeAll;
+    if (is_allowed) way = room_maker_.confirm(job, schedule_.where_of(job), std::move(hosts));
+    if (!way) return drop_booking(job.id);
     if (each_ != nullptr || !(limits_.starts_preemptors || is_free(job, way->hosts)))
       return claim(job, *way);
     // The tasks of a record start in their order, so the first one takes this task's room.
@@ -243,13 +244,20 @@ class Round {
     return of_room.rule == Refusal::kRoomIsMade || (of_room && of_hosts.job == 0) ? of_room : of_hosts;
   }
 
-  // A job stays with the hosts that a pool has started for it.
+  // A job stays with the hosts that a pool has started for it. It replaces one that it has lost with
+  // a host that is up, if it can.
   Fit fit_now(const Candidate& job, const Where& where) {
     const auto booking = view_.pool_bookings().find(job.id);
     if (booking == view_.pool_bookings().end()) return schedule_.fit_now(job, where);
     std::set<std::string> names(booking->second.vacated.begin(), booking->second.vacated.end());
     for (const auto& [name, tasks] : booking->second.hosts) names.insert(name);
-    Fit fit = schedule_.fit_now(job, where.only([&names](const HostSlot& host) { return names.count(host.name) != 0; }));
+    const auto is_booked = [&names](const HostSlot& host) { return names.count(host.name) != 0; };
+    const auto is_booked_or_up = [&](const HostSlot& host) {
+      const Host* const of_pool = view_.pool_hosts().find(host.name);
+      return is_booked(host) || of_pool == nullptr || !of_pool->instance_of_pool->starting();
+    };
+    Fit fit = schedule_.fit_now(job, where.only(is_booked));
+    if (fit.refusal) fit = schedule_.fit_now(job, where.only(is_booked_or_up));
     return fit.refusal ? schedule_.fit_now(job, where) : fit;
   }
 
