@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 #include <utility>
 
 #include "libxce/configuration/pool_rules.h"
@@ -23,6 +24,27 @@ bool is_name_taken(const View& view, const std::string& name) {
 
 bool needs_several_hosts(const ClassKey& key) { return key.nodes > 1 || key.shape() != nullptr; }
 
+std::vector<Holder> holders_of(const View& view, const ClassKey& key) {
+  std::vector<Holder> holders;
+  view.each_holder(key, [&holders](const Holder& holder, const Quota&) {
+    if (holder.kind != Holder::kArray) holders.push_back(holder);
+  });
+  return holders;
+}
+
+// A host that was started for one job passes to each job that keeps it running.
+void update_holders(View* view) {
+  UnusedHosts& unused = view->unused_hosts();
+  for (const auto& [name, entry] : view->pool_hosts().all()) {
+    const auto slot = view->hosts().hosts().find(name);
+    if (entry.host.instance_of_pool->stopping()) unused.set_holders(name, {});
+    if (!unused.has_holders(name) || slot == view->hosts().hosts().end() || slot->second.idle())
+      continue;
+    if (const JobRecord* const job = slot->second.holds.begin()->second.job)
+      unused.set_holders(name, holders_of(*view, job->key));
+  }
+}
+
 class DemandFinder {
  public:
   DemandFinder(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
@@ -40,6 +62,7 @@ class DemandFinder {
       if (instance.for_job != 0 && !instance.stopping()) started_for.insert(instance.for_job);
     }
     trial_.run();
+    count_unused_hosts();
     for (size_t pool = 0; pool < rooms_.size(); ++pool) try_pool(pool);
     if (rooms_.size() > 1 && has_wide_jobs()) {
       for (size_t pool = 0; pool < rooms_.size(); ++pool) offer(pool, left_[pool]);
@@ -72,6 +95,23 @@ class DemandFinder {
       return room.pool.name == instance.pool &&
              std::abs(now_ms_ - instance.requested_ms) < int64_t{room.pool.join_timeout_s} * 1000;
     });
+  }
+
+  // A host that stays beyond its idle time is kept by the pool's settings or by an administrator.
+  void count_unused_hosts() {
+    UnusedHosts& unused = view_.unused_hosts();
+    std::map<std::string, int64_t> idle_ms;
+    for (const PoolRoom& room : rooms_) idle_ms[room.pool.name] = int64_t{room.pool.idle_s} * 1000;
+    for (const auto& [name, entry] : view_.pool_hosts().all()) {
+      const Instance& instance = entry.host.instance_of_pool;
+      const auto slot = view_.hosts().hosts().find(name);
+      if (!unused.has_holders(name) || slot == view_.hosts().hosts().end() || !slot->second.idle())
+        continue;
+      const bool is_kept =
+          instance.idle_ms != 0 && std::abs(now_ms_ - instance.idle_ms) >= idle_ms[instance.pool];
+      if (const std::optional<Alloc> all = view_.hosts().whole_host(name); all && !is_kept)
+        unused.count(name, view_.usage().use_of({}, {*all}));
+    }
   }
 
   bool has_work() const { return view_.ready().size() != 0 && !trial_.is_full(); }
@@ -167,16 +207,18 @@ class DemandFinder {
     const std::vector<Dispatch>& placed = trial_.placed();
     for (size_t i = first; i < placed.size(); ++i)
       for (const Alloc& alloc : placed[i].allocs)
-        choose(alloc.host, placed[i].allocs.size() > 1 ? placed[i].job : 0);
+        choose(alloc.host, placed[i].allocs.size() > 1 ? placed[i].job : 0,
+               view_.find(placed[i].job)->key);
     for (const auto& [name, pool] : offered_) trial_.forget(name);
     offered_.clear();
   }
 
-  void choose(const std::string& name, JobId for_job) {
+  void choose(const std::string& name, JobId for_job, const ClassKey& key) {
     const auto offered = offered_.find(name);
     if (offered == offered_.end()) return;
     --left_[offered->second];
-    demand_.new_hosts.push_back({rooms_[offered->second].pool.name, name, for_job});
+    demand_.new_hosts.push_back(
+        {rooms_[offered->second].pool.name, name, for_job, holders_of(view_, key)});
     offered_.erase(offered);
   }
 
@@ -263,10 +305,12 @@ class DemandFinder {
       if (!needs_several_hosts(*cls->key) || !view_.is_overdue(walk.id(), now_ms_)) continue;
       const std::vector<Share> hosts = hosts_if_idle(*cls->key);
       book(walk.id(), *cls->key, hosts);
-      if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon)) continue;
+      if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon) ||
+          limit_of_new_hosts(view_, *cls->key, hosts))
+        continue;
       const size_t chosen_before = demand_.new_hosts.size();
       for (const Share& share : hosts) {
-        choose(share.host->name, walk.id());
+        choose(share.host->name, walk.id(), *cls->key);
         claim(walk.id(), share.host->name, awaited);
       }
       // Some hosts may be busy only in the trial. The next plan finds out, with the new hosts.
@@ -320,6 +364,8 @@ std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms) {
 
 HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
                        const RoundLimits& limits, size_t max_jobs) {
+  update_holders(view);
+  view->unused_hosts().begin_count();
   if (view->ready().size() == 0) return {};
   std::map<JobId, std::vector<std::string>> awaited;
   HostDemand demand = DemandFinder(view, rooms, now_ms, limits, max_jobs).run(&awaited);

@@ -26,7 +26,8 @@ std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms);
 
 struct NewHost {
   std::string pool, name;
-  JobId for_job = 0;  // a multi-host job
+  JobId for_job = 0;            // a multi-host job
+  std::vector<Holder> holders;  // of the job that needs it
 };
 
 struct HostDemand {
@@ -38,7 +39,7 @@ struct HostDemand {
   bool complete = true;                // false: not all jobs were considered
 };
 
-// Leaves the view as it was, apart from its time.
+// Leaves the view as it was, apart from its time and its unused hosts.
 HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
                        const RoundLimits& limits, size_t max_jobs);
 

@@ -197,6 +197,10 @@ std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOpt
   for (const PoolRoom& room : rooms)
     PoolPlan(*view, room, demand, now_ms, options.connected_ms, &changes)
         .run(hosts[room.pool.name]);
+  for (const InstanceChange& change : changes)
+    if (change.action == InstanceAction::kStart) view->unused_hosts().set_holders(change.host, {});
+  for (NewHost& host : demand.new_hosts)
+    view->unused_hosts().set_holders(host.name, std::move(host.holders));
   view->pool_bookings() = std::move(demand.bookings);
   view->set_starting_hosts(std::move(demand.starting));
   return changes;

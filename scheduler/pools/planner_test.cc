@@ -140,6 +140,43 @@ TEST_F(PlannerTest, StartsNothingForAJobThatIsHeldBack) {
   EXPECT_EQ(plan(), "start a-2");
 }
 
+TEST_F(PlannerTest, CountsUnusedHostsAgainstTheLimitsOfTheJobThatNeededThem) {
+  pool("a", 6).idle_s = 60;
+  pool("a").min_hosts = 1;
+  queue("default").max_cpus_per_user = 4;
+  const auto ask = [this](JobId id, const std::string& host) {
+    options(id, 1, [&host](JobOptions& asked) { asked.wanted_hosts = host; });
+  };
+  ask(1, "a-1");
+  EXPECT_EQ(plan(), "start a-1");
+  jobs[1].state = JobState::kKilled;
+  ask(2, "a-2");
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(why(2), Why::kQueueLimit);
+  EXPECT_NE(reason(2).find("counts 1 unused pool host"), std::string::npos) << reason(2);
+
+  ask(3, "a-3");
+  jobs[3].spec.user = "bob";
+  EXPECT_EQ(plan(), "start a-3");
+  jobs[3].state = JobState::kKilled;
+  join_all();
+  now_ms += 59'000;
+  EXPECT_EQ(plan(), "");
+  now_ms += 1'000;  // the minimum keeps one of them
+  EXPECT_EQ(plan(), "stop a-1, start a-2");
+}
+
+TEST_F(PlannerTest, AddsHostsToUnusedOnesThatAMultiHostJobCanUse) {
+  pool("a");
+  queue("default").max_cpus_per_user = 8;
+  job(1, 4);
+  EXPECT_EQ(plan(), "start a-1");
+  jobs[1].state = JobState::kKilled;
+  join_all();
+  job(2, 4).spec.nodes = 2;
+  EXPECT_EQ(plan(), "start a-2");
+}
+
 TEST_F(PlannerTest, StartsNoHostThatIsReservedForOthers) {
   pool("a", 2);
   view.put_reservation({"r", {"a-1", "a-2"}, 0, now_ms, now_ms + 600'000, {"bob"}});
