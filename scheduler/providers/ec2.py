@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 import sys
 import zlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, ClassVar
 
 import ec2_api
@@ -21,7 +21,7 @@ from protocol import (
     serve,
 )
 
-KEY_TAG, POOL_TAG, HOST_TAG = "xce-key", "xce-pool", "xce-host"
+KEY_TAG, POOL_TAG, HOST_TAG, JOB_TAG = "xce-key", "xce-pool", "xce-host", "xce-job"
 MAX_USER_DATA_BYTES = 16384
 PAGE_SIZE = 1000
 URL = r"https?://[\w.:/\[\]-]+"
@@ -67,7 +67,8 @@ class Ec2(SequentialProvider):
         "image": "ID of the machine image. Required without a template",
         "instance_type": "Type of the instances. Required without a template",
         "subnets": (
-            "Subnet IDs, separated by commas. Each call picks one at random for all its instances"
+            "Subnet IDs, separated by commas. The hosts that are started for one job share a"
+            " subnet. After a failed start, the next subnet is tried"
         ),
         "security_groups": "Security group IDs, separated by commas",
         "instance_profile": "Name or ARN of the hosts' IAM instance profile",
@@ -94,8 +95,12 @@ class Ec2(SequentialProvider):
         self._prefix = settings.matching("prefix", r"/[\w./+-]*", "a plain absolute path", "/usr")
         metadata_url = settings.matching("metadata_url", URL, "a URL", "http://169.254.169.254")
         notice_before_s = settings.number("notice_before", 3600, 0, 30 * 86400)
-        self._watch_flags = f"--metadata-url {metadata_url} --notice-before {notice_before_s}"
+        self._watch_flags = (
+            f"--metadata-url {metadata_url} --notice-before {notice_before_s} --keep-watching"
+        )
         self._user_data: dict[str, str] = {}
+        self._subnet_of_job: dict[int, str] = {}
+        self._interfaces: list[dict[str, Any]] = []  # of the template, once EC2 has objected
         self._api = ec2_api.Api(
             self.deadline,
             settings.matching("region", r"[a-z0-9-]+", "the name of a region"),
@@ -112,15 +117,65 @@ class Ec2(SequentialProvider):
         self._user_data = {i.key: self._user_data_of(i, setup) for i in instances}
         if self._subnets and instances:
             # A token cannot be reused with another subnet. The next call has other keys.
-            choice = zlib.crc32(instances[0].key.encode()) % len(self._subnets)
-            self._launch["SubnetId"] = self._subnets[choice]
+            self._subnet_of_job = self._choose_subnets(instances)
         return super().start(instances)
 
     def start_one(self, instance: Instance) -> str:
+        try:
+            return self._run(instance)
+        except ec2_api.Rejected as error:
+            if error.code != "InvalidParameterCombination" or not self._read_interfaces():
+                raise
+        return self._run(instance)
+
+    def _choose_subnets(self, instances: Sequence[Instance]) -> dict[int, str]:
+        """Returns the subnet for each job. Calls that run at the same time must agree on it."""
+        count = len(self._subnets)
+        chosen = {i.job: self._subnets[(i.job + self.failures) % count] for i in instances if i.job}
+        if chosen and count > 1:
+            try:
+                machines = list(self._machines([self.key_prefix + "*"]))
+            except NoAnswer as error:
+                raise Refusal(str(error)) from None
+            for tags, machine in machines:
+                is_alive = machine["State"]["Name"] not in STATES
+                job = tags.get(JOB_TAG, "")
+                if is_alive and job.isdecimal() and machine.get("SubnetId") in self._subnets:
+                    chosen[int(job)] = machine["SubnetId"]
+        return chosen | {0: self._subnets[zlib.crc32(instances[0].key.encode()) % count]}
+
+    def _read_interfaces(self) -> bool:
+        """Returns whether the template has network interfaces that were not known before."""
+        template = dict(self._launch.get("LaunchTemplate", {}))
+        sets_network = self._subnets or "SecurityGroupIds" in self._launch
+        if self._interfaces or not template or not sets_network:
+            return False
+        template["Versions"] = [template.pop("Version")]
+        try:
+            reply = self._api.call("describe_launch_template_versions", **template)
+        except NoAnswer as error:
+            raise Refusal(str(error)) from None
+        data = reply["LaunchTemplateVersions"][0]["LaunchTemplateData"]
+        self._interfaces = data.get("NetworkInterfaces", [])
+        return bool(self._interfaces)
+
+    def _placed(self, instance: Instance) -> dict[str, Any]:
+        """Returns the machine's parameters with its network. Interfaces must each name that."""
+        subnet = {"SubnetId": self._subnet_of_job[instance.job]} if self._subnets else {}
+        launch = dict(self._launch)
+        if not self._interfaces:
+            return launch | subnet
+        groups = launch.pop("SecurityGroupIds", None)
+        network = subnet | ({"Groups": groups} if groups else {})
+        return launch | {"NetworkInterfaces": [each | network for each in self._interfaces]}
+
+    def _run(self, instance: Instance) -> str:
         tags = {KEY_TAG: instance.key, POOL_TAG: self.pool, HOST_TAG: instance.host}
+        if instance.job and len(self._subnets) > 1:
+            tags[JOB_TAG] = str(instance.job)
         reply = self._api.call(
             "run_instances",
-            **self._launch,
+            **self._placed(instance),
             MinCount=1,
             MaxCount=1,
             ClientToken=instance.key,
@@ -153,9 +208,20 @@ class Ec2(SequentialProvider):
         return Report(found.key, "stopping", found.id)
 
     def _describe(self, key_patterns: Sequence[str]) -> Sequence[Report]:
-        """Returns the pool's instances with these keys, from all pages."""
-        filters = [{"Name": f"tag:{KEY_TAG}", "Values": key_patterns}]
         found: dict[str, Report] = {}
+        for tags, machine in self._machines(key_patterns):
+            key = tags[KEY_TAG]
+            state = STATES.get(machine["State"]["Name"], "running")
+            if key not in found or state == "running":
+                why = (
+                    "" if state == "running" else machine.get("StateReason", {}).get("Message", "")
+                )
+                found[key] = Report(key, state, machine["InstanceId"], tags.get(HOST_TAG, ""), why)
+        return tuple(found.values())
+
+    def _machines(self, key_patterns: Sequence[str]) -> Iterator[tuple[dict[str, str], Any]]:
+        """Yields the pool's instances with these keys, and their tags, from all pages."""
+        filters = [{"Name": f"tag:{KEY_TAG}", "Values": key_patterns}]
         page: dict[str, str] = {}
         while True:
             reply = self._api.call(
@@ -166,12 +232,9 @@ class Ec2(SequentialProvider):
                 key = tags.get(KEY_TAG, "")
                 # A copy of an instance has its tags, but another token.
                 if key.startswith(self.key_prefix) and (machine.get("ClientToken") or key) == key:
-                    state = STATES.get(machine["State"]["Name"], "running")
-                    if key not in found or state == "running":
-                        host = tags.get(HOST_TAG, "")
-                        found[key] = Report(key, state, machine["InstanceId"], host)
+                    yield tags, machine
             if not reply.get("NextToken"):
-                return tuple(found.values())
+                return
             page = {"NextToken": reply["NextToken"]}
 
     def _user_data_of(self, instance: Instance, setup: str) -> str:

@@ -8,7 +8,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from protocol import Deadline, NoAnswer, Refusal
+from protocol import LEAST_START_S, Deadline, NoAnswer, Refusal
 
 THROTTLED = {"RequestLimitExceeded", "Throttling", "ThrottlingException", "RequestThrottled"}
 # EC2 reports these with a status of 500, although they are certain to have started nothing.
@@ -24,8 +24,14 @@ NO_CAPACITY = {
 MAX_UNANSWERED = 4  # attempts of one call
 FIRST_BACKOFF_S, LONGEST_BACKOFF_S = 0.1, 4.0
 CONNECT_TIMEOUT_S, READ_TIMEOUT_S = 5, 20
-# An attempt with less time than this would probably end in an unknown state.
-LEAST_ATTEMPT_S = 1.0
+
+
+class Rejected(Refusal):
+    """EC2 has refused the request with this error code."""
+
+    def __init__(self, code: str, message: str) -> None:
+        super().__init__(message)
+        self.code = code
 
 
 class _DeadlinePassed(BaseException):
@@ -78,8 +84,9 @@ class Api:
         errors = self._errors
         unanswered = 0
         backoff_s = FIRST_BACKOFF_S
+        code = ""
         cause = "not tried: too little time is left before the deadline of the call"
-        while unanswered < MAX_UNANSWERED and self._deadline.left_s() > LEAST_ATTEMPT_S:
+        while unanswered < MAX_UNANSWERED and self._deadline.left_s() > LEAST_START_S:
             try:
                 return self._attempt(operation, parameters)
             except errors.ClientError as error:
@@ -110,7 +117,7 @@ class Api:
             time.sleep(max(min(random.uniform(0.5, 1) * backoff_s, self._deadline.left_s()), 0))
             backoff_s = min(2 * backoff_s, LONGEST_BACKOFF_S)
         # An unanswered attempt can still take effect, whatever later attempts were told.
-        raise NoAnswer(cause) if unanswered else Refusal(cause)
+        raise NoAnswer(cause) if unanswered else Rejected(code, cause)
 
     def _attempt(self, operation: str, parameters: Mapping[str, Any]) -> Any:
         signal.setitimer(signal.ITIMER_REAL, self._deadline.check())

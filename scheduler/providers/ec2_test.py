@@ -66,6 +66,54 @@ class Ec2Test(ProviderTest):
             self.expect("start", hosts, "running", "failed", "failed", error=fault[1])
         self.assertEqual((len(self.launches), len(self.machines())), (4, 2))
 
+    def test_asks_for_another_call_only_if_time_has_run_out(self):
+        hosts = [self.instance(f"n{i}") for i in range(64)]
+        states = self.states("start", hosts, limit_s=20)
+        started = states.count("running")
+        self.assertEqual(states, ["running"] * started + ["failed"] * (64 - started))
+        self.assertEqual(len(self.machines()), started)
+        self.assertEqual({report.get("retry") for report in self.reports[started:]}, {True})
+        self.ec2.faults["RunInstances"] = [NO_CAPACITY]
+        self.expect("start", self.hosts, *["failed"] * 3)
+        self.assertEqual({report.get("retry") for report in self.reports}, {None})
+
+    def test_keeps_a_job_in_one_subnet_and_moves_on_after_a_failure(self):
+        subnets = ",".join(s["SubnetId"] for s in self.ec2.client.describe_subnets()["Subnets"])
+
+        def start():
+            host = self.instance("n0", job=7)
+            self.expect("start", [host], "running", subnets=subnets)
+            return host, self.ec2.machines(host["key"])[0]["SubnetId"]
+
+        first, subnet = start()
+        self.ec2.hidden = {self.reports[0]["id"]}
+        second, unlisted = start()
+        self.ec2.hidden = set()
+        self.failures = 1
+        third, after_failure = start()
+        self.assertEqual((unlisted, after_failure), (subnet, subnet))
+        self.states("stop", [first, second, third])
+        self.assertNotEqual(start()[1], subnet)
+
+    def test_puts_the_network_into_the_interfaces_of_a_template(self):
+        client = self.ec2.client
+        data = {"ImageId": mock_ec2.IMAGE, "NetworkInterfaces": [{"DeviceIndex": 0}]}
+        client.create_launch_template(LaunchTemplateName="efa", LaunchTemplateData=data)
+        subnet = client.describe_subnets()["Subnets"][0]["SubnetId"]
+        group = client.describe_security_groups()["SecurityGroups"][0]["GroupId"]
+        settings = {"launch_template": "efa", "subnets": subnet, "security_groups": group}
+        self.expect("start", self.hosts[:2], "running", "running", **settings)
+        self.assertEqual(len(self.launches), 3)
+        self.assertEqual(self.launches[2]["NetworkInterface.1.SubnetId"], subnet)
+        self.assertEqual(self.launches[2]["NetworkInterface.1.SecurityGroupId.1"], group)
+
+    def test_says_why_an_instance_has_ended(self):
+        self.states("start", self.hosts[:1])
+        machine = self.reports[0]["id"]
+        self.ec2.client.terminate_instances(InstanceIds=[machine])
+        self.ec2.state_reasons[machine] = "Client.VolumeLimitExceeded: Volume limit exceeded"
+        self.expect("list", self.hosts[:1], "stopped", error="Client.VolumeLimitExceeded")
+
     def test_retries_with_the_same_token(self):
         self.ec2.faults["RunInstances"] = [THROTTLE, LOSE_REPLY, INTERNAL_ERROR, THROTTLE]
         self.expect("start", self.hosts[:1], "running")
@@ -146,14 +194,16 @@ class Ec2Test(ProviderTest):
         self.assertEqual(self.launches, [])
 
 
-class WatchTest(ProviderTest):
+class WatcherCase(ProviderTest):
+    flags = ()
+
     def setUp(self):
         super().setUp()
         self.metadata, self.notices = Metadata(), self.folder / "notices"
         # The first two notices fail.
-        body = f'echo "$*" >>{self.notices}; [ $(wc -l <{self.notices}) = 3 ]'
+        body = f'echo "$*" >>{self.notices}; [ $(wc -l <{self.notices}) -ge 3 ]'
         xce = write_script(self.folder / "xce", body)
-        flags = ["--metadata-url", self.metadata.url, "--xce", xce, "--dir", "/d"]
+        flags = ["--metadata-url", self.metadata.url, "--xce", xce, "--dir", "/d", *self.flags]
         # -S hides every package outside the standard library.
         self.watcher = subprocess.Popen(
             [sys.executable, "-S", copy_of("ec2"), "watch", *flags, "--interval=0.05"]
@@ -161,6 +211,22 @@ class WatchTest(ProviderTest):
         self.addCleanup(self.watcher.wait)
         self.addCleanup(self.watcher.kill)
 
+
+class KeepWatchingTest(WatcherCase):
+    flags = ("--keep-watching",)
+
+    def test_reports_an_interruption_after_maintenance(self):
+        event = {"Code": "system-reboot", "State": "active", "NotBefore": "1 Jan 2020 00:00:00 GMT"}
+        self.metadata.documents[MAINTENANCE] = [event]
+        wait_for("the first notice", lambda: len(lines_of(self.notices)) >= 3)
+        polls = self.metadata.sessions + 3
+        wait_for("further polls", lambda: self.metadata.sessions >= polls)
+        self.metadata.documents[SPOT] = INTERRUPTION
+        self.assertEqual(self.watcher.wait(60), 0)
+        self.assertEqual(["spot" in line for line in lines_of(self.notices)], [False] * 3 + [True])
+
+
+class WatchTest(WatcherCase):
     def expect_no_notice(self):
         polls = self.metadata.sessions + 3
         wait_for("further polls", lambda: self.metadata.sessions >= polls)

@@ -46,20 +46,25 @@ class Metadata:
             return str(reply.read(MAX_REPLY_BYTES), "utf-8")
 
 
-def find_notice(metadata: Metadata, notice_before_s: float) -> str:
-    """Returns why the host is about to be lost, or an empty string."""
-    if spot := metadata.get("spot/instance-action"):
-        return f"EC2 spot interruption: {spot['action']} at {spot['time']}"
+def find_interruption(metadata: Metadata) -> str:
+    """Describes the interruption of this spot instance, or returns an empty string."""
+    spot = metadata.get("spot/instance-action")
+    return f"EC2 spot interruption: {spot['action']} at {spot['time']}" if spot else ""
+
+
+def find_maintenance(metadata: Metadata, notice_before_s: float, known: set[str]) -> str:
+    """Describes maintenance that begins soon and is not `known`, or returns an empty string."""
     for event in metadata.get("events/maintenance/scheduled") or ():
         if event["State"] not in ("completed", "canceled"):
             begins_s = email.utils.parsedate_to_datetime(event["NotBefore"]).timestamp()
-            if begins_s - time.time() <= notice_before_s:
-                return f"EC2 maintenance: {event['Code']} at {event['NotBefore']}"
+            reason = f"EC2 maintenance: {event['Code']} at {event['NotBefore']}"
+            if begins_s - time.time() <= notice_before_s and reason not in known:
+                return reason
     return ""
 
 
 def main(arguments: Sequence[str]) -> None:
-    """Waits for a notice, and returns when XCE has accepted it."""
+    """Waits for a notice, and returns when XCE has accepted the last one."""
     parser = argparse.ArgumentParser(
         prog="ec2 watch",
         description="Runs 'xce host notice' when EC2 announces the end of this instance.",
@@ -69,6 +74,7 @@ def main(arguments: Sequence[str]) -> None:
     add("--metadata-url", required=True, help="address of the instance metadata service")
     add("--notice-before", type=int, default=3600, help="seconds before scheduled maintenance")
     add("--interval", type=float, default=2, help="seconds between polls")
+    add("--keep-watching", action="store_true", help="continue after a maintenance notice")
     add("--xce", default="xce", help="path of the xce command")
     add("--dir", help="the directory that was given to 'xce join --run'")
     options = parser.parse_args(arguments)
@@ -81,14 +87,21 @@ def main(arguments: Sequence[str]) -> None:
     command = [options.xce, "host", "notice", *(["--dir", options.dir] if options.dir else [])]
 
     reason = last_error = ""
+    interruption = ""
+    reported: set[str] = set()
     while True:
         try:
-            reason = reason or find_notice(Metadata(options.metadata_url), options.notice_before)
+            if not reason:
+                metadata = Metadata(options.metadata_url)
+                interruption = find_interruption(metadata)
+                reason = interruption or find_maintenance(metadata, options.notice_before, reported)
             if reason:
                 notice = [*command, "--reason", reason[:MAX_REASON_CHARS]]
                 subprocess.run(notice, check=True, timeout=NOTICE_TIMEOUT_S)
-                return
-            last_error = ""
+                if interruption or not options.keep_watching:
+                    return
+                reported.add(reason)
+            reason = last_error = ""
         except (*READ_ERRORS, subprocess.SubprocessError) as error:
             if repr(error) != last_error:
                 step = "report the notice" if reason else "read the metadata"

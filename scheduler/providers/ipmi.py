@@ -13,7 +13,8 @@ from typing import Any, ClassVar
 from protocol import Instance, NoAnswer, Provider, Refusal, Report, read_text, serve
 
 MAX_PARALLEL = 64  # as many as one start or stop can have
-POLL_S = 0.5
+POLL_S = 5.0  # some BMCs crash under more frequent sessions
+LAST_LOOK_S = 0.5
 # Time that a stop needs besides its wait for the soft power-off.
 HARD_OFF_S = 5
 ADDRESS = r"[\w:][\w.:-]*"
@@ -35,6 +36,8 @@ class Ipmi(Provider):
             "Default: negotiated"
         ),
         "user": "User name on the BMCs. Required",
+        "privilege": "That user's level: `administrator` or `operator`. Default: `administrator`",
+        "retries": "How often a request is sent to a silent BMC, from 1 to 20. Default: 4",
         "password_file": "File whose first line is the password. Required",
         "soft_timeout": (
             "Time between the soft power-off and the hard one. 0 skips the soft one. It must be at"
@@ -58,7 +61,8 @@ class Ipmi(Provider):
             raise Refusal(f"password_file '{password_file}' is empty")
         interface = settings.choice("interface", "lanplus", "lan")
         self._options = ["-I", interface, "-U", settings.text("user"), "-f", password_file]
-        self._options += ["-N", "1", "-R", "2"]  # an unreachable BMC takes a few seconds
+        self._options += ["-L", settings.choice("privilege", "administrator", "operator").upper()]
+        self._options += ["-R", str(settings.number("retries", 4, 1, 20))]
         if settings.text("cipher_suite", ""):
             if interface != "lanplus":
                 raise Refusal("the setting 'cipher_suite' needs the interface lanplus")
@@ -96,7 +100,7 @@ class Ipmi(Provider):
             off = self._await_off(host, self._soft_timeout_s, keep_s=HARD_OFF_S / 2)
         if not off:
             self._power(host, "off")
-            off = self._await_off(host, HARD_OFF_S, keep_s=POLL_S)
+            off = self._await_off(host, HARD_OFF_S, keep_s=LAST_LOOK_S)
         return Report(instance.key, "stopped" if off else "stopping")
 
     def _list(self, instance: Instance) -> Report | None:
@@ -110,9 +114,9 @@ class Ipmi(Provider):
             with contextlib.suppress(NoAnswer):  # a BMC may be silent while its host shuts down
                 if not self._is_on(host):
                     return True
-            if time.monotonic() >= end_s:
+            if (left_s := end_s - time.monotonic()) <= 0:
                 return False
-            time.sleep(POLL_S)
+            time.sleep(min(POLL_S, left_s))
 
     def _is_on(self, host: str) -> bool:
         status = self._power(host, "status").strip()

@@ -57,6 +57,7 @@ class IpmiTest(ProviderTest):
 
     def test_unreachable_bmc_is_unknown_and_delays_no_other(self):
         self.bmcs[0].close()
+        self.settings["retries"] = 1
         self.expect("start", self.hosts, "failed", "running", error="BMC 127.0.0.1 of n0")
         self.expect("list", self.hosts, "unknown", "running")
         self.expect("stop", self.hosts, "unknown", "stopped")
@@ -67,6 +68,14 @@ class IpmiTest(ProviderTest):
         settings |= {"address_file": None, "cipher_suite": None}
         self.expect("start", [self.instance("7")], "running", **settings)
         self.assertEqual(bmc.commands(), ["power 1"])
+
+    def test_passes_on_the_privilege_and_is_as_patient_as_ipmitool(self):
+        log = self.folder / "log"
+        write_script(self.folder / "ipmitool", f'echo "$*" >{log}; echo Chassis Power is on')
+        self.env["PATH"] = f"{self.folder}:/usr/bin"
+        self.expect("list", self.hosts[:1], "running", privilege="operator")
+        self.assertIn(" -L OPERATOR -R 4 ", log.read_text())
+        self.assertNotIn(" -N ", log.read_text())
 
     def test_password_is_on_no_command_line(self):
         log = self.folder / "log"

@@ -20,6 +20,8 @@ from typing import Any, ClassVar, Literal
 # Time kept for printing the answer before the scheduler kills the program.
 ANSWER_MARGIN_S = 0.5
 MAX_ERROR_CHARS = 400
+# A start with less time than this would probably end in an unknown state.
+LEAST_START_S = 1.0
 NOT_TRIED = "not tried: the deadline of the call has passed"
 
 State = Literal["running", "stopping", "stopped", "failed", "unknown"]
@@ -54,6 +56,7 @@ class Report:
     id: str = ""
     host: str = ""
     error: str = ""
+    retry: bool = False
 
 
 class Settings:
@@ -191,6 +194,7 @@ class Provider(abc.ABC):
         self.pool: str = request["pool"]
         self.key_prefix: str = request["key_prefix"]
         self.shape: Mapping[str, Any] = request["shape"]
+        self.failures: int = request.get("failures", 0)
         self.deadline = Deadline(request["deadline"])
         self.settings = Settings(request["settings"], list(self.SETTINGS))
 
@@ -215,19 +219,29 @@ class SequentialProvider(Provider):
         """Starts an instance and returns its ID. Raises Refusal or NoAnswer."""
 
     def start(self, instances: Sequence[Instance]) -> Sequence[Report]:
-        reports = []
-        cause = ""
+        reports: list[Report] = []
+        longest_s = 0.0
         for instance in instances:
-            if cause:
-                reports.append(Report(instance.key, "failed", error=f"not tried after: {cause}"))
-                continue
+            if reports and self.deadline.left_s() < LEAST_START_S + longest_s:
+                break
+            began_s = time.monotonic()
             try:
                 reports.append(Report(instance.key, "running", id=self.start_one(instance)))
             except (Refusal, NoAnswer) as error:
                 cause = str(error)
-                state: State = "failed" if isinstance(error, Refusal) else "unknown"
-                reports.append(Report(instance.key, state, error=cause))
-        return reports
+                is_late = self.deadline.left_s() <= LEAST_START_S
+                if isinstance(error, Refusal):
+                    reports.append(Report(instance.key, "failed", error=cause, retry=is_late))
+                else:
+                    reports.append(Report(instance.key, "unknown", error=cause))
+                rest = instances[len(reports) :]
+                return reports + _not_tried(rest, f"not tried after: {cause}", retry=is_late)
+            longest_s = max(longest_s, time.monotonic() - began_s)
+        return reports + _not_tried(instances[len(reports) :], NOT_TRIED, retry=True)
+
+
+def _not_tried(instances: Sequence[Instance], error: str, retry: bool) -> list[Report]:
+    return [Report(instance.key, "failed", error=error, retry=retry) for instance in instances]
 
 
 def _answer(kind: type[Provider], verb: str, request: Mapping[str, Any]) -> dict[str, Any]:
@@ -243,7 +257,11 @@ def _answer(kind: type[Provider], verb: str, request: Mapping[str, Any]) -> dict
         reports = [Report(instance.key, "failed", error=str(error)) for instance in instances]
     return {
         "instances": [
-            {name: value[:MAX_ERROR_CHARS] for name, value in vars(report).items() if value}
+            {
+                name: value if value is True else value[:MAX_ERROR_CHARS]
+                for name, value in vars(report).items()
+                if value
+            }
             for report in reports
         ]
     }

@@ -73,6 +73,7 @@ class ProviderTest(unittest.TestCase):
         self.prefix = f"xce-{next(_serials):016x}-"
         self.shape = {"cpus": 2, "memory_mb": 300, "gres": {}, "features": []}
         self.env = {}
+        self.failures = 0
 
     def instance(self, host, job=0):
         key = f"{self.prefix}{next(_serials)}"
@@ -88,6 +89,7 @@ class ProviderTest(unittest.TestCase):
             "key_prefix": self.prefix,
             "settings": {n: str(v) for n, v in (self.settings | settings).items() if v is not None},
             "shape": self.shape,
+            "failures": self.failures,
             "deadline": time.time() + limit_s,
             "instances": instances,
         }

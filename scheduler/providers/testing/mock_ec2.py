@@ -5,6 +5,7 @@ import collections
 import os
 import subprocess
 import threading
+import time
 import urllib.parse
 from xml.etree import ElementTree
 
@@ -17,6 +18,7 @@ from moto.server import create_backend_app
 
 REGION, IMAGE = "eu-west-1", "ami-12345678"
 PAGE_SIZE = 2
+LAUNCH_BURST, LAUNCHES_PER_S = 5, 2  # EC2's default limit on requests of RunInstances
 # Faults. An error is a status and a code, and takes the place of the request.
 OK, LOSE_REPLY, HANG = "ok", "lose the reply", "carry it out, and never reply"
 THROTTLE = (503, "RequestLimitExceeded")
@@ -36,7 +38,8 @@ def _error(status, code):
 class Ec2:
     """Tokens are idempotent, and lists come in small pages that lack the instances in `hidden`.
 
-    Each request takes the first of `faults[action]`, and is added to `requests[action]`.
+    Launches beyond EC2's default rate are throttled. `state_reasons` has those of ended instances.
+    Each other request takes the first of `faults[action]`, and is added to `requests[action]`.
     on_launch(id, user_data) and on_terminate(id) stand for the machines.
     """
 
@@ -44,7 +47,10 @@ class Ec2:
         self.faults = collections.defaultdict(list)
         self.requests = collections.defaultdict(list)
         self.hidden = set()
+        self.state_reasons = {}
         self._tokens = {}
+        self._allowance, self._allowance_s = LAUNCH_BURST, time.monotonic()
+        self._rate_lock = threading.Lock()
         self._on_launch, self._on_terminate = on_launch, on_terminate
         self.url = mock_http.serve(self._respond)
         # The test's own client bypasses the proxy.
@@ -77,6 +83,8 @@ class Ec2:
             return _error(401, "AuthFailure")
         form = dict(urllib.parse.parse_qsl(body))
         action = form["Action"]
+        if action == "RunInstances" and not self._may_launch():
+            return _error(*THROTTLE)
         self.requests[action].append(form)
         fault = self.faults[action].pop(0) if self.faults[action] else OK
         if isinstance(fault, tuple):
@@ -85,6 +93,22 @@ class Ec2:
         if fault == HANG:
             request.rfile.read(1)
         return reply if fault == OK else None
+
+    def _may_launch(self):
+        with self._rate_lock:
+            now_s = time.monotonic()
+            gained = (now_s - self._allowance_s) * LAUNCHES_PER_S
+            self._allowance, self._allowance_s = min(self._allowance + gained, LAUNCH_BURST), now_s
+            if self._allowance < 1:
+                return False
+            self._allowance -= 1
+            return True
+
+    def _has_interfaces(self, form):
+        if not (name := form.get("LaunchTemplate.LaunchTemplateName")):
+            return False
+        reply = self.client.describe_launch_template_versions(LaunchTemplateName=name)
+        return "NetworkInterfaces" in reply["LaunchTemplateVersions"][0]["LaunchTemplateData"]
 
     def _forward(self, request, body):
         body = body if isinstance(body, str) else urllib.parse.urlencode(body)
@@ -96,12 +120,17 @@ class Ec2:
     def _RunInstances(self, request, form):
         if known := self._tokens.get(form["ClientToken"]):
             return known[1] if known[0] == form else _error(400, "IdempotentParameterMismatch")
+        if form.keys() & {"SubnetId", "SecurityGroupId.1"} and self._has_interfaces(form):
+            return _error(400, "InvalidParameterCombination")
         status, text = reply = self._forward(request, form)
         if status == 200:
             self._tokens[form["ClientToken"]] = form, reply
             machine = ElementTree.fromstring(text).findtext(".//{*}instanceId")
             self._on_launch(machine, base64.b64decode(form["UserData"]).decode())
         return reply
+
+    def _DescribeLaunchTemplateVersions(self, request, form):
+        return self._forward(request, form)
 
     def _TerminateInstances(self, request, form):
         for name in form:
@@ -114,6 +143,9 @@ class Ec2:
         root = ElementTree.fromstring(text)
         for groups in root.findall("{*}reservationSet"):
             groups[:] = [g for g in groups if g.findtext(".//{*}instanceId") not in self.hidden]
+        for machine in root.findall(".//{*}instancesSet/{*}item"):
+            if reason := self.state_reasons.get(machine.findtext("{*}instanceId")):
+                machine.find("{*}stateReason/{*}message").text = reason
         return status, ElementTree.tostring(root, encoding="unicode")
 
 
