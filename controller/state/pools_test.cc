@@ -1,4 +1,6 @@
 // Pools, the life of their instances, and notices.
+#include "libxce/codes/pools.h"
+
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -18,6 +20,9 @@ using Action = InstanceAction;
 class PoolsTest : public ::testing::Test, protected AttemptCluster {
  protected:
   PoolsTest() : AttemptCluster(0) { EXPECT_EQ(put(defined()), ""); }
+  explicit PoolsTest(ClusterVersion version) : AttemptCluster(0, version) {
+    EXPECT_EQ(put(defined()), "");
+  }
 
   static Pool defined(const std::string& name = "p") {
     Pool pool;
@@ -78,6 +83,42 @@ class PoolsTest : public ::testing::Test, protected AttemptCluster {
     return spec;
   }
 };
+
+class PoolProgressTest : public PoolsTest {
+ protected:
+  PoolProgressTest() : PoolsTest(kVersion06) {}
+};
+
+TEST_F(PoolProgressTest, BacksOffIfAHostIsStoppedBeforeItHasJoined) {
+  bring_up("p-1");
+  EXPECT_EQ(ask(root(), Action::kDrain, "p-1"), "");
+  EXPECT_EQ(pool().status.failures, 0U);
+  ASSERT_EQ(send(intent("p-2")), "ok");
+  EXPECT_EQ(ask(root(), Action::kDrain, "p-2"), "");
+  EXPECT_EQ(pool().status.failures, 1U);
+  EXPECT_EQ(pool().status.error.code(), "pool_host_stopped_early");
+}
+
+TEST_F(PoolProgressTest, KeepsAHostThatJoinsBeforeItsTimeoutIsLogged) {
+  bring_up("p-1");
+  EXPECT_EQ(send({Action::kStopFailed, "p-1", "", instance("p-1").key, "", 0, 0,
+                  code::kPoolHostDidNotJoin("p-1", 5)}),
+            "STALE");
+  EXPECT_TRUE(instance("p-1").running());
+}
+
+TEST_F(PoolProgressTest, AHostForAMultiHostJobEndsTheBackOffOnlyByRunningAJob) {
+  ASSERT_EQ(send(intent("p-1")), "ok");
+  ASSERT_EQ(step(Action::kFailed, "p-1"), "ok");
+  time_ms = pool().status.retry_ms + 1;
+  InstanceChange again = intent("p-1");
+  again.for_job = 9;
+  ASSERT_EQ(send(again), "ok");
+  ASSERT_EQ(join("p-1", again.key), "");
+  EXPECT_EQ(pool().status.failures, 1U);
+  start(job_with(false), {"p-1"});
+  EXPECT_EQ(pool().status.failures, 0U);
+}
 
 TEST_F(PoolsTest, AHostCountsAgainstTheMaximumUntilItIsGone) {
   Pool wide = defined();

@@ -50,6 +50,7 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kNeverJoins, "instances that never join")                                 \
   F(kSlowBoot, "instances that boot slowly")                                  \
   F(kTooSmall, "instances that are too small")                                \
+  F(kStartPutOff, "starts for which the provider has no time")                \
   F(kSlowStop, "slow stops")                                                  \
   F(kStopIgnored, "stops that have no effect")                                \
   F(kCallerKilled, "starts during which a scheduler is killed")               \

@@ -13,6 +13,15 @@
 namespace xce::sched {
 namespace {
 
+// Runs a provider for at most $0 seconds, and then kills its process group. The subshell does that
+// even if the scheduler is dead or paused.
+constexpr char kWithDeadline[] = R"((
+  command -p timeout --foreground --signal=KILL "$0" "$@"
+  code=$?
+  [ $code -le 128 ] || kill -KILL 0
+  exit $code
+); exit $?)";
+
 // The program has not run, so a start has certainly started nothing.
 ProviderAnswer not_run(const ProviderCall& call, const std::string& why) {
   if (call.action != ProviderAction::kStart) return {why};
@@ -71,9 +80,11 @@ ProviderAnswer ProviderProgram::call(const ProviderCall& call, const std::atomic
       std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
   const int64_t left_ms = call.deadline_ms - monotonic_ms();
   if (left_ms <= 0 || stop) return not_run(call, "the scheduler was too late to call it");
-  const ProgramEnd end = run_site_filter(
-      *path, write_provider_request(call, wall_ms + left_ms, credentials), own_environment(),
-      std::chrono::milliseconds(left_ms), &stop, {name_of(call.action)});
+  const ProgramEnd end =
+      run_site_filter("/bin/sh", write_provider_request(call, wall_ms + left_ms, credentials),
+                      own_environment(), std::chrono::milliseconds(left_ms), &stop,
+                      {"-c", kWithDeadline, absl::StrCat(static_cast<double>(left_ms) / 1000),
+                       *path, name_of(call.action)});
   if (end.output.size() > kMaxFilterOutputBytes)
     return {absl::StrCat("it printed more than ", kMaxFilterOutputBytes, " bytes")};
   if (end.exit_code == 0) return read_provider_answer(call.action, end.output);

@@ -1,8 +1,13 @@
 #include "scheduler/pipeline/provider_program.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <poll.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include <csignal>
 #include <fstream>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -47,6 +52,29 @@ TEST_F(ProviderProgramTest, PassesTheRequestAndReadsTheAnswer) {
   EXPECT_EQ(request["settings"]["tags"], "a=b \"c\"");
   EXPECT_EQ(request["instances"][0]["credential"], "secret of k1");
   EXPECT_EQ(request["instances"][0]["job"], 7);
+}
+
+TEST_F(ProviderProgramTest, ReadsARequestForAnotherCall) {
+  call_.pool.status.failures = 3;
+  const ProviderAnswer answer =
+      run(R"(cat >request; echo '{"instances":[{"key":"k1","state":"failed","retry":true}]}')");
+  EXPECT_TRUE(answer.instances.at(0).retry);
+  EXPECT_EQ(nlohmann::json::parse(std::ifstream(dir_ + "/request"))["failures"], 3);
+}
+
+TEST_F(ProviderProgramTest, ChildrenEndAtTheDeadlineEvenIfTheSchedulerHasDied) {
+  const std::string fifo = dir_ + "/child_is_alive";
+  ASSERT_EQ(mkfifo(fifo.c_str(), 0600), 0);
+  const pid_t scheduler = fork();
+  if (scheduler == 0) {
+    run("sleep 600 >child_is_alive; true", 10'000);
+    _exit(0);
+  }
+  pollfd child{open(fifo.c_str(), O_RDONLY), POLLIN, 0};  // returns once the child runs
+  kill(scheduler, SIGKILL);
+  waitpid(scheduler, nullptr, 0);
+  EXPECT_EQ(poll(&child, 1, 50'000), 1);
+  close(child.fd);
 }
 
 TEST_F(ProviderProgramTest, AProgramThatHasNotRunHasStartedNothing) {

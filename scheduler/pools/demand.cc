@@ -80,6 +80,8 @@ class DemandFinder {
         booking.hosts.emplace_back(alloc.host, std::max<uint32_t>(alloc.tasks, 1));
     }
     demand_.complete = !trial_.is_full();
+    for (const NewHost& host : demand_.new_hosts)
+      if (started_for.count(host.for_job) != 0) demand_.thwarted.insert(host.for_job);
     if (has_wide_jobs()) serve_wide_jobs(started_for, awaited);
     return std::move(demand_);
   }
@@ -228,12 +230,15 @@ class DemandFinder {
     if (trial_.is_imagined(host)) (*awaited)[job].push_back(host);
   }
 
+  bool is_held_back(const ClassKey& key) const {
+    const Need* const licenses = key.licenses();
+    return limit_of(view_, key) ||
+           (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses));
+  }
+
   // The hosts that the job would get if no other job ran, with as few new ones as possible.
   std::vector<Share> hosts_if_idle(const ClassKey& key) const {
-    const Need* const licenses = key.licenses();
-    if (limit_of(view_, key) ||
-        (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses)))
-      return {};
+    if (is_held_back(key)) return {};
     const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
     Supply supply = each_host(view_.hosts(), kNever, [&](const HostSlot& host, const Demand& part) {
       if (host.excludes(part.need, now_ms_, until_ms) != nullptr) return Offer{};
@@ -281,7 +286,10 @@ class DemandFinder {
       if (job == nullptr || job->place != Place::kReady) continue;
       const bool is_judged = demand_.hopeful.size() < kMaxHopefulJobs;
       const std::vector<Share> hosts = is_judged ? hosts_if_idle(job->key) : std::vector<Share>();
-      if (!is_judged || !hosts.empty()) demand_.hopeful.insert(id);
+      if (!is_judged || !hosts.empty())
+        demand_.hopeful.insert(id);
+      else if (!is_held_back(job->key))
+        demand_.thwarted.insert(id);
       book(id, job->key, hosts);
       // The limit may make way for the job before the next plan.
       const auto earlier = view_.pool_bookings().find(id);

@@ -35,6 +35,7 @@ struct HostDemand {
   std::set<std::string> claimed;       // hosts that waiting jobs are to use, new ones included
   std::map<JobId, uint32_t> starting;  // by record: the hosts that must join before it starts
   std::set<JobId> hopeful;             // unplaced jobs that can still get all their hosts
+  std::set<JobId> thwarted;            // jobs that could start if their new hosts were as planned
   Bookings bookings;                   // of multi-host jobs that need new hosts and existing ones
   bool complete = true;                // false: not all jobs were considered
 };

@@ -201,6 +201,8 @@ void Keeper::answered(const ProviderCall& call, const ProviderAnswer& answer, in
   for (const InstanceReport& one : answer.instances) {
     if (!answer.error.empty()) break;
     reports.emplace(one.key, &one);
+    if (call.action == ProviderAction::kStart && one.state == InstanceState::kRunning)
+      caller.progress_ms = now_ms;
     if (one.state == InstanceState::kUnknown && error.empty()) error = one.error;
   }
   note_error(call, error);
@@ -234,6 +236,9 @@ void Keeper::judge(const ProviderCall& call, const std::string& key, const Insta
     if (state == InstanceState::kStopped) report(InstanceAction::kGone, key, track);
   } else if (state == InstanceState::kRunning) {
     report(InstanceAction::kStarted, key, track).provider_id = one->id;
+  } else if (state == InstanceState::kFailed && one->retry &&
+             callers_[call.pool.name].progress_ms >= call.began_ms) {
+    report(InstanceAction::kCancel, key, track);  // the next plan asks for the host again
   } else if (state == InstanceState::kFailed) {
     report(InstanceAction::kFailed, key, track).reason = code::kProviderFailed("start", one->error);
   }
@@ -251,7 +256,10 @@ void Keeper::judge_listed(const ProviderCall& call, const std::string& key,
     report(InstanceAction::kNotice, key, track).reason = one->notice;
   const bool is_missing =
       one == nullptr && call.began_ms >= track.visible_ms && !is_adopted(call.pool, key);
-  if (!track.answers && (has_ended || is_missing)) report(InstanceAction::kGone, key, track);
+  if (track.answers || !(has_ended || is_missing)) return;
+  CodedText& reason = report(InstanceAction::kGone, key, track).reason;
+  if (has_ended && !one->error.empty())
+    reason = reason.with_text(absl::StrCat(reason.text(), ": ", one->error));
 }
 
 // An error stays on show until the same action has worked.

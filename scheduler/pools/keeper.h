@@ -69,6 +69,7 @@ class Keeper {
     std::array<size_t, 3> running{};   // by ProviderAction
     size_t intents = 0;                // since the last step
     std::optional<int64_t> listed_ms;  // the end of the last list; none: one is due
+    int64_t progress_ms = -1;          // when a call last answered that it had started an instance
     uint64_t provider_hash = 0;        // of the pool in the last step
     bool has_listed = false, list_failed = false;
     std::string list_error;                 // the latest one, as long as no list has worked

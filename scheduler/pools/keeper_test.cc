@@ -98,6 +98,27 @@ TEST_F(KeeperTest, ReportsWhatAStartAnswers) {
             "started failed");
 }
 
+TEST_F(KeeperTest, AStartWithoutTimeIsNoFailureWhileOthersSucceed) {
+  const auto late = [](const std::string& key) {
+    return InstanceReport{key, State::kFailed, "", "", "throttled", "", /*retry=*/true};
+  };
+  const std::string first = intend(&keeper), second = intend(&keeper);
+  step();
+  EXPECT_EQ(answer("start", {"", {late(first), {second, State::kRunning}}}), "cancel started");
+  const std::string third = intend(&keeper);
+  step(1000);
+  EXPECT_EQ(answer("start", {"", {late(third)}}), "failed");
+}
+
+TEST_F(KeeperTest, PassesOnWhyAnInstanceHasEnded) {
+  const std::string key = inherit();
+  set(InstancePhase::kStarting, true);
+  step();
+  keeper.answered(calls.at("list"), {"", {{key, State::kStopped, "", "", "no disk"}}}, now_ms);
+  EXPECT_EQ(keeper.take_changes(1).at(0).reason.text(),
+            "the instance of host p-1 ended, or was never started: no disk");
+}
+
 TEST_F(KeeperTest, NeverStartsAnInheritedIntentAndWaitsOutItsDeadlineAndTheListDelay) {
   inherit();
   EXPECT_EQ(step(), "list");

@@ -141,7 +141,13 @@ class PoolPlan {
       if (live_count_ <= pool_.min_hosts || spare_count_ <= wanted_spares_) return;
       CodedText reason = reason_to_stop(host->instance_of_pool);
       if (reason.empty()) continue;
-      change(InstanceAction::kStop, *host, std::move(reason));
+      const JobId job = host->instance_of_pool->for_job;
+      // Otherwise the pool would start the same hosts again at once.
+      if (reason.is(code::kPoolHostGivenBack) && host->instance_of_pool->running() &&
+          demand_.thwarted.count(job) != 0 && !is_backing_off(pool_.status, now_ms_))
+        change(InstanceAction::kStopFailed, *host, code::kPoolHostsUnsuitable(job));
+      else
+        change(InstanceAction::kStop, *host, std::move(reason));
       --live_count_;
       --spare_count_;
     }

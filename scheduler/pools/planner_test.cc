@@ -216,6 +216,19 @@ TEST_F(PlannerTest, NamesTheRackOptionsThatNoPoolMeets) {
   EXPECT_EQ(coded_reason(1).code(), "waiting_for_pool_racks");
 }
 
+TEST_F(PlannerTest, BacksOffIfTheNewHostsCannotRunTheirJob) {
+  for (const uint32_t max_hosts : {2, 4}) {
+    PoolStory story;
+    story.pool("a", max_hosts);
+    story.options(1, 1, [](JobOptions& asked) { asked.max_racks = 1; }).spec.nodes = 2;
+    EXPECT_EQ(story.plan(), "start a-1, start a-2");
+    for (const char* const name : {"a-1", "a-2"})
+      story.edit(name, [name](Host& host, Instance&) { host.location = name; });
+    story.join_all();
+    EXPECT_EQ(story.plan(), "stop_failed a-1, stop_failed a-2") << max_hosts;
+  }
+}
+
 TEST_F(PlannerTest, StartsNothingBeyondABudget) {
   pool("a");
   Policy policy;

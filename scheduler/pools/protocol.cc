@@ -56,6 +56,8 @@ std::string read_report(ProviderAction action, const Document& item, InstanceRep
       !read_member(item, "host", &report->host) || !read_member(item, "error", &report->error) ||
       !read_member(item, "notice", &report->notice))
     return "must be an object whose members are strings";
+  const auto retry = item.find("retry");
+  report->retry = retry != item.end() && *retry == true;
   if (report->key.empty()) return "has no key";
   if (report->id.size() > kMaxProviderIdBytes)
     return absl::StrCat("has an id of more than ", kMaxProviderIdBytes, " bytes");
@@ -96,6 +98,7 @@ std::string write_provider_request(const ProviderCall& call, int64_t deadline_ms
                             {"key_prefix", key_prefix_of(pool)},
                             {"settings", settings},
                             {"shape", shape},
+                            {"failures", pool.status.failures},
                             {"deadline", static_cast<double>(deadline_ms) / 1000},
                             {"instances", instances}};
   return request.dump(-1, ' ', false, Document::error_handler_t::replace) + "\n";

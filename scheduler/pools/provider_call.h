@@ -39,6 +39,7 @@ struct InstanceReport {
   std::string key;
   InstanceState state = InstanceState::kUnknown;
   std::string id = {}, host = {}, error = {}, notice = {};
+  bool retry = false;  // a start has failed only because the call had no time left
 };
 
 struct ProviderAnswer {

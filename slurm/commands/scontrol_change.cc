@@ -408,7 +408,7 @@ int power_down(Session& session, const std::string& call, const Host& host,
 
 int update_hosts(const std::string& list, const Settings& settings) {
   HostControl control;
-  bool given = false, down = false, undrain = false, powers_down = false;
+  bool given = false, down = false, undrain = false, powers_down = false, has_address = false;
   for (const Setting& setting : settings) {
     const auto state = [&](std::initializer_list<const char*> words) {
       return cli::same_word(setting.key, "State") &&
@@ -417,6 +417,9 @@ int update_hosts(const std::string& list, const Settings& settings) {
     };
     if (cli::same_word(setting.key, "Reason")) {
       control.reason = setting.value;
+    } else if (cli::same_word(setting.key, "NodeAddr") ||
+               cli::same_word(setting.key, "NodeHostName")) {
+      has_address = true;
     } else if (state({"DRAIN", "FAIL"})) {
       given = true;
     } else if (state({"RESUME", "UNDRAIN", "IDLE"})) {
@@ -441,6 +444,12 @@ int update_hosts(const std::string& list, const Settings& settings) {
   }
   const auto hosts = HostNames::parse(list);
   if (!hosts.ok()) return complain("Invalid node name specified: " + list);
+  if (has_address) {
+    cli::write_all(2,
+                   "scontrol: warning: NodeAddr and NodeHostName have no effect, because workers "
+                   "connect to the controllers\n");
+    if (!given && control.reason.empty()) return 0;
+  }
   if (!given && control.reason.empty())
     return complain("specify State=DRAIN, State=DOWN, State=RESUME or Reason");
   const bool resumes = control.action == HostAction::kResume;

@@ -199,6 +199,9 @@ inline constexpr Rule kPrologsOnEveryHost{kVersion06};
 inline constexpr Rule kDelayedEarlyWarnings{kVersion06};
 // A submission gets a warning if too few hosts have a container runtime.
 inline constexpr Rule kContainerWarnings{kVersion06};
+// A pool backs off if a host is stopped before it has joined, and a host for a multi-host job ends
+// a back-off only by running a job. A host that has joined is not stopped for having failed to.
+inline constexpr Rule kPoolProgress{kVersion06};
 
 }  // namespace rule
 

@@ -118,6 +118,8 @@ std::vector<InstanceReport> Cloud::carry_out(const sched::ProviderCall& call) {
 InstanceReport Cloud::start(const Pool& pool, const sched::ProviderInstance& wanted) {
   if (strikes(Situation::kNoCapacity, 6))
     return {wanted.key, InstanceState::kFailed, "", "", "no capacity"};
+  if (strikes(Situation::kStartPutOff, 8))
+    return {wanted.key, InstanceState::kFailed, "", "", "throttled", "", /*retry=*/true};
   InstanceFacts& instance = instances_[wanted.key];
   instance.key_prefix = key_prefix_of(pool);
   instance.host = wanted.host;

@@ -148,6 +148,9 @@ Result advance_instance(ApplyContext& context, Host& host, const InstanceChange&
     case InstanceAction::kStopFailed:
       if (instance.stopping()) return {};
       if (jobs_there(context, change.host) != 0) return outdated();
+      if (change.reason.is(code::kPoolHostDidNotJoin) && !instance.starting() &&
+          context.tables.follows(rule::kPoolProgress))
+        return outdated();
       if (change.action == InstanceAction::kStopFailed) fail();
       begin_stop(context, host, change.reason);
       return {};
@@ -182,9 +185,16 @@ Result change_instance(ApplyContext& context, const Identity& who, const Instanc
   if (change.action == InstanceAction::kAdopt) return adopt_host(context, *host, change);
   if (host->instance_of_pool.empty()) return refuse(code::kHostNotInPool(change.host));
   if (change.action == InstanceAction::kDrain) {
-    begin_drain(context, *host,
-                change.reason.empty() ? code::kPoolHostStoppedByUser(words_for(who, false))
-                                      : change.reason);
+    const CodedText reason =
+        change.reason.empty() ? code::kPoolHostStoppedByUser(words_for(who, false)) : change.reason;
+    // That is how the scripts of Slurm's power saving report a lack of capacity.
+    if (!by_scheduler && host->instance_of_pool->starting() &&
+        context.tables.follows(rule::kPoolProgress)) {
+      const CodedText& cause = host->drained ? host->drain_reason : reason;
+      back_off(context, host->instance_of_pool->pool, change.host,
+               bounded_reason(code::kPoolHostStoppedEarly(change.host, cause.text())));
+    }
+    begin_drain(context, *host, reason);
     return {};
   }
   if (change.action != InstanceAction::kForget) return advance_instance(context, *host, change);
@@ -254,7 +264,9 @@ void join_instance(ApplyContext& context, Host& host, const Join& join) {
   const CodedText shortfall = shortfall_of(pool, host.attrs);
   if (is_first && !shortfall.empty()) back_off(context, pool.name, host.attrs.name, shortfall);
   const bool has_recovered = host.state == HostState::kDrained && !host.drained;
-  if ((is_first || has_recovered) && shortfall.empty() && host.attrs.fault.empty())
+  const bool awaits_job =
+      host.instance_of_pool->for_job != 0 && context.tables.follows(rule::kPoolProgress);
+  if ((is_first || has_recovered) && shortfall.empty() && host.attrs.fault.empty() && !awaits_job)
     note_pool_success(context, pool.name, host.attrs.name);
 }
 
@@ -275,6 +287,9 @@ void follow_instances(ApplyContext& context) {
     const bool is_idle = host->running_jobs == 0;
     const bool was_resumed = host->instance_of_pool->draining() && !host->drained;
     if (is_idle == (host->instance_of_pool->idle_ms != 0) && !was_resumed) continue;
+    if (!is_idle && host->instance_of_pool->for_job != 0 &&
+        context.tables.follows(rule::kPoolProgress))
+      note_pool_success(context, host->instance_of_pool->pool, name);
     edit_instance(context, *host, [&](Instance& instance) {
       instance.idle_ms = is_idle ? std::max<int64_t>(context.now_ms, 1) : 0;
       if (!is_idle) instance.for_job = 0;
