@@ -99,6 +99,18 @@ TEST_F(PoolProgressTest, BacksOffIfAHostIsStoppedBeforeItHasJoined) {
   EXPECT_EQ(pool().status.error.code(), "pool_host_stopped_early");
 }
 
+TEST_F(PoolProgressTest, BacksOffIfAHostIsDrainedOrRemovedBeforeItHasJoined) {
+  ASSERT_EQ(send(intent("p-1")), "ok");
+  run(root(), HostControl{HostAction::kDrain, "p-1", "stockout"});
+  EXPECT_EQ(ask(root(), Action::kDrain, "p-1"), "");
+  EXPECT_EQ(pool().status.failures, 1U);
+  EXPECT_EQ(pool().status.error.text(), "host p-1 is out of service: stockout");
+  time_ms = pool().status.retry_ms + 1;
+  ASSERT_EQ(send(intent("p-2")), "ok");
+  run(root(), HostControl{HostAction::kRemove, "p-2", ""});
+  EXPECT_EQ(pool().status.failures, 2U);
+}
+
 TEST_F(PoolProgressTest, KeepsAHostThatJoinsBeforeItsTimeoutIsLogged) {
   bring_up("p-1");
   EXPECT_EQ(send({Action::kStopFailed, "p-1", "", instance("p-1").key, "", 0, 0,

@@ -22,20 +22,6 @@ bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other,
                               }));
 }
 
-// Whether the job needs a new host, and the pool's unused hosts may leave no room for one.
-bool may_wait_for_unused_hosts(const Situation& now, const Waiter& job) {
-  if (!now.has_pool || !placements(now.world, job).empty()) return false;
-  std::vector<Machine> unused;
-  for (const auto& [name, host] : now.state.hosts()) {
-    const Instance& instance = host.instance_of_pool;
-    if ((instance.starting() || instance.running()) && host.running_jobs == 0)
-      unused.push_back(machine_of(host.attrs, host.location));
-  }
-  return absl::c_any_of(placements(now.with_pool.without_tenants(), job), [&](const auto& hosts) {
-    return !now.rules.broken_limit(now.with_pool, job, hosts, 0, unused).empty();
-  });
-}
-
 }  // namespace
 
 bool has_true_reason(const Situation& now, const Waiter& job) {
@@ -52,8 +38,7 @@ bool has_true_reason(const Situation& now, const Waiter& job) {
     case Why::kQueueLimit:
     case Why::kAccountLimit:
     case Why::kQosLimit:
-    case Why::kArrayLimit:
-      return job.may_be_limited || job.usable_hosts.empty() || may_wait_for_unused_hosts(now, job);
+    case Why::kArrayLimit: return job.may_be_limited || job.usable_hosts.empty();
     case Why::kLicense: return !has_licenses(now.world, job);
     case Why::kNoHost: return earliest_start_ms(now.world.without_tenants(), job) == kNoTime;
     case Why::kReservation:

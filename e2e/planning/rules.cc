@@ -15,13 +15,6 @@ struct Sums {
   std::set<std::string> hosts;
   std::map<std::string, uint64_t> type_ppm, reserved_ppm_s;
 
-  void add(const Machine& host) {
-    cpus += host.cpus;
-    memory_mb += host.memory_mb;
-    gpu_ppm += host.cards * kOne;
-    type_ppm[host.gpu_type] += host.cards * kOne;
-    hosts.insert(host.name);
-  }
   void add(const World& world, const Request& request, const Placement& placement,
            int64_t overrun_ms = 0) {
     ++jobs;
@@ -144,15 +137,11 @@ bool Rules::share_a_limit(const Request& a, const Request& b) const {
 }
 
 std::string Rules::broken_limit(const World& world, const Request& request,
-                                const Placement& placement, int64_t slack_s,
-                                const std::vector<Machine>& unused) const {
+                                const Placement& placement, int64_t slack_s) const {
   for (const Scope& scope : scopes_of(request)) {
     Sums job;
     job.add(world, request, placement);
     Sums all = job;
-    for (const Machine& host : unused)
-      if (!absl::c_any_of(placement, [&](const Alloc& own) { return own.host == host.name; }))
-        all.add(host);
     for (const Tenant& tenant : world.tenants) {
       // A job that changes after its time limit may get a new grace period.
       const int64_t overrun_ms = world.time_ms - plus(tenant.job->placed_ms, tenant.limit_ms());

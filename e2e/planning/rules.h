@@ -33,9 +33,9 @@ class Rules {
   std::vector<Scope> scopes_of(const Request& request) const;
   bool share_a_limit(const Request& a, const Request& b) const;
   // The first scope whose limits the start would break, or "". Budgets are taken to be `slack_s`
-  // larger, because charges are rounded. The `unused` hosts count in every scope.
+  // larger, because charges are rounded.
   std::string broken_limit(const World& world, const Request& request, const Placement& placement,
-                           int64_t slack_s, const std::vector<Machine>& unused = {}) const;
+                           int64_t slack_s) const;
 
   // The job's account, and those above it.
   std::vector<const Association*> accounts_of(const Request& request) const;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "absl/strings/str_cat.h"
 #include "libxce/codes/pools.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/configuration/pool_rules.h"
@@ -106,20 +105,6 @@ CodedText without_pools(const View& view, const ClassKey& key, const CodedText& 
   return of_hosts.with_text(of_hosts.text() + "; " + words.text());
 }
 
-// The limit that leaves no room for one more host, or no reason.
-Reason reason_of_new_host(const View& view, const ClassKey& key) {
-  JobUse job = view.usage().least_use(key);
-  job.host_names = {""};  // a host on which none of its holders' jobs run
-  const Limit limit = limit_of_new_host(view, key, job);
-  if (!limit) return {};
-  const CodedText words = limit_reason(view, limit);
-  const uint64_t unused = view.unused_hosts().of(limit.holder, job.hosts).hosts;
-  if (unused == 0) return {limit.why, words};
-  return {limit.why,
-          words.with_text(absl::StrCat(words.text(), "; this counts ", unused, " unused pool host",
-                                       plural_suffix(unused), " until the idle time has passed"))};
-}
-
 }  // namespace
 
 Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, size_t* looks) {
@@ -150,7 +135,6 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
                                        status.error)};
   }
   if (reason.why == Why::kResources) return reason;
-  if (Reason of_limit = reason_of_new_host(view, key); of_limit.why != Why::kNone) return of_limit;
   if (crowded != nullptr)
     return {Why::kResources, code::kWaitingForPoolRoom(crowded->name, crowded->max_hosts)};
   return {Why::kResources,

@@ -45,8 +45,8 @@ uint64_t counted_ppm(const Quota& quota, QuotaField field, Resources::Kind resou
   }
 }
 
-bool check_quota(const Quota& quota, const Holder& holder, const Use& use, const Sums& unused,
-                 const JobUse& job, const Report& report) {
+bool check_quota(const Quota& quota, const Holder& holder, const Use& use, const JobUse& job,
+                 const Report& report) {
   constexpr struct {
     QuotaField field;
     Limit::Of of;
@@ -63,14 +63,9 @@ bool check_quota(const Quota& quota, const Holder& holder, const Use& use, const
     const std::optional<uint32_t> most = quota_limit(quota, field);
     if (!most) continue;
     const uint64_t own_ppm = counted_ppm(quota, field, resource, job);
-    const uint64_t unused_ppm =
-        of == Limit::kJobs ? 0 : counted_ppm(quota, field, resource, unused);
-    const uint64_t used_ppm =
-        of == Limit::kJobSize
-            ? 0
-            : saturating_add(counted_ppm(quota, field, resource, use), unused_ppm);
+    const uint64_t used_ppm = of == Limit::kJobSize ? 0 : counted_ppm(quota, field, resource, use);
     const uint64_t sum_ppm = of == Limit::kRunningHosts && is_exact(quota, field)
-                                 ? in_ppm(use.distinct_hosts_with(job) + unused.hosts)
+                                 ? in_ppm(use.distinct_hosts_with(job))
                                  : saturating_add(used_ppm, own_ppm);
     if (own_ppm != 0 && sum_ppm > in_ppm(*most) &&
         !report(
@@ -81,10 +76,9 @@ bool check_quota(const Quota& quota, const Holder& holder, const Use& use, const
 }
 
 bool check_gres(const std::vector<Gres>& limits, const Holder& holder, const Use& use,
-                const Sums& unused, const JobUse& job, const Report& report) {
+                const JobUse& job, const Report& report) {
   return std::all_of(limits.begin(), limits.end(), [&](const Gres& limit) {
-    const uint64_t own_ppm = job.ppm_of(limit.name);
-    const uint64_t used_ppm = saturating_add(use.ppm_of(limit.name), unused.ppm_of(limit.name));
+    const uint64_t own_ppm = job.ppm_of(limit.name), used_ppm = use.ppm_of(limit.name);
     return own_ppm == 0 || saturating_add(used_ppm, own_ppm) <= in_ppm(limit.count) ||
            report({why_of(holder), Limit::kGres, limit.count, holder, "gres/" + limit.name, own_ppm,
                    used_ppm});
@@ -127,9 +121,8 @@ void check_amounts(const View& view, const ClassKey& key, const GetJob& get_job,
       goes_on = report({why_of(holder), Limit::kTime, quota.max_time_s, holder});
     Use scratch;
     const Use& use = used ? used(holder, &scratch) : view.running().of(holder);
-    const Sums none;
-    goes_on = goes_on && check_quota(quota, holder, use, none, job, report) &&
-              check_gres(view.rules().gres_limits(holder), holder, use, none, job, report) &&
+    goes_on = goes_on && check_quota(quota, holder, use, job, report) &&
+              check_gres(view.rules().gres_limits(holder), holder, use, job, report) &&
               check_budgets(view.budgets(holder), holder, use, key, job, report);
   });
 }
@@ -255,24 +248,6 @@ Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts)
     }
   }
   return on_first(hosts->size());
-}
-
-Limit limit_of_new_host(const View& view, const ClassKey& key, const JobUse& job) {
-  Limit found;
-  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    if (found || !is_limited(view, holder, quota)) return;
-    const Use& use = view.running().of(holder);
-    const Sums& unused = view.unused_hosts().of(holder, job.hosts);
-    if (check_quota(quota, holder, use, unused, job, keep_first(&found)))
-      check_gres(view.rules().gres_limits(holder), holder, use, unused, job, keep_first(&found));
-  });
-  return found;
-}
-
-Limit limit_of_new_hosts(const View& view, const ClassKey& key, const std::vector<Share>& hosts) {
-  const auto is_new = [&view](const Share& share) { return view.needs_start(share.host->name); };
-  if (std::none_of(hosts.begin(), hosts.end(), is_new) || !is_under_limits(view, key)) return {};
-  return limit_of_new_host(view, key, use_on(view, key, hosts));
 }
 
 namespace {

@@ -62,11 +62,6 @@ JobUse use_on(const View& view, const ClassKey& key, const std::vector<Share>& h
 // Judges by that. If the job accepts fewer hosts, first drops those that the limits do not cover.
 Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts);
 
-// The limit that keeps a pool from starting a host for the job. Unused hosts count too.
-Limit limit_of_new_host(const View& view, const ClassKey& key, const JobUse& job);
-// The same, if a pool would have to start one of these hosts.
-Limit limit_of_new_hosts(const View& view, const ClassKey& key, const std::vector<Share>& hosts);
-
 // The hosts that the job's terms and its queue allow, without those on which one share of the job
 // alone would exceed a limit. The work is added to `looks`, which may be null. The key and `looks`
 // must outlive the result.

@@ -67,8 +67,6 @@ Fit Schedule::fit(const Candidate& job, const Where& where, const Source& source
     return {{}, {blocker != 0 ? Refusal::kKeptHosts : Refusal::kHosts, blocker}};
   if (Limit limit = limit_on(view_, key, &found.hosts))
     return {{}, {Refusal::kLimit, 0, std::move(limit)}};
-  if (Limit limit = limit_of_new_hosts(view_, key, found.hosts))
-    return {{}, {Refusal::kLimit, 0, std::move(limit)}};
   if (Refusal refusal = kept_quotas_.refusal_of(job, found.hosts)) return {{}, std::move(refusal)};
   // Without backfill, later jobs may still make room for themselves while an earlier one does.
   blocker =

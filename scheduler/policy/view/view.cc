@@ -27,12 +27,10 @@ void View::end_retake() {
 
 void View::imagine_host(Host host) {
   host.state = HostState::kUp;
-  if (pool_hosts_.find(host.attrs.name) == nullptr) unstarted_.insert(host.attrs.name);
   hosts_.put(host, seen_);
 }
 
 void View::forget_imagined_host(const std::string& name) {
-  unstarted_.erase(name);
   if (const Host* const starting = pool_hosts_.find(name))
     hosts_.put(*starting, seen_);
   else

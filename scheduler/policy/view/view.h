@@ -27,7 +27,6 @@
 #include "scheduler/policy/view/order_settings.h"
 #include "scheduler/policy/view/pool_hosts.h"
 #include "scheduler/policy/view/site_rules.h"
-#include "scheduler/policy/view/unused_hosts.h"
 #include "scheduler/policy/view/usage.h"
 
 namespace xce::sched {
@@ -121,16 +120,12 @@ class View {
   // Treats a host that has not joined as up, until it is forgotten again.
   void imagine_host(Host host);
   void forget_imagined_host(const std::string& name);
-  // Whether the host is imagined, and a pool would still have to start it.
-  bool needs_start(const std::string& host) const { return unstarted_.count(host) != 0; }
   // By record: how many hosts are starting for it.
   void set_starting_hosts(std::map<JobId, uint32_t> counts) { starting_hosts_ = std::move(counts); }
   uint32_t starting_hosts(JobId id) const;
 
   // ---- The parts
   const PoolHosts& pool_hosts() const { return pool_hosts_; }
-  const UnusedHosts& unused_hosts() const { return unused_hosts_; }  // as of the pools' newest plan
-  UnusedHosts& unused_hosts() { return unused_hosts_; }
   const HostPool& hosts() const { return hosts_; }
   const SiteRules& rules() const { return rules_; }
   const JobTable& jobs() const { return jobs_; }
@@ -198,8 +193,6 @@ class View {
   Usage usage_{&names_, &rules_, &hosts_};
   JobTable jobs_{&names_, &rules_, &hosts_, &usage_};
   std::map<JobId, uint32_t> starting_hosts_;
-  std::set<std::string> unstarted_;
-  UnusedHosts unused_hosts_;
   Bookings bookings_, pool_bookings_;
   size_t next_worded_ = 0;
   std::set<JobId> keeping_;  // see hold_kept()

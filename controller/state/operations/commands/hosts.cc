@@ -133,7 +133,9 @@ Result check_host_size(const HostAttrs& attrs) {
 
 // A pool's host stays on record until its provider has stopped it.
 Result stop_for_user(ApplyContext& context, Host& host, const Identity& who) {
-  begin_stop(context, host, code::kPoolHostStoppedByUser(words_for(who, false)));
+  const CodedText reason = code::kPoolHostStoppedByUser(words_for(who, false));
+  fail_start(context, host, code::kPoolHostStoppedEarly(host.attrs.name, reason.text()));
+  begin_stop(context, host, reason);
   Result result;
   result.message = code::kPoolHostIsBeingRemoved(host.attrs.name);
   return result;
@@ -219,10 +221,12 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
   Host* host = context.tables.hosts.find(control.name);
   if (!host) return refuse(code::kNoSuchHost(control.name));
   switch (control.action) {
-    case HostAction::kDrain:
-      drain_for_user(context, *host, unless_empty(code::kDrainedByAdmin, control.reason),
-                     owner_of(command.who), command.who.uid);
+    case HostAction::kDrain: {
+      const CodedText reason = unless_empty(code::kDrainedByAdmin, control.reason);
+      fail_start(context, *host, code::kPoolHostFaulty(control.name, reason.text()));
+      drain_for_user(context, *host, reason, owner_of(command.who), command.who.uid);
       return {};
+    }
     case HostAction::kResume: {
       Result result;
       result.message = drop_reboot(context, *host);

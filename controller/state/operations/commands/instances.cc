@@ -187,13 +187,8 @@ Result change_instance(ApplyContext& context, const Identity& who, const Instanc
   if (change.action == InstanceAction::kDrain) {
     const CodedText reason =
         change.reason.empty() ? code::kPoolHostStoppedByUser(words_for(who, false)) : change.reason;
-    // That is how the scripts of Slurm's power saving report a lack of capacity.
-    if (!by_scheduler && host->instance_of_pool->starting() &&
-        context.tables.follows(rule::kPoolProgress)) {
-      const CodedText& cause = host->drained ? host->drain_reason : reason;
-      back_off(context, host->instance_of_pool->pool, change.host,
-               bounded_reason(code::kPoolHostStoppedEarly(change.host, cause.text())));
-    }
+    if (!by_scheduler)
+      fail_start(context, *host, code::kPoolHostStoppedEarly(change.host, reason.text()));
     begin_drain(context, *host, reason);
     return {};
   }
@@ -277,6 +272,13 @@ void begin_stop(ApplyContext& context, Host& host, const CodedText& reason) {
     instance.phase = InstancePhase::kStopping;
     if (!reason.empty()) instance.reason = bounded_reason(reason);
   });
+}
+
+void fail_start(ApplyContext& context, const Host& host, const CodedText& error) {
+  // An earlier drain has already counted.
+  if (host.instance_of_pool->starting() && !host.drained &&
+      context.tables.follows(rule::kPoolProgress))
+    back_off(context, host.instance_of_pool->pool, host.attrs.name, bounded_reason(error));
 }
 
 void follow_instances(ApplyContext& context) {

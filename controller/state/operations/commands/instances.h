@@ -19,6 +19,10 @@ void join_instance(ApplyContext& context, Host& host, const Join& join);
 // Takes a pool's host out of the cluster. Its record stays until the provider confirms the stop.
 void begin_stop(ApplyContext& context, Host& host, const CodedText& reason);
 
+// Call it before a user drains or stops a host. If a pool is still starting that host, the start has
+// failed: the scripts of Slurm's power saving report a lack of capacity in this way.
+void fail_start(ApplyContext& context, const Host& host, const CodedText& error);
+
 // Brings the instances of the changed hosts up to date with their jobs and drains. Runs at the end
 // of each entry.
 void follow_instances(ApplyContext& context);
