@@ -13,14 +13,16 @@
 namespace xce::sched {
 namespace {
 
-// Runs a provider for at most $0 seconds, and then kills its process group. The subshell does that
-// even if the scheduler is dead or paused.
+// Runs a provider. Its process group is killed when this shell dies with the scheduler, or after $0
+// seconds in case the scheduler is paused.
 constexpr char kWithDeadline[] = R"((
-  command -p timeout --foreground --signal=KILL "$0" "$@"
-  code=$?
-  [ $code -le 128 ] || kill -KILL 0
-  exit $code
-); exit $?)";
+  PATH=/usr/bin:/bin timeout --foreground "$0" tail --pid=$$ -s 0.1 -f /dev/null
+  case $? in 0 | 124) kill -KILL 0 ;; esac
+) </dev/null >/dev/null 2>&1 &
+"$@"
+code=$?
+kill $!
+exit $code)";
 
 // The program has not run, so a start has certainly started nothing.
 ProviderAnswer not_run(const ProviderCall& call, const std::string& why) {

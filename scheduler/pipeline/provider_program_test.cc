@@ -62,19 +62,27 @@ TEST_F(ProviderProgramTest, ReadsARequestForAnotherCall) {
   EXPECT_EQ(nlohmann::json::parse(std::ifstream(dir_ + "/request"))["failures"], 3);
 }
 
-TEST_F(ProviderProgramTest, ChildrenEndAtTheDeadlineEvenIfTheSchedulerHasDied) {
-  const std::string fifo = dir_ + "/child_is_alive";
-  ASSERT_EQ(mkfifo(fifo.c_str(), 0600), 0);
-  const pid_t scheduler = fork();
-  if (scheduler == 0) {
-    run("sleep 600 >child_is_alive; true", 10'000);
-    _exit(0);
+TEST_F(ProviderProgramTest, ChildrenEndEvenIfTheSchedulerDiesOrIsPaused) {
+  for (const int signal : {SIGKILL, SIGSTOP}) {
+    const std::string fifo = dir_ + "/child_is_alive";
+    unlink(fifo.c_str());
+    ASSERT_EQ(mkfifo(fifo.c_str(), 0600), 0);
+    const pid_t scheduler = fork();
+    if (scheduler == 0) {
+      run("sleep 600 >child_is_alive; true", signal == SIGKILL ? 600'000 : 10'000);
+      _exit(0);
+    }
+    pollfd child{open(fifo.c_str(), O_RDONLY), POLLIN, 0};  // returns once the child runs
+    kill(scheduler, signal);
+    EXPECT_EQ(poll(&child, 1, 25'000), 1) << signal;
+    kill(scheduler, SIGKILL);
+    waitpid(scheduler, nullptr, 0);
+    close(child.fd);
   }
-  pollfd child{open(fifo.c_str(), O_RDONLY), POLLIN, 0};  // returns once the child runs
-  kill(scheduler, SIGKILL);
-  waitpid(scheduler, nullptr, 0);
-  EXPECT_EQ(poll(&child, 1, 50'000), 1);
-  close(child.fd);
+}
+
+TEST_F(ProviderProgramTest, NamesAHighExitCode) {
+  EXPECT_EQ(run("exit 255").error, dir_ + "/NamesAHighExitCode exited with code 255");
 }
 
 TEST_F(ProviderProgramTest, AProgramThatHasNotRunHasStartedNothing) {
