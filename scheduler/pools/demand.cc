@@ -2,13 +2,13 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <optional>
 #include <utility>
 
 #include "libxce/configuration/pool_rules.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/schedule.h"
 #include "scheduler/pools/trial.h"
+#include "scheduler/pools/unused_hosts.h"
 
 namespace xce::sched {
 namespace {
@@ -24,27 +24,6 @@ bool is_name_taken(const View& view, const std::string& name) {
 
 bool needs_several_hosts(const ClassKey& key) { return key.nodes > 1 || key.shape() != nullptr; }
 
-std::vector<Holder> holders_of(const View& view, const ClassKey& key) {
-  std::vector<Holder> holders;
-  view.each_holder(key, [&holders](const Holder& holder, const Quota&) {
-    if (holder.kind != Holder::kArray) holders.push_back(holder);
-  });
-  return holders;
-}
-
-// A host that was started for one job passes to each job that keeps it running.
-void update_holders(View* view) {
-  UnusedHosts& unused = view->unused_hosts();
-  for (const auto& [name, entry] : view->pool_hosts().all()) {
-    const auto slot = view->hosts().hosts().find(name);
-    if (entry.host.instance_of_pool->stopping()) unused.set_holders(name, {});
-    if (!unused.has_holders(name) || slot == view->hosts().hosts().end() || slot->second.idle())
-      continue;
-    if (const JobRecord* const job = slot->second.holds.begin()->second.job)
-      unused.set_holders(name, holders_of(*view, job->key));
-  }
-}
-
 class DemandFinder {
  public:
   DemandFinder(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
@@ -58,11 +37,13 @@ class DemandFinder {
     std::set<JobId> started_for;
     for (const auto& [name, entry] : view_.pool_hosts().all()) {
       const Instance& instance = entry.host.instance_of_pool;
-      if (is_getting_ready(entry.host)) trial_.imagine(entry.host);
-      if (instance.for_job != 0 && !instance.stopping()) started_for.insert(instance.for_job);
+      if (instance.for_job == 0 || instance.stopping()) continue;
+      started_for.insert(instance.for_job);
+      if (surprised_.count(instance.for_job) == 0 && is_unlike_plan(entry.host))
+        surprised_.insert(instance.for_job);
     }
+    imagine_starting_hosts();
     trial_.run();
-    count_unused_hosts();
     for (size_t pool = 0; pool < rooms_.size(); ++pool) try_pool(pool);
     if (rooms_.size() > 1 && has_wide_jobs()) {
       for (size_t pool = 0; pool < rooms_.size(); ++pool) offer(pool, left_[pool]);
@@ -81,8 +62,9 @@ class DemandFinder {
     }
     demand_.complete = !trial_.is_full();
     for (const NewHost& host : demand_.new_hosts)
-      if (started_for.count(host.for_job) != 0) demand_.thwarted.insert(host.for_job);
+      if (surprised_.count(host.for_job) != 0) demand_.thwarted.insert(host.for_job);
     if (has_wide_jobs()) serve_wide_jobs(started_for, awaited);
+    find_excess_hosts();
     return std::move(demand_);
   }
 
@@ -99,20 +81,45 @@ class DemandFinder {
     });
   }
 
-  // A host that stays beyond its idle time is kept by the pool's settings or by an administrator.
-  void count_unused_hosts() {
-    UnusedHosts& unused = view_.unused_hosts();
-    std::map<std::string, int64_t> idle_ms;
-    for (const PoolRoom& room : rooms_) idle_ms[room.pool.name] = int64_t{room.pool.idle_s} * 1000;
+  // A worker may report its rack only when it joins. Until then, a host that is starting for a job
+  // is taken to be beside those that have joined for that job.
+  void imagine_starting_hosts() {
+    std::map<JobId, std::string> locations;
     for (const auto& [name, entry] : view_.pool_hosts().all()) {
       const Instance& instance = entry.host.instance_of_pool;
+      if (instance.for_job != 0 && instance.running())
+        locations.try_emplace(instance.for_job, entry.host.location);
+    }
+    for (const auto& [name, entry] : view_.pool_hosts().all()) {
+      if (!is_getting_ready(entry.host)) continue;
+      Host host = entry.host;
+      const auto location = locations.find(host.instance_of_pool->for_job);
+      if (host.location.empty() && location != locations.end()) host.location = location->second;
+      trial_.imagine(host);
+    }
+  }
+
+  // Whether the host has joined, and differs from the plan in a way that matters to its job.
+  bool is_unlike_plan(const Host& host) {
+    const JobRecord* const job = view_.find(host.instance_of_pool->for_job);
+    const auto slot = view_.hosts().hosts().find(host.attrs.name);
+    if (!host.instance_of_pool->running() || job == nullptr || job->place != Place::kReady ||
+        slot == view_.hosts().hosts().end())
+      return false;
+    const Where where = view_.where(job->key);
+    return !where.allows(slot->second) || !slot->second.could_fit(job->key.need) ||
+           (where.binds_racks(job->key) && host.location != trial_.location_of(host.attrs.name));
+  }
+
+  void find_excess_hosts() {
+    for (const auto& [name, entry] : view_.pool_hosts().all()) {
+      const auto owner = view_.host_owners().find(name);
       const auto slot = view_.hosts().hosts().find(name);
-      if (!unused.has_holders(name) || slot == view_.hosts().hosts().end() || !slot->second.idle())
-        continue;
-      const bool is_kept =
-          instance.idle_ms != 0 && std::abs(now_ms_ - instance.idle_ms) >= idle_ms[instance.pool];
-      if (const std::optional<Alloc> all = view_.hosts().whole_host(name); all && !is_kept)
-        unused.count(name, view_.usage().use_of({}, {*all}));
+      const bool is_unused = slot != view_.hosts().hosts().end() && slot->second.usable() &&
+                             slot->second.idle() && demand_.claimed.count(name) == 0 &&
+                             demand_.hopeful.count(entry.host.instance_of_pool->for_job) == 0;
+      if (is_unused && owner != view_.host_owners().end() && !unused_.keep(name, owner->second))
+        demand_.excess.emplace(name, owner->second.job);
     }
   }
 
@@ -209,18 +216,19 @@ class DemandFinder {
     const std::vector<Dispatch>& placed = trial_.placed();
     for (size_t i = first; i < placed.size(); ++i)
       for (const Alloc& alloc : placed[i].allocs)
-        choose(alloc.host, placed[i].allocs.size() > 1 ? placed[i].job : 0,
-               view_.find(placed[i].job)->key);
+        choose(alloc.host, placed[i].job, view_.find(placed[i].job)->key,
+               /*is_wide=*/placed[i].allocs.size() > 1);
     for (const auto& [name, pool] : offered_) trial_.forget(name);
     offered_.clear();
   }
 
-  void choose(const std::string& name, JobId for_job, const ClassKey& key) {
+  void choose(const std::string& name, JobId job, const ClassKey& key, bool is_wide) {
     const auto offered = offered_.find(name);
     if (offered == offered_.end()) return;
     --left_[offered->second];
     demand_.new_hosts.push_back(
-        {rooms_[offered->second].pool.name, name, for_job, holders_of(view_, key)});
+        {rooms_[offered->second].pool.name, name, is_wide ? job : 0, owner_of(view_, job, key)});
+    unused_.note_start(key);
     offered_.erase(offered);
   }
 
@@ -288,7 +296,7 @@ class DemandFinder {
       const std::vector<Share> hosts = is_judged ? hosts_if_idle(job->key) : std::vector<Share>();
       if (!is_judged || !hosts.empty())
         demand_.hopeful.insert(id);
-      else if (!is_held_back(job->key))
+      else if (surprised_.count(id) != 0 && !is_held_back(job->key))
         demand_.thwarted.insert(id);
       book(id, job->key, hosts);
       // The limit may make way for the job before the next plan.
@@ -313,12 +321,10 @@ class DemandFinder {
       if (!needs_several_hosts(*cls->key) || !view_.is_overdue(walk.id(), now_ms_)) continue;
       const std::vector<Share> hosts = hosts_if_idle(*cls->key);
       book(walk.id(), *cls->key, hosts);
-      if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon) ||
-          limit_of_new_hosts(view_, *cls->key, hosts))
-        continue;
+      if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon)) continue;
       const size_t chosen_before = demand_.new_hosts.size();
       for (const Share& share : hosts) {
-        choose(share.host->name, walk.id(), *cls->key);
+        choose(share.host->name, walk.id(), *cls->key, /*is_wide=*/true);
         claim(walk.id(), share.host->name, awaited);
       }
       // Some hosts may be busy only in the trial. The next plan finds out, with the new hosts.
@@ -334,6 +340,8 @@ class DemandFinder {
   Trial trial_;
   std::vector<size_t> left_;               // of each pool's room
   std::map<std::string, size_t> offered_;  // imagined but not chosen, with the pool's position
+  std::set<JobId> surprised_;              // jobs with a new host that is unlike the plan
+  UnusedHosts unused_{view_};
   HostDemand demand_;
 };
 
@@ -372,8 +380,7 @@ std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms) {
 
 HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
                        const RoundLimits& limits, size_t max_jobs) {
-  update_holders(view);
-  view->unused_hosts().begin_count();
+  update_host_owners(view);
   if (view->ready().size() == 0) return {};
   std::map<JobId, std::vector<std::string>> awaited;
   HostDemand demand = DemandFinder(view, rooms, now_ms, limits, max_jobs).run(&awaited);

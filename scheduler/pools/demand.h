@@ -26,21 +26,22 @@ std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms);
 
 struct NewHost {
   std::string pool, name;
-  JobId for_job = 0;            // a multi-host job
-  std::vector<Holder> holders;  // of the job that needs it
+  JobId for_job = 0;  // a multi-host job
+  HostOwner owner;
 };
 
 struct HostDemand {
   std::vector<NewHost> new_hosts;
-  std::set<std::string> claimed;       // hosts that waiting jobs are to use, new ones included
-  std::map<JobId, uint32_t> starting;  // by record: the hosts that must join before it starts
-  std::set<JobId> hopeful;             // unplaced jobs that can still get all their hosts
-  std::set<JobId> thwarted;            // jobs that could start if their new hosts were as planned
-  Bookings bookings;                   // of multi-host jobs that need new hosts and existing ones
-  bool complete = true;                // false: not all jobs were considered
+  std::set<std::string> claimed;        // hosts that waiting jobs are to use, new ones included
+  std::map<JobId, uint32_t> starting;   // by record: the hosts that must join before it starts
+  std::set<JobId> hopeful;              // unplaced jobs that can still get all their hosts
+  std::set<JobId> thwarted;             // jobs that could start if their new hosts were as planned
+  std::map<std::string, JobId> excess;  // unused hosts beyond the limits of their owners
+  Bookings bookings;                    // of multi-host jobs that need new hosts and existing ones
+  bool complete = true;                 // false: not all jobs were considered
 };
 
-// Leaves the view as it was, apart from its time and its unused hosts.
+// Leaves the view as it was, apart from its time and its hosts' owners.
 HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
                        const RoundLimits& limits, size_t max_jobs);
 

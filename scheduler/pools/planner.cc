@@ -122,7 +122,10 @@ class PoolPlan {
     }
   }
 
-  CodedText reason_to_stop(const Instance& spare) const {
+  CodedText reason_to_stop(const Host& host) const {
+    const Instance& spare = host.instance_of_pool;
+    if (const auto excess = demand_.excess.find(host.attrs.name); excess != demand_.excess.end())
+      return code::kPoolHostGivenBack(excess->second);
     if (spare.for_job != 0 && demand_.complete && demand_.hopeful.count(spare.for_job) == 0)
       return code::kPoolHostGivenBack(spare.for_job);
     if (spare.running() && spare.idle_ms != 0 && has_passed(pool_.idle_s, spare.idle_ms))
@@ -139,7 +142,7 @@ class PoolPlan {
     if (spares_.empty() || awaits_jobs_of_removed_host()) return;
     for (const Host* const host : spares_) {
       if (live_count_ <= pool_.min_hosts || spare_count_ <= wanted_spares_) return;
-      CodedText reason = reason_to_stop(host->instance_of_pool);
+      CodedText reason = reason_to_stop(*host);
       if (reason.empty()) continue;
       const JobId job = host->instance_of_pool->for_job;
       // Otherwise the pool would start the same hosts again at once.
@@ -204,9 +207,8 @@ std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOpt
     PoolPlan(*view, room, demand, now_ms, options.connected_ms, &changes)
         .run(hosts[room.pool.name]);
   for (const InstanceChange& change : changes)
-    if (change.action == InstanceAction::kStart) view->unused_hosts().set_holders(change.host, {});
-  for (NewHost& host : demand.new_hosts)
-    view->unused_hosts().set_holders(host.name, std::move(host.holders));
+    if (change.action == InstanceAction::kStart) view->host_owners().erase(change.host);
+  for (NewHost& host : demand.new_hosts) view->host_owners()[host.name] = std::move(host.owner);
   view->pool_bookings() = std::move(demand.bookings);
   view->set_starting_hosts(std::move(demand.starting));
   return changes;

@@ -140,30 +140,45 @@ TEST_F(PlannerTest, StartsNothingForAJobThatIsHeldBack) {
   EXPECT_EQ(plan(), "start a-2");
 }
 
-TEST_F(PlannerTest, CountsUnusedHostsAgainstTheLimitsOfTheJobThatNeededThem) {
-  pool("a", 6).idle_s = 60;
-  pool("a").min_hosts = 1;
-  queue("default").max_cpus_per_user = 4;
-  const auto ask = [this](JobId id, const std::string& host) {
-    options(id, 1, [&host](JobOptions& asked) { asked.wanted_hosts = host; });
+TEST_F(PlannerTest, StopsUnusedHostsThatExceedTheLimitsOfAJobThatNeedsAnother) {
+  pool("a", 6);
+  queue("default").max_cpus_per_user = 5;
+  const auto ask = [this](JobId id, const std::string& user) {
+    const std::string host = "a-" + std::to_string(id);
+    options(id, 1, [&host](JobOptions& asked) { asked.wanted_hosts = host; }).spec.user = user;
+    const std::string changes = plan();
+    jobs[id].state = JobState::kKilled;
+    return changes;
   };
-  ask(1, "a-1");
-  EXPECT_EQ(plan(), "start a-1");
-  jobs[1].state = JobState::kKilled;
-  ask(2, "a-2");
-  EXPECT_EQ(plan(), "");
-  EXPECT_EQ(why(2), Why::kQueueLimit);
-  EXPECT_NE(reason(2).find("counts 1 unused pool host"), std::string::npos) << reason(2);
-
-  ask(3, "a-3");
-  jobs[3].spec.user = "bob";
-  EXPECT_EQ(plan(), "start a-3");
-  jobs[3].state = JobState::kKilled;
+  EXPECT_EQ(ask(1, "ann"), "start a-1");
   join_all();
-  now_ms += 59'000;
+  EXPECT_EQ(ask(2, "ann"), "start a-2");  // 4 unused CPUs, and the job's
+  EXPECT_EQ(ask(3, "bob"), "start a-3");
+  EXPECT_EQ(ask(4, "ann"), "stop a-2, start a-4");
   EXPECT_EQ(plan(), "");
-  now_ms += 1'000;  // the minimum keeps one of them
-  EXPECT_EQ(plan(), "stop a-1, start a-2");
+}
+
+TEST_F(PlannerTest, WaitsForAllHostsOfAJobBeforeItJudgesTheirRacks) {
+  pool("a");
+  options(1, 1, [](JobOptions& asked) { asked.max_racks = 1; }).spec.nodes = 2;
+  EXPECT_EQ(plan(), "start a-1, start a-2");
+  edit("a-1", [this](Host& host, Instance& instance) {
+    host.location = "r1";
+    host.state = HostState::kUp;
+    instance.phase = InstancePhase::kRunning;
+    instance.idle_ms = now_ms;
+  });
+  EXPECT_EQ(plan(), "");
+}
+
+TEST_F(PlannerTest, DoesNotBackOffBecauseAnotherHostOfTheJobIsLost) {
+  pool("a", 1);
+  host("own", 4);
+  job(1).spec.nodes = 2;
+  EXPECT_EQ(plan(), "start a-1");
+  join_all();
+  host_state("own", 4, HostState::kDrained);
+  EXPECT_EQ(plan(), "stop a-1");
 }
 
 TEST_F(PlannerTest, AddsHostsToUnusedOnesThatAMultiHostJobCanUse) {

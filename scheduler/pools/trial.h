@@ -36,10 +36,10 @@ class Trial {
   const std::vector<Dispatch>& placed() const { return placed_; }
   // Whether it has placed as many jobs as it may.
   bool is_full() const { return placed_.size() >= max_jobs_; }
-
- private:
+  // Where a host that has not been started is taken to be.
   const std::string& location_of(const std::string& host);
 
+ private:
   View& view_;
   const int64_t now_ms_;
   RoundLimits limits_;

@@ -135,6 +135,10 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
                                        status.error)};
   }
   if (reason.why == Why::kResources) return reason;
+  JobUse on_new_host = view.usage().least_use(key);
+  on_new_host.host_names = {""};
+  if (const Limit limit = limit_for(view, key, on_new_host))
+    return {limit.why, limit_reason(view, limit)};
   if (crowded != nullptr)
     return {Why::kResources, code::kWaitingForPoolRoom(crowded->name, crowded->max_hosts)};
   return {Why::kResources,

@@ -202,6 +202,13 @@ bool is_limited(const View& view, const Holder& holder, const Quota& quota) {
   return has_limits(quota) || view.budgets(holder) || !view.rules().gres_limits(holder).empty();
 }
 
+bool has_room_in_totals(const View& view, const Holder& holder, const Quota& quota, const Use& use,
+                        const JobUse& more) {
+  const Report is_per_job = [](const Limit& limit) { return limit.of == Limit::kJobSize; };
+  return check_quota(quota, holder, use, more, is_per_job) &&
+         check_gres(view.rules().gres_limits(holder), holder, use, more, is_per_job);
+}
+
 Limit limit_for(const View& view, const ClassKey& key, const JobUse& job, const UseOfHolder& used) {
   Limit found;
   const auto given = [&job]() -> const JobUse& { return job; };

@@ -55,6 +55,9 @@ Limit limit_of(const View& view, const ClassKey& key);
 // The same, but it returns every limit.
 std::vector<Limit> limits_of(const View& view, const ClassKey& key);
 bool is_limited(const View& view, const Holder& holder, const Quota& quota);
+// Whether the holder's limits on sums of resources have room for `more`.
+bool has_room_in_totals(const View& view, const Holder& holder, const Quota& quota, const Use& use,
+                        const JobUse& more);
 
 // What the job would count on these hosts, which can be more than it asks for.
 JobUse use_on(const View& view, const ClassKey& key, const std::vector<Share>& hosts);
