@@ -49,6 +49,8 @@ class JobSettler {
     RETURN_IF_ERROR(settle_tasks());
     RETURN_IF_ERROR(share_total_gpus());
     room_for_several_ = r_.min_cpus / cpus_per_task() > 1;
+    tasks_follow_gpus_ = r_.follows(change::kTasksFollowTotalGpus) && has_task_count &&
+                         total() != 0 && r_.tasks % total() == 0;
     if (r_.follows(change::kMinCpusFollowsTasks)) RETURN_IF_ERROR(lower_min_cpus(has_task_count));
     fill_hosts_and_tasks(spec, options);
     fill_resources(spec, options);
@@ -99,12 +101,11 @@ class JobSettler {
 
   absl::Status lower_min_cpus(bool has_task_count) {
     if (r_.overcommit || r_.distribution.hosts == Distribution::kArbitrary) return absl::OkStatus();
+    if (r_.exclusive != Request::kShared) return absl::OkStatus();
     if (r_.tasks_per_node != 0 && r_.min_cpus > product(r_.tasks_per_node, cpus_per_task())) {
       return InvalidArgumentError("--mincpus is more than the tasks of one node can use");
     }
-    if (r_.exclusive == Request::kShared) {
-      r_.min_cpus = has_task_count ? 0 : r_.min_cpus - r_.min_cpus % cpus_per_task();
-    }
+    r_.min_cpus = has_task_count ? 0 : r_.min_cpus - r_.min_cpus % cpus_per_task();
     return absl::OkStatus();
   }
 
@@ -345,7 +346,8 @@ class JobSettler {
     const bool in_blocks = r_.distribution.hosts == Distribution::kDefault ||
                            r_.distribution.hosts == Distribution::kBlock;
     // Filling the first host would leave the CPUs of --mincpus unused on the others.
-    options->fill_hosts = r_.tasks > 1 && in_blocks && !r_.spread && !room_for_several_;
+    options->fill_hosts =
+        r_.tasks > 1 && in_blocks && !r_.spread && !room_for_several_ && !tasks_follow_gpus_;
   }
 
   void fill_resources(JobSpec* spec, JobOptions* options) const {
@@ -370,6 +372,7 @@ class JobSettler {
   const uint32_t most_gpus_;
   std::vector<std::string> named_;   // the hosts of --nodelist, each once
   bool tasks_follow_hosts_ = false;  // --ntasks-per-node on a range of nodes
+  bool tasks_follow_gpus_ = false;   // each of --gpus has the same number of tasks
   bool room_for_several_ = false;    // in the CPUs of --mincpus, as it was given
   JobLayout out_;
 };

@@ -19,6 +19,11 @@ constexpr char kTooFewCpus[] = "More processors requested than permitted";
 constexpr char kTooFewGpus[] = "Invalid generic resource (gres) specification";
 constexpr size_t kMaxOrderBytes = 100'000;  // it becomes one argument of a program
 
+std::string too_few_tasks(uint32_t tasks, uint32_t nodes) {
+  return absl::StrCat("can't run ", tasks, " processes on ", nodes, " nodes, setting nnodes to ",
+                      tasks);
+}
+
 class StepSettler {
  public:
   StepSettler(Request all, const Request& typed, const Job& job)
@@ -53,7 +58,9 @@ class StepSettler {
 
   // How many tasks fit on a host.
   uint32_t room_on(const Alloc& host) const {
-    uint32_t room = r_.overcommit ? kMaxTasks : host.cpus / cpus_per_task();
+    uint32_t room = host.cpus / cpus_per_task();
+    const bool needs_cpus = tasks_by_cpus_ && r_.follows(change::kStepsInheritCpus);
+    if (r_.overcommit && (room != 0 || !needs_cpus)) room = kMaxTasks;
     if (r_.tasks_per_node != 0) room = std::min(room, r_.tasks_per_node);
     const uint32_t per_task = count_of(r_.gpus_per_task);
     return per_task == 0 ? room : std::min(room, gpus_on(host) / per_task);
@@ -74,13 +81,20 @@ class StepSettler {
   // GPU options on the command line replace those that the job has left in the environment.
   absl::Status settle_gpu_options() {
     inherited_per_task_ = count_of(r_.gpus_per_task);
-    if (typed_.asks_for_gpus()) {
+    const bool wants_none = typed_.gpus_per_node && typed_.gpus_per_node->empty();
+    const bool keeps_gpus =
+        wants_none && r_.cpus_per_gpu != 0 && r_.follows(change::kStepsInheritCpus);
+    if (keeps_gpus) {  // --cpus-per-gpu needs them, and overrides --gres=none
+      if (r_.gpus) return absl::InvalidArgumentError("--cpus-per-gpu contradicts --gres=none");
+      r_.gpus_per_node.reset();
+    } else if (typed_.asks_for_gpus()) {
       if (!total_agrees_with_gpus_per_task()) r_.gpus_per_task = typed_.gpus_per_task;
       r_.gpus = typed_.gpus;
       r_.gpus_per_node = typed_.gpus_per_node;
       r_.tasks_per_gpu = typed_.tasks_per_gpu;
     }
-    for (const Gres& gres : r_.asks_for_gpus() ? std::vector<Gres>() : job_.spec.gres.get()) {
+    const bool is_settled = keeps_gpus || r_.asks_for_gpus();
+    for (const Gres& gres : is_settled ? std::vector<Gres>() : job_.spec.gres.get()) {
       if (!is_kind_of(gres.name, "gpu")) continue;  // the job's --gres is in no variable
       if (!r_.gpus_per_node) r_.gpus_per_node.emplace();
       r_.gpus_per_node->push_back(gres);
@@ -167,8 +181,7 @@ class StepSettler {
     nodes_ = r_.max_nodes == 0 ? available : std::clamp(available, r_.min_nodes, r_.max_nodes);
     if (r_.tasks != 0 && r_.tasks < nodes_) {
       if (r_.tasks < std::max(r_.min_nodes, named)) {
-        out_.warnings.push_back(absl::StrCat("can't run ", r_.tasks, " processes on ", nodes_,
-                                             " nodes, setting nnodes to ", r_.tasks));
+        out_.warnings.push_back(too_few_tasks(r_.tasks, nodes_));
       }
       nodes_ = r_.tasks;
     }
@@ -420,14 +433,19 @@ class StepSettler {
 absl::StatusOr<StepLayout> lay_out_step(const Request& all, const Request& typed, const Job& job) {
   if (job.allocs.empty()) return absl::InvalidArgumentError("the job is not running");
   const bool may_recount = typed.tasks == 0 && typed.min_nodes != 0 && all.tasks_per_node != 0;
-  if (!may_recount || !all.follows(change::kNodesRecountTasks) || typed.min_nodes > all.tasks) {
+  const bool recounts = may_recount && all.follows(change::kNodesRecountTasks) && all.tasks != 0;
+  if (!recounts) {
     absl::StatusOr<StepLayout> placed = StepSettler(all, typed, job).run();
     if (placed.ok() || !may_recount) return placed;
   }
   // --ntasks-per-node decides. In 22.05, that is only if the job's tasks do not fit on --nodes.
   Request recounted = all;
   recounted.tasks = 0;
-  return StepSettler(std::move(recounted), typed, job).run();
+  const bool has_few_tasks = recounts && all.tasks < all.min_nodes;
+  if (has_few_tasks) recounted.min_nodes = recounted.max_nodes = all.tasks;
+  ASSIGN_OR_RETURN(StepLayout placed, StepSettler(std::move(recounted), typed, job).run());
+  if (has_few_tasks) placed.warnings.push_back(too_few_tasks(all.tasks, all.min_nodes));
+  return placed;
 }
 
 absl::StatusOr<StepLayout> lay_out_only_step(Request request, const Job& job) {

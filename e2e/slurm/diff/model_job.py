@@ -133,11 +133,9 @@ def _spread(tasks: int, nodes: int, room: int, fills: bool) -> list[int]:
 def _least_cpus(job: Named, s: Sizes, each: int) -> int:
     """What --mincpus gives each host."""
     least = number(job, "mincpus")
-    if not s.newer or not least or "overcommit" in job:
+    if not s.newer or not least or job.keys() & {"overcommit", "exclusive"}:
         return least
     require(least <= (s.tasks_per_node or MANY) * each)
-    if "exclusive" in job:
-        return least
     return 0 if "ntasks" in job else least // each * each
 
 
@@ -158,6 +156,8 @@ def allocate(job: Named, of_srun: bool, newer: bool) -> Allocation:
     usable = min(HOST_CPUS, HOST_MEMORY_MB // options.megabytes(job.get("mem-per-cpu", "1")))
     cyclic = job.get("distribution", "").startswith("cyclic")
     fills = number(job, "mincpus") // each <= 1 and not cyclic
+    if newer and job.keys() >= {"ntasks", "gpus"} and s.tasks % number(job, "gpus") == 0:
+        fills = False
     least = max(_least_cpus(job, s, each), number(job, "cpus-per-gpu") * s.gpus_per_node)
     room = s.tasks_per_node or MANY
     if "overcommit" in job:

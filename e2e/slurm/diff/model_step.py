@@ -23,14 +23,20 @@ def inherit(job: Named, typed: Named, allocation: Allocation) -> Named:
     names = {"ntasks-per-node", "overcommit", "distribution", "cpus-per-gpu"}
     if allocation.newer:
         names.add("cpus-per-task")
-    if not typed.keys() & GPU_OPTIONS:
+    if allocation.newer and typed.get("gres") == "none" and "cpus-per-gpu" in job:
+        require("gpus" not in job)
+        typed = {name: typed[name] for name in typed.keys() - {"gres"}}
+        names |= {"gpus-per-task", "ntasks-per-gpu"}
+    elif not typed.keys() & GPU_OPTIONS:
         names |= GPU_OPTIONS | {"ntasks-per-gpu"}
     found = {name: job[name] for name in names & job.keys()}
     if "gpus-per-node" in found:  # which is in a variable, unlike --gres
         found.pop("gres", None)
     recounts = allocation.newer and "ntasks-per-node" in found | typed
-    recounts = recounts and 0 < number(typed, "nodes") <= allocation.tasks
+    recounts = recounts and "nodes" in typed
     found |= {"ntasks": "0" if recounts else str(allocation.tasks)} | typed
+    if recounts and "ntasks" not in typed and allocation.tasks:
+        found["nodes"] = str(min(number(typed, "nodes"), allocation.tasks))
     if 0 < number(typed, "gpus") == number(found, "ntasks") * number(job, "gpus-per-task"):
         found["gpus-per-task"] = job["gpus-per-task"]
     return found
@@ -61,6 +67,7 @@ def _place(step: Named, job: Allocation) -> tuple[list[int], list[int]]:
         per_node = 0
     tasks = tasks or (least if packs and not job.newer else nodes) * per_node
     if not tasks:
+        require(not job.newer or all(job.cpus[host] >= each for host in hosts[:nodes]))
         tasks = sum(max(job.cpus[host] // each, 1) for host in hosts[:nodes]) if each else nodes
     room = [MANY if "overcommit" in step else cpus // (each or 1) for cpus in job.cpus]
     if gpus_each:

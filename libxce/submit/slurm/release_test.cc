@@ -118,6 +118,58 @@ TEST(ReleaseChanges, StepsTakeTurnsAndInheritCpus) {
   }
 }
 
+TEST(ReleaseChanges, EachOfTheTotalGpusGetsTheSameNumberOfTasks) {
+  const auto fills = [](Release release, const char* tasks) {
+    const auto asked = submitted_as(release, {{"nodes", "2"}, {"ntasks", tasks}, {"gpus", "2"}});
+    return asked->spec.options->fill_hosts;
+  };
+  EXPECT_TRUE(fills(kOlder, "4"));
+  EXPECT_FALSE(fills(kNewer, "4"));
+  EXPECT_TRUE(fills(kNewer, "5"));
+}
+
+TEST(ReleaseChanges, MinCpusMayExceedTheTasksOfAnExclusiveHost) {
+  EXPECT_TRUE(
+      submitted_as(kNewer, {{"ntasks-per-node", "2"}, {"mincpus", "6"}, {"exclusive", ""}}).ok());
+}
+
+TEST(ReleaseChanges, AStepHasNoMoreHostsThanItsJobHasTasksAndThenRecounts) {
+  layout::Request typed;
+  typed.min_nodes = typed.max_nodes = typed.tasks_per_node = 2;
+  layout::Request all = typed;
+  all.tasks = 1;
+  EXPECT_THAT(layout::lay_out_step(all, typed, job_on_three_hosts())->step.tasks, ElementsAre(1));
+  all.release = kNewer.number();
+  const layout::StepLayout newer = layout::lay_out_step(all, typed, job_on_three_hosts()).value();
+  EXPECT_THAT(newer.step.tasks, ElementsAre(2));
+  EXPECT_THAT(newer.warnings, ElementsAre(HasSubstr("setting nnodes to 1")));
+}
+
+TEST(ReleaseChanges, OvercommitExceedsAHostsCpusOnlyWithATaskCount) {
+  layout::Request all;
+  all.overcommit = true;
+  all.cpus_per_task = 9;
+  EXPECT_TRUE(layout::lay_out_step(all, all, job_on_three_hosts()).ok());
+  all.release = kNewer.number();
+  EXPECT_FALSE(layout::lay_out_step(all, all, job_on_three_hosts()).ok());
+  all.tasks = 1;
+  EXPECT_TRUE(layout::lay_out_step(all, all, job_on_three_hosts()).ok());
+}
+
+TEST(ReleaseChanges, InheritedCpusPerGpuOverrideGresNone) {
+  Job job;
+  job.allocs = {{"n1", 8, 0, {{"gpu", 2}}}};
+  layout::Request typed;
+  typed.gpus_per_node.emplace();
+  layout::Request all = typed;
+  all.cpus_per_gpu = 4;
+  EXPECT_THAT(layout::lay_out_step(all, typed, job)->step.gpus, ElementsAre(0));
+  all.release = kNewer.number();
+  EXPECT_EQ(layout::lay_out_step(all, typed, job)->cpus, 8U);
+  all.gpus = std::vector<Gres>{{"gpu", 2}};
+  EXPECT_FALSE(layout::lay_out_step(all, typed, job).ok());
+}
+
 TEST(LimitWords, NameTheLimitAndWhoseItIs) {
   const auto status_of = [](const CodedText& refusal) {
     return coded_status(absl::StatusCode::kResourceExhausted, refusal);
