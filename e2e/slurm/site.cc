@@ -1,6 +1,6 @@
 // A site for programs that were written for Slurm: runs a command in it, and exits as that does.
 //
-//   site [--kill SECONDS] [--network] [--gpu-hosts N] [--faults] COMMAND [ARGUMENT...]
+//   site [--kill SECONDS] [--network] [--gpu-hosts N] [--faults] [--hook PROGRAM] COMMAND [ARGUMENT...]
 //
 // | hosts    | n1 to n4, each with a name of its own, 16 processors and 64000 MiB (pretended); n1-n3 have
 // |          | the feature small, n4 has big and two GPUs (pretended)
@@ -43,6 +43,7 @@ constexpr milliseconds kLimit{30000};
 
 std::atomic<int> interrupted{0};  // the signal
 std::vector<std::string> controller_args;
+std::string hook;  // the prolog and epilog of every host
 
 void say(const std::string& line) { fprintf(stderr, "site: %s\n", line.c_str()); }
 
@@ -149,6 +150,10 @@ absl::StatusOr<std::unique_ptr<Cluster>> build(const std::string& dir, Network* 
   options.worker_cpus = 16;
   options.worker_memory_mb = 64000;
   options.worker_args = {"--no-limit-memory"};
+  if (!hook.empty()) {
+    const std::string path = std::filesystem::absolute(hook);
+    options.worker_args.insert(options.worker_args.end(), {"--prolog", path, "--epilog", path});
+  }
   for (int i = 0; i < kHosts; ++i)
     options.hosts.push_back({host_name(i), {"--features", i < kHosts - 1 ? "small" : "big"}});
   for (int i = kHosts - gpu_hosts; i < kHosts; ++i)
@@ -227,6 +232,7 @@ int site_main(int argc, char** argv) {
   app.add_flag("--faults", faults, "let the command stop and start daemons: see site_control.h");
   app.add_option("--controller-arg", controller_args, "one more argument of each controller")
       ->allow_extra_args(false);
+  app.add_option("--hook", hook, "the prolog and epilog of every host");
   app.prefix_command();
   CLI11_PARSE(app, argc, argv);
   const std::vector<std::string> command = app.remaining();

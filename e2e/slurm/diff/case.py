@@ -21,6 +21,7 @@ class Case:
     steps: tuple[Options, ...] = ()  # srun commands inside the job
     setup: tuple[str, ...] = ()  # shell commands before the submission
     exit_code: int = 0  # of the job's script
+    hooks: bool = False  # the hosts have a prolog and an epilog
 
     def to_json(self) -> str:
         fields = {name: value for name, value in dataclasses.asdict(self).items() if value}
@@ -37,7 +38,8 @@ class Case:
         if self.exit_code:
             body.append(f"exit {self.exit_code}")
         command = f"{self.tool} {words(self.options)}".strip()
-        return "; ".join([*self.setup, command + (f" {{ {'; '.join(body)} }}" if body else "")])
+        text = "; ".join([*self.setup, command + (f" {{ {'; '.join(body)} }}" if body else "")])
+        return text + " # with a prolog and an epilog" * self.hooks
 
     def smaller(self) -> Iterator["Case"]:
         """The cases that have one part less, for shrinking."""

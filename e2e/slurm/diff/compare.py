@@ -1,5 +1,6 @@
 """Computes the one answer that XCE must give: Slurm's, with the documented differences. No I/O."""
 
+import dataclasses
 from collections.abc import Callable, Iterable, Iterator
 
 import accepted
@@ -21,6 +22,11 @@ SUBMITTED_LIMITS = {"stack": ("8192000", "4194304"), "files": ("900", "700")}
 def differences(first: Answer, second: Answer) -> dict[str, tuple[str, str]]:
     pairs = {key: (first.get(key, ""), second.get(key, "")) for key in sorted(first | second)}
     return {key: pair for key, pair in pairs.items() if pair[0] != pair[1]}
+
+
+def needs_24_11(case: Case) -> bool:
+    """Whether 22.05 is not asked."""
+    return case.hooks or heterogeneous.covers(case)
 
 
 def _of_environment(case: Case, slurm: Answer, host_limits: Answer) -> Iterator[Change]:
@@ -76,10 +82,18 @@ def _of_heterogeneous(
     return _apply(changes, new, rules), rules
 
 
+def _of_hooks(slurm: Answer) -> Answer:
+    return {key: value for key, value in slurm.items() if key.startswith(("prolog.", "epilog."))}
+
+
 def expected(
     case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer, release: str = "22.05"
 ) -> tuple[Answer, set[str]]:
     """Returns XCE's answer as this release, and the rules by which it differs from Slurm's."""
+    if case.hooks:  # the job must be as without them, and no rule applies to their variables
+        plain = dataclasses.replace(case, hooks=False)
+        answer, rules = expected(plain, ask_slurm, host_limits, release)
+        return answer | _of_hooks(ask_slurm(case)[1]), rules
     if heterogeneous.covers(case):
         return _of_heterogeneous(case, ask_slurm, host_limits, release)
     old, new = ask_slurm(case)

@@ -4,8 +4,11 @@ import dataclasses
 import random
 
 import heterogeneous
+import hooks
 from case import Case, Option, Options
 
+# From here on, some seeds have heterogeneous jobs or hooks. Earlier ones keep their meaning.
+FIRST_MIXED_SEED = 400_000
 LETTERS = {
     "nodes": "N", "ntasks": "n", "cpus-per-task": "c", "gpus": "G", "distribution": "m",
     "nodelist": "w", "exclude": "x", "overcommit": "O", "relative": "r", "preserve-env": "E",
@@ -193,9 +196,11 @@ def _account(rng: random.Random) -> Case:
 
 
 def generate(seed: int) -> Case:
-    if seed >= heterogeneous.FIRST_SEED:
-        return heterogeneous.generate(seed)
     rng = random.Random(seed)
+    if seed >= FIRST_MIXED_SEED and seed % 10 == 0:
+        return heterogeneous.generate(rng)
+    if seed >= FIRST_MIXED_SEED and seed % 20 == 5:
+        return hooks.generate(rng)
     families = [_layout, _gpus, _environment, _submission, _dependency, _account]
     case = rng.choices(families, [50, 25, 9, 12, 3, 1])[0](rng)
     if case.tool == "sbatch" and not case.directives and not case.setup and rng.random() < 0.3:

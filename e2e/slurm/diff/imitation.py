@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Replays the recorded cases whose answers depend on the release, with XCE imitating 24.11."""
+"""Replays the recorded cases whose answers depend on the release, with XCE imitating 24.11.
+
+With --hooks, it replays those that need a site with hook.sh instead.
+"""
 
 import subprocess
 import sys
@@ -15,23 +18,23 @@ RELEASE = "24.11"
 DIFFERING_SEEDS = (3, 544, 691, 824, 1374, 200156, 200517)
 
 
-def expected_answers() -> dict[Case, Answer]:
+def expected_answers(hooks: bool) -> dict[Case, Answer]:
     slurm = dict(recorded.read())
     differing = set(map(generate, DIFFERING_SEEDS))
     found = {}
-    for case in slurm:
+    for case in (case for case in slurm if case.hooks == hooks):
         old, new = (
             compare.expected(case, slurm.__getitem__, host_limits(), release)[0]
             for release in compare.RELEASES
         )
-        if new != old and case not in differing:
+        if (new != old or compare.needs_24_11(case)) and case not in differing:
             found[case] = new
     return found
 
 
 def main() -> int:
     subprocess.run(["xce", "cluster", "slurm-release", RELEASE], check=True)
-    answers = expected_answers()
+    answers = expected_answers("--hooks" in sys.argv)
     failed = 0
     for case, expected in answers.items():
         answer, messages = observe(case)

@@ -7,6 +7,7 @@ import dataclasses
 from collections.abc import Iterable
 
 import generate
+import heterogeneous
 import model_step
 import options
 from case import Case
@@ -35,6 +36,7 @@ def covers(case: Case) -> bool:
     steps = {name for step in case.steps for name in options.by_name(step)}
     return (
         not (case.setup or case.exit_code or steps & generate.ENVIRONMENT.keys())
+        and not (case.hooks or heterogeneous.covers(case))
         and not set(case.directives) & set(generate.DIRECTIVES)
         and job.keys() <= KNOWN
         and job.get("mem", "0") in generate.JOB["mem"][1]
@@ -146,7 +148,10 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
     """Advances `allocation.next_host`."""
     if per_node := outer.get("SLURM_NTASKS_PER_NODE"):
         job = job | {"ntasks-per-node": per_node}
-    step = model_step.inherit(job, typed, allocation)
+    try:
+        step = model_step.inherit(job, typed, allocation)
+    except Refused:
+        return {"result": "refused"}
     if allocation.newer:  # these limit the step's CPUs even if it inherits them
         typed = {name: step[name] for name in step if name.startswith("cpus-per-")} | typed
     each = number(job, "gpus-per-task")
@@ -158,7 +163,8 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
             memory_mb = options.megabytes(job["mem"]) or HOST_MEMORY_MB
         require(options.megabytes(typed.get("mem", "0")) <= memory_mb)
     except Refused:
-        if allocation.tasks and "nodes" in typed and "ntasks-per-node" in step:
+        recounts = allocation.tasks and not allocation.newer
+        if recounts and "nodes" in typed and "ntasks-per-node" in step:
             return _of_step(job, typed, dataclasses.replace(allocation, tasks=0), outer)
         return {"result": "refused"}
     if each and placed.gpus == [tasks * each for tasks in placed.tasks]:

@@ -32,6 +32,21 @@ VARIABLES = """
     SLURM_ARRAY_TASK_COUNT SLURM_ARRAY_TASK_MIN SLURM_ARRAY_TASK_MAX SLURM_ARRAY_TASK_STEP
     SLURM_EXPORT_ENV SLURMD_NODENAME HOSTNAME TMPDIR FOO BAR
 """.split()
+OF_PARTS = """
+    SLURM_JOB_NAME SLURM_JOB_NUM_NODES SLURM_JOB_CPUS_PER_NODE SLURM_JOB_PARTITION SLURM_NTASKS
+    SLURM_TASKS_PER_NODE SLURM_MEM_PER_NODE SLURM_CPUS_PER_TASK
+""".split()
+VARIABLES += ["SLURM_HET_SIZE", *(f"{name}_HET_GROUP_{i}" for i in range(3) for name in OF_PARTS)]
+# What Slurm gives a prolog or an epilog, without the cluster's own name and files.
+HOOK_VARIABLES = """
+    CUDA_VISIBLE_DEVICES SLURM_HET_JOB_ID SLURM_JOBID SLURM_JOB_ACCOUNT SLURM_JOB_COMMENT
+    SLURM_JOB_CONSTRAINTS SLURM_JOB_CORE_SPEC_COUNT SLURM_JOB_CORE_SPEC_TYPE SLURM_JOB_CPUS_PER_NODE
+    SLURM_JOB_DERIVED_EC SLURM_JOB_END_TIME SLURM_JOB_EXIT_CODE SLURM_JOB_EXIT_CODE2 SLURM_JOB_GID
+    SLURM_JOB_GPUS SLURM_JOB_ID SLURM_JOB_NODELIST SLURM_JOB_NTASKS SLURM_JOB_NUM_NODES
+    SLURM_JOB_OVERSUBSCRIBE SLURM_JOB_PARTITION SLURM_JOB_RESTART_COUNT SLURM_JOB_START_TIME
+    SLURM_JOB_STDERR SLURM_JOB_STDIN SLURM_JOB_STDOUT SLURM_JOB_UID SLURM_JOB_USER
+    SLURM_JOB_WORK_DIR SLURM_NODELIST SLURM_PACK_JOB_ID SLURM_UID
+""".split()
 # Slurm lets some impossible steps wait forever. XCE does not, so its replay can be more patient.
 PATIENCE = int(os.environ.get("SLURM_DIFF_PATIENCE", "1"))
 COMMAND_LIMIT_S = 40 * PATIENCE
@@ -113,6 +128,17 @@ def _wait_until_settled(passing: tuple[str, ...] = PASSING) -> bool:
     return not rows
 
 
+def _merge(who: str, processes: list[dict[str, str]]) -> Answer:
+    answer = {}
+    for name in processes[0]:
+        values = [process[name] for process in processes]
+        if any(values):
+            answer[f"{who}.{name}"] = (
+                values[0] if len(set(values)) == 1 else " ".join(v or "-" for v in values)
+            )
+    return answer
+
+
 def _read_log(text: str) -> Answer:
     groups: dict[str, list[dict[str, str]]] = {}
     for line in text.splitlines():
@@ -138,12 +164,44 @@ def _read_log(text: str) -> Answer:
             task["rank_gap"] = (
                 "" if task.pop("SLURM_PROCID") in ("", str(tasks.index(task)), "0") else "yes"
             )
-        for name in tasks[0]:
-            values = [task[name] for task in tasks]
-            if any(values):
-                answer[f"{who}.{name}"] = (
-                    values[0] if len(set(values)) == 1 else " ".join(v or "-" for v in values)
-                )
+        answer |= _merge(who, tasks)
+    return answer
+
+
+def _of_hook(path: pathlib.Path) -> dict[str, str]:
+    pairs = (line.partition("=") for line in path.read_text().splitlines())
+    return {name: value for name, _, value in pairs}
+
+
+def _comparable(hook: dict[str, str], first_id: int, work: pathlib.Path) -> dict[str, str]:
+    """Replaces the IDs, hosts, times and paths, which differ between any two runs."""
+    found = {name: hook.get(name, "").replace(str(work), "WORK") for name in HOOK_VARIABLES}
+    for name, value in found.items():
+        if value and name.endswith(("JOB_ID", "JOBID")):
+            found[name] = f"ID+{int(value) - first_id}"
+        elif value and name.endswith("NODELIST"):
+            command = ["scontrol", "show", "hostnames", value]
+            hosts = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+            own = hook["SLURMD_NODENAME"]
+            found[name] = ",".join("own" if host == own else "other" for host in hosts.split())
+    start, end = found["SLURM_JOB_START_TIME"], found["SLURM_JOB_END_TIME"]
+    if start and end:  # in a prolog, the end is that of the time limit
+        past = int(start) <= int(end) <= time.time()
+        found["SLURM_JOB_START_TIME"] = "START"
+        found["SLURM_JOB_END_TIME"] = "past" if past else f"START+{int(end) - int(start)}"
+    return found
+
+
+def _read_hooks(folder: pathlib.Path, work: pathlib.Path) -> Answer:
+    """What hook.sh has saved. A value that varies lists each host's, in the order of the parts."""
+    answer = {}
+    for who in ("prolog", "epilog"):
+        hooks = [_of_hook(path) for path in folder.glob(f"{who}_slurmd.*")]
+        hooks.sort(key=lambda hook: (int(hook["SLURM_JOB_ID"]), hook["SLURMD_NODENAME"]))
+        if hooks:
+            first_id = int(hooks[0]["SLURM_JOB_ID"])
+            answer[f"{who}.runs"] = str(len(hooks))
+            answer |= _merge(who, [_comparable(hook, first_id, work) for hook in hooks])
     return answer
 
 
@@ -153,6 +211,7 @@ def observe(case: Case) -> tuple[Answer, str]:
         base = pathlib.Path(name)
         work, probe, script, log = base / "work", base / "probe", base / "job.sh", base / "log"
         work.mkdir()
+        (base / "hooks").mkdir()
         log.touch()
         probe.write_text(_probe(log))
         script.write_text(_job_script(case, probe, log))
@@ -171,6 +230,8 @@ def observe(case: Case) -> tuple[Answer, str]:
         answer = _read_log(log.read_text())
         ran = bool(answer) or code == 0
         answer["result"] = "waits" if code is None else f"exit {code}" if ran else "refused"
+        if case.hooks:
+            answer |= _read_hooks(base / "hooks", work)
         if case.tool == "sbatch" and code == 0:
             job = out.split()[-1]
             answer["states"] = " ".join(

@@ -5,6 +5,7 @@
 # With --rest, which needs 24.11, slurmrestd serves $SLURMRESTD_URL to holders of a `scontrol token`.
 # With --suite, only n4 has GPUs, and the cluster records what Slurm's regression tests ask for.
 # With --queries, it has the name, the job IDs and the GPUs of "site", and a license.
+# With --hook PROGRAM, that program is the prolog and the epilog on every host of a job.
 # With --timelines DIR, it also has the hosts in DIR/hosts, and runs DIR/prolog and DIR/epilog.
 # The cluster has its own network, mounts, host names and process IDs, and ends with the command.
 # Needs root and the packages that fetch_slurm.sh unpacks.
@@ -47,6 +48,9 @@ elif [ "${1:-}" = --queries ]; then
     JobAcctGatherType=jobacct_gather/linux JobAcctGatherFrequency=1 AccountingStorageTRES=gres/gpu
     AccountingStoreFlags=job_comment PriorityType=priority/multifactor)
   n3_gpus='' gpu_hosts=n4 cluster=xce first_job=1
+elif [ "${1:-}" = --hook ]; then
+  settings+=("Prolog=$2" "Epilog=$2" PrologFlags=Alloc)
+  shift 2
 elif [ "${1:-}" = --timelines ]; then
   # cred_expire is also how long a requeued job waits.
   settings=('AccountingStorageEnforce=limits,qos' MinJobAge=3600 AuthInfo=cred_expire=10

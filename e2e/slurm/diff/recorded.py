@@ -18,7 +18,10 @@ PATH = pathlib.Path(__file__).resolve().parent / "answers.jsonl"
 REGRESSION_SEEDS = (
     232, 279, 381, 453, 488, 494, 544, 639, 691, 824, 845, 895, 950, 1030, 1102, 1260, 1264, 1321,
     1374, 1390, 1460, 1564, 1800, 1815, 1904, 200055, 200076, 200102, 200115, 200138, 200156,
-    200193, 200256, 200362, 200448, 200468, 200517, 200774, 201253, 201824,
+    200193, 200256, 200362, 200448, 200468, 200517, 200774, 201253, 201824, 300071, 300956,
+    301119, 301832,
+    # Heterogeneous jobs, and jobs with hooks.
+    400250, 400270, 400440, 400490, 400005, 400025, 400045, 400065, 400085, 400105, 400125, 400145,
 )  # fmt: skip
 
 
@@ -41,10 +44,11 @@ def read() -> list[tuple[Case, compare.Answers]]:
 
 
 def main() -> int:
-    cases = dict(read())
+    slurm = dict(read())
+    cases = [case for case in slurm if not compare.needs_24_11(case)]
     failed = 0
     for case in cases:
-        expected, _ = compare.expected(case, cases.__getitem__, host_limits())
+        expected, _ = compare.expected(case, slurm.__getitem__, host_limits())
         answer, messages = observe(case)
         if found := compare.differences(expected, answer):
             failed += 1

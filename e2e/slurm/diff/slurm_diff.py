@@ -14,7 +14,6 @@ import sys
 import zlib
 
 import compare
-import equivalent
 import recorded
 from case import Case
 from generate import generate
@@ -24,6 +23,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 KILLS_SLURM = "not compared because Slurm died"
 MAX_SEEDS = 1_000_000
+HOOK = HERE / "hook.sh"
+SOURCES = ("hook.sh", "observe.py", "real_slurm.sh")  # on which Slurm's answers depend
 
 
 class SlurmDied(Exception):
@@ -33,7 +34,7 @@ class SlurmDied(Exception):
 class Clusters:
     """Identical clusters that each run one case at a time, and start on first use."""
 
-    def __init__(self, wrapper: list[str], count: int, program: str = "observe.py") -> None:
+    def __init__(self, wrapper: list[str], count: int, program: str) -> None:
         self._command = [*wrapper, "python3", "-B", str(HERE / program)]
         self._idle: queue.LifoQueue[subprocess.Popen[str] | None] = queue.LifoQueue()
         for _ in range(count):
@@ -69,14 +70,38 @@ class Clusters:
                 process.communicate()
 
 
+class System:
+    """The clusters of Slurm or XCE: some without hooks, and one whose hosts have them."""
+
+    def __init__(self, plain: list[str], hooked: list[str], count: int, program: str) -> None:
+        self._plain = Clusters(plain, count, program)
+        self._hooked = Clusters(hooked, 1, program)
+
+    def ask(self, case: Case) -> tuple[Answer, str]:
+        return (self._hooked if case.hooks else self._plain).ask(case)
+
+    def close(self) -> None:
+        self._plain.close()
+        self._hooked.close()
+
+
+def real_slurm(release: str, count: int) -> System:
+    command = [str(HERE / "real_slurm.sh"), "--release", release]
+    return System(command, [*command, "--hook", str(HOOK)], count, "reference.py")
+
+
+def xce_site(release: str, count: int) -> System:
+    site = [str(ROOT / "bazel-bin/e2e/slurm/site"), "--gpu-hosts", "2"]
+    imitate = ["sh", "-c", 'xce cluster slurm-release "$0" >/dev/null && exec "$@"', release]
+    return System([*site, *imitate], [*site, "--hook", str(HOOK), *imitate], count, "observe.py")
+
+
 class CachedSlurm:
     """Slurm's answers are kept in a file, because it needs about a second for each."""
 
-    def __init__(self, clusters: Clusters, release: str) -> None:
+    def __init__(self, clusters: System, release: str) -> None:
         self._clusters = clusters
-        version = zlib.crc32(
-            b"".join((HERE / name).read_bytes() for name in ("observe.py", "real_slurm.sh"))
-        )
+        version = zlib.crc32(b"".join((HERE / name).read_bytes() for name in SOURCES))
         cache = (
             pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "xce"
         )
@@ -102,15 +127,17 @@ class References:
 
     def __init__(self, count: int, imitated: str) -> None:
         self._imitated = imitated
-        self._clusters = {
-            name: Clusters([str(HERE / "real_slurm.sh"), "--release", name], count, "reference.py")
-            for name in compare.RELEASES
-        }
-        self.releases = {name: CachedSlurm(real, name) for name, real in self._clusters.items()}
+        self._clusters = {name: real_slurm(name, count) for name in compare.RELEASES}
+        self._cached = {name: CachedSlurm(real, name) for name, real in self._clusters.items()}
 
     def ask(self, case: Case) -> compare.Answers:
-        old, new = (slurm.ask(case)[0] for slurm in self.releases.values())
+        old, new = (self.observe(release, case)[0] for release in compare.RELEASES)
         return old, new
+
+    def observe(self, release: str, case: Case) -> tuple[Answer, str]:
+        if release == "22.05" and compare.needs_24_11(case):
+            return {}, ""
+        return self._cached[release].ask(case)
 
     def expected(self, case: Case) -> tuple[Answer, set[str]]:
         return compare.expected(case, self.ask, host_limits(), self._imitated)
@@ -120,7 +147,7 @@ class References:
             clusters.close()
 
 
-def shrink(case: Case, slurm: References, xce: Clusters) -> Case:
+def shrink(case: Case, slurm: References, xce: System) -> Case:
     """Removes parts of a case for as long as the answers still differ."""
     for smaller in case.smaller():
         with contextlib.suppress(SlurmDied):
@@ -129,7 +156,7 @@ def shrink(case: Case, slurm: References, xce: Clusters) -> Case:
     return case
 
 
-def check(seed: int, slurm: References, xce: Clusters, shrinks: bool) -> tuple[str, set[str]]:
+def check(seed: int, slurm: References, xce: System, shrinks: bool) -> tuple[str, set[str]]:
     """Returns a report of the unexpected differences, or else the documented ones."""
     case = generate(seed)
     try:
@@ -145,7 +172,7 @@ def check(seed: int, slurm: References, xce: Clusters, shrinks: bool) -> tuple[s
     for key, (theirs, ours) in compare.differences(expected, got[0]).items():
         old, new = (answer.get(key, "") for answer in slurm.ask(case))
         lines.append(f"  {key}: expected {theirs!r}, XCE {ours!r} (22.05 {old!r}, 24.11 {new!r})")
-    printed = {f"Slurm {name}": real.ask(case)[1] for name, real in slurm.releases.items()}
+    printed = {f"Slurm {name}": slurm.observe(name, case)[1] for name in compare.RELEASES}
     for name, messages in (printed | {"XCE": got[1]}).items():
         lines += [
             f"  {name} printed: {line}"
@@ -153,6 +180,21 @@ def check(seed: int, slurm: References, xce: Clusters, shrinks: bool) -> tuple[s
             if "job allocation" not in line
         ]
     return "\n".join(lines), set()
+
+
+def record(answers: list[tuple[Case, compare.Answers]], slurm: References) -> None:
+    """Writes these answers, and those to the other cases that the rules ask about."""
+    known = dict(answers)
+
+    def ask(case: Case) -> compare.Answers:
+        if case not in known:
+            known[case] = slurm.ask(case)
+            answers.append((case, known[case]))
+        return known[case]
+
+    for case in list(known):
+        compare.expected(case, ask, host_limits())
+    recorded.write(answers)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -193,13 +235,13 @@ def parse_arguments() -> argparse.Namespace:
 
 def main() -> int:
     arguments = parse_arguments()
-    seeds = range(arguments.seed, arguments.seed + arguments.seeds)
+    seeds = list(range(arguments.seed, arguments.seed + arguments.seeds))
+    if arguments.slurm == "22.05":
+        seeds = [seed for seed in seeds if not compare.needs_24_11(generate(seed))]
     for release in compare.RELEASES:
         if subprocess.run([HERE / "fetch_slurm.sh", release], check=False).returncode:
             return 2
-    site = [str(ROOT / "bazel-bin/e2e/slurm/site"), "--gpu-hosts", "2"]
-    imitate = ["sh", "-c", 'xce cluster slurm-release "$0" >/dev/null && exec "$@"']
-    xce = Clusters([*site, *imitate, arguments.slurm], arguments.clusters)
+    xce = xce_site(arguments.slurm, arguments.clusters)
     slurm = References(arguments.clusters, arguments.slurm)
     pool = concurrent.futures.ThreadPoolExecutor(arguments.clusters)
     different = identical = 0
@@ -207,11 +249,7 @@ def main() -> int:
     try:
         if arguments.record:
             cases = map(generate, sorted({*seeds, *recorded.REGRESSION_SEEDS}))
-            answers = list(pool.map(lambda case: (case, slurm.ask(case)), cases))
-            for case, (old, _) in answers:  # which grows: a rewritten case may be rewritten
-                if found := equivalent.rewrite(case, old):
-                    answers.append((found[1], slurm.ask(found[1])))
-            recorded.write(answers)
+            record(list(pool.map(lambda case: (case, slurm.ask(case)), cases)), slurm)
             return 0
         for report, rules in pool.map(
             lambda seed: check(seed, slurm, xce, not arguments.no_shrink), seeds
