@@ -24,7 +24,8 @@ ROOT = HERE.parents[2]
 KILLS_SLURM = "not compared because Slurm died"
 MAX_SEEDS = 1_000_000
 HOOK = HERE / "hook.sh"
-SOURCES = ("hook.sh", "observe.py", "real_slurm.sh")  # on which Slurm's answers depend
+# The files on which Slurm's answers depend.
+SOURCES = ("hook.sh", "observe.py", "real_slurm.sh", "reference.py")
 
 
 class SlurmDied(Exception):
