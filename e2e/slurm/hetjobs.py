@@ -52,6 +52,21 @@ def salloc_and_ordinary_jobs(folder: pathlib.Path) -> None:
     expect_match(folder, "salloc -Q -N1 srun true : true", "needs hosts of its own", code=1)
 
 
+def the_release_decides_what_parts_share(folder: pathlib.Path) -> None:
+    say = "sh -c 'echo $SLURM_CPUS_PER_TASK $SLURM_JOB_NODELIST $SLURM_STEP_TASKS_PER_NODE'"
+    step = f"srun -Q -w n2 -c2 {say} : -w n1 -n2 -c3 true"
+    expect(folder, step, "2 n[2,1] 1,2")
+    expect(folder, f"XCE_SLURM_RELEASE=24.11 {step}", "3 n[1-2] 2,1")
+    for release, file in (("22.05", "slurm-$id.out"), ("24.11", "last.out")):
+        job = f"XCE_SLURM_RELEASE={release} sbatch --parsable -W -n1 : -o last.out --wrap 'echo a'"
+        expect(folder, f"id=$({job}) && cat {file}", "a")
+
+
+def a_task_can_start_steps_in_the_job_of_its_srun(folder: pathlib.Path) -> None:
+    inner = "sh -c 'env | grep -c ^SLURM_NTASKS_HET; srun --overlap --het-group=1 echo b'"
+    expect(folder, f"XCE_SLURM_RELEASE=24.11 srun -Q -n1 {inner} : -n2 true", "0\nb\nb")
+
+
 def each_partition_limits_the_time(folder: pathlib.Path) -> None:
     expect_match(folder, "sbatch -t 11 : -p short --wrap true", "short", code=1)
     expect_match(folder, "sbatch --test-only -t 11 : -p short --wrap true", "short", code=1)
@@ -69,6 +84,8 @@ ALL = [
     script_with_two_parts,
     parts_are_controlled_together,
     salloc_and_ordinary_jobs,
+    the_release_decides_what_parts_share,
+    a_task_can_start_steps_in_the_job_of_its_srun,
     each_partition_limits_the_time,
     a_group_admits_a_later_part,
 ]

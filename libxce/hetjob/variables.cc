@@ -11,7 +11,9 @@ using PartValues = std::map<std::string_view, std::string_view>;  // by name, wi
 PartValues values_of_part(const std::vector<std::string>& env, size_t part) {
   const std::string suffix = names_for_part("", part).front() + "=";
   PartValues values;
-  for (const std::string_view entry : env) {
+  constexpr std::string_view kHidden = kHiddenPrefix;
+  for (std::string_view entry : env) {
+    if (entry.substr(0, kHidden.size()) == kHidden) entry.remove_prefix(kHidden.size());
     const size_t at = entry.find(suffix);
     if (at != std::string_view::npos && at + suffix.size() == entry.find('=') + 1)
       values[entry.substr(0, at)] = entry.substr(at + suffix.size());
@@ -40,7 +42,8 @@ std::vector<std::string> environment_of_part(const std::vector<std::string>& env
                                  entry.substr(name.size() + 1) == of_first->second;
     if (!describes_first && own.count(name) == 0) out.emplace_back(entry);
   }
-  for (const auto& [name, value] : own) out.push_back(std::string(name).append("=").append(value));
+  for (const auto& [name, value] : own)
+    if (!value.empty()) out.push_back(std::string(name).append("=").append(value));
   return out;
 }
 

@@ -9,9 +9,13 @@
 
 namespace xce::hetjob {
 
-// srun asks a worker for another value of one of the worker's own variables by putting this before
+// A command asks a worker for another value of one of the worker's own variables by putting this before
 // the name: a step in some parts of a job sees only their hosts.
 inline constexpr char kOverridePrefix[] = "XCE_SET_";
+
+// Precedes the name of a part's variable that Slurm does not set, but that srun needs. An empty
+// value says that the plain variable does not describe this part.
+inline constexpr char kHiddenPrefix[] = "XCE_PART_";
 
 // The names of a variable of one part: with _HET_GROUP_, and with the older _PACK_GROUP_.
 std::vector<std::string> names_for_part(const std::string& name, size_t part);

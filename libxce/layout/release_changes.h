@@ -37,6 +37,10 @@ inline constexpr ReleaseChange kNodesRecountTasks{2311};
 // A step on only some of the job's hosts begins behind the last host of the previous step.
 inline constexpr ReleaseChange kStepsTakeTurns{2311};
 
+// The parts of a heterogeneous job or step pass options and variables on to each other as they do
+// in 24.11. Otherwise, each part's variables describe only that part.
+inline constexpr ReleaseChange kPartsShareValues{2311};
+
 }  // namespace change
 }  // namespace xce::layout
 

@@ -54,6 +54,7 @@ int run(const Given& first_part) {
   if (!all_parts.ok()) return complain_of_usage(sbatch(), all_parts.status());
   const Given& typed = *all_parts;
   Program program;
+  program.has_typed_parts = typed.has(kNextPart);
   Given given;  // the script's first: they count least
   if (typed.has("wrap")) {
     if (!typed.words.empty()) return complain("Script arguments not permitted with --wrap option");

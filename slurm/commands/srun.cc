@@ -256,8 +256,8 @@ int read_srun_part(const Given& typed, SrunPart* part) {
 // The same for a part that has only its typed options. It gets the variables of its own group. No
 // other thread runs yet, so the environment can be exchanged.
 int read_srun_part_in_group(SrunPart* part) {
-  std::vector<std::string> env =
-      hetjob::environment_of_part(surroundings().environment, part->group);
+  std::vector<std::string> inherited = surroundings().environment;
+  std::vector<std::string> env = hetjob::environment_of_part(inherited, part->group);
   std::vector<char*> entries = argv_of(&env);
   char** const original = std::exchange(::environ, entries.data());
   const int warns = std::exchange(::opterr, 0);  // the warnings about variables have been printed
@@ -267,6 +267,7 @@ int read_srun_part_in_group(SrunPart* part) {
   const int code =
       given.ok() ? read_srun_part(*given, part) : complain_of_usage(srun(), given.status());
   ::environ = original;
+  part->inherited = std::move(inherited);
   return code;
 }
 

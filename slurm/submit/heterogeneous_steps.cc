@@ -7,14 +7,18 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/fit/host_need.h"
 #include "libxce/fit/parts.h"
 #include "libxce/hetjob/step_parts.h"
 #include "libxce/hetjob/variables.h"
 #include "libxce/layout/job_variables.h"
+#include "libxce/layout/release_changes.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/rack_rules.h"
 #include "libxce/stream/layout.h"
 #include "libxce/submit/slurm/environment.h"
 #include "libxce/submit/slurm/part_options.h"
@@ -105,24 +109,115 @@ Given without_sizes_of_job(const Given& given) {
   return own;
 }
 
+using Environment = std::vector<std::string>;
+
+// `entry` lacks the SLURM_ of its name.
+void override_variable(const std::string& entry, Environment* env) {
+  put_variable(absl::StrCat(hetjob::kOverridePrefix, "SLURM_", entry), env);
+}
+
+void override_hosts(const std::vector<std::string>& hosts, Environment* env) {
+  for (const char* const name : {"JOB_NODELIST=", "NODELIST="})
+    override_variable(name + fold(hosts), env);
+  override_variable(absl::StrCat("JOB_NUM_NODES=", hosts.size()), env);
+}
+
 // The tasks see these hosts as those of their job. `view` is null unless that is heterogeneous.
-void describe_hosts_to_tasks(const Allocation& allocs, const Job* view, cli::TaskRun* tasks) {
-  std::vector<std::string> env = tasks->step.body->env;
+Environment environment_on_hosts(const Allocation& allocs, const Job* view,
+                                 const cli::TaskRun& tasks) {
+  Environment env = tasks.step.body->env;
   std::vector<uint32_t> cpus;
   for (const Alloc& alloc : allocs) cpus.push_back(alloc.cpus);
   put_variable("SLURM_JOB_CPUS_PER_NODE=" + fold(cpus), &env);
   if (view != nullptr) {
-    const std::string list = fold(allocs.hosts()), count = absl::StrCat(allocs.size());
-    for (const std::string& entry :
-         {"JOB_NODELIST=" + list, "NODELIST=" + list, "JOB_NUM_NODES=" + count, "NNODES=" + count,
-          "JOB_PARTITION=" + view->spec.queue})
-      put_variable(absl::StrCat(hetjob::kOverridePrefix, "SLURM_", entry), &env);
+    override_hosts(allocs.hosts(), &env);
+    override_variable(absl::StrCat("NNODES=", allocs.size()), &env);
+    override_variable("JOB_PARTITION=" + view->spec.queue, &env);
   }
-  if (tasks->allocation != nullptr) {
-    for (const std::string& entry : tasks->allocation->variables())
+  if (tasks.allocation != nullptr) {
+    for (const std::string& entry : tasks.allocation->variables())
       if (layout::describes_heterogeneous_job(entry)) env.push_back(entry);
   }
-  tasks->step.body = std::make_shared<const JobBody>(JobBody{"", tasks->step.body->args, env});
+  return env;
+}
+
+// Lists of the beginnings of entries.
+// clang-format off
+constexpr const char* kMemoryVariables[] = {
+    "SLURM_MEM_PER_NODE=", "SLURM_MEM_PER_CPU=", "SLURM_MEM_PER_GPU="};
+constexpr const char* kGpuVariables[] = {"SLURM_GPUS=", "SLURM_GPUS_PER_NODE="};
+constexpr const char* kTasksPerNodeVariable[] = {"SLURM_NTASKS_PER_NODE="};
+constexpr const char* kPartVariablesOfOwnJob[] = {
+    "XCE_", "SLURM_HET_SIZE=", "SLURM_PACK_SIZE=", "SLURM_GPU", "SLURM_TRES_"};
+constexpr const char* kVariablesThatPartsShare[] = {
+    "SLURM_CPUS_PER_TASK=", "SLURM_NTASKS_PER_NODE=", "SLURM_DISTRIBUTION=", "SLURM_JOB_NAME=",
+    "XCE_SET_SLURM_JOB_PARTITION="};
+// clang-format on
+using Beginnings = absl::Span<const char* const>;
+
+bool begins_with_one_of(const std::string& entry, Beginnings beginnings) {
+  for (const char* const beginning : beginnings)
+    if (absl::StartsWith(entry, beginning)) return true;
+  return false;
+}
+
+void remove_variables(Beginnings names, Environment* env) {
+  const auto is_named = [names](const std::string& e) { return begins_with_one_of(e, names); };
+  env->erase(std::remove_if(env->begin(), env->end(), is_named), env->end());
+}
+
+void copy_variables(Beginnings names, const Environment& from, Environment* to, bool replace) {
+  for (const std::string& entry : from)
+    if (begins_with_one_of(entry, names)) put_variable(entry, to, replace);
+}
+
+// Leaves only the variables about requests that Slurm 24.11 gives tasks in a heterogeneous job.
+void select_request_variables(const Job& job, const SrunPart& part, bool alone, Environment* env) {
+  const bool batch = job.spec.options->launch != Launch::kHold;
+  if (!alone) remove_variables(kGpuVariables, env);
+  if (!alone || batch) remove_variables(kMemoryVariables, env);
+  copy_variables(batch ? Beginnings(kMemoryVariables) : kTasksPerNodeVariable, part.inherited, env,
+                 /*replace=*/false);
+  if (part.tasks.allocation == nullptr) return;
+  for (std::string& entry : *env) {
+    if (layout::describes_heterogeneous_job(entry) &&
+        !begins_with_one_of(entry, kPartVariablesOfOwnJob))
+      entry.insert(0, hetjob::kHiddenPrefix);
+  }
+}
+
+// Gives each part's tasks their environment. `seen` has the hosts of the groups that the step uses.
+void describe_job_to_tasks(const Job& job, const std::vector<Job>& views, std::vector<Alloc> seen,
+                           SrunParts* parts) {
+  const bool shares =
+      parts->front().around.release.number() >= layout::change::kPartsShareValues.since;
+  const bool sorts = shares && !views.empty() && parts->size() > 1;
+  std::vector<std::string> used;
+  for (const SrunPart& part : *parts)
+    used.insert(used.end(), part.tasks.places->hosts.begin(), part.tasks.places->hosts.end());
+  if (sorts) {
+    std::map<std::string, uint32_t, NetworkOrder> cpus;
+    for (const Alloc& alloc : std::exchange(seen, {})) cpus[alloc.host] = alloc.cpus;
+    for (const auto& [host, count] : cpus) seen.push_back({host, count});
+  }
+  if (parts->size() > 1) std::sort(used.begin(), used.end(), NetworkOrder());
+  const Allocation allocs = std::move(seen);
+  std::vector<Environment> all;
+  for (SrunPart& part : *parts) {
+    const Job* const view = views.empty() ? nullptr : &views[part.group];
+    Environment env = environment_on_hosts(allocs, view, part.tasks);
+    if (shares) override_hosts(used, &env);
+    if (shares && view != nullptr) select_request_variables(job, part, parts->size() == 1, &env);
+    // Slurm's srun sets these for one part after the other, and starts the first part last.
+    if (shares && !all.empty()) copy_variables(kVariablesThatPartsShare, all.back(), &env, false);
+    if (sorts) part.tasks.step_options.emplace_back("--sort-hosts");
+    all.push_back(std::move(env));
+  }
+  if (shares && all.size() > 1) copy_variables(kVariablesThatPartsShare, all.back(), &all[0], true);
+  for (size_t i = 0; i < all.size(); ++i) {
+    JobSpec& step = (*parts)[i].tasks.step;
+    step.body = std::make_shared<const JobBody>(JobBody{"", step.body->args, std::move(all[i])});
+  }
 }
 
 // One host of the whole step.
@@ -262,7 +357,7 @@ absl::StatusOr<std::vector<std::string>> place_each_part(const Job& job,
                                                          const std::vector<Job>& views,
                                                          SrunParts* parts) {
   std::vector<std::string> warnings;
-  Allocation seen = views.empty() ? job.allocs : Allocation();
+  std::vector<Alloc> seen = views.empty() ? job.allocs.get() : std::vector<Alloc>();
   for (size_t i = 0; i < parts->size(); ++i) {
     SrunPart& part = (*parts)[i];
     ASSIGN_OR_RETURN(const Job own, views.empty() ? hosts_left_for(job, *parts, i)
@@ -273,8 +368,7 @@ absl::StatusOr<std::vector<std::string>> place_each_part(const Job& job,
     if (views.empty()) continue;
     for (const Alloc& alloc : own.allocs) seen.push_back(alloc);
   }
-  for (SrunPart& part : *parts)
-    describe_hosts_to_tasks(seen, views.empty() ? nullptr : &views[part.group], &part.tasks);
+  describe_job_to_tasks(job, views, std::move(seen), parts);
   return warnings;
 }
 

@@ -19,6 +19,8 @@ struct SrunPart {
   Given given;
   Surroundings around = {};
   cli::TaskRun tasks = {};  // from tasks_of()
+  // The command's own environment. In `around`, the group's variables have replaced some of it.
+  std::vector<std::string> inherited = {};
 };
 
 // One part for each group that the typed parts name, in the order of the groups and so of the ranks.

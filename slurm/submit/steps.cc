@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/fit/parts.h"
 #include "libxce/layout/job_variables.h"
 #include "libxce/layout/step_layout.h"
 #include "libxce/model/host_names.h"
@@ -217,8 +218,10 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   set("SLURM_NTASKS_PER_SOCKET", all.tasks_per_socket);
   set("SLURM_OVERCOMMIT", all.overcommit);
   set("SLURM_DIST_PLANESIZE", all.distribution.plane);
-  // An srun that makes its own job gets this variable from Slurm only with one of these options.
-  if (!own_job || given.has("distribution") || given.has("mem") || given.has("mem-per-cpu"))
+  // An srun that makes its own job gets this variable from Slurm only with parts or these options.
+  const bool of_part = fit::is_view_of_part(job) && all.follows(layout::change::kPartsShareValues);
+  if (!own_job || of_part || given.has("distribution") || given.has("mem") ||
+      given.has("mem-per-cpu"))
     put_variable("SLURM_DISTRIBUTION=" + placed.distribution, &env);
   JobBody body = *run->step.body;
   body.env = std::move(env);

@@ -40,8 +40,10 @@ std::string in_work_dir(const JobSpec& spec, const std::string& path) {
 void add_request_for_site(const Job& job, std::vector<std::string>* env) {
   const JobSpec& spec = job.spec;
   const JobOptions& options = spec.options;
-  const bool reads_nothing = spec.stdin_path.empty() && options.launch != xce::Launch::kHold;
-  const bool names_output = spec.stdout_path.get() != layout::default_output(job.array_id != 0);
+  const bool has_files = options.launch != xce::Launch::kHold;  // unlike a job of salloc or srun
+  const std::string input = spec.stdin_path.empty() ? "/dev/null" : spec.stdin_path.get();
+  const bool names_output =
+      has_files && spec.stdout_path.get() != layout::default_output(job.array_id != 0);
   const auto append_license = [](std::string* out, const Gres& license) {
     absl::StrAppend(out, license.name, ":", license.count);
   };
@@ -55,7 +57,7 @@ void add_request_for_site(const Job& job, std::vector<std::string>* env) {
       {"SLURM_JOB_OVERSUBSCRIBE", spec.exclusive ? "NO" : "OK"},
       {"SLURM_JOB_RESTART_COUNT", absl::StrCat(job.starts)},
       {"SLURM_JOB_STDERR", in_work_dir(spec, spec.stderr_path)},
-      {"SLURM_JOB_STDIN", reads_nothing ? "/dev/null" : in_work_dir(spec, spec.stdin_path)},
+      {"SLURM_JOB_STDIN", has_files ? in_work_dir(spec, input) : ""},
       {"SLURM_JOB_STDOUT", names_output ? in_work_dir(spec, spec.stdout_path) : ""},
       {"SLURM_JOB_WORK_DIR", spec.work_dir}};
   for (const auto& [name, value] : variables) set_site_variable(name, value, env);

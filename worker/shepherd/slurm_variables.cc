@@ -167,6 +167,21 @@ Variables of_parts(const std::vector<Job>& parts, const std::vector<std::string>
   return all;
 }
 
+// Takes out the values that a command has asked for: see hetjob::kOverridePrefix.
+Variables take_overrides(std::vector<std::string>* env) {
+  const std::string prefix = std::string(hetjob::kOverridePrefix) + "SLURM_";
+  constexpr size_t kNameAt = std::string_view(hetjob::kOverridePrefix).size();
+  Variables overrides;
+  for (std::string& entry : std::exchange(*env, {})) {
+    const size_t equals = entry.find('=');
+    if (entry.compare(0, prefix.size(), prefix) == 0 && equals != std::string::npos)
+      overrides.emplace_back(entry.substr(kNameAt, equals - kNameAt), entry.substr(equals + 1));
+    else
+      env->push_back(std::move(entry));
+  }
+  return overrides;
+}
+
 void tell_of_heterogeneous_job(const ShepherdSpec& spec, std::vector<std::string>* env) {
   const std::vector<Job> parts = fit::views_of_parts(spec.job);
   const Variables all = of_parts(parts, *env);
@@ -180,21 +195,7 @@ void tell_of_heterogeneous_job(const ShepherdSpec& spec, std::vector<std::string
   here.job.spec.cpus = spec.job.spec.cpus;  // those on this host
   tell_slurm(here, env);
   replace_variables(all, env);
-}
-
-// Takes out the values that srun has asked for: see hetjob::kOverridePrefix.
-Variables take_overrides(std::vector<std::string>* env) {
-  const std::string prefix = std::string(hetjob::kOverridePrefix) + "SLURM_";
-  constexpr size_t kNameAt = std::string_view(hetjob::kOverridePrefix).size();
-  Variables overrides;
-  for (std::string& entry : std::exchange(*env, {})) {
-    const size_t equals = entry.find('=');
-    if (entry.compare(0, prefix.size(), prefix) == 0 && equals != std::string::npos)
-      overrides.emplace_back(entry.substr(kNameAt, equals - kNameAt), entry.substr(equals + 1));
-    else
-      env->push_back(std::move(entry));
-  }
-  return overrides;
+  replace_variables(take_overrides(env), env);
 }
 
 }  // namespace

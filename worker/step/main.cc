@@ -4,7 +4,7 @@
 //
 //   xce_step [--label] [--pty=ROWSxCOLUMNS] [--mpi=none|pmi|pmix] [--no-bind] [--gpus=N]
 //            [--gpu-bind=HOW] [--cpu-bind=HOW] [--order=ORDER] [--limits=LIST] [--prolog=PROGRAM]
-//            [--epilog=PROGRAM] [--keep-sizes] [--remap-root] -- COMMAND
+//            [--epilog=PROGRAM] [--keep-sizes] [--sort-hosts] [--remap-root] -- COMMAND
 //   xce_step --hold
 //   xce_step --idle    does nothing until it is killed: the process of an ssh step
 //

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <numeric>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -10,6 +11,7 @@
 #include "libxce/base/status_macros.h"
 #include "libxce/layout/job_variables.h"
 #include "libxce/model/host_names.h"
+#include "libxce/model/rack_rules.h"
 
 namespace xce::worker {
 namespace {
@@ -72,6 +74,8 @@ absl::Status read_option(const std::string& option, Plan* plan) {
     (name == "--gpu-bind" ? plan->gpu_binding : plan->cpu_binding) = *binding;
   } else if (option == "--keep-sizes") {
     plan->keep_sizes = true;
+  } else if (option == "--sort-hosts") {
+    plan->sort_hosts = true;
   } else if (option == "--remap-root") {
     plan->remap_root = true;
   } else if (option == "--hold") {
@@ -208,16 +212,24 @@ Settings settings_of(const Plan& plan, const Variables& variable, size_t task) {
                 {"MASTER_ADDR", local_only ? "127.0.0.1" : plan.hosts[plan.layout.host_of(0)]}});
   }
   if (!plan.slurm) return out;
-  std::vector<uint32_t> counts;
-  for (uint32_t host = 0; host < plan.layout.hosts(); ++host)
+  std::vector<uint32_t> listed(plan.hosts.size()), counts;
+  std::iota(listed.begin(), listed.end(), 0);
+  if (plan.sort_hosts)
+    std::sort(listed.begin(), listed.end(), [&plan](uint32_t a, uint32_t b) {
+      return precedes_in_network(plan.hosts[a], plan.hosts[b]);
+    });
+  std::vector<std::string> names;
+  for (const uint32_t host : listed) {
+    names.push_back(plan.hosts[host]);
     counts.push_back(static_cast<uint32_t>(plan.layout.ranks(host).size()));
+  }
   const std::string per_host = fold(counts);
   const Settings slurm = {{"SLURM_PROCID", rank},
                           {"SLURM_LOCALID", local},
                           {"SLURM_NODEID", place},
                           {"SLURM_STEP_NUM_TASKS", tasks},
                           {"SLURM_STEP_NUM_NODES", hosts},
-                          {"SLURM_STEP_NODELIST", fold(plan.hosts)},
+                          {"SLURM_STEP_NODELIST", fold(names)},
                           {"SLURM_STEP_TASKS_PER_NODE", per_host},
                           {"SLURM_GTIDS", absl::StrJoin(ranks, ",")}};
   out.insert(out.end(), slurm.begin(), slurm.end());

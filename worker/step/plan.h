@@ -36,6 +36,7 @@ struct Plan {
   std::string limits;          // of each task: see resource_limits.h
   std::string prolog, epilog;  // of each task: see task_scripts.h
   bool keep_sizes = false;     // SLURM_NTASKS and SLURM_NNODES stay those of the job
+  bool sort_hosts = false;     // Slurm's lists of hosts and their tasks are ordered by name
   bool remap_root = false;     // the tasks have user and group ID 0 in their containers
   std::vector<std::string> command;
 

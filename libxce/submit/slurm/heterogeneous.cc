@@ -123,16 +123,47 @@ bool describes_request_of_part(const std::string& entry) {
   return false;
 }
 
+// In Slurm's salloc, the plain variables have the tasks of all parts, if each part has a number,
+// and the last --ntasks-per-node.
+void add_sizes_of_salloc(const PartRequests& asked, const std::vector<Given>& parts,
+                         std::vector<std::string>* env) {
+  const auto set = [env](const char* name, const std::string& value) {
+    env->push_back(absl::StrCat(hetjob::kOverridePrefix, name, "=", value));
+  };
+  uint64_t tasks = 0;
+  bool counts_all = true;
+  for (size_t part = 0; part < parts.size(); ++part) {
+    const uint32_t own = asked[part].spec.options->tasks;
+    tasks += own;
+    counts_all = counts_all && own != 0;
+    constexpr char kPerNode[] = "SLURM_NTASKS_PER_NODE";
+    if (parts[part].has("ntasks-per-node"))
+      set(kPerNode, parts[part].text("ntasks-per-node"));
+    else  // a value that other options imply follows, and replaces this one
+      env->push_back(hetjob::kHiddenPrefix + hetjob::names_for_part(kPerNode, part)[0] + "=");
+  }
+  if (!counts_all) return;
+  for (const char* const name : {"SLURM_NTASKS", "SLURM_NPROCS"}) set(name, absl::StrCat(tasks));
+}
+
 // The first part's environment, and the variables that say what each part has asked for.
-std::vector<std::string> environment_with_parts(const PartRequests& asked) {
+std::vector<std::string> environment_with_parts(const PartRequests& asked,
+                                                const std::vector<Given>& parts, bool shares) {
+  const bool batch = !asked.front().spec.body->script.empty();
   std::vector<std::string> env;
+  if (shares && !batch) add_sizes_of_salloc(asked, parts, &env);
   for (const std::string& entry : asked.front().spec.body->env)
     if (!absl::StartsWith(entry, "SLURM_CPUS_PER_TASK=")) env.push_back(entry);  // as in Slurm
   for (size_t part = 0; part < asked.size(); ++part) {
+    const bool hides_tasks =
+        shares && batch && parts[part].has("ntasks-per-node") && !parts[part].has("ntasks");
     for (const std::string& entry : asked[part].spec.body->env) {
       const size_t equals = entry.find('=');
       if (equals == std::string::npos || !describes_request_of_part(entry)) continue;
-      for (const std::string& name : hetjob::names_for_part(entry.substr(0, equals), part))
+      std::string plain = entry.substr(0, equals);
+      if (hides_tasks && (plain == "SLURM_NTASKS" || plain == "SLURM_NPROCS"))
+        plain.insert(0, hetjob::kHiddenPrefix);
+      for (const std::string& name : hetjob::names_for_part(plain, part))
         env.push_back(name + entry.substr(equals));
     }
   }
@@ -152,7 +183,8 @@ void clear_sizes(JobSpec* spec, JobOptions* options) {
   options->wanted_hosts.clear();
 }
 
-absl::StatusOr<Submission> join_parts(const PartRequests& asked, const Surroundings& around) {
+absl::StatusOr<Submission> join_parts(const PartRequests& asked, const Surroundings& around,
+                                      std::vector<std::string> env) {
   Submission job = asked.front();
   JobOptions options = job.spec.options;
   clear_sizes(&job.spec, &options);
@@ -170,7 +202,7 @@ absl::StatusOr<Submission> join_parts(const PartRequests& asked, const Surroundi
   settle_whole_hosts(asked, &job, &options);
   job.spec.options = std::move(options);
   JobBody body = *job.spec.body;
-  body.env = environment_with_parts(asked);
+  body.env = std::move(env);
   job.spec.body = std::make_shared<const JobBody>(std::move(body));
   fit::count_hosts_of_parts(&job.spec);
   if (const CodedText why = fit::check_parts(job.spec); !why.empty())
@@ -188,14 +220,17 @@ absl::StatusOr<Submission> heterogeneous_submission_of(const Given& given,
     return absl::InvalidArgumentError("a heterogeneous job cannot be an array");
   }
   std::vector<std::string> warnings;
-  ASSIGN_OR_RETURN(const std::vector<Given> parts, complete_parts(given.parts(), &warnings));
+  const bool shares = around.release.number() >= layout::change::kPartsShareValues.since;
+  std::vector<Given> parts = given.parts();
+  if (shares && program.has_typed_parts) pass_options_to_first_part(&parts);
+  ASSIGN_OR_RETURN(parts, complete_parts(parts, &warnings, /*passes_memory_per_cpu=*/!shares));
   PartRequests asked;
   for (const Given& part : parts) {
     RETURN_IF_ERROR(check_options_of_part(part));
     ASSIGN_OR_RETURN(asked.emplace_back(), submission_of(part, around, program, refused));
     if (!program.script.empty()) program.script = "#";  // only the first part's is kept
   }
-  ASSIGN_OR_RETURN(Submission job, join_parts(asked, around));
+  ASSIGN_OR_RETURN(Submission job, join_parts(asked, around, environment_with_parts(asked, parts, shares)));
   job.warnings.insert(job.warnings.end(), warnings.begin(), warnings.end());
   return job;
 }

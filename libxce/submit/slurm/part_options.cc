@@ -48,6 +48,13 @@ std::string_view kind_of_option(std::string_view option) {
   return option == "mem-per-cpu" || option == "mem-per-gpu" ? "mem" : option;
 }
 
+// Whether `part` inherits the option if another part has it.
+bool passes_to_part(std::string_view option, const Given& part) {
+  for (const auto& own : part.options())
+    if (kind_of_option(own.first) == kind_of_option(option)) return false;
+  return is_among_options(kOptionsForLaterParts, option);
+}
+
 // Each option as the first part that has it gives it.
 absl::StatusOr<Given> options_of_whole_job(const std::vector<Given>& parts,
                                            std::vector<std::string>* warnings) {
@@ -80,19 +87,17 @@ bool is_only_for_own_part(std::string_view option) {
 }
 
 absl::StatusOr<std::vector<Given>> complete_parts(const std::vector<Given>& parts,
-                                                  std::vector<std::string>* warnings) {
+                                                  std::vector<std::string>* warnings,
+                                                  bool passes_memory_per_cpu) {
   if (parts.size() > fit::kMaxParts)
     return absl::InvalidArgumentError(code::kTooManyParts(fit::kMaxParts).text());
   ASSIGN_OR_RETURN(const Given whole, options_of_whole_job(parts, warnings));
   std::vector<Given> all;
   for (const Given& part : parts) {
     Given complete = whole;
-    std::set<std::string_view> own;
-    for (const auto& option : part.options()) own.insert(kind_of_option(option.first));
     if (!all.empty()) {
       for (const auto& [option, text] : all.back().options())
-        if (is_among_options(kOptionsForLaterParts, option) &&
-            own.count(kind_of_option(option)) == 0)
+        if (passes_to_part(option, part) && (passes_memory_per_cpu || option != "mem-per-cpu"))
           complete.add(option, text);
     }
     for (const auto& [option, text] : part.options())
@@ -101,6 +106,15 @@ absl::StatusOr<std::vector<Given>> complete_parts(const std::vector<Given>& part
     all.push_back(std::move(complete));
   }
   return all;
+}
+
+void pass_options_to_first_part(std::vector<Given>* parts) {
+  constexpr std::string_view kOnlyForward[] = {"mem-per-cpu", "mem-per-gpu", "distribution"};
+  const Given first = parts->front();
+  for (size_t i = 1; i < parts->size(); ++i)
+    for (const auto& [option, text] : (*parts)[i].options())
+      if (passes_to_part(option, first) && !is_among_options(kOnlyForward, option))
+        parts->front().add(option, text);
 }
 
 absl::StatusOr<std::vector<uint32_t>> parse_het_groups(const std::string& text) {

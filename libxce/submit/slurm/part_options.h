@@ -19,7 +19,12 @@ bool is_only_for_own_part(std::string_view option);
 // pass from a part to the later ones. Most apply to the whole job, whichever part gives them.
 // InvalidArgument: there are too many parts, or two of them give such an option different values.
 absl::StatusOr<std::vector<Given>> complete_parts(const std::vector<Given>& parts,
-                                                  std::vector<std::string>* warnings);
+                                                  std::vector<std::string>* warnings,
+                                                  bool passes_memory_per_cpu = true);
+
+// Where the first part lacks an option that passes to later parts, it gets the last one's value.
+// Slurm's sbatch does that for the parts on its command line.
+void pass_options_to_first_part(std::vector<Given>* parts);
 
 // The numbers in a value of --het-group, such as "0,2-3".
 absl::StatusOr<std::vector<uint32_t>> parse_het_groups(const std::string& text);

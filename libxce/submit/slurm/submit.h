@@ -40,6 +40,7 @@ struct Program {
   std::vector<std::string> args;  // of the script, or the command with its arguments
   std::string typed;              // as squeue shows it
   bool of_srun = false;           // the job is for one step
+  bool has_typed_parts = false;   // the command line of sbatch has a ":"
 };
 
 // A job that this one waits for, as typed: only the cluster knows a task's number.
