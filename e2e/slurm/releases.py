@@ -40,6 +40,12 @@ def the_helper_of_mpirun_gets_all_cpus(folder: pathlib.Path) -> None:
     expect(folder, f"{salloc} sh -c '{helper}'", "4")
 
 
+def a_range_of_hosts_grows_despite_tasks_per_socket(folder: pathlib.Path) -> None:
+    job = "salloc -Q -N1-2 --ntasks-per-node=2 --ntasks-per-socket=4 printenv SLURM_NTASKS"
+    expect(folder, f"XCE_SLURM_RELEASE=22.05 {job}", "2")
+    expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "4")
+
+
 def the_import_takes_the_release_of_the_installed_slurm(folder: pathlib.Path) -> None:
     expect_match(folder, "xce import /dev/null", "use --slurm-release")
     (folder / "slurmctld").write_text("#!/bin/sh\necho slurm-wlm 25.05.3\n")
@@ -77,6 +83,7 @@ def main() -> int:
     every_case = (
         the_variable_overrides_the_setting,
         the_helper_of_mpirun_gets_all_cpus,
+        a_range_of_hosts_grows_despite_tasks_per_socket,
         the_import_takes_the_release_of_the_installed_slurm,
         a_queue_gives_srun_its_defaults,
         a_submit_limit_is_named_as_in_slurm,

@@ -205,10 +205,12 @@ class JobSettler {
   absl::Status settle_tasks() {
     if (r_.tasks == 0 && r_.tasks_per_node != 0) {
       r_.tasks = product(nodes(), r_.tasks_per_node);
-      tasks_follow_hosts_ = r_.tasks_per_socket == 0 && r_.max_nodes > nodes() && total() == 0 &&
-                            (r_.tasks_per_node > 1 || r_.follows(change::kRangeGrowsWithOneTask));
+      const bool grows = r_.follows(change::kRangeGrowsWithOneTask) ||
+                         (r_.tasks_per_node > 1 && r_.tasks_per_socket == 0);
+      tasks_follow_hosts_ = grows && r_.max_nodes > nodes() && total() == 0;
       // Otherwise the scheduler could spread these tasks over more hosts, with fewer on each.
-      if ((r_.max_nodes == 0 || r_.tasks_per_socket != 0) && total() == 0) r_.max_nodes = nodes();
+      const bool may_spread = r_.max_nodes == 0 || r_.tasks_per_socket != 0;
+      if (may_spread && total() == 0 && !tasks_follow_hosts_) r_.max_nodes = nodes();
     }
     if (per_task() != 0 && total() != 0) {
       if (total() % per_task() != 0 || (r_.tasks != 0 && r_.tasks != total() / per_task())) {

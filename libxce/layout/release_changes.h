@@ -21,7 +21,7 @@ namespace change {
 inline constexpr ReleaseChange kTasksPerNodeIsMaximum{2311};
 // --mincpus adds no CPUs to a job with --ntasks, and only those of whole tasks to other jobs.
 inline constexpr ReleaseChange kMinCpusFollowsTasks{2311};
-// A range of hosts is used in full even with one task per host.
+// A range of hosts is used in full even with one task per host, or with --ntasks-per-socket.
 inline constexpr ReleaseChange kRangeGrowsWithOneTask{2311};
 // In sbatch and salloc too, --ntasks-per-node counts for each host that --gpus needs.
 inline constexpr ReleaseChange kTasksFollowTotalGpus{2311};

@@ -148,7 +148,7 @@ def allocate(job: Named, of_srun: bool, newer: bool) -> Allocation:
     hosts = _candidates(job, named[: s.min_nodes])
     nodes = max(s.min_nodes, min(s.max_nodes, len(hosts), s.tasks or MANY))
     if not s.tasks and s.tasks_per_node:
-        if (s.tasks_per_node == 1 and not newer) or "ntasks-per-socket" in job:
+        if not newer and (s.tasks_per_node == 1 or "ntasks-per-socket" in job):
             nodes = s.min_nodes
         s.max_nodes, s.tasks = nodes, nodes * s.tasks_per_node
 
