@@ -62,6 +62,12 @@ def the_release_decides_what_parts_share(folder: pathlib.Path) -> None:
         expect(folder, f"id=$({job}) && cat {file}", "a")
 
 
+def memory_per_cpu_is_inherited_only_by_default(folder: pathlib.Path) -> None:
+    job = "salloc -Q -n1 --mem-per-cpu=50 : -n1 sh -c 'echo :$SLURM_MEM_PER_CPU_HET_GROUP_1'"
+    expect(folder, job, ":50")
+    expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", ":")
+
+
 def a_task_can_start_steps_in_the_job_of_its_srun(folder: pathlib.Path) -> None:
     inner = "sh -c 'env | grep -c ^SLURM_NTASKS_HET; srun --overlap --het-group=1 echo b'"
     expect(folder, f"XCE_SLURM_RELEASE=24.11 srun -Q -n1 {inner} : -n2 true", "0\nb\nb")
@@ -85,6 +91,7 @@ ALL = [
     parts_are_controlled_together,
     salloc_and_ordinary_jobs,
     the_release_decides_what_parts_share,
+    memory_per_cpu_is_inherited_only_by_default,
     a_task_can_start_steps_in_the_job_of_its_srun,
     each_partition_limits_the_time,
     a_group_admits_a_later_part,

@@ -210,6 +210,8 @@ void describe_job_to_tasks(const Job& job, const std::vector<Job>& views, std::v
     if (shares && view != nullptr) select_request_variables(job, part, parts->size() == 1, &env);
     // Slurm's srun sets these for one part after the other, and starts the first part last.
     if (shares && !all.empty()) copy_variables(kVariablesThatPartsShare, all.back(), &env, false);
+    if (shares && part.tasks.allocation != nullptr)
+      put_variable("SLURM_JOB_NAME=" + parts->back().tasks.step.name, &env);
     if (sorts) part.tasks.step_options.emplace_back("--sort-hosts");
     all.push_back(std::move(env));
   }
