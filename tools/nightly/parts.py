@@ -8,7 +8,7 @@ from pathlib import Path
 
 _SIM_SEEDS_PER_DAY = 1_000_000
 _DIFF_SEEDS_PER_DAY = 100_000
-_FIRST_LAYOUT_SEEDS = range(1_000_000, 5_000_000, 2000)  # later ones are all heterogeneous jobs
+_FIRST_LAYOUT_SEEDS = range(1_000_000, 5_000_000, 2000)  # with heterogeneous jobs and hooks
 _DIFF_SEEDS_PER_MINUTE = 20
 _QUERIES_PER_MINUTE = 500
 _SITES_PER_MINUTE = 3000

@@ -16,12 +16,18 @@ from observe import Answer
 Change = tuple[str, str, str]
 RELEASES = ("22.05", "24.11")
 Answers = tuple[Answer, Answer]  # of these releases
+JOB_MEMORY = tuple(f"job.SLURM_MEM_PER_{unit}" for unit in model.MEMORY.values())
 SUBMITTED_LIMITS = {"stack": ("8192000", "4194304"), "files": ("900", "700")}
 
 
 def differences(first: Answer, second: Answer) -> dict[str, tuple[str, str]]:
     pairs = {key: (first.get(key, ""), second.get(key, "")) for key in sorted(first | second)}
     return {key: pair for key, pair in pairs.items() if pair[0] != pair[1]}
+
+
+def runs_more(first: Answer, second: Answer) -> bool:
+    """Whether a job or step ran in `second`, but was refused or never started in `first`."""
+    return any(key.endswith(".tasks") and key not in first for key in second)
 
 
 def needs_24_11(case: Case) -> bool:
@@ -73,6 +79,8 @@ def _of_heterogeneous(
     changes = list(_of_environment(case, new, host_limits))
     if case.tool != "srun" and "job.tasks" in new:
         alone = expected(heterogeneous.first_part(case), ask_slurm, host_limits, release)[0]
+        if any(key in new for key in JOB_MEMORY):  # which the first part may have from a later one
+            alone = {key: value for key, value in alone.items() if key not in JOB_MEMORY}
         changes += (
             ("a heterogeneous job has the variables of its first part", key, value)
             for key, value in alone.items()

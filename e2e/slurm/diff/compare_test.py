@@ -34,6 +34,12 @@ EXAMPLES = {
     "limits that are not propagated are the host's": (6, "job.files", "222", "64"),
     "TMPDIR is set": (13, "step0.TMPDIR", "/tmp", "/var/tmp"),
     "SLURM_DISTRIBUTION is set": (3, "step1.SLURM_DISTRIBUTION", "cyclic", "block"),
+    "a heterogeneous job has the variables of its first part": (
+        400050,
+        "job.SLURM_NNODES",
+        "1",
+        "3",
+    ),
     newer.ADDS: (200076, "job.SLURM_MEM_PER_CPU", "50", "100"),
     newer.RUNS: (200256, "step1.tasks", "2", "8"),
     newer.AGREES: (200138, "step2.SLURM_CPUS_ON_NODE", "4", "6"),
@@ -69,6 +75,17 @@ class RulesTest(unittest.TestCase):
         case = Case("srun", (("-n2",),))
         slurm = model.predict(case) | {"job.tasks": "7"}
         self.assertEqual(compare.expected(case, lambda _: (slurm, slurm), LIMITS), (slurm, set()))
+
+    def test_the_first_part_adds_no_second_variable_for_memory(self) -> None:
+        answer, _ = expected(generate(400590), "24.11")
+        self.assertEqual(answer["job.SLURM_MEM_PER_NODE"], "100")
+        self.assertNotIn("job.SLURM_MEM_PER_CPU", answer)
+
+    def test_only_a_further_job_or_step_counts_as_running_more(self) -> None:
+        job = {"job.tasks": "1"}
+        self.assertTrue(compare.runs_more(job, job | {"step0.tasks": "1"}))
+        self.assertFalse(compare.runs_more(job | {"step0.tasks": "1"}, job))
+        self.assertFalse(compare.runs_more(job, {"job.tasks": "2", "job.FOO": "a"}))
 
     def test_the_model_chooses_only_between_the_releases(self) -> None:
         case = Case("srun", (("-n2",),))

@@ -22,6 +22,7 @@ from observe import Answer, host_limits
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 KILLS_SLURM = "not compared because Slurm died"
+ONLY_XCE_RUNS = "XCE ran a job or step that Slurm refused or never started"
 MAX_SEEDS = 1_000_000
 HOOK = HERE / "hook.sh"
 # The files on which Slurm's answers depend.
@@ -158,7 +159,7 @@ def shrink(case: Case, slurm: References, xce: System) -> Case:
 
 
 def check(seed: int, slurm: References, xce: System, shrinks: bool) -> tuple[str, set[str]]:
-    """Returns a report of the unexpected differences, or else the documented ones."""
+    """Returns a report of the unexpected differences and their kind, or the documented ones."""
     case = generate(seed)
     try:
         (expected, documented), got = slurm.expected(case), xce.ask(case)
@@ -167,6 +168,7 @@ def check(seed: int, slurm: References, xce: System, shrinks: bool) -> tuple[str
         return "", {KILLS_SLURM}
     if not compare.differences(expected, got[0]):
         return "", documented
+    kinds = {ONLY_XCE_RUNS} if compare.runs_more(expected, got[0]) else set()
     if shrinks and (smaller := shrink(case, slurm, xce)) != case:
         case, expected, got = smaller, slurm.expected(smaller)[0], xce.ask(smaller)
     lines = [f"seed {seed}: {case}"]
@@ -180,7 +182,7 @@ def check(seed: int, slurm: References, xce: System, shrinks: bool) -> tuple[str
             for line in messages.splitlines()
             if "job allocation" not in line
         ]
-    return "\n".join(lines), set()
+    return "\n".join(lines), kinds
 
 
 def record(answers: list[tuple[Case, compare.Answers]], slurm: References) -> None:
@@ -269,6 +271,8 @@ def main() -> int:
         xce.close()
     if skipped := documented.pop(KILLS_SLURM, 0):
         print(f"{skipped} cases were {KILLS_SLURM}.")
+    if only_xce := documented.pop(ONLY_XCE_RUNS, 0):
+        print(f"In {only_xce} of the failed cases, {ONLY_XCE_RUNS}.")
     print(
         f"{identical} cases are identical to {arguments.slurm}. Cases with documented differences:"
     )
