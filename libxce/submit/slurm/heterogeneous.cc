@@ -230,7 +230,8 @@ absl::StatusOr<Submission> heterogeneous_submission_of(const Given& given,
     ASSIGN_OR_RETURN(asked.emplace_back(), submission_of(part, around, program, refused));
     if (!program.script.empty()) program.script = "#";  // only the first part's is kept
   }
-  ASSIGN_OR_RETURN(Submission job, join_parts(asked, around, environment_with_parts(asked, parts, shares)));
+  ASSIGN_OR_RETURN(Submission job,
+                   join_parts(asked, around, environment_with_parts(asked, parts, shares)));
   job.warnings.insert(job.warnings.end(), warnings.begin(), warnings.end());
   return job;
 }
