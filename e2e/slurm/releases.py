@@ -46,6 +46,13 @@ def a_range_of_hosts_grows_despite_tasks_per_socket(folder: pathlib.Path) -> Non
     expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "4")
 
 
+def packing_exceeds_tasks_per_node(folder: pathlib.Path) -> None:
+    step = "srun -m block,pack printenv SLURM_STEP_TASKS_PER_NODE | uniq"
+    job = f"salloc -Q -N2 --ntasks-per-node=2 --exclusive {step}"
+    expect(folder, f"XCE_SLURM_RELEASE=22.05 {job}", "2(x2)")
+    expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "4")
+
+
 def the_import_takes_the_release_of_the_installed_slurm(folder: pathlib.Path) -> None:
     expect_match(folder, "xce import /dev/null", "use --slurm-release")
     (folder / "slurmctld").write_text("#!/bin/sh\necho slurm-wlm 25.05.3\n")
@@ -84,6 +91,7 @@ def main() -> int:
         the_variable_overrides_the_setting,
         the_helper_of_mpirun_gets_all_cpus,
         a_range_of_hosts_grows_despite_tasks_per_socket,
+        packing_exceeds_tasks_per_node,
         the_import_takes_the_release_of_the_installed_slurm,
         a_queue_gives_srun_its_defaults,
         a_submit_limit_is_named_as_in_slurm,

@@ -197,6 +197,13 @@ class StepSettler {
       return absl::OkStatus();
     }
     const uint32_t most = product(nodes_, r_.tasks_per_node);
+    if (is_maximum && r_.distribution.pack && r_.min_nodes == 0 && !r_.overcommit && !r_.of_srun) {
+      // The option can determine the number of tasks, but it limits no host.
+      out_.keeps_tasks_per_node = r_.tasks <= r_.tasks_per_node;
+      if (r_.tasks == 0) r_.tasks = most;
+      r_.tasks_per_node = 0;
+      return absl::OkStatus();
+    }
     if (r_.tasks == 0) r_.tasks = most;
     out_.keeps_tasks_per_node =
         is_maximum ? r_.tasks <= most : r_.tasks / nodes_ <= r_.tasks_per_node;

@@ -140,6 +140,8 @@ def _of_tasks(
         found["HOSTNAME"] = _per_task("other" if placed.hosts[host] else "own" for host, _ in ranks)
     per_node, nodes = number(step, "ntasks-per-node"), len(placed.hosts)
     holds = len(ranks) <= per_node * nodes if newer else len(ranks) // nodes <= per_node
+    if newer and model_step.packs_freely(step):
+        holds = number(step, "ntasks") <= per_node
     found |= {name: added[name] for name in added if holds or name != "SLURM_NTASKS_PER_NODE"}
     return found if "preserve-env" in step else found | _sizes(len(ranks), placed.tasks)
 

@@ -53,6 +53,12 @@ def _candidates(step: Named, count: int, first: int) -> list[int]:
     return named + [host for host in hosts if host not in named]
 
 
+def packs_freely(step: Named) -> bool:
+    """Whether 24.11 fills the hosts beyond --ntasks-per-node."""
+    packs = step.get("distribution", "").endswith(",pack")
+    return packs and not step.keys() & {"nodes", "overcommit"}
+
+
 def _place(step: Named, job: Allocation) -> tuple[list[int], list[int]]:
     """The hosts, and the number of tasks on each."""
     hosts = _candidates(step, len(job.cpus), job.next_host)
@@ -66,6 +72,8 @@ def _place(step: Named, job: Allocation) -> tuple[list[int], list[int]]:
     if tasks not in (0, nodes * per_node):
         per_node = 0
     tasks = tasks or (least if packs and not job.newer else nodes) * per_node
+    if job.newer and packs_freely(step):
+        per_node = 0
     if not tasks:
         require(not job.newer or all(job.cpus[host] >= each for host in hosts[:nodes]))
         tasks = sum(max(job.cpus[host] // each, 1) for host in hosts[:nodes]) if each else nodes
