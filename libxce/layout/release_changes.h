@@ -21,7 +21,7 @@ namespace change {
 inline constexpr ReleaseChange kTasksPerNodeIsMaximum{2311};
 // --mincpus adds no CPUs to a job with --ntasks, and only those of whole tasks to other jobs.
 inline constexpr ReleaseChange kMinCpusFollowsTasks{2311};
-// A range of hosts is used in full even with one task per host.
+// A range of hosts is used in full even with one task per host, or with --ntasks-per-socket.
 inline constexpr ReleaseChange kRangeGrowsWithOneTask{2311};
 // In sbatch and salloc too, --ntasks-per-node counts for each host that --gpus needs.
 inline constexpr ReleaseChange kTasksFollowTotalGpus{2311};
@@ -36,6 +36,10 @@ inline constexpr ReleaseChange kStepsInheritCpus{2311};
 inline constexpr ReleaseChange kNodesRecountTasks{2311};
 // A step on only some of the job's hosts begins behind the last host of the previous step.
 inline constexpr ReleaseChange kStepsTakeTurns{2311};
+
+// The parts of a heterogeneous job or step pass options and variables on to each other as they do
+// in 24.11. Otherwise, each part's variables describe only that part.
+inline constexpr ReleaseChange kPartsShareValues{2311};
 
 }  // namespace change
 }  // namespace xce::layout

@@ -1,5 +1,6 @@
 """Computes the one answer that XCE must give: Slurm's, with the documented differences. No I/O."""
 
+import dataclasses
 from collections.abc import Callable, Iterable, Iterator
 
 import accepted
@@ -15,12 +16,23 @@ from observe import Answer
 Change = tuple[str, str, str]
 RELEASES = ("22.05", "24.11")
 Answers = tuple[Answer, Answer]  # of these releases
+JOB_MEMORY = tuple(f"job.SLURM_MEM_PER_{unit}" for unit in model.MEMORY.values())
 SUBMITTED_LIMITS = {"stack": ("8192000", "4194304"), "files": ("900", "700")}
 
 
 def differences(first: Answer, second: Answer) -> dict[str, tuple[str, str]]:
     pairs = {key: (first.get(key, ""), second.get(key, "")) for key in sorted(first | second)}
     return {key: pair for key, pair in pairs.items() if pair[0] != pair[1]}
+
+
+def runs_more(first: Answer, second: Answer) -> bool:
+    """Whether a job or step ran in `second`, but was refused or never started in `first`."""
+    return any(key.endswith(".tasks") and key not in first for key in second)
+
+
+def needs_24_11(case: Case) -> bool:
+    """Whether 22.05 is not asked."""
+    return case.hooks or heterogeneous.covers(case)
 
 
 def _of_environment(case: Case, slurm: Answer, host_limits: Answer) -> Iterator[Change]:
@@ -67,6 +79,8 @@ def _of_heterogeneous(
     changes = list(_of_environment(case, new, host_limits))
     if case.tool != "srun" and "job.tasks" in new:
         alone = expected(heterogeneous.first_part(case), ask_slurm, host_limits, release)[0]
+        if any(key in new for key in JOB_MEMORY):  # which the first part may have from a later one
+            alone = {key: value for key, value in alone.items() if key not in JOB_MEMORY}
         changes += (
             ("a heterogeneous job has the variables of its first part", key, value)
             for key, value in alone.items()
@@ -76,10 +90,18 @@ def _of_heterogeneous(
     return _apply(changes, new, rules), rules
 
 
+def _of_hooks(slurm: Answer) -> Answer:
+    return {key: value for key, value in slurm.items() if key.startswith(("prolog.", "epilog."))}
+
+
 def expected(
     case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer, release: str = "22.05"
 ) -> tuple[Answer, set[str]]:
     """Returns XCE's answer as this release, and the rules by which it differs from Slurm's."""
+    if case.hooks:  # the job must be as without them, and no rule applies to their variables
+        plain = dataclasses.replace(case, hooks=False)
+        answer, rules = expected(plain, ask_slurm, host_limits, release)
+        return answer | _of_hooks(ask_slurm(case)[1]), rules
     if heterogeneous.covers(case):
         return _of_heterogeneous(case, ask_slurm, host_limits, release)
     old, new = ask_slurm(case)

@@ -7,6 +7,7 @@ import dataclasses
 from collections.abc import Iterable
 
 import generate
+import heterogeneous
 import model_step
 import options
 from case import Case
@@ -35,6 +36,7 @@ def covers(case: Case) -> bool:
     steps = {name for step in case.steps for name in options.by_name(step)}
     return (
         not (case.setup or case.exit_code or steps & generate.ENVIRONMENT.keys())
+        and not (case.hooks or heterogeneous.covers(case))
         and not set(case.directives) & set(generate.DIRECTIVES)
         and job.keys() <= KNOWN
         and job.get("mem", "0") in generate.JOB["mem"][1]
@@ -138,6 +140,8 @@ def _of_tasks(
         found["HOSTNAME"] = _per_task("other" if placed.hosts[host] else "own" for host, _ in ranks)
     per_node, nodes = number(step, "ntasks-per-node"), len(placed.hosts)
     holds = len(ranks) <= per_node * nodes if newer else len(ranks) // nodes <= per_node
+    if newer and model_step.packs_freely(step):
+        holds = number(step, "ntasks") <= per_node
     found |= {name: added[name] for name in added if holds or name != "SLURM_NTASKS_PER_NODE"}
     return found if "preserve-env" in step else found | _sizes(len(ranks), placed.tasks)
 
@@ -146,7 +150,10 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
     """Advances `allocation.next_host`."""
     if per_node := outer.get("SLURM_NTASKS_PER_NODE"):
         job = job | {"ntasks-per-node": per_node}
-    step = model_step.inherit(job, typed, allocation)
+    try:
+        step = model_step.inherit(job, typed, allocation)
+    except Refused:
+        return {"result": "refused"}
     if allocation.newer:  # these limit the step's CPUs even if it inherits them
         typed = {name: step[name] for name in step if name.startswith("cpus-per-")} | typed
     each = number(job, "gpus-per-task")
@@ -158,7 +165,8 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
             memory_mb = options.megabytes(job["mem"]) or HOST_MEMORY_MB
         require(options.megabytes(typed.get("mem", "0")) <= memory_mb)
     except Refused:
-        if allocation.tasks and "nodes" in typed and "ntasks-per-node" in step:
+        recounts = allocation.tasks and not allocation.newer
+        if recounts and "nodes" in typed and "ntasks-per-node" in step:
             return _of_step(job, typed, dataclasses.replace(allocation, tasks=0), outer)
         return {"result": "refused"}
     if each and placed.gpus == [tasks * each for tasks in placed.tasks]:
