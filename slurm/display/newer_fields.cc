@@ -218,7 +218,7 @@ constexpr std::array<FieldChange, 5> kStepChanges = {{
     {"tres-per-task", TEXT(is_script(row) ? "(null)" : tres_per_task_text(row, "(null)"))},
 }};
 
-constexpr std::array<FieldChange, 21> kAccountChanges = {{
+constexpr std::array<FieldChange, 22> kAccountChanges = {{
     {"AllocCPUS", kHeldCpus},
     {"NCPUS", kHeldCpus},
     {"DBIndex", TEXT(older_text(account_fields(), "DBIndex", row)), "DBIndex", -21},
@@ -227,6 +227,7 @@ constexpr std::array<FieldChange, 21> kAccountChanges = {{
                     "Unknown"))},
     {"Start", TEXT(time_text(facts, job.start_ms, is_ended(job.state) ? "None" : "Unknown"))},
     {"Layout", task_layout_text},
+    {"Priority", JOB_TEXT(absl::StrCat(newer_priority_of(job)))},
     {"ReqCPUFreq", kFrequency},
     {"ReqCPUFreqGov", kFrequency},
     {"ReqCPUFreqMax", kFrequency},

@@ -119,8 +119,11 @@ int print_json(cli::Session& session, const Given& given, const char* command,
       document->content.items.empty()) {
     document->warnings.push_back({"Zero jobs to dump", ""});
   }
-  if (document->content.subject == json::Subject::kNodes && document->content.items.empty())
-    document->warnings.push_back({"There are no such nodes", ""});
+  const json::Subject subject = document->content.subject;
+  if ((subject == json::Subject::kNodes || subject == json::Subject::kPartitions) &&
+      document->content.items.empty()) {
+    document->warnings.push_back({"The query found nothing", ""});
+  }
   cli::print(json::indented(json::document_text(*document)) + "\n");
   return 0;
 }

@@ -107,12 +107,17 @@ const Table<AccountRow>& association_table() {
   return *kTable;
 }
 
+std::string qos_description(const AccountRow& row) {
+  const bool is_default = row.qos.name == kNormalQos && row.qos.description.empty();
+  return is_default ? "Normal QOS default" : description_text(row);
+}
+
 const Table<AccountRow>& qos_table() {
   static const auto* const kTable = new Table<AccountRow>(
       "qos",
       {
           {"name", AS_TEXT(row.qos.name)},
-          {"description", AS_TEXT(description_text(row))},
+          {"description", AS_TEXT(qos_description(row))},
           {"priority", AS_OPTIONAL(row.qos.priority)},
           {"preempt/list", AS_TEXTS(row.qos.preempts)},
           {"preempt/mode", AS_FLAG("DISABLED")},  // the cluster's mode applies

@@ -351,8 +351,7 @@ const Table<ReservedHosts>& reservation_table() {
                          {"core_specializations", kEmptyList},
                          {"max_start_delay", kZero},
                          {"purge_completed/time", AS_OPTIONAL(300)},  // unused; Slurm's default
-                         {"watts", kNotSet, until(40)},
-                         {"watts", kEmptyObject, {41, 44}},
+                         {"watts", kEmptyObject, until(44)},
                      });
   return *kTable;
 }

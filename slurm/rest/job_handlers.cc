@@ -77,7 +77,10 @@ absl::Status read_window(Call& call, AccountingQuery* query) {
       call.time_parameter("end_time", by_state && has_start ? window.since_ms : now_ms));
   if (window.since_ms > window.until_ms) return call.reject("start_time is after end_time");
   query->in_window = !named || by_state || has_start || !call.parameter("end_time").empty();
-  query->truncates = !call.is_set("disable_truncate_usage_time");
+  // In Slurm, any other parameter also turns it off, unless this one is false.
+  constexpr char kDisable[] = "disable_truncate_usage_time";
+  query->truncates =
+      call.request.query.empty() || (!call.parameter(kDisable).empty() && !call.is_set(kDisable));
   return absl::OkStatus();
 }
 
@@ -138,7 +141,6 @@ void adjust_for_accounting(const AccountingQuery& query, JobRow* row) {
   }
   if (!query.truncates || job.start_ms == 0) return;
   job.start_ms = std::max(job.start_ms, query.window.since_ms);
-  if (!row->step.empty() && job.end_ms == 0) return;  // only a running job gets an end
   job.end_ms = std::min(job.end_ms != 0 ? job.end_ms : row->facts->now_ms, query.window.until_ms);
 }
 
