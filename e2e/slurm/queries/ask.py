@@ -47,7 +47,7 @@ def _ask(query: Query, facts: Facts, token: str) -> Answer:
         # nearest to now, so usage appears only in the second half of an hour. XCE warns if local
         # hours are not those of UTC.
         follows_utc = query.header or shutil.which("xce")
-        past_hour_s = facts.start % 3600 if follows_utc else 31 * 60
+        past_hour_s = facts.start % 3600 if follows_utc else scene.REPORT_MINUTE * 60
         variables["TZ"] = scene.time_zone(facts.start, START_S // 3600 * 3600 + past_hour_s)
     done = subprocess.run(
         words,

@@ -4,15 +4,17 @@ import json
 import os
 import pathlib
 import subprocess
+import time
 import zlib
 
-from query import Answer, Query
+import scene
+from query import START_S, Answer, Query
 
 HERE = pathlib.Path(__file__).resolve().parent
 RELEASE = "24.11"
 PER_SCENE = 1000  # queries; a scene is good for a few minutes
 # The files on which Slurm's answers depend.
-SOURCES = ("ask.py", "query.py", "scene.py", "../diff/real_slurm.sh")
+SOURCES = ("ask.py", "clusters.py", "query.py", "scene.py", "../diff/real_slurm.sh")
 # A command that runs its arguments in a cluster.
 Cluster = list[str]
 
@@ -27,7 +29,10 @@ def xce(built: pathlib.Path) -> Cluster:
 def slurm() -> Cluster:
     """Downloads the release if necessary."""
     subprocess.run([HERE.parent / "diff/fetch_slurm.sh", RELEASE], check=True)
-    return [str(HERE.parent / "diff/real_slurm.sh"), "--release", RELEASE, "--rest", "--queries"]
+    # The database, too, ends a report at its nearest full hour. See ask.py.
+    zone = scene.time_zone(int(time.time()), START_S // 3600 * 3600 + scene.REPORT_MINUTE * 60)
+    script = str(HERE.parent / "diff/real_slurm.sh")
+    return ["env", f"TZ={zone}", script, "--release", RELEASE, "--rest", "--queries"]
 
 
 def ask(cluster: Cluster, queries: list[Query]) -> dict[Query, Answer]:

@@ -28,11 +28,13 @@ scontrol create reservation ReservationName=course Nodes=n4 Accounts=optics Star
 scontrol create reservation ReservationName=repair Nodes=n3 Users=root Flags=MAINT \
   StartTime=2037-03-04T08:00:00 Duration=180
 """
-# Slurm has the license in slurm.conf, and this account from the start.
+# Slurm has the license in slurm.conf, and this account from the start. Its accounts start with the
+# QOS "normal", and those of XCE with all.
 ONLY_XCE = """
 xce license add matlab --total 4
 sacctmgr -i add account root description='default root account'
-sacctmgr -i add user root account=root
+sacctmgr -i add user root account=root qos=normal,high
+for account in root lab physics; do sacctmgr -i modify account $account set qos=normal; done
 """
 # "until_file NAME" waits for a stage. Each step lasts until the last stage, and so at least 1 s.
 SCRIPTS = {
@@ -65,6 +67,7 @@ JOBS = {
     16: "-J sweep -a 0-5%2 -p short -w n2 -t 40 -o sweep-%A_%a.out idle.sh",
 }
 PATIENCE_S = 60
+REPORT_MINUTE = 31  # from this minute of an hour on, Slurm's sreport includes the hour
 
 
 def _sh(command: str) -> str:
