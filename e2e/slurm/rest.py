@@ -9,7 +9,7 @@ from typing import Any
 
 import cases
 import packages
-from checks import await_state, expect, expect_match, submit
+from checks import await_state, eventually, expect, expect_match, submit
 from rest_server import ask, job, serving, token
 
 API = "/slurm/v0.0.42/"
@@ -106,6 +106,20 @@ def commands_print_json(folder: pathlib.Path) -> None:
     expect_match(folder, f"scontrol release {number} --json", "only to show and ping", code=1)
 
 
+def an_array_is_listed_as_in_slurm(folder: pathlib.Path) -> None:
+    array = cases.sh("sbatch --parsable -J ordered -a 1-3 --wrap true", folder).strip()
+    eventually(folder, f"sacct -nPX -j {array} -o state | uniq", "COMPLETED")
+    for path, tasks in (("jobs?job_name=ordered", [3, 1, 2]), (f"job/{array}", [1, 2, 3])):
+        records = ask("GET", f"/slurmdb/v0.0.42/{path}")[1]["jobs"]
+        same([record["array"]["task_id"]["number"] for record in records], tasks)
+
+
+def a_task_that_is_named_twice_is_listed_once(folder: pathlib.Path) -> None:
+    array = cases.sh("sbatch --parsable -H -a 1-3 --wrap true", folder).strip()
+    expect(folder, f"squeue -h -j {array},{array}_2 -o %i", f"{array}_[1-3]")
+    expect(folder, f"sacct -nP -j {array},{array}_2 -o jobid", f"{array}_[1-3]")
+
+
 def typed_client(folder: pathlib.Path) -> None:
     python = packages.python(CLIENT) / "python"
     cases.sh(f"{python} {packages.HERE / 'rest_client.py'}", folder)
@@ -117,6 +131,8 @@ ALL = (
     a_signal_arrives,
     tokens_and_portals,
     commands_print_json,
+    an_array_is_listed_as_in_slurm,
+    a_task_that_is_named_twice_is_listed_once,
     typed_client,
 )
 

@@ -23,6 +23,7 @@
 #include "libxce/submit/slurm/when.h"
 #include "libxce/submit/slurm/words.h"
 #include "slurm/commands.h"
+#include "slurm/display/accounting_rules.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/newer_fields.h"
@@ -52,14 +53,11 @@ struct Range {
   bool has(uint64_t value) const { return least <= value && value <= most; }
 };
 
-struct Question {
+struct Question : AccountingRules {
   Choice choice;  // but for the states, which a job may have had within the time
-  Window window;
-  std::vector<StepRef> refs;
   std::vector<std::string> features, reasons, groups;
   Range nodes, cpus, minutes;
-  bool steps = true, cut = false, attempts = false, each_task = false;
-  bool has_end = false;    // --endtime is given
+  bool attempts = false, each_task = false;
   bool only_held = false;  // --nnodes and --ncpus count what a job holds, not what it asks for
 };
 
@@ -80,22 +78,6 @@ bool read_minutes(const std::string& text, Range* to) {
   return seconds.ok();
 }
 
-// A job that is named is listed even if it never could start.
-bool is_in_time(const Question& question, const Job& job) {
-  const Window& window = question.window;
-  if (question.refs.empty() || !window.states.empty()) return window.has(job);
-  return (!is_ended(job.state) || job.end_ms >= window.since_ms) &&
-         (!question.has_end || job.submit_ms <= window.until_ms);
-}
-
-// Slurm 24.11 has no record of a task that has never started, so only its array's ID finds it.
-bool is_unrecorded_task(const Question& question, const Job& job) {
-  if (question.refs.empty() || job.array_id == 0 || job.starts != 0) return false;
-  for (const StepRef& ref : question.refs)
-    if (!ref.job.indices && (ref.job.id == job.array_id || ref.job.id == job.id)) return false;
-  return true;
-}
-
 bool takes(const Question& question, const Job& job) {
   const auto has = [](const std::vector<std::string>& list, const std::string& value) {
     return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
@@ -105,7 +87,7 @@ bool takes(const Question& question, const Job& job) {
       std::all_of(question.features.begin(), question.features.end(),
                   [&](const std::string& one) { return features.find(one) != features.npos; });
   const uint64_t counts = question.only_held && job.allocs.empty() ? 0 : 1;
-  return is_in_time(question, job) && featured && question.choice.takes(job) &&
+  return question.is_in_period(job) && featured && question.choice.takes(job) &&
          (has(question.groups, group_text(job)) ||
           has(question.groups, absl::StrCat(job.spec.gid))) &&
          has(question.reasons, reason_word(job)) && question.nodes.has(counts * nodes_of(job)) &&
@@ -114,22 +96,16 @@ bool takes(const Question& question, const Job& job) {
 
 int read_time(const Given& given, const Facts& facts, Question* question) {
   const int64_t now_ms = facts.now_ms;
-  const bool jobs = !question->refs.empty(), states = !question->window.states.empty();
-  const auto read = [&](const char* option, int64_t usual, int64_t* to) {
-    *to = usual;
+  const auto read = [&](const char* option, std::optional<int64_t>* to) {
     if (!given.has(option)) return true;
     const auto when = parse_when(given.text(option), now_ms);
     if (!when.ok()) return cli::write_all(2, std::string(when.status().message()) + "\n"), false;
     *to = *when;
     return true;
   };
-  const auto midnight = parse_when("today", now_ms);
-  const int64_t since = jobs ? 0 : states ? now_ms : midnight.ok() ? *midnight : now_ms;
-  if (!read("starttime", since, &question->window.since_ms)) return 1;
-  question->has_end = given.has("endtime");
-  const bool moment = states && given.has("starttime");
-  if (!read("endtime", moment ? question->window.since_ms : now_ms, &question->window.until_ms))
-    return 1;
+  std::optional<int64_t> since_ms, until_ms;
+  if (!read("starttime", &since_ms) || !read("endtime", &until_ms)) return 1;
+  question->set_period(since_ms, until_ms, now_ms);
   if (question->window.since_ms <= question->window.until_ms) return 0;
   return complain(absl::StrCat("Start time (", time_text(facts, question->window.since_ms, ""),
                                ") requested is after end time (",
@@ -155,7 +131,7 @@ int read_question(const Given& given, Question* question) {
     if (!question->steps) ref.step.clear();
   question->attempts = given.has("duplicates");
   question->each_task = given.has("array");
-  question->cut = given.has("truncate");
+  question->truncates = given.has("truncate");
   question->features = cli::split_commas(given.text("constraints"));
   question->reasons = cli::split_commas(given.text("reason"));
   question->groups = cli::split_commas(given.text("gid") + "," + given.text("group"));
@@ -225,13 +201,6 @@ int read_form(const Given& given, bool newer, Form* form) {
   return 0;
 }
 
-// Slurm's accounting has no CONFIGURING, and submitit takes an unknown state for the job's end.
-// Such a job has no start time yet, so --state also counts it as pending. A step is never pending.
-void hide_starting(JobRow* row) {
-  if (row->job.state != JobState::kStarting) return;
-  row->job.state = row->step.empty() ? JobState::kPending : JobState::kRunning;
-}
-
 // Prints jobs as they come: a year of them needs no memory here.
 class Printer {
  public:
@@ -240,8 +209,7 @@ class Printer {
 
   void add(Job job) {
     job = as_accounted(std::move(job));
-    if (facts_.is_newer() && job.state == JobState::kPending && is_unrecorded_task(question_, job))
-      return;
+    if (question_.is_unrecorded_task(job)) return;
     if (question_.each_task && job.tasks > 1) return add_tasks(job);
     const size_t listed = jobs_.size();
     const JobId id = job.id;
@@ -287,32 +255,17 @@ class Printer {
     Choice on_hosts;
     on_hosts.hosts = question_.choice.hosts;
     const auto unwanted = [&](const JobRow& row) {
-      if (form_.json && row.step.empty()) return false;  // it holds the steps that are named
-      const bool too_early = facts_.is_newer() && !question_.window.states.empty() &&
-                             is_ended(row.job.state) && row.job.end_ms < question_.window.since_ms;
-      const bool shown =
-          row.step.empty() || (question_.steps && !too_early && on_hosts.takes(row.job));
-      return !shown || !is_meant(row, question_.refs);
+      if (!row.step.empty()) return !question_.lists_step(row) || !on_hosts.takes(row.job);
+      return !form_.json && !question_.lists_job(row);  // in JSON, it holds the named steps
     };
     rows.erase(std::remove_if(rows.begin(), rows.end(), unwanted), rows.end());
-    for (JobRow& row : rows) {
-      hide_starting(&row);
-      cut(&row.job);
-    }
+    for (JobRow& row : rows) question_.adjust(&row);
     if (form_.json) {
       kept_.insert(kept_.end(), rows.begin(), rows.end());
       return;
     }
     cli::print(render(form_.columns, rows, form_.look));
     form_.look.header = form_.look.rule = false;
-  }
-
-  // --truncate: only what was within the time.
-  void cut(Job* job) const {
-    if (!question_.cut || job->start_ms == 0) return;
-    job->start_ms = std::max(job->start_ms, question_.window.since_ms);
-    const int64_t end = job->end_ms != 0 ? job->end_ms : facts_.now_ms;
-    job->end_ms = std::min(end, question_.window.until_ms);
   }
 
   cli::Session& session_;
@@ -394,7 +347,8 @@ int run(const Given& given) {
   if (const absl::Status status = read_billing_weights(**session, &*facts); !status.ok())
     return complain(kCall, status);
   if (const int code = read_form(given, facts->is_newer(), &form); code != 0) return code;
-  question.window.only_eligible = question.only_held = facts->is_newer();
+  question.set_newer(facts->is_newer());
+  question.only_held = facts->is_newer();
   facts->expands_patterns = given.has("expand-patterns");
   if (const int code = read_time(given, *facts, &question); code != 0) return code;
   if (given.has("noconvert")) facts->unit = '-';

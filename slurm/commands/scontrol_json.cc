@@ -40,8 +40,7 @@ absl::StatusOr<json::Content> read_jobs_or_steps(const ContentQuery& query, bool
     rows = rows_of(jobs, records, facts);
     clear_inherited_limits(&rows);
   } else {
-    if (refs->size() == 1 && !jobs.empty() && jobs[0].array_id != 0)
-      std::reverse(jobs.begin(), jobs.end());  // as without --json
+    reverse_single_array(*refs, &jobs);
     ASSIGN_OR_RETURN(rows, read_job_rows(query.session, jobs, facts));
   }
   const auto is_unwanted = [&](const JobRow& row) {

@@ -96,9 +96,7 @@ int show_jobs(const Request& request) {
   if (status.ok()) status = estimate_nodes(request.session, &jobs);
   if (!status.ok()) return complain("slurm_load_jobs", status);
   if (jobs.empty()) cli::print("No jobs in the system\n");
-  // Slurm starts with the record that has the array's ID, which is that of its last tasks.
-  if (request.facts.is_newer() && refs->size() == 1 && !jobs.empty() && jobs[0].array_id != 0)
-    std::reverse(jobs.begin(), jobs.end());
+  if (request.facts.is_newer()) reverse_single_array(*refs, &jobs);
   const auto steps = request.details ? read_steps(request.session, jobs, true) : std::vector<Job>();
   if (!steps.ok()) return complain("slurm_load_jobs", steps.status());
   for (const JobRow& row : rows_of(jobs, *steps, request.facts))
@@ -403,12 +401,8 @@ void expand_pattern(const std::string& pattern, std::vector<std::string>* names)
     expand_pattern(pattern.substr(0, open) + number.substr(1) + pattern.substr(end), names);
 }
 
-// Those that need no cluster.
-int show_hostnames(const std::string& id) {
-  const char* const own = std::getenv("SLURM_NODELIST");
-  const std::string list = !id.empty() ? id : own == nullptr ? "" : own;
-  if (list.empty()) return complain("host list is empty"), 0;
-  if (!HostNames::parse(list).ok()) return complain("Invalid hostlist: " + list);
+// A host is there once for each pattern that names it.
+std::vector<std::string> expand_with_repeats(const std::string& list) {
   std::vector<std::string> names;
   bool in_range = false;
   for (size_t begin = 0, end = 0; end <= list.size(); ++end) {
@@ -417,6 +411,16 @@ int show_hostnames(const std::string& id) {
     expand_pattern(list.substr(begin, end - begin), &names);
     begin = end + 1;
   }
+  return names;
+}
+
+// Those that need no cluster.
+int show_hostnames(const std::string& id) {
+  const char* const own = std::getenv("SLURM_NODELIST");
+  const std::string list = !id.empty() ? id : own == nullptr ? "" : own;
+  if (list.empty()) return complain("host list is empty"), 0;
+  if (!HostNames::parse(list).ok()) return complain("Invalid hostlist: " + list);
+  const std::vector<std::string> names = expand_with_repeats(list);
   std::string out;
   for (const std::string& name : names) absl::StrAppend(&out, name, "\n");
   cli::print(out);
@@ -433,7 +437,7 @@ int show_hostlist(const std::string& id, bool sorted) {
   }
   const auto parsed = HostNames::parse(list);
   if (list.empty() || !parsed.ok()) return complain("Invalid hostlist: " + id);
-  std::vector<std::string> names = parsed->expand(kMostHosts);
+  std::vector<std::string> names = expand_with_repeats(list);
   if (sorted) std::stable_sort(names.begin(), names.end(), is_before);
   cli::print(fold(names) + "\n");
   return 0;

@@ -102,6 +102,10 @@ bool is_wanted(const Host& host, const Question& question, const Facts& facts) {
       return is_in(host, one) || reserved_flags(host, facts).find(one) != std::string::npos;
     });
   };
+  const auto has_and = [](const std::vector<std::string>& states) { return states.size() > 1; };
+  // In newer releases, one '&' makes the commas mean "and" too.
+  if (facts.is_newer() && std::any_of(question.states.begin(), question.states.end(), has_and))
+    return std::all_of(question.states.begin(), question.states.end(), in_all);
   return question.states.empty() ||
          std::any_of(question.states.begin(), question.states.end(), in_all);
 }

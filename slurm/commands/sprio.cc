@@ -11,6 +11,7 @@
 #include "libxce/accounting/inheritance.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/commands.h"
+#include "slurm/display/print_listing.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {
@@ -108,9 +109,10 @@ std::string format_of(const Given& given, const Facts& facts, const Json& weight
 
 int print_priorities(const Given& given, Facts facts, const Json& weights,
                      std::vector<PriorityRow> rows) {
-  return print_rows(Fields<PriorityRow>(kFields), Spelling::kLetters,
-                    format_of(given, facts, weights), given.has("sort") ? given.text("sort") : "i",
-                    !given.has("noheader"), &facts, &rows);
+  return print_listing(Fields<PriorityRow>(kFields), Spelling::kLetters,
+                       format_of(given, facts, weights),
+                       given.has("sort") ? given.text("sort") : "i", !given.has("noheader"), &facts,
+                       &rows);
 }
 
 int print_weights(const Given& given, const Facts& facts, const Json& weights) {

@@ -74,6 +74,11 @@ void read_look(const Given& given, Question* question) {
   }
 }
 
+int refuse_state(const std::string& word) {
+  complain("Invalid job state specified: " + word);
+  return complain("Valid job states include: " + all_states());
+}
+
 // 0, or the exit code after what was wrong has been said.
 int read_question(const Given& given, Question* question) {
   read_look(given, question);
@@ -96,10 +101,7 @@ int read_question(const Given& given, Question* question) {
   std::string states = given.text("states");
   if (states.empty()) states = given.has("start") ? "PD" : question->json ? "all" : "PD,R,S,CF,CG";
   auto words_of_states = parse_states(states);
-  if (!words_of_states.ok()) {
-    complain("Invalid job state specified: " + std::string(words_of_states.status().message()));
-    return complain("Valid job states include: " + all_states());
-  }
+  if (!words_of_states.ok()) return refuse_state(std::string(words_of_states.status().message()));
   choice.states = *std::move(words_of_states);
   choice.users = users_of(given);
   choice.names = cli::split_commas(given.text("name"));
@@ -194,13 +196,20 @@ std::vector<StepRef> with_step_numbers(std::vector<StepRef> refs) {
 int show(cli::Session& session, const Given& given, const Question& question) {
   auto facts = read_facts(session);
   if (!facts.ok()) return complain(kCall, facts.status());
+  // Newer releases take "all" only on its own.
+  if (facts->is_newer() && question.choice.states.empty() &&
+      cli::split_commas(given.text("states")).size() > 1)
+    return refuse_state("all");
   facts->expands_patterns = question.expands_patterns;
   if (question.exact) facts->unit = '-';
   if (question.json || absl::StrContains(absl::AsciiStrToLower(question.format), "tres"))
     if (const absl::Status status = read_billing_weights(session, &*facts); !status.ok())
       return complain(kCall, status);
   auto jobs = read(session, question, *facts);
-  if (!jobs.ok()) return complain(kCall, jobs.status());
+  if (!jobs.ok()) {
+    if (question.date && !question.json && facts->is_newer()) cli::print(date_line(facts->now_ms));
+    return complain(kCall, jobs.status());
+  }
   std::vector<JobRow> rows;
   if (question.steps) {
     const auto records = read_steps(session, *jobs, false);
@@ -216,6 +225,7 @@ int show(cli::Session& session, const Given& given, const Question& question) {
         rows.push_back(std::move(row));
   } else if ((question.json && !prints_old_json(session, given)) ||
              absl::StrContains(absl::AsciiStrToLower(question.format), "derivedec")) {
+    if (question.json) reverse_single_array(question.refs, &*jobs);
     auto with_steps = read_job_rows(session, *jobs, *facts);
     if (!with_steps.ok()) return complain(kCall, with_steps.status());
     rows = *std::move(with_steps);

@@ -255,6 +255,7 @@ int run(const Given& given) {
   if (!facts.ok()) return complain(kCall, facts.status());
   Question question;
   if (const int code = read_question(given, facts->now_ms, &question); code != 0) return code;
+  question.users_in_subaccounts = !facts->is_newer();
   const bool tres = given.has("tres");
   if (const std::string error = resources_error(question); !error.empty()) return complain(error);
   if (question.format.empty()) question.format = default_report_format(question, tres);

@@ -129,7 +129,8 @@ int run(const Given& given) {
     ShareRow row{share, 0, share.value("account", std::string()),
                  share.value("user", std::string())};
     row.of = associations[association_key(row.account, row.user)];
-    const bool wanted = row.user.empty() ? !given.has("Users") : has(users, row.user);
+    const bool wanted =  // Slurm's JSON has the accounts even with --Users
+        row.user.empty() ? !given.has("Users") || wants_json(given) : has(users, row.user);
     if (!wanted || !has(accounts, row.account)) continue;
     const auto above = depths.find(share_tree_parent(share));
     if (above != depths.end()) row.depth = above->second + 1;

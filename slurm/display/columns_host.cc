@@ -96,12 +96,17 @@ std::string names_text(const HostRow& row) {
   std::vector<std::string> names;
   for (const Host* host : row.hosts) names.push_back(host->attrs.name);
   std::sort(names.begin(), names.end(), is_before);
+  if (row.facts->sorting && row.facts->is_newer() && names.empty()) return "~";  // after any name
   return row.facts->sorting && !names.empty() ? names[0] : fold(names);
 }
 
 // Sorts like the numbers that Slurm has for states, which is the reverse of rank_of().
 std::string state_text(const HostRow& row, bool in_short) {
-  if (row.facts->sorting) return absl::StrCat(9 - rank_of(row));
+  if (row.facts->sorting) {
+    const bool reserved = row.facts->is_newer() && !row.hosts.empty() &&
+                          row.facts->reserved.count(row.hosts[0]->attrs.name) != 0;
+    return absl::StrCat(9 - rank_of(row), reserved ? "+" : "");  // a flag raises the number
+  }
   if (row.hosts.empty()) return "n/a";
   const Host& host = *row.hosts[0];
   return reserved_state(host_state(host, in_short), host, *row.facts, in_short);

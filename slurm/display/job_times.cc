@@ -30,6 +30,10 @@ int64_t start_or_end_time_ms(const Job& job) {
   return is_ended(job.state) && job.start_ms == 0 ? job.end_ms : start_time_ms(job);
 }
 
+int64_t accounted_start_ms(const JobRow& row) {
+  return row.truncated && row.job.start_ms == 0 ? row.job.end_ms : row.job.start_ms;
+}
+
 int64_t planned_end_time_ms(const Job& job) {
   return start_or_end_time_ms(job) == 0 ? 0 : expected_end_ms(job);
 }

@@ -21,7 +21,9 @@ int64_t start_time_ms(const Job& job);
 // The same, but a job that ended without running starts at its end, and one that waits for a
 // dependency or its array's limit has no expected start.
 int64_t start_or_end_time_ms(const Job& job);
-// The end that follows from that start.
+// When it started. In a truncated row, a job that has not started starts at its end.
+int64_t accounted_start_ms(const JobRow& row);
+// The end that follows from start_or_end_time_ms().
 int64_t planned_end_time_ms(const Job& job);
 
 // A step inherits the time that its job has left, but Slurm shows only a limit of its own. `rows`

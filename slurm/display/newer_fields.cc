@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -145,24 +146,25 @@ void cut_like_slurm(bool of_jobs, Asked* asked, std::vector<std::string>* cells)
   asked->width = 0;
 }
 
-template <typename Row>
-std::string render_cut_like_slurm(const std::vector<Column<Row>>& columns,
-                                  const std::vector<Row>& rows, bool header, bool of_jobs) {
-  std::vector<Asked> all;
-  std::vector<std::vector<std::string>> lines(rows.size() + 1);
-  for (const Column<Row>& column : columns) {
-    Asked& asked = all.emplace_back(column.asked);
-    std::vector<std::string> cells(lines.size());
-    if (column.field != nullptr) {
-      asked.job_ids = shows_job_ids(column.field->name);
-      cells[0] = column.field->header;
-      for (size_t i = 0; i < rows.size(); ++i) cells[i + 1] = column.field->text(rows[i]);
-      if (asked.width > 0) cut_like_slurm(of_jobs, &asked, &cells);
-    }
-    for (size_t i = 0; i < lines.size(); ++i) lines[i].push_back(std::move(cells[i]));
-  }
-  if (!header) lines.erase(lines.begin());
-  return lay_out(all, lines, {header});
+// Unlike the other sizes, those in squeue's list of resources ignore --noconvert.
+std::string converted_tres_text(const JobRow& row) {
+  if (row.facts->unit == '\0') return job_tres_text(*row.facts, row.job);
+  Facts facts = *row.facts;
+  facts.unit = '\0';
+  return job_tres_text(facts, row.job);
+}
+
+// With --units, Slurm scales the number of hosts like a size in bytes.
+std::string requested_nodes_text(const JobRow& row) {
+  const uint32_t nodes = row.step.empty() ? std::max(row.job.spec.nodes, 1U) : nodes_of(row.job);
+  const char unit = row.facts->unit;
+  const size_t place = std::string_view("KMGTP").find(unit);
+  if (place == std::string_view::npos) return absl::StrCat(nodes);
+  return absl::StrFormat("%.2f%c", std::ldexp(nodes, -10 * static_cast<int>(place + 1)), unit);
+}
+
+std::string step_start_text(const JobRow& row) {
+  return older_text(step_fields(), "StartTime", row);
 }
 
 #define TEXT(...)                                     \
@@ -179,7 +181,7 @@ constexpr RowText kNotRecorded = TEXT("");
 constexpr RowText kHeldCpus = TEXT(absl::StrCat(job.allocs.empty() ? 0 : cpus_of(job)));
 constexpr RowText kFrequency = TEXT(is_script(row) ? "0" : "Unknown");
 
-constexpr std::array<FieldChange, 23> kQueueChanges = {{
+constexpr std::array<FieldChange, 25> kQueueChanges = {{
     {"ContainerID", kNoContainer, "CONTAINERID"},
     {"DerivedEC", TEXT(older_text(account_fields(), "DerivedExitCode", row))},
     {"exit_code", TEXT(exit_text(job))},
@@ -194,6 +196,8 @@ constexpr std::array<FieldChange, 23> kQueueChanges = {{
     {"STDIN", TEXT(file_pattern_text(row, kStdin))},
     {"STDOUT", TEXT(file_pattern_text(row, kStdout))},
     {"STDERR", TEXT(or_null(file_pattern_text(row, kStderr)))},
+    {"tres", converted_tres_text},
+    {"tres-alloc", converted_tres_text},
     {"gres", tres_per_node_text},
     {"tres-per-node", tres_per_node_text},
     {"tres-per-task", TEXT(tres_per_task_text(row, "N/A"))},
@@ -207,9 +211,10 @@ constexpr std::array<FieldChange, 23> kQueueChanges = {{
 }};
 
 // The script holds nothing of its own here, unlike in sacct.
-constexpr std::array<FieldChange, 5> kStepChanges = {{
+constexpr std::array<FieldChange, 6> kStepChanges = {{
     {"ContainerID", kNoContainer, "CONTAINERID"},
     {"CPUFreq", TEXT(is_script(row) ? "0-0:0" : "Unknown-Unknown:Unknown")},
+    {"StartTime", step_start_text},
     {"NumCPUs", TEXT(absl::StrCat(is_script(row) ? 0 : cpus_of(job)))},
     {"tres-per-node",
      TEXT(or_null(is_script(row) || job.allocs.empty() ? ""
@@ -225,7 +230,8 @@ constexpr std::array<FieldChange, 22> kAccountChanges = {{
     {"Eligible",
      TEXT(time_text(facts, row.step.empty() ? strictly_eligible_time_ms(job) : job.start_ms,
                     "Unknown"))},
-    {"Start", TEXT(time_text(facts, job.start_ms, is_ended(job.state) ? "None" : "Unknown"))},
+    {"Start",
+     TEXT(time_text(facts, accounted_start_ms(row), is_ended(job.state) ? "None" : "Unknown"))},
     {"Layout", task_layout_text},
     {"Priority", JOB_TEXT(absl::StrCat(newer_priority_of(job)))},
     {"ReqCPUFreq", kFrequency},
@@ -233,8 +239,7 @@ constexpr std::array<FieldChange, 22> kAccountChanges = {{
     {"ReqCPUFreqMax", kFrequency},
     {"ReqCPUFreqMin", kFrequency},
     {"ReqCPUS", TEXT(absl::StrCat(row.step.empty() ? requested_cpus(job) : cpus_of(job)))},
-    {"ReqNodes",
-     TEXT(absl::StrCat(row.step.empty() ? std::max(job.spec.nodes, 1U) : nodes_of(job)))},
+    {"ReqNodes", requested_nodes_text},
     {"WCKeyID", JOB_TEXT("0")},
     {"Extra", kNotRecorded, "Extra", 14},
     {"FailedNode", kNotRecorded, "FailedNode", 8},
@@ -297,14 +302,29 @@ int64_t newer_priority_of(const Job& job) {
   return was_held ? 0 : priority_of(job);
 }
 
-std::string render_newer(const std::vector<Column<JobRow>>& columns,
-                         const std::vector<JobRow>& rows, bool header) {
-  return render_cut_like_slurm(columns, rows, header, true);
+std::string lay_out_newer(std::vector<TextColumn> columns, size_t rows, bool header, bool of_jobs) {
+  std::vector<Asked> all;
+  std::vector<std::vector<std::string>> lines(rows + 1);
+  for (TextColumn& column : columns) {
+    if (column.asked.width > 0) {
+      if (column.left_heading) column.cells[0].resize(column.asked.width, ' ');
+      cut_like_slurm(of_jobs, &column.asked, &column.cells);
+    }
+    all.push_back(column.asked);
+    for (size_t i = 0; i < lines.size(); ++i) lines[i].push_back(std::move(column.cells[i]));
+  }
+  if (!header) lines.erase(lines.begin());
+  return lay_out(all, lines, {header});
 }
 
-std::string render_newer(const std::vector<Column<HostRow>>& columns,
-                         const std::vector<HostRow>& rows, bool header) {
-  return render_cut_like_slurm(columns, rows, header, false);
+std::string render_newer(const std::vector<Column<JobRow>>& columns,
+                         const std::vector<JobRow>& rows, bool header) {
+  std::vector<TextColumn> texts = text_columns(columns, rows);
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const Field<JobRow>* const field = columns[i].field;
+    texts[i].left_heading = field != nullptr && field->text == step_start_text;
+  }
+  return lay_out_newer(std::move(texts), rows.size(), header, true);
 }
 
 }  // namespace xce::slurm

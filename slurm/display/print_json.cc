@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "frontend/session/terminal.h"
@@ -48,11 +49,17 @@ absl::StatusOr<json::Document> new_document(cli::Session& session, const Given& 
 }
 
 // Slurm omits the last word. scontrol has only the words that are not options, and sacctmgr none.
+// sinfo has only the first of its states.
 std::vector<std::string> reported_command(const Given& given, std::string_view command) {
   if (command == "sacctmgr") return {};
   std::vector<std::string> words =
       command == "scontrol" ? given.words : given.texts(kCommandLineWord);
   if (!words.empty()) words.pop_back();
+  const std::string states = command == "sinfo" ? given.text("states") : "";
+  const size_t cut = states.size() - std::min(states.find_first_of(",&"), states.size());
+  for (std::string& word : words) {
+    if (absl::EndsWith(word, states)) word.resize(word.size() - cut);
+  }
   return words;
 }
 

@@ -1,4 +1,4 @@
-// Prints the tables of squeue and sinfo as the imitated release does.
+// Prints the tables of squeue, sinfo and sprio as the imitated release does.
 #ifndef XCE_SLURM_DISPLAY_PRINT_LISTING_H_
 #define XCE_SLURM_DISPLAY_PRINT_LISTING_H_
 

@@ -54,6 +54,7 @@ struct JobRow {
   // Of a job: whether it has started a step, and what its running steps hold, per step and host.
   bool has_steps = false;
   std::vector<Alloc> held_by_steps = {};
+  bool truncated = false;  // its times are clipped to a period, so it has an end
 };
 
 // The steps of these jobs, in their order, each job before its own. records: jobs that are steps,

@@ -90,13 +90,6 @@ absl::Status add_finished_hosts(cli::Session& session, std::vector<Job>* records
   return absl::OkStatus();
 }
 
-// Whether the reference is to the row's job, whatever it says of steps.
-bool names_job_of(const JobRow& row, const StepRef& ref) {
-  if (ref.part) return ref.job.id == row.het_job_id && *ref.part == row.het_offset;
-  const Place place = place_of(row.job);
-  return ref.job.id == place.job || ref.job.id == place.array || ref.job.id == row.het_job_id;
-}
-
 // The cluster selects a heterogeneous job if any of its parts matches.
 void each_selected_part(const Job& job, const JobFilter& filter, const std::vector<StepRef>& refs,
                         const std::function<void(const Job&)>& each) {
@@ -198,8 +191,10 @@ absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
                        const std::function<void(const Job&)>& each, size_t* missing) {
   JobFilter base = filter;
   base.steps = Steps::kNone;
+  std::set<JobId> arrays;  // that have been listed as a whole
   const auto ask = [&](const JobFilter& one) {
     const auto take = [&](const Job& job) {
+      if (arrays.count(job.array_id) != 0) return true;
       if (fit::is_heterogeneous(job.spec))
         each_selected_part(job, filter, refs, each);
       else if (job.spec.step == nullptr)
@@ -222,6 +217,7 @@ absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
     JobFilter array = base;
     array.array_id = one.id;
     RETURN_IF_ERROR(ask(array));
+    arrays.insert(one.id);
   }
   return for_ids(ids, [&](std::vector<JobId> some) {
     JobFilter one = base;
@@ -248,12 +244,28 @@ absl::StatusOr<std::vector<JobRow>> read_job_rows(cli::Session& session,
   return job_rows_of(jobs, records, facts);
 }
 
+bool names_job_of(const JobRow& row, const StepRef& ref) {
+  if (ref.part) return ref.job.id == row.het_job_id && *ref.part == row.het_offset;
+  const Place place = place_of(row.job);
+  if (const auto& indices = ref.job.indices)
+    return ref.job.id == place.array &&
+           std::binary_search(indices->begin(), indices->end(), place.index);
+  return ref.job.id == place.job || ref.job.id == place.array || ref.job.id == row.het_job_id;
+}
+
+bool names_step_of(const JobRow& row, const StepRef& ref) {
+  return ref.step == row.step || ref.step == absl::StrCat(row.step, "+", row.step_part);
+}
+
 bool is_meant(const JobRow& row, const std::vector<StepRef>& refs) {
   return refs.empty() || std::any_of(refs.begin(), refs.end(), [&](const StepRef& ref) {
-           return names_job_of(row, ref) &&
-                  (ref.step.empty() || ref.step == row.step ||
-                   ref.step == absl::StrCat(row.step, "+", row.step_part));
+           return names_job_of(row, ref) && (ref.step.empty() || names_step_of(row, ref));
          });
+}
+
+void reverse_single_array(const std::vector<StepRef>& refs, std::vector<Job>* jobs) {
+  if (refs.size() == 1 && !jobs->empty() && jobs->front().array_id != 0)
+    std::reverse(jobs->begin(), jobs->end());
 }
 
 absl::Status estimate_nodes(cli::Session& session, std::vector<Job>* jobs) {

@@ -7,6 +7,7 @@
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/text/parse.h"
+#include "slurm/display/share_tree.h"
 #include "slurm/json/keys.h"
 
 namespace xce::slurm::json {
@@ -72,6 +73,19 @@ int64_t raw_shares(const Association& of) {
   return of.parent_shares ? kParentShares : int64_t{std::max(of.shares, 1U)};
 }
 
+// Slurm also sets it for every account below the root.
+bool is_default_association(const AccountRow& row) {
+  return row.of.user.empty() ? row.of.account != "root" : row.of.account == row.default_account;
+}
+
+// Slurm lists them in the order in which they were created, so "normal" is first.
+std::vector<std::string> qos_names(const AccountRow& row) {
+  std::vector<std::string> names = cli::split_commas(row.qos_list);
+  const auto normal = std::find(names.begin(), names.end(), kNormalQos);
+  if (normal != names.end()) std::rotate(names.begin(), normal, normal + 1);
+  return names;
+}
+
 const Table<AccountRow>& association_table() {
   static const auto* const kTable = new Table<AccountRow>(
       "association",
@@ -84,9 +98,9 @@ const Table<AccountRow>& association_table() {
           {"cluster", AS_TEXT(kClusterName)},
           {"parent_account", AS_TEXT(parent_text(row))},
           {"lineage", AS_TEXT(row.lineage)},
-          {"is_default", AS_BOOLEAN(!row.of.user.empty() && row.of.account == row.default_account)},
+          {"is_default", AS_BOOLEAN(is_default_association(row))},
           {"shares_raw", AS_INTEGER(raw_shares(row.of))},
-          {"qos", AS_TEXTS(cli::split_commas(row.qos_list))},
+          {"qos", AS_TEXTS(qos_names(row))},
           {"default/qos", AS_TEXT(row.default_qos)},
           {"max/jobs/per/count", AS_OPTIONAL(limit_of(row.group, &Quota::max_running))},
           {"max/jobs/per/submitted", AS_OPTIONAL(limit_of(row.group, &Quota::max_submitted))},
@@ -243,12 +257,6 @@ double level_share(const Share& row) {
   return used == 0 ? std::numeric_limits<double>::infinity() : share_number(row, "share") / used;
 }
 
-std::string share_parent(const Share& row) {
-  if (!row.user.empty()) return row.account;
-  if (row.account == "root") return "";
-  return row.of.parent.empty() ? "root" : row.of.parent;
-}
-
 struct ResourceUse {
   const char* name;
   const Association* of;
@@ -285,9 +293,10 @@ const Table<Share>& share_table() {
       {
           {"name", AS_TEXT(row.user.empty() ? row.account : row.user)},
           {"type", AS_FLAG(row.user.empty() ? "ASSOCIATION" : "USER")},
-          {"parent", AS_TEXT(share_parent(row))},
+          {"parent", AS_TEXT(share_tree_parent(row.share))},
           {"cluster", AS_TEXT(kClusterName)},
-          {"shares", AS_OPTIONAL(only_if(!share_parent(row).empty(), raw_shares(row.of)))},
+          {"shares",
+           AS_OPTIONAL(only_if(!share_tree_parent(row.share).empty(), raw_shares(row.of)))},
           {"shares_normalized", AS_OPTIONAL_NUMBER(share_number(row, "share"))},
           {"usage", AS_INTEGER(static_cast<int64_t>(share_number(row, "used_cpu_s")))},
           {"usage_normalized", AS_OPTIONAL_NUMBER(share_number(row, "cluster_used"))},

@@ -19,6 +19,10 @@ namespace {
 
 // ---- parts of several tables --------------------------------------------------------------------
 
+// Slurm's numbers for a missing value, and for a time that never comes.
+constexpr int64_t kNoValue = 4294967294, kNever = 4294967295;
+constexpr uint32_t kMaxMaskedIndex = 65535;  // keeps a mask of tasks within 16 KiB
+
 struct Exit {
   int code = 0, signal = 0;
 };
@@ -403,9 +407,8 @@ const Table<JobRow>& job_state_table() {
 }
 
 int64_t step_task_index(const Job& step) {
-  constexpr int64_t kNoTask = 4294967294;
   const Place place = place_of(step);
-  return place.array == 0 ? kNoTask : int64_t{place.index};
+  return place.array == 0 ? kNoValue : int64_t{place.index};
 }
 
 const Table<JobRow>& step_table() {
@@ -532,6 +535,34 @@ int64_t planned_s(const JobRow& row) {
   return std::max<int64_t>(until_ms / 1000 - eligible_s(job), 0);
 }
 
+int64_t accounted_start_s(const JobRow& row) {
+  const int64_t start_ms = accounted_start_ms(row);
+  return start_ms == 0 && is_ended(row.job.state) ? kNoValue : start_ms / 1000;
+}
+
+int64_t accounted_eligible_s(const Job& job) {
+  return is_waiting(job.state) && job.why == Why::kArrayLimit ? kNever : eligible_s(job);
+}
+
+// "0x3C" for the tasks 2 to 5. A record with more ranges than a list carries, or with a very high
+// index, keeps task_range().
+std::string task_mask(const JobRow& row) {
+  const Job& job = row.job;
+  if (job.tasks == 1 || job.indices->size() < job.indices_at + job.tasks) return task_range(row);
+  std::string digits;  // the lowest first
+  for (uint32_t i = 0; i < job.tasks; ++i) {
+    const uint32_t index = job.indices->at(job.indices_at + i);
+    if (index > kMaxMaskedIndex) return task_range(row);
+    digits.resize(std::max<size_t>(digits.size(), index / 4 + 1));
+    digits[index / 4] = static_cast<char>(digits[index / 4] | 1 << (index % 4));
+  }
+  std::string mask = "0x";
+  for (auto digit = digits.rbegin(); digit != digits.rend(); ++digit) {
+    mask += std::string_view("0123456789ABCDEF")[*digit];
+  }
+  return mask;
+}
+
 // Slurm lists a job's energy as unknown, unless the job has ended and a step has reported 0.
 std::vector<Tres> allocated_tres_with_energy(const JobRow& row) {
   constexpr int kEnergyId = 3;
@@ -557,7 +588,7 @@ const Table<AccountedJob>& accounted_job_table() {
           {"name", AS_TEXT(row.job.spec.name)},
           {"array/job_id", AS_INTEGER(row.job.array_id)},
           {"array/task_id", AS_OPTIONAL(task_index(row.job))},
-          {"array/task", AS_TEXT(task_range(row))},
+          {"array/task", AS_TEXT(task_mask(row))},
           {"array/limits/max/running/tasks",
            AS_INTEGER(is_waiting(row.job.state) ? row.job.spec.array_limit : 0)},
           {"het/job_id", AS_INTEGER(row.het_job_id)},
@@ -581,9 +612,9 @@ const Table<AccountedJob>& accounted_job_table() {
           {"derived_exit_code", AS_OBJECT(exit_table, Exit{row.worst_step, row.worst_signal})},
           {"kill_request_user", AS_TEXT(killer_of(row.job))},
           {"time/submission", AS_INTEGER(row.job.submit_ms / 1000)},
-          {"time/eligible", AS_INTEGER(eligible_s(row.job))},
+          {"time/eligible", AS_INTEGER(accounted_eligible_s(row.job))},
           {"time/planned", AS_OPTIONAL(planned_s(row)), since(41)},
-          {"time/start", AS_INTEGER(row.job.start_ms / 1000)},
+          {"time/start", AS_INTEGER(accounted_start_s(row))},
           {"time/end", AS_INTEGER(row.job.end_ms / 1000)},
           {"time/elapsed", AS_INTEGER(elapsed_s(row.job, row.facts->now_ms))},
           {"time/suspended", AS_INTEGER(paused_s(row.job, row.facts->now_ms))},

@@ -1,11 +1,12 @@
 // Lists of jobs, as the controller and as accounting have them.
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "libxce/base/status_macros.h"
-#include "libxce/submit/slurm/when.h"
 #include "libxce/text/parse.h"
+#include "slurm/display/accounting_rules.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/show.h"
@@ -49,34 +50,26 @@ bool found_nothing(const Call& call, const json::Content& content) {
 
 // ---- accounting ---------------------------------------------------------------------------------
 
-struct AccountingQuery {
+struct AccountingQuery : AccountingRules {
   JobSelection selection;
   Choice choice;
-  Window window;
-  bool in_window = false;  // only jobs of the window are listed
-  bool truncates = false;
-  bool attempts = false, steps = true;
+  bool attempts = false;
 };
 
-// The defaults are those of sacct.
-absl::Status read_window(Call& call, AccountingQuery* query) {
+absl::StatusOr<std::optional<int64_t>> given_time(Call& call, const char* name) {
+  if (call.parameter(name).empty()) return std::nullopt;
+  return call.time_parameter(name, 0);
+}
+
+absl::Status read_period(Call& call, AccountingQuery* query) {
   Window& window = query->window;
   auto states = parse_states(call.parameter("state"));
   if (!states.ok()) return call.reject(absl::StrCat("unknown state: ", states.status().message()));
   window.states = *std::move(states);
-  window.only_eligible = true;  // as in all releases that have these versions
-  const int64_t now_ms = call.cursor.now_ms;
-  const bool named = !query->selection.refs.empty(), by_state = !window.states.empty();
-  const int64_t midnight_ms = parse_when("today", now_ms).value_or(now_ms);
-  ASSIGN_OR_RETURN(window.since_ms, call.time_parameter("start_time", named      ? 0
-                                                                      : by_state ? now_ms
-                                                                                 : midnight_ms));
-  const bool has_start = !call.parameter("start_time").empty();
-  ASSIGN_OR_RETURN(
-      window.until_ms,
-      call.time_parameter("end_time", by_state && has_start ? window.since_ms : now_ms));
+  ASSIGN_OR_RETURN(const auto since_ms, given_time(call, "start_time"));
+  ASSIGN_OR_RETURN(const auto until_ms, given_time(call, "end_time"));
+  query->set_period(since_ms, until_ms, call.cursor.now_ms);
   if (window.since_ms > window.until_ms) return call.reject("start_time is after end_time");
-  query->in_window = !named || by_state || has_start || !call.parameter("end_time").empty();
   // In Slurm, any other parameter also turns it off, unless this one is false.
   constexpr char kDisable[] = "disable_truncate_usage_time";
   query->truncates =
@@ -86,12 +79,13 @@ absl::Status read_window(Call& call, AccountingQuery* query) {
 
 absl::StatusOr<AccountingQuery> accounting_query(Call& call) {
   AccountingQuery query;
-  if (!call.argument.empty()) {
-    ASSIGN_OR_RETURN(query.selection.refs, parse_job_ids(call, call.argument));
-    return query;
-  }
-  ASSIGN_OR_RETURN(query.selection.refs, parse_job_ids(call, call.parameter("step")));
-  RETURN_IF_ERROR(read_window(call, &query));
+  query.set_newer(true);  // as in all releases that have these versions
+  const bool names_job = !call.argument.empty();
+  ASSIGN_OR_RETURN(query.refs,
+                   parse_job_ids(call, names_job ? call.argument : call.parameter("step")));
+  query.selection.refs = query.refs;
+  if (names_job) return query;
+  RETURN_IF_ERROR(read_period(call, &query));
   Choice& choice = query.choice;
   choice.users = cli::split_commas(call.parameter("users"));
   choice.names = cli::split_commas(call.parameter("job_name"));
@@ -115,11 +109,12 @@ absl::StatusOr<AccountingQuery> accounting_query(Call& call) {
 std::vector<Job> accounted_attempts(const AccountingQuery& query, const std::vector<Job>& page) {
   std::vector<Job> jobs;
   for (const Job& job : page) {
+    if (query.is_unrecorded_task(job)) continue;
     std::vector<Job> attempts = query.attempts ? earlier_attempts(job) : std::vector<Job>();
     attempts.push_back(job);
     for (Job& attempt : attempts) {
       attempt = as_accounted(std::move(attempt));
-      if (query.choice.takes(attempt) && (!query.in_window || query.window.has(attempt))) {
+      if (query.choice.takes(attempt) && query.is_in_period(attempt)) {
         jobs.push_back(std::move(attempt));
       }
     }
@@ -128,20 +123,18 @@ std::vector<Job> accounted_attempts(const AccountingQuery& query, const std::vec
 }
 
 bool shows_row(const AccountingQuery& query, const JobRow& row) {
-  const std::vector<StepRef>& refs = query.selection.refs;
-  if (!row.step.empty()) return query.steps && is_meant(row, refs);
-  const auto names_step = [](const StepRef& ref) { return !ref.step.empty(); };
-  return is_meant(row, refs) || std::any_of(refs.begin(), refs.end(), names_step);  // around it
+  return row.step.empty() ? is_of_named_job(row, query.refs) : query.lists_step(row);
 }
 
-void adjust_for_accounting(const AccountingQuery& query, JobRow* row) {
-  Job& job = row->job;
-  if (job.state == JobState::kStarting) {  // accounting has no CONFIGURING
-    job.state = row->step.empty() ? JobState::kPending : JobState::kRunning;
+// Slurm lists jobs by their IDs there, and the last record of an array has the array's ID.
+void move_last_tasks_first(std::vector<Job>* page) {
+  for (auto first = page->begin(); first != page->end();) {
+    const JobId array = first->array_id;
+    const auto is_other = [array](const Job& job) { return job.array_id != array; };
+    const auto end = std::find_if(first, page->end(), is_other);
+    if (array != 0) std::rotate(first, end - 1, end);
+    first = end;
   }
-  if (!query.truncates || job.start_ms == 0) return;
-  job.start_ms = std::max(job.start_ms, query.window.since_ms);
-  job.end_ms = std::min(job.end_ms != 0 ? job.end_ms : row->facts->now_ms, query.window.until_ms);
 }
 
 }  // namespace
@@ -174,7 +167,8 @@ absl::StatusOr<json::Content> get_job_states(Call& call) {
 absl::StatusOr<json::Content> get_accounted_jobs(Call& call) {
   ASSIGN_OR_RETURN(const AccountingQuery query, accounting_query(call));
   ASSIGN_OR_RETURN(const Facts facts, job_facts(call));
-  ASSIGN_OR_RETURN(const std::vector<Job> page, next_job_page(call, query.selection));
+  ASSIGN_OR_RETURN(std::vector<Job> page, next_job_page(call, query.selection));
+  if (call.argument.empty()) move_last_tasks_first(&page);
   const std::vector<Job> jobs = accounted_attempts(query, page);
   std::vector<Job> records;
   if (query.steps) {
@@ -183,7 +177,7 @@ absl::StatusOr<json::Content> get_accounted_jobs(Call& call) {
   std::vector<JobRow> rows;
   for (JobRow& row : rows_of(jobs, records, facts)) {
     if (!shows_row(query, row)) continue;
-    adjust_for_accounting(query, &row);
+    query.adjust(&row);
     rows.push_back(std::move(row));
   }
   json::Content content = json::accounted_jobs_content(rows, call.version());

@@ -71,7 +71,8 @@ def main() -> int:
         queries, slurm = recorded.read()
     else:
         seeds = range(arguments.seed, arguments.seed + arguments.queries)
-        queries = {seed: generate(seed) for seed in seeds}
+        fixed = recorded.FIXED_SEEDS if arguments.record else ()
+        queries = {seed: generate(seed) for seed in (*seeds, *fixed)}
         slurm = clusters.reference(queries)
     if arguments.record:
         recorded.write(queries, slurm)

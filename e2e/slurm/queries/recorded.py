@@ -6,6 +6,15 @@ from query import Answer, Query
 ANSWERS = clusters.HERE / "answers.jsonl"
 OPEN = clusters.HERE / "open.txt"
 MAX_ANSWER_BYTES = 6000
+# Each of these seeds has shown a fault. They are always recorded, whatever their size.
+FIXED_SEEDS = (
+    *(20461, 70066),  # scontrol show hostlist
+    *(20985, 24711, 70171, 70980, 80098),  # squeue
+    *(22927, 23109, 23925, 24546, 70164, 70726, 70728, 80571),  # sacct
+    *(25287, 70661, 82634, 83255),  # sinfo
+    *(22424, 22953, 70643),  # sprio, sreport and sshare
+    *(21344, 70314, 70740),  # REST
+)
 _OPEN_HEADER = """\
 # The recorded seeds that XCE answers differently from Slurm, each with what differs. These are open
 # faults. queries_test reports them, and fails on any other difference. To rewrite this file, run
@@ -21,10 +30,11 @@ def read() -> tuple[dict[int, Query], dict[Query, Answer]]:
 
 
 def write(queries: dict[int, Query], answers: dict[Query, Answer]) -> None:
-    """Keeps each query with a small answer, under its first seed."""
+    """Keeps each query with a small answer or a fixed seed, under its first seed."""
     first = {query: seed for seed, query in reversed(queries.items())}
-    small = (query for query, answer in answers.items() if len(answer.out) <= MAX_ANSWER_BYTES)
-    ANSWERS.write_text("".join(f"{first[q]}\t{clusters.lines({q: answers[q]})}" for q in small))
+    fixed = {queries[seed] for seed in FIXED_SEEDS}
+    kept = (q for q, answer in answers.items() if q in fixed or len(answer.out) <= MAX_ANSWER_BYTES)
+    ANSWERS.write_text("".join(f"{first[q]}\t{clusters.lines({q: answers[q]})}" for q in kept))
 
 
 def open_seeds() -> set[int]:
