@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "frontend/session/terminal.h"
@@ -48,11 +49,17 @@ absl::StatusOr<json::Document> new_document(cli::Session& session, const Given& 
 }
 
 // Slurm omits the last word. scontrol has only the words that are not options, and sacctmgr none.
+// sinfo has only the first of its states.
 std::vector<std::string> reported_command(const Given& given, std::string_view command) {
   if (command == "sacctmgr") return {};
   std::vector<std::string> words =
       command == "scontrol" ? given.words : given.texts(kCommandLineWord);
   if (!words.empty()) words.pop_back();
+  const std::string states = command == "sinfo" ? given.text("states") : "";
+  const size_t cut = states.size() - std::min(states.find_first_of(",&"), states.size());
+  for (std::string& word : words) {
+    if (absl::EndsWith(word, states)) word.resize(word.size() - cut);
+  }
   return words;
 }
 
@@ -119,8 +126,11 @@ int print_json(cli::Session& session, const Given& given, const char* command,
       document->content.items.empty()) {
     document->warnings.push_back({"Zero jobs to dump", ""});
   }
-  if (document->content.subject == json::Subject::kNodes && document->content.items.empty())
-    document->warnings.push_back({"There are no such nodes", ""});
+  const json::Subject subject = document->content.subject;
+  if ((subject == json::Subject::kNodes || subject == json::Subject::kPartitions) &&
+      document->content.items.empty()) {
+    document->warnings.push_back({"The query found nothing", ""});
+  }
   cli::print(json::indented(json::document_text(*document)) + "\n");
   return 0;
 }
