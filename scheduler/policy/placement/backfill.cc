@@ -70,7 +70,12 @@ bool Promise::make(const HostPool& pool, JobId job, const Demand& asks, const Wh
     const int64_t from_ms = found.starts_ms == kNever ? now_ms : found.starts_ms;
     const int64_t free_ms = licenses.earliest(*some, from_ms, held_ms(asks.need, duration_ms));
     if (free_ms == kNever) return false;
+    const bool is_delayed = free_ms > found.starts_ms;
     found.starts_ms = std::max(found.starts_ms, free_ms);
+    if (is_delayed && meets_a_reservation(found, asks, duration_ms)) {
+      Plan::Slot other = Plan(pool, now_ms).find_hosts(asks, where, duration_ms, free_ms);
+      if (other.starts_ms != kNever) found = std::move(other);
+    }
     set_aside(licenses, *some, found.starts_ms);
   }
   job_ = job;
