@@ -13,15 +13,14 @@
 namespace xce::sched {
 namespace {
 
-// Runs a provider. Its process group is killed when this shell dies with the scheduler, or after $0
-// seconds in case the scheduler is paused.
-constexpr char kWithDeadline[] = R"((
-  PATH=/usr/bin:/bin timeout --foreground "$0" tail --pid=$$ -s 0.1 -f /dev/null
-  case $? in 0 | 124) kill -KILL 0 ;; esac
-) </dev/null >/dev/null 2>&1 &
-"$@"
+// Runs a provider. Its process group is killed when this shell dies with the scheduler, which closes
+// the pipe, or after $0 seconds in case the scheduler is paused.
+constexpr char kWithDeadline[] = R"(
+exec 3> >(LC_ALL=C; read -r -t "$0" || kill -KILL 0)
+"$@" 3>&-
 code=$?
-kill $!
+echo >&3
+wait $!
 exit $code)";
 
 // The program has not run, so a start has certainly started nothing.
@@ -83,9 +82,9 @@ ProviderAnswer ProviderProgram::call(const ProviderCall& call, const std::atomic
   const int64_t left_ms = call.deadline_ms - monotonic_ms();
   if (left_ms <= 0 || stop) return not_run(call, "the scheduler was too late to call it");
   const ProgramEnd end =
-      run_site_filter("/bin/sh", write_provider_request(call, wall_ms + left_ms, credentials),
+      run_site_filter("/bin/bash", write_provider_request(call, wall_ms + left_ms, credentials),
                       own_environment(), std::chrono::milliseconds(left_ms), &stop,
-                      {"-c", kWithDeadline, absl::StrCat(static_cast<double>(left_ms) / 1000),
+                      {"-p", "-c", kWithDeadline, absl::StrCat(static_cast<double>(left_ms) / 1000),
                        *path, name_of(call.action)});
   if (end.output.size() > kMaxFilterOutputBytes)
     return {absl::StrCat("it printed more than ", kMaxFilterOutputBytes, " bytes")};

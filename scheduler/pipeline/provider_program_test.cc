@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -63,6 +64,7 @@ TEST_F(ProviderProgramTest, ReadsARequestForAnotherCall) {
 }
 
 TEST_F(ProviderProgramTest, ChildrenEndEvenIfTheSchedulerDiesOrIsPaused) {
+  prctl(PR_SET_CHILD_SUBREAPER, 1);  // as in a container, nobody reaps the orphans
   for (const int signal : {SIGKILL, SIGSTOP}) {
     const std::string fifo = dir_ + "/child_is_alive";
     unlink(fifo.c_str());
