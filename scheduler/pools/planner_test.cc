@@ -146,7 +146,7 @@ TEST_F(PlannerTest, StopsUnusedHostsThatExceedTheLimitsOfAJobThatNeedsAnother) {
   const auto ask = [this](JobId id, const std::string& user) {
     const std::string host = "a-" + std::to_string(id);
     options(id, 1, [&host](JobOptions& asked) { asked.wanted_hosts = host; }).spec.user = user;
-    const std::string changes = plan();
+    std::string changes = plan();
     jobs[id].state = JobState::kKilled;
     return changes;
   };
