@@ -68,7 +68,8 @@ class Ec2(SequentialProvider):
         "instance_type": "Type of the instances. Required without a template",
         "subnets": (
             "Subnet IDs, separated by commas. The hosts that are started for a multi-host job"
-            " share a subnet, and try the next one after a back-off. Other starts pick one at random"
+            " share a subnet, and try the next one after a back-off. Other starts pick one at"
+            " random"
         ),
         "security_groups": "Security group IDs, separated by commas",
         "instance_profile": "Name or ARN of the hosts' IAM instance profile",
