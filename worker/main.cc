@@ -30,6 +30,7 @@
 #include "libxce/base/log.h"
 #include "libxce/base/systemd.h"
 #include "libxce/base/version.h"
+#include "libxce/net/own_address.h"
 #include "worker/agent/connector.h"
 #include "worker/agent/former_jobs.h"
 #include "worker/agent/gpu_inventory.h"
@@ -369,6 +370,8 @@ int run(Options options) {
   for_connector.devices = [&](HostAttrs* host) {
     settings.gpus->announce(host);
     host->lacks_container_runtime = container_runtime.is_missing();
+    host->ip_address =
+        options.address.empty() ? net::own_address(link.current_master()) : options.address;
   };
   for_connector.load = [meter = LoadMeter()]() mutable { return meter.load(); };
   const FormerJobs former_jobs{options.name, options.data_dir, settings.worker_tag};

@@ -20,6 +20,7 @@
 #include "libxce/base/usage_errors.h"
 #include "libxce/base/version.h"
 #include "libxce/configuration/topology_check.h"
+#include "libxce/net/address.h"
 
 namespace xce::worker {
 namespace {
@@ -143,6 +144,13 @@ ParsedOptions parse_options(int argc, char** argv) {
       "automatically unless you list them here; use gpu:0 to offer none");
   app.add_option("--features", features,
                  "features that jobs can request, for example infiniband,rack7");
+  app.add_option("--address", o.address,
+                 "numeric address at which jobs on the hosts of pools reach this host; default: the "
+                 "one from which it connects to the controllers")
+      ->check([](const std::string& given) {
+        sockaddr_storage parsed;
+        return net::numeric_address(given, 0, &parsed) ? "" : "must be an IPv4 or IPv6 address";
+      });
   app.add_option("--location", o.location,
                  "place of this host in the network, for example spine1/rack7; default: its rack "
                  "in the cluster's topology, or else its NVLink domain")

@@ -39,6 +39,7 @@ struct Options {
   std::string tls_ca, tls_cert, tls_key;
   std::vector<Gres> gres;
   std::vector<std::string> features;
+  std::string address;   // numeric; "": the one from which it reaches the controllers
   std::string location;  // "spine1/rack7"; "": the controllers decide
   std::string container_runtime = "apptainer", container_dir = "/var/tmp";
   std::string prolog, epilog, health_check;

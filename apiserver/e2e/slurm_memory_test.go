@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -35,6 +36,16 @@ func (c *cluster) resetPeakMemory(daemon *exec.Cmd) int64 {
 	return c.peakMemory(daemon)
 }
 
+// submitHeldJob repeats a request that is refused for now, as the API asks its clients to.
+func (c *cluster) submitHeldJob() int {
+	for deadline := time.Now().Add(time.Minute); ; {
+		status, _, _ := c.do("POST", "/api/v1/jobs", `{"command": ["true"], "hold": true}`, "")
+		if status != http.StatusTooManyRequests || time.Now().After(deadline) {
+			return status
+		}
+	}
+}
+
 // submitHeldJobs uses XCE's own API, which takes many more requests at once from one user.
 func (c *cluster) submitHeldJobs(count int) {
 	const clients = 48
@@ -46,7 +57,7 @@ func (c *cluster) submitHeldJobs(count int) {
 		go func() {
 			defer running.Done()
 			for sent.Add(1) <= int64(count) && failed.Load() == 0 {
-				if status, _, _ := c.do("POST", "/api/v1/jobs", `{"command": ["true"], "hold": true}`, ""); status != http.StatusCreated {
+				if c.submitHeldJob() != http.StatusCreated {
 					failed.Add(1)
 				}
 			}

@@ -17,6 +17,8 @@ function section(pool) {
   const { name, status } = pool;
   const phases = Object.entries(status.phases).filter(([, hosts]) => hosts > 0);
   /** @type {Resource[]} */
+  const spent = (/** @type {number} */ limit, /** @type {number} */ cost) =>
+    limit ? `${money(limit)}, of which ${money(+cost.toFixed(2))} is spent` : "";
   const shown = status.instances.slice(0, SHOWN);
   return make(
     "div",
@@ -27,6 +29,7 @@ function section(pool) {
       name,
       make("small", {}, "pool"),
       status.error && make("span", { class: "state failed" }, "error"),
+      status.at_spending_limit && make("span", { class: "state failed" }, "spending limit"),
     ),
     facts([
       ["Error", status.error],
@@ -37,6 +40,8 @@ function section(pool) {
       ["Provider", pool.provider],
       ["Price", `${money(pool.price)} per host and hour`],
       ["Cost", `${money(+status.cost.toFixed(2))} for ${span(status.host_ms)} of host time`],
+      ["Daily limit", spent(pool.daily_limit, status.day_cost)],
+      ["Monthly limit", spent(pool.monthly_limit, status.month_cost)],
     ]),
     table(
       `Hosts of ${name}`,

@@ -7,6 +7,10 @@ import { span } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
+const POOL_COLUMNS = [
+  ["pool/hosts", "Pool hosts"],
+  ["pool/cost", "Pool cost"],
+];
 const KEEP_MS = 30000,
   MAX_ROWS = 1000,
   GPU_TYPE = "gres/gpu:",
@@ -84,6 +88,7 @@ const nameOf = (row, name) =>
 /** @param {Resource} report @param {string[]} names */
 function hoursTable({ rows, total }, names) {
   const types = Object.keys(total.used_s).filter((name) => name.startsWith(GPU_TYPE));
+  const pools = POOL_COLUMNS.filter(() => total.used_s["pool/hosts"]);
   const figures = (/** @type {Resource} */ row) => [
     row.jobs,
     ...["cpu", "gres/gpu", ...types].map((resource) => inHours(row.used_s[resource])),
@@ -92,6 +97,7 @@ function hoursTable({ rows, total }, names) {
     ...[row.failed_s, row.preempted_s].flatMap((lost) => [lost.cpu, lost["gres/gpu"]].map(inHours)),
     span(row.mean_wait_s * 1000),
     span(row.max_wait_s * 1000),
+    ...pools.map(([resource]) => inHours(row.used_s[resource])),
   ];
   const cells = (/** @type {Resource} */ row) => [
     ...names.map((name) => nameOf(row, name)),
@@ -104,6 +110,7 @@ function hoursTable({ rows, total }, names) {
       ...["Jobs", "CPU", "GPU", ...types.map((type) => type.replace(GPU_TYPE, "GPU "))],
       ...["Memory (GiB)", "Billing", "Failed CPU", "Failed GPU", "Preempted CPU", "Preempted GPU"],
       ...["Mean wait", "Longest wait"],
+      ...pools.map(([, title]) => title),
     ],
     [
       ...rows.slice(0, MAX_ROWS).map(cells),

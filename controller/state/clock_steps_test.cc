@@ -3,6 +3,7 @@
 
 #include "controller/state/billed_testutil.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {

@@ -8,73 +8,20 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/attempts_testutil.h"
+#include "controller/state/pools_testutil.h"
 #include "controller/state/snapshot.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {
 
 using Action = InstanceAction;
 
-class PoolsTest : public ::testing::Test, protected AttemptCluster {
+class PoolsTest : public ::testing::Test, protected PoolCluster {
  protected:
-  PoolsTest() : AttemptCluster(0) { EXPECT_EQ(put(defined()), ""); }
-  explicit PoolsTest(ClusterVersion version) : AttemptCluster(0, version) {
-    EXPECT_EQ(put(defined()), "");
-  }
+  explicit PoolsTest(ClusterVersion version = kVersion05) : PoolCluster(version) {}
 
-  static Pool defined(const std::string& name = "p") {
-    Pool pool;
-    pool.name = name;
-    pool.provider = "cloud";
-    pool.cpus = 4;
-    pool.memory_mb = 1000;
-    pool.features = {"spot"};
-    pool.max_hosts = 2;
-    pool.price_micros = 3'600'000;
-    return pool;
-  }
-  // These return the code of the refusal, or "".
-  std::string put(Pool pool, bool remove = false, const Identity& who = root()) {
-    Policy policy;
-    policy.kind = PolicyKind::kPool;
-    policy.pool = std::move(pool);
-    return run(who, PolicyControl{remove, policy}).message.code();
-  }
-  std::string ask(const Identity& who, Action action, const std::string& name) {
-    return run(who, PoolControl{0, {{action, name, "p"}}}).message.code();
-  }
-  std::string join(const std::string& name, const std::string& key,
-                   const std::string& host_key = "own", uint32_t cpus = 4) {
-    Join join{Role::kWorker, {}, 1, 30000};
-    join.host.name = name;
-    join.host.cpus = cpus;
-    join.host.memory_mb = 1000;
-    join.host.worker_id = 7;
-    join.instance_key = key;
-    join.host_key = host_key;
-    return run(a_daemon(Role::kWorker, name), join).message.code();
-  }
-
-  Pool pool() const { return state.policies().at("pool p").pool; }
-  Instance instance(const std::string& name) const { return host(name).instance_of_pool; }
-  std::string send(const InstanceChange& change) {
-    const Result result =
-        run(a_daemon(Role::kScheduler, "s"), PoolControl{state.scheduler().epoch, {change}});
-    return words(result.item_status.at(0));
-  }
-  InstanceChange intent(const std::string& name) const {
-    const std::string key = key_prefix_of(pool()) + std::to_string(index);
-    return {Action::kStart, name, "p", key, "", 0, provider_hash(pool())};
-  }
-  std::string step(Action action, const std::string& name) {
-    return send({action, name, "", instance(name).key, "", 0, 0, "why"});
-  }
-  void bring_up(const std::string& name) {
-    ASSERT_EQ(send(intent(name)), "ok");
-    ASSERT_EQ(join(name, instance(name).key), "");
-  }
   static JobSpec warned_job(SignalTo to = SignalTo::kAll) {
     JobSpec spec = with([to](JobOptions& options) { options.warn_to = to; }, job_with(true));
     spec.time_limit_s = 600;

@@ -25,6 +25,7 @@
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
+#include "controller/state/operations/site/host_charges.h"
 #include "controller/state/operations/site/config_change.h"
 #include "controller/state/operations/site/corrections.h"
 #include "controller/state/operations/site/limits.h"
@@ -308,6 +309,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   if (begins(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
   if (begins(rule::kAdminTimeLimit)) keep_time_limits_of_04(context);
   if (begins(rule::kLedger)) begin_ledger(context);
+  if (begins(rule::kPoolSpending)) meter_all_hosts(tables, context.now_ms);
   if (begins(rule::kCompatibility))
     tables.meanings = first_meanings(tables.version, entry.initial_compatibility);
   tables.ledger.compact(ledger_time(tables.now_ms));

@@ -31,6 +31,9 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kParts, "placements of jobs with several parts")           \
   F(kHeterogeneous, "placements of heterogeneous jobs")        \
   F(kPlanChecked, "checks of the pending jobs")                \
+  F(kReservedPlanChecked, "such checks with a reservation")    \
+  F(kOrderChecked, "starts checked against the line")          \
+  F(kVictimsChecked, "preemptions checked against the line")   \
   F(kOtherQueue, "placements in a job's second queue")         \
   F(kQueuePreemption, "preemptions in a preemptible queue")    \
   F(kQosPreemption, "preemptions by a QOS")                    \
@@ -50,6 +53,9 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kNeverJoins, "instances that never join")                                 \
   F(kSlowBoot, "instances that boot slowly")                                  \
   F(kTooSmall, "instances that are too small")                                \
+  F(kOtherRack, "instances in another rack than planned")                     \
+  F(kOtherFeatures, "instances with other features than planned")             \
+  F(kOtherGpus, "instances with other GPUs than planned")                     \
   F(kStartPutOff, "starts for which the provider has no time")                \
   F(kSlowStop, "slow stops")                                                  \
   F(kStopIgnored, "stops that have no effect")                                \
@@ -66,6 +72,9 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kNameReused, "instances with the name of an earlier one")                 \
   F(kWidePoolJob, "placements on several hosts of pools")                     \
   F(kAboveMaximum, "maximums lowered below the number of hosts")              \
+  F(kWastedStart, "hosts stopped without having had a job")                   \
+  F(kStoppedForLimit, "attempts stopped for a spending limit")                \
+  F(kPoolPlanChecked, "checks of the pending jobs with pools")                \
   F(kPoolRemoved, "removed pools")
 
 // Only disaster runs reach these.

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "scheduler/pipeline/pipeline.h"
+#include "scheduler/policy/round/order.h"
 
 namespace xce::sim {
 
@@ -30,6 +31,16 @@ void SchedulerHost::set_paused(bool paused) {
 
 uint64_t SchedulerHost::resumes() const {
   return earlier_resumes_ + (pipeline_ == nullptr ? 0 : pipeline_->resumes());
+}
+
+// No simulated thread is interrupted while it changes the view, so this needs no lock.
+std::vector<std::pair<JobId, std::string>> SchedulerHost::line(int64_t now_ms) const {
+  std::vector<std::pair<JobId, std::string>> jobs;
+  if (pipeline_ == nullptr) return jobs;
+  const sched::View& view = pipeline_->shared_view()->view;
+  for (const sched::InLine& job : sched::first_in_line(view, now_ms, SIZE_MAX))
+    jobs.emplace_back(job.id, view.name(job.key->queue));
+  return jobs;
 }
 
 void SchedulerHost::run_daemon() {

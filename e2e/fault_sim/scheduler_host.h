@@ -4,6 +4,8 @@
 
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "e2e/fault_sim/os/clients.h"
 #include "e2e/fault_sim/os/process.h"
@@ -38,6 +40,8 @@ class SchedulerHost {
 
   // How often a scheduler on this machine resumed its events without loading the state again.
   uint64_t resumes() const;
+  // The jobs and queues that sprio would list now. Empty if the scheduler does not run.
+  std::vector<std::pair<JobId, std::string>> line(int64_t now_ms) const;
   const std::string& name() const { return options_.name; }
   HostId address() const { return options_.address; }
 

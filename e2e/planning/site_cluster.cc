@@ -229,7 +229,7 @@ bool SiteCluster::run_pool() {
       change.key = key_prefix_of(state_.policies().at("pool p").pool) + std::to_string(index_);
     send(change);
     if (starts) boots_ms_[change.host] = now_ms_ + kTickMs * (1 + change.host.back() % 3);
-    if (starts) continue;
+    if (starts || change.action == InstanceAction::kRelease) continue;
     boots_ms_.erase(change.host);
     change.action = InstanceAction::kGone;
     send(change);

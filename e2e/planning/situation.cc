@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/str_cat.h"
+#include "libxce/configuration/pool_rules.h"
 
 namespace xce::planning {
 
@@ -15,6 +15,12 @@ Situation::Situation(const state::State& state, const Site& site,
     world.reservations.push_back(&reservation);
   read_jobs();
   read_hosts();
+  set_line(entries);
+}
+
+void Situation::set_line(const std::vector<LineEntry>& entries) {
+  with_pool.tenants = world.tenants;
+  line.clear();
   for (const LineEntry& entry : entries) line.push_back(waiter_of(entry));
 }
 
@@ -39,12 +45,15 @@ void Situation::read_hosts() {
       license != state.policies().end())
     world.licenses = license->second.license.total;
   with_pool = world;
-  const auto policy = state.policies().find("pool p");
-  has_pool = policy != state.policies().end();
-  for (uint32_t i = 1; has_pool && i <= policy->second.pool->max_hosts; ++i) {
-    const Pool& pool = policy->second.pool;
+  for (const auto& [key, policy] : state.policies())
+    if (policy.kind == PolicyKind::kPool) read_pool(policy.pool);
+}
+
+void Situation::read_pool(const Pool& pool) {
+  has_pool = true;
+  for (const std::string& name : host_names_of(pool)) {
     HostAttrs host;
-    host.name = absl::StrCat("p-", i);
+    host.name = name;
     host.cpus = pool.cpus;
     host.memory_mb = pool.memory_mb;
     host.gres = pool.gres;

@@ -42,6 +42,9 @@ class Situation {
  public:
   Situation(const state::State& state, const Site& site, const std::vector<LineEntry>& line);
 
+  // Call it after a change of `world.tenants`.
+  void set_line(const std::vector<LineEntry>& entries);
+
   const Waiter* waiter(JobId id) const;  // in its first queue in line
   bool has_leaving_jobs() const;
   uint64_t least_size_ppm(const Request& job) const;
@@ -69,6 +72,7 @@ class Situation {
 
  private:
   void read_hosts();
+  void read_pool(const Pool& pool);
   void read_jobs();
   Waiter waiter_of(const LineEntry& entry) const;
   int64_t overdue_after_ms() const;

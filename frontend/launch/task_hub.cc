@@ -2,7 +2,6 @@
 
 #include <ifaddrs.h>
 #include <net/if.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <sys/random.h>
 #include <sys/resource.h>
@@ -15,7 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/host_port.h"
+#include "libxce/net/own_address.h"
 
 namespace xce::cli {
 namespace {
@@ -25,38 +24,8 @@ constexpr size_t kMaxAddresses = 8;
 constexpr size_t kMaxCallers = 1000;      // beside one a host
 constexpr int64_t kCallerMs = 60 * 1000;  // to say who they are
 
-// In digits; "" of one that other hosts cannot use.
-std::string text_of(const sockaddr* address) {
-  char text[NI_MAXHOST];
-  const bool six = address->sa_family == AF_INET6;
-  if (!six && address->sa_family != AF_INET) return "";
-  if (six && IN6_IS_ADDR_LINKLOCAL(&reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr))
-    return "";
-  const socklen_t size = six ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
-  if (getnameinfo(address, size, text, sizeof text, nullptr, 0, NI_NUMERICHOST) != 0) return "";
-  return text;
-}
-
 bool is_loopback(const std::string& address) {
   return absl::StartsWith(address, "127.") || address == "::1";
-}
-
-// The address of this machine for packets to "host:port". Sends nothing.
-std::string own_address(const std::string& towards) {
-  std::string host;
-  uint16_t port = 0;
-  if (!parse_host_port(towards, &host, &port)) return "";
-  addrinfo wanted{}, *found = nullptr;
-  wanted.ai_socktype = SOCK_DGRAM;
-  if (getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found) != 0) return "";
-  const int fd = socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  sockaddr_storage own{};
-  socklen_t size = sizeof own;
-  const bool known = fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) == 0 &&
-                     getsockname(fd, reinterpret_cast<sockaddr*>(&own), &size) == 0;
-  if (fd >= 0) close(fd);
-  freeaddrinfo(found);
-  return known ? text_of(reinterpret_cast<sockaddr*>(&own)) : "";
 }
 
 }  // namespace
@@ -114,11 +83,12 @@ void TaskHub::find_addresses(const std::string& towards) {
         std::find(out.begin(), out.end(), address) == out.end())
       out.push_back(address);
   };
-  add(own_address(towards));
+  add(net::own_address(towards));
   ifaddrs* all = nullptr;
   if (getifaddrs(&all) == 0) {
     for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next)
-      if (one->ifa_addr != nullptr && (one->ifa_flags & IFF_UP) != 0) add(text_of(one->ifa_addr));
+      if (one->ifa_addr != nullptr && (one->ifa_flags & IFF_UP) != 0)
+        add(net::address_text(one->ifa_addr));
     freeifaddrs(all);
   }
   out.push_back("127.0.0.1");

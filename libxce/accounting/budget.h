@@ -40,6 +40,9 @@ struct Resources {
   std::array<uint64_t, kKinds> parts_ppm{};
 };
 
+// The ledger also has these resources: the hosts of pools, and their prices per hour.
+inline constexpr char kPoolHostsResource[] = "pool/hosts", kPoolCostResource[] = "pool/cost";
+
 // Millionths as whole units, rounded up.
 inline uint64_t whole_units(uint64_t ppm) {
   return ppm / kWholeDevicePpm + (ppm % kWholeDevicePpm != 0 ? 1 : 0);

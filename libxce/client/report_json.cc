@@ -36,6 +36,7 @@ Json report_row_json(const char* kind, const report::Row& row) {
   out["used_s"] = resource_seconds_json(row.used);
   out["failed_s"] = resource_seconds_json(row.failed);
   out["preempted_s"] = resource_seconds_json(row.preempted);
+  out["pool_cost"] = report::pool_cost_of(row);
   return out;
 }
 

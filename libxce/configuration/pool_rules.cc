@@ -8,6 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "libxce/base/hash.h"
 #include "libxce/codes/pools.h"
+#include "libxce/configuration/pool_spending.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
 
@@ -16,7 +17,7 @@ namespace {
 
 constexpr size_t kMaxPoolNameBytes = 48, kMaxPoolHostNameBytes = 64, kMaxShapeItems = 32;
 constexpr uint32_t kMaxPoolTimeS = 30 * 24 * 3600, kMaxProviderTimeS = 3600;
-constexpr uint64_t kMaxHourlyPrice = 1'000'000, kMsPerHour = 3'600'000;
+constexpr uint64_t kMaxHourlyPrice = 1'000'000, kMaxSpendingLimit = 1'000'000'000;
 
 bool is_plain_name(std::string_view name, size_t most_bytes) {
   const auto is_plain = [](unsigned char c) {
@@ -50,6 +51,8 @@ CodedText check_pool_bounds(const Pool& pool) {
       {"provider timeout in seconds", pool.provider_timeout_s, kMaxProviderTimeS},
       {"list delay in seconds", pool.list_delay_s, kMaxProviderTimeS},
       {"price per hour", pool.price_micros / kMicrosPerUnit, kMaxHourlyPrice},
+      {"daily limit", pool.daily_limit_micros / kMicrosPerUnit, kMaxSpendingLimit},
+      {"monthly limit", pool.monthly_limit_micros / kMicrosPerUnit, kMaxSpendingLimit},
   };
   for (const auto& bound : bounds)
     if (bound.value > bound.most) return code::kPoolValueTooLarge(bound.what, bound.most);
@@ -109,6 +112,7 @@ CodedText check_pool(const Pool& pool) {
       return code::kPoolSettingInvalid(position);
   }
   if (CodedText why = check_pool_shape(pool); !why.empty()) return why;
+  if (CodedText why = check_spending_limits(pool); !why.empty()) return why;
   return check_pool_hosts(pool);
 }
 
@@ -170,17 +174,6 @@ bool is_key_of(const Pool& pool, std::string_view key) {
   const std::string prefix = key_prefix_of(pool);
   return key.size() > prefix.size() && key.substr(0, prefix.size()) == prefix &&
          is_plain_name(key, kMaxPoolHostNameBytes);
-}
-
-PoolStatus status_at(const Pool& pool, int64_t now_ms) {
-  PoolStatus status = pool.status;
-  const auto passed_ms = static_cast<uint64_t>(std::max<int64_t>(0, now_ms - status.counted_ms));
-  const uint64_t host_ms = passed_ms * status.billed_hosts;
-  status.host_ms += host_ms;
-  status.cost_micros += host_ms / kMsPerHour * pool.price_micros +
-                        host_ms % kMsPerHour * pool.price_micros / kMsPerHour;
-  status.counted_ms = now_ms;
-  return status;
 }
 
 }  // namespace xce

@@ -53,9 +53,6 @@ inline bool is_backing_off(const PoolStatus& status, int64_t now_ms) {
   return now_ms < status.retry_ms && status.retry_ms - now_ms <= 2 * kLongestBackoffMs;
 }
 
-// The pool's status with host_ms and cost_micros brought up to that time.
-PoolStatus status_at(const Pool& pool, int64_t now_ms);
-
 }  // namespace xce
 
 #endif  // XCE_LIBXCE_CONFIGURATION_POOL_RULES_H_

@@ -146,8 +146,8 @@ uint64_t read_number(const JsonField& field, const JsonRequest& from, int64_t le
   if (field.is(kMoment)) return static_cast<uint64_t>(read_time(field, from));
   if (field.is(kStates)) return read_states(field, from);
   if (field.is(kUmask)) return read_umask(field, from);
-  if (field.is(kMicros)) return read_micros(field, from);
   if (field.is(kLimit) && says_no_limit(from)) return 0;
+  if (field.is(kMicros)) return read_micros(field, from);
   if (field.is(kFromOne)) least = 1;
   if (field.most != 0) most = field.most;
   const bool fits = from.is_number_unsigned()
@@ -163,8 +163,7 @@ uint64_t read_number(const JsonField& field, const JsonRequest& from, int64_t le
 Json describe_number(const JsonField& field, int64_t least, uint64_t most) {
   if (field.is(kMoment)) return {{"type", "string"}, {"format", "date-time"}, {"nullable", true}};
   if (field.is(kDigits | kUmask)) return {{"type", "string"}, {"nullable", field.is(kUmask)}};
-  if (field.is(kMicros)) return {{"type", "number"}, {"minimum", 0}};
-  Json out = {{"type", "integer"}};
+  Json out = {{"type", field.is(kMicros) ? "number" : "integer"}};
   if (least == 0 || field.is(kFromOne)) out["minimum"] = field.is(kFromOne) ? 1 : 0;
   if (field.most != 0 || most <= UINT32_MAX) out["maximum"] = field.most != 0 ? field.most : most;
   if (field.is(kLimit)) out["format"] = "limit";

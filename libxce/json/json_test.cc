@@ -75,7 +75,7 @@ TEST(Json, HasEveryFieldOfAPoolAndAnInstance) {
     wire::read_fields(from, &pool.status);
     return pool_with(pool);
   });
-  expect_every_field<wire::Instance>({"hostKey"}, as_json<Instance>);
+  expect_every_field<wire::Instance>({"hostKey", "plannedShare"}, as_json<Instance>);
 }
 
 TEST(Json, HasEveryFieldOfTheSchema) {

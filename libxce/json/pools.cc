@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "libxce/base/hash.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 
 namespace xce {
 namespace {
@@ -47,6 +48,7 @@ Json pool_json(Policy policy, const std::vector<const Host*>& hosts, int64_t now
   out["definition_digest"] = definition_digest(pool);
   Json& status = out["status"];
   status["backing_off"] = is_backing_off(pool.status, now_ms);
+  status["at_spending_limit"] = allowance_to_start(pool, now_ms).hosts <= pool.status.hosts;
   for (const InstancePhase phase : kPoolPhases)
     status["phases"][name_of(phase)] =
         std::count_if(hosts.begin(), hosts.end(),

@@ -271,7 +271,8 @@ PolicyControl read_policy_control(const JsonRequest& from) {
        {"guaranteed_cpus", "guaranteed_gpus", "parent_shares", "preempts", "min_run_s"})
     control.with_preemption = control.with_preemption || from.contains(key);
   for (const char* key :
-       {"max_gres", "guaranteed_gres", "each_account", "max_gres_per_user", "max_gres_per_account"})
+       {"max_gres", "guaranteed_gres", "each_account", "max_gres_per_user", "max_gres_per_account",
+        "daily_limit", "monthly_limit"})
     control.with_resource_limits = control.with_resource_limits || from.contains(key);
   in.read_member({"remove"}, &control.remove);
   in.read_member({"reset_used"}, &control.reset_used);

@@ -123,6 +123,7 @@ Json pool_schema() {
   Json& status = out["properties"]["status"];
   Json& more = status["properties"];
   more["backing_off"] = type("boolean", "whether the pool starts no host until retry_time");
+  more["at_spending_limit"] = type("boolean", "whether a spending limit covers no further host");
   more["phases"] = all_required(object_schema(std::move(phases)));
   more["phases"]["description"] = "number of hosts in each phase";
   more["instances"] = list_of(all_required(object_schema(std::move(instance))));
@@ -183,6 +184,7 @@ Json report_schema() {
     row[name] = type("object", "seconds by resource, such as cpu, gres/gpu or mem (in MiB)");
     row[name]["additionalProperties"] = type("integer");
   }
+  row["pool_cost"] = type("number", "cost of the hosts of pools; used_s has their time as pool/hosts");
   row = all_required(object_schema(std::move(row)));
   Json notice = Json::object();
   describe_code("reason", &notice);

@@ -37,10 +37,15 @@ def places(schema: Schema, struct: str, above: Place) -> Iterator[Place]:
     for field in schema[struct].fields:
         version = max(above.version, version_of(field.annotations.get("since", "0.0")))
         place = Place((*above.path, field), version)
-        if field.type in schema and not schema[field.type].is_enum and not is_classified(field):
-            yield from places(schema, field.type, place)
-        else:
+        if field.type not in schema or schema[field.type].is_enum:
             yield place
+        elif is_classified(field):
+            yield place
+            for inner in places(schema, field.type, place):
+                if inner.version > version and is_classified(inner.path[-1]):
+                    yield inner
+        else:
+            yield from places(schema, field.type, place)
 
 
 def is_classified(field: Field) -> bool:

@@ -32,6 +32,8 @@ struct Instance {
   bool running() const { return phase == InstancePhase::kRunning; }
   bool draining() const { return phase == InstancePhase::kDraining; }
   bool stopping() const { return phase == InstancePhase::kStopping; }
+  // Whether it was started for its owner, and has not had a job yet.
+  bool unused() const { return !planned_share.empty(); }
 };
 
 struct InstanceChange {

@@ -33,6 +33,10 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>    ? 3
                              : std::is_same_v<T, AttemptLog>  ? 21  // as in 0.4
                              : std::is_same_v<T, Reservation> ? 10  // as in 0.4
                              : std::is_same_v<T, JobPart>     ? 5   // its first fields in 0.6
+                             : std::is_same_v<T, Pool>        ? 17  // as in 0.5, like the next three
+                             : std::is_same_v<T, PoolStatus>  ? 11
+                             : std::is_same_v<T, Instance>    ? 11
+                             : std::is_same_v<T, InstanceChange> ? 8
                              : std::is_same_v<T, JobOptions>  ? 27
                              : std::is_same_v<T, Job>         ? 28
                              : std::is_same_v<T, JobSpec>     ? 29

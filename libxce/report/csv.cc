@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "libxce/accounting/budget.h"
 
 namespace xce::report {
 namespace {
@@ -18,7 +19,7 @@ struct HoursColumn {
   std::vector<TimeUsed> LedgerRow::*list;
 };
 
-// The GPU types come last, so that the other columns have fixed positions.
+// The GPU types and pools come last, so that the other columns have fixed positions.
 std::vector<HoursColumn> hours_columns(const Report& report) {
   std::vector<HoursColumn> columns;
   const auto add = [&columns](const std::string& prefix, std::vector<TimeUsed> LedgerRow::*list) {
@@ -33,6 +34,10 @@ std::vector<HoursColumn> hours_columns(const Report& report) {
   for (const std::string& type : gpu_types(report.total.used)) {
     columns.push_back({absl::StrCat("gpu_hours:", absl::StripPrefix(type, kGpuTypePrefix)), type,
                        &LedgerRow::used});
+  }
+  if (has_pool_hosts(report.total)) {
+    columns.push_back({"pool_host_hours", kPoolHostsResource, &LedgerRow::used});
+    columns.push_back({"pool_cost", kPoolCostResource, &LedgerRow::used});
   }
   return columns;
 }

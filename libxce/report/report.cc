@@ -154,6 +154,12 @@ double hours_of(const std::vector<TimeUsed>& used, const std::string& resource) 
   return static_cast<double>(used_seconds(used, resource)) / 3600 / (resource == "mem" ? 1024 : 1);
 }
 
+double pool_cost_of(const LedgerRow& row) { return hours_of(row.used, kPoolCostResource); }
+
+bool has_pool_hosts(const LedgerRow& row) {
+  return used_seconds(row.used, kPoolHostsResource) != 0;
+}
+
 uint64_t mean_wait_s(const LedgerRow& row) {
   return row.attempts == 0 ? 0 : row.wait_s / row.attempts;
 }

@@ -74,6 +74,9 @@ void add_seconds(const TimeUsed& more, std::vector<TimeUsed>* sums);
 std::vector<std::string> gpu_types(const std::vector<TimeUsed>& used);
 // Memory is in GiB hours.
 double hours_of(const std::vector<TimeUsed>& used, const std::string& resource);
+// What the hosts of pools have cost, in the site's currency.
+double pool_cost_of(const LedgerRow& row);
+bool has_pool_hosts(const LedgerRow& row);
 uint64_t mean_wait_s(const LedgerRow& row);  // per attempt
 
 }  // namespace xce::report

@@ -248,6 +248,8 @@ struct HostAttrs $model $outOfLine {
   ownLocation @20 :Text $since("0.5") $json("hidden");  # from the worker's settings; empty: none
   lacksContainerRuntime @21 :Bool $since("0.6")
       $description("the worker cannot find Apptainer, so the host gets no jobs with a container");
+  ipAddress @22 :Text $since("0.6")
+      $description("numeric address at which other hosts reach this one; empty if its worker does not report one");
 }
 
 struct GpuDevice $model {  # a card, or a MIG instance or partition of one
@@ -395,6 +397,7 @@ struct JobHosts $model $hasEmpty {
   names @1 :Text $public;  # "n[1-3]"
   cpus @2 :Text $public;  # "8(x2),4"
   tasks @3 :Text $public;
+  addresses @4 :Text $public;  # in the format of /etc/hosts, if a site's DNS may lack the names; else empty
 }
 
 # What a text stands for, as defined in libxce/codes. Earlier releases send only the text.
@@ -510,7 +513,7 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   earlierOutput @36 :EarlierOutput $since("0.6") $public $rare $json("none")
       $description("first host and output files of the last attempt that started before the job returned to the "
                    "queue");
-  # only while it holds several hosts, of which one has a prolog or an epilog
+  # only while it holds several hosts, of which one has a prolog or an epilog, or has a name that only XCE knows
   jobHosts @39 :JobHosts $since("0.6") $public $rare $json("hidden");
 }
 
@@ -737,6 +740,8 @@ struct Step $model {
   packedCounts @15 :Text $since("0.5") $public $anyDaemon $rare $json("hidden");
   # of a step that runs several programs: the hosts of each, such as "n[1-3]" (libxce/hetjob/step_parts.h)
   partHosts @16 :List(Text) $since("0.6") $public $worker("heterogeneous steps") $rare $json("hidden");
+  # JobHosts.addresses of its job. The controllers fill it in
+  hostAddresses @17 :Text $since("0.6") $public $anyDaemon $rare $json("hidden");
 }
 enum StepShare $model {              # of the job's CPUs on its host
   none @0;                    # it shares them with all other steps, and starts at once
@@ -1008,6 +1013,10 @@ struct Pool $model {
   priceMicros @15 :UInt64 $json("micros") $jsonName("price")
       $description("price per host and hour, with at most six decimal places; cheaper pools are used first");
   status @16 :PoolStatus $json("readOnly") $description("maintained by the controllers; ignored in a request");
+  dailyLimitMicros @17 :UInt64 $since("0.6") $scheduler("spending limits") $json("micros") $jsonName("daily_limit")
+      $description("the most that the hosts may cost per day in UTC; at that point the pool stops them and their jobs");
+  monthlyLimitMicros @18 :UInt64 $since("0.6") $scheduler("spending limits") $json("micros") $jsonName("monthly_limit")
+      $description("the same per month");
 }
 struct PoolStatus $model {
   # distinguishes the pool from all others, also in other clusters
@@ -1026,6 +1035,12 @@ struct PoolStatus $model {
   error @9 :Text $description("latest failure; empty if there was none since the last success");
   errorCode @10 :Code;
   failedHosts @11 :List(Text) $description("hosts whose last start failed, oldest first; they are tried last");
+  dayCostMicros @12 :UInt64 $since("0.6") $json("micros") $jsonName("day_cost")
+      $description("the part of the cost that falls on the day of counted_time, in UTC");
+  monthCostMicros @13 :UInt64 $since("0.6") $json("micros") $jsonName("month_cost")
+      $description("the same for the month");
+  exhaustedMs @14 :Int64 $since("0.6")
+      $description("end of the latest day or month in which the pool stopped its hosts for a spending limit");
 }
 # A starting or stopping host has the state `gone`, so that earlier releases give it no work.
 enum InstancePhase $model {
@@ -1053,6 +1068,15 @@ struct Instance $model {
   noticed @9 :Bool $description("whether the host has a spot or maintenance notice");
   reason @10 :Text $description("why the host is draining or stopping");
   reasonCode @11 :Code;
+  ownerJob @12 :UInt64 $since("0.6") $json("none")
+      $description("job that pays for the host: the one for which it was started, or one that has since taken its "
+                   "place there; null if the host is a spare");
+  ownerUser @13 :Text $since("0.6") $description("user of that job");
+  ownerAccount @14 :Text $since("0.6") $description("account of that job");
+  ownerQueue @15 :Text $since("0.6") $description("queue of that job");
+  ownerQos @16 :Text $since("0.6") $description("QOS of that job");
+  # what that job was to take of the host, until the host gets its first job or the pool gives it up; then empty
+  plannedShare @17 :List(Alloc) $since("0.6") $json("hidden");
 }
 enum InstanceAction $model {
   # Of administrators and the active scheduler. A worker may send a notice about its own host.
@@ -1071,17 +1095,22 @@ enum InstanceAction $model {
   gone @10;                     # the instance no longer exists
   stray @11;                    # the provider lists an instance of this pool that the log lacks
   error @12;                    # a call of the pool's provider has failed; without a reason: it works again
+  release @13 $since("0.6");    # the pool keeps an idle host for itself, so its owner stops paying
+  exhaust @14 $since("0.6");    # the pool is about to reach a spending limit: drain its hosts, and stop their jobs
 }
 struct InstanceChange $model {
   action @0 :InstanceAction;
   host @1 :Text;
-  pool @2 :Text;  # of start, adopt, stray and error
+  pool @2 :Text;  # of start, adopt, stray, error and exhaust
   key @3 :Text $json("hidden");  # of the scheduler's changes; only the scheduler sends these
   providerId @4 :Text $json("hidden");  # of started and stray
   forJob @5 :UInt64 $json("hidden");  # of start
   providerHash @6 :UInt64 $json("hidden");  # of start and stray: of the provider's settings that the scheduler knows
   reason @7 :Text $jsonMax(1024);
   reasonCode @8 :Code;
+  ownerJob @9 :UInt64 $since("0.6") $json("hidden");  # of start: the job that needs the host; 0: it is a spare
+  graceS @10 :UInt32 $since("0.6") $json("hidden");  # of exhaust: the time that the jobs are meant to have; 0: kill them
+  plannedShare @11 :List(Alloc) $since("0.6") $json("hidden");  # with ownerJob: its one allocation on the host
 }
 # The scheduler gets the body `dispatched`, with one status per item. Others send one item and the epoch 0.
 struct PoolCtrl $model $cxxName("PoolControl") {

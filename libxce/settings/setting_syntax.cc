@@ -43,6 +43,7 @@ SettingSyntax syntax_of(SettingType type) {
     case Type::kGres:
       return {"LIST", "gpu:h100:8", "none", "counts", R"(, such as {"gpu:h100": 8})"};
     case Type::kPrice: return {"AMOUNT", "", "none", "number", ""};
+    case Type::kSpendingLimit: return {"AMOUNT", "", "unlimited", "amount", kNoLimit};
     case Type::kProviderSettings:
       return {"KEY=VALUE", "", "", "strings", R"(; such as {"region": "eu-west-1"})"};
   }
@@ -51,7 +52,8 @@ SettingSyntax syntax_of(SettingType type) {
 
 bool is_limit(SettingType type) {
   return type == SettingType::kLimit || type == SettingType::kTimeLimit ||
-         type == SettingType::kQuota || type == SettingType::kTimeQuota;
+         type == SettingType::kQuota || type == SettingType::kTimeQuota ||
+         type == SettingType::kSpendingLimit;
 }
 
 std::string meaning_of(const RecordSetting& setting) {

@@ -243,6 +243,8 @@ RecordSettings settings_of(Pool* record) {
           XCE_ROW(Pool, "provider_timeout", provider_timeout_s, kTimeout),
           XCE_ROW(Pool, "list_delay", list_delay_s, kTimeout),
           XCE_ROW(Pool, "price", price_micros, kPrice),
+          XCE_ROW(Pool, "daily_limit", daily_limit_micros, kSpendingLimit),
+          XCE_ROW(Pool, "monthly_limit", monthly_limit_micros, kSpendingLimit),
           XCE_ROW(Pool, "settings", settings, kProviderSettings).set_by("--set")};
 }
 

@@ -46,6 +46,7 @@ enum class SettingType : uint8_t {
   kRepetition,
   kGres,
   kPrice,
+  kSpendingLimit,  // 0: no limit
   kProviderSettings,
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/schedule.h"
 #include "scheduler/pools/trial.h"
@@ -37,10 +38,10 @@ class DemandFinder {
     std::set<JobId> started_for;
     for (const auto& [name, entry] : view_.pool_hosts().all()) {
       const Instance& instance = entry.host.instance_of_pool;
-      if (instance.for_job == 0 || instance.stopping()) continue;
-      started_for.insert(instance.for_job);
-      if (surprised_.count(instance.for_job) == 0 && is_unlike_plan(entry.host))
-        surprised_.insert(instance.for_job);
+      const JobId job = awaited_job(instance);
+      if (job == 0 || instance.stopping()) continue;
+      if (instance.for_job != 0) started_for.insert(job);
+      if (surprised_.count(job) == 0 && is_unlike_plan(entry.host)) surprised_.insert(job);
     }
     imagine_starting_hosts();
     trial_.run();
@@ -62,7 +63,7 @@ class DemandFinder {
     }
     demand_.complete = !trial_.is_full();
     for (const NewHost& host : demand_.new_hosts)
-      if (surprised_.count(host.for_job) != 0) demand_.thwarted.insert(host.for_job);
+      if (surprised_.count(host.owner) != 0) demand_.thwarted.insert(host.owner);
     if (has_wide_jobs()) serve_wide_jobs(started_for, awaited);
     find_excess_hosts();
     return std::move(demand_);
@@ -101,7 +102,7 @@ class DemandFinder {
 
   // Whether the host has joined, and differs from the plan in a way that matters to its job.
   bool is_unlike_plan(const Host& host) {
-    const JobRecord* const job = view_.find(host.instance_of_pool->for_job);
+    const JobRecord* const job = view_.find(awaited_job(host.instance_of_pool));
     const auto slot = view_.hosts().hosts().find(host.attrs.name);
     if (!host.instance_of_pool->running() || job == nullptr || job->place != Place::kReady ||
         slot == view_.hosts().hosts().end())
@@ -113,13 +114,13 @@ class DemandFinder {
 
   void find_excess_hosts() {
     for (const auto& [name, entry] : view_.pool_hosts().all()) {
-      const auto owner = view_.host_owners().find(name);
+      const Instance& instance = entry.host.instance_of_pool;
       const auto slot = view_.hosts().hosts().find(name);
       const bool is_unused = slot != view_.hosts().hosts().end() && slot->second.usable() &&
                              slot->second.idle() && demand_.claimed.count(name) == 0 &&
-                             demand_.hopeful.count(entry.host.instance_of_pool->for_job) == 0;
-      if (is_unused && owner != view_.host_owners().end() && !unused_.keep(name, owner->second))
-        demand_.excess.emplace(name, owner->second.job);
+                             demand_.hopeful.count(instance.for_job) == 0;
+      if (is_unused && instance.owner_job != 0 && !unused_.keep(name, instance))
+        demand_.excess.emplace(name, instance.owner_job);
     }
   }
 
@@ -216,18 +217,18 @@ class DemandFinder {
     const std::vector<Dispatch>& placed = trial_.placed();
     for (size_t i = first; i < placed.size(); ++i)
       for (const Alloc& alloc : placed[i].allocs)
-        choose(alloc.host, placed[i].job, view_.find(placed[i].job)->key,
+        choose(alloc, placed[i].job, view_.find(placed[i].job)->key,
                /*is_wide=*/placed[i].allocs.size() > 1);
     for (const auto& [name, pool] : offered_) trial_.forget(name);
     offered_.clear();
   }
 
-  void choose(const std::string& name, JobId job, const ClassKey& key, bool is_wide) {
-    const auto offered = offered_.find(name);
+  void choose(const Alloc& share, JobId job, const ClassKey& key, bool is_wide) {
+    const auto offered = offered_.find(share.host);
     if (offered == offered_.end()) return;
     --left_[offered->second];
     demand_.new_hosts.push_back(
-        {rooms_[offered->second].pool.name, name, is_wide ? job : 0, owner_of(view_, job, key)});
+        {rooms_[offered->second].pool.name, share.host, is_wide ? job : 0, job, share});
     unused_.note_start(key);
     offered_.erase(offered);
   }
@@ -324,7 +325,8 @@ class DemandFinder {
       if (hosts.empty() || !std::all_of(hosts.begin(), hosts.end(), may_be_free_soon)) continue;
       const size_t chosen_before = demand_.new_hosts.size();
       for (const Share& share : hosts) {
-        choose(share.host->name, walk.id(), *cls->key, /*is_wide=*/true);
+        choose(HostPool::likely_alloc_of(cls->key->of(share), *share.host), walk.id(), *cls->key,
+               /*is_wide=*/true);
         claim(walk.id(), share.host->name, awaited);
       }
       // Some hosts may be busy only in the trial. The next plan finds out, with the new hosts.
@@ -341,7 +343,7 @@ class DemandFinder {
   std::vector<size_t> left_;               // of each pool's room
   std::map<std::string, size_t> offered_;  // imagined but not chosen, with the pool's position
   std::set<JobId> surprised_;              // jobs with a new host that is unlike the plan
-  UnusedHosts unused_{view_};
+  UnusedHosts unused_{&view_};
   HostDemand demand_;
 };
 
@@ -356,7 +358,8 @@ std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms) {
     PoolRoom& room = rooms.emplace_back();
     room.pool = with_defaults(*pool);
     const size_t count = counts[pool->name];
-    if (count >= pool->max_hosts || is_backing_off(pool->status, now_ms)) continue;
+    const size_t most = std::min(pool->max_hosts, allowance_to_start(*pool, now_ms).hosts);
+    if (count >= most || is_backing_off(pool->status, now_ms)) continue;
     const std::vector<std::string>& failed = pool->status.failed_hosts;
     std::set<std::string> is_failed(failed.begin(), failed.end());
     std::set<std::string> last;
@@ -370,7 +373,7 @@ std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms) {
     room.sound_names = room.names.size();
     for (const std::string& name : failed)
       if (last.count(name) != 0) room.names.push_back(name);
-    room.hosts = std::min(pool->max_hosts - count, room.names.size());
+    room.hosts = std::min(most - count, room.names.size());
   }
   std::stable_sort(rooms.begin(), rooms.end(), [](const PoolRoom& a, const PoolRoom& b) {
     return a.pool.price_micros < b.pool.price_micros;
@@ -380,7 +383,6 @@ std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms) {
 
 HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
                        const RoundLimits& limits, size_t max_jobs) {
-  update_host_owners(view);
   if (view->ready().size() == 0) return {};
   std::map<JobId, std::vector<std::string>> awaited;
   HostDemand demand = DemandFinder(view, rooms, now_ms, limits, max_jobs).run(&awaited);

@@ -17,17 +17,23 @@ namespace xce::sched {
 // What a pool could start now.
 struct PoolRoom {
   Pool pool;                       // with its defaults
-  size_t hosts = 0;                // how many; 0 while it is backing off
+  size_t hosts = 0;                // how many; 0 while it is backing off, or has no money
   std::vector<std::string> names;  // the unused ones, in order
   size_t sound_names = 0;          // the others come last, because their last start failed
 };
 // The cheapest pool comes first.
 std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms);
 
+// The job for which the instance was started, until it has had a job. Otherwise 0.
+inline JobId awaited_job(const Instance& instance) {
+  return instance.unused() ? instance.owner_job : instance.for_job;
+}
+
 struct NewHost {
   std::string pool, name;
   JobId for_job = 0;  // a multi-host job
-  HostOwner owner;
+  JobId owner = 0;    // the first job that is to run there
+  Alloc share;        // of that job
 };
 
 struct HostDemand {
@@ -41,7 +47,7 @@ struct HostDemand {
   bool complete = true;                 // false: not all jobs were considered
 };
 
-// Leaves the view as it was, apart from its time and its hosts' owners.
+// Leaves the view as it was, apart from its time.
 HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
                        const RoundLimits& limits, size_t max_jobs);
 

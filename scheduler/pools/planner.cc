@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
 
 #include "libxce/codes/pools.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 #include "scheduler/pools/demand.h"
 
 namespace xce::sched {
@@ -28,9 +30,11 @@ class PoolPlan {
         changes_(*changes) {}
 
   void run(const std::vector<const Host*>& hosts) {
+    if (has_spending_limit(pool_)) keep_spending_limit(hosts);
     for (const Host* const host : hosts) examine(*host);
     drain_excess();
     stop_unneeded();
+    release_kept();
     if (!backs_off_) start_needed();
   }
 
@@ -76,7 +80,42 @@ class PoolPlan {
     item.host = host.attrs.name;
     item.key = host.instance_of_pool->key;
     item.reason = std::move(reason);
+    changed_.insert(&host);
     backs_off_ = backs_off_ || action == InstanceAction::kStopFailed;
+  }
+
+  uint32_t longest_grace_s(const std::vector<const Host*>& hosts) const {
+    uint32_t grace_s = 5;  // the workers' default
+    for (const Host* const host : hosts) {
+      const auto slot = view_.hosts().hosts().find(host->attrs.name);
+      if (slot == view_.hosts().hosts().end()) continue;
+      for (const auto& [id, hold] : slot->second.holds)
+        if (hold.job != nullptr) grace_s = std::max(grace_s, hold.job->key.grace_s);
+    }
+    return grace_s;
+  }
+
+  // Stops the jobs while the money still covers their grace periods, and kills those that remain
+  // once it only covers stopping the hosts.
+  void keep_spending_limit(const std::vector<const Host*>& hosts) {
+    bool has_jobs = false, takes_jobs = false;
+    for (const Host* const host : hosts) {
+      has_jobs = has_jobs || host->running_jobs != 0;
+      takes_jobs = takes_jobs || host->instance_of_pool->starting() ||
+                   host->instance_of_pool->running();
+    }
+    const auto covers = [&](uint32_t grace_s) {
+      return allowance_to_run(pool_, now_ms_, grace_s).hosts >= hosts.size();
+    };
+    const uint32_t grace_s = has_jobs && !covers(0) ? 0 : longest_grace_s(hosts);
+    const bool is_due = is_exhausted(pool_.status, now_ms_)
+                            ? takes_jobs || grace_s == 0
+                            : (takes_jobs || has_jobs) && !covers(grace_s);
+    if (!is_due) return;
+    InstanceChange& item = changes_.emplace_back();
+    item.action = InstanceAction::kExhaust;
+    item.pool = pool_.name;
+    item.grace_s = grace_s;
   }
 
   // Stops the host if it is of no use, or else counts it.
@@ -105,7 +144,9 @@ class PoolPlan {
       live_.push_back(&host);
       const bool takes_jobs =
           !host.drained && (host.state != HostState::kDrained || host.reboot->waiting());
-      if (idle && takes_jobs && !is_claimed(host)) spares_.push_back(&host);
+      if (!idle || is_claimed(host)) return;
+      if (takes_jobs) spares_.push_back(&host);
+      if (instance.owner_job != 0 && has_idled(instance)) idle_owned_.push_back(&host);
     }
   }
 
@@ -128,9 +169,21 @@ class PoolPlan {
       return code::kPoolHostGivenBack(excess->second);
     if (spare.for_job != 0 && demand_.complete && demand_.hopeful.count(spare.for_job) == 0)
       return code::kPoolHostGivenBack(spare.for_job);
-    if (spare.running() && spare.idle_ms != 0 && has_passed(pool_.idle_s, spare.idle_ms))
-      return code::kPoolHostIdle(pool_.idle_s);
-    return {};
+    // The pool has backed off for a host that is too small, and other jobs may still use that one.
+    if (spare.for_job == 0 && spare.running() && demand_.thwarted.count(awaited_job(spare)) != 0 &&
+        shortfall_of(pool_, host.attrs).empty())
+      return code::kPoolHostGivenBack(spare.owner_job);
+    return has_idled(spare) ? code::kPoolHostIdle(pool_.idle_s) : CodedText();
+  }
+
+  bool has_idled(const Instance& instance) const {
+    return instance.running() && instance.idle_ms != 0 && has_passed(pool_.idle_s, instance.idle_ms);
+  }
+
+  // Owners pay for no more than the idle time.
+  void release_kept() {
+    for (const Host* const host : idle_owned_)
+      if (changed_.count(host) == 0) change(InstanceAction::kRelease, *host, {});
   }
 
   void stop_unneeded() {
@@ -144,7 +197,7 @@ class PoolPlan {
       if (live_count_ <= pool_.min_hosts || spare_count_ <= wanted_spares_) return;
       CodedText reason = reason_to_stop(*host);
       if (reason.empty()) continue;
-      const JobId job = host->instance_of_pool->for_job;
+      const JobId job = awaited_job(host->instance_of_pool);
       // Otherwise the pool would start the same hosts again at once.
       if (reason.is(code::kPoolHostGivenBack) && host->instance_of_pool->running() &&
           demand_.thwarted.count(job) != 0 && !is_backing_off(pool_.status, now_ms_))
@@ -156,25 +209,30 @@ class PoolPlan {
     }
   }
 
-  void start(const std::string& name, JobId for_job) {
+  InstanceChange& start(const std::string& name) {
     InstanceChange& item = changes_.emplace_back();
     item.action = InstanceAction::kStart;
     item.host = name;
     item.pool = pool_.name;
-    item.for_job = for_job;
     item.provider_hash = provider_hash_;
     ++started_;
     ++live_count_;
+    return item;
   }
 
   void start_needed() {
-    for (const NewHost& host : demand_.new_hosts)
-      if (host.pool == pool_.name) start(host.name, host.for_job);
+    for (const NewHost& host : demand_.new_hosts) {
+      if (host.pool != pool_.name) continue;
+      InstanceChange& item = start(host.name);
+      item.for_job = host.for_job;
+      item.owner_job = host.owner;
+      item.planned_share = {host.share};
+    }
     for (const std::string& name : room_.names) {
       if (started_ >= room_.hosts) return;
       if (live_count_ >= pool_.min_hosts && spare_count_ >= wanted_spares_) return;
       if (demand_.claimed.count(name) != 0) continue;
-      start(name, 0);
+      start(name);
       ++spare_count_;
     }
   }
@@ -188,6 +246,8 @@ class PoolPlan {
   const uint64_t provider_hash_ = provider_hash(pool_);
   std::vector<const Host*> live_;    // starting or running, and expected to work
   std::vector<const Host*> spares_;  // those of them that no job uses or is about to use
+  std::vector<const Host*> idle_owned_;
+  std::set<const Host*> changed_;
   bool backs_off_ = false;           // once these changes are applied
   size_t wanted_spares_ = pool_.spares;
   size_t live_count_ = 0, spare_count_ = 0, started_ = 0;  // after the changes so far
@@ -206,9 +266,6 @@ std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOpt
   for (const PoolRoom& room : rooms)
     PoolPlan(*view, room, demand, now_ms, options.connected_ms, &changes)
         .run(hosts[room.pool.name]);
-  for (const InstanceChange& change : changes)
-    if (change.action == InstanceAction::kStart) view->host_owners().erase(change.host);
-  for (NewHost& host : demand.new_hosts) view->host_owners()[host.name] = std::move(host.owner);
   view->pool_bookings() = std::move(demand.bookings);
   view->set_starting_hosts(std::move(demand.starting));
   return changes;

@@ -19,8 +19,8 @@ struct PlanOptions {
   int64_t connected_ms = 0;
 };
 
-// Changes with the actions kStart, which still lack their keys, kDrain, kStop and kStopFailed. Also
-// stores in the view how many hosts are starting for each job.
+// Changes with the actions kStart, which still lack their keys, kDrain, kStop, kStopFailed, kRelease
+// and kExhaust. Also stores in the view how many hosts are starting for each job.
 std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOptions& options);
 
 }  // namespace xce::sched

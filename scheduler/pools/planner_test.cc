@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <iterator>
 #include <map>
 #include <random>
 #include <string>
@@ -76,10 +77,22 @@ class PoolStory : public Story {
   std::map<std::string, Pool> pools;
   std::map<std::string, Host> hosts;
   PlanOptions plan_options;
+  uint32_t exhausted_with_grace_s = 0;
 
  private:
   void carry_out(const InstanceChange& change) {
+    if (change.action == InstanceAction::kExhaust) {
+      exhausted_with_grace_s = change.grace_s;
+      pool(change.pool).status.exhausted_ms = now_ms + 3'600'000;
+      for (const auto& [name, known] : hosts) carry_out({InstanceAction::kDrain, name});
+      return;
+    }
     edit(change.host, [&](Host& host, Instance& instance) {
+      if (change.action == InstanceAction::kRelease) {
+        instance.owner_job = 0;
+        instance.planned_share.clear();
+        return;
+      }
       host.drained = change.action == InstanceAction::kDrain;
       host.state = host.drained ? HostState::kDrained : HostState::kGone;
       instance.phase = host.drained ? InstancePhase::kDraining : InstancePhase::kStopping;
@@ -93,6 +106,12 @@ class PoolStory : public Story {
       instance.key = change.host;
       instance.for_job = change.for_job;
       instance.requested_ms = now_ms;
+      instance.owner_job = change.owner_job;
+      instance.planned_share = change.planned_share;
+      if (change.owner_job == 0) return;
+      const JobSpec& owner = std::prev(jobs.upper_bound(change.owner_job))->second.spec;
+      instance.owner_user = owner.user;
+      instance.owner_queue = owner.queue;
     });
   }
 };
@@ -242,6 +261,51 @@ TEST_F(PlannerTest, BacksOffIfTheNewHostsCannotRunTheirJob) {
     story.join_all();
     EXPECT_EQ(story.plan(), "stop_failed a-1, stop_failed a-2") << max_hosts;
   }
+}
+
+TEST_F(PlannerTest, BacksOffIfASingleHostJobCannotUseItsHost) {
+  pool("a");
+  options(1, 1, [](JobOptions& asked) { asked.container_image = "image"; });
+  EXPECT_EQ(plan(), "start a-1");
+  edit("a-1", [](Host& host, Instance&) { host.attrs.lacks_container_runtime = true; });
+  join_all();
+  EXPECT_EQ(plan(), "stop_failed a-1");
+}
+
+TEST_F(PlannerTest, ReleasesAHostThatItKeepsBeyondTheIdleTime) {
+  pool("a").min_hosts = 1;
+  job(1, 1);
+  EXPECT_EQ(plan(), "start a-1");
+  jobs[1].state = JobState::kKilled;
+  join_all();
+  EXPECT_EQ(plan(), "");
+  now_ms += 600'000;
+  EXPECT_EQ(plan(), "release a-1");
+  EXPECT_EQ(plan(), "");
+}
+
+TEST_F(PlannerTest, StartsWhatItsLimitCoversAndGivesUpAllBeforeTheMoneyRunsOut) {
+  // At 1 per second, joining and stopping cost 725, and stopping alone 125.
+  Pool& limited = pool("a", 4, 3'600'000'000);
+  limited.monthly_limit_micros = 1'500'000'000;
+  for (const JobId id : {1, 2, 3}) job(id, 4);
+  EXPECT_EQ(plan(), "start a-1, start a-2");
+  join_all();
+  EXPECT_EQ(round().size(), 2U);
+  limited.status.hosts = 2;
+  limited.status.counted_ms = now_ms;
+  limited.status.month_cost_micros = 1'240'000'000;
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(coded_reason(3).code(), "waiting_for_pool_limit");
+  for (const char* const name : {"a-1", "a-2"})
+    edit(name, [](Host& host, Instance&) { host.running_jobs = 1; });
+  ++limited.status.month_cost_micros;
+  EXPECT_EQ(plan(), "exhaust ");
+  EXPECT_EQ(exhausted_with_grace_s, 5U);
+  EXPECT_EQ(plan(), "");
+  limited.status.month_cost_micros += 10'000'000;
+  EXPECT_EQ(plan(), "exhaust ");
+  EXPECT_EQ(exhausted_with_grace_s, 0U);
 }
 
 TEST_F(PlannerTest, StartsNothingBeyondABudget) {

@@ -3,31 +3,10 @@
 #include <optional>
 #include <vector>
 
+#include "libxce/configuration/pool_records.h"
 #include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {
-
-HostOwner owner_of(const View& view, JobId job, const ClassKey& key) {
-  HostOwner owner{job};
-  view.each_holder(key, [&owner](const Holder& holder, const Quota& /*quota*/) {
-    owner.holders.push_back(holder);
-  });
-  return owner;
-}
-
-void update_host_owners(View* view) {
-  for (const auto& [name, entry] : view->pool_hosts().all()) {
-    if (entry.host.instance_of_pool->stopping()) view->host_owners().erase(name);
-    const auto owner = view->host_owners().find(name);
-    const auto slot = view->hosts().hosts().find(name);
-    if (owner == view->host_owners().end() || slot == view->hosts().hosts().end() ||
-        slot->second.idle())
-      continue;
-    const auto& [id, hold] = *slot->second.holds.begin();
-    if (hold.job != nullptr && id != owner->second.job)
-      owner->second = owner_of(*view, id, hold.job->key);
-  }
-}
 
 void UnusedHosts::note_start(const ClassKey& key) {
   view_.each_holder(key, [this](const Holder& holder, const Quota& quota) {
@@ -35,14 +14,18 @@ void UnusedHosts::note_start(const ClassKey& key) {
   });
 }
 
-bool UnusedHosts::keep(const std::string& host, const HostOwner& owner) {
+bool UnusedHosts::keep(const std::string& host, const Instance& instance) {
   if (growing_.empty()) return true;
   const std::optional<Alloc> all = view_.hosts().whole_host(host);
   if (!all) return true;
   JobUse whole = view_.usage().use_of({}, {*all});
   whole.jobs = 0;
+  std::vector<Holder> holders;
+  view_.each_holder(
+      view_.class_of(owner_spec_of(instance), /*heard=*/true),
+      [&holders](const Holder& holder, const Quota& /*quota*/) { holders.push_back(holder); });
   std::vector<Use*> sums;
-  for (const Holder& holder : owner.holders) {
+  for (const Holder& holder : holders) {
     const auto quota = growing_.find(holder);
     if (quota == growing_.end()) continue;
     Use& use = use_.try_emplace(holder, view_.running().of(holder)).first->second;

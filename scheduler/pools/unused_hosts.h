@@ -9,25 +9,20 @@
 
 namespace xce::sched {
 
-HostOwner owner_of(const View& view, JobId job, const ClassKey& key);
-
-// Passes each host that has an owner to a job that runs there.
-void update_host_owners(View* view);
-
 // Finds the unused hosts for which the limits have no room beside new hosts.
 class UnusedHosts {
  public:
   // The view must outlive it.
-  explicit UnusedHosts(const View& view) : view_(view) {}
+  explicit UnusedHosts(View* view) : view_(*view) {}
 
   // A host is started for a job of this class.
   void note_start(const ClassKey& key);
   // Counts an unused host in full. False: it does not fit, and is not counted. Call it once the
   // view has all jobs that are to start.
-  bool keep(const std::string& host, const HostOwner& owner);
+  bool keep(const std::string& host, const Instance& instance);
 
  private:
-  const View& view_;
+  View& view_;
   std::map<Holder, Quota> growing_;  // those with limits for which hosts are started
   std::map<Holder, Use> use_;
 };

@@ -36,6 +36,7 @@ class Ec2Test(ProviderTest):
             {tag["Key"]: tag["Value"] for tag in self.machines()[0]["Tags"]},
             {"xce-key": self.hosts[0]["key"], "xce-pool": "batch", "xce-host": "n0"},
         )
+        self.ec2.catch_up()
         self.ec2.faults["DescribeInstances"] = [OK, THROTTLE]
         self.states("list")
         listed = [(report["id"], report["host"]) for report in self.reports]
@@ -89,11 +90,20 @@ class Ec2Test(ProviderTest):
         self.ec2.hidden = {self.reports[0]["id"]}
         second, unlisted = start()
         self.ec2.hidden = set()
+        self.ec2.catch_up()
         self.failures = 1
         third, after_failure = start()
+        self.ec2.catch_up()
         self.assertEqual((unlisted, after_failure), (subnet, subnet))
         self.states("stop", [first, second, third])
         self.assertNotEqual(start()[1], subnet)
+
+    def test_does_not_split_a_job_over_zones_when_its_zone_is_full(self):
+        subnets = ",".join(s["SubnetId"] for s in self.ec2.client.describe_subnets()["Subnets"])
+        self.ec2.zone_capacity = 2
+        hosts = [self.instance(f"n{i}", job=7) for i in range(3)]
+        expected = ("running", "running", "failed")
+        self.expect("start", hosts, *expected, error=NO_CAPACITY[1], subnets=subnets)
 
     def test_puts_the_network_into_the_interfaces_of_a_template(self):
         client = self.ec2.client
@@ -108,10 +118,9 @@ class Ec2Test(ProviderTest):
         self.assertEqual(self.launches[2]["NetworkInterface.1.SecurityGroupId.1"], group)
 
     def test_says_why_an_instance_has_ended(self):
-        self.states("start", self.hosts[:1])
-        machine = self.reports[0]["id"]
-        self.ec2.client.terminate_instances(InstanceIds=[machine])
-        self.ec2.state_reasons[machine] = "Client.VolumeLimitExceeded: Volume limit exceeded"
+        self.ec2.volume_limit = 0
+        self.expect("start", self.hosts[:1], "running")
+        self.ec2.catch_up()
         self.expect("list", self.hosts[:1], "stopped", error="Client.VolumeLimitExceeded")
 
     def test_retries_with_the_same_token(self):
@@ -134,6 +143,7 @@ class Ec2Test(ProviderTest):
 
     def test_late_instance_is_not_reported_as_stopped(self):
         self.states("start", self.hosts)
+        self.ec2.catch_up()
         self.ec2.hidden = {report["id"] for report in self.reports[:2]}
         self.expect("stop", self.hosts[:1], None)
         self.expect("list", self.hosts, None, None, "running")
@@ -159,6 +169,7 @@ class Ec2Test(ProviderTest):
         self.states("start", [mine])
         own_id = self.reports[0]["id"]
         others = [launch(), launch(other_pool="xce-ffff-1"), launch(copy=mine["key"])]
+        self.ec2.catch_up()
         self.states("list")
         self.assertEqual([report["id"] for report in self.reports], [own_id])
         wrong_ids = [self.instance("n9") | {"id": other} for other in others]

@@ -194,7 +194,12 @@ absl::StatusOr<UsageLines> read_usage_lines(cli::Session& session, const UsageQu
     // Slurm's times are whole seconds, and "end=now" must mean the present.
     return client::usage_report(ctx, question, now_ms / 1000 * 1000, out);
   };
-  ASSIGN_OR_RETURN(const auto usage, session.read<report::Report>("cannot read the usage", read));
+  ASSIGN_OR_RETURN(auto usage, session.read<report::Report>("cannot read the usage", read));
+  const auto has_only_pool_hosts = [](const report::Row& row) {
+    return report::has_pool_hosts(row) && row.attempts == 0 && tres_amount(row.used, "node") == 0;
+  };
+  usage.rows.erase(std::remove_if(usage.rows.begin(), usage.rows.end(), has_only_pool_hosts),
+                   usage.rows.end());
   ASSIGN_OR_RETURN(const auto capacity, read_tres_capacity(session));
   std::vector<TimeUsed> known = capacity;
   known.insert(known.end(), usage.total.used.begin(), usage.total.used.end());

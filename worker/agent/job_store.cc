@@ -24,6 +24,7 @@
 #include "worker/agent/former_jobs.h"
 #include "worker/agent/request_variables.h"
 #include "worker/lifecycle/orders.h"
+#include "worker/shepherd/host_addresses.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/shepherd.h"
 
@@ -242,6 +243,12 @@ absl::Status JobStore::create(Key key, const ShepherdSpec& spec, const std::stri
     absl::Status status = write_file(script, text, 0700);
     if (!status.ok()) return status;
     if (spec.run_as && chown(script.c_str(), spec.uid, spec.gid) != 0) return failed(script, errno);
+  }
+  if (const std::string& addresses = host_addresses_of(spec.job); !addresses.empty()) {
+    const std::string hosts = path + "/" + kHostsFile;
+    absl::Status status = write_file(hosts, addresses + read_small_file("/etc/hosts"), 0644);
+    if (!status.ok()) return status;
+    if (chmod(hosts.c_str(), 0644) != 0) return failed(hosts, errno);  // whatever the umask
   }
   const std::string control = path + "/" + kControlFifo;
   if (mkfifo(control.c_str(), 0600) != 0 && errno != EEXIST) return failed(control, errno);

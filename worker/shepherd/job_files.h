@@ -2,6 +2,7 @@
 //
 //   spec      what to run, written by the worker before the shepherd exists
 //   script    the job's script, mode 0700 (absent for commands)
+//   hosts     the job's /etc/hosts, if it needs one (host_addresses.h)
 //   control   a FIFO: orders from the worker, one a line ("kill 0", "suspend", "resume",
 //             "limit 60"; "kill 10 3 1": signal 10, the third that was sent, to the script alone;
 //             "cause 4 1 n2" before a kill: its StopCause, 1 if the attempt has been abandoned, and

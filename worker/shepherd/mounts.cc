@@ -42,12 +42,19 @@ std::string resolved(const std::string& path) {
   return call_within(std::chrono::seconds(1), resolve).value_or(path);
 }
 
+bool enter_own_namespace() {
+  return unshare(CLONE_NEWNS) == 0 && mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0;
+}
+
 }  // namespace
+
+bool enter_private_hosts(const std::string& file) {
+  return enter_own_namespace() && mount(file.c_str(), "/etc/hosts", nullptr, MS_BIND, nullptr) == 0;
+}
 
 bool enter_private_tmp(const std::string& dir) {
   // /tmp is replaced last because `dir` may be below it.
-  return unshare(CLONE_NEWNS) == 0 &&
-         mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0 &&
+  return enter_own_namespace() &&
          mount((dir + kPrivateShm).c_str(), "/dev/shm", nullptr, MS_BIND, nullptr) == 0 &&
          mount((dir + kPrivateTmp).c_str(), "/tmp", nullptr, MS_BIND, nullptr) == 0;
 }

@@ -15,6 +15,9 @@ inline constexpr char kPrivateShm[] = "/shm";
 // as automounts, still appear in it. Returns false and sets errno on failure.
 bool enter_private_tmp(const std::string& dir);
 
+// The same for a namespace in which /etc/hosts is `file`.
+bool enter_private_hosts(const std::string& file);
+
 // Returns the mount point above `path` that `fstab` mounts at boot but that is not mounted now, or
 // "" if there is none. Blocks for at most a second per missing mount.
 std::string missing_mount(const std::string& path, const std::string& fstab = "/etc/fstab");

@@ -4,7 +4,9 @@
 #include <cstdint>
 
 #include "libxce/layout/job_variables.h"
+#include "libxce/model/packed_step.h"
 #include "libxce/sheet/sheet_rows.h"
+#include "worker/shepherd/host_addresses.h"
 
 namespace xce::worker {
 namespace {
@@ -19,6 +21,16 @@ void replace_variable(const std::string& name, const std::string& value,
   const auto is_old = [&name](const std::string& entry) { return entry.rfind(name + "=", 0) == 0; };
   env->erase(std::remove_if(env->begin(), env->end(), is_old), env->end());
   env->push_back(name + "=" + value);
+}
+
+// Of the first host on which a step has tasks. Only a numeric address depends on it: xce_step
+// corrects a name.
+size_t first_place_of(const Job& job, size_t hosts) {
+  if (job.spec.step == nullptr || host_addresses_of(job).empty()) return 0;
+  const auto step = unpacked(job.spec.step);
+  for (size_t place = 0; place < std::min(hosts, step->tasks.size()); ++place)
+    if (step->tasks[place] != 0) return place;
+  return 0;
 }
 
 }  // namespace
@@ -46,8 +58,14 @@ void add_rank_variables(const ShepherdSpec& spec, std::vector<std::string>* env)
   const std::vector<std::string> hosts = hosts_of(job);
   replace_variable(layout::kRankVariables, "1", env);
   replace_variable("MASTER_PORT", std::to_string(kFirstMasterPort + slot % kMasterPorts), env);
-  replace_variable("MASTER_ADDR", hosts.size() > 1 ? hosts.front() : "127.0.0.1", env);
-  if (hosts.size() > 1) return;  // a script is not one of the tasks that it will start
+  if (hosts.size() > 1) {
+    const std::string& first = hosts[first_place_of(job, hosts.size())];
+    replace_variable("MASTER_ADDR", address_of_host(job, first), env);
+    if (step != nullptr && !host_addresses_of(job).empty())
+      replace_variable("XCE_RANK_HOST", first, env);  // for xce_step
+    return;  // a script is not one of the tasks that it will start
+  }
+  replace_variable("MASTER_ADDR", "127.0.0.1", env);
   for (const char* name : {"RANK", "LOCAL_RANK"}) replace_variable(name, "0", env);
   for (const char* name : {"WORLD_SIZE", "LOCAL_WORLD_SIZE"}) replace_variable(name, "1", env);
 }

@@ -29,6 +29,7 @@
 #include "worker/shepherd/container.h"
 #include "worker/shepherd/gpus.h"
 #include "worker/shepherd/imex.h"
+#include "worker/shepherd/host_addresses.h"
 #include "worker/shepherd/mounts.h"
 #include "worker/shepherd/own_variables.h"
 #include "worker/shepherd/process_tree.h"
@@ -352,6 +353,8 @@ void become_job(FirstProcess&& p) {
   if (!enter_cgroups(p.cgroup_procs)) child_fails(p.socket, kStageCgroup);
   bind_to(spec.processors);
   if (p.oom_protected) drop_oom_protection();
+  // A worker without the right to mount cannot offer the names. MASTER_ADDR works without them.
+  if (!host_addresses_of(spec.job).empty()) enter_private_hosts(p.job_dir + "/" + kHostsFile);
   if (!spec.private_tmp.empty() && !enter_private_tmp(spec.private_tmp))
     child_fails(p.socket, kStageMounts);
   umask(spec.job.spec.umask & kUmaskGiven ? spec.job.spec.umask & 0777 : 022);

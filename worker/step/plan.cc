@@ -177,6 +177,7 @@ absl::StatusOr<Plan> read_plan(const std::vector<std::string>& arguments,
   const bool alone = plan.mpi == Plan::kPmi && plan.layout.tasks() == 1 &&
                      variable("XCE_PMI_REQUESTED") == nullptr;
   if (alone || (!plan.meeting && plan.hosts.size() > 1)) plan.mpi = Plan::kNone;
+  if (const char* const host = variable("XCE_RANK_HOST")) plan.addressed_host = host;
   return plan;
 }
 
@@ -203,13 +204,16 @@ Settings settings_of(const Plan& plan, const Variables& variable, size_t task) {
       out.emplace_back(name, gpus_of_task(plan, variable(name), task));
   }
   if (variable(xce::layout::kRankVariables) != nullptr) {
-    const bool local_only = plan.layout.hosts() == 1;
+    const char* master =
+        plan.layout.hosts() == 1 ? "127.0.0.1" : plan.hosts[plan.layout.host_of(0)].c_str();
+    if (plan.addressed_host == master && variable("MASTER_ADDR") != nullptr)
+      master = variable("MASTER_ADDR");
     out.insert(out.end(),
                {{"RANK", rank},
                 {"LOCAL_RANK", local},
                 {"WORLD_SIZE", tasks},
                 {"LOCAL_WORLD_SIZE", StrCat(ranks.size())},
-                {"MASTER_ADDR", local_only ? "127.0.0.1" : plan.hosts[plan.layout.host_of(0)]}});
+                {"MASTER_ADDR", master}});
   }
   if (!plan.slurm) return out;
   std::vector<uint32_t> listed(plan.hosts.size()), counts;

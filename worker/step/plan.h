@@ -43,6 +43,7 @@ struct Plan {
   stream::Layout layout{{1}, false};
   std::string name;                // "17.18", the same on all its hosts
   std::vector<std::string> hosts;  // of the step
+  std::string addressed_host;      // whose numeric address the shepherd has put into MASTER_ADDR
   uint32_t place = 0;              // of this one among them
   std::vector<uint32_t> cores;     // that the step may use here; empty: any
   std::optional<stream::Meeting> meeting;
@@ -65,7 +66,7 @@ Settings settings_of(const Plan& plan, const Variables& variable, size_t task);
 inline constexpr const char* kOwnVariables[] = {
     stream::kStepLink, stream::kHoldLink, "XCE_STEP_TASKS", "XCE_STEP_CYCLIC",  "XCE_CORES",
     "PMI_FD",          "PMI_RANK",        "PMI_SIZE",       "XCE_PMI_REQUESTED",
-    "XCE_GPU_BIND", stream::kServesGroups};
+    "XCE_GPU_BIND", stream::kServesGroups, "XCE_RANK_HOST"};
 
 }  // namespace xce::worker
 

@@ -8,6 +8,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
+#include "libxce/accounting/budget.h"
 #include "libxce/client/report_json.h"
 #include "libxce/client/usage_report.h"
 #include "libxce/codes/client.h"
@@ -57,6 +58,10 @@ std::vector<std::pair<Column, Cell>> usage_cells(const report::Query& query, con
   }
   number("WAIT", clock_duration(static_cast<int64_t>(report::mean_wait_s(row) * 1000)));
   number("MAX-WAIT", clock_duration(static_cast<int64_t>(row.max_wait_s * 1000)));
+  if (report::has_pool_hosts(total)) {
+    hours("POOL-HOSTS", row.used, kPoolHostsResource);
+    hours("POOL-COST", row.used, kPoolCostResource);
+  }
   return cells;
 }
 

@@ -334,16 +334,19 @@ ConfigValue timeout_value(uint32_t* seconds) {
           }};
 }
 
-ConfigValue price_value(uint64_t* micros) {
+ConfigValue price_value(uint64_t* micros, bool is_limit) {
   return {[micros] { return *micros == 0 ? "" : price_text(*micros); },
-          [micros](const toml::node& node) {
+          [micros, is_limit](const toml::node& node) {
+            *micros = 0;
+            if (is_limit && is_no_limit(node)) return;
             if (!node.is_number()) throw TomlError(node, "expected a number, such as 0.35");
             // A double holds 15 digits exactly, and a valid price has at most 13.
             const double price = node.value<double>().value_or(-1);
             const std::string text = absl::StrFormat("%.6f", price);
             if (double back = 0; !absl::SimpleAtod(text, &back) || back != price)
               throw TomlError(node, "a price has at most six decimal places");
-            *micros = value_or_throw(node, parse_price_micros(text));
+            *micros = value_or_throw(
+                node, is_limit ? parse_spending_limit_micros(text) : parse_price_micros(text));
           }};
 }
 
@@ -444,7 +447,9 @@ ConfigValue setting_value(const RecordSetting& setting) {
     case Type::kTime: return time_value(setting.value<int64_t>());
     case Type::kRepetition: return repetition_value(setting.value<Repetition>());
     case Type::kGres: return gres_value(setting.value<std::vector<Gres>>(), setting.min);
-    case Type::kPrice: return price_value(setting.value<uint64_t>());
+    case Type::kPrice:
+    case Type::kSpendingLimit:
+      return price_value(setting.value<uint64_t>(), setting.type == Type::kSpendingLimit);
     case Type::kProviderSettings: return provider_settings_value(setting.value<Names>());
   }
   return text_value(setting.value<std::string>());

@@ -9,6 +9,7 @@
 #include "cli/commands/pool/price.h"
 #include "frontend/text/labels.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/rack_rules.h"
 #include "libxce/text/words.h"
@@ -46,7 +47,11 @@ std::string money_cell(const Pool& pool, uint64_t micros) {
   return pool.price_micros == 0 && micros == 0 ? "-" : cost_text(micros);
 }
 
-std::string pool_trouble_words(const PoolStatus& status, int64_t now_ms) {
+std::string pool_trouble_words(const Pool& pool, int64_t now_ms) {
+  const PoolStatus& status = pool.status;
+  if (const Allowance allowed = allowance_to_start(pool, now_ms); allowed.hosts <= status.hosts)
+    return absl::StrCat("spending limit reached; no further host for ",
+                        long_duration((allowed.renewal_ms - now_ms + 999) / 1000 * 1000));
   if (!is_backing_off(status, now_ms)) return status.error.text();
   const int64_t seconds = (status.retry_ms - now_ms + 999) / 1000;
   return absl::StrCat(status.error.text(), status.error.empty() ? "" : "; ", "next try in ",
@@ -81,7 +86,14 @@ std::string pool_sheet(const Pool& stored, const PhaseCounts& counts, int64_t no
                                   count_words(status.started, "start", "starts")));
   if (pool.price_micros != 0 || status.cost_micros != 0)
     sheet.line("Cost", cost_text(status.cost_micros));
-  if (const std::string trouble = pool_trouble_words(status, now_ms); !trouble.empty())
+  const auto limit = [&](const char* name, uint64_t limit_micros, uint64_t cost_micros) {
+    if (limit_micros != 0)
+      sheet.line(name, absl::StrCat(price_text(limit_micros), ", of which ", cost_text(cost_micros),
+                                    " is spent"));
+  };
+  limit("Daily limit", pool.daily_limit_micros, status.day_cost_micros);
+  limit("Monthly limit", pool.monthly_limit_micros, status.month_cost_micros);
+  if (const std::string trouble = pool_trouble_words(pool, now_ms); !trouble.empty())
     sheet.line("Error", paint(printable(trouble), Colour::kRed, colour));
   sheet.line("Last start failed", printable(fold(status.failed_hosts)));
   return sheet.text();
@@ -99,8 +111,8 @@ uint64_t instance_cost_micros(const Pool& pool, const Instance& instance, int64_
 std::string instance_reason_words(const Host& host, int64_t now_ms) {
   const Instance& instance = host.instance_of_pool;
   if (!instance.reason.empty()) return instance.reason.text();
-  if (instance.starting())
-    return instance.for_job == 0 ? "" : absl::StrCat("for job ", instance.for_job);
+  const JobId job = instance.unused() ? instance.owner_job : instance.for_job;
+  if (instance.starting()) return job == 0 ? "" : absl::StrCat("for job ", job);
   if (host.state >= HostState::kUnreachable) return "unreachable";
   if (host.drained) return host.drain_reason.empty() ? "drained" : host.drain_reason.text();
   if (instance.idle_ms == 0 || instance.stopping()) return "";
@@ -114,6 +126,7 @@ Table instances_table(const Pool& pool, const std::vector<const Host*>& members,
                {"JOBS", Align::kRight, 0, 1},
                {"AGE", Align::kRight},
                {"COST", Align::kRight},
+               {"USER"},
                {"REASON"}});
   for (const Host* host : members) {
     const Instance& instance = host->instance_of_pool;
@@ -121,6 +134,7 @@ Table instances_table(const Pool& pool, const std::vector<const Host*>& members,
                    instance.provider_id.empty() ? "-" : instance.provider_id,
                    absl::StrCat(host->running_jobs), clock_duration(now_ms - instance.requested_ms),
                    money_cell(pool, instance_cost_micros(pool, instance, now_ms)),
+                   instance.owner_job == 0 ? "-" : printable(instance.owner_user),
                    instance_reason_words(*host, now_ms)});
   }
   return table;
@@ -176,7 +190,7 @@ Table pools_table(const std::vector<Pool>& pools, const std::vector<Host>& hosts
                    absl::StrCat(counts.stopping), absl::StrCat(pool.max_hosts),
                    pool.price_micros == 0 ? "-" : price_text(pool.price_micros),
                    host_hours_text(status), money_cell(pool, status.cost_micros),
-                   Cell(pool_trouble_words(status, now_ms), Colour::kRed)});
+                   Cell(pool_trouble_words(pool, now_ms), Colour::kRed)});
   }
   return table;
 }

@@ -27,6 +27,13 @@ absl::StatusOr<uint64_t> parse_price_micros(const std::string& text) {
   return micros;
 }
 
+absl::StatusOr<uint64_t> parse_spending_limit_micros(const std::string& text) {
+  absl::StatusOr<uint64_t> micros = parse_price_micros(text);
+  if (!micros.ok() || *micros != 0) return micros;
+  return absl::InvalidArgumentError(
+      "a spending limit cannot be 0; use 'unlimited', or set the pool's maximum to 0");
+}
+
 std::string price_text(uint64_t micros) {
   std::string text = absl::StrFormat("%d.%06d", micros / kMicrosPerUnit, micros % kMicrosPerUnit);
   while (text.back() == '0' && text[text.size() - 3] != '.') text.pop_back();

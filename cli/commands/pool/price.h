@@ -11,6 +11,8 @@ namespace xce::cli {
 
 // "12", "0.35" or ".5", with at most six decimal places.
 absl::StatusOr<uint64_t> parse_price_micros(const std::string& text);
+// The same, but not 0, which would be stored as no limit.
+absl::StatusOr<uint64_t> parse_spending_limit_micros(const std::string& text);
 // The exact amount, with at least two decimal places: "12.00", "0.0416".
 std::string price_text(uint64_t micros);
 // Rounded to two decimal places.

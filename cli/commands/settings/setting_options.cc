@@ -190,6 +190,8 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kRepetition: return store(parse_repetition(text), setting.value<Repetition>());
     case Type::kGres: return read_gres(text, setting.min, setting.value<std::vector<Gres>>());
     case Type::kPrice: return store(parse_price_micros(text), setting.value<uint64_t>());
+    case Type::kSpendingLimit:
+      return store(parse_spending_limit_micros(text), setting.value<uint64_t>());
     case Type::kTime:
     case Type::kProviderSettings: break;
   }

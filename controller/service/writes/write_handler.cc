@@ -17,6 +17,7 @@
 #include "controller/state/operations/site/queues.h"
 #include "libxce/codes/ledger.h"
 #include "libxce/codes/service.h"
+#include "libxce/configuration/pool_records.h"
 #include "libxce/model/compatibility.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/model/reservation.h"
@@ -159,6 +160,13 @@ void WriteHandler::add(Request request) {
   if (auto* control = std::get_if<PolicyControl>(&command.op);
       control != nullptr && state_->version() < state::kVersion06)
     control->with_resource_limits = false;
+  if (auto* change = std::get_if<ConfigChange>(&command.op);
+      change != nullptr && request.release < state::kVersion06) {
+    for (Pool& pool : change->put.pools) {
+      const auto old = state_->policies().find(state::key_named(PolicyKind::kPool, pool.name));
+      if (old != state_->policies().end()) keep_spending_limits(old->second.pool, &pool);
+    }
+  }
   if (state_->version() < state::kVersion05) {
     if (auto* spec = std::get_if<JobSpec>(&command.op)) state::set_retry_memory_limit(0, spec);
     if (auto* control = std::get_if<PolicyControl>(&command.op)) control->with_preemption = false;

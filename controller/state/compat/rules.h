@@ -202,6 +202,10 @@ inline constexpr Rule kContainerWarnings{kVersion06};
 // A pool backs off if a host is stopped before it has joined, and a host for a multi-host job ends
 // a back-off only by running a job. A host that has joined is not stopped for having failed to.
 inline constexpr Rule kPoolProgress{kVersion06};
+// A pool's hosts have owners and meters, and their cost is counted per day and month.
+inline constexpr Rule kPoolSpending{kVersion06};
+// A job on hosts that joined with a pool's credential gets the addresses of its hosts.
+inline constexpr Rule kHostAddresses{kVersion06};
 
 }  // namespace rule
 

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/strip.h"
 #include "libxce/base/check.h"
+#include "libxce/base/hash.h"
 
 namespace xce::state {
 namespace {
@@ -17,7 +19,7 @@ constexpr size_t kMinCompacted = 4000, kMaxCompacted = 64'000;
 constexpr size_t kMergeEvery = 8, kNewestPoints = 96;
 
 // No GPU type has a space in its name.
-constexpr char kPartPrefix[] = "millionths of ";
+constexpr char kPartPrefix[] = "millionths of ", kNotGpuPrefix[] = "resource ";
 
 size_t resource_named(LedgerLine& line, const std::string& type) {
   std::vector<std::string>& types = line.gpu_types;
@@ -32,8 +34,39 @@ size_t resource_named(LedgerLine& line, const std::string& type) {
 size_t resource_of_gpu_type(LedgerLine& line, const std::string& type) {
   size_t before = 0;
   for (size_t i = 0; i < line.gpu_types.size() && line.gpu_types[i] != type; ++i)
-    before += line.is_part(Resources::kKinds + i) ? 0 : 1;
+    before += absl::StrContains(line.gpu_types[i], ' ') ? 0 : 1;
   return resource_named(line, before >= kMaxLedgerGpuTypes ? kLedgerOther : type);
+}
+
+void add_rate(const LedgerLine& line, size_t resource, uint64_t amount, LedgerRates* rates) {
+  rates->resize(line.resources());
+  (*rates)[resource] += amount;
+}
+
+void add_millionths(LedgerLine& line, size_t resource, uint64_t ppm, LedgerRates* rates) {
+  if (ppm != 0)
+    add_rate(line, resource_named(line, kPartPrefix + line.name_of(resource)), ppm, rates);
+}
+
+LedgerRates rates_of_host(LedgerLine& line, uint64_t price_micros) {
+  const auto named = [&line](const char* name) {
+    return resource_named(line, std::string(kNotGpuPrefix) + name);
+  };
+  LedgerRates rates;
+  add_rate(line, named(kPoolHostsResource), 1, &rates);
+  const size_t cost = named(kPoolCostResource);
+  add_rate(line, cost, price_micros / kWholeDevicePpm, &rates);
+  add_millionths(line, cost, price_micros % kWholeDevicePpm, &rates);
+  return rates;
+}
+
+Resources resources_of(const LedgerLine& line, const LedgerRates& rates, bool counts_fractions) {
+  Resources resources;
+  std::copy_n(rates.begin(), resources.amounts.size(), resources.amounts.begin());
+  for (size_t kind = 0; counts_fractions && kind < Resources::kKinds; ++kind)
+    if (const std::optional<size_t> part = line.part_of(kind))
+      resources.parts_ppm[kind] = rates[*part];
+  return resources;
 }
 
 LedgerRates rates_of(LedgerLine& line, const std::string& weights, const std::vector<Alloc>& allocs,
@@ -42,22 +75,16 @@ LedgerRates rates_of(LedgerLine& line, const std::string& weights, const std::ve
   const BillingWeights prices = BillingWeights::parse(weights).value_or(BillingWeights());
   const Resources resources = counts_fractions ? prices.exactly(allocs) : prices.of(allocs);
   LedgerRates rates(resources.amounts.begin(), resources.amounts.end());
-  const auto add = [&](size_t resource, uint64_t amount) {
-    rates.resize(line.resources());
-    rates[resource] += amount;
-  };
-  const auto add_part = [&](size_t resource, uint64_t ppm) {
-    if (ppm != 0) add(resource_named(line, kPartPrefix + line.name_of(resource)), ppm);
-  };
-  for (size_t kind = 0; kind < Resources::kKinds; ++kind) add_part(kind, resources.parts_ppm[kind]);
+  for (size_t kind = 0; kind < Resources::kKinds; ++kind)
+    add_millionths(line, kind, resources.parts_ppm[kind], &rates);
   for (const Alloc& alloc : allocs) {
     for (const Gres& gres : alloc.gres) {
       if (!absl::StartsWithIgnoreCase(gres.name, "gpu:")) continue;
       const size_t resource = resource_of_gpu_type(line, gres.name.substr(gres.name.find(':') + 1));
       if (counts_fractions && gres.fraction_ppm != 0)
-        add_part(resource, gres.fraction_ppm);
+        add_millionths(line, resource, gres.fraction_ppm, &rates);
       else
-        add(resource, gres.count);
+        add_rate(line, resource, gres.count, &rates);
     }
   }
   return rates;
@@ -69,9 +96,17 @@ LedgerTime moved(LedgerTime time, int64_t seconds) {
 
 }  // namespace
 
+JobId host_meter_id(const std::string& instance_key) {
+  Hash128 hash;
+  hash.add(instance_key);
+  return kFirstHostMeter | hash.a;
+}
+
 std::string LedgerLine::name_of(size_t resource) const {
-  return resource < Resources::kKinds ? Resources::kNames[resource]
-                                      : "gres/gpu:" + gpu_types[resource - Resources::kKinds];
+  if (resource < Resources::kKinds) return Resources::kNames[resource];
+  absl::string_view type = gpu_types[resource - Resources::kKinds];
+  const bool is_gpu_type = !absl::ConsumePrefix(&type, kNotGpuPrefix);
+  return (is_gpu_type ? "gres/gpu:" : "") + std::string(type);
 }
 
 bool LedgerLine::is_part(size_t resource) const {
@@ -106,11 +141,16 @@ void Ledger::change(LedgerLine& line, LedgerLine::Use use, const LedgerRates& ra
   }
 }
 
-void Ledger::start(JobId id, LedgerKey key, const std::string& weights,
-                   const std::vector<Alloc>& allocs, LedgerTime time, bool counts_fractions) {
+LedgerKey Ledger::bounded(LedgerKey key) const {
   if (key.account.size() + key.user.size() + key.queue.size() > kMaxLedgerKeyBytes ||
       (lines_.size() >= kMaxLedgerLines && lines_.count(key) == 0))
-    key = {kLedgerOther, kLedgerOther, kLedgerOther};
+    return {kLedgerOther, kLedgerOther, kLedgerOther};
+  return key;
+}
+
+void Ledger::start(JobId id, LedgerKey key, const std::string& weights,
+                   const std::vector<Alloc>& allocs, LedgerTime time, bool counts_fractions) {
+  key = bounded(std::move(key));
   // A second meter could not be stopped, and would bill for ever.
   XCE_CHECK(meters_.count(id) == 0);
   LedgerLine& line = lines_[key];
@@ -184,11 +224,38 @@ Resources Ledger::release(JobId id, const std::vector<Alloc>& kept, const Releas
     change(line, how.use, freed, -1, end);
   }
   if (kept.empty()) meters_.erase(id);
-  Resources rates;
-  std::copy_n(freed.begin(), rates.amounts.size(), rates.amounts.begin());
-  for (size_t kind = 0; counts_fractions && kind < Resources::kKinds; ++kind)
-    if (const std::optional<size_t> part = line.part_of(kind)) rates.parts_ppm[kind] = freed[*part];
-  return rates;
+  return resources_of(line, freed, counts_fractions);
+}
+
+void Ledger::meter_host(JobId id, LedgerKey key, uint64_t price_micros, LedgerTime now) {
+  key = bounded(std::move(key));
+  LedgerLine& line = lines_[key];
+  LedgerRates rates = rates_of_host(line, price_micros);
+  if (const auto old = meters_.find(id); old != meters_.end()) {
+    LedgerRates before = old->second.rates;
+    before.resize(rates.size());
+    if (&lines_[old->second.key] == &line && before == rates) return;
+    end(id, now);
+  }
+  change(line, LedgerLine::kUsed, rates, 1, now);
+  meters_.emplace(id,
+                  LedgerMeter{std::move(key), "", std::move(rates), {{now, LedgerMeter::kOpen}}});
+}
+
+void Ledger::end(JobId id, LedgerTime now) {
+  if (const auto it = meters_.find(id); it != meters_.end())
+    release(id, {}, {it->second.seconds_until(now)});
+}
+
+Resources Ledger::charge(LedgerKey key, const std::string& weights,
+                         const std::vector<Alloc>& allocs, LedgerSpan span) {
+  LedgerLine& line = lines_[bounded(std::move(key))];
+  LedgerRates rates = rates_of(line, weights, allocs, /*counts_fractions=*/true);
+  rates.resize(line.resources());
+  rates[Resources::kWall] = 0;
+  change(line, LedgerLine::kUsed, rates, 1, span.from);
+  change(line, LedgerLine::kUsed, rates, -1, span.to);
+  return resources_of(line, rates, /*counts_fractions=*/true);
 }
 
 void Ledger::miss(JobId id, LedgerSpan span) {

@@ -1,4 +1,5 @@
-// The usage ledger: one line per account, user and queue, and one meter per running attempt.
+// The usage ledger: one line per account, user and queue, and one meter per running attempt
+// or host of a pool.
 // docs/internals/ledger.md explains it. operations/site/charges.h decides what is charged. PURE.
 #ifndef XCE_CONTROLLER_STATE_LEDGER_LEDGER_H_
 #define XCE_CONTROLLER_STATE_LEDGER_LEDGER_H_
@@ -24,6 +25,10 @@ inline constexpr size_t kMaxLedgerLines = 50'000, kMaxLedgerKeyBytes = 512;
 inline constexpr size_t kMaxLedgerGpuTypes = 16;   // per line
 inline constexpr char kLedgerOther[] = "(other)";  // replaces names beyond these bounds
 
+// The meters of pools' hosts have IDs that no job reaches.
+inline constexpr JobId kFirstHostMeter = JobId{1} << 63;
+JobId host_meter_id(const std::string& instance_key);
+
 struct LedgerKey {
   std::string account, user, queue;
   bool operator<(const LedgerKey& other) const {
@@ -32,8 +37,8 @@ struct LedgerKey {
 };
 
 // Resources are numbered as in Resources::Kind, followed by the line's GPU types. What fractions of
-// GPUs add to a resource is counted in millionths, as a further type. Snapshots depend on the order
-// of the columns.
+// GPUs add to a resource is counted in millionths, as a further type. So are the hosts of pools
+// and their cost. Snapshots depend on the order of the columns.
 struct LedgerLine {
   enum Counter : uint8_t { kJobs, kAttempts, kWait, kMaxWait, kCounters };
   enum Use : uint8_t { kUsed, kFailed, kPreempted, kUses };
@@ -137,6 +142,14 @@ class Ledger {
   // If none are kept, the meter is removed.
   Resources release(JobId id, const std::vector<Alloc>& kept, const Release& how);
 
+  // Starts the meter of a pool's host, or gives it this line and price from `now` on.
+  void meter_host(JobId id, LedgerKey key, uint64_t price_micros, LedgerTime now);
+  // Removes a meter, if there is one. It has counted until `now`.
+  void end(JobId id, LedgerTime now);
+  // Adds past usage, which is not the time of a running job. Returns what it costs per second.
+  Resources charge(LedgerKey key, const std::string& weights, const std::vector<Alloc>& allocs,
+                   LedgerSpan span);
+
   // Adds to the meter's unseen_s what it has run within the span, unless that is counted already.
   void miss(JobId id, LedgerSpan span);
   // Turns the unseen time before the attempt's start into waived_s.
@@ -168,6 +181,8 @@ class Ledger {
   // Adds (1) or subtracts (-1) rates from `time` on.
   void change(LedgerLine& line, LedgerLine::Use use, const LedgerRates& rates, int sign,
               LedgerTime time);
+  // The key itself, unless its line would be beyond the bounds.
+  LedgerKey bounded(LedgerKey key) const;
   // For each line, its present rates minus those of its meters.
   std::map<LedgerKey, LedgerRates> unmetered_rates() const;
 

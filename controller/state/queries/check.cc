@@ -103,16 +103,23 @@ void check_unfenced(const Tables& tables, Faults& faults) {
 
 void check_pools(const Tables& tables, Faults& faults) {
   std::map<std::string, std::pair<uint32_t, uint32_t>> counts;  // hosts and billed hosts, by pool
+  const auto& meters = tables.ledger.meters();
+  auto spare_meters = std::distance(meters.lower_bound(kFirstHostMeter), meters.end());
   for (const auto& [name, host] : tables.hosts.all()) {
     const Instance& instance = host.instance_of_pool;
     if (instance.empty()) continue;
     ++counts[instance.pool].first;
     if (instance.started_ms != 0) ++counts[instance.pool].second;
+    if (instance.started_ms != 0 && tables.follows(rule::kPoolSpending)) {
+      faults.unless(meters.count(host_meter_id(instance.key)) != 0, "host ", name, " has no meter");
+      --spare_meters;
+    }
     faults.unless(tables.policies.pool(instance.pool) != nullptr, "host ", name, " has no pool");
     faults.unless(!host.is_changing_power() ||
                       (host.state == HostState::kGone && host.running_jobs == 0),
                   "host ", name, " is in use while it is ", name_of(instance.phase));
   }
+  faults.unless(spare_meters == 0, "the meters of hosts do not match the pools");
   for (const Pool* const pool : tables.policies.pools())
     faults.unless(counts[pool->name] == std::pair(pool->status.hosts, pool->status.billed_hosts),
                   "pool ", pool->name, " has miscounted its hosts");
@@ -287,6 +294,7 @@ void check_host(const Tables& tables, const Host& host, const Host& counted, Fau
 void check_ledger(const Tables& tables, Faults& faults) {
   faults.unless(tables.ledger.is_consistent(), "the ledger does not match the running attempts");
   for (const auto& [id, meter] : tables.ledger.meters()) {
+    if (id >= kFirstHostMeter) break;  // see check_pools()
     const Job* const job = tables.jobs.find(id);
     const bool runs = job != nullptr && has_hosts(job->state);
     faults.unless(runs, "job ", id, " is being charged but has no hosts");

@@ -31,7 +31,8 @@ uint64_t shared_weight(const Job& record) {
   const uint64_t body = record.spec.body ? encoded_bytes(*record.spec.body) : 0;
   if (!is_packed_step(record)) return body;
   const Step& step = *record.spec.step;
-  return body + step.packed_hosts.size() + job_hosts_of(step) * kStepListBytes;
+  return body + step.packed_hosts.size() + step.host_addresses.size() +
+         job_hosts_of(step) * kStepListBytes;
 }
 
 void merge(const Limits& from, uint32_t mask, Limits* to) {

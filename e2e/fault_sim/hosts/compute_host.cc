@@ -94,9 +94,11 @@ void ComputeHost::reconfigure(uint32_t cpus, std::vector<Gres> gres) {
   impl_->host.options.attrs.gres = std::move(gres);
 }
 
-void ComputeHost::reinstall(uint32_t cpus, HostCredential credential) {
+void ComputeHost::reinstall(const HostAttrs& attrs, HostCredential credential) {
   wipe_data_directory();
-  impl_->host.options.attrs.cpus = cpus;
+  reconfigure(attrs.cpus, attrs.gres);
+  impl_->host.options.attrs.features = attrs.features;
+  impl_->host.options.attrs.own_location = attrs.own_location;
   impl_->host.options.credential = std::move(credential);
 }
 

@@ -99,7 +99,8 @@ class ComputeHost {
   // The worker will start with these settings. Each GPU keeps its number. Called likewise.
   void reconfigure(uint32_t cpus, std::vector<Gres> gres);
   // Becomes a new instance, with an empty disk. Called only while the host is powered off.
-  void reinstall(uint32_t cpus, HostCredential credential);
+  // It takes the CPUs, resources, features and location from `attrs`.
+  void reinstall(const HostAttrs& attrs, HostCredential credential);
   // SIGKILL for the shepherd of one running attempt, chosen by `choice`. Its guard survives.
   void kill_shepherd(uint64_t choice);
   // A frozen host runs no code, and its clocks keep running. The caller also cuts its links.

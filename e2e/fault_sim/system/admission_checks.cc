@@ -146,7 +146,7 @@ void check_budget(Scene& scene, const Job& job) {
     if (has_hosts(other.record.state) && other.record.spec.account.get() == job.spec.account.get())
       needed_s += cpus_of(other.record) * other.record.spec.time_limit_s;
   const uint64_t budget_s = account->association.budgets[0].minutes * 60;
-  if (needed_s > budget_s)
+  if (needed_s > budget_s + scene.history.boot_cpu_s)
     scene.findings.broken(Rule::kBudget, "job ", job.id,
                           " starts although its account may then use ", needed_s,
                           " CPU seconds of a budget of ", budget_s);

@@ -79,6 +79,9 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
     std::vector<Op> requests;
     for (const auto& [name, host] : scene.state.hosts()) {
       if (host.instance_of_pool->draining() || host.is_changing_power()) continue;
+      // A pool's minimum would keep it, in the place of a host in the rack that a job needs.
+      if (host.location == kUnplannedRack)
+        requests.emplace_back(PoolControl{0, {{InstanceAction::kDrain, name}}});
       if (host.drained || host.reboot->waiting() || host.reboot->failed())
         requests.emplace_back(HostControl{HostAction::kResume, name, ""});
       if (dead.count(name) == 0 && !may_be_pooled(scene.setup, name) &&

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "e2e/fault_sim/system/pools.h"
+#include "e2e/fault_sim/system/racks.h"
 #include "libxce/configuration/pool_rules.h"
 
 namespace xce::sim {
@@ -48,6 +49,8 @@ bool Cloud::strikes(Situation fault, uint64_t one_in) {
   const bool is_used = (scene_.setup.provider_faults >> static_cast<int>(fault) & 1) != 0;
   if (!is_used || scene_.peace || !random_.one_in(one_in)) return false;
   scene_.report.coverage.count(fault);
+  if (fault < Situation::kNeverJoins || fault > Situation::kStartPutOff)
+    scene_.history.stop_delayed = scene_.world.now();
   scene_.world.tell(absl::StrCat("provider fault: ", kSituationNames[static_cast<size_t>(fault)]));
   return true;
 }
@@ -193,9 +196,15 @@ void Cloud::boot(const std::string& key, const PoolPlan& plan) {
   scene_.world.tell(absl::StrCat(instance.host, " boots as ", key));
   instance.has_machine = true;
   scene_.troubles.end_instance(instance.host);
+  HostAttrs attrs;
+  attrs.cpus = plan.cpus - (is_small ? 1 : 0);
+  attrs.gres = {{"gpu", kHostGpus - (strikes(Situation::kOtherGpus, 8) ? 1 : 0)}};
+  if (strikes(Situation::kOtherFeatures, 4)) attrs.features = {"unplanned"};
+  attrs.own_location = scene_.setup.has(Feature::kRacks) && strikes(Situation::kOtherRack, 3)
+                           ? kUnplannedRack
+                           : own_location_of(scene_.setup, std::stoi(instance.host.substr(1)));
   scene_.hosts.at(instance.host)
-      ->reinstall(plan.cpus - (is_small ? 1 : 0),
-                  plan.uses_credentials ? credential_of(key) : HostCredential());
+      ->reinstall(attrs, plan.uses_credentials ? credential_of(key) : HostCredential());
   faults_.set_present(instance.host, true);
 }
 

@@ -58,6 +58,7 @@ namespace xce::sim {
   F(kCredential, "credential")            \
   F(kFalseOutage, "false-outage")         \
   F(kPoolCost, "pool-cost")               \
+  F(kPoolSpending, "pool-spending")       \
   F(kPoolSettles, "pool-settles")         \
   F(kRestore, "restore")                  \
   F(kJobIds, "job-ids")                   \

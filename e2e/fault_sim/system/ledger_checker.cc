@@ -15,6 +15,7 @@ void LedgerChecker::applied(const state::Applied& applied,
   const int64_t steady_ms = scene_.state.now_ms() - scene_.state.ledger().head().clock_offset_ms;
   const int64_t before_s = std::exchange(now_s_, steady_ms / 1000);
   if (now_s_ > before_s) pass(static_cast<uint64_t>(now_s_ - before_s));
+  follow_boots(static_cast<uint64_t>(std::max<int64_t>(now_s_ - before_s, 0)));
   for (const Event& event : applied.events)
     if (const auto* const job = std::get_if<Job>(&event); job != nullptr && !job->spec.step)
       job_changed(*job);
@@ -104,6 +105,24 @@ void LedgerChecker::job_changed(const Job& job) {
   holding.shortest_limit_s = limit_s;
 }
 
+// A job may be charged its share of a host from the confirmed start until the host has a job.
+void LedgerChecker::follow_boots(uint64_t seconds) {
+  for (auto& [key, boot] : boots_) {
+    for (size_t i = 0; i < kResources.size(); ++i) boot.sum[i] += boot.rates[i] * seconds;
+    boot.rates = {};
+  }
+  for (const auto& [name, host] : scene_.state.hosts()) {
+    const Instance& instance = host.instance_of_pool;
+    if (!instance.unused() || instance.started_ms == 0 || instance.stopping()) continue;
+    const Alloc& share = instance.planned_share[0];
+    Boot& boot = boots_[instance.key];
+    boot.key = {instance.owner_account, instance.owner_user, instance.owner_queue};
+    boot.rates = {share.cpus, share.memory_mb, 1};
+    for (const Gres& gres : share.gres)
+      boot.rates[kGpus] += gres.fraction_ppm != 0 ? gres.fraction_ppm : gres.count * kPpm;
+  }
+}
+
 void LedgerChecker::note_true_time(const AttemptFacts& attempt) {
   constexpr uint64_t kRounding = 1500 * kMs;  // to whole seconds, and the time to commit
   const auto holding = holdings_.find({attempt.job, attempt.number});
@@ -135,6 +154,8 @@ void LedgerChecker::compare() {
       sums.least[i] += holding.least[i] * least_s;
     }
   }
+  for (const auto& [key, boot] : boots_)
+    for (size_t i = 0; i < kResources.size(); ++i) all[boot.key].most[i] += boot.sum[i];
   for (auto& [key, sums] : all) {
     sums.least[kGpus] /= kPpm;
     sums.most[kGpus] = (sums.most[kGpus] + kPpm - 1) / kPpm;

@@ -47,12 +47,18 @@ class LedgerChecker {
   // A host of the job's racks that came or went in this entry counts only for the `most`.
   Amounts blocked_by(const Job& job, bool counts_fractions, bool most) const;
   void job_changed(const Job& job);
+  void follow_boots(uint64_t seconds);
   void note_true_time(const AttemptFacts& attempt);
   void compare();
 
   Scene& scene_;
   std::map<std::pair<JobId, uint32_t>, Holding> holdings_;
   std::map<Key, std::array<int64_t, kResources.size()>> corrections_;
+  struct Boot {  // of a host that was started for a job
+    Key key;
+    Amounts rates{}, sum{};
+  };
+  std::map<std::string, Boot> boots_;  // by the instance's key
   std::set<std::string> hosts_before_;  // this entry, unless they were gone
   int64_t now_s_ = 0;                   // without the steps of the clock
   bool complete_ = true;                // no attempt began before the ledger did

@@ -79,6 +79,7 @@ PoolPlan make_pool(Random& random, const Setup& setup, int first_host, int last_
   pool.list_delay_s = between(1, 6);
   pool.price_micros = random.below(100'000'000);
   pool.uses_credentials = !random.one_in(4);
+  if (pool.price_micros != 0 && random.one_in(3)) pool.paid_host_s = between(30, 30 + 35 * names);
   return pool;
 }
 
@@ -142,7 +143,7 @@ std::string Setup::describe() const {
                     "](cpus=", pool.cpus, pool.has_gpus ? "" : " no-gpus", " min=", pool.min_hosts,
                     " max=", pool.max_hosts, " spares=", pool.spares, " idle=", pool.idle_s,
                     "s join=", pool.join_timeout_s, "s call=", pool.provider_timeout_s,
-                    "s list=", pool.list_delay_s, "s)");
+                    "s list=", pool.list_delay_s, "s paid=", pool.paid_host_s, "s)");
   return absl::StrCat(
       "controllers=", controllers, " schedulers=", schedulers, " hosts=", hosts, " cpus=", cpus,
       " lease=", lease_ms, "ms host-grace=", host_grace_ms, "ms host-timeout=", host_timeout_ms,

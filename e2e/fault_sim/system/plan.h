@@ -127,6 +127,7 @@ struct PoolPlan {
   uint32_t min_hosts = 0, max_hosts = 0, spares = 0;
   uint32_t idle_s = 0, join_timeout_s = 0, provider_timeout_s = 0, list_delay_s = 0;
   uint64_t price_micros = 0;
+  uint32_t paid_host_s = 0;      // by its daily limit; 0: it has none
   bool uses_credentials = true;  // else its hosts have certificates of their own
 };
 

@@ -1,6 +1,7 @@
 #include "e2e/fault_sim/system/plan_checks.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -22,6 +23,8 @@ constexpr uint64_t kCheckEvery = kSecond;
 constexpr size_t kLongestLine = 8;
 // A finding counts once it has lasted this long. The scheduler keeps an outdated reason for 10 s.
 constexpr uint64_t kStartsWithin = 4 * kSecond, kReasonsWithin = 13 * kSecond;
+constexpr uint64_t kLineAfter = 300 * kMs, kQuietFor = 600 * kMs;
+constexpr int64_t kClockSlackMs = 2000;
 
 using Suspicions = std::map<std::string, uint64_t>;  // with the time for which each may last
 
@@ -37,7 +40,8 @@ bool is_on_known_hosts(const planning::World& world, const planning::Tenant& job
                         [&](const Alloc& alloc) { return world.find(alloc.host) != nullptr; });
 }
 
-// The reference has no pauses, epilogs, expedited restarts, segments or limits on time.
+// The reference has no pauses, epilogs, expedited restarts, segments, limits on time, or reservations
+// that repeat.
 bool knows(const Job& job) {
   const JobOptions& options = job.spec.options;
   if (has_hosts(job.state))
@@ -45,7 +49,7 @@ bool knows(const Job& job) {
            job.attempts->lent_cpus.empty() && !is_completing(job) &&
            job.attempts->paused_at_ms == 0;
   return !(job.spec.recovery->expedite && job.attempt != 0) && options.segment == 0 &&
-         options.max_racks_wait_s == 0 && options.reservation.empty();
+         options.max_racks_wait_s == 0;
 }
 
 bool knows(const Policy& policy) {
@@ -61,7 +65,11 @@ bool knows(const planning::Situation& now) {
   const auto is_plain_tenant = [&](const planning::Tenant& job) {
     return knows(*job.job) && job.end_ms > now.world.time_ms && is_on_known_hosts(now.world, job);
   };
-  return now.state.reservations().empty() && absl::c_all_of(now.state.hosts(), is_plain_host) &&
+  const auto is_plain_reservation = [](const Reservation* one) {
+    return !one->all_hosts && one->repeat == Repetition::kNone;
+  };
+  return absl::c_all_of(now.world.reservations, is_plain_reservation) &&
+         absl::c_all_of(now.state.hosts(), is_plain_host) &&
          absl::c_all_of(now.world.tenants, is_plain_tenant) &&
          absl::c_all_of(now.pending, [](const Job* job) { return knows(*job); }) &&
          absl::c_all_of(now.state.policies(),
@@ -72,22 +80,12 @@ bool knows(const planning::Situation& now) {
 }
 
 // Other pending jobs may or may not be in the scheduler's line.
-bool is_surely_in_line(const Waiter& job, int64_t now_ms) {
+bool is_surely_in_line(const Job& job, int64_t now_ms) {
   constexpr size_t kRestartsWithoutDelay = 2;
-  const AttemptLog& log = job.job->attempts;
-  return job.spec().dependencies.empty() && job.spec().options->begin_ms < now_ms &&
+  const AttemptLog& log = job.attempts;
+  return job.spec.dependencies.empty() && job.spec.options->begin_ms < now_ms &&
          log.earlier.size() <= kRestartsWithoutDelay && log.avoided.empty() &&
-         log.predecessor == 0 && !job.job->reason.is(code::kWaitingForImexChannel);
-}
-
-std::vector<LineEntry> line_of(const std::vector<const Job*>& pending) {
-  std::vector<LineEntry> line;
-  for (const Job* const job : pending) {
-    const std::vector<std::string>& queues = job->spec.options->queues;
-    for (const std::string& queue : queues.empty() ? std::vector{job->spec.queue} : queues)
-      line.push_back({job->id, queue});
-  }
-  return line;
+         log.predecessor == 0 && !job.reason.is(code::kWaitingForImexChannel);
 }
 
 bool must_start_or_preempt(const planning::Situation& now, const Waiter& job) {
@@ -105,44 +103,65 @@ bool must_start_or_preempt(const planning::Situation& now, const Waiter& job) {
           planning::preemption_time_ms(now, job) != planning::kNoTime);
 }
 
-// Each job is the first and the last of the line once.
-Suspicions check_line(const state::State& state, const planning::Site& site,
-                      std::vector<LineEntry> line) {
+bool is_calm(const Scene& scene) {
+  return absl::c_none_of(
+      std::array{Trouble::kControllers, Trouble::kScheduler, Trouble::kClock, Trouble::kFailedGpu,
+                 Trouble::kWarnedGpu},
+      [&](Trouble::Kind kind) {
+        return scene.troubles.any(kind, "", earlier(scene.world.now(), kStartsWithin));
+      });
+}
+
+bool is_known_line(const state::State& state, const std::vector<LineEntry>& line) {
+  return !line.empty() && line.size() <= kLongestLine &&
+         absl::c_all_of(line, [&](const LineEntry& entry) {
+           return state.job(entry.id) != nullptr && state.queues().count(entry.queue) != 0;
+         });
+}
+
+void add_missing_jobs(const planning::Situation& now, Suspicions* found) {
+  for (const Job* const job : now.pending)
+    if (is_surely_in_line(*job, now.world.time_ms) && now.waiter(job->id) == nullptr)
+      (*found)[absl::StrCat("job ", job->id, " is missing from the line")] = kStartsWithin;
+}
+
+Suspicions suspicions_in(Scene& scene, const std::vector<LineEntry>& line) {
+  if (!is_calm(scene) || (!line.empty() && !is_known_line(scene.state, line))) return {};
+  const planning::Site site = site_of(scene.setup);
+  if (!knows(planning::Situation(scene.state, site, {}))) return {};
+  const planning::Situation now(scene.state, site, line);
   Suspicions found;
-  bool any_first_may_wait = false;
-  JobId competitor = 0;
-  for (size_t turn = 0; turn < line.size(); ++turn) {
-    std::rotate(line.begin(), line.begin() + 1, line.end());
-    const planning::Situation now(state, site, line);
-    const Waiter &first = now.line.front(), &last = now.line.back();
-    if (first.competes()) competitor = first.id;
-    const bool must_go_on =
-        is_surely_in_line(first, now.world.time_ms) && must_start_or_preempt(now, first);
-    any_first_may_wait = any_first_may_wait || (!first.usable_hosts.empty() && !must_go_on);
-    if (!is_surely_in_line(last, now.world.time_ms)) continue;
-    if (planning::must_start(now, last))
-      found[absl::StrCat("job ", last.id, " waits although it could start")] = kStartsWithin;
-    const CodedText& reason = last.job->reason;
-    if (reason.empty() || (last.spec().options->queues.empty() && !has_true_reason(now, last)))
-      found[absl::StrCat("job ", last.id, " has the false reason '", reason.text(), "'")] =
+  add_missing_jobs(now, &found);
+  if (line.empty()) return found;
+  Coverage& coverage = scene.report.coverage;
+  coverage.count(now.has_pool ? Situation::kPoolPlanChecked : Situation::kPlanChecked);
+  if (!now.world.reservations.empty()) coverage.count(Situation::kReservedPlanChecked);
+  for (const Waiter& job : now.line) {
+    if (!is_surely_in_line(*job.job, now.world.time_ms)) continue;
+    if (planning::must_start(now, job))
+      found[absl::StrCat("job ", job.id, " waits although it could start")] = kStartsWithin;
+    const CodedText& reason = job.job->reason;
+    if (reason.empty() || (job.spec().options->queues.empty() && !has_true_reason(now, job)))
+      found[absl::StrCat("job ", job.id, " has the false reason '", reason.text(), "'")] =
           kReasonsWithin;
   }
-  if (competitor != 0 && !any_first_may_wait)
-    found[absl::StrCat("neither job ", competitor,
-                       " nor another starts or preempts, although each could")] = kStartsWithin;
+  int64_t horizon_ms = 0;
+  const Waiter* const first = now.first_for_hosts(&horizon_ms);
+  if (first != nullptr && horizon_ms == planning::kNoTime &&
+      is_surely_in_line(*first->job, now.world.time_ms) && must_start_or_preempt(now, *first))
+    found[absl::StrCat("job ", first->id, " neither starts nor preempts")] = kStartsWithin;
   return found;
 }
 
-Suspicions suspicions_in(Scene& scene) {
-  for (const Trouble::Kind kind : {Trouble::kControllers, Trouble::kScheduler, Trouble::kClock,
-                                   Trouble::kFailedGpu, Trouble::kWarnedGpu})
-    if (scene.troubles.any(kind, "", earlier(scene.world.now(), kStartsWithin))) return {};
-  const planning::Site site = site_of(scene.setup);
-  const planning::Situation now(scene.state, site, {});
-  const std::vector<LineEntry> line = line_of(now.pending);
-  if (line.empty() || line.size() > kLongestLine || !knows(now)) return {};
-  scene.report.coverage.count(Situation::kPlanChecked);
-  return check_line(scene.state, site, line);
+// Reports of jobs that have started, and the scheduler's reasons, change nothing for other jobs.
+bool changes_plan(const Entry& entry, const state::Applied& applied) {
+  const auto only_informs = [](const Command& command) {
+    if (const auto* const notify = std::get_if<Notify>(&command.op))
+      return absl::c_all_of(notify->items,
+                            [](const Report& report) { return report.kind == NotifyKind::kStart; });
+    return std::holds_alternative<PendReasons>(command.op);
+  };
+  return !applied.events.empty() && !absl::c_all_of(entry.commands, only_informs);
 }
 
 }  // namespace
@@ -151,9 +170,82 @@ void PlanChecks::applied(const Entry& entry, const state::Applied& applied) {
   // After several commands, the state no longer shows the limits that held for each.
   const auto* const starts =
       entry.commands.size() == 1 ? std::get_if<Dispatches>(&entry.commands[0].op) : nullptr;
-  if (starts == nullptr || !applied.repeated.empty() || applied.results[0].status != 0) return;
-  for (size_t i = 0; i < starts->items.size(); ++i)
-    if (applied.results[0].item_status[i] == 0) check_start(starts->items[i].job);
+  if (starts != nullptr && applied.repeated.empty() && applied.results[0].status == 0) {
+    const std::vector<int32_t>& statuses = applied.results[0].item_status;
+    for (size_t i = 0; i < starts->items.size(); ++i)
+      if (statuses[i] == 0) check_start(starts->items[i].job);
+    if (absl::c_all_of(statuses, [](int32_t status) { return status == 0; })) check_order(*starts);
+    for (const Eviction& eviction : starts->evictions) preemptors_.insert(eviction.for_job);
+  }
+  if (!changes_plan(entry, applied)) return;
+  changes_ = {scene_.world.now(), changes_[0]};
+  // A submission's place in the line is known once the scheduler has heard of it.
+  scene_.world.after(kLineAfter, [this] { line_ = present_line(); });
+  line_before_change_ = line_;
+}
+
+std::vector<LineEntry> PlanChecks::present_line() const {
+  std::vector<LineEntry> line;
+  for (const auto& scheduler : schedulers_)
+    if (scheduler->name() == scene_.state.scheduler().name)
+      for (auto& [id, queue] : scheduler->line(scene_.state.now_ms()))
+        line.push_back({id, std::move(queue)});
+  return line;
+}
+
+void PlanChecks::check_order(const Dispatches& decisions) {
+  const planning::Site site = site_of(scene_.setup);
+  if (!is_calm(scene_) || changes_[1] + kQuietFor > changes_[0] || site.order.fair_share ||
+      decisions.items.size() + std::min<size_t>(decisions.evictions.size(), 1) != 1)
+    return;
+  const JobId id = decisions.items.empty() ? decisions.evictions[0].for_job : decisions.items[0].job;
+  // After a start, the job is missing from the scheduler's line.
+  const std::vector<LineEntry> line = decisions.items.empty() ? present_line() : line_before_change_;
+  if (!is_known_line(scene_.state, line)) return;
+  planning::Situation now(scene_.state, site, line);
+  std::vector<planning::Tenant>& running = now.world.tenants;
+  std::optional<planning::Tenant> started;
+  if (const auto own = absl::c_find_if(running, [id](const auto& job) { return job.id == id; });
+      own != running.end()) {
+    started = *own;
+    running.erase(own);
+  }
+  std::vector<Job> victims_before;
+  victims_before.reserve(running.size());
+  for (planning::Tenant& tenant : running) {
+    if (absl::c_none_of(decisions.evictions, [&](const auto& one) { return one.job == tenant.id; }))
+      continue;
+    victims_before.push_back(*tenant.job);
+    victims_before.back().desired = Desired::kRun;
+    tenant.job = &victims_before.back();
+    tenant.is_leaving = false;
+  }
+  now.set_line(line);
+  const auto is_as_in_line = [&](const Waiter& job) {
+    const bool is_plain = is_surely_in_line(*job.job, now.world.time_ms) &&
+                          !now.rules.has_guarantee(job) &&
+                          scene_.history.jobs.at(job.id).changed + kQuietFor <= changes_[0];
+    return (job.id == id || job.job->state == JobState::kPending) && (!started || is_plain);
+  };
+  const auto is_in_line = [&](const Job* job) { return now.waiter(job->id) != nullptr; };
+  if (!knows(now) || now.waiter(id) == nullptr || !absl::c_all_of(now.line, is_as_in_line) ||
+      !absl::c_all_of(now.pending, is_in_line))
+    return;
+  planning::Findings found;
+  if (!started) {
+    scene_.report.coverage.count(Situation::kVictimsChecked);
+    planning::PreemptionChecks checks(&found);
+    checks.check_rights(now, decisions.evictions);
+    checks.on_evictions(now, decisions.evictions, {});
+  } else if (!now.might_preempt(*started) && preemptors_.count(id) == 0 &&
+             !started->spec().recovery->expedite) {
+    scene_.report.coverage.count(Situation::kOrderChecked);
+    // The scheduler decided a little earlier, and counts time limits from the jobs' starts.
+    if (started->end_ms != planning::kNoTime) started->end_ms -= kClockSlackMs;
+    planning::check_passing(now, *started, &found);
+  }
+  for (const planning::Finding& wrong : found)
+    scene_.findings.broken(Rule::kPlan, wrong.kind, ": ", wrong.details);
 }
 
 void PlanChecks::check_start(JobId id) {
@@ -178,10 +270,10 @@ void PlanChecks::check_start(JobId id) {
 
 void PlanChecks::check_pending_jobs() {
   const uint64_t now = scene_.world.now();
-  if (!scene_.setup.pools.empty() || now < next_check_) return;
+  if (now < next_check_) return;
   next_check_ = now + kCheckEvery;
   const std::map<std::string, uint64_t> before = std::exchange(found_since_, {});
-  for (const auto& [text, patience] : suspicions_in(scene_)) {
+  for (const auto& [text, patience] : suspicions_in(scene_, present_line())) {
     const auto known = before.find(text);
     const uint64_t since = found_since_[text] = known == before.end() ? now : known->second;
     if (now - since > patience) scene_.findings.broken(Rule::kPlan, text);

@@ -1,21 +1,30 @@
 // Applies the checks of e2e/planning to a whole cluster. A start must break no limit. No job may keep
 // waiting although it could start or preempt, and no reason may stay false.
 //
-// The scheduler's order is not known here, so a finding must hold in every order.
+// The scheduler decides on a copy of the state that may be older. Whether a start may pass other
+// jobs, and whether victims are needed, is therefore checked only when a single change has followed a
+// quiet time.
 #ifndef XCE_E2E_FAULT_SIM_SYSTEM_PLAN_CHECKS_H_
 #define XCE_E2E_FAULT_SIM_SYSTEM_PLAN_CHECKS_H_
 
+#include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
+#include "e2e/fault_sim/scheduler_host.h"
 #include "e2e/fault_sim/system/scene.h"
+#include "e2e/planning/situation.h"
 
 namespace xce::sim {
 
 class PlanChecks {
  public:
-  explicit PlanChecks(Scene* scene) : scene_(*scene) {}
+  PlanChecks(Scene* scene, const std::vector<std::unique_ptr<SchedulerHost>>* schedulers)
+      : scene_(*scene), schedulers_(*schedulers) {}
 
   // After the reference state has applied the entry.
   void applied(const Entry& entry, const state::Applied& applied);
@@ -23,9 +32,17 @@ class PlanChecks {
   void check_pending_jobs();
 
  private:
+  std::vector<planning::LineEntry> present_line() const;
   void check_start(JobId id);
+  void check_order(const Dispatches& decisions);
 
   Scene& scene_;
+  const std::vector<std::unique_ptr<SchedulerHost>>& schedulers_;
+  // Shortly after the latest change, and as that was known at the time of this change.
+  std::vector<planning::LineEntry> line_, line_before_change_;
+  std::set<JobId> preemptors_;
+  // The times of the latest two entries that changed what may start, the latest first.
+  std::array<uint64_t, 2> changes_{};
   uint64_t next_check_ = 0;
   std::map<std::string, uint64_t> found_since_;  // what every check since then has found
 };

@@ -8,6 +8,7 @@
 #include "e2e/fault_sim/system/pools.h"
 #include "libxce/codes/pools.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 
 namespace xce::sim {
 namespace {

@@ -36,6 +36,7 @@ Pool definition_of(const Scene& scene, const PoolPlan& plan) {
   pool.provider_timeout_s = plan.provider_timeout_s;
   pool.list_delay_s = plan.list_delay_s;
   pool.price_micros = plan.price_micros;
+  pool.daily_limit_micros = plan.price_micros * plan.paid_host_s / 3600;
   return pool;
 }
 
@@ -59,7 +60,7 @@ std::string store_pool(Caller& caller, const Pool& pool, bool remove, const std:
     return send_as_admin(caller, change, text + " in a configuration");
   }
   PolicyControl control;
-  control.complete = true;
+  control.complete = control.with_resource_limits = true;
   control.remove = remove;
   control.policy.kind = PolicyKind::kPool;
   control.policy.pool = pool;
@@ -73,12 +74,17 @@ std::string modify_pool(Caller& caller, const PoolPlan& plan) {
   Pool pool = definition_of(caller.scene, plan);
   const uint32_t names = plan.last_host - plan.first_host + 1;
   std::string text;
-  switch (caller.random.below(9)) {
+  switch (caller.random.below(10)) {
     case 0: text = absl::StrCat("min=", pool.min_hosts = between(0, pool.max_hosts)); break;
     case 1: text = absl::StrCat("spares=", pool.spares = between(0, 2)); break;
     case 2: text = absl::StrCat("price=", pool.price_micros = between(0, 100'000'000)); break;
     case 3: text = absl::StrCat("list-delay=", pool.list_delay_s = between(1, 6)); break;
     case 4: text = pool.settings[0] = absl::StrCat("region=", between(1, 9)); break;
+    case 6:
+      pool.daily_limit_micros =
+          between(0, 1) * (pool.status.cost_micros + pool.price_micros * between(10, 100) / 3600);
+      text = absl::StrCat("daily-limit=", pool.daily_limit_micros);
+      break;
     case 5:
       set_maximum(between(1, names), &pool);
       pool.hosts =
@@ -179,8 +185,9 @@ void define_pools(Caller& caller) {
     const uint32_t maximum = scene.peace ? final_maximum(scene, plan) : plan.max_hosts;
     const std::string names = all_names_of(scene, plan);
     if (stored_pool(scene, plan.name) != nullptr && pool.max_hosts == maximum &&
-        pool.hosts == names)
+        pool.hosts == names && (!scene.peace || pool.daily_limit_micros == 0))
       continue;
+    if (scene.peace) pool.daily_limit_micros = 0;
     pool.hosts = names;
     set_maximum(maximum, &pool);
     store_pool(caller, pool, false, "define a pool");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "e2e/fault_sim/system/racks.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/fit/parts.h"
 
@@ -14,6 +15,7 @@ std::string unsettled_hosts(const Scene& scene, const Pool& pool) {
     const Instance& instance = host.instance_of_pool;
     if (instance.pool != pool.name) continue;
     ++hosts;
+    if (host.location == kUnplannedRack) return absl::StrCat("host ", name, " is in the wrong rack");
     if (!instance.running()) return absl::StrCat("host ", name, " is ", name_of(instance.phase));
     if (host.state != HostState::kUp)
       return absl::StrCat("host ", name, " is ", name_of(host.state));
@@ -97,7 +99,8 @@ bool is_findable(const Scene& scene, const InstanceFacts& instance) {
 std::string unsettled_pool(const Scene& scene) {
   for (const PoolPlan& plan : scene.setup.pools) {
     const Pool* const pool = stored_pool(scene, plan.name);
-    if (pool == nullptr || pool->max_hosts != final_maximum(scene, plan))
+    if (pool == nullptr || pool->max_hosts != final_maximum(scene, plan) ||
+        pool->daily_limit_micros != 0)
       return absl::StrCat("pool ", plan.name, " lacks its final definition");
     if (std::string open = unsettled_hosts(scene, *pool); !open.empty()) return open;
   }

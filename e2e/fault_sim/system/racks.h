@@ -14,6 +14,9 @@
 
 namespace xce::sim {
 
+// Some instances of pools turn out to be here.
+inline constexpr char kUnplannedRack[] = "spine/rack9";
+
 // The setting of the worker on host n1, n2 and so on.
 std::string own_location_of(const Setup& setup, int host);
 // `choice` is any number. Choice 0 has no block sizes.

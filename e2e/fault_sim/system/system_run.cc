@@ -23,6 +23,7 @@
 #include "e2e/fault_sim/system/reboot_checks.h"
 #include "e2e/fault_sim/system/requests.h"
 #include "e2e/fault_sim/system/site_programs.h"
+#include "e2e/fault_sim/system/spending_checks.h"
 #include "e2e/fault_sim/system/watcher.h"
 
 namespace xce::sim {
@@ -48,6 +49,7 @@ class SystemRun {
     oracle_.set_observer([this](const auto& entry, const auto& applied) {
       gpu_usage_.applied(applied);
       if (cloud_) notices_.applied(entry, applied);
+      if (cloud_) spending_.applied(entry, applied);
       log_observer_.applied(entry, applied);
       plan_checks_.applied(entry, applied);
       reboots_.applied(entry, applied);
@@ -278,13 +280,14 @@ class SystemRun {
   Findings findings_{&world_, &options_, &report_};
   Scene scene_{world_, network_, clients_, plan_.setup, oracle_.model(), findings_, report_};
   LogObserver log_observer_{&scene_};
-  PlanChecks plan_checks_{&scene_};
+  PlanChecks plan_checks_{&scene_, &schedulers_};
   GpuUsageChecks gpu_usage_{&scene_};
   Programs programs_{&scene_};
   HostFaults host_faults_{&scene_};
   RebootChecks reboots_{&scene_, &host_faults_};
   NoticeChecks notices_{&scene_};
   PoolChecks pool_checks_{&scene_};
+  SpendingChecks spending_{&scene_};
   const std::unique_ptr<Cloud> cloud_ =
       plan_.setup.pools.empty() ? nullptr
                                 : std::make_unique<Cloud>(&scene_, &host_faults_, &cluster_faults_,

@@ -4,7 +4,6 @@ import concurrent.futures
 import json
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 import sys
@@ -14,16 +13,9 @@ import urllib.error
 import urllib.request
 
 import scene
-from query import SCENE_S, START_S, Answer, Facts, Query
+from query import SCENE_S, START_S, Answer, Facts, Query, with_dates
 
 LIMIT_S = 60  # for one query
-
-
-def _with_dates(word: str, facts: Facts) -> str:
-    def date(found: re.Match[str]) -> str:
-        return time.strftime(found[2], time.localtime(facts.start + int(found[1]) * 86400))
-
-    return re.sub(r"<(-?\d+)d ([^>]*)>", date, word)
 
 
 def _get(path: str, token: str) -> tuple[int, str]:
@@ -38,7 +30,7 @@ def _get(path: str, token: str) -> tuple[int, str]:
 
 
 def _ask(query: Query, facts: Facts, token: str) -> Answer:
-    words = [_with_dates(word, facts) for word in query.words]
+    words = [with_dates(word, facts) for word in query.words]
     if words[0] == "GET":
         return Answer(*_get(words[1], token), "", facts)
     variables = os.environ | dict(query.variables)

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import rows
 import rules
-from query import Answer, Facts, Query
+from query import Answer, Facts, Query, with_dates
 from rows import Cell, Row
 from rules import Rule
 
@@ -74,6 +74,9 @@ def _tie(query: Query, row: Row) -> tuple[str, ...]:
 def _normalized(query: Query, answer: Answer, used: set[str] | None) -> list[Row]:
     command = "json" if query.form == "json" else query.words[0]
     text = answer.out
+    if query.form == "json":  # it repeats the command line, whose dates count from the run's day
+        for word in query.words:
+            text = text.replace(f'"{with_dates(word, answer.facts)}"', f'"{word}"')
     if used is not None and query.form == "records":
         text = _documented(rules.DOCUMENTED_IN_RECORDS, text, answer.facts, used)
     found = []

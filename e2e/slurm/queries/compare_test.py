@@ -37,6 +37,12 @@ class Rules(unittest.TestCase):
         self.assertEqual(kinds(query, slurm, "2027-01-24T09:30:07\n"), [])
         self.assertEqual(kinds(query, slurm, "2027-01-24T09:30:00\n"), ["sacct start"])
 
+    def test_a_repeated_command_line_must_have_the_date_of_its_own_run(self):
+        query = Query(("sacct", "-S", "<-1d %m/%d>", "--json"), form="json")
+        answer = '{"meta": {"command": ["sacct", "-S", "01/%d"]}}'
+        self.assertEqual(kinds(query, answer % 14, answer % 24), [])
+        self.assertEqual(kinds(query, answer % 14, answer % 14), ["sacct --json meta.command[]"])
+
     def test_a_measurement_must_have_its_form(self):
         query, slurm = table("sacct", "usercpu", "elapsed"), "00:00.013|00:00:05\n"
         self.assertEqual(kinds(query, slurm, "00:00.200|00:00:09\n"), [])

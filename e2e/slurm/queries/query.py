@@ -1,7 +1,9 @@
 """A query, and what a cluster answered. No I/O."""
 
 import dataclasses
+import datetime
 import json
+import re
 import shlex
 from typing import Any, NamedTuple
 
@@ -56,6 +58,16 @@ class Facts(NamedTuple):
     today: str  # the local date, as 2027-01-20
     stages: list[int]  # when each stage of the scene was over, in seconds after the start
     arrays: dict[str, str]  # the ID of each task's array, by the task's own ID
+
+
+def with_dates(word: str, facts: Facts) -> str:
+    """A word of a query as it is typed in that run."""
+
+    def date(found: re.Match[str]) -> str:
+        day = datetime.date.fromisoformat(facts.today) + datetime.timedelta(int(found[1]))
+        return day.strftime(found[2])
+
+    return re.sub(r"<(-?\d+)d ([^>]*)>", date, word)
 
 
 class Answer(NamedTuple):

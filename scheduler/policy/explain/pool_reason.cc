@@ -6,6 +6,7 @@
 #include "libxce/codes/pools.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 #include "scheduler/policy/explain/limit_reason.h"
 #include "scheduler/policy/view/part_queues.h"
 
@@ -111,6 +112,7 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
   if (reason.why != Why::kNoHost && reason.why != Why::kResources) return reason;
   const Pool* backing_off = nullptr;
   const Pool* crowded = nullptr;
+  const Pool* without_money = nullptr;
   const HostReservation* in_the_way = nullptr;
   size_t hosts = 0;
   for (const Pool* const pool : view.rules().pools()) {
@@ -118,7 +120,10 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
     const size_t suitable = suitable_hosts(view, *pool, key, nullptr, most, &in_the_way, looks);
     if (suitable == 0) continue;
     hosts += suitable;
-    if (is_backing_off(pool->status, view.now_ms()))
+    const uint32_t paid = allowance_to_start(*pool, view.now_ms()).hosts;
+    if (paid < std::min<size_t>(pool->max_hosts, pool->status.hosts + suitable))
+      without_money = pool;
+    else if (is_backing_off(pool->status, view.now_ms()))
       backing_off = pool;
     else if (pool->status.hosts != 0 && pool->status.hosts + key.nodes > pool->max_hosts)
       crowded = pool;
@@ -133,6 +138,11 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
     return {Why::kResources,
             code::kWaitingForPoolRetry(backing_off->name, utc_words(status.retry_ms, view.now_ms()),
                                        status.error)};
+  }
+  if (without_money != nullptr) {
+    const int64_t renewal_ms = allowance_to_start(*without_money, view.now_ms()).renewal_ms;
+    return {Why::kResources,
+            code::kWaitingForPoolLimit(without_money->name, utc_words(renewal_ms, view.now_ms()))};
   }
   if (reason.why == Why::kResources) return reason;
   JobUse on_new_host = view.usage().least_use(key);
@@ -154,7 +164,8 @@ Reason with_starting_hosts(const View& view, JobId job, const Reason& reason) {
 bool is_about_pools(const Reason& reason) {
   return reason.words.is(code::kStartingHosts, code::kWaitingForPoolRetry,
                          code::kWaitingForPoolRoom, code::kWaitingForPoolHost,
-                         code::kWaitingForPoolRacks, code::kNoPoolSuits);
+                         code::kWaitingForPoolRacks, code::kWaitingForPoolLimit,
+                         code::kNoPoolSuits);
 }
 
 }  // namespace xce::sched

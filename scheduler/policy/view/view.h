@@ -22,7 +22,6 @@
 #include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/shares/fair_tree.h"
 #include "scheduler/policy/view/bookings.h"
-#include "scheduler/policy/view/host_owners.h"
 #include "scheduler/policy/view/job_table.h"
 #include "scheduler/policy/view/names.h"
 #include "scheduler/policy/view/order_settings.h"
@@ -103,7 +102,6 @@ class View {
   // The hosts for which jobs have been preempted, and those that pools add their hosts to.
   Bookings& bookings() { return bookings_; }
   Bookings& pool_bookings() { return pool_bookings_; }
-  HostOwners& host_owners() { return host_owners_; }
   // The time of the rounds. An end whose time is not known is taken to be then.
   void set_now(int64_t now_ms);
   // Jobs whose retry time has come are ready again, and unconfirmed evictions are given up.
@@ -196,7 +194,6 @@ class View {
   JobTable jobs_{&names_, &rules_, &hosts_, &usage_};
   std::map<JobId, uint32_t> starting_hosts_;
   Bookings bookings_, pool_bookings_;
-  HostOwners host_owners_;
   size_t next_worded_ = 0;
   std::set<JobId> keeping_;  // see hold_kept()
   uint32_t seen_ = 1;        // the number of the retake

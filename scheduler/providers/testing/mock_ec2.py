@@ -19,6 +19,9 @@ from moto.server import create_backend_app
 REGION, IMAGE = "eu-west-1", "ami-12345678"
 PAGE_SIZE = 2
 LAUNCH_BURST, LAUNCHES_PER_S = 5, 2  # EC2's default limit on requests of RunInstances
+LIST_DELAY_S = 2  # until a new instance is listed
+ZONE_CAPACITY = 100  # instances per subnet
+VOLUME_LIMIT = 200  # beyond this many instances, a launch succeeds but its instance ends at once
 # Faults. An error is a status and a code, and takes the place of the request.
 OK, LOSE_REPLY, HANG = "ok", "lose the reply", "carry it out, and never reply"
 THROTTLE = (503, "RequestLimitExceeded")
@@ -36,9 +39,9 @@ def _error(status, code):
 
 
 class Ec2:
-    """Tokens are idempotent, and lists come in small pages that lack the instances in `hidden`.
+    """Tokens are idempotent, and lists come in small pages that lack new and `hidden` instances.
 
-    Launches beyond EC2's default rate are throttled. `state_reasons` has those of ended instances.
+    Launches are throttled at EC2's default rate, and fail beyond `zone_capacity` or `volume_limit`.
     Each other request takes the first of `faults[action]`, and is added to `requests[action]`.
     on_launch(id, user_data) and on_terminate(id) stand for the machines.
     """
@@ -47,7 +50,10 @@ class Ec2:
         self.faults = collections.defaultdict(list)
         self.requests = collections.defaultdict(list)
         self.hidden = set()
-        self.state_reasons = {}
+        self.zone_capacity, self.volume_limit = ZONE_CAPACITY, VOLUME_LIMIT
+        self._state_reasons = {}
+        self._listed_s = {}  # by instance
+        self._subnets = {}  # of the instances that run
         self._tokens = {}
         self._allowance, self._allowance_s = LAUNCH_BURST, time.monotonic()
         self._rate_lock = threading.Lock()
@@ -77,6 +83,13 @@ class Ec2:
         """Returns the instances whose key tag matches."""
         reply = self.client.describe_instances(Filters=[{"Name": "tag:xce-key", "Values": [key]}])
         return [machine for group in reply["Reservations"] for machine in group["Instances"]]
+
+    def catch_up(self):
+        """From now on, lists have all instances that were launched so far."""
+        self._listed_s.clear()
+
+    def _is_listed(self, machine):
+        return machine not in self.hidden and self._listed_s.get(machine, 0) <= time.monotonic()
 
     def _respond(self, request, body):
         if "Credential=POOLKEY/" not in request.headers["Authorization"]:
@@ -122,10 +135,20 @@ class Ec2:
             return known[1] if known[0] == form else _error(400, "IdempotentParameterMismatch")
         if form.keys() & {"SubnetId", "SecurityGroupId.1"} and self._has_interfaces(form):
             return _error(400, "InvalidParameterCombination")
+        subnet = form.get("SubnetId") or form.get("NetworkInterface.1.SubnetId")
+        if list(self._subnets.values()).count(subnet) >= self.zone_capacity:
+            return _error(*NO_CAPACITY)
         status, text = reply = self._forward(request, form)
-        if status == 200:
-            self._tokens[form["ClientToken"]] = form, reply
-            machine = ElementTree.fromstring(text).findtext(".//{*}instanceId")
+        if status != 200:
+            return reply
+        self._tokens[form["ClientToken"]] = form, reply
+        machine = ElementTree.fromstring(text).findtext(".//{*}instanceId")
+        self._listed_s[machine] = time.monotonic() + LIST_DELAY_S
+        if len(self._subnets) >= self.volume_limit:
+            self._state_reasons[machine] = "Client.VolumeLimitExceeded: Volume limit exceeded"
+            self.client.terminate_instances(InstanceIds=[machine])
+        else:
+            self._subnets[machine] = subnet
             self._on_launch(machine, base64.b64decode(form["UserData"]).decode())
         return reply
 
@@ -135,6 +158,7 @@ class Ec2:
     def _TerminateInstances(self, request, form):
         for name in form:
             if name.startswith("InstanceId."):
+                self._subnets.pop(form[name], None)
                 self._on_terminate(form[name])
         return self._forward(request, form)
 
@@ -142,9 +166,9 @@ class Ec2:
         status, text = self._forward(request, form | {"MaxResults": PAGE_SIZE})
         root = ElementTree.fromstring(text)
         for groups in root.findall("{*}reservationSet"):
-            groups[:] = [g for g in groups if g.findtext(".//{*}instanceId") not in self.hidden]
+            groups[:] = [g for g in groups if self._is_listed(g.findtext(".//{*}instanceId"))]
         for machine in root.findall(".//{*}instancesSet/{*}item"):
-            if reason := self.state_reasons.get(machine.findtext("{*}instanceId")):
+            if reason := self._state_reasons.get(machine.findtext("{*}instanceId")):
                 machine.find("{*}stateReason/{*}message").text = reason
         return status, ElementTree.tostring(root, encoding="unicode")
 

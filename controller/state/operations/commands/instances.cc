@@ -9,16 +9,17 @@
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/notices.h"
 #include "controller/state/operations/jobs/reasons.h"
+#include "controller/state/operations/site/footprints.h"
+#include "controller/state/operations/site/host_charges.h"
 #include "controller/state/operations/site/locations.h"
 #include "controller/state/operations/site/pools.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/pools.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {
-
-constexpr char kOwnCertificate[] = "-";  // as Instance::host_key
 
 template <typename Edit>
 void edit_instance(ApplyContext& context, Host& host, const Edit& edit) {
@@ -54,6 +55,7 @@ void remove_instance(ApplyContext& context, Host& host) {
   const std::string name = host.attrs.name;
   const Instance instance = host.instance_of_pool;
   give_up_host(context, host, HostAction::kRemoveLost);
+  end_host_meter(context.tables, instance, context.now_ms);
   count_pool_hosts(context, instance.pool, -1, instance.started_ms != 0 ? -1 : 0);
   context.hosts.erase(name);
   context.hosts_removed.insert(name);
@@ -82,6 +84,61 @@ void take_notice(ApplyContext& context, Host& host, const std::string& notice) {
   });
 }
 
+bool is_pending(const Tables& tables, JobId id) {
+  const Job* const job = tables.jobs.find(id);
+  return job != nullptr && job->state == JobState::kPending;
+}
+
+void take_owner(ApplyContext& context, Host& host, const InstanceChange& start) {
+  const Job& job = *context.tables.jobs.find(start.owner_job);
+  const Alloc& planned = start.planned_share.front();
+  const Alloc share = billed_share(
+      context.tables, job.spec, {host.attrs.name, planned.cpus, planned.memory_mb, planned.gres});
+  edit_instance(context, host, [&](Instance& instance) {
+    set_owner(&job, &instance);
+    instance.owner_job = start.owner_job;  // the record may stand for many tasks
+    instance.planned_share = {share};
+  });
+}
+
+// Gives the host to a job that runs there, or to its pool.
+void pass_host(ApplyContext& context, Host& host, const Job* job) {
+  charge_planned_share(context, host.instance_of_pool);
+  edit_instance(context, host, [&](Instance& instance) {
+    instance.planned_share.clear();
+    set_owner(job, &instance);
+  });
+}
+
+// The pool stops a host that works, but has never had a job.
+void give_up_unused(ApplyContext& context, const Host& host) {
+  const Instance& instance = host.instance_of_pool;
+  const bool job_waits = is_pending(context.tables, instance.owner_job);
+  if (!job_waits) charge_planned_share(context, instance);
+  note_wasted_start(context, instance.pool,
+                    code::kPoolHostNeverUsed(host.attrs.name, instance.owner_job), job_waits);
+}
+
+Result exhaust_pool(ApplyContext& context, const InstanceChange& change) {
+  const Pool* const pool = context.tables.policies.pool(change.pool);
+  if (pool == nullptr) return refuse(code::kPoolNotDefined(change.pool));
+  const Allowance allowed = allowance_to_run(*pool, context.now_ms, change.grace_s);
+  const bool is_short = allowed.hosts < pool->status.hosts;
+  if (!is_exhausted(pool->status, context.now_ms)) {
+    if (!is_short) return refuse(code::kInstanceChangeOutdated(change.pool));
+    note_exhaustion(context, change.pool, allowed.renewal_ms);
+  }
+  const CodedText reason = code::kPoolLimitReached(change.pool);
+  for (const auto& [name, stored] : context.tables.hosts.all()) {
+    context.count_progress();
+    if (stored.instance_of_pool->pool != change.pool) continue;
+    Host& host = *context.tables.hosts.find(name);
+    begin_drain(context, host, reason);
+    clear_host(context, host, reason, /*at_once=*/is_short && change.grace_s == 0);
+  }
+  return {};
+}
+
 // InstanceAction::kStart and kStray. A stray exists already, so no limit can refuse it.
 Result add_instance(ApplyContext& context, const InstanceChange& change) {
   Tables& tables = context.tables;
@@ -101,12 +158,20 @@ Result add_instance(ApplyContext& context, const InstanceChange& change) {
     return refuse(code::kHostNotNamedByPool(name, change.pool));
   } else if (pool->status.hosts >= pool->max_hosts) {
     return refuse(code::kPoolIsFull(change.pool, pool->max_hosts));
+  } else if (pool->status.hosts >= allowance_to_start(*pool, context.now_ms).hosts) {
+    return refuse(code::kPoolCannotPay(change.pool));
+  } else if (change.owner_job != 0 &&
+             (change.planned_share.size() != 1 || !is_pending(tables, change.owner_job))) {
+    return refuse(code::kInstanceChangeOutdated(name));
   }
   Host& host = tables.hosts.add(shape_of(is_stray ? Pool() : *pool, name));
   host.state = HostState::kGone;
   locate_host(context, host);
   attach_instance(context, host, change, InstancePhase::kStarting);
-  if (!is_stray) return {};
+  if (!is_stray) {
+    if (change.owner_job != 0) take_owner(context, host, change);
+    return {};
+  }
   confirm_start(context, host, change.provider_id);
   begin_stop(context, host, code::kPoolHostIsStray());
   return {};
@@ -151,8 +216,15 @@ Result advance_instance(ApplyContext& context, Host& host, const InstanceChange&
       if (change.reason.is(code::kPoolHostDidNotJoin) && !instance.starting() &&
           context.tables.follows(rule::kPoolProgress))
         return outdated();
-      if (change.action == InstanceAction::kStopFailed) fail();
+      if (change.action == InstanceAction::kStopFailed)
+        fail();
+      else if (instance.unused() && !instance.draining())
+        give_up_unused(context, host);
       begin_stop(context, host, change.reason);
+      return {};
+    case InstanceAction::kRelease:
+      if (host.running_jobs != 0 || !instance.running()) return outdated();
+      pass_host(context, host, nullptr);
       return {};
     case InstanceAction::kGone:
       // A worker that still answers is better evidence than a provider's list.
@@ -170,6 +242,7 @@ Result change_instance(ApplyContext& context, const Identity& who, const Instanc
     return refuse(code::kInstanceKeyInvalid(change.host));
   if (change.action == InstanceAction::kStart || change.action == InstanceAction::kStray)
     return add_instance(context, change);
+  if (change.action == InstanceAction::kExhaust) return exhaust_pool(context, change);
   if (change.action == InstanceAction::kError) {
     note_pool_error(context, change.pool, bounded_reason(change.reason));
     return {};
@@ -196,6 +269,38 @@ Result change_instance(ApplyContext& context, const Identity& who, const Instanc
   if (!host->instance_of_pool->stopping()) return refuse(code::kHostNotStopping(change.host));
   remove_instance(context, *host);
   return {};
+}
+
+// The start of such a host has succeeded only when it gets a job.
+bool awaits_job(const Tables& tables, const Instance& instance) {
+  return instance.unused() || (instance.for_job != 0 && tables.follows(rule::kPoolProgress));
+}
+
+void follow_jobs(ApplyContext& context, Host& host, const Pool& pool) {
+  const bool is_idle = host.running_jobs == 0;
+  const bool was_resumed = host.instance_of_pool->draining() && !host.drained;
+  if (is_idle == (host.instance_of_pool->idle_ms != 0) && !was_resumed) return;
+  const bool succeeds = !is_idle && awaits_job(context.tables, host.instance_of_pool) &&
+                        shortfall_of(pool, host.attrs).empty();
+  edit_instance(context, host, [&](Instance& instance) {
+    instance.idle_ms = is_idle ? std::max<int64_t>(context.now_ms, 1) : 0;
+    if (!is_idle) instance.for_job = 0;
+    if (!was_resumed) return;
+    instance.phase = InstancePhase::kRunning;
+    instance.noticed = false;
+    instance.reason.clear();
+  });
+  if (succeeds) note_pool_success(context, host.instance_of_pool->pool, host.attrs.name);
+}
+
+void follow_owner(ApplyContext& context, Host& host) {
+  Tables& tables = context.tables;
+  if (const Job* const job = next_owner(tables, host))
+    pass_host(context, host, job);
+  else if (host.instance_of_pool->unused() && host.running_jobs != 0)
+    pass_host(context, host, tables.jobs.find(host.instance_of_pool->owner_job));
+  const Instance& instance = host.instance_of_pool;
+  meter_host(tables, instance, *tables.policies.pool(instance.pool), context.now_ms);
 }
 
 bool may_change_instance(const Identity& who, const InstanceChange& change) {
@@ -259,9 +364,8 @@ void join_instance(ApplyContext& context, Host& host, const Join& join) {
   const CodedText shortfall = shortfall_of(pool, host.attrs);
   if (is_first && !shortfall.empty()) back_off(context, pool.name, host.attrs.name, shortfall);
   const bool has_recovered = host.state == HostState::kDrained && !host.drained;
-  const bool awaits_job =
-      host.instance_of_pool->for_job != 0 && context.tables.follows(rule::kPoolProgress);
-  if ((is_first || has_recovered) && shortfall.empty() && host.attrs.fault.empty() && !awaits_job)
+  if ((is_first || has_recovered) && shortfall.empty() && host.attrs.fault.empty() &&
+      !awaits_job(context.tables, host.instance_of_pool))
     note_pool_success(context, pool.name, host.attrs.name);
 }
 
@@ -285,21 +389,11 @@ void follow_instances(ApplyContext& context) {
   if (!context.tables.policies.has(PolicyKind::kPool)) return;
   for (const std::string& name : context.hosts) {
     Host* const host = context.tables.hosts.find(name);
-    if (host == nullptr || host->instance_of_pool.empty() || host->is_changing_power()) continue;
-    const bool is_idle = host->running_jobs == 0;
-    const bool was_resumed = host->instance_of_pool->draining() && !host->drained;
-    if (is_idle == (host->instance_of_pool->idle_ms != 0) && !was_resumed) continue;
-    if (!is_idle && host->instance_of_pool->for_job != 0 &&
-        context.tables.follows(rule::kPoolProgress))
-      note_pool_success(context, host->instance_of_pool->pool, name);
-    edit_instance(context, *host, [&](Instance& instance) {
-      instance.idle_ms = is_idle ? std::max<int64_t>(context.now_ms, 1) : 0;
-      if (!is_idle) instance.for_job = 0;
-      if (!was_resumed) return;
-      instance.phase = InstancePhase::kRunning;
-      instance.noticed = false;
-      instance.reason.clear();
-    });
+    if (host == nullptr || host->instance_of_pool.empty()) continue;
+    const Pool* const pool = context.tables.policies.pool(host->instance_of_pool->pool);
+    if (pool == nullptr) continue;
+    if (!host->is_changing_power()) follow_jobs(context, *host, *pool);
+    if (context.tables.follows(rule::kPoolSpending)) follow_owner(context, *host);
   }
 }
 

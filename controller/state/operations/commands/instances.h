@@ -23,8 +23,8 @@ void begin_stop(ApplyContext& context, Host& host, const CodedText& reason);
 // failed: the scripts of Slurm's power saving report a lack of capacity in this way.
 void fail_start(ApplyContext& context, const Host& host, const CodedText& error);
 
-// Brings the instances of the changed hosts up to date with their jobs and drains. Runs at the end
-// of each entry.
+// Brings the instances of the changed hosts, their owners and their meters up to date with their
+// jobs and drains. Runs at the end of each entry.
 void follow_instances(ApplyContext& context);
 
 }  // namespace xce::state

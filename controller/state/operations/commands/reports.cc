@@ -118,7 +118,8 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   if (job.admin_suspend) begin_pause(context, job);
   if (context.tables.follows(rule::kOutputStart) && !report.output_start.empty())
     edit_attempts(job, [&report](AttemptLog& log) { log.output_start = report.output_start; });
-  if (!job.reason.is(code::kPreemptedByNotice)) job.reason = message_of(context, report);
+  if (!job.reason.is(code::kPreemptedByNotice, code::kPoolLimitReached))
+    job.reason = message_of(context, report);
   job.stdout_file = cut(context, report.stdout_file, kMaxTextBytes);
   job.stderr_file = cut(context, report.stderr_file, kMaxTextBytes);
   context.touch(job);

@@ -249,7 +249,8 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   const bool by_its_own_exit = end.why == Why::kExitCode || end.why == Why::kSignal;
   if (end.outcome == JobState::kFailed && by_its_own_exit && preempt_if_warned(context, job))
     end = {JobState::kKilled, Why::kPreempted, end.time_ms, job.reason};
-  if (end.outcome == JobState::kKilled && job.reason.is(code::kPreemptedByNotice))
+  if (end.outcome == JobState::kKilled &&
+      job.reason.is(code::kPreemptedByNotice, code::kPoolLimitReached))
     end.reason = job.reason;
   const StopCause stop = stop_cause(context.tables, job);
   if (has_failed_gpu(job))

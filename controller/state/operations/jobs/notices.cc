@@ -68,6 +68,29 @@ void give_notice(ApplyContext& context, Host& host, const std::string& notice) {
   }
 }
 
+void clear_host(ApplyContext& context, const Host& host, const CodedText& reason, bool at_once) {
+  const IdSet ids = context.tables.jobs.of_host(host.attrs.name);  // a copy: steps may end here
+  for (const JobId id : ids) {
+    const Job& seen = *context.tables.jobs.find(id);
+    if (seen.spec.step || !has_hosts(seen.state) || is_completing(seen)) continue;
+    Job& job = context.tables.jobs.at(id);
+    if (job.desired != Desired::kKill && !script_has_ended(job)) {
+      if (may_restart_after_notice(job)) {
+        preempt_attempt(context, job, reason);
+      } else {
+        job.desired = Desired::kKill;
+        job.kill_signal = 0;
+        job.reason = reason;
+        stop_attempt(context, job, StopCause::kCancelled);
+      }
+    }
+    if (!at_once || job.kill_signal == kSigkill) continue;
+    job.kill_signal = kSigkill;
+    context.touch(job);
+    stop_steps(context, job);
+  }
+}
+
 bool died_of_warning(ApplyContext& context, const Job& job) {
   if (job.spec.warn_signal == 0 || job.exit_signal != job.spec.warn_signal ||
       job.desired != Desired::kRun)

@@ -12,6 +12,10 @@ namespace xce::state {
 // that may restart is preempted. A repeated notice changes nothing.
 void give_notice(ApplyContext& context, Host& host, const std::string& notice);
 
+// Stops the host's jobs, with their grace periods unless `at_once`. Those that may restart are
+// preempted.
+void clear_host(ApplyContext& context, const Host& host, const CodedText& reason, bool at_once);
+
 // Whether the warning signal of a notice has killed the script. Its worker reports that as KILLED,
 // as for a signal from a user.
 bool died_of_warning(ApplyContext& context, const Job& job);

@@ -107,6 +107,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   step.number = job.steps;
   step.job = job.id;
   step.hosts = job.allocs.hosts();
+  step.host_addresses = job.attempts->job_hosts->addresses;
   step.attempt = job.attempt;
   step.array_id = job.array_id;
   step.array_index = job.array_index;

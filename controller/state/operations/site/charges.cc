@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "controller/state/operations/site/footprints.h"
+#include "controller/state/operations/site/host_charges.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
@@ -90,19 +91,19 @@ Resources rates_of_04(const Tables& tables, const JobSpec& spec, const std::vect
       .of(allocs);
 }
 
-void charge_budgets(ApplyContext& context, const Job& job, const Resources& rates,
+void charge_budgets(ApplyContext& context, const JobSpec& spec, const Resources& rates,
                     int64_t seconds) {
   PolicyTable& policies = context.tables.policies;
   if (!context.tables.follows(rule::kBudgets) || seconds <= 0 || policies.all().empty()) return;
-  for (const std::string& key : policy_keys_of(context.tables, job.spec)) {
+  for (const std::string& key : policy_keys_of(context.tables, spec)) {
     Policy* const policy = policies.find(key);
     if (policy == nullptr) continue;
     add_used(rates, static_cast<uint64_t>(seconds), &used_of(*policy));
     // The modify index stays, or changes to a busy account would always conflict.
     if (!budgets_of(*policy).empty()) context.policies.insert(key);
   }
-  const int64_t reserved_s = int64_t{job.spec.time_limit_s} + job.spec.recovery->grace_s;
-  if (seconds > reserved_s) outdate_budget_decisions(context, job.spec);
+  const int64_t reserved_s = int64_t{spec.time_limit_s} + spec.recovery->grace_s;
+  if (seconds > reserved_s) outdate_budget_decisions(context, spec);
 }
 
 bool is_metered(const Tables& tables, const Job& job) {
@@ -110,13 +111,7 @@ bool is_metered(const Tables& tables, const Job& job) {
 }
 
 void start_meter(Tables& tables, const Job& job, int64_t from_ms) {
-  LedgerKey key{job.spec.account, job.spec.user, job.spec.queue};
-  // Without accounts, users can invent names. Those must not use up the lines of other users.
-  const auto& lines = tables.ledger.lines();
-  if (lines.size() >= kMaxLedgerLines / 2 && !key.account.empty() && lines.count(key) == 0 &&
-      tables.policies.account(key.account) == nullptr)
-    key.account = kLedgerOther;
-  tables.ledger.start(job.id, std::move(key), billing_weights_of(tables, job.spec),
+  tables.ledger.start(job.id, ledger_key_of(tables, job.spec), billing_weights_of(tables, job.spec),
                       billed_allocs(tables, job.spec, job.allocs), ledger_time(from_ms),
                       tables.follows(rule::kFootprints));
 }
@@ -159,6 +154,16 @@ std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spe
   return keys;
 }
 
+LedgerKey ledger_key_of(const Tables& tables, const JobSpec& spec) {
+  LedgerKey key{spec.account, spec.user, spec.queue};
+  // Without accounts, users can invent names. Those must not use up the lines of other users.
+  const auto& lines = tables.ledger.lines();
+  if (lines.size() >= kMaxLedgerLines / 2 && !key.account.empty() && lines.count(key) == 0 &&
+      tables.policies.account(key.account) == nullptr)
+    key.account = kLedgerOther;
+  return key;
+}
+
 void begin_ledger(ApplyContext& context) {
   Tables& tables = context.tables;
   LedgerHead head = tables.ledger.head();
@@ -176,9 +181,10 @@ void repair_charges(Tables& tables) {
   const LedgerTime now = ledger_time(tables.now_ms);
   ledger.repair(now);
   for (auto it = ledger.meters().begin(); it != ledger.meters().end();) {
-    const auto& [id, meter] = *it++;
-    if (tables.jobs.all().count(id) == 0) ledger.release(id, {}, {meter.seconds_until(now)});
+    const JobId id = (it++)->first;
+    if (id < kFirstHostMeter && tables.jobs.all().count(id) == 0) ledger.end(id, now);
   }
+  if (tables.follows(rule::kPoolSpending)) meter_all_hosts(tables, tables.now_ms);
   each_unmetered_attempt(tables, [&](const Job& job) {
     start_meter(tables, job, tables.now_ms);
     if (job.attempts->paused_at_ms != 0 || is_completing(job)) ledger.pause(job.id, now);
@@ -194,14 +200,14 @@ void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dro
   if (!is_metered(tables, job)) {
     Resources rates = rates_of_04(tables, job.spec, {dropped});
     rates[Resources::kWall] = 0;  // charged once, when the attempt ends
-    return charge_budgets(context, job, rates, charged_seconds_of_04(job, true, context.now_ms));
+    return charge_budgets(context, job.spec, rates, charged_seconds_of_04(job, true, context.now_ms));
   }
   std::vector<Alloc> kept;
   for (const Alloc& alloc : job.allocs)
     if (alloc.host != dropped.host) kept.push_back(alloc);
   const int64_t seconds = charged_seconds(context, job, dropped.host, true, context.now_ms);
   kept = billed_allocs(tables, job.spec, kept);
-  charge_budgets(context, job, tables.ledger.release(job.id, kept, {seconds}), seconds);
+  charge_budgets(context, job.spec, tables.ledger.release(job.id, kept, {seconds}), seconds);
 }
 
 void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms) {
@@ -209,18 +215,29 @@ void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int
   if (job.spec.step) return;
   const bool lost = outcome == JobState::kLost;
   if (!is_metered(tables, job))
-    return charge_budgets(context, job, rates_of_04(tables, job.spec, job.allocs),
+    return charge_budgets(context, job.spec, rates_of_04(tables, job.spec, job.allocs),
                           charged_seconds_of_04(job, lost, end_ms));
   Ledger::Release how{charged_seconds(context, job, job.allocs.front().host, lost, end_ms),
                       use_of_attempt(job, outcome)};
   if (job.attempts->checkpoint_attempt == job.attempt)
     how.checkpoint = ledger_time(job.attempts->checkpoint_ms);
-  charge_budgets(context, job, tables.ledger.release(job.id, {}, how), how.seconds);
+  charge_budgets(context, job.spec, tables.ledger.release(job.id, {}, how), how.seconds);
+}
+
+void charge_span(ApplyContext& context, const JobSpec& spec, const std::vector<Alloc>& allocs,
+                 int64_t from_ms, int64_t until_ms) {
+  Tables& tables = context.tables;
+  const LedgerSpan span{ledger_time(from_ms), ledger_time(until_ms)};
+  if (span.to <= span.from) return;
+  const Resources rates = tables.ledger.charge(ledger_key_of(tables, spec),
+                                               billing_weights_of(tables, spec), allocs, span);
+  charge_budgets(context, spec, rates, span.to - span.from);
 }
 
 void note_outage(ApplyContext& context, int64_t from_ms, int64_t until_ms) {
   Tables& tables = context.tables;
   for (const auto& [id, meter] : tables.ledger.meters()) {
+    if (id >= kFirstHostMeter) break;
     const std::string& host = tables.jobs.find(id)->allocs.front().host;
     tables.ledger.miss(
         id, {silent_since(tables, meter, host, ledger_time(from_ms)), ledger_time(until_ms)});

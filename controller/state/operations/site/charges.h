@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "controller/state/ledger/ledger.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 
@@ -18,6 +19,8 @@ struct Tables;
 
 // The keys of the associations and QOS whose limits and budgets apply to the job. Some may not exist.
 std::vector<std::string> policy_keys_of(const Tables& tables, const JobSpec& spec);
+
+LedgerKey ledger_key_of(const Tables& tables, const JobSpec& spec);
 
 // Starts the ledger in the entry that raises the cluster's version, with the attempts that run.
 void begin_ledger(ApplyContext& context);
@@ -30,6 +33,10 @@ void start_charge(ApplyContext& context, const Job& job);
 void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dropped);
 // Charges the attempt of a job that ends now. The job must still have its times and hosts.
 void charge_attempt(ApplyContext& context, const Job& job, JobState outcome, int64_t end_ms);
+
+// Charges a job for hosts that it has had outside its attempts.
+void charge_span(ApplyContext& context, const JobSpec& spec, const std::vector<Alloc>& allocs,
+                 int64_t from_ms, int64_t until_ms);
 
 // An attempt that ends without a measured run time is not charged for the time in which the
 // controllers could not see it. These record that time: while no primary served, and, just before the

@@ -1,5 +1,6 @@
 #include "controller/state/operations/site/footprints.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
@@ -49,6 +50,11 @@ std::vector<Alloc> billed_allocs(const Tables& tables, const JobSpec& spec,
                                  const std::vector<Alloc>& allocs) {
   if (!tables.follows(rule::kFootprints)) return allocs;
   return footprint_of(allocs, exclusivity_of(spec), StoredHosts(tables));
+}
+
+Alloc billed_share(const Tables& tables, const JobSpec& spec, const Alloc& alloc) {
+  const Exclusivity on_host = std::min(exclusivity_of(spec), Exclusivity::kHosts);
+  return footprint_of({alloc}, on_host, StoredHosts(tables)).front();
 }
 
 }  // namespace xce::state

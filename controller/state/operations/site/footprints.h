@@ -13,6 +13,8 @@ struct Tables;
 // What a job with these allocations pays for.
 std::vector<Alloc> billed_allocs(const Tables& tables, const JobSpec& spec,
                                  const std::vector<Alloc>& allocs);
+// The part of that on one host.
+Alloc billed_share(const Tables& tables, const JobSpec& spec, const Alloc& alloc);
 
 }  // namespace xce::state
 

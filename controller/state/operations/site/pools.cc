@@ -6,9 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "controller/state/operations/site/host_charges.h"
 #include "libxce/base/hash.h"
 #include "libxce/codes/pools.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {
@@ -16,13 +18,26 @@ namespace {
 constexpr int64_t kFirstBackoffMs = 10'000;
 constexpr size_t kMaxFailedHosts = 64;
 
+PoolStatus present_status(const ApplyContext& context, const Pool& pool) {
+  PoolStatus status = status_at(pool, context.now_ms);
+  if (!context.tables.follows(rule::kPoolSpending))
+    status.day_cost_micros = status.month_cost_micros = 0;
+  return status;
+}
+
+void delay_starts(int64_t now_ms, PoolStatus* status) {
+  if (is_backing_off(*status, now_ms)) return;
+  const int64_t delay_ms = kFirstBackoffMs << std::min(status->failures++, 16U);
+  status->retry_ms = now_ms + std::min(delay_ms, kLongestBackoffMs);
+}
+
 // Edits the status in place, because PolicyTable::put() would index the host names again.
 template <typename Edit>
 void edit_pool_status(ApplyContext& context, const std::string& name, const Edit& edit) {
   Policy* const policy = context.tables.policies.find(key_named(PolicyKind::kPool, name));
   if (policy == nullptr) return;
   Pool pool = policy->pool;
-  pool.status = status_at(pool, context.now_ms);
+  pool.status = present_status(context, pool);
   edit(pool.status);
   policy->pool = std::move(pool);
   context.touch(*policy);
@@ -31,6 +46,15 @@ void edit_pool_status(ApplyContext& context, const std::string& name, const Edit
 void forget_failure_of(const std::string& host, PoolStatus* status) {
   std::vector<std::string>& failed = status->failed_hosts;
   failed.erase(std::remove(failed.begin(), failed.end(), host), failed.end());
+}
+
+void change_price(ApplyContext& context, const Pool& pool) {
+  if (!context.tables.follows(rule::kPoolSpending)) return;
+  for (const auto& [name, host] : context.tables.hosts.all()) {
+    context.count_progress();
+    if (host.instance_of_pool->pool == pool.name)
+      meter_host(context.tables, host.instance_of_pool, pool, context.now_ms);
+  }
 }
 
 bool are_within_limits(size_t pools, size_t host_names) {
@@ -118,15 +142,16 @@ std::set<std::string> host_names_of_pools(const Tables& tables, const std::vecto
   return names;
 }
 
-void take_over_status(const ApplyContext& context, Policy* policy) {
+void take_over_status(ApplyContext& context, Policy* policy) {
   if (policy->kind != PolicyKind::kPool) return;
   Pool pool = policy->pool;
   if (const Pool* const old = context.tables.policies.pool(pool.name)) {
-    pool.status = status_at(*old, context.now_ms);
+    pool.status = present_status(context, *old);
     // The change may have corrected the cause.
     pool.status.failures = 0;
-    pool.status.retry_ms = 0;
+    pool.status.retry_ms = pool.status.exhausted_ms = 0;
     pool.status.error.clear();
+    if (pool.price_micros != old->price_micros) change_price(context, pool);
   } else {
     Hash128 hash;
     hash.add(pool.name);
@@ -155,10 +180,21 @@ void back_off(ApplyContext& context, const std::string& pool, const std::string&
     if (status.failed_hosts.size() == kMaxFailedHosts)
       status.failed_hosts.erase(status.failed_hosts.begin());
     status.failed_hosts.push_back(host);
-    if (is_backing_off(status, context.now_ms)) return;
-    const int64_t delay_ms = kFirstBackoffMs << std::min(status.failures++, 16U);
-    status.retry_ms = context.now_ms + std::min(delay_ms, kLongestBackoffMs);
+    delay_starts(context.now_ms, &status);
   });
+}
+
+void note_wasted_start(ApplyContext& context, const std::string& pool, const CodedText& error,
+                       bool job_waits) {
+  edit_pool_status(context, pool, [&](PoolStatus& status) {
+    if (status.failures == 0 || status.error.is(code::kPoolHostNeverUsed)) status.error = error;
+    if (job_waits || status.failures == 0) return delay_starts(context.now_ms, &status);
+    if (!is_backing_off(status, context.now_ms)) status.retry_ms = context.now_ms + kFirstBackoffMs;
+  });
+}
+
+void note_exhaustion(ApplyContext& context, const std::string& pool, int64_t until_ms) {
+  edit_pool_status(context, pool, [&](PoolStatus& status) { status.exhausted_ms = until_ms; });
 }
 
 // A join during a back-off says nothing about further capacity, so the back-off continues.

@@ -2,12 +2,14 @@
 
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/quota.h"
 #include "libxce/codes/rights.h"
+#include "libxce/configuration/pool_records.h"
 #include "libxce/model/gpu_fractions.h"
 
 namespace xce::state {
@@ -63,6 +65,10 @@ void keep_resource_limits(const Policy& old, Policy* policy) {
   policy->qos.max_gres = old.qos.max_gres;
   policy->qos.max_gres_per_user = old.qos.max_gres_per_user;
   policy->qos.max_gres_per_account = old.qos.max_gres_per_account;
+  if (policy->kind != PolicyKind::kPool) return;
+  Pool pool = policy->pool;
+  keep_spending_limits(old.pool, &pool);
+  policy->pool = std::move(pool);
 }
 
 void settle_counting(const Tables& tables, const Policy* old, Policy* policy) {
