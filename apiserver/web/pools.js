@@ -29,7 +29,7 @@ function section(pool) {
       name,
       make("small", {}, "pool"),
       status.error && make("span", { class: "state failed" }, "error"),
-      status.at_spending_limit && make("span", { class: "state failed" }, "spending limit"),
+      status.at_spending_limit && make("span", { class: "state" }, "no money for more hosts"),
     ),
     facts([
       ["Error", status.error],

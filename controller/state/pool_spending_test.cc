@@ -7,6 +7,7 @@
 #include <string>
 
 #include "controller/state/pools_testutil.h"
+#include "controller/state/restore.h"
 #include "libxce/accounting/budget.h"
 
 namespace xce::state {
@@ -89,6 +90,29 @@ TEST_F(PoolSpendingTest, ACancelledExclusiveJobPaysForTheWholeHostAndThePoolBack
   EXPECT_EQ(pool().status.retry_ms, time_ms + 10'000);
 }
 
+TEST_F(PoolSpendingTest, AJobDoesNotPayForAHostThatHasFailed) {
+  order(alice(), JobAction::kKill, bring_up_for(job_with(false)));
+  pass_s(5);
+  silence("p-1");
+  ASSERT_EQ(step(InstanceAction::kStop, "p-1"), "ok");
+  EXPECT_EQ(used("alice", "cpu"), 0U);
+}
+
+TEST_F(PoolSpendingTest, TheTimeBetweenABackupAndItsRestoreCostsNothing) {
+  bring_up("p-1");
+  pass_s(5);
+  RestoreOptions how;
+  how.index = index = restored_index(index, 0);
+  how.now_ms = time_ms += 3'600'000;
+  state.swap(**restore(state, how));
+  Entry first;
+  first.time_ms = first.serving_since_ms = time_ms;
+  state.apply(++index, first);
+  pass_s(2);
+  EXPECT_EQ(status_at(pool(), time_ms).month_cost_micros, 7 * kCostPerS);
+  EXPECT_EQ(used("(pool)", kPoolHostsResource), 7U);
+}
+
 TEST_F(PoolSpendingTest, TheBackOffGrowsOnlyWhileTheJobStillWaits) {
   for (const auto& [waits, delay_ms] :
        {std::pair(true, 10'000), {true, 20'000}, {false, 10'000}, {true, 40'000}}) {
@@ -125,6 +149,7 @@ TEST_F(PoolSpendingTest, StopsJobsWithTheirGracePeriodAndThenKillsThem) {
   EXPECT_EQ(exhaust(5), "STALE");
   pass_s(1);
   ASSERT_EQ(exhaust(5), "ok");
+  EXPECT_EQ(run(root(), HostControl{HostAction::kResume, "p-1"}).message.code(), "pool_cannot_pay");
   EXPECT_TRUE(instance("p-1").draining());
   ASSERT_EQ(exhaust(0), "ok");
   EXPECT_EQ(job(plain).kill_signal, 0);
@@ -155,6 +180,9 @@ TEST_F(PoolSpendingTest, JobsAndStepsGetAddressesOnlyWithAHostThatAPoolHasNamed)
   EXPECT_EQ(job(start(job_with(false))).attempts->job_hosts->addresses, "");
   const JobId id = start(job_with(false), {"n1", "p-1"});
   EXPECT_EQ(job(start_step(id)).spec.step->host_addresses.get(), "10.0.0.1 p-1 machine\n");
+  bring_up("p-2");  // on a machine of the same name
+  EXPECT_EQ(job(start(job_with(false), {"p-1", "p-2"})).attempts->job_hosts->addresses,
+            "10.0.0.1 p-1\n10.0.0.1 p-2\n");
 }
 
 TEST(PoolAllowanceTest, ANewDayRenewsTheDailyLimitButNotTheMonthlyOne) {

@@ -28,6 +28,7 @@ class LocalPool:
         maximum: int,
         boot_s: int = 0,
         xce: Path = XCE,
+        flags: str = "",
         **options: object,
     ) -> None:
         self.name = name
@@ -38,7 +39,7 @@ class LocalPool:
             "dir": str(self.folder),
             "xce": str(xce),
             "boot_s": str(boot_s),
-            "worker_flags": f"{HEARTBEAT_FLAG} --log-format=text",
+            "worker_flags": f"{HEARTBEAT_FLAG} --log-format=text {flags}",
         }
         (self.folder / "instances").mkdir(parents=True)
         options = {"cpus": 1, "mem": "1G", "idle": 1, "list_delay": 1, "max": maximum} | options

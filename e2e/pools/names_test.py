@@ -34,9 +34,7 @@ class NamesTest(NamedPoolCase):
     def test_the_script_and_each_task_resolve_all_hosts_of_their_job(self) -> None:
         self.add_named_pool(2)
         script = self.cluster.folder / "look-up"
-        script.write_text(
-            f"echo $(for name in p-1 p-2 machine1 machine2; do {LOOK_UP}; done)\n"
-        )
+        script.write_text(f"echo $(for name in p-1 p-2 machine1 machine2; do {LOOK_UP}; done)\n")
         job = self.cluster.sbatch(f"sh {script}; srun sh {script}", "--nodes=2")
         self.assert_completes(job)
         self.assertEqual(self.output(job), ["127.0.9.1 127.0.9.2 127.0.9.1 127.0.9.2"] * 3)

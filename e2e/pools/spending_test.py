@@ -20,7 +20,10 @@ def month() -> int:
 class SpendingTest(PoolCase):
     def test_a_pool_stops_its_jobs_and_hosts_within_its_limit(self) -> None:
         limit, began = 50, month()
-        pool = self.add_pool("p", 2, monthly_limit=limit, **QUICK)
+        epilog = self.cluster.folder / "epilog"
+        epilog.write_text(f"#!/bin/sh\ncd {self.cluster.folder}; {UNTIL_END}\n")
+        epilog.chmod(0o755)
+        pool = self.add_pool("p", 2, flags=f"--epilog={epilog}", monthly_limit=limit, **QUICK)
         restarts = self.cluster.sbatch(UNTIL_END, "--requeue")
         stubborn = self.cluster.sbatch(f"trap '' TERM; {UNTIL_END}", "--no-requeue")
         for job in (restarts, stubborn):
@@ -31,7 +34,7 @@ class SpendingTest(PoolCase):
             self.skipTest("a new month has renewed the limit")
         self.assertIn("pool p has reached its spending limit", self.cluster.job(stubborn)["reason"])
         self.wait_for_reason(restarts, "whose spending limit covers no further host")
-        self.assertIn("spending limit reached", self.cluster.run("xce", "pools"))
+        self.assertIn("the spending limit covers no further host", self.cluster.run("xce", "pools"))
         self.assertLessEqual(pool.status()["month_cost"], limit)
         self.assertEqual(len(pool.hosts("start")), 2)
 

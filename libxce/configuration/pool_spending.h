@@ -23,7 +23,7 @@ bool is_exhausted(const PoolStatus& status, int64_t now_ms);
 
 struct Allowance {
   uint32_t hosts = UINT32_MAX;  // including those that the pool has
-  int64_t renewal_ms = 0;       // the end of the day or month that decides this; 0: there is no limit
+  int64_t renewal_ms = 0;  // the end of the day or month that decides this; 0: there is no limit
 };
 // How many hosts the limits cover from now until they have joined and been stopped again.
 Allowance allowance_to_start(const Pool& pool, int64_t now_ms);

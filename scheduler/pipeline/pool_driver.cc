@@ -176,16 +176,14 @@ bool PoolDriver::publish(uint64_t epoch, const std::vector<InstanceChange>& chan
       if (change.action == InstanceAction::kStart) keeper_.withdraw(change.key);
       continue;
     }
-    const bool is_trouble = change.action == InstanceAction::kFailed ||
-                            change.action == InstanceAction::kStopFailed ||
-                            change.action == InstanceAction::kStray ||
-                            change.action == InstanceAction::kExhaust ||
-                            (change.action == InstanceAction::kError && !change.reason.empty());
+    const bool is_trouble =
+        change.action == InstanceAction::kFailed || change.action == InstanceAction::kStopFailed ||
+        change.action == InstanceAction::kStray || change.action == InstanceAction::kExhaust ||
+        (change.action == InstanceAction::kError && !change.reason.empty());
     const bool has_reason = !change.reason.empty() && change.action != InstanceAction::kGone;
     log_(is_trouble ? XCE_LOG_WARN : XCE_LOG_INFO,
          absl::StrCat(change.key.empty() ? "pool " + change.pool : "host " + change.host, ": ",
                       name_of(change.action), change.key.empty() ? "" : " ", change.key,
-                      change.owner_job == 0 ? "" : absl::StrCat(" for job ", change.owner_job),
                       has_reason ? ": " + change.reason.text() : ""));
   }
   return true;

@@ -227,8 +227,8 @@ class DemandFinder {
     const auto offered = offered_.find(share.host);
     if (offered == offered_.end()) return;
     --left_[offered->second];
-    demand_.new_hosts.push_back(
-        {rooms_[offered->second].pool.name, share.host, is_wide ? job : 0, job, share});
+    demand_.new_hosts.push_back({rooms_[offered->second].pool.name, share.host, is_wide ? job : 0,
+                                 job, share, view_.name(key.queue)});
     unused_.note_start(key);
     offered_.erase(offered);
   }

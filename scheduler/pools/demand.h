@@ -34,6 +34,7 @@ struct NewHost {
   JobId for_job = 0;  // a multi-host job
   JobId owner = 0;    // the first job that is to run there
   Alloc share;        // of that job
+  std::string queue;  // in which it is to start
 };
 
 struct HostDemand {

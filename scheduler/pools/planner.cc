@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -12,6 +13,7 @@
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/pool_spending.h"
 #include "scheduler/pools/demand.h"
+#include "scheduler/pools/spending.h"
 
 namespace xce::sched {
 namespace {
@@ -30,7 +32,11 @@ class PoolPlan {
         changes_(*changes) {}
 
   void run(const std::vector<const Host*>& hosts) {
-    if (has_spending_limit(pool_)) keep_spending_limit(hosts);
+    if (has_spending_limit(pool_)) {
+      saves_ = must_save(pool_, hosts.size(), now_ms_);
+      if (std::optional<InstanceChange> end = exhaustion_of(view_, pool_, hosts, now_ms_))
+        changes_.push_back(*std::move(end));
+    }
     for (const Host* const host : hosts) examine(*host);
     drain_excess();
     stop_unneeded();
@@ -84,40 +90,6 @@ class PoolPlan {
     backs_off_ = backs_off_ || action == InstanceAction::kStopFailed;
   }
 
-  uint32_t longest_grace_s(const std::vector<const Host*>& hosts) const {
-    uint32_t grace_s = 5;  // the workers' default
-    for (const Host* const host : hosts) {
-      const auto slot = view_.hosts().hosts().find(host->attrs.name);
-      if (slot == view_.hosts().hosts().end()) continue;
-      for (const auto& [id, hold] : slot->second.holds)
-        if (hold.job != nullptr) grace_s = std::max(grace_s, hold.job->key.grace_s);
-    }
-    return grace_s;
-  }
-
-  // Stops the jobs while the money still covers their grace periods, and kills those that remain
-  // once it only covers stopping the hosts.
-  void keep_spending_limit(const std::vector<const Host*>& hosts) {
-    bool has_jobs = false, takes_jobs = false;
-    for (const Host* const host : hosts) {
-      has_jobs = has_jobs || host->running_jobs != 0;
-      takes_jobs = takes_jobs || host->instance_of_pool->starting() ||
-                   host->instance_of_pool->running();
-    }
-    const auto covers = [&](uint32_t grace_s) {
-      return allowance_to_run(pool_, now_ms_, grace_s).hosts >= hosts.size();
-    };
-    const uint32_t grace_s = has_jobs && !covers(0) ? 0 : longest_grace_s(hosts);
-    const bool is_due = is_exhausted(pool_.status, now_ms_)
-                            ? takes_jobs || grace_s == 0
-                            : (takes_jobs || has_jobs) && !covers(grace_s);
-    if (!is_due) return;
-    InstanceChange& item = changes_.emplace_back();
-    item.action = InstanceAction::kExhaust;
-    item.pool = pool_.name;
-    item.grace_s = grace_s;
-  }
-
   // Stops the host if it is of no use, or else counts it.
   void examine(const Host& host) {
     const Instance& instance = host.instance_of_pool;
@@ -138,6 +110,8 @@ class PoolPlan {
                has_passed(pool_.idle_s, instance.idle_ms)) {
       change(InstanceAction::kStopFailed, host,
              code::kPoolHostFaulty(host.attrs.name, host.drain_reason));
+    } else if (saves_ && idle && instance.running() && !is_claimed(host)) {
+      change(InstanceAction::kStop, host, code::kPoolLimitReached(pool_.name));
     } else if (idle && is_too_small_for_waiting_jobs(host)) {
       change(InstanceAction::kStopFailed, host, shortfall_of(pool_, host.attrs));
     } else {
@@ -177,7 +151,8 @@ class PoolPlan {
   }
 
   bool has_idled(const Instance& instance) const {
-    return instance.running() && instance.idle_ms != 0 && has_passed(pool_.idle_s, instance.idle_ms);
+    return instance.running() && instance.idle_ms != 0 &&
+           has_passed(pool_.idle_s, instance.idle_ms);
   }
 
   // Owners pay for no more than the idle time.
@@ -227,6 +202,7 @@ class PoolPlan {
       item.for_job = host.for_job;
       item.owner_job = host.owner;
       item.planned_share = {host.share};
+      item.reason = code::kPoolHostNeeded(host.owner, host.queue);
     }
     for (const std::string& name : room_.names) {
       if (started_ >= room_.hosts) return;
@@ -248,7 +224,8 @@ class PoolPlan {
   std::vector<const Host*> spares_;  // those of them that no job uses or is about to use
   std::vector<const Host*> idle_owned_;
   std::set<const Host*> changed_;
-  bool backs_off_ = false;           // once these changes are applied
+  bool saves_ = false;      // see must_save()
+  bool backs_off_ = false;  // once these changes are applied
   size_t wanted_spares_ = pool_.spares;
   size_t live_count_ = 0, spare_count_ = 0, started_ = 0;  // after the changes so far
 };

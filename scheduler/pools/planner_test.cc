@@ -111,7 +111,7 @@ class PoolStory : public Story {
       if (change.owner_job == 0) return;
       const JobSpec& owner = std::prev(jobs.upper_bound(change.owner_job))->second.spec;
       instance.owner_user = owner.user;
-      instance.owner_queue = owner.queue;
+      instance.owner_queue = argument_of(change.reason, "queue");
     });
   }
 };
@@ -306,6 +306,43 @@ TEST_F(PlannerTest, StartsWhatItsLimitCoversAndGivesUpAllBeforeTheMoneyRunsOut) 
   limited.status.month_cost_micros += 10'000'000;
   EXPECT_EQ(plan(), "exhaust ");
   EXPECT_EQ(exhausted_with_grace_s, 0U);
+}
+
+TEST_F(PlannerTest, StopsIdleHostsFirstAndReservesAGracePeriodOnlyForItsOwnHost) {
+  Pool& limited = pool("a", 3, 3'600'000'000);
+  limited.monthly_limit_micros = 3'000'000'000;
+  limited.min_hosts = 3;
+  Recovery slow;
+  slow.grace_s = 3600;
+  job(1, 4).spec.recovery = slow;
+  job(2, 4);
+  EXPECT_EQ(plan(), "start a-1, start a-2, start a-3");
+  join_all();
+  EXPECT_EQ(round().size(), 2U);
+  limited.status.counted_ms = now_ms;
+  limited.status.month_cost_micros = 2'000'000'000;
+  EXPECT_EQ(plan(), "stop a-3");
+  remove("a-3");
+  limited.status.month_cost_micros = 2'444'000'000;  // (300 + 125) + (5 + 125) are left, and 1
+  EXPECT_EQ(plan(), "");
+  limited.status.month_cost_micros += 2'000'000;
+  EXPECT_EQ(plan(), "exhaust ");
+}
+
+TEST_F(PlannerTest, SaysThatALimitIsTooLowForAJob) {
+  pool("a", 4, 3'600'000'000).daily_limit_micros = 1'500'000'000;
+  job(1, 1).spec.nodes = 3;
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(coded_reason(1).code(), "pool_limit_below_job");
+}
+
+TEST_F(PlannerTest, TheOwnerIsInTheQueueThatCanUseThePool) {
+  pool("a");
+  queue("default").hosts = "n1";
+  queue("cloud");
+  options(1, 1, [](JobOptions& asked) { asked.queues = {"default", "cloud"}; });
+  EXPECT_EQ(plan(), "start a-1");
+  EXPECT_EQ(hosts["a-1"].instance_of_pool->owner_queue, "cloud");
 }
 
 TEST_F(PlannerTest, StartsNothingBeyondABudget) {

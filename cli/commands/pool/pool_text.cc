@@ -49,8 +49,10 @@ std::string money_cell(const Pool& pool, uint64_t micros) {
 
 std::string pool_trouble_words(const Pool& pool, int64_t now_ms) {
   const PoolStatus& status = pool.status;
-  if (const Allowance allowed = allowance_to_start(pool, now_ms); allowed.hosts <= status.hosts)
-    return absl::StrCat("spending limit reached; no further host for ",
+  const Allowance allowed = allowance_to_start(pool, now_ms);
+  if (allowed.hosts <= status.hosts && allowed.hosts < pool.max_hosts)
+    return absl::StrCat(status.error.text(), status.error.empty() ? "" : "; ",
+                        "the spending limit covers no further host for ",
                         long_duration((allowed.renewal_ms - now_ms + 999) / 1000 * 1000));
   if (!is_backing_off(status, now_ms)) return status.error.text();
   const int64_t seconds = (status.retry_ms - now_ms + 999) / 1000;

@@ -107,7 +107,7 @@ struct History {
   uint64_t stop_delayed = 0;  // when a fault of the provider last kept an instance on record
   // The most CPU seconds that the newest entry has charged kAccount for the boots of hosts.
   uint64_t boot_cpu_s = 0;
-  std::map<JobId, JobFacts> jobs;                  // each task of an array; no steps
+  std::map<JobId, JobFacts> jobs;  // each task of an array; no steps
   // The job and attempt inside which a client runs, by Clients::client_of_write().
   std::map<uint64_t, std::pair<JobId, uint32_t>> clients_in_jobs;
 };

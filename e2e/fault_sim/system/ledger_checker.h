@@ -58,7 +58,7 @@ class LedgerChecker {
     Key key;
     Amounts rates{}, sum{};
   };
-  std::map<std::string, Boot> boots_;  // by the instance's key
+  std::map<std::string, Boot> boots_;   // by the instance's key
   std::set<std::string> hosts_before_;  // this entry, unless they were gone
   int64_t now_s_ = 0;                   // without the steps of the clock
   bool complete_ = true;                // no attempt began before the ledger did

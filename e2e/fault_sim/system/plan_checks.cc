@@ -104,12 +104,12 @@ bool must_start_or_preempt(const planning::Situation& now, const Waiter& job) {
 }
 
 bool is_calm(const Scene& scene) {
-  return absl::c_none_of(
-      std::array{Trouble::kControllers, Trouble::kScheduler, Trouble::kClock, Trouble::kFailedGpu,
-                 Trouble::kWarnedGpu},
-      [&](Trouble::Kind kind) {
-        return scene.troubles.any(kind, "", earlier(scene.world.now(), kStartsWithin));
-      });
+  return absl::c_none_of(std::array{Trouble::kControllers, Trouble::kScheduler, Trouble::kClock,
+                                    Trouble::kFailedGpu, Trouble::kWarnedGpu},
+                         [&](Trouble::Kind kind) {
+                           return scene.troubles.any(kind, "",
+                                                     earlier(scene.world.now(), kStartsWithin));
+                         });
 }
 
 bool is_known_line(const state::State& state, const std::vector<LineEntry>& line) {
@@ -198,9 +198,11 @@ void PlanChecks::check_order(const Dispatches& decisions) {
   if (!is_calm(scene_) || changes_[1] + kQuietFor > changes_[0] || site.order.fair_share ||
       decisions.items.size() + std::min<size_t>(decisions.evictions.size(), 1) != 1)
     return;
-  const JobId id = decisions.items.empty() ? decisions.evictions[0].for_job : decisions.items[0].job;
+  const JobId id =
+      decisions.items.empty() ? decisions.evictions[0].for_job : decisions.items[0].job;
   // After a start, the job is missing from the scheduler's line.
-  const std::vector<LineEntry> line = decisions.items.empty() ? present_line() : line_before_change_;
+  const std::vector<LineEntry> line =
+      decisions.items.empty() ? present_line() : line_before_change_;
   if (!is_known_line(scene_.state, line)) return;
   planning::Situation now(scene_.state, site, line);
   std::vector<planning::Tenant>& running = now.world.tenants;

@@ -15,7 +15,8 @@ std::string unsettled_hosts(const Scene& scene, const Pool& pool) {
     const Instance& instance = host.instance_of_pool;
     if (instance.pool != pool.name) continue;
     ++hosts;
-    if (host.location == kUnplannedRack) return absl::StrCat("host ", name, " is in the wrong rack");
+    if (host.location == kUnplannedRack)
+      return absl::StrCat("host ", name, " is in the wrong rack");
     if (!instance.running()) return absl::StrCat("host ", name, " is ", name_of(instance.phase));
     if (host.state != HostState::kUp)
       return absl::StrCat("host ", name, " is ", name_of(host.state));

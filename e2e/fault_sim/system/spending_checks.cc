@@ -164,7 +164,8 @@ void SpendingChecks::check_stopped_job(const Job& job) {
     const Account& account = entry.second;
     const auto has_host = [&](const std::string& host) { return account.hosts.count(host) != 0; };
     const Pool* const pool = stored_pool(scene_, account.pool.name);
-    if (pool == nullptr || pool->daily_limit_micros == 0 || absl::c_none_of(attempt->hosts, has_host))
+    if (pool == nullptr || pool->daily_limit_micros == 0 ||
+        absl::c_none_of(attempt->hosts, has_host))
       return false;
     return account.pool.status.exhausted_ms != 0 || !is_same_day_ ||
            account.spent + cost_during(*pool, pool->status.hosts + 1, join_and_stop_s(*pool)) >

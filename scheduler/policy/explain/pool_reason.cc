@@ -114,19 +114,21 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
   const Pool* crowded = nullptr;
   const Pool* without_money = nullptr;
   const HostReservation* in_the_way = nullptr;
-  size_t hosts = 0;
+  size_t hosts = 0, suitable_there = 0;
   for (const Pool* const pool : view.rules().pools()) {
     const size_t most = std::min(pool->max_hosts, key.nodes);
     const size_t suitable = suitable_hosts(view, *pool, key, nullptr, most, &in_the_way, looks);
     if (suitable == 0) continue;
     hosts += suitable;
     const uint32_t paid = allowance_to_start(*pool, view.now_ms()).hosts;
-    if (paid < std::min<size_t>(pool->max_hosts, pool->status.hosts + suitable))
+    if (paid < std::min<size_t>(pool->max_hosts, pool->status.hosts + suitable)) {
       without_money = pool;
-    else if (is_backing_off(pool->status, view.now_ms()))
+      suitable_there = suitable;
+    } else if (is_backing_off(pool->status, view.now_ms())) {
       backing_off = pool;
-    else if (pool->status.hosts != 0 && pool->status.hosts + key.nodes > pool->max_hosts)
+    } else if (pool->status.hosts != 0 && pool->status.hosts + key.nodes > pool->max_hosts) {
       crowded = pool;
+    }
   }
   if (hosts == 0 || (reason.why == Why::kNoHost && !could_have_enough_hosts(view, key, looks))) {
     if (reason.why == Why::kResources) return reason;
@@ -140,6 +142,11 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
                                        status.error)};
   }
   if (without_money != nullptr) {
+    Pool renewed = *without_money;
+    renewed.status = {};
+    if (reason.why == Why::kNoHost && hosts == suitable_there &&
+        allowance_to_start(renewed, 0).hosts < hosts)
+      return {Why::kResources, code::kPoolLimitBelowJob(renewed.name)};
     const int64_t renewal_ms = allowance_to_start(*without_money, view.now_ms()).renewal_ms;
     return {Why::kResources,
             code::kWaitingForPoolLimit(without_money->name, utc_words(renewal_ms, view.now_ms()))};
@@ -165,7 +172,7 @@ bool is_about_pools(const Reason& reason) {
   return reason.words.is(code::kStartingHosts, code::kWaitingForPoolRetry,
                          code::kWaitingForPoolRoom, code::kWaitingForPoolHost,
                          code::kWaitingForPoolRacks, code::kWaitingForPoolLimit,
-                         code::kNoPoolSuits);
+                         code::kPoolLimitBelowJob, code::kNoPoolSuits);
 }
 
 }  // namespace xce::sched

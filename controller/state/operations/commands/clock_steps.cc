@@ -9,6 +9,7 @@
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/charges.h"
+#include "controller/state/operations/site/pools.h"
 #include "libxce/calendar/calendar.h"
 #include "libxce/codes/gpu_usage.h"
 
@@ -179,6 +180,7 @@ void follow_clock(ApplyContext& context, const Entry& entry) {
       std::min(entry.serving_since_ms + entry.clock_offset_ms, context.now_ms);
   if (entry.serving_since_ms != 0 && serving_ms > before_ms) {
     note_outage(context, before_ms, serving_ms);
+    if (tables.lineage.restored_ms >= before_ms) skip_pool_time(context, before_ms, serving_ms);
   }
 }
 

@@ -228,7 +228,8 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       return {};
     }
     case HostAction::kResume: {
-      Result result;
+      Result result = check_instance_resume(context, *host);
+      if (result.status != 0) return result;
       result.message = drop_reboot(context, *host);
       undrain(context, *host);
       if (!host->attrs.fault.empty() && context.tables.follows(rule::kSitePrograms))

@@ -6,6 +6,7 @@
 
 #include "controller/state/operations/commands/scheduler.h"
 #include "controller/state/operations/jobs/drains.h"
+#include "controller/state/operations/jobs/epilogs.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/notices.h"
 #include "controller/state/operations/jobs/reasons.h"
@@ -98,6 +99,8 @@ void take_owner(ApplyContext& context, Host& host, const InstanceChange& start) 
     set_owner(&job, &instance);
     instance.owner_job = start.owner_job;  // the record may stand for many tasks
     instance.planned_share = {share};
+    if (start.reason.is(code::kPoolHostNeeded))
+      instance.owner_queue = argument_of(start.reason, "queue");  // the job may have several
   });
 }
 
@@ -110,11 +113,12 @@ void pass_host(ApplyContext& context, Host& host, const Job* job) {
   });
 }
 
-// The pool stops a host that works, but has never had a job.
+// The pool stops a host that has never had a job.
 void give_up_unused(ApplyContext& context, const Host& host) {
   const Instance& instance = host.instance_of_pool;
   const bool job_waits = is_pending(context.tables, instance.owner_job);
-  if (!job_waits) charge_planned_share(context, instance);
+  const bool has_failed = instance.running() && host.state >= HostState::kUnreachable;
+  if (!job_waits && !has_failed) charge_planned_share(context, instance);
   note_wasted_start(context, instance.pool,
                     code::kPoolHostNeverUsed(host.attrs.name, instance.owner_job), job_waits);
 }
@@ -134,7 +138,9 @@ Result exhaust_pool(ApplyContext& context, const InstanceChange& change) {
     if (stored.instance_of_pool->pool != change.pool) continue;
     Host& host = *context.tables.hosts.find(name);
     begin_drain(context, host, reason);
-    clear_host(context, host, reason, /*at_once=*/is_short && change.grace_s == 0);
+    const bool at_once = is_short && change.grace_s == 0;
+    clear_host(context, host, reason, at_once);
+    if (at_once) give_up_epilogs(context, host);
   }
   return {};
 }
@@ -342,6 +348,13 @@ Result check_instance_join(const Host* host, const Join& join) {
       return refuse(code::kHostCredentialUsed(name));
   }
   return instance.stopping() ? refuse(code::kPoolHostIsStopping(name, instance.pool)) : Result();
+}
+
+Result check_instance_resume(const ApplyContext& context, const Host& host) {
+  const Instance& instance = host.instance_of_pool;
+  const Pool* const pool = instance.empty() ? nullptr : context.tables.policies.pool(instance.pool);
+  if (pool == nullptr || !is_exhausted(pool->status, context.now_ms)) return {};
+  return refuse(code::kPoolCannotPay(pool->name));
 }
 
 void join_instance(ApplyContext& context, Host& host, const Join& join) {

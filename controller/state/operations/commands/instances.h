@@ -13,6 +13,8 @@ Result control_pools(ApplyContext& context, const Command& command, const PoolCo
 
 // Whether the worker may join as `host`, which is null if the cluster has no such host.
 Result check_instance_join(const Host* host, const Join& join);
+// Whether a drained host may take jobs again.
+Result check_instance_resume(const ApplyContext& context, const Host& host);
 // A worker has joined. Call it after the host's attributes have been stored.
 void join_instance(ApplyContext& context, Host& host, const Join& join);
 

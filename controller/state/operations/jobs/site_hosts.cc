@@ -1,10 +1,15 @@
 #include "controller/state/operations/jobs/site_hosts.h"
 
 #include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
 
-#include "controller/state/operations/jobs/attempt_log.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/site/pools.h"
 #include "libxce/layout/job_hosts.h"
 
@@ -21,24 +26,45 @@ bool is_one_name(const std::string& text) {
          });
 }
 
+// A machine that keeps its disk and its name, as with power saving, is in the site's DNS.
+bool is_named_by_pool(const Host& host) {
+  const auto first_label = [](const std::string& name) { return name.substr(0, name.find('.')); };
+  return !host.instance_of_pool.empty() &&
+         (host.instance_of_pool->host_key != kOwnCertificate ||
+          first_label(host.attrs.name) != first_label(host.attrs.address));
+}
+
+bool is_loopback(const std::string& address) {
+  return absl::StartsWith(address, "127.") || address == "::1";
+}
+
 // Empty unless a pool has named one of the hosts. Programs such as torchrun also pass their
-// machine's own name to their peers.
+// machine's own name to their peers, which is of use only if no other machine has it.
 std::string addresses_of(const Tables& tables, const Allocation& allocs) {
   if (!tables.follows(rule::kHostAddresses) || !tables.policies.has(PolicyKind::kPool)) return "";
-  std::string lines;
-  bool is_needed = false;
+  std::vector<const HostAttrs*> hosts;
+  std::map<std::string, size_t> uses;  // of each machine name
+  bool is_needed = false, has_network = false;
   for (const Alloc& alloc : allocs) {
     tables.count_progress();
     const Host& host = *tables.hosts.find(alloc.host);
-    const std::string& key = host.instance_of_pool->host_key;
-    is_needed = is_needed || (!key.empty() && key != kOwnCertificate);
+    is_needed = is_needed || is_named_by_pool(host);
     if (!is_one_name(host.attrs.ip_address) || !is_one_name(alloc.host)) continue;
-    const std::string& own_name = host.attrs.address;
-    const bool has_alias = own_name != alloc.host && is_one_name(own_name);
-    absl::StrAppend(&lines, host.attrs.ip_address, " ", alloc.host, has_alias ? " " : "",
-                    has_alias ? own_name : "", "\n");
+    hosts.push_back(&host.attrs);
+    has_network = has_network || !is_loopback(host.attrs.ip_address);
+    ++uses[host.attrs.address];
   }
-  return is_needed && lines.size() <= layout::kMaxJobHostsBytes ? lines : "";
+  std::string lines;
+  for (size_t i = 0; is_needed && i < hosts.size(); ++i) {
+    const HostAttrs& host = *hosts[i];
+    if (has_network && is_loopback(host.ip_address)) continue;
+    const bool has_alias = host.address != host.name && uses[host.address] == 1 &&
+                           is_one_name(host.address) &&
+                           !absl::StartsWith(host.address, "localhost");
+    absl::StrAppend(&lines, host.ip_address, " ", host.name, has_alias ? " " : "",
+                    has_alias ? host.address : "", "\n");
+  }
+  return lines.size() <= layout::kMaxJobHostsBytes ? lines : "";
 }
 
 }  // namespace

@@ -200,7 +200,8 @@ void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dro
   if (!is_metered(tables, job)) {
     Resources rates = rates_of_04(tables, job.spec, {dropped});
     rates[Resources::kWall] = 0;  // charged once, when the attempt ends
-    return charge_budgets(context, job.spec, rates, charged_seconds_of_04(job, true, context.now_ms));
+    return charge_budgets(context, job.spec, rates,
+                          charged_seconds_of_04(job, true, context.now_ms));
   }
   std::vector<Alloc> kept;
   for (const Alloc& alloc : job.allocs)

@@ -172,6 +172,25 @@ void count_pool_hosts(ApplyContext& context, const std::string& pool, int hosts,
   });
 }
 
+void skip_pool_time(ApplyContext& context, int64_t from_ms, int64_t until_ms) {
+  Tables& tables = context.tables;
+  if (!tables.follows(rule::kPoolSpending)) return;
+  for (const auto& [key, stored] : tables.policies.all()) {
+    if (stored.kind != PolicyKind::kPool) continue;
+    Pool pool = stored.pool;
+    pool.status = status_at(pool, from_ms);
+    const uint32_t billed_hosts = std::exchange(pool.status.billed_hosts, 0);
+    pool.status = status_at(pool, until_ms);
+    pool.status.billed_hosts = billed_hosts;
+    Policy& policy = *tables.policies.find(key);
+    policy.pool = std::move(pool);
+    context.touch(policy);
+  }
+  for (const auto& [name, host] : tables.hosts.all())
+    if (!host.instance_of_pool.empty()) end_host_meter(tables, host.instance_of_pool, from_ms);
+  meter_all_hosts(tables, until_ms);
+}
+
 void back_off(ApplyContext& context, const std::string& pool, const std::string& host,
               const CodedText& error) {
   edit_pool_status(context, pool, [&](PoolStatus& status) {

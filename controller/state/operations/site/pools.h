@@ -23,6 +23,8 @@ void take_over_status(ApplyContext& context, Policy* policy);
 
 // Changes the counts of a stored pool, whose cost is first brought up to date.
 void count_pool_hosts(ApplyContext& context, const std::string& pool, int hosts, int billed_hosts);
+// The hosts cost nothing between a backup and its restore, because they may have been long gone.
+void skip_pool_time(ApplyContext& context, int64_t from_ms, int64_t until_ms);
 // A start has failed. The pool starts nothing for a time that doubles with each round of failures.
 void back_off(ApplyContext& context, const std::string& pool, const std::string& host,
               const CodedText& error);
