@@ -21,13 +21,14 @@ class SpendingTest(PoolCase):
     def test_a_pool_stops_its_jobs_and_hosts_within_its_limit(self) -> None:
         limit, began = 50, month()
         epilog = self.cluster.folder / "epilog"
-        epilog.write_text(f"#!/bin/sh\ncd {self.cluster.folder}; {UNTIL_END}\n")
+        epilog.write_text(f"#!/bin/sh\ncd {self.cluster.folder}; [ -e hang ] || exit 0; {UNTIL_END}")
         epilog.chmod(0o755)
         pool = self.add_pool("p", 2, flags=f"--epilog={epilog}", monthly_limit=limit, **QUICK)
         restarts = self.cluster.sbatch(UNTIL_END, "--requeue")
         stubborn = self.cluster.sbatch(f"trap '' TERM; {UNTIL_END}", "--no-requeue")
         for job in (restarts, stubborn):
             self.wait_until_running(job)
+        (self.cluster.folder / "hang").touch()
         wait_for("the job is stopped", lambda: self.cluster.job(stubborn)["state"] in FINAL_STATES)
         pool.wait_until_empty()
         if month() != began:
@@ -51,6 +52,7 @@ class SpendingTest(PoolCase):
         [host] = self.cluster.query("pool", "show", "p")["hosts"]
         owner = [host["instance_of_pool"][key] for key in ("owner_job", "owner_user")]
         self.assertEqual(owner, [job, user])
+        self.assertIn(f"{user}, job {job}", self.cluster.run("xce", "pool", "show", "p"))
         self.cluster.run("xce", "kill", job)
         pool.clear_faults()
         pool.wait_until_empty()

@@ -229,6 +229,9 @@ class ConfigGenerator {
          {&made.idle_s, &made.join_timeout_s, &made.provider_timeout_s, &made.list_delay_s})
       *seconds %= 3601;
     made.price_micros %= 1'000'000'000'001;
+    // A valid limit pays for a host during its timeouts, which are three hours at most here.
+    for (uint64_t* const limit : {&made.daily_limit_micros, &made.monthly_limit_micros})
+      if (*limit != 0) *limit = made.price_micros * (4 + *limit % 900);
     return made;
   }
 

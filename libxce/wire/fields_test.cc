@@ -48,7 +48,7 @@ void expect_listed(const std::set<std::string>& but = {}) {
 }
 
 TEST(Fields, OfEachStructAreListed) {
-  expect_listed<xce::Host, Host>({"reboot", "attrs"});  // too deep for Filler: the next two
+  expect_listed<xce::Host, Host>({"reboot", "attrs", "instanceOfPool"});  // too deep for Filler: see below
   expect_listed<xce::HostReboot, HostReboot>();
   expect_listed<xce::HostLoad, HostLoad>();
   expect_listed<xce::HostAttrs, HostAttrs>();
@@ -96,7 +96,7 @@ TEST(Fields, OfEachWriteAreListed) {
   expect_listed<xce::PolicyControl, PolicyCtrl>({"policy"});  // too deep for Filler: see below
   expect_listed<xce::Dispatches, Dispatches>({"items"});  // too deep for Filler: the next one
   expect_listed<xce::Dispatch, Dispatch>();
-  expect_listed<xce::PoolControl, PoolCtrl>();
+  expect_listed<xce::PoolControl, PoolCtrl>({"items"});  // too deep for Filler: see below
   expect_listed<xce::LedgerCorrection, LedgerCorrection>();
   expect_listed<xce::UsageChange, UsageChange>();
   expect_listed<xce::InstanceChange, InstanceChange>();
@@ -121,6 +121,20 @@ TEST(Fields, OfAHostsDevicesSurviveAtEveryDepth) {
     EXPECT_EQ(attrs.hardware->gpus.at(0).peers, std::vector{3U});
     EXPECT_EQ(attrs.gres.at(0).devices.get().at(0).uuid, "GPU-1");
   }
+}
+
+TEST(Fields, OfAnInstanceSurviveAtEveryDepth) {
+  capnp::MallocMessageBuilder host, control, copied_host, copied_control;
+  auto instance = host.initRoot<Host>().initInstanceOfPool();
+  instance.setPhase(InstancePhase::RUNNING);
+  instance.initPlannedShare(1)[0].initGres(1)[0].setCount(4);
+  control.initRoot<PoolCtrl>().initItems(1)[0].initPlannedShare(1)[0].initGres(1)[0].setCount(5);
+  write_fields(read<xce::Host>(host.getRoot<Host>().asReader()), copied_host.initRoot<Host>());
+  write_fields(read<xce::PoolControl>(control.getRoot<PoolCtrl>().asReader()),
+               copied_control.initRoot<PoolCtrl>());
+  const auto count_in = [](auto of) { return of.getPlannedShare()[0].getGres()[0].getCount(); };
+  EXPECT_EQ(count_in(copied_host.getRoot<Host>().getInstanceOfPool()), 4U);
+  EXPECT_EQ(count_in(copied_control.getRoot<PoolCtrl>().getItems()[0]), 5U);
 }
 
 TEST(Fields, OfAJobsPartsSurviveAtEveryDepth) {

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "libxce/codes/code.h"
 #include "scheduler/policy/policy_testutil.h"
 
 namespace xce::sched {

@@ -132,6 +132,7 @@ class Ec2Test(ProviderTest):
     def test_refusal_after_a_lost_reply_proves_nothing(self):
         self.ec2.faults["RunInstances"] = [LOSE_REPLY, NO_CAPACITY]
         self.expect("start", self.hosts[:2], "unknown", "failed")
+        self.ec2.catch_up()
         self.expect("list", self.hosts[:2], "running", None)
 
     def test_answers_by_the_deadline(self):

@@ -33,7 +33,9 @@ Pool full_pool() {
                           {"--join-timeout", "90"},
                           {"--provider-timeout", "2m"},
                           {"--list-delay", "0:30"},
-                          {"--price", "0.0416"}})
+                          {"--price", "0.0416"},
+                          {"--daily-limit", "10"},
+                          {"--monthly-limit", "100"}})
       .value();
 }
 
@@ -82,7 +84,8 @@ TEST(PoolOptions, RefusalsNameTheirCause) {
       {{{"--set", "region"}}, "not of the form KEY=VALUE"},
       {{{"--set", "a=1"}, {"--unset", "a"}}, "'a' is given twice"},
       {{{"--unset", "re"}}, "has no setting 're'"},
-      {{{"--price", "1,5"}}, "not a valid price"}};
+      {{{"--price", "1,5"}}, "not a valid price"},
+      {{{"--daily-limit", "0"}}, "cannot be 0"}};
   for (const auto& [options, error] : kCases)
     EXPECT_THAT(std::string(modified_pool(full_pool(), options).status().message()),
                 HasSubstr(error));

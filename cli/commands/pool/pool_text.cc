@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -122,22 +123,30 @@ std::string instance_reason_words(const Host& host, int64_t now_ms) {
 }
 
 Table instances_table(const Pool& pool, const std::vector<const Host*>& members, int64_t now_ms) {
-  Table table({{"HOST"},
-               {"PHASE"},
-               {"PROVIDER ID"},
-               {"JOBS", Align::kRight, 0, 1},
-               {"AGE", Align::kRight},
-               {"COST", Align::kRight},
-               {"USER"},
-               {"REASON"}});
+  std::vector<Column> columns = {{"HOST"},
+                                 {"PHASE"},
+                                 {"PROVIDER ID"},
+                                 {"JOBS", Align::kRight, 0, 1},
+                                 {"AGE", Align::kRight},
+                                 {"COST", Align::kRight},
+                                 {"REASON"}};
+  const bool has_owners = std::any_of(members.begin(), members.end(), [](const Host* host) {
+    return host->instance_of_pool->owner_job != 0;
+  });
+  if (has_owners) columns.push_back({"OWNER"});
+  Table table(std::move(columns));
   for (const Host* host : members) {
     const Instance& instance = host->instance_of_pool;
-    table.add_row({host->attrs.name, Cell(name_of(instance.phase), colour_of(*host)),
-                   instance.provider_id.empty() ? "-" : instance.provider_id,
-                   absl::StrCat(host->running_jobs), clock_duration(now_ms - instance.requested_ms),
-                   money_cell(pool, instance_cost_micros(pool, instance, now_ms)),
-                   instance.owner_job == 0 ? "-" : printable(instance.owner_user),
-                   instance_reason_words(*host, now_ms)});
+    std::vector<Cell> cells = {host->attrs.name,
+                               Cell(name_of(instance.phase), colour_of(*host)),
+                               instance.provider_id.empty() ? "-" : instance.provider_id,
+                               absl::StrCat(host->running_jobs),
+                               clock_duration(now_ms - instance.requested_ms),
+                               money_cell(pool, instance_cost_micros(pool, instance, now_ms)),
+                               instance_reason_words(*host, now_ms)};
+    const std::string owner = absl::StrCat(instance.owner_user, ", job ", instance.owner_job);
+    if (has_owners) cells.emplace_back(instance.owner_job == 0 ? "-" : owner);
+    table.add_row(std::move(cells));
   }
   return table;
 }
