@@ -16,9 +16,9 @@ const money = (amount) =>
 function section(pool) {
   const { name, status } = pool;
   const phases = Object.entries(status.phases).filter(([, hosts]) => hosts > 0);
-  /** @type {Resource[]} */
   const spent = (/** @type {number} */ limit, /** @type {number} */ cost) =>
     limit ? `${money(limit)}, of which ${money(+cost.toFixed(2))} is spent` : "";
+  /** @type {Resource[]} */
   const shown = status.instances.slice(0, SHOWN);
   return make(
     "div",

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/racks.h"
 #include "controller/state/operations/site/charges.h"
+#include "controller/state/operations/site/host_charges.h"
 #include "controller/state/state_impl.h"
 #include "libxce/model/pauses.h"
 

@@ -14,7 +14,7 @@ QUICK = {"join_timeout": 8, "provider_timeout": 4, "list_delay": 1, "price": PRI
 
 
 def month() -> int:
-    return datetime.datetime.now(datetime.timezone.utc).month
+    return datetime.datetime.now(datetime.UTC).month
 
 
 class SpendingTest(PoolCase):

@@ -54,10 +54,7 @@ void SpendingChecks::applied(const Entry& entry, const state::Applied& applied) 
     for (size_t item = 0; entry.commands.size() == 1 && item < result.item_status.size(); ++item)
       if (result.item_status[item] == 0) accepted(control->items[item]);
   }
-  for (const Event& event : applied.events)
-    if (const auto* const job = std::get_if<Job>(&event);
-        job != nullptr && !job->spec.step && job->reason.is(code::kPoolLimitReached))
-      check_stopped_job(*job);
+  check_stopped_jobs(applied);
   for (auto& [id, account] : accounts_)
     if (const Pool* const pool = stored_pool(scene_, account.pool.name);
         pool == nullptr || pool->status.id != id)
@@ -67,6 +64,13 @@ void SpendingChecks::applied(const Entry& entry, const state::Applied& applied) 
     if (const Pool* const pool = stored_pool(scene_, plan.name))
       follow(*pool, accounts_[pool->status.id]);
   if (steady_ms / 1000 != before_ms / 1000) check_ledger();
+}
+
+void SpendingChecks::check_stopped_jobs(const state::Applied& applied) {
+  for (const Event& event : applied.events)
+    if (const auto* const job = std::get_if<Job>(&event);
+        job != nullptr && !job->spec.step && job->reason.is(code::kPoolLimitReached))
+      check_stopped_job(*job);
 }
 
 bool SpendingChecks::was_calm(const Account& account, uint64_t duration) const {
@@ -157,7 +161,7 @@ void SpendingChecks::check_stop(const Account& account, const InstanceChange& ch
 
 void SpendingChecks::check_stopped_job(const Job& job) {
   AttemptFacts* const attempt = scene_.history.jobs.at(job.id).open_attempt();
-  if (attempt == nullptr || attempt->stop_ordered != 0) return;
+  if (attempt == nullptr || !stopped_.insert(attempt).second) return;
   scene_.report.coverage.count(Situation::kStoppedForLimit);
   if (job.attempts->stop == StopCause::kCancelled) attempt->cancelled = scene_.world.now();
   const auto is_short = [&](const auto& entry) {

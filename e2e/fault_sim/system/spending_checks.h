@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "e2e/fault_sim/system/scene.h"
@@ -16,6 +17,8 @@ class SpendingChecks {
 
   // After the reference state has applied the entry, and before LogObserver sees it.
   void applied(const Entry& entry, const state::Applied& applied);
+  // Also after LogObserver, for attempts that the same entry has placed.
+  void check_stopped_jobs(const state::Applied& applied);
 
  private:
   struct Account {
@@ -39,6 +42,7 @@ class SpendingChecks {
 
   Scene& scene_;
   std::map<uint64_t, Account> accounts_;  // by the pool's ID
+  std::set<const AttemptFacts*> stopped_;
   int64_t steady_ms_ = 0, first_day_ = 0;
   bool is_same_day_ = true;
 };

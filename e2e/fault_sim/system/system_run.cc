@@ -51,6 +51,7 @@ class SystemRun {
       if (cloud_) notices_.applied(entry, applied);
       if (cloud_) spending_.applied(entry, applied);
       log_observer_.applied(entry, applied);
+      if (cloud_) spending_.check_stopped_jobs(applied);
       plan_checks_.applied(entry, applied);
       reboots_.applied(entry, applied);
       if (cloud_) pool_checks_.applied(entry, applied);

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "controller/state/operations/site/footprints.h"
-#include "controller/state/operations/site/host_charges.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
@@ -184,7 +183,6 @@ void repair_charges(Tables& tables) {
     const JobId id = (it++)->first;
     if (id < kFirstHostMeter && tables.jobs.all().count(id) == 0) ledger.end(id, now);
   }
-  if (tables.follows(rule::kPoolSpending)) meter_all_hosts(tables, tables.now_ms);
   each_unmetered_attempt(tables, [&](const Job& job) {
     start_meter(tables, job, tables.now_ms);
     if (job.attempts->paused_at_ms != 0 || is_completing(job)) ledger.pause(job.id, now);

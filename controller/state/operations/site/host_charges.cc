@@ -60,6 +60,10 @@ void meter_all_hosts(Tables& tables, int64_t now_ms) {
       tables.ledger.end(id, ledger_time(now_ms));
 }
 
+void repair_host_meters(Tables& tables) {
+  if (tables.follows(rule::kPoolSpending)) meter_all_hosts(tables, tables.now_ms);
+}
+
 void charge_planned_share(ApplyContext& context, const Instance& instance) {
   const Pool* const stored = context.tables.policies.pool(instance.pool);
   if (!instance.unused() || instance.started_ms == 0 || stored == nullptr) return;

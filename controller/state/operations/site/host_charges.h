@@ -19,6 +19,8 @@ void meter_host(Tables& tables, const Instance& instance, const Pool& pool, int6
 void end_host_meter(Tables& tables, const Instance& instance, int64_t now_ms);
 // Gives each instance whose start is confirmed a meter, and ends all other meters of hosts.
 void meter_all_hosts(Tables& tables, int64_t now_ms);
+// The same after parts of a snapshot were lost. Call it after repair_charges().
+void repair_host_meters(Tables& tables);
 
 // Charges the owner of an unused instance for its planned share, from the confirmed start until now.
 void charge_planned_share(ApplyContext& context, const Instance& instance);
