@@ -8,6 +8,7 @@
 
 #include "controller/state/pools_testutil.h"
 #include "controller/state/restore.h"
+#include "controller/state/snapshot.h"
 #include "libxce/accounting/budget.h"
 
 namespace xce::state {
@@ -111,6 +112,19 @@ TEST_F(PoolSpendingTest, TheTimeBetweenABackupAndItsRestoreCostsNothing) {
   pass_s(2);
   EXPECT_EQ(status_at(pool(), time_ms).month_cost_micros, 7 * kCostPerS);
   EXPECT_EQ(used("(pool)", kPoolHostsResource), 7U);
+}
+
+TEST_F(PoolSpendingTest, AHostWhoseMeterWasLostGetsANewOne) {
+  struct WithoutMeters : StateBuilder {
+    void meter(JobId /*id*/, const LedgerMeter& /*meter*/) override {}
+    using StateBuilder::repair_ledger;
+  } builder;
+  bring_up("p-1");
+  state.save(builder);
+  builder.repair_ledger();
+  state.swap(**builder.finish());
+  pass_s(2);
+  EXPECT_EQ(used("(pool)", kPoolHostsResource), 2U);
 }
 
 TEST_F(PoolSpendingTest, TheBackOffGrowsOnlyWhileTheJobStillWaits) {

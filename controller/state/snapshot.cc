@@ -118,7 +118,10 @@ void StateBuilder::meter(JobId id, const LedgerMeter& meter) {
     fault(absl::StrCat("the recorded usage of job ", id, " is malformed"));
 }
 
-void StateBuilder::repair_ledger() { repair_charges(state_->impl_->tables); }
+void StateBuilder::repair_ledger() {
+  repair_charges(state_->impl_->tables);
+  repair_host_meters(state_->impl_->tables);
+}
 
 void StateBuilder::limit(const LimitControl& limit) { state_->impl_->tables.limits.set(limit); }
 

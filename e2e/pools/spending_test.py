@@ -21,7 +21,9 @@ class SpendingTest(PoolCase):
     def test_a_pool_stops_its_jobs_and_hosts_within_its_limit(self) -> None:
         limit, began = 50, month()
         epilog = self.cluster.folder / "epilog"
-        epilog.write_text(f"#!/bin/sh\ncd {self.cluster.folder}; [ -e hang ] || exit 0; {UNTIL_END}")
+        epilog.write_text(
+            f"#!/bin/sh\ncd {self.cluster.folder}; [ -e hang ] || exit 0; {UNTIL_END}"
+        )
         epilog.chmod(0o755)
         pool = self.add_pool("p", 2, flags=f"--epilog={epilog}", monthly_limit=limit, **QUICK)
         restarts = self.cluster.sbatch(UNTIL_END, "--requeue")
