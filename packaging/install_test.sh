@@ -32,7 +32,7 @@ grep -q "wrong.toml: line 2: \[worker\] has no setting 'cpu'" "$TEST_TMPDIR/said
 
 # Each provider runs from where the scheduler looks for it.
 request='{"pool": "p", "key_prefix": "k", "settings": {"typo": ""}, "shape": {}, "deadline": 0, "instances": []}'
-for provider in ec2 ipmi scripts slurm; do
+for provider in ec2 ipmi kubernetes scripts slurm; do
   answer=$("$root$prefix/sbin/../libexec/xce/providers/$provider" list <<< "$request")
   [[ $answer = *"unknown setting 'typo'"* ]] || fail "the provider $provider answers $answer"
 done

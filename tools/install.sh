@@ -99,7 +99,7 @@ if [ $part = all ]; then
   for policy in packaging/selinux/*; do put 644 "$policy" "share/xce/selinux/${policy##*/}"; done
   put 755 worker/health/xce_gpu_health libexec/xce/xce_gpu_health
   put 644 "$built/worker/step/xce_pmix.so" libexec/xce/xce_pmix.so
-  for provider in ec2 ipmi scripts slurm; do
+  for provider in ec2 ipmi kubernetes scripts slurm; do
     put 755 "$built/scheduler/providers/$provider" "libexec/xce/providers/$provider"
   done
   for tool in cli/xce cli/xce_test; do

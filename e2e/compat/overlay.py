@@ -13,7 +13,7 @@ _BUILT = (
     _CONTROLLER,
     "libxce/abi/libxce.so.0",
     "packaging/licenses/third-party-licenses.txt",
-    *(f"scheduler/providers/{name}" for name in ("ec2", "ipmi", "scripts", "slurm")),
+    *(f"scheduler/providers/{name}" for name in ("ec2", "ipmi", "kubernetes", "scripts", "slurm")),
     "scheduler/xce_scheduler",
     "slurm/xce-slurm",
     "worker/shepherd/xce_pam_session",

@@ -49,6 +49,7 @@ Recommends: curl
 Recommends: python3
 Suggests: ipmitool
 Suggests: python3-boto3
+Suggests: python3-kubernetes
 
 %description scheduler
 The scheduler decides where and when each job starts.

@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
 
 from protocol import Instance, NoAnswer, Refusal, Report, SequentialProvider, State, serve
+from shape import gpus_of, gres_text, worker_flags
 
 ENDED = "BOOT_FAIL CANCELLED COMPLETED DEADLINE FAILED NODE_FAIL OUT_OF_MEMORY PREEMPTED TIMEOUT"
 STATES: dict[str, State] = {"COMPLETING": "stopping", **dict.fromkeys(ENDED.split(), "stopped")}
@@ -101,7 +102,7 @@ class Slurm(SequentialProvider):
         self._env = {n: v for n, v in os.environ.items() if not HIDDEN_VARIABLES.match(n)}
         self._xce = settings.path("xce", "") or shutil.which("xce") or "xce"
         self._work_dir = settings.path("work_dir", "")
-        self._worker_flags = self._shape_flags() + settings.words("worker_args")
+        self._worker_flags = worker_flags(self.shape) + settings.words("worker_args")
         self._options = self._resource_options() + self._site_options() + self._time_options()
 
     def start(self, instances: Sequence[Instance]) -> Sequence[Report]:
@@ -153,23 +154,6 @@ class Slurm(SequentialProvider):
         program = os.path.join(self._slurm_dir, command)
         return self.deadline.run([program, *arguments], stdin, self._env)
 
-    def _gres(self) -> dict[str, str]:
-        return {name: f"{name}:{count}" for name, count in self.shape["gres"].items()}
-
-    def _gpus(self) -> str:
-        return ",".join(text for name, text in self._gres().items() if name.split(":")[0] == "gpu")
-
-    def _shape_flags(self) -> list[str]:
-        """Returns the flags that limit the worker to its allocation."""
-        gres = [*self._gres().values(), *([] if self._gpus() else ["gpu:0"])]
-        values = {
-            "cpus": self.shape["cpus"],
-            "memory-mb": self.shape["memory_mb"],
-            "gres": ",".join(gres),
-            "features": ",".join(self.shape["features"]),
-        }
-        return [f"--{name}={value}" for name, value in values.items() if value]
-
     def _resource_options(self) -> list[str]:
         log_dir = self.settings.matching("log_dir", r"/[^%\\]*", "an absolute path without %", "")
         values = {
@@ -177,7 +161,7 @@ class Slurm(SequentialProvider):
             "ntasks": 1,
             "cpus-per-task": self.shape["cpus"],
             "mem": self.shape["memory_mb"],
-            "gres": self._gpus(),
+            "gres": gres_text(gpus_of(self.shape)),
             "chdir": "/",
             "output": f"{log_dir}/xce-%j.log" if log_dir else "/dev/null",
             **{name: self.settings.text(name, "") for name in ("partition", "account", "qos")},

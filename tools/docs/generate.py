@@ -26,7 +26,10 @@ DAEMONS = (
     "worker/xcecd",
     "apiserver/xce_apiserver",
 )
-PROVIDERS = ("ec2", "ipmi", "scripts", "slurm")
+# Each provider's main module.
+PROVIDERS = {name: name for name in ("ec2", "ipmi", "scripts", "slurm")} | {
+    "kubernetes": "kubernetes_pods"
+}
 WHOAMI = "/api/v1/whoami"
 # Objects that share most of their fields with another.
 BASES = {
@@ -113,9 +116,9 @@ def sections() -> dict[str, str]:
         "records": reference.record_settings(json.loads(keys)),
         **{
             f"provider-{name}": reference.provider_settings(
-                Path(f"scheduler/providers/{name}.py").read_text()
+                Path(f"scheduler/providers/{module}.py").read_text()
             )
-            for name in PROVIDERS
+            for name, module in PROVIDERS.items()
         },
         **served_sections(),
     }

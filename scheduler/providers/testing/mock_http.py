@@ -1,4 +1,4 @@
-"""A server on loopback for the mocks of EC2."""
+"""A server on loopback for the mocks of EC2 and Kubernetes."""
 
 import http.server
 import threading
@@ -17,7 +17,7 @@ def serve(respond):
                 self.end_headers()
                 self.wfile.write(data)
 
-        do_PUT = do_POST = do_GET
+        do_PUT = do_POST = do_DELETE = do_GET
 
         def log_message(self, *_):
             pass
