@@ -5,23 +5,25 @@ cd "$(dirname "$0")/.."
 
 usage() {
   cat <<'TEXT'
-usage: packaging/package.sh [--built DIR] [--out DIR] [--toolchain DIR]
+usage: packaging/package.sh [--built DIR] [--out DIR] [--toolchain DIR] [--image]
 
 Makes Debian packages, the wheel of the Python package, and a tarball for other distributions.
 
   --built DIR    where the built programs are (default bazel-bin)
   --out DIR      where the packages go (default packages)
   --toolchain DIR  the programs were built with this portable toolchain: bundle its libraries, and also make RPMs
+  --image        also make an OCI image of the Debian packages; needs mmdebstrap, umoci and a Debian mirror
 TEXT
 }
 fail() { printf 'package.sh: %s\n' "$*" >&2; exit 2; }
 
-built=bazel-bin out=packages toolchain=''
+built=bazel-bin out=packages toolchain='' image=''
 while [ $# -gt 0 ]; do
   case $1 in
     --built) built=${2:?--built needs a directory}; shift ;;
     --out) out=${2:?--out needs a directory}; shift ;;
     --toolchain) toolchain=${2:?--toolchain needs a directory}; shift ;;
+    --image) image=yes ;;
     -h | --help) usage; exit 0 ;;
     *) usage >&2; fail "there is no option '$1'" ;;
   esac
@@ -45,6 +47,7 @@ make_debs() {
   mv "$scratch"/*.deb "$out"
 }
 make_debs
+[ -z "$image" ] || packaging/image/build.sh "$out"
 [ -z "$toolchain" ] || packaging/rpm/build.sh "$built" "$toolchain" "$out"
 
 # The tarball works wherever it is unpacked.

@@ -113,7 +113,7 @@ def _install(go_bin: Path) -> None:
             ("ruff and mypy", sys.version.split()[0], _install_python_tools),
             ("eslint, tsc and prettier", "node", _install_npm_tools),
             (
-                "actionlint, staticcheck and buildifier",
+                "actionlint, helm, staticcheck and buildifier",
                 output_of(["go", "version"]),
                 _install_go_tools,
             ),

@@ -1,0 +1,170 @@
+{{/* A template that takes a list gets the root context first. */}}
+
+{{/* Takes a component's name. */}}
+{{- define "xce.selector" -}}
+app.kubernetes.io/name: xce
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/component: {{ last . }}
+{{- end }}
+
+{{/* The name and labels of a component's object. */}}
+{{- define "xce.metadata" -}}
+name: {{ (first .).Release.Name }}-{{ last . }}
+labels: {{- include "xce.selector" . | nindent 2 }}
+{{- end }}
+
+{{/* Takes a controller's ID. */}}
+{{- define "xce.address" -}}
+{{ (first .).Release.Name }}-controller-{{ last . }}.{{ (first .).Release.Namespace }}.svc:9990
+{{- end }}
+
+{{- define "xce.masters" -}}
+{{- range $id := list 1 2 3 -}}
+{{ if gt $id 1 }},{{ end }}{{ include "xce.address" (list $ $id) }}
+{{- end }}
+{{- end }}
+
+{{- define "xce.peers" -}}
+{{- range $id := list 1 2 3 -}}
+{{ if gt $id 1 }},{{ end }}{{ $id }}={{ include "xce.address" (list $ $id) }}
+{{- end }}
+{{- end }}
+
+{{- define "xce.apiName" -}}
+{{ .Release.Name }}-api.{{ .Release.Namespace }}.svc
+{{- end }}
+
+{{- define "xce.image" -}}
+{{- $tag := .Values.image.tag | default .Chart.AppVersion -}}
+image: {{ printf "%s:%s" .Values.image.repository $tag | quote }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{- end }}
+
+{{/* What all pods have in common. Takes a component's values. */}}
+{{- define "xce.pod" -}}
+# The links would be XCE_* variables, which the daemons read as settings.
+enableServiceLinks: false
+{{- with (first .).Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- with (last .).nodeSelector }}
+nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with (last .).tolerations }}
+tolerations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* The security context of a pod whose daemons run as the image's user "xce". */}}
+{{- define "xce.daemonUser" -}}
+runAsUser: 900
+runAsGroup: 900
+fsGroup: 900
+fsGroupChangePolicy: OnRootMismatch
+seccompProfile: {type: RuntimeDefault}
+{{- end }}
+
+{{/* The security context of such a daemon's container. */}}
+{{- define "xce.unprivileged" -}}
+allowPrivilegeEscalation: false
+readOnlyRootFilesystem: true
+capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* Takes a component's name, and whether its pods must be on different nodes. */}}
+{{- define "xce.spread" -}}
+{{- $selector := dict "matchLabels" (include "xce.selector" (initial .) | fromYaml) }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector -}}
+podAntiAffinity:
+  {{- if last . }}
+  requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
+  {{- else }}
+  preferredDuringSchedulingIgnoredDuringExecution:
+    - {weight: 100, podAffinityTerm: {{ toJson $term }}}
+  {{- end }}
+{{- end }}
+
+{{- define "xce.probeTimes" -}}
+periodSeconds: {{ int .Values.probes.periodSeconds }}
+timeoutSeconds: {{ int .Values.probes.timeoutSeconds }}
+{{- end }}
+
+{{- define "xce.podName" -}}
+- name: POD_NAME
+  valueFrom: {fieldRef: {fieldPath: metadata.name}}
+{{- end }}
+
+{{/* Takes a list of flags, and continues a list of arguments. */}}
+{{- define "xce.flags" -}}
+{{- range . }}
+- {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{/* A component's secret, the settings and the users. Takes the component's name. */}}
+{{- define "xce.volumes" -}}
+{{- $name := (first .).Release.Name -}}
+- name: xce-secret
+  secret: {secretName: {{ $name }}-{{ last . }}, defaultMode: 288} # 0440
+- name: xce-settings
+  configMap: {name: {{ $name }}-settings}
+- name: xce-users
+  configMap: {name: {{ $name }}-users}
+{{- end }}
+
+{{- define "xce.mounts" -}}
+- {name: xce-secret, mountPath: /etc/xce/secret}
+- {name: xce-settings, mountPath: /etc/xce/xce.toml, subPath: xce.toml}
+- {name: xce-users, mountPath: /var/lib/extrausers}
+{{- end }}
+
+{{/* The volumes of the login pod or a worker. Takes the component's name. */}}
+{{- define "xce.hostVolumes" -}}
+{{ include "xce.volumes" . }}
+# Users must be able to read this file of the secret, and no other.
+- name: xce-ca
+  secret:
+    secretName: {{ (first .).Release.Name }}-{{ last . }}
+    items: [{key: ca.crt, path: ca.crt}]
+{{- range (first .).Values.volumes }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{- define "xce.hostMounts" -}}
+{{ include "xce.mounts" . }}
+- {name: xce-ca, mountPath: /etc/xce/ca}
+{{- range .Values.volumeMounts }}
+- {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* Lets the short names of hosts resolve. */}}
+{{- define "xce.dns" -}}
+{{- $domain := .Values.kubernetes.clusterDomain -}}
+searches:
+  - {{ .Release.Name }}-worker.{{ .Release.Namespace }}.svc.{{ $domain }}
+  {{- with .Values.pools.namespace }}
+  - {{ $.Release.Name }}-pool.{{ . }}.svc.{{ $domain }}
+  {{- end }}
+{{- end }}
+
+{{/* The time that packaging/image/pod/common.sh needs. Takes the time for jobs to finish. */}}
+{{- define "xce.graceSeconds" -}}
+{{ add (int .) 180 }}
+{{- end }}
+
+{{/* The data of the ConfigMap of users, in the format of libnss-extrausers. */}}
+{{- define "xce.users" -}}
+passwd: |
+  {{- range .Values.users }}
+  {{ .name }}:*:{{ int .uid }}:{{ int .uid }}::/home/{{ .name }}:/bin/bash
+  {{- end }}
+group: |
+  {{- range .Values.users }}
+  {{ .name }}:*:{{ int .uid }}:
+  {{- end }}
+{{- end }}

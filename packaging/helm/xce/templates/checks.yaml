@@ -1,0 +1,19 @@
+{{- /* The rules that values.schema.json cannot express. */}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,38}$" .Release.Name) }}
+{{- fail "the release's name must be a letter and at most 38 letters, digits or '-'" }}
+{{- end }}
+{{- if eq .Values.pools.namespace .Release.Namespace }}
+{{- fail "pools.namespace must not be the release's namespace, which holds its keys" }}
+{{- end }}
+{{- $seen := dict }}
+{{- range .Values.users }}
+{{- range list .name (toString (int .uid)) }}
+{{- if hasKey $seen . }}
+{{- fail (printf "users: %s is listed twice" .) }}
+{{- end }}
+{{- $_ := set $seen . true }}
+{{- end }}
+{{- end }}
+{{- if and .Values.worker.gpuType (not .Values.worker.gpus) }}
+{{- fail "worker.gpuType needs worker.gpus" }}
+{{- end }}

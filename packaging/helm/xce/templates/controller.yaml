@@ -1,0 +1,149 @@
+{{- define "xce.controllerId" -}}
+- name: ID
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+{{- end }}
+
+{{- $component := list . "controller" }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "xce.metadata" $component | nindent 2 }}
+spec:
+  replicas: 3
+  ordinals: {start: 1} # a pod's number is its controller's ID
+  podManagementPolicy: Parallel # no controller is ready without a majority
+  minReadySeconds: 5 # for the daemons to connect, before the next controller stops
+  serviceName: {{ .Release.Name }}-controller
+  selector:
+    matchLabels: {{- include "xce.selector" $component | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "xce.selector" $component | nindent 8 }}
+      annotations: {kubectl.kubernetes.io/default-container: controller}
+    spec:
+      {{- include "xce.pod" (list . .Values.controller) | nindent 6 }}
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: {{ add (int .Values.apiServer.stopDelaySeconds) 60 }}
+      securityContext: {{- include "xce.daemonUser" . | nindent 8 }}
+      {{- $separate := .Values.controller.requireSeparateNodes }}
+      affinity: {{- include "xce.spread" (append $component $separate) | nindent 8 }}
+      initContainers:
+        # Some provisioners make a volume writable by everybody, which the controller refuses.
+        - name: permissions
+          {{- include "xce.image" . | nindent 10 }}
+          args: [install, -d, -o, xce, -g, xce, -m, "2770", /var/lib/xce, /var/lib/xce/apiserver]
+          securityContext:
+            runAsUser: 0
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL], add: [CHOWN, FOWNER]}
+          volumeMounts: [{name: data, mountPath: /var/lib/xce}]
+      containers:
+        - name: controller
+          {{- include "xce.image" . | nindent 10 }}
+          args:
+            - xce_controller
+            - --id=$(ID)
+            - --peers={{ include "xce.peers" . }}
+            - --listen=0.0.0.0:9990
+            - --metrics-listen=127.0.0.1:9991
+            - --tls-cert=/etc/xce/secret/controller-$(ID).crt
+            - --tls-key=/etc/xce/secret/controller-$(ID).key
+            {{- include "xce.flags" .Values.controller.flags | indent 12 }}
+          env:
+            {{- include "xce.controllerId" . | nindent 12 }}
+            # With these, the commands of "kubectl exec" are an administrator's.
+            - {name: XCE_TLS_CA, value: /etc/xce/secret/ca.crt}
+            - {name: XCE_TLS_CERT, value: /etc/xce/secret/user-root.crt}
+            - {name: XCE_TLS_KEY, value: /etc/xce/secret/user-root.key}
+          ports: [{name: controller, containerPort: 9990}]
+          # The controller answers these only on loopback.
+          readinessProbe:
+            exec: {command: [curl, -sS, --fail-with-body, --noproxy, "*", "127.0.0.1:9991/readyz"]}
+            {{- include "xce.probeTimes" . | nindent 12 }}
+          livenessProbe:
+            exec: {command: [curl, -sS, --fail-with-body, --noproxy, "*", "127.0.0.1:9991/livez"]}
+            initialDelaySeconds: 900 # loading a large state takes a while
+            {{- include "xce.probeTimes" . | nindent 12 }}
+          resources: {{ toJson .Values.controller.resources }}
+          securityContext: {{- include "xce.unprivileged" . | nindent 12 }}
+          volumeMounts:
+            {{- include "xce.mounts" . | nindent 12 }}
+            - {name: data, mountPath: /var/lib/xce}
+            - {name: tmp, mountPath: /tmp}
+        - name: api-server
+          {{- include "xce.image" . | nindent 10 }}
+          args:
+            - xce_apiserver
+            - --name=$(POD_NAME)
+            - --listen=0.0.0.0:9980
+            - --peers={{ include "xce.masters" . }}
+            - --controller-metrics=127.0.0.1:9991
+            - --auth-key=/etc/xce/secret/token.key
+            - --https-cert=/etc/xce/secret/https.crt
+            - --https-key=/etc/xce/secret/https.key
+            - --tls-ca=/etc/xce/secret/ca.crt
+            - --tls-cert=/etc/xce/secret/apiserver-$(POD_NAME).crt
+            - --tls-key=/etc/xce/secret/apiserver-$(POD_NAME).key
+            - --data-dir=/var/lib/xce/apiserver
+            {{- include "xce.flags" .Values.apiServer.flags | indent 12 }}
+          env: {{- include "xce.podName" . | nindent 12 }}
+          ports: [{name: https, containerPort: 9980}]
+          readinessProbe:
+            httpGet: {path: /readyz, port: https, scheme: HTTPS}
+            {{- include "xce.probeTimes" . | nindent 12 }}
+          livenessProbe:
+            httpGet: {path: /livez, port: https, scheme: HTTPS}
+            {{- include "xce.probeTimes" . | nindent 12 }}
+          lifecycle:
+            preStop: {sleep: {seconds: {{ int .Values.apiServer.stopDelaySeconds }}}}
+          resources: {{ toJson .Values.apiServer.resources }}
+          securityContext: {{- include "xce.unprivileged" . | nindent 12 }}
+          volumeMounts:
+            {{- include "xce.mounts" . | nindent 12 }}
+            - {name: data, mountPath: /var/lib/xce}
+        - name: tokens
+          {{- include "xce.image" . | nindent 10 }}
+          args: [/usr/libexec/xce/pod/tokens, $(ID)]
+          env: {{- include "xce.controllerId" . | nindent 12 }}
+          ports: [{name: tokens, containerPort: 9989}]
+          securityContext: {{- include "xce.unprivileged" . | nindent 12 }}
+          volumeMounts:
+            {{- include "xce.mounts" . | nindent 12 }}
+            - {name: tokens, mountPath: /etc/xce/pki}
+            - {name: tokens, mountPath: /run/xce}
+      volumes:
+        {{- include "xce.volumes" $component | nindent 8 }}
+        - {name: tmp, emptyDir: {}}
+        - {name: tokens, emptyDir: {}}
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ .Values.controller.storage.size }}}}
+        {{- with .Values.controller.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+{{- range $id := list 1 2 3 }}
+---
+# A service keeps its address when its pod gets a new one. The name of a pod would not do: daemons
+# keep an answer of the name server for a minute, which is longer than a job's lease.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-controller-{{ $id }}
+  labels: {{- include "xce.selector" $component | nindent 4 }}
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-controller-{{ $id }}
+  ports:
+    - {name: controller, port: 9990}
+    - {name: tokens, port: 9989}
+{{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata: {{- include "xce.metadata" (list . "api") | nindent 2 }}
+spec:
+  type: {{ .Values.apiServer.serviceType }}
+  selector: {{- include "xce.selector" $component | nindent 4 }}
+  ports: [{name: https, port: 9980}]

@@ -1,0 +1,67 @@
+{{- define "xce.poolPod" -}}
+{{- $pools := .Values.pools -}}
+metadata:
+  labels: {{- include "xce.selector" (list . "pool") | nindent 4 }}
+spec:
+  {{- include "xce.pod" (list . $pools) | nindent 2 }}
+  subdomain: {{ .Release.Name }}-pool
+  terminationGracePeriodSeconds: {{ include "xce.graceSeconds" $pools.drainSeconds }}
+  dnsConfig: {{- include "xce.dns" . | nindent 4 }}
+  containers:
+    - name: worker
+      {{- include "xce.image" . | nindent 6 }}
+      args: {{ toJson $pools.flags }}
+      env: [{name: DRAIN_SECONDS, value: "{{ int $pools.drainSeconds }}"}]
+      resources: {requests: {{ toJson $pools.requests }}}
+      volumeMounts:
+        - {name: xce-users, mountPath: /var/lib/extrausers}
+        {{- range .Values.volumeMounts }}
+        - {{ toJson . }}
+        {{- end }}
+  volumes:
+    - {name: xce-users, configMap: {name: {{ .Release.Name }}-pool}}
+    {{- range .Values.volumes }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end }}
+
+{{- with $namespace := .Values.pools.namespace }}
+{{- $metadata := include "xce.metadata" (list $ "pool") }}
+# The provider's pod_template, which the schedulers have at /etc/xce/pool/pod.yaml.
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- $metadata | nindent 2 }}
+data:
+  pod.yaml: | {{- include "xce.poolPod" $ | nindent 4 }}
+{{- $metadata = printf "%s\nnamespace: %q" $metadata $namespace }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- $metadata | nindent 2 }}
+data: {{- include "xce.users" $ | nindent 2 }}
+---
+# Gives each host a name in DNS.
+apiVersion: v1
+kind: Service
+metadata: {{- $metadata | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "xce.selector" (list $ "pool") | nindent 4 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {{- $metadata | nindent 2 }}
+rules:
+  - {apiGroups: [""], resources: [pods], verbs: [create, delete, list]}
+  - {apiGroups: [""], resources: [secrets], verbs: [create]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {{- $metadata | nindent 2 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $.Release.Name }}-pool}
+subjects:
+  - kind: ServiceAccount
+    name: {{ $.Release.Name }}-scheduler
+    namespace: {{ quote $.Release.Namespace }}
+{{- end }}

@@ -1,0 +1,50 @@
+{{- $component := list . "scheduler" }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "xce.metadata" $component | nindent 2 }}
+spec:
+  replicas: 2
+  ordinals: {start: 1}
+  podManagementPolicy: Parallel
+  minReadySeconds: 10 # a scheduler has no port to probe, and exits if its settings are invalid
+  serviceName: {{ .Release.Name }}-scheduler
+  selector:
+    matchLabels: {{- include "xce.selector" $component | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "xce.selector" $component | nindent 8 }}
+    spec:
+      {{- include "xce.pod" (list . .Values.scheduler) | nindent 6 }}
+      serviceAccountName: {{ .Release.Name }}-scheduler
+      automountServiceAccountToken: {{ not (empty .Values.pools.namespace) }}
+      securityContext: {{- include "xce.daemonUser" . | nindent 8 }}
+      affinity: {{- include "xce.spread" (append $component false) | nindent 8 }}
+      containers:
+        - name: scheduler
+          {{- include "xce.image" . | nindent 10 }}
+          args:
+            - xce_scheduler
+            - --name=$(POD_NAME)
+            - --tls-ca=/etc/xce/secret/ca.crt
+            - --tls-cert=/etc/xce/secret/scheduler-$(POD_NAME).crt
+            - --tls-key=/etc/xce/secret/scheduler-$(POD_NAME).key
+            {{- include "xce.flags" .Values.scheduler.flags | indent 12 }}
+          env: {{- include "xce.podName" . | nindent 12 }}
+          resources: {{ toJson .Values.scheduler.resources }}
+          securityContext: {{- include "xce.unprivileged" . | nindent 12 }}
+          volumeMounts:
+            {{- include "xce.mounts" . | nindent 12 }}
+            - {name: tmp, mountPath: /tmp}
+            {{- if .Values.pools.namespace }}
+            - {name: pool, mountPath: /etc/xce/pool}
+            {{- end }}
+      volumes:
+        {{- include "xce.volumes" $component | nindent 8 }}
+        - {name: tmp, emptyDir: {}}
+        {{- if .Values.pools.namespace }}
+        - {name: pool, configMap: {name: {{ .Release.Name }}-pool}}
+        {{- end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- include "xce.metadata" $component | nindent 2 }}

@@ -1,0 +1,60 @@
+{{- $component := list . "worker" }}
+{{- $worker := .Values.worker }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "xce.metadata" $component | nindent 2 }}
+spec:
+  replicas: {{ int $worker.replicas }}
+  ordinals: {start: 1}
+  podManagementPolicy: Parallel
+  serviceName: {{ .Release.Name }}-worker
+  selector:
+    matchLabels: {{- include "xce.selector" $component | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "xce.selector" $component | nindent 8 }}
+      annotations:
+        xce-users: {{ include "xce.users" . | sha256sum | quote }} # a new pod creates their homes
+    spec:
+      {{- include "xce.pod" (list . $worker) | nindent 6 }}
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: {{ include "xce.graceSeconds" $worker.drainSeconds }}
+      dnsConfig: {{- include "xce.dns" . | nindent 8 }}
+      containers:
+        - name: worker
+          {{- include "xce.image" . | nindent 10 }}
+          args:
+            - /usr/libexec/xce/pod/worker
+            - --cpus={{ int $worker.cpus }}
+            - --memory-mb={{ int $worker.memoryMiB }}
+            - --gres=gpu{{ with $worker.gpuType }}:{{ . }}{{ end }}:{{ int $worker.gpus }}
+            {{- include "xce.flags" $worker.flags | indent 12 }}
+          env:
+            - {name: DRAIN_SECONDS, value: "{{ int $worker.drainSeconds }}"}
+            - {name: HEALTH_CHECK, value: {{ quote $worker.healthCheck }}}
+          readinessProbe:
+            exec: {command: [/usr/libexec/xce/pod/worker_ready]}
+            {{- include "xce.probeTimes" . | nindent 12 }}
+          resources:
+            requests: {{ toJson $worker.requests }}
+            limits:
+              cpu: {{ int $worker.cpus }}
+              memory: {{ add (int $worker.memoryMiB) (int $worker.reservedMemoryMiB) }}Mi
+              {{- if $worker.gpus }}
+              {{ $worker.gpuResource }}: {{ int $worker.gpus }}
+              {{- end }}
+          volumeMounts:
+            {{- include "xce.hostMounts" . | nindent 12 }}
+            - {name: xce-data, mountPath: /var/lib/xce}
+      volumes:
+        {{- include "xce.hostVolumes" $component | nindent 8 }}
+        - {name: xce-data, emptyDir: {}}
+---
+# Gives each worker a name in DNS, also while it drains.
+apiVersion: v1
+kind: Service
+metadata: {{- include "xce.metadata" $component | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "xce.selector" $component | nindent 4 }}

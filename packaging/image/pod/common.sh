@@ -1,0 +1,61 @@
+# shellcheck shell=bash
+# Functions for the entry points of the chart's containers.
+
+# The time for which a stopping worker waits for an answer from the controllers.
+readonly ANSWER_S=45
+# The time for stopped jobs to end and be reported. The chart's grace period allows for both.
+readonly STOP_JOBS_S=30
+
+say() { printf '%s: %s\n' "${0##*/}" "$*" >&2; }
+
+# use_certificate ROLE NAME: gives a certificate of the pod's secret the paths at which
+# 'xce pki serve' reads it. These are links, because Kubernetes replaces the files at a renewal.
+use_certificate() {
+  local stem=/etc/xce/secret/$1-$2
+  # After a StatefulSet has grown, its secret follows a little later.
+  [ -e "$stem.key" ] || say "waiting for $stem.key"
+  until [ -e "$stem.key" ]; do sleep 1; done
+  ln -sf "$stem.crt" "/etc/xce/pki/$1.crt"
+  ln -sf "$stem.key" "/etc/xce/pki/$1.key"
+  ln -sf /etc/xce/secret/ca.crt /etc/xce/pki/ca.crt
+}
+
+# Creates the missing home directories of the chart's users.
+make_homes() {
+  local uid gid home
+  while IFS=: read -r _ _ uid gid _ home _; do
+    [ -e "$home" ] || install -d -m 700 -o "$uid" -g "$gid" "$home" || say "cannot create $home"
+  done </var/lib/extrausers/passwd
+}
+
+# Sends a signal to the shepherds in this container. Fails if there are none.
+signal_shepherds() { pkill "-$1" -x 'xce-job-[0-9]+'; }
+
+# Succeeds if no job runs here, and the controllers will send no more and have all results. Without
+# an answer, as after 'helm uninstall', there is nothing to wait for.
+is_drained() {
+  local host
+  ! signal_shepherds 0 || return 1
+  host=$(xce host show "$HOSTNAME" --json --deadline "$ANSWER_S") || return 0
+  jq -e '.state != "UP" and .running_jobs == 0' <<<"$host" >/dev/null
+}
+
+# wait_until_drained SECONDS: fails if that takes longer.
+wait_until_drained() {
+  local deadline=$((SECONDS + $1))
+  until is_drained; do
+    ((SECONDS < deadline)) || return 1
+    sleep 1
+  done
+}
+
+# Gives the jobs DRAIN_SECONDS to finish, and then stops them as the shutdown of a machine does.
+finish_jobs() {
+  local signal
+  say "draining for at most ${DRAIN_SECONDS:=0} s"
+  if wait_until_drained "$DRAIN_SECONDS"; then return; fi
+  say "stopping the remaining jobs"
+  # No shepherd acts before all have the signal, or a script could fail on its stopped step.
+  for signal in STOP TERM CONT; do signal_shepherds $signal || true; done
+  wait_until_drained $STOP_JOBS_S || say "some jobs have not been reported as ended"
+}
