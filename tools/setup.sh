@@ -20,6 +20,8 @@ skip=''
 [ "${1:-}" != run ] || skip='/^# For tests/,$d'
 mapfile -t wanted < <(sed -e "$skip" -e 's/#.*//' "$root/tools/packages.txt" | tr -d ' ' | grep -v '^$')
 [ "${1:-}" != host ] || wanted+=(qemu-system-x86 qemu-utils e2fsprogs)
+[ "${1:-}" != image ] || wanted+=(umoci)
+[ "${1:-}" != kubernetes ] || wanted+=(qemu-system-x86 qemu-utils e2fsprogs nftables umoci)
 [ "${1:-}" != arm64 ] || [ "$(uname -m)" = aarch64 ] || wanted+=(g++-aarch64-linux-gnu)
 [ "${1:-}" != slurm-suite ] || wanted+=(expect)
 [ "${1:-}" != fuzz ] || wanted+=(libfuzzer-14-dev libclang-rt-14-dev)

@@ -42,7 +42,7 @@ jobs:
         run: .ci/run
 
       - if: github.event_name != 'push'
-        name: Install micromamba, for the portable packages
+        name: Install micromamba, for the portable packages and Kubernetes
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -20,12 +20,14 @@ def _scratch_in_cache() -> "tempfile.TemporaryDirectory[str]":
     return tempfile.TemporaryDirectory(dir=CACHE)
 
 
-def build_packages(source: Path, out: Path, portable: bool = False) -> Path:
+def build_packages(source: Path, out: Path, portable: bool = False, image: bool = False) -> Path:
     """Builds the packages of a source tree, uncompressed because emulated xz is slow."""
     environment = {**os.environ, "DPKG_DEB_COMPRESSOR_TYPE": "none"}
     command = [str(source / "dev"), "package", "--out", str(out)]
     if portable:
         command.append("--portable")
+    if image:
+        command.append("--image")
     subprocess.run(command, env=environment, stdout=subprocess.DEVNULL, check=True)
     return out
 

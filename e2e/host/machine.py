@@ -1,4 +1,4 @@
-"""A QEMU virtual machine without a network device, emulated on one core of the host.
+"""A QEMU virtual machine, by default without a network device, emulated on one core of the host.
 
 Commands reach it through a virtual serial port (guest/agent.sh), and files through a second disk
 that holds a tar archive.
@@ -44,9 +44,11 @@ wait_for = Waiter(COMMAND_TIMEOUT_S, CheckError, min_pause_s=1)
 class Machine:
     """The machine whose disks, sockets and console log are in the directory `work`."""
 
-    def __init__(self, work: Path, image: Path) -> None:
+    def __init__(self, work: Path, image: Path, tap: str = "", memory_mb: int = 2048) -> None:
         self.work = work
         self.image = image
+        self.nic = f"tap,ifname={tap},script=no,downscript=no,model=virtio" if tap else "none"
+        self.memory_mb = memory_mb
 
     def pid(self) -> int | None:
         """Returns QEMU's process ID if this machine is running."""
@@ -73,7 +75,7 @@ class Machine:
             # While the machine is busy, its clock advances by 2 ns per instruction. Leases and
             # timeouts inside it then do not depend on the host's load.
             *("-icount", "shift=1"),
-            *("-m", "2048", "-nic", "none", "-display", "none", "-nodefaults"),
+            *("-m", str(self.memory_mb), "-nic", self.nic, "-display", "none", "-nodefaults"),
             *("-daemonize", "-pidfile", f"{work}/pid"),
             *("-kernel", f"{self.image}/vmlinuz", "-initrd", f"{self.image}/initrd"),
             *("-append", f"{KERNEL_ARGUMENTS} {kernel_arguments}"),

@@ -28,7 +28,7 @@ _VARIABLES = """variables:
   XCE_SOAK_SEED      seed of the first cluster, and of soak-hosts (default: from the date)
   XCE_SOAK_TLS       which clusters use TLS: none, all or some (default: some, the even seeds)
   XCE_SOAK_EVIDENCE  folder for the logs and failing inputs (default: soak-evidence)
-  XCE_SOAK_HOST      "no" leaves out the parts with a virtual machine: test-host and debian-*
+  XCE_SOAK_HOST      "no" leaves out the virtual machines: test-host, debian-* and kubernetes
 """
 _MAX_BUDGET_MINUTES = 7 * 24 * 60
 _SHORTEST_SHARE = 0.25  # of a search's usual time
@@ -222,7 +222,7 @@ def main() -> int:
     for part in PARTS:
         if arguments.parts and part.name not in arguments.parts:
             continue
-        boots = part.name.startswith(("test-host", "debian-"))
+        boots = part.name.startswith(("test-host", "debian-", "kubernetes"))
         if boots and os.environ.get("XCE_SOAK_HOST") == "no":
             report.skipped.append(f"{part.name}: XCE_SOAK_HOST is no")
         elif need := _missing(part):

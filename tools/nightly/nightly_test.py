@@ -20,7 +20,7 @@ case "$*" in
 esac
 """
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
-ROOT_PARTS += ["releases", "release-diff", "slurm-queries", "slurm-schema"]
+ROOT_PARTS += ["releases", "release-diff", "slurm-queries", "slurm-schema", "kubernetes"]
 
 
 class Nightly(unittest.TestCase):
@@ -64,7 +64,7 @@ class Nightly(unittest.TestCase):
         expected |= {"test-upgrade", "test-python", "bench", "planning"}
         if os.geteuid() == 0:
             expected |= {"soak", "slurm-diff", "test-portable", "test-mpi", "test-arm64"}
-            expected |= {"test-releases", "release-diff"}
+            expected |= {"test-releases", "release-diff", "test-kubernetes"}
         else:
             for part in ROOT_PARTS:
                 self.assertIn(f"skipped {part}: it needs root", self.output)

@@ -144,6 +144,11 @@ def _test_host(_settings: Settings, _minutes: float) -> Stages:
     return [[Command("host", "./dev test-host", each_failure=each)]]
 
 
+def _test_kubernetes(_settings: Settings, _minutes: float) -> Stages:
+    each = (r"FAILED (?!node |install )(\S+) \(.*", "./dev test-kubernetes {}")
+    return [[Command("kubernetes", "./dev test-kubernetes", each_failure=each)]]
+
+
 def _test_debian(release: int) -> Callable[[Settings, float], Stages]:
     test = f"./dev test-host --debian {release}"
     each = (r"FAILED (?!deployment )(\S+) \(.*", test + " {}")
@@ -231,6 +236,7 @@ PARTS = [
     Part("portable", 25, 0, _portable, needs=("root", "micromamba")),
     Part("debian-11", 30, 0, _test_debian(11), needs=("root", "micromamba")),
     Part("debian-13", 30, 0, _test_debian(13), needs=("root", "micromamba")),
+    Part("kubernetes", 45, 0, _test_kubernetes, needs=("root", "micromamba")),
     Part("mpi", 10, 0, _command("test-mpi"), needs=("root", "micromamba")),
     Part("python", 15, 0, _test_python, needs=("micromamba",)),
     Part("arm64", 35, 0, _command("test-arm64"), needs=("root",)),
