@@ -42,13 +42,17 @@ wait_for = Waiter(COMMAND_TIMEOUT_S, CheckError, min_pause_s=1)
 
 
 class Machine:
-    """The machine whose disks, sockets and console log are in the directory `work`."""
+    """The machine whose disks, sockets and console log are in the directory `work`.
 
-    def __init__(self, work: Path, image: Path, tap: str = "", memory_mb: int = 2048) -> None:
+    `tap` names a device to attach it to. A `large` machine has twice the memory, and is twice as
+    fast by its own clock.
+    """
+
+    def __init__(self, work: Path, image: Path, tap: str = "", large: bool = False) -> None:
         self.work = work
         self.image = image
         self.nic = f"tap,ifname={tap},script=no,downscript=no,model=virtio" if tap else "none"
-        self.memory_mb = memory_mb
+        self.large = large
 
     def pid(self) -> int | None:
         """Returns QEMU's process ID if this machine is running."""
@@ -72,10 +76,11 @@ class Machine:
         work = self.work
         command = [
             *("qemu-system-x86_64", "-accel", "tcg", "-cpu", "Nehalem,+rdrand", "-smp", "2"),
-            # While the machine is busy, its clock advances by 2 ns per instruction. Leases and
+            # While the machine is busy, its clock advances by 1 or 2 ns per instruction. Leases and
             # timeouts inside it then do not depend on the host's load.
-            *("-icount", "shift=1"),
-            *("-m", str(self.memory_mb), "-nic", self.nic, "-display", "none", "-nodefaults"),
+            *("-icount", "shift=0" if self.large else "shift=1"),
+            *("-m", "4096" if self.large else "2048"),
+            *("-nic", self.nic, "-display", "none", "-nodefaults"),
             *("-daemonize", "-pidfile", f"{work}/pid"),
             *("-kernel", f"{self.image}/vmlinuz", "-initrd", f"{self.image}/initrd"),
             *("-append", f"{KERNEL_ARGUMENTS} {kernel_arguments}"),

@@ -30,7 +30,7 @@ def under_load(release: Release) -> Iterator[None]:
                 if number % (READS_PER_JOB + 1) == 0:
                     # With requeue, a job that is interrupted would start again. Its last command
                     # makes it fail if a request of the command line does.
-                    script = f"echo $XCE_JOB_ID >>{record}; sleep 5; xce jobs $XCE_JOB_ID"
+                    script = f"echo $XCE_JOB_ID >>{record}; sleep 2; xce jobs $XCE_JOB_ID"
                     jobs.append(release.submit(script, requeue=True))
                 else:
                     release.api("/jobs?limit=1&fields=id")

@@ -67,6 +67,8 @@ _START = f"""
     ip route add unreachable {POD_NETWORK}
     mkdir -m 777 {" ".join(VOLUMES)}  # as the provisioners of small clusters make them
     mkdir {HOME}
+    # On the only CPU, removing one pod would otherwise stall the others for seconds.
+    systemctl set-property --runtime system.slice CPUWeight=4
     cd {_FILES}
     export PATH={_FILES}:$PATH
     systemd-run -q -u containerd -E PATH -p Type=notify containerd --config {_FILES}/containerd.toml

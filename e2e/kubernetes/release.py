@@ -36,7 +36,7 @@ VALUES = {
     },
     "pools": {"namespace": POOL_NAMESPACE, "requests": _REQUESTS, "drainSeconds": 30},
     # Emulation makes heartbeats and probes expensive.
-    "controller": {"flags": ["--heartbeat-ms=500", "--election-timeout-ms=5000"]},
+    "controller": {"flags": ["--heartbeat-ms=200", "--election-timeout-ms=2000"]},
     "probes": {"periodSeconds": 30, "timeoutSeconds": 30},
 }
 

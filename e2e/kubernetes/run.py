@@ -24,7 +24,6 @@ from control_plane import TAP, ControlPlane, enter_private_network
 from machine import CheckError, Machine
 from release import Release
 
-NODE_MEMORY_MB = 4096
 BY_NAME = {check.__name__.replace("_", "-"): check for check in checks.ALL}
 
 
@@ -86,7 +85,7 @@ def run_checks(arguments: argparse.Namespace, work: Path) -> int:
     base = artifacts.base_image(artifacts.NATIVE_DEBIAN, {"libseccomp2"})
     enter_private_network()
     plane = ControlPlane(work, programs / "conda/bin")
-    machine = Machine(work, base, TAP, NODE_MEMORY_MB)
+    machine = Machine(work, base, TAP, large=True)
     release = Release(plane, machine)
     with plane.running():
         try:
