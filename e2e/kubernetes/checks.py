@@ -16,6 +16,7 @@ from release import CHART, CONTROLLERS, POOL_NAMESPACE, Https, Release, expect
 def first_job(release: Release) -> None:
     """The manual's first job runs as its user, and so does a step on two workers."""
     expect(release.as_user("xce run -- id -un"), "user", "the job's user")
+    expect(release.as_user("cd /tmp; xce run -- pwd"), "/tmp", "a job without a shared folder")
     step = "srun -N 2 sh -c 'getent hosts xce-worker-1 xce-worker-2 >/dev/null && hostname'"
     hosts = sorted(release.as_user(step).split())
     expect(hosts, ["xce-worker-1", "xce-worker-2"], "hosts that resolved both names")
@@ -200,4 +201,4 @@ def _expect_all_new(before: dict[str, Any], after: dict[str, Any]) -> None:
         expect(restarts, 0, f"restarts of {name}")
 
 
-ALL = [first_job, resources, metrics, rights, worker_drain, delete_pods, lost_volume, pool, upgrade]
+ALL = [first_job, resources, metrics, rights, worker_drain, upgrade, delete_pods, lost_volume, pool]

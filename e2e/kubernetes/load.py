@@ -28,10 +28,10 @@ def under_load(release: Release) -> Iterator[None]:
         while not done.wait(PAUSE_S) and (number := next(requests)) < MAX_REQUESTS:
             try:
                 if number % (READS_PER_JOB + 1) == 0:
-                    # With requeue, a job that is interrupted would start again. Its last command
-                    # makes it fail if a request of the command line does.
+                    # An interrupted job would start again or be lost, depending on requeue. Its
+                    # last command makes it fail if a request of the command line does.
                     script = f"echo $XCE_JOB_ID >>{record}; sleep 2; xce jobs $XCE_JOB_ID"
-                    jobs.append(release.submit(script, requeue=True))
+                    jobs.append(release.submit(script, requeue=len(jobs) % 2 == 0))
                 else:
                     release.api("/jobs?limit=1&fields=id")
             except CheckError as error:
@@ -48,7 +48,7 @@ def under_load(release: Release) -> Iterator[None]:
         user.join()
     expect(failures, [], "failed requests")
     for job in jobs:
-        expect(release.result(job), ("COMPLETED", 1), f"state and attempts of job {job}")
+        expect(release.result(job), ("COMPLETED", 1), f"state and starts of job {job}")
     starts = release.machine.sh(f"cat {node.HOME}/user/{record}").split()
     expect(sorted(map(int, starts)), jobs, "jobs that started")
     print(f"       {next(requests)} requests, {len(jobs)} jobs", flush=True)

@@ -81,7 +81,7 @@ _START = f"""
 
 
 def start(machine: Machine, plane: ControlPlane, programs: Path, image: Path) -> None:
-    """Boots the machine, and returns when it is a ready node with four GPUs that do not exist."""
+    """Boots the machine, and returns when it is a ready node with eight GPUs that do not exist."""
     work = machine.work
     (work / "containerd.toml").write_text(_CONTAINERD)
     (work / "pods.conflist").write_text(json.dumps(_NETWORK))
@@ -102,7 +102,7 @@ def start(machine: Machine, plane: ControlPlane, programs: Path, image: Path) ->
     machine.sh(_START, TIMEOUT_S)
     ready = ("wait", f"node/{NAME}", "--for=condition=Ready", "--timeout=0")
     wait_for("the node to be ready", lambda: plane.succeeds(*ready))
-    gpus = json.dumps({"status": {"capacity": {GPU_RESOURCE: "4"}}})
+    gpus = json.dumps({"status": {"capacity": {GPU_RESOURCE: "8"}}})
     plane.kubectl("patch", f"node/{NAME}", "--subresource=status", f"--patch={gpus}")
     for path in VOLUMES:
         volume = {

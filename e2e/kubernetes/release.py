@@ -134,14 +134,15 @@ class Release:
         return str(self.api(f"/jobs/{job}")["allocations"][0]["host"])
 
     def result(self, job: int) -> tuple[str, int]:
-        """Waits for a job's end, and returns its state and its number of attempts."""
+        """Waits for a job's end, and returns its state and how often it has started."""
 
         def ended() -> Any:
             record = self.api(f"/jobs/{job}")
             return record["end_time"] and record
 
         record = wait_for(f"job {job} to end", ended)
-        return record["state"], record["attempt"]
+        # Not "attempt", which also counts when a draining worker returns a job without starting it.
+        return record["state"], len(record["attempts"])
 
     def host_state(self, name: str) -> str:
         """Returns a state such as UP."""

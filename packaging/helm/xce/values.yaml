@@ -87,8 +87,8 @@ worker:
 
 # For the pool provider "kubernetes".
 pools:
-  # An existing namespace in which the schedulers may create pods. Empty: they may not. Whoever can
-  # create a pod can read its namespace's secrets, so it cannot be the release's own namespace.
+  # An existing namespace in which the schedulers may create pods. Empty: they may not. That right
+  # gives access to the namespace's secrets, so it cannot be the release's own namespace.
   namespace: ""
   # As for the workers. The limits come from each pool.
   requests: {}
