@@ -104,13 +104,17 @@ def xce_cc_test(name, srcs, deps = [], copts = [], size = "small", main = True, 
         **kwargs
     )
 
+def _path_of(src):
+    return src[2:].replace(":", "/") if src.startswith("//") else native.package_name() + "/" + src
+
 def xce_folder_test(name, srcs, deps = [], size = "small", tags = [], data = [], **kwargs):
     """A GoogleTest target that shares one binary with the other such tests of its package.
 
     It still runs in its own process, and runs only the tests of its `srcs`. The BUILD file must end
     with xce_folder_test_binary(). NAME.alone is the same test in a binary of its own, which is
     quicker to rebuild while you work on one file. Use xce_cc_test for a test that needs its own
-    main(), optimisation, or replacements for library functions.
+    main(), optimisation, or replacements for library functions. A subfolder with few tests can
+    export them to its parent, so that the same templates are not compiled again.
     """
     native.cc_test(
         name = name + _ALONE,
@@ -122,7 +126,7 @@ def xce_folder_test(name, srcs, deps = [], size = "small", tags = [], data = [],
         deps = _deps(srcs, ["-O0"], deps) + [_GTEST_MAIN],
         **kwargs
     )
-    files = [native.package_name() + "/" + src for src in srcs if src.endswith(".cc")]
+    files = [_path_of(src) for src in srcs if src.endswith(".cc")]
     native.sh_test(
         name = name,
         size = size,
