@@ -242,6 +242,13 @@ std::vector<Gpu> find_gpus(const std::string& root) {
     gpus.back().model = value_of(about, "Model:");
   }
   if (gpus.empty()) gpus = find_amd(root);
+  // A Kubernetes pod, which has this file, may see all cards but gets device files only for its own.
+  if (access((root + "/dev/termination-log").c_str(), F_OK) == 0) {
+    const auto is_foreign = [&root](const Gpu& gpu) {
+      return access((root + "/dev/" + gpu.devices.at(0)).c_str(), F_OK) != 0;
+    };
+    gpus.erase(std::remove_if(gpus.begin(), gpus.end(), is_foreign), gpus.end());
+  }
   if (!gpus.empty() || access(driver.c_str(), F_OK) == 0) return gpus;
   for (const std::string& name : entries(root + "/dev"))
     if (nvidia_number(name) >= 0) gpus.push_back({"", {name}});

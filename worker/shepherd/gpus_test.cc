@@ -48,6 +48,14 @@ TEST_F(Machine, NvidiasAreInTheOrderOfTheBusWhateverTheirDevicesAreCalled) {
   EXPECT_EQ(found(), "h100 at nvidia1, a100 at nvidia0");
 }
 
+TEST_F(Machine, APodHasOnlyTheCardsWhoseDeviceFilesItWasGiven) {
+  nvidia("0000:3a:00.0", "NVIDIA A100-SXM4-40GB", 0);
+  nvidia("0000:18:00.0", "NVIDIA H100 80GB HBM3", 1);
+  file("/dev/nvidia0", "");
+  file("/dev/termination-log", "");
+  EXPECT_EQ(found(), "a100 at nvidia0");
+}
+
 TEST_F(Machine, AmdsAreNodesBesideTheProcessors) {
   file("/sys/class/kfd/kfd/topology/nodes/0/properties", "cpu_cores_count 64\nsimd_count 0\n");
   file("/sys/class/kfd/kfd/topology/nodes/1/properties",

@@ -23,6 +23,7 @@ volumeMounts: []
 controller:
   # Further flags of xce_controller, such as --lease-ms=60000.
   flags: []
+  # Kubernetes refuses to change these after the installation. To grow a volume, edit its claim.
   storage:
     size: 20Gi
     # Default: the cluster's default class.

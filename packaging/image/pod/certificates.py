@@ -8,6 +8,7 @@ authority's key is in a secret of its own, which no pod mounts.
 import argparse
 import base64
 import dataclasses
+import ipaddress
 import secrets
 import subprocess
 import sys
@@ -23,6 +24,14 @@ DAY_S = 86400
 REQUEST_TIMEOUT_S = 60
 
 Files = dict[str, bytes]
+
+
+def alternative_name(name: str) -> str:
+    """Returns a host name or an address in OpenSSL's syntax."""
+    try:
+        return f"IP:{ipaddress.ip_address(name)}"
+    except ValueError:
+        return f"DNS:{name}"
 
 
 @dataclasses.dataclass
@@ -107,7 +116,7 @@ class Authority:
 
     def https(self, old: Files, names: list[str]) -> Files:
         """Returns the new files for the API server's HTTPS certificate, which names no daemon."""
-        extension = "subjectAltName=" + ",".join(f"DNS:{name}" for name in names)
+        extension = "subjectAltName=" + ",".join(map(alternative_name, names))
         if old.get("https.names") == extension.encode() and not self._is_due(old.get("https.crt")):
             return {}
         folder = self._folder

@@ -5,6 +5,7 @@
 readonly ANSWER_S=45
 # The time for stopped jobs to end and be reported. The chart's grace period allows for both.
 readonly STOP_JOBS_S=30
+readonly UNREACHABLE=5 # as an exit status of xce
 
 say() { printf '%s: %s\n' "${0##*/}" "$*" >&2; }
 
@@ -28,15 +29,30 @@ make_homes() {
   done </var/lib/extrausers/passwd
 }
 
+# The same, also for users who are added later. Kubernetes updates their file in place.
+keep_homes() {
+  make_homes
+  while sleep 10; do make_homes; done &
+  disown
+}
+
+# Fails after 'helm uninstall', which removes the controllers' names.
+controllers_exist() {
+  getent hosts "$(sed -n 's/^masters = "\([^:]*\):.*/\1/p' /etc/xce/xce.toml)" >/dev/null
+}
+
 # Sends a signal to the shepherds in this container. Fails if there are none.
 signal_shepherds() { pkill "-$1" -x 'xce-job-[0-9]+'; }
 
-# Succeeds if no job runs here, and the controllers will send no more and have all results. Without
-# an answer, as after 'helm uninstall', there is nothing to wait for.
+# Succeeds if no job runs here, and the controllers will send no more and have all results. It
+# waits out an outage, because unsent results end with the pod.
 is_drained() {
   local host
   ! signal_shepherds 0 || return 1
-  host=$(xce host show "$HOSTNAME" --json --deadline "$ANSWER_S") || return 0
+  host=$(xce host show "$HOSTNAME" --json --deadline "$ANSWER_S") || {
+    (($? != UNREACHABLE)) || ! controllers_exist
+    return
+  }
   jq -e '.state != "UP" and .running_jobs == 0' <<<"$host" >/dev/null
 }
 

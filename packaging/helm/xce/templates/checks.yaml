@@ -7,6 +7,9 @@
 {{- end }}
 {{- $seen := dict }}
 {{- range .Values.users }}
+{{- if has .name (list "root" "xce" "nobody" "daemon") }}
+{{- fail (printf "users: %s is a user of the image" .name) }}
+{{- end }}
 {{- range list .name (toString (int .uid)) }}
 {{- if hasKey $seen . }}
 {{- fail (printf "users: %s is listed twice" .) }}

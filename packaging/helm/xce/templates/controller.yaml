@@ -97,9 +97,11 @@ spec:
             preStop: {sleep: {seconds: {{ int .Values.apiServer.stopDelaySeconds }}}}
           resources: {{ toJson .Values.apiServer.resources }}
           securityContext: {{- include "xce.unprivileged" . | nindent 12 }}
-          volumeMounts:
-            {{- include "xce.mounts" . | nindent 12 }}
-            - {name: data, mountPath: /var/lib/xce}
+          volumeMounts: # neither the controller's keys nor its data
+            - {name: api-secret, mountPath: /etc/xce/secret}
+            - {name: xce-settings, mountPath: /etc/xce/xce.toml, subPath: xce.toml}
+            - {name: xce-users, mountPath: /var/lib/extrausers}
+            - {name: data, mountPath: /var/lib/xce/apiserver, subPath: apiserver}
         - name: tokens
           {{- include "xce.image" . | nindent 10 }}
           args: [/usr/libexec/xce/pod/tokens, $(ID)]
@@ -112,6 +114,20 @@ spec:
             - {name: tokens, mountPath: /run/xce}
       volumes:
         {{- include "xce.volumes" $component | nindent 8 }}
+        - name: api-secret
+          secret:
+            secretName: {{ .Release.Name }}-controller
+            defaultMode: 288 # 0440
+            items:
+              {{- range list "ca.crt" "token.key" "https.crt" "https.key" }}
+              - {key: {{ . }}, path: {{ . }}}
+              {{- end }}
+              {{- range $id := list 1 2 3 }}
+              {{- range list "crt" "key" }}
+              {{- $file := printf "apiserver-%s-controller-%d.%s" $.Release.Name $id . }}
+              - {key: {{ $file }}, path: {{ $file }}}
+              {{- end }}
+              {{- end }}
         - {name: tmp, emptyDir: {}}
         - {name: tokens, emptyDir: {}}
   volumeClaimTemplates:

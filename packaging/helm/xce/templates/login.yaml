@@ -9,8 +9,6 @@ spec:
   template:
     metadata:
       labels: {{- include "xce.selector" $component | nindent 8 }}
-      annotations:
-        xce-users: {{ include "xce.users" . | sha256sum | quote }} # a new pod creates their homes
     spec:
       {{- include "xce.pod" (list . .Values.login) | nindent 6 }}
       automountServiceAccountToken: false
