@@ -76,7 +76,9 @@ def _normalized(query: Query, answer: Answer, used: set[str] | None) -> list[Row
     text = answer.out
     if query.form == "json":  # it repeats the command line, whose dates count from the run's day
         for word in query.words:
-            text = text.replace(f'"{with_dates(word, answer.facts)}"', f'"{word}"')
+            typed = with_dates(word, answer.facts)
+            for written in {typed, typed.replace("/", "\\/")} - {word}:
+                text = text.replace(f'"{written}"', f'"{word}"')
     if used is not None and query.form == "records":
         text = _documented(rules.DOCUMENTED_IN_RECORDS, text, answer.facts, used)
     found = []

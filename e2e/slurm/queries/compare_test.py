@@ -40,7 +40,7 @@ class Rules(unittest.TestCase):
     def test_a_repeated_command_line_must_have_the_date_of_its_own_run(self):
         query = Query(("sacct", "-S", "<-1d %m/%d>", "--json"), form="json")
         answer = '{"meta": {"command": ["sacct", "-S", "01/%d"]}}'
-        self.assertEqual(kinds(query, answer % 14, answer % 24), [])
+        self.assertEqual(kinds(query, answer.replace("/", "\\/") % 14, answer % 24), [])
         self.assertEqual(kinds(query, answer % 14, answer % 14), ["sacct --json meta.command[]"])
 
     def test_a_measurement_must_have_its_form(self):
