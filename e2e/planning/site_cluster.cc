@@ -185,7 +185,21 @@ bool SiteCluster::has_arrivals() const {
 }
 
 sched::RoundResult SiteCluster::run_round() {
+  round_index_ = index_;
   return sched::run_round(view_.get(), now_ms_, limits_);
+}
+
+bool SiteCluster::is_round_outdated() const {
+  return absl::c_any_of(state_.policies(), [this](const auto& entry) {
+    return !entry.second.association.budgets.empty() && entry.second.modify_index > round_index_;
+  });
+}
+
+void SiteCluster::withdraw(const sched::RoundResult& round, size_t first) {
+  for (size_t i = round.dispatches.size(); i-- > first;)
+    view_->roll_back(round.dispatches[i].job, round.dispatches[i].attempt, 0);
+  for (const Eviction& eviction : round.evictions)
+    view_->undo_eviction(eviction.job, eviction.attempt);
 }
 
 bool SiteCluster::start(const Dispatch& dispatch) {

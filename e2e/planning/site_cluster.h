@@ -28,6 +28,11 @@ class SiteCluster {
   // The scheduler's decisions. Each of the first two must be carried out before the next.
   sched::RoundResult run_round();
   bool start(const Dispatch& dispatch);  // false: the state machine has refused it
+  // Whether a budget has been charged for a host's boot since the round. The state machine then
+  // refuses the round's further starts under it, and the scheduler decides again.
+  bool is_round_outdated() const;
+  // Takes back the starts from `first` on, and the preemptions.
+  void withdraw(const sched::RoundResult& round, size_t first);
   void evict(const std::vector<Eviction>& evictions);
   bool run_pool();  // true: it has changed something
   void publish_reasons();
@@ -58,7 +63,7 @@ class SiteCluster {
   state::State state_;
   std::unique_ptr<sched::View> view_;
   sched::RoundLimits limits_;
-  Index index_ = 0;
+  Index index_ = 0, round_index_ = 0;
   int64_t now_ms_ = kBeginningMs - kTickMs;
   std::vector<JobId> ids_;           // by place in Site::jobs; 0: it was refused
   std::map<JobId, int64_t> run_ms_;  // by the first ID of each submission

@@ -71,11 +71,14 @@ class SiteRun {
       const sched::RoundResult round = cluster_.run_round();
       if (!round.evictions.empty())
         preemptions_.check_rights({cluster_.state(), site_, line}, round.evictions);
-      for (const Dispatch& dispatch : round.dispatches) {
-        if (!start(line, dispatch, &dispatch == round.dispatches.data())) return false;
-        line = line_without(line, dispatch.job);
+      size_t sent = 0;
+      for (; sent < round.dispatches.size() && !cluster_.is_round_outdated(); ++sent) {
+        if (!start(line, round.dispatches[sent], sent == 0)) return false;
+        line = line_without(line, round.dispatches[sent].job);
       }
-      if (!round.evictions.empty()) {
+      if (sent < round.dispatches.size()) {
+        cluster_.withdraw(round, sent);
+      } else if (!round.evictions.empty()) {
         preemptions_.on_evictions({cluster_.state(), site_, line}, round.evictions,
                                   round.dispatches);
         result_.preemptions += round.evictions.size();
