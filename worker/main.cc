@@ -367,11 +367,16 @@ int run(Options options) {
   for_connector.host.data_dir_id = *directory;
   for_connector.host.enforces = *limits;
   ContainerRuntimeWatch container_runtime(options.container_runtime);
+  std::string ip_address = options.address;
   for_connector.devices = [&](HostAttrs* host) {
     settings.gpus->announce(host);
     host->lacks_container_runtime = container_runtime.is_missing();
-    host->ip_address =
-        options.address.empty() ? net::own_address(link.current_master()) : options.address;
+    // Only once, and briefly, because a dead name server must not delay a join.
+    if (ip_address.empty()) {
+      const auto find = [master = link.current_master()] { return net::own_address(master); };
+      ip_address = call_within(std::chrono::seconds(1), find).value_or("");
+    }
+    host->ip_address = ip_address;
   };
   for_connector.load = [meter = LoadMeter()]() mutable { return meter.load(); };
   const FormerJobs former_jobs{options.name, options.data_dir, settings.worker_tag};
