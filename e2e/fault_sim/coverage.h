@@ -32,8 +32,7 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kHeterogeneous, "placements of heterogeneous jobs")        \
   F(kPlanChecked, "checks of the pending jobs")                \
   F(kReservedPlanChecked, "such checks with a reservation")    \
-  F(kOrderChecked, "starts checked against the line")          \
-  F(kVictimsChecked, "preemptions checked against the line")   \
+  F(kOrderChecked, "decisions checked against the line")       \
   F(kOtherQueue, "placements in a job's second queue")         \
   F(kQueuePreemption, "preemptions in a preemptible queue")    \
   F(kQosPreemption, "preemptions by a QOS")                    \

@@ -204,8 +204,10 @@ void PlanChecks::check_order(const Dispatches& decisions) {
   const std::vector<LineEntry> line =
       decisions.items.empty() ? present_line() : line_before_change_;
   if (!is_known_line(scene_.state, line)) return;
-  planning::Situation now(scene_.state, site, line);
+  planning::Situation now(scene_.state, site, {});
   std::vector<planning::Tenant>& running = now.world.tenants;
+  if (!absl::c_all_of(running, [&](const auto& job) { return is_on_known_hosts(now.world, job); }))
+    return;
   std::optional<planning::Tenant> started;
   if (const auto own = absl::c_find_if(running, [id](const auto& job) { return job.id == id; });
       own != running.end()) {
@@ -235,7 +237,7 @@ void PlanChecks::check_order(const Dispatches& decisions) {
     return;
   planning::Findings found;
   if (!started) {
-    scene_.report.coverage.count(Situation::kVictimsChecked);
+    scene_.report.coverage.count(Situation::kOrderChecked);
     planning::PreemptionChecks checks(&found);
     checks.check_rights(now, decisions.evictions);
     checks.on_evictions(now, decisions.evictions, {});
