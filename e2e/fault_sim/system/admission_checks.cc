@@ -164,6 +164,16 @@ bool could_use(const Scene& scene, const JobFacts& waiting, const std::vector<Al
          waiting.record.attempts->avoided.empty();
 }
 
+bool is_within_guarantee(const Scene& scene, const std::string& account) {
+  const Policy* const policy = find_policy(scene, association_key(account));
+  if (policy == nullptr || policy->association.guaranteed_cpus == 0) return false;
+  uint64_t cpus = 0;
+  for (const auto& [id, other] : scene.history.jobs)
+    if (has_hosts(other.record.state) && other.record.spec.account.get() == account)
+      cpus += cpus_of(other.record);
+  return cpus <= policy->association.guaranteed_cpus;
+}
+
 // An expedited restart goes before all other jobs only until its job's time limit is used up.
 void check_precedence(Scene& scene, const JobFacts& job) {
   const JobSpec& spec = job.record.spec;
@@ -172,6 +182,8 @@ void check_precedence(Scene& scene, const JobFacts& job) {
       scene.troubles.any(Trouble::kScheduler, "", since) ||
       scene.troubles.any(Trouble::kControllers, "", since))
     return;
+  // A job within its account's guarantee goes before higher queues by the ordinary order.
+  if (is_within_guarantee(scene, spec.account)) return;
   uint64_t used = 0;
   for (const auto& [number, attempt] : job.attempts) {
     const Execution* const script = attempt.script();
