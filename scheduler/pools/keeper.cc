@@ -92,6 +92,7 @@ std::vector<ProviderCall> Keeper::step(const std::vector<PoolRecord>& pools, int
   erase_values_if(&tracks_, [this](const Track& one) { return one.step != steps_; });
   erase_values_if(&intents_,
                   [&](const Intent& one) { return now_ms - one.made_ms > kKeepIntentMs; });
+  erase_values_if(&unlisted_ms_, [&](int64_t ms) { return now_ms - ms > kKeepIntentMs; });
   for (auto it = callers_.begin(); it != callers_.end();) {
     Caller& caller = it->second;
     caller.intents = 0;
@@ -203,6 +204,8 @@ void Keeper::answered(const ProviderCall& call, const ProviderAnswer& answer, in
     reports.emplace(one.key, &one);
     if (call.action == ProviderAction::kStart && one.state == InstanceState::kRunning)
       caller.progress_ms = now_ms;
+    if (one.state == InstanceState::kStopped && tracks_.count(one.key) != 0)
+      unlisted_ms_[one.key] = now_ms + list_delay_ms_of(call.pool);
     if (one.state == InstanceState::kUnknown && error.empty()) error = one.error;
   }
   note_error(call, error);
@@ -218,6 +221,8 @@ void Keeper::answered(const ProviderCall& call, const ProviderAnswer& answer, in
   if (!is_list) return;
   for (const auto& [key, one] : reports) {
     if (!exists(one->state) || !is_key_of(call.pool, key) || tracks_.count(key) != 0) continue;
+    const auto unlisted = unlisted_ms_.find(key);
+    if (unlisted != unlisted_ms_.end() && call.began_ms <= unlisted->second) continue;
     changes_.push_back({InstanceAction::kStray, one->host, call.pool.name, key, one->id, 0,
                         provider_hash(call.pool)});
   }

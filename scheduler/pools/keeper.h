@@ -93,6 +93,8 @@ class Keeper {
   std::map<std::string, Intent> intents_;  // by key: made here, and not yet given to the provider
   std::map<std::string, Track> tracks_;    // by key
   std::map<std::string, Caller> callers_;  // by pool
+  // By the key of a stopped instance: a list that began until then may still show it running.
+  std::map<std::string, int64_t> unlisted_ms_;
   std::vector<InstanceChange> changes_;
   uint64_t keys_ = 0, steps_ = 0;
 };

@@ -193,6 +193,21 @@ TEST_F(KeeperTest, AnInstanceThatAnotherSchedulerStartedDuringAListIsNotAStray) 
   EXPECT_EQ(told(), "");
 }
 
+TEST_F(KeeperTest, AnOutdatedListDoesNotMakeAStoppedInstanceAStray) {
+  EXPECT_EQ(step(), "list");
+  const std::string key = inherit();
+  set(InstancePhase::kStopping, /*confirmed=*/true);
+  EXPECT_EQ(step(), "stop");
+  EXPECT_EQ(answer("stop", key, State::kStopped), "gone");
+  record.members.clear();
+  step();
+  EXPECT_EQ(answer("list", key, State::kRunning), "");
+  EXPECT_EQ(step(59'000), "list");
+  EXPECT_EQ(answer("list", key, State::kRunning), "");
+  EXPECT_EQ(step(30'000), "list");
+  EXPECT_EQ(answer("list", key, State::kRunning), "stray");
+}
+
 TEST_F(KeeperTest, AListThatLacksAnAdoptedHostProvesNothing) {
   inherit();
   set(InstancePhase::kRunning, /*confirmed=*/true);

@@ -60,7 +60,7 @@ class ClusterTest(unittest.TestCase):
         return json.loads(subprocess.check_output(command, cwd=self.shared, timeout=90))
 
     def add_pool(self, provider, settings, *flags):
-        shape = ["--cpus=2", "--mem=300M", "--max=2", "--idle=1s", "--list-delay=1s"]
+        shape = ["--cpus=2", "--mem=300M", "--max=2", "--idle=1s", "--list-delay=2s"]
         sets = [f"--set={name}={value}" for name, value in settings.items()]
         self.xce("pool", "add", "p", "--provider", provider, *shape, *sets, *flags)
 
