@@ -71,7 +71,7 @@ class Host:
         os.chmod(path, mode)
 
     def run(self, command, user="root"):
-        shell = ["bash", "-c", f"cd ~ && {command}"]
+        shell = ["bash", "-c", f"cd ~ || exit; {command}"]
         home = "/root" if user == "root" else f"/home/{user}"
         who = ["env", "-i", f"HOME={home}", f"USER={user}", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
         if user != "root":
@@ -183,6 +183,44 @@ def try_two_roles(site):
     site.refuses("1048576", "root", "ctl2", "xce join /dev/zero")
 
 
+def try_new_authority(site):
+    """Requests and a step go on while the authority is replaced, and the old one is worthless afterwards."""
+    replace = "xce pki replace /etc/xce/authority"
+    site.do("root", "ctl1", "cp -r /etc/xce/authority stolen && xce pki issue stolen --role user --name root")
+    thief = "xce --tls-ca /etc/xce/pki/ca.crt --tls-cert stolen/user-root.crt --tls-key stolen/user-root.key jobs"
+    site.do("root", "ctl1", thief)
+    loads = {"node1": "xce run -- true", "ctl3": 'curl -sSf -H "Authorization: Bearer $(xce login)" localhost:9980/api/v1/hosts'}
+    for name, request in loads.items():
+        site.do("ann", name, f"(until [ -e stop ]; do {request}; echo ended $?; done; echo stopped) >load 2>&1 &")
+    step = "xce run -- sh -c 'echo began; until [ -e /tmp/stop ]; do sleep 0.1; done'"
+    site.do("bob", "node1", f"({step}; echo ended $?) >load 2>&1 &")
+    site.until("began", "bob", "node1", "cat load")
+    joins = "grep -c 'xcecd ready' /var/log/xce-worker.log"
+    joined = int(site.do("root", "node2", joins))
+    for action in ("begin", "switch", "finish"):
+        site.do("root", "ctl1", f"{replace} {action}")
+        for name in site.hosts:
+            if name == "node2" and action != "finish":
+                site.refuses("worker node2", "root", "ctl1", f"{replace} {'switch' if action == 'begin' else 'finish'}")
+            site.do("root", name, "xce pki renew")
+        for name in loads:
+            count = int(site.do("ann", name, "grep -c ^ended load; true"))
+            site.until("yes", "ann", name, f"[ $(grep -c ^ended load) -gt {count + 2} ] && echo yes")
+    site.until("not accept", "root", "ctl1", thief)
+    site.until("yes", "root", "node2", f"[ $({joins}) -gt {joined} ] && echo yes")  # its old connection was closed
+    site.do("ann", "ctl1", "xce run -- true")
+    for name in site.hosts:
+        site.do("root", name, "touch /tmp/stop ~ann/stop")
+    site.until("ended 0", "bob", "node1", "cat load")
+    for name in loads:
+        site.until("stopped", "ann", name, "tail -n 1 load")
+        site.do("ann", name, "! grep -B 2 'ended [^0]' load")
+    for name in ("node1", "node2"):
+        site.do("ann", "ctl1", f"xce run --hosts {name} -- true")
+    site.do("root", "ctl3", "systemctl restart xce-controller xce-scheduler xce-certificates")
+    site.until("ok       controllers", "root", "ctl3", "xce doctor")
+
+
 def main():
     with open(sys.argv[1], encoding="utf-8") as page:
         lines = [match.groups() for line in page if (match := LINE.fullmatch(line.strip()))]
@@ -216,6 +254,7 @@ def main():
     site.until("UP", "root", "ctl1", "xce hosts")
     site.do("ann", "ctl1", "xce run -- true")
     try_two_roles(site)
+    try_new_authority(site)
     print("production: the page is right")
 
 

@@ -44,19 +44,28 @@ absl::StatusOr<Ledger> read_ledger(const std::string& dir) {
     if (words.size() < 3 || !absl::SimpleAtoi(words[1], &time_s)) continue;
     if (words[0] == "issued" && words.size() == 4) ledger.issued[words[3]] = {time_s, words[2]};
     if (words[0] == "revoked" && words.size() == 3) ledger.revoked.emplace(words[2], time_s);
+    if (words[0] == "follows" && words.size() == 5)
+      ledger.followers.emplace(absl::StrCat(words[2], " ", words[3], " ", words[4]), time_s);
   }
   return ledger;
+}
+
+std::vector<Issued> read_issued(const std::string& dir) {
+  std::vector<Issued> all;
+  std::ifstream issued(dir + "/issued.txt");
+  for (std::string line; std::getline(issued, line);) {
+    const std::vector<std::string> words = absl::StrSplit(line, ' ');
+    if (words.size() == 3) all.push_back({words[0], words[1], words[2]});
+  }
+  return all;
 }
 
 std::vector<std::string> issued_serials(const std::string& dir, Role role,
                                         const std::string& name) {
   std::vector<std::string> serials;
-  std::ifstream issued(dir + "/issued.txt");
-  for (std::string line; std::getline(issued, line);) {
-    const std::vector<std::string> words = absl::StrSplit(line, ' ');
-    if (words.size() == 3 && words[1] == name_of(role) && (name.empty() || words[2] == name))
-      serials.push_back(words[0]);
-  }
+  for (const Issued& one : read_issued(dir))
+    if (one.role == name_of(role) && (name.empty() || one.name == name))
+      serials.push_back(one.serial);
   return serials;
 }
 
@@ -75,6 +84,10 @@ absl::Status record_revocations(const std::string& dir, const Revocations& revoc
   for (const auto& [serial, time_s] : revocations)
     absl::StrAppend(&lines, "revoked ", time_s, " ", serial, "\n");
   return lines.empty() ? absl::OkStatus() : append_lines(dir + "/ledger.txt", lines);
+}
+
+absl::Status record_follower(const std::string& dir, const std::string& follower, int64_t time_s) {
+  return append_lines(dir + "/ledger.txt", absl::StrCat("follows ", time_s, " ", follower, "\n"));
 }
 
 }  // namespace xce::net

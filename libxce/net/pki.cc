@@ -28,6 +28,7 @@
 #include "libxce/net/ledger.h"
 #include "libxce/net/pem.h"
 #include "libxce/net/proxy.h"
+#include "libxce/net/signer.h"
 
 namespace xce::net {
 namespace {
@@ -149,12 +150,8 @@ absl::StatusOr<Certificate> certify(const std::string& dir, const CertIdentity& 
                                     EVP_PKEY* key, int days) {
   if (const absl::Status status = check_identity(identity); !status.ok()) return status;
   ERR_clear_error();
-  const Certificate ca(read_pem<X509>(dir + "/ca.crt", PEM_read_X509), X509_free);
-  const Key ca_key(read_pem<EVP_PKEY>(dir + "/ca.key", PEM_read_PrivateKey), EVP_PKEY_free);
-  if (ca == nullptr || ca_key == nullptr)
-    return absl::NotFoundError(StrCat("no certificate authority in ", dir, " (",
-                                      ca ? "ca.key" : "ca.crt",
-                                      " cannot be read); create one with xce pki init ", dir));
+  ASSIGN_OR_RETURN(const Signer signer, read_signer(dir));
+  const auto& [ca, ca_key] = signer;
   Certificate made = draft(key, to_string(identity), days);
   X509* cert = made.get();
   const bool server = identity.role == Role::kController;

@@ -17,6 +17,7 @@
 #include "libxce/net/ledger.h"
 #include "libxce/net/pem.h"
 #include "libxce/net/pki.h"
+#include "libxce/net/signer.h"
 
 namespace xce::net {
 namespace {
@@ -60,17 +61,21 @@ bool add_entry(X509_CRL* crl, const std::string& digits, int64_t revoked_s) {
   return ok;
 }
 
-absl::Status no_authority(const std::string& dir) {
-  return absl::NotFoundError(
-      StrCat("no certificate authority in ", dir, "; specify the directory that contains ca.key"));
+// Whether ca.crl was signed before the authority was replaced.
+bool has_other_signer(const std::string& dir) {
+  const Crl crl(read_pem<X509_CRL>(dir + "/ca.crl", PEM_read_X509_CRL), X509_CRL_free);
+  const Certificate ca(read_pem<X509>(dir + "/ca.crt", PEM_read_X509), X509_free);
+  const bool is_other = crl != nullptr && ca != nullptr &&
+                        X509_CRL_verify(crl.get(), X509_get0_pubkey(ca.get())) != 1;
+  ERR_clear_error();
+  return is_other;
 }
 
 // Returns a signed list in PEM.
 absl::StatusOr<std::string> sign_list(const std::string& dir, const Revocations& revocations) {
   ERR_clear_error();
-  const Certificate ca(read_pem<X509>(dir + "/ca.crt", PEM_read_X509), X509_free);
-  const Key ca_key(read_pem<EVP_PKEY>(dir + "/ca.key", PEM_read_PrivateKey), EVP_PKEY_free);
-  if (ca == nullptr || ca_key == nullptr) return no_authority(dir);
+  ASSIGN_OR_RETURN(const Signer signer, read_signer(dir));
+  const auto& [ca, ca_key] = signer;
   const Crl crl(X509_CRL_new(), X509_CRL_free);
   const int64_t now_s = std::time(nullptr);
   bool ok = crl != nullptr;
@@ -118,7 +123,8 @@ absl::Status update_list(const std::string& dir, const std::vector<std::string>&
         "nothing was revoked because the revocation list is full: ", dir, "/ca.crl would list ",
         wanted.size(), " certificates, and the limit is ", kMaxRevocations,
         ". An entry is removed ", kRevocationGraceDays, " days after its certificate expires"));
-  if (wanted == listed && serials.empty()) return record_revocations(dir, added);
+  if (wanted == listed && serials.empty() && !has_other_signer(dir))
+    return record_revocations(dir, added);
   ASSIGN_OR_RETURN(const std::string pem, sign_list(dir, wanted));
   RETURN_IF_ERROR(record_revocations(dir, added));
   return write_new_file(dir + "/ca.crl", pem, 0644);
@@ -127,7 +133,7 @@ absl::Status update_list(const std::string& dir, const std::vector<std::string>&
 }  // namespace
 
 absl::StatusOr<int> pki_revoke(const std::string& dir, const CertIdentity& identity) {
-  if (access((dir + "/ca.key").c_str(), R_OK) != 0) return no_authority(dir);
+  RETURN_IF_ERROR(read_signer(dir).status());
   std::vector<std::string> serials;
   if (!identity.name.empty()) serials = issued_serials(dir, identity.role, identity.name);
   if (serials.empty())

@@ -38,7 +38,7 @@ constexpr size_t kMaxName = 255;
 constexpr size_t kMaxUnsentAnswerBytes = 16 * 1024;
 // How long a new connection waits for the files: more than a disk takes.
 constexpr std::chrono::milliseconds kLookTime(100);
-constexpr std::chrono::milliseconds kVouchTime(3000);  // the old certificate may have ended
+constexpr std::chrono::milliseconds kVouchTime(3000);  // the old certificate may be invalid
 constexpr char kRolePrefix[] = "xce:role/";
 constexpr char kIdsPrefix[] = "xce:ids/";
 constexpr Role kRoles[] = {Role::kUser, Role::kWorker, Role::kScheduler, Role::kApiserver,
@@ -449,7 +449,7 @@ std::shared_ptr<const TlsContext> TlsCredentials::current(std::string* complaint
   if (!shared_->looking && now >= shared_->next_look) {
     shared_->next_look = now + shared_->look_every;
     shared_->looking = run_detached([shared = shared_] { shared->look(); });
-    shared_->looked.wait_for(lock, shared_->vouch_anew() ? kVouchTime : kLookTime,
+    shared_->looked.wait_for(lock, is_vouched(shared_->files) ? kVouchTime : kLookTime,
                              [&] { return !shared_->looking; });
   }
   if (!shared_->complaint.empty()) *complaint = std::exchange(shared_->complaint, "");

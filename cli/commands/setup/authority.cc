@@ -50,7 +50,8 @@ constexpr char kRenew[] = "renew", kJoin[] = "join ";
 
 absl::StatusOr<Signed> signed_of(const absl::StatusOr<Json>& answer) {
   if (!answer.ok()) return answer.status();
-  return Signed{text_of(*answer, "certificate"), text_of(*answer, "revoked")};
+  return Signed{text_of(*answer, "certificate"), text_of(*answer, "revoked"),
+                {text_of(*answer, "trusted"), text_of(*answer, "previous")}};
 }
 
 // ---- the authority's side ----
@@ -208,6 +209,13 @@ class Authority {
       const std::string known_digest = text_of(request, "revoked_digest");
       const std::string list = list_for(identity, /*old_release=*/known_digest.empty());
       if (net::pki_digest(list) != known_digest) out["revoked"] = list;
+      // Read after the list, so that it includes the list's signer.
+      if (const net::Trust trust = net::pki_trust(dir_); !trust.trusted.empty()) {
+        out["trusted"] = trust.trusted;
+        out["previous"] = trust.previous;
+      }
+      const auto recorded = net::pki_record_follower(dir_, identity, text_of(request, "follows"));
+      if (!recorded.ok()) return error_of(std::string(recorded.message()));
     }
     if (key.empty() && !joins) return out;
     const auto certificate = net::pki_certify(dir_, identity, key);
@@ -262,10 +270,13 @@ absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
 }
 
 absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& files,
-                             const std::string& open_key, const std::string& known_list) {
+                             const std::string& open_key, const std::string& known_list,
+                             const std::string& follows) {
   ASSIGN_OR_RETURN(auto context, TlsContext::load(files));
   return signed_of(ask(address, kRenew, std::move(context),
-                       Json{{"key", open_key}, {"revoked_digest", net::pki_digest(known_list)}}));
+                       Json{{"key", open_key},
+                            {"revoked_digest", net::pki_digest(known_list)},
+                            {"follows", follows}}));
 }
 
 absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,

@@ -10,6 +10,9 @@
 //   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
 // "revoked" is left out for a join, and when the host already has that list. Release 0.3 sends no
 // digest, always expects a list, and reads at most 64 KiB.
+// Once a replacement of the authority has begun (libxce/net/replacement.h), the answer to "renew"
+// also has "trusted" and "previous". A host that has followed sends the digest of "trusted" as
+// "follows". Releases before 0.6 know none of these.
 // After "login" it is TLS by certificates. The request is {} or {"hours": "48"}, and the answer is
 // {"token": "...", "hours": "48"}; release 0.3 ignores and omits "hours". Since 0.6, "seconds" in
 // both shortens the lifetime. Any other first line is for a voucher (libxce/net/voucher.h). Every
@@ -27,6 +30,7 @@
 #include "frontend/session/login.h"
 #include "libxce/model/host_names.h"
 #include "libxce/net/pki.h"
+#include "libxce/net/replacement.h"
 
 namespace xce::cli {
 
@@ -41,6 +45,7 @@ absl::StatusOr<Token> make_token(const std::string& dir, int64_t until_s);
 struct Signed {
   std::string certificate;  // PEM
   std::string revoked;      // the list of revoked certificates in PEM; "": none, or unchanged
+  net::Trust trust = {};
 };
 // Asks the authority at "host:port" to sign the public key of a new host; within 10 s.
 // Unavailable: nobody answers there; Unauthenticated: the token is over, or another cluster's.
@@ -49,7 +54,8 @@ absl::StatusOr<Signed> join_host(const std::string& address, const Token& token,
 // Asks it to sign a new key of who has these files; without a key it only tells what is revoked.
 // `known_list` is the revocation list that the caller has, which is not sent again.
 absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& files,
-                             const std::string& open_key, const std::string& known_list = "");
+                             const std::string& open_key, const std::string& known_list = "",
+                             const std::string& follows = "");
 
 struct PeopleOptions {
   std::string token_key;  // file of the secret that signs tokens of the REST interface

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "cli/commands.h"
+#include "cli/commands/setup/cmd_pki_replace.h"
 #include "cli/commands/setup/machine_file.h"
 #include "libxce/base/flag_values.h"
 #include "libxce/base/new_file.h"
@@ -105,6 +106,9 @@ absl::StatusOr<int> run_issue(const Context& context, const PkiOptions& options)
   if (options.install && role != Role::kUser)
     return absl::InvalidArgumentError("--install requires --role user");
   ASSIGN_OR_RETURN(const auto files, net::pki_issue(options.dir, identity, options.days));
+  // The certificate is handed over together with ca.crt.
+  const std::string digest = net::pki_digest(net::pki_trust(options.dir).trusted);
+  RETURN_IF_ERROR(net::pki_record_follower(options.dir, identity, digest));
   if (options.install) {
     ASSIGN_OR_RETURN(const std::string folder, install(options.name, files));
     print(absl::StrCat(options.name, " can use the cluster now; the certificate is installed in ",
@@ -194,6 +198,7 @@ void register_pki(Registry* registry) {
                    "name of the user, host or daemon, or the controller's ID")
       ->required();
 
+  register_pki_replace(registry, parent);
   register_token(registry, parent);
   register_join(registry, parent);
 }

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/authority.h"
+#include "cli/commands/setup/machine_file.h"
 #include "libxce/base/files.h"
 #include "libxce/base/new_file.h"
 #include "libxce/base/status_macros.h"
@@ -27,14 +28,19 @@ std::string revocation_list_in(const std::string& dir) {
   return read_whole_file(dir + "/ca.crl", kMaxAnswerBytes).value_or("");
 }
 
-// Gets the revocation list and, unless `open_key` is empty, a certificate for that key.
+// Gets the revocation list, whom to trust and, unless `open_key` is empty, a certificate for that
+// key. `follows` is the digest of a step that the certificate's holder has followed.
 absl::StatusOr<Signed> sign(const RenewalSettings& settings, const net::TlsFiles& files,
-                            const std::string& open_key) {
+                            const std::string& open_key, const std::string& follows = "") {
   if (!has_authority(settings))
-    return renew(settings.authority_address, files, open_key, revocation_list_in(settings.pki_dir));
-  Signed made{"", revocation_list_in(settings.authority_dir)};
-  if (open_key.empty()) return made;
+    return renew(settings.authority_address, files, open_key, revocation_list_in(settings.pki_dir),
+                 follows);
+  Signed made{"", revocation_list_in(settings.authority_dir),
+              net::pki_trust(settings.authority_dir)};
+  if (open_key.empty() && follows.empty()) return made;
   ASSIGN_OR_RETURN(const net::CertIdentity identity, net::pki_identity_of(files.cert));
+  RETURN_IF_ERROR(net::pki_record_follower(settings.authority_dir, identity, follows));
+  if (open_key.empty()) return made;
   ASSIGN_OR_RETURN(made.certificate, net::pki_certify(settings.authority_dir, identity, open_key));
   return made;
 }
@@ -51,6 +57,32 @@ absl::Status check_replaceable(const RenewalSettings& settings, const net::TlsFi
       "', then copy the new certificate and key over these files, keeping their owners"));
 }
 
+absl::Status install_trust(const std::string& path, const net::Trust& trust, bool even_if_equal) {
+  if (trust.trusted.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::string own, read_setup_file(path));
+  const std::string merged = net::pki_merge_trust(own, trust);
+  return merged != own || even_if_equal ? write_new_file(path, merged, 0644) : absl::OkStatus();
+}
+
+// One exchange with the authority. The files are usable after each write.
+absl::StatusOr<net::Trust> update_files(const RenewalSettings& settings, const net::TlsFiles& files,
+                                        const FileOwner& key_owner, bool renews) {
+  net::KeyPair key;
+  if (renews) {
+    ASSIGN_OR_RETURN(key, net::pki_new_key());
+  }
+  ASSIGN_OR_RETURN(const Signed made, sign(settings, files, key.open));
+  RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/false));
+  if (!made.revoked.empty() && made.revoked != revocation_list_in(settings.pki_dir))
+    RETURN_IF_ERROR(write_new_file(settings.pki_dir + "/ca.crl", made.revoked, 0644));
+  if (!renews) return made.trust;
+  RETURN_IF_ERROR(
+      net::replace_key_pair({files.cert, files.key}, {made.certificate, key.secret}, key_owner));
+  // Running commands have this certificate vouch for them again when they see a new ca.crt.
+  RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/true));
+  return made.trust;
+}
+
 // Returns whether the certificate was replaced.
 absl::StatusOr<bool> renew_one(const RenewalSettings& settings, const std::string& certificate,
                                bool forced) {
@@ -64,17 +96,18 @@ absl::StatusOr<bool> renew_one(const RenewalSettings& settings, const std::strin
   RETURN_IF_ERROR(absl::IsDataLoss(repaired) ? check_replaceable(settings, files, repaired)
                                              : repaired);
   ASSIGN_OR_RETURN(const bool due, net::pki_is_due(files.cert));
-  net::KeyPair key;
-  if (due || forced || !repaired.ok()) {
-    ASSIGN_OR_RETURN(key, net::pki_new_key());
-  }
-  ASSIGN_OR_RETURN(const Signed made, sign(settings, files, key.open));
-  if (!made.revoked.empty() && made.revoked != revocation_list_in(settings.pki_dir))
-    RETURN_IF_ERROR(write_new_file(settings.pki_dir + "/ca.crl", made.revoked, 0644));
-  if (made.certificate.empty()) return false;
-  RETURN_IF_ERROR(net::replace_key_pair({files.cert, files.key}, {made.certificate, key.secret},
-                                        {key_file.st_uid, key_file.st_gid}));
-  return true;
+  const FileOwner owner{key_file.st_uid, key_file.st_gid};
+  const bool renews = due || forced || !repaired.ok();
+  ASSIGN_OR_RETURN(const net::Trust trust, update_files(settings, files, owner, renews));
+  if (trust.trusted.empty()) return renews;
+  const auto is_from_signer = [&] {
+    return net::pki_is_from_signer(read_setup_file(files.cert).value_or(""), trust.trusted);
+  };
+  const bool switches = !is_from_signer();
+  if (switches) RETURN_IF_ERROR(update_files(settings, files, owner, /*renews=*/true).status());
+  if (is_from_signer())
+    RETURN_IF_ERROR(sign(settings, files, "", net::pki_digest(trust.trusted)).status());
+  return renews || switches;
 }
 
 }  // namespace

@@ -14,8 +14,8 @@ struct RenewalSettings {
   std::string authority_address;  // "host:port", used otherwise
 };
 
-// Repairs interrupted renewals, fetches the revocation list, and renews the certificates that are
-// due, or all of them. Returns how many it renewed. A certificate that fails does not keep the
+// Repairs interrupted renewals, fetches the revocation list, follows a replacement of the authority,
+// and renews the certificates that are due, or all of them. Returns how many it renewed. A certificate that fails does not keep the
 // others from being renewed; the first error is returned.
 absl::StatusOr<int> renew_certificates(const RenewalSettings& settings, bool all);
 
