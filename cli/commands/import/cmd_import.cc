@@ -116,6 +116,10 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
   absl::Status last;
   size_t done = 0;
   for (SlurmImport::Change& change : changes) {
+    if (change.needs_earlier && !last.ok()) {
+      complain(absl::StrCat(change.name, " is unchanged, because an earlier change has failed"));
+      continue;
+    }
     if (auto* const control = std::get_if<PolicyControl>(&change.op)) {
       Policy& policy = control->policy;
       keep_own_pool_settings(all_policies, &policy);

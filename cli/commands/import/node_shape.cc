@@ -76,11 +76,10 @@ absl::StatusOr<Pool> node_shape(const std::vector<Setting>& settings, ImportRepo
     }
   };
   add_each("Gres", add_node_gres);
-  add_each(value_of(settings, "Feature").empty() ? "Features" : "Feature",
-           [](const std::string& feature, Pool* to) {
-             to->features.push_back(feature);
-             return true;
-           });
+  add_each("Feature", [](const std::string& feature, Pool* to) {
+    to->features.push_back(feature);
+    return true;
+  });
   return shape;
 }
 

@@ -15,6 +15,7 @@
 #include "cli/commands/import/unconverted.h"
 #include "frontend/text/saved_queue.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/configuration/record_name.h"
 #include "libxce/text/parse.h"
 
 namespace xce::cli {
@@ -61,6 +62,21 @@ bool is_typed_gpu_entry(const std::string& gres) {
          gres.find_first_not_of("0123456789", sizeof "gpu") != std::string::npos;
 }
 
+void report_bad_names(const std::vector<SlurmImport::Change>& changes, ImportReport* report) {
+  std::set<std::string> named;
+  for (const SlurmImport::Change& change : changes) {
+    std::string name;
+    if (const auto* const control = std::get_if<QueueControl>(&change.op)) {
+      name = control->queue.name;
+    } else if (const auto* const put = std::get_if<PolicyControl>(&change.op)) {
+      name = put->policy.qos.name + put->policy.association.account;  // it is at most one of them
+    }
+    if (!name.empty() && !is_good_name(name) && named.insert(name).second)
+      report->add(kMissing, change.name,
+                  "--apply fails for this name; use 1 to 64 letters, digits, '-', '_' or '.'");
+  }
+}
+
 }  // namespace
 
 absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
@@ -91,6 +107,7 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
   }
   power_.finish([this](const std::string& list) { return without_node_sets(list); });
   report_.where = files.conf;
+  report_bad_names(changes({}, {}), &report_);
   if (!queues_.empty() && queues_.count(kFirstQueue) == 0)
     report_.add(replaces_default_queue() ? kMade : kByHand, "",
                 replaces_default_queue() ? "the built-in queue 'default' will be closed"
@@ -194,6 +211,11 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
     }
     if (!taken.ok()) closed = report_.refused(setting, taken, "queue " + name) || closed;
   }
+  if (Queue& own_queue = queue.queue;
+      own_queue.max_time_s != 0 && own_queue.default_time_s > own_queue.max_time_s) {
+    own_queue.default_time_s = own_queue.max_time_s;
+    report_.add(kMade, "DefaultTime", "lowered to MaxTime in queue " + name);
+  }
   power_.take_partition(name, queue.queue.hosts);
   // Slurm ignores a Deny list beside an Allow list.
   if (from_slurm && !queue.queue.allowed_accounts.empty()) queue.queue.denied_accounts.clear();
@@ -246,9 +268,10 @@ void SlurmImport::take_nodes(Settings settings) {
     return;
   }
   settings.insert(settings.begin(), node_defaults_.begin(), node_defaults_.end());
+  for (Setting& setting : settings)  // the last one counts, however it is spelled
+    if (same_word(setting.key, "Features")) setting.key = "Feature";
   power_.take_nodes(name, settings);
-  std::string features = value_of(settings, "Feature");
-  if (features.empty()) features = value_of(settings, "Features");
+  const std::string features = value_of(settings, "Feature");
   for (const std::string& feature : split_commas(features))
     nodes_by_feature_.emplace(feature, name);
   // Detection would not give the GPUs the types that the site's scripts ask for.
@@ -402,7 +425,7 @@ std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string
   if (replaces_default_queue() && queues.count(kFirstQueue) != 0) {
     QueueControl control{QueueAction::kClose, {}, 0};
     control.queue.name = kFirstQueue;
-    out.push_back({"queue " + control.queue.name, control});
+    out.push_back({"queue " + control.queue.name, control, /*needs_earlier=*/true});
   }
   for (const Policy& policy : licenses_) put(policy);
   if (!topology_.topology.empty()) put(topology_);

@@ -56,6 +56,7 @@ class SlurmImport {
   struct Change {
     std::string name;  // "queue normal"
     Op op;
+    bool needs_earlier = false;  // it must be left out if an earlier change has failed
   };
   // In the order in which they can be made. queues, policies: names and keys of those that the
   // cluster has. They are changed, except for a QOS that the files only name.

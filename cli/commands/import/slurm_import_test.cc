@@ -47,6 +47,27 @@ const T& op_of(const std::vector<SlurmImport::Change>& changes, size_t i) {
   return std::get<T>(changes.at(i).op);
 }
 
+TEST(SlurmImport, ANodesFeaturesReplaceTheDefaultOnesInEitherSpelling) {
+  SlurmImport import;
+  ASSERT_TRUE(read(&import, {{"slurm.conf",
+                              "NodeName=DEFAULT Feature=old\nNodeName=n4 Features=big\n"
+                              "NodeSet=s Feature=big\nPartitionName=big Nodes=s\n"}})
+                  .ok());
+  EXPECT_EQ(op_of<QueueControl>(import.changes({}, {}), 0).queue.hosts, "n4");
+}
+
+TEST(SlurmImport, ThePreviewShowsWhatTheControllersWouldRefuse) {
+  SlurmImport import;
+  ASSERT_TRUE(read(&import, {{"slurm.conf",
+                              "PartitionName=DEFAULT Nodes=ALL DefaultTime=240\n"
+                              "PartitionName=debug MaxTime=30 Default=YES\nPartitionName=g+a\n"}})
+                  .ok());
+  const std::vector<SlurmImport::Change> changes = import.changes({"default"}, {});
+  EXPECT_EQ(op_of<QueueControl>(changes, 0).queue.default_time_s, 1800U);
+  EXPECT_NE(text_of(import, ImportReport::kMissing).find("queue g+a"), std::string::npos);
+  EXPECT_TRUE(changes.back().needs_earlier);
+}
+
 TEST(SlurmImport, PriorityWeightsBecomeSettingsOfTheScheduler) {
   const std::string weights =
       "PriorityWeightAge=1000\nPriorityWeightFairshare=5000\nPriorityWeightPartition=10\n"
