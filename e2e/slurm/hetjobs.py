@@ -46,6 +46,19 @@ def parts_are_controlled_together(folder: pathlib.Path) -> None:
     eventually(folder, rows, "")
 
 
+def a_filter_for_a_later_part_cancels_nothing(folder: pathlib.Path) -> None:
+    job = submit(folder, "-H -o /dev/null -t 5 -J lead : -J later -p short -t 5 --wrap true")
+    expect(folder, "scancel -n lead -p short", "")
+    expect_match(folder, "scancel -n later", f"specify job {job}$", code=1)
+    expect(folder, f"squeue -h -j {job} -o %t", "PD\nPD")
+    expect(folder, "scancel -n lead", "")
+    eventually(folder, f"squeue -h -j {job} -o %t", "")
+
+
+def parts_cannot_require_the_same_host(folder: pathlib.Path) -> None:
+    expect_match(folder, "sbatch -w n[1-2] : -w n2 --wrap true", "require host n2", code=1)
+
+
 def salloc_and_ordinary_jobs(folder: pathlib.Path) -> None:
     expect(folder, "salloc -Q -n1 : -n2 srun -l --het-group=1 echo b | sort", "0: b\n1: b")
     expect(folder, "salloc -Q -N2 srun -l echo a : echo b | sort", "0: a\n1: b")
@@ -89,6 +102,8 @@ def a_group_admits_a_later_part(folder: pathlib.Path) -> None:
 ALL = [
     script_with_two_parts,
     parts_are_controlled_together,
+    a_filter_for_a_later_part_cancels_nothing,
+    parts_cannot_require_the_same_host,
     salloc_and_ordinary_jobs,
     the_release_decides_what_parts_share,
     memory_per_cpu_is_inherited_only_by_default,

@@ -62,8 +62,9 @@ bool chooses(const Given& given) {
 }
 
 // Adds the jobs that are meant. of: among these; null: among all. started: those that wait are not.
+// The first part of a heterogeneous job stands for all. Other parts that are meant go to `later`.
 absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::Resolved* of,
-                       bool started, Targets* to) {
+                       bool started, Targets* to, std::vector<NamedPart>* later) {
   JobFilter filter = choice.filter();
   filter.states &= cli::kAliveStates;
   if (filter.states == 0) filter.states = cli::kAliveStates;
@@ -75,6 +76,11 @@ absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::R
   std::set<JobId> arrays;
   return session.all_jobs(filter, [&](const Job& row) {
     if (!choice.takes(row) || (started && is_waiting(row.state))) return true;
+    if (const auto parts = fit::views_of_parts(row); !parts.empty() && !choice.takes(parts[0])) {
+      for (uint32_t number = 1; number < parts.size(); ++number)
+        if (choice.takes(parts[number])) later->push_back({row, number});
+      return true;
+    }
     if (row.array_id != 0 && !by_task) {
       if (arrays.insert(row.array_id).second)
         to->push_back({absl::StrCat(row.array_id), row.array_id, true, row.state});
@@ -252,13 +258,17 @@ absl::StatusOr<int> cancel(const Given& given) {
   Targets targets;
   ASSIGN_OR_RETURN(const int code_of_parts, take_parts(*session, signals_steps, &found, &targets));
   std::vector<std::string>& missing = found.missing;
-  if (given.words.empty()) RETURN_IF_ERROR(list_jobs(*session, choice, nullptr, signals, &targets));
+  NamedJobs chosen;
+  if (given.words.empty())
+    RETURN_IF_ERROR(list_jobs(*session, choice, nullptr, signals, &targets, &chosen.parts));
   for (const cli::Resolved& job : found.jobs) {
     if (chooses(given) || (job.array && signals))
-      RETURN_IF_ERROR(list_jobs(*session, choice, &job, signals, &targets));
+      RETURN_IF_ERROR(list_jobs(*session, choice, &job, signals, &targets, &chosen.parts));
     else
       targets.push_back({words_of(job.text), job.id, job.array, job.state});
   }
+  ASSIGN_OR_RETURN(const int code_of_chosen,
+                   take_parts(*session, signals_steps, &chosen, &targets));
   for (const auto& [ref, number] : steps) {
     ASSIGN_OR_RETURN(NamedJobs of, resolve_refs(*session, {ref}, IdUse::kCancel));
     missing.insert(missing.end(), of.missing.begin(), of.missing.end());
@@ -269,7 +279,7 @@ absl::StatusOr<int> cancel(const Given& given) {
   for (const std::string& job : missing) canceller.unknown(words_of(job));
   if (targets.empty() && given.has("verbose") && chooses(given))
     complain("No active jobs match ALL job filters");
-  return std::max(code_of_parts, canceller.run(targets));
+  return std::max({code_of_parts, code_of_chosen, canceller.run(targets)});
 }
 
 int run(const Given& given) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -183,6 +184,18 @@ void clear_sizes(JobSpec* spec, JobOptions* options) {
   options->wanted_hosts.clear();
 }
 
+absl::Status check_hosts_are_distinct(const std::vector<JobPart>& parts) {
+  std::set<std::string> named;
+  for (const JobPart& part : parts) {
+    ASSIGN_OR_RETURN(const HostNames wanted, HostNames::parse(part.wanted_hosts));
+    for (const std::string& host : wanted.expand(part.nodes))
+      if (!named.insert(host).second)
+        return absl::InvalidArgumentError(
+            absl::StrCat("two parts require host ", host, ", but parts cannot share a host"));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Submission> join_parts(const PartRequests& asked, const Surroundings& around,
                                       std::vector<std::string> env) {
   Submission job = asked.front();
@@ -207,6 +220,7 @@ absl::StatusOr<Submission> join_parts(const PartRequests& asked, const Surroundi
   fit::count_hosts_of_parts(&job.spec);
   if (const CodedText why = fit::check_parts(job.spec); !why.empty())
     return absl::InvalidArgumentError(why.text());
+  RETURN_IF_ERROR(check_hosts_are_distinct(job.spec.options->parts));
   return job;
 }
 
