@@ -5,6 +5,7 @@ import contextlib
 import json
 import pathlib
 import sys
+import time
 from typing import Any
 
 import cases
@@ -50,6 +51,23 @@ def a_job_has_parts(folder: pathlib.Path) -> None:
     same(ask("DELETE", f"{API}job/{leader}+0")[1]["status"], [])
     listed = ask("GET", "/slurmdb/v0.0.42/jobs?job_name=second&state=CA&start_time=1&end_time=now")
     same([one["job_id"] for one in listed[1]["jobs"]], [leader + 1])
+
+
+def a_repetition_finds_its_job_although_it_would_be_refused(folder: pathlib.Path) -> None:
+    last_start_s = int(time.time()) + 10
+    body = {"job": job(folder, "true", hold=True, time_limit=1, deadline=last_start_s + 60)}
+    first = ask("POST", API + "job/submit", body, key="first")[1]
+    same(first["errors"], [])
+    cases.wait_for("it is too late to start", lambda: time.time() > last_start_s + 2)
+    status, repeated = ask("POST", API + "job/submit", body, key="first")
+    same((status, repeated["errors"], repeated["job_id"]), (200, [], first["job_id"]))
+    status, refused = ask("POST", API + "job/submit", body, key="second")
+    same((status, [error["error_number"] for error in refused["errors"]]), (500, [2051]))
+
+
+def a_minimum_of_one_host_is_no_maximum(folder: pathlib.Path) -> None:
+    body = {"job": job(folder, "true", hold=True, minimum_nodes=1, tasks=20)}
+    same(ask("POST", API + "job/submit", body)[1]["errors"], [])
 
 
 def a_signal_arrives(folder: pathlib.Path) -> None:
@@ -128,6 +146,8 @@ def typed_client(folder: pathlib.Path) -> None:
 ALL = (
     a_job_runs,
     a_job_has_parts,
+    a_repetition_finds_its_job_although_it_would_be_refused,
+    a_minimum_of_one_host_is_no_maximum,
     a_signal_arrives,
     tokens_and_portals,
     commands_print_json,

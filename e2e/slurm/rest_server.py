@@ -45,10 +45,12 @@ def token(options: str = "") -> str:
 
 
 def ask(method: str, path: str, body: Any = None, **headers: str) -> tuple[int, Any]:
-    """Returns the status and the document. `user` and `token` set Slurm's two headers."""
+    """Returns the status and the document. `user`, `token` and `key` set headers."""
     sent = {"X-SLURM-USER-TOKEN": headers.get("token", os.environ["SLURM_JWT"])}
     if "user" in headers:
         sent["X-SLURM-USER-NAME"] = headers["user"]
+    if "key" in headers:
+        sent["Idempotency-Key"] = headers["key"]
     data = None if body is None else json.dumps(body).encode()
     request = urllib.request.Request(os.environ["SLURMRESTD_URL"] + path, data, sent, method=method)
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))

@@ -155,6 +155,7 @@ class FieldReader {
 
   absl::Status node_bound(const JobField& field, const std::string&) {
     const std::string least = other("minimum_nodes", "1");
+    if (least == "1" && other("maximum_nodes").empty()) return absl::OkStatus();  // no bounds
     return value(field, absl::StrCat(least, "-", other("maximum_nodes", least)));
   }
 

@@ -100,7 +100,12 @@ uint64_t hash_of_request(const JsonRequest& body) {
   return client::body_hash(std::move(spec));
 }
 
-absl::Status send_job(Call& call, const JobSpec& spec) {
+absl::Status send_job(Call& call, JobSpec spec, const JsonRequest& body) {
+  spec.user = call.request.user;
+  spec.uid = call.request.uid;
+  spec.gid = call.request.gid;
+  spec.submit_key = call.request.key;
+  spec.body_hash = hash_of_request(body);
   Result result;
   absl::Status status =
       call.session()
@@ -127,6 +132,24 @@ absl::Status send_job(Call& call, const JobSpec& spec) {
   return is_about_job ? refuse_job(call, status, why) : status;
 }
 
+// A request that was accepted can be refused later, for example when its deadline is near. The
+// controllers look up the key first, and otherwise refuse a job that has nothing to run.
+absl::Status refuse_unless_repeated(Call& call, const absl::Status& refusal,
+                                    const JsonRequest& body) {
+  if (call.request.key.empty() || call.document.errors.empty()) return refusal;
+  const auto errors = std::exchange(call.document.errors, {});
+  const int http_status = std::exchange(call.status, kOk);
+  JobSpec nothing;
+  nothing.body = std::make_shared<const JobBody>();
+  absl::Status sent = send_job(call, std::move(nothing), body);
+  if (call.document.submitted != 0 || absl::IsUnavailable(sent) || absl::IsUnknown(sent))
+    return sent;
+  call.document.errors = errors;
+  call.document.message.clear();
+  call.status = http_status;
+  return refusal;
+}
+
 }  // namespace
 
 absl::StatusOr<json::Content> submit_job(Call& call) {
@@ -140,13 +163,9 @@ absl::StatusOr<json::Content> submit_job(Call& call) {
         absl::StrCat("the body must be a JSON object with at most ", kMaxBodyDepth, " levels"));
   }
   ASSIGN_OR_RETURN(JobRequest job, checked_request(call, body));
-  ASSIGN_OR_RETURN(JobSpec spec, spec_of_request(call, std::move(job)));
-  spec.user = call.request.user;
-  spec.uid = call.request.uid;
-  spec.gid = call.request.gid;
-  spec.submit_key = call.request.key;
-  spec.body_hash = hash_of_request(body);
-  RETURN_IF_ERROR(send_job(call, spec));
+  absl::StatusOr<JobSpec> spec = spec_of_request(call, std::move(job));
+  RETURN_IF_ERROR(spec.ok() ? send_job(call, *std::move(spec), body)
+                            : refuse_unless_repeated(call, spec.status(), body));
   return json::Content{json::Subject::kSubmission};
 }
 
