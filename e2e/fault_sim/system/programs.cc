@@ -214,8 +214,15 @@ std::unique_ptr<Program> Programs::execute(const Job& job, ComputeHost* host, Ex
 
 uint64_t Programs::prolog(const Job& job, ComputeHost* host) {
   if (job.spec.step == nullptr) {
-    const AttemptFacts& facts = scene_.history.jobs.at(job.id).attempts.at(job.attempt);
-    if (job.allocs.hosts() != facts.hosts)
+    const JobFacts& logged = scene_.history.jobs.at(job.id);
+    const AttemptFacts& facts = logged.attempts.at(job.attempt);
+    const std::vector<std::string> given = job.allocs.hosts(), kept = logged.record.allocs.hosts();
+    std::vector<std::string> expected;  // a --no-kill job may have lost hosts already
+    for (const std::string& name : facts.hosts)
+      if (!facts.spec.recovery->no_kill || std::count(kept.begin(), kept.end(), name) != 0 ||
+          std::count(given.begin(), given.end(), name) != 0)
+        expected.push_back(name);
+    if (given != expected)
       scene_.findings.broken(Rule::kEpilog, "the prolog of ", facts.name(), " on ", host->name(),
                              " does not get the job's hosts");
   }
