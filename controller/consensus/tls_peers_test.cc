@@ -84,6 +84,21 @@ TEST_F(TlsPeers, ANewNodeIsTakenInWithItsOwnCertificateOnly) {
   EXPECT_TRUE(cluster.wait_until_equal());
 }
 
+TEST_F(TlsPeers, ARevokedNodeLosesTheConnectionsThatItHas) {
+  TestCluster cluster(3);
+  for (uint64_t id = 1; id <= 3; ++id)
+    cluster.use_certificate(id, certificate(xce::Role::kController, std::to_string(id)));
+  cluster.start_all();
+  ASSERT_NE(cluster.settle(), nullptr);
+  ASSERT_TRUE(net::pki_revoke(directory_.path() + "/ca", {xce::Role::kController, "3"}).ok());
+  EXPECT_TRUE(cluster.run_until([&] {
+    for (const auto& node : cluster.nodes())
+      for (const NodeStatus& peer : node->peers())
+        if (peer.connected != (node->id() != 3 && peer.id != 3)) return false;
+    return true;
+  }));
+}
+
 TEST_F(TlsPeers, ANodeWithAnothersCertificateIsKeptOut) {
   expect_kept_out(certificate(xce::Role::kController, "2"));
 }

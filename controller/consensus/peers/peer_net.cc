@@ -190,6 +190,13 @@ void PeerNet::on_received(Connection* connection, std::string_view bytes) {
     return;
   }
   net::TlsSession& tls = *connection->tls;
+  std::string complaint;
+  const char* const outdated = tls.outdated(*tls_->current(&complaint));
+  if (!complaint.empty()) complain(complaint);
+  if (outdated != nullptr) {  // the peer may have a newer certificate, so it is dialled again soon
+    complain(std::string("closed a connection with another controller: ") + outdated);
+    return on_end(connection, UV_EPROTO);
+  }
   const uint64_t peer = links_.dialled(connection->link);
   const bool was_up = tls.established();
   std::string plain;
