@@ -32,6 +32,18 @@ std::string bundle_without(const std::string& bundle, const std::string& dropped
   return rest;
 }
 
+std::string serial_of(const std::string& pem) {
+  const Certificate certificate = parse_certificate(pem);
+  ERR_clear_error();
+  return certificate != nullptr ? digits_of(X509_get0_serialNumber(certificate.get())) : "";
+}
+
+std::string follower_key(const std::string& role, const std::string& name,
+                         const std::string& digest, bool by_hand) {
+  const bool is_apart = by_hand && role == name_of(Role::kUser);
+  return absl::StrCat(role, is_apart ? "-by-hand " : " ", name, " ", digest);
+}
+
 absl::Status out_of_order(const char* state, const char* step) {
   return absl::FailedPreconditionError(absl::StrCat(state, "; the next step is '", step, "'"));
 }
@@ -122,7 +134,10 @@ absl::StatusOr<Progress> pki_progress(const std::string& dir) {
     const bool has_expired = details != ledger.issued.end() && details->second.expiry_s < now_s;
     if (has_expired || ledger.revoked.count(one.serial) != 0) continue;
     const std::string holder = absl::StrCat(one.role, " ", one.name);
-    const auto follower = ledger.followers.find(absl::StrCat(holder, " ", digest));
+    const bool by_hand =
+        one.role == name_of(Role::kUser) &&
+        serial_of(bundle_in(absl::StrCat(dir, "/user-", one.name, ".crt"))) == one.serial;
+    const auto follower = ledger.followers.find(follower_key(one.role, one.name, digest, by_hand));
     const bool has_followed = follower != ledger.followers.end();
     (has_followed ? progress.followed : progress.lagging).insert(holder);
     if (has_followed && one.role == name_of(Role::kScheduler))
@@ -138,13 +153,22 @@ Trust pki_trust(const std::string& dir) {
 }
 
 absl::Status pki_record_follower(const std::string& dir, const CertIdentity& holder,
-                                 const std::string& digest) {
+                                 const std::string& digest, bool by_hand) {
   if (pki_stage(dir) == Stage::kNone || digest != pki_digest(pki_trust(dir).trusted))
     return absl::OkStatus();
   ASSIGN_OR_RETURN(const Ledger ledger, read_ledger(dir));
-  const std::string follower = absl::StrCat(to_string(holder), " ", digest);
+  const std::string follower = follower_key(name_of(holder.role), holder.name, digest, by_hand);
   if (ledger.followers.count(follower) != 0) return absl::OkStatus();
   return record_follower(dir, follower, std::time(nullptr));
+}
+
+bool pki_is_revoked(const std::string& dir, const std::string& certificate) {
+  return read_ledger(dir).value_or(Ledger{}).revoked.count(serial_of(certificate)) != 0;
+}
+
+bool pki_share_authority(const std::string& one, const std::string& other) {
+  return one == other ||
+         bundle_without(one, pem_of(parse_chain(other))) != pem_of(parse_chain(one));
 }
 
 std::string pki_merge_trust(const std::string& own, const Trust& trust) {

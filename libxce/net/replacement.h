@@ -46,11 +46,17 @@ Stage pki_stage(const std::string& dir);
 absl::StatusOr<Progress> pki_progress(const std::string& dir);
 Trust pki_trust(const std::string& dir);
 // Records that this holder has followed, if `digest` is that of the ca.crt of a current step.
+// A user's certificate from pki_issue() follows only `by_hand`, because a machine may hold another
+// one with the same name.
 absl::Status pki_record_follower(const std::string& dir, const CertIdentity& holder,
-                                 const std::string& digest);
+                                 const std::string& digest, bool by_hand = false);
+// Whether the authority has revoked this certificate, which is in PEM.
+bool pki_is_revoked(const std::string& dir, const std::string& certificate);
 
 // A machine's new ca.crt. It keeps the authorities that an administrator has added to `own`.
 std::string pki_merge_trust(const std::string& own, const Trust& trust);
+// Whether two versions of ca.crt are of one cluster.
+bool pki_share_authority(const std::string& one, const std::string& other);
 // Whether the first authority of `trusted` has signed the certificate. Both are in PEM.
 bool pki_is_from_signer(const std::string& certificate, const std::string& trusted);
 

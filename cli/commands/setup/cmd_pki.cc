@@ -108,7 +108,8 @@ absl::StatusOr<int> run_issue(const Context& context, const PkiOptions& options)
   ASSIGN_OR_RETURN(const auto files, net::pki_issue(options.dir, identity, options.days));
   // The certificate is handed over together with ca.crt.
   const std::string digest = net::pki_digest(net::pki_trust(options.dir).trusted);
-  RETURN_IF_ERROR(net::pki_record_follower(options.dir, identity, digest));
+  for (const bool by_hand : {false, true})  // earlier certificates of that name count as replaced
+    RETURN_IF_ERROR(net::pki_record_follower(options.dir, identity, digest, by_hand));
   if (options.install) {
     ASSIGN_OR_RETURN(const std::string folder, install(options.name, files));
     print(absl::StrCat(options.name, " can use the cluster now; the certificate is installed in ",

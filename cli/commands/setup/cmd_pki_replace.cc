@@ -86,7 +86,8 @@ absl::StatusOr<int> run_pki_replace(const Context& context, const ReplaceOptions
   else if (options.step == "finish")
     print(
         absl::StrCat("The old authority is revoked. To apply that now, run 'xce pki renew' on "
-                     "each controller. Back up ",
+                     "each controller. Give the new ca.crt to users and machines that do not renew "
+                     "their own. Back up ",
                      options.dir, " again.\n"));
   else
     print(absl::StrCat(words.state, "\n",

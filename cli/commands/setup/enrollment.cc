@@ -62,12 +62,12 @@ absl::Status install(const Json& files, const std::string& path, const std::stri
   return write_new_file(root + path, text, file.at("mode").get<mode_t>(), owner);
 }
 
-// Whether the machine already has the join file's version of `path`.
-absl::StatusOr<bool> is_installed(const Json& files, const std::string& path,
-                                  const std::string& root) {
+// Whether the machine's ca.crt at `path` is of the join file's cluster.
+absl::StatusOr<bool> is_same_cluster(const Json& files, const std::string& path,
+                                     const std::string& root) {
   if (!files.contains(path)) return false;
   ASSIGN_OR_RETURN(const std::string text, read_setup_file_if_any(root + path));
-  return text == files.at(path).at("text").get<std::string>();
+  return net::pki_share_authority(text, files.at(path).at("text"));
 }
 
 // Combines the join file's settings with those of the machine, and saves any that it replaces.
@@ -89,7 +89,7 @@ absl::Status merge_settings(MachineFile* machine, bool same_cluster, const std::
 absl::StatusOr<std::set<std::string>> keep_own_records(const Json& files, const std::string& root) {
   std::set<std::string> kept;
   if (!files.contains(kAuthority + "/ca.crt")) return kept;
-  ASSIGN_OR_RETURN(const bool same, is_installed(files, kAuthority + "/ca.crt", root));
+  ASSIGN_OR_RETURN(const bool same, is_same_cluster(files, kAuthority + "/ca.crt", root));
   for (const char* name : {"/issued.txt", "/ledger.txt", "/ca.crl"}) {
     const std::string path = root + kAuthority + name;
     if (!same) unlink(path.c_str());
@@ -98,13 +98,24 @@ absl::StatusOr<std::set<std::string>> keep_own_records(const Json& files, const 
   return kept;
 }
 
+// The file of the first controller has the authority as it was at `xce setup`.
+absl::Status check_keeps_new_authority(const Json& files, const std::string& root) {
+  const net::Trust trust = net::pki_trust(root + kAuthority);
+  const auto file = files.find(kAuthority + "/ca.crt");
+  if (trust.trusted.empty() || file == files.end() ||
+      !net::pki_share_authority(trust.trusted + trust.previous, file->at("text")))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "this join file is older than 'xce pki replace', and would bring back the old authority");
+}
+
 }  // namespace
 
 absl::Status check_replaces_nothing(const MachineFile& machine, const std::string& root) {
   const Json& files = machine.json().at("files");
   const std::string ca = kPki + "/ca.crt";
   if (access((root + ca).c_str(), F_OK) != 0) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const bool same_cluster, is_installed(files, ca, root));
+  ASSIGN_OR_RETURN(const bool same_cluster, is_same_cluster(files, ca, root));
   if (!same_cluster)
     return absl::AlreadyExistsError(
         "this machine already belongs to another cluster; use --again to replace its settings and "
@@ -120,6 +131,7 @@ absl::Status check_replaces_nothing(const MachineFile& machine, const std::strin
 absl::Status enroll(MachineFile machine, const std::string& host, const std::string& root) {
   for (const Json& file : machine.json().at("files"))  // before anything is changed
     RETURN_IF_ERROR(owner_of(file).status());
+  RETURN_IF_ERROR(check_keeps_new_authority(machine.json().at("files"), root));
   const std::string pending_path = root + kPki + "/join.key";
   if (machine.json().contains("token")) {
     const Json& token = machine.json().at("token");
@@ -131,8 +143,12 @@ absl::Status enroll(MachineFile machine, const std::string& host, const std::str
   }
   const Json& files = machine.json().at("files");
   const std::string ca = kPki + "/ca.crt";
-  ASSIGN_OR_RETURN(const bool same_cluster, is_installed(files, ca, root));
+  ASSIGN_OR_RETURN(const bool same_cluster, is_same_cluster(files, ca, root));
   RETURN_IF_ERROR(merge_settings(&machine, same_cluster, root));
+  if (same_cluster) {  // either may be a step ahead in a replacement of the authority
+    ASSIGN_OR_RETURN(const std::string own, read_setup_file(root + ca));
+    machine.add(ca, net::pki_merge_trust(own, {files.at(ca).at("text")}));
+  }
   // The revocation list of another cluster would keep every daemon from starting.
   if (files.contains(ca) && !same_cluster) unlink((root + kPki + "/ca.crl").c_str());
   ASSIGN_OR_RETURN(std::set<std::string> skipped, keep_own_records(files, root));

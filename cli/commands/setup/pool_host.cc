@@ -10,6 +10,7 @@
 #include "libxce/base/new_file.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/net/key_pair.h"
+#include "libxce/net/replacement.h"
 #include "libxce/net/voucher.h"
 
 namespace xce::cli {
@@ -80,7 +81,7 @@ absl::Status enroll_pool_host(const net::HostCredential& credential, bool replac
   const net::TlsFiles installed = worker_files_in(root + kPki);
   ASSIGN_OR_RETURN(const std::string old_ca, read_setup_file_if_any(installed.ca));
   ASSIGN_OR_RETURN(const std::string old, read_setup_file_if_any(root + kSettings));
-  const bool has_other_ca = !old_ca.empty() && old_ca != credential.ca;
+  const bool has_other_ca = !old_ca.empty() && !net::pki_share_authority(old_ca, credential.ca);
   if (!replace) RETURN_IF_ERROR(check_is_free(has_other_ca, installed));
   // The revocation list of another cluster would keep the worker from starting.
   if (has_other_ca) unlink((root + kPki + "/ca.crl").c_str());

@@ -97,9 +97,13 @@ absl::StatusOr<bool> renew_one(const RenewalSettings& settings, const std::strin
                                              : repaired);
   ASSIGN_OR_RETURN(const bool due, net::pki_is_due(files.cert));
   const FileOwner owner{key_file.st_uid, key_file.st_gid};
-  const bool renews = due || forced || !repaired.ok();
+  // On other machines, a revoked certificate is refused when it connects.
+  const bool is_revoked =
+      has_authority(settings) &&
+      net::pki_is_revoked(settings.authority_dir, read_setup_file(files.cert).value_or(""));
+  const bool renews = (due && !is_revoked) || forced || !repaired.ok();
   ASSIGN_OR_RETURN(const net::Trust trust, update_files(settings, files, owner, renews));
-  if (trust.trusted.empty()) return renews;
+  if (trust.trusted.empty() || is_revoked) return renews;
   const auto is_from_signer = [&] {
     return net::pki_is_from_signer(read_setup_file(files.cert).value_or(""), trust.trusted);
   };

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands/setup/authority.h"
+#include "cli/commands/setup/enrollment.h"
 #include "cli/commands/setup/renewal.h"
 #include "libxce/base/new_file.h"
 #include "libxce/net/testing/failing_renames.h"
@@ -127,6 +128,43 @@ TEST_F(ReplacementTest, KeepsRevocationsUntilTheOldAuthorityEnds) {
     ASSERT_TRUE(step(ca_).ok() && renew_worker() && renew_controller());
     EXPECT_EQ(connect({worker_.ca, stolen.cert, stolen.key}), nullptr);
   }
+}
+
+TEST_F(ReplacementTest, DoesNotRenewARevokedCertificateOnTheMachineOfTheAuthority) {
+  const std::string revoked = contents(worker_.cert);
+  ASSERT_TRUE(net::pki_revoke(ca_, {Role::kWorker, "host1"}).ok());
+  ASSERT_TRUE(kSteps[0](ca_).ok() && kSteps[1](ca_).ok());
+  ASSERT_TRUE(renew_certificates({root_ + "/host1", ca_}, false).ok());
+  EXPECT_EQ(contents(worker_.cert), revoked);
+}
+
+TEST_F(ReplacementTest, AMachineDoesNotFollowForAUserOfTheSameName) {
+  install({Role::kUser, "root"}, root_ + "/other");
+  install({Role::kUser, "root"}, root_ + "/laptop");
+  ASSERT_TRUE(kSteps[0](ca_).ok() && renew_worker() && renew_controller());
+  ASSERT_TRUE(renew_certificates({root_ + "/other", ca_}, false).ok());
+  EXPECT_EQ(lagging(), "user root");
+}
+
+TEST_F(ReplacementTest, AnOlderJoinFileIsOfTheSameClusterButCannotBringItsAuthorityBack) {
+  const std::string machine = root_ + "/machine", authority = machine + kAuthority;
+  MachineFile worker;
+  worker.add(kPki + "/ca.crt", contents(ca_ + "/ca.crt"));
+  worker.add(kSettings, "[worker]\n");
+  MachineFile first = worker;
+  first.add(kSettings, "[controller]\n");
+  for (const char* name : {"/ca.crt", "/ca.key"})
+    first.add(kAuthority + name, contents(ca_ + name));
+  ASSERT_EQ(enroll(first, "ctl1", machine), absl::OkStatus());
+  ASSERT_TRUE(kSteps[0](authority).ok());
+  const std::string both = contents(authority + "/ca.crt");
+  ASSERT_TRUE(write_new_file(machine + kPki + "/ca.crt", both, 0644).ok());
+  EXPECT_EQ(check_replaces_nothing(worker, machine), absl::OkStatus());
+  ASSERT_EQ(enroll(worker, "ctl1", machine), absl::OkStatus());
+  EXPECT_EQ(contents(machine + kPki + "/ca.crt"), both);
+  EXPECT_TRUE(absl::StrContains(contents(machine + kSettings), "[controller]"));
+  ASSERT_TRUE(kSteps[1](authority).ok() && kSteps[2](authority).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(enroll(first, "ctl1", machine)));
 }
 
 TEST_F(ReplacementTest, KeepsAnAuthorityThatAnAdministratorHasAdded) {
