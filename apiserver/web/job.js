@@ -13,7 +13,7 @@ import { figure, round } from "./plot.js";
 import { resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
 import { sheetOf } from "./sheet.js";
-import { ago, asks, count, kindOf, memory, partsOf, queuesOf, span, story } from "./words.js";
+import { ago, asks, count, kindOf, memory, queuesOf, span, story } from "./words.js";
 
 const STEPS = 1000;
 
@@ -189,11 +189,11 @@ const partTable = (job) =>
   table(
     "Parts",
     ["Part", "Queue", "Request", "Hosts"],
-    partsOf(job).map((part, i) => [
+    (job.parts ?? []).map((part, i) => [
       [i + 1, part.name && make("small", {}, part.name)],
       part.queue || queuesOf(job),
       [asks(part), part.features && make("small", {}, part.features)],
-      part.hosts.length ? hostLinks(part.hosts) : part.wanted_hosts || "–",
+      job.part_hosts?.[i].length ? hostLinks(job.part_hosts[i]) : part.wanted_hosts || "–",
     ]),
   );
 

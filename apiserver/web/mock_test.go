@@ -37,6 +37,8 @@ type row struct {
 	MemoryMB     int            `json:"memory_mb"`
 	Gres         map[string]int `json:"gres"`
 	Parts        []object       `json:"parts"`
+	PartHosts    [][]string     `json:"part_hosts,omitempty"`
+	AllMemory    bool           `json:"all_memory"`
 	TimeLimit    *int           `json:"time_limit_s"`
 	Priority     int            `json:"priority"`
 	Attempt      int            `json:"attempt"`

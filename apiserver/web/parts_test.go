@@ -18,13 +18,15 @@ var partsInTwoQueues = []object{
 
 func TestEachPartHasItsQueueTasksAndHosts(t *testing.T) {
 	cluster, job := withTraining("COMPLETED")
-	job.Parts = partsInTwoQueues
+	job.Parts, job.PartHosts = partsInTwoQueues, [][]string{{"node02"}, {"node06"}}
+	job.MemoryMB, job.AllMemory = 0, true
 	p := browse(t, cluster, fmt.Sprint("?job=", job.ID), 1280, 900)
 	p.shows("#parts-table", "node06")
 	require.Equal(t, "1 | batch | 3 tasks of 2 CPUs | node02 | "+
 		"2 <i>train</i> | gpu | 2 tasks of 1 CPU, 1 GPU per task | node06",
 		strings.Join(strings.Fields(p.text("#parts-table td")), " "))
 	require.Contains(t, p.text(".facts"), "3 tasks of 2 CPUs in queue batch; and 2 tasks")
+	require.Contains(t, p.text(".facts"), "in queue gpu; by default all memory")
 	require.NotContains(t, p.text(".advice li"), "per host")
 	p.inEveryLook("parts")
 

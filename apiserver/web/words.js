@@ -42,39 +42,30 @@ const gresWords = (gres, fraction) =>
 
 const NAMED_PARTS = 3;
 
-// Each part with its hosts, if it has any, and with the memory that the job requests for it.
-export function partsOf(job) {
-  const { all_memory, memory_per_cpu_mb } = job,
-    hosts = [...(job.hosts ?? [])],
-    parts = job.parts ?? [],
-    // After a lost host, the list no longer says where a part begins.
-    complete = hosts.length === parts.reduce((sum, part) => sum + part.nodes, 0);
-  return parts.map((part) => ({
-    ...part,
-    ...(!part.memory_mb && !part.memory_per_cpu_mb && { all_memory, memory_per_cpu_mb }),
-    hosts: complete ? hosts.splice(0, part.nodes) : [],
-  }));
-}
+const memoryWords = (job) => [
+  job.memory_mb && memory(job.memory_mb),
+  job.memory_per_cpu_mb && `${memory(job.memory_per_cpu_mb)} per CPU`,
+  job.all_memory && "all memory",
+];
 
 // What a job asks for, in all: "2 hosts of 8 CPUs, 64 GiB, 1 GPU".
 export function asks(job) {
-  if (job.parts?.length > NAMED_PARTS) {
-    const hosts = job.parts.reduce((sum, part) => sum + part.nodes, 0);
-    return `${job.parts.length} parts on ${count(hosts, "host")}`;
+  if (job.parts?.length) {
+    const hosts = job.parts.reduce((sum, part) => sum + part.nodes, 0),
+      parts =
+        job.parts.length > NAMED_PARTS
+          ? [`${job.parts.length} parts on ${count(hosts, "host")}`]
+          : job.parts.map((part) => asks(part) + (part.queue ? ` in queue ${part.queue}` : "")),
+      usual = memoryWords(job).find(Boolean);
+    return parts.join("; and ") + (usual ? `; by default ${usual}` : "");
   }
-  if (job.parts?.length)
-    return partsOf(job)
-      .map((part) => asks(part) + (part.queue ? ` in queue ${part.queue}` : ""))
-      .join("; and ");
   const parts = [
     job.ntasks > 1
       ? `${count(job.ntasks, "task")} of ${count(job.cpus, "CPU")}${job.nodes > 1 ? ` on ${job.nodes} hosts` : ""}`
       : job.nodes > 1
         ? `${job.nodes} hosts of ${count(job.cpus, "CPU")}`
         : count(job.cpus, "CPU"),
-    job.memory_mb && memory(job.memory_mb),
-    job.memory_per_cpu_mb && `${memory(job.memory_per_cpu_mb)} per CPU`,
-    job.all_memory && "all memory",
+    ...memoryWords(job),
     ...gresWords(job.gres, job.gpu_fraction),
     ...gresWords(job.task_gres).map((words) => `${words} per task`),
     job.exclusive_racks ? "exclusive racks" : job.exclusive && "exclusive",

@@ -232,6 +232,18 @@ TEST(Json, AnEndedTaskInFull) {
   for (const auto& [key, value] : j.items()) EXPECT_TRUE(keys.insert(key).second) << key;
 }
 
+TEST(Json, OnlyAJobWithPartsListsItsHostsByPart) {
+  Job job;
+  EXPECT_FALSE(json_of(job, false).contains("part_hosts"));
+  JobOptions options;
+  options.parts = {JobPart{1}, JobPart{2}};
+  job.spec.options = options;
+  job.spec.nodes = 3;
+  EXPECT_EQ(json_of(job, false)["part_hosts"].dump(), "[[],[]]");
+  job.allocs = {{"c", 1, 0, {}}, {"a", 1, 0, {}}, {"b", 1, 0, {}}};
+  EXPECT_EQ(json_of(job, false)["part_hosts"].dump(), R"([["c"],["a","b"]])");
+}
+
 TEST(Json, WaitingTasksOfAnArray) {
   Job job = bare_job();
   job.tasks = 4;

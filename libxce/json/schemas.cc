@@ -67,6 +67,10 @@ Json job_schema() {
   out = all_required(std::move(out));
   describe_fields<JobBody>(&out["properties"]);  // only of one job
   out["properties"]["env"] = list_of(type("string"));
+  Json& part_hosts = out["properties"]["part_hosts"] = list_of(list_of(type("string")));
+  part_hosts["description"] =
+      "hosts of each part; only in a job with parts. The lists are empty unless the job has all "
+      "its hosts";
   return out;
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "libxce/fit/parts.h"
 #include "libxce/json/forms.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/compatibility.h"
@@ -14,6 +15,15 @@ constexpr size_t kMostEventDependencies = 100;  // of a job's; the job itself ha
 
 bool ended_after_running(const Job& job) {
   return is_ended(job.state) && (job.start_ms != 0 || job.exit_code != 0);
+}
+
+Json hosts_by_part(const Job& job) {
+  const std::vector<JobPart>& parts = job.spec.options->parts;
+  Json lists(parts.size(), Json::array());
+  if (job.allocs.size() != job.spec.nodes) return lists;
+  for (size_t rank = 0; rank < job.allocs.size(); ++rank)
+    lists[fit::part_of_rank(parts, rank)].push_back(job.allocs[rank].host);
+  return lists;
 }
 
 std::string indices_of(const Job& job) {
@@ -118,6 +128,7 @@ Json json_of(const Job& job, bool full) {
   Json hosts = Json::array();
   for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
   append(&out, "hosts", std::move(hosts));
+  if (fit::has_parts(job.spec)) append(&out, "part_hosts", hosts_by_part(job));
   write_attempts(job, full, &out);
   write_fields(job.spec, &out);
   if (full) write_fields(job.spec.body == nullptr ? JobBody{} : *job.spec.body, &out);
