@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import subprocess
+import tempfile
 import time
 import zlib
 
@@ -39,14 +40,17 @@ def ask(cluster: Cluster, queries: list[Query]) -> dict[Query, Answer]:
     answers: dict[Query, Answer] = {}
     for i in range(0, len(queries), PER_SCENE):
         some = queries[i : i + PER_SCENE]
-        done = subprocess.run(
-            [*cluster, "python3", "-B", str(HERE / "ask.py")],
-            input="".join(query.to_json() + "\n" for query in some),
-            stdout=subprocess.PIPE,
-            text=True,
-            check=True,
-        )
-        lines = done.stdout.splitlines()
+        # Through a pipe, long answers lost their ends on a busy machine.
+        with tempfile.TemporaryFile("w+") as output:
+            subprocess.run(
+                [*cluster, "python3", "-B", str(HERE / "ask.py")],
+                input="".join(query.to_json() + "\n" for query in some),
+                stdout=output,
+                text=True,
+                check=True,
+            )
+            output.seek(0)
+            lines = output.readlines()
         answers.update(zip(some, (Answer.from_list(json.loads(x)) for x in lines), strict=True))
     return answers
 
