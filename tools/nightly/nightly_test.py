@@ -21,6 +21,7 @@ esac
 """
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
 ROOT_PARTS += ["releases", "release-diff", "slurm-queries", "slurm-schema", "kubernetes"]
+ROOT_PARTS += ["slurm-tools"]
 
 
 class Nightly(unittest.TestCase):
