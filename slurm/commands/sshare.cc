@@ -113,6 +113,10 @@ int run(const Given& given) {
   if (!release.ok()) return complain("slurm_associations_get_shares", release.status());
   Facts facts;
   facts.release = *release;
+  for (Column<ShareRow>& column : columns) {
+    const std::string_view name = column.field == nullptr ? "" : column.field->name;
+    column.asked.numbers = facts.is_newer() && name != "Account" && name != "User";
+  }
   std::map<std::string, Association> associations;
   for (const Policy& policy : *policies) associations[key_of(policy)] = policy.association;
   // Of the users only the one who asks, unless others are named.

@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <numeric>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "libxce/text/parse.h"
 #include "libxce/text/table.h"
 #include "libxce/text/words.h"
@@ -42,6 +44,12 @@ std::string fit(std::string text, const Asked& column, size_t width, bool mark) 
   if (long_it_is <= width) {
     const std::string blanks(width - long_it_is, ' ');
     return column.right ? blanks + text : text + blanks;
+  }
+  if (double number = 0; column.numbers && absl::SimpleAtod(text, &number)) {
+    if (text.find('.') == std::string::npos) return text;
+    constexpr int kOtherCharacters = 6, kUsualDigits = 6;  // of "1.e+00"
+    const int digits = static_cast<int>(width) - kOtherCharacters;
+    return absl::StrFormat("%.*e", digits < 0 ? kUsualDigits : digits, number);
   }
   size_t end = 0;  // of the character that still has room
   for (size_t left = width - (mark ? 1 : 0); left > 0; --left) do

@@ -120,7 +120,8 @@ bool job_value_overflows(std::string_view heading, const std::string& text) {
   if (heading == "TIME" || heading == "TIME_LIMIT" || heading == "TIME_LEFT")
     return absl::ascii_isdigit(text[0]);
   if (heading == "NODELIST(REASON)") return text[0] != '(';
-  return heading == "NODELIST" || heading == "REQ_NODES" || heading == "SCHEDNODES";
+  return heading == "NODELIST" || heading == "REQ_NODES" || heading == "SCHEDNODES" ||
+         heading == "RESIZE_TIME";
 }
 
 // Prepares a column with a fixed width for lay_out(). Its first cell is its heading.

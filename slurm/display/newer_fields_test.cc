@@ -80,6 +80,28 @@ TEST_F(ReleaseFields, ADurationOverflowsOnlyARightJustifiedColumn) {
             "TIME_LIMI|TIME|COMM|COMM\n1-00:00:00|1-00|    |(nul\n");
 }
 
+TEST_F(ReleaseFields, TheResizeTimeOverflowsOnlyARightJustifiedColumn) {
+  std::vector<std::string> unknown;
+  const auto columns =
+      columns_of(queue_fields(newer_), Spelling::kNames, "resizetime:.1|,resizetime:2", &unknown);
+  const std::vector<JobRow> rows = {{job_, "", &newer_}};
+  EXPECT_EQ(render_newer(columns, rows, false), "N/A|N/\n");
+}
+
+TEST(NarrowColumn, ANumberGetsAnExponentOrOverflows) {
+  const auto shown = [](const char* text, int width) {
+    Asked column{"", width};
+    column.numbers = true;
+    return lay_out({column}, {{text}}, {false, false, true});
+  };
+  EXPECT_EQ(shown("0.500000", 8), "0.500000\n");
+  EXPECT_EQ(shown("0.500000", 7), "5.0e-01\n");
+  EXPECT_EQ(shown("0.500000", 6), "5e-01\n");
+  EXPECT_EQ(shown("0.500000", 4), "5.000000e-01\n");
+  EXPECT_EQ(shown("12345", 2), "12345\n");
+  EXPECT_EQ(shown("parent", 2), "p+\n");
+}
+
 TEST_F(ReleaseFields, ANewerReleaseExpectsNoStartBehindADependency) {
   job_.why = Why::kDependency;
   job_.estimated_start_ms = kSubmittedMs;
