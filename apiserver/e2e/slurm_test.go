@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -85,43 +84,6 @@ func TestSlurmsAPIKeepsUsersApartAndRepeatsSafely(t *testing.T) {
 	require.Equal(t, []any{"CANCELLED"}, accounted["state"].(map[string]any)["current"])
 	status, _, _ = c.do("GET", slurmAPI+"job/999999", "", "")
 	require.Equal(t, http.StatusNotFound, status)
-}
-
-// The array has more records than a page.
-func TestSlurmsAPIListsAnArrayAsTheImitatedReleaseDoes(t *testing.T) {
-	const tasks = 300
-	c, _ := startSlurmCluster(t)
-	status, array, _ := c.do("POST", slurmAPI+"job/submit", slurmJob(fmt.Sprintf(`, "array": "1-%d"`, tasks)), "")
-	require.Equal(t, http.StatusOK, status, array)
-	job := fmt.Sprint("job/", array["job_id"])
-	var ascending []any
-	for index := 1; index <= tasks; index++ { // one at a time, so that each gets its own record
-		status, _, _ = c.do("DELETE", fmt.Sprint(slurmAPI, job, "_", index), "", "")
-		require.Equal(t, http.StatusOK, status)
-		ascending = append(ascending, array["job_id"].(float64)+float64(index-1))
-	}
-	ids := func(path string) (all []any) {
-		for _, record := range c.list(path, "jobs") {
-			all = append(all, record["job_id"])
-		}
-		return all
-	}
-	require.Equal(t, ascending, ids(slurmAPI+job))
-	require.Equal(t, ascending[1:2], ids(slurmAPI+job+"_2"))
-	require.Equal(t, ascending, ids("/slurmdb/v0.0.42/"+job))
-
-	c.xce("cluster", "slurm-release", "24.11")
-	descending := slices.Clone(ascending)
-	slices.Reverse(descending)
-	c.eventually(20*time.Second, "the server knows the release", func() bool { return ids(slurmAPI + job)[0] == descending[0] })
-	require.Equal(t, descending, ids(slurmAPI+job))
-	require.Equal(t, descending, ids(slurmAPI+job+"_2"))
-	_, answer, _ := c.do("GET", slurmAPI+job+"_2", "", "")
-	require.Len(t, answer["warnings"], 1)
-	require.Equal(t, ascending[1:2], ids(fmt.Sprint(slurmAPI, "job/", ascending[1], "_2")))
-	accounted := ids("/slurmdb/v0.0.42/" + job)
-	require.Equal(t, descending[0], accounted[0])
-	require.ElementsMatch(t, ascending, accounted)
 }
 
 // No client repeats a request, and the lists are longer than a page.

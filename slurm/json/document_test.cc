@@ -111,24 +111,6 @@ TEST(JsonDocument, KeysFollowTheVersion) {
   EXPECT_FALSE(job_json(running_job(), 45).contains("power"));
 }
 
-TEST(JsonDocument, ANewerReleaseNamesAStartedTaskByItsOwnIdFromVersion41) {
-  Job task = running_job();
-  task.id = 20;
-  task.array_id = 17;
-  task.array_index = 3;
-  task.starts = 1;
-  Facts facts;
-  const auto name = [&](int version) {
-    return parsed(job_states_content({{task, "", &facts}}, version), version)["jobs"][0]["job_id"];
-  };
-  EXPECT_EQ(name(41), "17_3");
-  facts.release = {24, 11};
-  EXPECT_EQ(name(40), "17_3");
-  EXPECT_EQ(name(41), "20_3");
-  task.starts = 0;
-  EXPECT_EQ(name(41), "17_3");
-}
-
 TEST(JsonDocument, CompletingFollowsABaseState) {
   Job job = running_job();
   job.desired = Desired::kKill;

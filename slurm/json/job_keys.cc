@@ -400,18 +400,9 @@ std::string state_id(const JobRow& row) {
   return row.het_job_id == 0 ? id_text(row) : absl::StrCat(row.job.id, "+", row.het_offset);
 }
 
-// From v0.0.41, a task that has started has its own ID before the index.
-std::string own_state_id(const JobRow& row) {
-  const Job& job = row.job;
-  if (!row.facts->is_newer() || job.array_id == 0 || job.starts == 0) return state_id(row);
-  return absl::StrCat(job.id, "_", job.array_index);
-}
-
 const Table<JobRow>& job_state_table() {
-  static const auto* const kTable =
-      new Table<JobRow>("job_state", {{"job_id", AS_TEXT(state_id(row)), until(40)},
-                                      {"job_id", AS_TEXT(own_state_id(row)), since(41)},
-                                      {"state", AS_TEXTS(state_flags(row.job))}});
+  static const auto* const kTable = new Table<JobRow>(
+      "job_state", {{"job_id", AS_TEXT(state_id(row))}, {"state", AS_TEXTS(state_flags(row.job))}});
   return *kTable;
 }
 

@@ -33,19 +33,12 @@ absl::StatusOr<JobSelection> recent_or_named_jobs(Call& call, const std::string&
   return selection;
 }
 
-// In Slurm, the record with an array's ID is that of its last tasks, and job/ID starts with it.
-bool starts_with_last_tasks(const Facts& facts, const JobSelection& selection) {
-  return facts.is_newer() && selection.refs.size() == 1;
-}
-
 // Drops the parts and steps that the request does not name. Clients take the first record for the
 // job that they asked for, so that one comes first.
-void keep_named_rows(const JobSelection& selection, std::vector<JobRow>* rows) {
-  const std::vector<StepRef>& refs = selection.refs;
+void keep_named_rows(const std::vector<StepRef>& refs, std::vector<JobRow>* rows) {
   const auto is_other = [&refs](const JobRow& row) { return !is_meant(row, refs); };
   rows->erase(std::remove_if(rows->begin(), rows->end(), is_other), rows->end());
   if (refs.size() != 1) return;
-  if (selection.last_page_first && !rows->empty() && rows->front().job.array_id != 0) return;
   std::stable_partition(rows->begin(), rows->end(), [&refs](const JobRow& row) {
     return place_of(row.job).job == refs[0].job.id;
   });
@@ -147,20 +140,13 @@ void move_last_tasks_first(std::vector<Job>* page) {
 }  // namespace
 
 absl::StatusOr<json::Content> get_jobs(Call& call) {
-  ASSIGN_OR_RETURN(JobSelection selection, recent_or_named_jobs(call, call.argument));
+  ASSIGN_OR_RETURN(const JobSelection selection, recent_or_named_jobs(call, call.argument));
   ASSIGN_OR_RETURN(const Facts facts, job_facts(call));
-  selection.last_page_first = starts_with_last_tasks(facts, selection);
-  if (selection.last_page_first && selection.refs[0].job.indices) {
-    selection.refs[0].job.indices.reset();
-    selection.refs[0].all_tasks = true;
-    call.warn("The index is ignored, and all tasks of the array are listed");
-  }
   ASSIGN_OR_RETURN(std::vector<Job> jobs, next_job_page(call, selection));
   RETURN_IF_ERROR(estimate_nodes(call.session(), &jobs));
   join_arrays(&jobs);
-  if (selection.last_page_first) reverse_single_array(selection.refs, &jobs);
   ASSIGN_OR_RETURN(std::vector<JobRow> rows, read_job_rows(call.session(), jobs, facts));
-  keep_named_rows(selection, &rows);
+  keep_named_rows(selection.refs, &rows);
   json::Content content = json::jobs_content(rows, call.version());
   if (!call.argument.empty() && call.request.cursor.empty() && found_nothing(call, content)) {
     return call.refuse(kNotFound, invalid_job_id(), "Unable to query JobId=" + call.argument);
@@ -172,20 +158,17 @@ absl::StatusOr<json::Content> get_job_states(Call& call) {
   ASSIGN_OR_RETURN(JobSelection selection, recent_or_named_jobs(call, call.parameter("job_id")));
   selection.each_task = true;
   ASSIGN_OR_RETURN(const std::vector<Job> jobs, next_job_page(call, selection));
-  Facts facts;
-  facts.release = call.release();
+  const Facts facts;
   std::vector<JobRow> rows = job_rows_of(jobs, {}, facts);
-  keep_named_rows(selection, &rows);
+  keep_named_rows(selection.refs, &rows);
   return json::job_states_content(rows, call.version());
 }
 
 absl::StatusOr<json::Content> get_accounted_jobs(Call& call) {
-  ASSIGN_OR_RETURN(AccountingQuery query, accounting_query(call));
+  ASSIGN_OR_RETURN(const AccountingQuery query, accounting_query(call));
   ASSIGN_OR_RETURN(const Facts facts, job_facts(call));
-  query.selection.last_page_first =
-      !call.argument.empty() && starts_with_last_tasks(facts, query.selection);
   ASSIGN_OR_RETURN(std::vector<Job> page, next_job_page(call, query.selection));
-  if (call.argument.empty() || query.selection.last_page_first) move_last_tasks_first(&page);
+  if (call.argument.empty()) move_last_tasks_first(&page);
   const std::vector<Job> jobs = accounted_attempts(query, page);
   std::vector<Job> records;
   if (query.steps) {

@@ -60,10 +60,7 @@ absl::StatusOr<client::JobPage> page_of_named_job(Call& call, const JobSelection
   ASSIGN_OR_RETURN(const auto found, cli::resolve(call.session(), {ref.job}, &missing));
   if (found.size() == 1 && found[0].array) {
     filter.array_id = found[0].id;
-    filter.descending = selection.last_page_first;
-    ASSIGN_OR_RETURN(client::JobPage page, read_job_page(call, client::jobs, filter));
-    if (filter.descending) std::reverse(page.jobs.begin(), page.jobs.end());
-    return page;
+    return read_job_page(call, client::jobs, filter);
   }
   client::JobPage page;
   RETURN_IF_ERROR(read_jobs(call.session(), filter, {ref}, false,
@@ -145,8 +142,6 @@ absl::StatusOr<std::vector<Job>> next_job_page(Call& call, const JobSelection& s
   if (page.next_after_id == 0) {
     at.after = at.tasks_until = 0;
     call.has_more = ++at.ref < selection.refs.size();
-  } else if (selection.last_page_first) {
-    at.after = page.next_after_id;
   } else {
     // Skips all tasks of the last record, which may be divided before the next page is read.
     const JobId last = page.jobs.empty() ? 0 : page.jobs.back().id + page.jobs.back().tasks - 1;

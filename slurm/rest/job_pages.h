@@ -17,8 +17,6 @@ struct JobSelection {
   std::vector<StepRef> refs = {};  // these jobs, however old; none: all that have not ended, and
   int64_t ended_since_ms = 1;      // those that have ended since then
   bool each_task = false;          // no record stands for several tasks of an array
-  // The pages of a named array come last to first. Each is still in ascending order.
-  bool last_page_first = false;
 };
 
 // Job IDs with commas between them. Rejects the call if they are invalid or too many.

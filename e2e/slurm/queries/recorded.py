@@ -13,7 +13,7 @@ FIXED_SEEDS = (
     *(22927, 23109, 23925, 24546, 70164, 70726, 70728, 80571),  # sacct
     *(25287, 70661, 82634, 83255),  # sinfo
     *(22424, 22953, 70643),  # sprio, sreport and sshare
-    *(21344, 70314, 70740, 90006, 90204, 90225, 90539, 91752),  # REST
+    *(21344, 70314, 70740),  # REST
 )
 _OPEN_HEADER = """\
 # The recorded seeds that XCE answers differently from Slurm, each with what differs. These are open
