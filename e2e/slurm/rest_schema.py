@@ -68,6 +68,8 @@ def faults(spec: Any, schema: Any, value: Any, place: str) -> Iterator[str]:
         schema = spec["components"]["schemas"][schema["$ref"].rpartition("/")[2]]
     if "type" not in schema or (place.endswith("/job_resources") and not value):
         return  # a pending job has no resources, in Slurm too
+    if place.endswith("/reservations[]/watts") and value == {}:
+        return  # Slurm's own answer, which its schema allows
     if type(value) not in TYPES[schema["type"]]:
         yield f"{place}: {value!r} is not of type {schema['type']}"
     elif value not in schema.get("enum", [value]):
