@@ -222,6 +222,13 @@ int main(int argc, char** argv) {
   app.add_option("--sendmail", flags.notifier.sendmail,
                  "program for sending email about finished jobs")
       ->capture_default_str();
+  app.add_option("--mail-from", flags.notifier.mail_from,
+                 "sender address of email about finished jobs; default: the mail system chooses it")
+      ->check([](const std::string& address) {
+        return address.empty() || xce::sched::is_valid_sender(address)
+                   ? ""
+                   : "must be one address without a name, such as xce@example.org";
+      });
   app.add_option("--webhooks", flags.notifier.webhooks.allowed,
                  "webhooks that jobs may use; each entry is a URL prefix or NAME=URL; default: "
                  "none")

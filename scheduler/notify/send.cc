@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,7 @@ using absl::StrCat;
 
 constexpr std::chrono::seconds kProgramLimit{60};
 constexpr size_t kMaxFailureBytes = 300;
+constexpr size_t kMaxAddressBytes = 254;  // RFC 5321
 
 ProgramEnd run(std::vector<std::string> args, const std::string& input,
                const std::atomic<bool>& cancel) {
@@ -60,9 +62,23 @@ std::string curl_config(const WebhookTarget& target, const Message& message) {
 
 }  // namespace
 
-SendResult send_mail(const std::string& sendmail, const Message& message,
+bool is_valid_sender(const std::string& address) {
+  const size_t at = address.find('@');
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(c) || std::string_view("@.-_+=").find(c) != std::string_view::npos;
+  };
+  return address.size() <= kMaxAddressBytes && at < address.size() && at + 1 < address.size() &&
+         at == address.rfind('@') && absl::ascii_isalnum(address[0]) &&
+         std::all_of(address.begin(), address.end(), is_plain);
+}
+
+SendResult send_mail(const std::string& sendmail, const std::string& from, const Message& message,
                      const std::atomic<bool>& cancel) {
-  const ProgramEnd end = run({sendmail, "-t", "-i"}, message.mail, cancel);
+  std::vector<std::string> args = {sendmail, "-t", "-i"};
+  if (!from.empty()) args.insert(args.end(), {"-f", from});  // the envelope's sender gets bounces
+  const ProgramEnd end =
+      run(std::move(args), from.empty() ? message.mail : StrCat("From: ", from, "\n", message.mail),
+          cancel);
   if (end.failure.empty()) return {};
   const int code = end.exit_code;
   const bool permanent = cannot_run(end) || (code >= EX_USAGE && code <= EX_NOHOST) ||

@@ -15,9 +15,13 @@ struct SendResult {
   bool temporary = false;  // a later attempt may succeed
 };
 
+// Whether this is one plain address, which is safe both as an argument and in a header.
+bool is_valid_sender(const std::string& address);
+
 // Runs `sendmail` for up to 60 s, or until `cancel` is set. A failure is temporary unless the program
 // cannot be run or its exit code (sysexits.h) blames the message or the configuration.
-SendResult send_mail(const std::string& sendmail, const Message& message,
+// `from` is a valid sender; if it is empty, the mail system chooses one.
+SendResult send_mail(const std::string& sendmail, const std::string& from, const Message& message,
                      const std::atomic<bool>& cancel);
 
 // Posts the message for up to 10 s, or until `cancel` is set. Only a 2xx status is a success, and

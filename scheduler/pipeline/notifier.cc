@@ -218,7 +218,7 @@ void Notifier::send(const Job& job, const Message& message, Delivery* delivery) 
   };
   if (!delivery->mail_done)
     delivery->mail_done = is_final("the notification email was not sent: ",
-                                   send_mail(options_.sendmail, message, cancelled_));
+                                   send_mail(options_.sendmail, options_.mail_from, message, cancelled_));
   if (!delivery->webhook_done) {
     const WebhookTarget target = find_webhook(options_.webhooks, job.spec.options->webhook);
     delivery->webhook_done =

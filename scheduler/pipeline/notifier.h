@@ -27,6 +27,7 @@ namespace xce::sched {
 
 struct NotifierOptions {
   std::string sendmail = "/usr/sbin/sendmail";
+  std::string mail_from;  // empty: the mail system chooses the sender
   Webhooks webhooks;
   int most_an_hour = 1000;  // notifications per user
   // The pause before each retry. When the last retry fails, the failure is final.

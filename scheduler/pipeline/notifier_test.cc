@@ -53,8 +53,9 @@ class NotifierTest : public ::testing::Test, public client::Link {
 
   // Runs the notifier until it has written that often. Returns the Message-ID of each attempt.
   Ids run(int exit_code, int writes = 1) {
-    std::ofstream(options_.sendmail)
-        << "#!/bin/sh\nsed -n 's/^Message-ID: //p' >>\"$0.ids\"\nexit " << exit_code << "\n";
+    std::ofstream(options_.sendmail) << "#!/bin/sh\n(echo \"$@\"; cat) | tee \"$0.mail\" | sed -n "
+                                        "'s/^Message-ID: //p' >>\"$0.ids\"\nexit "
+                                     << exit_code << "\n";
     chmod(options_.sendmail.c_str(), 0700);
     Notifier notifier(
         this, [] { return 1; }, options_, [](xce_log_level_t, const std::string&) {});
@@ -93,6 +94,27 @@ TEST_F(NotifierTest, RecordsAPermanentFailureOnceWhenTheAnswerIsLost) {
   EXPECT_EQ(run(67, /*writes=*/2), Ids{"<xce-7-1@xce>"});
   EXPECT_EQ(job_.reason,
             "the notification email was not sent: " + options_.sendmail + " ended with 67");
+}
+
+TEST_F(NotifierTest, NamesTheSenderOnlyIfOneIsSet) {
+  const auto sent = [this] {
+    due_ = true;
+    run(0, writes_ + 1);
+    std::string text;
+    std::getline(std::ifstream(options_.sendmail + ".mail"), text, '\0');
+    return text.substr(0, text.find("Subject:"));
+  };
+  EXPECT_EQ(sent(), "-t -i\nTo: ann\n");
+  options_.mail_from = "xce@example.org";
+  EXPECT_EQ(sent(), "-t -i -f xce@example.org\nFrom: xce@example.org\nTo: ann\n");
+}
+
+TEST(MailSender, IsOnePlainAddress) {
+  EXPECT_TRUE(is_valid_sender("no-reply+xce@mail.example.org"));
+  for (const char* wrong :
+       {"", "xce", "xce@", "@a.org", "a@b@c", "-x@a.org", "a@b,c", "X <a@b>", "a@b\nBcc: c"})
+    EXPECT_FALSE(is_valid_sender(wrong)) << wrong;
+  EXPECT_FALSE(is_valid_sender("a@" + std::string(253, 'b')));
 }
 
 TEST_F(NotifierTest, DeliversForAJobThatWasArchivedMeanwhile) {
