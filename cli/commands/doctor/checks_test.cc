@@ -214,6 +214,30 @@ TEST(Doctor, AcceptsThatPoolsStartAndStopHosts) {
   });
 }
 
+TEST(Doctor, WarnsIfEveryAccountMayUseAQosThatPreempts) {
+  // Adds the QOS "urgent", and an account with each of these lists.
+  const auto with = [](const std::vector<std::vector<std::string>>& lists) {
+    return [lists](MachineFacts&, ClusterFacts& cluster) {
+      Policy urgent, normal;
+      urgent.kind = normal.kind = PolicyKind::kQos;
+      urgent.qos.name = "urgent";
+      urgent.qos.preempts = {normal.qos.name = "normal"};
+      cluster.policies = {urgent, normal};
+      for (const std::vector<std::string>& list : lists) {
+        Policy account;
+        account.kind = PolicyKind::kAssociation;
+        account.association.qos = list;
+        cluster.policies.push_back(account);
+      }
+    };
+  };
+  expect_finding("preemption", kWarn, "QOS urgent", with({}));
+  expect_finding("preemption", kWarn, "QOS urgent", with({{}, {"normal", "urgent"}}));
+  Site site = healthy_site();
+  with({{"normal"}, {"normal", "urgent"}})(site.machine, site.cluster);
+  EXPECT_TRUE(complaints(site).empty());
+}
+
 TEST(Doctor, DoesNotJudgeALoginHostAsAWorker) {
   Site site = healthy_site();
   site.machine.units["xce-worker"] = {{"ActiveState", "inactive"}, {"UnitFileState", "disabled"}};

@@ -125,6 +125,28 @@ void check_pools(const ClusterFacts& cluster, Check check) {
   check.otherwise_ok("no pool has an error");
 }
 
+void check_preemption(const ClusterFacts& cluster, Check check) {
+  std::vector<std::string> open;  // the QOS that preempt, and that no list so far has left out
+  for (const Policy& policy : cluster.policies)
+    if (policy.kind == PolicyKind::kQos && !policy.qos.preempts.empty())
+      open.push_back(policy.qos.name);
+  if (open.empty()) return;
+  for (const Policy& policy : cluster.policies) {
+    const std::vector<std::string>& allowed = policy.association.qos;
+    if (allowed.empty()) continue;  // it has the list of an account above it, or none
+    const auto is_left_out = [&allowed](const std::string& name) {
+      return std::find(allowed.begin(), allowed.end(), name) == allowed.end();
+    };
+    open.erase(std::remove_if(open.begin(), open.end(), is_left_out), open.end());
+  }
+  for (const std::string& name : open) {
+    check.warning(StrCat("every user may use the QOS ", name, ", which preempts other jobs"),
+                  "give accounts a list of QOS without it, as in 'xce account modify NAME --qos "
+                  "normal'; see docs/admin/accounts.md");
+  }
+  check.otherwise_ok("no QOS that preempts is open to every user");
+}
+
 void check_isolation(const ClusterFacts& cluster, Check check) {
   if (hosts_where(cluster, [](const Host&) { return true; }).empty()) return;
   const std::string old =
@@ -186,6 +208,7 @@ std::vector<Finding> check_cluster(const ClusterFacts& cluster, const MachineFac
   check_scheduler(cluster.status, {"scheduler", &findings});
   check_hosts(cluster, {"hosts", &findings});
   check_pools(cluster, {"pools", &findings});
+  check_preemption(cluster, {"preemption", &findings});
   check_isolation(cluster, {"isolation", &findings});
   check_own_gpus(cluster, machine, {"gpus", &findings});
   return findings;

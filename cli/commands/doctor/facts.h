@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "libxce/model/host.h"
+#include "libxce/model/policy.h"
 #include "libxce/model/reply.h"
 
 namespace xce::doctor {
@@ -81,6 +82,7 @@ struct ClusterFacts {
   ClusterStatus status;
   std::vector<Host> hosts;
   std::vector<Pool> pools;
+  std::vector<Policy> policies;
 };
 
 }  // namespace xce::doctor

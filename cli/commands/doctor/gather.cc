@@ -216,9 +216,9 @@ absl::Status read_cluster(const cli::Connection& connection, ClusterFacts* facts
                                                                client::cluster_status));
   ASSIGN_OR_RETURN(facts->hosts,
                    session->read<std::vector<Host>>("cannot list hosts", client::hosts));
-  ASSIGN_OR_RETURN(const auto policies,
+  ASSIGN_OR_RETURN(facts->policies,
                    session->read<std::vector<Policy>>("cannot list pools", client::policies));
-  for (const Policy& policy : policies)
+  for (const Policy& policy : facts->policies)
     if (policy.kind == PolicyKind::kPool) facts->pools.push_back(policy.pool);
   return absl::OkStatus();
 }
