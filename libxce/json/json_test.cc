@@ -136,6 +136,12 @@ void expect_described(const char* name, const Show& show) {
   }
 }
 
+TEST(Json, TextHasNoControlCharacters) {
+  const Json value = "\x1b\u009b\u00a0\u0080";
+  EXPECT_EQ(json_text(value), "\"\\u001b\\u009b\u00a0\\u0080\"");
+  EXPECT_EQ(Json::parse(json_text(value)), value);
+}
+
 TEST(Json, IsAsTheSchemasSay) {
   expect_described<wire::Job>("Job", [](auto from) { return json_of(wire::read_job(from), true); });
   expect_described<wire::Job>("Job",

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "absl/strings/str_cat.h"
 #include "libxce/json/forms.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/compatibility.h"
@@ -227,7 +228,17 @@ Json ArraySummary::json() const {
 }
 
 std::string json_text(const Json& json, bool indented) {
-  return json.dump(indented ? 2 : -1, ' ', false, Json::error_handler_t::replace);
+  std::string text = json.dump(indented ? 2 : -1, ' ', false, Json::error_handler_t::replace);
+  if (text.find('\xc2') == std::string::npos) return text;
+  // JSON allows the control characters U+0080 to U+009F as they are, but terminals obey them.
+  std::string out;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '\xc2' && static_cast<uint8_t>(text[i + 1]) < 0xa0)
+      absl::StrAppend(&out, "\\u00", absl::Hex(static_cast<uint8_t>(text[++i])));
+    else
+      out += text[i];
+  }
+  return out;
 }
 
 }  // namespace xce

@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "libxce/accounting/budget.h"
+#include "libxce/text/words.h"
 
 namespace xce::report {
 namespace {
@@ -53,8 +54,9 @@ bool stays_text(const std::string& name) {
 }  // namespace
 
 std::string csv_name(std::string name) {
+  name = cli::printable(name);
   if (!stays_text(name)) name.insert(0, "'");
-  if (name.find_first_of(",;\" \t\r\n") == std::string::npos) return name;
+  if (name.find_first_of(",;\" ") == std::string::npos) return name;
   return absl::StrCat("\"", absl::StrReplaceAll(name, {{"\"", "\"\""}}), "\"");
 }
 

@@ -108,7 +108,11 @@ TEST(Csv, KeepsNamesAsText) {
     EXPECT_EQ(csv_name(name), "'" + name);
   }
   for (const char* name : {"", "ann", "jan", "maria2", "lab-7"}) EXPECT_EQ(csv_name(name), name);
-  EXPECT_EQ(csv_name("\t=a,\"b\""), "\"'\t=a,\"\"b\"\"\"");
+  EXPECT_EQ(csv_name("\t=a,\"b\""), "\"'?=a,\"\"b\"\"\"");
+}
+
+TEST(Csv, HasNoControlCharactersInNames) {
+  EXPECT_EQ(csv_name("lab\x1b]0;x\a\r\n\u009b\u00e9"), "\"lab?]0;x?????\u00e9\"");
 }
 
 TEST(Csv, HasHoursAndAColumnPerGpuType) {
