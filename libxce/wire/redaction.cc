@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "libxce/codes/worker.h"
 #include "libxce/container/container_options.h"
 #include "libxce/model/fields.h"
 #include "libxce/schema/client.capnp.h"
@@ -78,6 +79,21 @@ bool is_set(const T& value) {
     return !value.empty();
 }
 
+// Some reasons quote the container settings, the command or the script. This leaves that out.
+CodedText public_reason(const CodedText& reason) {
+  const std::vector<std::string>& arguments = reason.arguments();
+  if (arguments.size() < 2) return reason;
+  constexpr char kHidden[] = "(private)";
+  if (reason.is(code::kContainerStartFailed))
+    return code::kContainerStartFailed(arguments[0], kHidden);
+  for (const auto& each :
+       {code::kCommandNotFound, code::kInterpreterNotFound, code::kScriptHasCrlf})
+    if (reason.is(each)) return each(kHidden, arguments[1]);
+  for (const auto& each : {code::kCommandNotExecutable, code::kInterpreterNotExecutable})
+    if (reason.is(each)) return each(kHidden, arguments[1], arguments.back());
+  return reason;
+}
+
 template <typename T>
 bool contains_private(const T& value) {
   bool found = false;
@@ -85,6 +101,8 @@ bool contains_private(const T& value) {
     each_marked(value, [&found](bool visible, const auto& member) {
       found = found || (visible ? contains_private(member) : is_set(member));
     });
+  } else if constexpr (std::is_same_v<T, CodedText>) {
+    found = public_reason(value) != value;
   } else if constexpr (is_rare<T>::value) {
     found = !value.empty() && contains_private(value.get());
   } else if constexpr (std::is_same_v<T, StepPtr>) {
@@ -105,6 +123,8 @@ void remove_private(T& value) {
       else
         member = std::decay_t<decltype(member)>();
     });
+  } else if constexpr (std::is_same_v<T, CodedText>) {
+    value = public_reason(value);
   } else if constexpr (is_rare<T>::value) {
     if (!contains_private(value)) return;
     auto copy = value.get();

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "libxce/codes/worker.h"
 #include "libxce/wire/codec.h"
 #include "libxce/wire/testing/fill.h"
 
@@ -137,6 +138,28 @@ TEST(Redaction, RemovesEveryPrivateFieldAndNoOther) {
   }
   for (const char* name : {"JobSpec.args", "JobOptions.command", "AttemptLog.checkpoint"})
     EXPECT_EQ(removed.count(name), 1U) << name;
+}
+
+TEST(Redaction, RemovesPrivateFieldsThatAReasonQuotes) {
+  for (const CodedText& reason :
+       {code::kContainerStartFailed("n1", "cannot mount SECRET"),
+        code::kCommandNotFound("SECRET", "n1"), code::kCommandNotExecutable("SECRET", "n1", "no"),
+        code::kInterpreterNotFound("SECRET", "n1"), code::kScriptHasCrlf("SECRET", "n1"),
+        code::kInterpreterNotExecutable("SECRET", "n1", "no")}) {
+    AttemptLog log;
+    log.outcome_reason = log.earlier.emplace_back().reason = reason;
+    Job job;
+    job.reason = reason;
+    job.attempts = log;
+    EXPECT_TRUE(has_private_fields(job));
+    remove_private_fields(&job);
+    EXPECT_FALSE(has_private_fields(job));
+    capnp::MallocMessageBuilder message;
+    wire::write_job(job, wire::Detail::kFull, message.initRoot<wire::Job>());
+    EXPECT_EQ(wire::flatten(message).find("SECRET"), std::string::npos) << reason;
+    EXPECT_EQ(job.reason.code(), reason.code());
+    EXPECT_NE(job.reason.text().find("host n1"), std::string::npos) << job.reason;
+  }
 }
 
 TEST(Redaction, KeepsOnlyTheFactThatAJobHasAContainer) {

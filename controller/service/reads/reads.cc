@@ -26,7 +26,9 @@ void redact(Job* job, bool full, const Identity& who) {
   if (!full) job->spec.body = nullptr;
   if (may_see(*job, who)) return;
   const std::string webhook = who.role == Role::kScheduler ? job->spec.options->webhook : "";
+  const CodedText reason = job->reason;
   remove_private_fields(job);
+  if (who.role == Role::kScheduler) job->reason = reason;  // for the owner's notification
   if (webhook.empty()) return;
   JobOptions options = job->spec.options;  // the scheduler calls the webhook
   options.webhook = webhook;
