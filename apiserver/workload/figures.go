@@ -98,7 +98,11 @@ type figures struct {
 
 func (f *figures) update(sums *answer, now time.Time) []prometheus.Metric {
 	added := f.waits.added(sums)
-	f.labels.assign(activity(sums, added), now)
+	running := map[pair]bool{}
+	for _, row := range sums.Running {
+		running[row.pair] = true
+	}
+	f.labels.assign(activity(sums, added), running, now)
 	f.waits.add(added, &f.labels)
 
 	metrics := append([]prometheus.Metric{}, f.pools.update(sums.Pools)...)

@@ -150,6 +150,16 @@ func TestIdleAccountsGiveUpTheirLabels(t *testing.T) {
 	require.Contains(t, s.scrapeWith(running(1, 1, "new")), newcomer)
 }
 
+func TestAccountsThatOnlyWaitCannotTakeAllLabels(t *testing.T) {
+	s := newScraper(t)
+	invented := strings.Replace(running(1, maxPairs+10, "invented"), "running", "pending", 1)
+	s.scrapeWith(invented)
+	series := s.scrapeWith(invented + "," + running(1, 1, "lab"))
+	require.Equal(t, 1.0, series[`xce_allocated_cpus{account="lab0",queue="q0"}`])
+	count, _ := total(series, "xce_allocated_cpus")
+	require.LessOrEqual(t, count, maxPairs+2)
+}
+
 func TestSlowReadsAreRare(t *testing.T) {
 	s := newScraper(t)
 	s.reply = func(context.Context) (string, error) {
