@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "controller/client_port/audit_log.h"
+#include "libxce/codes/site.h"
 #include "xce/errnox.h"
 
 namespace xce::service {
@@ -37,6 +38,26 @@ AuditEntry entry_of(Index index, std::vector<Command> commands, std::vector<Resu
 AuditEntry submission(Index index, int commands = 1) {
   return entry_of(index, std::vector<Command>(commands, by_ann(JobSpec{})),
                   std::vector<Result>(commands));
+}
+
+TEST(Audit, RecordsDenialsThatHaveAnotherStatus) {
+  const auto line = [](Op op, int status, CodedText message) {
+    Result result;
+    result.status = status;
+    result.message = std::move(message);
+    return audit_line(entry_of(5, {by_ann(std::move(op))}, {result}), 0);
+  };
+  JobControl one, two;
+  one.ids = {99};
+  two.ids = {99, 18};
+  Join join;
+  join.role = Role::kUser;
+  for (const std::string& each : {line(two, 0, "no"), line(two, E_XCE_NOENT, "no"),
+                                  line(join, E_XCE_PERM, "no"), line(Join{}, E_XCE_AUTH, "no")})
+    EXPECT_NE(each.find(R"("why":"no")"), std::string::npos) << each;
+  EXPECT_NE(line(JobSpec{}, E_XCE_INVALID, code::kQosAccessDenied("urgent")), "");
+  EXPECT_EQ(line(JobSpec{}, E_XCE_INVALID, code::kJobQosNotFound("urgent")), "");
+  EXPECT_EQ(line(one, E_XCE_NOENT, "no"), "");
 }
 
 TEST(Audit, SaysWhoChangedWhatFromWhere) {

@@ -322,6 +322,7 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
     Identity who;
     CodedText why;
     if (!apply_person(*connection->who(), *decoded.on_behalf, &who, &why)) {
+      on_complaint(absl::StrCat("request from ", connection->address(), " refused: ", why.text()));
       refuse(connection, request.seq, std::move(why));
       return;
     }

@@ -39,14 +39,16 @@ class Replies {
   // Turns an answer into such a refusal.
   void fill_refusal(Answer* answer) const;
 
-  // Counts an answer and queues it.
-  void send(Answer answer) {
+  // Counts the answer to a request and queues it. A denial is also audited.
+  void send(const Request& request, Answer answer);
+  // The same for a write that went to the replicated log, which has its own audit lines.
+  void send_result(Answer answer) {
     count(answer);
     outgoing_.emplace_back(std::move(answer));
   }
-  void succeed(const Request& request) { send(answer_to(request)); }
+  void succeed(const Request& request) { send(request, answer_to(request)); }
   // Answers with a refusal of libxce/codes. Any status but E_XCE_OUTCOME_UNKNOWN says that nothing
-  // was changed. E_XCE_PERM is also audited.
+  // was changed.
   void fail(const Request& request, CodedText refusal);
   // A refusal needs a code.
   void fail(const Request& request, std::string) = delete;
@@ -60,6 +62,9 @@ class Replies {
   }
   // Audits a request that has no entry in the replicated log. `refusal` is empty if it succeeded.
   void audit(const Request& request, const std::string& refusal);
+
+  // Audits a denial by an API server, if `request` reports one. Returns whether it does.
+  bool audit_reported_denial(const Request& request);
 
   // Removes and returns everything that is queued, in order.
   std::vector<Outgoing> take() { return std::exchange(outgoing_, {}); }

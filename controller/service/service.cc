@@ -165,7 +165,7 @@ void Service::take_request(Request request) {
       (request.ask == OpCode::kClusterStatus || request.ask == OpCode::kClusterConf)) {
     Answer reply = replies_.answer_to(request);
     reply.body = status_.body_for(request.ask);
-    replies_.send(std::move(reply));
+    replies_.send(request, std::move(reply));
     return;
   }
   CodedText why;
@@ -197,7 +197,7 @@ void Service::take_request(Request request) {
     Answer refusal = replies_.refusal_to(request);
     // Even a refused hello identifies this node and the other controllers.
     if (request.ask == OpCode::kHello) refusal.body = connections_.hello_body(request);
-    replies_.send(std::move(refusal));
+    replies_.send(request, std::move(refusal));
     return;
   }
   if (is_doubted)
@@ -226,6 +226,11 @@ void Service::serve(Request request) {
       return;
     case OpCode::kBackupRead: backups_.read(request); return;
     case OpCode::kEstimates: reader_.set_estimates(std::get<EstimateList>(request.what)); return;
+    case OpCode::kSchedAdmin:
+      if (connections_.find(request.conn)->who->role == Role::kApiserver &&
+          replies_.audit_reported_denial(request))
+        return;
+      break;
     default: break;
   }
   if (!node_.shortage().empty() &&

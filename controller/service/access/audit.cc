@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "libxce/codes/site.h"
 #include "libxce/configuration/records.h"
 #include "xce/errnox.h"
 
@@ -191,7 +192,7 @@ struct Deed {
   }
   bool operator()(const Join& join) {
     line.add("what", "join");
-    return join.role != Role::kUser;
+    return join.role != Role::kUser || result.status != 0;
   }
   bool operator()(const HostLost& lost) {
     line.add("what", "lose host");
@@ -220,6 +221,10 @@ Line start_line(int64_t time_ms, Index index) {
 
 }  // namespace
 
+bool is_denial(int status, const CodedText& message) {
+  return status == E_XCE_PERM || status == E_XCE_AUTH || message.is(code::kQosAccessDenied);
+}
+
 bool may_have_lines(const Entry& entry) {
   return !std::all_of(entry.commands.begin(), entry.commands.end(), is_routine);
 }
@@ -227,14 +232,20 @@ bool may_have_lines(const Entry& entry) {
 std::string audit_line(const AuditEntry& entry, size_t i) {
   const Command& command = entry.entry.commands[i];
   const Result& result = (*entry.results)[i];
-  if (is_routine(command) || (result.status != 0 && result.status != E_XCE_PERM)) return "";
+  // The status of a control tells only of its first refused job, and only if no job was accepted.
+  const auto* const control = std::get_if<JobControl>(&command.op);
+  const bool may_hide_denial = control != nullptr && control->ids.size() > 1;
+  if (is_routine(command) ||
+      (result.status != 0 && !may_hide_denial && !is_denial(result.status, result.message)))
+    return "";
   if (std::find(entry.repeated.begin(), entry.repeated.end(), i) != entry.repeated.end()) return "";
   Line line = start_line(entry.entry.time_ms, entry.index);
   line.add("command", i);
   add_who(command.who, &line);
   if (!std::visit(Deed{command, result, line}, command.op)) return "";
   line.add("result", result.status == 0 ? "done" : "refused");
-  if (result.status != 0) line.add("why", result.message.text());
+  if (result.status != 0 || (may_hide_denial && !result.message.empty()))
+    line.add("why", result.message.text());
   return line.finish();
 }
 

@@ -50,6 +50,9 @@ struct AuditPosition {
   }
 };
 
+// Whether a refusal means that the sender may not do that.
+bool is_denial(int status, const CodedText& message);
+
 // False: the entry has only the routine commands of daemons, which never get a line.
 bool may_have_lines(const Entry& entry);
 // The line of a command, with its newline; empty: it is not worth one.

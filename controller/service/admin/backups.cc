@@ -30,7 +30,7 @@ void Backups::begin(const Request& request) {
     if (leader && node_->serving())
       replica_->backup([this, request](auto source) { on_ready(request, std::move(source)); });
     else
-      replies_->send(replies_->refusal_to(request));
+      replies_->send(request, replies_->refusal_to(request));
   });
 }
 
@@ -52,7 +52,7 @@ void Backups::on_ready(const Request& request,
   body.total = download.source->total();
   Answer reply = replies_->answer_to(request);
   reply.body = std::move(body);
-  replies_->send(std::move(reply));
+  replies_->send(request, std::move(reply));
 }
 
 void Backups::read(const Request& request) {
@@ -82,7 +82,7 @@ void Backups::read(const Request& request) {
   if (download.offset >= body.total) open_.erase(found);
   Answer reply = replies_->answer_to(request);
   reply.body = std::move(body);
-  replies_->send(std::move(reply));
+  replies_->send(request, std::move(reply));
 }
 
 }  // namespace xce::service

@@ -49,7 +49,7 @@ void ClusterAdmin::answer_change(const Request& request, const absl::Status& sta
       replies_->succeed(request);
       return;
     case absl::StatusCode::kUnavailable:  // another node is the primary, or soon will be
-      replies_->send(replies_->refusal_to(request));
+      replies_->send(request, replies_->refusal_to(request));
       return;
     case absl::StatusCode::kCancelled:
       // The change may have been made. A closed connection means that, and the client resends.
@@ -69,7 +69,7 @@ void ClusterAdmin::expire(uint64_t now_ms) {
     Answer late = replies_->answer_to(request);
     late.refuse(code::kMembershipChangeContinues(std::get<MemberControl>(request.what).node_id));
     late.outcome = kUnknown;
-    replies_->send(std::move(late));
+    replies_->send(request, std::move(late));
     it = waiting_.erase(it);
   }
 }

@@ -86,7 +86,7 @@ void DaemonQueries::on_answer(const Request& request) {
     reply.body = chunk.data;
   else
     reply.body = chunk;
-  replies_->send(std::move(reply));
+  replies_->send(question->request, std::move(reply));
 }
 
 void DaemonQueries::on_closed(ConnId conn) {
@@ -102,7 +102,7 @@ void DaemonQueries::expire(uint64_t now_ms) {
 
 void DaemonQueries::refuse_all() {
   for (const Question& question : questions_.take_all())
-    replies_->send(replies_->refusal_to(question.request));
+    replies_->send(question.request, replies_->refusal_to(question.request));
 }
 
 }  // namespace xce::service

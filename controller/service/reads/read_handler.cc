@@ -48,7 +48,7 @@ void ReadHandler::answer(const Request& request) {
   if (auto* page = std::get_if<JobPageBody>(&reply.body))
     for (Job& job : page->jobs)
       if (job.state == JobState::kPending) job.estimated_start_ms = estimates_.of(job.id);
-  replies_->send(std::move(reply));
+  replies_->send(request, std::move(reply));
 }
 
 void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
@@ -63,7 +63,7 @@ void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
           return;
         }
         merge_history(std::move(*kept), *std::move(page), request, &reply);
-        replies_->send(std::move(reply));
+        replies_->send(request, std::move(reply));
       });
   if (!accepted) replies_->fail(request, code::kTooManyHistoryQueries());
 }

@@ -36,7 +36,7 @@ void ReadQueue::finish(std::vector<Request> reads, bool leader) {
     Answer refusal = replies_->refusal_to(request);
     if (node_->disk_ok() && refusal.status != E_XCE_NOT_READY)
       refusal.refuse(code::kPrimaryRoleLost(refusal.message));
-    replies_->send(std::move(refusal));
+    replies_->send(request, std::move(refusal));
   }
 }
 

@@ -454,7 +454,7 @@ void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
       break;
     case Writes::Fate::kUnknown: reply.refuse(code::kWriteOutcomeUnknown()); break;
   }
-  replies_->send(std::move(reply));
+  replies_->send_result(std::move(reply));
 }
 
 }  // namespace xce::service
