@@ -35,7 +35,7 @@ func (s *Server) middleware(next http.Handler) http.Handler {
 		if !isToken(id, 128) {
 			id = newID()
 		}
-		r = r.WithContext(context.WithValue(r.Context(), requestIDKey{}, id))
+		r = r.WithContext(model.WithDenial(context.WithValue(r.Context(), requestIDKey{}, id)))
 		start := time.Now()
 		recorder := &recorder{ResponseWriter: w}
 		h := w.Header()
@@ -82,6 +82,7 @@ func (s *Server) middleware(next http.Handler) http.Handler {
 		_ = http.NewResponseController(recorder).SetWriteDeadline(time.Now().Add(limit)) //nolint:errcheck // not every writer has one
 		r.Body = http.MaxBytesReader(recorder, r.Body, s.options.BodyBytes+1)            // the operations' own limits answer first
 		next.ServeHTTP(recorder, r)
+		s.audit(r, recorder.status)
 	})
 }
 

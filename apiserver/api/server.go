@@ -77,6 +77,8 @@ type Options struct {
 	Portals []string
 	// Users finds those others; nil: they are this host's.
 	Users *outside.Users
+	// Auditor gets the requests that this server denies; nil: nobody does.
+	Auditor Auditor
 }
 
 // Server makes the HTTP handler.

@@ -24,6 +24,7 @@ type slurmRefusalKey struct{}
 func (s *Server) authenticateSlurm(r *http.Request) *http.Request {
 	person, refusal := s.tokenHolder(r)
 	if name := r.Header.Get("X-SLURM-USER-NAME"); refusal == nil && name != "" && name != person.User {
+		model.DenialOf(r.Context()).Holder = person
 		person, refusal = s.actFor(person, name)
 	}
 	if refusal != nil {

@@ -346,6 +346,9 @@ func (c *Client) withThread(ctx context.Context, deadline time.Duration, op func
 	if last.status != rc {
 		last = C.xce_error_t{status: rc}
 	}
+	if -rc == model.StatusPerm {
+		model.DenialOf(ctx).ByController.Store(true)
+	}
 	return errorOf(&last)
 }
 

@@ -33,6 +33,9 @@ func (c *Client) Slurm(ctx context.Context, request model.SlurmRequest) (model.S
 			answer, asked, rc = answerSlurm(c.ctx, request)
 			return rc
 		})
+		if asked && answer.Status == http.StatusForbidden {
+			model.DenialOf(ctx).ByController.Store(true)
+		}
 		if err == nil && !asked {
 			err = errNotAsked
 		}
