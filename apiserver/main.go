@@ -118,7 +118,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 	work := workload.NewCollector(client.Ask, log)
 	defer work.Close()
 	options.Workload, options.ControllerMetrics = work, settings.ControllerMetrics
-	options.Slurm = client
+	options.Slurm, options.Auditor = client, client
 	rest := api.New(client, hub, log, backend.Version(), options)
 	server, serve, err := newServer(settings, rest.Handler(web.Handler()), log)
 	if err != nil {
@@ -210,7 +210,7 @@ func apiOptions(settings *config.Config, log *zap.Logger) (api.Options, error) {
 	tokens := auth.Options{KeyFile: settings.Auth.KeyFile, Issuer: settings.Auth.Issuer, Audience: settings.Auth.Audience}
 	if settings.Auth.OIDC.Issuer != "" {
 		var err error
-		if options.SignOn, err = auth.NewSignOn(settings.Auth.OIDC, tokens); err != nil {
+		if options.SignOn, err = auth.NewSignOn(settings.Auth.OIDC, tokens, log); err != nil {
 			return options, err
 		}
 	}

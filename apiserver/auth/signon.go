@@ -1,18 +1,25 @@
 package auth
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
+	"go.uber.org/zap"
 	"golang.org/x/oauth2"
+
+	"xce.example/apiserver/model"
+	"xce.example/apiserver/outside"
 )
 
 const (
@@ -20,7 +27,11 @@ const (
 	signOnWithin   = 10 * time.Minute // at the provider's page
 	providerWithin = 10 * time.Second
 	signedOnFor    = 12 * time.Hour
+
+	maxProviderBytes = 1 << 20 // of one answer, and so of the claims
 )
+
+var scopeName = regexp.MustCompile(`^[!#-\[\]-~]+$`) // RFC 6749, section 3.3
 
 // OIDC names the provider of single sign-on, and what this server is to it.
 type OIDC struct {
@@ -30,29 +41,46 @@ type OIDC struct {
 	PublicURL  string   `yaml:"public_url"`         // of this server, as browsers reach it
 	UserClaim  string   `yaml:"user_claim"`         // holds the user's name in the cluster; default: preferred_username
 	Admins     []string `yaml:"admins"`             // users with the role admin
+
+	Scopes []string `yaml:"scopes"` // beside openid; nil: profile
+
+	UserDomains []string          `yaml:"user_domains"` // NAME@DOMAIN in the user claim is the user NAME
+	UserMap     map[string]string `yaml:"user_map"`     // user names, by the user claim
+	MinUID      *uint32           `yaml:"min_uid"`      // nil: 1000 with one of the two above, else no minimum
+
+	GroupsClaim  string   `yaml:"groups_claim"` // default: groups
+	AdminGroups  []string `yaml:"admin_groups"`
+	UserGroups   []string `yaml:"user_groups"` // nil, and so is ViewerGroups: everyone is a user
+	ViewerGroups []string `yaml:"viewer_groups"`
 }
 
 // signOn leads a browser through OpenID Connect's authorization code flow with PKCE, and gives it a token of this server. All that belongs to one
 // sign-on is in the browser's cookie, so any apiserver can finish it.
 type signOn struct {
 	OIDC
-	tokens   Options
-	secret   string
-	provider atomic.Pointer[oidc.Provider] // found at the first sign-on: the server starts while the provider is away
+	tokens    Options
+	secret    string
+	admission *admission
+	log       *zap.Logger
+	provider  atomic.Pointer[oidc.Provider] // found at the first sign-on: the server starts while the provider is away
 }
 
 // NewSignOn serves /auth/. The error says which setting is wrong.
-func NewSignOn(settings OIDC, tokens Options) (http.Handler, error) {
-	s := &signOn{OIDC: settings, tokens: tokens}
+func NewSignOn(settings OIDC, tokens Options, log *zap.Logger) (http.Handler, error) {
+	s := &signOn{OIDC: settings, tokens: tokens, log: log}
 	s.PublicURL = strings.TrimSuffix(s.PublicURL, "/")
 	if s.ClientID == "" || !strings.HasPrefix(s.PublicURL, "http") {
 		return nil, errors.New("auth.oidc requires client_id and public_url (such as " +
 			"https://xce.example.org)")
 	}
-	if s.UserClaim == "" {
-		s.UserClaim = "preferred_username"
+	var err error
+	if s.Scopes, err = scopesOf(settings); err != nil {
+		return nil, err
 	}
-	if _, err := s.token("anybody"); err != nil {
+	if s.admission, err = newAdmission(settings, outside.ThisHost.Find); err != nil {
+		return nil, err
+	}
+	if _, err := s.token("anybody", model.User); err != nil {
 		return nil, fmt.Errorf("cannot sign tokens for auth.oidc; auth.key_file must contain a shared secret: %w", err)
 	}
 	if s.SecretFile != "" {
@@ -69,11 +97,31 @@ func NewSignOn(settings OIDC, tokens Options) (http.Handler, error) {
 	return mux, nil
 }
 
+// scopesOf returns the scopes to request.
+func scopesOf(settings OIDC) ([]string, error) {
+	if settings.Scopes == nil {
+		return []string{oidc.ScopeOpenID, "profile"}, nil
+	}
+	scopes := []string{oidc.ScopeOpenID}
+	for _, scope := range settings.Scopes {
+		if !scopeName.MatchString(scope) {
+			return nil, fmt.Errorf("auth.oidc.scopes: invalid scope %q; write a list, such as [profile, email]", scope)
+		}
+		if !slices.Contains(scopes, scope) {
+			scopes = append(scopes, scope)
+		}
+	}
+	return scopes, nil
+}
+
 // step sends the browser on to where next says.
 func (s *signOn) step(next func(http.ResponseWriter, *http.Request, *oauth2.Config) (string, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(oidc.ClientContext(r.Context(), &http.Client{Timeout: providerWithin}), providerWithin)
+		ctx, cancel := context.WithTimeout(oidc.ClientContext(r.Context(), &http.Client{Timeout: providerWithin, Transport: boundedTransport{}}), providerWithin)
 		defer cancel()
+		ctx, abort := context.WithCancelCause(ctx)
+		defer abort(nil)
+		ctx = context.WithValue(ctx, abortKey{}, abort)
 		w.Header().Set("Cache-Control", "no-store")
 		if s.provider.Load() == nil {
 			provider, err := oidc.NewProvider(ctx, s.Issuer)
@@ -85,7 +133,7 @@ func (s *signOn) step(next func(http.ResponseWriter, *http.Request, *oauth2.Conf
 			s.provider.Store(provider)
 		}
 		to, err := next(w, r.WithContext(ctx), &oauth2.Config{ClientID: s.ClientID, ClientSecret: s.secret, Endpoint: s.provider.Load().Endpoint(),
-			RedirectURL: s.PublicURL + "/auth/callback", Scopes: []string{oidc.ScopeOpenID, "profile"}})
+			RedirectURL: s.PublicURL + "/auth/callback", Scopes: s.Scopes})
 		if err != nil {
 			http.Error(w, fmt.Sprintf("You are not signed in: %v. Start again at %s/", err, s.PublicURL), http.StatusUnauthorized)
 			return
@@ -123,43 +171,76 @@ func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.C
 	if err != nil {
 		return "", err
 	}
-	user, err := s.userOf(r.Context(), granted, stateOf(cookie.Value))
+	documents, err := s.claimsOf(r.Context(), granted, stateOf(cookie.Value))
 	if err != nil {
 		return "", err
 	}
-	token, err := s.token(user)
+	subject, _ := documents[0]["sub"].(string)
+	log := s.log.With(zap.String("subject", fmt.Sprintf("%.255s", subject)), zap.String("remote", r.RemoteAddr))
+	user, role, err := s.admission.admit(documents...)
+	if err != nil {
+		log.Warn("refused a sign-on", zap.Error(err))
+		return "", err
+	}
+	log.Info("signed on", zap.String("user", user), zap.Stringer("role", role))
+	token, err := s.token(user, role)
 	return "/#token=" + token, err
 }
 
-// userOf finds the user's name in the ID token, or else asks the provider for it.
-func (s *signOn) userOf(ctx context.Context, granted *oauth2.Token, nonce string) (string, error) {
+// claimsOf returns the ID token's claims and, if some are missing there, the user info.
+func (s *signOn) claimsOf(ctx context.Context, granted *oauth2.Token, nonce string) ([]claimSet, error) {
 	provider := s.provider.Load()
 	raw, _ := granted.Extra("id_token").(string)
 	id, err := provider.Verifier(&oidc.Config{ClientID: s.ClientID}).Verify(ctx, raw)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	var claims map[string]any
-	if id.Nonce != nonce || id.Claims(&claims) != nil {
-		return "", errors.New("the provider's ID token does not match this sign-on attempt")
+	var ofToken, ofInfo claimSet
+	if id.Nonce != nonce || id.Claims(&ofToken) != nil {
+		return nil, errors.New("the provider's ID token does not match this sign-on attempt")
 	}
-	if claims[s.UserClaim] == nil {
-		if info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(granted)); err == nil && info.Subject == id.Subject {
-			_ = info.Claims(&claims) // the next lines tell
-		}
+	if s.admission.isComplete(ofToken) || provider.UserInfoEndpoint() == "" {
+		return []claimSet{ofToken}, nil
 	}
-	user, _ := claims[s.UserClaim].(string)
-	if !goodName(user) || user == "root" {
-		return "", fmt.Errorf("%q is not an allowed user name; it came from the sign-on "+
-			"provider's %s claim (see auth.oidc.user_claim)", user, s.UserClaim)
+	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(granted))
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the provider's user info: %w", err)
 	}
-	return user, nil
+	if info.Subject != id.Subject || info.Claims(&ofInfo) != nil {
+		return nil, errors.New("the provider's user info does not match its ID token")
+	}
+	return []claimSet{ofToken, ofInfo}, nil
 }
 
-func (s *signOn) token(user string) (string, error) {
-	wanted := TokenRequest{User: user, Role: "user", Issuer: s.tokens.Issuer, Audience: s.tokens.Audience, For: signedOnFor}
-	if slices.Contains(s.Admins, user) {
-		wanted.Role = "admin"
-	}
+func (s *signOn) token(user string, role model.Role) (string, error) {
+	wanted := TokenRequest{User: user, Role: role.String(), Issuer: s.tokens.Issuer, Audience: s.tokens.Audience, For: signedOnFor}
 	return Issue(s.tokens.KeyFile, wanted, time.Now())
+}
+
+// abortKey holds the function that ends a step of a sign-on.
+type abortKey struct{}
+
+// boundedTransport fails on an answer above maxProviderBytes.
+type boundedTransport struct{}
+
+func (boundedTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := http.DefaultTransport.RoundTrip(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxProviderBytes+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(body) > maxProviderBytes {
+		err := errors.New("the provider's answer is larger than 1 MiB")
+		if abort, ok := request.Context().Value(abortKey{}).(context.CancelCauseFunc); ok {
+			abort(err) // or oauth2 would send the used code again, and report only that refusal
+		}
+		return nil, err
+	}
+	bounded := *response
+	bounded.Body = io.NopCloser(bytes.NewReader(body))
+	return &bounded, nil
 }

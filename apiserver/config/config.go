@@ -95,7 +95,9 @@ Usage: xce_apiserver [flags]
   --config FILE          read settings from this YAML file, which can have these keys:
                          listen, log_level, exit_if_unreachable, data_dir, controller_metrics,
                          https: {cert, key}, auth: {key_file, issuer, audience, portals,
-                         oidc: {issuer, client_id, client_secret_file, public_url, user_claim, admins}},
+                         oidc: {issuer, client_id, client_secret_file, public_url, scopes,
+                         user_claim, user_domains, user_map, min_uid, admins, groups_claim,
+                         admin_groups, user_groups, viewer_groups}},
                          limits: {body_bytes, concurrent, waiting, waiting_each, rate, burst}, backend: {peers, address, port, name, timeout_ms,
                          max_calls, tls_ca, tls_cert, tls_key}
   --check-config         check the settings and exit without starting; the exit code is 0 if they

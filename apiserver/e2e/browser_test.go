@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"net"
@@ -86,18 +85,7 @@ func (b *tab) press(text string) {
 }
 
 func TestSingleSignOnAtARealProvider(t *testing.T) {
-	c := prepare(t)
-	c.listen = freeAddress(t)
-	provider := exec.Command(installed(t, "node"), "provider.mjs", program(t, "third_party/npm/package-lock.json"), "http://"+c.listen+"/auth/callback")
-	said, err := provider.StdoutPipe()
-	require.NoError(t, err)
-	require.NoError(t, provider.Start())
-	defer kill(provider)
-	issuer, err := bufio.NewReader(said).ReadString('\n')
-	require.NoError(t, err)
-	c.apiFlags = []string{"--config", c.write("api.yaml", fmt.Sprintf("auth: {key_file: %q, oidc: {issuer: %q, client_id: xce, client_secret_file: %q, public_url: %q, admins: [bob]}}",
-		c.write("key", strings.Repeat("k", 32)), strings.TrimSpace(issuer), c.write("secret", "the client's secret"), "http://"+c.listen))}
-	c.startAll()
+	c := signOnCluster(t, "admins: [bob]", nil)
 	for user, sees := range map[string]string{"ann": "ann, user", "bob": "bob, admin", "root": "not an allowed user name"} {
 		b := c.browse()
 		b.press("Sign in with")

@@ -1,10 +1,12 @@
 // A real provider of OpenID Connect on loopback, with the login page that it has for development: any password is right.
-// Arguments: a file beside node_modules, and the client's redirect URI. Prints its own URL.
-import { realpathSync } from "node:fs";
+// Arguments: a file beside node_modules, the client's redirect URI, a JSON file with the claims of each login, and
+// whether the ID token has them ("token") or only the user info. Prints its own URL.
+import { readFileSync, realpathSync } from "node:fs";
 import { createServer } from "node:http";
 import { createRequire } from "node:module";
 
-const [beside, redirect] = process.argv.slice(2);
+const [beside, redirect, file, where] = process.argv.slice(2);
+const accounts = JSON.parse(readFileSync(file));
 const { default: Provider } = await import(
   createRequire(realpathSync(beside)).resolve("oidc-provider")
 );
@@ -15,10 +17,15 @@ const server = createServer().listen(0, "127.0.0.2", () => {
     clients: [
       { client_id: "xce", client_secret: "the client's secret", redirect_uris: [redirect] },
     ],
-    claims: { profile: ["preferred_username"] },
+    claims: {
+      profile: ["preferred_username"],
+      email: ["email", "email_verified"],
+      groups: ["groups"],
+    },
+    conformIdTokenClaims: where !== "token",
     findAccount: (_, id) => ({
       accountId: id,
-      claims: () => ({ sub: id, preferred_username: id }),
+      claims: () => ({ sub: id, preferred_username: id, ...accounts?.[id] }),
     }),
   });
   server.on("request", provider.callback());
