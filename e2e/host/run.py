@@ -5,10 +5,8 @@ The last line of output is "N passed, N failed".
 """
 
 import argparse
-import signal
 import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable
 from functools import partial
@@ -29,6 +27,7 @@ import user_checks
 from deploy import deploy
 from host import Host
 from machine import CheckError, Machine
+from suite import run_suite
 
 Check = Callable[[Host], None]
 SHORT: list[Check] = [
@@ -183,16 +182,7 @@ def run_checks(arguments: argparse.Namespace, scratch: Path) -> int:
 def main() -> int:
     """Returns the exit status."""
     arguments = parse_arguments()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # powers the machine off
-    passed = 0
-    with tempfile.TemporaryDirectory(prefix="xce-host.") as scratch:
-        try:
-            passed = run_checks(arguments, Path(scratch))
-        except (CheckError, subprocess.CalledProcessError) as error:
-            print(f"test-host: {error}")
-    failed = len(arguments.checks) - passed
-    print(f"{passed} passed, {failed} failed")
-    return 1 if failed else 0
+    return run_suite("host", len(arguments.checks), partial(run_checks, arguments))
 
 
 if __name__ == "__main__":

@@ -7,10 +7,8 @@ in a private network namespace. The last line of output is "N passed, N failed".
 import argparse
 import contextlib
 import os
-import signal
 import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable
 from functools import partial
@@ -23,6 +21,7 @@ import node
 from control_plane import TAP, ControlPlane, enter_private_network
 from machine import CheckError, Machine
 from release import Release
+from suite import run_suite
 
 BY_NAME = {check.__name__.replace("_", "-"): check for check in checks.ALL}
 
@@ -104,16 +103,7 @@ def run_checks(arguments: argparse.Namespace, work: Path) -> int:
 def main() -> int:
     """Returns the exit status."""
     arguments = parse_arguments()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # stops all that has been started
-    passed = 0
-    with tempfile.TemporaryDirectory(prefix="xce-kubernetes.") as work:
-        try:
-            passed = run_checks(arguments, Path(work))
-        except (CheckError, subprocess.CalledProcessError) as error:
-            print(f"test-kubernetes: {error}")
-    failed = len(arguments.names) - passed
-    print(f"{passed} passed, {failed} failed")
-    return 1 if failed else 0
+    return run_suite("kubernetes", len(arguments.names), partial(run_checks, arguments))
 
 
 if __name__ == "__main__":
