@@ -4,6 +4,7 @@ import json
 import re
 import secrets
 import signal
+from pathlib import Path
 from typing import Any
 
 import node
@@ -11,6 +12,7 @@ from control_plane import API_URL, wait_for
 from load import under_load
 from machine import CheckError
 from release import CHART, CONTROLLERS, POOL_NAMESPACE, Https, Release, expect
+from restore_check import restore
 
 
 def first_job(release: Release) -> None:
@@ -131,17 +133,7 @@ def lost_volume(release: Release) -> None:
 def pool(release: Release) -> None:
     """A pool starts a pod for a job, replaces it when it is deleted, and leaves nothing behind."""
     there = f"--namespace={POOL_NAMESPACE}"
-    settings = {
-        "namespace": POOL_NAMESPACE,
-        "pod_template": "/etc/xce/pool/pod.yaml",
-        "api_url": API_URL,
-        "gpu_resource": node.GPU_RESOURCE,
-    }
-    release.as_admin(
-        *("pool", "add", "burst", "--provider=kubernetes", "--max=2", "--idle=20s"),
-        *("--cpus=2", "--mem=200M", "--gres=gpu:1", "--features=burst", "--provider-timeout=5m"),
-        *(f"--set={name}={value}" for name, value in settings.items()),
-    )
+    _add_pool(release, "burst")
     # The first attempt outlasts the time for draining, and the second succeeds. The harmless
     # warning signal keeps the notice from preempting the job at once.
     script = 'getent hosts "$XCE_HOST" && { [ "$XCE_ATTEMPT" = 2 ] || sleep 3600; }'
@@ -154,9 +146,22 @@ def pool(release: Release) -> None:
     expect(limits, {"cpu": "2", "memory": "456Mi", node.GPU_RESOURCE: "1"}, "the pod's limits")
     release.plane.kubectl("delete", there, "pod", name, "--wait=false")
     expect(release.result(job), ("COMPLETED", 2), "the job that outlasted its first pod")
-    wait_for("all pods and secrets to go", lambda: not release.plane.get(there, "pods,secrets"))
-    wait_for("the pool to have no hosts", lambda: not _pool_hosts(release))
-    release.as_admin("pool", "remove", "burst")
+    _remove_idle_pool(release, "burst")
+
+
+def pool_peers(release: Release) -> None:
+    """The tasks of a job on two pods of a pool connect to each other by XCE's names."""
+    _add_pool(release, "pair")
+    home = f"{node.HOME}/user"
+    release.machine.copy_in([Path(__file__).with_name("greet_peer.py")], home)
+    options = "--parsable --nodes=2 --constraint=pair --mem=100M --output=greetings"
+    job = int(release.as_user(f"sbatch {options} --wrap 'srun python3 greet_peer.py'"))
+    result = release.result(job)
+    first, second = sorted(each["host"] for each in release.api(f"/jobs/{job}")["allocations"])
+    greetings = release.machine.sh(f"sort {home}/greetings").splitlines()
+    expect(greetings, [f"{first} greets {second}", f"{second} greets {first}"], "the output")
+    expect(result, ("COMPLETED", 1), "the job")
+    _remove_idle_pool(release, "pair")
 
 
 def rights(release: Release) -> None:
@@ -188,6 +193,28 @@ def _phase(release: Release, pod: str) -> str:
     return str(release.pods().get(pod, {}).get("status", {}).get("phase"))
 
 
+def _add_pool(release: Release, name: str) -> None:
+    """Adds a pool of at most two hosts, whose feature is its name."""
+    settings = {
+        "namespace": POOL_NAMESPACE,
+        "pod_template": "/etc/xce/pool/pod.yaml",
+        "api_url": API_URL,
+        "gpu_resource": node.GPU_RESOURCE,
+    }
+    release.as_admin(
+        *("pool", "add", name, "--provider=kubernetes", "--max=2", "--idle=20s"),
+        *("--cpus=2", "--mem=200M", "--gres=gpu:1", f"--features={name}", "--provider-timeout=5m"),
+        *(f"--set={key}={value}" for key, value in settings.items()),
+    )
+
+
+def _remove_idle_pool(release: Release, name: str) -> None:
+    there = f"--namespace={POOL_NAMESPACE}"
+    wait_for("all pods and secrets to go", lambda: not release.plane.get(there, "pods,secrets"))
+    wait_for("the pool to have no hosts", lambda: not _pool_hosts(release))
+    release.as_admin("pool", "remove", name)
+
+
 def _pool_hosts(release: Release) -> list[str]:
     return [host["name"] for host in release.api("/hosts")["hosts"] if host["instance_of_pool"]]
 
@@ -201,4 +228,16 @@ def _expect_all_new(before: dict[str, Any], after: dict[str, Any]) -> None:
         expect(restarts, 0, f"restarts of {name}")
 
 
-ALL = [first_job, resources, metrics, rights, worker_drain, upgrade, delete_pods, lost_volume, pool]
+ALL = [
+    first_job,
+    resources,
+    metrics,
+    rights,
+    worker_drain,
+    upgrade,
+    delete_pods,
+    lost_volume,
+    restore,
+    pool,
+    pool_peers,
+]

@@ -87,6 +87,12 @@ class ControlPlane:
             "env", cache, self._programs / "helm", f"--kubeconfig={self.kubeconfig}", *arguments
         )
 
+    def sh(self, script: str) -> str:
+        """Runs the administrator's `bash -e` script in the directory `work`."""
+        settings = (f"KUBECONFIG={self.kubeconfig}", f"KUBECACHEDIR={self.work}/cache")
+        path = f"PATH={self._programs}:{os.environ['PATH']}"
+        return run("env", "-C", self.work, *settings, path, "bash", "-ec", script)
+
     def get(self, *arguments: object) -> Any:
         """Returns the JSON of `kubectl get`, or None if there is no such object."""
         text = self.kubectl("get", "--output=json", "--ignore-not-found", *arguments)

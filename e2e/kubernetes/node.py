@@ -20,9 +20,9 @@ REPOSITORY = "localhost/xce"
 # Both name the same image. Changing the tag replaces every pod.
 TAGS = ("first", "second")
 GPU_RESOURCE = "xce.test/gpu"
-# Folders of the node: the home of the chart's user, and the controllers' volumes with a spare one.
+# Folders of the node: the home of the chart's user, and the controllers' volumes with spare ones.
 HOME = "/srv/home"
-VOLUMES = [f"/srv/volume-{number}" for number in range(4)]
+VOLUMES = [f"/srv/volume-{number}" for number in range(7)]
 
 _FILES = "/opt/node"
 _CONTAINERD = f"""

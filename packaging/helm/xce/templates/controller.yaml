@@ -36,6 +36,25 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL], add: [CHOWN, FOWNER]}
           volumeMounts: [{name: data, mountPath: /var/lib/xce}]
+        # For the manual's restore: while the administrator's ConfigMap exists, a new pod stops
+        # here, and "kubectl exec" can work on its data. No probe limits that time.
+        - name: restore
+          {{- include "xce.image" . | nindent 10 }}
+          args:
+            - bash
+            - -c
+            - |
+              held() { compgen -G '/run/restore/*' >/dev/null; }
+              ! held || echo "waiting until the ConfigMap {{ .Release.Name }}-restore is deleted"
+              while held; do sleep 1; done
+          env: {{- include "xce.controllerId" . | nindent 12 }}
+          resources: {{ toJson .Values.controller.resources }}
+          securityContext: {{- include "xce.unprivileged" . | nindent 12 }}
+          volumeMounts:
+            - {name: restore, mountPath: /run/restore}
+            - {name: xce-settings, mountPath: /etc/xce/xce.toml, subPathExpr: restore-$(ID).toml}
+            - {name: data, mountPath: /var/lib/xce}
+            - {name: tmp, mountPath: /tmp}
       containers:
         - name: controller
           {{- include "xce.image" . | nindent 10 }}
@@ -128,6 +147,7 @@ spec:
               - {key: {{ $file }}, path: {{ $file }}}
               {{- end }}
               {{- end }}
+        - {name: restore, configMap: {name: {{ .Release.Name }}-restore, optional: true}}
         - {name: tmp, emptyDir: {}}
         - {name: tokens, emptyDir: {}}
   volumeClaimTemplates:
