@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "libxce/fit/parts.h"
 #include "absl/strings/str_cat.h"
+#include "libxce/fit/parts.h"
 #include "libxce/json/forms.h"
 #include "libxce/model/attempts.h"
 #include "libxce/model/compatibility.h"
