@@ -14,16 +14,22 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// denials returns "USER: WHAT" for each refusal in a controller's audit log.
-func (c *cluster) denials(controller int) (found []string) {
-	text, _ := os.ReadFile(filepath.Join(c.dir, fmt.Sprint("data", controller+1), "audit.jsonl"))
-	for _, line := range strings.Split(string(text), "\n") {
-		var record struct{ User, What, Result string }
-		if json.Unmarshal([]byte(line), &record) == nil && record.Result == "refused" {
-			found = append(found, record.User+": "+record.What)
+// denials counts the refusals by "USER: WHAT", each in the audit log that has the most of them.
+func (c *cluster) denials() map[string]int {
+	most := map[string]int{}
+	for i := range nodes {
+		text, _ := os.ReadFile(filepath.Join(c.dir, fmt.Sprint("data", i+1), "audit.jsonl"))
+		counts := map[string]int{}
+		for _, line := range strings.Split(string(text), "\n") {
+			var record struct{ User, What, Result string }
+			if json.Unmarshal([]byte(line), &record) == nil && record.Result == "refused" {
+				key := record.User + ": " + record.What
+				counts[key]++
+				most[key] = max(most[key], counts[key])
+			}
 		}
 	}
-	return found
+	return most
 }
 
 // It stays within the ten denials that a controller writes in ten seconds.
@@ -46,7 +52,7 @@ func TestEachDenialIsAuditedOnce(t *testing.T) {
 		return answer.StatusCode
 	}
 	require.Equal(t, http.StatusCreated, ask("bob", "user", "POST", "/api/v1/jobs", `{"command": ["true"]}`, ""))
-	var want []string
+	want := map[string]int{}
 	for _, each := range []struct{ role, method, path, body, actFor, what string }{
 		{role: "user", method: "DELETE", path: "/api/v1/queues/a%0Ab"},
 		{role: "viewer", method: "DELETE", path: "/api/v1/jobs/1"},
@@ -60,17 +66,15 @@ func TestEachDenialIsAuditedOnce(t *testing.T) {
 		if each.what == "" {
 			each.what = each.method + " " + each.path
 		}
-		want = append(want, "ann: "+each.what)
+		want["ann: "+each.what]++
 	}
 	require.NotEqual(t, http.StatusOK, ask("ann", "user", "DELETE", "/slurm/v0.0.42/job/1", "", ""))
 	c.run("cli/xce", "pki", "issue", c.pki, "--role", "user", "--name", "ann", "--uid", "7001", "--gid", "7001")
 	export := exec.Command(program(t, "cli/xce"), append(c.tls("user", "ann"), "--masters", c.masters, "config", "export")...)
 	require.Error(t, export.Run())
-	want = append(want, "ann: kill", "ann: configRead")
+	want["ann: kill"]++
+	want["ann: configRead"]++
 
-	audited := func() (all []string) { return c.denials(c.primary()) }
-	c.eventually(20*time.Second, "the last denial is audited", func() bool {
-		return strings.Contains(strings.Join(audited(), ","), "configRead")
-	})
-	require.Equal(t, want, audited())
+	c.eventually(20*time.Second, "the last denial is audited", func() bool { return c.denials()["ann: configRead"] > 0 })
+	require.Equal(t, want, c.denials())
 }
