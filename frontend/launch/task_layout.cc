@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "libxce/base/status_macros.h"
-#include "libxce/model/gpu_fractions.h"
+#include "libxce/fit/host_need.h"
 #include "libxce/model/host_names.h"
 #include "libxce/stream/layout.h"
 
@@ -15,16 +15,6 @@ namespace xce::cli {
 using absl::InvalidArgumentError;
 using absl::StrCat;
 
-namespace {
-
-uint64_t gpus_of_alloc(const Alloc& alloc) {
-  uint64_t gpus = 0;
-  for (const Gres& gres : alloc.gres) gpus += is_gpu(gres.name) ? gres.count : 0;
-  return gpus;
-}
-
-}  // namespace
-
 absl::StatusOr<TaskPlaces> place_tasks(const std::vector<Alloc>& allocs, const TaskNeed& need) {
   ASSIGN_OR_RETURN(const HostNames wanted, HostNames::parse(need.wanted_hosts));
   ASSIGN_OR_RETURN(const HostNames refused, HostNames::parse(need.refused_hosts));
@@ -32,7 +22,7 @@ absl::StatusOr<TaskPlaces> place_tasks(const std::vector<Alloc>& allocs, const T
   std::vector<uint32_t> room;  // for tasks
   // The parts of a job can differ in size.
   const auto is_large_enough = [&need](const Alloc& alloc) {
-    return (need.overlap || alloc.cpus >= need.cpus) && gpus_of_alloc(alloc) >= need.gpus;
+    return (need.overlap || alloc.cpus >= need.cpus) && fit::count_of_kind(alloc.gres, "gpu") >= need.gpus;
   };
   const bool skips_small_hosts =
       wanted.empty() && std::any_of(allocs.begin(), allocs.end(), is_large_enough);
