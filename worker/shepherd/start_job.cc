@@ -26,6 +26,7 @@
 #include "libxce/model/attempt_numbers.h"
 #include "libxce/model/host_names.h"
 #include "libxce/sheet/output_names.h"
+#include "libxce/stream/open_mode.h"
 #include "worker/shepherd/container.h"
 #include "worker/shepherd/gpus.h"
 #include "worker/shepherd/imex.h"
@@ -146,16 +147,11 @@ bool is_ours(const std::string& entry) {
   _exit(127);
 }
 
-// By default, a first attempt empties its output files, and a later one appends to them.
-bool truncates_output(const Job& job) {
-  const JobOptions& options = job.spec.options;
-  return options.always_truncate || (!has_earlier_attempt(job) && !options.append);
-}
-
 // The sizes of the output files, which are open as descriptors 1 and 2, unless they will be emptied.
 OutputStart output_start_of(const Job& job) {
   struct stat out {}, err {};
-  if (truncates_output(job) || fstat(1, &out) != 0 || fstat(2, &err) != 0) return {};
+  if (truncates_output(job.spec.options, has_earlier_attempt(job))) return {};
+  if (fstat(1, &out) != 0 || fstat(2, &err) != 0) return {};
   return {true, static_cast<uint64_t>(out.st_size), static_cast<uint64_t>(err.st_size)};
 }
 
@@ -375,7 +371,7 @@ void become_job(FirstProcess&& p) {
   }
   report_ready(p.socket, p.asks, output_start_of(spec.job));
   // Not before it may start: by now a later attempt might write there.
-  const bool anew = truncates_output(spec.job);
+  const bool anew = truncates_output(spec.job.spec.options, has_earlier_attempt(spec.job));
   for (const int fd : {1, 2}) {
     if (anew && ftruncate(fd, 0) != 0) continue;  // no plain file
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
 #include "libxce/model/attempts.h"
+#include "libxce/stream/open_mode.h"
 #include "libxce/text/words.h"
 
 namespace xce::cli {
@@ -16,8 +17,7 @@ namespace {
 std::optional<uint64_t> start_offset(const Job& job, const Attempt& attempt, Stream stream) {
   const OutputStart& start = attempt.output_start;
   if (start.known) return stream == Stream::kStderr ? start.stderr_bytes : start.stdout_bytes;
-  const bool truncated =
-      job.spec.options->always_truncate || (attempt.number == 1 && !job.spec.options->append);
+  const bool truncated = truncates_output(job.spec.options, attempt.number != 1);
   return truncated ? std::optional<uint64_t>(0) : std::nullopt;
 }
 
