@@ -9,6 +9,7 @@
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/codes/site.h"
+#include "libxce/fit/part_queues.h"
 #include "libxce/fit/parts.h"
 #include "libxce/json/json.h"
 #include "libxce/model/host_list_bounds.h"
@@ -45,21 +46,10 @@ JobSpec with_defaults(const View& view, JobSpec spec) {
   return spec;
 }
 
-// If parts name queues, checks each, and gives its parts its default memory.
-void settle_queues_of_trial_parts(const View& view, JobSpec* spec) {
-  if (fit::queues_of_parts(*spec).empty()) return;
-  JobOptions options = spec->options.get();
-  const bool has_memory = options.all_memory || options.memory_per_cpu_mb != 0;
-  for (JobPart& part : options.parts) {
-    const Queue& queue = queue_named(view, part.queue.empty() ? spec->queue : part.queue);
-    if (queue.max_time_s != 0 && spec->time_limit_s > queue.max_time_s)
-      throw BadRequest(code::kTimeOverQueueLimit(queue.name, queue.max_time_s, spec->time_limit_s));
-    part.queue = queue.name;
-    if (!has_memory && part.memory_mb == 0 && part.memory_per_cpu_mb == 0)
-      part.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
-  }
-  spec->queue = options.parts.front().queue;
-  spec->options = std::move(options);
+// Why the job's time limit is too long for the queue, or nothing.
+CodedText time_refusal(const Queue& queue, const JobSpec& spec) {
+  if (queue.max_time_s == 0 || spec.time_limit_s <= queue.max_time_s) return {};
+  return code::kTimeOverQueueLimit(queue.name, queue.max_time_s, spec.time_limit_s);
 }
 
 // The controllers refuse the same, so the policy does not expect it.
@@ -92,18 +82,20 @@ JobSpec read_trial_job(const View& view, const std::string& text) {
   check_bounds(spec);
   if (const CodedText why = fit::check_parts(spec); !why.empty()) throw BadRequest(why);
   split_queues(&spec);
-  settle_queues_of_trial_parts(view, &spec);
+  const auto find = [&view](const std::string& name) { return &queue_named(view, name); };
+  if (fit::has_part_queues(spec)) {
+    fit::settle_part_queues(find, &spec);  // `find` throws instead of returning null
+    for (const JobSpec& part : fit::parts_of(spec))
+      if (const CodedText why = time_refusal(*find(part.queue), spec); !why.empty())
+        throw BadRequest(why);
+  }
   std::vector<std::string> kept;
-  for (const std::string& name : spec.options->queues) {
-    const uint32_t most_s = queue_named(view, name).max_time_s;
-    if (most_s == 0 || spec.time_limit_s <= most_s) kept.push_back(name);
-  }
-  if (!kept.empty()) {
+  for (const std::string& name : spec.options->queues)
+    if (time_refusal(*find(name), spec).empty()) kept.push_back(name);
+  if (!kept.empty())
     set_queues(kept, &spec);
-  } else if (!spec.options->queues.empty()) {
-    const Queue& first = queue_named(view, spec.queue);
-    throw BadRequest(code::kTimeOverQueueLimit(first.name, first.max_time_s, spec.time_limit_s));
-  }
+  else if (!spec.options->queues.empty())
+    throw BadRequest(time_refusal(*find(spec.queue), spec));
   return with_defaults(view, std::move(spec));
 }
 

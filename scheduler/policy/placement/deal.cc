@@ -2,67 +2,34 @@
 
 #include <algorithm>
 #include <queue>
-#include <string>
-#include <string_view>
-#include <tuple>
 #include <utility>
 
-#include "libxce/model/host_names.h"
+#include "libxce/fit/contiguous.h"
 
 namespace xce::sched {
 namespace {
 
-// With n9 before n10.
 void sort_by_name(std::vector<Offer>* offers) {
-  const auto key = [](const Offer& offer) {
-    const std::string_view name = offer.host->name;
-    return std::tuple(name.substr(0, name.find_last_not_of("0123456789") + 1), name.size(), name);
-  };
-  std::sort(offers->begin(), offers->end(),
-            [&key](const Offer& a, const Offer& b) { return key(a) < key(b); });
-}
-
-bool are_neighbors(const Offer& a, const Offer& b) {
-  return fold(std::vector{a.host->name, b.host->name}).find(',') == std::string::npos;
+  std::sort(offers->begin(), offers->end(), [](const Offer& a, const Offer& b) {
+    return fit::precedes_by_number(a.host->name, b.host->name);
+  });
 }
 
 // Uses the first run of consecutively numbered hosts that can take the job.
-std::vector<Offer> deal_contiguous(std::vector<Offer> offers, const Shape& shape) {
-  sort_by_name(&offers);
-  const size_t least = std::max(shape.nodes, shape.wanted);
-  // A window of neighbors slides over the offers. It grows until it has enough hosts and room.
-  size_t first = 0;
-  uint64_t room = 0;
-  uint32_t wanted = 0;
-  const auto shrink_to = [&](size_t begin) {
-    for (; first < begin; ++first) {
-      room -= offers[first].tasks;
-      wanted -= offers[first].wanted ? 1 : 0;
-    }
-  };
-  for (size_t last = 0; last < offers.size(); ++last) {
-    if (last > 0 && !are_neighbors(offers[last - 1], offers[last])) shrink_to(last);
-    room += offers[last].tasks;
-    wanted += offers[last].wanted ? 1 : 0;
-    if (last + 1 - first > shape.max_nodes) shrink_to(first + 1);
-    if (last + 1 - first < least || room < shape.tasks || wanted < shape.wanted) continue;
-    const bool takes_all = shape.spread || shape.tasks == 0;  // of a range of hosts
-    while (takes_all && last + 1 - first < shape.max_nodes && last + 1 < offers.size() &&
-           are_neighbors(offers[last], offers[last + 1])) {
-      ++last;
-    }
-    while (!takes_all && last + 1 - first > least && !offers[first].wanted &&
-           room - offers[first].tasks >= shape.tasks) {
-      shrink_to(first + 1);
-    }
-    Shape all = shape;
-    all.contiguous = false;
-    all.nodes = all.max_nodes = static_cast<uint32_t>(last + 1 - first);
-    std::vector<Offer> shares = deal({&offers[first], &offers[last] + 1}, all);
-    sort_by_name(&shares);
-    return shares;
-  }
-  return {};
+std::vector<Offer> deal_contiguous(const std::vector<Offer>& offers, Shape shape) {
+  std::vector<fit::RoomOnHost> hosts;
+  hosts.reserve(offers.size());
+  for (const Offer& offer : offers) hosts.push_back({offer.host->name, offer.tasks, offer.wanted});
+  const fit::ContiguousNeed need{shape.nodes, shape.max_nodes, shape.tasks, shape.wanted,
+                                 shape.spread || shape.tasks == 0};
+  std::vector<Offer> chosen;
+  for (const size_t index : fit::choose_contiguous(hosts, need)) chosen.push_back(offers[index]);
+  if (chosen.empty()) return {};
+  shape.contiguous = false;
+  shape.nodes = shape.max_nodes = static_cast<uint32_t>(chosen.size());
+  std::vector<Offer> shares = deal(std::move(chosen), shape);
+  sort_by_name(&shares);
+  return shares;
 }
 
 // Gives one task to each of the hosts, and then fills them in the order of their names. As in
@@ -124,7 +91,7 @@ void tighten_last(std::vector<Offer>* offers, size_t hosts, uint64_t tasks) {
 }  // namespace
 
 std::vector<Offer> deal(std::vector<Offer> offers, const Shape& shape) {
-  if (shape.contiguous) return deal_contiguous(std::move(offers), shape);
+  if (shape.contiguous) return deal_contiguous(offers, shape);
   size_t wanted = 0;
   uint64_t room = 0;
   for (const Offer& offer : offers) {

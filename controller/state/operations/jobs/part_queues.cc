@@ -11,6 +11,7 @@
 #include "libxce/accounting/budget.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/parts.h"
+#include "libxce/fit/part_queues.h"
 #include "libxce/fit/parts.h"
 
 namespace xce::state {
@@ -65,34 +66,12 @@ Result choose_counting_queue(const Tables& tables, JobSpec& spec) {
   return refuse(conflict_of_queues(tables, all.front(), all));
 }
 
-// Gives each part an existing queue, and the job that of its first part.
-Result name_part_queues(const Tables& tables, JobSpec& spec) {
-  for (const auto& [name, queue] : tables.queues)
-    if (queue.is_default && spec.queue.empty()) spec.queue = name;
-  JobOptions options = spec.options;
-  for (JobPart& part : options.parts) {
-    if (part.queue.empty()) part.queue = spec.queue;
-    if (part.queue.empty()) return refuse(code::kNoDefaultQueue());
-    if (tables.queues.count(part.queue) == 0) return refuse(code::kNoSuchQueue(part.queue));
-  }
-  spec.queue = options.parts.front().queue;
-  spec.options = std::move(options);
-  return {};
-}
-
-void forget_part_queues(JobSpec& spec) {
-  JobOptions options = spec.options;
-  for (JobPart& part : options.parts) part.queue.clear();
-  spec.options = std::move(options);
-}
-
-void give_parts_default_memory(const Tables& tables, JobSpec& spec) {
-  JobOptions options = spec.options;
-  if (options.all_memory || options.memory_per_cpu_mb != 0) return;
-  for (JobPart& part : options.parts)
-    if (part.memory_mb == 0 && part.memory_per_cpu_mb == 0)
-      part.memory_per_cpu_mb = tables.queues.at(part.queue).default_memory_per_cpu_mb;
-  spec.options = std::move(options);
+const Queue* find_queue_or_default(const Tables& tables, const std::string& name) {
+  if (const auto named = tables.queues.find(name); named != tables.queues.end())
+    return &named->second;
+  for (const auto& [own_name, queue] : tables.queues)
+    if (name.empty() && queue.is_default) return &queue;
+  return nullptr;
 }
 
 // A job that waits again without a request is admitted with its owner's rights in that queue.
@@ -132,13 +111,10 @@ void keep_to_times_of(const Queue& queue, const JobSpec& parts, JobSpec& spec) {
 }  // namespace
 
 Result admit_to_part_queues(const Tables& tables, const Admission& admission, JobSpec& spec) {
-  if (Result r = name_part_queues(tables, spec); r.status) return r;
-  if (fit::queues_of_parts(spec).empty()) {
-    forget_part_queues(spec);
-    return admit_to_queue(tables, admission, spec);
-  }
+  const auto find = [&](const std::string& name) { return find_queue_or_default(tables, name); };
+  if (const CodedText why = fit::settle_part_queues(find, &spec); !why.empty()) return refuse(why);
+  if (!fit::has_part_queues(spec)) return admit_to_queue(tables, admission, spec);
   if (Result r = choose_counting_queue(tables, spec); r.status) return r;
-  give_parts_default_memory(tables, spec);
   const JobSpec asked = spec;
   if (Result r = admit_as_owner_if_automatic(tables, admission, spec); r.status) return r;
   JobOptions options = spec.options;  // one queue's default memory is not for the other parts
