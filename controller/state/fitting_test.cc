@@ -74,6 +74,36 @@ TEST(MustFit, RefusesWhatNoHostsOfTheClusterCouldEverRun) {
   EXPECT_EQ(c.run(alice(), job).status, 0) << "hosts may come";
 }
 
+TEST(MustFit, RefusesARequiredHostThatLacksResources) {
+  FourHosts c;
+  JobSpec job = a_job();
+  job.gres = {{"gpu", 1}};
+  EXPECT_EQ(c.refusal(c.with([](JobOptions& o) { o.wanted_hosts = "n4"; }, job)), Why::kNone);
+  EXPECT_EQ(c.refusal(c.with([](JobOptions& o) { o.wanted_hosts = "n1"; }, job)),
+            Why::kBadResources);
+}
+
+TEST(MustFit, RefusesContiguousHostsIfAllChoicesHaveAGap) {
+  FourHosts c;
+  const auto fits = [&c](uint32_t nodes, uint32_t tasks, const char* refused, const char* wanted) {
+    JobSpec job = c.with([&](JobOptions& o) {
+      o.contiguous = true;
+      o.max_nodes = 4;
+      o.tasks = tasks;
+      o.refused_hosts = refused;
+      o.wanted_hosts = wanted;
+    });
+    job.nodes = nodes;
+    return c.refusal(job) == Why::kNone;
+  };
+  EXPECT_FALSE(fits(2, 0, "n[2-3]", ""));
+  EXPECT_TRUE(fits(1, 0, "n[2-3]", ""));
+  EXPECT_TRUE(fits(2, 0, "n2", "n4"));
+  EXPECT_FALSE(fits(2, 0, "n2", "n1"));
+  EXPECT_TRUE(fits(1, 32, "n2", ""));
+  EXPECT_FALSE(fits(1, 33, "n2", ""));
+}
+
 TEST(Refusals, SayInAWordWhatIsWrong) {
   FourHosts c;
   const auto why = [&](JobSpec spec) { return c.run(alice(), std::move(spec)).why; };

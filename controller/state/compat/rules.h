@@ -206,6 +206,8 @@ inline constexpr Rule kPoolProgress{kVersion06};
 inline constexpr Rule kPoolSpending{kVersion06};
 // A job on hosts that joined with a pool's credential gets the addresses of its hosts.
 inline constexpr Rule kHostAddresses{kVersion06};
+// A job fits only if each host that it names has room, and if contiguous hosts are neighbors.
+inline constexpr Rule kFitOnChosenHosts{kVersion06};
 
 }  // namespace rule
 

@@ -15,8 +15,10 @@
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/pools.h"
+#include "libxce/codes/racks.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/fit/containers.h"
+#include "libxce/fit/contiguous.h"
 #include "libxce/fit/parts.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/job_queues.h"
@@ -24,7 +26,7 @@
 namespace xce::state {
 namespace {
 
-constexpr uint64_t kWorkPerExpandedName = 2, kWorkPerRequiredHost = 4;
+constexpr uint64_t kWorkPerExpandedName = 2, kWorkPerRequiredHost = 4, kWorkPerNeighbor = 16;
 
 const Queue& queue_of(const Tables& tables, const JobSpec& spec) {
   static const Queue* const none = new Queue;
@@ -45,8 +47,27 @@ Result check_wanted(const Tables& tables, const HostChoice& choice, const JobSpe
     const std::optional<HostAttrs> host = find_possible_host(tables, name);
     if (!host) return refuse(code::kRequiredHostUnknown(name));
     if (!search.allows(*host)) return refuse(code::kRequiredHostIneligible(name));
+    if (tables.follows(rule::kFitOnChosenHosts) && search.room_on(*host) == 0)
+      return refuse(code::kRequiredHostTooSmall(name));
   }
   return {};
+}
+
+// Whether enough of the hosts that suit the job in this way are neighbors. A pool may start any of
+// its hosts, so none counts toward its maximum.
+bool has_neighbors(const Tables& tables, const HostChoice& choice, const JobSpec& spec, size_t way) {
+  HostSearch search(tables, choice, spec);
+  std::vector<fit::RoomOnHost> hosts;
+  fit::ContiguousNeed need{spec.nodes, most_hosts(spec), spec.options->tasks};
+  each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
+    const uint64_t room = search.ways_of(host)[way] ? search.room_on(host) : 0;
+    if (room != 0 && spend_on_search(tables, kWorkPerNeighbor + choice.wanted().search_work())) {
+      hosts.push_back({host.name, room, choice.wanted().contains(host.name)});
+      need.wanted += hosts.back().wanted ? 1 : 0;
+    }
+    return Look::kUnsuitable;
+  });
+  return tables.work.is_spent() || !fit::choose_contiguous(hosts, need).empty();
 }
 
 // Looks at hosts until enough of them could run it.
@@ -59,6 +80,9 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
   const size_t names = options.features.size() + options.wanted_hosts.size() +
                        options.refused_hosts.size() + queue_of(tables, spec).hosts.size();
   const size_t most_looks = kMaxLooks / (1 + names / 32);
+  const bool needs_neighbors =
+      options.contiguous && most > 1 && tables.follows(rule::kFitOnChosenHosts);
+  bool has_only_gaps = false;
   size_t looks = 0, allowed = 0;
   for (size_t way = 0; way < choice.ways(); ++way) {
     size_t hosts = 0;
@@ -82,8 +106,11 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
       fits = rooms.size() >= nodes && sum >= tasks;
       return fits ? Look::kDone : Look::kSuitable;
     });
-    if (fits || tables.work.is_spent()) return {};
+    if (tables.work.is_spent() || looks > most_looks) return {};
+    if (fits && (!needs_neighbors || has_neighbors(tables, choice, spec, way))) return {};
+    has_only_gaps = has_only_gaps || fits;
   }
+  if (has_only_gaps) return refuse(code::kNoContiguousHosts());
   if (allowed == 0 && !options.features.empty())
     return refuse(code::kFeaturesUnavailable(options.features));
   const bool by_size = (options.min_tmp_mb | options.min_sockets | options.min_cores |
