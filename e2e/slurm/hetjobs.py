@@ -68,6 +68,27 @@ def memory_per_cpu_is_inherited_only_by_default(folder: pathlib.Path) -> None:
     expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", ":")
 
 
+def a_step_inherits_the_first_parts_tasks_only_with_24_11(folder: pathlib.Path) -> None:
+    step = "'srun --het-group=1 echo b'"
+    job = f"sbatch -Q -W -o out -n3 : -N2 --ntasks-per-node=2 --wrap {step}; grep -c b out"
+    expect(folder, job, "4")
+    expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "3")
+    job = f"sbatch -Q -W -o out -n3 : -N1 --wrap {step} || true; cat out"
+    expect(folder, job, "b")
+    expect_match(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "inherits SLURM_NTASKS=3; give it")
+
+
+def memory_options_of_parts_conflict_only_with_24_11(folder: pathlib.Path) -> None:
+    for job in (
+        "srun -Q --mem=100 : --mem-per-cpu=50 true",
+        "salloc -Q --mem-per-cpu=50 : --mem=100 srun : true",
+    ):
+        cases.sh(job, folder)
+        expect_match(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "mutually exclusive", code=1)
+    job = "salloc -Q --mem-per-cpu=50 : --mem=100 srun --mem=10 : true"
+    cases.sh(f"XCE_SLURM_RELEASE=24.11 {job}", folder)
+
+
 def a_task_can_start_steps_in_the_job_of_its_srun(folder: pathlib.Path) -> None:
     inner = "sh -c 'env | grep -c ^SLURM_NTASKS_HET; srun --overlap --het-group=1 echo b'"
     expect(folder, f"XCE_SLURM_RELEASE=24.11 srun -Q -n1 {inner} : -n2 true", "0\nb\nb")
@@ -92,6 +113,8 @@ ALL = [
     salloc_and_ordinary_jobs,
     the_release_decides_what_parts_share,
     memory_per_cpu_is_inherited_only_by_default,
+    a_step_inherits_the_first_parts_tasks_only_with_24_11,
+    memory_options_of_parts_conflict_only_with_24_11,
     a_task_can_start_steps_in_the_job_of_its_srun,
     each_partition_limits_the_time,
     a_group_admits_a_later_part,

@@ -23,6 +23,7 @@
 #include "libxce/submit/slurm/environment.h"
 #include "libxce/submit/slurm/part_options.h"
 #include "libxce/submit/slurm/sizes.h"
+#include "slurm/submit/part_inheritance.h"
 #include "slurm/submit/steps.h"
 
 namespace xce::slurm {
@@ -50,6 +51,12 @@ absl::Status check_srun_parts(const SrunParts& parts, size_t groups) {
       return absl::InvalidArgumentError("--bcast cannot be used with several parts; use sbcast");
   }
   return absl::OkStatus();
+}
+
+bool has_batch_script(const Job& job) { return job.spec.options->launch != Launch::kHold; }
+
+bool shares_values(const SrunPart& part) {
+  return part.around.release.number() >= layout::change::kPartsShareValues.since;
 }
 
 HostNames hosts_named_by(const SrunPart& part) {
@@ -173,7 +180,7 @@ void copy_variables(Beginnings names, const Environment& from, Environment* to, 
 
 // Leaves only the variables about requests that Slurm 24.11 gives tasks in a heterogeneous job.
 void select_request_variables(const Job& job, const SrunPart& part, bool alone, Environment* env) {
-  const bool batch = job.spec.options->launch != Launch::kHold;
+  const bool batch = has_batch_script(job);
   if (!alone) remove_variables(kGpuVariables, env);
   if (!alone || batch) remove_variables(kMemoryVariables, env);
   copy_variables(batch ? Beginnings(kMemoryVariables) : kTasksPerNodeVariable, part.inherited, env,
@@ -189,8 +196,7 @@ void select_request_variables(const Job& job, const SrunPart& part, bool alone, 
 // Gives each part's tasks their environment. `seen` has the hosts of the groups that the step uses.
 void describe_job_to_tasks(const Job& job, const std::vector<Job>& views, std::vector<Alloc> seen,
                            SrunParts* parts) {
-  const bool shares =
-      parts->front().around.release.number() >= layout::change::kPartsShareValues.since;
+  const bool shares = shares_values(parts->front());
   const bool sorts = shares && !views.empty() && parts->size() > 1;
   std::vector<std::string> used;
   for (const SrunPart& part : *parts)
@@ -364,9 +370,19 @@ absl::StatusOr<std::vector<std::string>> place_each_part(const Job& job,
     SrunPart& part = (*parts)[i];
     ASSIGN_OR_RETURN(const Job own, views.empty() ? hosts_left_for(job, *parts, i)
                                                   : absl::StatusOr<Job>(views[part.group]));
+    std::string inherited;
+    if (!views.empty() && part.tasks.allocation == nullptr && shares_values(part)) {
+      RETURN_IF_ERROR(check_inherited_memory(has_batch_script(job), *parts, i));
+      inherited = inherit_task_count(has_batch_script(job), &part);
+    }
     const Given given = views.empty() ? without_sizes_of_job(part.given) : part.given;
-    ASSIGN_OR_RETURN(const auto more, place_in(own, given, part.around, &part.tasks));
-    warnings.insert(warnings.end(), more.begin(), more.end());
+    const auto more = place_in(own, given, part.around, &part.tasks);
+    if (!more.ok() && !inherited.empty())
+      return absl::InvalidArgumentError(absl::StrCat(more.status().message(), " (het group ",
+                                                     part.group, " inherits ", inherited,
+                                                     "; give it --ntasks)"));
+    RETURN_IF_ERROR(more.status());
+    warnings.insert(warnings.end(), more->begin(), more->end());
     if (views.empty()) continue;
     for (const Alloc& alloc : own.allocs) seen.push_back(alloc);
   }

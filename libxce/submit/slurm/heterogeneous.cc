@@ -34,6 +34,19 @@ absl::Status check_options_of_part(const Given& part) {
       "--distribution=arbitrary and SLURM_HOSTFILE cannot be used in a heterogeneous job");
 }
 
+// In Slurm 24.11, a later part inherits --mem even if it has --mem-per-cpu.
+absl::Status check_memory_of_parts(const std::vector<Given>& parts) {
+  bool has_mem = false;
+  for (const Given& part : parts) {
+    if (has_mem && part.has("mem-per-cpu"))
+      return absl::InvalidArgumentError(
+          "--mem and --mem-per-cpu are mutually exclusive, and later parts inherit --mem; use the "
+          "same option in all parts");
+    has_mem = has_mem || part.has("mem");
+  }
+  return absl::OkStatus();
+}
+
 // How many of the part's tasks each suitable host can hold, the most first.
 std::vector<uint32_t> rooms_for_part(const Submission& part, const Surroundings& around) {
   const auto queue = std::find_if(around.queues.begin(), around.queues.end(), [&](const Queue& q) {
@@ -222,6 +235,7 @@ absl::StatusOr<Submission> heterogeneous_submission_of(const Given& given,
   std::vector<std::string> warnings;
   const bool shares = around.release.number() >= layout::change::kPartsShareValues.since;
   std::vector<Given> parts = given.parts();
+  if (shares) RETURN_IF_ERROR(check_memory_of_parts(parts));
   if (shares && program.has_typed_parts) pass_options_to_first_part(&parts);
   ASSIGN_OR_RETURN(parts, complete_parts(parts, &warnings, /*passes_memory_per_cpu=*/!shares));
   PartRequests asked;
