@@ -74,8 +74,17 @@ TEST(MustFit, RefusesWhatNoHostsOfTheClusterCouldEverRun) {
   EXPECT_EQ(c.run(alice(), job).status, 0) << "hosts may come";
 }
 
+struct FourHostsOf06 : FourHosts {
+  FourHostsOf06() {
+    Entry entry;
+    entry.time_ms = time_ms;
+    entry.version = kVersion06;
+    state.apply(++index, entry);
+  }
+};
+
 TEST(MustFit, RefusesARequiredHostThatLacksResources) {
-  FourHosts c;
+  FourHostsOf06 c;
   JobSpec job = a_job();
   job.gres = {{"gpu", 1}};
   EXPECT_EQ(c.refusal(c.with([](JobOptions& o) { o.wanted_hosts = "n4"; }, job)), Why::kNone);
@@ -84,7 +93,7 @@ TEST(MustFit, RefusesARequiredHostThatLacksResources) {
 }
 
 TEST(MustFit, RefusesContiguousHostsIfAllChoicesHaveAGap) {
-  FourHosts c;
+  FourHostsOf06 c;
   const auto fits = [&c](uint32_t nodes, uint32_t tasks, const char* refused, const char* wanted) {
     JobSpec job = c.with([&](JobOptions& o) {
       o.contiguous = true;
