@@ -74,10 +74,27 @@ PeerNet::PeerNet(uv_loop_t* loop, Events* events, unsigned user_timeout_ms, uint
       names_(std::make_unique<net::Names>(loop)) {
   sweeper_ = new uv_timer_t;
   uv_timer_init(loop_, sweeper_);
-  sweeper_->data = &links_;
+  sweeper_->data = this;
   uv_timer_start(
-      sweeper_, [](uv_timer_t* timer) { static_cast<PeerLinks*>(timer->data)->sweep(); },
+      sweeper_, [](uv_timer_t* timer) { static_cast<PeerNet*>(timer->data)->sweep(); },
       PeerLinks::kSweepMs, PeerLinks::kSweepMs);
+}
+
+// A connection ends with its certificate. The peer may have a newer one, so it is soon redialled.
+void PeerNet::sweep() {
+  links_.sweep();
+  if (tls_ == nullptr) return;
+  std::string complaint;
+  const auto context = tls_->current(&complaint);
+  if (!complaint.empty()) complain(complaint);
+  for (auto it = connections_.begin(); it != connections_.end();) {
+    const auto [link, connection] = *it;
+    if (const char* const why = connection->tls ? connection->tls->outdated(*context) : nullptr) {
+      complain(std::string("closed a connection with another controller: ") + why);
+      on_end(connection, UV_EPROTO);
+    }
+    it = connections_.upper_bound(link);  // closing one may close others
+  }
 }
 
 PeerNet::~PeerNet() { close(); }
@@ -190,13 +207,6 @@ void PeerNet::on_received(Connection* connection, std::string_view bytes) {
     return;
   }
   net::TlsSession& tls = *connection->tls;
-  std::string complaint;
-  const char* const outdated = tls.outdated(*tls_->current(&complaint));
-  if (!complaint.empty()) complain(complaint);
-  if (outdated != nullptr) {  // the peer may have a newer certificate, so it is dialled again soon
-    complain(std::string("closed a connection with another controller: ") + outdated);
-    return on_end(connection, UV_EPROTO);
-  }
   const uint64_t peer = links_.dialled(connection->link);
   const bool was_up = tls.established();
   std::string plain;

@@ -60,6 +60,7 @@ class PeerNet final : public Transport, private PeerLinks::Io {
   void turned_away(const Hello& hello, const std::string& why) override;
   void complain(const std::string& what) override;
 
+  void sweep();
   Connection* open(LinkId link);
   // Tries the addresses in turn.
   void connect(LinkId link, net::Addresses addresses, End worst);
