@@ -56,7 +56,7 @@ def a_filter_for_a_later_part_cancels_nothing(folder: pathlib.Path) -> None:
 
 
 def parts_cannot_require_the_same_host(folder: pathlib.Path) -> None:
-    expect_match(folder, "sbatch -w n[1-2] : -w n2 --wrap true", "require host n2", code=1)
+    expect_match(folder, "sbatch -w n[1-2] : -w n2 --wrap true", "require host n2", code=255)
 
 
 def salloc_and_ordinary_jobs(folder: pathlib.Path) -> None:
