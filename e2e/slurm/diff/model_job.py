@@ -146,6 +146,8 @@ def allocate(job: Named, of_srun: bool, newer: bool) -> Allocation:
     if job.keys() & options.GPU_OPTIONS:
         _apply_gpus(job, s, of_srun)
     hosts = _candidates(job, named[: s.min_nodes])
+    if "contiguous" in job:
+        require(any(set(range(first, first + s.min_nodes)) <= set(hosts) for first in hosts))
     nodes = max(s.min_nodes, min(s.max_nodes, len(hosts), s.tasks or MANY))
     if not s.tasks and s.tasks_per_node:
         if not newer and (s.tasks_per_node == 1 or "ntasks-per-socket" in job):
