@@ -5,6 +5,7 @@
 readonly ANSWER_S=45
 # The time for stopped jobs to end and be reported. The chart's grace period allows for both.
 readonly STOP_JOBS_S=30
+readonly DNS_S=60      # twice the time for which CoreDNS usually caches an answer
 readonly UNREACHABLE=5 # as an exit status of xce
 
 say() { printf '%s: %s\n' "${0##*/}" "$*" >&2; }
@@ -34,6 +35,21 @@ keep_homes() {
   make_homes
   while sleep 10; do make_homes; done &
   disown
+}
+
+address_in() { getent -s "$1" ahostsv4 "$HOSTNAME" | awk 'NR == 1 { print $1 }'; }
+
+# DNS gets a pod's address some seconds after it has started. Until then, the other hosts of a job
+# could not reach this one by name.
+await_own_name() {
+  local until_s=$((SECONDS + DNS_S))
+  until [ "$(address_in dns)" = "$(address_in files)" ]; do
+    if ((SECONDS >= until_s)); then
+      say "DNS lacks the address of $HOSTNAME, so jobs on several hosts may fail"
+      return
+    fi
+    sleep 1
+  done
 }
 
 # Fails after 'helm uninstall', which removes the controllers' names.
