@@ -78,7 +78,7 @@ absl::StatusOr<net::Trust> update_files(const RenewalSettings& settings, const n
   if (!renews) return made.trust;
   RETURN_IF_ERROR(
       net::replace_key_pair({files.cert, files.key}, {made.certificate, key.secret}, key_owner));
-  // Running commands have this certificate vouch for them again when they see a new ca.crt.
+  // A new ca.crt makes running commands fetch a proxy certificate that is signed by this one.
   RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/true));
   return made.trust;
 }
