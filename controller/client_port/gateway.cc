@@ -327,6 +327,7 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
       return;
     }
     request.who = std::make_shared<const Identity>(std::move(who));
+    request.without_roles = decoded.on_behalf->without_roles;
   }
   if (connection->in_flight >= limits_.requests_in_flight) {
     refuse(connection, request.seq, code::kConnectionRequestLimit(limits_.requests_in_flight));

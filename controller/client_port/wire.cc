@@ -29,7 +29,7 @@ constexpr size_t kMaxFailedCheckBytes = 512;  // a file, a line and a condition
 
 using OpReader = wire::Op::Reader;
 
-static_assert(static_cast<int>(wire::Op::LEDGER_CTRL) == static_cast<int>(OpCode::kLedgerCtrl),
+static_assert(static_cast<int>(wire::Op::AUDIT_DENIAL) == static_cast<int>(OpCode::kAuditDenial),
               "OpCode has Op's numbers");
 
 using wire::read;
@@ -57,7 +57,7 @@ absl::Status invalid_request(const CodedText& refusal) {
 
 absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   Request& request = out->request;
-  if (op.which() > wire::Op::LEDGER_CTRL) return invalid_request(code::kOperationUnsupported());
+  if (op.which() > wire::Op::AUDIT_DENIAL) return invalid_request(code::kOperationUnsupported());
   request.ask = static_cast<OpCode>(op.which());
   switch (request.ask) {
     case OpCode::kTick:
@@ -75,6 +75,10 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
     case OpCode::kSchedAdmin: request.what = text(op.getSchedAdmin()); break;
     case OpCode::kLimitList: request.what = text(op.getLimitList()); break;
     case OpCode::kLedger: request.what = read<LedgerQuery>(op.getLedger()); break;
+    case OpCode::kTokenList: request.what = text(op.getTokenList()); break;
+    case OpCode::kAccessRead: request.what = read<ApiToken>(op.getAccessRead()); break;
+    case OpCode::kAuditRead: request.what = read<AuditQuery>(op.getAuditRead()); break;
+    case OpCode::kAuditDenial: request.what = read<AuditDenial>(op.getAuditDenial()); break;
     case OpCode::kJobLog: request.what = read<OutputRequest>(op.getJobLog()); break;
     case OpCode::kJobLogData: request.what = read<OutputChunk>(op.getJobLogData()); break;
     case OpCode::kBackupRead: request.what = read<BackupPosition>(op.getBackupRead()); break;
@@ -152,6 +156,10 @@ struct BodyWriter {
   void operator()(const ConfigPage& from) { wire::write_fields(from, to.initConfig()); }
   void operator()(const WorkloadPage& from) { wire::write_fields(from, to.initWorkload()); }
   void operator()(const LedgerPage& from) { wire::write_fields(from, to.initLedger()); }
+  void operator()(const AccessInfo& from) { wire::write_fields(from, to.initAccess()); }
+  void operator()(const std::vector<ApiToken>& from) {
+    wire::write_list(from, to.initTokens(from.size()));
+  }
   void operator()(const std::vector<int32_t>& from) {
     wire::write_list(from, to.initDispatched(from.size()));
   }

@@ -92,7 +92,7 @@ FilterVerdict SubmitFilter::run(const Request& request, const std::string& input
   if (!stopped_) spdlog::error("the submit filter failed: {}", failure);
   if (std::optional<FilterVerdict> rejection = rejection_in(end.output)) return *rejection;
   verdict.rejected = options_.reject_on_failure &&
-                     (request.who->role != Role::kUser || !state::is_privileged(*request.who));
+                     (request.who->role != Role::kUser || !state::is_exempt(*request.who));
   verdict.message = verdict.rejected
                         ? "the site's submit filter failed; ask an administrator"
                         : "the site's submit filter failed, so the request was accepted unchanged";

@@ -7,6 +7,7 @@
 #include <type_traits>
 
 #include "controller/push/job_digest.h"
+#include "libxce/access/privacy.h"
 #include "libxce/model/fields.h"
 #include "libxce/model/packed_step.h"
 #include "libxce/model/size.h"
@@ -72,6 +73,23 @@ EventPtr for_viewer(const EventPtr& event, const std::string& viewer) {
   Job visible = job;
   remove_private_fields(&visible);
   return std::make_shared<const Event>(std::move(visible));
+}
+
+// What a restricted viewer gets of an event; null: nothing.
+EventPtr without_hidden(const EventPtr& event, const Viewer* viewer) {
+  if (viewer == nullptr) return event;
+  const auto redacted = [viewer](auto record) {
+    authz::remove_hidden(*viewer, &record);
+    return std::make_shared<const Event>(std::move(record));
+  };
+  if (const auto* const job = std::get_if<Job>(event.get()))
+    return viewer->sees_job(job->spec.user, job->spec.account) ? event : nullptr;
+  if (const auto* const removed = std::get_if<PolicyRemoved>(event.get()))
+    return authz::sees_policy(*viewer, removed->policy) ? event : nullptr;
+  if (const auto* const policy = std::get_if<Policy>(event.get()))
+    return authz::sees_policy(*viewer, *policy) ? redacted(*policy) : nullptr;
+  const auto* const host = std::get_if<Host>(event.get());
+  return host != nullptr && !host->instance_of_pool.empty() ? redacted(*host) : event;
 }
 
 Job for_launch(const Job& job) {
@@ -159,6 +177,7 @@ void Hub::to_watchers(Index index, const EventPtr& event) {
   const JobId first = job != nullptr ? job->id : removed->id;
   const uint32_t tasks = job != nullptr ? job->tasks : removed->tasks;
   const auto give_visible = [this, index](ConnId conn, const EventPtr& whole) {
+    if (without_hidden(whole, consumers_.at(conn).restriction.get()) == nullptr) return;
     const EventPtr visible =
         has_private(*whole) ? for_viewer(whole, consumers_.at(conn).viewer) : whole;
     give(conn, {index, visible});
@@ -277,6 +296,10 @@ void Hub::reveal_jobs_of(ConnId conn, const std::string& user, bool administrato
     consumers_.at(conn).viewer = administrator ? kEveryUser : user;
 }
 
+void Hub::restrict_to(ConnId conn, std::shared_ptr<const Viewer> viewer) {
+  consumers_.at(conn).restriction = std::move(viewer);
+}
+
 void Hub::subscribe(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
                     Index from) {
   Consumer& consumer = put(conn, role, host, std::move(flow));
@@ -348,11 +371,11 @@ Hub::BatchStart Hub::start_of(const Consumer& consumer) const {
   const auto end = private_end_.find(consumer.viewer);
   const bool sees_more = end != private_end_.end() && consumer.next < end->second;
   return {consumer.next, consumer.role == Role::kScheduler && consumer.next < short_steps_end_,
-          sees_more ? consumer.viewer : "", consumer.unpacks};
+          sees_more ? consumer.viewer : "", consumer.unpacks, consumer.restriction.get()};
 }
 
 std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(const BatchStart& start) {
-  const auto& [position, short_steps, viewer, unpacks] = start;
+  const auto& [position, short_steps, viewer, unpacks, restriction] = start;
   const auto known = batches_.find(start);
   if (known != batches_.end()) return known->second;
   auto batch = std::make_shared<Batch>();
@@ -360,10 +383,15 @@ std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(const BatchStart
   while (i < ring_.size() && batch->items.size() < options_.batch_events) {
     const Entry& entry = ring_[i];
     const bool shortened = short_steps && entry.for_schedulers != nullptr;
+    const EventPtr event =
+        without_hidden(shortened ? entry.for_schedulers : entry.event, restriction);
+    if (event == nullptr) {
+      ++i;
+      continue;
+    }
     const int64_t bytes = shortened ? bytes_of(*entry.for_schedulers, false)
                                     : entry.bytes + (unpacks ? bytes_to_unpack(entry.event) : 0);
     if (!batch->items.empty() && batch->estimated_bytes + bytes > options_.batch_bytes) break;
-    const EventPtr& event = shortened ? entry.for_schedulers : entry.event;
     batch->items.emplace_back(entry.has_private ? for_viewer(event, viewer) : event);
     batch->estimated_bytes += bytes;
     ++i;

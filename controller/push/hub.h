@@ -22,6 +22,7 @@
 
 #include "absl/container/btree_set.h"
 #include "controller/push/batch.h"
+#include "libxce/model/access.h"
 
 namespace xce::push {
 
@@ -69,6 +70,8 @@ class Hub {
   // From now on, this consumer gets the private fields (libxce/wire/redaction.h) of the user's jobs,
   // or as an administrator of all jobs. Other consumers, except workers, get only public fields.
   void reveal_jobs_of(ConnId conn, const std::string& user, bool administrator);
+  // From now on, this consumer gets only what the viewer may see. Null: everything.
+  void restrict_to(ConnId conn, std::shared_ptr<const Viewer> viewer);
   // Like join, but resumes after `from` (0: now). When events after it are gone, a GAP comes first.
   void subscribe(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
                  Index from);
@@ -121,6 +124,7 @@ class Hub {
     std::vector<JobId> jobs;  // that it watches
     bool takes_digests = false, unpacks = false;
     std::string viewer;  // the user whose private fields it gets; kEveryUser; or empty
+    std::shared_ptr<const Viewer> restriction;
     bool worker() const { return role == Role::kWorker; }
     bool narrow() const { return worker() || !jobs.empty(); }  // gets nothing from the ring
   };
@@ -136,8 +140,8 @@ class Hub {
   void job_to_workers(Index index, const Job& job, const std::vector<std::string>& hosts,
                       const std::function<void()>& count_progress);
   void to_watchers(Index index, const EventPtr& event);
-  // A ring position, whether steps are shortened, Consumer::viewer and Consumer::unpacks.
-  using BatchStart = std::tuple<uint64_t, bool, std::string, bool>;
+  // A ring position, whether steps are shortened, and a Consumer's viewer, unpacks and restriction.
+  using BatchStart = std::tuple<uint64_t, bool, std::string, bool, const Viewer*>;
   BatchStart start_of(const Consumer& consumer) const;
   // The shared batch that starts there; made once a flush.
   std::pair<std::shared_ptr<const Batch>, uint64_t> batch_at(const BatchStart& start);

@@ -26,6 +26,11 @@ class Parts final : public state::StateSink {
          t.scheduler.epoch);
   }
   void queue(const Queue& queue) override { part("queue ", queue.name, encoded_bytes(queue)); }
+  void access(const AccessPolicy& policy) override {
+    part("the roles", "", policy.administrators.size(), policy.operators.size(),
+         policy.private_data.size());
+  }
+  void token(const ApiToken& token) override { part("token ", token.id, token.revoked_ms); }
   void user(const User& user) override { part("user ", user.name, user.finished, user.cpu_ms); }
   void host(const Host& host, bool shrunk, JobId holder) override {
     part("host ", host.attrs.name, encoded_bytes(host), shrunk, holder);

@@ -90,6 +90,10 @@ class Encoder final : public state::StateSink {
   void reservation(const Reservation& from) override { put(from, &Record::initReservations); }
   void policy(const Policy& from) override { put(from, &Record::initPolicies); }
   void limit(const LimitControl& from) override { put(from, &Record::initLimits); }
+  void access(const AccessPolicy& from) override {
+    emit([&](Record record) { wire::write_fields(from, record.initAccess()); });
+  }
+  void token(const ApiToken& from) override { put(from, &Record::initTokens); }
   void ledger_line(const state::LedgerKey& key, const state::LedgerLine& line) override {
     emit([&](Record record) { write_ledger_line(key, line, record.initLedgerLine()); });
   }
@@ -351,6 +355,14 @@ class Decoder {
       case wire::StateRecord::LIMITS:
         each(from.getLimits(), "the limits of a user",
              [&](auto limit) { to_.limit(wire::read<LimitControl>(limit)); });
+        break;
+      case wire::StateRecord::ACCESS:
+        each(std::array{from.getAccess()}, "the administrators, operators and private data",
+             [&](auto policy) { to_.access(wire::read<AccessPolicy>(policy)); });
+        break;
+      case wire::StateRecord::TOKENS:
+        each(from.getTokens(), "a listed or revoked token",
+             [&](auto token) { to_.token(wire::read<ApiToken>(token)); });
         break;
       case wire::StateRecord::USERS:
         each(from.getUsers(), "a user's sums", [&](auto user) {

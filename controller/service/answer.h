@@ -44,7 +44,7 @@ using Body =
                  std::vector<User>, std::vector<Gres>, ClusterConf, ClusterStatus, OutputChunk,
                  Joined, Submitted, AffectedBody, std::vector<int32_t>, std::string, BackupPart,
                  std::vector<Reservation>, std::vector<LimitUse>, std::vector<Policy>, ConfigPage,
-                 WorkloadPage, LedgerPage>;
+                 WorkloadPage, LedgerPage, AccessInfo, std::vector<ApiToken>>;
 
 struct Answer {
   ConnId conn = 0;

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/access/caller_roles.h"
 #include "controller/service/access/host_credentials.h"
 #include "controller/state/compat/rules.h"
 #include "libxce/codes/service.h"
+#include "libxce/configuration/records.h"
 #include "libxce/net/digest.h"
 #include "spdlog/spdlog.h"
 
@@ -84,6 +86,7 @@ const ConnectionInfo* Connections::join(ConnId id) {
   hub_->join(id, connection.who->role, connection.who->name, connection.flow);
   if (connection.is_older) hub_->count_steps_unpacked(id);
   if (connection.redacts_events) hub_->reveal_jobs_of(id, "", /*administrator=*/true);
+  if (connection.who->role == Role::kApiserver) set_subscriber(id, connection.who);
   // Digests are part of the protocol that a worker accepts by announcing short leases.
   const auto host = state_->hosts().find(connection.who->name);
   if (connection.who->role == Role::kWorker && host != state_->hosts().end() &&
@@ -169,6 +172,8 @@ void Connections::subscribe(const Request& request) {
     if (connection.redacts_events) hub_->reveal_jobs_of(request.conn, "", /*administrator=*/true);
     if (who.role == Role::kUser)
       hub_->reveal_jobs_of(request.conn, who.user, state::is_privileged(who));
+    if (who.role == Role::kUser || who.role == Role::kApiserver)
+      set_subscriber(request.conn, request.who);
   };
   if (what.jobs.empty()) {
     hub_->subscribe(request.conn, who.role, who.name, connection.flow, what.from);
@@ -183,8 +188,62 @@ void Connections::subscribe(const Request& request) {
   replies_->succeed(request);
 }
 
+// An older API server would pass each event on to all of its users.
+std::shared_ptr<const Viewer> Connections::restriction_for(const ConnectionInfo& connection) const {
+  if (connection.who->role != Role::kApiserver || connection.redacts_events)
+    return restriction_of(*state_, *connection.subscriber);
+  Identity stranger;
+  stranger.role = Role::kUser;
+  stranger.user = "somebody on " + connection.who->name;
+  return restriction_of(*state_, stranger);
+}
+
+void Connections::set_subscriber(ConnId id, std::shared_ptr<const Identity> who) {
+  ConnectionInfo& connection = connections_.at(id);
+  connection.subscriber = std::move(who);
+  connection.sees_private_fields = state::is_privileged(*connection.subscriber);
+  connection.restriction = restriction_for(connection);
+  hub_->restrict_to(id, connection.restriction);
+}
+
+void Connections::check_rights(ConnId id, ConnectionInfo* connection) {
+  if (connection->subscriber == nullptr) return;
+  if (connection->subscriber->with_roles) {
+    Identity who = *connection->subscriber;
+    who.site_role = state_->role_of(who);
+    connection->subscriber = std::make_shared<const Identity>(std::move(who));
+  }
+  const auto hash = [](const auto& viewer) { return viewer ? settings_hash(*viewer) : 0; };
+  if (connection->sees_private_fields == state::is_privileged(*connection->subscriber) &&
+      hash(connection->restriction) == hash(restriction_for(*connection)))
+    return;
+  connection->subscriber = nullptr;
+  hub_->end(id);
+}
+
+bool Connections::is_subscriber(const Request& request) const {
+  const ConnectionInfo* const connection = find(request.conn);
+  return connection != nullptr && connection->subscriber != nullptr &&
+         connection->who->role == Role::kUser && request.who->role == Role::kUser;
+}
+
+void Connections::follow_subscriber(const Request& request) {
+  if (is_write(request.ask) || !is_subscriber(request)) return;
+  ConnectionInfo& connection = connections_.at(request.conn);
+  const Identity& before = *connection.subscriber;
+  if (before.with_roles == request.who->with_roles && before.groups == request.who->groups) return;
+  connection.subscriber = request.who;
+  check_rights(request.conn, &connection);
+}
+
+void Connections::follow_rights() {
+  if (std::exchange(rights_version_, state_->rights_version()) == state_->rights_version()) return;
+  for (auto& [id, connection] : connections_) check_rights(id, &connection);
+}
+
 void Connections::unsubscribe(const Request& request) {
   hub_->remove(request.conn);
+  connections_.at(request.conn).subscriber = nullptr;
   count_watches(&connections_.at(request.conn), "", 0);
   replies_->succeed(request);
 }

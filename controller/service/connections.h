@@ -40,6 +40,10 @@ struct ConnectionInfo {
   size_t watches = 0;
   uint64_t heard_ms = 0;  // time of a worker's or scheduler's latest request
   HostLoad load;          // from a worker's latest hello
+  // Of a subscription: the caller, with their groups and role, and what its events show.
+  std::shared_ptr<const Identity> subscriber;
+  std::shared_ptr<const Viewer> restriction;
+  bool sees_private_fields = false;
 };
 
 struct OlderScheduler {
@@ -87,6 +91,12 @@ class Connections {
   // Serve the requests of the same names.
   void subscribe(const Request& request);
   void unsubscribe(const Request& request);
+  // Whether the request comes from the user who subscribed on its connection.
+  bool is_subscriber(const Request& request) const;
+  // These end a subscription whose events would now show more or less: after a request, whose user
+  // may have other groups, and after an entry.
+  void follow_subscriber(const Request& request);
+  void follow_rights();
   // Fills in each user's number of connections and of watched jobs on this controller.
   void add_usage(std::vector<LimitUse>* uses) const;
   // Fills in the load of each reachable host, as its joined worker last reported it.
@@ -103,6 +113,9 @@ class Connections {
 
  private:
   bool is_active_scheduler(const ConnectionInfo& connection) const;
+  std::shared_ptr<const Viewer> restriction_for(const ConnectionInfo& connection) const;
+  void set_subscriber(ConnId id, std::shared_ptr<const Identity> who);
+  void check_rights(ConnId id, ConnectionInfo* connection);
   void count_watches(ConnectionInfo* connection, const std::string& user, size_t jobs);
   std::vector<HostPort> members() const;
   void answer_hello_again(ConnId id, const ConnectionInfo& connection);
@@ -121,6 +134,7 @@ class Connections {
   std::vector<HostPort> announced_members_;
   state::Meanings announced_meanings_ = state::Meanings().at(kFirstVersion);
   std::string announced_slurm_release_;
+  uint64_t rights_version_ = 0;
   std::deque<std::pair<uint64_t, ConnId>> announcements_;  // by the time at which they are due
 };
 

@@ -1,7 +1,6 @@
 #include "controller/service/replies.h"
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "controller/service/writes/cluster_identity.h"
 #include "libxce/base/host_port.h"
 #include "libxce/codes/service.h"
@@ -68,19 +67,11 @@ void Replies::send(const Request& request, Answer answer) {
   send_result(std::move(answer));
 }
 
-// The report is a query "denied WHAT\nWHY" for the scheduler, on behalf of the user. An older
-// controller passes it on, and the scheduler refuses it as unknown.
-bool Replies::audit_reported_denial(const Request& request) {
-  absl::string_view report = std::get<std::string>(request.what);
-  if (!absl::ConsumePrefix(&report, "denied ")) return false;
-  const size_t end = report.find('\n');
-  if (end == absl::string_view::npos) return false;
-  if (auditor_ != nullptr) {
-    auditor_->noted(state_->applied(), time_->time_ms(), *request.who,
-                    std::string(report.substr(0, end)), std::string(report.substr(end + 1)));
-  }
+void Replies::audit_reported_denial(const Request& request) {
+  const auto& denial = std::get<AuditDenial>(request.what);
+  if (auditor_ != nullptr)
+    auditor_->noted(state_->applied(), time_->time_ms(), *request.who, denial.what, denial.why);
   succeed(request);
-  return true;
 }
 
 void Replies::audit(const Request& request, const std::string& refusal) {

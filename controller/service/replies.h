@@ -63,8 +63,8 @@ class Replies {
   // Audits a request that has no entry in the replicated log. `refusal` is empty if it succeeded.
   void audit(const Request& request, const std::string& refusal);
 
-  // Audits a denial by an API server, if `request` reports one. Returns whether it does.
-  bool audit_reported_denial(const Request& request);
+  // Audits the denial that an API server reports, and answers it.
+  void audit_reported_denial(const Request& request);
 
   // Removes and returns everything that is queued, in order.
   std::vector<Outgoing> take() { return std::exchange(outgoing_, {}); }

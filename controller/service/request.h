@@ -75,18 +75,24 @@ enum class OpCode : uint16_t {
   kLedger,
   kPoolCtrl,
   kLedgerCtrl,
+  kAccessRead,
+  kTokenCtrl,
+  kTokenList,
+  kAuditRead,
+  kAuditDenial,
 };
 const char* name_of(OpCode ask);       // "jobSubmit", ...
 constexpr bool is_write(OpCode ask) {  // becomes a command of the replicated log
   return (ask >= OpCode::kJoin && ask <= OpCode::kSetPendReason) || ask == OpCode::kNotify ||
          ask == OpCode::kReservationCtrl || ask == OpCode::kLimitCtrl ||
          ask == OpCode::kPolicyCtrl || ask == OpCode::kConfigChange || ask == OpCode::kPoolCtrl ||
-         ask == OpCode::kLedgerCtrl;
+         ask == OpCode::kLedgerCtrl || ask == OpCode::kTokenCtrl;
 }
 constexpr bool is_read(OpCode ask) {  // answered from the state, after a barrier
   return (ask >= OpCode::kJobList && ask <= OpCode::kResVal) || ask == OpCode::kReservationList ||
          ask == OpCode::kLimitList || ask == OpCode::kPolicyList || ask == OpCode::kConfigRead ||
-         ask == OpCode::kWorkload || ask == OpCode::kLedger;
+         ask == OpCode::kWorkload || ask == OpCode::kLedger || ask == OpCode::kAccessRead ||
+         ask == OpCode::kTokenList;
 }
 constexpr bool is_one_way(OpCode ask) {  // no reply when all is well
   return ask == OpCode::kNotify || ask == OpCode::kHeartbeat || ask == OpCode::kWakeup ||
@@ -120,11 +126,13 @@ struct Request {
   // Of writes an Op; of jobList and jobHist a JobFilter; of jobInfo a number; of
   // resVal and schedAdmin a text.
   std::variant<std::monostate, Op, JobFilter, uint64_t, std::string, OutputRequest, OutputChunk,
-               MemberControl, BackupPosition, EstimateList, Subscription, LedgerQuery>
+               MemberControl, BackupPosition, EstimateList, Subscription, LedgerQuery, ApiToken,
+               AuditQuery, AuditDenial>
       what;
   std::shared_ptr<const Identity> who;
   std::vector<std::string> groups;  // of the user that it is for; only where they matter
   bool groups_known = false;        // the user database has said so
+  bool without_roles = false;       // see OnBehalf in client.capnp
   std::shared_ptr<push::Flow> flow;
   std::optional<FilterVerdict> filter = std::nullopt;  // set once the request has passed the filter
   // Of a write from inside a job: see Request in client.capnp.

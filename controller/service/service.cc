@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/access/caller_roles.h"
 #include "controller/service/access/host_credentials.h"
 #include "controller/service/access/owner.h"
 #include "controller/service/access/rights.h"
@@ -87,7 +88,7 @@ void Service::take(std::vector<Inbound> batch) {
 }
 
 void Service::enqueue(Request&& request) {
-  if (request.ask == OpCode::kHello) {
+  if (request.ask == OpCode::kHello && !request.groups_known) {
     connections_.open(request);
     if (request.who->role == Role::kWorker && doubt_host_credential(*request.who, *state_).empty())
       reach_.on_hello(request.who->name, time_.now_ms());
@@ -184,6 +185,16 @@ void Service::take_request(Request request) {
     request.who = std::make_shared<const Identity>(std::move(stranger));
   }
   if (options_.owner_is_admin) promote_owner(options_.operator_uid, &request);
+  // A hello needs no role, unless it is the ping of a subscriber, whose groups may have changed.
+  if (request.ask != OpCode::kHello || connections_.is_subscriber(request)) {
+    if (needs_groups_for_role(*state_, options_, request)) {
+      std::string user = request.who->user;
+      replies_.post(LookUpGroups{std::move(user), std::move(request)});
+      return;
+    }
+    resolve_role(*state_, options_, &request);
+    connections_.follow_subscriber(request);
+  }
   // Others' hosts are none of a worker's business.
   if (auto* filter = std::get_if<JobFilter>(&request.what);
       filter != nullptr && request.who->role == Role::kWorker)
@@ -226,11 +237,12 @@ void Service::serve(Request request) {
       return;
     case OpCode::kBackupRead: backups_.read(request); return;
     case OpCode::kEstimates: reader_.set_estimates(std::get<EstimateList>(request.what)); return;
-    case OpCode::kSchedAdmin:
-      if (connections_.find(request.conn)->who->role == Role::kApiserver &&
-          replies_.audit_reported_denial(request))
-        return;
-      break;
+    case OpCode::kAuditDenial:
+      if (connections_.find(request.conn)->who->role == Role::kApiserver)
+        replies_.audit_reported_denial(request);
+      else
+        replies_.fail(request, code::kOnBehalfNotAllowed(name_of(request.who->role)));
+      return;
     default: break;
   }
   if (!node_.shortage().empty() &&
@@ -274,6 +286,8 @@ void Service::hello(Request request) {
 }
 
 bool Service::may_operate(const Request& request) {
+  if (request.who->with_roles && state::has_right(*request.who, authz::Right::kControllers))
+    return true;
   const uint32_t uid = request.who->uid;
   if (request.who->voucher == Role::kNone &&
       (uid == 0 || (uid == options_.operator_uid && uid != kNobodyId)))
@@ -321,6 +335,7 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   if (applied.digest) digest_ = applied.digest;
   if (serving()) reader_.start_waits().observe(node_.role().term, *entry, applied.results, *state_);
   if (serving()) hosts_.on_applied(*entry, applied, time_.now_ms());
+  connections_.follow_rights();
   const bool archives_many = applied.departed.size() > kEventsPerPiece;
   if (archives_many) keep_alive();
   record(index, *std::move(entry), bytes.size(), &applied, begin_us);

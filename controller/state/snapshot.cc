@@ -31,6 +31,8 @@ void State::save(StateSink& sink) const {
   for (const auto& [name, queue] : tables.queues) sink.queue(queue);
   for (const auto& [name, reservation] : tables.reservations) sink.reservation(reservation);
   for (const auto& [key, policy] : tables.policies.all()) sink.policy(policy);
+  if (!tables.access.empty()) sink.access(tables.access);
+  for (const auto& [key, token] : tables.tokens) sink.token(token);
   const LimitTable& limits = tables.limits;
   sink.limit({"", limits.each(), kAllLimits});
   sink.limit({kAllUsers, limits.all(), kAllLimits});
@@ -124,6 +126,12 @@ void StateBuilder::repair_ledger() {
 }
 
 void StateBuilder::limit(const LimitControl& limit) { state_->impl_->tables.limits.set(limit); }
+
+void StateBuilder::access(const AccessPolicy& policy) { state_->impl_->tables.access = policy; }
+
+void StateBuilder::token(const ApiToken& token) {
+  state_->impl_->tables.tokens[{token.user, token.id}] = token;
+}
 
 void StateBuilder::user(const User& user) { state_->impl_->tables.jobs.restore_user(user); }
 

@@ -85,6 +85,8 @@ class StateSink {
   virtual void ledger_line(const LedgerKey& key, const LedgerLine& line) = 0;
   virtual void meter(JobId id, const LedgerMeter& meter) = 0;
   virtual void limit(const LimitControl& limit) = 0;  // what was set, as it could be set again
+  virtual void access(const AccessPolicy& /*policy*/) {}  // unless it is empty
+  virtual void token(const ApiToken& /*token*/) {}
 };
 
 class StateBuilder : public StateSink {
@@ -106,6 +108,8 @@ class StateBuilder : public StateSink {
   void ledger_line(const LedgerKey& key, const LedgerLine& line) override;
   void meter(JobId id, const LedgerMeter& meter) override;
   void limit(const LimitControl& limit) override;
+  void access(const AccessPolicy& policy) override;
+  void token(const ApiToken& token) override;
   void take_job(Job job, bool requeue_wanted) override;
 
   // Call before finish() if jobs or parts of the ledger may be missing.

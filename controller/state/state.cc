@@ -32,10 +32,12 @@
 #include "controller/state/operations/site/policies.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservations.h"
+#include "controller/state/operations/site/tokens.h"
 #include "controller/state/queries/check.h"
 #include "controller/state/queries/config_read.h"
 #include "controller/state/queries/listing.h"
 #include "controller/state/state_impl.h"
+#include "controller/state/tables/roles.h"
 #include "controller/state/tables/tables.h"
 #include "controller/state/upgrade_0_1.h"
 #include "libxce/base/check.h"
@@ -102,9 +104,10 @@ struct Operate {
   Result operator()(const ConfigChange& op) { return change_config(context, command, op); }
   Result operator()(const PoolControl& op) { return control_pools(context, command, op); }
   Result operator()(const LedgerCorrection& op) { return correct_ledger(context, command, op); }
+  Result operator()(const TokenControl& op) { return control_tokens(context, command, op); }
 };
 
-Result operate(ApplyContext& context, const Command& command) {
+Result operate_as(ApplyContext& context, const Command& command) {
   if (Result stale = check_origin(context.tables, command); stale.status) return stale;
   renew_work_budget(context.tables);
   Result result = std::visit(Operate{context, command}, command.op);
@@ -115,6 +118,14 @@ Result operate(ApplyContext& context, const Command& command) {
       std::holds_alternative<ConfigChange>(command.op))
     hold_jobs_of_former_members(context);
   return result;
+}
+
+// The role may have been withdrawn since the primary accepted the command.
+Result operate(ApplyContext& context, const Command& command) {
+  if (!command.who.with_roles) return operate_as(context, command);
+  Command with_role = command;
+  with_role.who.site_role = role_of(context.tables, command.who);
+  return operate_as(context, with_role);
 }
 
 // What a message repeats of a request may be of any length; the answer is kept and sent.
@@ -388,6 +399,25 @@ std::vector<User> State::users(const std::string& after, size_t most) const {
     users.push_back(it->second.user);
   return users;
 }
+
+const User* State::user(const std::string& name) const {
+  const auto& all = impl_->tables.jobs.users();
+  const auto found = all.find(name);
+  return found == all.end() ? nullptr : &found->second.user;
+}
+
+const AccessPolicy& State::access() const { return impl_->tables.access; }
+bool State::has_roles() const { return state::has_roles(impl_->tables); }
+bool State::has_roles_for_groups() const { return state::has_roles_for_groups(impl_->tables); }
+SiteRole State::role_of(const Identity& who) const { return state::role_of(impl_->tables, who); }
+bool State::may_control(const Identity& who, const JobSpec& job) const {
+  return has_right_for(impl_->tables, who, authz::Right::kControlJobs, job);
+}
+Viewer State::viewer(const Identity& who) const { return viewer_of(impl_->tables, who); }
+uint64_t State::rights_version() const {
+  return impl_->tables.access_changes + impl_->tables.policies.association_changes();
+}
+const TokenTable& State::tokens() const { return impl_->tables.tokens; }
 
 const LimitTable& State::limits() const { return impl_->tables.limits; }
 std::vector<LimitUse> State::limit_use(const std::string& user) const {

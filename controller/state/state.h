@@ -25,6 +25,7 @@
 //   apiserver   control of any job, queue and host; submits for spec.user (else for who.user)
 //   user        submits as who.user, controls its own jobs (same user name); the user "root" with
 //               uid 0 controls everything, and submits for spec.user too
+// A user's role adds the rights in libxce/access/roles.h.
 #ifndef XCE_CONTROLLER_STATE_STATE_H_
 #define XCE_CONTROLLER_STATE_STATE_H_
 
@@ -48,6 +49,7 @@
 #include "controller/state/tables/job_facts.h"
 #include "controller/state/tables/limit_table.h"
 #include "controller/state/tables/lineage.h"
+#include "controller/state/tables/token_table.h"
 #include "libxce/base/state_digest.h"
 #include "libxce/base/version.h"
 #include "libxce/model/command.h"
@@ -117,10 +119,22 @@ class State {
   std::string default_account(const std::string& user) const;  // "": the user has none
   // By name: the first `most` of those that follow `after`.
   std::vector<User> users(const std::string& after = "", size_t most = SIZE_MAX) const;
+  const User* user(const std::string& name) const;  // null: unknown
   const LimitTable& limits() const;
   // The limits of a user and what there is of jobs, bytes and sessions; then those of all users
   // together ("*"). user "*": of each who has jobs or limits of his own.
   std::vector<LimitUse> limit_use(const std::string& user) const;
+
+  // See tables/roles.h.
+  const AccessPolicy& access() const;
+  bool has_roles() const;
+  bool has_roles_for_groups() const;
+  SiteRole role_of(const Identity& who) const;
+  bool may_control(const Identity& who, const JobSpec& job) const;
+  Viewer viewer(const Identity& who) const;
+  // Changes whenever one of these answers may have. Not replicated.
+  uint64_t rights_version() const;
+  const TokenTable& tokens() const;
 
   // A page of the configuration, the first one if `after` is "". *next_after is the `after` of the
   // next page, or "" if this is the last one.

@@ -201,6 +201,11 @@ int xcecli_act_for(xcecli_ctx_t ctx, const char* user, uint32_t uid, uint32_t gi
   thread_options()[ctx->uid()].person = std::move(person);
   return 0;
 }
+int xcecli_act_without_roles(xcecli_ctx_t ctx) {
+  if (ctx == nullptr) return -EINVAL;
+  thread_options()[ctx->uid()].person.without_roles = true;
+  return 0;
+}
 int xcecli_stats_json(xcecli_ctx_t ctx, char* out, size_t len) {
   return ctx == nullptr ? -EINVAL : copy_out(ctx->stats_json(), out, len);
 }

@@ -335,6 +335,7 @@ void Context::encode(Operation* op, const CallOptions& options, capnp::MessageBu
     to.setUid(options.person.uid);
     to.setGid(options.person.gid);
     to.setAdministrator(options.person.administrator);
+    to.setWithoutRoles(options.person.without_roles);
   }
   if (op->category == Category::kWrite && role() == HostRole_user) put_origin(request);
   op->encode(request.initOp());

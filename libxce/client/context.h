@@ -47,6 +47,7 @@ struct Person {
   std::string user;  // empty: nobody
   uint32_t uid = 0, gid = 0;
   bool administrator = false;
+  bool without_roles = false;
 };
 inline constexpr size_t kMaxPersonName = 255;  // bytes
 

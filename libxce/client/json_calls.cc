@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "libxce/calendar/time_text.h"
+#include "libxce/client/access.h"
 #include "libxce/client/corrections.h"
 #include "libxce/client/listed_reservations.h"
 #include "libxce/client/operations.h"
@@ -24,6 +25,7 @@
 #include "libxce/codes/cli.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/json/access.h"
 #include "libxce/json/array_description.h"
 #include "libxce/json/json.h"
 #include "libxce/json/pools.h"
@@ -235,6 +237,31 @@ int correction_list(JsonCall* call) {
   return rc;
 }
 
+int access_rights(JsonCall* call) {
+  const auto token = read_json<ApiToken>(call->request);
+  if (call->ctx == nullptr) return 0;
+  AccessInfo info;
+  const int rc = access_info(call->ctx, token, &info);
+  if (rc >= 0) call->answer = access_json(info);
+  return rc;
+}
+
+int token_list(JsonCall* call) {
+  const std::string user = read_user(call->request);
+  if (call->ctx == nullptr) return 0;
+  std::vector<ApiToken> list;
+  if (const int rc = tokens(call->ctx, user, &list); rc < 0) return rc;
+  Json& rows = call->answer["tokens"] = Json::array();
+  for (const ApiToken& token : list) rows.push_back(json_of(token));
+  return 0;
+}
+
+int audit_denial(JsonCall* call) {
+  AuditDenial denial;
+  read_texts(call->request, {{"what", &denial.what}, {"why", &denial.why}});
+  return call->ctx == nullptr ? 0 : report_denial(call->ctx, denial);
+}
+
 int parse_time(JsonCall* call) {
   constexpr size_t kMaxQuotedBytes = 64;
   std::string text;
@@ -354,6 +381,11 @@ const struct {
      [](JsonCall* c) {
        return change(c, read_correction(c->request, absl::ToUnixMillis(absl::Now())));
      }},
+    {"access", access_rights},
+    {"accessctrl", [](JsonCall* c) { return change(c, read_access_change(c->request)); }},
+    {"tokenlist", token_list},
+    {"tokenctrl", [](JsonCall* c) { return change(c, read_token_control(c->request)); }},
+    {"auditdenial", audit_denial},
     {"memberctrl", member_control},
     {"schemas",
      [](JsonCall* c) {

@@ -5,9 +5,11 @@
 #include <tuple>
 #include <utility>
 
+#include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
 #include "libxce/codes/client.h"
+#include "libxce/codes/service.h"
 #include "libxce/configuration/records.h"
 #include "libxce/wire/by_fields.h"
 #include "xce/errnox.h"
@@ -79,6 +81,7 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
       whole.digest = page.digest;
       whole.configuration.compatibility = page.configuration.compatibility;
       whole.configuration.slurm_release = page.configuration.slurm_release;
+      if (!page.configuration.access.empty()) whole.configuration.access = page.configuration.access;
       each_record(page.configuration,
                   [&](const auto& record) { add_record(record, &whole.configuration); });
       return true;
@@ -145,6 +148,38 @@ int ledger(xcecli_ctx_t ctx, const LedgerQuery& query, LedgerPage* out) {
     return 0;
   }
   return refuse(-E_XCE_STALE, code::kLedgerKeptChanging());
+}
+
+int access_info(xcecli_ctx_t ctx, const ApiToken& token, AccessInfo* out) {
+  const auto take = [out](wire::Body::Reader body) {
+    if (body.isAccess()) *out = wire::read<AccessInfo>(body.getAccess());
+    return body.isAccess();
+  };
+  const int rc = read_site_pages(
+      ctx, [&token](wire::Op::Builder to) { wire::write_fields(token, to.initAccessRead()); },
+      take);
+  if (rc >= 0 || !last_failure(rc).is(code::kPrimaryTooOld, code::kOperationUnsupported)) return rc;
+  *out = {};
+  return 0;
+}
+
+int tokens(xcecli_ctx_t ctx, const std::string& user, std::vector<ApiToken>* out) {
+  std::vector<ApiToken> all;
+  const auto take = [&all](wire::Body::Reader body) {
+    if (!body.isTokens()) return false;
+    for (const auto token : body.getTokens()) all.push_back(wire::read<ApiToken>(token));
+    return true;
+  };
+  const int rc = read_site_pages(
+      ctx, [&user](wire::Op::Builder to) { to.setTokenList(user); }, take);
+  if (rc >= 0) *out = std::move(all);
+  return rc;
+}
+
+int report_denial(xcecli_ctx_t ctx, const AuditDenial& denial) {
+  return read(
+      ctx, [&denial](wire::Op::Builder to) { wire::write_fields(denial, to.initAuditDenial()); },
+      {});
 }
 
 }  // namespace xce::client

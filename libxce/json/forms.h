@@ -93,6 +93,9 @@ inline const char* name_of(DeadDependency value) { return schema_name(value); }
 inline const char* name_of(StepShare value) { return schema_name(value); }
 inline const char* name_of(Steps value) { return schema_name(value); }
 inline const char* name_of(PolicyKind value) { return schema_name(value); }
+inline const char* name_of(SiteRole value) { return schema_name(value); }
+inline const char* name_of(TokenState value) { return schema_name(value); }
+inline const char* name_of(TokenAction value) { return schema_name(value); }
 
 // ---- the fields of a struct ---------------------------------------------------------------------
 

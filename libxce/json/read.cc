@@ -158,6 +158,7 @@ template HostControl read_json(const JsonRequest&);
 template JobControl read_json(const JsonRequest&);
 template MemberControl read_json(const JsonRequest&);
 template OutputRequest read_json(const JsonRequest&);
+template ApiToken read_json(const JsonRequest&);
 
 void read_gpu_fraction(const JsonRequest& from, JobSpec* to) {
   const double ppm = from.is_number() ? from.get<double>() * kWholeDevicePpm : 0;
@@ -272,7 +273,7 @@ PolicyControl read_policy_control(const JsonRequest& from) {
     control.with_preemption = control.with_preemption || from.contains(key);
   for (const char* key :
        {"max_gres", "guaranteed_gres", "each_account", "max_gres_per_user", "max_gres_per_account",
-        "daily_limit", "monthly_limit"})
+        "daily_limit", "monthly_limit", "coordinators"})
     control.with_resource_limits = control.with_resource_limits || from.contains(key);
   in.read_member({"remove"}, &control.remove);
   in.read_member({"reset_used"}, &control.reset_used);

@@ -1,4 +1,5 @@
 // The schemas of what JSON shows and takes, from the same lists.
+#include "libxce/json/access.h"
 #include "libxce/json/forms.h"
 #include "libxce/json/pools.h"
 
@@ -264,6 +265,8 @@ Json json_schemas() {
           {"Topology", policy_schema<Topology>("topology")},
           {"Pool", pool_schema()},
           {"User", written<User>()},
+          {"Access", access_schema()},
+          {"Token", written<ApiToken>()},
           {"LimitUse", limit_use_schema()},
           {"Report", report_schema()},
           {"Correction", correction_schema()},

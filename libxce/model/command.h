@@ -3,10 +3,12 @@
 #define XCE_LIBXCE_MODEL_COMMAND_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "libxce/model/access.h"
 #include "libxce/model/host.h"
 #include "libxce/model/job.h"
 #include "libxce/model/ledger.h"
@@ -26,13 +28,20 @@ struct Identity {  // established by the connection, never by the request
   std::string address;              // where the request came from
   Role voucher = Role::kNone;       // of the daemon `name`, if the user is known only by its word
   std::string instance_key = {}, host_key = {};  // of a pool's host, or a user it vouches for
+  bool with_roles = false;  // the user has a role, and the way in which they authenticated counts
+  SiteRole site_role = SiteRole::kUser;  // follows from `with_roles`, the groups and the state
 };
 // As the log has them. But `gid`, `voucher` and the keys, which the service needs alone.
 #define XCE_IDENTITY_FIELDS(F) \
-  F(role, Role) F(user, User) F(uid, Uid) F(name, Name) F(groups, Groups) F(address, From)
+  F(role, Role)                \
+  F(user, User)                \
+  F(uid, Uid) F(name, Name) F(groups, Groups) F(address, From) F(with_roles, WithRoles)
 
 struct JobFilter {
   XCE_MEMBERS(JobFilter);
+
+  // Set only by a controller: only the jobs that this caller may see. Null: all.
+  std::shared_ptr<const Viewer> viewer;
 };
 
 // Whether the job is one of those that the filter's criteria describe; ids, pages and order aside.
@@ -195,7 +204,7 @@ struct HostLost {
 using Op = std::variant<std::monostate, Join, JobSpec, JobControl, QueueControl, HostControl,
                         Dispatches, PendReasons, Notify, UpdateResvals, Tick, HostLost,
                         ReservationControl, LimitControl, PolicyControl, ConfigChange, PoolControl,
-                        LedgerCorrection>;
+                        LedgerCorrection, TokenControl>;
 
 struct Command {
   ClientId client;

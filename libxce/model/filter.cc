@@ -24,6 +24,7 @@ bool has_name(const JobSpec& spec, const std::string& name) {
 }  // namespace
 
 bool matches(const Job& job, const JobFilter& filter) {
+  if (filter.viewer && !filter.viewer->sees_job(job.spec.user, job.spec.account)) return false;
   if (filter.states && !(filter.states & (1u << static_cast<unsigned>(job.state)))) return false;
   if (!filter.user.empty() && job.spec.user != filter.user) return false;
   if (!filter.queue.empty() && !is_in_queue(job, filter.queue)) return false;

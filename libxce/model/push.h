@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "libxce/model/access.h"
 #include "libxce/model/event.h"
 #include "libxce/model/members.h"
 

@@ -168,6 +168,9 @@ class Size {
   void add(const Rare<Topology>& topology) {
     if (!topology.empty()) add(topology.get());
   }
+  void add(const Rare<AccessPolicy>& access) {
+    if (!access.empty()) add(access.get());
+  }
   void add(const Rare<AttemptLog>& attempts) {
     if (!attempts.empty()) add(attempts.get());
   }
@@ -275,6 +278,7 @@ size_t encoded_bytes(const Policy& policy) { return bytes_of(policy); }
 size_t encoded_bytes(const Configuration& from) { return bytes_of(from); }
 size_t encoded_bytes(const User& user) { return bytes_of(user); }
 size_t encoded_bytes(const LimitUse& use) { return bytes_of(use); }
+size_t encoded_bytes(const ApiToken& token) { return bytes_of(token); }
 size_t encoded_bytes(const LedgerPage& page) { return bytes_of(page); }
 size_t encoded_bytes(const Result& result) { return bytes_of(result); }
 

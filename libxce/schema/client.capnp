@@ -64,6 +64,7 @@ struct OnBehalf $model $cxxName("Person") {
   uid @1 :UInt32;
   gid @2 :UInt32;
   administrator @3 :Bool;  # with the apiserver's own rights, under this name
+  withoutRoles @4 :Bool $since("0.6");  # the person's role in AccessPolicy does not apply
 }
 
 enum Role $model { none @0; user @1; worker @2; scheduler @3; apiserver @4; controller @5; }
@@ -122,6 +123,11 @@ struct Op {
     ledger @44 :LedgerQuery $since("0.5");          # a read, in pages
     poolCtrl @45 :PoolCtrl $since("0.5");           # a write
     ledgerCtrl @46 :LedgerCorrection $since("0.6"); # a write; answers `affected`: 1, or 0 for a repetition
+    accessRead @47 :ApiToken $since("0.6");         # a read: the caller's rights, and whether this token is valid
+    tokenCtrl @48 :TokenCtrl $since("0.6");         # a write; answers `affected`
+    tokenList @49 :Text $since("0.6");              # a read, in pages: of this user; "": of the caller; "*": of all
+    auditRead @50 :AuditQuery $since("0.6");        # in pages; any controller answers with `text`: lines of its own log
+    auditDenial @51 :AuditDenial $since("0.6");     # of an apiserver, on behalf of the person whom it denied
   }
 }
 
@@ -1396,6 +1402,8 @@ struct Association $model {
       $description("maximum amounts of GPU types or other generic resources in use");
   guaranteedGres @18 :List(Gres) $since("0.6") $scheduler("guaranteed GPU types")
       $description("for an account: its jobs may preempt other accounts' jobs to get this many GPUs of each type");
+  coordinators @19 :List(Text) $since("0.6") $anyDaemon
+      $description("for an account: users, or @GROUP, who manage its members, sub-accounts and jobs");
 }
 struct Qos $model {
   name @0 :Text;
@@ -1468,6 +1476,8 @@ struct Configuration $model $outOfLine {
   # unset: unchanged. It cannot be removed
   compatibility @8 :Compatibility $since("0.6") $anyDaemon $description("see Cluster; empty: unchanged");
   slurmRelease @9 :Text $since("0.6") $anyDaemon $description("see Cluster; empty: unchanged");
+  # in a change: the entries to add to its lists, or to remove from them
+  access @10 :AccessPolicy $since("0.6") $anyDaemon $rare $json("none");
 }
 struct ConfigPage $model {
   configuration @0 :Configuration;
@@ -1480,6 +1490,61 @@ struct ConfigChange $model {
   put @1 :Configuration;  # records to create or replace
   remove @2 :Configuration;  # records to remove; only their names count
   checkOnly @3 :Bool;  # gives the same result, but changes nothing
+}
+
+# Roles and privacy: libxce/access/. Coordinators are named by their accounts.
+struct AccessPolicy $model $hasEmpty $outOfLine {
+  administrators @0 :List(Text) $anyDaemon $description("users, or @GROUP, who may do everything");
+  operators @1 :List(Text) $anyDaemon $description("users, or @GROUP, who manage jobs, hosts and reservations");
+  privateData @2 :List(Text) $anyDaemon $description("what is hidden from other users: jobs, usage or accounts");
+}
+enum SiteRole $model { user @0; coordinator @1; operator @2; administrator @3; }
+# What one caller may see.
+struct Viewer $model $outOfLine {
+  user @0 :Text;
+  role @1 :SiteRole $description("the caller's highest role");
+  coordinated @2 :List(Text) $description("accounts that the caller coordinates, with their sub-accounts");  # sorted
+  accounts @3 :List(Text) $description("the caller's accounts, and all accounts above these and the coordinated ones");  # sorted
+  hidesJobs @4 :Bool $description("whether other users' jobs are hidden from the caller");
+  hidesUsage @5 :Bool $description("whether other users' usage is hidden from the caller");
+  hidesAccounts @6 :Bool $description("whether other accounts and their members are hidden from the caller");
+}
+enum TokenState $model { unlisted @0; valid @1; revoked @2; }
+struct AccessInfo $model {
+  viewer @0 :Viewer;
+  policy @1 :AccessPolicy;  # if accounts are hidden from the caller: only privateData
+  token @2 :TokenState $description("whether the token in the request is unlisted, valid or revoked");
+}
+# A token of the REST API. Its secret text is never stored.
+struct ApiToken $model $outOfLine {
+  id @0 :Text $jsonMax(64) $description("the first 16 hexadecimal digits of the SHA-256 of the token's signed part");
+  user @1 :Text $jsonMax(256);
+  name @2 :Text $jsonMax(64) $description("name that was given when it was issued; may be empty");
+  role @3 :Text $jsonMax(16) $description("viewer, user or admin");
+  issuedMs @4 :Int64;
+  expiresMs @5 :Int64;
+  revokedMs @6 :Int64 $description("time at which it was revoked; null if it is valid");
+}
+enum TokenAction $model {
+  issue @0;        # list a token that was just issued
+  use @1;          # an apiserver lists a token at its first use, unless all of its user's tokens were revoked since
+  revoke @2;       # the user's tokens with this ID, or else with this name
+  revokeAll @3;    # every token that the user has got so far, listed or not
+}
+struct TokenCtrl $model $cxxName("TokenControl") {
+  action @0 :TokenAction;
+  token @1 :ApiToken;  # an empty user is the caller
+}
+
+struct AuditQuery $model {
+  user @0 :Text;  # who acted; "": anybody
+  object @1 :Text;  # such as "job 17" or "account lab"; "": any
+  sinceMs @2 :Int64;
+  untilMs @3 :Int64;  # 0: until now
+}
+struct AuditDenial $model {
+  what @0 :Text $jsonMax(1024);
+  why @1 :Text $jsonMax(1024);
 }
 
 # Sums over the unfinished jobs that have the same first four fields. Steps do not count. Several pages may have a row
@@ -1699,6 +1764,8 @@ struct Body {
     config @20 :ConfigPage $since("0.5");
     workload @21 :WorkloadPage $since("0.5");
     ledger @22 :LedgerPage $since("0.5");
+    access @23 :AccessInfo $since("0.6");
+    tokens @24 :List(ApiToken) $since("0.6");
   }
 }
 
@@ -1823,6 +1890,7 @@ struct Event {
 struct SchedAdmin $model {
   queryId @0 :UInt64;
   command @1 :Text;
+  viewer @2 :Viewer $since("0.6");  # only if something is hidden from the caller
 }
 struct JobRange { first @0 :UInt64; count @1 :UInt32; }
 struct LogQuery $model $cxxName("OutputQuery") {

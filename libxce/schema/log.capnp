@@ -33,4 +33,5 @@ struct Command {
   filterRejected @15 :Bool $Client.since("0.4");  # the command is refused, unless it repeats an earlier one
   originJob @16 :UInt64 $Client.since("0.5");  # see Request; 0 if the job belongs to another cluster
   originAttempt @17 :UInt32 $Client.since("0.5");
+  withRoles @18 :Bool $Client.since("0.6");  # the user's roles apply: controller/state/tables/roles.h
 }

@@ -25,6 +25,8 @@ struct StateRecord {
     step @15 :SavedStep $Client.since("0.5");  # among the jobs, by the ids of its rows
     ledgerLine @16 :SavedLedgerLine $Client.since("0.5");
     meter @17 :SavedMeter $Client.since("0.5");
+    access @18 :Client.AccessPolicy $Client.since("0.6");
+    tokens @19 :List(Client.ApiToken) $Client.since("0.6");  # controller/state/tables/token_table.h
   }
 }
 

@@ -167,6 +167,8 @@ RecordSettings settings_of(Association* record) {
       XCE_ROW(Association, "parent", parent, kName).only(SettingScope::kAccounts).slurm("Parent"),
       XCE_ROW(Association, "description", description, kText).slurm("Description"),
       XCE_ROW(Association, "organization", organization, kText).slurm("Organization"),
+      XCE_ROW(Association, "coordinators", coordinators, kOptionalNames)
+          .only(SettingScope::kAccounts),
       shares,
       XCE_ROW(Association, "parent_shares", parent_shares, kYesNo).set_by("--shares parent"),
       XCE_ROW(Association, "qos", qos, kAllowedNames),

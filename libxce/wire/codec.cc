@@ -50,6 +50,7 @@ struct OpWriter {
   void operator()(const xce::ConfigChange& change) { write_fields(change, to.initConfigChange()); }
   void operator()(const xce::PoolControl& control) { write_fields(control, to.initPoolCtrl()); }
   void operator()(const xce::LedgerCorrection& from) { write_fields(from, to.initLedgerCtrl()); }
+  void operator()(const xce::TokenControl& from) { write_fields(from, to.initTokenCtrl()); }
 };
 
 xce::Dispatches read_dispatches(Dispatches::Reader from) {
@@ -235,6 +236,7 @@ xce::Op read_op(Op::Reader from) {
     case Op::CONFIG_CHANGE: return read<xce::ConfigChange>(from.getConfigChange());
     case Op::POOL_CTRL: return read<xce::PoolControl>(from.getPoolCtrl());
     case Op::LEDGER_CTRL: return read<xce::LedgerCorrection>(from.getLedgerCtrl());
+    case Op::TOKEN_CTRL: return read<xce::TokenControl>(from.getTokenCtrl());
     default: return std::monostate{};
   }
 }

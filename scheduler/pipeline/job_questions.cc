@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "libxce/access/privacy.h"
+#include "libxce/codes/access.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/json/json.h"
@@ -37,6 +39,18 @@ PlannedStart start_if_idle(const View& view, const JobRecord& job) {
   return *std::move(start);
 }
 
+// A trial for someone else would show their limits and usage.
+JobSpec read_own_trial(const View& view, const Viewer& viewer, const std::string& text) {
+  JobSpec spec = read_trial_job(view, text);
+  const std::string& account = spec.account;
+  if (viewer.is_restricted() && !viewer.coordinates(account) &&
+      (spec.user != viewer.user ||
+       (!account.empty() &&
+        !std::binary_search(viewer.accounts.begin(), viewer.accounts.end(), account))))
+    throw BadRequest(code::kTrialForOthers());
+  return spec;
+}
+
 Json json_of(const Explanation& answer) {
   Json obstacles = Json::array(), suggestions = Json::array();
   for (const Reason& reason : answer.obstacles) {
@@ -62,9 +76,9 @@ Json json_of(const Explanation& answer) {
 }  // namespace
 
 std::string answer_try(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
-                       const std::string& submission) {
+                       const Viewer& viewer, const std::string& submission) {
   Forecast forecast(read_outlook(shared, now_ms, limits), limits);
-  JobSpec spec = read_trial_job(forecast.view(), submission);
+  JobSpec spec = read_own_trial(forecast.view(), viewer, submission);
   spec.dependencies = std::vector<Dependency>();
   spec.hold = false;
   const JobRecord& job = *forecast.view().find(forecast.submit(spec));
@@ -77,14 +91,24 @@ std::string answer_try(SharedView* shared, int64_t now_ms, const EstimateLimits&
 }
 
 std::string answer_why(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
-                       const std::string& subject) {
+                       const Viewer& viewer, const std::string& subject) {
   JobId id = 0;
   const bool is_submitted = absl::SimpleAtoi(subject, &id);
   Forecast forecast(read_outlook(shared, now_ms, limits, is_submitted ? id : 0), limits);
-  if (!is_submitted) id = forecast.submit(read_trial_job(forecast.view(), subject));
-  if (forecast.view().find(id) == nullptr) throw BadRequest(code::kSchedulerLacksJob(id));
-  if (!is_submitted) check_admission(forecast.view(), *forecast.view().find(id));
-  Json answer = json_of(explain_job(&forecast, id));
+  if (!is_submitted) id = forecast.submit(read_own_trial(forecast.view(), viewer, subject));
+  const JobRecord* const job = forecast.view().find(id);
+  if (job == nullptr || !sees_job(forecast.view(), viewer, job->key))
+    throw BadRequest(code::kSchedulerLacksJob(id));
+  // The obstacles of a job tell how much of its user's and account's limits is used.
+  if (!authz::sees_usage(viewer, forecast.view().name(job->key.account),
+                          forecast.view().name(job->key.user)))
+    throw BadRequest(code::kHiddenJobDenied(id));
+  if (!is_submitted) check_admission(forecast.view(), *job);
+  Explanation explanation = explain_job(&forecast, id);
+  if (viewer.is_restricted())
+    for (Reason& reason : explanation.obstacles)
+      reason.words = authz::without_other_jobs(reason.words);
+  Json answer = json_of(explanation);
   if (is_submitted) answer["job_id"] = id;
   return json_text(answer);
 }

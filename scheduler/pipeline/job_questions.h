@@ -6,17 +6,22 @@
 #include <cstdint>
 #include <string>
 
+#include "libxce/model/access.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/policy/explain/outlook.h"
 
 namespace xce::sched {
 
+inline bool sees_job(const View& view, const Viewer& viewer, const ClassKey& key) {
+  return viewer.sees_job(view.name(key.user), view.name(key.account));
+}
+
 // When and where a submission would start, if it had no dependencies.
 std::string answer_try(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
-                       const std::string& submission);
+                       const Viewer& viewer, const std::string& submission);
 // `subject` is a job ID or a submission.
 std::string answer_why(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
-                       const std::string& subject);
+                       const Viewer& viewer, const std::string& subject);
 
 }  // namespace xce::sched
 

@@ -12,11 +12,13 @@ void LatestPlan::set(std::vector<PlannedStart> starts) {
   starts_.swap(starts);
 }
 
-std::string LatestPlan::json() const {
+std::vector<PlannedStart> LatestPlan::starts() const {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  return starts_;
+}
+
+std::string plan_json(const std::vector<PlannedStart>& starts) {
   constexpr size_t kMaxPlanBytes = 900 << 10;  // an answer has at most 1 MiB
-  std::unique_lock<std::mutex> lock(mutex_);
-  const std::vector<PlannedStart> starts = starts_;
-  lock.unlock();
   Json rows = Json::array();
   size_t bytes = 0;
   for (const PlannedStart& start : starts) {

@@ -1,5 +1,5 @@
 // The starts that the estimator last planned host by host, as the answer to the question "plan".
-// Asking costs no planning and does not lock the view. Thread safe.
+// Asking costs no planning. Thread safe.
 #ifndef XCE_SCHEDULER_PIPELINE_LATEST_PLAN_H_
 #define XCE_SCHEDULER_PIPELINE_LATEST_PLAN_H_
 
@@ -14,14 +14,16 @@ namespace xce::sched {
 class LatestPlan {
  public:
   void set(std::vector<PlannedStart> starts);
-  // {"starts": [{"job", "start_ms", "end_ms", "hosts"}], "more": false}, in the order of planning.
-  // "more" is true if starts were left out to fit the answer into a reply.
-  std::string json() const;
+  std::vector<PlannedStart> starts() const;
 
  private:
   mutable std::mutex mutex_;
   std::vector<PlannedStart> starts_;
 };
+
+// {"starts": [{"job", "start_ms", "end_ms", "hosts"}], "more": false}, in the order of planning.
+// "more" is true if starts were left out to fit the answer into a reply.
+std::string plan_json(const std::vector<PlannedStart>& starts);
 
 }  // namespace xce::sched
 

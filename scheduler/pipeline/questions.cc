@@ -10,8 +10,12 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "libxce/access/privacy.h"
+#include "libxce/codes/access.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/scheduler.h"
+#include "libxce/configuration/records.h"
 #include "libxce/json/json.h"
 #include "scheduler/pipeline/job_questions.h"
 #include "scheduler/policy/round/order.h"
@@ -25,6 +29,10 @@ constexpr int kRest = 4;            // times what the last answer took
 constexpr auto kLongestRest = std::chrono::milliseconds(500);
 constexpr size_t kMostShareBytes = 900 << 10;
 constexpr char kTry[] = "try ", kWhy[] = "why ", kSharesAfter[] = "shares after ";
+
+std::string key_of(const SchedAdmin& question) {
+  return absl::StrCat(settings_hash(question.viewer), " ", question.command);
+}
 
 std::string cursor_of(const ShareRow& row) {
   return json_text(Json::array({row.account, row.user}));
@@ -57,21 +65,22 @@ void Questions::run() {
     const std::optional<SchedAdmin> question = waiting_.get(std::chrono::seconds(1));
     if (!question) continue;
     // Equal questions share an answer, or many sshare commands at once would all time out.
-    std::map<std::string, std::vector<uint64_t>> asked{{question->command, {question->query_id}}};
-    std::vector<std::string> order{question->command};
+    std::map<std::string, std::vector<uint64_t>> asked{{key_of(*question), {question->query_id}}};
+    std::vector<SchedAdmin> order{*question};
     for (size_t left = waiting_.size(); left > 0; --left) {
       const auto next = waiting_.get(std::chrono::seconds(0));
       if (!next) break;
-      if (asked.count(next->command) == 0) order.push_back(next->command);
-      asked[next->command].push_back(next->query_id);
+      std::vector<uint64_t>& ids = asked[key_of(*next)];
+      if (ids.empty()) order.push_back(*next);
+      ids.push_back(next->query_id);
     }
-    for (const std::string& command : order) {
+    for (const SchedAdmin& first : order) {
       if (waiting_.closed()) return;
       const auto began = std::chrono::steady_clock::now();
       OutputChunk reply;
-      answer(command, &reply);
+      answer(first, &reply);
       const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - began;
-      for (const uint64_t id : asked[command]) {
+      for (const uint64_t id : asked[key_of(first)]) {
         reply.query_id = id;
         link_->answer_output(reply);
       }
@@ -80,33 +89,51 @@ void Questions::run() {
   }
 }
 
-void Questions::answer(const std::string& command, OutputChunk* reply) {
+void Questions::answer(const SchedAdmin& question, OutputChunk* reply) {
+  const std::string& command = question.command;
+  const Viewer& viewer = question.viewer;
   try {
     if (command == "status")
       reply->data = status_();
     else if (command == "priorities")
-      reply->data = priorities();
+      reply->data = priorities(viewer);
     else if (command == "statistics" && statistics_ != nullptr)
       reply->data = statistics_->json();
     else if (command == "plan" && plan_ != nullptr)
-      reply->data = plan_->json();
+      reply->data = plan(viewer);
     else if (command == "shares")
-      reply->data = shares("");
+      reply->data = shares(viewer, "");
     else if (absl::StartsWith(command, kSharesAfter))
-      reply->data = shares(command.substr(sizeof kSharesAfter - 1));
+      reply->data = shares(viewer, command.substr(sizeof kSharesAfter - 1));
     else if (absl::StartsWith(command, kTry))
-      reply->data = answer_try(shared_, now_ms_(), limits_, command.substr(sizeof kTry - 1));
+      reply->data =
+          answer_try(shared_, now_ms_(), limits_, viewer, command.substr(sizeof kTry - 1));
     else if (absl::StartsWith(command, kWhy))
-      reply->data = answer_why(shared_, now_ms_(), limits_, command.substr(sizeof kWhy - 1));
+      reply->data =
+          answer_why(shared_, now_ms_(), limits_, viewer, command.substr(sizeof kWhy - 1));
     else
       throw BadRequest(code::kUnknownSchedulerCommand());
   } catch (const BadRequest& e) {
-    reply->status = E_XCE_INVALID;
+    const bool denied = e.reason().is(code::kHiddenJobDenied, code::kTrialForOthers);
+    reply->status = denied ? E_XCE_PERM : E_XCE_INVALID;
     reply->message = e.reason();
   }
 }
 
-std::string Questions::priorities() {
+std::string Questions::plan(const Viewer& viewer) {
+  std::vector<PlannedStart> starts = plan_->starts();
+  if (viewer.hides_jobs) {
+    const std::lock_guard<std::mutex> lock(shared_->mutex);
+    const auto is_hidden = [&](const PlannedStart& start) {
+      const JobRecord* const job = shared_->view.find(start.job);
+      return job == nullptr || !sees_job(shared_->view, viewer, job->key);
+    };
+    starts.erase(std::remove_if(starts.begin(), starts.end(), is_hidden), starts.end());
+  }
+  return plan_json(starts);
+}
+
+std::string Questions::priorities(const Viewer& viewer) {
   const int64_t now_ms = now_ms_();
   Json jobs = Json::array();
   bool more;
@@ -121,7 +148,10 @@ std::string Questions::priorities() {
     more = line.size() > most;
     for (size_t i = 0; i < std::min(line.size(), most); ++i) {
       const ClassKey& key = *line[i].key;
+      if (!sees_job(view, viewer, key)) continue;
       const auto share = shares.find({key.user, key.account});
+      const bool has_share = share != shares.end() &&
+                             authz::sees_usage(viewer, view.name(key.account), view.name(key.user));
       const Queue* const queue = view.queue(key.queue);
       const Qos* const qos = view.rules().qos(key.qos);
       jobs.push_back(Json{{"id", line[i].id},
@@ -133,7 +163,7 @@ std::string Questions::priorities() {
                           {"queue_priority", queue == nullptr ? 0 : queue->priority},
                           {"qos_priority", qos == nullptr ? 0 : qos->priority},
                           {"priority", -key.negated_priority},
-                          {"fair_share", share == shares.end() ? 1 : share->second}});
+                          {"fair_share", has_share ? share->second : 1}});
       if (!weights.any()) continue;
       const Factors& part = line[i].factors;
       jobs.back()["weighted_priority"] = -line[i].standing.negated_priority;
@@ -146,7 +176,7 @@ std::string Questions::priorities() {
   return json_text(answer);
 }
 
-std::string Questions::shares(const std::string& after) {
+std::string Questions::shares(const Viewer& viewer, const std::string& after) {
   const int64_t now_ms = now_ms_();
   std::vector<ShareRow> rows;
   std::map<std::pair<std::string, std::string>, double> fair;  // by user and account
@@ -157,6 +187,11 @@ std::string Questions::shares(const std::string& after) {
     for (const auto& [who, share] : fair_shares(view, now_ms))
       fair[{view.name(who.user), view.name(who.account)}] = share;
   }
+  const auto is_hidden = [&viewer](const ShareRow& row) {
+    const bool is_root = row.account.empty() && row.user.empty();
+    return !is_root && !authz::sees_usage(viewer, row.account, row.user);
+  };
+  rows.erase(std::remove_if(rows.begin(), rows.end(), is_hidden), rows.end());
   size_t i = 0, bytes = 0;
   if (!after.empty()) {
     while (i < rows.size() && cursor_of(rows[i]) != after) ++i;

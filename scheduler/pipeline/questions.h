@@ -38,10 +38,12 @@ class Questions {
   void set_plan(const LatestPlan* plan) { plan_ = plan; }
 
  private:
-  void answer(const std::string& command, OutputChunk* answer);
-  std::string priorities();
+  // Each answer leaves out what is hidden from the viewer.
+  void answer(const SchedAdmin& question, OutputChunk* reply);
+  std::string priorities(const Viewer& viewer);
+  std::string plan(const Viewer& viewer);
   // The page that follows the row whose cursor is `after`; the first page if that is empty.
-  std::string shares(const std::string& after);
+  std::string shares(const Viewer& viewer, const std::string& after);
 
   client::Link* const link_;
   SharedView* const shared_;

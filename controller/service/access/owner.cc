@@ -13,7 +13,8 @@ bool may_need_privileges(const Request& request) {
   const Op* const op = std::get_if<Op>(&request.what);
   if (op == nullptr)
     return request.ask == OpCode::kLimitList || request.ask == OpCode::kConfigRead ||
-           request.ask == OpCode::kWorkload;
+           request.ask == OpCode::kWorkload || request.ask == OpCode::kAccessRead ||
+           request.ask == OpCode::kTokenList || request.ask == OpCode::kAuditRead;
   if (const auto* const spec = std::get_if<JobSpec>(op))
     return spec->priority > 0 || !spec->options->admin_comment.empty();
   if (const auto* const control = std::get_if<JobControl>(op))
@@ -24,11 +25,15 @@ bool may_need_privileges(const Request& request) {
 
 }  // namespace
 
+bool is_owner(uint32_t owner_uid, const Identity& who) {
+  return who.role == Role::kUser && who.voucher == Role::kNone && who.uid == owner_uid &&
+         who.uid != kNobodyId;
+}
+
 void promote_owner(uint32_t owner_uid, Request* request) {
   const Identity& who = *request->who;
-  const bool is_owner = who.role == Role::kUser && who.voucher == Role::kNone &&
-                        who.uid == owner_uid && who.uid != kNobodyId;
-  if (!is_owner || state::is_privileged(who) || !may_need_privileges(*request)) return;
+  if (!is_owner(owner_uid, who) || state::is_privileged(who) || !may_need_privileges(*request))
+    return;
   Identity administrator = who;
   administrator.role = Role::kApiserver;
   request->who = std::make_shared<const Identity>(std::move(administrator));

@@ -8,6 +8,8 @@
 
 namespace xce::service {
 
+bool is_owner(uint32_t owner_uid, const Identity& who);
+
 // If the request comes from the user with this UID and may need administrator privileges, gives it
 // the identity that an API server uses for an administrator. Other requests stay the user's own,
 // so that, for example, the owner's holds are not an administrator's holds.

@@ -30,6 +30,10 @@ bool may_ask(Role role, OpCode ask, CodedText* why) {
     case OpCode::kHostCtrl:
     case OpCode::kLimitCtrl:
     case OpCode::kLedgerCtrl:
+    case OpCode::kTokenCtrl:
+    case OpCode::kTokenList:
+    case OpCode::kAccessRead:
+    case OpCode::kAuditRead:
     case OpCode::kConfigChange:
     case OpCode::kReservationCtrl:
     case OpCode::kRunTask:
@@ -45,7 +49,8 @@ bool may_ask(Role role, OpCode ask, CodedText* why) {
 
 bool may_see(const Job& job, const Identity& who) {
   switch (who.role) {
-    case Role::kUser: return who.user == job.spec.user || state::is_privileged(who);
+    case Role::kUser:
+      return who.user == job.spec.user || state::has_right(who, authz::Right::kJobContents);
     case Role::kApiserver: return true;  // for an administrator: others' requests are their own
     case Role::kWorker:
       return std::any_of(job.allocs.begin(), job.allocs.end(),
@@ -55,26 +60,30 @@ bool may_see(const Job& job, const Identity& who) {
 }
 
 bool may_change(const Identity& who, const Op& op, CodedText* why) {
-  if (state::is_privileged(who)) return true;
+  using authz::Right;
+  const auto needs = [&](Right right, code::Code<0> refusal) {
+    if (state::has_right(who, right)) return true;
+    *why = refusal();
+    return false;
+  };
   if (std::holds_alternative<QueueControl>(op))
-    *why = code::kQueueChangeNeedsAdmin();
-  else if (std::holds_alternative<HostControl>(op))
-    *why = code::kHostChangeNeedsAdmin();
-  else if (std::holds_alternative<ReservationControl>(op))
-    *why = code::kReservationChangeNeedsAdmin();
-  else if (std::holds_alternative<LimitControl>(op))
-    *why = code::kLimitChangeNeedsAdmin();
-  else if (std::holds_alternative<PolicyControl>(op))
-    *why = code::kPolicyChangeNeedsAdmin();
-  else if (std::holds_alternative<ConfigChange>(op))
-    *why = code::kConfigChangeNeedsAdmin();
-  else if (std::holds_alternative<LedgerCorrection>(op))
-    *why = code::kCorrectionNeedsAdmin();
-  else if (std::holds_alternative<PoolControl>(op) && who.role != Role::kWorker)
-    *why = code::kPoolChangeDenied();
-  else
-    return true;
-  return false;
+    return needs(Right::kQueues, code::kQueueChangeNeedsAdmin);
+  if (std::holds_alternative<HostControl>(op))
+    return needs(Right::kHosts, code::kHostChangeNeedsAdmin);
+  if (std::holds_alternative<ReservationControl>(op))
+    return needs(Right::kReservations, code::kReservationChangeNeedsAdmin);
+  if (std::holds_alternative<LimitControl>(op))
+    return needs(Right::kPolicies, code::kLimitChangeNeedsAdmin);
+  if (const auto* const control = std::get_if<PolicyControl>(&op))
+    return (who.with_roles && state::right_for(*control) == Right::kAccounts) ||
+           needs(state::right_for(*control), code::kPolicyChangeNeedsAdmin);
+  if (std::holds_alternative<ConfigChange>(op))
+    return needs(Right::kConfiguration, code::kConfigChangeNeedsAdmin);
+  if (std::holds_alternative<LedgerCorrection>(op))
+    return needs(Right::kUsage, code::kCorrectionNeedsAdmin);
+  if (std::holds_alternative<PoolControl>(op) && who.role != Role::kWorker)
+    return needs(Right::kHosts, code::kPoolChangeDenied);
+  return true;
 }
 
 CodedText doubt_voucher(const Identity& who, const HostNames& login_hosts,

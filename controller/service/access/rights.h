@@ -15,8 +15,8 @@ bool may_ask(Role role, OpCode ask, CodedText* why);
 // Whether this caller may see a job's submit key, script, arguments, environment and output: its
 // owner, an administrator, and workers of hosts that the job has or had. Not the scheduler.
 bool may_see(const Job& job, const Identity& who);
-// Whether this caller may make such a change, as far as that can be told without the state: queues,
-// hosts, reservations and limits are an administrator's. Otherwise *why says who may.
+// Whether this caller may make such a change, as far as that can be told without the state: see
+// libxce/access/roles.h. Otherwise *why says who may.
 bool may_change(const Identity& who, const Op& op, CodedText* why);
 // Why the host that signed this user's proxy certificate is not trusted for this user. "": it is
 // trusted, or there is no proxy certificate. A worker is trusted if it is one of `login_hosts`, or

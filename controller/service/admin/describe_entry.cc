@@ -42,6 +42,7 @@ struct Words {
   std::string operator()(const ConfigChange&) const { return "a change of the configuration"; }
   std::string operator()(const PoolControl&) const { return "a change of the hosts of pools"; }
   std::string operator()(const LedgerCorrection&) const { return "a correction of the ledger"; }
+  std::string operator()(const TokenControl&) const { return "a change of tokens"; }
 };
 
 std::string sender_of(const Identity& who) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/service/access/rights.h"
+#include "libxce/codes/access.h"
 #include "libxce/codes/service.h"
 #include "libxce/model/job_output.h"
 #include "xce/config.h"
@@ -57,7 +58,7 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
                                        what.offset, limit, wait_ms});
 }
 
-void DaemonQueries::ask_scheduler(const Request& request) {
+void DaemonQueries::ask_scheduler(const Request& request, const Viewer* viewer) {
   const auto& command = std::get<std::string>(request.what);
   if (command.size() > kMaxSchedulerCommandBytes) {
     replies_->fail(request, code::kSchedulerCommandTooLong());
@@ -68,10 +69,15 @@ void DaemonQueries::ask_scheduler(const Request& request) {
     replies_->fail(request, code::kNoSchedulerConnected());
     return;
   }
+  if (viewer != nullptr && connections_->older_scheduler(scheduler) != nullptr) {
+    replies_->fail(request, code::kSchedulerLacksPrivacy());
+    return;
+  }
   Question question{request, scheduler,
                     daemon_name(Role::kScheduler, connections_->find(scheduler)->who->name), "",
                     time_->now_ms() + answer_ms_};
-  hub_->send(scheduler, push::SchedAdmin{questions_.add(std::move(question)), command});
+  hub_->send(scheduler, push::SchedAdmin{questions_.add(std::move(question)), command,
+                                         viewer != nullptr ? *viewer : Viewer()});
 }
 
 void DaemonQueries::on_answer(const Request& request) {

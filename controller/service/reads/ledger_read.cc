@@ -10,7 +10,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "controller/service/access/caller_roles.h"
 #include "controller/state/compat/rules.h"
+#include "libxce/access/privacy.h"
 #include "libxce/codes/service.h"
 #include "libxce/model/size.h"
 
@@ -32,7 +34,7 @@ std::optional<state::LedgerKey> parse_ledger_cursor(const std::string& cursor, i
 }
 
 // The position is the number of the last correction on the previous page.
-void answer_corrections(const state::Ledger& ledger, const LedgerQuery& query,
+void answer_corrections(const state::Ledger& ledger, const LedgerQuery& query, const Viewer* viewer,
                         const std::string& position, Answer* answer) {
   constexpr size_t kPerPage = 500;
   uint64_t after = 0;
@@ -43,7 +45,8 @@ void answer_corrections(const state::Ledger& ledger, const LedgerQuery& query,
     if (one.number <= after || one.made_ms < query.since_ms ||
         (query.until_ms != 0 && one.made_ms >= query.until_ms) ||
         (!query.user.empty() && one.user != query.user) ||
-        (!query.queue.empty() && one.queue != query.queue))
+        (!query.queue.empty() && one.queue != query.queue) ||
+        (viewer != nullptr && !authz::sees_usage(*viewer, one.account, one.user)))
       continue;
     if (page.corrections.size() == kPerPage) {
       answer->next_after =
@@ -65,14 +68,16 @@ void answer_ledger(const state::State& state, int64_t time_ms, const Request& re
     return answer->refuse(code::kFeatureNeedsRelease("0.5"));
   if (query.since_ms < 0 || (query.until_ms != 0 && query.until_ms < query.since_ms))
     return answer->refuse(code::kLedgerPeriodInvalid());
-  if (query.corrections) return answer_corrections(state.ledger(), query, request.after, answer);
+  const std::shared_ptr<const Viewer> viewer = restriction_of(state, *request.who);
+  if (query.corrections)
+    return answer_corrections(state.ledger(), query, viewer.get(), request.after, answer);
   int64_t now_ms = std::max(time_ms, state.now_ms());
   std::optional<state::LedgerKey> position;
   if (!request.after.empty()) {
     position = parse_ledger_cursor(request.after, &now_ms);
     if (!position) return answer->refuse(code::kLedgerCursorInvalid());
   }
-  LedgerPage page = state::read_ledger(state.ledger(), query, now_ms, &position);
+  LedgerPage page = state::read_ledger(state.ledger(), query, now_ms, &position, viewer.get());
   if (position) answer->next_after = ledger_cursor(now_ms, *position);
   answer->bytes = static_cast<int64_t>(encoded_bytes(page));
   answer->body = std::move(page);

@@ -1,4 +1,4 @@
-// Answers a read of the usage ledger. Every user may read it, like the job history that it sums up.
+// Answers a read of the usage ledger. Every user may read the usage that is not private.
 // Thread: the consensus thread.
 #ifndef XCE_CONTROLLER_SERVICE_READS_LEDGER_READ_H_
 #define XCE_CONTROLLER_SERVICE_READS_LEDGER_READ_H_

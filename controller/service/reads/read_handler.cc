@@ -5,11 +5,14 @@
 #include <string>
 #include <utility>
 
+#include "controller/service/access/caller_roles.h"
 #include "controller/service/access/rights.h"
+#include "controller/service/reads/access_reads.h"
 #include "controller/service/reads/earlier_output.h"
 #include "controller/service/reads/ledger_read.h"
 #include "controller/service/reads/site_reads.h"
 #include "controller/service/time/state_time.h"
+#include "libxce/codes/access.h"
 #include "libxce/codes/service.h"
 
 namespace xce::service {
@@ -20,7 +23,7 @@ void ReadHandler::answer(const Request& request) {
     return;
   }
   if (request.ask == OpCode::kSchedAdmin) {
-    daemons_->ask_scheduler(request);
+    daemons_->ask_scheduler(request, restriction_of(*state_, *request.who).get());
     return;
   }
   if (const auto* const filter = std::get_if<JobFilter>(&request.what);
@@ -39,6 +42,10 @@ void ReadHandler::answer(const Request& request) {
     reply.body = connections_->hello_body(request);
   else if (request.ask == OpCode::kLedger)
     answer_ledger(*state_, time_of_state(*time_, *state_), request, &reply);
+  else if (request.ask == OpCode::kAccessRead)
+    answer_access(*state_, request, &reply);
+  else if (request.ask == OpCode::kTokenList)
+    answer_tokens(*state_, time_of_state(*time_, *state_), request, &reply);
   else if (is_site_read(request.ask))
     answer_site_read(*state_, start_waits_, request, &reply);
   else
@@ -71,6 +78,9 @@ void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
 void ReadHandler::answer_output(const Request& request) {
   const JobId id = std::get<OutputRequest>(request.what).job;
   const auto ask_worker = [this](const Request& asked, const Job& job) {
+    const std::shared_ptr<const Viewer> viewer = restriction_of(*state_, *asked.who);
+    if (viewer != nullptr && !viewer->sees_job(job.spec.user, job.spec.account))
+      return replies_->fail(asked, code::kHiddenJobDenied(std::get<OutputRequest>(asked.what).job));
     const Stream stream = std::get<OutputRequest>(asked.what).stream;
     const CodedText refusal = earlier_output_refusal(*state_, job, stream);
     if (refusal.empty() || !may_see(job, *asked.who))

@@ -4,10 +4,14 @@
 #include <iterator>
 #include <limits>
 #include <map>
+#include <memory>
+#include <type_traits>
 #include <utility>
 
 #include "controller/push/job_digest.h"
+#include "controller/service/access/caller_roles.h"
 #include "controller/service/access/rights.h"
+#include "libxce/access/privacy.h"
 #include "libxce/codes/service.h"
 #include "libxce/model/size.h"
 #include "libxce/wire/redaction.h"
@@ -78,9 +82,22 @@ void shorten_wide_jobs(const state::State& state, const Identity& worker, std::v
   }
 }
 
+// Narrows a filter to the jobs that the caller may see. Most users see only their own, which have an
+// index in the history too, and an exact total.
+JobFilter visible_part(const state::State& state, const Identity& who, JobFilter filter) {
+  std::shared_ptr<const Viewer> viewer = restriction_of(state, who);
+  if (viewer == nullptr || !viewer->hides_jobs || (filter.user == who.user && !who.user.empty()))
+    return filter;
+  if (filter.user.empty() && viewer->coordinated.empty() && !who.user.empty())
+    filter.user = who.user;
+  else
+    filter.viewer = std::move(viewer);
+  return filter;
+}
+
 void answer_jobs(const state::State& state, const JobFilter& filter, const Identity& who,
                  Answer* answer) {
-  const auto found = state.jobs(filter, kMaxRows);
+  const auto found = state.jobs(visible_part(state, who, filter), kMaxRows);
   std::vector<Job> rows = rows_of(found);
   if (who.role == Role::kWorker && filter.ids.empty()) shorten_wide_jobs(state, who, &rows);
   answer_page(std::move(rows), filter.full, found.next_after_id, found.total, who, answer);
@@ -123,7 +140,7 @@ std::optional<JobFilter> wanted_of(const state::State& state, const Request& req
 
 void answer_job(const state::State& state, JobId id, const Identity& who, Answer* answer) {
   const Job* job = state.job(id);
-  if (job == nullptr) {
+  if (job == nullptr || !matches(*job, visible_part(state, who, {}))) {
     answer->refuse(code::kJobNotFound(id));
     return;
   }
@@ -158,20 +175,27 @@ void answer_resource(const state::State& state, const std::string& name, Answer*
   answer->refuse(code::kResourceNotFound(name.substr(0, kMaxShownName)));
 }
 
-// What comes behind the name `after`, as much as a page may hold.
+// What comes behind the name `after`, as much as a page may hold. viewer: see restriction_of().
 template <typename Value>
-void answer_list(const std::map<std::string, Value>& all, const std::string& after,
-                 Answer* answer) {
+void answer_list(const std::map<std::string, Value>& all, const std::string& after, Answer* answer,
+                 [[maybe_unused]] const Viewer* viewer = nullptr) {
+  constexpr bool is_policy = std::is_same_v<Value, Policy>;
+  const std::string* last = &after;
   std::vector<Value> page;
   page.reserve(std::min(all.size(), kMaxPageBytes / sizeof(Value)));
   size_t bytes = 0;
   for (auto it = after.empty() ? all.begin() : all.upper_bound(after); it != all.end(); ++it) {
+    if constexpr (is_policy)
+      if (viewer != nullptr && !authz::sees_policy(*viewer, it->second)) continue;
     bytes += encoded_bytes(it->second);
     if (page.size() == kMaxListRows || (!page.empty() && bytes > kMaxPageBytes)) {
-      answer->next_after = std::prev(it)->first;
+      answer->next_after = *last;
       break;
     }
+    last = &it->first;
     page.push_back(it->second);
+    if constexpr (is_policy || std::is_same_v<Value, Host>)
+      if (viewer != nullptr) authz::remove_hidden(*viewer, &page.back());
   }
   answer->bytes = static_cast<int64_t>(bytes);
   answer->body = std::move(page);
@@ -198,7 +222,7 @@ void answer_limits(const state::State& state, const Request& request, Answer* an
   const Identity& who = *request.who;
   const auto& asked = std::get<std::string>(request.what);
   const std::string user = asked.empty() ? state::owner_of(who) : asked;
-  if (user != state::owner_of(who) && !state::is_privileged(who)) {
+  if (user != state::owner_of(who) && !state::has_right(who, authz::Right::kWorkload)) {
     answer->refuse(code::kLimitReadNeedsAdmin());
     return;
   }
@@ -210,8 +234,13 @@ void answer_limits(const state::State& state, const Request& request, Answer* an
   answer_list(uses, request.after, answer);
 }
 
-void answer_users(const state::State& state, const std::string& after, Answer* answer) {
+void answer_users(const state::State& state, const std::string& after, const Viewer* viewer,
+                  Answer* answer) {
   std::map<std::string, User> users;
+  if (viewer != nullptr) {
+    if (const User* const own = state.user(viewer->user)) users.emplace(own->name, *own);
+    return answer_list(users, after, answer);
+  }
   for (User& user : state.users(after, kMaxListRows + 1))
     users.emplace_hint(users.end(), user.name, std::move(user));
   answer_list(users, after, answer);
@@ -223,7 +252,7 @@ std::optional<StateRows> rows_of_state(const state::State& state, const Request&
   std::optional<JobFilter> filter = wanted_of(state, request);
   if (!filter) return std::nullopt;
   StateRows half;
-  half.query.filter = *std::move(filter);
+  half.query.filter = visible_part(state, *request.who, *std::move(filter));
   half.query.max_jobs =
       half.query.filter.limit == 0 ? kMaxRows : std::min<size_t>(half.query.filter.limit, kMaxRows);
   half.query.max_bytes = kMaxPageBytes;
@@ -271,6 +300,7 @@ void merge_history(StateRows half, history::Page page, const Request& request, A
 }
 
 void answer_read(const state::State& state, const Request& request, Answer* answer) {
+  const auto viewer = [&] { return restriction_of(state, *request.who); };
   switch (request.ask) {
     case OpCode::kJobList:
       answer_jobs(state, std::get<JobFilter>(request.what), *request.who, answer);
@@ -281,11 +311,15 @@ void answer_read(const state::State& state, const Request& request, Answer* answ
     case OpCode::kJobInfo:
       answer_job(state, std::get<uint64_t>(request.what), *request.who, answer);
       break;
-    case OpCode::kWorkerList: answer_list(state.hosts(), request.after, answer); break;
+    case OpCode::kWorkerList:
+      answer_list(state.hosts(), request.after, answer, viewer().get());
+      break;
     case OpCode::kQueueList: answer_list(state.queues(), request.after, answer); break;
     case OpCode::kReservationList: answer_reservations(state, request, answer); break;
-    case OpCode::kPolicyList: answer_list(state.policies(), request.after, answer); break;
-    case OpCode::kUserList: answer_users(state, request.after, answer); break;
+    case OpCode::kPolicyList:
+      answer_list(state.policies(), request.after, answer, viewer().get());
+      break;
+    case OpCode::kUserList: answer_users(state, request.after, viewer().get(), answer); break;
     case OpCode::kLimitList: answer_limits(state, request, answer); break;
     case OpCode::kResList: answer->body = resources(state); break;
     case OpCode::kResVal:

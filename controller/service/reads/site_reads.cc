@@ -34,7 +34,8 @@ void answer_workload(const state::State& state, const StartWaitTable& waits, con
 void answer_site_read(const state::State& state, const StartWaitTable& waits,
                       const Request& request, Answer* answer) {
   const bool configuration = request.ask == OpCode::kConfigRead;
-  if (!state::is_privileged(*request.who)) {
+  if (!state::has_right(*request.who,
+                        configuration ? authz::Right::kConfiguration : authz::Right::kWorkload)) {
     answer->refuse(configuration ? code::kConfigReadNeedsAdmin() : code::kWorkloadReadNeedsAdmin());
   } else if (configuration) {
     answer_configuration(state, request, answer);

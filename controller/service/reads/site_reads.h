@@ -1,5 +1,5 @@
-// Answers the reads about the whole site: its configuration and its workload. Both are for
-// administrators, and come in pages. Thread: the consensus thread.
+// Answers the reads about the whole site: its configuration and its workload. Both need a
+// role, and come in pages. Thread: the consensus thread.
 #ifndef XCE_CONTROLLER_SERVICE_READS_SITE_READS_H_
 #define XCE_CONTROLLER_SERVICE_READS_SITE_READS_H_
 

@@ -15,6 +15,7 @@
 #include "controller/state/compat/rules.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/queues.h"
+#include "libxce/accounting/inheritance.h"
 #include "libxce/codes/ledger.h"
 #include "libxce/codes/service.h"
 #include "libxce/configuration/pool_records.h"
@@ -77,6 +78,7 @@ void fill_result(OpCode ask, const Result& result, Answer* answer) {
       break;
     case OpCode::kJobCtrl:
     case OpCode::kLedgerCtrl:
+    case OpCode::kTokenCtrl:
     case OpCode::kSetPendReason:
       if (ok) answer->body = AffectedBody{result.count};
       break;
@@ -166,6 +168,10 @@ void WriteHandler::add(Request request) {
       const auto old = state_->policies().find(state::key_named(PolicyKind::kPool, pool.name));
       if (old != state_->policies().end()) keep_spending_limits(old->second.pool, &pool);
     }
+    for (Association& of : change->put.associations) {
+      const auto old = state_->policies().find(association_key(of.account, of.user));
+      if (old != state_->policies().end()) of.coordinators = old->second.association.coordinators;
+    }
   }
   if (state_->version() < state::kVersion05) {
     if (auto* spec = std::get_if<JobSpec>(&command.op)) state::set_retry_memory_limit(0, spec);
@@ -235,7 +241,8 @@ bool WriteHandler::pass_filter(Request& request) {
     return false;
   }
   const Identity& who = *request.who;
-  if (spec != nullptr && !spec->options->admin_comment.empty() && !state::is_privileged(who)) {
+  if (spec != nullptr && !spec->options->admin_comment.empty() &&
+      !state::has_right(who, authz::Right::kExceedLimits)) {
     replies_->fail(request, code::kAdminCommentNeedsAdmin());
     return false;
   }

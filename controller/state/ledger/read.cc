@@ -1,4 +1,5 @@
 #include "controller/state/ledger/read.h"
+#include "libxce/access/privacy.h"
 
 #include <algorithm>
 #include <string>
@@ -77,19 +78,35 @@ LedgerRow row_of_line(const LedgerKey& key, const LedgerLine& line, const Ledger
   return row;
 }
 
+using LineIterator = std::map<LedgerKey, LedgerLine>::const_iterator;
+
+// The first visible line from `it` on. In another's account, only the viewer's own lines are.
+LineIterator skip_hidden(const Ledger& ledger, const Viewer* viewer, LineIterator it) {
+  while (viewer != nullptr && it != ledger.lines().end()) {
+    const LedgerKey& key = it->first;
+    if (authz::sees_usage(*viewer, key.account, key.user)) break;
+    it = ledger.lines().lower_bound(key.user < viewer->user
+                                        ? LedgerKey{key.account, viewer->user, ""}
+                                        : LedgerKey{key.account + '\0', "", ""});
+  }
+  return it;
+}
+
 }  // namespace
 
 LedgerPage read_ledger(const Ledger& ledger, const LedgerQuery& query, int64_t now_ms,
-                       std::optional<LedgerKey>* position) {
+                       std::optional<LedgerKey>* position, const Viewer* viewer) {
   LedgerPage page;
   page.now_ms = now_ms;
   page.began_ms = ledger.head().began_ms;
   page.since_ms = boundary_ms(ledger, query.since_ms, now_ms);
   page.until_ms = query.until_ms == 0 ? now_ms : boundary_ms(ledger, query.until_ms, now_ms);
-  auto it = ledger.lines().lower_bound(position->value_or(LedgerKey()));
+  auto it =
+      skip_hidden(ledger, viewer, ledger.lines().lower_bound(position->value_or(LedgerKey())));
   position->reset();
   if (query.since_ms >= now_ms) return page;
-  for (size_t cost = 0; it != ledger.lines().end() && cost < kPageCost; ++it) {
+  for (size_t cost = 0; it != ledger.lines().end() && cost < kPageCost;
+       it = skip_hidden(ledger, viewer, std::next(it))) {
     const auto& [key, line] = *it;
     cost += kLineCost;
     if ((!query.user.empty() && key.user != query.user) ||

@@ -61,7 +61,7 @@ uint64_t digest_with(const Tables& tables, uint64_t sum_of_policies) {
     if (tables.follows(rule::kBoundedWork)) return;
     for (const auto& [key, policy] : tables.policies.all()) visit_policy(policy, add);
   });
-  return std::max<uint64_t>(hash.a + sum_of_policies, 1);
+  return std::max<uint64_t>(hash.a + sum_of_policies + settings_hash(tables.access), 1);
 }
 
 }  // namespace
@@ -109,6 +109,7 @@ ConfigPage read_configuration(const Tables& tables, PolicyHashes* hashes, const 
   page.digest = digest_with(tables, hashes->sum());
   page.configuration.compatibility = tables.meanings.current;
   page.configuration.slurm_release = tables.slurm_release;
+  if (after.empty()) page.configuration.access = tables.access;
   next_after->clear();
   size_t position = 0, bytes = 0;
   const auto add = [&](const auto& record) {

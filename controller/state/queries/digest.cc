@@ -73,6 +73,8 @@ class Sample {
               tables.scheduler.name);
     hash_.all(tables.meanings.current, tables.meanings.earlier);
     if (!tables.slurm_release.empty()) hash_.all(tables.slurm_release);
+    if (!tables.access.empty()) hash_.all(tables.access);
+    if (!tables.tokens.empty()) hash_.all(tables.tokens.size());
   }
 
   // Halves the range of IDs until one record is left. IDs have large gaps, so a random ID would

@@ -15,7 +15,7 @@ constexpr size_t kMaxVisits = 20000;  // a page
 constexpr size_t kMaxCounted =
     5000;  // candidates looked at for the total of a filter with several criteria
 
-// A walk over candidate records in order: those of disjoint sets at once, or all.
+// A walk over candidate records in order: those of several sets at once, or all.
 class Walk {
  public:
   Walk(const JobTable& jobs, const JobFilter& filter)
@@ -46,6 +46,12 @@ class Walk {
     if (!filter.user.empty()) offer({&jobs_.of_user(filter.user)});
     if (!filter.queue.empty()) offer({&jobs_.of_queue(filter.queue)});
     if (!filter.host.empty()) offer({&jobs_.of_host(filter.host)});
+    if (filter.viewer) {
+      std::vector<const IdSet*> sets = {&jobs_.of_user(filter.viewer->user)};
+      for (const std::string& account : filter.viewer->coordinated)
+        if (const IdSet& jobs = jobs_.of_account(account); !jobs.empty()) sets.push_back(&jobs);
+      offer(std::move(sets));
+    }
     if (filter.steps_of.size() == 1) {  // srun may ask before each step, so nothing is copied
       offer({&jobs_.all_steps_of(filter.steps_of[0])});
     } else if (!filter.steps_of.empty()) {
@@ -136,6 +142,7 @@ class Matcher {
 int criteria(const JobFilter& filter) {
   return (filter.states != 0) + filter.to_notify + !filter.user.empty() + !filter.queue.empty() +
          !filter.host.empty() + (filter.array_id != 0) + !filter.steps_of.empty() +
+         (filter.viewer == nullptr ? 0 : 2) +
          2 * (!filter.name.empty() || filter.since_ms || filter.until_ms ||
               !filter.name_contains.empty() || filter.submitted_since_ms ||
               filter.submitted_until_ms ||

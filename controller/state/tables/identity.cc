@@ -13,12 +13,32 @@ constexpr size_t kMaxShownName = 64;
 
 bool is_privileged(const Identity& who) {
   switch (who.role) {
-    case Role::kUser: return who.uid == 0 && who.user == "root";
+    case Role::kUser:
+      return who.site_role == SiteRole::kAdministrator || (who.uid == 0 && who.user == "root");
     case Role::kScheduler:
     case Role::kApiserver:
     case Role::kController: return true;
     default: return false;
   }
+}
+
+bool has_right(const Identity& who, authz::Right right) {
+  const SiteRole role = is_privileged(who) ? SiteRole::kAdministrator : who.site_role;
+  return authz::scope_of(role, right) == authz::Scope::kAll;
+}
+
+authz::Right right_for(const PolicyControl& control) {
+  if (control.policy.kind == PolicyKind::kAssociation) return authz::Right::kAccounts;
+  return control.policy.kind == PolicyKind::kPool ? authz::Right::kPools
+                                                  : authz::Right::kPolicies;
+}
+
+authz::Right right_for(const InstanceChange& change) {
+  return change.action <= InstanceAction::kNotice ? authz::Right::kHosts : authz::Right::kPools;
+}
+
+bool is_exempt(const Identity& who) {
+  return is_privileged(who) && who.role != Role::kApiserver && !who.with_roles;
 }
 
 bool is_limited(const Identity& who) { return who.role == Role::kUser && !is_privileged(who); }

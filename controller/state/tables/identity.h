@@ -4,13 +4,22 @@
 
 #include <string>
 
+#include "libxce/access/roles.h"
 #include "libxce/model/command.h"
 
 namespace xce::state {
 
-// Whether this caller may do an administrator's work: root, the primary itself, the apiserver, the
-// scheduler.
+// Whether this caller may do an administrator's work: root, a user with that role, the primary
+// itself, the apiserver, the scheduler.
 bool is_privileged(const Identity& who);
+// Whether the table of rights gives this caller the right over everything.
+bool has_right(const Identity& who, authz::Right right);
+// The right that an operation on the site needs.
+authz::Right right_for(const PolicyControl& control);
+authz::Right right_for(const InstanceChange& change);
+// Whether queues and accounts admit this caller's jobs without asking whose they are. The apiserver
+// and administrators other than root submit as the users that they are.
+bool is_exempt(const Identity& who);
 // Whether a user's limits of connections, watches and requests bind this caller: a person who is no
 // administrator.
 bool is_limited(const Identity& who);

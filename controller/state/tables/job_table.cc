@@ -262,6 +262,7 @@ void JobTable::enter(const Job& job) {
   into(user.jobs);
   into(by_state_[static_cast<size_t>(job.state)]);
   into(by_queue_[job.spec.queue]);
+  if (!job.spec.account.empty()) into(by_account_[job.spec.account]);
   index_other_queues(job, true);
   if (job.array_id != 0) into(by_array_[job.array_id]);
   if (job.spec.step) into(all_steps_[job.spec.step->job]);
@@ -277,6 +278,7 @@ void JobTable::leave(const Job& job) {
   users_[job.spec.user].jobs.erase(job.id);
   by_state_[static_cast<size_t>(job.state)].erase(job.id);
   drop(by_queue_, job.spec.queue, job.id);
+  if (!job.spec.account.empty()) drop(by_account_, job.spec.account.get(), job.id);
   index_other_queues(job, false);
   if (job.array_id != 0) drop(by_array_, job.array_id, job.id);
   if (job.spec.step) drop(all_steps_, job.spec.step->job, job.id);
@@ -377,6 +379,10 @@ void JobTable::set_spec(Job& job, JobSpec spec) {
   if (spec.queue != job.spec.queue) {
     drop(by_queue_, job.spec.queue, job.id);
     by_queue_[spec.queue].insert(job.id);
+  }
+  if (spec.account.get() != job.spec.account.get()) {
+    if (!job.spec.account.empty()) drop(by_account_, job.spec.account.get(), job.id);
+    if (!spec.account.empty()) by_account_[spec.account].insert(job.id);
   }
   index_deadline(job, false);
   job.spec = std::move(spec);

@@ -104,6 +104,7 @@ class JobTable {
   const IdSet& of_queue(const std::string& queue) const { return lookup(by_queue_, queue); }
   const IdSet& of_host(const std::string& host) const { return lookup(by_host_, host); }
   const IdSet& of_user(const std::string& user) const;
+  const IdSet& of_account(const std::string& name) const { return lookup(by_account_, name); }
   const IdSet& of_array(JobId array) const { return lookup(by_array_, array); }
   // Commands that run or wait inside that job (JobSpec::step); or all of it that are kept.
   const IdSet& steps_of(JobId job) const { return lookup(steps_, job); }
@@ -192,7 +193,7 @@ class JobTable {
   JobId next_id_ = 1;
   std::array<IdSet, kJobStates> by_state_;
   std::array<uint64_t, kJobStates> tasks_{};  // by state
-  std::map<std::string, IdSet> by_queue_, by_host_;
+  std::map<std::string, IdSet> by_queue_, by_host_, by_account_;
   std::map<std::string, UserRecord> users_;
   std::map<JobId, IdSet> by_array_;
   std::map<JobId, IdSet> steps_, waiting_steps_, sharing_steps_, all_steps_;  // by their job

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "libxce/access/roles.h"
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/topology_check.h"
 #include "libxce/model/host_names.h"
@@ -63,6 +64,41 @@ std::string PolicyTable::default_account(const std::string& user) const {
   return it == defaults_.end() ? "" : it->second;
 }
 
+std::vector<std::string> PolicyTable::accounts_in(const AccountIndex& index,
+                                                  const std::string& name) {
+  std::vector<std::string> accounts;
+  for (auto it = index.lower_bound({name, ""}); it != index.end() && it->first == name; ++it)
+    accounts.push_back(it->second);
+  return accounts;
+}
+std::vector<std::string> PolicyTable::accounts_of(const std::string& user) const {
+  return accounts_in(members_, user);
+}
+std::vector<std::string> PolicyTable::sub_accounts_of(const std::string& account) const {
+  return accounts_in(children_, account);
+}
+std::vector<std::string> PolicyTable::coordinated_by(const std::string& user_or_group) const {
+  return accounts_in(coordinators_, user_or_group);
+}
+bool PolicyTable::has_coordinating_groups() const {
+  const auto first = coordinators_.lower_bound({std::string(1, authz::kGroupPrefix), ""});
+  return first != coordinators_.end() && first->first[0] == authz::kGroupPrefix;
+}
+
+void PolicyTable::index_association(const Association& of, bool add) {
+  ++association_changes_;
+  const auto index = [&](AccountIndex* pairs, const std::string& name) {
+    if (!add)
+      pairs->erase({name, of.account});
+    else if (!name.empty())
+      pairs->emplace(name, of.account);
+  };
+  index(&members_, of.user);
+  if (!of.user.empty()) return;
+  index(&children_, of.parent);
+  for (const std::string& holder : of.coordinators) index(&coordinators_, holder);
+}
+
 std::string_view PolicyTable::rack_of(const std::string& host) const {
   const auto it = racks_.find(host);
   return it == racks_.end() ? std::string_view() : topology_->racks[it->second].location;
@@ -92,6 +128,7 @@ Policy& PolicyTable::put(Policy policy, const std::function<void()>& on_host) {
   account_tree_ = tree;
   ++counts_[static_cast<size_t>(policy.kind)];
   if (policy.kind == PolicyKind::kTopology) index_topology(policy.topology, on_host);
+  if (policy.kind == PolicyKind::kAssociation) index_association(of, true);
   if (of.is_default && !of.user.empty()) defaults_[of.user] = of.account;
   const auto used = used_.find(policy.license.name);
   policy.license.used = used == used_.end() ? 0 : static_cast<uint32_t>(used->second);
@@ -112,7 +149,10 @@ void PolicyTable::remove(const std::string& key) {
   const Association& of = it->second.association;
   --counts_[static_cast<size_t>(it->second.kind)];
   if (it->second.kind == PolicyKind::kTopology) index_topology({}, {});
-  if (it->second.kind == PolicyKind::kAssociation) ++account_tree_;
+  if (it->second.kind == PolicyKind::kAssociation) {
+    ++account_tree_;
+    index_association(of, false);
+  }
   if (it->second.kind == PolicyKind::kPool) {
     // While a configuration is stored, another pool may already have taken over a name.
     for (const std::string& host : hosts_of_pool(it->second.pool->name))

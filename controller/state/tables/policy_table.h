@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>  // pure: never iterated
+#include <utility>
 #include <vector>
 
 #include "libxce/model/command.h"
@@ -47,6 +48,15 @@ class PolicyTable {
   std::string default_account(const std::string& user) const;
   bool has(PolicyKind kind) const { return counts_[static_cast<size_t>(kind)] > 0; }
 
+  // Names of accounts, sorted.
+  std::vector<std::string> accounts_of(const std::string& user) const;
+  std::vector<std::string> sub_accounts_of(const std::string& account) const;
+  std::vector<std::string> coordinated_by(const std::string& user_or_group) const;
+  bool has_coordinators() const { return !coordinators_.empty(); }
+  bool has_coordinating_groups() const;
+  // Rises whenever an account or a user in one is stored or removed. Not replicated.
+  uint64_t association_changes() const { return association_changes_; }
+
   // A job that starts takes its licences (1), and gives them back at its end (-1).
   void use_licenses(const JobSpec& spec, int sign);
   bool licenses_free(const JobSpec& spec) const;
@@ -59,7 +69,11 @@ class PolicyTable {
   template <typename Value>
   using ByHost = std::unordered_map<std::string, Value>;  // pure: never iterated
 
+  using AccountIndex = std::set<std::pair<std::string, std::string>>;  // a name and an account
+
   void index_topology(Rare<Topology> topology, const std::function<void()>& on_host);
+  void index_association(const Association& of, bool add);
+  static std::vector<std::string> accounts_in(const AccountIndex& index, const std::string& name);
 
   std::map<std::string, Policy> all_;
   std::map<std::string, std::string> defaults_;  // of users
@@ -70,6 +84,8 @@ class PolicyTable {
   std::map<std::string, std::set<std::string>> pool_hosts_;
   ByHost<const Policy*> pools_of_hosts_;
   uint64_t account_tree_ = 1;
+  AccountIndex members_, children_, coordinators_;
+  uint64_t association_changes_ = 0;
 };
 
 }  // namespace xce::state

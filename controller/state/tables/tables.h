@@ -31,6 +31,7 @@
 #include "controller/state/tables/refusal.h"
 #include "controller/state/tables/sessions.h"
 #include "controller/state/tables/submit_keys.h"
+#include "controller/state/tables/token_table.h"
 #include "controller/state/tables/unfenced_index.h"
 #include "controller/state/tables/work_budget.h"
 
@@ -40,6 +41,9 @@ struct Tables {
   std::map<std::string, Queue> queues;
   std::map<std::string, Reservation> reservations;
   PolicyTable policies;
+  AccessPolicy access;
+  uint64_t access_changes = 0;  // not replicated
+  TokenTable tokens;
   Ledger ledger;
   JobTable jobs{&queues};
   HostTable hosts;

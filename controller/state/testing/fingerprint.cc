@@ -43,6 +43,8 @@ std::string State::fingerprint() const {
              tables.jobs.finished(), tables.jobs.all().size());
   digest.all(tables.meanings.current, tables.meanings.earlier);
   if (!tables.slurm_release.empty()) digest.all(tables.slurm_release);
+  if (!tables.access.empty()) digest.add(tables.access);
+  for (const auto& [key, token] : tables.tokens) digest.add(token);
   for (const auto& entry : tables.jobs.all()) digest.add_job(tables.jobs.row(entry));
   for (const auto& [name, record] : tables.jobs.users()) {
     const User& user = record.user;

@@ -124,6 +124,9 @@ XCE_API void xcecli_set_deadline(xcecli_ctx_t ctx, int ms);
  * -ENAMETOOLONG. */
 XCE_API int xcecli_act_for(xcecli_ctx_t ctx, const char* user, uint32_t uid, uint32_t gid,
                            bool administrator);
+/* After xcecli_act_for: these calls get only an ordinary user's rights, whatever role the cluster
+ * gives that person. The next xcecli_act_for ends this. 0; -EINVAL. */
+XCE_API int xcecli_act_without_roles(xcecli_ctx_t ctx);
 /* Counters of the context as JSON: calls, retries, reconnects, rotations, redirects, exhaustions,
  * ff_dropped... */
 XCE_API int xcecli_stats_json(xcecli_ctx_t ctx, char* out, size_t len);

@@ -23,6 +23,8 @@
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/queues.h"
+#include "controller/state/tables/roles.h"
+#include "libxce/codes/access.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/parts.h"
 #include "libxce/codes/reasons.h"
@@ -50,6 +52,9 @@ constexpr uint32_t kWhileRunning = kPriority | kTimeLimit | kName | bit_of(JobCh
 constexpr uint32_t kInParts = bit_of(JobChange::nodes) | bit_of(JobChange::max_nodes) |
                               bit_of(JobChange::cpus) | bit_of(JobChange::memory_mb) |
                               bit_of(JobChange::gres) | bit_of(JobChange::features);
+// These decide which files the job writes as its owner.
+constexpr uint32_t kFileNames = kName | bit_of(JobChange::stdout_path) |
+                                bit_of(JobChange::stderr_path) | bit_of(JobChange::work_dir);
 constexpr uint32_t kSignalKill = 9;
 constexpr size_t kMaxChecked = 500;
 constexpr size_t kMaxRefusalsTold = 3;
@@ -167,7 +172,7 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   if ((mask & bit_of(JobChange::array_limit)) &&
       (job.array_id == 0 || !request.control.whole_array))
     return refused(code::kArrayLimitNeedsWholeArray());
-  if ((mask & bit_of(JobChange::admin_comment)) && !is_privileged(request.command.who))
+  if ((mask & bit_of(JobChange::admin_comment)) && !may_exceed_limits(request))
     return refused(code::kAdminCommentChangeNeedsAdmin());
   if ((mask & kQueue) && !is_waiting(job.state)) return refused(of, code::kCannotMoveStartedJob);
   if ((mask & ~kWhileRunning) && (!is_waiting(job.state) || job.spec.step))
@@ -197,16 +202,16 @@ Verdict check_modify(const Request& request, const Tasks& of) {
   const uint32_t max_s = several ? 0 : queue->second.max_time_s;
   const uint32_t time_s = mask & kTimeLimit ? to.time_limit_s : job.spec.time_limit_s;
   if ((mask & (kTimeLimit | kQueue)) && max_s && (time_s == 0 || time_s > max_s) &&
-      !is_privileged(request.command.who)) {
+      !may_exceed_limits(request)) {
     return refused(time_s == 0 ? code::kNewTimeUnlimited(name, max_s, label(of))
                                : code::kNewTimeOverQueueLimit(name, max_s, label(of), time_s));
   }
   const uint32_t old_s = job.spec.time_limit_s;
   const bool more = old_s != 0 && (time_s == 0 || time_s > old_s);
-  if ((mask & kTimeLimit) && more && !is_waiting(job.state) && !is_privileged(request.command.who))
+  if ((mask & kTimeLimit) && more && !is_waiting(job.state) && !may_exceed_limits(request))
     return refused(code::kMoreTimeNeedsAdmin(label(of)));
   if ((mask & kPriority) && to.priority > std::max(0, job.spec.priority) &&
-      !is_privileged(request.command.who) && request.follows(rule::kPrivilegedPriority))
+      !may_exceed_limits(request) && request.follows(rule::kPrivilegedPriority))
     return refused(code::kPriorityChangeNeedsAdmin(to.priority, label(of)));
   return {};
 }
@@ -225,7 +230,7 @@ Result check_size_with(Job job, const JobSpec& spec) {
 
 // Call after a change. An administrator may give a job more time than its queue allows.
 void note_who_set_time_limit(const Request& request, Job& job) {
-  const bool admin = is_privileged(request.command.who);
+  const bool admin = may_exceed_limits(request);
   if (request.follows(rule::kAdminTimeLimit) && !job.spec.step &&
       (request.control.modify_mask & (kTimeLimit | kQueue)) &&
       admin != job.attempts->admin_time_limit)
@@ -319,10 +324,20 @@ void control_steps(const Request& request, const Job& job) {
 }
 
 Verdict check_owner(const Request& request, const Tasks& of) {
+  const Tables& tables = request.context.tables;
   const Identity& who = request.command.who;
-  const bool own = who.role == Role::kUser && who.user == of.job.spec.user;
-  if (own || is_privileged(who)) return {};
-  return refused(code::kControlNeedsJobOwner(label(of), of.job.spec.user));
+  const JobSpec& job = of.job.spec;
+  if (!has_right_for(tables, who, authz::Right::kControlJobs, job))
+    return refused(
+        denial_for_job(tables, label(of), code::kControlNeedsJobOwner(label(of), job.user)));
+  const uint32_t mask = request.control.modify_mask;
+  if (mask == 0 || has_right_for(tables, who, authz::Right::kJobContents, job)) return {};
+  if (mask & kFileNames) return refused(authz::role_required(authz::Right::kJobContents));
+  if ((mask & bit_of(JobChange::account)) &&
+      !has_right_for(tables, who, authz::Right::kControlJobs,
+                     with_changes(job, request.control.modify, mask)))
+    return refused(code::kJobAccountNotCoordinated(label(of)));
+  return {};
 }
 
 // Tasks that are taken out of an array are records of their own, and what is left on either side of
@@ -486,7 +501,9 @@ void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& 
   for (const JobId array : arrays) {
     const auto records = records_with(jobs, jobs.of_array(array));  // a copy: they change
     const Tasks first = all_of(jobs.at(records.front().first));
-    if (Verdict no = check_owner(request, first); no.status) {  // of all of them
+    // All tasks have the same owner, but a coordinator's rights depend on each task's account.
+    const bool checks_each = request.command.who.site_role == SiteRole::kCoordinator;
+    if (Verdict no = checks_each ? Verdict() : check_owner(request, first); no.status) {
       sum.add(std::move(no), first.count);
       continue;
     }
@@ -494,6 +511,10 @@ void control_arrays(const Request& request, const std::vector<JobId>& ids, Sum& 
     for (const auto& [id, record] : records) {
       Job& job = record != nullptr ? *record : jobs.at(id);
       const Tasks tasks{job, job.id, job.tasks, &job};
+      if (Verdict no = checks_each ? check_owner(request, tasks) : Verdict(); no.status) {
+        sum.add(std::move(no), tasks.count);
+        continue;
+      }
       if (same_for_ended && is_ended(tasks.job.state) && std::exchange(seen_ended, true) &&
           sum.add_repeated())
         continue;

@@ -98,9 +98,13 @@ inline Result admit_next(const Request& request, const Tasks& of, Admission admi
   return admit(tables, admission, spec);
 }
 
+inline bool may_exceed_limits(const Request& request) {
+  return has_right(request.command.who, authz::Right::kExceedLimits);
+}
+
 // Whether this caller gives orders that the owner cannot undo.
 inline bool is_administrator(const Request& request) {
-  return is_privileged(request.command.who) && request.follows(rule::kAdminOrders);
+  return may_exceed_limits(request) && request.follows(rule::kAdminOrders);
 }
 
 }  // namespace xce::state::controls

@@ -214,7 +214,8 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       control.action == HostAction::kReboot || control.action == HostAction::kCancelReboot;
   const bool internal = control.action >= HostAction::kGiveUp &&
                         control.action != HostAction::kFenced && !about_reboots;
-  if (!is_privileged(command.who) || (internal && command.who.role != Role::kController))
+  if (!has_right(command.who, authz::Right::kHosts) ||
+      (internal && command.who.role != Role::kController))
     return refuse(code::kHostControlNeedsAdmin());
   if (Result r = check_reboot_options(control); r.status) return r;
   if (about_reboots) return control_reboots(context, command.who, control);

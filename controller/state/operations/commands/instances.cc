@@ -315,7 +315,7 @@ bool may_change_instance(const Identity& who, const InstanceChange& change) {
   if (who.role == Role::kScheduler) return !of_admins;
   if (who.role == Role::kWorker)
     return change.action == InstanceAction::kNotice && change.host == who.name;
-  return is_privileged(who) && change.action < InstanceAction::kStart;
+  return has_right(who, right_for(change)) && change.action < InstanceAction::kStart;
 }
 
 }  // namespace

@@ -24,6 +24,7 @@
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/operations/site/reservations.h"
+#include "controller/state/tables/roles.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/fit/parts.h"
 #include "libxce/model/job_queues.h"
@@ -153,7 +154,8 @@ void evict(ApplyContext& context, const Eviction& eviction) {
     return;
   if (runs->desired == Desired::kKill) return;
   if (!may_preempt(context.tables, *runs, eviction.for_job, context.now_ms + kSlackMs)) return;
-  preempt_attempt(context, context.tables.jobs.at(eviction.job), bounded_reason(eviction.reason));
+  preempt_attempt(context, context.tables.jobs.at(eviction.job),
+                  bounded_reason(reason_for_owner(context.tables, eviction.reason)));
 }
 
 }  // namespace
@@ -201,7 +203,7 @@ Result set_pend_reasons(ApplyContext& context, const Command& command, const Pen
       continue;  // a held job's reason tells who held it
     if (has_changed(context.tables, *waits, item.job_version)) continue;
     if (hides_wait_for_imex_channel(*waits, item)) continue;
-    CodedText reason = bounded_reason(item.reason);
+    CodedText reason = bounded_reason(reason_for_owner(context.tables, item.reason));
     const bool ends = item.hopeless && !waits->spec.dependencies.empty();
     const bool same_why = waits->why == item.why || !context.tables.follows(rule::kPendingCodes);
     if (!ends && waits->reason.text() == reason.text() && same_why &&

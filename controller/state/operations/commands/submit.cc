@@ -79,7 +79,7 @@ Result check_texts(const Tables& tables, const JobSpec& spec) {
 }
 
 Result check_priority(const Identity& who, const JobSpec& spec) {
-  if (spec.priority <= 0 || is_privileged(who)) return {};
+  if (spec.priority <= 0 || has_right(who, authz::Right::kExceedLimits)) return {};
   return refuse(code::kPriorityNeedsAdmin(spec.priority));
 }
 

@@ -20,6 +20,7 @@
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
+#include "controller/state/tables/roles.h"
 #include "libxce/base/check.h"
 #include "libxce/codes/devices.h"
 #include "libxce/codes/jobs.h"
@@ -440,8 +441,9 @@ Result control_attempt(ApplyContext& context, const Command& command, const JobC
   if (found == nullptr)
     return id != 0 && id < context.tables.jobs.next_id() ? refuse(code::kAttemptJobArchived(id))
                                                          : refuse(code::kNoSuchJob(id));
-  if (!is_privileged(who) && (who.role != Role::kUser || who.user != found->spec.user))
-    return refuse(code::kCheckpointNeedsJobOwner(id, found->spec.user));
+  if (!has_right_for(context.tables, who, authz::Right::kJobContents, found->spec))
+    return refuse(denial_for_job(context.tables, absl::StrCat(id),
+                                 code::kCheckpointNeedsJobOwner(id, found->spec.user)));
   if (found->spec.step) return refuse(code::kCheckpointForStep(id, found->spec.step->job));
   if (!has_hosts(found->state) || found->attempt != control.attempt)
     return refuse(

@@ -8,6 +8,7 @@
 
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/fitting.h"
+#include "controller/state/tables/roles.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/reservation.h"
@@ -69,8 +70,9 @@ Result take_task_failure(ApplyContext& context, const Command& command, const Jo
       step->spec.step == nullptr || step->allocs.empty() || control.failure->exit_code == 0) {
     return refuse(code::kInvalidTaskFailure());
   }
-  if (!is_privileged(who) && (who.role != Role::kUser || who.user != step->spec.user)) {
-    return refuse(code::kTaskFailureNeedsOwner(step->id, step->spec.user));
+  if (!has_right_for(context.tables, who, authz::Right::kJobContents, step->spec)) {
+    return refuse(denial_for_job(context.tables, absl::StrCat(step->id),
+                                 code::kTaskFailureNeedsOwner(step->id, step->spec.user)));
   }
   if (control.attempt != step->spec.step->attempt) {
     return refuse(code::kTaskFailureAttemptStale(step->id, control.attempt));

@@ -91,7 +91,7 @@ Result admit_guest_parts(const Tables& tables, Admission admission, JobSpec& par
   before.queue = parts.queue;  // they are not new to it
   const uint32_t most_s = tables.queues.at(parts.queue).max_time_s;
   if (parts.time_limit_s != before.time_limit_s && !is_as_strict(parts.time_limit_s, most_s) &&
-      !is_privileged(admission.who))
+      !has_right(admission.who, authz::Right::kExceedLimits))
     return refuse(parts.time_limit_s == 0
                       ? code::kTimeUnlimited(parts.queue, most_s)
                       : code::kTimeOverQueueLimit(parts.queue, most_s, parts.time_limit_s));

@@ -199,9 +199,10 @@ Result admit_to_queue(const Tables& tables, const Admission& admission, JobSpec&
   }
   const auto queue = tables.queues.find(spec.queue);
   if (queue == tables.queues.end()) return refuse(code::kNoSuchQueue(spec.queue));
-  // An API server submits with the rights of the user that it names, but controls jobs with its own.
-  if (admission.who.role != Role::kApiserver || admission.route == Route::kSubmit ||
-      !tables.follows(rule::kAdmitOnEveryRoute))
+  // API servers, operators and administrators submit with the rights of the job's user, but control
+  // jobs with those of root.
+  if (!has_right(admission.who, authz::Right::kExceedLimits) || is_exempt(admission.who) ||
+      admission.route == Route::kSubmit || !tables.follows(rule::kAdmitOnEveryRoute))
     return admit_to(tables, admission, queue->second, spec);
   Identity administrator;
   administrator.role = Role::kController;

@@ -65,7 +65,8 @@ Result admit_to_one(const Tables& tables, Admission admission, const JobSpec& sp
   const bool stays = names_queue(before, name);
   if (stays) before.queue = name;
   if ((!stays || spec.time_limit_s != before.time_limit_s) && queue.max_time_s != 0 &&
-      spec.time_limit_s > queue.max_time_s && !is_privileged(admission.who))
+      spec.time_limit_s > queue.max_time_s &&
+      !has_right(admission.who, authz::Right::kExceedLimits))
     return refuse(code::kTimeOverQueueLimit(name, queue.max_time_s, spec.time_limit_s));
   admission.before = &before;
   return admit_to_queue(tables, admission, *settled);

@@ -16,6 +16,7 @@
 #include "controller/state/operations/jobs/step_room.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
+#include "controller/state/tables/roles.h"
 #include "libxce/codes/parts.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/steps.h"
@@ -286,9 +287,10 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
     return refuse(id < tables.jobs.next_id() ? code::kStepJobArchived(id)
                                              : code::kStepJobUnknown(id));
   const Identity& who = command.who;
-  if (!is_privileged(who) && !is_own_ssh_step(who, spec) &&
-      (who.role != Role::kUser || who.user != job->spec.user))
-    return refuse(code::kStepNeedsJobOwner(id, job->spec.user));
+  if (!is_own_ssh_step(who, spec) &&
+      !has_right_for(tables, who, authz::Right::kJobContents, job->spec))
+    return refuse(
+        denial_for_job(tables, absl::StrCat(id), code::kStepNeedsJobOwner(id, job->spec.user)));
   if (job->spec.step) return refuse(code::kStepInsideStep(id, job->spec.step->job));
   const uint32_t attempt = spec.step->attempt;
   if (tables.follows(rule::kAttempts) && attempt != 0 && attempt != job->attempt)

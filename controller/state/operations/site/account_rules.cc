@@ -152,8 +152,7 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
                       bool default_time, const JobSpec* before) {
   const PolicyTable& policies = tables.policies;
   const bool rules_of_04 = tables.follows(rule::kSlurmQuotaDefaults);
-  // The apiserver speaks for the user that it names.
-  const bool administrator = is_privileged(who) && who.role != Role::kApiserver;
+  const bool administrator = is_exempt(who);
   if (spec.account.empty()) spec.account = policies.default_account(spec.user);
   const std::string account = spec.account;
   if (policies.has(PolicyKind::kAssociation) && !administrator &&

@@ -86,7 +86,7 @@ bool has_form_of_slurm_release(const std::string& text) {
 }  // namespace
 
 Result change_config(ApplyContext& context, const Command& command, const ConfigChange& change) {
-  if (!is_privileged(command.who)) return refuse(code::kConfigChangeDenied());
+  if (!has_right(command.who, authz::Right::kConfiguration)) return refuse(code::kConfigChangeDenied());
   if (change.base_digest != 0 && change.base_digest != config_digest(context.tables))
     return refuse(code::kConfigChanged());
   if (change.remove.compatibility != Compatibility::kUnset)
@@ -94,8 +94,13 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   const std::string& slurm_release = change.put.slurm_release;
   if (!slurm_release.empty() && !has_form_of_slurm_release(slurm_release))
     return refuse(code::kInvalidSlurmRelease());
+  AccessPolicy access =
+      authz::changed_policy(context.tables.access, change.put.access, change.remove.access);
+  if (CodedText why = authz::check_policy(access); !why.empty()) return refuse(why);
   Result result = check_config_change(context.tables, change);
   if (result.status != 0 || change.check_only) return result;
+  context.tables.access = std::move(access);
+  ++context.tables.access_changes;
   if (change.put.compatibility != Compatibility::kUnset &&
       context.tables.follows(rule::kCompatibility))
     context.tables.meanings.current = change.put.compatibility;

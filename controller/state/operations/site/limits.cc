@@ -91,7 +91,7 @@ Result check_step_limits(const Tables& tables, const Identity& who, const std::s
 }
 
 Result control_limits(ApplyContext& context, const Command& command, const LimitControl& control) {
-  if (!is_privileged(command.who)) return refuse(code::kLimitChangeDenied());
+  if (!has_right(command.who, authz::Right::kPolicies)) return refuse(code::kLimitChangeDenied());
   if (control.mask & ~kAllLimits) return refuse(code::kLimitUnsupported());
   LimitTable& limits = context.tables.limits;
   if (control.user.size() > kMaxUserNameBytes)

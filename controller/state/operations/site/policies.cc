@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controller/state/operations/site/charges.h"
+#include "controller/state/operations/site/delegation.h"
 #include "controller/state/operations/site/locations.h"
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/preemption_rights.h"
@@ -15,6 +16,7 @@
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
+#include "libxce/codes/access.h"
 #include "libxce/codes/pools.h"
 #include "libxce/codes/racks.h"
 #include "libxce/codes/rights.h"
@@ -42,6 +44,8 @@ Result check_account(const PolicyTable& policies, const Association& of) {
   if (!of.user.empty() && !of.parent.empty()) return refuse(code::kParentSetOnUser());
   if (!of.user.empty() && (of.guaranteed_cpus != 0 || of.guaranteed_gpus != 0))
     return refuse(code::kGuaranteeSetOnUser());
+  if (!of.user.empty() && !of.coordinators.empty()) return refuse(code::kCoordinatorsSetOnUser());
+  if (CodedText why = authz::check_role_holders(of.coordinators); !why.empty()) return refuse(why);
   if (of.qos.size() > kMaxQosOfOne) return refuse(code::kTooManyQos(kMaxQosOfOne));
   for (const std::string& qos : of.qos)
     if (policies.qos(qos) == nullptr) return refuse(code::kQosNotFound(qos));
@@ -194,6 +198,13 @@ void keep_preemption_fields(const Policy& old, Policy* policy) {
   policy->qos.min_run_s = old.qos.min_run_s;
 }
 
+void keep_omitted_fields(const PolicyControl& control, const Policy& old, Policy* policy) {
+  used_of(*policy) = used_of(old);
+  if (!control.complete) keep_newer_fields(old, policy);
+  if (!control.with_preemption) keep_preemption_fields(old, policy);
+  if (!control.with_resource_limits) keep_resource_limits(old, policy);
+}
+
 Result check_pool_change(const Tables& tables, const Policy& policy, bool removes) {
   const std::vector<Pool> one = {policy.pool}, none;
   if (!removes)
@@ -233,7 +244,9 @@ Result check_policy(const Tables& tables, const PolicyTable& policies, const Pol
 }
 
 Result control_policy(ApplyContext& context, const Command& command, const PolicyControl& control) {
-  if (!is_privileged(command.who)) return refuse(code::kPolicyChangeDenied());
+  const bool is_delegated = !has_right(command.who, right_for(control));
+  if (is_delegated && !(command.who.with_roles && control.policy.kind == PolicyKind::kAssociation))
+    return refuse(code::kPolicyChangeDenied());
   const bool is_topology = control.policy.kind == PolicyKind::kTopology;
   const bool is_pool = control.policy.kind == PolicyKind::kPool;
   if ((is_topology && !context.tables.follows(rule::kRacks)) ||
@@ -245,6 +258,11 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
   Policy wanted = trimmed(control.policy);
   const std::string key = key_of(wanted);
   const Policy* const there = policies.find(key);
+  if (there != nullptr && !control.remove) keep_omitted_fields(control, *there, &wanted);
+  if (is_delegated) {
+    Result denial = check_delegation(context.tables, command.who, control, wanted.association);
+    if (denial.status != 0) return denial;
+  }
   if (there == nullptr && control.remove) return refuse(not_defined(wanted));
   const Index seen = control.policy.modify_index;
   if (seen != 0 && (there == nullptr || there->modify_index != seen))
@@ -252,10 +270,6 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
   if (is_pool)
     if (Result r = check_pool_change(context.tables, wanted, control.remove); r.status) return r;
   if (control.remove) return remove(context, wanted);
-  if (there != nullptr) used_of(wanted) = used_of(*there);
-  if (there != nullptr && !control.complete) keep_newer_fields(*there, &wanted);
-  if (there != nullptr && !control.with_preemption) keep_preemption_fields(*there, &wanted);
-  if (there != nullptr && !control.with_resource_limits) keep_resource_limits(*there, &wanted);
   settle_counting(context.tables, there, &wanted);
   const CycleTest closes_cycle = cycle_test_for(context.tables, wanted.qos);
   if (Result r = check_policy(context.tables, policies, wanted, closes_cycle); r.status) return r;

@@ -138,8 +138,7 @@ Queue first_queue() {
 
 Result check_access(const Queue& queue, const Identity& who, const std::string& user) {
   if (queue.allowed_users.empty() && queue.allowed_groups.empty()) return {};
-  // The apiserver speaks for the user that it names.
-  const bool administrator = is_privileged(who) && who.role != Role::kApiserver;
+  const bool administrator = is_exempt(who);
   if (administrator || is_one_of(queue.allowed_users, user)) return {};
   for (const std::string& group : who.groups)
     if (is_one_of(queue.allowed_groups, group)) return {};
@@ -175,7 +174,7 @@ Result check_queue_is_unused(const Tables& tables, const Queue& queue) {
 }
 
 Result control_queue(ApplyContext& context, const Command& command, const QueueControl& control) {
-  if (!is_privileged(command.who)) return refuse(code::kQueueChangeDenied());
+  if (!has_right(command.who, authz::Right::kQueues)) return refuse(code::kQueueChangeDenied());
   if (control.action == QueueAction::kCreate) return create(context, control.queue);
   const auto it = context.tables.queues.find(control.queue.name);
   if (it == context.tables.queues.end()) return refuse(code::kQueueNotFound(control.queue.name));

@@ -181,7 +181,7 @@ Result check_reserved_hosts(const Tables& tables, const Reservation& wanted) {
 
 Result control_reservation(ApplyContext& context, const Command& command,
                            const ReservationControl& control) {
-  if (!is_privileged(command.who)) return refuse(code::kReservationChangeDenied());
+  if (!has_right(command.who, authz::Right::kReservations)) return refuse(code::kReservationChangeDenied());
   const std::string& name = control.reservation.name;
   auto& reservations = context.tables.reservations;
   if (control.action == ReservationAction::kRemove) {

@@ -61,6 +61,7 @@ Result check_resource_limits(const Policy& policy) {
 void keep_resource_limits(const Policy& old, Policy* policy) {
   policy->association.max_gres = old.association.max_gres;
   policy->association.guaranteed_gres = old.association.guaranteed_gres;
+  policy->association.coordinators = old.association.coordinators;
   policy->qos.each_account = old.qos.each_account;
   policy->qos.max_gres = old.qos.max_gres;
   policy->qos.max_gres_per_user = old.qos.max_gres_per_user;

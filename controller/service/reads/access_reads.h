@@ -1,0 +1,20 @@
+// Answers the reads of a caller's rights and of tokens. Thread: the consensus thread.
+#ifndef XCE_CONTROLLER_SERVICE_READS_ACCESS_READS_H_
+#define XCE_CONTROLLER_SERVICE_READS_ACCESS_READS_H_
+
+#include <cstdint>
+
+#include "controller/service/answer.h"
+#include "controller/service/request.h"
+#include "controller/state/state.h"
+
+namespace xce::service {
+
+void answer_access(const state::State& state, const Request& request, Answer* answer);
+// `time_ms` is the cluster time.
+void answer_tokens(const state::State& state, int64_t time_ms, const Request& request,
+                   Answer* answer);
+
+}  // namespace xce::service
+
+#endif  // XCE_CONTROLLER_SERVICE_READS_ACCESS_READS_H_

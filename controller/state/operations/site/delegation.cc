@@ -1,0 +1,166 @@
+#include "controller/state/operations/site/delegation.h"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "controller/state/operations/site/policies.h"
+#include "controller/state/operations/site/queues.h"
+#include "controller/state/tables/roles.h"
+#include "libxce/accounting/inheritance.h"
+#include "libxce/accounting/quota.h"
+#include "libxce/codes/access.h"
+#include "libxce/codes/site.h"
+#include "libxce/model/fields.h"
+
+namespace xce::state {
+namespace {
+
+// The rest is kept for administrators.
+constexpr size_t kMaxPoliciesForCoordinators = kMaxPolicies / 10 * 9;
+
+// Each of these returns the setting by which `wanted` would exceed the coordinated account, or "".
+// A value that an administrator has put into `old` may stay.
+
+std::string excess_in_quota(const Quota& old, const Quota& wanted, const Quota& bound) {
+  std::string excess;
+  size_t place = 0;
+  each_field(wanted, [&](const char* name, uint32_t /*value*/) {
+    const QuotaField field = kQuotaFields[place++];
+    const std::optional<uint32_t> limit = quota_limit(wanted, field);
+    if (is_limit_field(field) && limit && limit != quota_limit(old, field) &&
+        exceeds(bound, field, *limit)) {
+      excess = absl::StrCat(name, " is ", bound.*field);
+    }
+  });
+  return excess;
+}
+
+template <typename Item, typename Amount>
+std::optional<uint64_t> amount_in(const std::vector<Item>& list, std::string Item::*name,
+                                  Amount Item::*amount, const std::string& wanted) {
+  for (const Item& item : list)
+    if (item.*name == wanted) return item.*amount;
+  return std::nullopt;
+}
+
+template <typename Item, typename Amount>
+std::string excess_in_list(const std::vector<Item>& old, const std::vector<Item>& wanted,
+                           const std::vector<Item>& bound, std::string Item::*name,
+                           Amount Item::*amount, const char* setting) {
+  for (const Item& item : wanted) {
+    const std::optional<uint64_t> most = amount_in(bound, name, amount, item.*name);
+    if (most && item.*amount > *most && amount_in(old, name, amount, item.*name) != item.*amount)
+      return absl::StrCat(setting, " of ", item.*name, " is ", *most);
+  }
+  return "";
+}
+
+std::string excess_in_limits(const AccountChain& top, const Association& old,
+                             const Association& wanted) {
+  std::string excess;
+  const auto note = [&excess](const std::string& found) {
+    if (!found.empty()) excess = found;
+  };
+  const Quota per_user = user_quota(top);
+  note(excess_in_quota(old.user_defaults, wanted.user_defaults, per_user));
+  if (!wanted.user.empty()) note(excess_in_quota(old.quota, wanted.quota, per_user));
+  for (const Association* const link : top) {
+    note(excess_in_quota(old.quota, wanted.quota, link->quota));
+    note(excess_in_quota(old.user_defaults, wanted.user_defaults, link->quota));
+    note(excess_in_list(old.max_gres, wanted.max_gres, link->max_gres, &Gres::name, &Gres::count,
+                        "the limit"));
+    note(excess_in_list(old.budgets, wanted.budgets, link->budgets, &TimeBudget::resource,
+                        &TimeBudget::minutes, "the budget in minutes"));
+  }
+  return excess;
+}
+
+std::string excess_in_qos(const AccountChain& top, const Association& old,
+                          const Association& wanted) {
+  const std::vector<std::string> allowed = allowed_qos(top);
+  for (const std::string& qos : wanted.qos)
+    if (!allowed.empty() && !is_one_of(allowed, qos) && !is_one_of(old.qos, qos))
+      return absl::StrCat("it may not use QOS ", qos);
+  return "";
+}
+
+// check_guarantees() bounds their sum, but only below an account that has one.
+std::string excess_in_guarantees(const Association& top, const Association& old,
+                                 const Association& wanted) {
+  if (top.guaranteed_cpus == 0 && wanted.guaranteed_cpus > old.guaranteed_cpus)
+    return "it has no guaranteed CPUs";
+  if (top.guaranteed_gpus == 0 && wanted.guaranteed_gpus > old.guaranteed_gpus)
+    return "it has no guaranteed GPUs";
+  for (const Gres& type : wanted.guaranteed_gres) {
+    const auto count_in = [&type](const Association& of) {
+      return amount_in(of.guaranteed_gres, &Gres::name, &Gres::count, type.name).value_or(0);
+    };
+    if (count_in(top) == 0 && type.count > count_in(old))
+      return absl::StrCat("it has no guaranteed ", type.name);
+  }
+  return "";
+}
+
+// Removing such an account would take its jobs and usage off the bill of the accounts above it.
+// Adding it would take them over, or the access that a rule gives to its name.
+bool is_name_in_use(const Tables& tables, const std::string& account) {
+  const auto line = tables.ledger.lines().lower_bound({account, "", ""});
+  if (line != tables.ledger.lines().end() && line->first.account == account) return true;
+  const auto in_queue = [&](const auto& entry) {
+    return is_one_of(entry.second.allowed_accounts, account);
+  };
+  const auto in_reservation = [&](const auto& entry) {
+    return is_one_of(entry.second.accounts, account);
+  };
+  return !tables.jobs.of_account(account).empty() || absl::c_any_of(tables.queues, in_queue) ||
+         absl::c_any_of(tables.reservations, in_reservation);
+}
+
+// The coordinated account that contains the record before and after the change, or null.
+const Association* top_for(const Tables& tables, const Identity& who, const Association* old,
+                           const Association& wanted, bool removes) {
+  if (!wanted.user.empty())
+    return wanted.user == "root" ? nullptr : coordinated_top(tables, who, wanted.account);
+  const Association* const before =
+      old == nullptr ? nullptr : coordinated_top(tables, who, old->parent);
+  if (removes) return before;
+  const Association* const after = coordinated_top(tables, who, wanted.parent);
+  return old == nullptr || before == after ? after : nullptr;
+}
+
+}  // namespace
+
+Result check_delegation(const Tables& tables, const Identity& who, const PolicyControl& control,
+                        const Association& wanted) {
+  const PolicyTable& policies = tables.policies;
+  const Association* const there = policies.member(wanted.account, wanted.user);
+  const Association* const top = top_for(tables, who, there, wanted, control.remove);
+  if (top == nullptr)
+    return refuse(code::kAccountNotCoordinated(association_key(wanted.account, wanted.user)));
+  if (control.reset_used) return refuse(authz::role_required(authz::Right::kUsage));
+  if (wanted.user.empty() && (control.remove || there == nullptr) &&
+      is_name_in_use(tables, wanted.account)) {
+    return refuse(code::kAccountNameNeedsAdmin(wanted.account));
+  }
+  if (control.remove) return {};
+  if (there == nullptr && policies.all().size() >= kMaxPoliciesForCoordinators)
+    return refuse(code::kTooManyPolicies(kMaxPoliciesForCoordinators));
+  if (wanted.is_default && !wanted.user.empty()) {
+    const std::string old_default = policies.default_account(wanted.user);
+    if (!old_default.empty() && coordinated_top(tables, who, old_default) == nullptr)
+      return refuse(code::kDefaultAccountNotCoordinated(wanted.user));
+  }
+  const Association old = there != nullptr ? *there : Association();
+  const AccountChain chain = account_chain(policies.all(), top->account, "");
+  for (const std::string& excess :
+       {excess_in_limits(chain, old, wanted), excess_in_qos(chain, old, wanted),
+        excess_in_guarantees(*top, old, wanted)}) {
+    if (!excess.empty()) return refuse(code::kMoreThanAccountHas(excess, top->account));
+  }
+  return {};
+}
+
+}  // namespace xce::state

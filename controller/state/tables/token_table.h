@@ -1,0 +1,29 @@
+// The tokens of the REST API that are listed or revoked. A token is valid by its signature alone,
+// so a record matters only until the token expires. PURE.
+#ifndef XCE_CONTROLLER_STATE_TABLES_TOKEN_TABLE_H_
+#define XCE_CONTROLLER_STATE_TABLES_TOKEN_TABLE_H_
+
+#include <map>
+#include <string>
+#include <utility>
+
+#include "libxce/model/access.h"
+
+namespace xce::state {
+
+// By user and ID. The record without an ID revokes all unlisted tokens of its user that were issued
+// up to its `revoked_ms`. It never expires.
+using TokenTable = std::map<std::pair<std::string, std::string>, ApiToken>;
+
+inline TokenState state_of(const TokenTable& tokens, const ApiToken& token) {
+  const auto listed = token.id.empty() ? tokens.end() : tokens.find({token.user, token.id});
+  if (listed != tokens.end())
+    return listed->second.revoked_ms != 0 ? TokenState::kRevoked : TokenState::kValid;
+  const auto all = tokens.find({token.user, ""});
+  const bool revoked = all != tokens.end() && token.issued_ms <= all->second.revoked_ms;
+  return revoked ? TokenState::kRevoked : TokenState::kUnlisted;
+}
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_TABLES_TOKEN_TABLE_H_

@@ -1,0 +1,23 @@
+// Reads of rights, tokens and the audit log. Results and errors are as in operations.h.
+#ifndef XCE_LIBXCE_CLIENT_ACCESS_H_
+#define XCE_LIBXCE_CLIENT_ACCESS_H_
+
+#include <string>
+#include <vector>
+
+#include "libxce/model/access.h"
+#include "xce/client.h"
+
+namespace xce::client {
+
+// The caller's rights, and the state of `token` unless its ID is empty. Controllers before 0.6 have
+// no roles: the answer is then that of an ordinary user from whom nothing is hidden.
+int access_info(xcecli_ctx_t ctx, const ApiToken& token, AccessInfo* out);
+// The unexpired tokens of a user; "": of the caller; "*": of all users.
+int tokens(xcecli_ctx_t ctx, const std::string& user, std::vector<ApiToken>* out);
+// For an API server, on behalf of the person whom it denied.
+int report_denial(xcecli_ctx_t ctx, const AuditDenial& denial);
+
+}  // namespace xce::client
+
+#endif  // XCE_LIBXCE_CLIENT_ACCESS_H_
