@@ -4,7 +4,7 @@ Includes are written from the workspace root ("libxce/model/job.h"). Visibility 
 """
 
 load("//tools/build:combine.bzl", "combined", "is_combined")
-load("//tools/build:precompiled.bzl", "precompiled_for")
+load("//tools/build:precompiled.bzl", "FOLD_INLINES", "precompiled_for")
 load("//tools/build:pure.bzl", "pure_mark")
 
 _WARNINGS = [
@@ -33,7 +33,8 @@ def _copts(srcs, copts, combine = True):
     precompiled = ["-fpch-deps"] if header else []
     if header and not (combine and is_combined(srcs)):  # units include it themselves
         precompiled += ["-include", header]
-    return _WARNINGS + ([] if has_c else _CXX_WARNINGS) + copts + precompiled
+    folded = FOLD_INLINES if header and copts == ["-O0"] else []
+    return _WARNINGS + ([] if has_c else _CXX_WARNINGS) + copts + precompiled + folded
 
 def _srcs(name, srcs, copts, testonly):
     return combined(name, srcs, precompiled_for(srcs, copts).header, testonly)

@@ -6,6 +6,14 @@ GCC uses NAME.h.gch instead of NAME.h if both were compiled with the same option
 # Builds with these defines vary the options or the compiler by file, or look for missing includes.
 _NOT_WITH = ["goarch", "portable", "sanitized", "separate"]
 
+# Unoptimized code otherwise has a function for each std::move and std::forward, which is a tenth of
+# it. Only GCC 12 and later know the option, and these two builds may use another compiler.
+FOLD_INLINES = select({
+    "//tools/build:portable": [],
+    "//tools/build:sanitized": [],
+    "//conditions:default": ["-ffold-simple-inlines"],
+})
+
 def _compile(ctx, header, output):
     toolchain = ctx.attr._cc_toolchain[cc_common.CcToolchainInfo]
     features = cc_common.configure_features(ctx = ctx, cc_toolchain = toolchain)
