@@ -148,6 +148,38 @@ class LargeCluster : public ::testing::Test {
   static inline std::vector<ConnId> workers;
 };
 
+TEST(PrivateJobs, AListCostsWhatItsCallerMaySee) {
+  Bench bench;
+  bench.pass(1000);
+  const auto send = [&bench](ConnId from, const Op& op) {
+    const auto fill = [&op](wire::Request::Builder to) { wire::write_op(op, to.initOp()); };
+    ASSERT_EQ(bench.call(from, fill).message, "");
+  };
+  ConfigChange change;
+  change.put.associations = {{"lab"}, {"lab", "ann", "", 0, true}, {"other"},
+                             {"other", "bob", "", 0, true}};
+  change.put.associations[0].coordinators = {"cora"};
+  AccessPolicy policy;
+  policy.private_data = {"jobs"};
+  change.put.access = std::move(policy);
+  send(bench.connect(Role::kUser, "", "root", 0), change);
+  const ConnId ann = bench.connect(Role::kUser, "", "ann", 1001);
+  const ConnId bob = bench.connect(Role::kUser, "", "bob", 1002);
+  const ConnId cora = bench.connect(Role::kUser, "", "cora", 1003);
+  const auto steps_of_list = [&bench](ConnId from) {
+    const Outcome outcome =
+        bench.call(from, [](wire::Request::Builder to) { to.initOp().initJobList(); });
+    EXPECT_EQ(outcome.rows, 10U);
+    return outcome.cost.steps;
+  };
+  const JobSpec job = held_job([](JobOptions&) {});
+  for (int i = 0; i < 10; ++i) send(ann, job);
+  const uint64_t of_ann = steps_of_list(ann), of_cora = steps_of_list(cora);
+  for (int i = 0; i < 10'000; ++i) send(bob, job);
+  EXPECT_LT(steps_of_list(ann), of_ann * 3 / 2);
+  EXPECT_LT(steps_of_list(cora), of_cora * 3 / 2);
+}
+
 TEST_F(LargeCluster, HostListsOfAJobCostAFixedAmount) {
   for (const std::string& list : wire::expensive_host_lists(kTextBytes, "n")) {
     SCOPED_TRACE(list.substr(0, 60));

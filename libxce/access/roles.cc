@@ -69,9 +69,9 @@ Scope scope_of(SiteRole role, Right right) {
 
 CodedText role_required(Right right) {
   const RightRow& row = kRights[static_cast<size_t>(right)];
-  const std::string roles =
-      scope_of(SiteRole::kOperator, right) == kAll ? "an operator or administrator"
-                                                   : "an administrator";
+  const std::string roles = scope_of(SiteRole::kOperator, right) == kAll
+                                ? "an operator or administrator"
+                                : "an administrator";
   const bool has_own = scope_of(SiteRole::kUser, right) == kOwn;
   return code::kRoleRequired(row.action, has_own ? "the owner or " + roles : roles);
 }

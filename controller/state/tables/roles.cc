@@ -24,7 +24,8 @@ std::vector<std::string> holder_names(const Identity& who) {
 }
 
 bool is_listed_in(const std::vector<std::string>& sorted, const std::vector<std::string>& names) {
-  return absl::c_any_of(names, [&](const auto& name) { return absl::c_binary_search(sorted, name); });
+  return absl::c_any_of(names,
+                        [&](const auto& name) { return absl::c_binary_search(sorted, name); });
 }
 
 // The accounts that name the caller as a coordinator.
@@ -82,8 +83,7 @@ bool has_right_for(const Tables& tables, const Identity& who, authz::Right right
 }
 
 CodedText denial_for_job(const Tables& tables, const std::string& job, CodedText refusal) {
-  return is_private(tables, authz::kPrivateJobs) ? code::kHiddenJobDenied(job)
-                                                  : std::move(refusal);
+  return is_private(tables, authz::kPrivateJobs) ? code::kHiddenJobDenied(job) : std::move(refusal);
 }
 
 CodedText reason_for_owner(const Tables& tables, const CodedText& reason) {
