@@ -78,7 +78,8 @@ Daemon::Daemon(DaemonOptions options)
           [this](std::function<void()> work) { from_history_.post(std::move(work)); },
           [this](absl::Status status) { replica_.fail(std::move(status)); },
           [this] { replica_.resume(); }),
-      audit_(options_.audit),
+      audit_(options_.audit,
+             [this](std::function<void()> work) { from_history_.post(std::move(work)); }),
       replica_(consensus::uv_runtime(init(&loop_)), with_tls(options_), this, this),
       service_(
           with_filter(options_, &filter_), clock_with_anchor(options_), &state_, &replica_,

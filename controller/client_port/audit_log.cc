@@ -1,56 +1,24 @@
-// spdlog's rotating sink is not used because it neither syncs its file nor removes a partly written
-// line.
 #include "controller/client_port/audit_log.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
 
-#include "absl/strings/str_cat.h"
+#include "controller/client_port/audit_files.h"
+#include "controller/state/queries/changes.h"
+#include "libxce/model/size.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {
 namespace {
 
-constexpr size_t kTailBytes = 1024 * 1024;  // holds many lines
 // After each batch. Meanwhile entries gather without waking this thread.
 constexpr std::chrono::milliseconds kGatherTime{5};
-
-int open_file(const std::string& path) {
-  return ::open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-}
-
-uint64_t size_of(int fd) {
-  struct stat st;
-  return fstat(fd, &st) == 0 ? static_cast<uint64_t>(st.st_size) : 0;
-}
-
-// The position of the last line that has one; `end`: where the last whole line ends.
-AuditPosition last_position(int fd, uint64_t* end) {
-  const uint64_t size = size_of(fd);
-  std::string tail(std::min<uint64_t>(size, kTailBytes), '\0');
-  const uint64_t from = size - tail.size();
-  if (pread(fd, tail.data(), tail.size(), static_cast<off_t>(from)) !=
-      static_cast<ssize_t>(tail.size()))
-    tail.clear();
-  tail.resize(tail.rfind('\n') == std::string::npos ? 0 : tail.rfind('\n') + 1);
-  *end = from + tail.size();
-  AuditPosition position;
-  while (!tail.empty()) {
-    const size_t before = tail.size() < 2 ? std::string::npos : tail.rfind('\n', tail.size() - 2);
-    const size_t begin = before == std::string::npos ? 0 : before + 1;
-    if (position_of(tail.substr(begin), &position)) return position;
-    tail.resize(begin);
-  }
-  return {};
-}
+constexpr size_t kShares = 16;  // one user may add this part of the queue while it is crowded
+constexpr int kMaxSearches = 8;
 
 }  // namespace
+
+AuditLog::AuditLog(AuditOptions options, Deliver deliver)
+    : options_(std::move(options)), deliver_(std::move(deliver)) {}
 
 AuditLog::~AuditLog() {
   {
@@ -59,25 +27,12 @@ AuditLog::~AuditLog() {
   }
   wake_.notify_all();
   if (thread_.joinable()) thread_.join();
-  if (fd_ >= 0) close(fd_);
 }
 
 absl::Status AuditLog::open() {
   if (options_.path.empty()) return absl::OkStatus();
-  fd_ = open_file(options_.path);
-  if (fd_ < 0)
-    return absl::UnavailableError(
-        absl::StrCat("cannot write the audit log ", options_.path, ": ", std::strerror(errno)));
-  last_ = last_position(fd_, &size_);
-  if (size_ != size_of(fd_) && ftruncate(fd_, static_cast<off_t>(size_)) != 0)  // a torn line
-    return absl::UnavailableError(
-        absl::StrCat("cannot truncate the audit log ", options_.path, ": ", std::strerror(errno)));
-  if (last_.index == 0) {  // the next file had just begun
-    uint64_t end = 0;
-    const int before = ::open((options_.path + ".1").c_str(), O_RDONLY | O_CLOEXEC);
-    if (before >= 0) last_ = last_position(before, &end);
-    if (before >= 0) close(before);
-  }
+  files_ = std::make_unique<AuditFiles>(options_.path, options_.file_bytes, options_.files);
+  if (absl::Status status = files_->open(&last_); !status.ok()) return status;
   opened_at_ = last_.index;
   thread_ = std::thread([this] { run(); });
   return absl::OkStatus();
@@ -87,9 +42,14 @@ absl::Status AuditLog::open() {
 
 void AuditLog::applied(AuditEntry entry) {
   const Index index = entry.index;
-  const size_t bytes = entry.bytes;
   newest_time_ms_ = entry.entry.time_ms;
-  if (index < opened_at_ || !may_have_lines(entry.entry)) return;
+  if (options_.path.empty() || index < opened_at_ || !may_have_lines(entry.entry)) return;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (is_crowded()) keep_to_shares(&entry);
+  if (!may_have_lines(entry.entry)) return;
+  size_t bytes = entry.bytes;
+  if (entry.changes != nullptr)
+    for (const auto& [command, changes] : entry.changes->of_command) bytes += changes.bytes;
   post(index, bytes, [this, entry = std::make_shared<const AuditEntry>(std::move(entry))] {
     time_ms_ = entry->entry.time_ms;
     std::string lines;
@@ -105,19 +65,76 @@ void AuditLog::applied(AuditEntry entry) {
   });
 }
 
-void AuditLog::noted(Index index, int64_t time_ms, const Identity& who, const std::string& what,
-                     const std::string& why) {
-  const uint64_t left_out = refusals_.take_left_out(static_cast<uint64_t>(time_ms));
-  if (!why.empty() && !refusals_.admit(static_cast<uint64_t>(time_ms))) return;
-  std::string line = note_line(index, time_ms, who, what, why, left_out);
+bool AuditLog::fits_share(const Identity& who, size_t bytes, Index index, int64_t time_ms) {
+  const std::string& user = who.user.empty() ? who.name : who.user;
+  size_t& used = crowded_bytes_[user];
+  if (used + bytes <= options_.waiting_bytes / kShares) {
+    used += bytes;
+    return true;
+  }
+  LeftOut& left_out = left_out_[user];
+  if (left_out.count++ == 0) {
+    left_out.who = who;
+    left_out.first = index;
+  }
+  left_out.last = index;
+  left_out.time_ms = time_ms;
+  wake_.notify_one();
+  return false;
+}
+
+// Replaces the commands that exceed their sender's share by ones that get no line.
+void AuditLog::keep_to_shares(AuditEntry* entry) {
+  state::Changes none;
+  auto& changes = (entry->changes != nullptr ? *entry->changes : none).of_command;
+  std::vector<Command>& commands = entry->entry.commands;
+  entry->bytes = 1;
+  for (size_t i = 0; i < commands.size(); ++i) {
+    const size_t bytes = encoded_bytes(commands[i]);
+    const auto found = changes.find(i);
+    const size_t more = found == changes.end() ? 0 : found->second.bytes;
+    if (!is_routine(commands[i]) &&
+        fits_share(commands[i].who, bytes + more, entry->index, entry->entry.time_ms)) {
+      entry->bytes += bytes;
+      continue;
+    }
+    commands[i].op = Tick{};
+    changes.erase(i);
+  }
+}
+
+void AuditLog::noted(const AuditNote& note) {
+  if (options_.path.empty()) return;
+  std::string line = note_line(note);
   const size_t bytes = line.size();
-  post(index, bytes, [this, index, line = std::move(line)] {
-    if (missing_ == 0 && append(line)) last_ = std::max(last_, AuditPosition{index});
+  const std::lock_guard<std::mutex> lock(mutex_);
+  if (is_crowded() && !fits_share(note.who, bytes, note.index, note.time_ms)) return;
+  post(note.index, bytes,
+       [this, index = note.index, time_ms = note.time_ms, line = std::move(line)] {
+         time_ms_ = time_ms;
+         write_note(index, line);
+       });
+}
+
+bool AuditLog::search(AuditQuery query, std::string after, std::function<void(AuditPage)> done) {
+  if (!thread_.joinable()) {
+    deliver_([done = std::move(done)] { done({"", "", "it has no audit log"}); });
+    return true;
+  }
+  if (searches_ >= kMaxSearches) return false;
+  ++searches_;
+  const std::lock_guard<std::mutex> lock(mutex_);
+  post(0, 0, [this, query = std::move(query), after = std::move(after), done = std::move(done)] {
+    AuditPage page = files_->search(query, after);
+    --searches_;
+    deliver_([done, page = std::move(page)]() mutable { done(std::move(page)); });
   });
+  return true;
 }
 
 void AuditLog::restored(Index index, int64_t time_ms) {
   newest_time_ms_ = time_ms;
+  const std::lock_guard<std::mutex> lock(mutex_);
   post(index, 0, [this, index, time_ms] {
     time_ms_ = time_ms;
     const AuditPosition to{index};
@@ -129,19 +146,20 @@ void AuditLog::restored(Index index, int64_t time_ms) {
 }
 
 void AuditLog::flush_to(Index index) {
+  const std::lock_guard<std::mutex> lock(mutex_);
   post(index, 0, [this, index, time_ms = newest_time_ms_] {
     time_ms_ = time_ms;
     write({index}, checkpoint_line(index, time_ms_));
     // A disk that fails must not keep the cluster's log from getting shorter: the gap has a line as
     // soon as one can be written.
-    if (fdatasync(fd_) != 0) spdlog::error("{}: {}", options_.path, std::strerror(errno));
+    if (const absl::Status status = files_->sync(); !status.ok())
+      spdlog::error("{}", std::string(status.message()));
     flushed_ = index;
   });
 }
 
 void AuditLog::post(Index index, size_t bytes, std::function<void()> work) {
   if (options_.path.empty()) return;
-  const std::lock_guard<std::mutex> lock(mutex_);
   if (bytes != 0 && (dropped_ != 0 || waiting_bytes_ + bytes > options_.waiting_bytes)) {
     if (dropped_ == 0) dropped_ = index;
     return;
@@ -156,14 +174,12 @@ void AuditLog::post(Index index, size_t bytes, std::function<void()> work) {
 void AuditLog::run() {
   std::unique_lock<std::mutex> lock(mutex_);
   for (;;) {
-    wake_.wait(lock, [this] { return ended_ || !works_.empty() || dropped_ != 0; });
-    if (works_.empty()) {
-      if (dropped_ != 0 && missing_ == 0) missing_ = dropped_;
-      if (dropped_ == 0 && ended_) return;
-      dropped_ = 0;
-      continue;
-    }
+    const auto has_work = [this] { return !works_.empty() || dropped_ != 0 || !left_out_.empty(); };
+    wake_.wait(lock, [&] { return ended_ || has_work(); });
+    if (!has_work()) return;
     std::deque<Work> works = std::exchange(works_, {});
+    const std::map<std::string, LeftOut> left_out = std::exchange(left_out_, {});
+    const Index dropped = std::exchange(dropped_, 0);
     lock.unlock();
     size_t bytes = 0;
     for (Work& work : works) {
@@ -171,8 +187,14 @@ void AuditLog::run() {
       bytes += work.bytes;
     }
     works.clear();
+    for (const auto& [user, of] : left_out) {
+      const Index to = std::max(of.last, last_.index);
+      write_note(to, gap_line(of.first, to, of.time_ms, of.who, of.count));
+    }
+    if (missing_ == 0) missing_ = dropped;
     lock.lock();
     waiting_bytes_ -= bytes;
+    if (!is_crowded()) crowded_bytes_.clear();
     lock.unlock();
     std::this_thread::sleep_for(kGatherTime);
     lock.lock();
@@ -189,6 +211,15 @@ void AuditLog::write(const AuditPosition& at, const std::string& lines) {
     missing_ = at.index;
 }
 
+void AuditLog::write_note(Index index, const std::string& line) {
+  if (missing_ != 0) fill_gap(std::max(index, missing_));
+  if (missing_ != 0) return;
+  if (append(line))
+    last_ = std::max(last_, AuditPosition{index});
+  else
+    missing_ = std::max<Index>(index, 1);
+}
+
 void AuditLog::fill_gap(Index to) {
   if (!append(gap_line(missing_, to, time_ms_))) return;
   last_ = std::max(last_, AuditPosition{to});
@@ -196,32 +227,11 @@ void AuditLog::fill_gap(Index to) {
 }
 
 bool AuditLog::append(const std::string& lines) {
-  if (size_ != 0 && size_ + lines.size() > options_.file_bytes) rotate();
-  const ssize_t n = ::write(fd_, lines.data(), lines.size());
-  if (n == static_cast<ssize_t>(lines.size())) {
-    size_ += lines.size();
-    return true;
-  }
-  if (missing_ == 0)
-    spdlog::error(
-        "cannot write the audit log {}: {}; this does not affect the audit logs of other "
-        "controllers",
-        options_.path, n < 0 ? std::strerror(errno) : "no space");
-  if (n > 0 && ftruncate(fd_, static_cast<off_t>(size_)) != 0) size_ += static_cast<uint64_t>(n);
-  return false;
-}
-
-void AuditLog::rotate() {
-  for (int i = options_.files - 1; i > 0; --i) {
-    const std::string from = i == 1 ? options_.path : absl::StrCat(options_.path, ".", i - 1);
-    std::rename(from.c_str(), absl::StrCat(options_.path, ".", i).c_str());
-  }
-  const int fresh = open_file(options_.path);
-  if (fresh < 0) return;  // goes on in the file that it has
-  fdatasync(fd_);
-  close(fd_);
-  fd_ = fresh;
-  size_ = 0;
+  const absl::Status status = files_->append(lines);
+  if (!status.ok() && missing_ == 0)
+    spdlog::error("{}; this does not affect the audit logs of other controllers",
+                  std::string(status.message()));
+  return status.ok();
 }
 
 }  // namespace xce::service

@@ -1,6 +1,7 @@
-// The audit log's files: FILE, and FILE.1 to FILE.9, the older the higher. Written by a thread of
-// its own, so that a slow disk holds up nobody; when the disk does not keep up or fails, a line
-// says which entries are missing.
+// The audit log. Its files (audit_files.h) are written and searched by a thread of its own, so that
+// a slow disk holds up nobody; when the disk does not keep up or fails, a line says which entries
+// are missing. Once the queue is half full, each user gets only a share of the rest, so that a
+// flood costs only its sender's lines.
 //
 // No line is written twice: after a restart the log is applied again from the last snapshot on, and
 // what the file already has is left out. A snapshot counts only once everything before it is in the
@@ -13,27 +14,33 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
 #include <utility>
 
 #include "absl/status/status.h"
-#include "controller/client_port/warning_limit.h"
 #include "controller/service/access/audit.h"
 
 namespace xce::service {
 
+class AuditFiles;
+
 struct AuditOptions {
   std::string path;                         // empty: none is written
   uint64_t file_bytes = 64 * 1024 * 1024;   // then the next file begins
-  int files = 10;                           // in all
+  int files = 10;                           // of each series
   size_t waiting_bytes = 64 * 1024 * 1024;  // of entries that wait for the disk
 };
 
 class AuditLog final : public Auditor {
  public:
-  explicit AuditLog(AuditOptions options) : options_(std::move(options)) {}
+  // Runs a function on the consensus thread. Called on the log's thread, and only by searches.
+  using Deliver = std::function<void(std::function<void()>)>;
+
+  explicit AuditLog(AuditOptions options, Deliver deliver = {});
   ~AuditLog() override;  // writes what waits
   AuditLog(const AuditLog&) = delete;
   AuditLog& operator=(const AuditLog&) = delete;
@@ -43,28 +50,40 @@ class AuditLog final : public Auditor {
   absl::Status open();
 
   void applied(AuditEntry entry) override;
-  void noted(Index index, int64_t time_ms, const Identity& who, const std::string& what,
-             const std::string& why) override;
+  void noted(const AuditNote& note) override;
+  bool search(AuditQuery query, std::string after, std::function<void(AuditPage)> done) override;
   void restored(Index index, int64_t time_ms) override;
   // Asks that everything up to `index` gets safe on the disk; and how far that has come.
   void flush_to(Index index);
   Index flushed_index() const { return options_.path.empty() ? UINT64_MAX : flushed_.load(); }
 
  private:
+  struct LeftOut {  // the requests of one user that found no room
+    Identity who;
+    Index first = 0, last = 0;
+    int64_t time_ms = 0;
+    uint64_t count = 0;
+  };
+
+  // These need mutex_.
+  bool is_crowded() const { return waiting_bytes_ > options_.waiting_bytes / 2; }
+  bool fits_share(const Identity& who, size_t bytes, Index index, int64_t time_ms);
+  void keep_to_shares(AuditEntry* entry);
   void post(Index index, size_t bytes, std::function<void()> work);
   void run();
   // On the thread.
   void write(const AuditPosition& at, const std::string& lines);
+  void write_note(Index index, const std::string& line);
   void fill_gap(Index to);
   bool append(const std::string& lines);
-  void rotate();
 
   const AuditOptions options_;
+  const Deliver deliver_;
   std::thread thread_;
+  std::atomic<int> searches_{0};
   std::atomic<Index> flushed_{0};
 
   // The consensus thread's.
-  WarningLimit refusals_;       // a flood of them would push everything else out
   Index opened_at_ = 0;         // the file had the lines of all entries before this one
   int64_t newest_time_ms_ = 0;  // of the newest entry, whether or not it has lines
 
@@ -77,11 +96,12 @@ class AuditLog final : public Auditor {
   std::deque<Work> works_;  // guarded by mutex_, as all below
   size_t waiting_bytes_ = 0;
   Index dropped_ = 0;  // the first entry that found no room; 0: none did
+  std::map<std::string, size_t> crowded_bytes_;  // by user, since the queue has been crowded
+  std::map<std::string, LeftOut> left_out_;      // by user
   bool ended_ = false;
 
   // The thread's, once it runs.
-  int fd_ = -1;
-  uint64_t size_ = 0;
+  std::unique_ptr<AuditFiles> files_;
   AuditPosition last_{0, AuditPosition::kWhole};  // of what was written
   Index missing_ = 0;                             // the first entry without its lines; 0: none
   int64_t time_ms_ = 0;                           // of the newest entry

@@ -5,10 +5,17 @@
 
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <string>
 #include <thread>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "controller/client_port/audit_files.h"
 #include "controller/client_port/audit_log.h"
+#include "controller/service/access/audit_match.h"
+#include "controller/state/state.h"
+#include "libxce/base/version.h"
 #include "libxce/codes/site.h"
 #include "xce/errnox.h"
 
@@ -114,6 +121,164 @@ TEST(Audit, StrangeAndLongTextsStayOneShortLine) {
   EXPECT_EQ(at.command, 0u);
 }
 
+Command by_root(Op op) {
+  Command command = by_ann(std::move(op));
+  command.who.user = "root";
+  command.who.uid = 0;
+  return command;
+}
+
+// Applies commands to two states, of which one replays them.
+class AuditOfState : public ::testing::Test {
+ protected:
+  AuditOfState() { line(by_root(std::monostate{})); }  // raises the cluster's version
+  std::string line(Command command) {
+    AuditEntry entry = entry_of(++index_, {std::move(command)}, {});
+    entry.entry.version = own_version();
+    const auto line_of = [&entry](state::Applied applied) {
+      entry.results = std::make_shared<std::vector<Result>>(applied.results);
+      entry.changes = applied.changes;
+      return audit_line(entry, 0);
+    };
+    const std::string replayed = line_of(replayed_.replay(index_, entry.entry));
+    EXPECT_EQ(line_of(state_.apply(index_, entry.entry)), replayed);
+    return replayed;
+  }
+  static JobSpec secret_job() {
+    JobSpec spec;
+    auto body = std::make_shared<JobBody>();
+    body->script = "#!/bin/sh\necho secret";
+    spec.body = body;
+    spec.time_limit_s = 60;
+    return spec;
+  }
+
+ private:
+  state::State state_, replayed_;
+  Index index_ = 0;
+};
+
+#define EXPECT_HAS(line, part)                          \
+  do {                                                  \
+    const std::string text = (line);                    \
+    EXPECT_TRUE(absl::StrContains(text, part)) << text; \
+  } while (false)
+
+bool finds(const std::string& object, const std::string& line) {
+  AuditQuery query;
+  query.object = object;
+  return AuditMatcher(query).matches(line);
+}
+
+TEST_F(AuditOfState, ASiteChangeHasItsOldAndNewValues) {
+  PolicyControl account;
+  account.complete = true;
+  account.policy.association.account = "lab";
+  account.policy.association.quota.max_cpus = 8;
+  EXPECT_HAS(line(by_root(account)), R"("field":"exists","old":false,"new":true)");
+  account.policy.association.quota.max_cpus = 16;
+  account.reset_used = true;
+  EXPECT_HAS(line(by_root(account)),
+             R"("reset_usage":1,"values":[{"object":"account lab","field":"quota.max_cpus",)"
+             R"("old":8,"new":16}],"result")");
+  account.remove = true;
+  EXPECT_HAS(line(by_root(account)), R"("field":"quota.max_cpus","old":16,"new":null)");
+  LimitControl limits{"ann", {}, 1};
+  limits.limits.jobs = 5;
+  EXPECT_HAS(line(by_root(limits)), R"("limits of user ann","field":"jobs","old":10000,"new":5)");
+  QueueControl close{QueueAction::kClose};
+  close.queue.name = "default";
+  EXPECT_HAS(line(by_root(close)), R"("queue default","field":"open","old":true,"new":false)");
+  EXPECT_FALSE(absl::StrContains(line(by_ann(close)), "values"));
+}
+
+TEST_F(AuditOfState, NamesTheRoleAndShortensLongLists) {
+  AccessPolicy access;
+  for (int i = 0; i < 900; ++i) access.operators.push_back(absl::StrCat("operator", i));
+  ConfigChange change;
+  change.put.access = access;
+  EXPECT_LT(line(by_root(change)).size(), 10'000U);
+  access.operators = {"ann"};
+  change.put.access = access;
+  EXPECT_HAS(line(by_root(change)),
+             R"("cluster","field":"operators","old":[],"new":["ann"],"shortened":true)");
+  Command command = by_ann(secret_job());
+  command.who.with_roles = true;
+  EXPECT_HAS(line(command), R"("site_role":"operator","what":"submit")");
+}
+
+TEST_F(AuditOfState, AJobControlHasValuesButNoPrivateFields) {
+  line(by_ann(secret_job()));
+  JobControl control{{1}, JobAction::kModify};
+  control.modify_mask = bit_of(JobChange::time_limit_s);
+  control.modify.time_limit_s = 30;
+  const std::string modified = line(by_ann(control));
+  EXPECT_HAS(modified, R"({"object":"job 1","field":"time_limit_s","old":60,"new":30})");
+  EXPECT_FALSE(absl::StrContains(modified, "secret")) << modified;
+  EXPECT_HAS(line(by_ann(JobControl{{1}, JobAction::kKill, 9})), R"("signal":9)");
+}
+
+TEST_F(AuditOfState, CountsTheJobsWithoutValuesAndFindsThemAll) {
+  JobControl hold{{}, JobAction::kHold};
+  for (JobId id = 1; id <= 150; ++id) {
+    line(by_ann(secret_job()));
+    hold.ids.push_back(id);
+  }
+  const std::string held = line(by_ann(hold));
+  EXPECT_HAS(held, R"({"object":"job 100","field":"user_hold","old":false,"new":true})");
+  EXPECT_HAS(held, R"("more_values":50)");
+  EXPECT_TRUE(finds("job 150", held));
+  EXPECT_FALSE(finds("job 151", held));
+}
+
+TEST_F(AuditOfState, RecordsTokensAndTheirDenials) {
+  TokenControl control;
+  control.token.id = "0123456789abcdef";
+  control.token.expires_ms = 1800000000000;
+  EXPECT_HAS(line(by_ann(control)), R"("what":"issue token","for_user":"ann","token":"0123)");
+  control.action = TokenAction::kUse;
+  EXPECT_EQ(line(by_ann(control)), "");
+  control.action = TokenAction::kRevokeAll;
+  control.token.user = "bob";
+  EXPECT_HAS(line(by_ann(control)), R"("result":"refused")");
+}
+
+TEST(Audit, ASearchComparesWholeNames) {
+  const std::string line = R"({"time":"2023-11-14T22:13:20.123Z","index":5,"user":"ann",)"
+                           R"("what":"set policy","name":"account lab user bob","result":"done"})";
+  for (const char* const object : {"account lab", "account lab user bob", "user bob", "account"})
+    EXPECT_TRUE(finds(object, line)) << object;
+  for (const char* const object : {"account la", "queue lab", "user ann", "job 5"})
+    EXPECT_FALSE(finds(object, line)) << object;
+  const std::string array = R"({"time":"2023","index":5,"what":"submit","job":17,"tasks":3})";
+  EXPECT_TRUE(finds("job 19", array));
+  EXPECT_FALSE(finds("job 20", array));
+  EXPECT_FALSE(finds("job 1", array));
+  EXPECT_TRUE(AuditMatcher({"ann", "", 1700000000123, 1700000000123}).matches(line));
+  EXPECT_FALSE(AuditMatcher({"an"}).matches(line));
+  EXPECT_FALSE(AuditMatcher({"", "", 1700000000124}).matches(line));
+  EXPECT_FALSE(AuditMatcher({"", "", 0, 1700000000122}).matches(line));
+  EXPECT_TRUE(AuditMatcher({"ann", "job 1"}).matches(gap_line(1, 2, 0)));
+  EXPECT_FALSE(AuditMatcher({}).matches(checkpoint_line(1, 0)));
+}
+
+AuditNote denial_of(const std::string& user, Index index) {
+  AuditNote note{index, 1700000000123, by_ann(Tick{}).who, "backup", "no"};
+  note.who.user = user;
+  return note;
+}
+
+// Continues a search to its end, and returns the log indexes of the lines.
+std::vector<Index> search_all(const AuditFiles& files, const AuditQuery& query, AuditPage page) {
+  std::vector<Index> indexes;
+  for (;; page = files.search(query, page.next_after)) {
+    EXPECT_EQ(page.error, "");
+    for (size_t at = 0; (at = page.lines.find("\"index\":", at)) != std::string::npos; ++at)
+      indexes.push_back(std::strtoull(page.lines.c_str() + at + 8, nullptr, 10));
+    if (page.next_after.empty()) return indexes;
+  }
+}
+
 class AuditFile : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -217,16 +382,74 @@ TEST_F(AuditFile, WhatFindsNoRoomLeavesALineThatSaysSo) {
   EXPECT_NE(text.find(R"("what":"gap")"), std::string::npos);
 }
 
-TEST_F(AuditFile, AFloodOfRefusalsPushesNothingElseOut) {
+TEST_F(AuditFile, EveryDenialOfAFloodHasALine) {
   {
     AuditLog log(options_);
     ASSERT_TRUE(log.open().ok());
-    for (int i = 0; i < 1000; ++i) log.noted(5, 1000 + i, Identity{}, "backup", "no");
-    log.noted(5, 20000, Identity{}, "backup", "no");
+    for (int i = 0; i < 1000; ++i) log.noted(denial_of("mallory", 5));
+    log.noted(denial_of("ann", 5));
   }
-  const auto all = lines();
-  ASSERT_EQ(all.size(), 11u);
-  EXPECT_NE(all[10].find(R"("left_out":990)"), std::string::npos) << all[10];
+  ASSERT_EQ(lines().size(), 1001U);
+  EXPECT_HAS(lines().back(), R"("user":"ann")");
+}
+
+TEST_F(AuditFile, AFloodPushesOutOnlyItsOwnLines) {
+  std::vector<Index> of_ann;
+  AuditPosition last;
+  for (Index index = 1; index < 4000;) {  // with restarts
+    AuditFiles files(options_.path, 4000, 3);
+    ASSERT_TRUE(files.open(&last).ok());
+    for (int i = 0; i < 1000; ++i, ++index) {
+      const bool is_ann = index <= 20 || index % 200 == 0;
+      if (is_ann) of_ann.push_back(index);
+      ASSERT_TRUE(files.append(note_line(denial_of(is_ann ? "ann" : "mallory", index))).ok());
+    }
+    EXPECT_EQ(search_all(files, {"ann"}, files.search({"ann"}, "")), of_ann);
+    EXPECT_LT(search_all(files, {"mallory"}, files.search({"mallory"}, "")).size(), 100U);
+  }
+}
+
+TEST_F(AuditFile, ASearchContinuesInAFileThatWasRotatedAndDeleted) {
+  AuditFiles files(options_.path, 2 << 20, 2);
+  AuditPosition last;
+  ASSERT_TRUE(files.open(&last).ok());
+  std::vector<Index> all;
+  const auto fill_until_rotation = [&] {
+    for (uintmax_t size = 0; size <= std::filesystem::file_size(options_.path);) {
+      size = std::filesystem::file_size(options_.path);
+      all.push_back(all.size() + 1);
+      ASSERT_TRUE(files.append(note_line(denial_of("ann", all.back()))).ok());
+    }
+  };
+  fill_until_rotation();
+  const AuditPage first = files.search({}, "");
+  ASSERT_NE(first.next_after, "");
+  fill_until_rotation();
+  EXPECT_TRUE(search_all(files, {}, first) == all);
+  fill_until_rotation();
+  EXPECT_NE(files.search({}, first.next_after).error, "");
+  EXPECT_NE(files.search({}, "nonsense").error, "");
+}
+
+TEST_F(AuditFile, AFloodThatFillsTheQueueCostsOnlyItsOwnLines) {
+  options_.waiting_bytes = 200'000;
+  {
+    std::promise<void> disk_is_back;
+    AuditLog log(options_, [&](const auto&) { disk_is_back.get_future().wait(); });
+    ASSERT_TRUE(log.open().ok());
+    log.search({}, "", [](const AuditPage&) {});  // holds up the writer
+    for (Index i = 1; i <= 5000; ++i) {
+      AuditEntry entry = submission(i, i % 1000 == 0 ? 2 : 1);
+      entry.entry.commands[0].who.user = "mallory";
+      log.applied(std::move(entry));
+      log.noted(denial_of(i % 1000 == 0 ? "ann" : "mallory", i));
+    }
+    disk_is_back.set_value();
+  }
+  int of_ann = 0;
+  for (const std::string& line : lines()) of_ann += absl::StrContains(line, R"("user":"ann")");
+  EXPECT_EQ(of_ann, 10);
+  EXPECT_HAS(lines().back(), R"("user":"mallory","uid":1000,"from":"10.0.0.7","what":"gap")");
 }
 
 }  // namespace

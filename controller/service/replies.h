@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -39,7 +40,8 @@ class Replies {
   // Turns an answer into such a refusal.
   void fill_refusal(Answer* answer) const;
 
-  // Counts the answer to a request and queues it. A denial is also audited.
+  // Counts the answer to a request and queues it. Audits a denial, and an answer that has other
+  // users' scripts.
   void send(const Request& request, Answer answer);
   // The same for a write that went to the replicated log, which has its own audit lines.
   void send_result(Answer answer) {
@@ -65,12 +67,19 @@ class Replies {
 
   // Audits the denial that an API server reports, and answers it.
   void audit_reported_denial(const Request& request);
+  // Audits a jobLog request for the output of another user's job.
+  void audit_output_read(const Request& request, const std::string& owner);
+  // Answers an auditRead request, now or when the files have been searched.
+  void search_audit_log(const Request& request);
 
   // Removes and returns everything that is queued, in order.
   std::vector<Outgoing> take() { return std::exchange(outgoing_, {}); }
   const Counts& counts() const { return counts_; }
 
  private:
+  AuditNote note_about(const Request& request, std::string what) const;
+  void audit_script_read(const Request& request, const std::vector<Job>& jobs);
+
   const ServiceOptions* const options_;
   const state::State* const state_;
   const consensus::Replica* const replica_;
@@ -79,6 +88,9 @@ class Replies {
   Auditor* auditor_ = nullptr;
   std::vector<Outgoing> outgoing_;
   Counts counts_;
+  // The latest offset of each audited read of output, by connection, user, job and stream.
+  std::map<std::tuple<ConnId, std::string, JobId, Stream>, uint64_t> output_reads_;
+  uint64_t output_reads_since_ms_ = 0;
 };
 
 }  // namespace xce::service

@@ -199,6 +199,11 @@ void Service::take_request(Request request) {
   if (auto* filter = std::get_if<JobFilter>(&request.what);
       filter != nullptr && request.who->role == Role::kWorker)
     filter->host = request.who->name;
+  // Each controller searches its own files. Roles are unknown while the state is being loaded.
+  if (request.ask == OpCode::kAuditRead && !is_doubted && !loading_) {
+    replies_.search_audit_log(request);
+    return;
+  }
   if (request.stale_ok && is_read(request.ask) && !is_doubted && node_.disk_ok() && !loading_ &&
       !replica_->log().state_diverged) {
     reader_.answer(request);
@@ -367,8 +372,8 @@ void Service::record(Index index, Entry entry, size_t bytes, state::Applied* app
   auto results = std::make_shared<const std::vector<Result>>(std::move(applied->results));
   writer_.set_applied({index, results, time_.now_us() - begin_us});
   if (auditor_ != nullptr)
-    auditor_->applied(
-        {index, std::move(entry), std::move(results), std::move(applied->repeated), bytes});
+    auditor_->applied({index, std::move(entry), std::move(results), std::move(applied->repeated),
+                       bytes, std::move(applied->changes)});
   if (archive_ != nullptr && !applied->departed.empty())
     archive_->add(index, std::move(applied->departed));
   if (applied->limits_changed) tell_limits();

@@ -33,6 +33,7 @@
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/operations/site/tokens.h"
+#include "controller/state/queries/changes.h"
 #include "controller/state/queries/check.h"
 #include "controller/state/queries/config_read.h"
 #include "controller/state/queries/listing.h"
@@ -126,6 +127,17 @@ Result operate(ApplyContext& context, const Command& command) {
   Command with_role = command;
   with_role.who.site_role = role_of(context.tables, command.who);
   return operate_as(context, with_role);
+}
+
+// Call before the command's result is added to `applied`.
+Result operate_and_note(ApplyContext& context, const Command& command, Applied* applied) {
+  std::optional<CommandChanges> changes = note_old_values(context.tables, command);
+  Result result = operate(context, command);
+  if (!changes) return result;
+  note_new_values(context.tables, command, result, &*changes);
+  if (applied->changes == nullptr) applied->changes = std::make_shared<Changes>();
+  applied->changes->of_command.emplace(applied->results.size(), *std::move(changes));
+  return result;
 }
 
 // What a message repeats of a request may be of any length; the answer is kept and sent.
@@ -295,7 +307,8 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
       applied.results.push_back(std::move(*known));
       continue;
     }
-    applied.results.push_back(skip ? refuse(code::kEntrySkipped()) : operate(context, command));
+    applied.results.push_back(skip ? refuse(code::kEntrySkipped())
+                                   : operate_and_note(context, command, &applied));
     add_filter_message(command, &applied.results.back());
     shorten(applied.results.back().message);
     keep_to(tables.version, &applied.results.back());

@@ -58,6 +58,7 @@
 
 namespace xce::state {
 
+struct Changes;
 class StateSink;
 struct StateImpl;
 
@@ -75,6 +76,8 @@ struct Applied {
   // After the first entry in each second of the cluster's time, unless the entry is replayed or the
   // cluster's version is not this release's.
   std::optional<StateDigest> digest;
+  // For the audit log; see queries/changes.h. Null if no command has any.
+  std::shared_ptr<Changes> changes;
 };
 
 class State {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "controller/service/access/audit_values.h"
 #include "libxce/codes/site.h"
 #include "libxce/configuration/records.h"
 #include "xce/errnox.h"
@@ -17,6 +18,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr size_t kMaxText = 256;
 constexpr size_t kMaxIds = 100;
+constexpr size_t kMaxJobRanges = 1000;
 
 // An object on one line. By hand, as there are thousands of lines a second.
 class Line {
@@ -45,6 +47,10 @@ class Line {
   void add(const char* key, const std::vector<std::string>& texts) {
     begin(key);
     out_ += Json(texts).dump(-1, ' ', false, Json::error_handler_t::replace);
+  }
+  void add_json(const char* key, const std::string& json) {
+    begin(key);
+    out_ += json;
   }
   std::string finish() { return std::move(out_) + "}\n"; }
 
@@ -85,6 +91,29 @@ void add_records(const char* key, const char* more_key, const Configuration& rec
   if (more != 0) line->add(more_key, more);
 }
 
+// "job 17-26" for each run of IDs. The last range covers all that exceed the limit.
+void add_job_ranges(std::vector<JobId> ids, std::vector<std::string>* objects) {
+  std::sort(ids.begin(), ids.end());
+  for (size_t first = 0, ranges = 1; first < ids.size(); ++ranges) {
+    size_t last = ranges == kMaxJobRanges ? ids.size() - 1 : first;
+    while (last + 1 < ids.size() && ids[last + 1] - ids[last] <= 1) ++last;
+    objects->push_back(absl::StrCat("job ", ids[first], "-", ids[last]));
+    first = last + 1;
+  }
+}
+
+void add_jobs(const std::vector<JobId>& ids, Line* line, std::vector<std::string>* objects) {
+  const size_t shown = std::min(ids.size(), kMaxIds);
+  line->add("jobs", ids, shown);
+  if (shown == ids.size()) return;
+  line->add("more_jobs", ids.size() - shown);
+  add_job_ranges(ids, objects);
+}
+
+std::string user_of(const TokenControl& control, const Identity& who) {
+  return control.token.user.empty() ? who.user : control.token.user;
+}
+
 // An action that was added without its word must not end the controllers.
 template <typename Action, size_t N>
 const char* word_of(Action action, const char* const (&words)[N]) {
@@ -96,6 +125,7 @@ struct Deed {
   const Command& command;
   const Result& result;
   Line& line;
+  std::vector<std::string>& objects;  // for searches: what the other keys do not name
 
   bool operator()(const JobSpec& spec) {
     line.add("what", spec.step != nullptr ? "start a step" : "submit");
@@ -114,9 +144,9 @@ struct Deed {
         "progress", "confirm hosts", "stop hung job",    "report failed task"};
     if (control.action == JobAction::kProgress && result.status == 0) return false;  // frequent
     line.add("what", word_of(control.action, kWords));
-    const size_t shown = std::min(control.ids.size(), kMaxIds);
-    line.add("jobs", control.ids, shown);
-    if (shown < control.ids.size()) line.add("more_jobs", control.ids.size() - shown);
+    add_jobs(control.ids, &line, &objects);
+    if (control.action == JobAction::kKill && control.signal != 0)
+      line.add("signal", control.signal);
     if (control.whole_array) line.add("whole_arrays", 1);
     if (result.status == 0) line.add("changed", result.count);
     return true;
@@ -153,6 +183,7 @@ struct Deed {
   bool operator()(const PolicyControl& control) {
     line.add("what", control.remove ? "remove policy" : "set policy");
     line.add("name", key_of(control.policy));
+    if (control.reset_used && !control.remove) line.add("reset_usage", 1);
     return true;
   }
   bool operator()(const LimitControl& control) {
@@ -190,6 +221,22 @@ struct Deed {
     line.add("reason", correction.reason);
     return !result.existing;
   }
+  bool operator()(const TokenControl& control) {
+    static constexpr const char* kWords[] = {"issue token", "use token for the first time",
+                                             "revoke token", "revoke all tokens"};
+    const ApiToken& token = control.token;
+    line.add("what", word_of(control.action, kWords));
+    line.add("for_user", user_of(control, command.who));
+    if (!token.id.empty()) {
+      line.add("token", token.id);
+      objects.push_back("token " + token.id.substr(0, kMaxText));
+    }
+    if (!token.name.empty()) line.add("token_name", token.name);
+    if (!token.role.empty()) line.add("token_role", token.role);
+    if (token.expires_ms > 0) line.add("expires", time_text(token.expires_ms));
+    if (result.status == 0) line.add("changed", result.count);
+    return result.status != 0 || result.count != 0 || control.action == TokenAction::kRevokeAll;
+  }
   bool operator()(const Join& join) {
     line.add("what", "join");
     return join.role != Role::kUser || result.status != 0;
@@ -205,11 +252,50 @@ struct Deed {
   }
 };
 
-bool is_routine(const Command& command) {
-  const Op& op = command.op;
-  return std::holds_alternative<Dispatches>(op) || std::holds_alternative<PendReasons>(op) ||
-         std::holds_alternative<Notify>(op) || std::holds_alternative<UpdateResvals>(op) ||
-         std::holds_alternative<Tick>(op);
+// What a write names, for one that is refused before the log.
+struct Subject {
+  AuditNote& note;
+
+  void add(const std::string& object) {
+    if (note.objects.size() < kMaxIds) note.objects.push_back(object.substr(0, kMaxText));
+  }
+  void operator()(const JobControl& control) { note.jobs = control.ids; }
+  void operator()(const QueueControl& control) { add(record_key(control.queue)); }
+  void operator()(const ReservationControl& control) { add(record_key(control.reservation)); }
+  void operator()(const PolicyControl& control) { add(key_of(control.policy)); }
+  void operator()(const LimitControl& control) { add(record_key(control)); }
+  void operator()(const LedgerCorrection& correction) { add("account " + correction.account); }
+  void operator()(const TokenControl& control) { add("user " + user_of(control, note.who)); }
+  void operator()(const HostControl& control) {
+    if (!control.name.empty()) add("host " + control.name);
+    for (size_t i = 0; i < std::min(control.hosts.size(), kMaxIds); ++i)
+      add("host " + control.hosts[i]);
+  }
+  void operator()(const ConfigChange& change) {
+    add("cluster");
+    const auto add_one = [this](const auto& record) {
+      if (note.objects.size() < kMaxIds) add(record_key(record));
+    };
+    each_record(change.put, add_one);
+    each_record(change.remove, add_one);
+  }
+  template <typename Other>
+  void operator()(const Other&) {}
+};
+
+const state::CommandChanges* changes_of(const AuditEntry& entry, size_t command) {
+  if (entry.changes == nullptr) return nullptr;
+  const auto found = entry.changes->of_command.find(command);
+  return found == entry.changes->of_command.end() ? nullptr : &found->second;
+}
+
+void add_changes(const state::CommandChanges& changes, Line* line,
+                 std::vector<std::string>* objects) {
+  for (const auto& [first, last] : changes.arrays)
+    objects->push_back(absl::StrCat("job ", first, "-", last));
+  const AuditValues values = audit_values(changes);
+  if (!values.items.empty()) line->add_json("values", absl::StrCat("[", values.items, "]"));
+  if (values.left_out != 0) line->add("more_values", values.left_out);
 }
 
 Line start_line(int64_t time_ms, Index index) {
@@ -225,6 +311,13 @@ bool is_denial(int status, const CodedText& message) {
   return status == E_XCE_PERM || status == E_XCE_AUTH || message.is(code::kQosAccessDenied);
 }
 
+bool is_routine(const Command& command) {
+  const Op& op = command.op;
+  return std::holds_alternative<Dispatches>(op) || std::holds_alternative<PendReasons>(op) ||
+         std::holds_alternative<Notify>(op) || std::holds_alternative<UpdateResvals>(op) ||
+         std::holds_alternative<Tick>(op);
+}
+
 bool may_have_lines(const Entry& entry) {
   return !std::all_of(entry.commands.begin(), entry.commands.end(), is_routine);
 }
@@ -234,7 +327,10 @@ std::string audit_line(const AuditEntry& entry, size_t i) {
   const Result& result = (*entry.results)[i];
   // The status of a control tells only of its first refused job, and only if no job was accepted.
   const auto* const control = std::get_if<JobControl>(&command.op);
-  const bool may_hide_denial = control != nullptr && control->ids.size() > 1;
+  // A coordinator's rights are checked for each task of an array.
+  const bool may_hide_denial =
+      control != nullptr &&
+      (control->ids.size() > 1 || (control->whole_array && command.who.with_roles));
   if (is_routine(command) ||
       (result.status != 0 && !may_hide_denial && !is_denial(result.status, result.message)))
     return "";
@@ -242,23 +338,34 @@ std::string audit_line(const AuditEntry& entry, size_t i) {
   Line line = start_line(entry.entry.time_ms, entry.index);
   line.add("command", i);
   add_who(command.who, &line);
-  if (!std::visit(Deed{command, result, line}, command.op)) return "";
+  const state::CommandChanges* const changes = changes_of(entry, i);
+  if (changes != nullptr && changes->role != SiteRole::kUser)
+    line.add("site_role", schema_name(changes->role));
+  std::vector<std::string> objects;
+  if (!std::visit(Deed{command, result, line, objects}, command.op)) return "";
+  if (changes != nullptr) add_changes(*changes, &line, &objects);
+  if (!objects.empty()) line.add("objects", objects);
   line.add("result", result.status == 0 ? "done" : "refused");
   if (result.status != 0 || (may_hide_denial && !result.message.empty()))
     line.add("why", result.message.text());
   return line.finish();
 }
 
-std::string note_line(Index index, int64_t time_ms, const Identity& who, const std::string& what,
-                      const std::string& why, uint64_t left_out) {
-  Line line = start_line(time_ms, index);
-  add_who(who, &line);
-  line.add("what", what);
-  line.add("result", why.empty() ? "done" : "refused");
-  if (!why.empty()) line.add("why", why);
-  if (left_out != 0) line.add("left_out", left_out);
+std::string note_line(const AuditNote& note) {
+  Line line = start_line(note.time_ms, note.index);
+  add_who(note.who, &line);
+  if (note.who.with_roles) line.add("site_role", schema_name(note.who.site_role));
+  line.add("what", note.what);
+  std::vector<std::string> objects = note.objects;
+  if (!note.jobs.empty()) add_jobs(note.jobs, &line, &objects);
+  for (const auto& [key, text] : note.details) line.add(key, text);
+  if (!objects.empty()) line.add("objects", objects);
+  line.add("result", note.why.empty() ? "done" : "refused");
+  if (!note.why.empty()) line.add("why", note.why);
   return line.finish();
 }
+
+void name_objects(const Op& op, AuditNote* note) { std::visit(Subject{*note}, op); }
 
 std::string checkpoint_line(Index index, int64_t time_ms) {
   Line line = start_line(time_ms, index);
@@ -273,6 +380,16 @@ std::string gap_line(Index from, Index to, int64_t time_ms) {
   line.add("why",
            "audit records are missing here for a range of log entries (fields `first` to `index`); "
            "see the audit logs of the other controllers");
+  return line.finish();
+}
+
+std::string gap_line(Index from, Index to, int64_t time_ms, const Identity& who, uint64_t count) {
+  Line line = start_line(time_ms, to);
+  add_who(who, &line);
+  line.add("what", "gap");
+  line.add("first", from);
+  line.add("left_out", count);
+  line.add("why", "this sender's requests came faster than the audit log could be written");
   return line.finish();
 }
 

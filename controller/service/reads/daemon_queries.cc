@@ -48,6 +48,7 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
                                          : code::kOutputWorkerOffline(host, file));
     return;
   }
+  if (wants_output) replies_->audit_output_read(request, job.spec.user);
   const uint32_t wait_ms = std::min<uint32_t>(what.wait_ms, XCE_MAX_LOG_WAIT_MS);
   Question question{request, worker, daemon_name(Role::kWorker, host),
                     absl::StrCat("; the output is in ", where),

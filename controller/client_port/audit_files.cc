@@ -1,0 +1,265 @@
+// spdlog's rotating sink is not used because it neither syncs its file nor removes a partly written
+// line.
+#include "controller/client_port/audit_files.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/time/clock.h"
+#include "controller/service/access/audit_match.h"
+#include "spdlog/spdlog.h"
+
+namespace xce::service {
+namespace {
+
+constexpr size_t kChunkBytes = size_t{1} << 20;  // more than the longest line
+constexpr size_t kChunksPerPage = 4;             // and a page ends once it has a chunk of matches
+
+absl::Status failure(const char* verb, const std::string& path) {
+  return absl::UnavailableError(
+      absl::StrCat("cannot ", verb, " the audit log ", path, ": ", std::strerror(errno)));
+}
+
+UniqueFd open_to_read(const std::string& path) {
+  return UniqueFd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+}
+
+uint64_t size_of(int fd) {
+  struct stat st = {};
+  return fstat(fd, &st) == 0 ? static_cast<uint64_t>(st.st_size) : 0;
+}
+
+// Makes new names and renames durable.
+void sync_directory_of(const std::string& path) {
+  const size_t slash = path.rfind('/');
+  const UniqueFd directory =
+      open_to_read(slash == std::string::npos ? "." : path.substr(0, slash + 1));
+  fsync(directory.get());
+}
+
+// Visits the whole lines, with their newlines, of one chunk at `offset`. Returns the bytes to
+// advance by: 0 at the end of the file, -1 after an error.
+ssize_t read_lines(int fd, uint64_t offset, const std::function<void(std::string_view)>& visit) {
+  const uint64_t size = size_of(fd);
+  std::string chunk(std::min<uint64_t>(size - std::min(size, offset), kChunkBytes), '\0');
+  const ssize_t bytes = pread(fd, chunk.data(), chunk.size(), static_cast<off_t>(offset));
+  if (bytes <= 0) return bytes;
+  chunk.resize(bytes);
+  size_t begin = 0;
+  for (size_t end = 0; (end = chunk.find('\n', begin)) != std::string::npos; begin = end + 1)
+    visit(std::string_view(chunk).substr(begin, end + 1 - begin));
+  return begin == 0 ? bytes : static_cast<ssize_t>(begin);  // skips what is not a line
+}
+
+// The position of the last line that has one; `end`: where the last whole line ends.
+AuditPosition last_position(int fd, uint64_t* end) {
+  const uint64_t size = size_of(fd);
+  std::string tail(std::min<uint64_t>(size, kChunkBytes), '\0');
+  const uint64_t from = size - tail.size();
+  if (pread(fd, tail.data(), tail.size(), static_cast<off_t>(from)) !=
+      static_cast<ssize_t>(tail.size())) {
+    tail.clear();
+  }
+  tail.resize(tail.rfind('\n') == std::string::npos ? 0 : tail.rfind('\n') + 1);
+  *end = from + tail.size();
+  AuditPosition position;
+  while (!tail.empty()) {
+    const size_t before = tail.size() < 2 ? std::string::npos : tail.rfind('\n', tail.size() - 2);
+    const size_t begin = before == std::string::npos ? 0 : before + 1;
+    if (position_of(tail.substr(begin), &position)) return position;
+    tail.resize(begin);
+  }
+  return {};
+}
+
+// Its text sorts in the order in which the files are read.
+struct Cursor {
+  static constexpr size_t kDigits = 20;
+  bool in_main = false;
+  uint64_t generation = 0, offset = 0;
+
+  std::string text() const {
+    return absl::StrFormat("%d%020d%020d", in_main ? 1 : 0, generation, offset);
+  }
+  bool parse(const std::string& text) {
+    in_main = text[0] == '1';
+    return text.size() == 1 + 2 * kDigits &&
+           absl::SimpleAtoi(text.substr(1, kDigits), &generation) &&
+           absl::SimpleAtoi(text.substr(1 + kDigits), &offset);
+  }
+};
+
+}  // namespace
+
+std::string AuditFiles::Series::name(uint64_t age) const {
+  return age == 0 ? path : absl::StrCat(path, ".", age);
+}
+
+absl::Status AuditFiles::Series::open() {
+  UniqueFd opened(::open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  if (opened.get() < 0) return failure("write", path);
+  uint64_t end = 0;
+  last_position(opened.get(), &end);
+  if (end != size_of(opened.get()) && ftruncate(opened.get(), static_cast<off_t>(end)) != 0)
+    return failure("truncate", path);
+  fd = std::move(opened);
+  size = end;
+  return absl::OkStatus();
+}
+
+absl::Status AuditFiles::Series::write(const std::string& lines) {
+  errno = ENOSPC;  // of a short write
+  const ssize_t bytes = ::write(fd.get(), lines.data(), lines.size());
+  if (bytes == static_cast<ssize_t>(lines.size())) {
+    size += lines.size();
+    return absl::OkStatus();
+  }
+  absl::Status status = failure("write", path);
+  if (bytes > 0 && ftruncate(fd.get(), static_cast<off_t>(size)) != 0) size += bytes;
+  return status;
+}
+
+// If there is no new file, writing continues in the one that is open.
+bool AuditFiles::Series::rotate(int files) {
+  fdatasync(fd.get());
+  for (int age = files - 1; age > 0; --age) std::rename(name(age - 1).c_str(), name(age).c_str());
+  ++generation;
+  size = 0;  // or each further line would cause another rotation
+  const bool opened = open().ok();
+  sync_directory_of(path);
+  return opened;
+}
+
+AuditFiles::AuditFiles(const std::string& path, uint64_t file_bytes, int files)
+    : file_bytes_(file_bytes), files_(files) {
+  main_.path = path;
+  kept_.path = path + ".kept";
+  main_.generation = kept_.generation = absl::ToUnixMicros(absl::Now());
+}
+
+absl::Status AuditFiles::open(AuditPosition* last) {
+  if (absl::Status status = main_.open(); !status.ok()) return status;
+  uint64_t end = 0;
+  *last = last_position(main_.fd.get(), &end);
+  // The next file may just have begun.
+  if (last->index == 0) *last = last_position(open_to_read(main_.name(1)).get(), &end);
+  return absl::OkStatus();
+}
+
+bool AuditFiles::is_full(const Series& series, size_t more_bytes) const {
+  return series.size != 0 && series.size + more_bytes > file_bytes_;
+}
+
+absl::Status AuditFiles::append(const std::string& lines) {
+  if (is_full(main_, lines.size())) rotate();
+  return main_.write(lines);
+}
+
+absl::Status AuditFiles::sync() {
+  return fdatasync(main_.fd.get()) == 0 ? absl::OkStatus() : failure("sync", main_.path);
+}
+
+// The kept lines are on the disk before their file is deleted. A crash in between repeats them.
+void AuditFiles::rotate() {
+  UniqueFd oldest = open_to_read(main_.name(files_ - 1));
+  if (!oldest.valid() && (errno == EMFILE || errno == ENFILE)) return;  // the next line retries
+  deleted_ = std::move(oldest);
+  if (deleted_.get() >= 0) {
+    // A full disk needs the room, so the rotation continues.
+    if (const absl::Status status = keep_lines_of_others(deleted_.get()); !status.ok())
+      spdlog::error("{}; its oldest lines are deleted", std::string(status.message()));
+  }
+  if (!main_.rotate(files_)) counted_.clear();
+}
+
+std::string AuditFiles::largest_user() {
+  const auto count = [this](size_t age) {
+    BytesByUser bytes;
+    const UniqueFd fd = open_to_read(main_.name(age));
+    const auto add = [&bytes](std::string_view line) {
+      bytes[std::string(actor_of(line))] += line.size();
+    };
+    for (ssize_t at = 0, more = 0; (more = read_lines(fd.get(), at, add)) > 0;) at += more;
+    return bytes;
+  };
+  counted_.push_front(count(0));
+  while (counted_.size() < static_cast<size_t>(files_)) counted_.push_back(count(counted_.size()));
+  BytesByUser totals;
+  for (const BytesByUser& file : counted_) {
+    for (const auto& [user, bytes] : file) totals[user] += bytes;
+  }
+  counted_.pop_back();
+  const auto largest =
+      std::max_element(totals.begin(), totals.end(),
+                       [](const auto& a, const auto& b) { return a.second < b.second; });
+  return largest == totals.end() ? "" : largest->first;
+}
+
+absl::Status AuditFiles::keep_lines_of_others(int fd) {
+  const std::string largest = largest_user();
+  std::string lines;
+  const auto add = [&](std::string_view line) {
+    if (actor_of(line) != largest) lines += line;
+  };
+  ssize_t more = 0;
+  for (ssize_t at = 0; (more = read_lines(fd, at, add)) > 0; at += more) {
+    if (lines.empty()) continue;
+    absl::Status status = kept_.fd.get() < 0 ? kept_.open() : absl::OkStatus();
+    if (status.ok() && is_full(kept_, lines.size())) kept_.rotate(files_);
+    if (status.ok()) status = kept_.write(std::exchange(lines, {}));
+    if (!status.ok()) return status;
+  }
+  if (more < 0) return failure("read", main_.name(files_ - 1));
+  if (kept_.fd.get() < 0) return absl::OkStatus();
+  sync_directory_of(kept_.path);
+  return fdatasync(kept_.fd.get()) == 0 ? absl::OkStatus() : failure("sync", kept_.path);
+}
+
+AuditPage AuditFiles::search(const AuditQuery& query, const std::string& after) const {
+  const auto files = static_cast<uint64_t>(files_);
+  Cursor at{false, kept_.generation - (files - 1), 0};
+  if (!after.empty() && !at.parse(after)) return {"", "", "invalid cursor"};
+  const AuditMatcher matcher(query);
+  AuditPage page;
+  const auto add = [&](std::string_view line) {
+    if (matcher.matches(line)) page.lines += line;
+  };
+  for (size_t chunks = 0; chunks < kChunksPerPage && page.lines.size() < kChunkBytes;) {
+    const Series& series = at.in_main ? main_ : kept_;
+    const uint64_t age = series.generation - at.generation;
+    const bool is_deleted = at.in_main && age == files;
+    if (age >= files && !is_deleted)
+      return {"", "", "it restarted or deleted files during the search; try again"};
+    const UniqueFd opened = is_deleted ? UniqueFd() : open_to_read(series.name(age));
+    if (!is_deleted && opened.get() < 0 && errno != ENOENT)
+      return {"", "", std::string(failure("read", series.name(age)).message())};
+    const int fd = is_deleted ? deleted_.get() : opened.get();
+    const ssize_t bytes = fd < 0 ? 0 : read_lines(fd, at.offset, add);
+    if (bytes < 0) return {"", "", std::string(failure("read", series.name(age)).message())};
+    if (bytes > 0) {
+      at.offset += bytes;
+      ++chunks;
+    } else if (age > 0) {
+      at = {at.in_main, at.generation + 1, 0};
+    } else if (!at.in_main) {
+      at = {true, main_.generation - (files - 1), 0};
+    } else {
+      return page;
+    }
+  }
+  page.next_after = at.text();
+  return page;
+}
+
+}  // namespace xce::service

@@ -1,0 +1,64 @@
+// The files of the audit log. Every line is appended to FILE, which is rotated to FILE.1 and so on.
+// When the oldest of these is deleted, only the lines of the user with the most bytes in all of
+// them are dropped. The others move to a second series, FILE.kept, FILE.kept.1 and so on, so that
+// one user cannot push out the records of others. Thread: one at a time; the calls block.
+#ifndef XCE_CONTROLLER_CLIENT_PORT_AUDIT_FILES_H_
+#define XCE_CONTROLLER_CLIENT_PORT_AUDIT_FILES_H_
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "absl/status/status.h"
+#include "controller/service/access/audit.h"
+#include "libxce/base/unique_fd.h"
+
+namespace xce::service {
+
+class AuditFiles {
+ public:
+  // Each series has up to `files` files of `file_bytes`.
+  AuditFiles(const std::string& path, uint64_t file_bytes, int files);
+
+  // Removes a partly written line, and finds the position of the last one.
+  absl::Status open(AuditPosition* last);
+  // Appends whole lines, all or none.
+  absl::Status append(const std::string& lines);
+  absl::Status sync();
+  // The matching lines of a bounded part of the files, oldest first. A cursor stays valid when the
+  // files are rotated, but not when the process restarts.
+  AuditPage search(const AuditQuery& query, const std::string& after) const;
+
+ private:
+  struct Series {
+    std::string path;
+    // Of the newest file; each older one has one less. It is counted only in memory, from the time
+    // of the start, so that it differs from those in the cursors of an earlier process.
+    uint64_t generation = 0;
+    UniqueFd fd;
+    uint64_t size = 0;
+
+    std::string name(uint64_t age) const;
+    absl::Status open();
+    absl::Status write(const std::string& lines);
+    bool rotate(int files);
+  };
+  using BytesByUser = std::map<std::string, uint64_t, std::less<>>;
+
+  bool is_full(const Series& series, size_t more_bytes) const;
+  void rotate();
+  std::string largest_user();
+  absl::Status keep_lines_of_others(int fd);
+
+  const uint64_t file_bytes_;
+  const int files_;
+  Series main_, kept_;
+  std::deque<BytesByUser> counted_;  // of FILE.1 and the older ones; may be incomplete
+  UniqueFd deleted_;                 // the file that was deleted last, for searches that are in it
+};
+
+}  // namespace xce::service
+
+#endif  // XCE_CONTROLLER_CLIENT_PORT_AUDIT_FILES_H_
