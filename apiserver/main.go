@@ -117,8 +117,8 @@ func run(settings *config.Config, log *zap.Logger) int {
 	}
 	work := workload.NewCollector(client.Ask, log)
 	defer work.Close()
-	options.Workload, options.ControllerMetrics = work, settings.ControllerMetrics
-	options.Slurm, options.Auditor = client, client
+	options.Workload, options.ControllerMetrics = work.For, settings.ControllerMetrics
+	options.Slurm = client
 	rest := api.New(client, hub, log, backend.Version(), options)
 	server, serve, err := newServer(settings, rest.Handler(web.Handler()), log)
 	if err != nil {

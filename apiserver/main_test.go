@@ -33,12 +33,13 @@ func keyFile(t *testing.T) string {
 func TestATokenThatIsIssuedIsBelieved(t *testing.T) {
 	key := keyFile(t)
 	var out bytes.Buffer
-	require.NoError(t, issueToken([]string{"--key", key, "--user", "ann", "--role", "user", "--uid", "7", "--gid", "8", "--hours", "0.5"}, &out))
+	require.NoError(t, issueToken([]string{"--key", key, "--user", "ann", "--role", "user", "--uid", "7", "--gid", "8", "--hours", "0.5", "--name", "ci"}, &out))
 	verifier, err := auth.NewVerifier(auth.Options{KeyFile: key}, zap.NewNop())
 	require.NoError(t, err)
 	person, err := verifier.Verify(string(bytes.TrimSpace(out.Bytes())))
 	require.NoError(t, err)
-	require.Equal(t, &model.Person{User: "ann", Role: model.User, UID: 7, GID: 8, IDsKnown: true}, person)
+	require.Equal(t, &model.Person{User: "ann", Role: model.User, UID: 7, GID: 8, IDsKnown: true, Token: person.Token}, person)
+	require.Equal(t, "ci", person.Token.Name)
 	out.Reset()
 	require.NoError(t, issueToken([]string{"--help"}, &out))
 	require.Contains(t, out.String(), "Example:")

@@ -16,7 +16,8 @@ const tokenHelp = `xce_apiserver token: prints a bearer token for the REST inter
   --key FILE       signing key: a secret, or a private key in PEM (RSA, EC, Ed25519);
                    other users must not be able to read it
   --user NAME      user that the token identifies
-  --role ROLE      viewer (read-only), user (manages that user's jobs) or admin (full access)
+  --role ROLE      viewer (read-only), user (the user's own rights) or admin (full access)
+  --name NAME      name in the list of tokens: at most 64 letters, digits and ._-
   --hours N        validity in hours (default 12)
   --uid N --gid N  the user's UID and GID, if the API server's host does not know the user
   --issuer NAME    value of the iss claim, to match the server's --auth-issuer
@@ -38,6 +39,7 @@ func issueToken(args []string, out io.Writer) error {
 	uid, gid := flags.Int64("uid", -1, ""), flags.Int64("gid", -1, "")
 	flags.StringVar(&wanted.User, "user", "", "")
 	flags.StringVar(&wanted.Role, "role", "", "")
+	flags.StringVar(&wanted.Name, "name", "", "")
 	flags.StringVar(&wanted.Issuer, "issuer", "", "")
 	flags.StringVar(&wanted.Audience, "audience", "", "")
 	switch err := config.ParseFlags(flags, args); {

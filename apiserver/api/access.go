@@ -26,18 +26,22 @@ type Verifier interface {
 }
 
 // access is what an operation asks of a person; it is in the operation's metadata.
-type access int
+type access struct {
+	open  bool       // it needs no token
+	role  model.Role // of the token
+	right string     // with which the role user is enough; "": none
+}
 
-const (
-	anybody     access = iota
-	looks              // viewer
-	changing           // user
-	administers        // admin
+var (
+	anybody  = access{open: true}
+	looks    = access{role: model.Viewer}
+	changing = access{role: model.User}
 )
 
-const accessKey = "access"
+// administers needs an admin token, or a right that the user has in the cluster.
+func administers(right string) access { return access{role: model.Admin, right: right} }
 
-func (a access) role() model.Role { return model.Role(a - looks) }
+const accessKey = "access"
 
 // authenticate gives the request its person, or says what is wrong with its token. Without a verifier everybody is the anonymous person.
 func (s *Server) authenticate(r *http.Request) (*http.Request, *Problem) {
@@ -55,7 +59,7 @@ func (s *Server) authenticate(r *http.Request) (*http.Request, *Problem) {
 	if !strings.EqualFold(scheme, "Bearer") {
 		return r, unauthorized(r.Context(), "the Authorization header must be 'Bearer TOKEN'")
 	}
-	person, err := s.options.Verifier.Verify(strings.TrimSpace(token))
+	person, err := s.verify(strings.TrimSpace(token))
 	if err != nil {
 		return r, unauthorized(r.Context(), err.Error())
 	}
@@ -66,10 +70,16 @@ func unauthorized(ctx context.Context, detail string) *Problem {
 	return newProblem(http.StatusUnauthorized, "E_XCE_AUTH", detail, requestID(ctx))
 }
 
-// refusal says why ctx's person may not ask for op, or nil.
-func (s *Server) refusal(ctx context.Context, op *huma.Operation) *Problem {
-	need, _ := op.Metadata[accessKey].(access)
-	return s.lacks(ctx, need)
+// admit adds the person's rights to the context, or says why they may not ask for op in this way.
+func (s *Server) admit(ctx context.Context, op *huma.Operation, query url.Values) (context.Context, *Problem) {
+	ctx, p := s.withRights(ctx, op)
+	if p == nil {
+		p = s.lacks(ctx, op.Metadata[accessKey].(access))
+	}
+	if p == nil {
+		p = unknownKeys(ctx, op, query)
+	}
+	return ctx, p
 }
 
 // lacks says why ctx's person does not have that access, or nil.
@@ -81,10 +91,10 @@ func (s *Server) lacks(ctx context.Context, need access) *Problem {
 	if person == nil {
 		return unauthorized(ctx, "this server requires a token: send the header Authorization: Bearer TOKEN")
 	}
-	if person.Role >= need.role() {
+	if person.Role >= need.role || person.Role == model.User && model.RightsOf(ctx).HasForOthers(need.right) {
 		return nil
 	}
-	detail := fmt.Sprintf("this operation requires the role %s; %s has the role %s", need.role(), person.User, person.Role)
+	detail := fmt.Sprintf("this operation requires the role %s; %s has the role %s", need.role, person.User, person.Role)
 	if s.options.Verifier == nil {
 		detail = "this server is read-only because the cluster requires authentication and the " +
 			"server was started without --auth-key"
@@ -122,17 +132,14 @@ func unknownKeys(ctx context.Context, op *huma.Operation, query url.Values) *Pro
 
 // guard is huma's middleware: before parameters and bodies are looked at.
 func (s *Server) guard(ctx huma.Context, next func(huma.Context)) {
-	p := s.refusal(ctx.Context(), ctx.Operation())
-	if p == nil {
-		u := ctx.URL()
-		p = unknownKeys(ctx.Context(), ctx.Operation(), u.Query())
-	}
+	u := ctx.URL()
+	admitted, p := s.admit(ctx.Context(), ctx.Operation(), u.Query())
 	if p != nil {
 		_, w := humago.Unwrap(ctx)
 		p.write(w)
 		return
 	}
-	next(ctx)
+	next(huma.WithContext(ctx, admitted))
 }
 
 // raw registers a handler that huma does not run, with the same guard, and describes it all the same.
@@ -147,15 +154,12 @@ func (s *Server) raw(api huma.API, mux *http.ServeMux, op huma.Operation, handle
 	}
 	api.OpenAPI().AddOperation(&described)
 	mux.HandleFunc(op.Method+" "+op.Path, func(w http.ResponseWriter, r *http.Request) {
-		p := s.refusal(r.Context(), &described)
-		if p == nil {
-			p = unknownKeys(r.Context(), &described, r.URL.Query())
-		}
+		admitted, p := s.admit(r.Context(), &described, r.URL.Query())
 		if p != nil {
 			p.write(w)
 			return
 		}
-		handler(w, r)
+		handler(w, r.WithContext(admitted))
 	})
 }
 

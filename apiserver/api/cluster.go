@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"reflect"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -99,17 +98,6 @@ type transferred struct {
 
 type transferOutput struct{ Body transferred }
 
-type whoBody struct {
-	User          string `json:"user"`
-	Role          string `json:"role" doc:"viewer, user or admin"`
-	Authenticated bool   `json:"authenticated" doc:"whether the caller was authenticated with a token"`
-}
-
-type whoOutput struct {
-	CacheControl string `header:"Cache-Control"`
-	Body         whoBody
-}
-
 func (s *Server) registerCluster(api huma.API) {
 	op := func(id, method, path, summary string, need access) huma.Operation {
 		return operation(id, method, path, summary, "cluster", need, http.StatusOK)
@@ -129,28 +117,14 @@ func (s *Server) registerCluster(api huma.API) {
 	over := op("list-samples", http.MethodGet, "/api/v1/cluster/samples", "Get cluster "+
 		"statistics over time: job counts, resource usage and failovers", looks)
 	over.Description = "Sampled once per minute by this API server."
-	huma.Register(api, over, func(ctx context.Context, in *samplesInput) (*samplesOutput, error) {
-		since, err := s.momentOf("since", in.Since)
-		if err != nil {
-			return nil, problemOf(ctx, err, true)
-		}
-		from, _ := time.Parse(time.RFC3339, since) // as momentOf has found
-		out := &samplesOutput{CacheControl: noStore}
-		out.Body.Samples = s.options.Samples.Since(from, time.Now(), in.Most)
-		return out, nil
-	})
+	huma.Register(api, over, s.listSamples)
 	s.registerRecords(api)
 	s.registerPlan(api)
 	s.registerWhy(api)
 	huma.Register(api, shows(op("list-users", http.MethodGet, "/api/v1/users", "List job counts and CPU time per user", looks), listOf("users", "User")),
 		func(ctx context.Context, _ *struct{}) (*plain, error) { return s.pass(ctx, "userlist", nil) })
-	huma.Register(api, op("transfer-primary", http.MethodPost, "/api/v1/cluster/transfer", "Transfer the primary role without interrupting clients", administers), s.transfer)
+	huma.Register(api, op("transfer-primary", http.MethodPost, "/api/v1/cluster/transfer", "Transfer the primary role without interrupting clients", administers(model.RightControllers)), s.transfer)
 	s.registerMembers(api, op)
-	huma.Register(api, op("whoami", http.MethodGet, "/api/v1/whoami", "Get the caller's identity", looks),
-		func(ctx context.Context, _ *struct{}) (*whoOutput, error) {
-			person := model.PersonOf(ctx)
-			return &whoOutput{CacheControl: noStore, Body: whoBody{person.User, person.Role.String(), s.options.Verifier != nil}}, nil
-		})
 }
 
 func (s *Server) pass(ctx context.Context, operation string, request any) (*plain, error) {
@@ -177,10 +151,10 @@ func (s *Server) registerLimits(api huma.API) {
 		listOf("limits", "LimitUse")), func(ctx context.Context, in *limitsInput) (*plain, error) {
 		return s.pass(ctx, "limitlist", object{"user": in.User})
 	})
-	changes(s, api, op("change-limits", http.MethodPatch, "Change limits", administers), func(in *changeLimitsInput) write {
+	changes(s, api, op("change-limits", http.MethodPatch, "Change limits", administers(model.RightPolicies)), func(in *changeLimitsInput) write {
 		return write{"limitctrl", in.Body.with(object{"user": in.User}), said{Name: in.User, Action: "change"}, false}
 	})
-	changes(s, api, op("reset-limits", http.MethodDelete, "Reset limits to their defaults", administers), func(in *resetLimitsInput) write {
+	changes(s, api, op("reset-limits", http.MethodDelete, "Reset limits to their defaults", administers(model.RightPolicies)), func(in *resetLimitsInput) write {
 		return write{"limitctrl", object{"user": in.User, "reset": true}, said{Name: in.User, Action: "reset"}, false}
 	})
 }
@@ -219,17 +193,17 @@ func (s *Server) registerMembers(api huma.API, op func(id, method, path, summary
 			return &saidOutput{said{ID: id, Action: action}}, nil
 		})
 	}
-	add := op("add-controller", http.MethodPost, "/api/v1/cluster/members", "Add a controller that was started with --join", administers)
+	add := op("add-controller", http.MethodPost, "/api/v1/cluster/members", "Add a controller that was started with --join", administers(model.RightControllers))
 	add.Description = "The change is complete when the controller has caught up and can vote." + memberWords
 	huma.Register(api, add, func(ctx context.Context, in *addMemberInput) (*saidOutput, error) {
 		return control(ctx, &in.Once, "add", in.Body.ID, in.Body.Host, in.Body.Port)
 	})
-	remove := op("remove-controller", http.MethodDelete, "/api/v1/cluster/members/{id}", "Remove a controller", administers)
+	remove := op("remove-controller", http.MethodDelete, "/api/v1/cluster/members/{id}", "Remove a controller", administers(model.RightControllers))
 	remove.Description = "If the controller is the primary, another controller takes over first." + memberWords
 	huma.Register(api, remove, func(ctx context.Context, in *memberInput) (*saidOutput, error) {
 		return control(ctx, &in.Once, "remove", in.ID, "", 0)
 	})
-	replace := op("replace-controller", http.MethodPost, "/api/v1/cluster/members/{id}/replace", "Replace a controller whose disk was lost", administers)
+	replace := op("replace-controller", http.MethodPost, "/api/v1/cluster/members/{id}/replace", "Replace a controller whose disk was lost", administers(model.RightControllers))
 	replace.Description = "Start the controller with an empty data directory first." + memberWords
 	huma.Register(api, replace, func(ctx context.Context, in *replaceMemberInput) (*saidOutput, error) {
 		return control(ctx, &in.Once, "replace", in.ID, in.Host, in.Port)

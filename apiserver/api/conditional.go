@@ -112,24 +112,25 @@ func poll(ctx context.Context, s *Server, in *Conditional, about func(*model.Eve
 	}
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
+	rights := model.RightsOf(ctx)
+	newRights, stop := s.followRights(ctx)
+	defer stop()
 	for {
 		select {
 		case event, open := <-changes.C:
 			if !open {
 				return conclude(in, got, tag), nil
 			}
-			if event.Kind != "gap" && !about(&event) {
+			if event.Kind != "gap" && !(about(&event) && event.IsVisibleTo(rights)) {
 				continue
 			}
 			select {
 			case <-time.After(coalesce):
 			case <-ctx.Done():
 			}
-			if got, tag, err = readTagged(ctx, read); err != nil {
-				return nil, err
-			}
-			if in.IfNoneMatch == "" || !matches(in.IfNoneMatch, tag) {
-				return conclude(in, got, tag), nil
+		case change := <-newRights:
+			if rights = change.rights; change.problem != nil {
+				return nil, change.problem
 			}
 		case <-timer.C:
 			if got, tag, err = readTagged(ctx, read); err != nil {
@@ -140,6 +141,12 @@ func poll(ctx context.Context, s *Server, in *Conditional, about func(*model.Eve
 			return conclude(in, got, tag), nil
 		case <-ctx.Done():
 			return conclude(in, got, tag), nil // nobody reads it
+		}
+		if got, tag, err = readTagged(ctx, read); err != nil {
+			return nil, err
+		}
+		if in.IfNoneMatch == "" || !matches(in.IfNoneMatch, tag) {
+			return conclude(in, got, tag), nil
 		}
 	}
 }

@@ -23,7 +23,7 @@ func (s *Server) registerControllerMetrics(api huma.API, mux *http.ServeMux) {
 		"Get the Prometheus metrics of the controller on this machine", "health", looks, 0)
 	op.Responses = plainResponse("metrics in the Prometheus text format", "text/plain",
 		&huma.Schema{Type: huma.TypeString})
-	s.raw(api, mux, op, s.relayControllerMetrics)
+	s.raw(api, mux, forMonitoring(op), s.relayControllerMetrics)
 }
 
 // relayControllerMetrics gives a remote Prometheus what a controller serves only on loopback.

@@ -5,6 +5,8 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"xce.example/apiserver/model"
 )
 
 // NewCorrection has the name of its schema.
@@ -31,7 +33,7 @@ func (s *Server) registerCorrections(api huma.API) {
 		"List the corrections of the usage ledger", "accounts", looks, http.StatusOK)
 	huma.Register(api, shows(all, listOf("corrections", "Correction")), s.listCorrections)
 	add := operation("correct-usage", http.MethodPost, path,
-		"Credit or charge a user's usage", "accounts", administers, http.StatusOK)
+		"Credit or charge a user's usage", "accounts", administers(model.RightUsage), http.StatusOK)
 	changes(s, api, add, func(in *correctionInput) write {
 		given := in.Body.seen
 		return write{"ledgerctrl", in.Body.with(object{}),

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -17,7 +16,7 @@ const (
 
 // serveEvents streams changes as server-sent events: `event` is the kind, `id` the revision, `data` all that libxce tells of it. A stream that comes
 // back with Last-Event-ID gets what it missed, some of it twice (events show whole values, so that does no harm), or 410, which means: come without it, then list
-// anew. A stream that reads too slowly gets `gap`, which means the same. `shutdown` says that this server goes down.
+// anew. A stream that reads too slowly gets `gap`, which means the same. So does one whose rights change. `shutdown` says that this server goes down.
 func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 	filter, err := parseEventFilter(r.URL.Query())
 	if err != nil {
@@ -43,6 +42,9 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer subscription.Close()
+	person, rights := model.PersonOf(r.Context()), model.RightsOf(r.Context())
+	newRights, stop := s.followRights(r.Context())
+	defer stop()
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", noStore)
 	out := http.NewResponseController(w)
@@ -60,9 +62,14 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 			if !open {
 				return
 			}
-			if skipped = event.Revision; filter.selects(&event) {
-				skipped, err = 0, writeEvent(w, event, model.PersonOf(r.Context()))
+			if skipped = event.Revision; filter.selects(&event) && event.IsVisibleTo(rights) {
+				skipped, err = 0, writeEvent(w, event, person, rights)
 			}
+		case change := <-newRights:
+			if rights = change.rights; change.problem != nil {
+				return // the client learns the reason when it connects again
+			}
+			err = writeEvent(w, model.Event{Kind: "gap", Revision: max(1, s.hub.Last())}, person, rights)
 		case <-tick.C:
 			if skipped != 0 { // advances Last-Event-ID, so that a filtered stream can resume after a quiet time
 				_, _ = fmt.Fprintf(w, "id: %d\n", skipped)
@@ -81,14 +88,11 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func writeEvent(w http.ResponseWriter, event model.Event, person *model.Person) error {
-	data := event.JSONFor(person)
-	if data == nil {
-		var err error
-		if data, err = json.Marshal(event); err != nil {
-			return err
-		}
+func writeEvent(w http.ResponseWriter, event model.Event, person *model.Person, rights *model.Rights) error {
+	data, err := event.JSONFor(person, rights)
+	if err != nil {
+		return err
 	}
-	_, err := fmt.Fprintf(w, "id: %d\nevent: %s\ndata: %s\n\n", event.Revision, event.Kind, data)
+	_, err = fmt.Fprintf(w, "id: %d\nevent: %s\ndata: %s\n\n", event.Revision, event.Kind, data)
 	return err
 }

@@ -60,13 +60,13 @@ func (s *Server) registerHosts(api huma.API) {
 		func(ctx context.Context, in *nameInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, aboutHosts, named(s, ctx, "workerlist", "host", in.Name, func(host *model.Host) string { return host.Name }))
 		})
-	drain := op("control-host", http.MethodPost, "/api/v1/hosts/{name}/{action}", "Drain or reboot a host, or return it to service", administers, http.StatusOK)
+	drain := op("control-host", http.MethodPost, "/api/v1/hosts/{name}/{action}", "Drain or reboot a host, or return it to service", administers(model.RightHosts), http.StatusOK)
 	drain.Description = "A drained host finishes its jobs and gets no new ones."
 	changes(s, api, drain, func(in *hostActionInput) write {
 		return write{"hostctrl", object{"action": in.Action, "name": in.Name, "reason": in.Reason}, said{Name: in.Name, Action: in.Action}, in.Action == "reboot"}
 	})
 	s.registerReboots(api)
-	changes(s, api, op("remove-host", http.MethodDelete, "/api/v1/hosts/{name}", "Remove a host", administers, http.StatusOK),
+	changes(s, api, op("remove-host", http.MethodDelete, "/api/v1/hosts/{name}", "Remove a host", administers(model.RightHosts), http.StatusOK),
 		func(in *removeHostInput) write {
 			action := map[bool]string{false: "remove", true: "remove_lost"}[in.Lost]
 			return write{"hostctrl", object{"action": action, "name": in.Name}, said{Name: in.Name, Action: "remove"}, false}

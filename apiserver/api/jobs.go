@@ -176,11 +176,7 @@ func (s *Server) registerJobs(api huma.API) {
 		"text/plain": {Schema: &huma.Schema{Type: huma.TypeString}}}}
 	huma.Register(api, output, s.jobOutput)
 	huma.Register(api, op("list-estimates", http.MethodGet, "/api/v1/jobs/{id}/estimates", "List the start time estimates made so far for a pending job", looks, http.StatusOK),
-		func(_ context.Context, in *estimatesInput) (*estimatesOutput, error) {
-			out := &estimatesOutput{CacheControl: noStore}
-			out.Body.Estimates = s.options.Samples.Estimates(in.ID)
-			return out, nil
-		})
+		s.listEstimates)
 }
 
 // registerArrays has arrays as one thing. Their tasks are jobs.

@@ -8,6 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"xce.example/apiserver/model"
 )
 
 // metrics of one server, in a registry of its own.
@@ -31,9 +33,6 @@ func newMetrics(s *Server) *metrics {
 	}
 	m.registry.MustRegister(m.requests, m.seconds, m.inFlight, m.refused, &state{server: s}, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	if s.options.Workload != nil {
-		m.registry.MustRegister(s.options.Workload)
-	}
 	return m
 }
 
@@ -47,8 +46,13 @@ func (m *metrics) answered(route string, status int, took time.Duration, waiting
 	}
 }
 
-func (m *metrics) handler() http.Handler {
-	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{})
+// serveMetrics leaves out the workload while it is not known what the caller may see of it.
+func (s *Server) serveMetrics(w http.ResponseWriter, r *http.Request) {
+	workload := prometheus.NewRegistry()
+	if rights := model.RightsOf(r.Context()); rights != nil && s.options.Workload != nil {
+		workload.MustRegister(s.options.Workload(rights.SeesSumsOfAccount))
+	}
+	promhttp.HandlerFor(prometheus.Gatherers{s.metrics.registry, workload}, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 }
 
 // state reads what others know at the time of a scrape.

@@ -39,6 +39,7 @@ var sampleBodies = map[string]string{
 	"put-topology": `{"racks": [{"location": "r1", "hosts": "n[1-2]"}]}`,
 	"put-pool":     `{"provider": "ec2", "cpus": 8}`, "change-pool": `{"max_hosts": 0}`,
 	"create-reservation": `{"name": "r", "all_hosts": true}`, "change-reservation": `{"repeat": "daily"}`,
+	"change-access": `{"add": {"operators": ["ann"]}}`,
 	"correct-usage": `{"queue": "q", "reason": "r", "seconds": {"cpu": -1}, "user": "ann"}`,
 }
 
@@ -160,6 +161,7 @@ func TestEveryOperationAnswersAsItIsDescribed(t *testing.T) {
 		s = sampled(t)
 		for _, status := range slices.AppendSeq([]int{model.StatusNotReady}, maps.Keys(httpStatus)) {
 			s.fake.err = &model.Error{Status: status, Code: "CODE", Message: "words"}
+			s.fake.access.err = s.fake.err
 			w := s.do(d.method, path, body)
 			require.GreaterOrEqual(t, w.Code, 400, "%s %s", d.method, path)
 			s.conforms(d, w)

@@ -17,6 +17,7 @@ type policyKind struct {
 	kind, name string // libxce's: its word, and the member with the record's name
 	list, one  string // in paths, and for people
 	schema     string
+	right      string // to change them
 }
 
 // AccountSettings, QosSettings and LicenseSettings have the names of their schemas.
@@ -51,12 +52,12 @@ type removeAccountUserInput struct {
 }
 
 func (s *Server) registerPolicies(api huma.API) {
-	accounts := policyKind{"association", "account", "accounts", "an account", "Association"}
+	accounts := policyKind{"association", "account", "accounts", "an account", "Association", model.RightAccounts}
 	registerPolicy[AccountSettings](s, api, accounts)
-	registerPolicy[QosSettings](s, api, policyKind{"qos", "name", "qos", "a quality of service", "Qos"})
-	registerPolicy[LicenseSettings](s, api, policyKind{"license", "name", "licenses", "a license", "License"})
+	registerPolicy[QosSettings](s, api, policyKind{"qos", "name", "qos", "a quality of service", "Qos", model.RightPolicies})
+	registerPolicy[LicenseSettings](s, api, policyKind{"license", "name", "licenses", "a license", "License", model.RightPolicies})
 	op := func(id, method, summary string) huma.Operation {
-		return operation(id, method, "/api/v1/accounts/{name}/users/{user}", summary, "accounts", administers, http.StatusOK)
+		return operation(id, method, "/api/v1/accounts/{name}/users/{user}", summary, "accounts", administers(model.RightAccounts), http.StatusOK)
 	}
 	changes(s, api, op("put-account-user", http.MethodPut, "Add a user to an account, or replace that user's settings"), func(in *putAccountUserInput) write {
 		return accounts.put(in.Name, in.Body.with(object{"user": in.User}))
@@ -77,15 +78,15 @@ func registerPolicy[T any](s *Server, api huma.API, k policyKind) {
 		func(ctx context.Context, in *listInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, about, func() (reading, error) { return s.policies(ctx, k) })
 		})
-	put := op("put-"+k.list, http.MethodPut, path+"/{name}", "Create or replace "+k.one, administers)
+	put := op("put-"+k.list, http.MethodPut, path+"/{name}", "Create or replace "+k.one, administers(k.right))
 	put.Description = "Omitted fields get their defaults, except that guaranteed_cpus, " +
 		"guaranteed_gpus, parent_shares, preempts and min_run_s keep their values if the request " +
-		"has none of them. The same holds for max_gres, guaranteed_gres, each_account, " +
+		"has none of them. The same holds for max_gres, guaranteed_gres, each_account, coordinators, " +
 		"max_gres_per_user and max_gres_per_account. To avoid overwriting a concurrent " +
 		"change, send the modify_index that you last read; the request fails if the record has " +
 		"changed since."
 	changes(s, api, put, func(in *putPolicyInput[T]) write { return k.put(in.Name, in.Body.with(object{})) })
-	changes(s, api, op("remove-"+k.list, http.MethodDelete, path+"/{name}", "Remove "+k.one, administers), func(in *removePolicyInput) write {
+	changes(s, api, op("remove-"+k.list, http.MethodDelete, path+"/{name}", "Remove "+k.one, administers(k.right)), func(in *removePolicyInput) write {
 		return k.remove(in.Name, object{})
 	})
 }

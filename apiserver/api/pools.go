@@ -67,40 +67,40 @@ func (s *Server) registerPools(api huma.API) {
 
 	const condition = " To avoid overwriting a concurrent change, send the definition_digest " +
 		"that you last read; the request fails with 409 if the definition has changed since."
-	put := op("put-pool", http.MethodPut, one, "Create or replace a pool", administers)
+	put := op("put-pool", http.MethodPut, one, "Create or replace a pool", administers(model.RightPools))
 	put.Description = "Omitted fields get their defaults." + condition
 	huma.Register(api, put, s.writePool(http.MethodPut))
-	patch := op("change-pool", http.MethodPatch, one, "Change a pool", administers)
+	patch := op("change-pool", http.MethodPatch, one, "Change a pool", administers(model.RightPools))
 	patch.Description = "Each given field is replaced as a whole." + condition
 	huma.Register(api, patch, s.writePool(http.MethodPatch))
-	changes(s, api, op("remove-pool", http.MethodDelete, one, "Remove an empty pool", administers),
+	changes(s, api, op("remove-pool", http.MethodDelete, one, "Remove an empty pool", administers(model.RightPools)),
 		func(in *removePolicyInput) write { return poolKind.remove(in.Name, object{}) })
 	s.registerPoolHosts(api)
 }
 
 func (s *Server) registerPoolHosts(api huma.API) {
-	op := func(action, summary string) huma.Operation {
+	op := func(action, summary, right string) huma.Operation {
 		return operation(action+"-host", http.MethodPost, "/api/v1/hosts/{name}/"+action, summary,
-			"pools", administers, http.StatusOK)
+			"pools", administers(right), http.StatusOK)
 	}
 	// Host names are reused, so a repeated request could affect another instance.
 	control := func(host, action string, request object) write {
 		request["host"] = host
 		return write{"poolctrl", request, said{Name: host, Action: action}, true}
 	}
-	changes(s, api, op("stop", "Stop a pool's host when its jobs have ended"),
+	changes(s, api, op("stop", "Stop a pool's host when its jobs have ended", model.RightHosts),
 		func(in *drainPoolHostInput) write {
 			return control(in.Name, "stop", object{"action": "drain", "reason": in.Reason})
 		})
-	changes(s, api, op("notice", "Report that a host is about to go away"),
+	changes(s, api, op("notice", "Report that a host is about to go away", model.RightHosts),
 		func(in *drainPoolHostInput) write {
 			return control(in.Name, "notice", object{"action": "notice", "reason": in.Reason})
 		})
-	changes(s, api, op("adopt", "Hand a running host over to a pool"),
+	changes(s, api, op("adopt", "Hand a running host over to a pool", model.RightPools),
 		func(in *adoptHostInput) write {
 			return control(in.Name, "adopt", object{"action": "adopt", "pool": in.Pool})
 		})
-	changes(s, api, op("forget", "Remove a stopping host without its provider's confirmation"),
+	changes(s, api, op("forget", "Remove a stopping host without its provider's confirmation", model.RightPools),
 		func(in *poolHostInput) write { return control(in.Name, "forget", object{"action": "forget"}) })
 }
 

@@ -64,7 +64,7 @@ func (s *Server) registerQueues(api huma.API) {
 		more["action"], more["name"] = action, name
 		return write{"queuectrl", more, said{Name: name, Action: action}, action == "create" || action == "remove"}
 	}
-	huma.Register(api, op("create-queue", http.MethodPost, "/api/v1/queues", "Create a queue", administers, http.StatusCreated),
+	huma.Register(api, op("create-queue", http.MethodPost, "/api/v1/queues", "Create a queue", administers(model.RightQueues), http.StatusCreated),
 		func(ctx context.Context, in *createQueueInput) (*createdQueueOutput, error) {
 			name := in.Body.seen.Name
 			out, err := s.change(ctx, &in.Once, controlOf(name, "create", in.Body.with(object{})))
@@ -73,7 +73,7 @@ func (s *Server) registerQueues(api huma.API) {
 			}
 			return &createdQueueOutput{"/api/v1/queues/" + name, out.Body}, nil
 		})
-	changes(s, api, op("change-queue", http.MethodPatch, "/api/v1/queues/{name}", "Change a queue's settings", administers, http.StatusOK),
+	changes(s, api, op("change-queue", http.MethodPatch, "/api/v1/queues/{name}", "Change a queue's settings", administers(model.RightQueues), http.StatusOK),
 		func(in *changeQueueInput) write {
 			w := controlOf(in.Name, "update", in.Body.with(object{}))
 			w.said.Action = "change"
@@ -81,8 +81,8 @@ func (s *Server) registerQueues(api huma.API) {
 		})
 	changes(s, api, op("control-queue", http.MethodPost, "/api/v1/queues/{name}/{action}", "Open or close a queue "+
 		"for submissions, or start or stop its scheduling",
-		administers, http.StatusOK), func(in *queueActionInput) write { return controlOf(in.Name, in.Action, object{}) })
+		administers(model.RightQueues), http.StatusOK), func(in *queueActionInput) write { return controlOf(in.Name, in.Action, object{}) })
 	changes(s, api, op("remove-queue", http.MethodDelete, "/api/v1/queues/{name}", "Remove an "+
-		"empty queue", administers, http.StatusOK),
+		"empty queue", administers(model.RightQueues), http.StatusOK),
 		func(in *removeQueueInput) write { return controlOf(in.Name, "remove", object{}) })
 }

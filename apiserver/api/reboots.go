@@ -5,6 +5,8 @@ import (
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
+
+	"xce.example/apiserver/model"
 )
 
 // RebootHosts selects the hosts of a reboot request.
@@ -32,7 +34,7 @@ type cancelRebootsInput struct {
 
 func (s *Server) registerReboots(api huma.API) {
 	op := func(id, path, summary string) huma.Operation {
-		return operation(id, http.MethodPost, path, summary, "hosts", administers, http.StatusOK)
+		return operation(id, http.MethodPost, path, summary, "hosts", administers(model.RightHosts), http.StatusOK)
 	}
 	changes(s, api, op("reboot-hosts", "/api/v1/reboots", "Reboot hosts as they become idle"), func(in *rebootInput) write {
 		body := in.Body

@@ -50,17 +50,17 @@ func (s *Server) registerReservations(api huma.API) {
 			return poll(ctx, s, &in.Conditional, about, s.ask(ctx, "reservationlist", nil))
 		})
 	changes(s, api, op("create-reservation", http.MethodPost, "", "Create a reservation",
-		administers, http.StatusCreated), func(in *createReservationInput) write {
+		administers(model.RightReservations), http.StatusCreated), func(in *createReservationInput) write {
 		return reservationControl(in.Body.seen.Name, "create", in.Body.with(object{}))
 	})
 	changes(s, api, op("change-reservation", http.MethodPatch, "/{name}", "Change a reservation",
-		administers, http.StatusOK), func(in *changeReservationInput) write {
+		administers(model.RightReservations), http.StatusOK), func(in *changeReservationInput) write {
 		w := reservationControl(in.Name, "update", in.Body.with(object{}))
 		w.said.Action = "change"
 		return w
 	})
 	changes(s, api, op("remove-reservation", http.MethodDelete, "/{name}", "Remove a reservation",
-		administers, http.StatusOK), func(in *removeReservationInput) write {
+		administers(model.RightReservations), http.StatusOK), func(in *removeReservationInput) write {
 		return reservationControl(in.Name, "remove", object{})
 	})
 }

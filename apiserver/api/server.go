@@ -64,7 +64,8 @@ type Options struct {
 	// Samples of the cluster over time; nil: none are kept.
 	Samples *samples.Store
 	// Workload adds the metrics about the cluster's work to /metrics; nil: there are none.
-	Workload prometheus.Collector
+	// Only the accounts that seesAccount accepts appear by name.
+	Workload func(seesAccount func(name string) bool) prometheus.Collector
 	// ControllerMetrics is the host:port that /metrics/controller relays; "": none.
 	ControllerMetrics string
 	// AnyHost: requests may come under any name. Else only under loopback ones, because a page of another site could send them.
@@ -77,8 +78,6 @@ type Options struct {
 	Portals []string
 	// Users finds those others; nil: they are this host's.
 	Users *outside.Users
-	// Auditor gets the requests that this server denies; nil: nobody does.
-	Auditor Auditor
 }
 
 // Server makes the HTTP handler.
@@ -89,6 +88,7 @@ type Server struct {
 	version    string
 	options    Options
 	limiter    *limiter
+	rights     *rightsCache
 	metrics    *metrics
 	places     chan struct{} // one a request
 	waiters    chan struct{} // one a stream of events, or a request that waits for a change
@@ -140,6 +140,7 @@ func New(backend Backend, hub *events.Hub, log *zap.Logger, version string, opti
 		"too many submissions are being parsed; try again")
 	s.slurmParts = newTurns(maxSlurmParts, maxSlurmPartsEachUser, slurmTurnPatience,
 		"too many requests to Slurm's REST API are in progress; try again")
+	s.rights = newRightsCache(backend, log)
 	s.metrics = newMetrics(s)
 	return s
 }
@@ -210,6 +211,8 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	s.registerReport(api)
 	s.registerCorrections(api)
 	s.registerCluster(api)
+	s.registerRoles(api)
+	s.registerTokens(api)
 	s.registerRaw(api, mux)
 	s.registerControllerMetrics(api, mux)
 	s.registerDescription(mux)
@@ -263,10 +266,10 @@ func (s *Server) registerRaw(api huma.API, mux *http.ServeMux) {
 	ready.Responses = plainResponse("the server is ready", "application/json", object)
 	ready.Responses["503"] = &huma.Response{Description: "the server is not ready; the detail " +
 		"field has the reason", Content: map[string]*huma.MediaType{"application/json": {Schema: object}}}
-	s.raw(api, mux, ready, s.readyz)
+	s.raw(api, mux, forMonitoring(ready), s.readyz)
 	numbers := operation("metrics", http.MethodGet, "/metrics", "Get Prometheus metrics", "health", looks, 0)
 	numbers.Responses = plainResponse("metrics in the Prometheus text format", "text/plain", &huma.Schema{Type: huma.TypeString})
-	s.raw(api, mux, numbers, s.metrics.handler().ServeHTTP)
+	s.raw(api, mux, forMonitoring(numbers), s.serveMetrics)
 }
 
 // livez says that the process serves; it never asks the controllers.

@@ -54,6 +54,7 @@ type fake struct {
 	keys       []string        // of writes
 
 	compatibility string
+	access        fakeRights
 }
 
 func (f *fake) Schemas() (json.RawMessage, error) { return backend.Check("schemas", nil) }
@@ -124,6 +125,9 @@ func notThere() error {
 }
 
 func (f *fake) Ask(ctx context.Context, operation string, request any) (json.RawMessage, error) {
+	if _, err := backend.Check(operation, request); operation == "access" && err == nil {
+		return f.access.answer()
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.panics {
@@ -189,6 +193,10 @@ func (f *fake) answer(operation string, request any) (any, error) {
 		return object{"corrections": []any{whole("Correction", object{"user": request.(*correctionFilter).User})}}, nil
 	case "compatibility":
 		return object{"compatibility": f.compatibility}, nil
+	case "tokenlist":
+		return object{"tokens": []any{whole("Token", object{"id": "01"})}}, nil
+	case "auditdenial":
+		return object{}, nil
 	case "userlist":
 		return object{"users": []any{whole("User", object{"name": "ann"})}}, nil
 	case "limitlist":
@@ -203,6 +211,9 @@ func (f *fake) answer(operation string, request any) (any, error) {
 }
 
 func (f *fake) Change(ctx context.Context, operation string, request any) (json.RawMessage, error) {
+	if _, err := backend.Check(operation, request); operation == "access" && err == nil {
+		return f.access.answer()
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	understood, err := backend.Check(operation, request)
@@ -423,10 +434,14 @@ func TestOnlyOwnersAndAdministratorsGetPrivateFieldsInEvents(t *testing.T) {
 		{User: "bob", Role: model.Admin}:     "private",
 		{User: "bob", Role: model.User}:      "public",
 		{User: "nobody", Role: model.Viewer}: "public",
-		nil:                                  "public",
+		{User: "ada", Role: model.User}:      "private",
 	} {
 		w := httptest.NewRecorder()
-		require.NoError(t, writeEvent(w, event, person))
+		rights := &model.Rights{Scopes: map[string]string{"job_contents": "own"}}
+		if person.User == "ada" {
+			rights.Scopes["job_contents"] = "all"
+		}
+		require.NoError(t, writeEvent(w, event, person, rights))
 		require.Contains(t, w.Body.String(), `data: "`+expected+`"`, person)
 	}
 }

@@ -81,6 +81,9 @@ func (s *Server) serveSlurm(w http.ResponseWriter, r *http.Request) {
 func (s *Server) slurmRequest(r *http.Request) (model.SlurmRequest, *slurmRefusal) {
 	request := model.SlurmRequest{Method: r.Method, Path: r.URL.Path, Query: map[string]string{}}
 	request.Client, _, _ = net.SplitHostPort(r.RemoteAddr)
+	if refusal := s.checkSlurmToken(r); refusal != nil {
+		return request, refusal
+	}
 	person, refusal := slurmCaller(r)
 	if refusal != nil {
 		return request, refusal
@@ -131,9 +134,7 @@ func (s *Server) readSlurmWrite(r *http.Request, request *model.SlurmRequest) *s
 // askSlurm gets the next part of an answer, and repeats the request while the cluster is unavailable.
 // Slurm's clients have no key with which they could do that safely.
 func (s *Server) askSlurm(ctx context.Context, request *model.SlurmRequest) (answer model.SlurmAnswer, err error) {
-	giveUp := time.NewTimer(s.options.SlurmPatience)
-	defer giveUp.Stop()
-	for {
+	s.repeatSlurm(ctx, func() bool {
 		err = s.slurmParts.run(ctx, func() (err error) {
 			answer, err = s.options.Slurm.Slurm(ctx, *request)
 			return err
@@ -144,17 +145,24 @@ func (s *Server) askSlurm(ctx context.Context, request *model.SlurmRequest) (ans
 			request.InDoubt = request.InDoubt || unknown
 			again = unknown || e.Unreachable()
 		}
-		if !again {
-			return answer, err
-		}
+		return again
+	})
+	return answer, err
+}
+
+// repeatSlurm calls attempt until it returns false, or the request has waited long enough.
+func (s *Server) repeatSlurm(ctx context.Context, attempt func() (again bool)) {
+	giveUp := time.NewTimer(s.options.SlurmPatience)
+	defer giveUp.Stop()
+	for attempt() {
 		select {
 		case <-time.After(slurmRetryPause):
 		case <-giveUp.C:
-			return answer, err
+			return
 		case <-ctx.Done():
-			return answer, err
+			return
 		case <-s.ended:
-			return answer, err
+			return
 		}
 	}
 }

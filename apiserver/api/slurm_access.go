@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,15 +57,41 @@ func (s *Server) tokenHolder(r *http.Request) (*model.Person, *slurmRefusal) {
 	if token == "" || s.options.Verifier == nil {
 		return nil, noSlurmToken
 	}
-	person, err := s.options.Verifier.Verify(token)
+	person, err := s.verify(token)
 	if err != nil {
 		return nil, &slurmRefusal{http.StatusNetworkAuthenticationRequired, err.Error()}
 	}
 	return person, nil
 }
 
-// actFor returns the user whom a portal names. The user is never an administrator, and has no more
-// rights than the portal's own role.
+// checkSlurmToken refuses a revoked token. With a portal, that is the portal's.
+func (s *Server) checkSlurmToken(r *http.Request) *slurmRefusal {
+	ctx := r.Context()
+	holder := cmp.Or(model.DenialOf(ctx).Holder, model.PersonOf(ctx))
+	if holder == nil || holder.Token.ID == "" {
+		return nil
+	}
+	var rights *model.Rights
+	var err error
+	s.repeatSlurm(ctx, func() bool {
+		rights, err = s.rights.get(ctx, holder, r.Method != http.MethodGet)
+		var e *model.Error
+		return errors.As(err, &e) && e.Unreachable()
+	})
+	var e *model.Error
+	switch {
+	case errors.As(err, &e) && e.Status == model.StatusBusy:
+		return &slurmRefusal{http.StatusServiceUnavailable, err.Error()}
+	case err != nil:
+		return &slurmRefusal{http.StatusBadGateway, err.Error()}
+	case rights.Token == model.TokenRevoked:
+		return &slurmRefusal{http.StatusNetworkAuthenticationRequired, errRevoked.Error()}
+	}
+	return nil
+}
+
+// actFor returns the user whom a portal names. The user has no role in the cluster, and no more
+// rights than the portal's token.
 func (s *Server) actFor(portal *model.Person, name string) (*model.Person, *slurmRefusal) {
 	forbidden := func(format string, args ...any) (*model.Person, *slurmRefusal) {
 		return nil, &slurmRefusal{http.StatusForbidden, fmt.Sprintf(format, args...)}

@@ -128,7 +128,7 @@ func ownerOf(ctx context.Context, user string) (outside.User, error) {
 		}
 		return outside.User{Name: person.User, UID: person.UID, GID: person.GID}, nil
 	}
-	if person.Role < model.Admin {
+	if person.Role < model.Admin && !model.RightsOf(ctx).HasForAll(model.RightJobContents) {
 		return outside.User{}, forbidden("%s is not an administrator and cannot submit jobs as %s", person.User, user)
 	}
 	found, err := outside.ThisHost.Find(user)

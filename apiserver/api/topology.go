@@ -41,11 +41,11 @@ func (s *Server) registerTopology(api huma.API) {
 		func(ctx context.Context, in *listInput) (*answer, error) {
 			return poll(ctx, s, &in.Conditional, about, func() (reading, error) { return s.topology(ctx) })
 		})
-	changes(s, api, op("put-topology", http.MethodPut, "Replace the topology", administers),
+	changes(s, api, op("put-topology", http.MethodPut, "Replace the topology", administers(model.RightPolicies)),
 		func(in *putTopologyInput) write {
 			return write{"policyctrl", in.Body.with(object{"kind": topologyKind}), said{Action: "put"}, false}
 		})
-	changes(s, api, op("clear-topology", http.MethodDelete, "Remove the topology", administers),
+	changes(s, api, op("clear-topology", http.MethodDelete, "Remove the topology", administers(model.RightPolicies)),
 		func(*clearTopologyInput) write {
 			return write{"policyctrl", object{"kind": topologyKind, "remove": true}, said{Action: "remove"}, true}
 		})

@@ -43,6 +43,8 @@ func pollUntil(ctx context.Context, s *Server, in *Conditional, until Awaited, f
 	defer changes.Close()
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
+	newRights, stop := s.followRights(ctx)
+	defer stop()
 	for last := false; ; {
 		got, tag, err := readTagged(ctx, read)
 		if err != nil {
@@ -55,6 +57,11 @@ func pollUntil(ctx context.Context, s *Server, in *Conditional, until Awaited, f
 			select {
 			case event, open := <-changes.C:
 				changed, last = event.Kind == "gap" || about(&event), !open
+			case change := <-newRights:
+				if change.problem != nil {
+					return nil, change.problem
+				}
+				changed = true
 			case <-timer.C:
 				last = true
 			case <-s.ended:

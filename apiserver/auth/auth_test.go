@@ -64,11 +64,33 @@ func pemOf(t *testing.T, kind string, der []byte, err error) string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 }
 
+func TestEachIssuedTokenHasItsOwnIDAndAValidName(t *testing.T) {
+	v, now := newVerifier(t, Options{}), time.Now().Truncate(time.Second)
+	ids := map[string]bool{}
+	for range 2 {
+		token, err := Issue(v.options.KeyFile, TokenRequest{User: "ann", Role: "user", Name: "ci-1", For: time.Hour}, now)
+		require.NoError(t, err)
+		person, err := v.Verify(token)
+		require.NoError(t, err)
+		require.Equal(t, model.Token{ID: person.Token.ID, Name: "ci-1", Issued: now, Expires: now.Add(time.Hour)}, person.Token)
+		ids[person.Token.ID] = true
+	}
+	require.Len(t, ids, 2)
+	for _, name := range []string{"a b", "é", "a\n", strings.Repeat("a", 65)} {
+		_, err := Issue(v.options.KeyFile, TokenRequest{User: "ann", Role: "user", Name: name, For: time.Hour}, now)
+		require.ErrorContains(t, err, "--name")
+		named := claims("ann", "user")
+		named.Name = name
+		_, err = v.Verify(sign(t, named))
+		require.ErrorContains(t, err, "xce_name")
+	}
+}
+
 func TestWhoATokenBelongsTo(t *testing.T) {
 	v := newVerifier(t, Options{})
 	person, err := v.Verify(sign(t, claims("ann", "user")))
 	require.NoError(t, err)
-	require.Equal(t, &model.Person{User: "ann", Role: model.User, UID: 1000, GID: 100, IDsKnown: true}, person)
+	require.Equal(t, &model.Person{User: "ann", Role: model.User, UID: 1000, GID: 100, IDsKnown: true, Token: person.Token}, person)
 
 	person, err = v.Verify(sign(t, claims("stranger", "user")))
 	require.NoError(t, err)
@@ -80,7 +102,7 @@ func TestWhoATokenBelongsTo(t *testing.T) {
 	with.UID, with.GID = &uid, &gid
 	person, err = v.Verify(sign(t, with))
 	require.NoError(t, err)
-	require.Equal(t, &model.Person{User: "stranger", Role: model.Admin, UID: 7, GID: 8, IDsKnown: true}, person)
+	require.Equal(t, &model.Person{User: "stranger", Role: model.Admin, UID: 7, GID: 8, IDsKnown: true, Token: person.Token}, person)
 }
 
 func TestTokensThatAreRefused(t *testing.T) {

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"crypto/ecdsa"
 	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
+	"encoding/hex"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -21,6 +23,7 @@ import (
 type TokenRequest struct {
 	User     string
 	Role     string
+	Name     string
 	UID, GID *uint32 // both or none; none: the server looks the user up
 	Issuer   string
 	Audience string
@@ -41,6 +44,9 @@ func Issue(keyFile string, wanted TokenRequest, now time.Time) (string, error) {
 	if wanted.For <= 0 {
 		return "", errors.New("--hours must be greater than 0")
 	}
+	if !tokenName.MatchString(wanted.Name) {
+		return "", errors.New("--name must have " + tokenNameRule)
+	}
 	data, err := readKeyFile(keyFile)
 	if err != nil {
 		return "", err
@@ -49,8 +55,12 @@ func Issue(keyFile string, wanted TokenRequest, now time.Time) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", keyFile, err)
 	}
-	claims := Claims{Role: wanted.Role, UID: wanted.UID, GID: wanted.GID, RegisteredClaims: jwt.RegisteredClaims{Subject: wanted.User, Issuer: wanted.Issuer,
-		IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(wanted.For))}}
+	var unique [16]byte // so that equal requests in one second get tokens with different IDs
+	if _, err := rand.Read(unique[:]); err != nil {
+		return "", err
+	}
+	claims := Claims{Role: wanted.Role, Name: wanted.Name, UID: wanted.UID, GID: wanted.GID, RegisteredClaims: jwt.RegisteredClaims{Subject: wanted.User, Issuer: wanted.Issuer,
+		ID: hex.EncodeToString(unique[:]), IssuedAt: jwt.NewNumericDate(now), ExpiresAt: jwt.NewNumericDate(now.Add(wanted.For))}}
 	if wanted.Audience != "" {
 		claims.Audience = jwt.ClaimStrings{wanted.Audience}
 	}

@@ -1,8 +1,12 @@
 package auth
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"regexp"
+	"strings"
 	"time"
 	"unicode"
 
@@ -14,13 +18,18 @@ import (
 )
 
 const (
-	leeway        = 30 * time.Second // between the clocks of issuer and server
 	maxTokenBytes = 8 << 10
+	tokenIDBytes  = 8
+	tokenNameRule = "at most 64 ASCII letters, digits and ._-"
 )
+
+// The controllers have the same rule, in controller/state/operations/site/tokens.cc.
+var tokenName = regexp.MustCompile(`^[A-Za-z0-9._-]{0,64}$`)
 
 // Claims of a token, beside the registered ones: sub is the user's name.
 type Claims struct {
 	Role string  `json:"xce_role"`
+	Name string  `json:"xce_name,omitempty"`
 	UID  *uint32 `json:"xce_uid,omitempty"`
 	GID  *uint32 `json:"xce_gid,omitempty"`
 	jwt.RegisteredClaims
@@ -76,7 +85,7 @@ func (v *Verifier) Verify(token string) (*model.Person, error) {
 		return nil, fmt.Errorf("the token is too long: the limit is %d bytes", maxTokenBytes)
 	}
 	keys := v.keys.Get()
-	options := []jwt.ParserOption{jwt.WithValidMethods(keys.methods), jwt.WithExpirationRequired(), jwt.WithIssuedAt(), jwt.WithLeeway(leeway), jwt.WithTimeFunc(v.now)}
+	options := []jwt.ParserOption{jwt.WithValidMethods(keys.methods), jwt.WithExpirationRequired(), jwt.WithIssuedAt(), jwt.WithLeeway(model.ClockLeeway), jwt.WithTimeFunc(v.now)}
 	if v.options.Issuer != "" {
 		options = append(options, jwt.WithIssuer(v.options.Issuer))
 	}
@@ -90,7 +99,25 @@ func (v *Verifier) Verify(token string) (*model.Person, error) {
 	if err != nil {
 		return nil, errors.New(explain(err))
 	}
-	return v.person(claims)
+	if !tokenName.MatchString(claims.Name) {
+		return nil, errors.New("the token's xce_name must have " + tokenNameRule)
+	}
+	person, err := v.person(claims)
+	if err == nil {
+		person.Token = describe(token, claims)
+	}
+	return person, err
+}
+
+// describe leaves the signature out of the ID, because a token can have several valid ones.
+func describe(token string, claims *Claims) model.Token {
+	sum := sha256.Sum256([]byte(token[:strings.LastIndexByte(token, '.')]))
+	out := model.Token{ID: hex.EncodeToString(sum[:tokenIDBytes]), Name: claims.Name,
+		Expires: claims.ExpiresAt.Time}
+	if claims.IssuedAt != nil {
+		out.Issued = claims.IssuedAt.Time
+	}
+	return out
 }
 
 func explain(err error) string {

@@ -296,7 +296,11 @@ func (c *Client) actFor(ctx context.Context) C.int {
 	if !person.IDsKnown {
 		uid, gid = model.NobodyID, model.NobodyID
 	}
-	return C.xcecli_act_for(c.ctx, name, C.uint32_t(uid), C.uint32_t(gid), C.bool(person.Role == model.Admin))
+	rc := C.xcecli_act_for(c.ctx, name, C.uint32_t(uid), C.uint32_t(gid), C.bool(person.Role == model.Admin))
+	if rc < 0 || person.Portal == "" && person.Token.ID != "" {
+		return rc
+	}
+	return C.xcecli_act_without_roles(c.ctx) // only the user's own token gives their role
 }
 
 // write makes one libxce call that writes, under the context's key if it has one: the same request under it gets the first answer, by

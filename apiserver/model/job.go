@@ -11,6 +11,7 @@ type Job struct {
 	Tasks       uint32   `json:"tasks"`
 	Name        string   `json:"name"`
 	User        string   `json:"user"`
+	Account     string   `json:"account"`
 	Queue       string   `json:"queue"`
 	Queues      []string `json:"queues"` // of a job that may start in any of several
 	State       string   `json:"state"`
@@ -41,19 +42,13 @@ type Event struct {
 	Kind     string          `json:"kind"`
 	Revision uint64          `json:"revision"`
 	Job      *Job            `json:"job,omitempty"`
+	Policy   *EventPolicy    `json:"policy,omitempty"`
+	Host     *EventHost      `json:"host,omitempty"`
 	ID       uint64          `json:"id,omitempty"`    // of a removed job
 	Tasks    uint32          `json:"tasks,omitempty"` // removed jobs: so many ids from ID on
 	Name     string          `json:"name,omitempty"`  // of a removed host or queue
-	JSON     json.RawMessage `json:"-"`               // what every user may see; nil: there is no more
+	JSON     json.RawMessage `json:"-"`               // without the job's private fields; nil: there is no more
 	Private  json.RawMessage `json:"-"`               // the same with the job's private fields; nil: it has none
-}
-
-// JSONFor returns as much of the event as the person may see.
-func (e *Event) JSONFor(person *Person) json.RawMessage {
-	if e.Private != nil && person != nil && (person.Trusted || person.Role == Admin || person.User == e.Job.User) {
-		return e.Private
-	}
-	return e.JSON
 }
 
 // Concerns says whether the event tells of the job of this id.

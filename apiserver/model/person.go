@@ -1,6 +1,9 @@
 package model
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // Role says what a person may ask of the REST interface. Each may do what those before it may.
 type Role int
@@ -33,6 +36,22 @@ type Person struct {
 	Trusted bool
 	// Portal is the user whose token the request has, if that is not User.
 	Portal string
+	// Token is the zero value without authentication, and for a portal's user.
+	Token Token
+}
+
+// ClockLeeway is by how much the clocks of a token's issuer and of this server may differ.
+const ClockLeeway = 30 * time.Second
+
+// Token is what the cluster lists of a bearer token.
+type Token struct {
+	ID, Name        string
+	Issued, Expires time.Time // Issued is zero if the token does not say
+}
+
+// HasExpired is false for the zero Token.
+func (t Token) HasExpired(now time.Time) bool {
+	return t.ID != "" && now.After(t.Expires.Add(ClockLeeway))
 }
 
 type personKey struct{}

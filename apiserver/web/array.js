@@ -127,7 +127,7 @@ export async function refreshArray(id) {
       { class: "story" },
       `${count(array.tasks, "task")}: ${states}${array.limit ? `; at most ${array.limit} run at once` : ""}`,
     ),
-    mayControl(array.user) && actions(
+    mayControl(array.user, first?.account) && actions(
       Object.keys(array.states),
       id,
       {
@@ -176,7 +176,7 @@ export async function refreshArray(id) {
       ]),
     ),
     failed.length > 0 &&
-      mayControl(array.user) &&
+      mayControl(array.user, first?.account) &&
       make("p", { class: "actions" }, requeueFailed(id, failed, failedTasks)),
     sheet && sampleTable(cells, failed, array.tasks, sheet),
     facts([

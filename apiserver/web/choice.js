@@ -44,7 +44,7 @@ async function chooseAll(filter, note) {
     if (token) filter.set("page_token", token);
     const page = await get(`jobs?${filter}`);
     for (const job of page.jobs)
-      if (chosen.size < MOST && mayControl(job.user) && !chosen.has(job.array_id || job.id))
+      if (chosen.size < MOST && mayControl(job.user, job.account) && !chosen.has(job.array_id || job.id))
         chosen.set(job.array_id || job.id, briefOf(job));
     token = page.next_page_token;
     const last = page.jobs.at(-1);

@@ -36,6 +36,7 @@ const VIEWS = {
   usage: async (at) => (await load("./usage.js")).refreshUsage(at.get("over")),
   report: async () => (await load("./report.js")).refreshReport(),
   pools: async () => (await load("./pools.js")).refreshPools(),
+  tokens: async () => (await load("./tokens.js")).refreshTokens(),
   host: async (at) => (await load("./host.js")).refreshHost(at.get("host") || ""),
 };
 
@@ -207,7 +208,12 @@ async function showWho() {
   const who = await get("whoami").catch(() => null);
   setWho(who);
   if (!who) state.who = null; // ask again in the next round
-  byId("who").textContent = who ? `${who.user}${who.authenticated ? `, ${who.role}` : ""}` : "";
+  const role = (who?.role === "user" && who.cluster_role) || who?.role;
+  byId("who").textContent = who ? `${who.user}${who.authenticated ? `, ${role}` : ""}` : "";
+  byId("my-tokens").hidden = !who?.token_id;
+  byId("private").hidden = !who?.hidden?.length;
+  byId("private").textContent =
+    `Private data: ${who?.hidden?.join(", ")}. Lists, and sums over them, show only what you may see.`;
   byId("submit").hidden = !who || who.role === "viewer";
   document.body.classList.toggle("viewer", who?.role === "viewer");
   if (!who) return;

@@ -4,7 +4,7 @@ import { hostActions } from "./cluster.js";
 import { make } from "./dom.js";
 import { isAway, isInService, powerOf, reasonsOf, stateOf, wrongWith } from "./host_status.js";
 import { badge, dateTime, facts, jobLink, level, showIn, table } from "./parts.js";
-import { isAdmin } from "./rights.js";
+import { hidesJobs, may } from "./rights.js";
 import { ago, asks, gpusOf, isGpu, LIVE, memory, story, when } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -112,18 +112,18 @@ export async function refreshHost(name) {
       ),
     ),
     make("p", { class: "story" }, reasonsOf(one) || instance?.reason),
-    isAdmin() && !powerOf(one) && hostActions(one),
+    may("hosts") && !powerOf(one) && hostActions(one),
     resources(one),
     table(
       "GPUs",
       ["GPU", "Job", "User", ...(one.hardware?.gpus.length ? GPU_DETAILS : [])],
-      gpuRows(one, jobs, !running.next_page_token),
+      gpuRows(one, jobs, !running.next_page_token && !hidesJobs()),
     ),
     table(
       "Running jobs",
       ["Job", "User", "Request", "Running"],
       jobs.slice(0, 200).map((job) => [jobLink(job), job.user, asks(job), when(job)]),
-      "No jobs are running here.",
+      `No jobs${hidesJobs() ? " that you may see" : ""} are running here.`,
     ),
     table(
       "Recent failures",

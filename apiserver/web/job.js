@@ -236,7 +236,7 @@ export async function refreshJob(id) {
     ),
     idleGpuWarning(job) ?? make("p", { class: "story" }, story(job)),
     planned,
-    mayControl(job.user) && actions(
+    mayControl(job.user, job.account) && actions(
       [job.state],
       id,
       {

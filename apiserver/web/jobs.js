@@ -162,7 +162,7 @@ function rowOf({ id, job, array }, part) {
         type: "checkbox",
         "aria-label": `Select ${job.name || "job"} ${id}`,
         checked: isChosen(id),
-        disabled: !mayControl(job.user),
+        disabled: !mayControl(job.user, job.account),
         onchange: (event) => choose(briefOf(job), event.target.checked),
       }),
       make(

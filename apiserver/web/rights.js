@@ -1,15 +1,22 @@
 // What the signed-in user may do, so that the page offers nothing that would be refused.
 
-/** @typedef {{ user: string, role: string }} Person */
+/** @typedef {import("./parts.js").Resource} Resource */
 
-/** @type {Person | null} */
+/** The answer of /whoami. @type {Resource | null} */
 let who = null;
 
-/** @param {Person | null} person */
+/** @param {Resource | null} person */
 export function setWho(person) {
   who = person;
 }
 export const ownName = () => who?.user;
-export const isAdmin = () => who?.role === "admin";
-/** @param {string} owner */
-export const mayControl = (owner) => isAdmin() || (who?.role === "user" && who.user === owner);
+export const ownToken = () => who?.token_id;
+export const hidesJobs = () => Boolean(who?.hidden?.includes("jobs"));
+export const mayChange = () => Boolean(who) && who?.role !== "viewer";
+/** Whether a right covers everything. @param {string} right */
+export const may = (right) =>
+  who?.role === "admin" || (mayChange() && who?.rights?.[right] === "all");
+/** @param {string} owner @param {string} [account] */
+export const mayControl = (owner, account) =>
+  may("control_jobs") ||
+  (mayChange() && (who?.user === owner || Boolean(who?.coordinated?.includes(account))));

@@ -1,12 +1,14 @@
 // The usage page: users and accounts over time, with shares, budgets, licenses and reservations.
 import { accountUse } from "./account_use.js";
 import { get } from "./api.js";
+import { propose } from "./changes.js";
 import { firstHourOf, rangeLinks, samplesOver } from "./chart.js";
 import { make } from "./dom.js";
 import { occurrenceOf } from "./occurrence.js";
 import { dateTime, hostLinks, level, showIn, table } from "./parts.js";
 import { figure, round } from "./plot.js";
 import { inHours, notesOf, reportOf } from "./report.js";
+import { may } from "./rights.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -78,6 +80,14 @@ const budgetsOf = (account) =>
       level(minutes ? used / minutes : 1),
     );
   });
+
+/** @param {string} name */
+function removeButton(name) {
+  const request = { name, path: `reservations/${encodeURIComponent(name)}`, method: "DELETE" },
+    onclick = () =>
+      propose(`Remove reservation ${name}?`, "Other jobs can use its hosts.", "Remove", [request]);
+  return [" ", make("button", { type: "button", onclick }, "Remove")];
+}
 
 /** @param {string | null} range */
 export async function refreshUsage(range) {
@@ -158,7 +168,7 @@ export async function refreshUsage(range) {
       "Reservations",
       ["Name", "Hosts", "Start", "End", "For", "Except", "Options"],
       rows(reservations, (one) => [
-        one.name,
+        [one.name, may("reservations") && removeButton(one.name)],
         one.all_hosts ? "all" : hostLinks(one.hosts),
         ...occurrenceOf(one, Date.now()).map(dateTime),
         [...one.users, ...one.accounts, ...one.queues].join(", "),

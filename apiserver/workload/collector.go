@@ -27,7 +27,7 @@ const (
 // Ask runs an operation of xcecli_json with the server's own identity.
 type Ask func(ctx context.Context, operation string, request any) (json.RawMessage, error)
 
-// Collector is a prometheus.Collector. Its methods may be called from any goroutine.
+// Collector reads the figures for all scrapes. Its methods may be called from any goroutine.
 type Collector struct {
 	ask      Ask
 	log      *zap.Logger
@@ -40,7 +40,7 @@ type Collector struct {
 	mu       sync.Mutex
 	reading  chan struct{} // closed when the newest read has ended
 	nextRead time.Time     // zero while a read is in progress
-	metrics  []prometheus.Metric
+	newest   *snapshot
 	readAt   time.Time
 	failed   bool
 }
@@ -67,8 +67,20 @@ func (c *Collector) Describe(out chan<- *prometheus.Desc) {
 	}
 }
 
+// For returns a collector that counts the accounts which seesAccount rejects as "(other)".
+func (c *Collector) For(seesAccount func(name string) bool) prometheus.Collector {
+	return view{c, seesAccount}
+}
+
+type view struct {
+	*Collector
+	seesAccount func(name string) bool
+}
+
 // Collect implements prometheus.Collector.
-func (c *Collector) Collect(out chan<- prometheus.Metric) {
+func (v view) Collect(out chan<- prometheus.Metric) { v.collect(out, v.seesAccount) }
+
+func (c *Collector) collect(out chan<- prometheus.Metric, seesAccount func(name string) bool) {
 	timer := time.NewTimer(c.patience)
 	defer timer.Stop()
 	select {
@@ -76,15 +88,15 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	case <-timer.C:
 	}
 	c.mu.Lock()
-	metrics, age, failed := c.metrics, c.now().Sub(c.readAt), c.failed
+	newest, age, failed := c.newest, c.now().Sub(c.readAt), c.failed
 	c.mu.Unlock()
-	if metrics == nil || (failed && age > keepFor) {
+	if newest == nil || (failed && age > keepFor) {
 		out <- gauge(descUp, 0)
 		return
 	}
 	out <- gauge(descUp, 1)
 	out <- gauge(descAge, age.Seconds())
-	for _, metric := range metrics {
+	for _, metric := range newest.metrics(seesAccount) {
 		out <- metric
 	}
 }
@@ -108,16 +120,16 @@ func (c *Collector) read(done chan<- struct{}) {
 	if err == nil {
 		err = json.Unmarshal(text, &sums)
 	}
-	var metrics []prometheus.Metric
+	var newest *snapshot
 	if err == nil {
-		metrics = c.figures.update(&sums, c.now())
+		newest = c.figures.update(&sums, c.now())
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	ended := c.now()
 	if err == nil {
-		c.metrics, c.readAt = metrics, ended
+		c.newest, c.readAt = newest, ended
 	} else if !c.failed && c.ctx.Err() == nil {
 		c.log.Warn("cannot read the workload for /metrics", zap.Error(err))
 	}

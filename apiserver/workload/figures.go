@@ -87,6 +87,7 @@ type use struct {
 	running     uint64
 	pending     map[string]uint64 // by reason
 	longestWait time.Duration
+	waits       histogram
 }
 
 // figures turns successive answers into metrics.
@@ -96,7 +97,7 @@ type figures struct {
 	pools  poolFigures
 }
 
-func (f *figures) update(sums *answer, now time.Time) []prometheus.Metric {
+func (f *figures) update(sums *answer, now time.Time) *snapshot {
 	added := f.waits.added(sums)
 	running := map[pair]bool{}
 	for _, row := range sums.Running {
@@ -113,16 +114,7 @@ func (f *figures) update(sums *answer, now time.Time) []prometheus.Metric {
 	for _, queue := range queues {
 		metrics = append(metrics, descQueue.metrics(sums.Queues[queue], queue)...)
 	}
-	for p, u := range f.uses(sums, queues, now) {
-		metrics = append(metrics, descAllocated.metrics(u.allocated, p.Queue, p.Account)...)
-		metrics = append(metrics, gauge(descRunning, float64(u.running), p.Queue, p.Account),
-			gauge(descLongest, u.longestWait.Seconds(), p.Queue, p.Account),
-			waitMetric(f.waits.byLabels[p], sums.WaitBoundsS, p))
-		for reason, jobs := range u.pending {
-			metrics = append(metrics, gauge(descPending, float64(jobs), p.Queue, p.Account, reason))
-		}
-	}
-	return metrics
+	return &snapshot{metrics, f.uses(sums, queues, now), sums.WaitBoundsS}
 }
 
 // activity counts the jobs of each pair that are unfinished or have just started.
@@ -152,8 +144,8 @@ func (f *figures) uses(sums *answer, queues []string, now time.Time) map[pair]*u
 	for _, queue := range queues {
 		at(pair{Queue: queue})
 	}
-	for p := range f.waits.byLabels {
-		at(p)
+	for p, waits := range f.waits.byLabels {
+		at(p).waits = waits
 	}
 	for _, row := range sums.Running {
 		u := at(f.labels.of(row.pair))

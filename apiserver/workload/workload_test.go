@@ -41,7 +41,7 @@ func newScraper(t *testing.T) *scraper {
 	s.collector.patience = time.Minute
 	t.Cleanup(s.collector.Close)
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(s.collector)
+	registry.MustRegister(s.collector.For(func(account string) bool { return !strings.HasPrefix(account, "hidden") }))
 	s.handler = promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
 	return s
 }
@@ -200,4 +200,17 @@ func TestOldFiguresAreWithdrawnWhileReadsFail(t *testing.T) {
 	require.Equal(t, 1.0, s.scrape()["xce_workload_up"])
 	s.pass(time.Second)
 	require.Equal(t, map[string]float64{"xce_workload_up": 0}, s.scrape())
+}
+
+func TestHiddenAccountsCountAsOther(t *testing.T) {
+	series := newScraper(t).scrapeWith(`
+		"running": [{"queue": "q", "account": "lab", "jobs": 1}, {"queue": "q", "account": "hidden1", "jobs": 2},
+		            {"queue": "q", "account": "hidden2", "jobs": 4}],
+		"start_waits": [{"queue": "q", "account": "hidden1", "counts": [1, 2, 4], "sum_ms": 1000}]`)
+	require.Subset(t, series, map[string]float64{
+		`xce_running_jobs{account="lab",queue="q"}`:               1,
+		`xce_running_jobs{account="(other)",queue="q"}`:           6,
+		`xce_job_wait_seconds_count{account="(other)",queue="q"}`: 7,
+	})
+	require.NotContains(t, fmt.Sprint(series), "hidden")
 }

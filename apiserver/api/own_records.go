@@ -1,0 +1,43 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"xce.example/apiserver/model"
+)
+
+// This server takes its samples with its own identity, so it must hide private data itself.
+
+func (s *Server) listSamples(ctx context.Context, in *samplesInput) (*samplesOutput, error) {
+	since, err := s.momentOf("since", in.Since)
+	if err != nil {
+		return nil, problemOf(ctx, err, true)
+	}
+	from, _ := time.Parse(time.RFC3339, since) // as momentOf has found
+	out := &samplesOutput{CacheControl: noStore}
+	out.Body.Samples = s.options.Samples.Since(from, time.Now(), in.Most)
+	if rights := model.RightsOf(ctx); rights.IsRestricted() {
+		for i, one := range out.Body.Samples {
+			out.Body.Samples[i] = one.Restricted(rights.SeesSumsOfUser, rights.SeesSumsOfAccount)
+		}
+	}
+	return out, nil
+}
+
+// A hidden job has no estimates, like one that does not exist.
+func (s *Server) listEstimates(ctx context.Context, in *estimatesInput) (*estimatesOutput, error) {
+	out := &estimatesOutput{CacheControl: noStore}
+	out.Body.Estimates = s.options.Samples.Estimates(in.ID)
+	if !model.RightsOf(ctx).HidesJobs {
+		return out, nil
+	}
+	_, err := s.backend.Ask(ctx, "jobinfo", object{"id": in.ID})
+	if e := (*model.Error)(nil); errors.As(err, &e) && e.Status == model.StatusNoEnt {
+		out.Body.Estimates = out.Body.Estimates[:0]
+	} else if err != nil {
+		return nil, problemOf(ctx, err, true)
+	}
+	return out, nil
+}
