@@ -157,6 +157,7 @@ class ConfigGenerator {
                                       [&user](const Association& a) { return a.user == user; });
     if (user.empty()) {
       made.queues.clear();
+      if (!made.coordinators.empty()) made.coordinators = {"@staff", "DOMAIN\\ann"};
       // The accounts form chains, so it is enough that the guarantees do not rise.
       for (const Association& earlier : so_far.associations)
         for (const auto amount : {&Association::guaranteed_cpus, &Association::guaranteed_gpus})
@@ -164,6 +165,7 @@ class ConfigGenerator {
     } else {
       made.guaranteed_cpus = made.guaranteed_gpus = 0;
       made.parent.clear();
+      made.coordinators.clear();
       made.user_defaults = {};
     }
     restrict_quota(&made.quota);
