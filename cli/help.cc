@@ -28,10 +28,10 @@ constexpr CommandTopic kCommandTopics[] = {
     {"Run", "run submit", "alloc checkpoint progress"},
     {"Watch", "jobs job why logs wait top", "history"},
     {"Change", "kill requeue modify", "hold release suspend resume"},
-    {"Look up", "hosts queues report", "codes version login"},
-    {"Set up a cluster", "", "setup join pki import doctor cluster"},
+    {"Look up", "hosts queues report", "codes version login token"},
+    {"Set up a cluster", "", "setup join pki import doctor cluster audit"},
     {"Manage hosts", "", "host drain undrain pools pool topology"},
-    {"Share the cluster", "", "queue reservation account qos license limits config ledger"}};
+    {"Share the cluster", "", "queue reservation account role qos license limits config ledger"}};
 
 // The options that no topic lists come last.
 constexpr std::pair<const char*, const char*> kJobOptionTopics[] = {

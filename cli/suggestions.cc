@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/status_macros.h"
@@ -139,6 +140,10 @@ void warn_of_unknown_names(Session& session, const JobFilter& filter) {
   };
   check("queue", filter.queue, known_queues);
   check("host", filter.host, known_hosts);
+  if (filter.user.empty()) return;
+  const Viewer viewer = read_access(session).value_or(AccessInfo()).viewer;
+  if (viewer.hides_jobs && filter.user != viewer.user)
+    complain("other users' jobs are private on this cluster");
 }
 
 }  // namespace xce::cli

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <cstdlib>
 #include <ctime>
 #include <filesystem>
 #include <utility>
@@ -22,11 +23,16 @@ namespace {
 constexpr size_t kMaxKeyBytes = size_t{1} << 20;
 
 // `xce up` keeps its secret next to its token.
-absl::StatusOr<std::string> read_up_file(const char* extension) {
+absl::StatusOr<std::string> read_up_key() {
   ASSIGN_OR_RETURN(const std::string token, find_text("token_file", "", {up_file()}));
-  std::filesystem::path path = token;
-  if (extension != nullptr) path.replace_extension(extension);
-  return read_whole_file(path.string(), kMaxKeyBytes);
+  return read_whole_file(std::filesystem::path(token).replace_extension(".key"), kMaxKeyBytes);
+}
+
+// Makes tokens with equal claims differ, so that each can be revoked alone.
+std::string random_token_id() {
+  std::string bytes(12, '\0');
+  if (getentropy(bytes.data(), bytes.size()) != 0) std::abort();
+  return absl::BytesToHexString(bytes);
 }
 
 absl::StatusOr<net::CertIdentity> identity_of_user(const std::string& name) {
@@ -50,6 +56,7 @@ std::string web_token(const std::string& secret, const net::CertIdentity& user, 
                     {"xce_role", administrator ? "admin" : "user"},
                     {"xce_uid", user.uid},
                     {"xce_gid", user.gid},
+                    {"jti", random_token_id()},
                     {"iat", now_s},
                     {"exp", now_s + life_s}};
   const std::string text = absl::StrCat(absl::WebSafeBase64Escape(R"({"alg":"HS256","typ":"JWT"})"),
@@ -81,9 +88,9 @@ absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFil
 absl::StatusOr<std::string> own_token(const Masters& masters, const Tls& tls,
                                       const std::string& user, uint32_t life_s) {
   if (masters.origin == up_file()) {
-    ASSIGN_OR_RETURN(const std::string text, read_up_file(life_s == 0 ? nullptr : ".key"));
-    if (life_s == 0) return std::string(absl::StripAsciiWhitespace(text));
-    return web_token(text, {Role::kUser, user, true, geteuid(), getegid()}, true, life_s);
+    ASSIGN_OR_RETURN(const std::string text, read_up_key());
+    return web_token(text, {Role::kUser, user, true, geteuid(), getegid()}, true,
+                     life_s == 0 ? kMaxLoginHours * 3600 : life_s);  // a restart changes the key
   }
   if (tls.ca.empty()) {
     return absl::FailedPreconditionError(
@@ -104,7 +111,7 @@ absl::StatusOr<std::string> token_for_user(const Masters& masters, const Tls& tl
   const bool is_own = who.uid == geteuid();
   absl::StatusOr<std::string> secret;
   if (masters.origin == up_file()) {
-    secret = read_up_file(".key");
+    secret = read_up_key();
   } else if (geteuid() == 0) {
     secret = read_whole_file(kPki + "/token.key", kMaxKeyBytes);
   }

@@ -33,6 +33,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "PreemptExemptTime PreemptMode PreemptType PriorityDecayHalfLife PriorityFavorSmall "
      "PriorityMaxAge PriorityType PriorityWeightAge PriorityWeightAssoc PriorityWeightFairshare "
      "PriorityWeightJobSize PriorityWeightPartition PriorityWeightQOS PriorityWeightTRES "
+     "PrivateData "
      "ResumeFailProgram ResumeProgram ResumeTimeout SuspendExcNodes SuspendExcParts SuspendProgram "
      "SuspendTime SuspendTimeout TopologyPlugin WaitTime",
      kConverted},
@@ -117,10 +118,6 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"", "PriorityUsageResetPeriod", kNoEquivalent,
      "budgets are not renewed automatically; run 'xce account modify NAME --reset-usage' from cron",
      "NONE"},
-    {"", "PrivateData", kNoEquivalent,
-     "every user can see all jobs, usage, accounts and hosts; only scripts and environments are "
-     "private",
-     "none"},
     {"", "PropagatePrioProcess", kNoEquivalent, "jobs do not inherit your nice value", "0"},
     {"", "PropagateResourceLimits", kNoEquivalent,
      "jobs inherit all limits unless they have --propagate", "ALL"},

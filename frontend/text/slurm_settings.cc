@@ -465,10 +465,9 @@ constexpr Key<Association> kAccount[] = {
     {"MaxNodesPerJob", job_limit<&Quota::max_nodes>},
     {"MaxWall", job_limit<&Quota::max_time_s>},
     {"MaxWallDurationPerJob", job_limit<&Quota::max_time_s>},
-    {"AdminLevel", nullptr,
-     "the administrators are root and anyone with an admin token or certificate"},
+    {"AdminLevel", nullptr, "only a user can have this setting"},
     {"Comment", nullptr, "use Description"},
-    {"Coordinator", nullptr, "XCE has no coordinators; only administrators can change accounts"},
+    {"Coordinator", nullptr, "use 'sacctmgr add coordinator'"},
     {"DefaultWCKey", nullptr, "XCE does not support workload keys (wckeys)"},
     {"MaxJobsAccrue", nullptr, kNoAge},
     {"Priority", nullptr, "set the priority on a QOS instead"},
@@ -554,6 +553,16 @@ absl::StatusOr<uint32_t> parse_slurm_time(const std::string& text) {
     return absl::InvalidArgumentError("a time cannot have a decimal point; use H:M:S");
   const bool minutes = text.find_first_not_of("0123456789") == text.npos;
   return parse_duration_s(minutes ? text + ":00" : text);
+}
+
+absl::StatusOr<SiteRole> parse_admin_level(const std::string& text) {
+  const auto means = [&text](std::string_view word) {
+    return !text.empty() && same_word(text, word.substr(0, text.size()));
+  };
+  if (means("None")) return SiteRole::kUser;
+  if (means("Operator")) return SiteRole::kOperator;
+  if (means("Administrator") || means("SuperUser")) return SiteRole::kAdministrator;
+  return absl::InvalidArgumentError("AdminLevel must be None, Operator or Administrator");
 }
 
 absl::Status take_setting(const Setting& setting, QueueSettings* to) {

@@ -27,6 +27,9 @@ bool same_word(std::string_view a, std::string_view b);
 // Minutes, M:S, H:M:S, D-H, D-H:M:S; 0 for "UNLIMITED". In seconds.
 absl::StatusOr<uint32_t> parse_slurm_time(const std::string& text);
 
+// "None", "Operator" or "Administrator", which may be abbreviated.
+absl::StatusOr<SiteRole> parse_admin_level(const std::string& text);
+
 // The host list of a partition without nodes. An empty list would mean all hosts.
 inline constexpr char kNoHosts[] = "no-hosts";
 

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/text/parse.h"
+#include "slurm/commands/account_roles.h"
 #include "slurm/display/format.h"
 
 namespace xce::slurm {
@@ -20,6 +21,7 @@ constexpr AccountEntity kAccountEntities[] = {
     {AccountEntity::kAssociation, "associations", "Association(s)"},
     {AccountEntity::kQos, "qos", "QOS(s)"},
     {AccountEntity::kCluster, "clusters", "Cluster(s)"},
+    {AccountEntity::kCoordinator, "coordinators", "Coordinator(s)"},
 };
 
 bool is_listed_in(const Words& list, const std::string& name) {
@@ -49,7 +51,8 @@ bool has_names(const AccountRequest& request, const Policy& policy) {
              is_one_of(request.accounts, of.account);
     case AccountEntity::kQos:
       return policy.kind == PolicyKind::kQos && is_one_of(request.names, policy.qos.name);
-    case AccountEntity::kCluster: return false;
+    case AccountEntity::kCluster:
+    case AccountEntity::kCoordinator: return false;
   }
   return false;
 }
@@ -161,9 +164,11 @@ absl::Status pass_down(const AccountRequest& request, const AccountTable& table,
 absl::StatusOr<std::vector<Policy>> modified(const AccountRequest& request,
                                              const AccountTable& table,
                                              std::vector<Policy> records) {
-  if (request.settings.empty() && !request.reset_usage)
+  if (request.settings.empty() && !request.reset_usage) {
+    if (request.new_admin_level) return std::vector<Policy>();  // see changed_roles()
     return absl::InvalidArgumentError(
         "specify what to change, e.g. 'modify user ann set MaxJobs=5'");
+  }
   for (Policy& policy : records) {
     RETURN_IF_ERROR(apply_settings(request.settings, table, &policy));
     for (const Setting& setting : request.settings)
@@ -191,7 +196,7 @@ std::vector<Policy> with_users(const std::vector<Policy>& chosen, const AccountT
 
 absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const AccountTable& table) {
   if (request.names.empty() && request.users.empty() && request.accounts.empty() &&
-      request.conditions.empty())
+      request.conditions.empty() && !request.admin_level)
     return absl::InvalidArgumentError(
         "specify which records to change, e.g. 'modify account lab' or 'delete user ann'");
   request.associations = false;
@@ -258,7 +263,8 @@ absl::StatusOr<AccountRequest> AccountRequest::of(const Words& words) {
       request.entity = &entity;
   if (request.entity == nullptr)
     return absl::InvalidArgumentError(
-        "missing or unknown entity; specify user, account, association, qos or cluster");
+        "missing or unknown entity; specify user, account, association, coordinator, qos or "
+        "cluster");
   const AccountEntity::Kind kind = request.entity->kind;
   const auto add = [](const std::string& list, Words* to) {
     for (std::string& name : cli::split_commas(list)) to->push_back(std::move(name));
@@ -273,13 +279,18 @@ absl::StatusOr<AccountRequest> AccountRequest::of(const Words& words) {
         request.associations = true;
       else if (has_key(one, "WOPLimits", 4))
         request.own_limits_only = true;
+      else if (has_key(one, "WithCoordinators", 5))
+        request.coordinators = true;
       else if (setting)
         return absl::InvalidArgumentError("Unknown option: " + words[i]);
       else if (!has_key(one, "Tree", 4) && !has_key(one, "WithDeleted", 5) &&
-               !has_key(one, "WithCoordinators", 5) && !has_key(one, "WOPInfo", 4))
+               !has_key(one, "WOPInfo", 4))
         add(words[i], &request.names);
     } else if (has_key(one, "Format")) {
       absl::StrAppend(&request.format, request.format.empty() ? "" : ",", one.value);
+    } else if (kind == AccountEntity::kUser && has_key(one, "AdminLevel", 2)) {
+      ASSIGN_OR_RETURN(const SiteRole level, cli::parse_admin_level(one.value));
+      (setting ? request.new_admin_level : request.admin_level) = level;
     } else if (setting && has_key(one, "RawUsage")) {
       if (one.value != "0") return absl::InvalidArgumentError("RawUsage can only be set to 0");
       request.reset_usage = true;
@@ -305,7 +316,7 @@ absl::StatusOr<AccountRequest> AccountRequest::of(const Words& words) {
 absl::StatusOr<bool> AccountRequest::selects(const Policy& policy,
                                              const AccountTable& table) const {
   if (!has_names(*this, policy)) return false;
-  bool meant = true;
+  bool meant = !admin_level || *admin_level == listed_role(access, policy.association.user);
   for (const Setting& condition : conditions) {
     ASSIGN_OR_RETURN(const Words values, values_for(condition, policy, table));
     const Words wanted = cli::split_commas(condition.value);
@@ -321,10 +332,11 @@ absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, Accou
                                             const std::vector<Policy>& all) {
   const AccountTable table(all);
   std::vector<Policy> records;
+  if (request.entity->kind == AccountEntity::kCoordinator) return records;  // see changed_roles()
   ASSIGN_OR_RETURN(
       records, change == AccountChange::kAdd ? added(request, table) : selected(request, table));
   if (change == AccountChange::kRemove) {
-    if (!request.settings.empty())
+    if (!request.settings.empty() || request.new_admin_level)
       return absl::InvalidArgumentError("delete does not accept a 'set' clause");
     records = with_users(records, table);
   } else if (change == AccountChange::kModify) {

@@ -4,18 +4,20 @@
 #define XCE_SLURM_COMMANDS_ACCOUNTS_H_
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "frontend/text/slurm_settings.h"
 #include "libxce/accounting/inheritance.h"
+#include "libxce/model/access.h"
 #include "libxce/model/policy.h"
 
 namespace xce::slurm {
 
 struct AccountEntity {
-  enum Kind { kUser, kAccount, kAssociation, kQos, kCluster } kind;
+  enum Kind { kUser, kAccount, kAssociation, kQos, kCluster, kCoordinator } kind;
   const char* name;
   const char* title;  // "User(s)"
 };
@@ -55,6 +57,10 @@ struct AccountRequest {
   bool associations = false;     // WithAssoc
   bool own_limits_only = false;  // WOPLimits
   bool reset_usage = false;      // RawUsage=0
+  bool coordinators = false;     // WithCoord
+  // AdminLevel as a condition, which `add` takes as a setting, and after "set".
+  std::optional<SiteRole> admin_level, new_admin_level;
+  AccessPolicy access;  // the cluster's, which the caller fills in
 };
 
 enum class AccountChange { kAdd, kModify, kRemove };

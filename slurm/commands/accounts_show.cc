@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/submit/slurm/words.h"
+#include "slurm/commands/account_roles.h"
 #include "slurm/display/account_row.h"
 #include "slurm/display/budgets.h"
 #include "slurm/display/format.h"
@@ -105,6 +106,11 @@ std::string guarantees_text(const AccountRow& row) {
   return absl::StrJoin(parts, ",");
 }
 
+std::string coordinators_text(const AccountRow& row) {
+  return absl::StrJoin(row.coordinators, ",",
+                       [](std::string* out, const Coordination& one) { *out += one.name; });
+}
+
 #define TEXT(...) []([[maybe_unused]] const AccountRow& row) -> std::string { return __VA_ARGS__; }
 #define GROUP(field) TEXT(limit_text(row.group, &Quota::field))
 #define EACH(field) TEXT(limit_text(row.each, &Quota::field))
@@ -120,11 +126,11 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"User", 0, "User", 10, TEXT(row.of.user)},
     {"Account", 0, "Account", 10, TEXT(row.of.account)},
     {"Acct", 0, "Account", 10, TEXT(row.of.account)},
-    {"AdminLevel", 0, "Admin", 9, TEXT(row.of.user == "root" ? "Administrator" : "None")},
+    {"AdminLevel", 0, "Admin", 9, TEXT(row.admin_level)},
     {"Cluster", 0, "Cluster", 10, TEXT(kClusterName)},
     {"ControlHost", 0, "ControlHost", 15, kUnset},
     {"ControlPort", 0, "ControlPort", 12, kUnset},
-    {"Coordinators", 0, "Coord Accounts", 20, kUnset},
+    {"Coordinators", 0, "Coord Accounts", 20, coordinators_text},
     {"DefaultAccount", 0, "Def Acct", 10, TEXT(row.default_account)},
     {"DefaultQOS", 0, "Def QOS", 9, TEXT(row.default_qos)},
     {"DefaultWCKey", 0, "Def WCKey", 9, kUnset},
@@ -202,19 +208,22 @@ std::string default_format(const AccountRequest& request) {
       "share,priority,grpjobs,grptres,grpsubmit,grpwall,grptresmins,maxjobs,maxtres,"
       "maxtrespernode,maxsubmit,maxwall,maxtresmins,qos,defaultqos,grptresrunmins";
   const bool more = request.associations;
+  const std::string coordinators = request.coordinators ? ",coordinators" : "";
   switch (request.entity->kind) {
     case AccountEntity::kUser:
-      return "user,defaultaccount,adminlevel" +
+      return "user,defaultaccount,adminlevel" + coordinators +
              (more ? ",cluster,account,partition," + limits : "");
     case AccountEntity::kAccount:
-      return "account,description,organization" + (more ? ",cluster,parent,user," + limits : "");
+      return "account,description,organization" + (more ? ",cluster,parent,user," + limits : "") +
+             coordinators;
     case AccountEntity::kAssociation: return "cluster,account,user,partition," + limits;
     case AccountEntity::kQos:
       return "name,priority,gracetime,preempt,preemptexempttime,preemptmode,flags,usagethres,"
              "usagefactor,grptres,grptresmins,grptresrunmins,grpjobs,grpsubmit,grpwall,maxtres,"
              "maxtrespernode,maxtresmins,maxwall,maxtrespu,maxjobspu,maxsubmitpu,maxtrespa,"
              "maxjobspa,maxsubmitpa,mintres";
-    case AccountEntity::kCluster: break;
+    case AccountEntity::kCluster:
+    case AccountEntity::kCoordinator: break;
   }
   return "cluster,controlhost,controlport,rpc,share,grpjobs,grptres,grpsubmit,maxjobs,maxtres,"
          "maxsubmit,maxwall,qos,defaultqos";
@@ -257,6 +266,17 @@ std::string dump_line(const char* kind, const std::string& name, const AccountRo
   return line + "\n";
 }
 
+// ":AdminLevel='Operator':Coordinator='lab'", or less.
+std::string dumped_roles(SiteRole role, const std::vector<Coordination>& coordinated) {
+  std::string text;
+  if (role != SiteRole::kUser) absl::StrAppend(&text, ":AdminLevel='", admin_level_text(role), "'");
+  std::vector<std::string> accounts;
+  for (const Coordination& one : coordinated)
+    if (one.direct) accounts.push_back(one.name);
+  if (!accounts.empty()) absl::StrAppend(&text, ":Coordinator='", absl::StrJoin(accounts, ","), "'");
+  return text;
+}
+
 AccountRequest with_options(AccountRequest request, const Given& given) {
   request.associations = request.associations || given.has("associations");
   return request;
@@ -266,8 +286,11 @@ absl::StatusOr<std::vector<AccountRow>> account_rows(const AccountRequest& asked
                                                      const std::vector<Policy>& all) {
   if (!asked.settings.empty())
     return absl::InvalidArgumentError("Unknown condition: " + asked.settings[0].key);
+  if (asked.new_admin_level) return absl::InvalidArgumentError("Unknown condition: AdminLevel");
   const AccountTable table(all);
   const AccountEntity::Kind kind = asked.entity->kind;
+  if (kind == AccountEntity::kCoordinator)
+    return absl::InvalidArgumentError("to list coordinators, use 'show account withcoord'");
   const bool one_per_user = kind == AccountEntity::kUser && !asked.associations;
   std::vector<AccountRow> rows(kind == AccountEntity::kCluster ? 1 : 0);
   if (!rows.empty()) rows[0].qos_list = kNormalQos;
@@ -279,6 +302,17 @@ absl::StatusOr<std::vector<AccountRow>> account_rows(const AccountRequest& asked
     if (one_per_user || row.of.queues.empty()) rows.push_back(row);
     for (size_t i = 0; !one_per_user && i < row.of.queues.size(); ++i)
       rows.emplace_back(row).queue = row.of.queues[i];
+  }
+  for (const Policy& policy : role_holders_without_account(asked.access, table)) {
+    if (!one_per_user) break;
+    ASSIGN_OR_RETURN(const bool meant, asked.selects(policy, table));
+    if (meant) rows.emplace_back().of = policy.association;
+  }
+  Coordinations coordinations(table);
+  for (AccountRow& row : rows) {
+    row.admin_level = admin_level_text(listed_role(asked.access, row.of.user));
+    row.coordinators = kind == AccountEntity::kUser ? coordinations.by_user[row.of.user]
+                                                    : coordinations.by_account[row.of.account];
   }
   if (kind == AccountEntity::kUser)
     std::stable_sort(rows.begin(), rows.end(), [](const AccountRow& a, const AccountRow& b) {
@@ -293,7 +327,8 @@ json::Subject subject_of(AccountEntity::Kind kind) {
     case AccountEntity::kAccount: return json::Subject::kAccounts;
     case AccountEntity::kAssociation: return json::Subject::kAssociations;
     case AccountEntity::kQos: return json::Subject::kQos;
-    case AccountEntity::kCluster: break;
+    case AccountEntity::kCluster:
+    case AccountEntity::kCoordinator: break;
   }
   return json::Subject::kClusters;
 }
@@ -368,9 +403,13 @@ absl::StatusOr<json::Content> shown_resources_content(const std::vector<std::str
   return json::resources_content(resources, version);
 }
 
-std::string dumped(const std::vector<Policy>& all) {
+std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access) {
   const AccountTable table(all);
+  Coordinations coordinations(table);
   std::string out;
+  for (const Policy& holder : role_holders_without_account(access, table))
+    absl::StrAppend(&out, "# ", holder.association.user,
+                    " has a role but no account, which only 'xce config export' saves\n");
   std::map<std::pair<size_t, std::string>, std::string> by_parent;  // parents before their children
   for (const auto& [key, policy] : table.all()) {
     if (policy.kind == PolicyKind::kLicense) continue;
@@ -383,9 +422,12 @@ std::string dumped(const std::vector<Policy>& all) {
       continue;
     }
     const std::string keys = "Fairshare QOS DefaultQOS MaxJobs MaxSubmitJobs GuaranteedTRES";
-    by_parent[{table.chain(of).size(), of.user.empty() ? of.parent : of.account}] +=
+    std::string line =
         of.user.empty() ? dump_line("Account", of.account, row, "Description Organization " + keys)
                         : dump_line("User", of.user, row, "Partition DefaultAccount " + keys);
+    line.insert(line.size() - 1,
+                dumped_roles(listed_role(access, of.user), coordinations.by_user[of.user]));
+    by_parent[{table.chain(of).size(), of.user.empty() ? of.parent : of.account}] += line;
   }
   absl::StrAppend(&out, "Cluster - '", kClusterName, "':QOS='",
                   absl::StrJoin(table.usable_qos({}), ","), "'\n");

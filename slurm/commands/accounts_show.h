@@ -30,7 +30,7 @@ absl::StatusOr<json::Content> shown_resources_content(const std::vector<std::str
                                                       const std::vector<Policy>& all, int version);
 
 // All QOS, accounts and users, in the format that `xce import --accounts` reads.
-std::string dumped(const std::vector<Policy>& all);
+std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access);
 
 }  // namespace xce::slurm
 

@@ -5,11 +5,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/submit/slurm/words.h"
 #include "slurm/commands.h"
+#include "slurm/commands/account_roles.h"
 #include "slurm/commands/accounts.h"
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/format.h"
@@ -41,32 +43,73 @@ bool agreed(const Given& given) {
   return false;
 }
 
+absl::Status write_record(cli::Session& session, const Policy& record, bool remove,
+                          bool reset_usage = false, bool with_coordinators = false) {
+  return session
+      .write("cannot change " + key_of(record),
+             PolicyControl{remove, record, /*complete=*/true, reset_usage,
+                           /*with_preemption=*/true, /*with_resource_limits=*/with_coordinators})
+      .status();
+}
+
+absl::Status write_admin_levels(cli::Session& session, const RoleChanges& roles, bool check_only) {
+  if (roles.added.empty() && roles.removed.empty()) return absl::OkStatus();
+  ConfigChange change;
+  change.put.access = roles.added;
+  change.remove.access = roles.removed;
+  change.check_only = check_only;
+  return session.write("cannot change AdminLevel", change).status();
+}
+
+// An account's users are removed before it, and a coordinator may remove the users of more accounts
+// than they may remove. So this tries each account while it still has its users. That always fails,
+// and the error shows whether the caller has the right.
+absl::Status check_account_removals(cli::Session& session, const std::vector<Policy>& records) {
+  for (size_t i = 1; i < records.size(); ++i) {
+    if (!records[i].association.user.empty() || records[i - 1].association.user.empty()) continue;
+    absl::Status status = write_record(session, records[i], /*remove=*/true);
+    if (absl::IsPermissionDenied(status)) return status;
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb& verb,
-                          const AccountRequest& request, const std::vector<Policy>& all) {
+                          const AccountRequest& request, const std::vector<Policy>& all,
+                          const AccessInfo& access) {
   if (request.entity->kind == AccountEntity::kCluster) {
     if (verb.change == AccountChange::kAdd) return 0;  // it is this one
     return absl::InvalidArgumentError("the cluster cannot be modified or deleted with sacctmgr");
   }
-  ASSIGN_OR_RETURN(const auto records, changed(request, verb.change, all));
-  if (records.empty()) return cli::print(absl::StrCat(" Nothing ", verb.done, "\n")), 1;
+  ASSIGN_OR_RETURN(auto records, changed(request, verb.change, all));
+  ASSIGN_OR_RETURN(const RoleChanges roles,
+                   changed_roles(request, verb.change, all,
+                                 cli::may_do_all(access, authz::Right::kConfiguration)));
+  const bool is_delegated =
+      cli::knows_roles(access) && !cli::may_do_all(access, authz::Right::kPolicies);
+  if (is_delegated && request.entity->kind != AccountEntity::kQos && !records.empty() &&
+      records.front().kind == PolicyKind::kQos)
+    records.erase(records.begin());  // the QOS "normal", which only an administrator may create
+  if (records.empty() && roles.lines.empty())
+    return cli::print(absl::StrCat(" Nothing ", verb.done, "\n")), 1;
   std::string text = absl::StrCat(" ", verb.doing, " ", request.entity->title, "\n");
   for (const Policy& record : records) absl::StrAppend(&text, "  ", key_of(record), "\n");
+  for (const std::string& line : roles.lines) absl::StrAppend(&text, "  ", line, "\n");
   if (!given.has("quiet")) cli::print(text);
   if (!agreed(given)) return 0;
   const bool remove = verb.change == AccountChange::kRemove;
+  if (remove && is_delegated) RETURN_IF_ERROR(check_account_removals(session, records));
+  if (!records.empty()) RETURN_IF_ERROR(write_admin_levels(session, roles, /*check_only=*/true));
+  for (const Policy& account : roles.accounts)
+    RETURN_IF_ERROR(write_record(session, account, false, false, /*with_coordinators=*/true));
   for (const Policy& record : records)
-    RETURN_IF_ERROR(
-        session
-            .write("cannot change " + key_of(record),
-                   PolicyControl{remove, record, /*complete=*/true, request.reset_usage,
-                                 /*with_preemption=*/true})
-            .status());
+    RETURN_IF_ERROR(write_record(session, record, remove, request.reset_usage));
+  RETURN_IF_ERROR(write_admin_levels(session, roles, /*check_only=*/false));
   return 0;
 }
 
 // "dump CLUSTER File=PATH". There is one cluster, so its name only names the file.
 absl::StatusOr<int> dump_accounts(const std::vector<std::string>& words,
-                                  const std::vector<Policy>& all) {
+                                  const std::vector<Policy>& all, const AccessInfo& access) {
   std::string cluster = kClusterName, path;
   for (const std::string& word : words) {
     const cli::Setting one = cli::read_setting(word);
@@ -78,7 +121,9 @@ absl::StatusOr<int> dump_accounts(const std::vector<std::string>& words,
       return absl::InvalidArgumentError("Unknown option: " + word);
   }
   if (path.empty()) path = "./" + cluster + ".cfg";
-  if (std::ofstream(path, std::ios::binary) << dumped(all) << std::flush) return 0;
+  if (access.viewer.hides_accounts)
+    cli::complain("warning: accounts are private on this cluster, so the dump has only yours");
+  if (std::ofstream(path, std::ios::binary) << dumped(all, access.policy) << std::flush) return 0;
   return absl::InvalidArgumentError("cannot write " + path);
 }
 
@@ -110,8 +155,10 @@ absl::StatusOr<int> answer(const Given& given) {
   ASSIGN_OR_RETURN(const auto session, connect());
   ASSIGN_OR_RETURN(const auto all,
                    session->read<std::vector<Policy>>("cannot list accounts", client::policies));
-  if (verb != nullptr) return apply(*session, given, *verb, request, all);
-  if (is("dump")) return dump_accounts(words, all);
+  ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
+  request.access = access.policy;
+  if (verb != nullptr) return apply(*session, given, *verb, request, all, access);
+  if (is("dump")) return dump_accounts(words, all, access);
   const auto content = [&](int version) -> absl::StatusOr<json::Content> {
     if (!resources) return shown_content(request, given, all, version);
     ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(*session));
@@ -156,7 +203,8 @@ Command sacctmgr() {
           kYamlOption,
       },
       run};
-  command.words = "show|add|modify|delete user|account|association|qos|cluster|tres [...]";
+  command.words =
+      "show|add|modify|delete user|account|association|coordinator|qos|cluster|tres [...]";
   return command;
 }
 

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -168,13 +169,16 @@ int control_all(Session& session, const std::string& call, const JobFilter& filt
   return read.ok() ? change_jobs(session, call, control, jobs) : complain(call, read);
 }
 
-// Adds the IDs of the pending and running jobs with this name: the caller's, or everyone's for root.
+// Adds the IDs of the pending and running jobs with this name: the caller's, or everyone's for an
+// operator or administrator.
 absl::Status add_jobs_named(Session& session, const std::string& name, Words* ids) {
   JobFilter filter;
   filter.name = name;
   filter.states = cli::kAliveStates;
   filter.steps = Steps::kNone;
-  if (::getuid() != 0) filter.user = user_name(::getuid());
+  ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(session));
+  if (!cli::may_do_all(access, authz::Right::kControlJobs))
+    filter.user = cli::knows_roles(access) ? access.viewer.user : user_name(::getuid());
   std::set<JobId> found;
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
     if (job.spec.name == name) found.insert(job.array_id != 0 ? job.array_id : job.id);
@@ -196,7 +200,7 @@ int check_user_hold(Session& session, const std::string& call, const cli::Resolv
   if (owner.empty() || owner == user_name(::getuid())) return 0;
   return complain(absl::StrCat("uhold works only on your own jobs, but job ", target.text,
                                " belongs to ", cli::printable(owner), "; run it as that user, or use ",
-                               "'scontrol hold', which only an administrator can release"));
+                               "'scontrol hold', which the owner may be unable to release"));
 }
 
 template <JobAction action, bool as_owner = false>

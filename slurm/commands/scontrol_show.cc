@@ -14,6 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/saved_queue.h"
@@ -247,7 +248,9 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   const auto line = [&lines](const std::string& name, const std::string& value) {
     lines.emplace_back(name, value);
   };
-  const bool accounts = !policies.empty() && policies.front().kind == PolicyKind::kAssociation;
+  ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(session));
+  const bool accounts = access.viewer.hides_accounts ||
+                        (!policies.empty() && policies.front().kind == PolicyKind::kAssociation);
   line("AccountingStorageEnforce", accounts ? "associations,limits,qos,safe" : "none");
   line("AccountingStorageTRES", "cpu,mem,node,billing,gres/gpu");
   line("AccountingStorageType", "accounting_storage/slurmdbd");
@@ -268,6 +271,8 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
     line("PreemptType", "preempt/qos");
   }
   line("PriorityType", "priority/multifactor");
+  const std::vector<std::string>& hidden = access.policy.private_data;
+  line("PrivateData", hidden.empty() ? "none" : absl::StrJoin(hidden, ","));
   line("ProctrackType", "proctrack/pgid");  // a signal reaches a task's whole process group
   line("PropagateResourceLimits", "ALL");
   line("PropagateResourceLimitsExcept", "(null)");

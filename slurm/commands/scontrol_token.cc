@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "frontend/session/login.h"
 #include "frontend/session/terminal.h"
+#include "frontend/session/token_record.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/display/show.h"
 
@@ -34,9 +35,12 @@ absl::StatusOr<std::string> requested_token(const std::vector<std::string>& word
                                                      "\" for lifespan; expected 1 to ", kMaxLifeS));
     }
   }
-  ASSIGN_OR_RETURN(const cli::Masters masters, cli::find_masters("", cli::config_files()));
-  ASSIGN_OR_RETURN(const cli::Tls tls, cli::find_tls({}, cli::config_files()));
-  return cli::token_for_user(masters, tls, user, life_s);
+  cli::Connection to;
+  ASSIGN_OR_RETURN(to.masters, cli::find_masters("", cli::config_files()));
+  ASSIGN_OR_RETURN(to.tls, cli::find_tls({}, cli::config_files()));
+  ASSIGN_OR_RETURN(std::string token, cli::token_for_user(to.masters, to.tls, user, life_s));
+  cli::try_to_record_token(to, token);
+  return token;
 }
 
 }  // namespace

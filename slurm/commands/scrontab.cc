@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/unique_fd.h"
@@ -126,7 +127,8 @@ absl::Status install_crontab(cli::Session& session, const std::string& user, std
     return absl::FailedPreconditionError(absl::StrCat(
         "job ", old.running,
         " from the current crontab is still running; wait for it to finish, or cancel it"));
-  if (old.held_by_admin != 0 && ::getuid() != 0)
+  ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(session));
+  if (old.held_by_admin != 0 && !cli::may_do_all(access, authz::Right::kExceedLimits))
     return absl::PermissionDeniedError(
         absl::StrCat("job ", old.held_by_admin,
                      " from the current crontab is held by an administrator; ask for its release"));
@@ -176,9 +178,13 @@ absl::Status serve_crontab(const Given& given) {
   const std::string user = given.has("user") ? given.text("user") : me;
   if (given.words.size() + given.has("list") + given.has("remove") + given.has("edit") > 1)
     return absl::InvalidArgumentError("specify only one of -e, -l, -r or FILE");
-  if (user != me && (::getuid() != 0 || !(given.has("list") || given.has("remove"))))
-    return absl::PermissionDeniedError("-u requires root and must be combined with -l or -r");
   ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
+  ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
+  // A crontab is stored in its jobs' scripts. Without that right, it would seem to be empty.
+  if (user != me && (!cli::may_do_all(access, authz::Right::kJobContents) ||
+                     !(given.has("list") || given.has("remove"))))
+    return absl::PermissionDeniedError(
+        "-u requires root or another administrator, and must be combined with -l or -r");
   ASSIGN_OR_RETURN(const InstalledCrontab installed, read_crontab(*session, user));
   if (given.has("remove")) return end_series(*session, installed.jobs);
   if (given.has("list")) {
@@ -209,7 +215,7 @@ Command scrontab() {
           {"list", 'l', Option::kNo, kHonoured, "", "print the crontab"},
           {"remove", 'r', Option::kNo, kHonoured, "", "remove the crontab and cancel its jobs"},
           {"user", 'u', Option::kNeeded, kHonoured, "",
-           "list or remove this user's crontab (root only)"},
+           "list or remove this user's crontab (administrators only)"},
       },
       run_scrontab};
   command.words = "[FILE]";

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/base/status_macros.h"
@@ -184,9 +185,12 @@ int run(const Given& given) {
     if ((refs->empty() || named) && has(users, row.text("user")) && has(queues, row.text("queue")))
       rows.push_back(row);
   }
-  if (answer->value("more", false) && (refs->empty() || rows.size() < refs->size()))
-    cli::complain(absl::StrCat("warning: only the first ", ranked,
-                               " jobs in line are ranked; 'squeue -t PD' lists all"));
+  if (answer->value("more", false) && (refs->empty() || rows.size() < refs->size())) {
+    const bool is_partial = cli::read_access(**session).value_or(AccessInfo()).viewer.hides_jobs;
+    cli::complain(absl::StrCat("warning: only the first ",
+                               is_partial ? "" : absl::StrCat(ranked, " "),
+                               "jobs in line are ranked; 'squeue -t PD' lists all"));
+  }
   if ((facts->is_newer() ? jobs.empty() : rows.empty()) && !(refs->empty() && users.empty())) {
     cli::print("Unable to find jobs matching user/id(s) specified\n");
     return 0;

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "libxce/submit/slurm/when.h"
 #include "slurm/commands.h"
@@ -267,6 +268,7 @@ int run(const Given& given) {
   const auto usage = read_usage_lines(**session, question, facts->now_ms);
   if (!usage.ok()) return complain(kCall, usage.status());
   for (const CodedText& notice : usage->notices) cli::complain("warning: " + notice.text());
+  cli::warn_of_private_usage(**session, question.rows == UsageRows::kJobSizes);
   std::vector<UseRow> rows;
   for (const UsageLine& line : usage->lines) rows.push_back({line, question.unit});
   fit_figures(rows, *question.unit, &columns);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/base/status_macros.h"
@@ -111,6 +112,7 @@ int run(const Given& given) {
   if (!policies.ok()) return complain("slurm_associations_get_shares", policies.status());
   const auto release = imitated_release(**session);
   if (!release.ok()) return complain("slurm_associations_get_shares", release.status());
+  cli::warn_of_private_usage(**session);
   Facts facts;
   facts.release = *release;
   for (Column<ShareRow>& column : columns) {

@@ -12,6 +12,12 @@
 
 namespace xce::slurm {
 
+// A user who coordinates an account, or an account that a user coordinates.
+struct Coordination {
+  std::string name;
+  bool direct = true;  // otherwise it is inherited from an account above
+};
+
 struct AccountRow {
   Association of;
   Qos qos;
@@ -20,6 +26,8 @@ struct AccountRow {
   std::vector<TimeBudget> budgets;
   std::string default_account, qos_list, default_qos, queue;
   std::string lineage;  // "/physics/lab/0-ann/"
+  std::string admin_level = "None";
+  std::vector<Coordination> coordinators;
 };
 
 // Slurm has no limit on pending jobs, so that one is shown as the limit on submitted jobs.

@@ -208,13 +208,19 @@ std::string inherited_organization(const AccountRow& row) {
   return row.lineage.substr(1, row.lineage.find('/', 1) - 1);
 }
 
+const Table<Coordination>& coordinator_table() {
+  static const auto* const kTable = new Table<Coordination>(
+      "coordinator", {{"name", AS_TEXT(row.name)}, {"direct", AS_BOOLEAN(row.direct)}});
+  return *kTable;
+}
+
 const Table<AssociationOwner>& account_table() {
   static const auto* const kTable = new Table<AssociationOwner>(
       "account", {{"name", AS_TEXT(row.of.account)},
                   {"description", AS_TEXT(description_text(row))},
                   {"organization", AS_TEXT(inherited_organization(row))},
                   {"associations", AS_LIST(association_name_table, row.associations)},
-                  {"coordinators", kEmptyList},
+                  {"coordinators", AS_LIST(coordinator_table, row.coordinators)},
                   {"flags", kNoTexts}});
   return *kTable;
 }
@@ -222,12 +228,13 @@ const Table<AssociationOwner>& account_table() {
 const Table<AssociationOwner>& user_table() {
   static const auto* const kTable = new Table<AssociationOwner>(
       "user", {{"name", AS_TEXT(row.of.user)},
-               {"administrator_level", AS_FLAG(row.of.user == "root" ? "Administrator" : "None")},
+               {"administrator_level", AS_FLAG(row.admin_level)},
                {"default/account", AS_TEXT(row.default_account)},
                {"associations", AS_LIST(association_name_table, row.associations)},
                {"default/qos", kZero, since(44)},
                {"default/wckey old_name", kNoText},
-               {"coordinators wckeys", kEmptyList},
+               {"coordinators", AS_LIST(coordinator_table, row.coordinators)},
+               {"wckeys", kEmptyList},
                {"flags", AS_FLAG("NONE")}});
   return *kTable;
 }

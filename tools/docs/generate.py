@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Writes the generated parts of docs/reference/ from the built programs and their sources.
+"""Writes the generated parts of the manual from the built programs and their sources.
 
 Run it in the root of the repository. The programs come from bazel-bin, or from XCE_BUILT.
 """
@@ -109,11 +109,13 @@ def sections() -> dict[str, str]:
     os.environ["HOME"] = "~"  # it appears in a default
     headers = sorted(Path("libxce/include/xce").glob("*.h"))
     keys = subprocess.check_output([cluster.BUILT / "cli/xce", "config", "keys", "--json"])
+    rights = subprocess.check_output([cluster.BUILT / "cli/xce", "role", "rights", "--json"])
     return {
         "commands": reference.commands(helps("cli/xce")),
         "flags": reference.settings(helps(*DAEMONS)),
         "functions": reference.functions({f"xce/{h.name}": h.read_text() for h in headers}),
         "records": reference.record_settings(json.loads(keys)),
+        "rights": reference.rights(json.loads(rights)),
         **{
             f"provider-{name}": reference.provider_settings(
                 Path(f"scheduler/providers/{module}.py").read_text()
@@ -129,7 +131,8 @@ def main() -> int:
     parser.add_argument("--check", action="store_true", help="only fail if a page is out of date")
     check = parser.parse_args().check
     texts = sections()
-    pages = {path: path.read_text() for path in sorted(Path("docs/reference").glob("*.md"))}
+    paths = [*sorted(Path("docs/reference").glob("*.md")), Path("docs/admin/roles.md")]
+    pages = {path: path.read_text() for path in paths}
     marked = {name for page in pages.values() for name, _ in reference.GENERATED.findall(page)}
     if marked != set(texts):
         sys.exit(f"these sections and markers do not match: {sorted(marked ^ set(texts))}")

@@ -113,6 +113,17 @@ def record_settings(keys: Json) -> str:
     )
 
 
+def rights(listed: Json) -> str:
+    """Returns the output of `xce role rights --json` as a table."""
+    roles = ("user", "coordinator", "operator", "administrator")
+    words = {"none": "No", "own": "Own", "account": "Account", "all": "All"}
+    rows = (
+        (row["action"][0].upper() + row["action"][1:], *(words[row[role]] for role in roles))
+        for row in listed["rights"]
+    )
+    return _table(("Right", *map(str.capitalize, roles)), rows)
+
+
 def provider_settings(source: str) -> str:
     """Returns a table of the `SETTINGS` in a provider's source."""
     [described] = (

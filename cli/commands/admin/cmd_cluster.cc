@@ -389,6 +389,7 @@ void register_cluster(Registry* registry) {
   register_members(registry, cluster.app);
   register_compatibility(registry, cluster.app);
   register_slurm_release(registry, cluster.app);
+  register_roles(registry, cluster.app);
 }
 
 }  // namespace xce::cli

@@ -41,7 +41,7 @@ void register_compatibility(Registry* registry, CLI::App* cluster) {
   auto [command, release] = registry->add_with<std::string>(
       "compatibility", "show or choose whose meanings apply where releases 0.4 and 0.5 differ",
       "  xce cluster compatibility\n  xce cluster compatibility 0.5", run_compatibility, cluster);
-  command.app->add_option("RELEASE", release, "0.4 or 0.5 (root only)");
+  command.app->add_option("RELEASE", release, "0.4 or 0.5 (administrators only)");
 }
 
 }  // namespace xce::cli

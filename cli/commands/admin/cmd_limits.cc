@@ -112,20 +112,21 @@ void add_whose(CLI::App* app, LimitOptions* options) {
 }  // namespace
 
 void register_limits(Registry* registry) {
+  constexpr char kUserHelp[] = "user to show, or '*' for all users (operators and administrators)";
   auto [limits, user] = registry->add_with<std::string>(
       "limits", "show your limits on jobs, connections and requests, and your usage",
       "  xce limits\n"
       "  xce limits ann\n"
       "  xce limits set --user ann jobs=20000 bytes=256M",
       run_list);
-  limits.app->add_option("USER", user, "user to show, or '*' for all users (root only)");
+  limits.app->add_option("USER", user, kUserHelp);
 
   auto [show, shown] = registry->add_with<std::string>(
       "show", "the same as 'xce limits'", "  xce limits show ann", run_list, limits.app);
-  show.app->add_option("USER", shown, "user to show, or '*' for all users (root only)");
+  show.app->add_option("USER", shown, kUserHelp);
 
   auto [set, changed] =
-      registry->add_with<LimitOptions>("set", "change limits (root only)",
+      registry->add_with<LimitOptions>("set", "change limits (administrators only)",
                                        "  xce limits set jobs=5000\n"
                                        "  xce limits set --user ann jobs=20000 bytes=256M\n"
                                        "  xce limits set --all bytes=4G",
@@ -145,7 +146,7 @@ void register_limits(Registry* registry) {
       ->required();
 
   auto [reset, restored] =
-      registry->add_with<LimitOptions>("reset", "reset limits to their defaults (root only)",
+      registry->add_with<LimitOptions>("reset", "reset limits to their defaults (administrators only)",
                                        "  xce limits reset --user ann", run_change, limits.app);
   add_whose(reset.app, &restored);
 }

@@ -138,6 +138,8 @@ absl::Status apply_policy_options(const GivenOptions& given, Policy* policy) {
   return apply_options(given, settings_of(&policy->association)).status();
 }
 
+constexpr char kCoordinatorsTitle[] = "COORDINATORS";
+
 constexpr Kind kKinds[] = {
     {PolicyKind::kAssociation, "account", "accounts",
      "manage accounts and their users: show, add, modify, remove",
@@ -149,7 +151,8 @@ constexpr Kind kKinds[] = {
      []() -> std::vector<Column> {
        return {{"ACCOUNT", Align::kLeft, 30}, {"USER", Align::kLeft, 20},
                {"PARENT", Align::kLeft, 30},  {"SHARES", Align::kRight},
-               {"QOS", Align::kLeft, 30},     {"LIMITS"}};
+               {"QOS", Align::kLeft, 30},     {kCoordinatorsTitle, Align::kLeft, 30},
+               {"LIMITS"}};
      },
      [](const Policy& policy) -> std::vector<Cell> {
        const Association& of = policy.association;
@@ -158,6 +161,7 @@ constexpr Kind kKinds[] = {
                of.parent,
                of.parent_shares ? "parent" : absl::StrCat(of.shares == 0 ? 1 : of.shares),
                of.qos.empty() ? "all" : absl::StrJoin(of.qos, ","),
+               absl::StrJoin(of.coordinators, ","),
                with_budgets(quota_words(of.quota), policy)};
      },
      add_settings<Association>},
@@ -267,16 +271,27 @@ void show_inherited_qos(std::vector<Policy>* all) {
 }
 
 absl::StatusOr<int> run_show(const Context& context, const Kind& kind, const std::string& name) {
-  const auto read = [&](xcecli_ctx_t ctx, std::vector<Policy>* out) {
-    std::vector<Policy> all;
-    const int rc = client::policies(ctx, &all);
-    if (!context.json && kind.kind == PolicyKind::kAssociation) show_inherited_qos(&all);
-    for (Policy& policy : all)
-      if (policy.kind == kind.kind && (name.empty() || name_of(policy) == name))
-        out->push_back(std::move(policy));
-    return rc;
-  };
-  return show_list<Policy>(context, kind.list, read, kind.columns(), kind.row, "no entries found");
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(auto all, session->read<std::vector<Policy>>(
+                                 absl::StrCat("cannot list ", kind.list), client::policies));
+  if (!context.json && kind.kind == PolicyKind::kAssociation) show_inherited_qos(&all);
+  Json list = Json::array();
+  Table table(kind.columns());
+  for (const Policy& policy : all) {
+    if (policy.kind != kind.kind || (!name.empty() && name_of(policy) != name)) continue;
+    if (context.json)
+      list.push_back(json_of(policy));
+    else
+      table.add_row(kind.row(policy));
+  }
+  if (context.json) {
+    print_json(Json{{kind.list, std::move(list)}});
+    return kOk;
+  }
+  table.remove_if_empty(kCoordinatorsTitle);
+  print(table.render(terminal_width(), use_colour()));
+  if (table.rows() == 0) complain("no entries found");
+  return kOk;
 }
 
 }  // namespace
@@ -296,9 +311,11 @@ void register_policies(Registry* registry) {
       const auto run = [&kind, verb](const Context& context, const PolicyOptions& options) {
         return run_change(context, kind, verb, options);
       };
+      const char* const who = kind.kind == PolicyKind::kAssociation
+                                  ? " (administrators and coordinators)"
+                                  : " (administrators only)";
       auto [command, options] = registry->add_with<PolicyOptions>(
-          kVerbs[verb][0], absl::StrCat(kVerbs[verb][2], " (root only)"), kind.examples, run,
-          group.app);
+          kVerbs[verb][0], absl::StrCat(kVerbs[verb][2], who), kind.examples, run, group.app);
       command.app->add_option("NAME", options.name, "name of the entry")->required();
       if (kind.kind == PolicyKind::kAssociation)
         add_parsed(command.app, "--user", &options.users, parse_names,

@@ -8,6 +8,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
+#include "frontend/session/caller.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/client/report_json.h"
 #include "libxce/client/usage_report.h"
@@ -94,6 +95,7 @@ absl::StatusOr<int> run_usage_report(const Context& context, const UsageReportOp
     return client::usage_report(ctx, query, now_ms, out);
   };
   ASSIGN_OR_RETURN(const auto usage, session->read<report::Report>("cannot read the usage", read));
+  warn_of_private_usage(*session);
   if (context.json) {
     print_json(client::report_json(usage));
     return kOk;

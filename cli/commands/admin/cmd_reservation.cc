@@ -201,13 +201,13 @@ void register_reservations(Registry* registry) {
       "  xce reservation list");
   reservation.app->require_subcommand(1);
   auto [create, made] = registry->add_with<ReservationOptions>(
-      "create", "reserve hosts, or some of their CPUs (root only)",
+      "create", "reserve hosts, or some of their CPUs (operators and administrators)",
       "  xce reservation create lab --hosts n1 --cpus 8 --duration 1d --queues lab", run_create,
       reservation.app);
   add_reservation_options(create.app, &made);
 
   auto [modify, changed] = registry->add_with<ReservationOptions>(
-      "modify", "change the given settings of a reservation (root only)",
+      "modify", "change the given settings of a reservation (operators and administrators)",
       "  xce reservation modify exam --duration 3h", run_modify_reservation, reservation.app);
   add_reservation_options(modify.app, &changed);
 
@@ -217,7 +217,7 @@ void register_reservations(Registry* registry) {
   list.app->add_option("NAME", name, "show only the reservation with this name");
 
   auto [remove, gone] = registry->add_with<DeleteOptions>(
-      "delete", "delete reservations (root only)", "  xce reservation delete exam", run_delete,
+      "delete", "delete reservations (operators and administrators)", "  xce reservation delete exam", run_delete,
       reservation.app);
   remove.app->add_option("NAME", gone.names, "reservations")->required();
   remove.app->add_flag("--quiet", gone.quiet, "print nothing");

@@ -34,7 +34,7 @@ void register_slurm_release(Registry* registry, CLI::App* cluster) {
   auto [command, release] = registry->add_with<std::string>(
       "slurm-release", "show or choose the release of Slurm that its commands imitate",
       "  xce cluster slurm-release\n  xce cluster slurm-release 24.11", run_slurm_release, cluster);
-  command.app->add_option("RELEASE", release, "from 22.05 to 26.05 (root only)");
+  command.app->add_option("RELEASE", release, "from 22.05 to 26.05 (administrators only)");
 }
 
 }  // namespace xce::cli

@@ -186,7 +186,7 @@ void register_config(Registry* registry) {
       "See docs/admin/configuration.md for the format.");
   config.app->require_subcommand(1);
   registry
-      ->add("export", "print the cluster's configuration (root only)",
+      ->add("export", "print the cluster's configuration (administrators only)",
             "  xce config export > site.toml", config.app)
       .run = run_config_export;
   registry
@@ -195,14 +195,14 @@ void register_config(Registry* registry) {
       .run = run_config_keys;
 
   auto [diff, compared] = registry->add_with<ConfigOptions>(
-      "diff", "show what applying a file would change (root only)",
+      "diff", "show what applying a file would change (administrators only)",
       "  xce config diff site.toml\n  xce config diff site.toml --prune --exit-code",
       run_config_diff, config.app);
   add_config_options(diff.app, &compared);
   diff.app->add_flag("--exit-code", compared.exit_code, "exit with 1 if there are differences");
 
   auto [apply, applied] = registry->add_with<ConfigOptions>(
-      "apply", "make all of a file's changes at once, or none of them (root only)",
+      "apply", "make all of a file's changes at once, or none of them (administrators only)",
       "  xce config apply site.toml\n  xce config apply site.toml --prune --dry-run",
       run_config_apply, config.app);
   add_config_options(apply.app, &applied);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/config/keys.h"
+#include "libxce/access/roles.h"
 #include "libxce/configuration/records.h"
 #include "libxce/model/compatibility.h"
 #include "libxce/submit/slurm/release.h"
@@ -58,13 +59,15 @@ class ConfigReader {
         read_compatibility(*node);
       else if (name == "slurm_release")
         read_slurm_release(*node);
+      else if (name == kAccessTable)
+        read_access_table(*node);
       else if (name == "undefined")
         read_undefined(*node);
       else
         throw TomlError(*node,
                         absl::StrCat("unknown table '", name,
                                      "'; the tables are queues, accounts, qos, licenses, limits, "
-                                     "reservations, pools, topology and undefined"));
+                                     "reservations, pools, topology, access and undefined"));
     }
   }
 
@@ -184,6 +187,19 @@ class ConfigReader {
     file_->configuration.slurm_release = *name;
   }
 
+  void read_access_table(const toml::node& node) {
+    AccessPolicy policy;
+    ConfigFile::Lines& lines = file_->lines[kAccessTable];
+    lines.table = node.source().begin.line;
+    for (const auto& [name, value] : entries_of(as_table(node, kAccessHeader))) {
+      read_key(keys_of(&policy), kAccessHeader, name, *value);
+      if (const CodedText why = authz::check_policy(policy); !why.empty())
+        throw TomlError(*value, absl::StrCat(name, ": ", why.text()));
+      lines.keys[name] = value->source().begin.line;
+    }
+    file_->configuration.access = authz::changed_policy({}, policy, {});  // sorts the lists
+  }
+
   void read_undefined(const toml::node& node) {
     for (const auto& [name, value] : entries_of(as_table(node, kUndefinedHeader)))
       read_key(keys_of(&file_->undefined), kUndefinedHeader, name, *value);
@@ -236,15 +252,20 @@ absl::StatusOr<std::string> write_config_file(const Configuration& configuration
   if (configuration.compatibility == Compatibility::k05) text = "compatibility = \"0.5\"\n";
   if (!configuration.slurm_release.empty())
     absl::StrAppend(&text, "slurm_release = \"", configuration.slurm_release, "\"\n");
-  each_record(configuration, [&](const auto& record) {
-    std::string table = header_of(record) + "\n";
-    for (const auto& [key, value] : written_keys(record))
-      absl::StrAppend(&table, key, " = ", value, "\n");
+  const auto add_table = [&](const std::string& name, const std::string& header,
+                             const WrittenKeys& keys) {
+    std::string table = header + "\n";
+    for (const auto& [key, value] : keys) absl::StrAppend(&table, key, " = ", value, "\n");
     if (!is_valid_toml(table))
       status.Update(absl::FailedPreconditionError(
-          absl::StrCat("cannot export ", printable(record_key(record)),
+          absl::StrCat("cannot export ", printable(name),
                        ": it contains text that is not UTF-8; change or remove it first")));
     absl::StrAppend(&text, text.empty() ? "" : "\n", table);
+  };
+  if (!configuration.access.empty())
+    add_table(kAccessHeader, kAccessHeader, written_keys(configuration.access.get()));
+  each_record(configuration, [&](const auto& record) {
+    add_table(record_key(record), header_of(record), written_keys(record));
   });
   if (!status.ok()) return status;
   const WrittenKeys undefined = written_keys(undefined_names(configuration));

@@ -102,6 +102,22 @@ std::vector<ConfigKey> keys_of(UndefinedNames* names) {
           {"queues", names_value(&names->queues)}};
 }
 
+std::vector<ConfigKey> keys_of(AccessPolicy* policy) {
+  std::vector<ConfigKey> keys;
+  for (const AccessKey& key : kAccessKeys)
+    keys.push_back({key.name, names_value(&(policy->*key.list))});
+  return keys;
+}
+
+WrittenKeys written_keys(AccessPolicy policy) {
+  WrittenKeys written;
+  for (const ConfigKey& key : keys_of(&policy)) {
+    const std::string value = key.value.write();
+    written.emplace_back(key.name, value.empty() ? "[]" : value);
+  }
+  return written;
+}
+
 std::string header_of(const Queue& queue) { return table_header("queues", queue.name); }
 std::string header_of(const Association& association) {
   if (association.user.empty()) return table_header("accounts", association.account);

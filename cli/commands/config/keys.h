@@ -26,6 +26,17 @@ std::vector<ConfigKey> keys_of(Reservation* reservation);
 std::vector<ConfigKey> keys_of(Topology* topology);
 std::vector<ConfigKey> keys_of(Pool* pool);
 std::vector<ConfigKey> keys_of(UndefinedNames* names);
+std::vector<ConfigKey> keys_of(AccessPolicy* policy);
+
+// The table [access], which is not a record. ConfigFile::lines has it under this name.
+inline constexpr char kAccessTable[] = "access", kAccessHeader[] = "[access]";
+struct AccessKey {
+  const char* name;
+  std::vector<std::string> AccessPolicy::*list;
+};
+inline constexpr AccessKey kAccessKeys[] = {{"administrators", &AccessPolicy::administrators},
+                                            {"operators", &AccessPolicy::operators},
+                                            {"private_data", &AccessPolicy::private_data}};
 
 // The header of the record's table: "[queues.night]".
 std::string header_of(const Queue& queue);
@@ -53,6 +64,8 @@ WrittenKeys written_keys(Record record) {
 WrittenKeys written_keys(const Topology& topology);
 // One key per setting of the provider, in alphabetical order: settings.region.
 WrittenKeys written_keys(Pool pool);
+// All keys, because a file without one leaves its list unchanged.
+WrittenKeys written_keys(AccessPolicy policy);
 
 }  // namespace xce::cli
 

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "libxce/accounting/inheritance.h"
@@ -63,12 +64,14 @@ class ConfigPlanner {
     RETURN_IF_ERROR(complete_reservations());
     RETURN_IF_ERROR(check_pools());
     complete_licenses();
+    complete_coordinators();
     drop_built_in_limits();
     wanted_ = exported_part(std::move(wanted_), now_ms_);
     if (!prune_) keep_other_records();
     RETURN_IF_ERROR(choose_default_queue());
     RETURN_IF_ERROR(choose_default_accounts());
     compare_cluster_settings();
+    compare_access();
     each_record_list([this](auto list) { compare(current_.*list, wanted_.*list); });
     compare(topology_records(current_), topology_records(wanted_));
     RETURN_IF_ERROR(check_references());
@@ -122,6 +125,22 @@ class ConfigPlanner {
       if (const auto old = current.find(record_key(license));
           old != current.end() && !file_.has_key(old->first, "elsewhere"))
         license.elsewhere = old->second->elsewhere;
+  }
+
+  // As with [access], a file takes a role away only if it has the key.
+  void complete_coordinators() {
+    constexpr char kKey[] = "coordinators";
+    const auto current = by_key(current_.associations);
+    for (Association& account : wanted_.associations) {
+      const auto old = current.find(record_key(account));
+      if (old == current.end() || old->second->coordinators.empty() ||
+          file_.has_key(old->first, kKey))
+        continue;
+      account.coordinators = old->second->coordinators;
+      plan_.notes.push_back(absl::StrCat(file_.where(old->first), ": ", old->first,
+                                         " keeps its coordinators; to remove them, write ", kKey,
+                                         " = []"));
+    }
   }
 
   // The cluster reports a shared limit that has its built-in value as not set.
@@ -236,6 +255,22 @@ class ConfigPlanner {
       plan_.change.put.compatibility = wanted_.compatibility;
     if (differs("slurm_release", current_.slurm_release, wanted_.slurm_release))
       plan_.change.put.slurm_release = wanted_.slurm_release;
+  }
+
+  void compare_access() {
+    const AccessPolicy& current = current_.access.get();
+    AccessPolicy wanted = current, added, removed;
+    for (const auto& [key, list] : kAccessKeys) {
+      if (file_.has_key(kAccessTable, key)) wanted.*list = wanted_.access.get().*list;
+      absl::c_set_difference(wanted.*list, current.*list, std::back_inserter(added.*list));
+      absl::c_set_difference(current.*list, wanted.*list, std::back_inserter(removed.*list));
+    }
+    if (added.empty() && removed.empty()) return;
+    plan_.change.put.access = std::move(added);
+    plan_.change.remove.access = std::move(removed);
+    const WrittenKeys before = written_keys(current), after = written_keys(wanted);
+    plan_.differences.push_back({ConfigDifference::kChange, kAccessTable, kAccessHeader,
+                                 without(before, after), without(after, before)});
   }
 
   template <typename Record>

@@ -236,6 +236,9 @@ TEST(Doctor, WarnsIfEveryAccountMayUseAQosThatPreempts) {
   Site site = healthy_site();
   with({{"normal"}, {"normal", "urgent"}})(site.machine, site.cluster);
   EXPECT_TRUE(complaints(site).empty());
+  with({})(site.machine, site.cluster);
+  site.cluster.hides_accounts = true;
+  EXPECT_TRUE(complaints(site).empty()) << "the hidden accounts may have lists";
 }
 
 TEST(Doctor, DoesNotJudgeALoginHostAsAWorker) {

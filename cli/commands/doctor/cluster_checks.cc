@@ -130,7 +130,7 @@ void check_preemption(const ClusterFacts& cluster, Check check) {
   for (const Policy& policy : cluster.policies)
     if (policy.kind == PolicyKind::kQos && !policy.qos.preempts.empty())
       open.push_back(policy.qos.name);
-  if (open.empty()) return;
+  if (open.empty() || cluster.hides_accounts) return;
   for (const Policy& policy : cluster.policies) {
     const std::vector<std::string>& allowed = policy.association.qos;
     if (allowed.empty()) continue;  // it has the list of an account above it, or none

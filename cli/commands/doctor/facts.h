@@ -83,6 +83,7 @@ struct ClusterFacts {
   std::vector<Host> hosts;
   std::vector<Pool> pools;
   std::vector<Policy> policies;
+  bool hides_accounts = false;  // the policies include only the caller's accounts
 };
 
 }  // namespace xce::doctor

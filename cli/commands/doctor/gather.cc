@@ -17,6 +17,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/setup/machine_file.h"
+#include "frontend/session/caller.h"
 #include "libxce/base/detached.h"
 #include "libxce/base/site_program.h"
 #include "libxce/base/status_macros.h"
@@ -218,6 +219,8 @@ absl::Status read_cluster(const cli::Connection& connection, ClusterFacts* facts
                    session->read<std::vector<Host>>("cannot list hosts", client::hosts));
   ASSIGN_OR_RETURN(facts->policies,
                    session->read<std::vector<Policy>>("cannot list pools", client::policies));
+  ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
+  facts->hides_accounts = access.viewer.hides_accounts;
   for (const Policy& policy : facts->policies)
     if (policy.kind == PolicyKind::kPool) facts->pools.push_back(policy.pool);
   return absl::OkStatus();

@@ -56,7 +56,8 @@ bool is_default_column(const Setting& column) {
 
 }  // namespace
 
-AccountImport::AccountImport(ImportReport* report) : report_(report) {
+AccountImport::AccountImport(ImportReport* report, AccessImport* access)
+    : report_(report), access_(access) {
   Association root;
   root.account = kRootAccount;
   root.qos = {kNormalQos};
@@ -90,6 +91,7 @@ absl::Status AccountImport::read_dump(const std::string& name, std::string_view 
     } else if (same_word(head.key, "User")) {
       of.account = parent;
       of.user = head.value;
+      access_->take_roles(of.user, &settings);
       const bool administrator = of.user == "root" && parent == kRootAccount;  // needs no account
       if (!administrator) take_association(of, settings);
     } else {
@@ -97,7 +99,20 @@ absl::Status AccountImport::read_dump(const std::string& name, std::string_view 
           report_->where + ": expected a line of 'sacctmgr dump', such as Account - 'lab'");
     }
   }
+  report_->where = name;
+  add_coordinators();
   return absl::OkStatus();
+}
+
+// A user's line may name an account that is defined below it.
+void AccountImport::add_coordinators() {
+  for (const auto& [account, users] : access_->coordinators()) {
+    const auto record = records_.find(association_key(account));
+    if (record == records_.end())
+      report_->add(ImportReport::kMissing, "Coordinator=" + account, "the file lacks this account");
+    else
+      record->second.association.coordinators.assign(users.begin(), users.end());
+  }
 }
 
 absl::Status AccountImport::read_qos(const std::string& name, std::string_view text) {
@@ -233,8 +248,10 @@ std::vector<Policy> AccountImport::undefined_qos() const {
 std::vector<Policy> AccountImport::associations() const {
   const Policy& top = records_.at(association_key(kRootAccount));
   const Association& root = top.association;
-  // The root account is only needed for limits on the whole cluster, and for users of its own.
+  // The root account is only needed for limits on the whole cluster, and for users or coordinators
+  // of its own.
   const bool with_root = has_limits(root.quota) || !root.budgets.empty() ||
+                         !root.coordinators.empty() ||
                          std::any_of(order_.begin(), order_.end(), [this](const std::string& key) {
                            return records_.at(key).association.account == kRootAccount;
                          });

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "cli/commands/import/access_import.h"
 #include "cli/commands/import/import_report.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/model/policy.h"
@@ -17,7 +18,7 @@ namespace xce::cli {
 
 class AccountImport {
  public:
-  explicit AccountImport(ImportReport* report);
+  AccountImport(ImportReport* report, AccessImport* access);
 
   // What slurm.conf says: whether QOS preempt each other, and PreemptExemptTime. Call it first.
   void set_preemption(bool by_qos, uint32_t min_run_s) {
@@ -40,10 +41,12 @@ class AccountImport {
   using Settings = std::vector<Setting>;
   void take_qos(const std::string& name, const Settings& settings);
   void take_association(Association of, const Settings& settings);
+  void add_coordinators();
   AccountChain chain(const Association& of) const;
   void merge(const Association& other, Association* to);
 
   ImportReport* const report_;
+  AccessImport* const access_;
   bool preempts_by_qos_ = false;
   uint32_t min_run_s_ = 0;
   std::map<std::string, Qos> qos_;

@@ -94,6 +94,22 @@ void keep_own_pool_settings(const std::vector<Policy>& stored, Policy* imported)
   imported->pool = std::move(pool);
 }
 
+// An account that exists gets the imported coordinators in addition to its own.
+void add_to_own_coordinators(const std::vector<Policy>& stored, PolicyControl* control) {
+  Association& of = control->policy.association;
+  if (of.coordinators.empty()) return;
+  control->with_resource_limits = true;
+  std::set<std::string> names(of.coordinators.begin(), of.coordinators.end());
+  for (const Policy& policy : stored) {
+    const Association& old = policy.association;
+    if (old.account != of.account || !old.user.empty()) continue;
+    of.max_gres = old.max_gres;
+    of.guaranteed_gres = old.guaranteed_gres;
+    names.insert(old.coordinators.begin(), old.coordinators.end());
+  }
+  of.coordinators.assign(names.begin(), names.end());
+}
+
 absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   std::set<std::string> queues, policies;
@@ -123,6 +139,7 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
     if (auto* const control = std::get_if<PolicyControl>(&change.op)) {
       Policy& policy = control->policy;
       keep_own_pool_settings(all_policies, &policy);
+      add_to_own_coordinators(all_policies, control);
       if (policy.kind == PolicyKind::kTopology)
         policy.topology = with_full_host_names(policy.topology.get(), hosts);
     }
@@ -233,7 +250,7 @@ void register_import(Registry* registry) {
                 "drop restrictions that XCE cannot enforce (by default, the affected queue, "
                 "account or QOS refuses all jobs)");
   app->add_flag("--apply", options.apply,
-                "create the queues, licenses, accounts and pools (root only)");
+                "create the queues, licenses, accounts, roles and pools (administrators only)");
 }
 
 }  // namespace xce::cli

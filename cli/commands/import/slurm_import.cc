@@ -300,6 +300,7 @@ void SlurmImport::take_global(const Setting& setting) {
       priorities_.take(setting) || power_.take_global(setting))
     return;
   if (same_word(key, "Licenses")) return take_licenses(setting.value);
+  if (same_word(key, "PrivateData")) return access_.take_private_data(setting);
   if (same_word(key, "KillWait")) return take_kill_wait(setting);
   if (same_word(key, "TopologyPlugin")) {
     has_topology_plugin_ = !absl::EndsWith(setting.value, "/none") &&
@@ -401,6 +402,11 @@ void SlurmImport::take_gres_line(const Settings& settings) {
 std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string>& queues,
                                                       const std::set<std::string>& policies) const {
   std::vector<Change> out;
+  if (!access_.policy().empty()) {  // first, so that private accounts are never visible
+    ConfigChange change;
+    change.put.access = access_.policy();
+    out.push_back({"the roles and private data", change});
+  }
   const auto put = [&out](const Policy& policy) {
     out.push_back({key_of(policy), PolicyControl{false, policy, /*complete=*/true,
                                                  /*reset_used=*/false, /*with_preemption=*/true}});

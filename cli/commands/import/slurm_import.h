@@ -83,7 +83,8 @@ class SlurmImport {
   bool replaces_default_queue() const;
 
   ImportReport report_;
-  AccountImport accounts_{&report_};
+  AccessImport access_{&report_};
+  AccountImport accounts_{&report_, &access_};
   PriorityImport priorities_{&report_};
   PowerImport power_{&report_};
   std::string directory_, cluster_name_;  // for the paths of Include lines

@@ -55,8 +55,6 @@ bool report_unconverted(std::string_view scope, const Setting& setting, ImportRe
     add_option_rows(setting, report);
   else
     add_key_row(row, shown, setting.value, is_neutral, report);
-  if (row != nullptr && !is_neutral && same_word(setting.key, "PrivateData"))
-    report->warnings.push_back(shown + " is not converted: " + row->xce);
   return true;
 }
 

@@ -86,10 +86,10 @@ TEST(Unconverted, NoPrefixHidesAnUnknownKeyOrOption) {
 TEST(Unconverted, NamesWhatChangesJobs) {
   for (const std::string line :
        {"SelectType=select/linear", "PriorityFlags=MAX_TRES", "PriorityUsageResetPeriod=MONTHLY",
-        "PrivateData=jobs,usage", "SchedulerParameters=max_switch_wait=864000"})
+        "PrivateData=reservations", "SchedulerParameters=max_switch_wait=864000"})
     EXPECT_THAT(rows_with(ImportReport::kMissing, line), ElementsAre(HasSubstr(line + " -> ")));
-  EXPECT_THAT(import_of("PrivateData=jobs")->report().warnings,
-              ElementsAre(HasSubstr("PrivateData=jobs is not converted")));
+  EXPECT_THAT(import_of("PrivateData=jobs,nodes")->report().warnings,
+              ElementsAre(HasSubstr("PrivateData=nodes is not converted")));
 }
 
 TEST(Unconverted, AValueThatAsksForNothingHasNoEffect) {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/job_table.h"
+#include "frontend/session/caller.h"
 #include "frontend/text/labels.h"
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
@@ -112,6 +113,7 @@ absl::StatusOr<std::string> picture(Session& session, const JobFilter& filter, s
                                                                   client::cluster_status));
   ASSIGN_OR_RETURN(const auto hosts,
                    session.read<std::vector<Host>>("cannot list hosts", client::hosts));
+  ASSIGN_OR_RETURN(const AccessInfo access, read_access(session));
   JobFilter without_steps = filter;
   without_steps.steps = Steps::kNone;
   ASSIGN_OR_RETURN(const JobTable jobs, read_job_table(session, without_steps, true, rows));
@@ -123,7 +125,8 @@ absl::StatusOr<std::string> picture(Session& session, const JobFilter& filter, s
       line(absl::StrCat("Primary controller ", status.leader_id, ", term ", status.term, faults),
            faults.empty() ? Colour::kNone : Colour::kRed),
       line(absl::StrCat("Jobs    ", status.jobs_running, " running, ", status.jobs_pending,
-                        " waiting, ", status.jobs_finished, " ended")),
+                        " waiting, ", status.jobs_finished, " ended",
+                        access.viewer.hides_jobs ? "; private jobs are not listed" : "")),
       host_lines(hosts), "\n",
       jobs.table.render(terminal_width(), use_colour(), Overflow::kClip));
 }

@@ -162,19 +162,19 @@ void register_pool_definitions(Registry* registry, CLI::App* group) {
     return std::pair(command.app, &flags);
   };
   const auto [add, added] = add_command(
-      "add", "add a pool (root only); --max defaults to the number of --hosts",
+      "add", "add a pool (administrators only); --max defaults to the number of --hosts",
       "  xce pool add rack1 --provider scripts --hosts 'n[1-8]' --cpus 64 --mem 250G \\\n"
       "      --set resume_program=/etc/xce/on.sh --set suspend_program=/etc/xce/off.sh\n"
       "All users can read a pool's settings. See docs/admin/pools.md for details.",
       run_pool_add);
   add_pool_options(add, added, /*is_new=*/true);
   const auto [modify, modified] =
-      add_command("modify", "change only the given settings, and end a back-off (root only)",
+      add_command("modify", "change only the given settings, and end a back-off (administrators only)",
                   "  xce pool modify gpu --max 16 --idle 30m\n"
                   "  xce pool modify gpu --unset subnet --idle default",
                   run_pool_modify);
   add_pool_options(modify, modified, /*is_new=*/false);
-  add_command("remove", "remove a pool that has no hosts (root only)",
+  add_command("remove", "remove a pool that has no hosts (administrators only)",
               "  xce pool modify gpu --min 0 --max 0    and when its hosts have stopped:\n"
               "  xce pool remove gpu",
               run_pool_remove);
@@ -193,13 +193,14 @@ struct InstanceVerb {
   const char *done, *consequence;  // before and after the host's name
 };
 constexpr InstanceVerb kInstanceVerbs[] = {
-    {InstanceAction::kDrain, "stop", "stop hosts of a pool once their jobs have ended (root only)",
+    {InstanceAction::kDrain, "stop",
+     "stop hosts of a pool once their jobs have ended (operators and administrators)",
      "  xce pool stop gpu-3", "Stopping ", " as soon as it has no jobs"},
     {InstanceAction::kForget, "forget",
-     "remove stopping hosts without the provider's confirmation (root only)",
+     "remove stopping hosts without the provider's confirmation (administrators only)",
      "  xce pool forget gpu-3    first make sure that the instance is gone", "Forgot ", ""},
     {InstanceAction::kAdopt, "adopt",
-     "hand running hosts over to the pool that has their names (root only)",
+     "hand running hosts over to the pool that has their names (administrators only)",
      "  xce pool adopt rack1 'n[1-8]'", "Adopted ", ": the pool stops it when it is idle"}};
 
 absl::StatusOr<int> change_instances(const Context& context, const InstanceVerb& verb,

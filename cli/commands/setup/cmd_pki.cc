@@ -1,18 +1,22 @@
-// xce pki: the cluster's own certificate authority. No controller is asked.
+// xce pki: the cluster's own certificate authority. Only the revocation of a user's tokens needs
+// the controllers.
 #include <grp.h>
 #include <pwd.h>
 #include <unistd.h>
 
 #include <filesystem>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "cli/commands.h"
+#include "cli/commands/admin/cmd_token.h"
 #include "cli/commands/setup/cmd_pki_replace.h"
 #include "cli/commands/setup/machine_file.h"
 #include "libxce/base/flag_values.h"
 #include "libxce/base/new_file.h"
 #include "libxce/net/key_pair.h"
+#include "libxce/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -122,16 +126,43 @@ absl::StatusOr<int> run_issue(const Context& context, const PkiOptions& options)
   return kOk;
 }
 
+// Returns how many listed tokens were revoked, or nothing after a failure, which it reports.
+std::optional<int> revoke_user_tokens(const Context& context, const std::string& user) {
+  constexpr int kPatienceMs = 2000;
+  Connection connection = context.connection;
+  if (!connection.deadline_given) connection.deadline_ms = kPatienceMs;
+  connection.deadline_given = true;
+  connection.notice = false;
+  const absl::StatusOr<int> listed = revoke_all_tokens(connection, user);
+  if (!listed.ok()) {
+    complain(absl::StrCat("the user's tokens may still be valid (", listed.status().message(),
+                          "); run: xce token revoke --all --user ", printable(user)));
+    return std::nullopt;
+  }
+  if (!context.json) print(all_tokens_revoked_text(user, *listed));
+  return *listed;
+}
+
 absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options) {
   ASSIGN_OR_RETURN(const auto role, role_of(options.role));
   net::CertIdentity identity;
   identity.role = role;
   identity.name = options.name;
-  ASSIGN_OR_RETURN(const auto revoked, net::pki_revoke(options.dir, identity));
+  const absl::StatusOr<int> certificates = net::pki_revoke(options.dir, identity);
+  // Most users have no certificate of their own, because their host vouches for them.
+  const bool has_none = absl::IsNotFound(certificates.status()) && !options.name.empty() &&
+                        access((options.dir + "/ca.key").c_str(), R_OK) == 0;
+  std::optional<int> tokens;
+  if (role == Role::kUser && (certificates.ok() || has_none))
+    tokens = revoke_user_tokens(context, options.name);
+  if (tokens.value_or(0) == 0) RETURN_IF_ERROR(certificates.status());
+  const int revoked = certificates.value_or(0);
   const std::string list = options.dir + "/ca.crl";
+  Json result = {{"crl", list}, {"revoked", revoked}};
+  if (role == Role::kUser) result["revoked_tokens"] = tokens ? Json(*tokens) : Json();
   if (context.json)
-    print_json(Json{{"crl", list}, {"revoked", revoked}});
-  else
+    print_json(result);
+  else if (revoked != 0)
     print(absl::StrCat(revoked, revoked == 1 ? " certificate" : " certificates", " of ",
                        net::to_string(identity), " revoked: copy ", list,
                        " to each controller, next to ca.crt; no restart is needed\n"));
@@ -187,7 +218,9 @@ void register_pki(Registry* registry) {
                       "install a user certificate in that user's home directory");
 
   auto [revoke, revoked] = registry->add_with<PkiOptions>(
-      "revoke", "revoke all certificates of a user, host or daemon (adds them to DIR/ca.crl)",
+      "revoke",
+      "revoke all certificates of a user, host or daemon (adds them to DIR/ca.crl), and a user's "
+      "tokens",
       "  xce pki revoke /etc/xce/pki --role user --name ann", run_revoke, parent);
   revoke.app->add_option("DIR", revoked.dir, "directory of the certificate authority")->required();
   revoke.app

@@ -167,7 +167,7 @@ void register_topology(Registry* registry) {
       run_show;
   auto [import, options] = registry->add_with<TopologyImportOptions>(
       "import",
-      "replace the topology with the one in a file (root only); for slurm.conf, see 'xce import'",
+      "replace the topology with the one in a file (administrators only); for slurm.conf, see 'xce import'",
       "  xce topology import /etc/slurm/topology.yaml\n"
       "  ibnetdiscover | xce topology import - --dry-run",
       run_import, topology.app);
@@ -180,7 +180,7 @@ void register_topology(Registry* registry) {
                          "topology to take from topology.yaml (default: the cluster's default)");
   import.app->add_flag("--dry-run", options.dry_run, "show the racks, but change nothing");
   registry
-      ->add("clear", "remove the imported topology (root only)", "  xce topology clear",
+      ->add("clear", "remove the imported topology (administrators only)", "  xce topology clear",
             topology.app)
       .run = run_clear;
 }

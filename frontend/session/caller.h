@@ -1,0 +1,27 @@
+// Asks the controllers what the caller may do and see. I/O; the session's thread.
+#ifndef XCE_FRONTEND_SESSION_CALLER_H_
+#define XCE_FRONTEND_SESSION_CALLER_H_
+
+#include "absl/status/statusor.h"
+#include "frontend/session/session.h"
+#include "libxce/access/roles.h"
+#include "libxce/model/access.h"
+
+namespace xce::cli {
+
+absl::StatusOr<AccessInfo> read_access(Session& session);
+
+// Whether the answer comes from controllers that have roles, which those before 0.6 do not.
+bool knows_roles(const AccessInfo& access);
+
+// Whether the caller has a right over the whole cluster. It is for choosing a default or a message:
+// the controllers decide each request.
+bool may_do_all(const AccessInfo& access, authz::Right right);
+
+// Prints a warning if private data is missing from the sums that a command shows. `from_jobs`: it
+// has added up jobs instead of usage.
+void warn_of_private_usage(Session& session, bool from_jobs = false);
+
+}  // namespace xce::cli
+
+#endif  // XCE_FRONTEND_SESSION_CALLER_H_
