@@ -26,6 +26,14 @@ ClientId session_key(const ClientId& id, const Identity& who) {
   return {key[0], key[1]};
 }
 
+std::shared_ptr<const Identity> with_current_role(const state::State& state,
+                                                  std::shared_ptr<const Identity> who) {
+  if (!who->with_roles) return who;
+  Identity current = *who;
+  current.site_role = state.role_of(current);
+  return std::make_shared<const Identity>(std::move(current));
+}
+
 }  // namespace
 
 void Connections::open(const Request& hello) {
@@ -87,6 +95,8 @@ const ConnectionInfo* Connections::join(ConnId id) {
   if (connection.is_older) hub_->count_steps_unpacked(id);
   if (connection.redacts_events) hub_->reveal_jobs_of(id, "", /*administrator=*/true);
   if (connection.who->role == Role::kApiserver) set_subscriber(id, connection.who);
+  if (connection.who->role == Role::kUser)
+    set_subscriber(id, with_current_role(*state_, connection.joiner));
   // Digests are part of the protocol that a worker accepts by announcing short leases.
   const auto host = state_->hosts().find(connection.who->name);
   if (connection.who->role == Role::kWorker && host != state_->hosts().end() &&
@@ -208,11 +218,7 @@ void Connections::set_subscriber(ConnId id, std::shared_ptr<const Identity> who)
 
 void Connections::check_rights(ConnId id, ConnectionInfo* connection) {
   if (connection->subscriber == nullptr) return;
-  if (connection->subscriber->with_roles) {
-    Identity who = *connection->subscriber;
-    who.site_role = state_->role_of(who);
-    connection->subscriber = std::make_shared<const Identity>(std::move(who));
-  }
+  connection->subscriber = with_current_role(*state_, connection->subscriber);
   const auto hash = [](const auto& viewer) { return viewer ? settings_hash(*viewer) : 0; };
   if (connection->sees_private_fields == state::is_privileged(*connection->subscriber) &&
       hash(connection->restriction) == hash(restriction_for(*connection)))
@@ -228,6 +234,7 @@ bool Connections::is_subscriber(const Request& request) const {
 }
 
 void Connections::follow_subscriber(const Request& request) {
+  if (request.ask == OpCode::kJoin) connections_.at(request.conn).joiner = request.who;
   if (is_write(request.ask) || !is_subscriber(request)) return;
   ConnectionInfo& connection = connections_.at(request.conn);
   const Identity& before = *connection.subscriber;

@@ -40,6 +40,7 @@ struct ConnectionInfo {
   size_t watches = 0;
   uint64_t heard_ms = 0;  // time of a worker's or scheduler's latest request
   HostLoad load;          // from a worker's latest hello
+  std::shared_ptr<const Identity> joiner;  // of a user's latest join, with their groups and role
   // Of a subscription: the caller, with their groups and role, and what its events show.
   std::shared_ptr<const Identity> subscriber;
   std::shared_ptr<const Viewer> restriction;
