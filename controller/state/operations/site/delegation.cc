@@ -1,5 +1,6 @@
 #include "controller/state/operations/site/delegation.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,12 +15,14 @@
 #include "libxce/codes/access.h"
 #include "libxce/codes/site.h"
 #include "libxce/model/fields.h"
+#include "libxce/model/size.h"
 
 namespace xce::state {
 namespace {
 
 // The rest is kept for administrators.
 constexpr size_t kMaxPoliciesForCoordinators = kMaxPolicies / 10 * 9;
+constexpr size_t kMaxSubAccounts = 1000, kMaxRecordBytes = 4096;
 
 // Each of these returns the setting by which `wanted` would exceed the coordinated account, or "".
 // A value that an administrator has put into `old` may stay.
@@ -104,16 +107,80 @@ std::string excess_in_guarantees(const Association& top, const Association& old,
   return "";
 }
 
+// A guarantee of this account or of one below it, for a resource of which `top` has none.
+std::string unbounded_guarantee(const Tables& tables, const Association& top,
+                                const Association& account) {
+  std::string excess = excess_in_guarantees(top, {}, account);
+  for (const std::string& child : tables.policies.sub_accounts_of(account.account)) {
+    tables.count_progress();
+    if (excess.empty()) excess = unbounded_guarantee(tables, top, *tables.policies.account(child));
+  }
+  return excess;
+}
+
+// A guarantee is a part of the next one above it. If it moves out of that one, it counts as well.
+std::string excess_by_move(const Tables& tables, const Association& top, const Association& old,
+                           const Association& wanted) {
+  const AccountChain stays = account_chain(tables.policies.all(), wanted.parent, "");
+  for (const Association* const link : account_chain(tables.policies.all(), old.parent, ""))
+    if (!absl::c_linear_search(stays, link) && !excess_in_guarantees(top, {}, *link).empty())
+      return unbounded_guarantee(tables, top, wanted);
+  return "";
+}
+
+// Its children then compete with other accounts, from which any new share would take.
+std::string excess_in_shares(const Association& top, const Association* old,
+                             const Association& wanted) {
+  const bool keeps_shares = old != nullptr && old->shares == wanted.shares &&
+                            old->parent_shares == wanted.parent_shares &&
+                            old->parent == wanted.parent;
+  return top.parent_shares && !keeps_shares ? "it has no fair share of its own" : "";
+}
+
+struct TreeSize {
+  size_t accounts = 0, height = 0;  // without the account itself
+};
+
+TreeSize size_below(const Tables& tables, const std::string& account) {
+  TreeSize size;
+  for (const std::string& child : tables.policies.sub_accounts_of(account)) {
+    tables.count_progress();
+    const TreeSize below = size_below(tables, child);
+    size = {size.accounts + 1 + below.accounts, std::max(size.height, 1 + below.height)};
+  }
+  return size;
+}
+
+// Beyond the longest chain, a member's jobs would no longer count for the accounts at its top.
+Result check_tree_size(const Tables& tables, const Association& top, const Association* old,
+                       const Association& wanted) {
+  if (!wanted.user.empty() || (old != nullptr && old->parent == wanted.parent)) return {};
+  const size_t above = account_chain(tables.policies.all(), wanted.parent, "").size();
+  if (above + 1 + size_below(tables, wanted.account).height >= kMaxAccountDepth)
+    return refuse(code::kInvalidAccountParent(wanted.account, kMaxAccountDepth - 1));
+  if (old == nullptr && size_below(tables, top.account).accounts >= kMaxSubAccounts)
+    return refuse(code::kTooManySubAccounts(top.account, kMaxSubAccounts));
+  return {};
+}
+
+size_t bytes_of_record(const Association& association) {
+  Policy policy;
+  policy.association = association;
+  return encoded_bytes(policy);
+}
+
 // Removing such an account would take its jobs and usage off the bill of the accounts above it.
 // Adding it would take them over, or the access that a rule gives to its name.
 bool is_name_in_use(const Tables& tables, const std::string& account) {
   const auto line = tables.ledger.lines().lower_bound({account, "", ""});
   if (line != tables.ledger.lines().end() && line->first.account == account) return true;
   const auto in_queue = [&](const auto& entry) {
-    return is_one_of(entry.second.allowed_accounts, account);
+    return is_one_of(entry.second.allowed_accounts, account) ||
+           is_one_of(entry.second.denied_accounts, account);
   };
   const auto in_reservation = [&](const auto& entry) {
-    return is_one_of(entry.second.accounts, account);
+    return is_one_of(entry.second.accounts, account) ||
+           is_one_of(entry.second.denied_accounts, account);
   };
   return !tables.jobs.of_account(account).empty() || absl::c_any_of(tables.queues, in_queue) ||
          absl::c_any_of(tables.reservations, in_reservation);
@@ -154,10 +221,14 @@ Result check_delegation(const Tables& tables, const Identity& who, const PolicyC
       return refuse(code::kDefaultAccountNotCoordinated(wanted.user));
   }
   const Association old = there != nullptr ? *there : Association();
+  if (bytes_of_record(wanted) > std::max(kMaxRecordBytes, bytes_of_record(old)))
+    return refuse(code::kDelegatedRecordTooLarge(kMaxRecordBytes));
+  if (Result r = check_tree_size(tables, *top, there, wanted); r.status != 0) return r;
   const AccountChain chain = account_chain(policies.all(), top->account, "");
   for (const std::string& excess :
        {excess_in_limits(chain, old, wanted), excess_in_qos(chain, old, wanted),
-        excess_in_guarantees(*top, old, wanted)}) {
+        excess_in_shares(*top, there, wanted), excess_in_guarantees(*top, old, wanted),
+        excess_by_move(tables, *top, old, wanted)}) {
     if (!excess.empty()) return refuse(code::kMoreThanAccountHas(excess, top->account));
   }
   return {};
