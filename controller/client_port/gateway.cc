@@ -349,9 +349,13 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
 // Requests whose users' groups are known by now go back to the consensus thread.
 void Gateway::hand_back_with_groups() {
   const uint64_t now_ms = uv_hrtime() / 1'000'000;
+  std::set<std::string> unknown;  // an answer during this loop must not let a request overtake
   for (WithoutGroups& each : std::exchange(without_groups_, {})) {
     Request& request = each.what.request;
-    if (std::optional<Groups> groups = groups_.find(each.what.user, now_ms)) {
+    std::optional<Groups> groups;
+    if (unknown.count(each.what.user) == 0) groups = groups_.find(each.what.user, now_ms);
+    if (!groups) unknown.insert(each.what.user);
+    if (groups) {
       request.groups = *std::move(groups);
       request.groups_known = true;
       inbound_.push_back(std::move(request));

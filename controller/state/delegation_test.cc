@@ -99,6 +99,44 @@ TEST_F(Delegation, StaysBelowTheAccount) {
   EXPECT_EQ(state.default_account("bob"), "other");
 }
 
+TEST_F(Delegation, CannotNestMembersOutOfTheAccountsLimits) {
+  std::string lowest = "lab";
+  for (int depth = 2; depth <= 31; ++depth) {
+    const std::string name = absl::StrCat("d", depth);
+    ASSERT_EQ(put(cora, name, "", below(std::exchange(lowest, name))), "");
+  }
+  EXPECT_EQ(put(cora, "deeper", "", below(lowest)), "invalid_account_parent");
+  EXPECT_EQ(put(cora, "d2", "", below("wet")), "invalid_account_parent");
+}
+
+TEST_F(Delegation, TakesNoSharesFromOtherAccountsAndStoresLittle) {
+  const Edit crowd = [](PolicyControl&, Association& of) { of.coordinators.assign(500, "dan"); };
+  EXPECT_EQ(put(cora, "wet", "", crowd), "delegated_record_too_large");
+  const Edit shared = [](PolicyControl&, Association& of) { of.parent_shares = true; };
+  ASSERT_EQ(put(root(), "lab", "", shared), "");
+  EXPECT_EQ(put(cora, "wet", "", [](PolicyControl&, Association& of) { of.shares = 9; }),
+            "more_than_account_has");
+}
+
+TEST_F(Delegation, DoesNotLendTheCoordinatorsGroups) {
+  QueueControl gpu;
+  gpu.queue.name = "gpu";
+  gpu.queue.allowed_groups = {"gpu"};
+  ASSERT_EQ(run(root(), gpu).message.text(), "");
+  Identity member = alice();
+  member.groups = {"gpu"};
+  JobSpec held = a_job();
+  held.queue = "gpu";
+  held.hold = true;
+  const JobId in_gpu = run(member, held).job;
+  EXPECT_EQ(run(cora, JobControl{{in_gpu}, JobAction::kRelease}).message.text(), "");
+  JobControl move{{run(alice(), a_job()).job}, JobAction::kModify};
+  move.modify.queue = "gpu";
+  move.modify_mask = bit_of(JobChange::queue);
+  cora.groups = {"gpu"};
+  EXPECT_EQ(run(cora, move).message.code(), "queue_access_denied");
+}
+
 TEST_F(Delegation, CannotTakeUsageOffTheBill) {
   EXPECT_EQ(put(cora, "wet", "", [](PolicyControl& c, Association&) { c.reset_used = true; }),
             "role_required");
@@ -183,6 +221,18 @@ TEST_F(Tokens, RevokingAUserCoversUnlistedOnesButNotLaterOnes) {
   EXPECT_EQ(of(unlisted), TokenState::kRevoked);
   EXPECT_EQ(of(same_second), TokenState::kValid);
   EXPECT_EQ(of(token("d4")), TokenState::kUnlisted);
+}
+
+TEST_F(Tokens, NeitherListingAgainNorTheClockRevivesOne) {
+  const ApiToken old = token("a1");
+  pass(5000);
+  ApiToken ahead = token("b2");
+  ahead.issued_ms += 600'000;
+  ASSERT_EQ(act(TokenAction::kIssue, ahead), "");
+  ASSERT_EQ(act(TokenAction::kRevokeAll, token(""), root()), "");
+  ASSERT_EQ(act(TokenAction::kIssue, token("a1")), "");
+  EXPECT_EQ(of(old), TokenState::kRevoked);
+  EXPECT_EQ(of(ahead), TokenState::kRevoked);
 }
 
 TEST_F(Tokens, OnlyUnnamedOnesLeaveAFullList) {

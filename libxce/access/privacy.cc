@@ -44,7 +44,9 @@ void remove_hidden(const Viewer& viewer, Host* host) {
   }
   Instance instance = old;
   instance.owner_user = instance.owner_account = instance.owner_queue = instance.owner_qos = "";
+  instance.owner_job = instance.for_job = 0;
   instance.planned_share.clear();
+  instance.reason.clear();  // it may name the job
   host->instance_of_pool = std::move(instance);
 }
 

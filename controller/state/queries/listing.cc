@@ -30,6 +30,8 @@ class Walk {
   // Places the walk behind after_id; 0: at the beginning.
   void seek(JobId after_id) {
     after_ = after_id == 0 && descending_ ? std::numeric_limits<JobId>::max() : after_id;
+    heads_.clear();
+    for (const IdSet* set : sets_) add_head(set);
   }
 
   // The next candidate, or null at the end.
@@ -82,20 +84,26 @@ class Walk {
     size_ = size;
   }
 
-  // 0 at the end, which is no job's id. The sets are B-trees of few levels: seeking anew for each
-  // id is cheap.
-  JobId next_of_sets() const {
-    JobId best = 0;
-    for (const IdSet* set : sets_) {
-      if (descending_) {
-        auto it = set->lower_bound(after_);
-        if (it != set->begin() && *--it > best) best = *it;
-      } else {
-        const auto it = set->upper_bound(after_);
-        if (it != set->end() && (best == 0 || *it < best)) best = *it;
-      }
+  // The sets are B-trees of few levels: seeking anew for each id is cheap.
+  void add_head(const IdSet* set) {
+    const auto it = descending_ ? set->lower_bound(after_) : set->upper_bound(after_);
+    if (it == (descending_ ? set->begin() : set->end())) return;
+    heads_.emplace_back(descending_ ? *std::prev(it) : ~*it, set);
+    std::push_heap(heads_.begin(), heads_.end());
+  }
+
+  // 0 at the end, which is no job's id.
+  JobId next_of_sets() {
+    if (heads_.empty()) return 0;
+    const JobId key = heads_.front().first;
+    after_ = descending_ ? key : ~key;
+    while (!heads_.empty() && heads_.front().first == key) {
+      std::pop_heap(heads_.begin(), heads_.end());
+      const IdSet* const set = heads_.back().second;
+      heads_.pop_back();
+      add_head(set);
     }
-    return best;
+    return after_;
   }
 
   const Job* next_of_all() const {
@@ -112,6 +120,8 @@ class Walk {
   const bool descending_;
   IdSet steps_;                     // of filter.steps_of
   std::vector<const IdSet*> sets_;  // empty: all jobs
+  // A heap of each set's next id, which is inverted for a rising order.
+  std::vector<std::pair<JobId, const IdSet*>> heads_;
   size_t size_;
   JobId after_ = 0;
 };

@@ -11,17 +11,20 @@
 
 namespace xce::state {
 
-// By user and ID. The record without an ID revokes all unlisted tokens of its user that were issued
-// up to its `revoked_ms`. It never expires.
+// By user and ID. The record without an ID revokes all tokens of its user that were issued up
+// to its `revoked_ms`. It never expires.
 using TokenTable = std::map<std::pair<std::string, std::string>, ApiToken>;
 
 inline TokenState state_of(const TokenTable& tokens, const ApiToken& token) {
   const auto listed = token.id.empty() ? tokens.end() : tokens.find({token.user, token.id});
-  if (listed != tokens.end())
-    return listed->second.revoked_ms != 0 ? TokenState::kRevoked : TokenState::kValid;
+  const bool is_listed = listed != tokens.end();
+  if (is_listed && listed->second.revoked_ms != 0) return TokenState::kRevoked;
+  // A token's time is in whole seconds, so one that was listed just after the revocation may seem
+  // to precede it. Listing an older one again does not revive it.
   const auto all = tokens.find({token.user, ""});
-  const bool revoked = all != tokens.end() && token.issued_ms <= all->second.revoked_ms;
-  return revoked ? TokenState::kRevoked : TokenState::kUnlisted;
+  if (all != tokens.end() && token.issued_ms <= all->second.revoked_ms - (is_listed ? 1000 : 0))
+    return TokenState::kRevoked;
+  return is_listed ? TokenState::kValid : TokenState::kUnlisted;
 }
 
 }  // namespace xce::state

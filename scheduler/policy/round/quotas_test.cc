@@ -44,6 +44,23 @@ TEST(Budgets, CoverUsageRunningJobsAndTheWholeTimeLimit) {
   EXPECT_THAT(s.round(), ElementsAre(2));
 }
 
+TEST(Budgets, BindTheDeepestSubAccount) {
+  Story s;
+  s.host("h1", 100);
+  s.put(lab_with_budget("cpu", 10));
+  Policy below;
+  below.association.account = "lab";
+  for (int depth = 2; depth <= 32; ++depth) {
+    Association& of = below.association;
+    of.parent = std::exchange(of.account, "d" + std::to_string(depth));
+    s.put(below);
+  }
+  lab_job(&s, 1, 1, 11).spec.account = "d32";
+  lab_job(&s, 2, 1, 9).spec.account = "d32";
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(2));
+}
+
 TEST(Budgets, CoverTheGracePeriod) {
   Story s;
   s.host("h1", 100);

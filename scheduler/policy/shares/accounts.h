@@ -64,7 +64,7 @@ class Accounts {
   }
 
  private:
-  static constexpr int kMostLevels = 16;                      // should they form a ring
+  static constexpr int kMostLevels = kMaxAccountDepth + 1;  // should they form a ring
   using Entry = std::pair<Association, NameId>;  // with the parent
   std::map<Member, Entry> entries_;
   LookupMap<Member, const Entry*, MemberHash> index_;

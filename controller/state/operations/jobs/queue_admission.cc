@@ -59,11 +59,22 @@ bool needs_open_queue(const Tables& tables, const Admission& admission, const Jo
          (admission.route == Route::kRelease && !is_privileged(admission.who));
 }
 
+// A coordinator's groups say nothing about the owner's, so the job keeps the queue that it has, and
+// can move only to one that admits its owner by name or admits everyone.
+Result check_entry_rights(const Tables& tables, const Admission& admission, const Queue& queue,
+                          const JobSpec& spec) {
+  if (admission.who.site_role != SiteRole::kCoordinator || admission.who.user == spec.user)
+    return check_access(queue, admission.who, spec.user);
+  Identity owner = owner_identity(tables, spec);
+  if (admission.route == Route::kModify && is_new_to_queue(admission, spec)) owner.groups.clear();
+  return check_access(queue, owner, spec.user);
+}
+
 Result check_entry(const Tables& tables, const Admission& admission, const Queue& queue,
                    const JobSpec& spec) {
   if (!queue.open && needs_open_queue(tables, admission, spec))
     return refuse(code::kQueueClosed(spec.queue));
-  if (Result r = check_access(queue, admission.who, spec.user); r.status) return r;
+  if (Result r = check_entry_rights(tables, admission, queue, spec); r.status) return r;
   if (!is_new_to_queue(admission, spec)) return {};
   return check_pending(tables, queue, spec.user, admission.tasks);
 }

@@ -105,13 +105,17 @@ Result revoke_all_tokens(Tables& tables, const std::string& user) {
   all.revoked_ms = std::max(all.revoked_ms, tables.now_ms);
   Result result;
   const auto [begin, end] = tokens_of(tables.tokens, user);
-  for (auto it = begin; it != end; ++it) {
-    const ApiToken& token = it->second;
-    if (token.issued_ms <= tables.now_ms + kMaxClockLeadMs)
-      all.revoked_ms = std::max(all.revoked_ms, token.issued_ms);
+  for (auto it = begin; it != end;) {
+    ApiToken& token = it->second;
     if (token.revoked_ms == 0 && token.expires_ms > tables.now_ms) ++result.count;
+    if (token.issued_ms > tables.now_ms + kMaxClockLeadMs) {  // the clock was set back
+      token.revoked_ms = tables.now_ms;
+      ++it;
+      continue;
+    }
+    all.revoked_ms = std::max(all.revoked_ms, token.issued_ms);
+    it = tables.tokens.erase(it);
   }
-  tables.tokens.erase(begin, end);
   return result;
 }
 
