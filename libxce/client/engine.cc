@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <climits>
+#include <cstdlib>
 
 #include "absl/strings/str_cat.h"
 #include "libxce/client/worker_search.h"
@@ -60,7 +61,7 @@ CallId Engine::begin(const NewCall& what, int64_t now_ms) {
       return id;
     }
   }
-  if (down && what.category == Category::kAnyNode) {
+  if ((down && what.category == Category::kAnyNode) || what.category == Category::kListedNode) {
     no_primary(id);
   } else if (call.state.write && !what.own_id) {
     held_.insert(id);
@@ -185,7 +186,8 @@ void Engine::end_unserved(CallId id) {
 // No controller serves as primary, as far as this call can wait.
 void Engine::no_primary(CallId id) {
   Call& call = calls_.at(id);
-  if (call.what.category != Category::kAnyNode) return end_unserved(id);
+  if (call.what.category != Category::kAnyNode && call.what.category != Category::kListedNode)
+    return end_unserved(id);
   waiting_.erase(id);
   for (int i = 0; i < config_.candidates; ++i)
     call.to_visit.push_back(
@@ -307,8 +309,9 @@ void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms)
     link_.due = !in_flight_.empty();
   } else if (const auto visit = visits_.find(id); visit != visits_.end()) {
     Call& call = calls_.at(visit->second);
-    if (reply.seq == call.seq && reply.status == 0) {
-      end(visit->second, 0, &reply);
+    if (reply.seq == call.seq &&
+        (reply.status == 0 || call.what.category == Category::kListedNode)) {
+      end(visit->second, -std::abs(reply.status), &reply);
     } else if (reply.seq == call.seq) {
       call.message = reply.message;
       visit_failed(id, xce_errname(reply.status));

@@ -60,6 +60,7 @@ enum class Category {
   kFireAndForget,  // no reply: reconnects a dead connection, never backs off
   kAnyNode,  // a read that each controller answers for itself: the primary, else any that answers
   kConnect,  // no request: succeeds as soon as a primary serves
+  kListedNode,  // a read of the first listed controller that answers, whether or not it is primary
 };
 
 struct NewCall {
