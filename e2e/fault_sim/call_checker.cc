@@ -23,6 +23,7 @@ void CallChecker::call_ended(const Identity& who, uint64_t began, client::Driver
     oracle_->told_not_applied(write);
   else if (logged && result.status != 0 && result.outcome == XCE_NOT_APPLIED)
     oracle_->refused(write);
+  if (reply != nullptr && answer_reader_) answer_reader_(who, request, began, *reply);
   if (reply == nullptr || !(logged || service::is_read(op))) return;
 
   capnp::FlatArrayMessageReader reader(

@@ -9,6 +9,7 @@
 #include "e2e/fault_sim/coverage.h"
 #include "e2e/fault_sim/oracle.h"
 #include "e2e/fault_sim/os/client_driver.h"
+#include "libxce/schema/client.capnp.h"
 
 namespace xce::sim {
 
@@ -19,6 +20,10 @@ class CallChecker final : public ClientObserver {
   // Is called with every reply and push that a client receives.
   using Reader = std::function<void(const Identity&, const Message&)>;
   void set_reader(Reader reader) { reader_ = std::move(reader); }
+  // Is called with the request and the reply of each answered call, and its call_began().
+  using AnswerReader =
+      std::function<void(const Identity&, wire::Request::Reader, Index, const Message&)>;
+  void set_answer_reader(AnswerReader reader) { answer_reader_ = std::move(reader); }
 
   void received(const Identity& who, const Message& message) override {
     if (reader_) reader_(who, message);
@@ -31,6 +36,7 @@ class CallChecker final : public ClientObserver {
   Oracle* const oracle_;
   Coverage* const coverage_;
   Reader reader_;
+  AnswerReader answer_reader_;
 };
 
 }  // namespace xce::sim

@@ -37,8 +37,18 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kQueuePreemption, "preemptions in a preemptible queue")    \
   F(kQosPreemption, "preemptions by a QOS")                    \
   F(kGuaranteePreemption, "preemptions for a guarantee")       \
+  XCE_ROLE_SITUATIONS(F)                                       \
   XCE_POOL_SITUATIONS(F)                                       \
   XCE_DISASTER_SITUATIONS(F)
+
+// Only role runs reach these.
+#define XCE_ROLE_SITUATIONS(F)                                 \
+  F(kOperatorCommand, "commands that need an operator")        \
+  F(kCoordinatedJob, "commands of a coordinator about a job")  \
+  F(kDelegatedChange, "changes of accounts by a coordinator")  \
+  F(kRefusedDelegation, "refused changes of accounts")         \
+  F(kPartialList, "lists that show some jobs and hide others") \
+  F(kRevokedToken, "answers about a revoked token")
 
 // Only pool runs reach these. Those up to kCallerKilled are faults, of which each seed has a subset.
 #define XCE_POOL_SITUATIONS(F)                                                \
@@ -94,6 +104,7 @@ enum class Situation { XCE_SITUATIONS(XCE_SITUATION) };
 inline constexpr const char* kSituationNames[] = {XCE_SITUATIONS(XCE_SITUATION)};
 #undef XCE_SITUATION
 
+inline constexpr Situation kFirstRoleSituation = Situation::kOperatorCommand;
 inline constexpr Situation kFirstPoolSituation = Situation::kNoCapacity;
 inline constexpr Situation kFirstDisasterSituation = Situation::kRestore;
 inline constexpr auto kEndOfSituations = static_cast<Situation>(std::size(kSituationNames));

@@ -8,6 +8,7 @@
 #include "controller/saved_state/saved_check.h"
 #include "controller/saved_state/state_codec.h"
 #include "e2e/fault_sim/corruption.h"
+#include "e2e/fault_sim/groups.h"
 #include "e2e/fault_sim/os/client_driver.h"
 #include "e2e/fault_sim/sim_transport.h"
 
@@ -433,7 +434,7 @@ void Machine::to_clients(std::vector<service::Outgoing> outgoing) {
         network_->send(client->second.connection, 1, message);
       }
     } else if (auto* groups = std::get_if<service::LookUpGroups>(&each)) {
-      groups->request.groups = {groups->user};  // each user has a group of the same name
+      groups->request.groups = groups_of(groups->user);
       groups->request.groups_known = true;
       post([this, request = groups->request] { process_->inbound.emplace_back(request); });
     } else if (auto* close = std::get_if<service::CloseConn>(&each)) {

@@ -24,7 +24,7 @@ namespace {
 using xce::sim::RunOptions;
 using xce::sim::RunReport;
 
-constexpr uint64_t kSeedsPerCycle = 7;  // with one run each of controllers, disasters and pools
+constexpr uint64_t kSeedsPerCycle = 7;  // with one run each of controllers, disasters, roles, pools
 constexpr size_t kMostShrinkRuns = 400;
 
 struct Flags {
@@ -52,6 +52,7 @@ RunReport simulate(const Flags& flags, const RunOptions& options) {
   if (is_kind("controllers", 0)) return xce::sim::simulate_controllers(running, options);
   if (is_kind("disasters", 3)) return xce::sim::simulate_disasters(running, options);
   if (is_kind("pools", kSeedsPerCycle - 1)) return xce::sim::simulate_pools(running, options);
+  if (is_kind("roles", kSeedsPerCycle - 2)) return xce::sim::simulate_roles(running, options);
   return xce::sim::simulate_system(running, options);
 }
 
@@ -173,7 +174,7 @@ int main(int argc, char** argv) {
       ->delimiter(',')
       ->check(CLI::TypeValidator<size_t>() | CLI::IsMember({"none"}));
   app.add_option("--only", flags.only, "one kind of run for every seed; \"hosts\" means \"system\"")
-      ->check(CLI::IsMember({"controllers", "system", "pools", "disasters", "hosts"}));
+      ->check(CLI::IsMember({"controllers", "system", "pools", "roles", "disasters", "hosts"}));
   CLI11_PARSE(app, argc, argv);
   if (flags.minutes > 0 && seeds->empty()) flags.seeds = UINT64_MAX;
   if (flags.survey) flags.run.stop_at_rule = xce::sim::kConsensusRule;

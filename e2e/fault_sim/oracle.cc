@@ -71,7 +71,9 @@ void Oracle::applied(HostId node, uint64_t index, uint64_t term, std::string_vie
 
 void Oracle::apply_to_model(uint64_t index, std::string_view bytes) {
   const Entry entry = wire::decode_entry(bytes);
+  bool had_administrators = !model_.access().administrators.empty();
   const state::Applied applied = model_.apply(index, entry);
+  had_administrators = had_administrators || !model_.access().administrators.empty();
   if (observer_) observer_(entry, applied);
   for (size_t i = 0; i < entry.commands.size(); ++i) {
     const Command& command = entry.commands[i];
@@ -79,7 +81,10 @@ void Oracle::apply_to_model(uint64_t index, std::string_view bytes) {
     const WriteId write{sender_of(command.who), command.op_seq};
     check_result(write, applied.results[i], index);
     const Job* const job = model_.job(applied.results[i].job);
-    if (job != nullptr && job->spec.user != command.who.user && !state::is_privileged(command.who))
+    const bool is_administrator =
+        state::is_privileged(command.who) ||
+        (command.who.with_roles && had_administrators);  // system/role_checks.h knows which
+    if (job != nullptr && job->spec.user != command.who.user && !is_administrator)
       world_->wrong(absl::StrCat(words(write), " is answered with a job of ", job->spec.user));
   }
   for (const Event& event : applied.events) {

@@ -60,6 +60,8 @@ RunReport simulate_controllers(uint64_t seed, const RunOptions& options = {});
 RunReport simulate_system(uint64_t seed, const RunOptions& options = {});
 // The same, with pools whose faulty provider starts most hosts.
 RunReport simulate_pools(uint64_t seed, const RunOptions& options = {});
+// The same without pools, but with roles, private data and tokens.
+RunReport simulate_roles(uint64_t seed, const RunOptions& options = {});
 // Restores, empty controllers, clock steps and reconfigured workers (disasters/).
 RunReport simulate_disasters(uint64_t seed, const RunOptions& options = {});
 

@@ -15,7 +15,12 @@ namespace {
 constexpr uint64_t kSeeds = 200;
 constexpr uint64_t kSystemSeeds = 1400;
 constexpr uint64_t kPoolSeeds = 300;
+constexpr uint64_t kRoleSeeds = 200;
 constexpr uint64_t kDisasterSeeds = 250;
+
+constexpr int kAccessOperations[] = {wire::Op::ACCESS_READ, wire::Op::TOKEN_CTRL,
+                                     wire::Op::TOKEN_LIST, wire::Op::AUDIT_READ,
+                                     wire::Op::AUDIT_DENIAL};
 
 class SimulationTest : public testing::Test {
  protected:
@@ -83,8 +88,9 @@ TEST_F(SimulationTest, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {
   EXPECT_GE(restarts, kSystemSeeds);
   EXPECT_GE(stale_writes, 40u);
   EXPECT_GE(scheduler_resumes, kSystemSeeds / 10) << "too few schedulers resume after a failover";
-  expect_each_situation(sent, Situation{}, kFirstPoolSituation);
-  sent.operations.insert(wire::Op::POOL_CTRL);  // the next test requires it
+  expect_each_situation(sent, Situation{}, kFirstRoleSituation);
+  sent.operations.insert(wire::Op::POOL_CTRL);  // the next two tests require these
+  for (const int op : kAccessOperations) sent.operations.insert(op);
   expect_whole_schema(sent);
   expect_each_sender(sent, /*of_pools=*/false);
 }
@@ -102,6 +108,17 @@ TEST_F(SimulationTest, PoolsNeitherLeakNorRepeatInstancesWithAFaultyProvider) {
   sent.instance_phases.insert(static_cast<int>(wire::InstancePhase::NONE));
   expect_each_value<wire::InstancePhase>(sent.instance_phases);
   expect_each_sender(sent, /*of_pools=*/true);
+}
+
+TEST_F(SimulationTest, NobodyDoesOrSeesMoreThanTheirRoleAllows) {
+  Coverage sent;
+  for (uint64_t seed = 1; seed <= kRoleSeeds; ++seed) {
+    const RunReport report = simulate_roles(seed);
+    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only roles --seed " << seed;
+    sent.add(report.coverage);
+  }
+  expect_each_situation(sent, kFirstRoleSituation, kFirstPoolSituation);
+  for (const int op : kAccessOperations) EXPECT_EQ(sent.operations.count(op), 1u) << op;
 }
 
 TEST_F(SimulationTest, RestoresEmptyDisksAndClockStepsHarmNoJob) {
@@ -126,7 +143,8 @@ TEST_F(SimulationTest, RareCombinationsOfDisastersHarmNoJob) {
 
 TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
   for (const auto simulate :
-       {simulate_controllers, simulate_system, simulate_pools, simulate_disasters}) {
+       {simulate_controllers, simulate_system, simulate_pools, simulate_roles,
+        simulate_disasters}) {
     for (uint64_t seed = 1; seed <= 3; ++seed) {
       const RunReport first = simulate(seed, {}), second = simulate(seed, {});
       EXPECT_EQ(first.hash, second.hash);

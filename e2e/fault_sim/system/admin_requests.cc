@@ -291,7 +291,7 @@ AdminRequest apply_configuration(Caller& caller) {
 std::string maintain(Caller& caller) {
   xcecli_ctx_t context = caller.client.context();
   if (caller.random.one_in(2)) {
-    if (caller.is_admin()) caller.scene.troubles.begin(Trouble::kControllers, "", kSecond);
+    if (caller.may_have_role()) caller.scene.troubles.begin(Trouble::kControllers, "", kSecond);
     MemberControl transfer;
     transfer.action = MemberControl::kTransfer;
     return with_outcome("transfer the primary role", client::change_members(context, transfer));
@@ -347,7 +347,7 @@ std::string send_admin_request(Caller& caller, EventKind kind) {
   if (needs_pools(kind)) return send_pool_request(caller, kind);
   const AdminRequest request = choose(caller, kind);
   const int status = caller.write(request.op);
-  if (status >= 0 && !caller.is_admin())
+  if (status >= 0 && !caller.may_have_role())
     caller.scene.findings.broken(Rule::kPermission, caller.client.who().user, " could ",
                                  request.text);
   if (const auto use = kind == EventKind::kReservation ? use_reservation(caller) : std::nullopt)
@@ -372,6 +372,7 @@ void set_up_site(Caller& caller) {
   caller.write(usual);
   put_policies(caller);
   define_pools(caller);
+  if (caller.scene.setup.has_roles) set_up_roles(caller);
 }
 
 void lift_restrictions(Caller& caller) {

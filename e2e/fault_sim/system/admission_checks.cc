@@ -141,6 +141,7 @@ std::string exceeded_limit(const Scene& scene, const Job& job) {
 void check_budget(Scene& scene, const Job& job) {
   const Policy* const account = find_policy(scene, association_key(job.spec.account));
   if (account == nullptr || account->association.budgets.empty()) return;
+  if (is_delegated_account(job.spec.account)) return;  // only kAccount's charges are followed
   uint64_t needed_s = charged_cpu_s(scene) + cpus_of(job) * job.spec.recovery->grace_s;
   for (const auto& [id, other] : scene.history.jobs)
     if (has_hosts(other.record.state) && other.record.spec.account.get() == job.spec.account.get())
@@ -165,6 +166,7 @@ bool could_use(const Scene& scene, const JobFacts& waiting, const std::vector<Al
 }
 
 bool is_within_guarantee(const Scene& scene, const std::string& account) {
+  if (is_delegated_account(account)) return true;  // possibly: guarantees above it count too
   const Policy* const policy = find_policy(scene, association_key(account));
   if (policy == nullptr || policy->association.guaranteed_cpus == 0) return false;
   uint64_t cpus = 0;
@@ -209,6 +211,14 @@ void check_precedence(Scene& scene, const JobFacts& job) {
 
 }  // namespace
 
+bool has_guarantee_over(const Scene& scene, const JobSpec& job, const JobSpec& victim) {
+  if (job.account.get() == victim.account.get()) return false;
+  for (const Rights& rights : scene.rights)
+    for (const Association* const link : rights.path_of(job.account))
+      if (link->guaranteed_cpus != 0) return true;
+  return job.account.get() == kGuaranteedAccount;
+}
+
 void check_admitted(Scene& scene, const Job& job, Decided decided) {
   for (const auto& [name, queue] : scene.state.queues()) {
     if (!is_in_queue(job, name)) continue;
@@ -236,8 +246,7 @@ void check_eviction(Scene& scene, const Eviction& eviction) {
     return coverage.count(Situation::kQueuePreemption);
   const Job* const other = scene.state.job(eviction.for_job);
   const bool by_qos = other != nullptr && is_slow && other->spec.options->qos == kQosName;
-  const bool by_guarantee = other != nullptr && other->spec.account.get() == kGuaranteedAccount &&
-                            spec.account.get() != kGuaranteedAccount;
+  const bool by_guarantee = other != nullptr && has_guarantee_over(scene, other->spec, spec);
   if (by_qos != by_guarantee)
     coverage.count(by_qos ? Situation::kQosPreemption : Situation::kGuaranteePreemption);
   if (!by_qos && !by_guarantee)

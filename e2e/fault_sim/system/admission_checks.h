@@ -23,6 +23,8 @@ void check_job_count(Scene& scene, const Job& job);
 
 // The job's newest attempt has just been placed.
 void check_placement(Scene& scene, JobFacts& job);
+// Whether the account of `job`, or one above it, has had a guarantee that lets it preempt `victim`.
+bool has_guarantee_over(const Scene& scene, const JobSpec& job, const JobSpec& victim);
 // If the eviction has stopped its job: whether the waiting job had a right to that.
 void check_eviction(Scene& scene, const Eviction& eviction);
 

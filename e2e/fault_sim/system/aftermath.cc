@@ -45,6 +45,9 @@ std::optional<JobAction> help_for(const Scene& scene, const JobFacts& job,
   const bool lacks_reservation = is_waiting(record.state) && !follows_slurm(record) &&
                                  !reservation.empty() &&
                                  scene.state.reservations().count(reservation) == 0;
+  // The limits that coordinators have set are not lifted.
+  if (is_waiting(record.state) && is_delegated_account(record.spec.account))
+    return JobAction::kKill;
   if (!record.spec.options->calendar.empty() || (some_dead && awaits_own_steps) ||
       lacks_reservation ||
       (is_waiting(record.state) &&

@@ -11,6 +11,7 @@ namespace {
 bool suits(EventKind kind, const Job& job) {
   switch (kind) {
     case EventKind::kRelease: return job.state == JobState::kHeld;
+    case EventKind::kJobSettings: return is_waiting(job.state);
     case EventKind::kResume: return job.desired == Desired::kSuspend;
     case EventKind::kRequeue:
     case EventKind::kRequeueHold: return !is_waiting(job.state);
@@ -33,6 +34,20 @@ Sender choose_sender(EventKind kind, Random& random) {
   if (group_of(kind) == EventGroup::kAdminRequest)
     return choice == 1 ? Sender::kOwner : Sender::kAdministrator;
   return choice < 4 ? Sender::kAdministrator : Sender::kOwner;
+}
+
+// In a role run. `usual` is the user who would send the request in another run.
+std::string choose_user(const Scene& scene, EventKind kind, Random& random, std::string usual) {
+  const bool is_new = group_of(kind) == EventGroup::kAccessRequest;
+  if (is_new && random.below(10) < (kind == EventKind::kRole ? 7 : 2)) return kAdministrator;
+  if (!is_new && random.one_in(2)) return usual;
+  const SiteRole wanted = group_of(kind) == EventGroup::kAdminRequest ? SiteRole::kOperator
+                                                                      : SiteRole::kCoordinator;
+  for (int tries = kind == EventKind::kDelegation ? 6 : 2; tries > 0; --tries) {
+    usual = one_of(random, kPeople);
+    if (scene.rights.back().role_of(Subject(usual)) == wanted) break;
+  }
+  return usual;
 }
 
 }  // namespace
@@ -114,6 +129,7 @@ void Director::send(const PlannedEvent& event, JobId job, size_t line) {
     user = sender == Sender::kOwner ? record->spec.user : kJobOwners[is_first ? 1 : 0];
   }
   if (sender == Sender::kAdministrator) user = kAdministrator;
+  if (scene_.setup.has_roles && !submits) user = choose_user(scene_, event.kind, random, user);
   UserClient client(&scene_.clients, &login_, kLoginHost, identity_of(user), kCommandDeadlineMs);
   Caller caller{scene_, client, random, job};
   const std::string what = send_request(caller, event.kind, sender);

@@ -35,6 +35,8 @@ namespace xce::sim {
   F(kAdminOrder, "admin-order")           \
   F(kAdmission, "admission")              \
   F(kPermission, "permission")            \
+  F(kDelegation, "delegation")            \
+  F(kTokens, "tokens")                    \
   F(kLimit, "limit")                      \
   F(kBudget, "budget")                    \
   F(kCharge, "charge")                    \

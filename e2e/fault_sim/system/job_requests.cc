@@ -20,7 +20,9 @@ bool was_banned(const Caller& caller, uint64_t call_began) {
 
 std::string submit_job(Caller& caller) {
   const std::string& user = caller.client.who().user;
-  const JobSpec spec = make_job(caller.scene.setup, caller.random, user, caller.job);
+  JobSpec spec = make_job(caller.scene.setup, caller.random, user, caller.job);
+  if (caller.scene.setup.has_roles && !caller.random.one_in(3))
+    spec.account = std::string(one_of(caller.random, kDelegatedAccounts));
   const uint64_t began = caller.scene.world.now();
   Result result;
   const int status = caller.write(spec, &result);
@@ -104,7 +106,9 @@ std::string choose_report(Caller& caller, JobControl* control) {
   control->attempt = static_cast<uint32_t>(caller.random.between(1, newest));
   if (control->action == JobAction::kCheckpoint)
     control->checkpoint = "/saved/" + secret_of(caller.client.who().user);
-  if (control->action == JobAction::kCheckpoint && caller.is_admin())
+  const bool is_own = job != nullptr && job->spec.user == caller.client.who().user;
+  if (control->action == JobAction::kCheckpoint &&
+      (caller.is_admin() || (caller.may_have_role() && !is_own)))
     control->checkpoint = "/saved";
   if (control->action == JobAction::kTaskFailed) control->failure = TaskFailure{"n1", 0, 0, 1, 0};
   return absl::StrCat(" for attempt ", control->attempt);
@@ -183,6 +187,7 @@ std::string send_request(Caller& caller, EventKind kind, Sender sender) {
   if (about_job && caller.job == 0) return "";
   caller.scene.report.coverage.requests.emplace(name_of(kind), sender);
   if (group_of(kind) == EventGroup::kAdminRequest) return send_admin_request(caller, kind);
+  if (group_of(kind) == EventGroup::kAccessRequest) return send_access_request(caller, kind);
   switch (kind) {
     case EventKind::kSubmit: return submit_job(caller);
     case EventKind::kSubmitTwice: return submit_twice(caller);

@@ -24,6 +24,12 @@ bool is_one_of_ops(const Op& op) {
   return (std::holds_alternative<Kinds>(op) || ...);
 }
 
+SiteRole role_in(const Scene& scene, const Command& command) {
+  if (command.who.user == kAdministrator) return SiteRole::kAdministrator;
+  const auto found = scene.acted_as.find(&command);
+  return found == scene.acted_as.end() ? SiteRole::kUser : found->second;
+}
+
 bool is_requeue(JobAction action) {
   return action == JobAction::kRequeue || action == JobAction::kRequeueHold;
 }
@@ -100,7 +106,8 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
     const Job& record = scene_.history.jobs.at(id).record;
     if (!record.admin_hold && changes_.by_admin.count(id) == 0)
       check_admitted(scene_, record, decided);
-    if (decided.account && changes_.by_admin.empty()) check_job_count(scene_, record);
+    if (decided.account && changes_.by_admin.empty() && !changes_.unlimited)
+      check_job_count(scene_, record);
   }
   for (const JobId id : changes_.placed)
     if (changes_.by_admin.count(id) == 0) check_placement(scene_, scene_.history.jobs.at(id));
@@ -149,8 +156,10 @@ void LogObserver::accepted(const Command& command, const Result& result) {
       scene_.history.jobs[id].touched_by_admin = command.who.user == kAdministrator;
       if (command.who.user != kAdministrator) changes_.admitted[id] = {true, true, true};
     }
+    if (command.who.with_roles && role_in(scene_, command) == SiteRole::kAdministrator)
+      changes_.unlimited = true;
   } else if (const auto* const control = std::get_if<JobControl>(&op); control != nullptr) {
-    if (by_user) accepted_control(command.who, *control, result);
+    if (by_user) accepted_control(command, *control, result);
   } else if (const auto* const dispatches = std::get_if<Dispatches>(&op)) {
     for (const Eviction& eviction : dispatches->evictions) check_eviction(scene_, eviction);
     for (size_t i = 0; i < dispatches->items.size(); ++i)
@@ -164,14 +173,17 @@ void LogObserver::accepted(const Command& command, const Result& result) {
   }
 }
 
-void LogObserver::accepted_control(const Identity& who, const JobControl& control,
+void LogObserver::accepted_control(const Command& command, const JobControl& control,
                                    const Result& result) {
   const JobId id = control.ids.at(0);
   const auto found = scene_.history.jobs.find(id);
   if (found == scene_.history.jobs.end() || found->second.record.id == 0) return;
   JobFacts& job = found->second;
-  const bool admin = who.user == kAdministrator;
-  if (!admin && who.user != job.record.spec.user && result.count != 0)
+  const Identity& who = command.who;
+  const SiteRole role = role_in(scene_, command);
+  const bool admin = role >= SiteRole::kOperator;
+  // check_roles() knows which jobs a coordinator may change.
+  if (role == SiteRole::kUser && who.user != job.record.spec.user && result.count != 0)
     scene_.findings.broken(Rule::kPermission, who.user, " changed job ", id, " of another user");
   const AttemptFacts* const attempt = job.open_attempt();
   if (control.action == JobAction::kCheckpoint &&

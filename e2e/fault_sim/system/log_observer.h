@@ -25,6 +25,7 @@ class LogObserver {
  private:
   struct Changes {  // of one entry
     bool rules = false;
+    bool unlimited = false;  // an administrator by role has submitted, free of request limits
     std::map<JobId, Decided> admitted;
     std::set<JobId> placed, requeued, by_admin;
     std::vector<const AttemptFacts*> released;
@@ -33,7 +34,7 @@ class LogObserver {
   void note_coverage(const Op& op);
   void check_origin(const Command& command, const Result& result);
   void accepted(const Command& command, const Result& result);
-  void accepted_control(const Identity& who, const JobControl& control, const Result& result);
+  void accepted_control(const Command& command, const JobControl& control, const Result& result);
   void accepted_order(JobFacts& job, const JobControl& control, bool admin);
   void placed(const Dispatch& dispatch);
   void job_changed(const Job& record);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "e2e/fault_sim/system/admission_checks.h"
 #include "e2e/fault_sim/system/gpu_checks.h"
 #include "libxce/model/attempts.h"
 
@@ -169,8 +170,7 @@ void check_preemptions(Scene& scene, const Job& job) {
     if (!other.attempts.empty() &&
         (queues.at(other.record.spec.queue).priority > queues.at(job.spec.queue).priority ||
          (other.record.spec.options->qos == kQosName && job.spec.options->qos == kSlowQos) ||
-         (other.record.spec.account.get() == kGuaranteedAccount &&
-          job.spec.account.get() != kGuaranteedAccount)))
+         has_guarantee_over(scene, other.record.spec, job.spec)))
       last_start = std::max(last_start, other.attempts.rbegin()->second.placed);
   const std::vector<Attempt>& recorded = job.attempts->earlier;
   const auto& attempts = scene.history.jobs.at(job.id).attempts;

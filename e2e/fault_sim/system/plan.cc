@@ -96,7 +96,7 @@ void add_pools(Random& random, Setup* setup) {
   setup->provider_faults = random.one_in(8) ? 0 : random.next();
   if (random.one_in(3)) setup->schedulers = 2;
   setup->longest_fault = std::min(setup->longest_fault, 30 * kSecond);
-  for (auto kind = static_cast<size_t>(EventKind::kPool); kind < std::size(kKindInfos); ++kind)
+  for (auto kind = static_cast<size_t>(EventKind::kPool); needs_pools(EventKind(kind)); ++kind)
     if (!random.one_in(3)) setup->kinds.push_back(static_cast<EventKind>(kind));
 }
 
@@ -115,8 +115,30 @@ void add_pool_bursts(Random& random, Plan* plan) {
   }
 }
 
+void add_roles(Setup* setup) {
+  setup->has_roles = setup->watcher = true;
+  setup->features |= 1U << static_cast<int>(Feature::kAccounts);
+}
+
 uint64_t gap_within_burst(Random& random) {
   return random.one_in(2) ? random.below(3 * kMs) : random.below(1500 * kMs);
+}
+
+// These requests mix with the seed's other events, so that they also meet its faults.
+void add_access_bursts(Random& random, Plan* plan) {
+  Setup access;
+  for (auto kind = static_cast<size_t>(EventKind::kRole); kind < std::size(kKindInfos); ++kind)
+    access.kinds.push_back(static_cast<EventKind>(kind));
+  for (uint64_t left = random.between(15, 30); left > 0; --left) {
+    Burst burst{random.between(kPlanStart, plan->end), Moment::kNone, random.next(), {}};
+    uint64_t delay = 0;
+    for (uint64_t count = random.between(1, 4); count > 0; --count) {
+      const Setup& from = random.one_in(4) ? plan->setup : access;
+      burst.events.push_back({0, from.draw_kind(random), random.next(), delay});
+      delay += gap_within_burst(random);
+    }
+    plan->bursts.push_back(std::move(burst));
+  }
 }
 
 }  // namespace
@@ -150,12 +172,14 @@ std::string Setup::describe() const {
       "ms", spare_connections ? " spare-connections" : "", fencing ? " fencing" : "",
       filter ? " submit-filter" : "", prolog ? " prolog" : "", diskless ? " fixed-worker-ids" : "",
       has(Feature::kAccounts) ? " accounts" : "", has(Feature::kRacks) ? " racks" : "",
-      starts_as_05 ? " compatibility=0.5" : "", about_pools);
+      starts_as_05 ? " compatibility=0.5" : "", has_roles ? " roles" : "", about_pools);
 }
 
-Plan make_plan(Random random, bool with_pools) {
+Plan make_plan(Random random, Extra extra) {
+  const bool with_pools = extra == Extra::kPools;
   Plan plan;
   plan.setup = make_setup(random);
+  if (extra == Extra::kRoles) add_roles(&plan.setup);
   if (with_pools) add_pools(random, &plan.setup);
   plan.end = kPlanStart + random.between(8, with_pools ? 50 : 30) * kSecond;
   if (with_pools) add_pool_bursts(random, &plan);
@@ -177,6 +201,7 @@ Plan make_plan(Random random, bool with_pools) {
     }
     plan.bursts.push_back(std::move(burst));
   }
+  if (extra == Extra::kRoles) add_access_bursts(random, &plan);
   std::stable_sort(plan.bursts.begin(), plan.bursts.end(),
                    [](const Burst& a, const Burst& b) { return a.time < b.time; });
   for (Burst& burst : plan.bursts)

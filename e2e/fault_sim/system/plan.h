@@ -64,15 +64,29 @@ namespace xce::sim {
   F(kPoolHost, "pool-host", kAdminRequest, 6)               \
   F(kReclaim, "reclaim", kCloudFault, 6)                    \
   F(kStray, "stray", kCloudFault, 2)                        \
-  F(kCopyCredential, "copy-credential", kCloudFault, 2)
+  F(kCopyCredential, "copy-credential", kCloudFault, 2)     \
+  F(kRole, "role", kAccessRequest, 3)                       \
+  F(kDelegation, "delegation", kAccessRequest, 6)           \
+  F(kJobSettings, "job-settings", kAccessRequest, 3)        \
+  F(kToken, "token", kAccessRequest, 3)                     \
+  F(kAccessRead, "access-read", kAccessRequest, 4)
 
 #define XCE_EVENT_KIND(kind, name, group, weight) kind,
 enum class EventKind { XCE_EVENT_KINDS(XCE_EVENT_KIND) kCount };
 #undef XCE_EVENT_KIND
-enum class EventGroup { kJobRequest, kAdminRequest, kHostFault, kClusterFault, kCloudFault };
+enum class EventGroup {
+  kJobRequest,
+  kAdminRequest,
+  kHostFault,
+  kClusterFault,
+  kCloudFault,
+  kAccessRequest,  // only in role runs
+};
 const char* name_of(EventKind kind);
 EventGroup group_of(EventKind kind);
-inline bool needs_pools(EventKind kind) { return kind >= EventKind::kPool; }
+inline bool needs_pools(EventKind kind) {
+  return kind >= EventKind::kPool && kind < EventKind::kRole;
+}
 
 // What jobs may ask for, and what their programs may do.
 enum class Feature {
@@ -141,6 +155,7 @@ struct Setup {
   bool diskless = false, watcher = false, conservative_backfill = false, fair_share = false;
   uint32_t features = 0;
   bool starts_as_05 = false;  // its compatibility, which the administrator may change
+  bool has_roles = false;
   Focus focus = Focus::kNone;
   std::vector<EventKind> kinds;  // that this seed uses
   std::vector<PoolPlan> pools;   // they share the last of the `hosts`
@@ -175,7 +190,8 @@ struct Plan {
   uint64_t end = 0;  // no burst starts later
 };
 
-Plan make_plan(Random random, bool with_pools);
+enum class Extra { kNone, kPools, kRoles };
+Plan make_plan(Random random, Extra extra);
 
 }  // namespace xce::sim
 

@@ -40,8 +40,8 @@ bool is_on_known_hosts(const planning::World& world, const planning::Tenant& job
                         [&](const Alloc& alloc) { return world.find(alloc.host) != nullptr; });
 }
 
-// The reference has no pauses, epilogs, expedited restarts, segments, limits on time, or reservations
-// that repeat.
+// The reference has no pauses, epilogs, expedited restarts, segments, limits on time, inherited
+// limits, or reservations that repeat.
 bool knows(const Job& job) {
   const JobOptions& options = job.spec.options;
   if (has_hosts(job.state))
@@ -54,7 +54,7 @@ bool knows(const Job& job) {
 
 bool knows(const Policy& policy) {
   return policy.topology->block_sizes.empty() && policy.association.quota.max_time_s == 0 &&
-         policy.qos.all.max_time_s == 0;
+         policy.qos.all.max_time_s == 0 && policy.association.user_defaults.empty();
 }
 
 bool knows(const planning::Situation& now) {

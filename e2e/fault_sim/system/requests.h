@@ -17,23 +17,28 @@ struct Caller {
   JobId job = 0;  // that the request is about; 0: there is none yet
 
   bool is_admin() const { return client.who().user == kAdministrator; }
+  // If so, the checks of the log decide whether the caller was allowed to do something.
+  bool may_have_role() const { return is_admin() || scene.setup.has_roles; }
   // Sends a write. Returns its status, or the number of jobs that it changed.
   int write(const Op& op, Result* result = nullptr);
 };
 
-// For any kind of the groups kJobRequest and kAdminRequest.
+// For any kind of the groups kJobRequest, kAdminRequest and kAccessRequest.
 std::string send_request(Caller& caller, EventKind kind, Sender sender);
 
 // The parts of send_request().
 std::string send_read(Caller& caller);
 std::string send_admin_request(Caller& caller, EventKind kind);
 std::string send_pool_request(Caller& caller, EventKind kind);
+std::string send_access_request(Caller& caller, EventKind kind);
 std::string with_outcome(const std::string& request, int status);
 // Like Caller::write(), but sends the request with an operation key, and repeats it if it succeeds.
 int control_twice(Caller& caller, const JobControl& control);
 
 // As the administrator: creates the queues, accounts and licenses that jobs refer to.
 void set_up_site(Caller& caller);
+// As the administrator: creates the accounts for coordinators, and grants the first roles.
+void set_up_roles(Caller& caller);
 // As the administrator: removes every limit and order that keeps a job from ending.
 void lift_restrictions(Caller& caller);
 // As the administrator: gives each pool of the plan its hosts and its maximum, if it lacks them.

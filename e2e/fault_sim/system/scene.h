@@ -16,6 +16,7 @@
 #include "e2e/fault_sim/system/findings.h"
 #include "e2e/fault_sim/system/history.h"
 #include "e2e/fault_sim/system/plan.h"
+#include "e2e/fault_sim/system/rights.h"
 #include "e2e/fault_sim/system/troubles.h"
 
 namespace xce::sim {
@@ -57,6 +58,10 @@ struct Scene {
   std::map<std::string, uint64_t> banned_since = {};  // users whom the submit filter rejects
   Compatibility compatibility = Compatibility::kUnset;
   uint64_t compatibility_since = 0;  // while it is 0.5
+  // Only role runs change these three.
+  std::vector<Rights> rights = {{}};                 // the newest is last
+  std::map<const Command*, SiteRole> acted_as = {};  // for accepted commands of the newest entry
+  std::vector<ApiToken> tokens = {};                 // that users hold, whether listed or not
   std::function<void(Moment, JobId)> on_moment = {};
   uint64_t primary_since = 0;  // when the present primary was first seen to serve
   bool peace = false;          // all faults have ended

@@ -1,8 +1,8 @@
 // A whole-system run: builds the cluster of a seed's plan, carries the plan out, lets the faults end,
 // and waits for all jobs.
 #include <algorithm>
+#include <list>
 #include <memory>
-#include <string_view>
 #include <vector>
 
 #include "e2e/fault_sim/call_checker.h"
@@ -21,7 +21,9 @@
 #include "e2e/fault_sim/system/programs.h"
 #include "e2e/fault_sim/system/racks.h"
 #include "e2e/fault_sim/system/reboot_checks.h"
+#include "e2e/fault_sim/system/reply_checks.h"
 #include "e2e/fault_sim/system/requests.h"
+#include "e2e/fault_sim/system/role_checks.h"
 #include "e2e/fault_sim/system/site_programs.h"
 #include "e2e/fault_sim/system/spending_checks.h"
 #include "e2e/fault_sim/system/watcher.h"
@@ -39,14 +41,19 @@ constexpr uint64_t kProofOfStopWithin = 300 * kSecond;
 
 class SystemRun {
  public:
-  SystemRun(uint64_t seed, const RunOptions& options, bool with_pools)
+  SystemRun(uint64_t seed, const RunOptions& options, Extra extra)
       : options_(options),
         world_(seed, options.print),
-        plan_(make_plan(world_.random().fork(), with_pools)) {
+        plan_(make_plan(world_.random().fork(), extra)) {
     report_.planned_events = plan_.events;
     report_.story = {plan_.setup.describe()};
     world_.tell(report_.story[0]);
     oracle_.set_observer([this](const auto& entry, const auto& applied) {
+      if (plan_.setup.has_roles) {
+        check_roles(scene_, entry, applied);
+        tokens_.applied(entry, applied);
+        replies_.applied(applied);
+      }
       gpu_usage_.applied(applied);
       if (cloud_) notices_.applied(entry, applied);
       if (cloud_) spending_.applied(entry, applied);
@@ -58,15 +65,18 @@ class SystemRun {
       if (cloud_) cloud_->applied(applied);
     });
     calls_.set_reader([this](const auto& who, const auto& message) {
-      check_privacy(who, message);
+      replies_.received(who, message);
       pool_checks_.refused(who, check_refusal_code(findings_, message));
     });
+    if (plan_.setup.has_roles)
+      calls_.set_answer_reader([this](const auto&... call) { replies_.answered(call...); });
     scene_.on_moment = [this](Moment moment, JobId job) { director_.reached(moment, job); };
     Random random = world_.random().fork();
     add_controllers(random);
     add_schedulers();
     add_hosts(random);
-    if (plan_.setup.watcher) watcher_.emplace(&scene_);
+    if (plan_.setup.watcher) watchers_.emplace_back(&scene_, kOnlooker);
+    if (plan_.setup.has_roles) watchers_.emplace_back(&scene_, kJobOwners[0]);
   }
 
   SystemRun(const SystemRun&) = delete;
@@ -74,7 +84,7 @@ class SystemRun {
   // Processes refer to most other members, so they end first.
   ~SystemRun() {
     login_.end();
-    watcher_.reset();
+    watchers_.clear();
     if (cloud_) cloud_->end_processes();
     for (const auto& [name, host] : scene_.hosts) host->lose_power();
     scene_.hosts.clear();
@@ -166,25 +176,11 @@ class SystemRun {
   }
 
   void set_up() {
-    Random random(0);
+    Random random(plan_.setup.has_roles ? plan_.end : 0);  // the roles differ between seeds
     UserClient client(&clients_, &login_, kLoginHost, identity_of(kAdministrator),
                       /*deadline_ms=*/120'000);
     Caller caller{scene_, client, random};
     set_up_site(caller);
-  }
-
-  // Searches the bytes themselves, so that it also covers fields that are added later.
-  void check_privacy(const Identity& who, const Message& message) {
-    if (who.user == kAdministrator || who.role == Role::kWorker) return;
-    const std::string_view bytes(reinterpret_cast<const char*>(message.words.data()),
-                                 message.words.size() * sizeof message.words[0]);
-    for (size_t at = bytes.find(kSecretPrefix); at != std::string_view::npos;
-         at = bytes.find(kSecretPrefix, at + 1)) {
-      const std::string own = secret_of(who.user);
-      if (who.user.empty() || bytes.substr(at, own.size()) != own)
-        findings_.broken(Rule::kPrivacy, who.user, who.name, " is sent a private text of another ",
-                         "user: ", std::string(bytes.substr(at, sizeof kSecretPrefix + 2)));
-    }
   }
 
   uint64_t faults_end() const {
@@ -207,8 +203,9 @@ class SystemRun {
     if (auto open = unfinished_business(scene_, host_faults_.dead())) return open;
     if (const std::string open = unsettled_pool(scene_); !open.empty())
       return {{Rule::kPoolSettles, open}};
-    if (const JobId job = watcher_ ? watcher_->outdated_job() : 0; job != 0)
-      return {{Rule::kEvents, absl::StrCat("a subscriber has an old state of job ", job)}};
+    for (const Watcher& watcher : watchers_)
+      if (const JobId job = watcher.outdated_job(); job != 0)
+        return {{Rule::kEvents, absl::StrCat("a subscriber has an old state of job ", job)}};
     for (const auto& machine : controllers_)
       if (machine->state() == nullptr || machine->state()->applied() != oracle_.last_index())
         return {{Rule::kPrimary, absl::StrCat("node ", machine->id(), " has not caught up")}};
@@ -281,6 +278,8 @@ class SystemRun {
   Findings findings_{&world_, &options_, &report_};
   Scene scene_{world_, network_, clients_, plan_.setup, oracle_.model(), findings_, report_};
   LogObserver log_observer_{&scene_};
+  TokenChecks tokens_{&scene_};
+  ReplyChecks replies_{&scene_, &tokens_};
   PlanChecks plan_checks_{&scene_, &schedulers_};
   GpuUsageChecks gpu_usage_{&scene_};
   Programs programs_{&scene_};
@@ -299,18 +298,22 @@ class SystemRun {
   const Clock login_clock_{&world_};
   Process login_{&world_, &login_clock_};
   Director director_{&scene_, &login_, &host_faults_, &cluster_faults_, cloud_.get()};
-  std::optional<Watcher> watcher_;
+  std::list<Watcher> watchers_;
   uint64_t next_check_ = 0;
 };
 
 }  // namespace
 
 RunReport simulate_system(uint64_t seed, const RunOptions& options) {
-  return SystemRun(seed, options, /*with_pools=*/false).run();
+  return SystemRun(seed, options, Extra::kNone).run();
 }
 
 RunReport simulate_pools(uint64_t seed, const RunOptions& options) {
-  return SystemRun(seed, options, /*with_pools=*/true).run();
+  return SystemRun(seed, options, Extra::kPools).run();
+}
+
+RunReport simulate_roles(uint64_t seed, const RunOptions& options) {
+  return SystemRun(seed, options, Extra::kRoles).run();
 }
 
 }  // namespace xce::sim

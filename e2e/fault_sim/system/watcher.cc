@@ -4,13 +4,13 @@
 
 namespace xce::sim {
 
-Watcher::Watcher(Scene* scene)
-    : scene_(*scene), clock_(&scene->world), process_(&scene->world, &clock_) {
+Watcher::Watcher(Scene* scene, const std::string& user)
+    : scene_(*scene), user_(user), clock_(&scene->world), process_(&scene->world, &clock_) {
   process_.spawn([this] {
     if (process_.ending()) return;
-    UserClient user(&scene_.clients, &process_, kLoginHost, identity_of(kOnlooker),
+    UserClient session(&scene_.clients, &process_, kLoginHost, identity_of(user_.user),
                     kCommandDeadlineMs);
-    client::ContextLink link(user.context());
+    client::ContextLink link(session.context());
     client::Reflector reflector(&link, this, /*hello_ms=*/2000);
     link.attach(&reflector);
     link_ = &link;
@@ -28,6 +28,8 @@ Watcher::~Watcher() {
 
 JobId Watcher::outdated_job() const {
   for (const auto& [id, job] : scene_.history.jobs) {
+    const JobSpec& spec = job.record.spec;
+    if (!scene_.rights.back().sees_job(user_, spec.user, spec.account)) continue;
     const auto copy = jobs_.find(id);
     if (copy == jobs_.end() || copy->second.state != job.record.state) return id;
   }

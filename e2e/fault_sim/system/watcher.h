@@ -13,10 +13,10 @@ namespace xce::sim {
 
 class Watcher final : public client::Reflector::Member {
  public:
-  explicit Watcher(Scene* scene);
+  Watcher(Scene* scene, const std::string& user);
   ~Watcher() override;
 
-  // A job whose state in this user's copy is not the current one, or 0.
+  // A visible job whose state in this user's copy is not the current one, or 0.
   JobId outdated_job() const;
 
  private:
@@ -32,6 +32,7 @@ class Watcher final : public client::Reflector::Member {
   void take(const Job& record);
 
   Scene& scene_;
+  const Subject user_;
   const Clock clock_;
   Process process_;
   client::Link* link_ = nullptr;
