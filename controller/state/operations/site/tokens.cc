@@ -75,7 +75,10 @@ Result list_token(Tables& tables, ApiToken token, bool is_new) {
   Result result = make_room(tables, token.user);
   if (result.status != 0) return result;
   token.revoked_ms = 0;
-  tables.tokens[{token.user, token.id}] = token;
+  ApiToken& listed = tables.tokens[{token.user, token.id}] = token;
+  // Lists show the record itself, so it must not hide an earlier revocation of all tokens.
+  if (state_of(tables.tokens, token) == TokenState::kRevoked)
+    listed.revoked_ms = tables.tokens.at({token.user, ""}).revoked_ms;
   result.count = 1;
   return result;
 }
