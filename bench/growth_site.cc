@@ -149,7 +149,8 @@ double Site::daemons_cpu_us() {
 absl::StatusOr<JobId> Site::write(const Op& op) { return write_with(admin_.ctx(), op); }
 
 // Without TLS, an e2e::Client is always the user who runs the benchmark, which is usually root.
-absl::StatusOr<JobId> Site::submit_as(const std::string& user, const JobSpec& spec) {
+absl::Status Site::connect_as(const std::string& user,
+                              const std::function<absl::Status(xcecli_ctx_t)>& use) {
   xce_cluster_config_t peers;
   xce_client_config_t config;
   xce_client_config_init(&config);
@@ -168,16 +169,26 @@ absl::StatusOr<JobId> Site::submit_as(const std::string& user, const JobSpec& sp
     xcecli_stop(ctx);
     xcecli_ctx_free(ctx);
   };
-  xcecli_start(ctx);  // if this fails, the write tries again
-  return write_with(ctx, spec);
+  xcecli_start(ctx);  // if this fails, the first call tries again
+  return use(ctx);
 }
 
-absl::Status Site::submit_many(int count, const std::function<JobSpec(int)>& spec_of) {
+absl::StatusOr<JobId> Site::submit_as(const std::string& user, const JobSpec& spec) {
+  absl::StatusOr<JobId> id;
+  RETURN_IF_ERROR(connect_as(user, [&](xcecli_ctx_t ctx) {
+    id = write_with(ctx, spec);
+    return id.status();
+  }));
+  return id;
+}
+
+absl::Status Site::submit_many(int count, const std::function<JobSpec(int)>& spec_of,
+                               xcecli_ctx_t ctx) {
   constexpr int kInFlight = 128;  // on one connection
   std::atomic<int> next{0};
   const auto submit = [&]() -> absl::Status {
     for (int i = next++; i < count; i = next++) {
-      const absl::StatusOr<JobId> id = write(spec_of(i));
+      const absl::StatusOr<JobId> id = write_with(ctx != nullptr ? ctx : admin_.ctx(), spec_of(i));
       if (id.ok()) continue;
       next = count;
       return id.status();

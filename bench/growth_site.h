@@ -62,10 +62,15 @@ class Site {
 
   // Writes as the administrator. Returns the ID of the first job that was submitted, if any.
   absl::StatusOr<JobId> write(const Op& op);
+  // Calls `use` with a connection of this user.
+  absl::Status connect_as(const std::string& user,
+                          const std::function<absl::Status(xcecli_ctx_t)>& use);
   // Submits as this user, who has no privileges.
   absl::StatusOr<JobId> submit_as(const std::string& user, const JobSpec& spec);
   // Submits spec_of(0) to spec_of(count - 1), many at a time. Several threads call spec_of.
-  absl::Status submit_many(int count, const std::function<JobSpec(int)>& spec_of);
+  // Without a connection, it submits as the administrator.
+  absl::Status submit_many(int count, const std::function<JobSpec(int)>& spec_of,
+                           xcecli_ctx_t ctx = nullptr);
 
   absl::StatusOr<Job> job(JobId id);
   // Waits until exactly this number of records is in one of the states (a mask of 1 << JobState).
