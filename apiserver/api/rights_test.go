@@ -23,7 +23,7 @@ type fakeRights struct {
 	rights  model.Rights
 	err     error
 	gate    chan struct{} // if set, lookups wait until it is closed
-	lookups int
+	lookups []bool        // whether each waited for a primary as a write does
 }
 
 func (f *fakeRights) set(rights model.Rights, err error) {
@@ -32,13 +32,13 @@ func (f *fakeRights) set(rights model.Rights, err error) {
 	f.rights, f.err = rights, err
 }
 
-func (f *fakeRights) answer() (json.RawMessage, error) {
+func (f *fakeRights) answer(asWrite bool) (json.RawMessage, error) {
 	if f.gate != nil {
 		<-f.gate
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.lookups++; f.err != nil {
+	if f.lookups = append(f.lookups, asWrite); f.err != nil {
 		return nil, f.err
 	}
 	rights := f.rights
@@ -80,7 +80,7 @@ func TestRequestsShareOneLookupOfRights(t *testing.T) {
 		require.Equal(t, 200, s.comes(answer).Code)
 	}
 	require.Equal(t, 200, s.do("GET", "/api/v1/whoami", "", bearer("u")...).Code)
-	require.Equal(t, 1, s.fake.access.lookups)
+	require.Len(t, s.fake.access.lookups, 1)
 
 	for i := range 2 * maxCachedTokens {
 		s.rights.entryOf(annWithToken(fmt.Sprint(i)))
@@ -113,6 +113,7 @@ func TestAnOldAnswerAdmitsOnlyReadsAndOnlyWithoutAPrimary(t *testing.T) {
 	require.Equal(t, 503, status("new", "GET", "/api/v1/whoami"))
 	require.True(t, s.problem(s.do("POST", "/api/v1/jobs/1/requeue", "", bearer("u")...), 503).Retryable)
 	require.Empty(t, s.fake.controls)
+	require.Equal(t, []bool{false, false, false, false, true}, s.fake.access.lookups)
 
 	require.Equal(t, 200, status("new", "GET", "/livez"))
 	require.Contains(t, s.do("GET", "/readyz", "", bearer("new")...).Body.String(), `"ready":false`)

@@ -126,7 +126,7 @@ func notThere() error {
 
 func (f *fake) Ask(ctx context.Context, operation string, request any) (json.RawMessage, error) {
 	if _, err := backend.Check(operation, request); operation == "access" && err == nil {
-		return f.access.answer()
+		return f.access.answer(false)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -212,7 +212,7 @@ func (f *fake) answer(operation string, request any) (any, error) {
 
 func (f *fake) Change(ctx context.Context, operation string, request any) (json.RawMessage, error) {
 	if _, err := backend.Check(operation, request); operation == "access" && err == nil {
-		return f.access.answer()
+		return f.access.answer(true)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

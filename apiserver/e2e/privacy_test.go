@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -75,14 +76,15 @@ func TestNoRouteAndNoEventShowsPrivateData(t *testing.T) {
 	ended := submit(`"command": ["true"]`)
 	s.await(s.token, "GET jobs/"+ended, 200, `"state":"COMPLETED"`)
 	running := submit(`"command": ["sleep", "600"]`)
-	t.Cleanup(func() {
-		s.xce("kill", "--state", "alive")
-		s.must("GET jobs/" + running + "?until=ended&wait=1m")
-	})
 	s.await(s.token, "GET jobs/"+running, 200, `"state":"RUNNING"`)
 	waiting := submit(`"command": ["true"], "array": "0-1"`)
 	s.await(s.token, "GET plan", 200, `"job_id":`+waiting)
+	s.await(s.token, "GET jobs/"+waiting, 200, `"estimated_start_time":"`)
 	own := s.heldJob(ann, "")
+	t.Cleanup(func() {
+		s.must("DELETE arrays/"+waiting, "DELETE jobs/"+own, "DELETE jobs/"+running)
+		s.await(s.token, "GET jobs/"+running, 200, `"state":"KILLED"`)
+	})
 	s.must("POST jobs/"+own+"/release", `POST queues {"name": "last"}`)
 	for user, events := range streams {
 		seen := s.until(events, `"last"`)
@@ -109,9 +111,26 @@ func TestNoRouteAndNoEventShowsPrivateData(t *testing.T) {
 		"cluster/samples", "/metrics", slurmAPI + "jobs", slurmDB + "jobs", slurmDB + "associations"} {
 		assert.Regexp(t, hiddenNames, bodies["GET "+path], path)
 	}
+}
 
-	kill(s.apiserver) // a server without tokens on a cluster without TLS has its own rights
-	s.apiFlags = nil
-	s.startAPI()
-	s.await("", "GET jobs", 200, "moonshot")
+func TestAnonymousRequestsToAClusterWithTLSSeeNoPrivateData(t *testing.T) {
+	s := &site{cluster: prepare(t)}
+	s.pki = filepath.Join(s.dir, "pki")
+	s.run("cli/xce", "pki", "init", s.pki)
+	s.key = s.write("token.key", secret)
+	s.apiFlags = []string{"--auth-key", s.key}
+	s.startAll()
+	s.token = s.issue("zelda", "admin")
+	s.await(s.token, `PATCH access {"add": {"private_data": ["jobs"], "operators": ["nobody"]}}`, 200, "")
+	anonymous := s.anotherServer()
+	events := anonymous.stream()
+	s.heldJob(s.token, `, "name": "moonshot", "account": "skunkworks"`)
+	s.must(`POST queues {"name": "last"}`)
+	require.NotRegexp(t, hiddenNames, s.until(events, `"last"`))
+	for _, line := range []string{"GET jobs", "GET /metrics", "GET " + slurmAPI + "jobs"} {
+		status, body := anonymous.send("", line)
+		require.Equal(t, 200, status)
+		require.NotRegexp(t, hiddenNames, body)
+		s.await(s.token, line, 200, "skunkworks")
+	}
 }

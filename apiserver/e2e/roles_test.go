@@ -42,7 +42,7 @@ var trials = []trial{
 	{"GET jobs/{id}", everybody, 200, "jobs/$job", ""},
 	{"GET jobs/{id}/why", everybody, 200, "jobs/$job/why", ""},
 	{"GET jobs/{id}/estimates", everybody, 200, "jobs/$job/estimates", ""},
-	{"GET jobs/{id}/output", administrators, 200, "jobs/$job/output", ""},
+	{"GET jobs/{id}/output", administrators, 404, "jobs/$job/output", ""}, // it has not run
 	{"GET arrays/{id}", everybody, 200, "arrays/$array", ""},
 	{"POST jobs", users, 201, `jobs {"command": ["true"], "hold": true}`, ""},
 	{"POST jobs", operators, 201, `jobs {"command": ["true"], "hold": true, "priority": 5}`, ""},
@@ -142,8 +142,8 @@ func (s *site) try(one trial, user string) (int, string) {
 	bob, own := s.tokens["bob"], s.tokens[strings.Replace(user, "vic", "bob", 1)]
 	for name, job := range map[string][2]string{"$job": {bob, ""}, "$own": {own, ""},
 		"$far": {bob, `, "account": "far"`}, "$array": {bob, `, "array": "0-1"`}} {
-		if strings.Contains(line, name) {
-			line = strings.Replace(line, name, s.heldJob(job[0], job[1]), 1)
+		if before, after, found := strings.Cut(line, name); found {
+			line = before + s.heldJob(job[0], job[1]) + after
 		}
 	}
 	line = strings.Replace(line, "$port", s.masters[strings.LastIndex(s.masters, ":")+1:], 1)
@@ -179,6 +179,7 @@ func TestEveryRouteInEveryRole(t *testing.T) {
 	}
 	slices.Sort(tried)
 	require.Equal(t, s.routes(), slices.Compact(tried), "each route needs a row in the table")
+	require.Equal(t, []any{"Operator"}, s.list(slurmDB+"user/otto", "users")[0]["administrator_level"])
 }
 
 func TestOnlyAUsersOwnUserTokenHasTheirRole(t *testing.T) {

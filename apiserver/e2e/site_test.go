@@ -43,6 +43,15 @@ func newSite(t *testing.T) *site {
 	return s
 }
 
+func (s *site) anotherServer(flags ...string) *site {
+	other := *s.cluster
+	other.dir, other.url, other.listen, other.apiFlags = s.t.TempDir(), "", "127.0.0.1:0", flags
+	other.startAPI()
+	s.t.Cleanup(func() { kill(other.apiserver) })
+	other.waitReady()
+	return &site{cluster: &other}
+}
+
 func (s *site) issue(user, role string, flags ...string) string {
 	return s.run("apiserver/xce_apiserver", append([]string{"token", "--key", s.key, "--user", user,
 		"--role", role, "--uid", "7001", "--gid", "7001"}, flags...)...)

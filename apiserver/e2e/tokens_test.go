@@ -37,11 +37,7 @@ func TestARevokedTokenLosesItsRequestsStreamsAndLongPolls(t *testing.T) {
 	s.eventually(time.Minute, "all three wait", func() bool { return s.metric("xce_apiserver_event_streams") == 3 })
 
 	// Another API server gets the revocation, so this one must find it out.
-	other := *s.cluster
-	other.dir, other.url, other.listen = t.TempDir(), "", "127.0.0.1:0"
-	other.startAPI()
-	t.Cleanup(func() { kill(other.apiserver) })
-	(&site{cluster: &other}).await(ann, "DELETE tokens/"+tokenID(ci), 200, "")
+	s.anotherServer("--auth-key", s.key).await(ann, "DELETE tokens/"+tokenID(ci), 200, "")
 	began := time.Now()
 	require.Equal(t, []int{401, 401}, []int{<-polls, <-polls})
 	s.eventually(time.Minute, "the stream ends", func() bool {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "frontend/session/caller.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/read_contents.h"
@@ -47,6 +48,8 @@ absl::StatusOr<json::Content> read_accounts(Call& call, const char* entity,
   request.associations = call.is_set("with_assocs") || call.is_set("WithAssociations");
   ASSIGN_OR_RETURN(const auto policies, call.session().read<std::vector<Policy>>(
                                             "cannot list accounts", client::policies));
+  ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(call.session()));
+  request.access = access.policy;
   ASSIGN_OR_RETURN(json::Content content, shown_content(request, {}, policies, call.version()));
   if (content.items.empty()) call.warn("The query found nothing");
   return content;
