@@ -148,7 +148,7 @@ func TestAHiddenJobDoesNotEndALongPoll(t *testing.T) {
 func TestEventsHideWhatTheControllersHide(t *testing.T) {
 	job := `{"job": {"user": "%s", "account": "%s", "name": "secret"}}`
 	usage := `{"policy": {"kind": "association", "user": "%s", "account": "%s", "used": ["secret"]}}`
-	host := `{"host": {"instance_of_pool": {"owner_user": "%s", "owner_account": "%s", "owner_qos": "secret"}}}`
+	host := `{"host": {"instance_of_pool": {"owner_user": "%s", "owner_account": "%s", "owner_qos": "secret", "reason": "secret"}}}`
 	// Each letter is for hidden jobs, usage or accounts: the event is whole, redacted or absent.
 	for _, c := range []struct{ event, user, account, want string }{
 		{job, "ann", "far", "www"}, {job, "bob", "led", "www"}, {job, "bob", "own", "-ww"},

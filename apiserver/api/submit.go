@@ -128,8 +128,8 @@ func ownerOf(ctx context.Context, user string) (outside.User, error) {
 		}
 		return outside.User{Name: person.User, UID: person.UID, GID: person.GID}, nil
 	}
-	if person.Role < model.Admin && !model.RightsOf(ctx).HasForAll(model.RightJobContents) {
-		return outside.User{}, forbidden("%s is not an administrator and cannot submit jobs as %s", person.User, user)
+	if person.Role < model.Admin {
+		return outside.User{}, forbidden("%s cannot submit jobs as %s: that needs an administrator's token, with the role admin", person.User, user)
 	}
 	found, err := outside.ThisHost.Find(user)
 	switch {

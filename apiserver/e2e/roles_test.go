@@ -46,7 +46,7 @@ var trials = []trial{
 	{"GET arrays/{id}", everybody, 200, "arrays/$array", ""},
 	{"POST jobs", users, 201, `jobs {"command": ["true"], "hold": true}`, ""},
 	{"POST jobs", operators, 201, `jobs {"command": ["true"], "hold": true, "priority": 5}`, ""},
-	{"POST jobs", administrators, 201, `jobs {"command": ["true"], "hold": true, "user": "daemon"}`, "PUT accounts/lab/users/daemon {}"},
+	{"POST jobs", "eve", 201, `jobs {"command": ["true"], "hold": true, "user": "daemon"}`, "PUT accounts/lab/users/daemon {}"},
 	{"POST submissions/dry-run", users, 200, `submissions/dry-run {"command": ["true"]}`, ""},
 	{"POST submissions/parse", users, 200, `submissions/parse {}`, ""},
 	{"DELETE jobs/{id}", users, 202, "jobs/$own", ""},

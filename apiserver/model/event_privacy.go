@@ -25,7 +25,9 @@ type members = map[string]json.RawMessage
 var (
 	noUsage = members{"used": []byte(`[]`)}
 	noOwner = members{"owner_user": []byte(`""`), "owner_account": []byte(`""`),
-		"owner_queue": []byte(`""`), "owner_qos": []byte(`""`)}
+		"owner_queue": []byte(`""`), "owner_qos": []byte(`""`),
+		"owner_job": []byte(`null`), "for_job": []byte(`null`),
+		"reason": []byte(`""`), "reason_code": []byte(`null`), "reason_arguments": []byte(`{}`)}
 )
 
 func (e *Event) isOfAssociation() bool { return e.Policy != nil && e.Policy.Kind == "association" }

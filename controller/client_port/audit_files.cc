@@ -10,6 +10,8 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <functional>
+#include <map>
 #include <string_view>
 #include <utility>
 
@@ -131,14 +133,13 @@ absl::Status AuditFiles::Series::write(const std::string& lines) {
 }
 
 // If there is no new file, writing continues in the one that is open.
-bool AuditFiles::Series::rotate(int files) {
+void AuditFiles::Series::rotate(int files) {
   fdatasync(fd.get());
   for (int age = files - 1; age > 0; --age) std::rename(name(age - 1).c_str(), name(age).c_str());
   ++generation;
   size = 0;  // or each further line would cause another rotation
-  const bool opened = open().ok();
+  open().IgnoreError();
   sync_directory_of(path);
-  return opened;
 }
 
 AuditFiles::AuditFiles(const std::string& path, uint64_t file_bytes, int files)
@@ -180,26 +181,15 @@ void AuditFiles::rotate() {
     if (const absl::Status status = keep_lines_of_others(deleted_.get()); !status.ok())
       spdlog::error("{}; its oldest lines are deleted", std::string(status.message()));
   }
-  if (!main_.rotate(files_)) counted_.clear();
+  main_.rotate(files_);
 }
 
-std::string AuditFiles::largest_user() {
-  const auto count = [this](size_t age) {
-    BytesByUser bytes;
-    const UniqueFd fd = open_to_read(main_.name(age));
-    const auto add = [&bytes](std::string_view line) {
-      bytes[std::string(actor_of(line))] += line.size();
-    };
-    for (ssize_t at = 0, more = 0; (more = read_lines(fd.get(), at, add)) > 0;) at += more;
-    return bytes;
+std::string AuditFiles::largest_user() const {
+  std::map<std::string, uint64_t> totals;
+  const auto add = [&totals](std::string_view line) {
+    totals[std::string(actor_of(line))] += line.size();
   };
-  counted_.push_front(count(0));
-  while (counted_.size() < static_cast<size_t>(files_)) counted_.push_back(count(counted_.size()));
-  BytesByUser totals;
-  for (const BytesByUser& file : counted_) {
-    for (const auto& [user, bytes] : file) totals[user] += bytes;
-  }
-  counted_.pop_back();
+  for (ssize_t at = 0, more = 0; (more = read_lines(main_.fd.get(), at, add)) > 0;) at += more;
   const auto largest =
       std::max_element(totals.begin(), totals.end(),
                        [](const auto& a, const auto& b) { return a.second < b.second; });

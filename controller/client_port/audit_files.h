@@ -1,14 +1,11 @@
 // The files of the audit log. Every line is appended to FILE, which is rotated to FILE.1 and so on.
-// When the oldest of these is deleted, only the lines of the user with the most bytes in all of
-// them are dropped. The others move to a second series, FILE.kept, FILE.kept.1 and so on, so that
-// one user cannot push out the records of others. Thread: one at a time; the calls block.
+// When the oldest of these is deleted, only the lines of the user who wrote most of the newest one
+// are dropped. The others move to a second series, FILE.kept, FILE.kept.1 and so on, so that one
+// user cannot push out the records of others. Thread: one at a time; the calls block.
 #ifndef XCE_CONTROLLER_CLIENT_PORT_AUDIT_FILES_H_
 #define XCE_CONTROLLER_CLIENT_PORT_AUDIT_FILES_H_
 
 #include <cstdint>
-#include <deque>
-#include <functional>
-#include <map>
 #include <string>
 
 #include "absl/status/status.h"
@@ -43,20 +40,18 @@ class AuditFiles {
     std::string name(uint64_t age) const;
     absl::Status open();
     absl::Status write(const std::string& lines);
-    bool rotate(int files);
+    void rotate(int files);
   };
-  using BytesByUser = std::map<std::string, uint64_t, std::less<>>;
 
   bool is_full(const Series& series, size_t more_bytes) const;
   void rotate();
-  std::string largest_user();
+  std::string largest_user() const;  // in the newest file
   absl::Status keep_lines_of_others(int fd);
 
   const uint64_t file_bytes_;
   const int files_;
   Series main_, kept_;
-  std::deque<BytesByUser> counted_;  // of FILE.1 and the older ones; may be incomplete
-  UniqueFd deleted_;                 // the file that was deleted last, for searches that are in it
+  UniqueFd deleted_;  // the file that was deleted last, for searches that are in it
 };
 
 }  // namespace xce::service

@@ -409,6 +409,29 @@ TEST_F(AuditFile, AFloodPushesOutOnlyItsOwnLines) {
   }
 }
 
+TEST_F(AuditFile, AFloodSparesTheUserWhoWroteMostBeforeIt) {
+  std::vector<Index> of_ann;
+  AuditPosition last;
+  AuditFiles files(options_.path, 4000, 6);
+  ASSERT_TRUE(files.open(&last).ok());
+  for (Index index = 1; index < 1000; ++index) {
+    if (index <= 90) of_ann.push_back(index);
+    ASSERT_TRUE(files.append(note_line(denial_of(index <= 90 ? "ann" : "mallory", index))).ok());
+  }
+  EXPECT_EQ(search_all(files, {"ann"}, files.search({"ann"}, "")), of_ann);
+}
+
+TEST(AuditSearch, FindsEachHostOfALargeRequest) {
+  for (const size_t count : {500, 5000}) {
+    HostControl reboot{HostAction::kReboot};
+    for (size_t i = 1; i <= count; ++i) reboot.hosts.push_back("n" + std::to_string(i));
+    AuditEntry entry = submission(1, 1);
+    entry.entry.commands[0].op = reboot;
+    EXPECT_TRUE(AuditMatcher({"", "host n400"}).matches(audit_line(entry, 0))) << count;
+    EXPECT_EQ(AuditMatcher({"", "host n501"}).matches(audit_line(entry, 0)), count > 500);
+  }
+}
+
 TEST_F(AuditFile, ASearchContinuesInAFileThatWasRotatedAndDeleted) {
   AuditFiles files(options_.path, 2 << 20, 2);
   AuditPosition last;

@@ -12,6 +12,8 @@
 namespace xce::cli {
 namespace {
 
+constexpr size_t kMaxTokenNameBytes = 64;
+
 struct ApiTokenOptions {
   std::string user, token;
   bool all = false;  // of `list`: all users; of `revoke`: all of one user's tokens
@@ -55,6 +57,10 @@ absl::StatusOr<int> run_token_list(const Context& context, const ApiTokenOptions
 absl::StatusOr<int> run_token_revoke(const Context& context, const ApiTokenOptions& options) {
   if (options.all != options.token.empty())
     return absl::InvalidArgumentError("specify either a token's ID or name, or --all");
+  if (options.token.size() > kMaxTokenNameBytes) {
+    return absl::InvalidArgumentError(
+        "give the token's ID or name from 'xce token list', not the token itself");
+  }
   ASSIGN_OR_RETURN(const int count,
                    send_revocation(context.connection,
                                    options.all ? TokenAction::kRevokeAll : TokenAction::kRevoke,

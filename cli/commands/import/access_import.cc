@@ -60,6 +60,8 @@ void AccessImport::take_admin_level(const std::string& user, const Setting& sett
                         std::string(role.status().message()));
   if (*role == SiteRole::kUser || user == "root") return;  // root is always an administrator
   const bool is_operator = *role == SiteRole::kOperator;
+  if (is_operator && policy_.operators.empty())
+    report_->warnings.emplace_back("XCE's operators may also drain, reboot and remove hosts");
   if (add_once(user, is_operator ? &policy_.operators : &policy_.administrators))
     report_->add(ImportReport::kMade, text_of(setting),
                  (is_operator ? "operator " : "administrator ") + user);

@@ -207,6 +207,8 @@ absl::StatusOr<int> run_import(const Context& context, const ImportOptions& opti
   show(context, import);
   for (const std::string& warning : import.report().warnings)
     complain("warning: " + printable(warning));
+  if (!options.files.accounts.empty())
+    complain("slurmdbd.conf is not read; if it has PrivateData, use 'xce cluster privacy'");
   if (import.report().any_closed)
     complain(
         "some queues, accounts or QOS will refuse all jobs, because XCE cannot enforce their "

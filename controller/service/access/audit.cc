@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "controller/service/access/audit_match.h"
 #include "controller/service/access/audit_values.h"
 #include "libxce/codes/site.h"
 #include "libxce/configuration/records.h"
@@ -18,6 +19,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr size_t kMaxText = 256;
 constexpr size_t kMaxIds = 100;
+constexpr size_t kMaxNamedHosts = 1000;
 constexpr size_t kMaxJobRanges = 1000;
 
 // An object on one line. By hand, as there are thousands of lines a second.
@@ -170,6 +172,12 @@ struct Deed {
       line.add("hosts", absl::StrJoin(control.hosts, ","));
       line.add("host_count", control.hosts.size());
     }
+    if (control.all || control.hosts.size() > kMaxNamedHosts) {
+      objects.emplace_back(kEveryHost);
+    } else {
+      for (const std::string& host : control.hosts)
+        objects.push_back("host " + host.substr(0, kMaxText));
+    }
     if (!control.reason.empty()) line.add("reason", control.reason);
     return true;
   }
@@ -203,6 +211,13 @@ struct Deed {
     for (const InstanceChange& change : control.items)
       changes.push_back(absl::StrCat(name_of(change.action), " ",
                                      change.host.empty() ? change.pool : change.host));
+    for (size_t i = 0; i < std::min(control.items.size(), kMaxNamedHosts); ++i) {
+      const InstanceChange& change = control.items[i];
+      if (!change.host.empty()) objects.push_back("host " + change.host.substr(0, kMaxText));
+      if (!change.pool.empty() && (i == 0 || change.pool != control.items[i - 1].pool))
+        objects.push_back("pool " + change.pool.substr(0, kMaxText));
+    }
+    if (control.items.size() > kMaxNamedHosts) objects.emplace_back(kEveryHost);
     line.add("what", "change pool hosts");
     line.add("changes", absl::StrJoin(changes, ","));
     line.add("change_count", changes.size());
@@ -228,8 +243,10 @@ struct Deed {
     line.add("what", word_of(control.action, kWords));
     line.add("for_user", user_of(control, command.who));
     if (!token.id.empty()) {
-      line.add("token", token.id);
-      objects.push_back("token " + token.id.substr(0, kMaxText));
+      // Someone may give a token's text by mistake. This much of it has no signature.
+      const std::string id = token.id.substr(0, 64);
+      line.add("token", id);
+      objects.push_back("token " + id);
     }
     if (!token.name.empty()) line.add("token_name", token.name);
     if (!token.role.empty()) line.add("token_role", token.role);

@@ -150,7 +150,7 @@ bool AuditMatcher::names_object(std::string_view line) const {
   const std::string_view tail = line.substr(std::min(line.size(), line.find(R"(,"what":)")));
   const auto has = [tail](std::string_view text) { return tail.find(text) != tail.npos; };
   const bool may_be_in_range = job_ != 0 && (has(R"("tasks":)") || has(R"("objects":)"));
-  if (!has(needle_) && !may_be_in_range) return false;
+  if (!has(needle_) && !may_be_in_range && !has(kEveryHost)) return false;
   const Json parsed = Json::parse(std::string(line), nullptr, /*allow_exceptions=*/false);
   if (!parsed.is_object()) return false;
   const std::vector<std::string> objects = objects_of(parsed);
@@ -163,6 +163,7 @@ bool AuditMatcher::covers(const std::string& object) const {
   JobId first = 0;
   JobId last = 0;
   if (job_ != 0) return parse_jobs(object, &first, &last) && first <= job_ && job_ <= last;
+  if (object == kEveryHost && absl::StartsWith(object_, "host ")) return true;
   return object == object_ || absl::StartsWith(object, object_ + " ") ||
          (absl::StartsWith(object_, "user ") && absl::EndsWith(object, " " + object_));
 }

@@ -10,6 +10,9 @@
 
 namespace xce::service {
 
+// Among a line's objects: it is about all hosts, or about too many to name.
+inline constexpr std::string_view kEveryHost = "host *";
+
 // The user who acted, or else the daemon, as quoted in the line. Empty if there is neither.
 std::string_view actor_of(std::string_view line);
 

@@ -132,7 +132,7 @@ Result control_tokens(ApplyContext& context, const Command& command, const Token
       !has_right(who, authz::Right::kTokens)) {
     return refuse(authz::role_required(authz::Right::kTokens));
   }
-  if (token.user.empty() || token.user.size() > kMaxUserNameBytes)
+  if (token.user.empty() || token.user == kAllUsers || token.user.size() > kMaxUserNameBytes)
     return refuse(code::kInvalidTokenUser(kMaxUserNameBytes));
   if (control.action == TokenAction::kRevoke) return revoke_token(context.tables, token);
   if (control.action == TokenAction::kRevokeAll)
