@@ -14,13 +14,13 @@ inline constexpr const char* kRows[] = {"wide-step",  "many-steps", "fan-in",
                                         "kill-big",   "privacy",    "turns"};
 
 // Each of these does nothing unless the settings want one of its rows.
-absl::Status wide_step(Run* run);   // rows_growth_steps.cc
-absl::Status many_steps(Run* run);  // rows_growth_steps.cc
-absl::Status fan_in(Run* run);      // rows_growth_fan_in.cc
-absl::Status sacct_hour(Run* run);  // rows_growth_history.cc
-absl::Status long_queue(Run* run);  // rows_growth_queue.cc: squeue and failover-start
+absl::Status wide_step(Run* run);      // rows_growth_steps.cc
+absl::Status many_steps(Run* run);     // rows_growth_steps.cc
+absl::Status fan_in(Run* run);         // rows_growth_fan_in.cc
+absl::Status sacct_hour(Run* run);     // rows_growth_history.cc
+absl::Status long_queue(Run* run);     // rows_growth_queue.cc: squeue and failover-start
 absl::Status private_lists(Run* run);  // rows_growth_privacy.cc
-absl::Status turns(Run* run);       // rows_turns.cc
+absl::Status turns(Run* run);          // rows_turns.cc
 
 inline void measure_all(Run* run) {
   for (auto* part : {wide_step, many_steps, fan_in, sacct_hour, long_queue, private_lists, turns})

@@ -97,8 +97,9 @@ absl::StatusOr<std::string> move_aside(const std::string& path, std::vector<std:
   }
   RETURN_IF_ERROR(consensus::sync_directory(files, aside));
   RETURN_IF_ERROR(consensus::sync_directory(files, path));
-  return absl::StrCat("Moved the previous data to ", aside,
-                      ". Delete it once the cluster works again.\n");
+  return absl::StrCat(
+      "Moved the previous data to ", aside,
+      ". Keep its audit.jsonl*, and delete the rest once the cluster works again.\n");
 }
 
 }  // namespace

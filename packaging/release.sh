@@ -2,7 +2,10 @@
 # packaging/release.sh TAG DIR: puts the files of a release into the new directory DIR.
 set -euo pipefail
 
-fail() { printf 'release.sh: %s\n' "$*" >&2; exit 2; }
+fail() {
+  printf 'release.sh: %s\n' "$*" >&2
+  exit 2
+}
 
 [ $# = 2 ] || fail "usage: packaging/release.sh TAG DIR"
 out=$(realpath -m -- "$2")

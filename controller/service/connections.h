@@ -38,8 +38,8 @@ struct ConnectionInfo {
   ClusterVersion left_out = 0;  // the version needed for fields omitted from its join; 0: none
   std::string watcher;          // the user whose limit its watched jobs count against
   size_t watches = 0;
-  uint64_t heard_ms = 0;  // time of a worker's or scheduler's latest request
-  HostLoad load;          // from a worker's latest hello
+  uint64_t heard_ms = 0;                   // time of a worker's or scheduler's latest request
+  HostLoad load;                           // from a worker's latest hello
   std::shared_ptr<const Identity> joiner;  // of a user's latest join, with their groups and role
   // Of a subscription: the caller, with their groups and role, and what its events show.
   std::shared_ptr<const Identity> subscriber;

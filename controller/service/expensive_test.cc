@@ -156,8 +156,8 @@ TEST(PrivateJobs, AListCostsWhatItsCallerMaySee) {
     ASSERT_EQ(bench.call(from, fill).message, "");
   };
   ConfigChange change;
-  change.put.associations = {{"lab"}, {"lab", "ann", "", 0, true}, {"other"},
-                             {"other", "bob", "", 0, true}};
+  change.put.associations = {
+      {"lab"}, {"lab", "ann", "", 0, true}, {"other"}, {"other", "bob", "", 0, true}};
   change.put.associations[0].coordinators = {"cora"};
   AccessPolicy policy;
   policy.private_data = {"jobs"};

@@ -81,7 +81,8 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
       whole.digest = page.digest;
       whole.configuration.compatibility = page.configuration.compatibility;
       whole.configuration.slurm_release = page.configuration.slurm_release;
-      if (!page.configuration.access.empty()) whole.configuration.access = page.configuration.access;
+      if (!page.configuration.access.empty())
+        whole.configuration.access = page.configuration.access;
       each_record(page.configuration,
                   [&](const auto& record) { add_record(record, &whole.configuration); });
       return true;
@@ -177,9 +178,9 @@ int tokens(xcecli_ctx_t ctx, const std::string& user, std::vector<ApiToken>* out
 }
 
 int report_denial(xcecli_ctx_t ctx, const AuditDenial& denial) {
-  return read(
-      ctx, [&denial](wire::Op::Builder to) { wire::write_fields(denial, to.initAuditDenial()); },
-      {});
+  return read(ctx,
+              [&denial](wire::Op::Builder to) { wire::write_fields(denial, to.initAuditDenial()); },
+              {});
 }
 
 }  // namespace xce::client

@@ -101,7 +101,7 @@ std::string answer_why(SharedView* shared, int64_t now_ms, const EstimateLimits&
     throw BadRequest(code::kSchedulerLacksJob(id));
   // The obstacles of a job tell how much of its user's and account's limits is used.
   if (!authz::sees_usage(viewer, forecast.view().name(job->key.account),
-                          forecast.view().name(job->key.user)))
+                         forecast.view().name(job->key.user)))
     throw BadRequest(code::kHiddenJobDenied(id));
   if (!is_submitted) check_admission(forecast.view(), *job);
   Explanation explanation = explain_job(&forecast, id);

@@ -273,7 +273,8 @@ std::string dumped_roles(SiteRole role, const std::vector<Coordination>& coordin
   std::vector<std::string> accounts;
   for (const Coordination& one : coordinated)
     if (one.direct) accounts.push_back(one.name);
-  if (!accounts.empty()) absl::StrAppend(&text, ":Coordinator='", absl::StrJoin(accounts, ","), "'");
+  if (!accounts.empty())
+    absl::StrAppend(&text, ":Coordinator='", absl::StrJoin(accounts, ","), "'");
   return text;
 }
 

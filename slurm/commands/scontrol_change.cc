@@ -367,6 +367,11 @@ int write_script(const Words& words) {
     const std::string script = page.jobs.empty() || page.jobs[0].spec.body == nullptr
                                    ? ""
                                    : page.jobs[0].spec.body->script;
+    if (!page.jobs.empty() && (page.jobs[0].spec.body == nullptr ||
+                               (script.empty() && page.jobs[0].spec.body->args.empty())) &&
+        page.jobs[0].spec.options->launch == Launch::kProgram)
+      return complain("Access/permission denied: only its owner and administrators may read the "
+                      "script of job " + words[1]);
     if (script.empty()) return complain("job " + words[1] + " has no script");
     const std::string path = words.size() > 2 ? words[2] : absl::StrCat("slurm-", words[1], ".sh");
     if (path == "-") return cli::print(script), 0;

@@ -110,7 +110,8 @@ CLI::Option* add_ledger_text(CLI::App* app, const char* names, std::string* to, 
 
 void register_correct(Registry* registry, CLI::App* group) {
   auto [command, options] = registry->add_with<CorrectionOptions>(
-      "correct", "credit or charge a user's usage, in reports, budgets and fair share (administrators only)",
+      "correct",
+      "credit or charge a user's usage, in reports, budgets and fair share (administrators only)",
       "  xce ledger correct -A lab -u ann -q default cpu=-24 billing=-24 --reason 'faulty host'\n"
       "Only the given resources change. Fair share counts billing. See docs/admin/reports.md.",
       run_correction, group);

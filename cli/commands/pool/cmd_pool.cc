@@ -168,11 +168,11 @@ void register_pool_definitions(Registry* registry, CLI::App* group) {
       "All users can read a pool's settings. See docs/admin/pools.md for details.",
       run_pool_add);
   add_pool_options(add, added, /*is_new=*/true);
-  const auto [modify, modified] =
-      add_command("modify", "change only the given settings, and end a back-off (administrators only)",
-                  "  xce pool modify gpu --max 16 --idle 30m\n"
-                  "  xce pool modify gpu --unset subnet --idle default",
-                  run_pool_modify);
+  const auto [modify, modified] = add_command(
+      "modify", "change only the given settings, and end a back-off (administrators only)",
+      "  xce pool modify gpu --max 16 --idle 30m\n"
+      "  xce pool modify gpu --unset subnet --idle default",
+      run_pool_modify);
   add_pool_options(modify, modified, /*is_new=*/false);
   add_command("remove", "remove a pool that has no hosts (administrators only)",
               "  xce pool modify gpu --min 0 --max 0    and when its hosts have stopped:\n"

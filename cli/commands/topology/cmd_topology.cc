@@ -167,7 +167,8 @@ void register_topology(Registry* registry) {
       run_show;
   auto [import, options] = registry->add_with<TopologyImportOptions>(
       "import",
-      "replace the topology with the one in a file (administrators only); for slurm.conf, see 'xce import'",
+      "replace the topology with the one in a file (administrators only); for slurm.conf, see 'xce "
+      "import'",
       "  xce topology import /etc/slurm/topology.yaml\n"
       "  ibnetdiscover | xce topology import - --dry-run",
       run_import, topology.app);

@@ -73,7 +73,8 @@ class JobsToJudge {
 
   bool add_record(const Job& job) {
     const Identity& who = *request_.who;
-    if (job.spec.step || (who.user != job.spec.user && !state_.may_control(who, job.spec))) return true;
+    if (job.spec.step || (who.user != job.spec.user && !state_.may_control(who, job.spec)))
+      return true;
     if (modifies_ && job.spec.recovery->retry_memory_limit_mb == 0) return true;
     Job request_alone;
     request_alone.id = job.array_id != 0 ? job.array_id : job.id;

@@ -1,10 +1,11 @@
 #include "controller/state/ledger/read.h"
-#include "libxce/access/privacy.h"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "libxce/access/privacy.h"
 
 namespace xce::state {
 namespace {

@@ -29,8 +29,7 @@ bool has_right(const Identity& who, authz::Right right) {
 
 authz::Right right_for(const PolicyControl& control) {
   if (control.policy.kind == PolicyKind::kAssociation) return authz::Right::kAccounts;
-  return control.policy.kind == PolicyKind::kPool ? authz::Right::kPools
-                                                  : authz::Right::kPolicies;
+  return control.policy.kind == PolicyKind::kPool ? authz::Right::kPools : authz::Right::kPolicies;
 }
 
 authz::Right right_for(const InstanceChange& change) {

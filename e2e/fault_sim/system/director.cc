@@ -41,8 +41,8 @@ std::string choose_user(const Scene& scene, EventKind kind, Random& random, std:
   const bool is_new = group_of(kind) == EventGroup::kAccessRequest;
   if (is_new && random.below(10) < (kind == EventKind::kRole ? 7 : 2)) return kAdministrator;
   if (!is_new && random.one_in(2)) return usual;
-  const SiteRole wanted = group_of(kind) == EventGroup::kAdminRequest ? SiteRole::kOperator
-                                                                      : SiteRole::kCoordinator;
+  const SiteRole wanted =
+      group_of(kind) == EventGroup::kAdminRequest ? SiteRole::kOperator : SiteRole::kCoordinator;
   for (int tries = kind == EventKind::kDelegation ? 6 : 2; tries > 0; --tries) {
     usual = one_of(random, kPeople);
     if (scene.rights.back().role_of(Subject(usual)) == wanted) break;

@@ -9,7 +9,7 @@ Watcher::Watcher(Scene* scene, const std::string& user)
   process_.spawn([this] {
     if (process_.ending()) return;
     UserClient session(&scene_.clients, &process_, kLoginHost, identity_of(user_.user),
-                    kCommandDeadlineMs);
+                       kCommandDeadlineMs);
     client::ContextLink link(session.context());
     client::Reflector reflector(&link, this, /*hello_ms=*/2000);
     link.attach(&reflector);

@@ -86,7 +86,8 @@ bool has_form_of_slurm_release(const std::string& text) {
 }  // namespace
 
 Result change_config(ApplyContext& context, const Command& command, const ConfigChange& change) {
-  if (!has_right(command.who, authz::Right::kConfiguration)) return refuse(code::kConfigChangeDenied());
+  if (!has_right(command.who, authz::Right::kConfiguration))
+    return refuse(code::kConfigChangeDenied());
   if (change.base_digest != 0 && change.base_digest != config_digest(context.tables))
     return refuse(code::kConfigChanged());
   if (change.remove.compatibility != Compatibility::kUnset)

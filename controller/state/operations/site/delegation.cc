@@ -7,7 +7,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "controller/state/operations/site/policies.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"
 #include "libxce/accounting/inheritance.h"
@@ -20,8 +19,6 @@
 namespace xce::state {
 namespace {
 
-// The rest is kept for administrators.
-constexpr size_t kMaxPoliciesForCoordinators = kMaxPolicies / 10 * 9;
 constexpr size_t kMaxSubAccounts = 1000, kMaxRecordBytes = 4096;
 
 // Each of these returns the setting by which `wanted` would exceed the coordinated account, or "".
@@ -213,8 +210,6 @@ Result check_delegation(const Tables& tables, const Identity& who, const PolicyC
     return refuse(code::kAccountNameNeedsAdmin(wanted.account));
   }
   if (control.remove) return {};
-  if (there == nullptr && policies.all().size() >= kMaxPoliciesForCoordinators)
-    return refuse(code::kTooManyPolicies(kMaxPoliciesForCoordinators));
   if (wanted.is_default && !wanted.user.empty()) {
     const std::string old_default = policies.default_account(wanted.user);
     if (!old_default.empty() && coordinated_top(tables, who, old_default) == nullptr)

@@ -275,8 +275,9 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
   if (Result r = check_policy(context.tables, policies, wanted, closes_cycle); r.status) return r;
   if (wanted.kind == PolicyKind::kAssociation && wanted.association.user.empty())
     if (Result r = check_guarantees(policies, &wanted.association); r.status) return r;
-  if (there == nullptr && policies.all().size() >= kMaxPolicies)
-    return refuse(code::kTooManyPolicies(kMaxPolicies));
+  const size_t most = is_delegated ? kMaxPolicies / 10 * 9 : kMaxPolicies;  // root keeps room
+  if (there == nullptr && policies.all().size() >= most)
+    return refuse(code::kTooManyPolicies(most));
   Association& of = wanted.association;
   if (!of.user.empty()) {  // each user has one default account
     const std::string old = policies.default_account(of.user);
