@@ -457,6 +457,14 @@ void ClientFunctions::of_apiservers() {
   DO(xcecli_act_for, api, "ann", 1000, 1000, false);
   const uint64_t id = submit(api, "true", /*hold=*/true);
   EXPECT_EQ(xcecli_hostctrl(api, XCE_HOST_DRAIN, "host1", "no"), -E_XCE_PERM);
+  char* answer = nullptr;
+  DO(xcecli_act_for, api, nullptr, 0, 0, false);
+  DO(xcecli_json, api, "accessctrl", R"({"add": {"operators": ["olga"]}})", &answer);
+  xce_free_json(answer);
+  DO(xcecli_act_for, api, "olga", 1001, 1001, false);
+  EXPECT_EQ(xcecli_hostctrl(api, XCE_HOST_DRAIN, "nowhere", "no"), -E_XCE_NOENT);
+  DO(xcecli_act_without_roles, api);
+  EXPECT_EQ(xcecli_hostctrl(api, XCE_HOST_DRAIN, "nowhere", "no"), -E_XCE_PERM);
   DO(xcecli_act_for, api, nullptr, 0, 0, false);
   EXPECT_EQ(job(api, id, [](const xce_job_t& found) { return std::string(found.spec.user); }),
             "ann");

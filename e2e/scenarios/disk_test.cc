@@ -349,19 +349,19 @@ TEST_F(Disk, ThatIsSmallFillsUp) {
   std::string words;
   Client client(cluster_->masters());
   const std::string script = "#!/bin/sh\n" + std::string(500000, '#');
-  for (int i = 0; i < 80 && words.find("No space left") == std::string::npos; ++i) {
+  // The audit log may find the disk full before the replicated log does.
+  for (int i = 0; i < 80 && words.find("Free up space") == std::string::npos; ++i) {
     submit_script(&client, script);
     words += said(node, &from);
   }
   ASSERT_TRUE(wait_until(
       [&] {
         words += said(node, &from);
-        return words.find("No space left") != std::string::npos;
+        return words.find("Free up space") != std::string::npos;
       },
       milliseconds(10000)))
       << words;
-  EXPECT_NE(words.find("/log/"), std::string::npos) << words;
-  EXPECT_NE(words.find("Free up space"), std::string::npos) << words;
+  EXPECT_NE(words.find("No space left", words.find("/log/")), std::string::npos) << words;
   submit(5);
   expect_acknowledged();
 }

@@ -121,7 +121,10 @@ TEST_F(Rest, ValuesAreTheSameOnTheCommandLineAndInTheHistory) {
   EXPECT_EQ(call("GET", "/api/v1/history").body["jobs"][0], job);
   EXPECT_EQ(xce({"jobs", "--all"})["jobs"][0], job);
   EXPECT_EQ(xce({"history"})["jobs"][0], job);
-  EXPECT_EQ(xce({"hosts"})["hosts"], call("GET", "/api/v1/hosts").body["hosts"]);
+  // A host may report a new load between the two requests.
+  EXPECT_TRUE(wait_until(
+      [&] { return xce({"hosts"})["hosts"] == call("GET", "/api/v1/hosts").body["hosts"]; },
+      std::chrono::milliseconds(10000)));
   EXPECT_EQ(xce({"queues"})["queues"], call("GET", "/api/v1/queues").body["queues"]);
   EXPECT_EQ(xce({"limits"})["limits"][0]["jobs"],
             call("GET", "/api/v1/limits").body["limits"][0]["jobs"]);
