@@ -15,7 +15,7 @@ const (
 	// monitoringKey marks the operations that answer even if the caller's rights are unknown.
 	monitoringKey      = "monitoring"
 	monitoringPatience = time.Second
-	// A stream ends when so many lookups in a row have failed although there is a primary.
+	// A stream ends after this number of consecutive failed lookups while there is a primary.
 	maxFailedLookups = 3
 )
 
