@@ -1,9 +1,11 @@
 #!/bin/bash
 # Builds the manual as a site in ./site. Fails on a broken link, anchor or source path.
-# usage: tools/docs/build.sh [--check]
+# usage: tools/docs/build.sh [--check | --words]
 #   --check   only check the pages, and keep no site
+#   --words   only count the written and the generated words; words.py --help defines them
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+[ "$*" != --words ] || exec tools/docs/words.py
 
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -12,7 +14,7 @@ case "$*" in
   "") export XCE_DOCS_SITE=$PWD/site ;;
   --check) export XCE_DOCS_SITE=$scratch/site ;;
   *)
-    echo "usage: $0 [--check]" >&2
+    echo "usage: $0 [--check | --words]" >&2
     exit 2
     ;;
 esac

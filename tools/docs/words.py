@@ -1,0 +1,47 @@
+#!/usr/bin/env -S python3 -B
+"""Counts the written and the generated words of the manual, per folder and in total.
+
+A word is a run of characters between white space that contains a letter or a digit. Code blocks
+therefore count, but table bars and list bullets do not. Words are generated if they are between the
+markers that generate.py fills in. The markers themselves are not counted.
+"""
+
+import argparse
+import sys
+from collections import Counter
+from collections.abc import Mapping
+from pathlib import Path
+
+import reference
+
+
+def count(text: str) -> int:
+    """Returns the number of words in a text."""
+    return sum(any(map(str.isalnum, token)) for token in text.split())
+
+
+def table(pages: Mapping[Path, str]) -> str:
+    """Returns a line for each folder that holds pages, without its subfolders, and the total."""
+    written: Counter[str] = Counter()
+    generated: Counter[str] = Counter()
+    for path, page in pages.items():
+        folder = str(path.parent)
+        written[folder] += count(reference.GENERATED.sub("", page))
+        generated[folder] += sum(count(text) for _, text in reference.GENERATED.findall(page))
+    rows = [(folder, written[folder], generated[folder]) for folder in sorted(written)]
+    rows.append(("total", written.total(), generated.total()))
+    lines = [f"{'FOLDER':<20} {'WRITTEN':>9} {'GENERATED':>9}"]
+    lines += [f"{name:<20} {own:>9,} {derived:>9,}" for name, own, derived in rows]
+    return "\n".join(lines)
+
+
+def main() -> None:
+    argparse.ArgumentParser(description=__doc__).parse_args()
+    pages = {path: path.read_text(encoding="utf-8") for path in Path("docs").rglob("*.md")}
+    if not pages:
+        sys.exit("found no pages in ./docs; run this in the root of the repository")
+    print(table(pages))
+
+
+if __name__ == "__main__":
+    main()
