@@ -30,6 +30,8 @@ DAEMONS = (
 PROVIDERS = {name: name for name in ("ec2", "ipmi", "scripts", "slurm")} | {
     "kubernetes": "kubernetes_pods"
 }
+# libxce/submit/slurm/options_test.cc generates and checks this page's tables.
+SLURM_OPTIONS = Path("docs/reference/slurm-options.md")
 WHOAMI = "/api/v1/whoami"
 # Objects that share most of their fields with another.
 BASES = {
@@ -132,7 +134,7 @@ def main() -> int:
     check = parser.parse_args().check
     texts = sections()
     paths = [*sorted(Path("docs/reference").glob("*.md")), Path("docs/admin/roles.md")]
-    pages = {path: path.read_text() for path in paths}
+    pages = {path: path.read_text() for path in paths if path != SLURM_OPTIONS}
     marked = {name for page in pages.values() for name, _ in reference.GENERATED.findall(page)}
     if marked != set(texts):
         sys.exit(f"these sections and markers do not match: {sorted(marked ^ set(texts))}")
