@@ -24,6 +24,22 @@ class ClientTest(ClusterTest):
         wait_until("it is in the history", lambda: self.client.jobs(history=True, name="three"))
         self.assertEqual(self.client.output(job_id), "out\n")
 
+    def test_a_doubtful_sheet_and_a_shared_output_file_get_warnings(self):
+        self.addCleanup(self.cluster.end_jobs)
+        with self.assertLogs("xce", "WARNING") as logs:
+            self.client.submit(["true"], sheet="SRR1\nSRR2\nSRR3\n", stdout_path="one", hold=True)
+        self.assertEqual(len(logs.output), 2)
+        self.assertIn("looks like a row", logs.output[0])
+        self.assertIn("all tasks write to the same file", logs.output[1])
+
+    def test_settings_in_the_form_of_options_are_explained(self):
+        with self.assertRaisesRegex(TypeError, "gres takes a dictionary"):
+            self.client.submit(["true"], gres="gpu:1", gpus=None)
+        with self.assertRaisesRegex(ValueError, "sheet takes the text"):
+            self.client.submit(["true"], sheet=__file__)
+        with self.assertRaisesRegex(xce.Error, "did you mean 'stdout_path'"):
+            self.client.submit(["true"], output="log")
+
     def test_a_job_with_parts_shows_its_largest_host(self):
         self.addCleanup(self.cluster.end_jobs)
         parts = [{"memory_mb": 30}, {"nodes": 2, "ntasks": 3, "cpus": 2, "memory_per_cpu_mb": 5}]

@@ -25,6 +25,13 @@ def is_transient(error: Error) -> bool:
     return error.retriable or error.name == "E_XCE_OUTCOME_UNKNOWN"
 
 
+def _log_sheet_warnings(answer: dict[str, Any]) -> None:
+    """Reports doubtful rows of a sample sheet, and tasks that would share an output file."""
+    for text, coded in zip(answer.get("notices") or [], answer.get("notice_codes") or []):
+        if coded.get("reason_code") == "sample_sheet_warning":
+            log.warning("xce: %s", text)
+
+
 def connect() -> Connection:
     """Connects to the primary. Raises Error, within seconds if there is no cluster."""
     context = Context()
@@ -74,7 +81,10 @@ class Connection:
         while True:
             deadline_s = min(ATTEMPT_S, patience_s) + request.get("wait_ms", 0) / 1000
             try:
-                return self._context.call(operation, request, deadline_s)
+                answer = self._context.call(operation, request, deadline_s)
+                if operation == "jobsub":
+                    _log_sheet_warnings(answer)
+                return answer
             except Error as error:
                 maybe_applied = error.outcome_unknown = maybe_applied or error.outcome_unknown
                 waited_s = time.monotonic() - start

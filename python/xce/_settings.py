@@ -24,6 +24,15 @@ _SHORTHANDS = {
     "within": ("max_racks",),
     "max_racks_wait": ("max_racks_wait_s",),
 }
+# Options of `xce submit` whose settings have quite different names.
+_OPTIONS = {
+    "output": "stdout_path",
+    "error": "stderr_path",
+    "input": "stdin_path",
+    "append": "append_output",
+    "hosts": "wanted_hosts",
+    "not_hosts": "refused_hosts",
+}
 
 
 class Inherited(dict[str, str]):
@@ -46,6 +55,10 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
             fields[name] = _jobs(name, value)
         elif name == "work_dir" and value is not None:
             fields[name] = os.path.abspath(value)
+        elif name == "gres" and not isinstance(value, (Mapping, type(None))):
+            raise TypeError(f'gres takes a dictionary such as {{"gpu": 1}}, not {value!r}')
+        elif name == "sheet" and value is not None and _names_file(value):
+            raise ValueError(f"sheet takes the text of a sheet, as in open({str(value)!r}).read()")
         elif name != "gpus":
             fields[name] = os.fspath(value) if isinstance(value, os.PathLike) else value
     if "gpus" in settings:
@@ -83,6 +96,13 @@ def _jobs(name: str, value: Any) -> list[Job[Any] | int]:
     return jobs
 
 
+def _names_file(sheet: object) -> bool:
+    """The text of a sheet has at least two lines."""
+    return isinstance(sheet, os.PathLike) or (
+        isinstance(sheet, str) and len(sheet.splitlines()) == 1 and os.path.isfile(sheet)
+    )
+
+
 def _is_gpu(resource: str) -> bool:
     return resource.partition(":")[0] == "gpu"
 
@@ -108,7 +128,7 @@ def command_words(command: Command) -> list[str]:
 
 
 def _unknown_setting(name: str, known: list[str]) -> str:
-    close = difflib.get_close_matches(name, known, n=1)
+    close = [_OPTIONS[name]] if name in _OPTIONS else difflib.get_close_matches(name, known, n=1)
     advice = f"did you mean '{close[0]}'?" if close else "see the Python guide for the settings"
     return f"there is no '{name}' setting; {advice}"
 
