@@ -1,12 +1,10 @@
 #include "cli/arguments.h"
 
 #include <algorithm>
-#include <cstring>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/synonyms.h"
-#include "libxce/text/parse.h"
+#include "libxce/submit/other_words.h"
 
 namespace xce::cli {
 namespace {
@@ -65,47 +63,12 @@ std::string full_name(const CLI::App* app, const CLI::App* root) {
                                        : full_name(app->get_parent(), root) + " " + app->get_name();
 }
 
-// What other systems call things, and XCE's word with an example.
-constexpr std::pair<const char*, const char*> kOtherWords[] = {
-    {"cancel scancel qdel bkill rm delete stop", "kill"},
-    {"ls list ps status stat squeue qstat bjobs", "jobs"},
-    {"sbatch qsub bsub batch", "submit"},
-    {"srun exec", "run"},
-    {"nodes sinfo bhosts workers", "hosts"},
-    {"partitions bqueues", "queues"},
-    {"sacct acct bhist", "history"},
-    {"show info describe inspect", "job"},
-    {"tail cat output", "logs"},
-    {"--gpu --gpus-per-node", "--gpus"},
-    {"--gpus -G", "--gres gpu:N"},
-    {"--since --after --starttime", "--submitted-since"},
-    {"--until --before --endtime", "--submitted-until"},
-    {"--search --grep", "--name-contains"},
-    {"--csv --tsv --samples", "--sheet"},
-    {"--mem", "--memory"},
-    {"--mem-per-cpu", "--memory-per-cpu"},
-    {"--partition", "--queue"},
-    {"--job-name -J", "--name"},
-    {"--ntasks", "--tasks"},
-    {"--cpus-per-task", "--cpus"},
-    {"--constraint -C", "--features"},
-    {"--nodelist", "--hosts"},
-    {"--exclude", "--not-hosts"},
-    {"--dependency -d", "--afterok ID"},
-    {"--chdir", "--workdir"},
-    {"--walltime", "--time"},
-    {"--mail-user --mail-type", "--mail ADDRESS"},
-    {"--parsable", "--quiet"},
-    {"--me", "--mine"},
+// Commands that users look for in another command's group.
+constexpr std::pair<const char*, const char*> kMisplacedCommands[] = {
+    {"xce host drain", "xce drain"},    {"xce host undrain", "xce undrain"},
+    {"xce host resume", "xce undrain"}, {"xce token add", "xce login"},
+    {"xce token create", "xce login"},
 };
-
-std::string hint_for(const std::string& word, const std::vector<std::string>& known) {
-  for (const auto& [theirs, ours] : kOtherWords)
-    if (absl::StrContains(absl::StrCat(" ", theirs, " "), " " + word + " ") &&
-        std::count(known.begin(), known.end(), std::string(ours, std::strcspn(ours, " "))) != 0)
-      return ours;
-  return nearest(word, known);
-}
 
 using Apps = std::vector<const CLI::App*>;
 Apps commands_within(const CLI::App* app) {
@@ -220,7 +183,9 @@ std::string unknown_words(const std::vector<std::string>& extras, const Command*
   } else {
     what = absl::StrCat("'", name, "' does not accept the argument '", word, "'");
   }
-  const std::string hint = hint_for(word.substr(0, word.find('=')), known);
+  std::string hint = hint_for(word.substr(0, word.find('=')), known);
+  for (const auto& [typed, meant] : kMisplacedCommands)
+    if (absl::StrCat(name, " ", word) == typed) hint = absl::StrCat("'", meant, "'");
   if (hint.empty()) return absl::StrCat(what, "; see '", name, " --help'");
   return absl::StrCat(what, "; did you mean ", hint, "? See '", name, " --help'");
 }

@@ -38,7 +38,9 @@ absl::StatusOr<std::string> parse_text(const std::string& text) {
 }
 
 absl::StatusOr<std::vector<std::string>> parse_names(const std::string& text) {
-  return split_commas(text);
+  std::vector<std::string> names = split_commas(text);
+  if (names.empty()) return absl::InvalidArgumentError("must not be empty");
+  return names;
 }
 
 CLI::Option* add_job_refs(CLI::App* app, std::vector<JobRef>* refs, const char* help) {

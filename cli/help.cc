@@ -100,19 +100,27 @@ std::string help_entry(const std::string& name, const std::string& text, size_t 
   return above + wrap_words(line, text, column);
 }
 
+// Without CLI11's names of C++ types. An argument's name is its placeholder.
+std::string value_placeholder(const CLI::Option& option, bool is_positional) {
+  const std::string full = option.get_type_name();
+  const std::string type = full.substr(0, full.find(":INT in "));
+  if (type == "INT" || type == "UINT") return "N";
+  return is_positional && type == "TEXT" ? "" : type;
+}
+
 class HelpFormatter : public CLI::Formatter {
  public:
   // With a tail, the options are those of a job.
   explicit HelpFormatter(std::string tail = "") : tail_(std::move(tail)) {}
 
   std::string make_option(const CLI::Option* option, bool is_positional) const override {
-    std::string name = make_option_name(option, is_positional);
+    std::string name =
+        absl::StrReplaceAll(make_option_name(option, is_positional), {{"{false}", ""}});
     // Without the options that it needs or excludes, which would look like a flag's value.
     if (option->get_items_expected_max() > 0) {
-      const std::string type = option->get_type_name();
+      const std::string type = value_placeholder(*option, is_positional);
       const std::string& initial = option->get_default_str();
-      absl::StrAppend(&name, type.empty() ? "" : " ", type.substr(0, type.find(":INT in ")),
-                      initial.empty() ? "" : "=", initial,
+      absl::StrAppend(&name, type.empty() ? "" : " ", type, initial.empty() ? "" : "=", initial,
                       option->get_expected_max() > 1 ? " ..." : "");
     }
     return help_entry(name, option->get_description(), kOptionColumn);

@@ -10,6 +10,7 @@ import contextlib
 import grp
 import pwd
 import re
+import subprocess
 import unittest
 from http import HTTPStatus
 
@@ -213,8 +214,21 @@ class RolesTest(unittest.TestCase):
         self.assertIn("private jobs are not listed", self.member("xce top"))
         self.refuses(self.member, "xce jobs --user games", 0, "private")
         self.assertIn(f"Job {own} is", self.member(f"xce why {own}"))
-        for line in ("xce why", "xce job"):
-            self.refuses(self.member, f"{line} {other}", NOT_FOUND)
+        for line in ("xce why", "xce job", "xce jobs", "xce history", "xce kill", "xce logs"):
+            for job in (other, 9999):
+                self.refuses(self.member, f"{line} {job}", NOT_FOUND, "jobs are private")
+
+    def test_a_wait_says_that_its_job_has_become_private(self) -> None:
+        job = self.rival("xce submit --quiet --hold -- true")
+        command = [shared_cluster.BUILT / "cli/xce", "wait", "--timeout=2m", job]
+        with subprocess.Popen(
+            command, env=self.member.env, stderr=subprocess.PIPE, text=True
+        ) as wait:
+            assert wait.stderr is not None
+            self.assertTrue(any("is held" in line for line in wait.stderr))
+            self.admin("xce cluster privacy jobs")
+            self.admin(f"xce kill {job}")
+            self.assertIn("no longer visible to you; other users' jobs are", wait.stderr.read())
 
     def test_private_usage_is_in_no_report(self) -> None:
         for account, user in (("lab", "bin"), ("rival", "games")):

@@ -118,6 +118,11 @@ class HelpTest(unittest.TestCase):
             self.assertNotIn("Other options", text)
         self.assertLessEqual(max(map(len, PAGES["submit",].lines)), 80)
 
+    def test_no_page_has_the_notation_of_the_parser(self) -> None:
+        for page in PAGES.values():
+            with self.subTest(page.path):
+                self.assertNotRegex("\n".join(page.lines), r"\{false\}|\bU?INT\b|\n  [A-Z]\S* TEXT")
+
     def test_usage_errors_say_what_to_change(self) -> None:
         for arguments, message in {
             "job": "ID is missing: a job, an array",
@@ -130,6 +135,10 @@ class HelpTest(unittest.TestCase):
             "cluster transfer --to 0": "--to: '0' is not a whole number from 1",
             "submit -p gpu job.sh": "to select a queue, use -q gpu",
             "submit --begin soon job.sh": "examples are 2h (from now), tomorrow",
+            "host resume n1": "did you mean 'xce undrain'?",
+            "token create": "did you mean 'xce login'?",
+            "logout": "did you mean token revoke?",
+            "cluster remove ctl1": "'ctl1' is not a controller's ID",
             "help sumbit": "did you mean submit?",
         }.items():
             result = subprocess.run(

@@ -137,6 +137,83 @@ class MessagesTest(ShellTest):
         self.assertIn("all tasks write to the same file", self.sh(f"{submit} -- true"))
         self.assertNotIn("same file", self.sh(f"{submit} --append -- true"))
 
+    def test_an_array_suggests_a_task_that_it_has(self) -> None:
+        job = self.submit("--hold --array 4-6 -- date")
+        self.assertIn(f"such as {job}[4]", self.sh(f"xce logs -f {job}", succeeds=False))
+
+    def test_an_allocation_is_no_array(self) -> None:
+        said = self.sh("xce alloc --array 1-2 -- true", succeeds=False)
+        self.assertIn("--array works only with 'xce submit'", said)
+
+    def test_a_waiting_job_shows_typed_durations_and_can_get_gpus(self) -> None:
+        job = self.submit("--hold --time 3h --warn USR1@1h -- date")
+        self.assertIn("SIGUSR1 1h before", self.sh(f"xce job {job}"))
+        self.sh(f"xce modify {job} --gpus 2")
+        self.assertEqual(json.loads(self.sh(f"xce job {job} --json"))["gres"], {"gpu": 2})
+
+    def test_options_without_effect_get_a_warning(self) -> None:
+        (self.home / "one.csv").write_text("id\na\n")
+        submit = "xce submit --dry-run --quiet"
+        for options, warning in {
+            "--max-racks-wait 1h": "--max-racks-wait has no effect without --within",
+            "--notify-failure-only": "has no effect without --mail",
+            "--sheet one.csv --input %{id}.fq": "%{...} in %{id}.fq is not replaced",
+            "--sheet one.csv --name %{id}": "%{...} in %{id} is not replaced",
+        }.items():
+            with self.subTest(options):
+                self.assertIn(warning, self.sh(f"{submit} {options} -- true"))
+        options = "--within rack --max-racks-wait 1h --mail ann --notify-failure-only"
+        self.assertEqual(self.sh(f"{submit} {options} -- true"), "")
+
+    def test_a_line_that_replaces_resources_gets_a_warning(self) -> None:
+        def said(*lines: str) -> str:
+            script = "#!/bin/sh\n" + "".join(f"#XCE {line}\n" for line in lines)
+            (self.home / "lines.sh").write_text(script)
+            return self.sh("xce submit --dry-run --quiet lines.sh || true")
+
+        for option in ("--gres", "--license"):
+            self.assertIn(f":3: this {option} replaces", said(f"{option} a:1", f"{option} b:1"))
+            self.assertEqual(said(f"{option} a:1 {option} b:1", "--env A=1", "--env B=1"), "")
+        self.assertIn("did you mean --memory? See", said("--mem 1G"))
+        self.assertIn("did you mean --queue?", said("--partition=gpu"))
+
+    def test_a_wrong_topology_file_names_the_mistake(self) -> None:
+        for text, message in {
+            "- topology: a\n  cluster_default: maybe\n": "cluster_default must be true or false",
+            "- topology: [a\n": "invalid YAML",
+        }.items():
+            (self.home / "t.yaml").write_text(text)
+            self.assertIn(message, self.sh("xce topology import t.yaml", succeeds=False))
+
+    @as_root
+    def test_a_slip_in_a_list_of_users_changes_nothing(self) -> None:
+        self.sh("xce account add art")
+        self.addCleanup(self.sh, "xce account remove art")
+        before = self.sh("xce config export")
+        for command, message in {
+            "account modify art --default": "--default needs --user",
+            "account modify art --user '' --max-cpus 1": "--user: must not be empty",
+            "account remove art --user ,": "--user: must not be empty",
+            "limits set --user '' jobs=1": "--user: must not be empty",
+            "account add art --user 'ann, bob'": "' bob' has a space",
+            "queue modify default --allow-users 'ann, bob'": "' bob' has a space",
+        }.items():
+            with self.subTest(command):
+                self.assertIn(message, self.sh(f"xce {command}", succeeds=False))
+        self.assertEqual(self.sh("xce config export"), before)
+
+    @as_root
+    def test_the_audit_log_shows_typed_durations(self) -> None:
+        self.sh("xce queue add slow --max-time 1h; xce queue modify slow --max-time 36h")
+        self.assertIn("max_time_s 1h -> 1d12h", self.sh("xce audit --object 'queue slow'"))
+
+    @as_root
+    def test_a_pool_without_memory_gets_a_warning(self) -> None:
+        add = "xce pool add p --provider /bin/true --cpus 1 --max 0"
+        warning = "starts no host for a job that asks for memory"
+        self.assertIn(warning, self.sh(f"{add}; xce pool remove p"))
+        self.assertNotIn(warning, self.sh(f"{add} --mem 1G; xce pool remove p"))
+
     @as_root
     def test_refusals_use_typed_durations_and_do_not_advise_useless_waits(self) -> None:
         self.sh("xce queue add day --max-time 1d")

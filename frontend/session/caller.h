@@ -2,6 +2,8 @@
 #ifndef XCE_FRONTEND_SESSION_CALLER_H_
 #define XCE_FRONTEND_SESSION_CALLER_H_
 
+#include <string>
+
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
 #include "libxce/access/roles.h"
@@ -17,6 +19,11 @@ bool knows_roles(const AccessInfo& access);
 // Whether the caller has a right over the whole cluster. It is for choosing a default or a message:
 // the controllers decide each request.
 bool may_do_all(const AccessInfo& access, authz::Right right);
+
+// As no_such_job(). If other users' jobs are private, it says so, whether or not the job exists.
+absl::Status no_visible_job(Session& session, const std::string& names);
+// The error for a job or array, such as "job 17", that the caller has seen and no longer finds.
+absl::Status forgotten(Session& session, const std::string& what);
 
 // Prints a warning if private data is missing from the sums that a command shows. `from_jobs`: it
 // has added up jobs instead of usage.

@@ -11,6 +11,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
@@ -146,7 +147,7 @@ absl::Status Follower::look(Session& session) {
     now = job;
     return false;
   }));
-  if (!now) return forgotten(absl::StrCat("job ", job_.id));
+  if (!now) return forgotten(session, absl::StrCat("job ", job_.id));
   seen_ = std::move(now);
   look_again_ = all_read_ = false;
   const Job& job = *seen_;

@@ -15,6 +15,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
@@ -465,7 +466,7 @@ absl::StatusOr<std::vector<Resolved>> resolve_all(Session& session,
                                                   const std::vector<JobRef>& refs) {
   std::vector<std::string> missing;
   auto found = resolve(session, refs, &missing);
-  if (found.ok() && !missing.empty()) return no_such_job(missing[0]);
+  if (found.ok() && !missing.empty()) return no_visible_job(session, missing[0]);
   return found;
 }
 
@@ -475,8 +476,17 @@ absl::StatusOr<Resolved> resolve_one(Session& session, const JobRef& ref) {
     return absl::InvalidArgumentError("specify only one job or array task, such as 17[3]");
   const Resolved& one = (found)[0];
   if (one.array) {
+    JobFilter filter;
+    filter.array_id = one.id;
+    filter.limit = 1;
+    uint32_t first = 0;
+    const absl::Status status = session.all_jobs(filter, [&first](const Job& task) {
+      first = task.array_index;
+      return false;
+    });
+    if (!status.ok()) return status;
     return absl::InvalidArgumentError(absl::StrCat(
-        one.text, " is an array; specify one of its tasks, such as ", one.text, "[0]"));
+        one.text, " is an array; specify one of its tasks, such as ", one.text, "[", first, "]"));
   }
   return one;
 }

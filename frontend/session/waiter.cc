@@ -5,6 +5,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
@@ -85,7 +86,7 @@ absl::Status Waiter::tell_tasks(const Resolved& target) {
     each_(ended_job(job));
     return known = true;
   }));
-  return known ? absl::OkStatus() : forgotten("array " + target.text);
+  return known ? absl::OkStatus() : forgotten(session_, "array " + target.text);
 }
 
 absl::Status Waiter::find_witnesses() {
@@ -127,7 +128,8 @@ absl::Status Waiter::look_at_some(const JobId* ids, size_t n) {
     }
     return true;
   }));
-  return missing.empty() ? absl::OkStatus() : forgotten(absl::StrCat("job ", *missing.begin()));
+  if (missing.empty()) return absl::OkStatus();
+  return forgotten(session_, "job " + jobs_[*missing.begin()]);
 }
 
 absl::Status Waiter::look_at(const std::vector<JobId>& ids) {
@@ -170,10 +172,6 @@ absl::Status Waiter::wait() {
 }
 
 }  // namespace
-
-absl::Status forgotten(const std::string& what) {
-  return absl::NotFoundError(absl::StrCat(what, " is no longer known to the cluster"));
-}
 
 EndedJob ended_job(const Job& job) {
   EndedJob out;

@@ -42,9 +42,6 @@ EndedJob ended_job(const Job& job);
 // "Job 17 COMPLETED after 3 s", "Job 18 FAILED: exit code 3".
 std::string outcome_words(const EndedJob& job);
 
-// The error that stands for a job or array that the cluster does not know any more.
-absl::Status forgotten(const std::string& what);
-
 }  // namespace xce::cli
 
 #endif  // XCE_FRONTEND_SESSION_WAITER_H_

@@ -26,6 +26,10 @@ bool has_task_number(const std::string& pattern) {
   return false;
 }
 
+bool has_column_pattern(const std::string& text) {
+  return replace_column_patterns(text, [](std::string_view /*name*/) { return ""; }) != text;
+}
+
 // Two tasks whose cells give the same name, such as "tasks 1 and 3", or "".
 std::string tasks_with_same_name(const JobSpec& spec, const std::string& pattern) {
   std::vector<uint32_t> indices;
@@ -52,8 +56,7 @@ std::string tasks_with_same_name(const JobSpec& spec, const std::string& pattern
 
 std::optional<std::string> output_warning(const JobSpec& spec, const std::string& pattern) {
   const std::string name = printable(pattern);
-  const bool has_column =
-      replace_column_patterns(pattern, [](std::string_view /*name*/) { return ""; }) != pattern;
+  const bool has_column = has_column_pattern(pattern);
   if (has_column && !spec.options->output_columns) {
     return absl::StrCat("the job has no sample sheet, so %{...} in ", name, " is not replaced");
   }
@@ -86,6 +89,13 @@ std::string output_of_row(const std::string& pattern, const std::vector<std::str
 }
 
 void warn_of_shared_output(const JobSpec& spec, std::vector<std::string>* warnings) {
+  for (const std::string& text :
+       {std::string(spec.name), std::string(spec.work_dir), std::string(spec.stdin_path.get())}) {
+    if (spec.options->sheet_columns.empty() || !has_column_pattern(text)) continue;
+    warnings->push_back(absl::StrCat("%{...} in ", printable(text),
+                                     " is not replaced; only the names of output files can use a "
+                                     "sheet's columns"));
+  }
   if (auto warning = output_warning(spec, spec.stdout_path)) warnings->push_back(*warning);
   if (spec.stderr_path == spec.stdout_path) return;
   if (auto warning = output_warning(spec, spec.stderr_path)) warnings->push_back(*warning);

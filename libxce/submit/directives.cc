@@ -59,6 +59,19 @@ absl::StatusOr<SubmitOptions> options_of_line(const std::vector<std::string>& wo
   return options;
 }
 
+// These options add up when they are repeated on one line, but a later line replaces earlier ones.
+void warn_of_replaced_lists(const std::string& name, int line, const SubmitOptions& later,
+                            const SubmitOptions& earlier, std::vector<std::string>* warnings) {
+  for (const char* const option : {"--gres", "--license"}) {
+    if (!later.has(option) || !earlier.has(option)) continue;
+    if (later.texts(option) == earlier.texts(option)) continue;
+    warn_of_lines(name, {line},
+                  absl::StrCat("this ", option, " replaces the one on an earlier line; to request ",
+                               "both, put them on one line"),
+                  warnings);
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes,
@@ -71,11 +84,14 @@ absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const s
     const auto given = options_of_line(line.words);
     if (given.ok())
       for (std::string& part : given->texts("--part")) parts.push_back(std::move(part));
+    if (given.ok() && warnings != nullptr)
+      warn_of_replaced_lists(name, line.line, *given, all, warnings);
     if (given.ok()) all = merge(*given, std::move(all));
     const absl::Status status = given.ok() ? all.check_named_jobs() : given.status();
     if (!status.ok()) {
+      const char* const see = absl::EndsWith(status.message(), "?") ? " See" : "; see";
       return absl::InvalidArgumentError(
-          absl::StrCat(name, ":", line.line, ": ", status.message(), "; see 'xce submit --help'"));
+          absl::StrCat(name, ":", line.line, ": ", status.message(), see, " 'xce submit --help'"));
     }
   }
   if (!parts.empty()) all.given["--part"] = std::move(parts);

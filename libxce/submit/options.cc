@@ -24,6 +24,7 @@
 #include "libxce/model/host_choice.h"
 #include "libxce/model/host_names.h"
 #include "libxce/model/job_queues.h"
+#include "libxce/submit/other_words.h"
 #include "libxce/submit/sample_sheet.h"
 #include "libxce/text/gpu_fraction.h"
 #include "libxce/text/list_limits.h"
@@ -353,7 +354,7 @@ const std::vector<SubmitOption>& option_table() {
        "GPUs or other resources per host, such as gpu:1, gpu:h100:2 or gpu:0.25",
        bit_of(JobChange::gres)},
       {"-G,--gpus", "[TYPE:]N", kOwn, read_gpus,
-       "GPUs per host, such as 2 or h100:2; the same as --gres gpu:2"},
+       "GPUs per host, such as 2 or h100:2; the same as --gres gpu:2", bit_of(JobChange::gres)},
       {"--gpus-per-task", "[TYPE:]N", kTasks, read_task_gpus, "GPUs per task"},
       {"--part", "KEY=VALUE,...", kMany | kOwn, read_part,
        "one of several groups of hosts that start together, such as nodes=2,gpus=4; the keys are "
@@ -564,7 +565,8 @@ std::string nearest_submit_option(const std::string& name) {
     known.push_back(option.name());
     if (option.is_flag()) known.push_back(option.other_name());
   }
-  return nearest(name.substr(0, 100), known);
+  const std::string hint = hint_for(name.substr(0, 100), known);
+  return hint.substr(0, hint.find(' '));
 }
 
 absl::Status SubmitOptions::add(const SubmitOption& option, const std::string& text) {

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
@@ -33,6 +34,14 @@ std::string audit_text(const Json& record, const char* key) {
   if (found == record.end() || found->is_null()) return "-";
   return printable(found->is_string() && *found != "" ? found->get<std::string>()
                                                       : json_text(*found));
+}
+
+// The old or the new value of a field. A number of seconds is shown as users type it.
+std::string audit_value(const Json& change, const char* key) {
+  const auto found = change.find(key);
+  const bool is_duration = absl::EndsWith(audit_text(change, "field"), "_s") &&
+                           found != change.end() && found->is_number_unsigned();
+  return is_duration ? typed_duration(found->get<uint64_t>()) : audit_text(change, key);
 }
 
 std::string audit_time(const Json& record) {
@@ -71,7 +80,7 @@ void add_audit_rows(const Json& record, Table* table) {
   if (record.contains("why")) add_line(audit_text(record, "why"));
   for (const Json& value : record.value("values", Json::array())) {
     add_line(absl::StrCat(audit_text(value, "object"), ": ", audit_text(value, "field"), " ",
-                          audit_text(value, "old"), " -> ", audit_text(value, "new"),
+                          audit_value(value, "old"), " -> ", audit_value(value, "new"),
                           value.contains("shortened") ? " (shortened)" : ""));
   }
   if (record.contains("more_values"))
@@ -159,7 +168,8 @@ void register_audit(Registry* registry) {
   add_parsed(app, "-u,--user", &query.user, parse_text, "only what this user did", "NAME");
   add_parsed(app, "--object", &query.object, parse_text,
              "only records about this, such as 'job 17', 'queue night' or 'account lab'", "OBJECT");
-  add_parsed(app, "--since", &query.since_ms, parse_audit_time, "only from this time on", "TIME");
+  add_parsed(app, "--since", &query.since_ms, parse_audit_time,
+             "only from this time on, such as 2h (ago), yesterday or 2026-11-30", "TIME");
   add_parsed(app, "--until", &query.until_ms, parse_audit_time, "only up to this time", "TIME");
   app->add_flag("--denied", search.only_denied,
                 "only requests that were refused, in whole or part");

@@ -102,9 +102,9 @@ absl::StatusOr<int> run_change(const Context& context, const LimitOptions& optio
 }
 
 void add_whose(CLI::App* app, LimitOptions* options) {
-  CLI::Option* user = app->add_option("--user", options->control.user,
-                                      "change this user's limits instead of the per-user defaults")
-                          ->type_name("NAME");
+  CLI::Option* user =
+      add_parsed(app, "--user", &options->control.user, parse_text,
+                 "change this user's limits instead of the per-user defaults", "NAME");
   app->add_flag("--all", options->all, "change the combined limits of all users")->excludes(user);
   app->add_flag("--quiet", options->quiet, "print nothing");
 }

@@ -26,8 +26,11 @@ absl::StatusOr<MemberControl> parse_controller(const std::string& text, bool add
     return bad_controller(text);
   const xce_candidate_t& given = list.candidates[0];
   MemberControl out;
-  if (!absl::SimpleAtoi(bare ? text : std::string(given.name), &out.node_id) || out.node_id == 0)
-    return bad_controller(text);
+  if (!absl::SimpleAtoi(bare ? text : std::string(given.name), &out.node_id) || out.node_id == 0) {
+    if (!bare) return bad_controller(text);
+    return absl::InvalidArgumentError(absl::StrCat(
+        "'", text, "' is not a controller's ID, which is a number; see 'xce cluster status'"));
+  }
   out.host = given.host;
   out.port = given.port;
   return out;

@@ -147,7 +147,8 @@ constexpr Kind kKinds[] = {
      "  xce account add lab --parent physics\n"
      "  xce account add lab --user ann,bob --max-running 50\n"
      "  xce account show\n"
-     "Once an account exists, users other than root must belong to an account to submit jobs.",
+     "Once an account exists, users other than root must belong to an account to submit jobs.\n"
+     "Here a limit of 0 means no limit. In a file for 'xce config', it allows nothing.",
      []() -> std::vector<Column> {
        return {{"ACCOUNT", Align::kLeft, 30}, {"USER", Align::kLeft, 20},
                {"PARENT", Align::kLeft, 30},  {"SHARES", Align::kRight},
@@ -167,7 +168,8 @@ constexpr Kind kKinds[] = {
      add_settings<Association>},
     {PolicyKind::kQos, "qos", "qos", "manage qualities of service: show, add, modify, remove",
      "  xce qos add urgent --priority 100 --max-running-per-user 2 --max-time 1h\n"
-     "  xce account modify physics --qos normal,urgent",
+     "  xce account modify physics --qos normal,urgent\n"
+     "Here a limit of 0 means no limit. In a file for 'xce config', it allows nothing.",
      []() -> std::vector<Column> {
        return {
            {"QOS", Align::kLeft, 30}, {"PRIORITY", Align::kRight}, {"LIMITS"}, {"LIMITS PER USER"}};
@@ -218,6 +220,8 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
   if (verb == kModify && options.given.empty() && !options.reset_usage)
     return absl::InvalidArgumentError(
         absl::StrCat("nothing to change; see 'xce ", kind.name, " modify --help'"));
+  if (options.users.empty() && has_option(options.given, "--default"))
+    return absl::InvalidArgumentError("--default needs --user: each user has a default account");
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const auto all, session->read<std::vector<Policy>>(
                                        absl::StrCat("cannot list ", kind.list), client::policies));
@@ -231,6 +235,7 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
   };
   for (const std::string& name : names) {
     const std::string key = key_of(record(name));
+    if (verb == kAdd && users) RETURN_IF_ERROR(check_listed_name(name));
     if (verb == kAdd && there.count(key) != 0)
       return absl::AlreadyExistsError(
           absl::StrCat(key, " already exists; use 'modify' to change it"));

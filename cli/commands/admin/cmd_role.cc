@@ -227,10 +227,7 @@ void register_roles(Registry* registry, CLI::App* cluster) {
       "  xce role show\n"
       "See docs/admin/roles.md for details.";
   CLI::App* const group =
-      registry
-          ->add("role", "manage administrators, operators and coordinators: show, add, remove",
-                kExamples)
-          .app;
+      registry->add("role", "manage who has which role: show, rights, add, remove", kExamples).app;
   group->require_subcommand(1);
   registry->add("show", "list who has a role, and show your own", "  xce role show", group).run =
       run_role_show;

@@ -21,6 +21,7 @@
 #include "libxce/base/detached.h"
 #include "libxce/base/site_program.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/base/toml_file.h"
 #include "libxce/net/exchange.h"
 #include "libxce/net/pki.h"
 #include "xce/config.h"
@@ -72,7 +73,7 @@ void add_setting(std::string key, const toml::node& node, Properties* settings) 
 absl::Status read_settings(MachineFacts* facts) {
   ASSIGN_OR_RETURN(const std::string text, cli::read_setup_file_if_any(cli::kSettings));
   try {
-    const toml::table file = toml::parse(text);
+    const toml::table file = parse_toml(text);
     for (const auto& [key, node] : file) {
       const std::string name(key.str());
       if (!node.is_table()) {
@@ -83,9 +84,9 @@ absl::Status read_settings(MachineFacts* facts) {
       for (const auto& [inner, value] : *node.as_table())
         add_setting(name + "." + std::string(inner.str()), value, &facts->settings);
     }
-  } catch (const toml::parse_error& error) {
-    return absl::InvalidArgumentError(absl::StrCat(cli::kSettings, ":", error.source().begin.line,
-                                                   ": ", std::string(error.description())));
+  } catch (const TomlError& error) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(cli::kSettings, ":", error.line(), ": ", error.what()));
   }
   return absl::OkStatus();
 }

@@ -9,6 +9,7 @@
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/submitting.h"
 #include "cli/suggestions.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
@@ -313,7 +314,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   const std::vector<std::string>& missing = selection.missing;
   if (missing.empty()) return status.ok() ? absl::StatusOr<int>(kOk) : status;
   if (!status.ok()) complain(std::string(status.message()));
-  return no_such_job(absl::StrJoin(missing, ", "));
+  return no_visible_job(*session, absl::StrJoin(missing, ", "));
 }
 
 void add_signal_options(CLI::App* app, JobControl& control) {

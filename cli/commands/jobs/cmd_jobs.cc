@@ -13,6 +13,7 @@
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/job_table.h"
 #include "cli/suggestions.h"
+#include "frontend/session/caller.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/fit/parts.h"
@@ -226,8 +227,8 @@ void add_request(const JobSpec& spec, Sheet* sheet) {
   std::string limit =
       spec.time_limit_s == 0 ? "none" : clock_duration(int64_t{spec.time_limit_s} * 1000);
   if (spec.warn_signal != 0)
-    absl::StrAppend(&limit, ", ", signal_name(spec.warn_signal), " ", spec.warn_before_s,
-                    " s before");
+    absl::StrAppend(&limit, ", ", signal_name(spec.warn_signal), " ",
+                    typed_duration(spec.warn_before_s), " before");
   sheet->line("Time limit", limit);
   sheet->line("Priority", absl::StrCat(spec.priority));
   add_recovery_options(spec, sheet);
@@ -354,7 +355,7 @@ absl::StatusOr<Job> job_in_full(Session& session, JobId id) {
       absl::StrCat("cannot read job ", id),
       [id](xcecli_ctx_t ctx, client::JobPage* to) { return client::job(ctx, id, to); });
   if (absl::IsNotFound(page.status()) || (page.ok() && page->jobs.empty()))
-    return no_such_job(absl::StrCat(id));
+    return no_visible_job(session, absl::StrCat(id));
   if (!page.ok()) return page.status();
   return std::move(page->jobs[0]);
 }

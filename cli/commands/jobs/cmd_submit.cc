@@ -320,8 +320,8 @@ void register_submit(Registry* registry) {
       "--wait,-W", submitted.wait, "wait for the job to finish, and exit with its exit code");
   submit.app
       ->add_flag("--dry-run", submitted.dry_run,
-                 "check the options and the sheet, list the tasks, and submit nothing; the "
-                 "cluster's limits are not checked")
+                 "check the options and the sheet, list the tasks, say when the job would start, "
+                 "and submit nothing")
       ->excludes(wait);
   submit.app->add_flag("--quiet", submitted.quiet, "print only the job ID");
   submit.takes_tail = true;

@@ -31,6 +31,8 @@ absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submissio
   ASSIGN_OR_RETURN(JobSpec spec, job->spec());
   if (!spec.options->sheet_columns.empty())
     return absl::InvalidArgumentError("--sheet works only with 'xce submit'");
+  if (!spec.array.empty())
+    return absl::InvalidArgumentError("--array works only with 'xce submit'");
   return Allocation::get(session, std::move(spec), [quiet](const Job& waiting) {
     if (!quiet && !waiting.reason.empty())
       complain(absl::StrCat("job ", waiting.id, " waits: ", printable(waiting.reason.text())));

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "frontend/session/caller.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/net/tls.h"
@@ -67,7 +68,9 @@ absl::Status JobList::add(Session& session, const JobFilter& filter,
   if (refs.empty()) {
     filters.push_back(filter);
   } else {
-    ASSIGN_OR_RETURN(const auto found, resolve(session, refs, &missing_));
+    std::vector<std::string> missing;
+    ASSIGN_OR_RETURN(const auto found, resolve(session, refs, &missing));
+    if (!missing.empty()) missing_.Update(no_visible_job(session, missing[0]));
     JobFilter jobs = filter;
     for (const Resolved& one : found) {
       if (!one.array) {
@@ -122,7 +125,7 @@ absl::StatusOr<int> JobList::finish() {
                             limit_ == 1 ? "job is" : absl::StrCat(limit_, " jobs are"),
                             " shown; use --limit 0 to show all"));
   }
-  if (!missing_.empty()) return no_such_job(missing_[0]);
+  RETURN_IF_ERROR(missing_);
   return kOk;
 }
 

@@ -60,7 +60,7 @@ class JobList {
   uint64_t rows_ = 0;
   std::set<JobId> shown_;  // but of the history: a job may end between two filters
   bool more_ = false;
-  std::vector<std::string> missing_;
+  absl::Status missing_;  // names the first ID that is of no job
 };
 
 // The user of --mine, until for_caller() puts in the name of the certificate, or else of the login.

@@ -92,6 +92,17 @@ absl::StatusOr<DirectiveForms> directive_forms(const Connection& connection,
   return DirectiveForms::kPlainOnly;
 }
 
+// Warns of options that have an effect only together with another one.
+void warn_of_idle_options(const SubmitOptions& options) {
+  const auto check = [](bool is_given, bool has_effect, const char* option, const char* other) {
+    if (is_given && !has_effect) complain(absl::StrCat(option, " has no effect without ", other));
+  };
+  check(options.has("--max-racks-wait"), options.has("--within") || options.has("--max-racks"),
+        "--max-racks-wait", "--within or --max-racks");
+  check(options.is_on("--notify-failure-only"), options.has("--mail") || options.has("--webhook"),
+        "--notify-failure-only", "--mail or --webhook");
+}
+
 }  // namespace
 
 void warn_of_bare_numbers(const SubmitOptions& options) {
@@ -131,6 +142,7 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
   }
   RETURN_IF_ERROR(job->set_options(options));
   warn_of_bare_numbers(options);
+  warn_of_idle_options(options);
   if (options.has("--sheet")) {
     ASSIGN_OR_RETURN(SampleSheet sheet, read_sheet(options.texts("--sheet").back()));
     job->set_sheet(std::move(sheet));

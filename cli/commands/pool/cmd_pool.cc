@@ -110,11 +110,17 @@ absl::StatusOr<int> store_pool(const Context& context, const PoolFlags& flags, c
 
 absl::StatusOr<int> run_pool_add(const Context& context, const PoolFlags& flags) {
   ASSIGN_OR_RETURN(const Pool pool, new_pool(flags.name, flags.given));
-  return store_pool(context, flags, "add", "Added", [&](const Pool* old) -> absl::StatusOr<Pool> {
+  const auto add = [&pool](const Pool* old) -> absl::StatusOr<Pool> {
     if (old == nullptr) return pool;
     return absl::AlreadyExistsError(
         absl::StrCat("pool ", pool.name, " already exists; use 'modify' to change it"));
-  });
+  };
+  ASSIGN_OR_RETURN(const int code, store_pool(context, flags, "add", "Added", add));
+  if (pool.memory_mb == 0 && !flags.quiet && !context.json) {
+    complain(absl::StrCat("the pool starts no host for a job that asks for memory; set its hosts' ",
+                          "memory with 'xce pool modify ", pool.name, " --mem SIZE'"));
+  }
+  return code;
 }
 
 absl::StatusOr<int> run_pool_modify(const Context& context, const PoolFlags& flags) {

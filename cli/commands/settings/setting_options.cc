@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -122,6 +123,12 @@ absl::Status read_checked_text(const RecordSetting& setting, const std::string& 
 
 }  // namespace
 
+absl::Status check_listed_name(const std::string& name) {
+  if (absl::StripAsciiWhitespace(name) == name) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("the name '", printable(name),
+                                                 "' has a space; separate names with commas only"));
+}
+
 std::string option_names(const RecordSetting& setting) {
   if (setting.own_command != nullptr) return setting.own_command;
   if (*setting.option_names != '\0') return setting.option_names;
@@ -162,6 +169,7 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kNames:
     case Type::kAllowedNames:
     case Type::kOptionalNames:
+      for (const std::string& name : split_commas(text)) RETURN_IF_ERROR(check_listed_name(name));
       *setting.value<std::vector<std::string>>() = split_commas(text);
       return absl::OkStatus();
     case Type::kHostList:

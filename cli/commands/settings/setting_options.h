@@ -33,6 +33,9 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text);
 // names its option.
 absl::StatusOr<uint32_t> apply_options(const GivenOptions& given, const RecordSettings& settings);
 
+// Refuses a name that begins or ends with a space, such as the second one in "ann, bob".
+absl::Status check_listed_name(const std::string& name);
+
 }  // namespace xce::cli
 
 #endif  // XCE_CLI_COMMANDS_SETTINGS_SETTING_OPTIONS_H_

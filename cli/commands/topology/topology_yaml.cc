@@ -48,6 +48,14 @@ std::string text_at(const Node& map, const char* key) {
   return value.Scalar();
 }
 
+bool flag_at(const Node& map, const char* key) {
+  const Node value = map[key];
+  bool flag = false;
+  if (!is_missing(value) && !YAML::convert<bool>::decode(value, flag))
+    fail(value, StrCat(key, " must be true or false"));
+  return flag;
+}
+
 Node list_at(const Node& map, const char* key) {
   const Node value = map[key];
   if (is_missing(value)) return Node(YAML::NodeType::Sequence);
@@ -87,9 +95,8 @@ absl::StatusOr<ImportedTopology> convert_chosen(const Node& all, const std::stri
   for (const Node& entry : all) {
     require_keys_among(entry,
                        {"topology", "cluster_default", "tree", "block", "flat", "ring", "torus3d"});
-    const Node is_default = entry["cluster_default"];
-    const bool matches = name.empty() ? !is_missing(is_default) && is_default.as<bool>()
-                                      : text_at(entry, "topology") == name;
+    const bool matches =
+        name.empty() ? flag_at(entry, "cluster_default") : text_at(entry, "topology") == name;
     if (matches && !chosen) chosen.emplace(entry);
   }
   if (!chosen && !name.empty())
@@ -109,6 +116,9 @@ absl::StatusOr<ImportedTopology> read_topology_yaml(std::string_view text,
                                                     const std::string& name) {
   try {
     return convert_chosen(YAML::Load(std::string(text)), name);
+  } catch (const YAML::ParserException& error) {
+    return absl::InvalidArgumentError(
+        StrCat("line ", error.mark.line + 1, ": invalid YAML: ", error.msg));
   } catch (const YAML::Exception& error) {
     return absl::InvalidArgumentError(
         error.mark.is_null() ? error.msg : StrCat("line ", error.mark.line + 1, ": ", error.msg));
