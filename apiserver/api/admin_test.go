@@ -74,6 +74,8 @@ func TestHostsArePagedSortedAndControlled(t *testing.T) {
 	require.Equal(t, []string{"h4", "h3", "h2", "h1"}, names("/api/v1/hosts?limit=1&order=desc"))
 	require.Equal(t, []string{"h1", "h3", "h2", "h4"}, names("/api/v1/hosts?limit=3&sort=running_jobs"))
 	require.Equal(t, []string{"h2", "h3"}, names("/api/v1/hosts?state=up&limit=5"))
+	require.Len(t, names("/api/v1/hosts?limit=100000"), 4)
+	s.problem(s.do("GET", "/api/v1/hosts?limit=100001", ""), 400)
 	s.problem(s.do("GET", "/api/v1/hosts?state=sleepy", ""), 400)
 	s.problem(s.do("GET", "/api/v1/hosts?page_token=x", ""), 400)
 	require.Equal(t, 200, s.do("GET", "/api/v1/hosts/h2", "").Code)

@@ -22,7 +22,7 @@ type listHostsInput struct {
 	State     []string `query:"state" doc:"only hosts in these states: UP, DRAINED, UNREACHABLE, GONE"`
 	Sort      string   `query:"sort" enum:"name,state,cpus,used_cpus,running_jobs" default:"name"`
 	Order     string   `query:"order" enum:"asc,desc" default:"asc"`
-	Limit     int      `query:"limit" minimum:"1" maximum:"1000" default:"1000"`
+	Limit     int      `query:"limit" minimum:"1" maximum:"100000" default:"1000" doc:"each page costs the controllers a list of all hosts, so read a large cluster in one page"`
 	PageToken string   `query:"page_token" maxLength:"4096" doc:"next_page_token of the previous page, with the same filter, sort and order"`
 }
 
