@@ -5,6 +5,7 @@ import { make } from "./dom.js";
 import { FIELDS, Inventory } from "./footprint.js";
 import { firstPages, keptFor } from "./lists.js";
 import { level, table } from "./parts.js";
+import { hidesJobs } from "./rights.js";
 import { count, LIVE, memory, WAITING } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -79,6 +80,7 @@ export async function accountUse(accounts) {
     ];
   });
   const notices = [
+    hidesJobs() && "Private jobs are not counted, so the use may be higher.",
     more && `Only ${count(jobs.length, "job")} were counted, so the use is higher.`,
     rows.length > MAX_ROWS &&
       `Only the first ${MAX_ROWS} of ${count(rows.length, "row")} are shown.`,

@@ -7,23 +7,11 @@ import { badge, commandLine, facts, scriptOf, table } from "./parts.js";
 import { amountFields, requeueWith, resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
 import { sheetOf } from "./sheet.js";
-import { ago, asks, count, FAILED, kindOf, story } from "./words.js";
+import { ago, asks, count, FAILED, indicesOf, kindOf, story } from "./words.js";
 
 const CELLS = 5000, // tasks that are shown
   SAMPLES = 200, // in the table of samples
   NAMED = 10; // samples per cause of failure
-
-// The indices that a row stands for: "2-4,7", or the job's own.
-function* indicesOf(job) {
-  if (!job.indices) {
-    yield job.array_index;
-    return;
-  }
-  for (const part of job.indices.split(",")) {
-    const [first, last = first] = part.split("-").map(Number);
-    for (let index = first; index <= last; index++) yield index;
-  }
-}
 
 async function cellsOf(id, filter = "") {
   const cells = [];
@@ -172,7 +160,7 @@ export async function refreshArray(id) {
         tasks.toLocaleString("en"),
         indices.replace(/^((?:[^,]+,){20}).+/, "$1..."),
         ...(sheet ? [samplesOf({ indices, tasks }, sheet)] : []),
-        reason,
+        reason || "–",
       ]),
     ),
     failed.length > 0 &&

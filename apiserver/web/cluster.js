@@ -5,6 +5,7 @@ import { byId, make, show } from "./dom.js";
 import { isAway, isInService, powerOf, wrongWith } from "./host_status.js";
 import { hostAddress } from "./parts.js";
 import { byRack } from "./racks.js";
+import { hidesJobs } from "./rights.js";
 import { ago, count, gpusOf, memory, since, span } from "./words.js";
 
 const NAMED = 40; // so many hosts have room for their names
@@ -15,19 +16,11 @@ const sum = (rows, of) => rows.reduce((total, row) => total + of(row), 0);
 const LOADS_MS = 15000; // unchanged hosts are transferred again this often, for their load
 let loadsRead = 0;
 
+// A page costs the server as much as all hosts, and no cluster has more than fit on this one.
 export async function allHosts() {
-  const hosts = [],
-    fresh = Date.now() - loadsRead > LOADS_MS;
+  const fresh = Date.now() - loadsRead > LOADS_MS;
   if (fresh) loadsRead = Date.now();
-  for (let token = ""; token !== null;) {
-    const page = await get(
-      `hosts?limit=1000${token && `&page_token=${encodeURIComponent(token)}`}`,
-      fresh,
-    );
-    hosts.push(...page.hosts);
-    token = page.next_page_token;
-  }
-  return hosts;
+  return (await get("hosts?limit=100000", fresh)).hosts;
 }
 
 export function showFigures(cluster, hosts) {
@@ -233,10 +226,10 @@ export function hostActions(host) {
   );
 }
 
-// How long the first job in each queue has waited.
+// How long the first job in each queue has waited. That job may be private.
 const waits = { asked: 0, of: new Map() };
 async function askWaits(queues) {
-  if (Date.now() - waits.asked < WAITS_MS) return;
+  if (hidesJobs() || Date.now() - waits.asked < WAITS_MS) return;
   waits.asked = Date.now();
   await Promise.all(
     queues

@@ -121,7 +121,7 @@ function showAge() {
       ? state.problem || "connecting"
       : old || state.problem
         ? `data is ${span(age)} old: ${state.problem || "waiting for a response"}`
-        : `${age > OLD_MS ? `updated ${span(age)} ago` : "live"}${state.leader ? `, controller ${state.leader} is primary` : ""}`;
+        : `${age > OLD_MS ? `updated ${span(age)} ago` : "live"}${state.leader && !PHONE.matches ? `, controller ${state.leader} is primary` : ""}`;
   if (byId("age").textContent !== words) byId("age").textContent = words;
   byId("age").className = state.problem || old ? "bad" : state.lastOk ? "good" : "";
   document.body.classList.toggle("old", old);

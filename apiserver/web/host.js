@@ -4,7 +4,7 @@ import { hostActions } from "./cluster.js";
 import { make } from "./dom.js";
 import { isAway, isInService, powerOf, reasonsOf, stateOf, wrongWith } from "./host_status.js";
 import { badge, dateTime, facts, jobLink, level, showIn, table } from "./parts.js";
-import { hidesJobs, may } from "./rights.js";
+import { hidesJobs, may, visible } from "./rights.js";
 import { ago, asks, gpusOf, isGpu, LIVE, memory, story, when } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -123,7 +123,7 @@ export async function refreshHost(name) {
       "Running jobs",
       ["Job", "User", "Request", "Running"],
       jobs.slice(0, 200).map((job) => [jobLink(job), job.user, asks(job), when(job)]),
-      `No jobs${hidesJobs() ? " that you may see" : ""} are running here.`,
+      `No ${visible("jobs")} are running here.`,
     ),
     table(
       "Recent failures",
@@ -134,7 +134,7 @@ export async function refreshHost(name) {
         story(job),
         ago(job.end_time),
       ]),
-      "No jobs have failed here recently.",
+      `No ${visible("jobs")} have failed here recently.`,
     ),
     table(
       "Outages that interrupted a job",

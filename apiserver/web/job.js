@@ -167,6 +167,7 @@ const details = (job) =>
     ["User", job.user],
     ["Queue", queuesOf(job)],
     ["Request", asks(job)],
+    ["Time limit", job.time_limit_s > 0 && span(job.time_limit_s * 1000)],
     ["Hosts", job.hosts.length > 0 && hostLinks(job.hosts)],
     ["GPUs", assignedGpus(job)],
     ["Step of", job.step_of > 0 && make("a", { href: `?job=${job.step_of}` }, `job ${job.step_of}`)],

@@ -2,7 +2,7 @@
 import { get } from "./api.js";
 import { briefOf, choose, isChosen } from "./choice.js";
 import { byId, make, show } from "./dom.js";
-import { mayControl, ownName } from "./rights.js";
+import { mayControl, ownName, visible } from "./rights.js";
 import { asks, count, FAILED, kindOf, LIVE, queuesOf, story, WAITING, when } from "./words.js";
 
 const PAGES = 6; // requests for a group at most: a page may be full of the tasks of one array
@@ -237,7 +237,7 @@ export function showJobs(parts, address) {
         make(
           "td",
           { colspan: 5, class: "empty" },
-          filtered ? "No job matches." : "No jobs yet. Submit one: xce submit script.sh",
+          filtered ? "No job matches." : `No ${visible("jobs")} yet. Submit one: xce submit script.sh`,
         ),
       ),
     );

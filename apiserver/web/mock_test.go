@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -202,6 +203,17 @@ func (m *mock) list(q map[string][]string) any {
 	return map[string]any{"jobs": append([]*row{}, found...), "total": total, "next_page_token": next, "revision": m.index}
 }
 
+func (m *mock) listHosts(q url.Values) any {
+	first, _ := strconv.Atoi(q.Get("page_token"))
+	limit, _ := strconv.Atoi(cmp.Or(q.Get("limit"), "1000"))
+	end := min(len(m.hosts), first+limit)
+	var next any
+	if end < len(m.hosts) {
+		next = strconv.Itoa(end)
+	}
+	return map[string]any{"hosts": m.hosts[first:end], "total": len(m.hosts), "next_page_token": next}
+}
+
 func (m *mock) array(id int) any {
 	states, all := map[string]int{}, 0
 	var one *row
@@ -254,7 +266,7 @@ func (m *mock) read(path string, q map[string][]string) any {
 	case path == "plan":
 		return map[string]any{"starts": []any{}, "more": false}
 	case path == "hosts":
-		return map[string]any{"hosts": m.hosts, "total": len(m.hosts), "next_page_token": nil}
+		return m.listHosts(q)
 	case path == "queues":
 		queue := func(name string) map[string]any {
 			pending, running := 0, 0
@@ -385,7 +397,7 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.HasSuffix(path, "/estimates"):
 		at := func(minutes time.Duration) time.Time { return time.Now().Add(minutes * time.Minute) }
 		answer = map[string]any{"estimates": []map[string]time.Time{{"time": at(-9), "start_time": at(5)}, {"time": at(-4), "start_time": at(35)}}}
-	case strings.HasSuffix(path, "/output"):
+	case strings.HasSuffix(path, "/output") && m.more[path] == nil:
 		offset, _ := strconv.Atoi(r.URL.Query().Get("offset"))
 		w.Header().Set("X-Next-Offset", strconv.Itoa(len(m.output)))
 		w.Header().Set("X-End-Of-Output", "false")

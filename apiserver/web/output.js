@@ -66,6 +66,7 @@ function marked(line, wanted) {
 
 function draw() {
   if (!reading) return;
+  control("output-part").className = "";
   const pre = control("output"),
     search = control("output-search").value,
     wanted = new RegExp(search.replace(/[.*+?^${}()|[\]\\]/g, "\\$&"), "gi"),
@@ -115,7 +116,10 @@ export async function refreshOutput(job) {
     }
     if (reading === mine && (mine.offset !== before || mine.done || before === 0)) draw();
   } catch (error) {
-    if (reading === mine) showIn("output-note", /** @type {Error} */ (error).message);
+    const { message, status } = /** @type {Resource} */ (error);
+    if (reading !== mine) return;
+    showIn("output-note", message);
+    if (status === 403) control("output-part").className = "refused";
   } finally {
     mine.busy = false;
   }

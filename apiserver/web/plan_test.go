@@ -16,7 +16,7 @@ func plannedStart(cluster *mock, job int, minutes time.Duration, hosts ...string
 
 func TestPlannedStartsAreOnTheirHostsAndOnTheirJobsPage(t *testing.T) {
 	cluster := newMock(6, 0)
-	wide := cluster.add(row{Name: "<i>wide</i>", User: "eve", State: "PENDING", Reason: "needs 2 hosts"})
+	wide := cluster.add(row{Name: "<i>wide</i>", User: "eve", State: "PENDING", Reason: "needs 2 hosts", TimeLimit: ptr(5400)})
 	const running, task = 22, 40
 	cluster.more = object{
 		"reservations": object{"reservations": []any{}},
@@ -31,7 +31,7 @@ func TestPlannedStartsAreOnTheirHostsAndOnTheirJobsPage(t *testing.T) {
 	p.shows("#omissions", "the hosts of only 4 planned starts")
 	p.selectRow("node06")
 	p.shows("#periods", "eve, planned, needs 2 hosts")
-	require.Equal(t, fmt.Sprintf("sweep %d | <i>wide</i> %d", task, wide.ID), p.text("#periods td:first-child"))
+	require.Equal(t, fmt.Sprintf("sweep 23[17] | <i>wide</i> %d", wide.ID), p.text("#periods td:first-child"))
 	require.Equal(t, "false", p.painted("node06", 0.72), "before the first start")
 	require.Equal(t, "true", p.painted("node06", 0.82))
 	require.Equal(t, "false", p.painted("node02", 0.82), "another host")
@@ -40,6 +40,7 @@ func TestPlannedStartsAreOnTheirHostsAndOnTheirJobsPage(t *testing.T) {
 	p.click(fmt.Sprintf("#periods a[href='?job=%d']", wide.ID))
 	p.shows("#planned", "Planned on node03, node06 for ")
 	require.Equal(t, "needs 2 hosts", p.text("#job .story"))
+	require.Contains(t, p.text(".facts"), "Time limit\n1 h 30 min")
 	p.inEveryLook("job-planned")
 }
 

@@ -89,7 +89,7 @@ class TimeChart extends HTMLElement {
         [],
         to - from > 2 * 86400e3
           ? { month: "short", day: "numeric" }
-          : { timeStyle: to - from > 600e3 ? "short" : "medium" },
+          : { timeStyle: to - from >= 300e3 ? "short" : "medium" },
       );
     const series = ({ name, kind, bars, dashed }) => ({
       label: name,
@@ -125,7 +125,7 @@ class TimeChart extends HTMLElement {
           size: 60,
           space: 24,
           values: (_, values) => values.map(words),
-          ...(this.chart.binary && { incrs: POWERS_OF_TWO }),
+          ...((this.chart.binary || this.chart.lines[0]?.bars) && { incrs: POWERS_OF_TWO }),
         },
       ],
       series: [

@@ -1,7 +1,7 @@
 // The report page: who used what in a month, from the usage ledger.
 import { ask, get } from "./api.js";
 import { make } from "./dom.js";
-import { showIn, table } from "./parts.js";
+import { dateTime, showIn, table } from "./parts.js";
 import { round } from "./plot.js";
 import { span } from "./words.js";
 
@@ -36,7 +36,11 @@ export async function reportOf(query) {
 /** The covered period and the notices. @param {Resource} report */
 export const notesOf = (report) => [
   report.total &&
-    make("p", { class: "quiet" }, `Hours used from ${report.since_time} to ${report.until_time}.`),
+    make(
+      "p",
+      { class: "quiet" },
+      `Hours used from ${dateTime(report.since_time)} to ${dateTime(report.until_time)}.`,
+    ),
   ...report.notices.map((/** @type {string} */ text) => make("p", {}, `Note: ${text}`)),
 ];
 

@@ -12,6 +12,8 @@ export function setWho(person) {
 export const ownName = () => who?.user;
 export const ownToken = () => who?.token_id;
 export const hidesJobs = () => Boolean(who?.hidden?.includes("jobs"));
+/** @param {string} noun */
+export const visible = (noun) => (hidesJobs() ? `${noun} that you may see` : noun);
 export const mayChange = () => Boolean(who) && who?.role !== "viewer";
 /** Whether a right covers everything. @param {string} right */
 export const may = (right) =>

@@ -1,13 +1,13 @@
 // Turns jobs, reservations and outages into periods on hosts, for the timeline. Pure.
 import { isAway, wrongWith } from "./host_status.js";
 import { occurrenceOf } from "./occurrence.js";
-import { kindOf } from "./words.js";
+import { count, indicesOf, kindOf } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 /** @typedef {{ from: number, now: number, to: number }} Span Times in ms since the epoch. */
 /**
  * @typedef {object} Period
- * @property {string} kind A job's kind of state, "reserved" or "outage".
+ * @property {string} kind A job's kind of state, "private", "reserved" or "outage".
  * @property {string} name
  * @property {string} text Its state or reason.
  * @property {number} from
@@ -42,6 +42,14 @@ const overlaps = (period, span) => period.from <= span.to && period.to >= span.f
 /** @param {Resource} job */
 const nameOf = (job) =>
   `${job.name || "job"} ${job.array_id ? `${job.array_id}[${job.indices || job.array_index}]` : job.id}`;
+
+/** @param {Resource} job @param {number} id One of the tasks that the row stands for. */
+function taskNameOf(job, id) {
+  let task = job.id;
+  for (const index of indicesOf(job))
+    if (task++ === id) return nameOf({ ...job, indices: "", array_index: index });
+  return nameOf(job);
+}
 
 /** @param {Resource} job @param {number} start */
 const limitOf = (job, start) =>
@@ -80,6 +88,18 @@ export function jobsByHost(jobs, span) {
 }
 
 /**
+ * Stands in for the running jobs that the user may not see, so that their host does not look idle.
+ * @param {Resource} host @param {Period[]} seen @param {Span} span @returns {Period[]}
+ */
+export function privateJobsOf(host, seen, span) {
+  const jobs = host.running_jobs - seen.filter((one) => one.kind === "running").length,
+    name = count(jobs, "private job");
+  return jobs > 0
+    ? [{ kind: "private", name, text: "running now", from: span.now, to: Infinity }]
+    : [];
+}
+
+/**
  * The planned starts on each host. The plan is a few seconds old, so a job that no longer waits is
  * left out. A job that is not among `jobs` is shown by its ID.
  * @param {import("./plan.js").Start[]} starts @param {Resource[]} jobs @param {Span} span
@@ -93,7 +113,7 @@ export function planByHost(starts, jobs, span) {
     const job = byId.get(id) ?? arrays.find((one) => id > one.id && id < one.id + one.tasks);
     const period = {
       kind: "waiting",
-      name: `${job?.name || "job"} ${id}`,
+      name: job ? taskNameOf(job, id) : `job ${id}`,
       text: [job?.user, "planned", job?.explanation].filter(Boolean).join(", "),
       from: Math.max(span.now, Date.parse(start_time)),
       to: Date.parse(end_time),

@@ -2,7 +2,8 @@
 import { make } from "./dom.js";
 import { dateTime, hostAddress, showIn, table } from "./parts.js";
 import { racksOf } from "./racks.js";
-import { outagesOf } from "./schedule.js";
+import { hidesJobs } from "./rights.js";
+import { outagesOf, privateJobsOf } from "./schedule.js";
 import { changesOf, RANGE_HOURS, readChanges, readSchedule } from "./timeline_data.js";
 import "./track.js";
 import { count } from "./words.js";
@@ -82,11 +83,13 @@ function trackOf(schedule, host) {
     { span } = schedule;
   let track = view.tracks.get(name);
   if (!track) {
+    const jobs = schedule.jobs.get(name) ?? [];
     const periods = host
       ? [
+          ...(hidesJobs() ? privateJobsOf(host, jobs, span) : []),
           ...outagesOf(host, changesOf(name) ?? [], span),
           ...schedule.reservationsOf(name),
-          ...(schedule.jobs.get(name) ?? []),
+          ...jobs,
           ...(schedule.plan.get(name) ?? []),
         ]
       : schedule.planned;
@@ -101,6 +104,7 @@ function summaryOf(periods) {
   const of = (kind) => periods.filter((period) => period.kind === kind).length;
   return [
     count(periods.filter((period) => period.job).length, "job"),
+    periods.find((period) => period.kind === "private")?.name,
     of("reserved") > 0 && count(of("reserved"), "reservation"),
     of("outage") > 0 && count(of("outage"), "outage"),
   ]

@@ -91,6 +91,7 @@ func TestTheTimelineOfAHugeClusterIsBoundedAndSaysWhatItOmits(t *testing.T) {
 	require.Eventually(t, func() bool { return cluster.reads("node10000/changes") > 0 }, time.Minute, 50*time.Millisecond)
 	require.LessOrEqual(t, cluster.reads("/changes"), 64*cluster.reads("reservations"), "only for the two screens")
 	require.LessOrEqual(t, cluster.reads("fields="), 13*cluster.reads("reservations"))
+	require.LessOrEqual(t, cluster.reads("hosts?"), 1+cluster.reads("reservations"), "each page costs as much as all hosts")
 
 	p.do(chromedp.SendKeys("#track-search", "node9000", chromedp.ByQuery))
 	p.shows("#tracks", "node9000")

@@ -9,7 +9,7 @@ const MIN_LANE_PX = 2,
   MIN_WIDTH_PX = 2,
   LABEL_PX = 12; // the height that a name needs
 /** @type {Record<string, string>} */
-const COLORS = { killed: "quiet", reserved: "gpu", outage: "failed" };
+const COLORS = { killed: "quiet", private: "quiet", reserved: "gpu", outage: "failed" };
 
 /** @param {Period} period */
 const isJob = (period) => period.job !== undefined;

@@ -8,7 +8,7 @@ import { occurrenceOf } from "./occurrence.js";
 import { dateTime, hostLinks, level, showIn, table } from "./parts.js";
 import { figure, round } from "./plot.js";
 import { inHours, notesOf, reportOf } from "./report.js";
-import { may } from "./rights.js";
+import { may, visible } from "./rights.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -118,7 +118,7 @@ export async function refreshUsage(range) {
     ),
     make(
       "div",
-      { class: "charts" },
+      { class: "charts pairs" },
       chart(record, "CPUs by user", "users", "cpus"),
       chart(record, "GPUs by user", "users", "gpus"),
       chart(record, "CPUs by account", "accounts", "cpus"),
@@ -141,7 +141,7 @@ export async function refreshUsage(range) {
           ...userHours(user.name),
         ],
       ),
-      "Nobody has submitted a job yet.",
+      `No ${visible("jobs")} have been submitted yet.`,
     ),
     table(
       "Accounts",

@@ -83,6 +83,18 @@ export function story(job) {
     .join("; ");
 }
 
+// The indices that a row stands for: "2-4,7", or the job's own.
+export function* indicesOf(job) {
+  if (!job.indices) {
+    yield job.array_index;
+    return;
+  }
+  for (const part of job.indices.split(",")) {
+    const [first, last = first] = part.split("-").map(Number);
+    for (let index = first; index <= last; index++) yield index;
+  }
+}
+
 // A job's queue, or all queues in which it waits.
 export function queuesOf(job) {
   return kindOf(job.state) === "waiting" && job.queues?.length ? job.queues.join(", ") : job.queue;
