@@ -118,9 +118,24 @@ def dump_and_import(folder: pathlib.Path) -> None:
     expect(folder, "sacctmgr -nP show tres type=gres format=type,name", "gres|gpu")
 
 
+def a_withheld_script_is_an_error(folder: pathlib.Path) -> None:
+    folder.chmod(0o777)
+    cases.sh("sacctmgr -iQ add user nobody account=lab", folder)
+    nobody = "setpriv --reuid 65534 --regid 65534 --clear-groups"
+    other = submit(folder, "-H --wrap 'echo other'")
+    own = cases.sh(f"{nobody} sbatch -H --parsable --wrap 'echo own' 2>/dev/null", folder).strip()
+    denied = "only its owner and administrators may read the {} of job " + other
+    both = denied.format("script") + f"\nBatch Script for {own}\n(.*\n)+echo own$"
+    expect_match(folder, f"{nobody} sacct -B -j {other},{own}", both, code=1)
+    environment = denied.format("environment")
+    expect_match(folder, f"{nobody} sacct --env-vars -j {other}", environment, code=1)
+    expect_match(folder, f"sacct -B -j {own}", "^echo own$")
+    program = cases.sh(f"{nobody} xce submit --hold --quiet -- true", folder).strip()
+    for caller in (nobody, ""):
+        expect_match(folder, f"{caller} sacct -B -j {program}", "^NONE$")
+    cases.sh(f"scancel {other} {own} {program}", folder)
+
+
 if __name__ == "__main__":
-    sys.exit(
-        cases.run(
-            [(case.__name__, case) for case in (zero_limits, budgets, qos_limits, dump_and_import)]
-        )
-    )
+    CASES = (zero_limits, budgets, qos_limits, dump_and_import, a_withheld_script_is_an_error)
+    sys.exit(cases.run([(case.__name__, case) for case in CASES]))

@@ -14,6 +14,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
@@ -196,6 +197,8 @@ int read_form(const Given& given, bool newer, Form* form) {
   if (!unknown.empty())
     return complain(absl::StrCat("Invalid field requested: \"", unknown[0], "\""));
   if (newer) omit_old_names(format, &form->columns);
+  for (Column<JobRow>& column : form->columns)
+    column.asked.numbers = newer && column.field != nullptr && overflows_column(column.field->name);
   form->json = wants_json(given);
   form->look = parsed_look(given, &form->columns);
   return 0;
@@ -305,6 +308,13 @@ absl::Status show(cli::Session& session, const Question& question, Printer* prin
   return printer->finish();
 }
 
+// The controllers omit the script and the environment without an error.
+bool may_read_body(cli::Session& session, const Job& job) {
+  const AccessInfo access = cli::read_access(session).value_or(AccessInfo());
+  const std::string caller = cli::knows_roles(access) ? access.viewer.user : user_name(::getuid());
+  return job.spec.user == caller || cli::may_do_all(access, authz::Right::kJobContents);
+}
+
 // What a job ran, or with which environment.
 int show_body(cli::Session& session, const Question& question, bool script) {
   if (question.refs.empty())
@@ -316,6 +326,7 @@ int show_body(cli::Session& session, const Question& question, bool script) {
   };
   const absl::Status status = read_jobs(session, {}, question.refs, false, keep);
   if (!status.ok()) return complain(kCall, status);
+  int code = 0;
   for (const JobId id : ids) {
     const auto page = session.read<client::JobPage>(
         "cannot get the job's details",
@@ -326,11 +337,17 @@ int show_body(cli::Session& session, const Question& question, bool script) {
       const JobBody& body = *page->jobs[0].spec.body;
       text = script ? body.script : absl::StrJoin(body.env.list(), "\n");
     }
+    if (text.empty() && !page->jobs.empty() && !may_read_body(session, page->jobs[0])) {
+      code = complain(
+          absl::StrCat("Access/permission denied: only its owner and administrators may read the ",
+                       script ? "script" : "environment", " of job ", id));
+      continue;
+    }
     cli::print(absl::StrCat(script ? "Batch Script for " : "Environment used for ", id,
                             script ? "\n" : " (must be batch to display)\n", std::string(80, '-'),
                             "\n", text.empty() ? "NONE" : text, "\n\n"));
   }
-  return 0;
+  return code;
 }
 
 int run(const Given& given) {

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -28,8 +29,10 @@ struct ShareRow {
   size_t depth;  // in the tree of accounts
   std::string account, user;
   Association of = {};  // with its budgets
+  int places = 6;       // of fractions
 
   double number(const char* name) const { return share.value(name, 0.0); }
+  std::string fraction(double value) const { return absl::StrFormat("%.*f", places, value); }
   bool is_root() const { return share_tree_parent(share).empty(); }
 };
 
@@ -39,28 +42,31 @@ constexpr auto kNothing = TEXT("");
 std::string level_text(const ShareRow& row) {
   if (row.is_root()) return "";
   const double used = row.number("used");
-  return used == 0 ? "inf" : absl::StrFormat("%.6f", row.number("share") / used);
+  return used == 0 ? "inf" : row.fraction(row.number("share") / used);
 }
 
 std::string fair_text(const ShareRow& row) {
   const auto share = row.share.find("fair_share");
-  return share == row.share.end() || share->is_null()
-             ? ""
-             : absl::StrFormat("%.6f", share->get<double>());
+  return share == row.share.end() || share->is_null() ? "" : row.fraction(share->get<double>());
+}
+
+// Slurm's value for the root differs from 0 only in a column so narrow that it gets an exponent.
+std::string share_text(const ShareRow& row) {
+  return row.fraction(row.is_root() ? 1.0 / UINT32_MAX : row.number("share"));
 }
 
 constexpr Field<ShareRow> kFields[] = {
     {"Account", 0, "Account", -20, TEXT(std::string(row.depth, ' ') + row.account)},
     {"Cluster", 0, "Cluster", 10, TEXT(kClusterName)},
-    {"EffectvUsage", 0, "EffectvUsage", 13, TEXT(absl::StrFormat("%.6f", row.number("used")))},
+    {"EffectvUsage", 0, "EffectvUsage", 13, TEXT(row.fraction(row.number("used")))},
     {"FairShare", 0, "FairShare", 10, fair_text},
     {"GrpTRESMins", 0, "GrpTRESMins", 30, TEXT(budgets_text(row.of.budgets))},
     {"GrpTRESRaw", 0, "GrpTRESRaw", 30, TEXT(used_minutes_text(row.of.used))},
     {"ID", 0, "ID", 6, kNothing},
     {"LevelFS", 0, "LevelFS", 10, level_text},
-    {"NormShares", 0, "NormShares", 11, TEXT(absl::StrFormat("%.6f", row.number("share")))},
+    {"NormShares", 0, "NormShares", 11, share_text},
     {"NormUsage", 0, "NormUsage", 11,
-     TEXT(row.is_root() ? "" : absl::StrFormat("%.6f", row.number("cluster_used")))},
+     TEXT(row.is_root() ? "" : row.fraction(row.number("cluster_used")))},
     {"Partition", 0, "Partition", 12, kNothing},
     {"RawShares", 0, "RawShares", 10,
      TEXT(row.is_root()          ? ""
@@ -135,6 +141,7 @@ int run(const Given& given) {
     ShareRow row{share, 0, share.value("account", std::string()),
                  share.value("user", std::string())};
     row.of = associations[association_key(row.account, row.user)];
+    if (facts.is_newer()) row.places = 20;  // the column rounds them
     const bool wanted =  // Slurm's JSON has the accounts even with --Users
         row.user.empty() ? !given.has("Users") || wants_json(given) : has(users, row.user);
     if (!wanted || !has(accounts, row.account)) continue;

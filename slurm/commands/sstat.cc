@@ -129,9 +129,12 @@ int run(const Given& given) {
   auto facts = read_facts(**session);
   if (!facts.ok()) return complain("slurm_job_step_stat", facts.status());
   if (given.has("noconvert")) facts->unit = '-';
-  for (Column<JobRow>& column : columns)
-    if (facts->is_newer() && begins_with(column.field->name, "ReqCPUFreq"))
+  for (Column<JobRow>& column : columns) {
+    if (!facts->is_newer() || column.field == nullptr) continue;
+    column.asked.numbers = overflows_column(column.field->name);
+    if (begins_with(column.field->name, "ReqCPUFreq"))
       column.field = find_name(newer_account_fields(), column.field->name);
+  }
   std::vector<Job> jobs;
   JobFilter filter;
   filter.states = cli::kAliveStates;

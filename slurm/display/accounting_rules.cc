@@ -62,9 +62,9 @@ bool AccountingRules::lists_job(const JobRow& row) const {
 bool AccountingRules::lists_step(const JobRow& row) const {
   if (!steps) return false;
   if (!newer) return is_meant(row, refs);
-  const bool too_early =
-      !window.states.empty() && is_ended(row.job.state) && row.job.end_ms < window.since_ms;
-  if (too_early || is_only_pending(window)) return false;
+  const bool too_early = is_ended(row.job.state) && row.job.end_ms < window.since_ms;
+  const bool too_late = has_end && row.job.start_ms / 1000 > window.until_ms / 1000;
+  if (too_early || too_late || is_only_pending(window)) return false;
   return is_selected_step(row, refs);
 }
 
@@ -77,6 +77,8 @@ void AccountingRules::adjust(JobRow* row) const {
   }
   if (!truncates || (job.start_ms == 0 && !newer)) return;
   row->truncated = true;
+  // The start stands in for a missing eligible time, which is not clipped.
+  if (newer && job.eligible_ms == 0) job.eligible_ms = job.start_ms;
   if (job.start_ms != 0) job.start_ms = std::max(job.start_ms, window.since_ms);
   job.end_ms = std::min(job.end_ms != 0 ? job.end_ms : row->facts->now_ms, window.until_ms);
 }

@@ -39,18 +39,23 @@ void read_size(std::string_view* text, Asked* to) {
 }
 
 std::string fit(std::string text, const Asked& column, size_t width, bool mark) {
+  double number = 0;
+  const bool is_number = column.numbers && absl::SimpleAtod(text, &number);
+  const bool is_fraction = is_number && text.find('.') != std::string::npos;
+  if (is_fraction) text = absl::StrFormat("%.6f", number);
   const size_t long_it_is = cli::text_width(text);
   if (width == 0) return text;
   if (long_it_is <= width) {
     const std::string blanks(width - long_it_is, ' ');
     return column.right ? blanks + text : text + blanks;
   }
-  if (double number = 0; column.numbers && absl::SimpleAtod(text, &number)) {
-    if (text.find('.') == std::string::npos) return text;
+  if (is_fraction) {
     constexpr int kOtherCharacters = 6, kUsualDigits = 6;  // of "1.e+00"
     const int digits = static_cast<int>(width) - kOtherCharacters;
     return absl::StrFormat("%.*e", digits < 0 ? kUsualDigits : digits, number);
   }
+  if (is_number || (column.numbers && text.find_first_not_of("0123456789:-") == std::string::npos))
+    return text;
   size_t end = 0;  // of the character that still has room
   for (size_t left = width - (mark ? 1 : 0); left > 0; --left) do
       ++end;

@@ -47,7 +47,8 @@ struct Asked {
   std::string before = {}, after = {};  // printed as they are
   bool job_ids = false;                 // it grows for IDs that are longer than any of Slurm's
   int least_width = 0;                  // with kWidest, as in "%#9P"
-  bool numbers = false;                 // a number is not cut: it gets an exponent, or overflows
+  // An integer or a duration overflows. A fraction gets six decimal places, or else an exponent.
+  bool numbers = false;
 };
 
 std::vector<Asked> by_letters(std::string_view format);

@@ -120,8 +120,8 @@ bool job_value_overflows(std::string_view heading, const std::string& text) {
   if (heading == "TIME" || heading == "TIME_LIMIT" || heading == "TIME_LEFT")
     return absl::ascii_isdigit(text[0]);
   if (heading == "NODELIST(REASON)") return text[0] != '(';
-  return heading == "NODELIST" || heading == "REQ_NODES" || heading == "SCHEDNODES" ||
-         heading == "RESIZE_TIME";
+  return heading == "NODELIST" || heading == "REQ_NODES" || heading == "EXC_NODES" ||
+         heading == "SCHEDNODES" || heading == "RESIZE_TIME";
 }
 
 // Prepares a column with a fixed width for lay_out(). Its first cell is its heading.
@@ -295,6 +295,16 @@ Fields<JobRow> newer_account_fields() {
     return fields;
   }();
   return *sorted;
+}
+
+bool overflows_column(std::string_view field_name) {
+  for (const char* const name :
+       {"AllocCPUS", "CPUTime", "CPUTimeRAW", "DBIndex", "Elapsed", "ElapsedRaw", "GID", "NCPUS",
+        "NTasks", "Planned", "PlannedCPU", "PlannedCPURAW", "Priority", "ReqCPUS", "Reserved",
+        "Restarts", "ResvCPU", "ResvCPURAW", "Suspended", "UID"}) {
+    if (field_name == name) return true;
+  }
+  return false;
 }
 
 int64_t newer_priority_of(const Job& job) {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "slurm/display/format.h"
@@ -19,6 +20,8 @@ Fields<JobRow> step_fields(const Facts& facts);
 Fields<HostRow> host_fields(const Facts& facts);
 // What sacct has in any release, in the alphabetical order of Slurm 24.11.
 Fields<JobRow> newer_account_fields();
+// Whether this field of sacct or sstat is a number or duration that Slurm does not cut.
+bool overflows_column(std::string_view field_name);
 
 // A job that was cancelled while it was held keeps the priority 0.
 int64_t newer_priority_of(const Job& job);

@@ -98,7 +98,10 @@ TEST(NarrowColumn, ANumberGetsAnExponentOrOverflows) {
   EXPECT_EQ(shown("0.500000", 7), "5.0e-01\n");
   EXPECT_EQ(shown("0.500000", 6), "5e-01\n");
   EXPECT_EQ(shown("0.500000", 4), "5.000000e-01\n");
+  EXPECT_EQ(shown("0.66666666667", 4), "6.666667e-01\n");
+  EXPECT_EQ(shown("0.66666666667", 0), "0.666667\n");
   EXPECT_EQ(shown("12345", 2), "12345\n");
+  EXPECT_EQ(shown("100-02:03:04", 10), "100-02:03:04\n");
   EXPECT_EQ(shown("parent", 2), "p+\n");
 }
 

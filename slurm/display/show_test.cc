@@ -6,6 +6,7 @@
 
 #include "libxce/client/testing/client_fixture.h"
 #include "slurm/commands.h"
+#include "slurm/display/accounting_rules.h"
 
 namespace xce::slurm {
 namespace {
@@ -69,6 +70,25 @@ TEST(Show, WrongOptionsAreSaidBeforeAnybodyIsAsked) {
   EXPECT_EQ(list.code, 1);
   EXPECT_NE(list.err.find("Invalid job state specified: nonsense"), std::string::npos) << list.err;
   EXPECT_EQ(run(sacct, "nobody:1", format("nonsense")).code, 1);
+}
+
+TEST(AccountingRules, ANewerReleaseListsOnlyTheStepsThatRanInThePeriod) {
+  AccountingRules rules;
+  rules.set_period(10'000, 20'000, 90'000);
+  const auto lists = [&rules](int64_t start_ms, int64_t end_ms) {
+    JobRow row{Job(), "0", nullptr};
+    row.job.state = JobState::kCompleted;
+    row.job.start_ms = start_ms;
+    row.job.end_ms = end_ms;
+    return rules.lists_step(row);
+  };
+  EXPECT_TRUE(lists(5'000, 9'000));
+  EXPECT_TRUE(lists(21'000, 30'000));
+  rules.set_newer(true);
+  EXPECT_FALSE(lists(5'000, 9'000));
+  EXPECT_TRUE(lists(5'000, 10'000));
+  EXPECT_TRUE(lists(20'500, 30'000));
+  EXPECT_FALSE(lists(21'000, 30'000));
 }
 
 }  // namespace

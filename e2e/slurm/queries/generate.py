@@ -239,9 +239,15 @@ def _period(line: Line) -> None:
         line.add("-E --endtime", "now" if line.chance(0.4) else formats.time_text(line.rng))
 
 
-def _sacct(line: Line) -> Query:
+def _later_period(line: Line) -> None:
+    """It starts after the last job has ended, which random times rarely do without an error."""
+    line.add("-S --starttime", line.rng.choice(("now", "now", "now+30minutes", "15:00")))
+    line.add("-E --endtime", line.rng.choice(("now+1day", "23:50")))
+
+
+def _sacct(line: Line, period: Callable[[Line], None] = _period) -> Query:
     line.filter(0.4, "-j --jobs", [*JOBS, *STEPS[4:], "4.0", "5.batch", "16_0.batch"])
-    _period(line)
+    period(line)
     line.filter(0.15, "-s --state", STATES[:4] + STATES[6:])
     line.filter(0.08, "-A --accounts", ACCOUNTS)
     line.filter(0.08, "--name", NAMES)
@@ -385,7 +391,8 @@ KINDS: tuple[tuple[str, Callable[[Line], Query], int], ...] = (
     ("squeue", _steps, 4),
     ("squeue", _job_states, 2),
     ("sinfo", _sinfo, 15),
-    ("sacct", _sacct, 21),
+    ("sacct", _sacct, 20),
+    ("sacct", lambda line: _sacct(line, _later_period), 1),
     ("sacct", _time, 6),
     ("scontrol", _scontrol, 12),
     ("sshare", _sshare, 4),

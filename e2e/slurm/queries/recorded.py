@@ -9,8 +9,9 @@ MAX_ANSWER_BYTES = 6000
 # Each of these seeds has shown a fault. They are always recorded, whatever their size.
 FIXED_SEEDS = (
     *(20461, 70066),  # scontrol show hostlist
-    *(20985, 24711, 70171, 70980, 80098, 91491),  # squeue
+    *(20985, 24711, 70171, 70980, 80098, 91491, 131877),  # squeue
     *(22927, 23109, 23925, 24546, 70164, 70726, 70728, 80571),  # sacct
+    *(100355, 100892, 110633, 111673),  # sacct's periods and narrow columns
     *(25287, 70661, 82634, 83255),  # sinfo
     *(22424, 22953, 70643),  # sprio, sreport and sshare
     *(21344, 70314, 70740),  # REST
