@@ -6,6 +6,17 @@ import { get } from "./api.js";
 export const PAGE_ROWS = 1000;
 
 /**
+ * Repeats a read after a 503, so that a busy server does not void the other reads of a page.
+ * @template T @param {() => Promise<T>} read @returns {Promise<T>}
+ */
+export const patiently = (read, tries = 10) =>
+  read().catch(async (error) => {
+    if (error.status !== 503 || tries === 1) throw error;
+    await new Promise((done) => setTimeout(done, 1000));
+    return patiently(read, tries - 1);
+  });
+
+/**
  * Returns the jobs on the first `pages` pages, without steps, and whether there are more.
  * @param {string} query Such as "jobs?state=PENDING". @param {string[]} fields @param {number} pages
  * @returns {Promise<{ jobs: Resource[], more: boolean }>}
@@ -14,10 +25,10 @@ export async function firstPages(query, fields, pages) {
   const jobs = [];
   let token = "";
   for (let read = 0; read < pages && (read === 0 || token); read++) {
-    const page = await get(
+    const path =
       `${query}&steps=none&limit=${PAGE_ROWS}&fields=${fields.join()}` +
-        (token && `&page_token=${encodeURIComponent(token)}`),
-    );
+      (token && `&page_token=${encodeURIComponent(token)}`);
+    const page = await patiently(() => get(path));
     jobs.push(...page.jobs);
     token = page.next_page_token || "";
   }

@@ -1,7 +1,7 @@
 // Reads what the timeline shows. The number of requests does not grow with the number of jobs.
 import { get } from "./api.js";
 import { allHosts } from "./cluster.js";
-import { firstPages, keptFor } from "./lists.js";
+import { firstPages, keptFor, patiently } from "./lists.js";
 import { readPlan } from "./plan.js";
 import { jobsByHost, planByHost, plannedStarts, reservationsByHost } from "./schedule.js";
 import { count, LIVE, WAITING } from "./words.js";
@@ -21,8 +21,8 @@ const FIELDS = (
 export const readSchedule = keptFor(KEPT_MS, async (/** @type {string} */ range) => {
   const hours = RANGE_HOURS[range];
   const [hosts, { reservations }, plan, running, waiting, ended] = await Promise.all([
-    allHosts(),
-    get("reservations"),
+    patiently(allHosts),
+    patiently(() => get("reservations")),
     readPlan(),
     firstPages(`jobs?state=${LIVE.join()}`, FIELDS, 10),
     firstPages(`jobs?state=${WAITING.join()}`, FIELDS, 2),

@@ -2,6 +2,7 @@ package web
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -98,4 +99,18 @@ func TestTheTimelineOfAHugeClusterIsBoundedAndSaysWhatItOmits(t *testing.T) {
 	p.do(chromedp.Focus("#tracks button", chromedp.ByQuery), chromedp.KeyEvent(kb.Enter))
 	p.shows("#periods", "busy")
 	require.Equal(t, "node9000: 1 job", p.script("document.activeElement.ariaLabel"))
+}
+
+func TestTheTimelineRepeatsOnlyTheReadThatABusyServerRefused(t *testing.T) {
+	cluster := newMock(3, 0)
+	cluster.more = object{"reservations": object{"reservations": []any{}},
+		"history": fault{http.StatusServiceUnavailable, "E_XCE_NOT_READY", "busy"}}
+	cluster.before = func(*http.Request) {
+		if cluster.reads("history") == 2 {
+			cluster.with(func() { delete(cluster.more, "history") })
+		}
+	}
+	p := browse(t, cluster, "?view=timeline", 1400, 900)
+	p.shows("#tracks", "node03")
+	require.Less(t, cluster.reads("reservations"), cluster.reads("history")-1)
 }
