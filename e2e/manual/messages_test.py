@@ -177,6 +177,35 @@ class MessagesTest(ShellTest):
         self.assertIn("did you mean --memory? See", said("--mem 1G"))
         self.assertIn("did you mean --queue?", said("--partition=gpu"))
 
+    def test_a_kill_by_name_spares_other_jobs(self) -> None:
+        named, other = (self.submit(f"--hold --name {name} -- true") for name in ("copy", "copy2"))
+        self.sh("xce kill --name copy")
+        self.assertIn("KILLED", self.sh(f"xce job {named}"))
+        self.assertNotIn("KILLED", self.sh(f"xce job {other}"))
+
+    @as_root
+    def test_a_budget_with_a_user_applies_only_to_that_user(self) -> None:
+        self.sh("xce account add sea; xce account add sea --user ann --budget cpu=2000")
+        self.addCleanup(self.sh, "xce account remove sea --user ann; xce account remove sea")
+        rows = [row for row in self.sh("xce account show sea").splitlines() if "2000" in row]
+        self.assertEqual([row.split()[:2] for row in rows], [["sea", "ann"]])
+
+    def test_a_wrong_client_configuration_names_the_mistake(self) -> None:
+        (self.home / "other/xce").mkdir(parents=True)
+        for text, message in {
+            "masters = ctl1:9990\n": 'put it in quotes: masters = "ctl1:9990"',
+            "a." * 100_000 + "a = 1\n": "config.toml:1: a key can have at most 16 parts",
+        }.items():
+            (self.home / "other/xce/config.toml").write_text(text)
+            jobs = "env -u XCE_MASTERS XDG_CONFIG_HOME=$PWD/other xce jobs"
+            self.assertIn(message, self.sh(jobs, succeeds=False))
+
+    def test_a_damaged_revocation_list_is_named(self) -> None:
+        self.sh("xce pki init ca; xce pki issue ca --role worker --name n1")
+        (self.home / "ca/ca.crl").write_text("damaged")
+        said = self.sh("xce pki revoke ca --role worker --name n1", succeeds=False)
+        self.assertIn("cannot read the revocation list ca/ca.crl", said)
+
     def test_a_wrong_topology_file_names_the_mistake(self) -> None:
         for text, message in {
             "- topology: a\n  cluster_default: maybe\n": "cluster_default must be true or false",

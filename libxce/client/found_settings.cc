@@ -18,6 +18,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/base/toml_file.h"
 #include "libxce/client/context.h"
 #include "libxce/codes/client.h"
 #include "libxce/client/settings.h"
@@ -39,7 +40,7 @@ absl::StatusOr<std::string> text_of(const std::string& path, const std::string& 
   std::stringstream text;
   text << in.rdbuf();
   try {
-    const toml::table table = toml::parse(text.str(), path);
+    const toml::table table = parse_toml(text.str());
     const toml::node* node = table.at_path(key).node();
     if (node == nullptr && key.find('.') != std::string::npos)  // a daemon's key may have dashes
       node = table.at_path(absl::StrReplaceAll(key, {{"_", "-"}})).node();
@@ -54,10 +55,9 @@ absl::StatusOr<std::string> text_of(const std::string& path, const std::string& 
     if (const auto value = node->value<std::string>()) return *value;
     return absl::InvalidArgumentError(
         absl::StrCat(path, ": ", key, " must be a string; write ", key, " = \"", example, "\""));
-  } catch (const toml::parse_error& error) {
-    return absl::InvalidArgumentError(absl::StrCat(path, ":", error.source().begin.line, ": ",
-                                                   std::string(error.description()),
-                                                   "; correct the file"));
+  } catch (const TomlError& error) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, ":", error.line(), ": ", error.what(), "; correct the file"));
   }
 }
 

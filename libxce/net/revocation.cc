@@ -36,7 +36,12 @@ absl::StatusOr<Revocations> read_list(const std::string& dir) {
   Revocations listed;
   if (access(path.c_str(), F_OK) != 0) return listed;
   const Crl crl(read_pem<X509_CRL>(path, PEM_read_X509_CRL), X509_CRL_free);
-  if (crl == nullptr) return openssl_error("reading " + path);
+  if (crl == nullptr) {
+    ERR_clear_error();
+    return absl::InternalError(
+        "cannot read the revocation list " + path +
+        "; check its permissions, and restore it from a backup if it is damaged");
+  }
   STACK_OF(X509_REVOKED)* const entries = X509_CRL_get_REVOKED(crl.get());
   for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
     const X509_REVOKED* const entry = sk_X509_REVOKED_value(entries, i);
