@@ -40,6 +40,20 @@ TEST(StepLayout, AStepOfAJobWithPartsUsesTheHostsThatHaveWhatItAsksFor) {
   }
 }
 
+TEST(StepLayout, TheJobsTasksPerGpuStillBindAStepWithItsOwnGpuCount) {
+  Request typed;
+  typed.min_nodes = typed.max_nodes = 1;
+  typed.gpus = std::vector{Gres{"gpu", 2}};
+  Request all = typed;
+  all.tasks = 4;
+  all.tasks_per_gpu = 2;
+  EXPECT_EQ(lay_out_step(all, typed, two_hosts())->gpu_binding, "");
+  all.release = 2411;
+  EXPECT_EQ(lay_out_step(all, typed, two_hosts())->gpu_binding, "single:2");
+  all.tasks = typed.tasks = 2;
+  EXPECT_EQ(lay_out_step(all, typed, two_hosts())->gpu_binding, "");
+}
+
 TEST(CountTasks, SpreadsEvenlyAsFarAsThereIsRoom) {
   EXPECT_EQ(count_tasks({16, 16}, 8, {}), (Numbers{4, 4}));
   EXPECT_EQ(count_tasks({8, 2}, 8, {}), (Numbers{6, 2}));

@@ -18,6 +18,8 @@ namespace {
 constexpr char kTooFewCpus[] = "More processors requested than permitted";
 constexpr char kTooFewGpus[] = "Invalid generic resource (gres) specification";
 constexpr size_t kMaxOrderBytes = 100'000;  // it becomes one argument of a program
+// Slurm 22.05 does so too, but scripts for XCE's default release may rely on seeing all the GPUs.
+constexpr ReleaseChange kInheritedTasksPerGpuBind{2311};
 
 std::string too_few_tasks(uint32_t tasks, uint32_t nodes) {
   return absl::StrCat("can't run ", tasks, " processes on ", nodes, " nodes, setting nnodes to ",
@@ -81,6 +83,7 @@ class StepSettler {
   // GPU options on the command line replace those that the job has left in the environment.
   absl::Status settle_gpu_options() {
     inherited_per_task_ = count_of(r_.gpus_per_task);
+    if (r_.follows(kInheritedTasksPerGpuBind)) inherited_per_gpu_ = r_.tasks_per_gpu;
     const bool wants_none = typed_.gpus_per_node && typed_.gpus_per_node->empty();
     const bool keeps_gpus =
         wants_none && r_.cpus_per_gpu != 0 && r_.follows(change::kStepsInheritCpus);
@@ -317,13 +320,17 @@ class StepSettler {
         "the host list of --distribution=arbitrary is too long, even in compressed form");
   }
 
-  // The job's --gpus-per-task still binds the tasks if the step has exactly that many GPUs.
+  // The job's --gpus-per-task or --ntasks-per-gpu still binds the tasks if the step has exactly the
+  // GPUs for that.
   void keep_inherited_binding(const std::vector<uint32_t>& gpus) {
-    if (inherited_per_task_ == 0 || !out_.gpu_binding.empty()) return;
+    if (!out_.gpu_binding.empty()) return;
+    bool per_task = inherited_per_task_ != 0, per_gpu = inherited_per_gpu_ != 0;
     for (size_t i = 0; i < gpus.size(); ++i) {
-      if (gpus[i] != product(out_.step.tasks[i], inherited_per_task_)) return;
+      per_task = per_task && gpus[i] == product(out_.step.tasks[i], inherited_per_task_);
+      per_gpu = per_gpu && out_.step.tasks[i] == product(gpus[i], inherited_per_gpu_);
     }
-    out_.gpu_binding = absl::StrCat("per_task:", inherited_per_task_);
+    if (per_gpu) out_.gpu_binding = absl::StrCat("single:", inherited_per_gpu_);
+    if (per_task) out_.gpu_binding = absl::StrCat("per_task:", inherited_per_task_);
   }
 
   absl::Status give_gpus() {
@@ -431,6 +438,7 @@ class StepSettler {
   std::vector<const Alloc*> hosts_;  // the candidates, and after placement the step's
   uint32_t nodes_ = 0;
   uint32_t inherited_per_task_ = 0;  // --gpus-per-task, before other GPU options replace it
+  uint32_t inherited_per_gpu_ = 0;   // likewise --ntasks-per-gpu
   bool tasks_by_cpus_ = false;       // only --cpus-per-task determines the number of tasks
   StepLayout out_;
 };
@@ -439,18 +447,21 @@ class StepSettler {
 
 absl::StatusOr<StepLayout> lay_out_step(const Request& all, const Request& typed, const Job& job) {
   if (job.allocs.empty()) return absl::InvalidArgumentError("the job is not running");
-  const bool may_recount = typed.tasks == 0 && typed.min_nodes != 0 && all.tasks_per_node != 0;
+  // A part of a heterogeneous job may inherit fewer tasks than it has hosts. This acts like -N.
+  const bool has_few_tasks =
+      all.follows(change::kNodesRecountTasks) && all.tasks != 0 && all.tasks < all.min_nodes;
+  const bool may_recount =
+      typed.tasks == 0 && (typed.min_nodes != 0 || has_few_tasks) && all.tasks_per_node != 0;
   const bool recounts = may_recount && all.follows(change::kNodesRecountTasks) && all.tasks != 0;
   if (!recounts) {
     absl::StatusOr<StepLayout> placed = StepSettler(all, typed, job).run();
     if (placed.ok() || !may_recount) return placed;
   }
   // --ntasks-per-node decides. In 22.05, that is only if the job's tasks do not fit on --nodes.
-  Request recounted = all;
+  Request recounted = all, own = typed;
   recounted.tasks = 0;
-  const bool has_few_tasks = recounts && all.tasks < all.min_nodes;
-  if (has_few_tasks) recounted.min_nodes = recounted.max_nodes = all.tasks;
-  ASSIGN_OR_RETURN(StepLayout placed, StepSettler(std::move(recounted), typed, job).run());
+  if (has_few_tasks) own.min_nodes = recounted.min_nodes = recounted.max_nodes = all.tasks;
+  ASSIGN_OR_RETURN(StepLayout placed, StepSettler(std::move(recounted), own, job).run());
   if (has_few_tasks) placed.warnings.push_back(too_few_tasks(all.tasks, all.min_nodes));
   return placed;
 }

@@ -171,6 +171,9 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
         return {"result": "refused"}
     if each and placed.gpus == [tasks * each for tasks in placed.tasks]:
         step = {"gpus-per-task": str(each)} | step
+    per_gpu = number(job, "ntasks-per-gpu")
+    if allocation.newer and placed.tasks == [gpus * per_gpu for gpus in placed.gpus]:
+        step = step if "gpus-per-task" in step else {"ntasks-per-gpu": str(per_gpu)} | step
     if allocation.newer:
         allocation.next_host = placed.hosts[-1] + 1
     added = added_variables(typed, False)
