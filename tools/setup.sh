@@ -6,10 +6,17 @@ set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 state=${XDG_CACHE_HOME:-$HOME/.cache}/xce
 mkdir -p "$state"
+exec 9>"$state/setup.lock" # .ci/run sets up the linters beside its other stages
+flock 9
 
 say() { printf 'setup: %s\n' "$*" >&2; }
 die() { say "$*"; exit 1; }
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
+update_file() { # FILE, the text on standard input. A build may be reading the file.
+  local text
+  text=$(cat)
+  [ "$(cat "$1" 2>/dev/null)" = "$text" ] || printf '%s\n' "$text" >"$1"
+}
 installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 apt_install() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -y -qq --no-install-recommends "$@" >/dev/null; }
 
@@ -25,7 +32,7 @@ mapfile -t wanted < <(sed -e "$skip" -e 's/#.*//' "$root/tools/packages.txt" | t
 [ "${1:-}" != arm64 ] || [ "$(uname -m)" = aarch64 ] || wanted+=(g++-aarch64-linux-gnu)
 [ "${1:-}" != slurm-suite ] || wanted+=(expect)
 [ "${1:-}" != fuzz ] || wanted+=(libfuzzer-14-dev libclang-rt-14-dev)
-[ "${1:-}" != lint ] || wanted+=(clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev python3-venv shellcheck shfmt)
+[ "${1:-}" != lint ] || wanted+=(clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev python3-venv shellcheck shfmt zstd)
 command -v npm >/dev/null || wanted+=(npm)
 missing=()
 for p in "${wanted[@]}"; do installed "$p" || missing+=("$p"); done
@@ -39,10 +46,12 @@ fi
 # Bazel's cache misses when any header of a dependency changes. ccache misses only for headers that
 # the source includes. Bazel needs its absolute path, so the options cannot be in .bazelrc.
 mkdir -p "$state/ccache"
-printf '%s\n' 'depend_mode = true' 'hash_dir = false' 'max_size = 10G' >"$state/ccache/ccache.conf"
-printf 'build "%s"\n' --repo_env=CC=/usr/lib/ccache/gcc "--sandbox_writable_path=$state/ccache" \
-  --{,host_}action_env="CCACHE_DIR=$state/ccache" >"$root/ccache.bazelrc"
-[ "$(uname -m)" != aarch64 ] || echo 'build --config=arm64-code' >>"$root/ccache.bazelrc"
+printf '%s\n' 'depend_mode = true' 'hash_dir = false' 'max_size = 10G' | update_file "$state/ccache/ccache.conf"
+{
+  printf 'build "%s"\n' --repo_env=CC=/usr/lib/ccache/gcc "--sandbox_writable_path=$state/ccache" \
+    --{,host_}action_env="CCACHE_DIR=$state/ccache"
+  [ "$(uname -m)" != aarch64 ] || echo 'build --config=arm64-code'
+} | update_file "$root/ccache.bazelrc"
 
 # The directory of the newest Go that satisfies go.mod (>= 1.23), or nothing.
 find_go() {
@@ -104,4 +113,5 @@ if [ "${1:-}" != run ] && [ ! -s "$axe" ]; then
     unzip -p "$dir"/*.whl '*/axe.min.js' >"$axe.new" && mv "$axe.new" "$axe"; } || say "could not get it: the web page's accessibility will not be tested"
   rm -rf "$dir"
 fi
+flock -u 9
 [ "${1:-}" != lint ] || python3 "$root/tools/lint/toolbox.py" "$go_bin"

@@ -1,5 +1,6 @@
 """How .ci/run combines the results of its stages, which a script named ./dev supplies here."""
 
+import os
 import shutil
 import subprocess
 
@@ -38,3 +39,9 @@ class CiTest(ScratchTest):
             self.assertEqual(self.run_ci(lint=lint), ("105 passed, 1 failed", 1))
         build_error = "echo 100 passed, 0 failed; exit 1"
         self.assertEqual(self.run_ci(test=build_error), ("115 passed, 1 failed", 1))
+
+    def test_the_linters_run_beside_the_tests_that_wait(self):
+        test = 'touch "$XCE_WAITING_MARK"; timeout 60 cat linted'
+        lint = "echo 100 passed, 0 failed | timeout 60 tee linted"
+        os.mkfifo(self.root / "linted")
+        self.assertEqual(self.run_ci(test, lint), ("205 passed, 0 failed", 0))
