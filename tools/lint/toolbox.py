@@ -9,10 +9,13 @@ import fcntl
 import functools
 import hashlib
 import os
+import platform
 import shutil
 import subprocess
 import sys
+import tempfile
 import threading
+import tomllib
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -92,10 +95,28 @@ def _install_npm_tools() -> None:
     output_of(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=str(folder()))
 
 
+def _go_install(package: str) -> None:
+    output_of(["go", "install", package], env={"GOBIN": str(folder() / "bin")})
+
+
 def _install_go_tools() -> None:
     for line in (_PINS / "go.txt").read_text("utf-8").splitlines():
         if not line.startswith("#"):
-            output_of(["go", "install", line], env={"GOBIN": str(folder() / "bin")})
+            _go_install(line)
+
+
+def _install_helm() -> None:
+    pin = tomllib.loads((_PINS / "helm.toml").read_text("utf-8"))
+    if platform.machine() != "x86_64":
+        _go_install(pin["go"])
+        return
+    with tempfile.TemporaryDirectory() as scratch:
+        output_of(["curl", "-fsSL", "--retry", "3", "-o", "helm.zip", pin["url"]], scratch)
+        if hashlib.sha256(Path(scratch, "helm.zip").read_bytes()).hexdigest() != pin["sha256"]:
+            raise ToolError(f"{pin['url']} does not have the pinned checksum")
+        output_of(["unzip", "helm.zip"], scratch)
+        [archive] = Path(scratch).glob("pkg-*.tar.zst")
+        output_of(["tar", "-xf", str(archive), "-C", str(folder()), "bin/helm"])
 
 
 def _install(go_bin: Path) -> None:
@@ -113,10 +134,11 @@ def _install(go_bin: Path) -> None:
             ("ruff and mypy", sys.version.split()[0], _install_python_tools),
             ("eslint, tsc and prettier", "node", _install_npm_tools),
             (
-                "actionlint, helm, staticcheck and buildifier",
+                "actionlint, staticcheck and buildifier",
                 output_of(["go", "version"]),
                 _install_go_tools,
             ),
+            ("helm", "any", _install_helm),
         ):
             stamp = folder() / f"{name.split()[-1]}.stamp"
             if not stamp.exists() or stamp.read_text("utf-8") != runtime:
