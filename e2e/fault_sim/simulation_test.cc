@@ -1,10 +1,12 @@
 // The cluster under a seeded clock, network and disk: a few hundred seeds, the same as everywhere.
-// More: ./dev sim --seeds 5000.
+// With XCE_ALL_SEEDS=1, as in the nightly run, many more. More: ./dev sim --seeds 5000.
 #include "e2e/fault_sim/simulation.h"
 
 #include <capnp/schema.h>
 #include <gtest/gtest.h>
 #include <spdlog/spdlog.h>
+
+#include <cstdlib>
 
 #include "e2e/fault_sim/system/plan.h"
 #include "libxce/schema/client.capnp.h"
@@ -12,11 +14,15 @@
 namespace xce::sim {
 namespace {
 
-constexpr uint64_t kSeeds = 200;
-constexpr uint64_t kSystemSeeds = 1400;
-constexpr uint64_t kPoolSeeds = 300;
-constexpr uint64_t kRoleSeeds = 200;
+const bool kAllSeeds = std::getenv("XCE_ALL_SEEDS") != nullptr;
+const uint64_t kSeeds = kAllSeeds ? 200 : 50;
+const uint64_t kSystemSeeds = kAllSeeds ? 1400 : 350;
+const uint64_t kPoolSeeds = kAllSeeds ? 300 : 75;
+const uint64_t kRoleSeeds = kAllSeeds ? 200 : 50;
 constexpr uint64_t kDisasterSeeds = 250;
+
+// How often a rare situation must occur. The shorter run only has to reach it.
+uint64_t at_least(uint64_t with_all_seeds) { return kAllSeeds ? with_all_seeds : 1; }
 
 constexpr int kAccessOperations[] = {wire::Op::ACCESS_READ, wire::Op::TOKEN_CTRL,
                                      wire::Op::TOKEN_LIST, wire::Op::AUDIT_READ,
@@ -46,7 +52,7 @@ void expect_whole_schema(const Coverage& sent) {
 
 void expect_each_situation(const Coverage& sent, Situation first, Situation end) {
   for (auto i = static_cast<size_t>(first); i < static_cast<size_t>(end); ++i)
-    EXPECT_GE(sent.situations[i], 10u) << "too few " << kSituationNames[i];
+    EXPECT_GE(sent.situations[i], at_least(10)) << "too few " << kSituationNames[i];
 }
 
 // Checks either what only pool runs send, or all the rest.
@@ -69,8 +75,8 @@ TEST_F(SimulationTest, KeepsItsPromisesWithManySeeds) {
     stale_snapshot_answers += report.stale_snapshot_answers;
     successors += report.successors;
   }
-  EXPECT_GE(successors, 20u) << "too few failovers use a spare connection";
-  EXPECT_GE(stale_snapshot_answers, 10u)
+  EXPECT_GE(successors, at_least(20)) << "too few failovers use a spare connection";
+  EXPECT_GE(stale_snapshot_answers, at_least(10))
       << "too few runs answer a snapshot after its sender's re-election";
 }
 
@@ -86,7 +92,7 @@ TEST_F(SimulationTest, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {
     scheduler_resumes += report.scheduler_resumes;
   }
   EXPECT_GE(restarts, kSystemSeeds);
-  EXPECT_GE(stale_writes, 40u);
+  EXPECT_GE(stale_writes, at_least(40));
   EXPECT_GE(scheduler_resumes, kSystemSeeds / 10) << "too few schedulers resume after a failover";
   expect_each_situation(sent, Situation{}, kFirstRoleSituation);
   sent.operations.insert(wire::Op::POOL_CTRL);  // the next two tests require these

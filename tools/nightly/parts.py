@@ -189,6 +189,11 @@ def _bench(_settings: Settings, _minutes: float) -> Stages:
     return [[Command("bench", f"./dev bench --against {_UPGRADE_FROM[0]}")]]
 
 
+def _fixed_seeds(_settings: Settings, _minutes: float) -> Stages:
+    line = "./dev test --test_env=XCE_ALL_SEEDS=1 //e2e/fault_sim:simulation_test"
+    return [[Command("fixed-seeds", line)]]
+
+
 def _slurm_schema(_settings: Settings, _minutes: float) -> Stages:
     return [[Command("slurm-schema", "./dev test //e2e/slurm:rest_schema_test")]]
 
@@ -222,6 +227,7 @@ PARTS = [
     Part("soak", 2, 10, _soak),
     Part("soak-hosts", 2, 10, _soak_hosts, needs=("root",)),
     Part("sim", 2, 20, _sim),
+    Part("fixed-seeds", 10, 0, _fixed_seeds),
     Part("planning", 2, 7, _planning),
     Part("upgrade", 20, 8, _upgrade),
     Part("releases", 50, 0, _releases, needs=("root",)),
