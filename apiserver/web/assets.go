@@ -9,17 +9,17 @@ import (
 	"time"
 )
 
-// assets holds the scripts and style sheets by name. Their indentation is removed, so a string must
-// not depend on it. Line numbers stay as in the sources.
+// assets holds the scripts and style sheets by name. Their indentation and the type comments that
+// fill a line are removed, so a string must not depend on them. Line numbers stay as in the sources.
 var assets = sync.OnceValue(func() map[string][]byte {
-	indentation := regexp.MustCompile(`\n +`)
+	unneeded := regexp.MustCompile(`(?m)^ *(/\*\* [^*\n]* \*/$)?`)
 	all := map[string][]byte{}
 	for _, pattern := range []string{"*.js", "*.css"} {
 		// The files are in the binary, so nothing here can fail.
 		names, _ := fs.Glob(files, pattern)
 		for _, name := range names {
 			content, _ := files.ReadFile(name)
-			all[name] = indentation.ReplaceAll(content, []byte("\n"))
+			all[name] = unneeded.ReplaceAll(content, nil)
 		}
 	}
 	return all

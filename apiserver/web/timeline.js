@@ -4,14 +4,14 @@ import { dateTime, hostAddress, showIn, table } from "./parts.js";
 import { racksOf } from "./racks.js";
 import { hidesJobs } from "./rights.js";
 import { outagesOf, privateJobsOf } from "./schedule.js";
-import { changesOf, RANGE_HOURS, readChanges, readSchedule } from "./timeline_data.js";
+import { changesOf, keepRunning, RANGE_HOURS, readHosts, readSchedule } from "./timeline_data.js";
 import "./track.js";
 import { count } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 /** @typedef {import("./schedule.js").Period} Period */
 /** @typedef {import("./schedule.js").Span} Span */
-/** @typedef {Awaited<ReturnType<typeof readSchedule>>} Schedule */
+/** @typedef {import("./timeline_data.js").Schedule} Schedule */
 /** @typedef {{ rack: string, host?: Resource }} Row A host, or else the heading of a rack. */
 
 const ROW_PX = 32, // as in the style sheet
@@ -193,10 +193,10 @@ function findRows(schedule) {
   ]);
 }
 
-/** @param {string} host @param {Error} [error] */
-function onChanges(host, error) {
-  const problem = error ? `Earlier outages are missing: ${error.message}` : "";
-  if (problem === view.problem && !changesOf(host)?.length) return;
+/** @param {string} host @param {boolean} changed @param {Error} [error] */
+function onHostRead(host, changed, error) {
+  const problem = error ? `Earlier outages or some jobs are missing: ${error.message}` : "";
+  if (problem === view.problem && !changed) return;
   view.problem = problem;
   view.tracks.delete(host);
   draw(false);
@@ -210,7 +210,8 @@ function rowsInView(schedule, mayRead) {
   if (mayRead) {
     clearTimeout(view.timer);
     const hosts = rows.flatMap((row) => row.host?.name ?? []);
-    view.timer = window.setTimeout(() => readChanges(hosts, onChanges), SETTLE_MS);
+    if (view.selected && !hosts.includes(view.selected)) hosts.push(view.selected);
+    view.timer = window.setTimeout(() => readHosts(schedule, hosts, onHostRead), SETTLE_MS);
   }
   return rows.map(({ rack, host }, i) =>
     make(
@@ -311,6 +312,8 @@ export async function refreshTimeline(wanted) {
   if (!isShown() || new URLSearchParams(location.search).get("over") !== wanted) return;
   document.title = "Timeline – XCE";
   if (schedule !== view.schedule) {
+    for (const host of view.tracks.keys())
+      if (view.schedule) keepRunning(view.schedule, schedule, host);
     Object.assign(view, { schedule, range, tracks: new Map() });
     findRows(schedule);
   }

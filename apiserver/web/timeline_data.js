@@ -1,4 +1,5 @@
-// Reads what the timeline shows. The number of requests does not grow with the number of jobs.
+// Reads what the timeline shows. The number of requests does not grow with the number of jobs: if
+// the running jobs fill more than one page, they are read only for the hosts in view.
 import { get } from "./api.js";
 import { allHosts } from "./cluster.js";
 import { firstPages, keptFor, patiently } from "./lists.js";
@@ -7,16 +8,20 @@ import { jobsByHost, planByHost, plannedStarts, reservationsByHost } from "./sch
 import { count, LIVE, WAITING } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
+/** @typedef {import("./schedule.js").Period} Period */
 
 /** How far each range looks back, in hours. It looks ahead half as far. @type {Record<string, number>} */
 export const RANGE_HOURS = { hour: 1, "6 hours": 6, day: 24, week: 168 };
 const KEPT_MS = 15000,
   CHANGES_KEPT_MS = 60000, // the server looks at the hosts once per minute
-  CHANGES_AT_ONCE = 4;
+  HOSTS_AT_ONCE = 4;
 const FIELDS = (
   "id name user state explanation hosts attempts array_id array_index indices " +
   "start_time end_time estimated_start_time time_limit_s suspended_ms tasks"
 ).split(" ");
+
+/** @param {string} filter */
+const readRunning = (filter) => firstPages(`jobs?state=${LIVE.join()}${filter}`, FIELDS, 1);
 
 export const readSchedule = keptFor(KEPT_MS, async (/** @type {string} */ range) => {
   const hours = RANGE_HOURS[range];
@@ -24,7 +29,7 @@ export const readSchedule = keptFor(KEPT_MS, async (/** @type {string} */ range)
     patiently(allHosts),
     patiently(() => get("reservations")),
     readPlan(),
-    firstPages(`jobs?state=${LIVE.join()}`, FIELDS, 10),
+    readRunning(""),
     firstPages(`jobs?state=${WAITING.join()}`, FIELDS, 2),
     firstPages(`history?ended_since=${hours}h&order=desc`, FIELDS, 5),
   ]);
@@ -42,10 +47,11 @@ export const readSchedule = keptFor(KEPT_MS, async (/** @type {string} */ range)
     hosts,
     planned,
     jobs: jobsByHost([...jobs.values()], span),
+    /** The hosts whose running jobs have not been read. @type {Set<string>} */
+    incomplete: new Set(running.more ? hosts.map((/** @type {Resource} */ host) => host.name) : []),
     plan: planByHost(plan.starts, [...jobs.values()], span),
     reservationsOf: reservationsByHost(reservations, span),
     omissions: [
-      running.more && `only the ${count(running.jobs.length, "oldest running job")}`,
       ended.more && `only the ${count(ended.jobs.length, "newest finished job")}`,
       waiting.more && `only the ${count(waiting.jobs.length, "oldest waiting job")}`,
       plan.more && `the hosts of only ${count(plan.starts.length, "planned start")}`,
@@ -55,36 +61,81 @@ export const readSchedule = keptFor(KEPT_MS, async (/** @type {string} */ range)
   };
 });
 
+/** @typedef {Awaited<ReturnType<typeof readSchedule>>} Schedule */
+
 /** @type {Map<string, { time: number, changes: Resource[] }>} */
 const recorded = new Map();
-/** @type {string[]} */
+/** @type {(() => Promise<void>)[]} */
 let unread = [];
 let reading = 0;
 
-/** The recorded changes of a host, or undefined until `readChanges` has them. @param {string} host */
+/** The recorded changes of a host, or undefined until `readHosts` has them. @param {string} host */
 export const changesOf = (host) => recorded.get(host)?.changes;
 
+/** Returns whether it has read any. @param {string} host */
+async function readChanges(host) {
+  if (Date.now() - (recorded.get(host)?.time ?? 0) <= CHANGES_KEPT_MS) return false;
+  const entry = { time: Date.now(), changes: changesOf(host) ?? [] };
+  recorded.set(host, entry);
+  try {
+    entry.changes = (await get(`hosts/${encodeURIComponent(host)}/changes`)).changes;
+  } catch (error) {
+    entry.time = 0;
+    throw error;
+  }
+  return entry.changes.length > 0;
+}
+
+/** Replaces a host's running jobs. @param {Schedule} schedule @param {string} host @param {Period[]} periods */
+function setRunning(schedule, host, periods) {
+  const jobs = new Set(periods.map((period) => period.job));
+  const others = (schedule.jobs.get(host) ?? []).filter(
+    (period) => period.kind !== "running" && !jobs.has(period.job),
+  );
+  schedule.jobs.set(host, [...others, ...periods]);
+}
+
 /**
- * Reads the changes of the hosts in view, instead of those that an earlier call has left unread.
- * @param {string[]} hosts @param {(host: string, error?: Error) => void} done
+ * Keeps a host's running jobs until they are read again, so that its row does not flicker.
+ * @param {Schedule} from @param {Schedule} to @param {string} host
  */
-export function readChanges(hosts, done) {
-  unread = hosts.filter((host) => Date.now() - (recorded.get(host)?.time ?? 0) > CHANGES_KEPT_MS);
+export function keepRunning(from, to, host) {
+  const running = from.jobs.get(host)?.filter((period) => period.kind === "running");
+  if (running && to.incomplete.has(host)) setRunning(to, host, running);
+}
+
+/** Returns whether it has changed the schedule. @param {Schedule} schedule @param {string} host */
+async function readJobs(schedule, host) {
+  if (!schedule.incomplete.delete(host)) return false;
+  try {
+    const { jobs, more } = await readRunning(`&host=${encodeURIComponent(host)}`);
+    setRunning(schedule, host, jobsByHost(jobs, schedule.span).get(host) ?? []);
+    if (more) schedule.omissions.push(`only ${count(jobs.length, "running job")} on ${host}`);
+  } catch (error) {
+    schedule.incomplete.add(host);
+    throw error;
+  }
+  return true;
+}
+
+/**
+ * Reads the changes and the missing jobs of the hosts in view, instead of those that an earlier
+ * call has left unread.
+ * @param {Schedule} schedule @param {string[]} hosts
+ * @param {(host: string, changed: boolean, error?: Error) => void} done
+ */
+export function readHosts(schedule, hosts, done) {
+  unread = hosts.map((host) => async () => {
+    const reads = await Promise.allSettled([readChanges(host), readJobs(schedule, host)]),
+      failed = reads.find((read) => read.status === "rejected");
+    if (failed) unread = [];
+    const changed = reads.some((read) => read.status === "rejected" || read.value);
+    done(host, changed, failed?.reason);
+  });
   const readAll = async () => {
     reading++;
-    for (let host; (host = unread.shift());) {
-      const entry = { time: Date.now(), changes: changesOf(host) ?? [] };
-      recorded.set(host, entry);
-      try {
-        entry.changes = (await get(`hosts/${encodeURIComponent(host)}/changes`)).changes;
-        done(host);
-      } catch (error) {
-        entry.time = 0;
-        unread = [];
-        done(host, /** @type {Error} */ (error));
-      }
-    }
+    for (let read; (read = unread.shift());) await read();
     reading--;
   };
-  while (reading < CHANGES_AT_ONCE && unread.length > 0) readAll();
+  while (reading < HOSTS_AT_ONCE && unread.length > 0) readAll();
 }

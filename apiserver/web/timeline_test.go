@@ -85,13 +85,14 @@ func TestTheTimelineOfAHugeClusterIsBoundedAndSaysWhatItOmits(t *testing.T) {
 	}
 	cluster.more = object{"reservations": object{"reservations": []any{}}}
 	p := browse(t, cluster, "?view=timeline", 1400, 900)
-	p.shows("#omissions", "only the 10,000 oldest running jobs, and only the 2,000 oldest waiting jobs.")
+	p.shows("#omissions", "The timeline shows only the 2,000 oldest waiting jobs.")
 	p.script("document.getElementById('tracks').scrollTop = 1e6")
 	p.shows("#tracks", "node10000")
 	require.Equal(t, "true", p.script("document.querySelectorAll('#job *').length < 300"))
 	require.Eventually(t, func() bool { return cluster.reads("node10000/changes") > 0 }, time.Minute, 50*time.Millisecond)
 	require.LessOrEqual(t, cluster.reads("/changes"), 64*cluster.reads("reservations"), "only for the two screens")
-	require.LessOrEqual(t, cluster.reads("fields="), 13*cluster.reads("reservations"))
+	require.LessOrEqual(t, cluster.reads("host="), 64*cluster.reads("reservations"), "likewise")
+	require.LessOrEqual(t, cluster.reads("fields=")-cluster.reads("host="), 4*cluster.reads("reservations"))
 	require.LessOrEqual(t, cluster.reads("hosts?"), 1+cluster.reads("reservations"), "each page costs as much as all hosts")
 
 	p.do(chromedp.SendKeys("#track-search", "node9000", chromedp.ByQuery))
@@ -99,6 +100,7 @@ func TestTheTimelineOfAHugeClusterIsBoundedAndSaysWhatItOmits(t *testing.T) {
 	p.do(chromedp.Focus("#tracks button", chromedp.ByQuery), chromedp.KeyEvent(kb.Enter))
 	p.shows("#periods", "busy")
 	require.Equal(t, "node9000: 1 job", p.script("document.activeElement.ariaLabel"))
+	require.Positive(t, cluster.reads("host=node9000&"))
 }
 
 func TestTheTimelineRepeatsOnlyTheReadThatABusyServerRefused(t *testing.T) {
