@@ -23,6 +23,8 @@ import screen
 PAGES = pathlib.Path("docs/slurm/tools").absolute()
 BLOCK = re.compile(r'^```(\w+)(?: title="(\S+)")?\n(.*?)^```$', re.M | re.S)
 FULL_SCREEN = ("turm",)
+# Programs that run after a page, with its client: cases that the manual has no reason to show.
+AFTER_PAGE = {"submitit": packages.HERE / "submitit_short_job.py"}
 
 
 # Tests run as root, on fewer processors than they ask for.
@@ -63,6 +65,8 @@ def follow(page, only_install=False):
                 for line in text.splitlines():
                     if " ".join(line.split()) not in " ".join(said.split()):
                         raise cases.Failed(f"`{line}` is not in\n{said[-3000:]}")
+        if page in AFTER_PAGE and not only_install:
+            cases.sh(f"python {AFTER_PAGE[page]}", folder, env, 300)
 
     return case
 
