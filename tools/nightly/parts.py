@@ -199,7 +199,8 @@ def _slurm_schema(_settings: Settings, _minutes: float) -> Stages:
 
 
 def _slurm_tools(_settings: Settings, _minutes: float) -> Stages:
-    return [[Command("slurm-tools", "./dev test //e2e/slurm:all_tools_test")]]
+    line = "./dev test //e2e/slurm:all_tools_test //e2e/slurm:frameworks_test"
+    return [[Command("slurm-tools", line)]]
 
 
 def _portable(_settings: Settings, _minutes: float) -> Stages:
@@ -242,7 +243,7 @@ PARTS = [
     Part("tsan-unit", 35, 0, _sanitized("tsan", "unit", "//... -//e2e/...")),
     Part("mutants", 3, 40, _mutants),
     Part("slurm-schema", 4, 0, _slurm_schema, needs=("root",)),
-    Part("slurm-tools", 8, 0, _slurm_tools, needs=("root",)),
+    Part("slurm-tools", 15, 0, _slurm_tools, needs=("root",)),
     Part("test-host", 60, 0, _test_host),
     Part("portable", 25, 0, _portable, needs=("root", "micromamba")),
     Part("debian-11", 30, 0, _test_debian(11), needs=("root", "micromamba")),
