@@ -299,9 +299,10 @@ Fields<JobRow> newer_account_fields() {
 
 bool overflows_column(std::string_view field_name) {
   for (const char* const name :
-       {"AllocCPUS", "CPUTime", "CPUTimeRAW", "DBIndex", "Elapsed", "ElapsedRaw", "GID", "NCPUS",
-        "NTasks", "Planned", "PlannedCPU", "PlannedCPURAW", "Priority", "ReqCPUS", "Reserved",
-        "Restarts", "ResvCPU", "ResvCPURAW", "Suspended", "UID"}) {
+       {"AllocCPUS",  "CPUTime",       "CPUTimeRAW", "DBIndex",   "Elapsed",
+        "ElapsedRaw", "GID",           "NCPUS",      "NTasks",    "Planned",
+        "PlannedCPU", "PlannedCPURAW", "Priority",   "ReqCPUS",   "Reserved",
+        "Restarts",   "ResvCPU",       "ResvCPURAW", "Suspended", "UID"}) {
     if (field_name == name) return true;
   }
   return false;
