@@ -219,8 +219,8 @@ class MessagesTest(ShellTest):
         self.sh("xce account add art")
         self.addCleanup(self.sh, "xce account remove art")
         before = self.sh("xce config export")
+        self.assertIn("no effect without --user", self.sh("xce account modify art --default"))
         for command, message in {
-            "account modify art --default": "--default needs --user",
             "account modify art --user '' --max-cpus 1": "--user: must not be empty",
             "account remove art --user ,": "--user: must not be empty",
             "limits set --user '' jobs=1": "--user: must not be empty",

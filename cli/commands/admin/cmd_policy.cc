@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/settings/add_settings.h"
+#include "frontend/session/terminal.h"
 #include "libxce/accounting/budget.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/accounting/quota.h"
@@ -221,7 +222,7 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
     return absl::InvalidArgumentError(
         absl::StrCat("nothing to change; see 'xce ", kind.name, " modify --help'"));
   if (options.users.empty() && has_option(options.given, "--default"))
-    return absl::InvalidArgumentError("--default needs --user: each user has a default account");
+    complain("--default has no effect without --user");
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const auto all, session->read<std::vector<Policy>>(
                                        absl::StrCat("cannot list ", kind.list), client::policies));
