@@ -100,8 +100,13 @@ function setRunning(schedule, host, periods) {
  * @param {Schedule} from @param {Schedule} to @param {string} host
  */
 export function keepRunning(from, to, host) {
-  const running = from.jobs.get(host)?.filter((period) => period.kind === "running");
-  if (running && to.incomplete.has(host)) setRunning(to, host, running);
+  if (!to.incomplete.has(host)) return;
+  const known = to.jobs.get(host) ?? [],
+    jobs = new Set(known.map((period) => period.job));
+  const kept = (from.jobs.get(host) ?? []).filter(
+    (period) => period.kind === "running" && !jobs.has(period.job),
+  );
+  to.jobs.set(host, [...known, ...kept]);
 }
 
 /** Returns whether it has changed the schedule. @param {Schedule} schedule @param {string} host */
