@@ -32,7 +32,8 @@ mapfile -t wanted < <(sed -e "$skip" -e 's/#.*//' "$root/tools/packages.txt" | t
 [ "${1:-}" != arm64 ] || [ "$(uname -m)" = aarch64 ] || wanted+=(g++-aarch64-linux-gnu)
 [ "${1:-}" != slurm-suite ] || wanted+=(expect)
 [ "${1:-}" != fuzz ] || wanted+=(libfuzzer-14-dev libclang-rt-14-dev)
-[ "${1:-}" != lint ] || wanted+=(clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev python3-venv shellcheck shfmt zstd)
+# Under .ci/run the linters have no terminal on which sudo could ask, so the tests install them.
+[ "${1:-}" != lint ] && [ -z "${XCE_WAITING_MARK:-}" ] || wanted+=(clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev python3-venv shellcheck shfmt zstd)
 command -v npm >/dev/null || wanted+=(npm)
 missing=()
 for p in "${wanted[@]}"; do installed "$p" || missing+=("$p"); done

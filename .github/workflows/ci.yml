@@ -46,6 +46,7 @@ jobs:
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba # on the tests' PATH
 
       - if: github.event_name != 'push'
         run: .ci/soak --minutes 330

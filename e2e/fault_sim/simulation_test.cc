@@ -50,9 +50,10 @@ void expect_whole_schema(const Coverage& sent) {
   expect_each_value<wire::ReservationAction>(sent.reservation_actions);
 }
 
-void expect_each_situation(const Coverage& sent, Situation first, Situation end) {
+void expect_each_situation(const Coverage& sent, Situation first, Situation end,
+                           uint64_t least = at_least(10)) {
   for (auto i = static_cast<size_t>(first); i < static_cast<size_t>(end); ++i)
-    EXPECT_GE(sent.situations[i], at_least(10)) << "too few " << kSituationNames[i];
+    EXPECT_GE(sent.situations[i], least) << "too few " << kSituationNames[i];
 }
 
 // Checks either what only pool runs send, or all the rest.
@@ -134,7 +135,7 @@ TEST_F(SimulationTest, RestoresEmptyDisksAndClockStepsHarmNoJob) {
     ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only disasters --seed " << seed;
     reached.add(report.coverage);
   }
-  expect_each_situation(reached, kFirstDisasterSituation, kEndOfSituations);
+  expect_each_situation(reached, kFirstDisasterSituation, kEndOfSituations, 10);
 }
 
 TEST_F(SimulationTest, RareCombinationsOfDisastersHarmNoJob) {

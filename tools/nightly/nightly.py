@@ -1,7 +1,7 @@
 """Runs the long-running checks within a time budget, with seeds from the date.
 
 If the budget is too small for all parts, the searches are shortened, and the parts that still do
-not fit are skipped. Each day begins with another part. The last line is "N passed, N failed".
+not fit are skipped. Each day has another order. The last line is "N passed, N failed".
 """
 
 import argparse
@@ -107,7 +107,11 @@ def _plan(parts: list[Part], settings: Settings, budget: float) -> list[tuple[Pa
         else:
             plan.append((part, math.floor(minutes)))
     first = settings.date.toordinal() % len(plan) if plan else 0
-    return plan[first:] + plan[:first]
+    plan = plan[first:] + plan[:first]
+    # ./dev test runs only some of these seeds, so they lead unless they need most of the time.
+    return sorted(
+        plan, key=lambda step: step[0].name != "fixed-seeds" or 2 * step[0].fixed_minutes > budget
+    )
 
 
 def _judge(command: Command, log: Path, code: int | None, report: Report) -> bool:

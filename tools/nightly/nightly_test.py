@@ -81,6 +81,11 @@ class Nightly(unittest.TestCase):
         self.assertFalse([line for line in today if line in self.output])
         self.assertEqual(self.calls, [])
 
+    def test_the_fixed_seeds_come_first_on_every_day(self):
+        for day in (1, 2):
+            self.soak(f"sim fixed-seeds --minutes 30 --list --date 2027-03-0{day}")
+            self.assertLess(self.output.index("XCE_ALL_SEEDS"), self.output.index("./dev sim"))
+
     def test_a_small_budget_rotates_and_names_what_it_skips(self):
         parts = [part.name for part in PARTS if part.name not in ROOT_PARTS]
         started = set()
