@@ -66,7 +66,7 @@ TEST_F(Transfer, TwentyUnderLoadWithoutAnError) {
   std::vector<Call> windows;
   int refused = 0;
   for (int i = 0; i < kTransfers; ++i) {
-    const int before = cluster_->wait_primary(-1, milliseconds(10000));
+    int before = cluster_->wait_primary(-1, milliseconds(10000));
     size_t acknowledged = 0;
     {
       const std::lock_guard<std::mutex> lock(mutex);
@@ -78,6 +78,8 @@ TEST_F(Transfer, TwentyUnderLoadWithoutAnError) {
     // an operator asks again. (Under load a standby may be writing just when it is told.)
     int rc = -E_XCE_BUSY;
     for (int tries = 0; rc == -E_XCE_BUSY && tries < 10; ++tries) {
+      // The other standby may have won the election of a failed try.
+      if (tries > 0) before = cluster_->wait_primary(-1, milliseconds(10000));
       rc = xcecli_memberctrl(admin.ctx(), XCE_MEMBER_TRANSFER, 0, nullptr, 0);
       refused += rc == -E_XCE_BUSY;
     }
