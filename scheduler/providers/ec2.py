@@ -28,7 +28,8 @@ URL = r"https?://[\w.:/\[\]-]+"
 # An instance that EC2 calls stopped still exists, so it counts as running until it is terminated.
 STATES: dict[str, State] = {"shutting-down": "stopping", "terminated": "stopped"}
 
-# The watcher is a unit of its own, so that it also runs after a reboot.
+# The watcher is a unit of its own, so that it also runs after a reboot. The image may have an older
+# release, which refuses unknown options, so newer settings are variables.
 USER_DATA = """\
 #!/bin/bash
 set -e
@@ -38,6 +39,7 @@ cat >/etc/systemd/system/xce-ec2-watch.service <<'UNIT'
 [Unit]
 Description=XCE watcher of EC2's spot and maintenance notices
 [Service]
+Environment=XCE_KEEP_WATCHING=1
 ExecStart={prefix}/libexec/xce/providers/ec2 watch --xce {prefix}/bin/xce {watch_flags}
 Restart=on-failure
 RestartSec=5
@@ -96,9 +98,7 @@ class Ec2(SequentialProvider):
         self._prefix = settings.matching("prefix", r"/[\w./+-]*", "a plain absolute path", "/usr")
         metadata_url = settings.matching("metadata_url", URL, "a URL", "http://169.254.169.254")
         notice_before_s = settings.number("notice_before", 3600, 0, 30 * 86400)
-        self._watch_flags = (
-            f"--metadata-url {metadata_url} --notice-before {notice_before_s} --keep-watching"
-        )
+        self._watch_flags = f"--metadata-url {metadata_url} --notice-before {notice_before_s}"
         self._user_data: dict[str, str] = {}
         self._subnet_of_job: dict[int, str] = {}
         self._interfaces: list[dict[str, Any]] = []  # of the template, once EC2 has objected

@@ -1,6 +1,8 @@
 """The provider `ec2` against moto, and its watcher against a mock metadata service."""
 
 import base64
+import os
+import re
 import subprocess
 import sys
 import time
@@ -193,6 +195,15 @@ class Ec2Test(ProviderTest):
         notice = "host notice --reason EC2 spot interruption: terminate at 2030-01-02T03:04:05Z"
         self.assertEqual(lines_of(log), ["set up", "join -", notice])
 
+    def test_the_watcher_gets_only_options_that_an_image_with_release_0_5_knows(self):
+        self.expect("start", self.hosts[:1], "running")
+        user_data = base64.b64decode(self.launches[0]["UserData"]).decode()
+        [command] = re.findall(r"^ExecStart=.*", user_data, re.MULTILINE)
+        self.assertEqual(
+            re.findall(r"--\S+", command), ["--xce", "--metadata-url", "--notice-before"]
+        )
+        self.assertIn("\nEnvironment=XCE_KEEP_WATCHING=1\n", user_data)
+
     def test_refuses_bad_settings_before_any_request(self):
         long_script = write_script(self.folder / "long", "#" * 16000)
         self.expect_refusal("EC2 allows 16384", setup_script=long_script)
@@ -208,6 +219,7 @@ class Ec2Test(ProviderTest):
 
 class WatcherCase(ProviderTest):
     flags = ()
+    variables = ()
 
     def setUp(self):
         super().setUp()
@@ -218,7 +230,8 @@ class WatcherCase(ProviderTest):
         flags = ["--metadata-url", self.metadata.url, "--xce", xce, "--dir", "/d", *self.flags]
         # -S hides every package outside the standard library.
         self.watcher = subprocess.Popen(
-            [sys.executable, "-S", copy_of("ec2"), "watch", *flags, "--interval=0.05"]
+            [sys.executable, "-S", copy_of("ec2"), "watch", *flags, "--interval=0.05"],
+            env=os.environ | dict(self.variables),
         )
         self.addCleanup(self.watcher.wait)
         self.addCleanup(self.watcher.kill)
@@ -236,6 +249,11 @@ class KeepWatchingTest(WatcherCase):
         self.metadata.documents[SPOT] = INTERRUPTION
         self.assertEqual(self.watcher.wait(60), 0)
         self.assertEqual(["spot" in line for line in lines_of(self.notices)], [False] * 3 + [True])
+
+
+class KeepWatchingByVariableTest(KeepWatchingTest):
+    flags = ()
+    variables = (("XCE_KEEP_WATCHING", "1"),)
 
 
 class WatchTest(WatcherCase):

@@ -6,6 +6,7 @@ import argparse
 import email.utils
 import http.client
 import json
+import os
 import subprocess
 import sys
 import time
@@ -74,7 +75,12 @@ def main(arguments: Sequence[str]) -> None:
     add("--metadata-url", required=True, help="address of the instance metadata service")
     add("--notice-before", type=int, default=3600, help="seconds before scheduled maintenance")
     add("--interval", type=float, default=2, help="seconds between polls")
-    add("--keep-watching", action="store_true", help="continue after a maintenance notice")
+    add(
+        "--keep-watching",
+        action="store_true",
+        default=os.environ.get("XCE_KEEP_WATCHING") == "1",
+        help="continue after a maintenance notice (also XCE_KEEP_WATCHING=1)",
+    )
     add("--xce", default="xce", help="path of the xce command")
     add("--dir", help="the directory that was given to 'xce join --run'")
     options = parser.parse_args(arguments)
