@@ -521,6 +521,9 @@ struct AttemptLog $model $hasEmpty $outOfLine {
                    "queue");
   # only while it holds several hosts, of which one has a prolog or an epilog, or has a name that only XCE knows
   jobHosts @39 :JobHosts $since("0.6") $public $rare $json("hidden");
+  # the lost hosts that were taken out of Job.allocs, and their positions in the allocation as it was placed, ascending
+  droppedAllocs @40 :List(Alloc) $since("0.6") $public $rare $json("hidden");
+  droppedPlaces @41 :List(UInt32) $since("0.6") $public $rare $json("hidden");
 }
 
 # What few jobs ask for.
@@ -748,6 +751,8 @@ struct Step $model {
   partHosts @16 :List(Text) $since("0.6") $public $worker("heterogeneous steps") $rare $json("hidden");
   # JobHosts.addresses of its job. The controllers fill it in
   hostAddresses @17 :Text $since("0.6") $public $anyDaemon $rare $json("hidden");
+  # the time limit that it asked for, which a change of its job's limit keeps; 0: none. The controllers fill it in
+  ownTimeLimitS @18 :UInt32 $since("0.6") $public $anyDaemon $json("hidden");
 }
 enum StepShare $model {              # of the job's CPUs on its host
   none @0;                    # it shares them with all other steps, and starts at once
