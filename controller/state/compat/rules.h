@@ -208,6 +208,14 @@ inline constexpr Rule kPoolSpending{kVersion06};
 inline constexpr Rule kHostAddresses{kVersion06};
 // A job fits only if each host that it names has room, and if contiguous hosts are neighbors.
 inline constexpr Rule kFitOnChosenHosts{kVersion06};
+// A change of a job's time limit keeps the shorter limits that its steps asked for.
+inline constexpr Rule kOwnStepLimits{kVersion06};
+// The hosts that are dropped from an allocation are recorded, so each part keeps its hosts.
+inline constexpr Rule kPartsKeepHosts{kVersion06};
+// A change of the number of hosts also changes the number of tasks that it implied.
+inline constexpr Rule kTasksFollowNodes{kVersion06};
+// A recurring job continues after a run that the controllers stopped for its idle GPUs.
+inline constexpr Rule kSeriesContinues{kVersion06};
 
 }  // namespace rule
 
