@@ -89,9 +89,8 @@ absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const s
     if (given.ok()) all = merge(*given, std::move(all));
     const absl::Status status = given.ok() ? all.check_named_jobs() : given.status();
     if (!status.ok()) {
-      const char* const see = absl::EndsWith(status.message(), "?") ? " See" : "; see";
       return absl::InvalidArgumentError(
-          absl::StrCat(name, ":", line.line, ": ", status.message(), see, " 'xce submit --help'"));
+          absl::StrCat(name, ":", line.line, ": ", status.message(), " (see 'xce submit --help')"));
     }
   }
   if (!parts.empty()) all.given["--part"] = std::move(parts);
