@@ -108,10 +108,7 @@ def _plan(parts: list[Part], settings: Settings, budget: float) -> list[tuple[Pa
             plan.append((part, math.floor(minutes)))
     first = settings.date.toordinal() % len(plan) if plan else 0
     plan = plan[first:] + plan[:first]
-    # ./dev test runs only some of these seeds, so they lead unless they need most of the time.
-    return sorted(
-        plan, key=lambda step: step[0].name != "fixed-seeds" or 2 * step[0].fixed_minutes > budget
-    )
+    return sorted(plan, key=lambda step: not step[0].leads or 2 * step[0].fixed_minutes > budget)
 
 
 def _judge(command: Command, log: Path, code: int | None, report: Report) -> bool:

@@ -60,6 +60,7 @@ class Part:
     flexible_minutes: float  # for searching; shortened if the budget is small
     stages: Callable[[Settings, float], Stages]  # takes the flexible minutes
     needs: tuple[str, ...] = ()  # "root", or a program
+    leads: bool = False  # runs first on every day, unless it needs most of the time
 
 
 def day_number(date: datetime.date) -> int:
@@ -228,7 +229,7 @@ PARTS = [
     Part("soak", 2, 10, _soak),
     Part("soak-hosts", 2, 10, _soak_hosts, needs=("root",)),
     Part("sim", 2, 20, _sim),
-    Part("fixed-seeds", 10, 0, _fixed_seeds),
+    Part("fixed-seeds", 10, 0, _fixed_seeds, leads=True),  # ./dev test runs only some of them
     Part("planning", 2, 7, _planning),
     Part("upgrade", 20, 8, _upgrade),
     Part("releases", 50, 0, _releases, needs=("root",)),
