@@ -31,11 +31,23 @@ func (c claimSet) find(name string) any {
 	if value := c[name]; value != nil {
 		return value
 	}
-	outer, rest, _ := strings.Cut(name, ".")
-	if inner, ok := c[outer].(map[string]any); ok && rest != "" {
-		return claimSet(inner).find(rest)
+	for i, letter := range name { // a key can contain dots, too
+		if inner, ok := c[name[:i]].(map[string]any); ok && letter == '.' {
+			if value := claimSet(inner).find(name[i+1:]); value != nil {
+				return value
+			}
+		}
 	}
 	return nil
+}
+
+// verification returns what the document says about its claim email, or nil. Microsoft Entra has a
+// claim of its own for this.
+func (c claimSet) verification() any {
+	if verified := c["email_verified"]; verified != nil {
+		return verified
+	}
+	return c["xms_edov"]
 }
 
 // firstClaim returns the claim from the first document that has it, or nil.
@@ -133,7 +145,7 @@ func (a *admission) needsVerifiedEmail() bool { return a.userClaim == "email" &&
 func (a *admission) isComplete(id claimSet) bool {
 	return id.find(a.userClaim) != nil &&
 		(a.groupsClaim == "" || id.find(a.groupsClaim) != nil) &&
-		(!a.needsVerifiedEmail() || id["email_verified"] != nil)
+		(!a.needsVerifiedEmail() || id.verification() != nil)
 }
 
 // admit returns the user's name and role. The error is for the user.
@@ -157,11 +169,11 @@ func (a *admission) admit(documents ...claimSet) (string, model.Role, error) {
 	return user, role, a.checkAccount(user, role)
 }
 
-// isVerified accepts email_verified only beside the address itself. Some providers send it as text.
+// isVerified accepts a verification only beside the address itself. Some providers send it as text.
 func isVerified(documents []claimSet, address string) bool {
 	for _, document := range documents {
-		if verified := document["email_verified"]; verified != nil && document["email"] == address {
-			return verified == true || verified == "true"
+		if verified := document.verification(); verified != nil && document["email"] == address {
+			return verified == true || verified == "true" || verified == "1"
 		}
 	}
 	return false

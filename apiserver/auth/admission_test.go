@@ -167,6 +167,36 @@ func TestAClaimsNameMayHaveDots(t *testing.T) {
 		map[string]string{`"https://example.org/login": "ann", "realm_access": {"roles": ["hpc"]}`: "ann as user"})
 }
 
+// The claims have the forms that these providers document. The settings are the manual's.
+func TestTheClaimsOfCommonProviders(t *testing.T) {
+	const mapped, ann = "user_claim: email, user_domains: [example.org]", `"email": "ann@example.org", `
+	t.Run("Google", func(t *testing.T) {
+		expectOutcomes(t, mapped+", groups_claim: hd, user_groups: [example.org]", map[string]string{
+			ann + `"email_verified": true, "hd": "example.org"`:   "ann as user",
+			ann + `"email_verified": true, "hd": "other.example"`: "not in a group",
+			ann + `"email_verified": true`:                        "not in a group", // a private account
+		})
+	})
+	t.Run("Entra", func(t *testing.T) {
+		expectOutcomes(t, mapped, map[string]string{
+			ann + `"xms_edov": true`:                          "ann as user",
+			ann + `"xms_edov": "1"`:                           "ann as user",
+			ann + `"xms_edov": false`:                         "has not verified",
+			ann + `"xms_edov": "0"`:                           "has not verified",
+			ann + `"xms_edov": true, "email_verified": false`: "has not verified",
+			ann + `"tid": "7"`:                                "has not verified",
+		})
+	})
+	t.Run("Keycloak", func(t *testing.T) {
+		const roles = `"preferred_username": "ann", "resource_access": `
+		expectOutcomes(t, "groups_claim: resource_access.xce.example.org.roles, user_groups: [hpc]", map[string]string{
+			roles + `{"xce.example.org": {"roles": ["hpc"]}}`:                       "ann as user",
+			roles + `{"xce": {"roles": []}, "xce.example.org": {"roles": ["hpc"]}}`: "ann as user",
+			roles + `{"xce": {"roles": ["hpc"]}}`:                                   "not in a group",
+		})
+	})
+}
+
 func TestInvalidSignOnSettingsAreRefused(t *testing.T) {
 	for settings, want := range map[string]string{
 		"user_domains: ['@example.org']":     "user_domains",

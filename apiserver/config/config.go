@@ -20,7 +20,7 @@ type Config struct {
 	PortFile          string  `yaml:"-"`
 	File              string  `yaml:"-"` // from which the settings were read
 	CheckOnly         bool    `yaml:"-"`
-	Warning           error   `yaml:"-"` // a mistake in the file, which only --check-config refuses
+	Warning           error   `yaml:"-"` // mistakes in the file that do not prevent a start
 	LogLevel          string  `yaml:"log_level"`
 	ControllerMetrics string  `yaml:"controller_metrics"`
 	ExitIfUnreachable bool    `yaml:"exit_if_unreachable"`
@@ -148,7 +148,7 @@ func Load(args []string, env func(string) string, version string, out io.Writer)
 	if given.CheckOnly && file == "" {
 		file = "/etc/xce/apiserver.yaml" // as in the systemd unit
 	}
-	config, err := read(file)
+	config, written, err := read(file)
 	if err != nil {
 		return nil, err
 	}
@@ -169,6 +169,7 @@ func Load(args []string, env func(string) string, version string, out io.Writer)
 		config.DataDir = env("STATE_DIRECTORY") // of systemd
 	}
 	_ = ParseFlags(flagsFor(config, &file, &showVersion), args) // as before, over what the file and the environment say
+	config.Warning = errors.Join(config.Warning, written.lostRestrictions(config))
 	return config, config.check()
 }
 
@@ -199,21 +200,28 @@ func flagsFor(c *Config, file *string, version *bool) *flag.FlagSet {
 }
 
 // read gives the defaults, with what a file changes; path "" is none.
-func read(path string) (*Config, error) {
+func read(path string) (*Config, writtenKeys, error) {
 	config := &Config{Listen: "127.0.0.1:9980", LogLevel: "info",
 		Limits:  Limits{BodyBytes: 4 << 20, Concurrent: 2048, Waiting: 512, WaitingEach: 64, Rate: 1000, Burst: 2000},
 		Backend: Backend{Address: "localhost", Port: 9990, TimeoutMs: 10000, MaxCalls: 64}}
 	if path == "" {
-		return config, nil
+		return config, nil, nil
 	}
 	data, err := readFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("--config: %w", err)
+		return nil, nil, fmt.Errorf("--config: %w", err)
 	}
-	if err := decode(data, config); err != nil {
-		return nil, fmt.Errorf("--config %s: %w", path, err)
+	var written writtenKeys
+	if err = decode(data, config); err == nil {
+		written, err = keysIn(data)
 	}
-	return config, nil
+	if err == nil {
+		err = written.checkSignOn(config)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("--config %s: %w", path, err)
+	}
+	return config, written, nil
 }
 
 // check refuses what cannot work. The candidate list is not looked at: libxce's parser does that.

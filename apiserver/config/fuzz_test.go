@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"testing"
 )
 
@@ -14,6 +15,9 @@ func FuzzFile(f *testing.F) {
 		"a: &a [*a]\n", "backend: *b\n", "listen: \"[::1]:99999\"\n", "\t", "log_level: 5\n---\nlisten: x\n",
 	} {
 		f.Add([]byte(text))
+	}
+	for _, key := range keysOf(reflect.TypeFor[Config](), "") {
+		f.Add([]byte(fileWith(key, "")))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		path := filepath.Join(t.TempDir(), "apiserver.yaml")
