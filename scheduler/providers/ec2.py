@@ -101,7 +101,8 @@ class Ec2(SequentialProvider):
         self._watch_flags = f"--metadata-url {metadata_url} --notice-before {notice_before_s}"
         self._user_data: dict[str, str] = {}
         self._subnet_of_job: dict[int, str] = {}
-        self._interfaces: list[dict[str, Any]] = []  # of the template, once EC2 has objected
+        self._interfaces: list[dict[str, Any]] = []  # of the template
+        self._template_error = ""
         self._api = ec2_api.Api(
             self.deadline,
             settings.matching("region", r"[a-z0-9-]+", "the name of a region"),
@@ -116,8 +117,9 @@ class Ec2(SequentialProvider):
     def start(self, instances: Sequence[Instance]) -> Sequence[Report]:
         setup = read_text("setup_script", self._setup_script) if self._setup_script else ""
         self._user_data = {i.key: self._user_data_of(i, setup) for i in instances}
+        # EC2 may bind a token even to parameters that it refuses, so these are settled first.
+        self._read_interfaces()
         if self._subnets and instances:
-            # A token cannot be reused with another subnet. The next call has other keys.
             self._subnet_of_job = self._choose_subnets(instances)
         return super().start(instances)
 
@@ -125,9 +127,9 @@ class Ec2(SequentialProvider):
         try:
             return self._run(instance)
         except ec2_api.Rejected as error:
-            if error.code != "InvalidParameterCombination" or not self._read_interfaces():
-                raise
-        return self._run(instance)
+            if error.code == "InvalidParameterCombination" and self._template_error:
+                raise Refusal(f"{error}; {self._template_error}") from None
+            raise
 
     def _choose_subnets(self, instances: Sequence[Instance]) -> dict[int, str]:
         """Returns the subnet for each job. Calls that run at the same time must agree on it."""
@@ -145,20 +147,21 @@ class Ec2(SequentialProvider):
                     chosen[int(job)] = machine["SubnetId"]
         return chosen | {0: self._subnets[zlib.crc32(instances[0].key.encode()) % count]}
 
-    def _read_interfaces(self) -> bool:
-        """Returns whether the template has network interfaces that were not known before."""
+    def _read_interfaces(self) -> None:
+        """Reads the template's network interfaces, if the settings must go into them."""
         template = dict(self._launch.get("LaunchTemplate", {}))
-        sets_network = self._subnets or "SecurityGroupIds" in self._launch
-        if self._interfaces or not template or not sets_network:
-            return False
+        if not template or not (self._subnets or "SecurityGroupIds" in self._launch):
+            return
         template["Versions"] = [template.pop("Version")]
         try:
             reply = self._api.call("describe_launch_template_versions", **template)
+        except ec2_api.Rejected as error:  # a template without interfaces needs no such right
+            self._template_error = f"DescribeLaunchTemplateVersions has failed: {error}"
+            return
         except NoAnswer as error:
             raise Refusal(str(error)) from None
-        data = reply["LaunchTemplateVersions"][0]["LaunchTemplateData"]
-        self._interfaces = data.get("NetworkInterfaces", [])
-        return bool(self._interfaces)
+        for version in reply["LaunchTemplateVersions"]:
+            self._interfaces = version["LaunchTemplateData"].get("NetworkInterfaces", [])
 
     def _placed(self, instance: Instance) -> dict[str, Any]:
         """Returns the machine's parameters with its network. Interfaces must each name that."""

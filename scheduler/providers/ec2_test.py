@@ -9,9 +9,12 @@ import time
 import unittest
 
 import mock_ec2
-from calls import ProviderTest, copy_of, free_port, lines_of, wait_for, write_script
+from calls import ProviderTest, copy_of, free_port, lines_of, new_folder, wait_for, write_script
 from mock_ec2 import HANG, INTERNAL_ERROR, LOSE_REPLY, NO_CAPACITY, NO_QUOTA, OK, THROTTLE
 from mock_metadata import INTERRUPTION, MAINTENANCE, SPOT, Metadata
+
+sys.path.append("e2e/compat")
+import history
 
 
 class Ec2Test(ProviderTest):
@@ -115,9 +118,16 @@ class Ec2Test(ProviderTest):
         group = client.describe_security_groups()["SecurityGroups"][0]["GroupId"]
         settings = {"launch_template": "efa", "subnets": subnet, "security_groups": group}
         self.expect("start", self.hosts[:2], "running", "running", **settings)
-        self.assertEqual(len(self.launches), 3)
-        self.assertEqual(self.launches[2]["NetworkInterface.1.SubnetId"], subnet)
-        self.assertEqual(self.launches[2]["NetworkInterface.1.SecurityGroupId.1"], group)
+        self.assertEqual(len(self.launches), 2)
+        self.assertEqual(self.launches[0]["NetworkInterface.1.SubnetId"], subnet)
+        self.assertEqual(self.launches[0]["NetworkInterface.1.SecurityGroupId.1"], group)
+
+        # Only such a template needs the right to read it.
+        self.ec2.faults["DescribeLaunchTemplateVersions"] = [(403, "UnauthorizedOperation")] * 2
+        self.expect_refusal("DescribeLaunchTemplateVersions has failed: Unauthorized", **settings)
+        del data["NetworkInterfaces"]
+        client.create_launch_template(LaunchTemplateName="plain", LaunchTemplateData=data)
+        self.expect("start", self.hosts[2:], "running", **settings | {"launch_template": "plain"})
 
     def test_says_why_an_instance_has_ended(self):
         self.ec2.volume_limit = 0
@@ -181,15 +191,25 @@ class Ec2Test(ProviderTest):
         self.assertEqual([v for n, v in request.items() if n.startswith("InstanceId")], [own_id])
 
     def test_user_data_sets_up_joins_and_watches(self):
-        folder = self.folder
+        self.expect_user_data_to_work(self.program)
+
+    def test_user_data_works_on_an_image_with_an_earlier_release(self):
+        releases = list(history.COMMITS)
+        for release in releases[releases.index("0.5") :]:  # the first with pools
+            tree = history.unpack(release, new_folder(), "scheduler/providers")
+            self.expect_user_data_to_work(f"{sys.executable} {tree}/scheduler/providers/ec2.py")
+
+    def expect_user_data_to_work(self, program_of_image):
+        folder, host = new_folder(), self.instance("n0")
+        self.metadata.documents.pop(SPOT, None)
         log = folder / "log"
         write_script(folder / "bin/xce", f'[ $1 != join ] || cat >{folder}/join; echo "$*" >>{log}')
-        write_script(folder / "libexec/xce/providers/ec2", f'exec {self.program} "$@"')
+        write_script(folder / "libexec/xce/providers/ec2", f'exec {program_of_image} "$@"')
         setup = write_script(folder / "setup", f"echo 'set up' >>{log}")
-        self.expect("start", self.hosts[:1], "running", prefix=folder, setup_script=setup)
-        user_data = base64.b64decode(self.launches[0]["UserData"]).decode()
+        self.expect("start", [host], "running", prefix=folder, setup_script=setup)
+        user_data = base64.b64decode(self.launches[-1]["UserData"]).decode()
         self.assertEqual(mock_ec2.boot(user_data, folder).wait(), 0)
-        self.assertEqual((folder / "join").read_text(), self.hosts[0]["credential"])
+        self.assertEqual((folder / "join").read_text(), host["credential"])
         self.metadata.documents[SPOT] = INTERRUPTION
         wait_for("the notice", lambda: len(lines_of(log)) == 3)
         notice = "host notice --reason EC2 spot interruption: terminate at 2030-01-02T03:04:05Z"

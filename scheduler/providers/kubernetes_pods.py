@@ -82,6 +82,10 @@ class Kubernetes(SequentialProvider):
             except (Refusal, NoAnswer):
                 raise NoAnswer(str(error)) from None
             raise
+        except NoAnswer:
+            with contextlib.suppress(Refusal, NoAnswer):
+                self._namespace.delete_pod(pod["name"], STOP_GRACE_S)  # it may have started
+            raise
         return str(pod["uid"])
 
     def stop(self, instances: Sequence[Instance]) -> Sequence[Report]:
@@ -95,11 +99,14 @@ class Kubernetes(SequentialProvider):
 
     def list_all(self, instances: Sequence[Instance]) -> Sequence[Report]:
         pods = self._namespace.list_pods(f"{POOL_LABEL}={_digest(self.key_prefix)}")
-        # XCE does not stop an instance that is gone, and Kubernetes would keep its pod.
+        on_record = {instance.key: instance for instance in instances}
+        # XCE does not stop an instance that is gone, and Kubernetes would keep its pod. Until XCE
+        # has dropped the instance, it still needs the cause of the end.
         with contextlib.suppress(Refusal, NoAnswer):  # the next list tries again
-            for pod in filter(_has_ended, pods):
-                self._namespace.delete_pod(pod["metadata"]["name"], STOP_GRACE_S)
-        return [_report(pod) for pod in pods]
+            for pod in pods:
+                if _has_ended(pod) and _key_of(pod) not in on_record:
+                    self._namespace.delete_pod(pod["metadata"]["name"], STOP_GRACE_S)
+        return [_report(pod, on_record.get(_key_of(pod))) for pod in pods]
 
     @functools.cached_property
     def _namespace(self) -> Namespace:
@@ -174,21 +181,47 @@ def _has_ended(pod: Object) -> bool:
     return pod.get("status", {}).get("phase") in ("Succeeded", "Failed")
 
 
-def _report(pod: Object) -> Report:
-    metadata = pod["metadata"]
-    key = metadata["annotations"][KEY_ANNOTATION]
+def _key_of(pod: Object) -> str:
+    return str(pod["metadata"]["annotations"][KEY_ANNOTATION])
+
+
+def _report(pod: Object, on_record: Instance | None) -> Report:
+    metadata, status, key = pod["metadata"], pod.get("status", {}), _key_of(pod)
     names = {"id": metadata["uid"], "host": pod["spec"]["hostname"]}
     if _has_ended(pod):
-        return Report(key, "stopped", error=_cause_of_end(pod["status"]), **names)
-    return Report(key, "stopping" if "deletionTimestamp" in metadata else "running", **names)
+        return Report(key, "stopped", error=_cause_of_end(status), **names)
+    if "deletionTimestamp" in metadata:
+        return Report(key, "stopping", **names)
+    # XCE shows the error of an unknown instance, but must first have learned that the pod exists.
+    if on_record and on_record.id and (cause := _cause_of_wait(status)):
+        return Report(key, "unknown", error=f"{names['host']} is waiting: {cause}", **names)
+    return Report(key, "running", **names)
+
+
+def _container_states(status: Object) -> list[Object]:
+    containers = status.get("initContainerStatuses", []) + status.get("containerStatuses", [])
+    return [container.get("state", {}) for container in containers]
+
+
+def _cause_of_wait(status: Object) -> str:
+    """Returns why the pod has no node, or why a container cannot start, or nothing."""
+    obstacles = [
+        condition
+        for condition in status.get("conditions", [])
+        if (condition["type"], condition["status"]) == ("PodScheduled", "False")
+    ] + [state.get("waiting", {}) for state in _container_states(status)]
+    for obstacle in obstacles:
+        if obstacle.get("reason") not in (None, "ContainerCreating", "PodInitializing"):
+            return f"{obstacle['reason']}: {obstacle.get('message', '')}"
+    return ""
 
 
 def _cause_of_end(status: Object) -> str:
     """Returns why the pod or one of its containers failed, or nothing."""
     if "reason" in status:
         return f"{status['reason']}: {status.get('message', '')}"
-    for container in status.get("containerStatuses", []):
-        end = container["state"].get("terminated", {})
+    for state in _container_states(status):
+        end = state.get("terminated", {})
         if end.get("exitCode"):
             output = " ".join(end.get("message", "").split())[-300:]
             return f"{end.get('reason', 'Error')}, exit code {end['exitCode']}: {output}"

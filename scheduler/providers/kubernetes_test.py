@@ -13,10 +13,17 @@ spec:
   containers:
     - {name: worker, image: xce, args: [--min-uid=500], resources: {requests: {cpu: 1}}}
 """
+CONFLICT = 409, "Conflict"  # over a ResourceQuota
+THROTTLED = 429, "TooManyRequests"
+LOSE_REPLY = "carry it out, and hang up"
 
 
 class Api:
-    """Stores pods and secrets. `faults` maps a method and a kind to a status; None hangs up."""
+    """Stores pods and secrets.
+
+    `faults` maps a method and a kind to a status, or to a status and a reason; None hangs up. Each
+    entry of a list applies to one request.
+    """
 
     def __init__(self):
         self.objects = {"pods": {}, "secrets": {}}
@@ -28,12 +35,23 @@ class Api:
         kind, _, name = url.path.removeprefix("/api/v1/namespaces/hosts/").partition("/")
         if request.headers["Authorization"] != "Bearer sesame":
             return 401, '{"message": "Unauthorized"}'
-        if (request.command, kind) in self.faults:
-            status = self.faults[request.command, kind]
-            return status and (status, json.dumps({"message": f"no {kind} today"}))
+        fault = self.faults.get((request.command, kind), [])
+        if fault == []:
+            return self.carry_out(request, kind, name, body)
+        if isinstance(fault, list):
+            fault = fault.pop(0)
+        if fault == LOSE_REPLY:
+            self.carry_out(request, kind, name, body)
+            return None
+        status, reason = fault if isinstance(fault, tuple) else (fault, "")
+        return status and (status, json.dumps({"message": f"no {kind} today", "reason": reason}))
+
+    def carry_out(self, request, kind, name, body):
         objects = self.objects[kind]
         if request.command == "POST":
             new = json.loads(body)
+            if new["metadata"]["name"] in objects:
+                return 409, '{"reason": "AlreadyExists"}'
             new["metadata"]["uid"] = f"uid-{new['metadata']['name']}"
             objects[new["metadata"]["name"]] = new
             return 201, json.dumps(new)
@@ -42,7 +60,10 @@ class Api:
                 return 404, "{}"
             objects[name]["metadata"]["deletionTimestamp"] = "2027-01-01T00:00:00Z"
             return 200, json.dumps(objects[name])
-        label = tuple(urllib.parse.parse_qs(url.query)["labelSelector"][0].split("="))
+        query = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(request.path).query))
+        if field := query.get("fieldSelector"):
+            return 200, json.dumps({"items": [objects[field.removeprefix("metadata.name=")]]})
+        label = tuple(query["labelSelector"].split("="))
         items = [pod for pod in objects.values() if label in pod["metadata"]["labels"].items()]
         return 200, json.dumps({"items": items})
 
@@ -69,6 +90,9 @@ class KubernetesTest(ProviderTest):
         return [
             new | {"id": report["id"]} for new, report in zip(instances, self.reports, strict=True)
         ]
+
+    def deleted(self):
+        return ["deletionTimestamp" in pod["metadata"] for pod in self.pods.values()]
 
     def test_a_pod_has_the_shape_and_its_credential_is_in_a_secret(self):
         self.shape |= {"gres": {"gpu:h100": 2, "gpu:a100": 1, "disk": 5}, "features": ["ib"]}
@@ -103,7 +127,7 @@ class KubernetesTest(ProviderTest):
         self.pods.clear()
         self.expect("stop", instances, "stopped", None)
 
-    def test_a_pod_that_has_ended_is_reported_with_its_cause_and_deleted(self):
+    def test_a_pod_that_has_ended_is_reported_with_its_cause_until_xce_has_dropped_it(self):
         instances = self.start("n1", "n2", "n3")
         killed, evicted, _ = self.pods.values()
         end = {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}
@@ -111,12 +135,53 @@ class KubernetesTest(ProviderTest):
         evicted["status"] = {"phase": "Failed", "reason": "Evicted", "message": "low on disk"}
         self.expect("list", instances, "stopped", "stopped", "running", error="OOMKilled")
         self.assertEqual(self.reports[1]["error"], "Evicted: low on disk")
-        deleted = ["deletionTimestamp" in pod["metadata"] for pod in self.pods.values()]
-        self.assertEqual(deleted, [True, True, False])
+        self.assertEqual(self.deleted(), [False, False, False])
+        self.states("list", instances[:1])
+        self.assertEqual(self.deleted(), [False, True, False])
+
+    def test_a_failed_init_container_is_the_cause_of_the_end(self):
+        instances = self.start("n1")
+        [pod] = self.pods.values()
+        pod["status"] = {
+            "phase": "Failed",
+            "initContainerStatuses": [{"state": {"terminated": {"exitCode": 3}}}],
+            "containerStatuses": [{"state": {"waiting": {"reason": "PodInitializing"}}}],
+        }
+        self.expect("list", instances, "stopped", error="exit code 3")
+
+    def test_a_pod_that_cannot_start_says_why(self):
+        instances = self.start("n1")
+        [pod] = self.pods.values()
+        no_node = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}
+        no_image = [{"state": {"waiting": {"reason": "ImagePullBackOff", "message": "no tag"}}}]
+        for status, cause in (
+            ({"conditions": [no_node | {"message": "no GPU"}]}, "Unschedulable: no GPU"),
+            ({"containerStatuses": no_image}, "ImagePullBackOff: no tag"),
+            ({"initContainerStatuses": no_image}, "ImagePullBackOff: no tag"),
+        ):
+            pod["status"] = {"phase": "Pending"} | status
+            self.expect("list", instances, "unknown", error=f"n1 is waiting: {cause}")
+        self.expect("list", [instances[0] | {"id": ""}], "running")
+        self.assertEqual(self.call("list")["instances"][0]["state"], "running", "a stray")
+        pod["status"] = {
+            "conditions": [{"type": "Ready", "status": "False", "reason": "ContainersNotReady"}],
+            "containerStatuses": [{"state": {"waiting": {"reason": "ContainerCreating"}}}],
+        }
+        self.expect("list", instances, "running")
+
+    def test_a_start_outlasts_conflicts_throttling_and_lost_replies(self):
+        for kind in ("pods", "secrets"):
+            self.api.faults["POST", kind] = [CONFLICT, THROTTLED, 500, LOSE_REPLY]
+        instances = self.start("n1", "n2")
+        owners = [each["metadata"]["ownerReferences"][0]["uid"] for each in self.secrets.values()]
+        self.assertEqual(owners, [instance["id"] for instance in instances])
+        self.assertEqual(self.deleted(), [False, False])
 
     def test_a_start_has_failed_only_if_no_pod_can_exist(self):
         for fault, state in (
             (403, "failed"),
+            (CONFLICT, "failed"),
+            ([500, 403], "unknown"),
             (409, "unknown"),
             (500, "unknown"),
             (None, "unknown"),
@@ -132,7 +197,10 @@ class KubernetesTest(ProviderTest):
         self.expect_refusal("no secrets today")
         [pod] = self.pods.values()
         self.assertIn("deletionTimestamp", pod["metadata"])
-        self.api.faults["DELETE", "pods"] = 403
+        self.api.faults = {("POST", "secrets"): 500}
+        self.expect("start", [self.instance("n3")], "unknown", error="no secrets today")
+        self.assertEqual(self.deleted(), [True, True])
+        self.api.faults = {("POST", "secrets"): 403, ("DELETE", "pods"): 403}
         self.expect("start", [self.instance("n2")], "unknown", error="no secrets today")
 
     def test_a_failed_list_or_stop_is_an_error(self):

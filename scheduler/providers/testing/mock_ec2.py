@@ -54,7 +54,7 @@ class Ec2:
         self._state_reasons = {}
         self._listed_s = {}  # by instance
         self._subnets = {}  # of the instances that run
-        self._tokens = {}
+        self._forms, self._replies = {}, {}  # by token
         self._allowance, self._allowance_s = LAUNCH_BURST, time.monotonic()
         self._rate_lock = threading.Lock()
         self._on_launch, self._on_terminate = on_launch, on_terminate
@@ -131,8 +131,11 @@ class Ec2:
         return reply.status_code, reply.text
 
     def _RunInstances(self, request, form):
-        if known := self._tokens.get(form["ClientToken"]):
-            return known[1] if known[0] == form else _error(400, "IdempotentParameterMismatch")
+        # AWS does not say whether a refused request uses up its token, so assume that it does.
+        if self._forms.setdefault(form["ClientToken"], form) != form:
+            return _error(400, "IdempotentParameterMismatch")
+        if known := self._replies.get(form["ClientToken"]):
+            return known
         if form.keys() & {"SubnetId", "SecurityGroupId.1"} and self._has_interfaces(form):
             return _error(400, "InvalidParameterCombination")
         subnet = form.get("SubnetId") or form.get("NetworkInterface.1.SubnetId")
@@ -141,7 +144,7 @@ class Ec2:
         status, text = reply = self._forward(request, form)
         if status != 200:
             return reply
-        self._tokens[form["ClientToken"]] = form, reply
+        self._replies[form["ClientToken"]] = reply
         machine = ElementTree.fromstring(text).findtext(".//{*}instanceId")
         self._listed_s[machine] = time.monotonic() + LIST_DELAY_S
         if len(self._subnets) >= self.volume_limit:
