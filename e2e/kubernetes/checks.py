@@ -11,7 +11,7 @@ import node
 from control_plane import API_URL, wait_for
 from load import under_load
 from machine import CheckError
-from release import CHART, CONTROLLERS, POOL_NAMESPACE, Https, Release, expect
+from release import CHART, CONTROLLER_FLAGS, CONTROLLERS, POOL_NAMESPACE, Https, Release, expect
 from restore_check import restore
 
 
@@ -32,6 +32,8 @@ def resources(release: Release) -> None:
     expect(limits, {"cpu": "3", "memory": "556Mi", node.GPU_RESOURCE: "1"}, "the pod's limits")
     job = release.submit("test -e /etc/xce/pki/worker.key -a ! -r /etc/xce/pki/worker.key")
     expect(release.result(job), ("COMPLETED", 1), "the job that finds the key unreadable")
+    shared_kib = release.as_user("xce run -- df -k --output=size /dev/shm").split()[-1]
+    expect(int(shared_kib) > 64 << 10, True, f"whether /dev/shm's {shared_kib} KiB exceed 64 MiB")
 
 
 def metrics(release: Release) -> None:
@@ -87,6 +89,39 @@ def delete_pods(release: Release) -> None:
     _expect_all_new(before, _serving_pods(release))
 
 
+def wrong_flags(release: Release) -> None:
+    """An upgrade with wrong flags halts at each component's last pod, and another repairs it."""
+    wrong = "--no-such-flag"
+    valid = {"controller": CONTROLLER_FLAGS, "scheduler": [], "worker": []}
+    before = _serving_pods(release)
+    last = [max(name for name in before if name.startswith(f"xce-{each}-")) for each in valid]
+
+    def set_flags(*more: str) -> None:
+        values = (f"--set-json={c}.flags={json.dumps([*f, *more])}" for c, f in valid.items())
+        release.plane.helm("upgrade", "xce", CHART, "--reuse-values", *values)
+
+    def keeps_crashing(pod: Any) -> bool:
+        restarts = [each["restartCount"] for each in pod["status"].get("containerStatuses", [])]
+        return wrong in pod["spec"]["containers"][0]["args"] and max(restarts, default=0) > 1
+
+    def all_keep_crashing() -> bool:
+        pods = release.pods()
+        return all(name in pods and keeps_crashing(pods[name]) for name in last)
+
+    set_flags(wrong)
+    try:
+        wait_for("the last pods to crash repeatedly", all_keep_crashing)
+        after = _serving_pods(release)
+        for name in before.keys() - last:
+            now = after.get(name, {}).get("metadata", {})
+            old = before[name]["metadata"]["uid"]
+            expect((now.get("uid"), now.get("deletionTimestamp")), (old, None), f"the pod {name}")
+        expect(release.as_user("xce run -- id -un"), "user", "a job beside the broken pods")
+    finally:
+        set_flags()
+        release.wait_until_ready()
+
+
 def upgrade(release: Release) -> None:
     """Under load, an upgrade replaces all pods, adds a worker and renews the certificates."""
     authority, workers = release.secret("xce-authority"), release.secret("xce-worker")
@@ -107,7 +142,7 @@ def upgrade(release: Release) -> None:
 
 
 def lost_volume(release: Release) -> None:
-    """The manual's commands replace a controller's volume. Meanwhile, no other can be evicted."""
+    """The manual's commands replace a controller's volume. Meanwhile, no other is stopped."""
     kubectl = release.plane.kubectl
 
     def can_evict() -> bool:
@@ -120,6 +155,7 @@ def lost_volume(release: Release) -> None:
         kubectl("delete", "pvc/data-xce-controller-2", "pod/xce-controller-2")
         wait_for("the new pod", lambda: _phase(release, "xce-controller-2") == "Running")
         expect(can_evict(), False, "whether the budget allows an eviction")
+        expect("xce-controller-2 is not ready" in _refusal_of_upgrade(release), True, "a refusal")
         release.as_admin("cluster", "replace", 2)
         release.wait_until_ready()
         new = release.plane.get("pvc/data-xce-controller-2")["spec"]["volumeName"]
@@ -189,6 +225,14 @@ def _serving_pods(release: Release) -> dict[str, Any]:
     return release.pods("--selector=app.kubernetes.io/component!=certificates")
 
 
+def _refusal_of_upgrade(release: Release) -> str:
+    try:
+        release.plane.helm("upgrade", "xce", CHART, "--reuse-values", "--dry-run=server")
+    except CheckError as error:
+        return str(error)
+    return ""
+
+
 def _phase(release: Release, pod: str) -> str:
     return str(release.pods().get(pod, {}).get("status", {}).get("phase"))
 
@@ -234,6 +278,7 @@ ALL = [
     metrics,
     rights,
     worker_drain,
+    wrong_flags,
     upgrade,
     delete_pods,
     lost_volume,

@@ -22,6 +22,8 @@ WORKLOADS = [
 ]
 # The node has one CPU, which all pods share.
 _REQUESTS = {"cpu": "10m", "memory": "50Mi"}
+# Emulation makes heartbeats and probes expensive.
+CONTROLLER_FLAGS = ["--heartbeat-ms=200", "--election-timeout-ms=2000"]
 VALUES = {
     "image": {"repository": node.REPOSITORY, "tag": node.TAGS[0], "pullPolicy": "Never"},
     "kubernetes": {"apiUrl": API_URL, "clusterDomain": DOMAIN},
@@ -35,8 +37,7 @@ VALUES = {
         "requests": _REQUESTS,
     },
     "pools": {"namespace": POOL_NAMESPACE, "requests": _REQUESTS, "drainSeconds": 30},
-    # Emulation makes heartbeats and probes expensive.
-    "controller": {"flags": ["--heartbeat-ms=200", "--election-timeout-ms=2000"]},
+    "controller": {"flags": CONTROLLER_FLAGS},
     "probes": {"periodSeconds": 30, "timeoutSeconds": 30},
 }
 

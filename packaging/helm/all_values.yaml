@@ -11,7 +11,11 @@ controller:
   resources: {limits: {mark18: 1}}
   nodeSelector: {a: mark19}
   tolerations: [{key: mark20}]
-apiServer: {flags: [--mark21], hostNames: [mark22], resources: {limits: {mark23: 1}}}
+apiServer:
+  flags: [--mark21]
+  configSecret: mark46
+  hostNames: [mark22]
+  resources: {limits: {mark23: 1}}
 scheduler:
   flags: [--mark24]
   resources: {limits: {mark25: 1}}
@@ -26,6 +30,7 @@ worker:
   requests: {mark33: 1}
   drainSeconds: 2000000
   healthCheck: /mark34
+  podAnnotations: {a: mark47}
   flags: [--mark35]
   nodeSelector: {a: mark36}
   tolerations: [{key: mark37}]
@@ -33,6 +38,7 @@ pools:
   namespace: mark38
   requests: {mark39: 1}
   drainSeconds: 2000000
+  podAnnotations: {a: mark48}
   flags: [--mark40]
   nodeSelector: {a: mark41}
   tolerations: [{key: mark42}]

@@ -36,6 +36,10 @@ refuses cpus --set worker.cpus=500m
 refuses flags --set 'controller.flags={lease_ms=1}'
 refuses "listed twice" --set-json 'users=[{"name":"ann","uid":1000},{"name":"bob","uid":1000}]'
 refuses "user of the image" --set-json 'users=[{"name":"root","uid":1000}]'
+refuses "user of the image" --set-json 'users=[{"name":"backup","uid":1000}]'
+refuses "user of the image" --set-json 'users=[{"name":"ann","uid":65534}]'
 refuses pools.namespace --set pools.namespace=batch
 refuses worker.gpus --set worker.gpuType=h100
 release=1st refuses "release's name"
+
+output=$(python3 -B packaging/helm/check_pods.py 2>&1) || fail "$output"

@@ -39,6 +39,9 @@ controller:
 apiServer:
   # Further flags of xce_apiserver.
   flags: []
+  # Name of a secret with an apiserver.yaml, for single sign-on or portals. Its files are mounted
+  # in /etc/xce/apiserver. The chart's flags override the file.
+  configSecret: ""
   serviceType: ClusterIP
   # Further names in the HTTPS certificate, besides those of the service.
   hostNames: []
@@ -81,6 +84,8 @@ worker:
   maxUnavailable: 1
   # Path of a health check. The chart needs --health-check for draining.
   healthCheck: ""
+  # For example, karpenter.sh/do-not-disrupt: "true" keeps that autoscaler from evicting a worker.
+  podAnnotations: {}
   # Further flags of xcecd.
   flags: []
   nodeSelector: {}
@@ -94,6 +99,7 @@ pools:
   # As for the workers. The limits come from each pool.
   requests: {}
   drainSeconds: 3600
+  podAnnotations: {}
   flags: []
   nodeSelector: {}
   tolerations: []
@@ -116,3 +122,6 @@ kubernetes:
   # Kubernetes' API server, for the job that creates the certificates.
   apiUrl: https://kubernetes.default.svc
   clusterDomain: cluster.local
+
+# Allows the upgrade to this revision of the release while a controller or scheduler is down.
+forceRevision: 0

@@ -142,6 +142,17 @@ timeoutSeconds: {{ int .Values.probes.timeoutSeconds }}
 {{- end }}
 {{- end }}
 
+{{/* A worker's mount of /dev/shm, unless the site has one. A container's own has only 64 MiB. */}}
+{{- define "xce.shmMount" -}}
+{{- $paths := list }}
+{{- range .Values.volumeMounts }}
+{{- $paths = append $paths (clean (toString .mountPath)) }}
+{{- end }}
+{{- if not (has "/dev/shm" $paths) -}}
+- {name: xce-shm, mountPath: /dev/shm}
+{{- end }}
+{{- end }}
+
 {{/* Lets the short names of hosts resolve. */}}
 {{- define "xce.dns" -}}
 {{- $domain := .Values.kubernetes.clusterDomain -}}

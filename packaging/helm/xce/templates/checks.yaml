@@ -6,9 +6,13 @@
 {{- fail "pools.namespace must not be the release's namespace, which holds its keys" }}
 {{- end }}
 {{- $seen := dict }}
+{{- $taken := "root daemon bin sys sync games man lp mail news uucp proxy www-data backup list irc _apt nobody xce xce-controller xce-scheduler xce-apiserver" }}
 {{- range .Values.users }}
-{{- if has .name (list "root" "xce" "nobody" "daemon") }}
+{{- if has .name (splitList " " $taken) }}
 {{- fail (printf "users: %s is a user of the image" .name) }}
+{{- end }}
+{{- if eq (int .uid) 65534 }}
+{{- fail "users: the uid 65534 belongs to nobody, a user of the image" }}
 {{- end }}
 {{- range list .name (toString (int .uid)) }}
 {{- if hasKey $seen . }}

@@ -11,7 +11,6 @@ spec:
   replicas: 3
   ordinals: {start: 1} # a pod's number is its controller's ID
   podManagementPolicy: Parallel # no controller is ready without a majority
-  minReadySeconds: 5 # for the daemons to connect, before the next controller stops
   serviceName: {{ .Release.Name }}-controller
   selector:
     matchLabels: {{- include "xce.selector" $component | nindent 6 }}
@@ -77,6 +76,7 @@ spec:
           # The controller answers these only on loopback.
           readinessProbe:
             exec: {command: [curl, -sS, --fail-with-body, --noproxy, "*", "127.0.0.1:9991/readyz"]}
+            initialDelaySeconds: 10 # for the daemons to connect, before the next controller stops
             {{- include "xce.probeTimes" . | nindent 12 }}
           livenessProbe:
             exec: {command: [curl, -sS, --fail-with-body, --noproxy, "*", "127.0.0.1:9991/livez"]}
@@ -103,6 +103,9 @@ spec:
             - --tls-cert=/etc/xce/secret/apiserver-$(POD_NAME).crt
             - --tls-key=/etc/xce/secret/apiserver-$(POD_NAME).key
             - --data-dir=/var/lib/xce/apiserver
+            {{- if .Values.apiServer.configSecret }}
+            - --config=/etc/xce/apiserver/apiserver.yaml
+            {{- end }}
             {{- include "xce.flags" .Values.apiServer.flags | indent 12 }}
           env: {{- include "xce.podName" . | nindent 12 }}
           ports: [{name: https, containerPort: 9980}]
@@ -121,6 +124,9 @@ spec:
             - {name: xce-settings, mountPath: /etc/xce/xce.toml, subPath: xce.toml}
             - {name: xce-users, mountPath: /var/lib/extrausers}
             - {name: data, mountPath: /var/lib/xce/apiserver, subPath: apiserver}
+            {{- if .Values.apiServer.configSecret }}
+            - {name: api-config, mountPath: /etc/xce/apiserver}
+            {{- end }}
         - name: tokens
           {{- include "xce.image" . | nindent 10 }}
           args: [/usr/libexec/xce/pod/tokens, $(ID)]
@@ -147,6 +153,9 @@ spec:
               - {key: {{ $file }}, path: {{ $file }}}
               {{- end }}
               {{- end }}
+        {{- with .Values.apiServer.configSecret }}
+        - {name: api-config, secret: {secretName: {{ quote . }}, defaultMode: 288}} # 0440
+        {{- end }}
         - {name: restore, configMap: {name: {{ .Release.Name }}-restore, optional: true}}
         - {name: tmp, emptyDir: {}}
         - {name: tokens, emptyDir: {}}

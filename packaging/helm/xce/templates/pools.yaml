@@ -2,6 +2,9 @@
 {{- $pools := .Values.pools -}}
 metadata:
   labels: {{- include "xce.selector" (list . "pool") | nindent 4 }}
+  {{- with $pools.podAnnotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
   {{- include "xce.pod" (list . $pools) | nindent 2 }}
   subdomain: {{ .Release.Name }}-pool
@@ -15,11 +18,13 @@ spec:
       resources: {requests: {{ toJson $pools.requests }}}
       volumeMounts:
         - {name: xce-users, mountPath: /var/lib/extrausers}
+        {{- include "xce.shmMount" . | nindent 8 }}
         {{- range .Values.volumeMounts }}
         - {{ toJson . }}
         {{- end }}
   volumes:
     - {name: xce-users, configMap: {name: {{ .Release.Name }}-pool}}
+    - {name: xce-shm, emptyDir: {medium: Memory}}
     {{- range .Values.volumes }}
     - {{ toJson . }}
     {{- end }}

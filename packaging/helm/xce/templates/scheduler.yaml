@@ -6,7 +6,6 @@ spec:
   replicas: 2
   ordinals: {start: 1}
   podManagementPolicy: Parallel
-  minReadySeconds: 10 # a scheduler has no port to probe, and exits if its settings are invalid
   serviceName: {{ .Release.Name }}-scheduler
   selector:
     matchLabels: {{- include "xce.selector" $component | nindent 6 }}
@@ -30,6 +29,13 @@ spec:
             - --tls-key=/etc/xce/secret/scheduler-$(POD_NAME).key
             {{- include "xce.flags" .Values.scheduler.flags | indent 12 }}
           env: {{- include "xce.podName" . | nindent 12 }}
+          # A scheduler has no port to probe, and exits if its settings are invalid. That must halt
+          # an update, which ignores minReadySeconds in a parallel StatefulSet.
+          startupProbe:
+            exec: {command: ["true"]}
+            initialDelaySeconds: 10
+            failureThreshold: 30
+            {{- include "xce.probeTimes" . | nindent 12 }}
           resources: {{ toJson .Values.scheduler.resources }}
           securityContext: {{- include "xce.unprivileged" . | nindent 12 }}
           volumeMounts:

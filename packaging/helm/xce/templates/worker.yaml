@@ -13,6 +13,9 @@ spec:
   template:
     metadata:
       labels: {{- include "xce.selector" $component | nindent 8 }}
+      {{- with $worker.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
       {{- include "xce.pod" (list . $worker) | nindent 6 }}
       automountServiceAccountToken: false
@@ -32,6 +35,7 @@ spec:
             - {name: HEALTH_CHECK, value: {{ quote $worker.healthCheck }}}
           readinessProbe:
             exec: {command: [/usr/libexec/xce/pod/worker_ready]}
+            initialDelaySeconds: 10 # at first, the host's state is that of the previous pod
             {{- include "xce.probeTimes" . | nindent 12 }}
           resources:
             requests: {{ toJson $worker.requests }}
@@ -43,9 +47,11 @@ spec:
               {{- end }}
           volumeMounts:
             {{- include "xce.hostMounts" . | nindent 12 }}
+            {{- include "xce.shmMount" . | nindent 12 }}
             - {name: xce-data, mountPath: /var/lib/xce}
       volumes:
         {{- include "xce.hostVolumes" $component | nindent 8 }}
+        - {name: xce-shm, emptyDir: {medium: Memory}}
         - {name: xce-data, emptyDir: {}}
 ---
 # Gives each worker a name in DNS, also while it drains.

@@ -1,0 +1,139 @@
+"""Checks the rendered pods, and upgrades against a stand-in for Kubernetes. check.sh runs this."""
+
+import contextlib
+import http.server
+import json
+import os
+import re
+import subprocess
+import tempfile
+import threading
+import unittest
+from collections.abc import Iterator
+from pathlib import Path
+
+CHART = Path(__file__).with_name("xce")
+REPLICAS = {"controller": 3, "scheduler": 2}
+READY = {"status": {"conditions": [{"type": "Ready", "status": "True"}]}}
+UNREADY = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
+TERMINATING = READY | {"metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}}
+
+
+def render(*options: str, kubeconfig: str = os.devnull) -> subprocess.CompletedProcess[str]:
+    """Runs `helm template`, which renders revision 1."""
+    command = ["helm", "template", "xce", str(CHART), f"--kubeconfig={kubeconfig}", *options]
+    command += ["--kube-version=1.30.0", "--namespace=batch", "--set=image.repository=xce"]
+    return subprocess.run(command, capture_output=True, text=True, check=False)
+
+
+def objects_with(pods: dict[str, object]) -> dict[str, object]:
+    """Returns Kubernetes' answers by path. Other pods are ready, and None is a missing one."""
+    found: dict[str, object] = {}
+    for path, kind in (("/api/v1", "Pod"), ("/apis/apps/v1", "StatefulSet")):
+        found[path] = {
+            "resources": [{"name": f"{kind.lower()}s", "kind": kind, "namespaced": True}]
+        }
+    for component, count in REPLICAS.items():
+        names = [f"{component}-{number + 1}" for number in range(count)]
+        found[f"/apis/apps/v1/namespaces/batch/statefulsets/xce-{component}"] = {
+            "kind": "StatefulSet",
+            "spec": {"replicas": count},
+            "status": {"readyReplicas": sum(pods.get(name) != UNREADY for name in names)},
+        }
+        for name in names:
+            if isinstance(pod := pods.get(name, READY), dict):
+                found[f"/api/v1/namespaces/batch/pods/xce-{name}"] = pod | {"kind": "Pod"}
+    return found
+
+
+@contextlib.contextmanager
+def serving(objects: dict[str, object]) -> Iterator[str]:
+    """Serves the objects on loopback, and yields the path of a kubeconfig."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            found = objects.get(self.path.partition("?")[0])
+            self.send_response(200 if found else 404)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(json.dumps(found or {}).encode())
+
+        def log_message(self, *_: object) -> None:
+            pass
+
+    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+    cluster = {"server": f"http://127.0.0.1:{server.server_port}"}
+    config = {
+        "clusters": [{"name": "test", "cluster": cluster}],
+        "contexts": [{"name": "test", "context": {"cluster": "test"}}],
+        "current-context": "test",
+    }
+    with server, tempfile.NamedTemporaryFile("w") as file:
+        print(json.dumps(config), file=file, flush=True)
+        try:
+            yield file.name
+        finally:
+            server.shutdown()
+
+
+class ChartTest(unittest.TestCase):
+    """Needs `helm` on PATH."""
+
+    def _upgrade(self, pods: dict[str, object], *options: str) -> str:
+        """Returns the refusal, or nothing."""
+        with serving(objects_with(pods)) as kubeconfig:
+            done = render("--is-upgrade", "--dry-run=server", *options, kubeconfig=kubeconfig)
+        return done.stderr if done.returncode else ""
+
+    def _manifest(self, template: str, *options: str) -> str:
+        done = render(f"--show-only=templates/{template}.yaml", *options)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout
+
+    def test_an_upgrade_is_refused_if_it_would_stop_a_second_pod(self) -> None:
+        """Kubernetes would begin with the last pod."""
+        for name, pod in (
+            ("controller-1", UNREADY),
+            ("controller-2", None),
+            ("controller-2", TERMINATING),
+            ("scheduler-1", UNREADY),
+        ):
+            self.assertIn(f"xce-{name} is not ready", self._upgrade({name: pod}))
+
+    def test_an_upgrade_may_repair_the_last_pod_or_a_failed_installation(self) -> None:
+        """Neither stops a pod that is needed."""
+        self.assertEqual(self._upgrade({"controller-3": UNREADY, "scheduler-2": UNREADY}), "")
+        self.assertEqual(self._upgrade({f"controller-{n}": UNREADY for n in (1, 2, 3)}), "")
+
+    def test_force_applies_to_one_revision(self) -> None:
+        """--reuse-values keeps the value for later upgrades."""
+        down: dict[str, object] = {"controller-1": UNREADY}
+        self.assertEqual(self._upgrade(down, "--set=forceRevision=1"), "")
+        self.assertIn("forceRevision=1", self._upgrade(down, "--set=forceRevision=7"))
+
+    def test_a_daemon_that_exits_at_once_never_counts_as_ready(self) -> None:
+        """An update of a parallel StatefulSet may ignore minReadySeconds."""
+        for template in ("controller", "scheduler", "worker"):
+            probe = r"(readiness|startup)Probe:\n.*exec:.*\n *initialDelaySeconds: [1-9]"
+            self.assertRegex(self._manifest(template), probe)
+
+    def test_workers_mount_shared_memory_once(self) -> None:
+        """Kubernetes refuses two mounts at one path."""
+        own = '--set-json=volumeMounts=[{"name":"own","mountPath":"/dev/shm"}]'
+        for template in ("worker", "pools"):
+            for options in ([], [own]):
+                manifest = self._manifest(template, "--set=pools.namespace=pools", *options)
+                self.assertEqual(manifest.count("/dev/shm"), 1, manifest)
+
+    def test_all_users_of_the_image_are_refused(self) -> None:
+        """They come from Debian's base system and from XCE's packages."""
+        base = Path("/usr/share/base-passwd/passwd.master").read_text()
+        own = (CHART.parents[1] / "systemd/xce.sysusers").read_text()
+        [listed] = re.findall(r'\$taken := "(.*?)"', (CHART / "templates/checks.yaml").read_text())
+        names = re.findall(r"(?m)^[^:]+(?=:)", base) + re.findall(r"(?m)^u (\S+)", own)
+        self.assertEqual(set(names) - set(listed.split()), set())
+
+
+if __name__ == "__main__":
+    unittest.main()
