@@ -32,8 +32,9 @@ mapfile -t wanted < <(sed -e "$skip" -e 's/#.*//' "$root/tools/packages.txt" | t
 [ "${1:-}" != arm64 ] || [ "$(uname -m)" = aarch64 ] || wanted+=(g++-aarch64-linux-gnu)
 [ "${1:-}" != slurm-suite ] || wanted+=(expect)
 [ "${1:-}" != fuzz ] || wanted+=(libfuzzer-14-dev libclang-rt-14-dev)
-# Under .ci/run the linters have no terminal on which sudo could ask, so the tests install them.
-[ "${1:-}" != lint ] && [ -z "${XCE_WAITING_MARK:-}" ] || wanted+=(clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev python3-venv shellcheck shfmt zstd)
+if [ "${1:-}" = lint ] || [ -n "${XCE_INSTALL_LINTERS:-}" ]; then
+  wanted+=(clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev python3-venv shellcheck shfmt zstd)
+fi
 command -v npm >/dev/null || wanted+=(npm)
 missing=()
 for p in "${wanted[@]}"; do installed "$p" || missing+=("$p"); done
@@ -65,19 +66,33 @@ find_go() {
   done
 }
 
-backports() { # PACKAGE...: install from Debian's backports suite of this machine's own mirror
-  local uri keys dir
-  uri=$(cat /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources 2>/dev/null |
-    sed -nE -e 's#^URIs:[[:space:]]*([^[:space:]]*/debian)/?([[:space:]].*)?$#\1#p' -e 's#^deb([[:space:]]+\[[^]]*\])?[[:space:]]+([^[:space:]]*/debian)/?[[:space:]].*#\2#p' | head -n 1 || true)
+mirror_of_debian() {
+  cat /etc/apt/sources.list /etc/apt/sources.list.d/*.list /etc/apt/sources.list.d/*.sources 2>/dev/null |
+    sed -nE -e 's#^URIs:[[:space:]]*([^[:space:]]*/debian)/?([[:space:]].*)?$#\1#p' -e 's#^deb([[:space:]]+\[[^]]*\])?[[:space:]]+([^[:space:]]*/debian)/?[[:space:]].*#\2#p' | head -n 1 || true
+}
+
+backports() { # PACKAGE...: install from Debian's backports suite of this machine's own mirror, or else of Debian's archive
+  local uri keys dir source expires=yes
+  uri=$(mirror_of_debian)
   [ -n "$uri" ] || die "found no Debian mirror in /etc/apt/sources.list*: add one, or install $* from bookworm-backports by hand"
   keys=/usr/share/keyrings/debian-archive-keyring.gpg
   dir=$(mktemp -d); chmod 755 "$dir"; mkdir -p "$dir/parts" "$dir/lists/partial"
   cat /etc/apt/sources.list.d/debian.sources >"$dir/parts/debian.sources" 2>/dev/null || true
-  printf 'Types: deb\nURIs: %s\nSuites: bookworm-backports\nComponents: main\nSigned-By: %s\n' "$uri" "$keys" >"$dir/parts/backports.sources"
   local opts=(-o "Dir::Etc::sourceparts=$dir/parts" -o "Dir::State::lists=$dir/lists")
-  as_root apt-get -qq "${opts[@]}" update || die "could not read bookworm-backports from $uri"
-  apt_install "${opts[@]}" -t bookworm-backports --reinstall --allow-downgrades install "$@" || die "could not install $* from bookworm-backports"
+  # Mirrors drop a suite after its end of life. The archive's copy is still signed, but has expired.
+  for source in "$uri" http://archive.debian.org/debian; do
+    printf 'Types: deb\nURIs: %s\nSuites: bookworm-backports\nComponents: main\nSigned-By: %s\nCheck-Valid-Until: %s\n' \
+      "$source" "$keys" "$expires" >"$dir/parts/backports.sources"
+    if as_root apt-get -qq "${opts[@]}" update &&
+      apt_install "${opts[@]}" -t bookworm-backports --reinstall --allow-downgrades install "$@"; then
+      as_root rm -rf "$dir"
+      return
+    fi
+    say "could not install from bookworm-backports at $source"
+    expires=no
+  done
   as_root rm -rf "$dir"
+  die "install $* from bookworm-backports by hand"
 }
 
 from_backports=()
