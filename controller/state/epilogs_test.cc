@@ -200,6 +200,51 @@ TEST_F(EpilogTest, AFailedPrologOnAnotherHostHoldsTheJobOnceItsFirstHostHasRepor
   EXPECT_EQ(job(id).reason, "no scratch disk");
 }
 
+TEST_F(EpilogTest, AScriptThatCompletedBeforeAPrologFailedKeepsItsResult) {
+  upgrade_to(kVersion06);
+  for (const bool never_again : {false, true}) {
+    const JobId id =
+        start(with([never_again](JobOptions& options) { options.never_again = never_again; }));
+    prolog_fails("n2", id);
+    end(id, JobState::kCompleted);
+    epilog_ends("n1", id);
+    epilog_ends("n2", id);
+    EXPECT_EQ(job(id).state, JobState::kCompleted);
+    EXPECT_EQ(job(id).attempts->stop, StopCause::kNone);
+    EXPECT_FALSE(job(id).user_hold);
+    EXPECT_EQ(host("n2").state, HostState::kDrained);
+    run(root(), HostControl{HostAction::kResume, "n2", ""});
+  }
+}
+
+TEST_F(EpilogTest, AUsersOrderOutlastsAStopForAProlog) {
+  upgrade_to(kVersion06);
+  const auto state_after = [this](JobAction action, JobState outcome) {
+    const JobId id = start(a_job(), {"n3", "n4"});
+    prolog_fails("n4", id);
+    EXPECT_EQ(order(alice(), action, id), 0);
+    end(id, outcome);
+    run(root(), HostControl{HostAction::kResume, "n4", ""});
+    return job(id).state;
+  };
+  EXPECT_EQ(state_after(JobAction::kRequeue, JobState::kCompleted), JobState::kPending);
+  EXPECT_EQ(state_after(JobAction::kRequeueHold, JobState::kCompleted), JobState::kHeld);
+  EXPECT_EQ(state_after(JobAction::kKill, JobState::kCompleted), JobState::kCompleted);
+  EXPECT_EQ(state_after(JobAction::kRequeue, JobState::kKilled), JobState::kHeld);
+  EXPECT_EQ(state_after(JobAction::kKill, JobState::kKilled), JobState::kFailed);
+}
+
+TEST_F(EpilogTest, AStepThatRunsOutOfMemoryDoesNotHideAFailedProlog) {
+  upgrade_to(kVersion06);
+  const JobId id = start(a_job(), {"n3", "n4"}), step = start_step(id);
+  prolog_fails("n4", id);
+  end(step, JobState::kFailed, 1, {}, Why::kMemory);
+  end(step + 1, JobState::kKilled);
+  end(id, JobState::kKilled);
+  EXPECT_EQ(job(id).state, JobState::kHeld);
+  EXPECT_EQ(job(id).reason, "no scratch disk");
+}
+
 TEST_F(EpilogTest, AFailedPrologStopsOnlyAnAttemptThatNeedsThatHost) {
   upgrade_to(kVersion06);
   Recovery no_kill;

@@ -104,6 +104,30 @@ void withdraw_stop(Tables& tables, Job& job) {
   job.kill_signal = 0;
 }
 
+// Whether the attempt is being stopped for a failed prolog, and its script has not ended yet.
+bool awaits_prolog_verdict(const Tables& tables, const Job& job) {
+  return tables.follows(rule::kPrologsOnEveryHost) && job.attempts->outcome_why == Why::kLaunch &&
+         !script_has_ended(job);
+}
+
+void requeue_held(Tables& tables, Job& job) {
+  job.user_hold = true;
+  tables.requeue_wanted.insert(job.id);
+}
+
+// A failed prolog fails the attempt, unless the script has completed before it could be stopped.
+// Until that is known, any hold or request to requeue the job is a user's.
+void apply_prolog_failure(Tables& tables, Job& job, ScriptEnd* end) {
+  if (awaits_prolog_verdict(tables, job)) {
+    if (end->outcome == JobState::kCompleted) {
+      if (job.ended_by == 0 && !job.admin_kill) withdraw_stop(tables, job);
+      return;
+    }
+    if (job.attempts->stop != StopCause::kCancelled) requeue_held(tables, job);
+  }
+  *end = {JobState::kFailed, Why::kLaunch, end->time_ms, job.attempts->outcome_reason};
+}
+
 // The job's AttemptLog::expedited_ms once the current attempt is over.
 uint64_t expedited_ms_after(const ApplyContext& context, const Job& job) {
   if (!context.tables.follows(rule::kBoundedPrecedence) || !keeps_hosts(job)) return 0;
@@ -233,7 +257,7 @@ void record_attempt(const Tables& tables, Job& job) {
 
 void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   if (job.attempts->outcome_why == Why::kLaunch && context.tables.follows(rule::kSitePrograms))
-    end = {JobState::kFailed, Why::kLaunch, end.time_ms, job.attempts->outcome_reason};
+    apply_prolog_failure(context.tables, job, &end);
   if (end.outcome != JobState::kCompleted && is_stopped_for_idle_gpus(job))
     end.reason = job.attempts->outcome_reason;
   if (end.outcome == JobState::kLost) fail_attempt(context, job, job.allocs.front().host);
@@ -292,10 +316,8 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
 
 void stop_for_prolog(ApplyContext& context, Job& job, const CodedText& reason) {
   const bool restarts = !job.spec.options->never_again;
-  if (restarts) {
-    job.user_hold = true;
-    context.tables.requeue_wanted.insert(job.id);
-  }
+  if (restarts && !context.tables.follows(rule::kPrologsOnEveryHost))
+    requeue_held(context.tables, job);
   job.desired = Desired::kKill;
   job.kill_signal = 0;
   job.reason = reason;
@@ -411,6 +433,7 @@ void add_step_usage(ApplyContext& context, const Job& step) {
         edit_attempts(job, [](AttemptLog& log) { log.usage_has_steps = true; });
     }
     if (step.why == Why::kMemory && has_hosts(job.state) && !has_failed_gpu(job) &&
+        !awaits_prolog_verdict(context.tables, job) &&
         (job.spec.recovery->retry_memory_percent != 0 ||
          context.tables.follows(rule::kStepMemoryFailures)) &&
         (!script_has_ended(job) || job.attempts->unconfirmed))

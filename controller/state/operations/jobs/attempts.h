@@ -30,6 +30,7 @@ struct ScriptEnd {
 // The job's script has ended, or is given up.
 void end_script(ApplyContext& context, Job& job, ScriptEnd end);
 // A prolog of the attempt has failed. The job is stopped and held, or fails if it cannot restart.
+// If its script turns out to have completed, it keeps that result.
 void stop_for_prolog(ApplyContext& context, Job& job, const CodedText& reason);
 // The same, but a job that is still STARTING ends now, because its script will not run.
 void fail_prolog(ApplyContext& context, Job& job, const CodedText& reason);
