@@ -2,6 +2,8 @@
 #include "libxce/codes/parts.h"
 
 #include "controller/state/attempts_testutil.h"
+#include "libxce/fit/parts.h"
+#include "libxce/model/size.h"
 
 namespace xce::state {
 namespace {
@@ -94,6 +96,84 @@ TEST_F(Parts, OnlyAHeterogeneousJobReservesIdsForItsParts) {
   EXPECT_TRUE(refusal(spec).is(code::kInvalidHeterogeneousJob));
 }
 
+using HostLists = std::vector<std::vector<std::string>>;
+
+HostLists hosts_of_views(const Job& job) {
+  HostLists hosts;
+  for (const Job& view : fit::views_of_parts(job)) hosts.push_back(view.allocs.hosts());
+  return hosts;
+}
+
+TEST(LostParts, ARemovedHostStaysInItsPartOfAHeterogeneousJob) {
+  for (const bool requeue : {false, true}) {
+    AttemptCluster c(3, kVersion06);
+    JobSpec spec = Cluster::with([](JobOptions& options) { options.heterogeneous = true; },
+                                 with_parts({{1, 1}, {1, 1}, {1, 1}}));
+    spec.requeue = requeue;
+    const JobId id = c.start(spec, {"n1", "n2", "n3"});
+    c.silence("n2");
+    ASSERT_EQ(c.run(root(), HostControl{HostAction::kRemoveLost, "n2", ""}).status, 0);
+    const HostLists placed = {{"n1"}, {"n2"}, {"n3"}};
+    EXPECT_EQ(hosts_of_views(c.job(id)), placed);
+    c.end(id, JobState::kKilled);
+    if (requeue)
+      EXPECT_EQ(c.job(id).attempts->earlier.at(0).hosts, "n[1-3]");
+    else
+      EXPECT_EQ(hosts_of_views(c.job(id)), placed);
+    EXPECT_EQ(c.state.check_invariants(), std::vector<std::string>{});
+  }
+}
+
+TEST(LostParts, ANoKillJobListsItsRemainingHostsAndAtItsEndAllOfThem) {
+  std::vector<std::string> losses = {"n2", "n3", "n5"};
+  do {
+    AttemptCluster c(5, kVersion06);
+    JobSpec spec = with_parts({{2, 1}, {3, 1}});
+    Recovery recovery;
+    recovery.no_kill = true;
+    spec.recovery = recovery;
+    const JobId id = c.start(spec, {"n1", "n2", "n3", "n4", "n5"});
+    for (const std::string& host : losses) {
+      c.silence(host);
+      c.give_up(HostAction::kTimeOut, host);
+    }
+    EXPECT_EQ(fit::hosts_of_parts(c.job(id)), (HostLists{{"n1"}, {"n4"}}));
+    c.end(id, JobState::kCompleted);
+    EXPECT_EQ(fit::hosts_of_parts(c.job(id)), (HostLists{{"n1", "n2"}, {"n3", "n4", "n5"}}));
+    EXPECT_EQ(c.state.check_invariants(), std::vector<std::string>{});
+  } while (std::next_permutation(losses.begin(), losses.end()));
+}
+
+TEST(LostParts, AJobThatItsHostGivesBackForgetsItsDroppedHosts) {
+  AttemptCluster c(3, kVersion06);
+  Recovery recovery;
+  recovery.no_kill = true;
+  JobSpec spec = AttemptCluster::job_with(/*requeue=*/false, recovery);
+  spec.nodes = 2;
+  const JobId id = c.run(alice(), spec).job;
+  c.dispatch(c.plan(id, {"n1", "n2"}));
+  c.silence("n2");
+  c.give_up(HostAction::kTimeOut, "n2");
+  Report given_back = c.report("n1", NotifyKind::kFail, id);
+  given_back.outcome = JobState::kPending;
+  c.notify("n1", {given_back});
+  c.start_again(id, {"n1", "n3"});
+  c.end(id, JobState::kCompleted);
+  EXPECT_EQ(c.job(id).allocs.hosts(), (std::vector<std::string>{"n1", "n3"}));
+}
+
+// Controllers of two releases must agree on the size of a job.
+TEST(LostParts, UnusedFieldsOfAnAttemptAddNothingToItsSizeIn05) {
+  constexpr size_t kBytesOfFieldsOf05 = 80;
+  AttemptLog log;
+  log.retried = 1;
+  Job as_in_04, as_in_05;
+  as_in_04.attempts = log;
+  log.behind_job = 1;
+  as_in_05.attempts = log;
+  EXPECT_EQ(encoded_bytes(as_in_05, true), encoded_bytes(as_in_04, true) + kBytesOfFieldsOf05);
+}
+
 class PartQueues : public Parts {
  protected:
   PartQueues() {
@@ -156,6 +236,17 @@ TEST_F(PartQueues, TheJobCountsInTheStrictestQueue) {
   cpu.max_running = 1;
   update_queues();
   EXPECT_TRUE(submit().message.is(code::kPartQueuesConflict));
+}
+
+TEST_F(PartQueues, TheJobCountsInAQueueThatAllowsAllItsHosts) {
+  cpu.max_nodes = 1;
+  update_queues();
+  const Result submitted = submit();
+  ASSERT_EQ(submitted.status, 0) << submitted.message.text();
+  EXPECT_EQ(c.job(submitted.job).spec.queue, "gpu");
+  gpu.max_nodes = 1;
+  update_queues();
+  EXPECT_EQ(submit().message.code(), "hosts_over_queue_limit");
 }
 
 TEST_F(PartQueues, AWaitingJobCannotBypassALaterLimit) {

@@ -260,9 +260,38 @@ std::vector<JobSpec> split_by_queue(const JobSpec& spec) {
   return all;
 }
 
+std::vector<Alloc> allocs_as_placed(const Job& job) {
+  const std::vector<Alloc>& dropped = job.attempts->dropped_allocs;
+  const std::vector<uint32_t>& places = job.attempts->dropped_places;
+  std::vector<Alloc> all;
+  auto kept = job.allocs.begin();
+  for (size_t i = 0; i < std::min(dropped.size(), places.size()); ++i) {
+    while (all.size() < places[i] && kept != job.allocs.end()) all.push_back(*kept++);
+    all.push_back(dropped[i]);
+  }
+  while (kept != job.allocs.end()) all.push_back(*kept++);
+  return all;
+}
+
+std::vector<std::vector<std::string>> hosts_of_parts(const Job& job) {
+  const std::vector<JobPart>& parts = job.spec.options->parts;
+  const std::vector<uint32_t>& dropped = job.attempts->dropped_places;
+  std::vector<std::vector<std::string>> hosts(parts.size());
+  if (parts.empty() || job.allocs.size() + dropped.size() != job.spec.nodes) return hosts;
+  size_t rank = 0, skipped = 0;
+  for (const Alloc& alloc : job.allocs) {
+    for (; skipped < dropped.size() && dropped[skipped] == rank; ++skipped) ++rank;
+    hosts[part_of_rank(parts, rank++)].push_back(alloc.host);
+  }
+  return hosts;
+}
+
 std::vector<Job> views_of_parts(const Job& job) {
   std::vector<Job> views;
   if (!is_heterogeneous(job.spec)) return views;
+  // A worker's copy for the prolog may list the dropped hosts already.
+  const std::vector<Alloc> allocs =
+      job.allocs.size() < job.spec.nodes ? allocs_as_placed(job) : job.allocs.get();
   size_t first = 0;  // place in the allocation
   for (JobSpec& part : parts_of(job.spec)) {
     JobOptions options = part.options;
@@ -274,8 +303,8 @@ std::vector<Job> views_of_parts(const Job& job) {
     Job& view = views.emplace_back(job);
     view.id += options.part_number;
     view.allocs.clear();
-    for (size_t place = first; place < std::min(first + part.nodes, job.allocs.size()); ++place)
-      view.allocs.push_back(job.allocs[place]);
+    for (size_t place = first; place < std::min(first + part.nodes, allocs.size()); ++place)
+      view.allocs.push_back(allocs[place]);
     first += part.nodes;
     view.spec = std::move(part);
     view.spec.options = std::move(options);

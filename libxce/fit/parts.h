@@ -65,8 +65,13 @@ std::vector<std::string> queues_of_parts(const JobSpec& spec);
 // For each of those queues, the job with only the parts that are in it.
 std::vector<JobSpec> split_by_queue(const JobSpec& spec);
 
-// Each part of a heterogeneous job as a job of its own, with its ID, request and hosts. Empty for
-// any other job, and for such a view.
+// The allocation as it was placed, including the lost hosts that have since been dropped from it.
+std::vector<Alloc> allocs_as_placed(const Job& job);
+// For each part, those of its hosts that are in the job's allocation.
+std::vector<std::vector<std::string>> hosts_of_parts(const Job& job);
+
+// Each part of a heterogeneous job as a job of its own, with its ID, request and hosts, including
+// dropped ones. Empty for any other job, and for such a view.
 std::vector<Job> views_of_parts(const Job& job);
 inline bool is_view_of_part(const Job& job) { return job.spec.options->part_count != 0; }
 // The ID under which the cluster knows the job, even if `job` is a view of one part.

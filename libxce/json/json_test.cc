@@ -248,6 +248,12 @@ TEST(Json, OnlyAJobWithPartsListsItsHostsByPart) {
   EXPECT_EQ(json_of(job, false)["part_hosts"].dump(), "[[],[]]");
   job.allocs = {{"c", 1, 0, {}}, {"a", 1, 0, {}}, {"b", 1, 0, {}}};
   EXPECT_EQ(json_of(job, false)["part_hosts"].dump(), R"([["c"],["a","b"]])");
+  job.allocs = {{"c", 1, 0, {}}, {"b", 1, 0, {}}};
+  AttemptLog log;
+  log.dropped_allocs = std::vector<Alloc>{{"a", 1, 0, {}}};
+  log.dropped_places = std::vector<uint32_t>{1};
+  job.attempts = log;
+  EXPECT_EQ(json_of(job, false)["part_hosts"].dump(), R"([["c"],["b"]])");
 }
 
 TEST(Json, WaitingTasksOfAnArray) {

@@ -18,15 +18,6 @@ bool ended_after_running(const Job& job) {
   return is_ended(job.state) && (job.start_ms != 0 || job.exit_code != 0);
 }
 
-Json hosts_by_part(const Job& job) {
-  const std::vector<JobPart>& parts = job.spec.options->parts;
-  Json lists(parts.size(), Json::array());
-  if (job.allocs.size() != job.spec.nodes) return lists;
-  for (size_t rank = 0; rank < job.allocs.size(); ++rank)
-    lists[fit::part_of_rank(parts, rank)].push_back(job.allocs[rank].host);
-  return lists;
-}
-
 std::string indices_of(const Job& job) {
   return text_of(job.indices.get().part(job.indices_at, job.tasks, kShownRanges), job.tasks);
 }
@@ -130,7 +121,7 @@ Json json_of(const Job& job, bool full) {
   Json hosts = Json::array();
   for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
   append(&out, "hosts", std::move(hosts));
-  if (fit::has_parts(job.spec)) append(&out, "part_hosts", hosts_by_part(job));
+  if (fit::has_parts(job.spec)) append(&out, "part_hosts", Json(fit::hosts_of_parts(job)));
   write_attempts(job, full, &out);
   write_fields(job.spec, &out);
   if (full) write_fields(job.spec.body == nullptr ? JobBody{} : *job.spec.body, &out);
@@ -241,14 +232,21 @@ Json ArraySummary::json() const {
 
 std::string json_text(const Json& json, bool indented) {
   std::string text = json.dump(indented ? 2 : -1, ' ', false, Json::error_handler_t::replace);
-  if (text.find('\xc2') == std::string::npos) return text;
-  // JSON allows the control characters U+0080 to U+009F as they are, but terminals obey them.
+  if (text.find('\xc2') == std::string::npos && text.find('\xe2') == std::string::npos) return text;
+  // JSON allows the control characters U+0080 to U+009F and the bidirectional overrides and isolates
+  // as they are, but terminals obey them.
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '\xc2' && static_cast<uint8_t>(text[i + 1]) < 0xa0)
+    const int rune =  // of the three-byte sequences, only those from U+2000 to U+2FFF
+        text[i] == '\xe2' ? 0x2000 | (text[i + 1] & 0x3f) << 6 | (text[i + 2] & 0x3f) : 0;
+    if (text[i] == '\xc2' && static_cast<uint8_t>(text[i + 1]) < 0xa0) {
       absl::StrAppend(&out, "\\u00", absl::Hex(static_cast<uint8_t>(text[++i])));
-    else
+    } else if ((rune >= 0x202a && rune <= 0x202e) || (rune >= 0x2066 && rune <= 0x2069)) {
+      absl::StrAppend(&out, "\\u", absl::Hex(rune));
+      i += 2;
+    } else {
       out += text[i];
+    }
   }
   return out;
 }

@@ -56,6 +56,7 @@ constexpr size_t kFields05 = std::is_same_v<T, JobOptions> ? 60
                              : std::is_same_v<T, Step>     ? 16
                              : std::is_same_v<T, JobPart>  ? 5
                              : std::is_same_v<T, HostAttrs> ? 21
+                             : std::is_same_v<T, AttemptLog> ? 37  // with the two about restores
                                                            : SIZE_MAX;
 
 // The rules of a record count for nothing, so that it has the same size under each of them.

@@ -56,6 +56,8 @@ void clear_attempt(Job& job) {
     log.paused_at_ms = log.resumed_at_ms = log.lent_at_ms = 0;
     log.suspended_ms = 0;
     log.lent_cpus.clear();
+    log.dropped_allocs.clear();
+    log.dropped_places.clear();
     log.stop = StopCause::kNone;
     log.lost_host.clear();
     log.unfenced = log.unconfirmed = log.usage_has_steps = false;

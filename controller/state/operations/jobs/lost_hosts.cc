@@ -34,11 +34,27 @@ std::vector<JobId> live_ids_on(const JobTable& jobs, const std::string& host) {
   return ids;
 }
 
+// `place` is the host's position among those that the job still has.
+void remember_dropped_host(Job& job, size_t place) {
+  edit_attempts(job, [&job, place](AttemptLog& log) {
+    std::vector<Alloc> allocs = log.dropped_allocs;
+    std::vector<uint32_t> places = log.dropped_places;
+    size_t before = 0;  // dropped hosts
+    while (before < places.size() && places[before] <= place + before) ++before;
+    const auto at = static_cast<std::ptrdiff_t>(std::min(before, allocs.size()));
+    allocs.insert(allocs.begin() + at, job.allocs[place]);
+    places.insert(places.begin() + at, static_cast<uint32_t>(place + before));
+    log.dropped_allocs = std::move(allocs);
+    log.dropped_places = std::move(places);
+  });
+}
+
 // Frees one host's share of a job that continues, and charges it until now.
 void release_share(ApplyContext& context, Job& job, size_t place) {
   const Alloc& alloc = job.allocs[place];
   charge_dropped_host(context, job, alloc);
   release_alloc(context, job, place);
+  if (context.tables.follows(rule::kPartsKeepHosts)) remember_dropped_host(job, place);
   edit_attempts(job, [place](AttemptLog& log) {
     if (place < log.lent_cpus.size())
       log.lent_cpus.erase(log.lent_cpus.begin() + static_cast<std::ptrdiff_t>(place));

@@ -20,6 +20,7 @@
 #include "libxce/base/check.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/steps.h"
+#include "libxce/fit/parts.h"
 
 namespace xce::state {
 namespace {
@@ -35,6 +36,17 @@ void apply_holds_of_04(ApplyContext& context, Job& job, CodedText reason) {
   job.reason = steps ? code::kWaitingForEarlierSteps().with_text(old_text::kWaitsForSteps)
                      : std::move(reason);
   job.eligible_ms = steps || held ? 0 : context.now_ms;
+}
+
+// The record of an ended attempt has all its hosts. Call it after they have been released, and
+// before set_end() counts the record's size.
+void list_dropped_hosts_again(JobTable& jobs, Job& job) {
+  if (job.attempts->dropped_places.empty()) return;
+  jobs.set_allocs(job, fit::allocs_as_placed(job));
+  edit_attempts(job, [](AttemptLog& log) {
+    log.dropped_allocs.clear();
+    log.dropped_places.clear();
+  });
 }
 
 }  // namespace
@@ -98,6 +110,7 @@ void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, 
   if (has_hosts(job.state)) charge_attempt(context, job, outcome, end_ms);
   if (has_hosts(job.state)) release_hosts(context, job);
   context.tables.jobs.set_state(job, outcome);
+  list_dropped_hosts_again(context.tables.jobs, job);
   context.touch(job);
   context.tables.jobs.set_end(job, end_ms);
   job.reason = std::move(reason);

@@ -58,12 +58,15 @@ CodedText conflict_of_queues(const Tables& tables, const std::string& own,
 
 Result choose_counting_queue(const Tables& tables, JobSpec& spec) {
   const std::vector<std::string> all = fit::queues_of_parts(spec);
+  const std::string* chosen = nullptr;  // if none takes that many hosts, it refuses the job
   for (const std::string& name : all) {
     if (!conflict_of_queues(tables, name, all).empty()) continue;
-    spec.queue = name;
-    return {};
+    chosen = &name;
+    if (is_as_strict(spec.nodes, tables.queues.at(name).max_nodes)) break;
   }
-  return refuse(conflict_of_queues(tables, all.front(), all));
+  if (chosen == nullptr) return refuse(conflict_of_queues(tables, all.front(), all));
+  spec.queue = *chosen;
+  return {};
 }
 
 const Queue* find_queue_or_default(const Tables& tables, const std::string& name) {
