@@ -285,6 +285,42 @@ TEST(Steps, HaveWhatIsLeftOfTheTimeLimit) {
   EXPECT_EQ(c.job(2).spec.time_limit_s, 170u);
 }
 
+TEST(Steps, KeepTheirOwnShorterLimitWhenThatOfTheJobChanges) {
+  JobSpec spec = a_job();
+  spec.time_limit_s = 100;
+  TwoHosts c(spec);
+  Entry upgrade;
+  upgrade.time_ms = c.time_ms;
+  upgrade.version = kVersion06;
+  c.state.apply(++c.index, upgrade);
+  const auto add_step = [&c](uint32_t limit_s) {
+    JobSpec asked = a_step(1, {"*"});
+    Step step = *asked.step;
+    step.own_time_limit_s = 7;  // only the controllers set this
+    asked.step = std::make_shared<const Step>(step);
+    asked.time_limit_s = limit_s;
+    return c.run(alice(), asked).job;
+  };
+  const auto set_limit = [&c](JobId id, uint32_t limit_s) {
+    JobControl control{{id}, JobAction::kModify};
+    control.modify_mask = bit_of(JobChange::time_limit_s);
+    control.modify.time_limit_s = limit_s;
+    EXPECT_EQ(c.run(root(), control).message, "");
+  };
+  const JobId steps[] = {add_step(0), add_step(50), add_step(150), add_step(50)};
+  set_limit(steps[3], 40);
+  const auto limits_under = [&](uint32_t job_limit_s) {
+    set_limit(1, job_limit_s);
+    std::vector<uint32_t> limits_s;
+    for (const JobId id : steps) limits_s.push_back(c.job(id).spec.time_limit_s);
+    return limits_s;
+  };
+  EXPECT_EQ(limits_under(30), (std::vector<uint32_t>{30, 30, 30, 30}));
+  EXPECT_EQ(limits_under(200), (std::vector<uint32_t>{200, 50, 150, 40}));
+  EXPECT_EQ(limits_under(0), (std::vector<uint32_t>{0, 50, 150, 40}));
+  EXPECT_EQ(c.state.check_invariants(), std::vector<std::string>{});
+}
+
 // Two attempts of a job never run at once, not even a part of one.
 TEST(Steps, AJobWaitsForThemBeforeItRunsAgain) {
   TwoHosts c;

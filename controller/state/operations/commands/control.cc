@@ -1,6 +1,7 @@
 #include "controller/state/operations/commands/control.h"
 
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -111,8 +112,11 @@ Verdict cancel(const Request& request, Job& job, bool requeue_dropped) {
   // The owner cannot give a job a grace period that an administrator's order has denied it.
   const bool denied = job.admin_suspend || (job.admin_kill && job.kill_signal == kSignalKill);
   const uint32_t signal = denied && !admin ? kSignalKill : request.control.signal;
+  // If the controllers are stopping a run of a recurring job, a user's kill still ends the series.
+  const bool ends_series = request.follows(rule::kSeriesContinues) && job.ended_by == 0 &&
+                           request.ender != 0 && !job.spec.options->calendar.empty();
   if (job.attempts->stop == StopCause::kCancelled && job.kill_signal == signal &&
-      !requeue_dropped && (!admin || job.admin_kill))
+      !requeue_dropped && !ends_series && (!admin || job.admin_kill))
     return unchanged();
   job.admin_kill = job.admin_kill || admin;
   job.desired = Desired::kKill;
@@ -237,12 +241,33 @@ void note_who_set_time_limit(const Request& request, Job& job) {
     edit_attempts(job, [admin](AttemptLog& log) { log.admin_time_limit = admin; });
 }
 
+// The job's request after the change, without the values that the change makes obsolete.
+JobSpec changed_spec(const Request& request, const JobSpec& before) {
+  const uint32_t mask = request.control.modify_mask;
+  JobSpec spec = with_changes(before, request.control.modify, mask);
+  if (spec.step != nullptr && (mask & kTimeLimit) && request.follows(rule::kOwnStepLimits)) {
+    auto step = std::make_shared<Step>(*spec.step);
+    step->own_time_limit_s = spec.time_limit_s;
+    spec.step = std::move(step);
+  }
+  if (!request.follows(rule::kTasksFollowNodes)) return spec;
+  if ((mask & (kMemory | kMemoryPerCpu)) == kMemoryPerCpu && spec.options->memory_per_cpu_mb != 0)
+    spec.memory_mb = 0;
+  const uint64_t implied_tasks = uint64_t{before.options->tasks_per_host} * before.nodes;
+  if (spec.nodes != before.nodes && !(mask & bit_of(JobChange::tasks)) &&
+      before.options->tasks == implied_tasks) {
+    JobOptions options = spec.options;
+    options.tasks = 0;  // admission derives them again
+    spec.options = std::move(options);
+  }
+  return spec;
+}
+
 Verdict modify(const Request& request, const Tasks& of) {
   const uint32_t mask = request.control.modify_mask;
-  const JobSpec& to = request.control.modify;
   Verdict verdict = check_modify(request, of);
   if (verdict.status) return verdict;
-  JobSpec spec = with_changes(of.job.spec, to, mask);
+  JobSpec spec = changed_spec(request, of.job.spec);
   if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(request.context.now_ms, spec);
   if (request.follows(rule::kJobChangesOf03) && (mask & ~kWhileRunning)) {
     if (++*request.checked > kMaxChecked)
@@ -293,7 +318,7 @@ Verdict requeue_with_changes(const Request& request, const Tasks& of) {
   waiting.state = JobState::kPending;
   if (Verdict no = check_modify(request, {waiting, of.first, of.count}); no.status) return no;
   Job modified = of.job;
-  modified.spec = with_changes(of.job.spec, request.control.modify, mask);
+  modified.spec = changed_spec(request, of.job.spec);
   if (Result r = check_change(request.context.tables, modified.spec, &request.workers_release);
       r.status)
     return refused(r);

@@ -85,6 +85,11 @@ std::vector<std::string> merged(const SharedTexts& env, const SharedTexts& chang
   return out;
 }
 
+// The shorter of two time limits, where 0 is none.
+uint32_t shorter_limit_s(uint32_t a_s, uint32_t b_s) {
+  return a_s != 0 && b_s != 0 ? std::min(a_s, b_s) : std::max(a_s, b_s);
+}
+
 // What is left of the job's time limit; 0: it has none. `paused_for_s`: its pauses until `now_ms`.
 uint32_t time_left_s(const Job& job, int64_t now_ms, int64_t paused_for_s) {
   if (job.spec.time_limit_s == 0) return 0;
@@ -109,6 +114,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   step.job = job.id;
   step.hosts = job.allocs.hosts();
   step.host_addresses = job.attempts->job_hosts->addresses;
+  step.own_time_limit_s = context.tables.follows(rule::kOwnStepLimits) ? spec.time_limit_s : 0;
   step.attempt = job.attempt;
   step.array_id = job.array_id;
   step.array_index = job.array_index;
@@ -157,9 +163,7 @@ void fill_from(const ApplyContext& context, const Job& job, const std::vector<si
   made.nodes = 1;
   made.exclusive = made.hold = false;
   made.array_limit = 0;
-  const uint32_t left_s = time_left_now_s(context, job);
-  made.time_limit_s = spec.time_limit_s && left_s ? std::min(spec.time_limit_s, left_s)
-                                                  : std::max(spec.time_limit_s, left_s);
+  made.time_limit_s = shorter_limit_s(spec.time_limit_s, time_left_now_s(context, job));
   const bool takes_over = spec.warn_signal == 0 && job.spec.options->warn_to == SignalTo::kSteps;
   const JobSpec& warned = takes_over ? job.spec : spec;
   made.warn_signal = warned.warn_signal;
@@ -405,7 +409,8 @@ void limit_steps(ApplyContext& context, const Job& job) {
   for (const JobId id : context.tables.jobs.steps_of(job.id)) {
     Job& step = context.tables.jobs.at(id);
     const int64_t earlier_s = paused_s(job, context.now_ms) - paused_s(step, context.now_ms);
-    step.spec.time_limit_s = time_left_s(job, step.submit_ms, earlier_s);
+    step.spec.time_limit_s = shorter_limit_s(step.spec.step->own_time_limit_s,
+                                             time_left_s(job, step.submit_ms, earlier_s));
     context.touch(step);
   }
 }
