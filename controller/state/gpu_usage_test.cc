@@ -52,6 +52,31 @@ TEST_F(GpuUsageTest, ALateReportCountsForItsOwnAttempt) {
   EXPECT_EQ(total_of(usage(id)).percent(), 30);
 }
 
+TEST_F(GpuUsageTest, OnlyAUsersKillEndsTheSeriesOfARunWithIdleGpus) {
+  upgrade_to(kVersion06);
+  QueueControl create{QueueAction::kCreate};
+  create.queue.name = "gpu";
+  create.queue.idle_gpu_warn_s = 30;
+  create.queue.idle_gpu_end_s = 100;
+  ASSERT_EQ(run(root(), create).message, "");
+  JobSpec spec = with([](JobOptions& options) { options.calendar = "* * * * *"; });
+  spec.queue = "gpu";
+  spec.gres = std::vector<Gres>{{"gpu", 1}};
+  const JobId first = run(alice(), spec).job;
+  for (const JobId id : {first, first + 1}) {
+    ASSERT_EQ(state.next_job(), id + 1);
+    pass(60'000);
+    dispatch_on_gpus(id, {"n1"});
+    pass(100'000);
+    use("n1", id, 0);
+    run(controller(), Notify{"", 0, {gpu_report("n2", id, 0, /*idle_s=*/100)}});
+    ASSERT_TRUE(job(id).reason.is(code::kEndedForIdleGpus));
+    if (id != first) order(alice(), JobAction::kKill, id);
+    end(id, JobState::kKilled);
+  }
+  EXPECT_EQ(state.next_job(), first + 2);
+}
+
 TEST(GpuUsage, IsSkippedBeforeTheClusterIsUpgraded) {
   GpuCluster c(kVersion04);
   const JobId id = c.start_on_gpus();

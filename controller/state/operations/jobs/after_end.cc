@@ -72,6 +72,13 @@ void add_next(ApplyContext& context, const Job& ended) {
   context.touch(context.tables.jobs.add(std::move(job)));
 }
 
+// Whether the job was killed on request, which ends its series.
+bool ends_series(const Tables& tables, const Job& job) {
+  if (job.ended_by != 0 || job.admin_kill) return true;
+  if (job.state != JobState::kKilled || job.why == Why::kPreempted) return false;
+  return !tables.follows(rule::kSeriesContinues) || job.allocs.empty();
+}
+
 }  // namespace
 
 Result check_after_end(const JobSpec& spec, bool rules_of_04) {
@@ -105,8 +112,7 @@ void follow_ends(ApplyContext& context) {
     if (job.spec.options->notifies() && (job.array_id == 0 || (!jobs.notifies_later(job.array_id) &&
                                                                arrays.insert(job.array_id).second)))
       jobs.to_notify().insert(id);
-    if (!job.spec.options->calendar.empty() && job.ended_by == 0 && !job.admin_kill &&
-        (job.state != JobState::kKilled || job.why == Why::kPreempted))
+    if (!job.spec.options->calendar.empty() && !ends_series(context.tables, job))
       add_next(context, job);
   }
 }
