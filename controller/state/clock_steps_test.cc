@@ -96,6 +96,14 @@ TEST_P(ClockSteps, MakeNoSilentJobOverdue) {
   EXPECT_EQ(time_ms - host("n1").unreachable_ms, 9000);
 }
 
+// The end of a reboot compares this time with that of its request.
+TEST_P(ClockSteps, MoveADrain) {
+  ASSERT_EQ(run(root(), HostControl{HostAction::kDrain, "n1"}).message, "");
+  pass(3000);
+  step();
+  EXPECT_EQ(time_ms - host("n1").drained_ms, 3000);
+}
+
 TEST_P(ClockSteps, ChangeNeitherAPoolsCostNorItsTimeouts) {
   Pool pool;
   pool.name = "p";

@@ -235,6 +235,59 @@ TEST_F(Tokens, NeitherListingAgainNorTheClockRevivesOne) {
   EXPECT_EQ(of(ahead), TokenState::kRevoked);
 }
 
+TEST_F(Tokens, AClockThatWasAheadRevivesAndDropsNone) {
+  const ApiToken revoked = token("a1"), named = token("b2", "ci");
+  for (const ApiToken& each : {revoked, named}) ASSERT_EQ(act(TokenAction::kIssue, each), "");
+  ASSERT_EQ(act(TokenAction::kRevoke, revoked), "");
+  step_clock(2 * kDayMs);
+  ASSERT_EQ(act(TokenAction::kIssue, token("c3")), "");
+  step_clock(-2 * kDayMs);
+  EXPECT_EQ(of(named), TokenState::kValid);
+  outage(2 * kDayMs);  // a step during a power cut
+  ASSERT_EQ(act(TokenAction::kIssue, token("d4")), "");
+  step_clock(-2 * kDayMs);
+  EXPECT_EQ(of(revoked), TokenState::kRevoked);
+}
+
+TEST_F(Tokens, RevokingAllWithAWrongClockCoversExactlyTheEarlierOnes) {
+  for (const int64_t step_ms : {2 * kDayMs, -2 * kDayMs}) {
+    pass(5000);
+    const ApiToken unlisted = token("a1");
+    step_clock(step_ms);
+    const ApiToken misdated = token(absl::StrCat("b", step_ms));
+    ASSERT_EQ(act(TokenAction::kIssue, misdated), "");
+    ASSERT_EQ(act(TokenAction::kRevokeAll, token("")), "");
+    step_clock(-step_ms);
+    pass(1000);
+    EXPECT_EQ(of(unlisted), TokenState::kRevoked) << step_ms;
+    EXPECT_EQ(of(misdated), TokenState::kRevoked) << step_ms;
+    EXPECT_EQ(of(token("fresh")), TokenState::kUnlisted) << step_ms;
+  }
+}
+
+TEST_F(Tokens, ARevocationWithTheRightTimeFollowsNoStep) {
+  const ApiToken earlier = token("a1");
+  ASSERT_EQ(act(TokenAction::kRevokeAll, token("")), "");
+  pass(1000);
+  const ApiToken later = token("b2");
+  for (const int64_t step_ms : {kDayMs, -2 * kDayMs, kDayMs}) {
+    step_clock(step_ms);
+    EXPECT_EQ(of(earlier), TokenState::kRevoked);
+    EXPECT_EQ(of(later), TokenState::kUnlisted);
+  }
+}
+
+TEST_F(Tokens, ExpiredRevocationsMakeRoom) {
+  for (int i = 0; i < 1000; ++i)
+    ASSERT_EQ(act(TokenAction::kIssue, token(absl::StrCat(i), "n")), "");
+  ASSERT_EQ(act(TokenAction::kRevoke, token("n")), "");
+  EXPECT_EQ(act(TokenAction::kIssue, token("first")), "too_many_tokens");
+  time_ms += 2 * kHourMs;
+  for (const char* const id : {"first", "second"})
+    ASSERT_EQ(act(TokenAction::kIssue, token(id)), "");
+  EXPECT_EQ(of(token("first")), TokenState::kValid);
+}
+
 TEST_F(Tokens, OnlyUnnamedOnesLeaveAFullList) {
   const ApiToken unnamed = token("unnamed");
   ASSERT_EQ(act(TokenAction::kIssue, unnamed), "");

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <optional>
+#include <random>
 #include <string>
 
 #include "controller/state/pools_testutil.h"
@@ -48,6 +49,21 @@ class PoolSpendingTest : public ::testing::Test, protected PoolCluster {
     limited.provider_timeout_s = limited.list_delay_s = 1;
     limited.daily_limit_micros = host_s * kCostPerS;
     ASSERT_EQ(put(limited, false, root(), /*knows_limits=*/true), "");
+  }
+  void step_clock(int64_t by_ms) {
+    Entry entry;
+    entry.time_ms = time_ms += by_ms;
+    entry.clock_offset_ms = state.ledger().head().clock_offset_ms + by_ms;
+    state.apply(++index, entry);
+  }
+  void restore_after_an_hour() {
+    RestoreOptions how;
+    how.index = index = restored_index(index, 0);
+    how.now_ms = time_ms += 3'600'000;
+    state.swap(**restore(state, how));
+    Entry first;
+    first.time_ms = first.serving_since_ms = time_ms;
+    state.apply(++index, first);
   }
   std::string exhaust(uint32_t grace_s) {
     InstanceChange change{InstanceAction::kExhaust, "", "p"};
@@ -102,16 +118,36 @@ TEST_F(PoolSpendingTest, AJobDoesNotPayForAHostThatHasFailed) {
 TEST_F(PoolSpendingTest, TheTimeBetweenABackupAndItsRestoreCostsNothing) {
   bring_up("p-1");
   pass_s(5);
-  RestoreOptions how;
-  how.index = index = restored_index(index, 0);
-  how.now_ms = time_ms += 3'600'000;
-  state.swap(**restore(state, how));
-  Entry first;
-  first.time_ms = first.serving_since_ms = time_ms;
-  state.apply(++index, first);
+  restore_after_an_hour();
   pass_s(2);
   EXPECT_EQ(status_at(pool(), time_ms).month_cost_micros, 7 * kCostPerS);
   EXPECT_EQ(used("(pool)", kPoolHostsResource), 7U);
+}
+
+TEST_F(PoolSpendingTest, ARestoreChargesNoJobForAHostThatWasBootingForIt) {
+  bring_up_for(job_with(false));
+  pass_s(5);
+  restore_after_an_hour();
+  pass_s(2);
+  ASSERT_EQ(step(InstanceAction::kStop, "p-1"), "ok");
+  EXPECT_EQ(used("alice", "cpu"), 0U);
+}
+
+TEST_F(PoolSpendingTest, NoSeriesOfClockStepsMakesAPoolRestPastTheEndOfTheDay) {
+  step_clock(1000 * kOneDayMs - time_ms % kOneDayMs + kOneDayMs / 2);
+  limit_to(20);
+  bring_up("p-1");
+  pass_s(15);
+  ASSERT_EQ(exhaust(0), "ok");
+  step_clock(-5000);
+  EXPECT_EQ(pool().status.exhausted_ms, (time_ms / kOneDayMs + 1) * kOneDayMs);
+  std::mt19937_64 random(1);
+  for (int round = 0; round < 200; ++round) {
+    const int64_t range_s = random() % 2 == 0 ? 3600 : 20 * 86'400;
+    step_clock((static_cast<int64_t>(random() % (2 * range_s)) - range_s) * 1000);
+    ASSERT_LE(pool().status.exhausted_ms, (time_ms / kOneDayMs + 1) * kOneDayMs) << round;
+    if (random() % 2 == 0) exhaust(0);
+  }
 }
 
 TEST_F(PoolSpendingTest, AHostWhoseMeterWasLostGetsANewOne) {

@@ -8,6 +8,7 @@
 #include "e2e/fault_sim/disasters/director.h"
 #include "e2e/fault_sim/disasters/history_check.h"
 #include "e2e/fault_sim/disasters/programs.h"
+#include "e2e/fault_sim/disasters/tokens.h"
 #include "e2e/fault_sim/disasters/users.h"
 #include "e2e/fault_sim/disasters/waits.h"
 #include "e2e/fault_sim/simulation.h"
@@ -76,6 +77,7 @@ class DisasterRun {
     for (const uint64_t end = world_.now() + duration; !world_.is_wrong() && world_.now() < end;) {
       world_.run_until(world_.now() + kCheckEvery);
       waits_.check();
+      check_revocations(scene_);
     }
   }
 
@@ -122,6 +124,7 @@ class DisasterRun {
       findings_.broken(Rule::kResourcesFree, "host ", unavailable_host(), " is not up and free");
     scene_.cluster->oracle.check_model();
     check_bills(scene_);
+    check_valid_tokens(scene_);
     if (plan_.checks_history) check_history(scene_);
   }
 

@@ -84,6 +84,7 @@ Plan make_plan(Random random) {
   plan.gpus = changes_resources || random.one_in(3);
   if (random.one_in(2)) planner.scatter(Act::kRestartDaemon, 1, 5);
   if (main < 2) planner.scatter(Act::kRaiseTimeLimit, 1, 4);
+  if (main == 5) planner.scatter(Act::kChangeTokens, 4, 16);
   std::stable_sort(plan.acts.begin(), plan.acts.end(),
                    [](const PlannedAct& a, const PlannedAct& b) { return a.time < b.time; });
   return plan;

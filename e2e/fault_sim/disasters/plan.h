@@ -18,6 +18,7 @@ enum class Act {
   kRequeue,
   kChangeSetting,
   kRaiseTimeLimit,
+  kChangeTokens,
   kBackUp,
   // Faults (director.h).
   kRestore,

@@ -45,7 +45,8 @@ struct Cluster {
   Oracle oracle;
   AckChecker acks;
   std::vector<std::unique_ptr<Machine>> machines;
-  std::map<JobId, Job> records;  // each job and step, as of its newest event
+  std::map<JobId, Job> records;                  // each job and step, as of its newest event
+  std::vector<ApiToken> tokens, revoked_tokens;  // as it has acknowledged them
 };
 
 struct Outage {  // during which a worker cannot renew its lease

@@ -7,6 +7,7 @@
 
 #include "e2e/fault_sim/disasters/controllers.h"
 #include "e2e/fault_sim/disasters/programs.h"
+#include "e2e/fault_sim/disasters/tokens.h"
 #include "libxce/client/operations.h"
 #include "libxce/codes/site.h"
 #include "libxce/model/fields.h"
@@ -221,6 +222,7 @@ std::string send_request(Scene& scene, Act act, Random& random) {
     case Act::kKill: return kill_job(scene, random);
     case Act::kRequeue: return requeue_job(scene, random);
     case Act::kRaiseTimeLimit: return raise_time_limit(scene, random);
+    case Act::kChangeTokens: return change_tokens(scene, random);
     default: return change_setting(scene, random);
   }
 }

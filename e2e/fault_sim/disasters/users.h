@@ -9,7 +9,7 @@
 
 namespace xce::sim::disasters {
 
-// For the acts from kSubmit to kChangeSetting. Returns a description, or "" if nothing was sent.
+// For the acts from kSubmit to kChangeTokens. Returns a description, or "" if nothing was sent.
 std::string send_request(Scene& scene, Act act, Random& random);
 
 void set_up_site(Scene& scene);

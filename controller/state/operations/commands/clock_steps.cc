@@ -10,8 +10,10 @@
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/pools.h"
+#include "controller/state/operations/site/tokens.h"
 #include "libxce/calendar/calendar.h"
 #include "libxce/codes/gpu_usage.h"
+#include "libxce/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {
@@ -57,7 +59,7 @@ class ClockStep {
   void move_hosts() {
     for (const auto& [name, stored] : tables_.hosts.all()) {
       Host& host = *tables_.hosts.find(name);
-      move(host.joined_ms, host.unreachable_ms);
+      move(host.joined_ms, host.unreachable_ms, host.drained_ms);
       for (HostLoss& loss : host.losses) move(loss.time_ms);
       if (!host.reboot.empty()) {
         HostReboot reboot = host.reboot;
@@ -79,6 +81,7 @@ class ClockStep {
       Policy& policy = *tables_.policies.find(key);
       Pool pool = policy.pool;
       move(pool.status.counted_ms, pool.status.retry_ms);
+      if (step_ms_ < 0) pool.status.exhausted_ms = end_of_rest_ms(pool);
       policy.pool = std::move(pool);
       context_.touch(policy);
     }
@@ -89,6 +92,13 @@ class ClockStep {
   template <typename... Times>
   void move(Times&... times_ms) const {
     ((times_ms = times_ms == 0 ? 0 : std::max<int64_t>(times_ms + step_ms_, 1)), ...);
+  }
+
+  // After a step back. What the pool has spent now counts for the new day and month.
+  int64_t end_of_rest_ms(const Pool& pool) const {
+    if (pool.status.exhausted_ms <= context_.now_ms - step_ms_) return 0;
+    return std::min(pool.status.exhausted_ms,
+                    allowance_to_run(pool, context_.now_ms, UINT32_MAX).renewal_ms);
   }
 
   void move_gpu_usage(Rare<GpuUsage>* stored) const {
@@ -173,6 +183,7 @@ void follow_clock(ApplyContext& context, const Entry& entry) {
     step.move_jobs();
     step.move_hosts();
     step.move_pools();
+    move_revocations(tables);
   }
   // Workers compute the age of a restore. A step back may precede it, so only this direction counts.
   if (step_ms > 0 && tables.lineage.restored_ms != 0) tables.lineage.restored_ms += step_ms;

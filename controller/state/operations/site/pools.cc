@@ -186,8 +186,16 @@ void skip_pool_time(ApplyContext& context, int64_t from_ms, int64_t until_ms) {
     policy.pool = std::move(pool);
     context.touch(policy);
   }
-  for (const auto& [name, host] : tables.hosts.all())
-    if (!host.instance_of_pool.empty()) end_host_meter(tables, host.instance_of_pool, from_ms);
+  for (const auto& [name, stored] : tables.hosts.all()) {
+    if (stored.instance_of_pool.empty()) continue;
+    Instance instance = stored.instance_of_pool;
+    end_host_meter(tables, instance, from_ms);
+    if (!instance.unused()) continue;
+    instance.planned_share.clear();  // it would be charged from a start before the backup
+    Host& host = *tables.hosts.find(name);
+    host.instance_of_pool = std::move(instance);
+    context.touch(host);
+  }
   meter_all_hosts(tables, until_ms);
 }
 

@@ -1,6 +1,7 @@
 #include "controller/state/operations/site/tokens.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <iterator>
 #include <string>
 #include <utility>
@@ -29,37 +30,69 @@ bool is_plain_word(const std::string& text) {
          });
 }
 
+// The controllers' clocks may be ahead, so this is the earlier of cluster time and steady time.
+int64_t cautious_now_ms(const Tables& tables) {
+  return tables.now_ms - std::max<int64_t>(tables.ledger.head().clock_offset_ms, 0);
+}
+
+bool has_expired(const ApiToken& token, int64_t now_ms) {
+  return token.expires_ms < now_ms - kKeptAfterExpiryMs;
+}
+
+// Steady time can be ahead too, after a power cut. A revoked token therefore leaves only a full list.
 void drop_expired(Tables& tables, TokenRange range) {
   for (auto it = range.first; it != range.second;) {
     tables.count_progress();
-    const ApiToken& token = it->second;
-    const bool expired = !token.id.empty() && token.expires_ms < tables.now_ms - kKeptAfterExpiryMs;
-    it = expired ? tables.tokens.erase(it) : std::next(it);
+    const bool drops =
+        it->second.revoked_ms == 0 && has_expired(it->second, cautious_now_ms(tables));
+    it = drops ? tables.tokens.erase(it) : std::next(it);
   }
 }
 
-// A script may log in for each request, so a user's oldest unnamed token leaves the list. It stays
-// valid, and is listed again at its next use.
+// The order in which records leave a full list.
+enum class Leaving { kExpired, kUnnamed, kSeemsExpired, kSeemsCovered, kNever };
+
+// A script may log in for each request, so its user's unnamed tokens can leave. They stay valid, and
+// are listed again at their next use.
+Leaving leaving_of(const Tables& tables, const ApiToken& token, const std::string& user) {
+  if (token.id.empty()) return Leaving::kNever;
+  if (has_expired(token, cautious_now_ms(tables))) return Leaving::kExpired;
+  const bool seems_expired = has_expired(token, tables.now_ms);
+  if (token.revoked_ms == 0) {
+    if (token.name.empty() && token.user == user) return Leaving::kUnnamed;
+    return seems_expired ? Leaving::kSeemsExpired : Leaving::kNever;
+  }
+  const auto all = tables.tokens.find({token.user, ""});
+  const bool covered = all != tables.tokens.end() && token.issued_ms <= all->second.revoked_ms;
+  return seems_expired || covered ? Leaving::kSeemsCovered : Leaving::kNever;
+}
+
 Result make_room(Tables& tables, const std::string& user) {
   TokenTable& tokens = tables.tokens;
   drop_expired(tables, tokens_of(tokens, user));
   if (tokens.size() >= kMaxTokens) drop_expired(tables, {tokens.begin(), tokens.end()});
-  const auto [begin, end] = tokens_of(tokens, user);
-  auto oldest = end;
-  size_t count = 0;
-  for (auto it = begin; it != end; ++it, ++count) {
+  const TokenRange own = tokens_of(tokens, user);
+  const bool has_too_many =
+      static_cast<size_t>(std::distance(own.first, own.second)) >= kMaxTokensPerUser;
+  if (!has_too_many && tokens.size() < kMaxTokens) return {};
+  const auto [begin, end] = has_too_many ? own : TokenRange(tokens.begin(), tokens.end());
+  auto first = end;
+  std::pair<Leaving, int64_t> first_rank{Leaving::kNever, INT64_MIN};
+  for (auto it = begin; it != end; ++it) {
+    tables.count_progress();
     const ApiToken& token = it->second;
-    if (token.name.empty() && token.revoked_ms == 0 &&
-        (oldest == end || token.issued_ms < oldest->second.issued_ms)) {
-      oldest = it;
-    }
+    const Leaving leaving = leaving_of(tables, token, user);
+    const std::pair rank(leaving,
+                         leaving == Leaving::kUnnamed ? token.issued_ms : token.expires_ms);
+    if (rank >= first_rank) continue;
+    first = it;
+    first_rank = rank;
   }
-  if (count < kMaxTokensPerUser && tokens.size() < kMaxTokens) return {};
-  if (oldest == end) {
-    return refuse(count < kMaxTokensPerUser ? code::kTokenTableFull(kMaxTokens)
-                                            : code::kTooManyTokens(user, kMaxTokensPerUser));
+  if (first == end) {
+    return refuse(has_too_many ? code::kTooManyTokens(user, kMaxTokensPerUser)
+                               : code::kTokenTableFull(kMaxTokens));
   }
-  tokens.erase(oldest);
+  tokens.erase(first);
   return {};
 }
 
@@ -100,24 +133,23 @@ Result revoke_token(Tables& tables, const ApiToken& wanted) {
   return refuse(code::kTokenNotFound(wanted.user, wanted.id.substr(0, kMaxTokenTextBytes)));
 }
 
-// This is never refused for lack of room: it adds at most one record for each user.
+// This is never refused for lack of room: it adds at most one record for each user. In that record,
+// issued_ms is the steady time of the revocation, and expires_ms its first revoked_ms.
 Result revoke_all_tokens(Tables& tables, const std::string& user) {
-  constexpr int64_t kMaxClockLeadMs = 60'000;  // API servers refuse tokens from further ahead
   ApiToken& all = tables.tokens[{user, ""}];
   all.user = user;
-  all.revoked_ms = std::max(all.revoked_ms, tables.now_ms);
+  all.issued_ms = tables.now_ms - tables.ledger.head().clock_offset_ms;
+  all.expires_ms = all.revoked_ms = std::max(all.revoked_ms, tables.now_ms);
   Result result;
   const auto [begin, end] = tokens_of(tables.tokens, user);
   for (auto it = begin; it != end;) {
     ApiToken& token = it->second;
-    if (token.revoked_ms == 0 && token.expires_ms > tables.now_ms) ++result.count;
-    if (token.issued_ms > tables.now_ms + kMaxClockLeadMs) {  // the clock was set back
+    if (token.revoked_ms == 0) {
+      if (token.expires_ms > tables.now_ms) ++result.count;
       token.revoked_ms = tables.now_ms;
-      ++it;
-      continue;
     }
-    all.revoked_ms = std::max(all.revoked_ms, token.issued_ms);
-    it = tables.tokens.erase(it);
+    const bool stays_covered = token.issued_ms <= cautious_now_ms(tables);
+    it = stays_covered ? tables.tokens.erase(it) : std::next(it);
   }
   return result;
 }
@@ -138,6 +170,16 @@ Result control_tokens(ApplyContext& context, const Command& command, const Token
   if (control.action == TokenAction::kRevokeAll)
     return revoke_all_tokens(context.tables, token.user);
   return list_token(context.tables, std::move(token), control.action == TokenAction::kIssue);
+}
+
+void move_revocations(Tables& tables) {
+  for (auto& [key, all] : tables.tokens) {
+    tables.count_progress();
+    if (!all.id.empty() || all.issued_ms == 0) continue;
+    const auto [earliest_ms, latest_ms] = std::minmax(all.issued_ms, all.expires_ms);
+    all.revoked_ms =
+        std::clamp(all.issued_ms + tables.ledger.head().clock_offset_ms, earliest_ms, latest_ms);
+  }
 }
 
 }  // namespace xce::state
