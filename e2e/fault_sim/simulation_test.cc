@@ -117,6 +117,10 @@ TEST_F(SimulationTest, PoolsNeitherLeakNorRepeatInstancesWithAFaultyProvider) {
   expect_each_sender(sent, /*of_pools=*/true);
 }
 
+TEST_F(SimulationTest, ASlowHostClockLowersTheBillAfterAnOutage) {
+  EXPECT_EQ(simulate_pools(72000303).wrong, "");
+}
+
 TEST_F(SimulationTest, NobodyDoesOrSeesMoreThanTheirRoleAllows) {
   Coverage sent;
   for (uint64_t seed = 1; seed <= kRoleSeeds; ++seed) {

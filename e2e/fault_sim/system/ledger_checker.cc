@@ -100,9 +100,25 @@ void LedgerChecker::job_changed(const Job& job) {
         (*rates)[i] = fresh ? blocked[i] : std::min((*rates)[i], blocked[i]);
     }
   }
-  if (!fresh) return;
+  if (!fresh) {
+    holding.slow_s = seconds_lost_by_host(job);
+    return;
+  }
   holding.key = {job.spec.account, job.spec.user, job.spec.queue};
   holding.shortest_limit_s = limit_s;
+}
+
+// After an outage, the measured run time holds as soon as it is reported, although the attempt may
+// keep its hosts. A host's slow clock then looks like a step of the controllers' clocks.
+uint64_t LedgerChecker::seconds_lost_by_host(const Job& job) const {
+  if (job.usage->wall_ms == 0) return 0;
+  const AttemptFacts& attempt = scene_.history.jobs.at(job.id).attempts.at(job.attempt);
+  const Execution* const script = attempt.script();
+  if (script == nullptr || script->alive() ||
+      !scene_.troubles.any(Trouble::kControllers, "", attempt.placed))
+    return 0;
+  const uint64_t lost = earlier(script->ended - script->started, job.usage->wall_ms * kMs);
+  return lost < kSecond ? 0 : (lost + kSecond - 1) / kSecond;
 }
 
 // A job may be charged its share of a host from the confirmed start until the host has a job.
@@ -147,8 +163,8 @@ void LedgerChecker::compare() {
   std::map<Key, Sums> all;
   for (const auto& [id, holding] : holdings_) {
     Sums& sums = all[holding.key];
-    const uint64_t least_s =
-        holding.open ? holding.held_s : std::min(holding.ran_s, holding.shortest_limit_s);
+    const uint64_t least_s = holding.open ? earlier(holding.held_s, holding.slow_s)
+                                          : std::min(holding.ran_s, holding.shortest_limit_s);
     for (size_t i = 0; i < kResources.size(); ++i) {
       sums.most[i] += holding.sum[i];
       sums.least[i] += holding.least[i] * least_s;

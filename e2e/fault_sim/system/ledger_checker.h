@@ -38,7 +38,8 @@ class LedgerChecker {
     Key key;
     Amounts least{}, most{}, sum{};  // per second, and the sum of `most`
     uint64_t held_s = 0, shortest_limit_s = UINT64_MAX;
-    uint64_t ran_s = 0;  // in true time, if nothing disturbed it
+    uint64_t ran_s = 0;   // in true time, if nothing disturbed it
+    uint64_t slow_s = 0;  // that its host's clock has lost while the script ran through an outage
     size_t hosts = 0;
     bool open = false, paused = false, counts_fractions = false;
   };
@@ -48,6 +49,7 @@ class LedgerChecker {
   Amounts blocked_by(const Job& job, bool counts_fractions, bool most) const;
   void job_changed(const Job& job);
   void follow_boots(uint64_t seconds);
+  uint64_t seconds_lost_by_host(const Job& job) const;
   void note_true_time(const AttemptFacts& attempt);
   void compare();
 
