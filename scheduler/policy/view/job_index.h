@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "libxce/fit/time_limit.h"
 #include "libxce/model/job.h"
 #include "scheduler/policy/hosts/host_pool.h"
 #include "scheduler/policy/shares/fair_share.h"
@@ -36,10 +37,11 @@ struct Requeued {
 struct ClassKey : Demand {
   NameId queue = 0, qos = 0, user = 0, account = 0;
   int64_t negated_priority = 0;  // of the jobs, not of queue and QOS
-  uint32_t time_limit_s = 0;     // 0: the queue's default
+  uint32_t time_limit_s = 0;     // 0: see default_time
   uint32_t grace_s = 0;          // Recovery::grace_s
   JobId limited_array = 0;       // the array, if it has a limit of its own
   uint32_t array_limit = 0;
+  fit::DefaultTime default_time = fit::DefaultTime::kNever;
   bool admin_time_limit = false;  // AttemptLog::admin_time_limit, or the rules of 0.4
   bool outlasts_reservation = false;  // it is not stopped when its reservation ends
   bool other_queue = false;       // the jobs also wait in their own queue, in another class

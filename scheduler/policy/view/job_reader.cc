@@ -85,6 +85,7 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   record->key.array_limit = record->key.limited_array != 0 ? spec.array_limit : 0;
   // Rounded up to a second, so that jobs that were submitted together form one class.
   record->key.racks.max_racks_until_ms = (max_racks_expiry_ms(job).value_or(0) + 999) / 1000 * 1000;
+  record->key.default_time = fit::default_time_of(job);
   record->key.admin_time_limit =
       job.attempts->admin_time_limit || (!follows_slurm(job) && spec.options->queues.empty());
   record->key.outlasts_reservation = !spec.options->reservation.empty() && !follows_slurm(job);

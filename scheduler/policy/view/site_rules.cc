@@ -371,9 +371,7 @@ Where where_of(const SiteRules& rules, const HostPool& hosts, const ClassKey& ke
 uint32_t SiteRules::time_limit_s(const ClassKey& key) const {
   if (key.time_limit_s != 0) return key.time_limit_s;
   const Queue* record = queue(key.queue);
-  return record == nullptr             ? 0
-         : record->default_time_s != 0 ? record->default_time_s
-                                       : record->max_time_s;
+  return record == nullptr ? 0 : fit::default_time_s(*record, key.default_time);
 }
 
 int64_t SiteRules::duration_ms(const ClassKey& key) const {

@@ -12,6 +12,7 @@
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
+#include "libxce/fit/time_limit.h"
 #include "libxce/layout/early_warning.h"
 
 namespace xce::state {
@@ -86,8 +87,7 @@ Result refuse_time(const Queue& queue, const JobSpec& spec) {
 
 Result settle_new_job(const Tables& tables, const Queue& queue, JobSpec& spec) {
   if (Result r = settle_deadline(queue, tables.now_ms, spec); r.status) return r;
-  if (spec.time_limit_s == 0)
-    spec.time_limit_s = queue.default_time_s ? queue.default_time_s : queue.max_time_s;
+  if (spec.time_limit_s == 0) spec.time_limit_s = fit::default_time_s(queue);
   if (queue.max_time_s && spec.time_limit_s > queue.max_time_s) return refuse_time(queue, spec);
   // sbatch does the same with a limit that it knows.
   if (spec.options->slurm && spec.time_limit_s != 0 && tables.follows(rule::kDelayedEarlyWarnings))

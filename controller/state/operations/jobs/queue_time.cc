@@ -4,6 +4,7 @@
 
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/tables/tables.h"
+#include "libxce/fit/time_limit.h"
 
 namespace xce::state {
 namespace {
@@ -19,14 +20,14 @@ const Queue* outlasted_queue(const Tables& tables, const JobSpec& spec) {
 }  // namespace
 
 void default_time_limit(ApplyContext& context, Job& job) {
-  if (!context.tables.follows(rule::kAdminTimeLimit) || job.spec.time_limit_s != 0 ||
-      job.attempts->admin_time_limit) {
-    return;
-  }
-  const Queue* const queue = outlasted_queue(context.tables, job.spec);
-  if (queue == nullptr) return;
+  const fit::DefaultTime when = fit::default_time_of(job);
+  if (!context.tables.follows(rule::kAdminTimeLimit) || when == fit::DefaultTime::kNever) return;
+  const auto queue = context.tables.queues.find(job.spec.queue);
+  if (queue == context.tables.queues.end()) return;
+  const uint32_t limit_s = fit::default_time_s(queue->second, when);
+  if (limit_s == 0) return;
   JobSpec spec = job.spec;
-  spec.time_limit_s = queue->default_time_s != 0 ? queue->default_time_s : queue->max_time_s;
+  spec.time_limit_s = limit_s;
   context.tables.jobs.set_spec(job, std::move(spec));
 }
 
