@@ -141,7 +141,7 @@ class DemandFinder {
     const auto attempt = [&](size_t names) {
       if (left_[pool] == 0 || !has_work()) return;
       offer(pool, names);
-      place();
+      place(pool);
     };
     const size_t fitting = std::min(left_[pool], room.sound_names);
     attempt(fitting);
@@ -157,10 +157,30 @@ class DemandFinder {
     for (const std::string& name : rooms_[pool].names) {
       if (count == 0) return;
       if (trial_.is_imagined(name)) continue;
-      trial_.imagine(rooms_[pool].pool, name);
+      imagine(pool, name);
       offered_.emplace(name, pool);
       --count;
     }
+  }
+
+  void imagine(size_t pool, const std::string& name) {
+    trial_.imagine(rooms_[pool].pool, name);
+    view_.set_price_rank(name, static_cast<uint32_t>(pool) + 1);
+  }
+
+  // A job that needs this pool for one part may have others that fit a cheaper one. If such a job
+  // is among the placements from `first` on, they are made again with those pools.
+  void offer_cheaper_pools_to_parts(size_t first, size_t pool) {
+    const std::vector<Dispatch>& placed = trial_.placed();
+    const auto has_parts = [this](const Dispatch& dispatch) {
+      return view_.find(dispatch.job)->key.parts() != 0;
+    };
+    if (std::none_of(placed.begin() + static_cast<std::ptrdiff_t>(first), placed.end(), has_parts))
+      return;
+    trial_.undo_to(first);
+    for (size_t cheaper = 0; cheaper < pool; ++cheaper) offer(cheaper, left_[cheaper]);
+    view_.keep_for_parts_below(static_cast<uint32_t>(pool) + 1);
+    trial_.run();
   }
 
   // The offered hosts that the placements from `first` on use, in order. If the pools have no room
@@ -186,7 +206,7 @@ class DemandFinder {
   void place_on(size_t first, const std::vector<std::string>& hosts, size_t count) {
     trial_.undo_to(first);
     for (const auto& [name, pool] : offered_) trial_.forget(name);
-    for (size_t i = 0; i < count; ++i) trial_.imagine(rooms_[offered_.at(hosts[i])].pool, hosts[i]);
+    for (size_t i = 0; i < count; ++i) imagine(offered_.at(hosts[i]), hosts[i]);
     trial_.run();
   }
 
@@ -210,10 +230,13 @@ class DemandFinder {
   }
 
   // Runs rounds with the offered hosts, chooses those that got a job, and withdraws the others.
-  void place() {
+  // The pools before `first_pool` have not been offered.
+  void place(size_t first_pool = 0) {
     const size_t first = trial_.placed().size();
     trial_.run();
+    if (first_pool != 0) offer_cheaper_pools_to_parts(first, first_pool);
     shrink(first, used_hosts(first));
+    view_.keep_for_parts_below(0);
     const std::vector<Dispatch>& placed = trial_.placed();
     for (size_t i = first; i < placed.size(); ++i)
       for (const Alloc& alloc : placed[i].allocs)
@@ -230,6 +253,7 @@ class DemandFinder {
     demand_.new_hosts.push_back({rooms_[offered->second].pool.name, share.host, is_wide ? job : 0,
                                  job, share, view_.name(key.queue)});
     unused_.note_start(key);
+    view_.set_price_rank(share.host, 0);
     offered_.erase(offered);
   }
 

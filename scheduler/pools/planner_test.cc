@@ -417,10 +417,33 @@ TEST_F(PlannerTest, StartsTheHostThatAJobNames) {
   EXPECT_EQ(plan(), "start n37");
 }
 
+TEST_F(PlannerTest, EachPartGetsTheCheapestPoolThatFitsIt) {
+  pool("dear", 4, 30).gres = {{"gpu", 4}};
+  pool("large", 4, 1).cpus = 64;
+  pool("small", 4, 2);
+  options(1, 1, [](JobOptions& asked) {
+    asked.parts = {{1, 2}, {2, 1, 0, {{"gpu", 4}}}};
+  }).spec.nodes = 3;
+  EXPECT_EQ(plan(), "start large-1, start dear-1, start dear-2");
+  EXPECT_EQ(plan(), "");
+  join_all();
+  EXPECT_EQ(round(), std::vector<JobId>{1});
+}
+
+TEST_F(PlannerTest, AJobWithoutPartsStaysInOnePoolBesideOneWithParts) {
+  pool("a", 1, 1);
+  pool("b", 4, 30).cpus = 8;
+  job(1, 4).spec.nodes = 2;
+  options(2, 1, [](JobOptions& asked) { asked.parts = {{1, 2}, {1, 8}}; }).spec.nodes = 2;
+  jobs[1].spec.exclusive = jobs[2].spec.exclusive = true;
+  EXPECT_EQ(plan(), "start a-1, start b-1, start b-2, start b-3");
+  EXPECT_EQ(hosts["a-1"].instance_of_pool->for_job, 2U);
+}
+
 TEST_F(PlannerTest, SmallJobsCannotStarveALargeOne) {
   pool("a", 3);
-  queue("default").default_time_s = 100;
-  job(1, 4);
+  queue("default").max_time_s = 100;
+  job(1, 4).spec.time_limit_s = 100;
   ASSERT_EQ(plan(), "start a-1");
   join_all();
   round();
@@ -442,8 +465,8 @@ TEST_F(PlannerTest, StartsNoHostsThatWouldWaitForHours) {
   order.overdue_after_s = 60;
   view.set_order(order);
   pool("a", 3);
-  queue("default").default_time_s = 200'000;
-  job(1, 4);
+  queue("default").max_time_s = 200'000;
+  job(1, 4).spec.time_limit_s = 200'000;
   plan();
   join_all();
   round();

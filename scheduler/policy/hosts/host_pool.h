@@ -55,6 +55,8 @@ struct HostSlot {
   uint64_t gpu_state = 0;  // equal for hosts with the same GPUs and the same room; 0: it has no GPUs
   Amounts total;
   uint32_t kind = 0;  // equal for hosts with the same total; see HostPool::total_of()
+  // Of a host that a pool could start: the pool's place in the order of prices, from 1. Otherwise 0.
+  uint32_t price_rank = 0;
   Amounts free;
   std::map<JobId, Hold> holds;
   Rare<Hardware> hardware;
@@ -178,6 +180,7 @@ class HostPool : public HostInventory {
   Host record_of(const HostSlot& slot) const;
   // Forgets the record. Holds of jobs stay until the jobs end.
   void remove(const std::string& name);
+  void set_price_rank(const std::string& name, uint32_t rank) { hosts_.at(name).price_rank = rank; }
   // Removes hosts that were not seen in this retake.
   void remove_unseen(uint32_t seen);
   void hold(JobId job, Hold hold);  // on hold.alloc.host; "": licences

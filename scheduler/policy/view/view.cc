@@ -31,6 +31,7 @@ void View::imagine_host(Host host) {
 }
 
 void View::forget_imagined_host(const std::string& name) {
+  hosts_.set_price_rank(name, 0);
   if (const Host* const starting = pool_hosts_.find(name))
     hosts_.put(*starting, seen_);
   else
@@ -53,7 +54,11 @@ void View::set_now(int64_t now_ms) {
 }
 
 Where View::where(const ClassKey& key, size_t* looks) const {
-  return where_of(rules_, hosts_, key, looks);
+  Where allowed = where_of(rules_, hosts_, key, looks);
+  if (for_parts_below_ == 0 || key.parts() != 0) return allowed;
+  return allowed.only([least = for_parts_below_](const HostSlot& host) {
+    return host.price_rank == 0 || host.price_rank >= least;
+  });
 }
 
 int64_t View::overdue_after_ms() const {
