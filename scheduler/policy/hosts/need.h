@@ -57,6 +57,18 @@ struct Judged {
   std::shared_ptr<const std::vector<std::vector<bool>>> ways;
 };
 
+// The cache of a Terms object. Each view numbers its hosts in its own way, so a copy is empty.
+struct JudgedHosts {
+  JudgedHosts() = default;
+  JudgedHosts(const JudgedHosts& /*other*/) {}
+  JudgedHosts& operator=(const JudgedHosts&) = delete;
+  ~JudgedHosts() = default;
+
+  Judged by_terms;
+  Judged in_queues;  // the same, narrowed to the queues of the parts as of `queues_index`
+  Index queues_index = 0;
+};
+
 // Equal hosts of a job with parts (libxce/fit/parts.h). A part with uneven tasks makes two of
 // these, and equal neighbors in a heterogeneous job make one.
 struct Part {
@@ -84,9 +96,7 @@ struct Terms {
   std::vector<Part> parts;           // none: the job has one shape
   size_t job_parts = 0;              // how many the job itself has
   std::vector<std::string> queues;   // of the parts; none: they are in the queue of the job's class
-  mutable Judged judged;             // the view's: other threads that have the terms leave it alone
-  mutable Judged in_queues;          // the same, narrowed to `queues` as of `queues_index`
-  mutable Index queues_index = 0;
+  mutable JudgedHosts judged;        // the view's: other threads that have the terms leave it alone
 };
 
 // JobOptions documents these.

@@ -16,11 +16,11 @@ NameId queue_id_of(const SiteRules& rules, const std::string& name) {
 
 const Judged* judge_hosts_in_queues(const SiteRules& rules, const HostPool& hosts,
                                     const Terms& terms, size_t* looks) {
-  Judged& judged = terms.in_queues;
-  if (judged.ways && judged.when == hosts.changes() && terms.queues_index == rules.index())
+  Judged& judged = terms.judged.in_queues;
+  if (judged.ways && judged.when == hosts.changes() && terms.judged.queues_index == rules.index())
     return &judged;
   judged.when = hosts.changes();
-  terms.queues_index = rules.index();
+  terms.judged.queues_index = rules.index();
   auto ways =
       std::make_shared<std::vector<std::vector<bool>>>(*judge_hosts(hosts, &terms, looks)->ways);
   auto of_any = std::make_shared<std::vector<Verdict>>(hosts.numbers(), Verdict::kRefused);

@@ -13,10 +13,7 @@ constexpr size_t kJobsPerSlice = 5000, kRecordsPerSlice = 2000;
 void Snapshot::separate_terms(ClassKey* key) {
   if (!key->terms) return;
   std::shared_ptr<const Terms>& own = terms_[key->terms->number];
-  if (!own) {
-    own = std::make_shared<const Terms>(*key->terms);
-    own->judged = {};
-  }
+  if (!own) own = std::make_shared<const Terms>(*key->terms);
   key->terms = own;
 }
 

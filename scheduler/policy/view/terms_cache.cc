@@ -124,7 +124,7 @@ const Judged* judge_hosts(const HostPool& hosts, const Terms* terms, size_t* loo
   if (!terms->choice && terms->reservation.empty() && terms->worker.version == 0 &&
       !terms->container && terms->parts.empty())
     return nullptr;
-  Judged& judged = terms->judged;
+  Judged& judged = terms->judged.by_terms;
   if (judged.when == hosts.changes()) return &judged;
   judged.when = hosts.changes();
   const HostChoice any_host;
