@@ -400,6 +400,10 @@ const std::map<std::string, Policy>& State::policies() const {
   return impl_->tables.policies.all();
 }
 
+Result State::try_submit(const Identity& who, int64_t now_ms, Job* job) const {
+  return state::try_submit(impl_->tables, who, now_ms, job);
+}
+
 std::string State::default_account(const std::string& user) const {
   return impl_->tables.policies.default_account(user);
 }

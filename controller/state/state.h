@@ -109,6 +109,10 @@ class State {
   // hold an allocation there, and ended ones that ran there.
   JobPage jobs(const JobFilter& filter, size_t max_rows) const;
 
+  // For a dry run. Turns `job->spec` into the record that its submission at `now_ms` would add,
+  // without an ID, or returns the submission's refusal.
+  Result try_submit(const Identity& who, int64_t now_ms, Job* job) const;
+
   // Whether a job of that user holds a part of that host now.
   bool runs_on(const std::string& host, const std::string& user, uint32_t uid) const;
   // Jobs and steps that have a part of that host now. Also visits those that ended there.

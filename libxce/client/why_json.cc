@@ -5,7 +5,6 @@
 #include <xce/errnox.h>
 
 #include <array>
-#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +12,7 @@
 #include "libxce/client/ops.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/scheduler.h"
+#include "libxce/json/trial_job.h"
 
 namespace xce::client {
 namespace {
@@ -75,19 +75,8 @@ int explain_submission(xcecli_ctx_t ctx, const JobSpec& spec, Json* answer) {
 }
 
 std::string trial_job_text(JobSpec spec) {
-  spec.body = std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n", {}, {}});  // any will do
   if (spec.user.empty()) spec.user = own_user_name();
-  spec.array.clear();  // the answer is that of the first task
-  spec.array_limit = 0;
-  Json question = json_of(spec);
-  // An older scheduler refuses keys that it does not know, so only what matters is sent.
-  const Json defaults = json_of(JobSpec());
-  for (const auto& [key, value] : defaults.items())
-    if (question.contains(key) && question[key] == value) question.erase(key);
-  for (const char* key :
-       {"array", "resource_limits", "create_output_dirs", "sheet_columns", "output_columns"})
-    question.erase(key);
-  return json_text(question);
+  return json_text(trial_job_json(std::move(spec)));
 }
 
 }  // namespace xce::client

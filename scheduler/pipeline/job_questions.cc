@@ -1,6 +1,5 @@
 #include "scheduler/pipeline/job_questions.h"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -39,18 +38,6 @@ PlannedStart start_if_idle(const View& view, const JobRecord& job) {
   return *std::move(start);
 }
 
-// A trial for someone else would show their limits and usage.
-JobSpec read_own_trial(const View& view, const Viewer& viewer, const std::string& text) {
-  JobSpec spec = read_trial_job(view, text);
-  const std::string& account = spec.account;
-  if (viewer.is_restricted() && !viewer.coordinates(account) &&
-      (spec.user != viewer.user ||
-       (!account.empty() &&
-        !std::binary_search(viewer.accounts.begin(), viewer.accounts.end(), account))))
-    throw BadRequest(code::kTrialForOthers());
-  return spec;
-}
-
 Json json_of(const Explanation& answer) {
   Json obstacles = Json::array(), suggestions = Json::array();
   for (const Reason& reason : answer.obstacles) {
@@ -76,12 +63,12 @@ Json json_of(const Explanation& answer) {
 }  // namespace
 
 std::string answer_try(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
-                       const Viewer& viewer, const std::string& submission) {
+                       const std::string& submission) {
   Forecast forecast(read_outlook(shared, now_ms, limits), limits);
-  JobSpec spec = read_own_trial(forecast.view(), viewer, submission);
-  spec.dependencies = std::vector<Dependency>();
-  spec.hold = false;
-  const JobRecord& job = *forecast.view().find(forecast.submit(spec));
+  Job trial = read_trial_job(forecast.view(), submission);
+  trial.spec.dependencies = std::vector<Dependency>();
+  trial.spec.hold = false;
+  const JobRecord& job = *forecast.view().find(forecast.submit(std::move(trial)));
   const std::optional<PlannedStart> planned = forecast.start_of(job.id, {}, kNever);
   const PlannedStart start = planned ? *planned : start_if_idle(forecast.view(), job);
   return json_text(Json{{"start_ms", start.start_ms},
@@ -95,7 +82,7 @@ std::string answer_why(SharedView* shared, int64_t now_ms, const EstimateLimits&
   JobId id = 0;
   const bool is_submitted = absl::SimpleAtoi(subject, &id);
   Forecast forecast(read_outlook(shared, now_ms, limits, is_submitted ? id : 0), limits);
-  if (!is_submitted) id = forecast.submit(read_own_trial(forecast.view(), viewer, subject));
+  if (!is_submitted) id = forecast.submit(read_trial_job(forecast.view(), subject));
   const JobRecord* const job = forecast.view().find(id);
   if (job == nullptr || !sees_job(forecast.view(), viewer, job->key))
     throw BadRequest(code::kSchedulerLacksJob(id));
@@ -103,7 +90,6 @@ std::string answer_why(SharedView* shared, int64_t now_ms, const EstimateLimits&
   if (!authz::sees_usage(viewer, forecast.view().name(job->key.account),
                          forecast.view().name(job->key.user)))
     throw BadRequest(code::kHiddenJobDenied(id));
-  if (!is_submitted) check_admission(forecast.view(), *job);
   Explanation explanation = explain_job(&forecast, id);
   if (viewer.is_restricted())
     for (Reason& reason : explanation.obstacles)

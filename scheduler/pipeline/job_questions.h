@@ -18,7 +18,7 @@ inline bool sees_job(const View& view, const Viewer& viewer, const ClassKey& key
 
 // When and where a submission would start, if it had no dependencies.
 std::string answer_try(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
-                       const Viewer& viewer, const std::string& submission);
+                       const std::string& submission);
 // `subject` is a job ID or a submission.
 std::string answer_why(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
                        const Viewer& viewer, const std::string& subject);

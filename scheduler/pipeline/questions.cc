@@ -106,15 +106,14 @@ void Questions::answer(const SchedAdmin& question, OutputChunk* reply) {
     else if (absl::StartsWith(command, kSharesAfter))
       reply->data = shares(viewer, command.substr(sizeof kSharesAfter - 1));
     else if (absl::StartsWith(command, kTry))
-      reply->data =
-          answer_try(shared_, now_ms_(), limits_, viewer, command.substr(sizeof kTry - 1));
+      reply->data = answer_try(shared_, now_ms_(), limits_, command.substr(sizeof kTry - 1));
     else if (absl::StartsWith(command, kWhy))
       reply->data =
           answer_why(shared_, now_ms_(), limits_, viewer, command.substr(sizeof kWhy - 1));
     else
       throw BadRequest(code::kUnknownSchedulerCommand());
   } catch (const BadRequest& e) {
-    const bool denied = e.reason().is(code::kHiddenJobDenied, code::kTrialForOthers);
+    const bool denied = e.reason().is(code::kHiddenJobDenied);
     reply->status = denied ? E_XCE_PERM : E_XCE_INVALID;
     reply->message = e.reason();
   }

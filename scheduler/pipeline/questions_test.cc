@@ -159,6 +159,11 @@ TEST_F(QuestionsTest, WhenAJobWouldStart) {
   EXPECT_EQ(shared_.view.waiting(), 2u);  // nothing was submitted
 }
 
+TEST_F(QuestionsTest, ADryRunWaitsForItsCalendar) {
+  const Json would = answer(R"(try {"command": ["true"], "calendar": "0 3 29 2 *"})");
+  EXPECT_NE(would["start_ms"], 1'200'000);
+}
+
 TEST_F(QuestionsTest, ADryRunNamesADependencyThatItCannotJudge) {
   const Json why = answer(R"(why {"command": ["true"], "dependencies": [{"kind": "afterok", "job_id": 2}]})");
   EXPECT_EQ(why["estimated_start_time"], "1970-01-01T00:20:00Z");
@@ -175,7 +180,6 @@ TEST_F(QuestionsTest, WhatIsWrongIsTold) {
         {R"(why {"command": ["true"], "nodes": 4294967295})", "too many hosts"},
         {R"(why {"command": ["true"], "max_nodes": 999999999, "wanted_hosts": "n[1-999999999]"})", "too many hosts"},
         {R"(why {"command": ["true"], "features": "(("})", "features or hosts are invalid"},
-        {R"(why {"command": ["true"], "reservation": "none"})", "no reservation 'none'"},
         {R"(try {"command": ["true"], "cpus": 5})", "no host has 5 cpus"}}) {
     const OutputChunk told = ask(command);
     EXPECT_EQ(told.status, E_XCE_INVALID) << command;

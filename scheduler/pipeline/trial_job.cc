@@ -1,20 +1,13 @@
 #include "scheduler/pipeline/trial_job.h"
 
-#include <algorithm>
-#include <functional>
-#include <utility>
-#include <vector>
-
 #include "libxce/codes/bounded_work.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/scheduler.h"
 #include "libxce/codes/site.h"
-#include "libxce/fit/part_queues.h"
 #include "libxce/fit/parts.h"
-#include "libxce/json/json.h"
+#include "libxce/json/trial_job.h"
 #include "libxce/model/host_list_bounds.h"
-#include "libxce/model/job_queues.h"
-#include "scheduler/policy/explain/suggestions.h"
+#include "scheduler/pipeline/calendar_time.h"
 
 namespace xce::sched {
 namespace {
@@ -25,34 +18,7 @@ const Queue& queue_named(const View& view, const std::string& name) {
   throw BadRequest(code::kTrialQueueUnknown(name));
 }
 
-// What the controllers fill in when a job is submitted.
-JobSpec with_defaults(const View& view, JobSpec spec) {
-  const Queue& queue = queue_named(view, spec.queue);
-  spec.queue = queue.name;
-  JobOptions options = spec.options.get();
-  if (spec.memory_mb == 0 && options.memory_per_cpu_mb == 0 && !options.all_memory &&
-      fit::queues_of_parts(spec).empty())
-    options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
-  const Accounts& accounts = view.rules().accounts();
-  accounts.each([&](const Member& who, const Association& member) {
-    if (member.user != spec.user ||
-        (spec.account.empty() ? !member.is_default : member.account != spec.account.get()))
-      return;
-    spec.account = member.account;
-    if (options.qos.empty()) options.qos = default_qos(accounts.chain(who));
-  });
-  if (options.qos.empty() && options.slurm) options.qos = kNormalQos;
-  spec.options = std::move(options);
-  return spec;
-}
-
-// Why the job's time limit is too long for the queue, or nothing.
-CodedText time_refusal(const Queue& queue, const JobSpec& spec) {
-  if (queue.max_time_s == 0 || spec.time_limit_s <= queue.max_time_s) return {};
-  return code::kTimeOverQueueLimit(queue.name, queue.max_time_s, spec.time_limit_s);
-}
-
-// The controllers refuse the same, so the policy does not expect it.
+// A primary before 0.6 passes the job on unchecked, and the policy does not expect these.
 void check_bounds(const JobSpec& spec) {
   constexpr size_t kMostHosts = 10'000, kMostTextBytes = 4096, kShownBytes = 60;
   const JobOptions& options = spec.options.get();
@@ -75,37 +41,24 @@ void check_bounds(const JobSpec& spec) {
 
 }  // namespace
 
-// The controllers would remove a queue whose time limit is too short from a job with several.
-JobSpec read_trial_job(const View& view, const std::string& text) {
-  JobSpec spec = read_submission(parse_request(text.c_str()));
+Job read_trial_job(const View& view, const std::string& text) {
+  JsonRequest question = parse_request(text.c_str());
+  Job job;
+  if (const auto named = question.find(kTrialCompatibility); named != question.end()) {
+    if (*named == name_of(Compatibility::k04)) job.compatibility = Compatibility::k04;
+    question.erase(named);
+  }
+  JobSpec& spec = job.spec = read_submission(question);
   fit::count_hosts_of_parts(&spec);
   check_bounds(spec);
   if (const CodedText why = fit::check_parts(spec); !why.empty()) throw BadRequest(why);
-  split_queues(&spec);
-  const auto find = [&view](const std::string& name) { return &queue_named(view, name); };
-  if (fit::has_part_queues(spec)) {
-    fit::settle_part_queues(find, &spec);  // `find` throws instead of returning null
-    for (const JobSpec& part : fit::parts_of(spec))
-      if (const CodedText why = time_refusal(*find(part.queue), spec); !why.empty())
-        throw BadRequest(why);
-  }
-  std::vector<std::string> kept;
-  for (const std::string& name : spec.options->queues)
-    if (time_refusal(*find(name), spec).empty()) kept.push_back(name);
-  if (!kept.empty())
-    set_queues(kept, &spec);
-  else if (!spec.options->queues.empty())
-    throw BadRequest(time_refusal(*find(spec.queue), spec));
-  return with_defaults(view, std::move(spec));
-}
-
-void check_admission(const View& view, const JobRecord& job) {
-  if (job.key.terms && !job.key.terms->reservation.empty() && view.reservation(job.key) == nullptr)
-    throw BadRequest(code::kJobReservationNotFound(job.key.terms->reservation));
-  std::vector<CodedText> refusals;
-  job.each_key([&](const ClassKey& key) { refusals.push_back(admission_refusal(view, key)); });
-  if (std::none_of(refusals.begin(), refusals.end(), std::mem_fn(&CodedText::empty)))
-    throw BadRequest(refusals.front());
+  // The view may not have a new queue yet.
+  spec.queue = queue_named(view, spec.queue).name;
+  for (const std::string& name : spec.options->queues) queue_named(view, name);
+  for (const std::string& name : fit::queues_of_parts(spec)) queue_named(view, name);
+  job.slurm_rules = spec.options->slurm;
+  begin_by_calendar(&job);
+  return job;
 }
 
 }  // namespace xce::sched

@@ -1,4 +1,4 @@
-// Reads a submission that the controllers have not checked, for a question about it.
+// Reads the job of a dry run, which the primary has admitted (service/reads/dry_runs.h).
 #ifndef XCE_SCHEDULER_PIPELINE_TRIAL_JOB_H_
 #define XCE_SCHEDULER_PIPELINE_TRIAL_JOB_H_
 
@@ -8,10 +8,8 @@
 
 namespace xce::sched {
 
-// With the defaults that the controllers would fill in. Throws BadRequest.
-JobSpec read_trial_job(const View& view, const std::string& text);
-// Throws BadRequest if none of its queues, or its reservation, would take the job.
-void check_admission(const View& view, const JobRecord& job);
+// Throws BadRequest.
+Job read_trial_job(const View& view, const std::string& text);
 
 }  // namespace xce::sched
 

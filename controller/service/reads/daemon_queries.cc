@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/service/access/rights.h"
+#include "controller/service/reads/dry_runs.h"
+#include "controller/service/time/state_time.h"
 #include "libxce/codes/access.h"
 #include "libxce/codes/service.h"
 #include "libxce/model/job_output.h"
@@ -59,8 +61,9 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
                                        what.offset, limit, wait_ms});
 }
 
-void DaemonQueries::ask_scheduler(const Request& request, const Viewer* viewer) {
-  const auto& command = std::get<std::string>(request.what);
+void DaemonQueries::ask_scheduler(const Request& request, const state::State& state,
+                                  const Viewer* viewer) {
+  std::string command = std::get<std::string>(request.what);
   if (command.size() > kMaxSchedulerCommandBytes) {
     replies_->fail(request, code::kSchedulerCommandTooLong());
     return;
@@ -70,8 +73,17 @@ void DaemonQueries::ask_scheduler(const Request& request, const Viewer* viewer) 
     replies_->fail(request, code::kNoSchedulerConnected());
     return;
   }
-  if (viewer != nullptr && connections_->older_scheduler(scheduler) != nullptr) {
+  const bool is_older = connections_->older_scheduler(scheduler) != nullptr;
+  if (viewer != nullptr && is_older) {
     replies_->fail(request, code::kSchedulerLacksPrivacy());
+    return;
+  }
+  const DryRunContext context{state, *request.who, viewer, time_of_state(*time_, state), is_older};
+  if (Result refused = admit_dry_run(context, &command); refused.status != 0) {
+    Answer reply = replies_->answer_to(request);
+    reply.status = refused.status;
+    reply.message = std::move(refused.message);
+    replies_->send(request, std::move(reply));
     return;
   }
   Question question{request, scheduler,

@@ -13,6 +13,7 @@
 #include "controller/service/replies.h"
 #include "controller/service/request.h"
 #include "controller/service/time/timekeeper.h"
+#include "controller/state/state.h"
 
 namespace xce::service {
 
@@ -31,7 +32,7 @@ class DaemonQueries {
   // Forwards a jobLog request to the worker of the job's first host.
   void ask_worker(const Request& request, const Job& job);
   // Forwards a schedAdmin request. `viewer` is null if nothing is hidden from the caller.
-  void ask_scheduler(const Request& request, const Viewer* viewer);
+  void ask_scheduler(const Request& request, const state::State& state, const Viewer* viewer);
   // Relays a daemon's jobLogData. A late or unsolicited one is ignored.
   void on_answer(const Request& request);
 

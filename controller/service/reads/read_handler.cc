@@ -23,7 +23,7 @@ void ReadHandler::answer(const Request& request) {
     return;
   }
   if (request.ask == OpCode::kSchedAdmin) {
-    daemons_->ask_scheduler(request, restriction_of(*state_, *request.who).get());
+    daemons_->ask_scheduler(request, *state_, restriction_of(*state_, *request.who).get());
     return;
   }
   if (const auto* const filter = std::get_if<JobFilter>(&request.what);

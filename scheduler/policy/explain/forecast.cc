@@ -19,11 +19,9 @@ Forecast::Forecast(Outlook outlook, const EstimateLimits& limits)
   view_->release_parked(view_->now_ms());
 }
 
-JobId Forecast::submit(const JobSpec& spec) {
-  Job job;
+JobId Forecast::submit(Job job) {
   job.id = view_->jobs().last_id() + 1;
-  job.spec = spec;
-  job.state = spec.hold ? JobState::kHeld : JobState::kPending;
+  job.state = job.spec.hold ? JobState::kHeld : JobState::kPending;
   job.submit_ms = view_->now_ms();
   view_->put_job(job);
   // An array is judged by those of its tasks that the copy knows.

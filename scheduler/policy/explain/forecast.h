@@ -20,7 +20,7 @@ class Forecast {
   View& view() { return *view_; }
   const EstimateLimits& limits() const { return limits_; }
   // Adds a job as the last to arrive.
-  JobId submit(const JobSpec& spec);
+  JobId submit(Job job);
   // The job's place among the ready jobs of its queue, from 1; 0: it is not among the first ones.
   size_t position_of(JobId id) const;
 

@@ -7,10 +7,9 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/accounting/queue_access.h"
-#include "libxce/codes/jobs.h"
+#include "libxce/model/gpu_fractions.h"
 
 namespace xce::sched {
 namespace {
@@ -34,8 +33,7 @@ std::string minutes_text(uint32_t minutes) {
 
 void limit_gpus(ClassKey* key, uint32_t most) {
   for (Gres& gres : key->need.gres)
-    if (gres.name == "gpu" || absl::StartsWith(gres.name, "gpu:"))
-      gres.count = std::min(gres.count, most);
+    if (is_gpu(gres.name)) gres.count = std::min(gres.count, most);
 }
 
 std::vector<Amount> amounts_of(const View& view, const ClassKey& key) {
@@ -49,7 +47,15 @@ std::vector<Amount> amounts_of(const View& view, const ClassKey& key) {
   if (!key.terms || !key.terms->choice || key.terms->choice->wanted().empty())
     amounts.push_back(
         {"--nodes", key.nodes, [](ClassKey* changed, uint32_t nodes) { changed->nodes = nodes; }});
-  amounts.push_back({"--gpus", static_cast<uint32_t>(key.gpus() / key.nodes), limit_gpus});
+  // --gpus names one type, and replaces all others.
+  const auto is_card = [](const Gres& gres) { return is_gpu(gres.name); };
+  if (absl::c_count_if(key.need.gres, is_card) == 1) {
+    const Gres& cards = *absl::c_find_if(key.need.gres, is_card);
+    const size_t colon = cards.name.find(':');
+    const std::string type = colon == std::string::npos ? "" : cards.name.substr(colon + 1) + ":";
+    amounts.push_back({"--gpus", cards.count, limit_gpus,
+                       [type](uint32_t count) { return absl::StrCat(type, count); }});
+  }
   amounts.push_back({"--cpus", key.need.cpus,
                      [](ClassKey* changed, uint32_t cpus) { changed->need.cpus = cpus; }});
   amounts.push_back(
@@ -85,27 +91,33 @@ std::optional<Suggestion> largest_that_helps(Forecast* forecast, JobId id, const
   return best;
 }
 
+bool is_full_for(const View& view, const Queue& queue, NameId id, NameId user) {
+  if (queue.max_pending_per_user == 0) return false;
+  uint64_t waiting = 0;
+  for (const auto& [first, other] : view.jobs().records()) {
+    if (other.key.user != user || other.step || !is_waiting(other.state)) continue;
+    const uint32_t tasks = other.tasks;
+    other.each_key([&](const ClassKey& key) { waiting += key.queue == id ? tasks : 0; });
+  }
+  return waiting >= queue.max_pending_per_user;
+}
+
 bool is_another_choice(const View& view, const Queue& queue, NameId id, const JobRecord& job) {
   bool is_own = job.key.spans_queues();  // such a job cannot be moved
   job.each_key([&](const ClassKey& key) { is_own = is_own || key.queue == id; });
-  ClassKey moved = job.key;
-  moved.queue = id;
+  const ClassKey& key = job.key;
+  const std::string& user = view.name(key.user);
   // Only the controllers know the user's groups.
   const bool admits_user = (queue.allowed_users.empty() && queue.allowed_groups.empty()) ||
-                           absl::c_linear_search(queue.allowed_users, view.name(moved.user));
-  return !is_own && admits_user && admission_refusal(view, moved).empty();
+                           absl::c_linear_search(queue.allowed_users, user);
+  if (is_own || !admits_user || !queue.open || is_full_for(view, queue, id, key.user)) return false;
+  return user == "root" ||
+         queue_refusal(queue, view.rules().accounts().chain({key.user, key.account}), user,
+                       view.name(key.account), view.name(key.qos))
+             .empty();
 }
 
 }  // namespace
-
-CodedText admission_refusal(const View& view, const ClassKey& key) {
-  const Queue& queue = *view.queue(key.queue);
-  if (!queue.open) return code::kQueueClosed(queue.name);
-  const std::string& user = view.name(key.user);
-  if (user == "root") return {};
-  return queue_refusal(queue, view.rules().accounts().chain({key.user, key.account}), user,
-                       view.name(key.account), view.name(key.qos));
-}
 
 std::vector<Suggestion> suggest_changes(Forecast* forecast, JobId id, int64_t start_ms) {
   const View& view = forecast->view();
@@ -119,6 +131,8 @@ std::vector<Suggestion> suggest_changes(Forecast* forecast, JobId id, int64_t st
     const auto move = [queue = queue](JobRecord* changed) {
       changed->key.queue = changed->key.need.owner.queue = queue;
       changed->key.admin_time_limit = false;
+      if (changed->key.default_time == fit::DefaultTime::kNever)
+        changed->key.default_time = fit::DefaultTime::kUnderMaximum;
       changed->queue_keys.reset();
     };
     if (const std::optional<PlannedStart> start = forecast->start_of(id, move, start_ms))

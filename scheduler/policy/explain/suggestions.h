@@ -15,9 +15,6 @@ struct Suggestion {
   int64_t start_ms = 0;
 };
 
-// Why the queue, which must exist, would refuse such a job for its account or its state, if it would.
-CodedText admission_refusal(const View& view, const ClassKey& key);
-
 // Those with a start before `start_ms`, the soonest first. The search ends early if the forecast is
 // exhausted.
 std::vector<Suggestion> suggest_changes(Forecast* forecast, JobId id, int64_t start_ms);

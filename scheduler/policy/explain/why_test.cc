@@ -79,6 +79,59 @@ TEST_F(WhyTest, ListsEveryRuleInTheWayAndCountsPlacesByQueue) {
               ElementsAre("over_user_usage_limit", "waiting_for_licenses", "waiting_for_cpus"));
 }
 
+TEST_F(WhyTest, AJobGetsItsQueuesDefaultTimeOnlyWhereTheControllersGiveIt) {
+  s.queue("default").default_time_s = 600;
+  s.job(3);
+  EXPECT_THAT(codes_of(why(3)), ElementsAre("waiting_behind_job"));
+  s.queue("default").max_time_s = 3600;
+  AttemptLog log;
+  log.admin_time_limit = true;
+  s.jobs[3].attempts = log;
+  EXPECT_THAT(codes_of(why(3)), ElementsAre("waiting_behind_job"));
+  s.job(4);
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(4));
+}
+
+TEST_F(WhyTest, ARunningJobWithoutALimitDoesNotEndAtTheQueuesMaximum) {
+  s.queue("default").max_time_s = 3600;
+  s.jobs[1].spec.time_limit_s = 0;
+  s.now_ms += 7'200'000;
+  const Explanation answer = why(2);
+  ASSERT_TRUE(answer.start);
+  EXPECT_GT(answer.start->start_ms, s.now_ms);
+  EXPECT_THAT(codes_of(answer), ElementsAre("waiting_for_cpus"));
+}
+
+TEST_F(WhyTest, PartsKeepToTheirQueuesIfHostsJoinedOutOfOrder) {
+  for (const char* const name : {"g", "f"}) s.host(name, 4);
+  s.queue("default").hosts = "h1";
+  s.queue("other").hosts = "g";
+  s.options(3, 1, [](JobOptions& o) {
+     o.parts = {{1, 4}, {1, 4}};
+     o.parts[0].queue = "default";
+     o.parts[1].queue = "other";
+   }).spec.nodes = 2;
+  const Explanation answer = why(3);
+  ASSERT_TRUE(answer.start);
+  EXPECT_THAT(answer.start->hosts, ElementsAre("h1", "g"));
+}
+
+TEST_F(WhyTest, ASuggestionKeepsTheTypeOfGpu) {
+  s.host("g", 1, 1000, {{"gpu:h100", 2}});
+  s.job(3).spec.gres = std::vector<Gres>{{"gpu:h100", 4}};
+  EXPECT_THAT(changes_of(why(3)), ElementsAre("--gpus h100:2 in 0"));
+}
+
+TEST_F(WhyTest, SuggestsNoQueueInWhichTheUserHasTooManyPendingJobs) {
+  s.host("h2", 8);
+  s.queue("default").hosts = "h1";
+  s.queue("big").hosts = "h2";
+  s.queue("big").max_pending_per_user = 1;
+  s.job(3, 9).spec.queue = "big";
+  EXPECT_THAT(changes_of(why(2)), ElementsAre("--cpus 1 in 0"));
+}
+
 TEST_F(WhyTest, SaysWhenItCouldNotTryAllChanges) {
   limits.max_work = 100;
   EXPECT_FALSE(why(2).is_complete);

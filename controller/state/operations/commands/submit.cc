@@ -22,6 +22,7 @@
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/restores.h"
 #include "libxce/codes/rights.h"
+#include "libxce/codes/scheduler.h"
 #include "libxce/codes/service.h"
 #include "libxce/codes/steps.h"
 #include "libxce/container/container_options.h"
@@ -214,21 +215,47 @@ Result add_jobs_0_1(ApplyContext& context, Job job, const std::vector<uint32_t>&
   return result;
 }
 
+// Checks a request by itself, and completes it.
+Result settle_request(const Tables& tables, JobSpec& spec) {
+  settle_exclusive_racks(tables, spec);
+  fit::count_hosts_of_parts(&spec);
+  ClusterVersion workers_release = 0;
+  return check_resources(tables, spec, &workers_release);
+}
+
+// Admits a job that is not a step, and completes its request. A success may have a message.
+Result admit_new_job(const Tables& tables, const Identity& who, JobSpec& spec) {
+  if (Result r = check_priority(who, spec); r.status && tables.follows(rule::kPrivilegedPriority))
+    return r;
+  if (Result r = check_array(spec); r.status) return r;
+  const size_t tasks = std::max<size_t>(1, spec.array.size());
+  if (!tables.follows(rule::kUserLimits) && tables.jobs.waiting() + tasks > kMaxWaitingJobs01)
+    return refuse(code::kTooManyWaitingJobs(kMaxWaitingJobs01));
+  if (Result r = check_dependencies(tables, spec); r.status) return r;
+  return admit(tables, {Route::kSubmit, who, tasks}, spec);
+}
+
+// What an admitted job gets from the cluster and from the time of its submission.
+void complete_job(const Tables& tables, int64_t now_ms, Job& job) {
+  JobSpec& spec = job.spec;
+  if (spec.name.empty()) spec.name = default_name(spec);
+  if (spec.nodes == 0) spec.nodes = 1;
+  wait_for_calendar(now_ms, spec);
+  job.compatibility = tables.meanings.current;
+  job.slurm_rules = job.compatibility == Compatibility::k04 && spec.options->slurm;
+}
+
 // job: nothing but its spec is set.
 Result add_jobs(ApplyContext& context, const Identity& who, Job&& job) {
   JobSpec& spec = job.spec;
   const std::vector<uint32_t> indices = spec.array.get();
   spec.array.clear();
-  if (spec.name.empty()) spec.name = default_name(spec);
-  if (spec.nodes == 0) spec.nodes = 1;
-  wait_for_calendar(context.now_ms, spec);
+  complete_job(context.tables, context.now_ms, job);
   const bool has_dependencies = !spec.dependencies.empty();
   job.state = spec.hold ? JobState::kHeld : JobState::kPending;
   job.user_hold = spec.hold && context.tables.follows(rule::kHoldFlags);
   if (spec.hold) job.reason = context.tables.interner.share(code::kHeldAtSubmission());
   job.why = spec.hold ? Why::kHeld : why_waits(spec, context.now_ms);
-  job.compatibility = context.tables.meanings.current;
-  job.slurm_rules = job.compatibility == Compatibility::k04 && spec.options->slurm;
   job.submit_ms = context.now_ms;
   job.eligible_ms = spec.hold || has_dependencies ? 0 : context.now_ms;
   if (!indices.empty()) {
@@ -262,6 +289,17 @@ Result check_change(const Tables& tables, const JobSpec& spec, ClusterVersion* w
   return check_dependencies(tables, spec);
 }
 
+Result try_submit(const Tables& tables, const Identity& who, int64_t now_ms, Job* job) {
+  JobSpec& spec = job->spec;
+  if (spec.step) return refuse(code::kTrialJobIsStep());
+  if (Result r = set_owner(who, spec); r.status) return r;
+  if (Result r = check_texts(tables, spec); r.status) return r;
+  if (Result r = settle_request(tables, spec); r.status) return r;
+  if (Result r = admit_new_job(tables, who, spec); r.status) return r;
+  complete_job(tables, now_ms, *job);
+  return {};
+}
+
 Result submit(ApplyContext& context, const Command& command, const JobSpec& request) {
   const Tables& tables = context.tables;
   Job record;  // filled in place: a job is large, and each move of it slows a replay
@@ -283,25 +321,14 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
           spec.submit_key.empty() ? nullptr : tables.keys.find(spec.user, spec.submit_key))
     return duplicate(*made, spec);
   if (command.filter_rejected) return refuse(code::kFilterRejected(command.filter_message));
-  settle_exclusive_racks(tables, spec);
-  fit::count_hosts_of_parts(&spec);
-  ClusterVersion workers_release = 0;
-  if (Result r = check_resources(tables, spec, &workers_release); r.status) return r;
+  if (Result r = settle_request(tables, spec); r.status) return r;
   if (spec.step) {
     if (!spec.recovery.empty()) return refuse(code::kStepHasRecoveryOptions());
     if (Result r = find_owner(tables, command, spec); r.status) return r;
     if (spec.name.empty()) spec.name = default_name(spec);
     return add_steps(context, command.who, std::move(spec));
   }
-  if (Result r = check_priority(command.who, spec);
-      r.status && tables.follows(rule::kPrivilegedPriority))
-    return r;
-  if (Result r = check_array(spec); r.status) return r;
-  const size_t tasks = std::max<size_t>(1, spec.array.size());
-  if (!tables.follows(rule::kUserLimits) && tables.jobs.waiting() + tasks > kMaxWaitingJobs01)
-    return refuse(code::kTooManyWaitingJobs(kMaxWaitingJobs01));
-  if (Result r = check_dependencies(tables, spec); r.status) return r;
-  const Result admitted = admit(tables, {Route::kSubmit, command.who, tasks}, spec);
+  const Result admitted = admit_new_job(tables, command.who, spec);
   if (admitted.status) return admitted;
   CodedText warning = tables.follows(rule::kFitWarnings) ? fit_warning(tables, spec) : CodedText();
   if (warning.empty()) warning = admitted.message;

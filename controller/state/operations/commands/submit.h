@@ -11,6 +11,9 @@ namespace xce::state {
 // E_XCE_DUP_JOB (submit key).
 Result submit(ApplyContext& context, const Command& command, const JobSpec& spec);
 
+// For a dry run: see State::try_submit().
+Result try_submit(const Tables& tables, const Identity& who, int64_t now_ms, Job* job);
+
 // Whether the modified request of a waiting job is well-formed. E_XCE_INVALID.
 // `*workers_release` is a release that all workers are known to have, and spares the later jobs of a
 // request a search of the hosts. It starts at 0.

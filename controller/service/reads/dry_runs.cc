@@ -1,0 +1,94 @@
+#include "controller/service/reads/dry_runs.h"
+
+#include <xce/errnox.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "controller/service/writes/host_list_limits.h"
+#include "libxce/codes/access.h"
+#include "libxce/codes/code.h"
+#include "libxce/codes/jobs.h"
+#include "libxce/codes/scheduler.h"
+#include "libxce/codes/site.h"
+#include "libxce/json/trial_job.h"
+#include "libxce/model/job_queues.h"
+
+namespace xce::service {
+namespace {
+
+constexpr size_t kVerbBytes = 4;  // with its space
+
+bool is_dry_run(const std::string& command) {
+  JobId id = 0;
+  return absl::StartsWith(command, "try ") ||
+         (absl::StartsWith(command, "why ") && !absl::SimpleAtoi(command.substr(kVerbBytes), &id));
+}
+
+Result dry_run_refusal(int status, CodedText why) {
+  Result result;
+  result.status = status;
+  result.message = std::move(why);
+  return result;
+}
+
+// A dry run for someone else would show their limits and usage.
+bool may_try(const DryRunContext& context, const JobSpec& spec) {
+  const Viewer* const viewer = context.viewer;
+  if (viewer == nullptr || !viewer->is_restricted()) return true;
+  const std::string account =
+      spec.account.empty() ? context.state.default_account(spec.user) : spec.account.get();
+  return viewer->coordinates(account) ||
+         (spec.user == viewer->user &&
+          (account.empty() ||
+           std::binary_search(viewer->accounts.begin(), viewer->accounts.end(), account)));
+}
+
+// A read does not look up groups, so the submitter is taken to be in those that its queues admit.
+Identity submitter_of(const DryRunContext& context, const JobSpec& spec) {
+  Identity who = context.who;
+  if (!state::is_privileged(who) && who.user != spec.user) {
+    who = Identity();
+    who.role = Role::kUser;
+    who.user = spec.user;
+    who.uid = UINT32_MAX;
+  }
+  for (const auto& [name, queue] : context.state.queues())
+    if (!queue.allowed_groups.empty() && (queue.is_default || names_queue(spec, name)))
+      who.groups.push_back(queue.allowed_groups.front());
+  return who;
+}
+
+}  // namespace
+
+Result admit_dry_run(const DryRunContext& context, std::string* command) {
+  if (!is_dry_run(*command)) return {};
+  Job job;
+  JobSpec& spec = job.spec;
+  try {
+    spec = read_submission(parse_request(command->c_str() + kVerbBytes));
+  } catch (const BadRequest& e) {
+    return dry_run_refusal(E_XCE_INVALID, e.reason());
+  }
+  if (spec.user.empty()) spec.user = context.who.user;
+  if (!may_try(context, spec)) return dry_run_refusal(E_XCE_PERM, code::kTrialForOthers());
+  if (CodedText why = host_list_refusal(spec, [] {}); !why.empty())
+    return dry_run_refusal(E_XCE_INVALID, std::move(why));
+  JobOptions options = spec.options;
+  options.must_fit = false;  // the scheduler explains what is missing
+  spec.options = std::move(options);
+  const Result tried = context.state.try_submit(submitter_of(context, spec), context.now_ms, &job);
+  if (tried.message.is(code::kNoSuchQueue)) {
+    const std::string queue(argument_of(tried.message, "queue"));
+    return dry_run_refusal(E_XCE_INVALID, code::kTrialQueueUnknown(queue));
+  }
+  if (tried.status != 0) return dry_run_refusal(E_XCE_INVALID, tried.message);
+  Json question = trial_job_json(std::move(spec));
+  if (!context.has_older_scheduler) question[kTrialCompatibility] = name_of(job.compatibility);
+  *command = command->substr(0, kVerbBytes) + json_text(question);
+  return {};
+}
+
+}  // namespace xce::service

@@ -1,0 +1,27 @@
+// The controller's part of a dry run. It admits the job as it would a submission, so that the
+// scheduler is asked about the job that would result. PURE.
+#ifndef XCE_CONTROLLER_SERVICE_READS_DRY_RUNS_H_
+#define XCE_CONTROLLER_SERVICE_READS_DRY_RUNS_H_
+
+#include <cstdint>
+#include <string>
+
+#include "controller/state/state.h"
+
+namespace xce::service {
+
+struct DryRunContext {
+  const state::State& state;
+  const Identity& who;
+  const Viewer* viewer = nullptr;  // null: nothing is hidden from the caller
+  int64_t now_ms = 0;
+  bool has_older_scheduler = false;
+};
+
+// If the command for the scheduler is a dry run, replaces its job by the admitted one. Fails with
+// E_XCE_PERM if the caller may not ask about the job, or else E_XCE_INVALID.
+Result admit_dry_run(const DryRunContext& context, std::string* command);
+
+}  // namespace xce::service
+
+#endif  // XCE_CONTROLLER_SERVICE_READS_DRY_RUNS_H_
