@@ -78,7 +78,8 @@ std::optional<Alloc> share_of(const World& world, const Request& request, const 
                               int64_t delay_ms) {
   const JobSpec& spec = request.spec();
   const std::string& wanted = spec.options->wanted_hosts;
-  if (!is_in_queue(*request.queue, host.name) || (!wanted.empty() && wanted != host.name) ||
+  const Queue& queue = request.queue_of_hosts != nullptr ? *request.queue_of_hosts : *request.queue;
+  if (!is_in_queue(queue, host.name) || (!wanted.empty() && wanted != host.name) ||
       !is_in_named_reservation(world, request, host.name))
     return {};
   const std::string& feature = spec.options->features;
@@ -96,6 +97,8 @@ std::optional<Alloc> share_of(const World& world, const Request& request, const 
     return {};
   Alloc share{host.name, spec.cpus, spec.memory_mb};
   share.tasks = spec.options->tasks == 0 ? 1 : left.cpus / spec.cpus;
+  if (spec.options->tasks_per_host != 0)
+    share.tasks = std::min<uint32_t>(share.tasks, spec.options->tasks_per_host);
   for (const Gres& asked : spec.gres) {
     const std::optional<Gres> cards = cards_for(asked, host, left);
     if (!cards) return {};
@@ -127,7 +130,7 @@ std::vector<Placement> placements_of_parts(const World& world, const Request& re
   std::vector<Placement> all = {{}};
   for (const Job& part : parts_alone(*request.job)) {
     std::vector<Placement> longer;
-    for (const Placement& own : placements(world, {&part, request.queue, request.id}, delay_ms)) {
+    for (const Placement& own : placements(world, request_of_part(world, request, part), delay_ms)) {
       for (Placement before : all) {
         if (absl::c_find_first_of(before, own, is_on_same_host) != before.end()) continue;
         before.insert(before.end(), own.begin(), own.end());
@@ -149,12 +152,18 @@ std::vector<Job> parts_alone(const Job& job) {
     spec.cpus = part.cpus;
     spec.memory_mb = part.memory_mb;
     spec.gres = part.gres;
+    spec.queue = part.queue;
     JobOptions options = spec.options;
     options.parts.clear();
     options.features = part.features;
     spec.options = std::move(options);
   }
   return all.empty() ? std::vector{job} : all;
+}
+
+Request request_of_part(const World& world, const Request& whole, const Job& part) {
+  const bool has_own = !whole.spec().options->parts.empty() && !part.spec.queue.empty();
+  return {&part, whole.queue, whole.id, has_own ? &world.queues->at(part.spec.queue) : nullptr};
 }
 
 Machine machine_of(const HostAttrs& host, const std::string& rack) {
@@ -172,7 +181,12 @@ Machine machine_of(const HostAttrs& host, const std::string& rack) {
 }
 
 int64_t Request::limit_ms() const {
-  return spec().time_limit_s == 0 ? kNoTime : int64_t{spec().time_limit_s} * 1000;
+  int64_t limit_s = spec().time_limit_s;
+  if (limit_s == 0 && job->state == JobState::kPending &&
+      (!spec().options->queues.empty() ||
+       (queue->max_time_s != 0 && !job->attempts->admin_time_limit)))
+    limit_s = queue->default_time_s != 0 ? queue->default_time_s : queue->max_time_s;
+  return limit_s == 0 ? kNoTime : limit_s * 1000;
 }
 
 int64_t Request::longest_ms() const {
@@ -189,12 +203,12 @@ const Machine* World::find(const std::string& name) const {
   return found == machines.end() ? nullptr : &*found;
 }
 
-World World::without_tenants() const { return {machines, {}, reservations, licenses, time_ms}; }
+World World::without_tenants() const { return {machines, {}, reservations, licenses, time_ms, queues}; }
 
-World World::without_reservations() const { return {machines, tenants, {}, licenses, time_ms}; }
+World World::without_reservations() const { return {machines, tenants, {}, licenses, time_ms, queues}; }
 
 World World::at(int64_t later_ms) const {
-  World later{machines, {}, reservations, licenses, later_ms};
+  World later{machines, {}, reservations, licenses, later_ms, queues};
   for (const Tenant& tenant : tenants)
     if (tenant.end_ms > later_ms) later.tenants.push_back(tenant);
   return later;

@@ -30,6 +30,7 @@ struct Request {
   const Job* job = nullptr;
   const Queue* queue = nullptr;
   JobId id = 0;
+  const Queue* queue_of_hosts = nullptr;  // of a part that names a queue
 
   const JobSpec& spec() const { return job->spec; }
   // The time limit, and that with the grace period. kNoTime: there is none.
@@ -53,6 +54,7 @@ struct World {
   std::vector<const Reservation*> reservations;
   uint32_t licenses = 0;
   int64_t time_ms = 0;
+  const std::map<std::string, Queue>* queues = nullptr;  // for parts that name theirs
 
   const Machine* find(const std::string& name) const;
   World without_tenants() const;
@@ -63,6 +65,7 @@ struct World {
 
 // Each part of a job as a job of its own; or the job itself, if it has no parts.
 std::vector<Job> parts_alone(const Job& job);
+Request request_of_part(const World& world, const Request& whole, const Job& part);
 
 // Every set of hosts on which the job could start. It ends `delay_ms` later than its time limit says.
 std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms = 0);

@@ -208,7 +208,7 @@ std::vector<uint64_t> sizes_per_host_ppm(const World& world, const Request& requ
   }
   World idle = world.without_tenants().without_reservations();
   for (const Reservation& reservation : open) idle.reservations.push_back(&reservation);
-  const Request part{&job, request.queue, request.id};
+  const Request part = request_of_part(world, request, job);
   std::vector<uint64_t> sizes;
   for (const Placement& placement : placements(idle, part))
     sizes.push_back(Rules::size_ppm(idle, part, placement));

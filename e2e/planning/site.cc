@@ -16,7 +16,8 @@ constexpr int64_t kDayMs = 86'400'000;
 
 class SiteMaker {
  public:
-  explicit SiteMaker(uint64_t seed) : random_(seed), is_extended_(seed % 7 == 3) {}
+  explicit SiteMaker(uint64_t seed)
+      : random_(seed), is_varied_(seed % 12 == 1), is_extended_(is_varied_ || seed % 7 == 3) {}
 
   Site make() {
     add_hosts();
@@ -27,6 +28,7 @@ class SiteMaker {
     if (uses_licenses_) add_license();
     if (uses_reservation_) add_reservation();
     if (uses_pool_) add_pool();
+    if (uses_pool_ && is_varied_) add_cheap_pool();
     choose_order();
     int64_t time_ms = kBeginningMs;
     for (uint32_t left = between(6, 18); left > 0; --left) {
@@ -36,6 +38,7 @@ class SiteMaker {
     if (one_in(6)) site_.restart_ms = kBeginningMs + between(1, 15) * kTickMs;
     site_.starts_one_by_one = one_in(2);
     site_.is_predictable = uses_whole_limits_ && !uses_pool_;
+    if (is_varied_) vary();
     return std::move(site_);
   }
 
@@ -69,7 +72,8 @@ class SiteMaker {
       queue.name = name;
       queue.priority = priority;
       queue.preemptible = priority < 0 && !one_in(4);
-      if (one_in(5)) queue.hosts = absl::StrCat("n[1-", between(1, site_.hosts.size()), "]");
+      if (one_in(is_varied_ ? 2 : 5))
+        queue.hosts = absl::StrCat("n[1-", between(1, site_.hosts.size()), "]");
       if (uses_min_run_ && !one_in(3)) queue.min_run_s = pick({30, 60});
       if (uses_gpus_ && one_in(3)) queue.billing_weights = "gres/gpu=1";
       if (uses_limits_ && one_in(3)) queue.max_running = pick({1, 2, 1000});
@@ -163,9 +167,46 @@ class SiteMaker {
     if (uses_gpus_) pool.gres = {{"gpu:a", 2}};
     pool.max_hosts = between(1, 3);
     pool.idle_s = 60;
+    if (is_varied_) pool.price_micros = 30;
     Policy& policy = site_.policies.emplace_back();
     policy.kind = PolicyKind::kPool;
     policy.pool = std::move(pool);
+  }
+
+  void add_cheap_pool() {
+    Policy policy = site_.policies.back();
+    Pool pool = policy.pool;
+    pool.name = "q";
+    pool.cpus = 1;
+    pool.gres.clear();
+    pool.max_hosts = between(1, 2);
+    pool.price_micros = 1;
+    policy.pool = std::move(pool);
+    site_.policies.push_back(std::move(policy));
+  }
+
+  // Adds queues for parts, implied tasks, and time limits that change during the run.
+  void vary() {
+    site_.reverses_hosts = one_in(2);
+    site_.has_dry_runs = true;
+    const auto some_queue = [this] { return site_.queues[random_() % site_.queues.size()]; };
+    for (SiteJob& job : site_.jobs) {
+      JobOptions options = job.spec.options;
+      if (options.queues.empty() && !one_in(3))
+        for (JobPart& part : options.parts) part.queue = some_queue().name;
+      if (options.tasks != 0 && one_in(2)) {
+        options.tasks = 0;
+        options.tasks_per_host = 2;
+      }
+      job.spec.options = std::move(options);
+      if (uses_unlimited_ && one_in(8)) job.unlimit_ms = job.submit_ms + between(0, 5) * kTickMs;
+    }
+    for (uint32_t left = uses_unlimited_ ? between(1, 3) : 0; left > 0; --left) {
+      Queue queue = some_queue();
+      queue.default_time_s = pick({0, 20, 20, 50});
+      if (!uses_reservation_ && one_in(3)) queue.max_time_s = 300;  // no job asks for more
+      site_.time_changes.push_back({kBeginningMs + between(0, 15) * kTickMs, std::move(queue)});
+    }
   }
 
   void choose_order() {
@@ -258,13 +299,16 @@ class SiteMaker {
   }
 
   std::mt19937_64 random_;
+  const bool is_varied_;    // see vary(); also with a second pool
   const bool is_extended_;  // with parts, features and further limits
   Site site_;
   const bool uses_gpus_ = one_in(2), uses_fractions_ = one_in(2), uses_racks_ = one_in(3);
   const bool uses_queues_ = one_in(2), uses_qos_ = one_in(3), uses_limits_ = one_in(2);
   const bool uses_accounts_ = !one_in(3), uses_guarantees_ = !one_in(3), uses_min_run_ = one_in(4);
-  const bool uses_licenses_ = one_in(4), uses_reservation_ = one_in(3), uses_pool_ = one_in(5);
-  const bool uses_whole_limits_ = one_in(2), uses_unlimited_ = !uses_whole_limits_ && one_in(2);
+  const bool uses_licenses_ = one_in(4), uses_reservation_ = one_in(3);
+  const bool uses_pool_ = one_in(is_varied_ ? 3 : 5);
+  const bool uses_whole_limits_ = one_in(2);
+  const bool uses_unlimited_ = !uses_whole_limits_ && (is_varied_ || one_in(2));
 };
 
 }  // namespace

@@ -19,6 +19,13 @@ struct SiteJob {
   int64_t release_ms = 0;  // of a job that is submitted on hold
   int64_t run_ms = 0;      // 0: it uses its time limit and its grace period
   JobSpec spec;            // its dependencies name places in Site::jobs
+  int64_t unlimit_ms = 0;  // when an administrator removes its time limit; 0: never
+};
+
+// An administrator sets the default and maximum time of a queue.
+struct TimeChange {
+  int64_t time_ms = 0;
+  Queue queue;
 };
 
 // The scheduler's settings, as in its section of the manual.
@@ -40,10 +47,13 @@ struct Site {
   std::vector<Policy> policies;  // in an order in which they can be created
   std::vector<Reservation> reservations;
   std::vector<SiteJob> jobs;  // by the time of submission
+  std::vector<TimeChange> time_changes;
   SiteOrder order;
   int64_t restart_ms = 0;          // of the scheduler; 0: never
   bool starts_one_by_one = false;  // a round starts one job, so that each start can be checked
   bool is_predictable = false;     // all jobs use their time limits, and there is no pool
+  bool reverses_hosts = false;     // the scheduler learns of them against the order of their names
+  bool has_dry_runs = false;       // before the submissions
 };
 
 Site generate_site(uint64_t seed);

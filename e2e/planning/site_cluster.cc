@@ -8,9 +8,13 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "controller/service/reads/dry_runs.h"
 #include "controller/state/compat/rules.h"
+#include "e2e/planning/pool_checks.h"
 #include "libxce/base/check.h"
 #include "libxce/configuration/pool_rules.h"
+#include "libxce/json/trial_job.h"
+#include "scheduler/pipeline/job_questions.h"
 #include "scheduler/policy/explain/estimate.h"
 #include "scheduler/policy/explain/reasons.h"
 #include "scheduler/policy/round/order.h"
@@ -30,7 +34,8 @@ std::string trace_line(const Job& job) {
 
 }  // namespace
 
-SiteCluster::SiteCluster(const Site* site, std::string* trace) : site_(*site), trace_(trace) {
+SiteCluster::SiteCluster(const Site* site, std::string* trace, Findings* findings)
+    : site_(*site), trace_(trace), findings_(*findings) {
   constexpr sched::Backfill kModes[] = {sched::Backfill::kNone, sched::Backfill::kEasy,
                                         sched::Backfill::kShortest, sched::Backfill::kConservative};
   limits_.backfill = kModes[site_.order.backfill];
@@ -62,14 +67,18 @@ void SiteCluster::restart_scheduler() {
   settings.weights = {
       order.age_weight, order.size_weight, order.fair_share_weight, order.qos_weight, 0,
       order.max_age_s};
-  view_ = std::make_unique<sched::View>();
+  shared_ = std::make_unique<sched::SharedView>();
+  view_ = &shared_->view;
   view_->set_fair_share(order.fair_share ? kHalfLifeMs : 0);
   view_->set_order(settings);
   view_->set_now(now_ms_);
   for (const auto& [name, queue] : state_.queues()) view_->put_queue(queue);
   for (const auto& [key, policy] : state_.policies()) view_->put_policy(policy);
   for (const auto& [name, reservation] : state_.reservations()) view_->put_reservation(reservation);
-  for (const auto& [name, host] : state_.hosts()) view_->put_host(host);
+  std::vector<const Host*> hosts;
+  for (const auto& [name, host] : state_.hosts()) hosts.push_back(&host);
+  if (site_.reverses_hosts) absl::c_reverse(hosts);
+  for (const Host* const host : hosts) view_->put_host(*host);
   for (JobId id = 1; id < state_.next_job(); ++id)
     if (const Job* const job = state_.job(id); job != nullptr && job->id == id)
       view_->put_job(*job);
@@ -89,6 +98,7 @@ void SiteCluster::take(const Event& event) {
   if (const auto* const host = std::get_if<Host>(&event)) view_->put_host(*host);
   if (const auto* const gone = std::get_if<HostRemoved>(&event))
     view_->remove_host(gone->name, index_);
+  if (const auto* const queue = std::get_if<Queue>(&event)) view_->put_queue(*queue);
   if (const auto* const policy = std::get_if<Policy>(&event)) view_->put_policy(*policy);
   if (const auto* const gone = std::get_if<ReservationRemoved>(&event))
     view_->remove_reservation(gone->name, index_);
@@ -103,7 +113,7 @@ Result SiteCluster::apply(Role role, const std::string& name, Op op) {
   if (role == Role::kUser) command.who.user = "root";
   command.op = std::move(op);
   const state::Applied applied = state_.apply(++index_, entry);
-  if (!view_) return applied.results.at(0);
+  if (view_ == nullptr) return applied.results.at(0);
   view_->set_now(now_ms_);
   for (const Event& event : applied.events) take(event);
   answer_tracker();
@@ -141,17 +151,57 @@ void SiteCluster::end_due_jobs() {
   }
 }
 
+std::string SiteCluster::why(const std::string& subject) {
+  Json answer =
+      Json::parse(sched::answer_why(shared_.get(), now_ms_, estimate_limits(), Viewer(), subject));
+  answer.erase("job_id");
+  return json_text(answer);
+}
+
+std::string SiteCluster::dry_run(const JobSpec& spec) {
+  const std::string verb = "why ";
+  std::string command = verb + json_text(trial_job_json(spec));
+  Identity root;
+  root.role = Role::kUser;
+  root.user = "root";
+  if (service::admit_dry_run({state_, root, nullptr, now_ms_}, &command).status != 0) return "";
+  return why(command.substr(verb.size()));
+}
+
 void SiteCluster::submit(const SiteJob& job) {
   JobSpec spec = job.spec;
   std::vector<Dependency> dependencies;
   for (const Dependency& dependency : spec.dependencies)
     if (ids_[dependency.job] != 0) dependencies.push_back({dependency.kind, ids_[dependency.job]});
   spec.dependencies = std::move(dependencies);
+  const bool tries = site_.has_dry_runs && spec.array.empty() && spec.dependencies.empty();
+  const std::string tried = tries ? dry_run(spec) : "";
   const Result result = apply(Role::kUser, "", std::move(spec));
+  if (const std::string real = tries && result.status == 0 ? why(absl::StrCat(result.job)) : "";
+      tried != real)
+    findings_.push_back({"wrong dry run", absl::StrCat(tried, " instead of ", real)});
   ids_.push_back(result.status == 0 ? result.job : 0);
   if (result.status == 0) run_ms_[result.job] = job.run_ms;
   if (trace_ != nullptr)
     absl::StrAppend(trace_, "submission ", ids_.size() - 1, " is job ", ids_.back(), "\n");
+}
+
+void SiteCluster::change_time_limits() {
+  for (const TimeChange& change : site_.time_changes) {
+    if (change.time_ms != now_ms_) continue;
+    const QueueControl control{
+        QueueAction::kUpdate, change.queue,
+        bit_of(QueueChange::default_time_s) | bit_of(QueueChange::max_time_s)};
+    XCE_CHECK(apply(Role::kUser, "", control).status == 0);
+  }
+  for (size_t i = 0; i < ids_.size(); ++i) {
+    if (site_.jobs[i].unlimit_ms != now_ms_ || ids_[i] == 0) continue;
+    JobControl unlimit;
+    unlimit.ids = {ids_[i]};
+    unlimit.action = JobAction::kModify;
+    unlimit.modify_mask = bit_of(JobChange::time_limit_s);
+    apply(Role::kUser, "", unlimit);
+  }
 }
 
 void SiteCluster::tick() {
@@ -176,17 +226,18 @@ void SiteCluster::tick() {
     release.whole_array = !site_.jobs[i].spec.array.empty();
     apply(Role::kUser, "", release);
   }
+  change_time_limits();
 }
 
 bool SiteCluster::has_arrivals() const {
   return site_.restart_ms > now_ms_ || absl::c_any_of(site_.jobs, [this](const SiteJob& job) {
-           return std::max(job.submit_ms, job.release_ms) > now_ms_;
+           return std::max({job.submit_ms, job.release_ms, job.unlimit_ms}) > now_ms_;
          });
 }
 
 sched::RoundResult SiteCluster::run_round() {
   round_index_ = index_;
-  return sched::run_round(view_.get(), now_ms_, limits_);
+  return sched::run_round(view_, now_ms_, limits_);
 }
 
 bool SiteCluster::is_round_outdated() const {
@@ -208,7 +259,7 @@ bool SiteCluster::start(const Dispatch& dispatch) {
   report(NotifyKind::kStart, dispatch.job, JobState::kCompleted);
   const int64_t run_ms = std::prev(run_ms_.upper_bound(dispatch.job))->second;
   const Request request{state_.job(dispatch.job)};
-  runs_[dispatch.job] = {now_ms_ + (run_ms != 0 ? run_ms : request.longest_ms())};
+  runs_[dispatch.job] = {now_ms_ + (run_ms != 0 ? std::min(run_ms, request.longest_ms()) : request.longest_ms())};
   return true;
 }
 
@@ -236,11 +287,13 @@ bool SiteCluster::run_pool() {
     apply(Role::kScheduler, "s", PoolControl{state_.scheduler().epoch, {change}});
   };
   const sched::Bookings bookings = view_->pool_bookings();
-  std::vector<InstanceChange> changes = sched::plan_pools(view_.get(), now_ms_, options);
+  std::vector<InstanceChange> changes = sched::plan_pools(view_, now_ms_, options);
   for (InstanceChange& change : changes) {
     const bool starts = change.action == InstanceAction::kStart;
-    if (starts)
-      change.key = key_prefix_of(state_.policies().at("pool p").pool) + std::to_string(index_);
+    if (starts) {
+      change.key =
+          key_prefix_of(state_.policies().at("pool " + change.pool).pool) + std::to_string(index_);
+    }
     send(change);
     if (starts) boots_ms_[change.host] = now_ms_ + kTickMs * (1 + change.host.back() % 3);
     if (starts || change.action == InstanceAction::kRelease) continue;
@@ -248,6 +301,7 @@ bool SiteCluster::run_pool() {
     change.action = InstanceAction::kGone;
     send(change);
   }
+  check_prices(state_, changes, &findings_);
   return !changes.empty() || bookings != view_->pool_bookings();
 }
 
@@ -256,7 +310,7 @@ void SiteCluster::publish_reasons() {
   limits.repeat_ms = 0;
   limits.backfill = limits_.backfill;
   const PendReasons reasons{state_.scheduler().epoch,
-                            sched::collect_reasons(view_.get(), now_ms_, limits, nullptr)};
+                            sched::collect_reasons(view_, now_ms_, limits, nullptr)};
   if (!reasons.items.empty()) apply(Role::kScheduler, "s", reasons);
 }
 
@@ -269,10 +323,15 @@ std::vector<LineEntry> SiteCluster::line() {
   return entries;
 }
 
-std::map<JobId, int64_t> SiteCluster::estimates() {
+sched::EstimateLimits SiteCluster::estimate_limits() const {
   sched::EstimateLimits limits;
   limits.round = limits_;
   limits.tick_ms = kTickMs;
+  return limits;
+}
+
+std::map<JobId, int64_t> SiteCluster::estimates() {
+  const sched::EstimateLimits limits = estimate_limits();
   std::map<JobId, int64_t> starts;
   for (const Estimate& each : estimate_starts(gather_outlook(*view_, now_ms_, limits), limits))
     starts[each.job] = each.start_ms;

@@ -10,19 +10,21 @@
 #include <vector>
 
 #include "e2e/planning/situation.h"
+#include "scheduler/pipeline/decision.h"
+#include "scheduler/policy/explain/outlook.h"
 #include "scheduler/policy/round/round.h"
 
 namespace xce::planning {
 
 class SiteCluster {
  public:
-  // `trace`, unless null, receives a line for each event. Both must outlive it.
-  SiteCluster(const Site* site, std::string* trace);
+  // `trace`, unless null, receives a line for each event. All three must outlive it.
+  SiteCluster(const Site* site, std::string* trace, Findings* findings);
 
   // Lets a tick pass: jobs end, hosts join, and jobs are submitted and released.
   void tick();
   void restart_scheduler();
-  // Whether jobs are still to be submitted or released.
+  // Whether jobs are still to be submitted, released or changed.
   bool has_arrivals() const;
 
   // The scheduler's decisions. Each of the first two must be carried out before the next.
@@ -57,11 +59,18 @@ class SiteCluster {
   void obey_stops();
   void end_due_jobs();
   void submit(const SiteJob& job);
+  void change_time_limits();
+  sched::EstimateLimits estimate_limits() const;
+  // The answer of `xce why` about a job's ID or a submission, without the ID.
+  std::string why(const std::string& subject);
+  std::string dry_run(const JobSpec& spec);  // the same, or "" after a refusal
 
   const Site& site_;
   std::string* const trace_;
+  Findings& findings_;
   state::State state_;
-  std::unique_ptr<sched::View> view_;
+  std::unique_ptr<sched::SharedView> shared_;
+  sched::View* view_ = nullptr;  // in `shared_`
   sched::RoundLimits limits_;
   Index index_ = 0, round_index_ = 0;
   int64_t now_ms_ = kBeginningMs - kTickMs;

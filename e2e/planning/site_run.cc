@@ -23,7 +23,7 @@ constexpr int64_t kLongestRunMs = 86'400'000;
 class SiteRun {
  public:
   SiteRun(const Site& site, std::string* trace)
-      : site_(site), trace_(trace), cluster_(&site, trace) {}
+      : site_(site), trace_(trace), cluster_(&site, trace, &found_) {}
 
   SiteResult run() {
     for (int64_t busy_ms = kBeginningMs; cluster_.now_ms() < busy_ms + kQuietMs;) {
@@ -205,8 +205,8 @@ class SiteRun {
 
   const Site& site_;
   std::string* const trace_;
-  SiteCluster cluster_;
   Findings found_;  // in this tick
+  SiteCluster cluster_;
   PreemptionChecks preemptions_{&found_};
   std::set<std::string> kinds_;
   bool has_estimated_ = false;

@@ -62,6 +62,8 @@ std::string site_text(const Site& site) {
   add(site.queues);
   add(site.policies);
   add(site.reservations);
+  for (const TimeChange& change : site.time_changes)
+    absl::StrAppend(&text, "change at ", text_of(change.time_ms), " ", text_of(change.queue), "\n");
   for (size_t i = 0; i < site.jobs.size(); ++i)
     absl::StrAppend(&text, "submission ", i, " at ", text_of(site.jobs[i].submit_ms), " ",
                     text_of(site.jobs[i].spec), "\n");

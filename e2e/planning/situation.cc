@@ -11,6 +11,7 @@ Situation::Situation(const state::State& state, const Site& site,
                      const std::vector<LineEntry>& entries)
     : state(state), site(site), rules(&state.policies()) {
   world.time_ms = state.now_ms();
+  world.queues = &state.queues();
   for (const auto& [name, reservation] : state.reservations())
     world.reservations.push_back(&reservation);
   read_jobs();
