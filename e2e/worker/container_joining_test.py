@@ -126,6 +126,53 @@ class ContainerJoiningTest(ClusterTest):
         as_root = self.admin(f"enroot exec {pid} id 2>&1 || true")
         self.assertIn("is not in one of your named containers", as_root)
 
+    def restart_controller(self, folder: str, *, restores: bool = False) -> None:
+        if restores:
+            self.admin(f"xce cluster backup {TOP}/{folder}.backup")
+        name = next(name for name in self.launcher.daemons if name.startswith("xce_controller"))
+        self.launcher.kill(name)
+        flags = f"--single --listen {self.env['XCE_MASTERS']} --data-dir={TOP}/{folder}"
+        if restores:
+            self.admin(f"xce_controller {flags} --restore {TOP}/{folder}.backup 2>&1")
+        self.launcher.start(name, "xce_controller", *flags.split())
+
+    def test_a_job_keeps_its_container_through_disruptions(self) -> None:
+        self.sh("mkdir kept")
+        options = f"--container-image={IMAGE} --container-name=kept:create"
+        srun = self.allocate(f"-w n1 --requeue {options} --container-mounts=./kept:/data")
+        join = f"{srun} --container-name=kept:exec touch /data/joined"
+        wait_until("the container", lambda: self.attempt(join).returncode == 0)
+        other = self.allocate()
+        self.keep_running(other, "stepped", f"--container-image={IMAGE}")
+        for folder, restores in [("ctl", False), ("first", True), ("second", True)]:
+            self.restart_controller(folder, restores=restores)
+            wait_until(folder, lambda: self.attempt(f"{other} true").returncode == 0)
+            self.sh(join)
+            self.sh(f"{other} --container-name=stepped test -s /data/n1")
+            (HOME / "enter.sh").write_text(f"enroot exec {PID_OF.format('stepped')} id\n")
+            self.sh(f"{other} bash enter.sh")
+            self.fails(f"{other} --container-name=kept:exec id", "is not running in this job")
+        job_id = srun.split("=")[1]
+        attempt = self.job(job_id)["attempt"]
+        self.sh(f"xce requeue {job_id}")
+        wait_until("the next attempt", lambda: self.job(job_id)["attempt"] > attempt)
+        wait_until("its container", lambda: self.attempt(join).returncode == 0)
+
+    def test_a_named_container_has_the_sites_binds(self) -> None:
+        self.sh("mkdir site; touch site/file")
+        srun = f"srun --quiet -w n1 --container-image={IMAGE} --container-name=bound"
+        self.sh(f"APPTAINER_BINDPATH={HOME}/site:/by/variable {srun} test -e /by/variable/file")
+        settings = BIN / "apptainer_stand_in.sh.conf"
+        text = f"bind path = {HOME}/site:/by/settings\n"
+        settings.write_text(text)
+        self.addCleanup(settings.unlink)
+        if APPTAINER:
+            real = Path(APPTAINER).parent.parent / "etc/apptainer/apptainer.conf"
+            settings.write_text(real.read_text() + text)
+            machine.as_root(f"mount --bind {settings} {real}")
+            self.addCleanup(machine.as_root, f"umount {real}")
+        self.sh(f"{srun} test -e /by/settings/file")
+
     def test_a_container_with_a_pid_namespace_runs_but_cannot_be_joined(self) -> None:
         srun = f"APPTAINER_PID=1 srun --quiet -w n1 --container-image={IMAGE} --container-name"
         self.sh(f"{srun}=pids touch /kept")

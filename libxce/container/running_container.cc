@@ -142,13 +142,25 @@ absl::Status make_root_readonly() {
 
 }  // namespace
 
+// Job IDs never repeat under one founder. The cluster's ID counts too, because a pool's host can get
+// a job before it may ask for the founder.
+bool is_same_job(std::string_view a, std::string_view b) {
+  const std::vector<std::string> first = absl::StrSplit(std::string(a), '.');
+  const std::vector<std::string> second = absl::StrSplit(std::string(b), '.');
+  return first.back() == second.back() &&
+         std::find_first_of(first.begin(), first.end() - 1, second.begin(), second.end() - 1) !=
+             first.end() - 1;
+}
+
 ContainerOwner container_owner(const std::function<const char*(const char*)>& variable) {
   const auto value = [&](const char* name) {
     const char* const text = variable(name);
     return std::string(text == nullptr ? "" : text);
   };
-  return {value("XCE_CLUSTER_ID") + "." + value("XCE_JOB_ID"), value("XCE_ATTEMPT"),
-          value("XCE_HOST")};
+  const std::string founder = value(kFounderVariable);
+  return {absl::StrCat(value("XCE_CLUSTER_ID"), founder.empty() ? "" : ".", founder, ".",
+                       value("XCE_JOB_ID")),
+          value("XCE_ATTEMPT"), value("XCE_HOST")};
 }
 
 bool RunningContainer::has(const std::string& property) const {

@@ -14,6 +14,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -24,14 +25,20 @@ namespace xce {
 inline constexpr char kContainerMark[] = "/.xce-container";  // in the container
 inline constexpr char kReadonlyProperty[] = "--container-readonly";
 
+// Set only in a restored cluster: the XCE_CLUSTER_ID that it had before any restore.
+inline constexpr char kFounderVariable[] = "XCE_FOUNDER_ID";
+
+// Compares two values of ContainerOwner::job.
+bool is_same_job(std::string_view a, std::string_view b);
+
 // A container can be joined only by steps of the same attempt of its job.
 struct ContainerOwner {
-  std::string job;  // with its cluster
+  std::string job;  // CLUSTER.JOB or CLUSTER.FOUNDER.JOB
   std::string attempt;
   std::string host;  // several workers may share a machine
 
   bool operator==(const ContainerOwner& other) const {
-    return job == other.job && attempt == other.attempt && host == other.host;
+    return is_same_job(job, other.job) && attempt == other.attempt && host == other.host;
   }
 };
 // The owner that a job's variables describe. `variable` works like getenv().

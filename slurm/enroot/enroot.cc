@@ -183,7 +183,7 @@ absl::Status remove_unless_in_use(const std::string& name) {
   if (!lock.ok()) return absl::IsNotFound(lock.status()) ? absl::OkStatus() : lock.status();
   const std::string job = container_owner(std::getenv).job;
   for (const RunningContainer& running : running_containers())
-    if (running.owner.job != job && running.has_root(rootfs_of(name)))
+    if (!is_same_job(running.owner.job, job) && running.has_root(rootfs_of(name)))
       return absl::FailedPreconditionError(
           absl::StrCat("the container ", kPyxisPrefix, name, " is running in another job"));
   return remove_container(own_store(), name);

@@ -8,6 +8,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cerrno>
@@ -17,14 +18,17 @@
 #include <random>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/base/unique_fd.h"
 #include "libxce/codes/devices.h"
 #include "libxce/codes/worker.h"
+#include "libxce/container/running_container.h"
 #include "worker/agent/gpu_cores.h"
 #include "worker/agent/imex_devices.h"
 #include "worker/agent/launcher_client.h"
 #include "worker/agent/private_tmp.h"
+#include "worker/lifecycle/membership.h"
 #include "worker/shepherd/job_cgroup.h"
 #include "worker/shepherd/lease.h"
 #include "worker/shepherd/process_tree.h"
@@ -125,6 +129,7 @@ class LocalHost final : public JobHost {
   void read_events_fifo(std::vector<HostEvent>* out);
   Preparation find_user(const JobSpec& spec, std::optional<UserOnHost>* user) const;
   void bind(Key key, Key job, const std::set<Key>* lenders, ShepherdSpec* spec) const;
+  void set_founder(std::vector<std::string>* env);
 
   const Supervisor::Options options_;
   JobStore store_;
@@ -137,6 +142,7 @@ class LocalHost final : public JobHost {
   std::random_device random_;
   std::unique_ptr<SharedLease> shared_lease_;
   uint64_t cluster_id_ = 0;
+  Membership membership_;  // as last read from the worker's file
   UniqueFd events_;
   std::string event_lines_;  // not yet whole
   std::map<Key, UniqueFd> pidfds_;
@@ -278,6 +284,20 @@ void LocalHost::bind(Key key, Key job, const std::set<Key>* lenders, ShepherdSpe
   if (spec->processors.empty()) spec->processors = spec->job_processors;
 }
 
+// The submitter's environment may have the variable from another cluster.
+void LocalHost::set_founder(std::vector<std::string>* env) {
+  const std::string prefix = absl::StrCat(kFounderVariable, "=");
+  const auto is_founder = [&](const std::string& entry) { return absl::StartsWith(entry, prefix); };
+  env->erase(std::remove_if(env->begin(), env->end(), is_founder), env->end());
+  const auto is_known = [this] {
+    return membership_.cluster_id == cluster_id_ && membership_.founder_id != 0;
+  };
+  if (!is_known())
+    membership_ = parse_membership(read_small_file(options_.data_dir + "/cluster_id"));
+  if (is_known() && membership_.founder_id != cluster_id_)
+    env->push_back(absl::StrCat(prefix, membership_.founder_id));
+}
+
 Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held,
                                uint64_t lease_epoch) {
   std::optional<UserOnHost> user;
@@ -298,6 +318,7 @@ Preparation LocalHost::prepare(const Launch& launch, Key job, HeldResources held
   spec.lease_segment = shared_lease_name().segment;
   spec.lease_cookie = shared_lease_name().cookie;
   spec.cluster_id = cluster_id_;
+  set_founder(&spec.env);
   spec.must_isolate_gpus = options_.jobs.isolates_gpus;
   spec.private_tmp = private_tmp_.dir(job);
   const std::vector<std::string> hosts = hosts_of(launch.job);

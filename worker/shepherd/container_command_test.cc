@@ -6,6 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "libxce/container/running_container.h"
+#include "worker/shepherd/container_binds.h"
+
 namespace xce::worker {
 namespace {
 
@@ -36,6 +39,28 @@ TEST(ContainerCommand, ChangesLeaveOutVariablesThatEachTaskMaySet) {
   EXPECT_THAT(
       environment_changes({"GPU=0,1", "PATH=/host", "GONE=1"}, {"GPU=0,1", "PATH=/image", "NEW="}),
       testing::ElementsAre("PATH=/image", "NEW=", "GONE"));
+}
+
+TEST(ContainerBinds, ComeFromTheSettingsAndTheVariables) {
+  const std::vector<std::string> env = {"APPTAINER_BINDPATH=/c,/d:/e:ro,image-src=/x",
+                                        "SINGULARITY_BIND=/f", "APPTAINER_BINDING=/no",
+                                        "APPTAINER_MOUNT=type=bind,src=/g,\"destination=/h\",ro"};
+  std::string text;
+  for (const ContainerMount& bind :
+       site_binds("#bind path = /no\nbind path = /a\n bind path=/b:/in \nmount tmp = yes\n", env))
+    text += bind.source + ":" + bind.target + " ";
+  EXPECT_EQ(text, "/a:/a /b:/in /c:/c /d:/e /f:/f /g:/h ");
+  EXPECT_THAT(without_bind_variables(env), testing::ElementsAre("APPTAINER_BINDING=/no"));
+}
+
+TEST(ContainerOwners, AreTheSameAcrossRestoresButNotAcrossClusters) {
+  EXPECT_TRUE(is_same_job("10.7", "20.10.7"));
+  EXPECT_TRUE(is_same_job("30.10.7", "20.10.7"));
+  EXPECT_TRUE(is_same_job("20.7", "20.10.7")) << "the founder was not known yet";
+  EXPECT_FALSE(is_same_job("10.7", "20.7"));
+  EXPECT_FALSE(is_same_job("10.7", "20.10.8"));
+  EXPECT_FALSE(is_same_job("7.7", "20.7"));
+  EXPECT_FALSE(is_same_job("", "20.7"));
 }
 
 }  // namespace

@@ -10,12 +10,14 @@
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "libxce/base/files.h"
 #include "libxce/base/new_file.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/unique_fd.h"
 #include "libxce/container/container_store.h"
+#include "worker/shepherd/container_binds.h"
 #include "worker/shepherd/container_runtime.h"
 #include "worker/shepherd/process_tree.h"
 
@@ -80,10 +82,9 @@ class NamedOpener {
 
   // :create does not fail because a job restarts, or because a step's hosts share the directory.
   bool repeats_creation() const {
-    const std::string first = read_small_file(dir_ + "/creator");
-    return first == creator() ||
-           (absl::StartsWith(first, owner_.job + " ") &&
-            !absl::StartsWith(first, absl::StrCat(owner_.job, " ", owner_.attempt, " ")));
+    const std::vector<std::string> first = absl::StrSplit(read_small_file(dir_ + "/creator"), ' ');
+    return first.size() == 3 && is_same_job(first[0], owner_.job) &&
+           (first[1] != owner_.attempt || first[2] == absl::StrCat(request_.step));
   }
 
   absl::Status check_existing() const {
@@ -152,7 +153,8 @@ class NamedOpener {
   // The runtime starts a bare container, only so that it applies the image's variables.
   absl::StatusOr<NamedContainer> join(RunningContainer running) const {
     NamedContainer named{std::move(running), true, {}, {}};
-    RETURN_IF_ERROR(visit_container(runtime_prefix(bare_container()), request_.env, [&](pid_t pid) {
+    const std::vector<std::string> env = without_bind_variables(request_.env);
+    RETURN_IF_ERROR(visit_container(runtime_prefix(bare_container()), env, [&](pid_t pid) {
       named.env = initial_environment(pid);
       return check_environment(named.env);
     }));
@@ -195,6 +197,21 @@ class NamedOpener {
     return bare;
   }
 
+  // The text of apptainer.conf, or "" if the runtime does not name that file.
+  std::string runtime_settings() const {
+    constexpr size_t kMaxBytes = 1 << 20;
+    const char* path = find_variable(request_.env, "APPTAINER_CONFIG_FILE");
+    std::vector<std::string> built;
+    if (path == nullptr) {
+      built = absl::StrSplit(
+          output_of({request_.container.runtime, "--silent", "buildcfg"}, request_.env)
+              .value_or(""),
+          '\n');
+      path = find_variable(built, "APPTAINER_CONF_FILE");
+    }
+    return path == nullptr ? "" : read_whole_file(path, kMaxBytes).value_or("");
+  }
+
   // Apptainer cannot add mount points to a writable container, so they are created in advance. That
   // is done from the inside, where symbolic links resolve correctly.
   absl::Status prepare_files(const Container& container) const {
@@ -203,6 +220,14 @@ class NamedOpener {
       if (access((container.root + target).c_str(), F_OK) != 0)
         missing.insert(missing.end(), {kind, target});
     };
+    for (const ContainerMount& bind : site_binds(runtime_settings(), request_.env)) {
+      // A link in the image may dangle, as /etc/localtime often does.
+      std::error_code error;
+      if (access(bind.source.c_str(), F_OK) == 0 &&
+          !std::filesystem::is_symlink(container.root + bind.target, error) &&
+          !(container.own_tmp && bind.target == "/etc/localtime"))  // see runtime_prefix()
+        need(is_directory(bind.source) ? "directory" : "file", bind.target);
+    }
     for (const ContainerMount& mount : all_mounts(container))
       need(is_directory(mount.source) ? "directory" : "file", mount.target);
     if (container.gpus == Container::Gpus::kNvidia) need("file", "/usr/bin/nvidia-smi");
@@ -213,7 +238,7 @@ class NamedOpener {
     std::vector<std::string> words = runtime_prefix(bare_container());
     words.insert(words.end(), {"/bin/sh", "-c", kPrepareScript, "container"});
     words.insert(words.end(), missing.begin(), missing.end());
-    return run_to_end(std::move(words), request_.env);
+    return run_to_end(std::move(words), without_bind_variables(request_.env));
   }
 
   NamedRequest request_;

@@ -61,6 +61,7 @@ class RuntimeProcess {
     return std::nullopt;
   }
 
+  const std::string& output() const { return text_; }
   bool is_ancestor_of(pid_t pid) const { return pid == pid_ || descends_from(pid, pid_); }
 
   absl::Status finish() {
@@ -100,9 +101,15 @@ class RuntimeProcess {
 }  // namespace
 
 absl::Status run_to_end(std::vector<std::string> words, std::vector<std::string> env) {
+  return output_of(std::move(words), std::move(env)).status();
+}
+
+absl::StatusOr<std::string> output_of(std::vector<std::string> words,
+                                      std::vector<std::string> env) {
   RuntimeProcess process;
   RETURN_IF_ERROR(process.start(std::move(words), std::move(env)));
-  return process.finish();
+  RETURN_IF_ERROR(process.finish());
+  return process.output();
 }
 
 absl::Status visit_container(std::vector<std::string> words, std::vector<std::string> env,

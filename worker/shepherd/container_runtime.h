@@ -10,11 +10,14 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 
 namespace xce::worker {
 
 // Runs a program to its end.
 absl::Status run_to_end(std::vector<std::string> words, std::vector<std::string> env);
+// The same, but returns the last 4 KiB of its output.
+absl::StatusOr<std::string> output_of(std::vector<std::string> words, std::vector<std::string> env);
 
 // Starts a container with the words of runtime_prefix(), and calls `visit` with a process that
 // waits in it. That process and the runtime have ended when this returns. Unimplemented if

@@ -1,0 +1,21 @@
+// The mounts that Apptainer adds to every container, apart from those on its command line. PURE.
+#ifndef XCE_WORKER_SHEPHERD_CONTAINER_BINDS_H_
+#define XCE_WORKER_SHEPHERD_CONTAINER_BINDS_H_
+
+#include <string>
+#include <vector>
+
+#include "libxce/container/container_options.h"
+
+namespace xce::worker {
+
+// From the `bind path` lines of `settings`, the text of apptainer.conf, and from variables such as
+// APPTAINER_BINDPATH. Entries without an absolute target are left for Apptainer to refuse.
+std::vector<ContainerMount> site_binds(const std::string& settings,
+                                       const std::vector<std::string>& env);
+
+std::vector<std::string> without_bind_variables(const std::vector<std::string>& env);
+
+}  // namespace xce::worker
+
+#endif  // XCE_WORKER_SHEPHERD_CONTAINER_BINDS_H_
