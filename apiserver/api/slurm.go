@@ -67,6 +67,9 @@ func (s *Server) serveSlurm(w http.ResponseWriter, r *http.Request) {
 		s.refuseSlurm(w, request, refusal)
 		return
 	}
+	if request.InDoubt && answer.Status >= http.StatusBadRequest {
+		answer.Status = http.StatusGatewayTimeout // any other status would mean "not applied"
+	}
 	for err = writeSlurm(w, answer); err == nil && answer.Cursor != ""; _, err = w.Write(answer.Text) {
 		request.Cursor = answer.Cursor
 		if answer, err = s.askSlurm(r.Context(), &request); err != nil || answer.Status != http.StatusOK {

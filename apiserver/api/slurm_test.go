@@ -117,6 +117,27 @@ func TestALongOutageSaysWhetherASlurmWriteMayHaveBeenApplied(t *testing.T) {
 	}
 }
 
+func TestNoSequenceOfFailuresHidesThatASlurmWriteIsInDoubt(t *testing.T) {
+	lost := &model.Error{Status: model.StatusOutcomeUnknown, Outcome: model.Maybe}
+	down := model.NotReady("down", 0)
+	repeated := []any{lost, down, model.SlurmAnswer{Status: 503}}
+	final := map[int]any{200: slurmPart("{}", ""), 403: model.SlurmAnswer{Status: 403}, 500: model.SlurmAnswer{Status: 500}}
+	for _, first := range repeated {
+		for _, second := range repeated {
+			for status, last := range final {
+				if status != 200 && (first == lost || second == lost) {
+					status = 504
+				}
+				s, _ := withSlurm(t, first, second, last)
+				require.Equal(t, status, s.do("POST", slurmSubmit, "{}", bearer("user")...).Code, "%v %v %v", first, second, last)
+			}
+		}
+	}
+	s, _ := withSlurm(t, lost, model.SlurmAnswer{Status: 503})
+	s.options.SlurmPatience = 3 * slurmRetryPause
+	require.Equal(t, 504, s.do("DELETE", "/slurm/v0.0.42/job/1", "", bearer("user")...).Code)
+}
+
 func TestASlurmListContinuesAfterAnOutageAndIsNeverCutSilently(t *testing.T) {
 	s, f := withSlurm(t, slurmPart("[1", "a"), model.NotReady("down", 0), slurmPart(",2", "b"), slurmPart("]", ""))
 	require.Equal(t, "[1,2]", s.do("GET", slurmJobs, "", bearer("viewer")...).Body.String())

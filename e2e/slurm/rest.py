@@ -80,6 +80,21 @@ def a_signal_arrives(folder: pathlib.Path) -> None:
     same(ask("GET", f"{API}job/{number}")[1]["jobs"][0]["exit_code"]["return_code"]["number"], 7)
 
 
+def a_repeated_cancellation_spares_the_next_run(folder: pathlib.Path) -> None:
+    for query in ("", "?signal=KILL", "?signal=TERM&flags=FULL_JOB"):
+        number = submit(folder, "--requeue --wrap 'sleep 600'")
+        await_state(folder, number, "RUNNING")
+        path, key = f"{API}job/{number}{query}", f"cancel-{number}"
+        same(ask("DELETE", path, key=key)[1]["status"], [])
+        eventually(folder, f"squeue -h -j {number} -t R,CG | wc -l", "0")
+        same(ask("DELETE", path, key=key)[1]["status"], [])
+        same(ask("DELETE", path)[1]["status"][0]["error"]["code"], 2021)
+        cases.sh(f"scontrol requeuehold {number}", folder)
+        ask("DELETE", path, key=key)
+        expect(folder, f"squeue -h -j {number} -o %T", "PENDING")
+        same(ask("DELETE", f"{API}job/{number}")[1]["status"], [])
+
+
 def tokens_and_portals(folder: pathlib.Path) -> None:
     cases.sh("sacctmgr -i add user nobody account=lab", folder)
     own = token("username=nobody lifespan=60")
@@ -149,6 +164,7 @@ ALL = (
     a_repetition_finds_its_job_although_it_would_be_refused,
     a_minimum_of_one_host_is_no_maximum,
     a_signal_arrives,
+    a_repeated_cancellation_spares_the_next_run,
     tokens_and_portals,
     commands_print_json,
     an_array_is_listed_as_in_slurm,

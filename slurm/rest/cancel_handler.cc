@@ -68,9 +68,7 @@ absl::StatusOr<int> send_control(Call& call, const Cancellation& asked,
   const auto keep = [&failure](const cli::Resolved&, const absl::Status& error) {
     if (failure.ok() || absl::IsUnknown(error)) failure = error;
   };
-  // Unlike a cancellation, a signal that is sent twice also arrives twice.
-  const std::string key =
-      asked.only_signals ? absl::StrCat("slurm:", call.request.user, ":", call.request.key) : "";
+  const std::string key = absl::StrCat("slurm:", call.request.user, ":", call.request.key);
   const cli::ControlOutcome outcome = cli::control_jobs(
       call.session(), {asked.control, asked.only_signals ? "signal" : "cancel", key, keep},
       targets);
@@ -93,8 +91,15 @@ absl::StatusOr<json::Error> cancel_found(Call& call, const Cancellation& asked,
     ASSIGN_OR_RETURN(targets, started_tasks(call, targets[0].id));
   }
   const auto is_over = [](const cli::Resolved& job) { return !job.array && is_ended(job.state); };
+  if (!targets.empty() && std::all_of(targets.begin(), targets.end(), is_over)) {
+    // Only the controllers know whether this repeats the request that has ended the job.
+    const absl::StatusOr<int> changed = send_control(call, asked, targets);
+    if (absl::IsUnavailable(changed.status()) || absl::IsUnknown(changed.status()))
+      return changed.status();
+    return changed.value_or(0) == 0 ? ended : json::Error();
+  }
   targets.erase(std::remove_if(targets.begin(), targets.end(), is_over), targets.end());
-  if (targets.empty()) return is_array ? pending : ended;
+  if (targets.empty()) return pending;
   if (asked.only_signals) {
     const auto waits = [](const cli::Resolved& job) { return is_waiting(job.state); };
     targets.erase(std::remove_if(targets.begin(), targets.end(), waits), targets.end());
