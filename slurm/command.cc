@@ -56,6 +56,21 @@ void print_warnings(const std::vector<std::string>& warnings) {
   for (const std::string& warning : warnings) cli::complain("warning: " + warning);
 }
 
+// Other names of options, which Slurm accepts although its manuals omit them.
+constexpr struct {
+  std::string_view command, option;  // no command: each one that has the option
+  const char* name;
+  Option::Value value = Option::kNeeded;
+} kUnlistedNames[] = {
+    {"", "partition", "partitions"},
+    {"sacct", "format", "fields"},
+    {"sacct", "helpformat", "help-fields", Option::kNo},
+    {"sdiag", "cluster", "clusters"},
+    {"squeue", "account", "accounts"},
+    {"squeue", "nodelist", "nodes"},
+    {"srun", "het-group", "pack-group"},
+};
+
 enum class VariableScope { kAnywhere, kInJob, kOutsideJob };
 
 // Variables besides the one that an option names, which they override. The first one wins. Inside a
@@ -156,10 +171,12 @@ absl::StatusOr<Given> parse(const Command& command, const std::vector<std::strin
         {option.name, option.value, nullptr, kFirstWithoutLetter + static_cast<int>(i)});
     if (option.letter != '\0') letters += option.letter + std::string(option.value, ':');
   }
-  // Slurm also takes the plural. With the same value, an abbreviation of both is not ambiguous.
-  for (size_t i = 0; i < options.size(); ++i)
-    if (std::string_view(options[i].name) == "partition" && options[i].value == Option::kNeeded)
-      names.push_back({"partitions", required_argument, nullptr, names[i].val});
+  // With the same value, an abbreviation of both names is not ambiguous.
+  for (const auto& other : kUnlistedNames)
+    for (size_t i = 0; i < options.size(); ++i)
+      if (other.option == options[i].name && other.value == options[i].value &&
+          (other.command.empty() || other.command == command.name))
+        names.push_back({other.name, other.value, nullptr, names[i].val});
   names.push_back({});
 
   std::vector<std::string> texts = {command.name};

@@ -140,6 +140,26 @@ def scrontab(folder: pathlib.Path) -> None:
     expect_match(folder, "scrontab -l", "no crontab", code=1)
 
 
+def a_crontab_with_singleton(folder: pathlib.Path) -> None:
+    install = "printf '#SCRON -J once -d %s\\n0 3 * * * env | wc\\n' | scrontab -"
+    expect_match(folder, install % "afterok:1", "only be singleton", code=1)
+    expect_match(folder, install % "singleton", "line 2: .* never overlap")
+    show = "scontrol show job $(squeue -h -n once -o %i) | grep -o 'CronJob=.*\\|Command=.*'"
+    expect(folder, show, 'CronJob=Yes CrontabSpec="0 3 * * *"\nCommand=env | wc')
+    cases.sh("scrontab -r", folder)
+
+
+def meanings_of_0_5(folder: pathlib.Path) -> None:
+    header = "squeue --only-job-state | head -n 1 | xargs"
+    expect_match(folder, header, "^JOBID PARTITION NAME")
+    expect(folder, f"XCE_SLURM_RELEASE=24.11 {header}", "JOBID ST")
+    job = submit(folder, "-H --wrap true")
+    expect(folder, f"sacct -nPX --whole-hetjob -j {job} -o jobid", job)
+    parts = submit(folder, "-H -n1 : -n1 --wrap true")
+    expect_match(folder, f"sacct --whole-hetjob=no -j {parts}", "--whole-hetjob has no effect")
+    cases.sh(f"scancel {job} {parts}", folder)
+
+
 def holds_of_an_administrator(folder: pathlib.Path) -> None:
     folder.chmod(0o777)
     cases.sh("sacctmgr -i add user nobody account=lab", folder)
@@ -164,6 +184,8 @@ ALL = (
     sbcast,
     stale_attempt,
     scrontab,
+    a_crontab_with_singleton,
+    meanings_of_0_5,
     holds_of_an_administrator,
 )
 

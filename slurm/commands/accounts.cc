@@ -69,6 +69,7 @@ absl::StatusOr<Words> values_for(const Setting& condition, const Policy& policy,
     if (has_key(condition, "DefaultAccount", 8)) return Words{table.default_account(of.user)};
     if (has_key(condition, "Organizations")) return Words{of.organization};
     if (has_key(condition, "Partitions", 4)) return of.queues;
+    if (has_key(condition, "Parents", 4) && of.user.empty() && of.account == "root") return Words();
     if (has_key(condition, "Parents", 4))
       return Words{!of.user.empty() ? of.account : of.parent.empty() ? "root" : of.parent};
   }

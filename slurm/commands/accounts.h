@@ -58,6 +58,7 @@ struct AccountRequest {
   bool own_limits_only = false;  // WOPLimits
   bool reset_usage = false;      // RawUsage=0
   bool coordinators = false;     // WithCoord
+  bool is_newer = false;         // the columns and rows are those of Slurm 24.11
   // AdminLevel as a condition, which `add` takes as a setting, and after "set".
   std::optional<SiteRole> admin_level, new_admin_level;
   AccessPolicy access;  // the cluster's, which the caller fills in

@@ -179,6 +179,8 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"MaxTRESPerNode", 0, "MaxTRESPerNode", 14, kUnset},
     {"MaxTRESPerUser", 0, "MaxTRESPU", 13, kUserAmounts},
     {"MaxTRESPU", 0, "MaxTRESPU", 13, kUserAmounts},
+    {"MaxTRESRunMinsPA", 0, "MaxTRESRunMinsPA", 22, kUnset},
+    {"MaxTRESRunMinsPU", 0, "MaxTRESRunMinsPU", 22, kUnset},
     {"MaxWallDurationPerJob", 0, "MaxWall", 11, EACH(max_time_s)},
     {"MinTRESPerJob", 0, "MinTRES", 13, kUnset},
     {"Name", 0, "Name", 10, TEXT(row.qos.name)},
@@ -198,6 +200,23 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"UsageThreshold", 0, "UsageThres", 10, kUnset},
     {"WCKeys", 0, "WCKey", 10, kUnset},
 };
+
+// Scripts may rely on the headers and values of XCE 0.5, so those of Slurm need a newer release.
+std::vector<Field<AccountRow>> sacctmgr_fields(bool is_newer) {
+  std::vector<Field<AccountRow>> fields(std::begin(kAccountFields), std::end(kAccountFields));
+  if (!is_newer) return fields;
+  for (Field<AccountRow>& field : fields) {
+    const std::string_view name = field.name;
+    if (name == "ParentName" || name == "GrpTRESRunMins") field.header = field.name;
+    if (name == "Flags") field.width = 40;
+    if (name == "GrpMemory")
+      field.text = [](const AccountRow& row) {
+        const std::optional<uint32_t> mb = shown_limit(row.group, &Quota::max_memory_mb);
+        return mb ? absl::StrCat(*mb) : "";
+      };
+  }
+  return fields;
+}
 #undef TEXT
 #undef GROUP
 #undef EACH
@@ -207,21 +226,31 @@ std::string default_format(const AccountRequest& request) {
   const std::string limits =
       "share,priority,grpjobs,grptres,grpsubmit,grpwall,grptresmins,maxjobs,maxtres,"
       "maxtrespernode,maxsubmit,maxwall,maxtresmins,qos,defaultqos,grptresrunmins";
+  std::string of_user = limits, of_account = limits;
+  if (request.is_newer) {
+    const std::string each =
+        "maxjobs,maxnodes,maxcpus,maxsubmit,maxwall,maxcpumins,qos,defaultqos";
+    of_user = "share,priority," + each;
+    of_account =
+        "share,priority,grpjobs,grpnodes,grpcpus,grpmem,grpsubmit,grpwall,grpcpumins," + each;
+  }
   const bool more = request.associations;
   const std::string coordinators = request.coordinators ? ",coordinators" : "";
   switch (request.entity->kind) {
     case AccountEntity::kUser:
       return "user,defaultaccount,adminlevel" + coordinators +
-             (more ? ",cluster,account,partition," + limits : "");
+             (more ? ",cluster,account,partition," + of_user : "");
     case AccountEntity::kAccount:
-      return "account,description,organization" + (more ? ",cluster,parent,user," + limits : "") +
-             coordinators;
+      return "account,description,organization" +
+             (more ? ",cluster,parent,user," + of_account : "") + coordinators;
     case AccountEntity::kAssociation: return "cluster,account,user,partition," + limits;
     case AccountEntity::kQos:
-      return "name,priority,gracetime,preempt,preemptexempttime,preemptmode,flags,usagethres,"
-             "usagefactor,grptres,grptresmins,grptresrunmins,grpjobs,grpsubmit,grpwall,maxtres,"
-             "maxtrespernode,maxtresmins,maxwall,maxtrespu,maxjobspu,maxsubmitpu,maxtrespa,"
-             "maxjobspa,maxsubmitpa,mintres";
+      return absl::StrCat(
+          "name,priority,gracetime,preempt,preemptexempttime,preemptmode,flags,usagethres,"
+          "usagefactor,grptres,grptresmins,grptresrunmins,grpjobs,grpsubmit,grpwall,maxtres,"
+          "maxtrespernode,maxtresmins,maxwall,maxtrespu,maxjobspu,maxsubmitpu,maxtrespa,",
+          request.is_newer ? "maxtresrunminspa,maxtresrunminspu," : "",
+          "maxjobspa,maxsubmitpa,mintres");
     case AccountEntity::kCluster:
     case AccountEntity::kCoordinator: break;
   }
@@ -283,12 +312,41 @@ AccountRequest with_options(AccountRequest request, const Given& given) {
   return request;
 }
 
+// A user's row has the description and organization of its account.
+void describe_account(const AccountTable& table, AccountRow* row) {
+  AccountRow account = *row;
+  if (const auto found = table.all().find(association_key(row->of.account, ""));
+      found != table.all().end())
+    account.of = found->second.association;
+  row->of.description = account.of.description;
+  row->of.organization = inherited_organization(account);
+}
+
+// Rows with the same key keep their order.
+std::string sort_key(const AccountRequest& asked, const AccountRow& row) {
+  const AccountEntity::Kind kind = asked.entity->kind;
+  const std::string lineage = asked.is_newer ? row.lineage : "";
+  if (kind == AccountEntity::kUser) return row.of.user + '\1' + lineage;
+  if (kind == AccountEntity::kQos) return asked.is_newer && row.qos.name == kNormalQos ? "" : "1";
+  return kind == AccountEntity::kAssociation ? lineage : "";
+}
+
+// Accounts without a parent are shown below "root", which the cluster need not store.
+std::vector<Policy> with_root_account(std::vector<Policy> all) {
+  const auto is_account = [](const Policy& one) { return one.kind == PolicyKind::kAssociation; };
+  if (std::none_of(all.begin(), all.end(), is_account)) return all;
+  Association& root = all.emplace_back().association;  // AccountTable prefers a stored one
+  root.account = "root";
+  root.description = "default root account";
+  return all;
+}
+
 absl::StatusOr<std::vector<AccountRow>> account_rows(const AccountRequest& asked,
                                                      const std::vector<Policy>& all) {
   if (!asked.settings.empty())
     return absl::InvalidArgumentError("Unknown condition: " + asked.settings[0].key);
   if (asked.new_admin_level) return absl::InvalidArgumentError("Unknown condition: AdminLevel");
-  const AccountTable table(all);
+  const AccountTable table(asked.is_newer ? with_root_account(all) : all);
   const AccountEntity::Kind kind = asked.entity->kind;
   if (kind == AccountEntity::kCoordinator)
     return absl::InvalidArgumentError("to list coordinators, use 'show account withcoord'");
@@ -311,15 +369,17 @@ absl::StatusOr<std::vector<AccountRow>> account_rows(const AccountRequest& asked
   }
   Coordinations coordinations(table);
   for (AccountRow& row : rows) {
+    if (asked.is_newer && kind == AccountEntity::kAccount) describe_account(table, &row);
     row.admin_level = admin_level_text(listed_role(asked.access, row.of.user));
     row.coordinators = kind == AccountEntity::kUser ? coordinations.by_user[row.of.user]
                                                     : coordinations.by_account[row.of.account];
   }
-  if (kind == AccountEntity::kUser)
-    std::stable_sort(rows.begin(), rows.end(), [](const AccountRow& a, const AccountRow& b) {
-      return a.of.user < b.of.user;
-    });
-  return rows;
+  std::multimap<std::string, AccountRow*> places;
+  for (AccountRow& row : rows) places.emplace(sort_key(asked, row), &row);
+  std::vector<AccountRow> sorted;
+  sorted.reserve(rows.size());
+  for (const auto& place : places) sorted.push_back(std::move(*place.second));
+  return sorted;
 }
 
 json::Subject subject_of(AccountEntity::Kind kind) {
@@ -373,13 +433,15 @@ absl::StatusOr<std::string> shown(const AccountRequest& request, const Given& gi
                                   const std::vector<Policy>& all) {
   const AccountRequest asked = with_options(request, given);
   ASSIGN_OR_RETURN(const auto rows, account_rows(asked, all));
-  return table_text(Fields<AccountRow>(kAccountFields),
+  const std::vector<Field<AccountRow>> fields = sacctmgr_fields(asked.is_newer);
+  return table_text(Fields<AccountRow>(fields),
                     asked.format.empty() ? default_format(asked) : asked.format, given, rows);
 }
 
 absl::StatusOr<json::Content> shown_content(const AccountRequest& request, const Given& given,
                                             const std::vector<Policy>& all, int version) {
-  const AccountRequest asked = with_options(request, given);
+  AccountRequest asked = with_options(request, given);
+  asked.is_newer = true;
   ASSIGN_OR_RETURN(const auto rows, account_rows(asked, all));
   return json::accounts_content(subject_of(asked.entity->kind), rows, asked.associations, version);
 }

@@ -69,6 +69,39 @@ TEST(Accounts, AreListedAsClientsAsk) {
   EXPECT_FALSE(AccountRequest::of({"planet"}).ok());
 }
 
+std::string newer_text_of(const std::string& text, const std::vector<Policy>& records = all()) {
+  Given given;
+  given.add("parsable2");
+  AccountRequest request = request_of(text);
+  request.is_newer = true;
+  return shown(request, given, records).value();
+}
+
+TEST(Accounts, TheDefaultColumnsFollowTheImitatedRelease) {
+  constexpr char kEach[] = "MaxJobs|MaxNodes|MaxCPUs|MaxSubmit|MaxWall|MaxCPUMins|QOS|Def QOS\n";
+  EXPECT_EQ(newer_text_of("user none withassoc"),
+            std::string("User|Def Acct|Admin|Cluster|Account|Partition|Share|Priority|") + kEach);
+  EXPECT_EQ(newer_text_of("account none withassoc"),
+            std::string("Account|Descr|Org|Cluster|ParentName|User|Share|Priority|GrpJobs|GrpNodes|"
+                        "GrpCPUs|GrpMem|GrpSubmit|GrpWall|GrpCPUMins|") +
+                kEach);
+  EXPECT_EQ(text_of("account none withassoc", {"parsable2"}),
+            "Account|Descr|Org|Cluster|Par Name|User|Share|Priority|GrpJobs|GrpTRES|GrpSubmit|"
+            "GrpWall|GrpTRESMins|MaxJobs|MaxTRES|MaxTRESPerNode|MaxSubmit|MaxWall|MaxTRESMins|QOS|"
+            "Def QOS|GrpTRESRunMin\n");
+}
+
+TEST(Accounts, EveryParentHasARowInANewerRelease) {
+  constexpr char kTree[] = "assoc user= format=account,parent";
+  constexpr char kRows[] = "Account|ParentName\nroot|\nlab|root\nphysics|root\n";
+  EXPECT_EQ(newer_text_of(kTree), kRows);
+  std::vector<Policy> stored = all();
+  stored.push_back(member("root", ""));
+  EXPECT_EQ(newer_text_of(kTree, stored), kRows);
+  EXPECT_EQ(newer_text_of("account parent=root format=account"), "Account\nlab\nphysics\n");
+  EXPECT_EQ(text_of(kTree), "lab|root\nphysics|root\n");
+}
+
 TEST(Accounts, AUserHasARecordInEachAccount) {
   EXPECT_EQ(keys_of("user eve,bob account=lab,physics", AccountChange::kAdd),
             "account lab user eve\naccount physics user eve\naccount lab user bob\n")

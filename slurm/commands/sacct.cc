@@ -171,6 +171,7 @@ struct Form {
   std::vector<Column<JobRow>> columns;
   Look look;
   bool json = false;
+  bool warns_of_parts = false;  // at the first heterogeneous job, that --whole-hetjob is ignored
 };
 
 // Newer releases have renamed three fields. The old names still work, but ALL omits them.
@@ -200,6 +201,7 @@ int read_form(const Given& given, bool newer, Form* form) {
   for (Column<JobRow>& column : form->columns)
     column.asked.numbers = newer && column.field != nullptr && overflows_column(column.field->name);
   form->json = wants_json(given);
+  form->warns_of_parts = given.has("whole-hetjob");
   form->look = parsed_look(given, &form->columns);
   return 0;
 }
@@ -262,7 +264,13 @@ class Printer {
       return !form_.json && !question_.lists_job(row);  // in JSON, it holds the named steps
     };
     rows.erase(std::remove_if(rows.begin(), rows.end(), unwanted), rows.end());
-    for (JobRow& row : rows) question_.adjust(&row);
+    for (JobRow& row : rows) {
+      question_.adjust(&row);
+      if (row.het_job_id != 0 && std::exchange(form_.warns_of_parts, false))
+        cli::complain(
+            "warning: --whole-hetjob has no effect; -j ID selects all parts of a heterogeneous "
+            "job, and -j ID+N one part");
+    }
     if (form_.json) {
       kept_.insert(kept_.end(), rows.begin(), rows.end());
       return;
@@ -352,6 +360,7 @@ int show_body(cli::Session& session, const Question& question, bool script) {
 
 int run(const Given& given) {
   if (given.has("helpformat")) return cli::print(names_of(account_fields())), 0;
+  if (given.has("helpstate")) return cli::print(all_states() + "\n"), 0;
   Question question;
   if (const int code = read_question(given, &question); code != 0) return code;
   Form form;
@@ -415,6 +424,8 @@ Command sacct() {
           {"gid", 'g', kNeeded, kHonoured, "", "only jobs of these groups"},
           {"group", 0, kNeeded, kHonoured, "", "same as --gid"},
           {"helpformat", 'e', kNo, kHonoured, "", "list the column names that --format accepts"},
+          {"helpreason", 0, kNo, kRefused, "", "see Slurm's manual for the reasons"},
+          {"helpstate", 0, kNo, kHonoured, "", "list the states that --state accepts"},
           {"jobs", 'j', kNeeded, kHonoured, "",
            "only these jobs, arrays, tasks and steps, e.g. 17,18_3.0"},
           kJsonOption,
@@ -449,8 +460,8 @@ Command sacct() {
           {"user", 'u', kNeeded, kHonoured, "", "only jobs of these users"},
           {"verbose", 'v', kNo, kHonoured, "", "print the options in effect"},
           {"wckeys", 'W', kNeeded, kRefused, "", "select the jobs with --name or --accounts"},
-          {"whole-hetjob", 0, kMay, Effect::kWarned, "",
-           "-j ID selects all parts of a heterogeneous job, and -j ID+N one part"},
+          {"whole-hetjob", 0, kMay, kHonoured, "",
+           "only warns if a heterogeneous job is listed; select its parts with -j"},
           kYamlOption,
       },
       run};

@@ -170,6 +170,8 @@ absl::StatusOr<int> answer(const Given& given) {
     ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(*session));
     ASSIGN_OR_RETURN(text, shown_resources({words.begin() + 1, words.end()}, given, hosts, all));
   } else {
+    ASSIGN_OR_RETURN(const Release release, imitated_release(*session));
+    request.is_newer = release.at_least(23, 11);
     ASSIGN_OR_RETURN(text, shown(request, given, all));
   }
   cli::print(text);

@@ -452,7 +452,7 @@ int update_hosts(const std::string& list, const Settings& settings) {
     }
   }
   const auto hosts = HostNames::parse(list);
-  if (!hosts.ok()) return complain("Invalid node name specified: " + list);
+  if (!hosts.ok() || hosts->empty()) return complain("Invalid node name specified: " + list);
   if (has_address) {
     cli::write_all(2,
                    "scontrol: warning: NodeAddr and NodeHostName have no effect, because workers "

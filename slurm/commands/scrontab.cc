@@ -84,7 +84,7 @@ absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
                                  const std::string& table) {
   ASSIGN_OR_RETURN(Given given, parse(sbatch(), entry.options));
   if (!given.words.empty()) return absl::InvalidArgumentError("invalid option " + given.words[0]);
-  for (const char* const option : {"array", "begin", "dependency", "test-only", "wait", "wrap"})
+  for (const char* const option : {"array", "begin", "test-only", "wait", "wrap"})
     if (given.has(option))
       return absl::InvalidArgumentError(absl::StrCat("--", option, " cannot be used in a crontab"));
   Surroundings around = surroundings();
@@ -96,9 +96,16 @@ absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
   Program program;
   program.name = cron_job_name(entry.command);
   program.script = cron_script(entry, table);
-  program.typed = entry.command;
   Why why = Why::kNone;
   ASSIGN_OR_RETURN(Submission asked, submission_of(given, around, std::move(program), &why));
+  for (const Awaited& one : asked.awaited)
+    if (one.kind != DependencyKind::kSingleton)
+      return absl::InvalidArgumentError("--dependency can only be singleton in a crontab");
+  if (!asked.awaited.empty())
+    asked.warnings.emplace_back(
+        "singleton does not wait for other jobs with this name, but an entry's runs never overlap");
+  for (const std::string& warning : asked.warnings)
+    cli::complain(absl::StrCat("warning: line ", entry.line, ": ", warning));
   JobSpec& job = asked.spec;
   set_queues(asked.queues, &job);
   if (job.stdout_path.empty()) job.stdout_path = std::string("slurm-%j.out");
@@ -106,6 +113,7 @@ absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
     *path = script_pattern(*path);
   JobOptions options = job.options;
   options.calendar = entry.calendar;
+  options.command = entry.command;
   job.options = std::move(options);
   return std::move(job);
 }

@@ -227,6 +227,8 @@ int show(cli::Session& session, const Given& given, const Question& question) {
 }
 
 int run(const Given& given) {
+  if (given.has("helpFormat")) return cli::print(names_of(host_fields())), 0;
+  if (given.has("helpformat")) return cli::print(letters_of(host_fields())), 0;
   Question question;
   if (const int code = read_question(given, &question); code != 0) return code;
   const auto session = connect();
@@ -251,6 +253,9 @@ Command sinfo() {
           {"format", 'o', kNeeded, kHonoured, "", "columns to print, as % codes, e.g. '%P %D'"},
           {"Format", 'O', kNeeded, kHonoured, "",
            "columns to print, by name, e.g. nodelist:20,cpus"},
+          {"helpFormat", 0, kNo, kHonoured, "", "list the column names that --Format accepts"},
+          {"helpformat", 0, kNo, kHonoured, "", "list the letters that --format accepts"},
+          {"helpstate", 0, kNo, Effect::kRefused, "", "see Slurm's manual for the states"},
           {"hide", 0, kNo, kHarmless, "", "XCE has no hidden queues"},
           {"iterate", 'i', kNeeded, kHonoured, "", "repeat at this interval, in seconds"},
           kJsonOption,

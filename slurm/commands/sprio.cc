@@ -147,6 +147,7 @@ absl::Status drop_throttled_tasks(cli::Session& session, Json* ranked) {
 }
 
 int run(const Given& given) {
+  if (given.has("helpformat")) return cli::print(letters_of(Fields<PriorityRow>(kFields))), 0;
   std::vector<std::string> words = given.words;
   std::string ids = given.text("jobs");
   if (ids.empty() && given.has("jobs") && !words.empty()) {
@@ -209,6 +210,7 @@ Command sprio() {
           {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"format", 'o', kNeeded, kHonoured, "", "columns to print, as % codes, e.g. '%i %Y'"},
+          {"helpformat", 0, kNo, kHonoured, "", "list the letters that --format accepts"},
           {"jobs", 'j', kMay, kHonoured, "", "only these jobs"},
           {"local", 0, kNo, kHarmless, "LOCAL", "XCE has only one cluster"},
           {"long", 'l', kNo, kHonoured, "", "print more columns"},

@@ -25,6 +25,7 @@
 #include "slurm/display/print_json.h"
 #include "slurm/display/print_listing.h"
 #include "slurm/display/show.h"
+#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
@@ -42,7 +43,7 @@ struct Question {
 };
 
 // What the options ask for, but for who and which.
-void read_look(const Given& given, Question* question) {
+void read_look(const Given& given, bool is_newer, Question* question) {
   const bool is_long = given.has("long"), start = given.has("start");
   const char* const letters = std::getenv("SQUEUE_FORMAT");
   const char* const names = std::getenv("SQUEUE_FORMAT2");
@@ -63,7 +64,7 @@ void read_look(const Given& given, Question* question) {
                      : is_long       ? "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
                                      : "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
   const bool usual = !question->steps && !start && !is_long;
-  if (usual && question->only_states) question->format = "%.18i %.2t";
+  if (usual && question->only_states && is_newer) question->format = "%.18i %.2t";
   if (given.has("format")) {
     question->format = given.text("format");
   } else if (given.has("Format") || (usual && letters == nullptr && names != nullptr)) {
@@ -81,7 +82,7 @@ int refuse_state(const std::string& word) {
 
 // 0, or the exit code after what was wrong has been said.
 int read_question(const Given& given, Question* question) {
-  read_look(given, question);
+  read_look(given, /*is_newer=*/false, question);
   Choice& choice = question->choice;
   if (given.has("format") && given.has("Format"))
     return complain("-O (--Format) is incompatible with -o (--format)");
@@ -242,6 +243,10 @@ int show(cli::Session& session, const Given& given, const Question& question) {
 }
 
 int run(const Given& given) {
+  if (given.has("helpstate")) return cli::print(all_states() + "\n"), 0;
+  const Fields<JobRow> fields = given.has("steps") ? step_fields() : queue_fields();
+  if (given.has("helpFormat")) return cli::print(names_of(fields)), 0;
+  if (given.has("helpformat")) return cli::print(letters_of(fields)), 0;
   Question question;
   if (const int code = read_question(given, &question); code != 0) return code;
   // An unknown user has no jobs, which is no failure.
@@ -250,6 +255,8 @@ int run(const Given& given) {
       complain("Invalid user: " + user);
   const auto session = connect();
   if (!session.ok()) return complain(kCall, session.status());
+  if (question.only_states && imitated_release(**session).value_or(Release()).at_least(23, 11))
+    read_look(given, /*is_newer=*/true, &question);
   if (question.choice.hosts) {
     const auto hosts = cli::read_possible_hosts(**session);
     if (!hosts.ok()) return complain(kCall, hosts.status());
@@ -282,6 +289,9 @@ Command squeue() {
           {"federation", 0, kNo, kHarmless, "FEDERATION", "XCE has only one cluster"},
           {"format", 'o', kNeeded, kHonoured, "", "columns to print, as % codes, e.g. '%i %t'"},
           {"Format", 'O', kNeeded, kHonoured, "", "columns to print, by name, e.g. jobid:10,state"},
+          {"helpFormat", 0, kNo, kHonoured, "", "list the column names that --Format accepts"},
+          {"helpformat", 0, kNo, kHonoured, "", "list the letters that --format accepts"},
+          {"helpstate", 0, kNo, kHonoured, "", "list the states that --states accepts"},
           {"hide", 0, kNo, kHarmless, "", "XCE has no hidden queues"},
           {"iterate", 'i', kNeeded, kHonoured, "", "repeat at this interval, in seconds"},
           {"jobs", 'j', kMay, kHonoured, "", "only these jobs, arrays and tasks, e.g. 17,18_3"},
@@ -297,7 +307,7 @@ Command squeue() {
           {"noheader", 'h', kNo, kHonoured, "", "omit the header"},
           {"notme", 0, kNo, kHonoured, "", "only the jobs of other users"},
           {"only-job-state", 0, kNo, kHonoured, "",
-           "print IDs and states; an unknown job is not an error"},
+           "an unknown job is not an error; from 23.11, print only IDs and states"},
           {"partition", 'p', kNeeded, kHonoured, "PARTITION", "only jobs in these queues"},
           {"priority", 'P', kNo, kHarmless, "PRIORITY",
            "each job is in only one queue, so it is listed once"},

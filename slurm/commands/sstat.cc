@@ -77,10 +77,12 @@ absl::Status read_row_usage(cli::Session& session, const std::vector<Job>& recor
       parts.push_back(record);
   }
   Usage total;
+  row->host_usage.clear();
   for (Job& part : parts) {
     const absl::Status read = read_usage(session, &part);
     if (!read.ok() && !absl::IsNotFound(read)) return read;  // NotFound: it has ended meanwhile
     const Usage usage = part.usage;
+    if (step != nullptr) row->host_usage.push_back(usage);
     total.cpu_ms += usage.cpu_ms;
     total.peak_memory_kb = std::max(total.peak_memory_kb, usage.peak_memory_kb);
   }

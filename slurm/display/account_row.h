@@ -50,6 +50,13 @@ inline std::string organization_text(const AccountRow& row) {
   return row.of.organization.empty() ? row.of.account : row.of.organization;
 }
 
+// Without an organization of its own, a sub-account has the name of its topmost account.
+inline std::string inherited_organization(const AccountRow& row) {
+  if (!row.of.organization.empty() || row.of.parent.empty() || row.lineage.size() < 2)
+    return organization_text(row);
+  return row.lineage.substr(1, row.lineage.find('/', 1) - 1);
+}
+
 }  // namespace xce::slurm
 
 #endif  // XCE_SLURM_DISPLAY_ACCOUNT_ROW_H_

@@ -1,6 +1,7 @@
 // The columns of sacct and sstat.
 #include <algorithm>
 #include <cmath>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -96,15 +97,12 @@ std::string since_text(const JobRow& row, int64_t of_job_ms) {
   return time_text(*row.facts, row.step == "batch" ? row.job.start_ms : of_job_ms, "Unknown");
 }
 
-std::string memory_text(const JobRow& row) {
-  return !has_step_usage(row) ? "" : size_text(*row.facts, row.job.usage->peak_memory_kb, 'K');
+std::string memory_text(const JobRow& row, std::optional<uint64_t> kb) {
+  return kb && has_step_usage(row) ? size_text(*row.facts, *kb, 'K') : "";
 }
 
-// A task's share of what all of them used.
-std::string task_cpu_text(const JobRow& row) {
-  if (!has_step_usage(row)) return "";
-  const int64_t s = static_cast<int64_t>(row.job.usage->cpu_ms / 1000);
-  return long_duration(*row.facts, s / std::max(tasks_of(row.job), 1u));
+std::string cpu_seconds_text(const JobRow& row, uint64_t ms) {
+  return long_duration(*row.facts, static_cast<int64_t>(ms / 1000));
 }
 
 // As in Slurm, the utilization is a sum over the GPUs: two busy GPUs have 200.
@@ -116,11 +114,18 @@ std::string gpu_usage_text(const JobRow& row) {
                       ",gres/gpuutil=", std::lround(*percent * row.gpus));
 }
 
-std::string usage_text(const JobRow& row) {
+// Omits the unknown amounts. One of the two is always known.
+std::string usage_text(const JobRow& row, std::optional<uint64_t> cpu_ms,
+                       std::optional<uint64_t> memory_kb) {
   if (!has_step_usage(row) && row.gpus == 0) return "";
-  return absl::StrCat(
-      "cpu=", long_duration(*row.facts, static_cast<int64_t>(row.job.usage->cpu_ms / 1000)),
-      gpu_usage_text(row), ",mem=", memory_text(row));
+  return absl::StrCat(cpu_ms ? ",cpu=" + cpu_seconds_text(row, *cpu_ms) : "", gpu_usage_text(row),
+                      memory_kb ? ",mem=" : "", memory_text(row, memory_kb))
+      .substr(1);
+}
+
+std::string mean_usage_text(const JobRow& row) {
+  const TaskUsage usage = task_usage_of(row);
+  return usage_text(row, usage.mean_cpu_ms, usage.mean_memory_kb);
 }
 
 std::string limit_text(const JobRow& row, bool minutes) {
@@ -141,12 +146,13 @@ constexpr Field<JobRow> kFields[] = {
     field("AllocNodes", 10, TEXT(absl::StrCat(job.allocs.size()))),
     field("AllocTRES", 10, held_text),
     field("AssocID", 7, kNothing),
-    field("AveCPU", 10, task_cpu_text),
+    field("AveCPU", 10,
+          TEXT(has_step_usage(row) ? cpu_seconds_text(row, task_usage_of(row).mean_cpu_ms) : "")),
     field("AveCPUFreq", 10, kNothing),
     field("AveDiskRead", 14, kNothing),
     field("AveDiskWrite", 14, kNothing),
     field("AvePages", 10, kNothing),
-    field("AveRSS", 10, memory_text),
+    field("AveRSS", 10, TEXT(memory_text(row, task_usage_of(row).mean_memory_kb))),
     field("AveVMSize", 10, kNothing),
     field("BlockID", 16, kNothing),
     field("Cluster", 10, TEXT(facts.cluster)),
@@ -184,7 +190,7 @@ constexpr Field<JobRow> kFields[] = {
     field("MaxPages", 8, kNothing),
     field("MaxPagesNode", 12, kNothing),
     field("MaxPagesTask", 14, kNothing),
-    field("MaxRSS", 10, memory_text),
+    field("MaxRSS", 10, TEXT(memory_text(row, job.usage->peak_memory_kb))),
     field("MaxRSSNode", 10, kNothing),
     field("MaxRSSTask", 10, kNothing),
     field("MaxVMSize", 10, kNothing),
@@ -220,21 +226,23 @@ constexpr Field<JobRow> kFields[] = {
     field("Start", 19, TEXT(time_text(facts, job.start_ms, "Unknown"))),
     field("State", 10, state_text),
     field("Submit", 19, TEXT(since_text(row, job.submit_ms))),
-    field("SubmitLine", 20, JOB_TEXT(job.spec.options->command)),
+    field("SubmitLine", 20, kNothing),
     field("Suspended", 10, TEXT(long_duration(facts, paused_s(job, facts.now_ms)))),
     field("SystemComment", 15, kNothing),
     field("SystemCPU", 10, TEXT(cpu_text(facts, job.usage->system_cpu_ms))),
     field("Timelimit", 10, TEXT(limit_text(row, false))),
     field("TimelimitRaw", 10, TEXT(limit_text(row, true))),
     field("TotalCPU", 10, TEXT(cpu_text(facts, job.usage->cpu_ms))),
-    field("TRESUsageInAve", 14, usage_text),
-    field("TRESUsageInMax", 14, usage_text),
+    field("TRESUsageInAve", 14, mean_usage_text),
+    field("TRESUsageInMax", 14,
+          TEXT(usage_text(row, task_usage_of(row).max_cpu_ms, job.usage->peak_memory_kb))),
     field("TRESUsageInMaxNode", 18, kNothing),
     field("TRESUsageInMaxTask", 18, kNothing),
     field("TRESUsageInMin", 14, kNothing),
     field("TRESUsageInMinNode", 18, kNothing),
     field("TRESUsageInMinTask", 18, kNothing),
-    field("TRESUsageInTot", 14, usage_text),
+    field("TRESUsageInTot", 14,
+          TEXT(usage_text(row, job.usage->cpu_ms, task_usage_of(row).total_memory_kb))),
     field("TRESUsageOutAve", 15, kNothing),
     field("TRESUsageOutMax", 15, kNothing),
     field("TRESUsageOutMaxNode", 19, kNothing),

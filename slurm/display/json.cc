@@ -258,10 +258,10 @@ Json step_json(const JobRow& row) {
   const Job& job = row.job;
   Json hosts = Json::array();
   for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
-  const Json memory = Json::array({{{"type", "mem"},
-                                    {"name", nullptr},
-                                    {"id", 2},
-                                    {"count", job.usage->peak_memory_kb * 1024}}});
+  const auto memory = [](std::optional<uint64_t> kb) {
+    if (!kb) return Json::array();
+    return Json::array({{{"type", "mem"}, {"name", nullptr}, {"id", 2}, {"count", *kb * 1024}}});
+  };
   return {
       {"step",
        {{"job_id", place_of(job).job},
@@ -274,7 +274,9 @@ Json step_json(const JobRow& row) {
       {"nodes", {{"list", std::move(hosts)}, {"count", nodes_of(job)}, {"range", hosts_text(job)}}},
       {"tasks", {{"count", tasks_of(job)}}},
       {"tres",
-       {{"requested", {{"max", memory}, {"total", memory}}},
+       {{"requested",
+         {{"max", memory(job.usage->peak_memory_kb)},
+          {"total", memory(task_usage_of(row).total_memory_kb)}}},
         {"allocated", tres_json(allocated_tres(row))}}},
       {"task", {{"distribution", job.spec.step && job.spec.step->cyclic ? "Cyclic" : "Block"}}},
       {"CPU", {{"requested_frequency", {{"min", 0}, {"max", 0}}}, {"governor", Json::array()}}},

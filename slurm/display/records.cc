@@ -31,6 +31,7 @@ constexpr char kJob[] =
     "   SubmitTime={SubmitTime} EligibleTime={Eligible}\n"
     "   AccrueTime={Accruing}\n"
     "   StartTime={Start} EndTime={End} Deadline={Deadline}\n"
+    "?   CronJob={Cron}\n"
     "   SuspendTime={PausedAt} SecsPreSuspend={RanBefore} LastSchedEval={Evaluated} "
     "Scheduler=Main\n"
     "   Partition={Partition} AllocNode:Sid=(null):0\n"
@@ -184,6 +185,8 @@ std::string job_value(const JobRow& row, std::string_view name) {
   if (name == "Accruing") return unknown(accrue_time_ms(job));
   if (name == "Evaluated" && newer) return column(queue_fields(facts), "LastSchedEval", row);
   if (name == "Evaluated") return unknown(job.state == JobState::kHeld ? 0 : job.eligible_ms);
+  if (const std::string& calendar = job.spec.options->calendar; name == "Cron")
+    return calendar.empty() ? "" : absl::StrCat("Yes CrontabSpec=\"", calendar, "\"");
   if (name == "InReservation") return job.spec.options->reservation;
   if (name == "HeldTres") return job.allocs.empty() ? "(null)" : job_tres_text(facts, job);
   if (name == "AskedTres") return job_tres_text(facts, without_allocation(job));

@@ -178,10 +178,12 @@ std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>
   if (std::any_of(jobs.begin(), jobs.end(), is_whole)) return rows_of_parts(jobs, records, facts);
   // By job, its attempt, number and part: a restarted job numbers its steps from 0 again.
   std::map<std::tuple<JobId, uint32_t, uint32_t, int>, Job> steps;
+  std::map<const Job*, std::vector<Usage>> host_usage;  // by the entry in `steps`
   for (const Job& record : records) {
     const Step& of = *record.spec.step;
     const auto [step, first] =
         steps.emplace(std::tuple{of.job, of.attempt, of.number, step_part_of(record)}, record);
+    host_usage[&step->second].push_back(record.usage.get());
     if (first || paused_s(record, facts.now_ms) > paused_s(step->second, facts.now_ms))
       step->second.attempts = only_pauses(record.attempts);  // as in batch_row()
     if (!first) add_record(record, &step->second);
@@ -210,6 +212,7 @@ std::vector<JobRow> rows_of(const std::vector<Job>& jobs, const std::vector<Job>
       if (!is_step_of(step, job)) continue;
       restore_first_failure(job, &step);
       add_part(row_of_step(step, std::get<3>(at->first), rows[own]));
+      rows.back().host_usage = host_usage[&step];
       derive_exit_code(step, &rows[own]);
       rows[own].has_steps = true;
       if (has_hosts(step.state))
@@ -547,6 +550,20 @@ std::string gres_text(const std::vector<Gres>& gres, const std::string& begin) {
   return absl::StrJoin(gres, ",", [&](std::string* out, const Gres& one) {
     absl::StrAppend(out, begin, one.name, ":", one.count);
   });
+}
+
+TaskUsage task_usage_of(const JobRow& step) {
+  const Usage& all = step.job.usage;
+  if (step.host_usage.empty())  // a batch script
+    return {all.cpu_ms, all.cpu_ms, all.peak_memory_kb, all.peak_memory_kb};
+  const uint32_t tasks = tasks_of(step.job);
+  if (tasks > step.host_usage.size()) return {all.cpu_ms / tasks, {}, {}, {}};
+  uint64_t max_cpu_ms = 0, memory_kb = 0;
+  for (const Usage& host : step.host_usage) {
+    max_cpu_ms = std::max(max_cpu_ms, host.cpu_ms);
+    memory_kb += host.peak_memory_kb;
+  }
+  return {all.cpu_ms / tasks, max_cpu_ms, memory_kb / tasks, memory_kb};
 }
 
 std::string exit_text(const Job& job) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -54,6 +55,7 @@ struct JobRow {
   // Of a job: whether it has started a step, and what its running steps hold, per step and host.
   bool has_steps = false;
   std::vector<Alloc> held_by_steps = {};
+  std::vector<Usage> host_usage = {};  // of a step that srun has started, one per host
   bool truncated = false;  // its times are clipped to a period, so it has an end
 };
 
@@ -126,6 +128,13 @@ std::string job_tres_text(const Facts& facts, const Job& job, bool billing = tru
 std::string qos_text(const Job& job);  // "normal" if it has none
 // "gpu:2,gpu:h100:1"; begin: before each.
 std::string gres_text(const std::vector<Gres>& gres, const std::string& begin = "");
+// What a step's tasks have used. Workers measure per host, so the optional values are known only if
+// no host has a second task.
+struct TaskUsage {
+  uint64_t mean_cpu_ms = 0;
+  std::optional<uint64_t> max_cpu_ms, mean_memory_kb, total_memory_kb;
+};
+TaskUsage task_usage_of(const JobRow& step);
 // "3:0": its code and the signal that ended it.
 std::string exit_text(const Job& job);
 

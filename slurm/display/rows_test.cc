@@ -141,6 +141,27 @@ TEST(JobRows, AJobHasARowForItsScriptAndForEachStep) {
   EXPECT_EQ(account_text("derived%3", {rows[0]}), "3:0 \n");
 }
 
+TEST(JobRows, UsagePerTaskIsKnownOnlyWithOneTaskPerHost) {
+  const auto usage_with = [](uint32_t tasks_per_host) {
+    std::vector<Job> records;
+    for (const uint64_t share : {1, 3}) {
+      Job& record = records.emplace_back(job(100 + share, "solver", JobState::kCompleted));
+      record.spec.step = std::make_shared<Step>(Step{17});
+      record.allocs = {{"n" + std::to_string(share), 2, 200, {}, tasks_per_host}};
+      record.usage = Usage{share * 4000, share * 100, 0};
+    }
+    const JobRow step = rows_of({job(17, "work", JobState::kCompleted)}, records, kFacts).back();
+    std::string out;
+    for (const char* name :
+         {"MaxRSS", "AveRSS", "TRESUsageInAve", "TRESUsageInMax", "TRESUsageInTot"})
+      out += find_name(account_fields(), name)->text(step) + "|";
+    return out;
+  };
+  EXPECT_EQ(usage_with(1),
+            "300K|200K|cpu=00:00:08,mem=200K|cpu=00:00:12,mem=300K|cpu=00:00:16,mem=400K|");
+  EXPECT_EQ(usage_with(2), "300K||cpu=00:00:04|mem=300K|cpu=00:00:16|");
+}
+
 // The state and exit code of a step whose hosts ended with these codes, and its job's derived code.
 std::string step_result(const std::vector<int>& codes) {
   std::vector<Job> records;

@@ -104,6 +104,20 @@ std::string names_of(Fields<Row> fields) {
   return out;
 }
 
+// "%a    %F    ...": the same for the letters, eight on each line.
+template <typename Row>
+std::string letters_of(Fields<Row> fields) {
+  std::string out;
+  size_t count = 0;
+  for (const Field<Row>& field : fields) {
+    if (field.letter == '\0') continue;
+    if (count != 0 && count % 8 == 0) out += '\n';
+    out += std::string("%") + field.letter + "    ";
+    ++count;
+  }
+  return out + "\n";
+}
+
 // --noheader, --parsable, --parsable2 and --delimiter, as sacct, sstat, sshare and sreport have
 // them.
 template <typename Row>

@@ -63,5 +63,16 @@ TEST(ShowOptions, EveryOptionOfTheManualsIsKnown) {
   }
 }
 
+// Slurm 22.05 and 24.11 have these in their getopt tables.
+TEST(ShowOptions, NamesThatTheManualsOmitAreAccepted) {
+  EXPECT_EQ(parse(sacct(), {"--fields=jobid"}).value().text("format"), "jobid");
+  EXPECT_TRUE(parse(sacct(), {"--help-fields"}).value().has("helpformat"));
+  EXPECT_EQ(parse(squeue(), {"--accounts=lab"}).value().text("account"), "lab");
+  EXPECT_EQ(parse(squeue(), {"--acc=lab"}).value().text("account"), "lab");
+  for (const char* const word : {"--nodes=n1", "--node=n1"})
+    EXPECT_EQ(parse(squeue(), {word}).value().text("nodelist"), "n1");
+  EXPECT_TRUE(parse(sdiag(), {"--clusters=xce"}).ok());
+}
+
 }  // namespace
 }  // namespace xce::slurm

@@ -201,13 +201,6 @@ std::vector<AssociationOwner> owners_of(const std::vector<AccountRow>& rows,
   return owners;
 }
 
-// Without an organization of its own, a sub-account has the name of its topmost account.
-std::string inherited_organization(const AccountRow& row) {
-  if (!row.of.organization.empty() || row.of.parent.empty() || row.lineage.size() < 2)
-    return organization_text(row);
-  return row.lineage.substr(1, row.lineage.find('/', 1) - 1);
-}
-
 const Table<Coordination>& coordinator_table() {
   static const auto* const kTable = new Table<Coordination>(
       "coordinator", {{"name", AS_TEXT(row.name)}, {"direct", AS_BOOLEAN(row.direct)}});

@@ -36,6 +36,17 @@ JsonRequest job_json(const Job& job, int version) {
   return parsed(jobs_content({{job, "", &facts}}, version), version).at("jobs").at(0);
 }
 
+TEST(JsonDocument, TextCannotControlATerminal) {
+  Job job = running_job();
+  job.spec.name = "\u009b\u202e\u202c\u2066\u2069\u20ac";
+  const Facts facts;
+  Document document;
+  document.version = kLastVersion;
+  document.content = jobs_content({{job, "", &facts}}, kLastVersion);
+  EXPECT_NE(document_text(document).find("\"\\u009b\\u202e\\u202c\\u2066\\u2069\u20ac\""),
+            std::string::npos);
+}
+
 // Every subject with at least one item.
 std::vector<Content> sample_contents(int version) {
   const Facts facts;

@@ -315,7 +315,7 @@ const Table<JobRow>& job_table() {
           // program, files and mail
           {"batch_flag", AS_BOOLEAN(row.job.spec.options->launch != Launch::kHold)},
           {"command", AS_TEXT(row.job.spec.options->command)},
-          {"submit_line", AS_TEXT(row.job.spec.options->command), since(44)},
+          {"submit_line", kNoText, since(44)},
           {"current_working_directory", AS_TEXT(row.job.spec.work_dir)},
           {"standard_input", AS_TEXT(file_text(row.job, kStdin))},
           {"standard_output", AS_TEXT(expanded_file(row.job, kStdout))},
@@ -460,11 +460,12 @@ std::vector<std::string> host_names_of(const Job& job) {
 }
 
 // CPU time in milliseconds, and memory in bytes.
-std::vector<Tres> used_tres(const Job& step, bool with_cpu) {
+std::vector<Tres> used_tres(const JobRow& step, std::optional<uint64_t> cpu_ms,
+                            std::optional<uint64_t> memory_kb) {
   std::vector<Tres> used;
-  if (step.usage.empty()) return used;
-  if (with_cpu) used.push_back(tres_named("cpu", step.usage->cpu_ms));
-  used.push_back(tres_named("mem", step.usage->peak_memory_kb * 1024));
+  if (step.job.usage.empty()) return used;
+  if (cpu_ms) used.push_back(tres_named("cpu", *cpu_ms));
+  if (memory_kb) used.push_back(tres_named("mem", *memory_kb * 1024));
   return used;
 }
 
@@ -490,9 +491,16 @@ const Table<JobRow>& accounted_step_table() {
           {"tasks/count", AS_INTEGER(tasks_of(row.job))},
           {"task/distribution", AS_TEXT(sacct_value("Layout", row))},
           {"tres/allocated", AS_LIST(tres_table, allocated_tres(row))},
-          {"tres/requested/max", AS_LIST(tres_table, used_tres(row.job, false))},
-          {"tres/requested/total", AS_LIST(tres_table, used_tres(row.job, true))},
-          {"tres/requested/min tres/requested/average tres/consumed/max tres/consumed/min "
+          {"tres/requested/max",
+           AS_LIST(tres_table,
+                   used_tres(row, task_usage_of(row).max_cpu_ms, row.job.usage->peak_memory_kb))},
+          {"tres/requested/average",
+           AS_LIST(tres_table, used_tres(row, task_usage_of(row).mean_cpu_ms,
+                                         task_usage_of(row).mean_memory_kb))},
+          {"tres/requested/total",
+           AS_LIST(tres_table,
+                   used_tres(row, row.job.usage->cpu_ms, task_usage_of(row).total_memory_kb))},
+          {"tres/requested/min tres/consumed/max tres/consumed/min "
            "tres/consumed/average tres/consumed/total",
            kEmptyList},
           {"CPU/governor", AS_TEXT(sacct_value("ReqCPUFreqGov", row))},
@@ -622,7 +630,7 @@ const Table<AccountedJob>& accounted_job_table() {
           {"time/total", AS_OBJECT(cpu_time_table, row.job.usage->cpu_ms)},
           {"time/user", AS_OBJECT(cpu_time_table, non_system_cpu_ms(row.job.usage))},
           {"time/system", AS_OBJECT(cpu_time_table, row.job.usage->system_cpu_ms)},
-          {"submit_line", AS_TEXT(row.job.spec.options->command)},
+          {"submit_line", kNoText},
           {"working_directory", AS_TEXT(row.job.spec.work_dir)},
           {"stdin stdin_expanded", AS_TEXT(file_text(row.job, kStdin)), since(41)},
           {"stdout", AS_TEXT(requested_path(row.job, row.job.spec.stdout_path.get())), since(41)},

@@ -57,8 +57,7 @@ void Writer::text(std::string_view value) {
   if (std::all_of(value.begin(), value.end(), is_plain)) {
     json.append(1, '"').append(value).push_back('"');
   } else {
-    json +=
-        JsonRequest(std::string(value)).dump(-1, ' ', false, JsonRequest::error_handler_t::replace);
+    json += json_text(Json(std::string(value)));
   }
 }
 

@@ -30,6 +30,7 @@
 #include "libxce/codes/client.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/racks.h"
+#include "libxce/codes/scheduler.h"
 #include "libxce/codes/service.h"
 #include "libxce/client/why_json.h"
 #include "libxce/fit/parts.h"
@@ -192,22 +193,35 @@ bool is_about_racks(const absl::Status& status) {
                                   code::kRacksTooSmall);
 }
 
+// Slurm's words for a refusal. `session` is null unless the cluster has refused the job.
+std::string words_for_refused(const JobSpec& job, const absl::Status& status, Why why,
+                              cli::Session* session) {
+  if (std::string words = specific_refusal_words(status); !words.empty()) return words;
+  const bool is_shortage =
+      why == Why::kBadResources || why == Why::kBadNodes || why == Why::kNoHost;
+  const std::string usual = refusal_words(status, why);
+  return session != nullptr && is_shortage ? shortage_words(*session, job, usual) : usual;
+}
+
+// The reason with which a submission would fail, from the refusal of its dry run.
+Why why_of_dry_run(const absl::Status& status) {
+  const CodedText refusal = coded_text_of(status);
+  if (refusal.is(code::kTrialQueueUnknown)) return Why::kBadQueue;
+  const CodeRow* const row = find_code(refusal.code());
+  return row == nullptr || refusal.is(code::kTrialJobCannotRun) ? Why::kNoHost : row->why;
+}
+
 // "sbatch: error: Batch job submission failed: Invalid partition name specified", after a line that
-// says more. `session` is null unless the cluster has refused the job.
+// says more.
 int say_refused(const std::string& call, const JobSpec& job, const absl::Status& status, Why why,
                 cli::Session* session = nullptr) {
-  if (why == Why::kBadQueue && fit::queues_of_parts(job).empty())
+  if (why == Why::kBadQueue && !absl::IsPermissionDenied(status) &&
+      fit::queues_of_parts(job).empty())
     complain("invalid partition specified: " + job.queue);
   else if (why != Why::kNone || absl::IsPermissionDenied(status) || is_about_racks(status))
     complain(std::string(status.message()));
   if (const std::string limit = refusing_limit_word(status); !limit.empty()) complain(limit);
-  if (const std::string words = specific_refusal_words(status); !words.empty())
-    return complain(absl::StrCat(call, ": ", words));
-  std::string words = refusal_words(status, why);
-  if (session != nullptr &&
-      (why == Why::kBadResources || why == Why::kBadNodes || why == Why::kNoHost))
-    words = shortage_words(*session, job, words);
-  return complain(absl::StrCat(call, ": ", words));
+  return complain(absl::StrCat(call, ": ", words_for_refused(job, status, why, session)));
 }
 
 // With -vv, prints the request that the options have become, without the script and variables.
@@ -457,10 +471,12 @@ absl::StatusOr<int> tell_start(cli::Session& session, JobSpec job) {
   const absl::StatusOr<Json> answer =
       ask_scheduler(session, "try " + client::trial_job_text(job), "");
   if (absl::IsInvalidArgument(answer.status()) || absl::IsFailedPrecondition(answer.status())) {
-    const std::string why(answer.status().message());  // the scheduler has refused the job
-    cli::write_all(
-        2, absl::StrCat("allocation failure: ", shortage_words(session, job, "the job cannot run"),
-                        " (", why, ")\n"));
+    const absl::Status& refusal = answer.status();
+    const std::string words = words_for_refused(job, refusal, why_of_dry_run(refusal), &session);
+    cli::write_all(2, absl::StrCat("allocation failure: ", words,
+                                   words == refusal.message()
+                                       ? "\n"
+                                       : absl::StrCat(" (", refusal.message(), ")\n")));
     return 1;
   }
   ASSIGN_OR_RETURN(const Json start, answer);

@@ -102,6 +102,14 @@ TEST_F(HeterogeneousScript, AnyPartCanGiveAnOptionOfTheWholeJob) {
   EXPECT_THAT(timed->warnings, testing::Contains("--time applies to all parts; using 5"));
 }
 
+TEST_F(HeterogeneousScript, AContainerOfOnlySomePartsCausesAWarning) {
+  constexpr char kImage[] = "--container-image=/a.sif";
+  const auto warns = testing::Contains("--container-image applies to all parts");
+  EXPECT_THAT(submit({"-n1", kImage})->warnings, warns);
+  EXPECT_THAT(submit({kImage, "-n1"})->warnings, warns);
+  EXPECT_THAT(submit({kImage, kImage})->warnings, testing::Not(warns));
+}
+
 TEST_F(HeterogeneousScript, WhatCannotBeHonouredIsRefused) {
   for (const char* const line :
        {"-a 0-1", "--no-kill", "--spread-job", "--contiguous", "-N2 -w n1"})

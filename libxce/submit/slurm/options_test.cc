@@ -69,9 +69,10 @@ constexpr char kNewer[] =
     " cluster consolidate-segments container-id extra ntasks-per-tres oom-kill-step resources "
     "resv-ports segment spread-segments tasks-per-node tres-bind tres-per-task";
 constexpr char kNewerSrun[] =
-    " alloc-nodelist cpu_bind debugger-test external-launcher interactive wait-for-children whole";
+    " alloc-nodelist cpu_bind debugger-test external-launcher interactive treewidth "
+    "wait-for-children whole";
 constexpr char kScancel[] =
-    "A/account b/batch M/clusters ctld f/full H/hurry i/interactive jobname n/name me "
+    "A/account b/batch M/clusters c/cron ctld f/full H/hurry i/interactive jobname n/name me "
     "w/nodelist p/partition q/qos Q/quiet R/reservation sibling s/signal t/state u/user "
     "v/verbose wckey";
 

@@ -71,6 +71,12 @@ absl::StatusOr<Given> options_of_whole_job(const std::vector<Given>& parts,
     for (const auto& [option, text] : last)
       if (chosen.try_emplace(option, text).first->second != text) differing.insert(option);
   }
+  // In Slurm, the other parts would run outside the container.
+  for (const char* const option : {"container-image", "container-name"}) {
+    const auto lacks = [option](const Given& part) { return !part.has(option); };
+    if (whole.has(option) && std::any_of(parts.begin(), parts.end(), lacks))
+      warnings->push_back(absl::StrCat("--", option, " applies to all parts"));
+  }
   for (const std::string& option : differing) {
     const std::string problem = absl::StrCat("--", option, " applies to all parts");
     if (!is_among_options(kOptionsWithFirstValue, option))

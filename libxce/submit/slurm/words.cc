@@ -6,6 +6,7 @@
 #include "libxce/codes/pools.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/scheduler.h"
+#include "libxce/codes/site.h"
 #include "libxce/codes/worker.h"
 #include "libxce/model/compatibility.h"
 
@@ -157,7 +158,10 @@ bool waits_for_queue_hosts(const Job& job) {
 }
 
 std::string specific_refusal_words(const absl::Status& status) {
-  const CodeRow* const row = find_code(coded_text_of(status).code());
+  const CodedText refusal = coded_text_of(status);
+  if (refusal.is(code::kQueueAccessDenied))
+    return "User's group not permitted to use this partition";
+  const CodeRow* const row = find_code(refusal.code());
   return row == nullptr ? "" : row->slurm;
 }
 
