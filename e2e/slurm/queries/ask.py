@@ -13,7 +13,7 @@ import urllib.error
 import urllib.request
 
 import scene
-from query import SCENE_S, START_S, Answer, Facts, Query, with_dates
+from query import SCENE_S, START_S, WHEN, Answer, Facts, Query, with_dates
 
 LIMIT_S = 60  # for one query
 
@@ -54,18 +54,29 @@ def _ask(query: Query, facts: Facts, token: str) -> Answer:
     return Answer(done.returncode, done.stdout, done.stderr, facts)
 
 
+def _at(when: str | None, queries: list[Query]) -> list[Query]:
+    return [query for query in queries if dict(query.variables).get(WHEN) == when]
+
+
 def main() -> None:
     queries = [Query.from_json(line) for line in sys.stdin]
     # rules.py knows this name. Its length matters, because columns cut it.
     with tempfile.TemporaryDirectory(prefix="q.", dir="/tmp") as folder:
+        no_facts = Facts(0, "", [], {})
+        answers = {query: _ask(query, no_facts, "") for query in _at("before", queries)}
         facts = scene.play(pathlib.Path(folder))
         said = subprocess.run(["scontrol", "token"], capture_output=True, text=True, check=False)
         token = said.stdout.strip().removeprefix("SLURM_JWT=")
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
-            for answer in pool.map(lambda query: _ask(query, facts, token), queries):
-                print(json.dumps(answer))
+            during = _at(None, queries)
+            got = pool.map(lambda query: _ask(query, facts, token), during)
+            answers.update(zip(during, got, strict=True))
+        took_s = time.time() - facts.start
         subprocess.run(["scancel", "--me"], check=False)
-    if time.time() - facts.start >= SCENE_S:
+        answers |= {query: _ask(query, facts, token) for query in _at("after", queries)}
+    for query in queries:
+        print(json.dumps(answers[query]._replace(facts=facts)))
+    if took_s >= SCENE_S:
         sys.exit(f"ask.py: the queries took more than {SCENE_S} s, so their times are ambiguous")
 
 

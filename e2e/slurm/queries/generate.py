@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 
 import fields
 import formats
+import probes
 from fields import Field
 from query import ALL, Column, Query
 
@@ -371,6 +372,22 @@ def _scontrol(line: Line) -> Query:
     return line.json() if is_json else line.query("records")
 
 
+def _sacctmgr(line: Line) -> Query:
+    """Always with the default columns, which scripts cut by position."""
+    parsable = line.flag(0.7, "-P -P -p --parsable2")
+    entity = line.rng.choice(("account", "account", "user", "user", "assoc", "qos"))
+    has_tree = entity in ("account", "user")
+    line.flag(0.4 * has_tree, "-s --associations")
+    line.words += [line.rng.choice(("show", "list")), entity]
+    if entity == "user":  # XCE has no record of root's role
+        line.words.append("daemon")
+    elif entity != "qos" and line.chance(0.4):
+        line.words.append(f"account={line.some([*ACCOUNTS, 'root'])}")
+    line.flag(0.4 * has_tree, "withassoc")
+    line.flag(0.2 * has_tree, "withcoord")
+    return line.query(columns=(Column(ALL, 0, "|"),) if parsable else ())
+
+
 def _rest(line: Line) -> Query:
     job, host = line.rng.choice(JOBS), line.rng.choice(("n1", "n2", "n3", "n4", "n9"))
     selection = line.rng.choice("users=root account=optics partition=short job_name=wide".split())
@@ -405,5 +422,10 @@ KINDS: tuple[tuple[str, Callable[[Line], Query], int], ...] = (
 
 def generate(seed: int) -> Query:
     rng = random.Random(seed)
+    # These kinds have seeds of their own, so that those in recorded.py keep their queries.
+    if seed % 20 == 2:
+        return _sacctmgr(Line(rng, "sacctmgr"))
+    if seed % 20 == 10:
+        return probes.ALL[seed // 20 % len(probes.ALL)]
     command, build, _ = rng.choices(KINDS, [weight for _, _, weight in KINDS])[0]
     return build(Line(rng, command))

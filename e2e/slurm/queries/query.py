@@ -11,6 +11,8 @@ from typing import Any, NamedTuple
 START_S = 13 * 3600 + 22 * 60
 SCENE_S = 480  # it must be over before the next minute that ends in 0
 STAGES = ("setup", "submission", "steps", "ends")
+# A query with this variable, "before" or "after", runs alone and outside the scene.
+WHEN = "QUERY_WHEN"
 ALL = "*"  # as the only column, it stands for those that the header names
 
 

@@ -1,6 +1,7 @@
 """Slurm's recorded answers, and the seeds among them that XCE is known to answer differently."""
 
 import clusters
+import probes
 from query import Answer, Query
 
 ANSWERS = clusters.HERE / "answers.jsonl"
@@ -15,6 +16,8 @@ FIXED_SEEDS = (
     *(25287, 70661, 82634, 83255),  # sinfo
     *(22424, 22953, 70643),  # sprio, sreport and sshare
     *(21344, 70314, 70740),  # REST
+    *range(200002, 200500, 20),  # sacctmgr
+    *range(200010, 200010 + 20 * len(probes.ALL), 20),
 )
 _OPEN_HEADER = """\
 # The recorded seeds that XCE answers differently from Slurm, each with what differs. These are open

@@ -91,7 +91,10 @@ VARYING = (
     Rule("database index", "sacct dbindex", _NUMBER, "<number>"),
     # Measurements must have the right form.
     Rule("usage", r"\w+ (total|user|system|ave)cpu", r"^\d\d:\d\d[:.]\d\d\d?$", "<CPU time>"),
-    Rule("usage", r"\w+ (max|ave)rss", r"^\d+(\.\d\d)?[KMGTP]?$", "<size>"),
+    Rule("usage", r"\w+ maxrss", r"^\d+(\.\d\d)?[KMGTP]?$", "<size>"),
+    # XCE has these two only for steps with one task per host. probes.py checks their values.
+    Rule("usage", r"\w+ averss", r"^(\d+(\.\d\d)?[KMGTP]?)?$", "<size>"),
+    Rule("usage", r"\w+ tresusageinmax", "^mem=", "cpu="),
     Rule("usage", r"\w+ (tresusagein(ave|max|tot)|grptresraw)", "^cpu=.*", "<amounts>"),
     Rule("usage", "sshare rawusage|sreport used|sprio fairshare", _NUMBER, "<number>"),
     Rule("usage", r"json .*time\.(user|system|total)\.(micro)?seconds", _NUMBER, "<number>"),
@@ -133,7 +136,8 @@ DOCUMENTED = (
     Rule("no submitting host", r"squeue allocsid|json steps\.srun\.pid", ".+", "0"),
     Rule("no submitting host", "scontrol (allocnode:sid|srunhost:pid)", ".+", "(null):0"),
     Rule("no submitting host", r"json (jobs\.allocating_node|steps\.srun\.host)", ".+", '""'),
-    Rule("no command line", r"sacct submitline|json .*\.submit_line", "", None),
+    Rule("no command line", "sacct submitline", ".+", ""),
+    Rule("no command line", r"json .*\.submit_line", ".+", '""'),
     Rule("no scheduling flags", "sacct flags", ".+", ""),
     Rule("no scheduling flags", "scontrol scheduler", ".+", "Main"),
     Rule("no scheduling flags", r"json jobs\.flags.*", "", None),
