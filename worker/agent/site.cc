@@ -10,6 +10,7 @@
 #include <fstream>
 #include <map>
 #include <optional>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
@@ -30,6 +31,7 @@ namespace {
 
 constexpr char kNotDone[] = ".prolog";
 constexpr char kResultSuffix[] = ".result";
+constexpr char kBootField[] = "boot_id";
 constexpr int kOnlyGpusFailed = 3;  // exit code of a health check
 
 // Passes on the findings about GPUs, and returns why the whole host is unhealthy, or "".
@@ -40,6 +42,23 @@ std::string judge_health_check(const Site::Settings& settings, const ProgramEnd&
   if (!end.failure.empty() && !only_gpus) return "health check " + end.failure;
   if (settings.on_gpu_findings) settings.on_gpu_findings(findings.value_or(CardFaults()));
   return "";
+}
+
+// Older workers read this as a plain spec.
+std::string encode_spec_with_boot(const ShepherdSpec& spec, const std::string& boot) {
+  std::vector<Record> records;
+  decode_records(encode_spec(spec), &records);
+  if (records.empty()) return "";
+  records.front().add(kBootField, boot);
+  return records.front().encode();
+}
+
+// False for the file of an older worker, which names no boot.
+bool is_from_other_boot(const std::string& bytes, const std::string& boot) {
+  std::vector<Record> records;
+  decode_records(bytes, &records);
+  const std::string_view written = records.empty() ? "" : records.front().text(kBootField);
+  return !written.empty() && written != boot;
 }
 
 std::string encode_site_result(const SiteResult& result) {
@@ -92,6 +111,7 @@ struct Site::State {
 
   const Settings settings;
   const std::string dir;
+  const std::string boot = settings.boot_id.empty() ? boot_id() : settings.boot_id;
   std::atomic<bool> gone{false};  // the object is
   absl::Mutex news_mutex;         // held while the handler runs
   std::function<void()> on_news ABSL_GUARDED_BY(news_mutex);
@@ -144,8 +164,9 @@ bool Site::State::ended(Key job, bool epilog, const std::string& why) {
 }
 
 void Site::State::write_file(Key job) {
+  std::rename(file(job).c_str(), (file(job) + kNotDone).c_str());  // exists after a reboot
   std::ofstream out(file(job) + kNotDone, std::ios::binary);
-  out << encode_spec(jobs[job].spec);
+  out << encode_spec_with_boot(jobs[job].spec, boot);
   if (!out.flush())
     spdlog::warn("cannot write {}; if the worker crashes now, the job's epilog will not run",
                  file(job));
@@ -295,10 +316,11 @@ std::vector<Site::Left> Site::restore() {
     std::string name = entry.path().filename().string();
     if (absl::EndsWith(name, kResultSuffix)) continue;
     const size_t mark = name.find(kNotDone);
+    const std::string bytes = read_small_file(entry.path().string());
     ShepherdSpec spec;
     Key job;
     if (!parse_dir_name(name.substr(0, mark), &job.job, &job.attempt) ||
-        !decode_spec(read_small_file(entry.path().string()), &spec)) {
+        !decode_spec(bytes, &spec)) {
       spdlog::error("{} is damaged and will be removed; the job's epilog will not run",
                     entry.path().string());
       unlink(entry.path().c_str());
@@ -306,7 +328,9 @@ std::vector<Site::Left> Site::restore() {
     }
     const std::vector<std::string> hosts = hosts_of(spec.job);
     left.push_back({job, hosts.empty() ? spec.host : hosts.front()});
-    state_->prologs.restore(job, mark == std::string::npos);
+    // A reboot undoes what the prolog has mounted or set.
+    state_->prologs.restore(job,
+                            mark == std::string::npos && !is_from_other_boot(bytes, state_->boot));
     state_->jobs[job] = {std::move(spec),
                          decode_site_result(read_small_file(state_->file(job) + kResultSuffix))};
   }

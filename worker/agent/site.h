@@ -4,7 +4,8 @@
 //
 // A job has a file in DATA/site from the beginning of its prolog to the end of its epilog, called
 // 17.2.prolog until that has ended well. So a worker that starts anew knows what is owed; what was
-// running then runs again. 17.2.result has the job's result for the epilog.
+// running then runs again, and so does a prolog from before a reboot. 17.2.result has the job's
+// result for the epilog.
 // Thread safe.
 #ifndef XCE_WORKER_AGENT_SITE_H_
 #define XCE_WORKER_AGENT_SITE_H_
@@ -33,6 +34,7 @@ class Site {
     std::function<void(CardFaults)> on_gpu_findings = nullptr;
     // Why evidence against GPUs concerns the whole host, or "". Called by fault().
     std::function<std::string()> gpu_illness = nullptr;
+    std::string boot_id = {};  // of this boot; "": as the kernel says
   };
   Site(Settings settings, const std::string& data_dir);
   ~Site();

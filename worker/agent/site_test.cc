@@ -132,6 +132,23 @@ TEST_F(SiteTest, OnAnotherHostAPrologComesBeforeTheFirstStepAndAnEpilogAfterTheJ
   EXPECT_TRUE(log_becomes("prolog 17\nstep\nstep\nepilog 17\n")) << log();
 }
 
+TEST_F(SiteTest, AfterARebootThePrologRunsAgainBeforeTheNextStep) {
+  start_with("echo prolog >> log", "echo epilog >> log");
+  const auto in_17 = [](Job* job) {
+    job->spec.step = std::make_shared<const Step>(Step{17, {"n0", "n1"}, 1, 0, 0});
+  };
+  const auto on_both = [](Job* job) { job->allocs = {{"n0", 1, 0, {}}, {"n1", 1, 0, {}}}; };
+  daemon_->link.dispatch(17, 1, {"true"}, data_, true, false, on_both);
+  for (const JobId step : {18, 19, 20}) {
+    daemon_->link.dispatch(step, 1, {"sh", "-c", "echo step >> log"}, data_, true, false, in_17);
+    ASSERT_TRUE(reaches(step, JobState::kCompleted));
+    site_.boot_id = "second boot";
+    restart();
+    ASSERT_TRUE(eventually([&] { return daemon_->connector.joined(); }));
+  }
+  EXPECT_EQ(log(), "prolog\nstep\nprolog\nstep\nstep\n");
+}
+
 TEST_F(SiteTest, AHostThatFailsItsHealthCheckIsDrainedUntilItPasses) {
   site_.health_check = program("check", "[ ! -e sick ] || { echo fan is broken; exit 1; }");
   site_.check_every_ms = 20;
