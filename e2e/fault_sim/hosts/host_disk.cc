@@ -101,6 +101,7 @@ void HostDisk::lose_power() {
   else
     data_.outbox.resize(random_.between(data_.synced_outbox_bytes, data_.outbox.size()));
   data_.synced_outbox_bytes = data_.outbox.size();
+  for (auto& [job, prolog] : data_.prologs) prolog.ended = false;  // as worker::Site reads them
   for (auto it = data_.jobs.begin(); it != data_.jobs.end();) {
     JobDirectory& job = *it->second;
     job.writes.resize(random_.between(job.synced_writes, job.writes.size()));

@@ -24,6 +24,7 @@ namespace xce::sim {
   F(kStaleSignal, "stale-signal")         \
   F(kStaleWrite, "stale-write")           \
   F(kResult, "result")                    \
+  F(kHosts, "hosts")                      \
   F(kHealthyJob, "healthy-job")           \
   F(kCompletedJob, "completed-job")       \
   F(kUnaskedRestart, "unasked-restart")   \

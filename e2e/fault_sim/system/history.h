@@ -50,6 +50,7 @@ struct AttemptFacts {
   std::deque<Execution> executions;
   std::set<std::string> epilogs_owed;   // by these hosts
   std::set<std::string> epilogs_ended;  // on these
+  std::map<std::string, uint64_t> prologs_ended;  // when each host's last one did
   bool prolog_failed = false;
   // From the log.
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;

@@ -184,6 +184,10 @@ JobSpec make_step(Random& random, const std::string& owner, JobId job) {
   spec.name = "step";
   spec.body = make_body(random, owner);
   spec.step = std::make_shared<const Step>(Step{job, {"*"}});
+  if (spec.body->args[1].back() < '3') {  // the last digit of a random number
+    spec.name = kShortStepName;
+    spec.time_limit_s = kShortStepLimitS;
+  }
   return spec;
 }
 

@@ -35,6 +35,9 @@ struct Behaviour {
 // `other` is a job that this one may depend on, or 0.
 JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, JobId other);
 JobSpec make_step(Random& random, const std::string& owner, JobId job);
+// The steps with this name ask for this time limit. The others ask for none.
+inline constexpr char kShortStepName[] = "short-step";
+inline constexpr uint32_t kShortStepLimitS = 8;
 // As options of `xce submit`.
 std::string describe(const JobSpec& spec);
 

@@ -8,6 +8,7 @@
 #include "controller/service/request.h"
 #include "e2e/fault_sim/system/code_checks.h"
 #include "e2e/fault_sim/system/gpu_checks.h"
+#include "e2e/fault_sim/system/job_maker.h"
 #include "e2e/fault_sim/system/outcome_checks.h"
 #include "libxce/codes/gpu_usage.h"
 #include "libxce/model/compatibility.h"
@@ -56,6 +57,26 @@ void check_reservation_ends(Scene& scene, const Entry& entry, const state::Appli
   }
 }
 
+void check_step_limit(Scene& scene, const Job& step) {
+  const uint32_t limit_s = step.spec.time_limit_s;
+  if (step.spec.name == kShortStepName && (limit_s == 0 || limit_s > kShortStepLimitS))
+    scene.findings.broken(Rule::kTimeLimit, "step ", step.id, " asked for ", kShortStepLimitS,
+                          " s, but has a limit of ", limit_s, " s");
+}
+
+// A recurring job whose attempt has just ended has a successor, unless a user has killed it.
+void check_series(Scene& scene, const AttemptFacts& attempt) {
+  const auto& jobs = scene.history.jobs;
+  if (attempt.spec.options->calendar.empty() || attempt.signalled ||
+      !is_ended(jobs.at(attempt.job).record.state))
+    return;
+  if (std::none_of(jobs.upper_bound(attempt.job), jobs.end(), [&attempt](const auto& later) {
+        return later.second.record.spec.name == attempt.spec.name;
+      }))
+    scene.findings.broken(Rule::kCalendar, "the series of job ", attempt.job,
+                          " ends although nobody killed it");
+}
+
 void count_placement(Scene& scene, const Job& job) {
   Coverage& coverage = scene.report.coverage;
   const auto is_pooled = [&](const Alloc& alloc) { return scene.pooled.count(alloc.host) != 0; };
@@ -90,6 +111,7 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
   check_reservation_ends(scene_, entry, applied);
   for (const Event& event : applied.events) {
     const auto* const record = std::get_if<Job>(&event);
+    if (record != nullptr && record->spec.step) check_step_limit(scene_, *record);
     if (record == nullptr || record->spec.step) continue;
     for (uint32_t task = 0; task < record->tasks; ++task)
       job_changed(record->tasks == 1 ? *record : part_of(*record, record->id + task, 1));
@@ -98,6 +120,7 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
       cluster_time_ms_ < before_ms)
     scene_.findings.broken(Rule::kClusterTime, "cluster time goes back by ",
                            before_ms - cluster_time_ms_, " ms");
+  for (const AttemptFacts* const attempt : changes_.released) check_series(scene_, *attempt);
   check_failed_gpus(scene_);
   ledger_.applied(applied, changes_.released);
   const uint64_t charged_before_s = std::exchange(charged_cpu_s_, charged_cpu_s(scene_));
@@ -308,6 +331,7 @@ void LogObserver::attempt_changed(JobFacts& job, AttemptFacts& attempt) {
     attempt.decided = now;
   if (has_hosts(record.state)) {
     note_gpus(attempt, record);
+    if (record.attempt == attempt.number) check_hosts_of_parts(scene_, attempt, record);
     const uint32_t limit_s = record.spec.time_limit_s;
     attempt.shortest_limit_s =
         attempt.shortest_limit_s == 0 ? limit_s : std::min(attempt.shortest_limit_s, limit_s);

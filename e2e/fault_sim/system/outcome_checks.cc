@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "e2e/fault_sim/system/admission_checks.h"
 #include "e2e/fault_sim/system/gpu_checks.h"
+#include "libxce/fit/parts.h"
 #include "libxce/model/attempts.h"
+#include "libxce/model/host_names.h"
 
 namespace xce::sim {
 namespace {
@@ -74,6 +77,13 @@ std::optional<int> own_exit_code(const AttemptFacts& attempt) {
       (attempt.stop_ordered != 0 && attempt.stop_ordered <= script->ended))
     return std::nullopt;
   return script->exit_code;
+}
+
+// After a failed prolog, the record names that failure even if the time limit ended the attempt.
+bool timed_out(const AttemptFacts& attempt, const Attempt& recorded) {
+  return recorded.state == JobState::kTimeout ||
+         (attempt.prolog_failed && recorded.why == Why::kLaunch && attempt.shortest_limit_s != 0 &&
+          attempt.decided - attempt.placed > attempt.shortest_limit_s * kSecond);
 }
 
 void check_result(Scene& scene, const AttemptFacts& attempt, const Attempt& recorded) {
@@ -260,24 +270,27 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
   }
   const Attempt& recorded = all.back();
   check_result(scene, attempt, recorded);
+  if (recorded.hosts != fold(attempt.hosts))
+    scene.findings.broken(Rule::kHosts, attempt.name(), " ran on ", fold(attempt.hosts),
+                          ", but its record has ", recorded.hosts);
   check_gpu_blame(scene, attempt, recorded);
   if (!attempt.epilogs_owed.empty() && undisturbed(scene, attempt, earlier(attempt.placed, kDelay)))
     scene.findings.broken(Rule::kEpilog, attempt.name(), " is over before its epilog on ",
                           *attempt.epilogs_owed.begin());
   check_epilog_on_each_host(scene, attempt);
-  if (attempt.prolog_failed && recorded.why == Why::kLaunch) {
-    if (job.state == JobState::kPending && scene.history.jobs.at(job.id).changed < attempt.placed)
-      scene.findings.broken(Rule::kEpilog, "job ", job.id, " is not held after a failed prolog");
-    return;
-  }
-  const bool result_may_be_lost = may_lose(scene, attempt, attempt.hosts[0]) ||
-                                  (recorded.state == JobState::kTimeout &&
-                                   scene.troubles.any_on(attempt.hosts[0], attempt.placed));
+  const bool result_may_be_lost =
+      may_lose(scene, attempt, attempt.hosts[0]) ||
+      (timed_out(attempt, recorded) && scene.troubles.any_on(attempt.hosts[0], attempt.placed));
   if (own_exit_code(attempt) == 0 && !attempt.requeued && attempt.cancelled == 0 &&
       !result_may_be_lost && (recorded.state != JobState::kCompleted || !is_ended(job.state)))
     return scene.findings.broken(Rule::kCompletedJob, attempt.name(), " exited with 0, but it is ",
                                  "recorded as ", name_of(recorded.state), " and the job is ",
                                  name_of(job.state));
+  if (attempt.prolog_failed && recorded.why == Why::kLaunch) {
+    if (job.state == JobState::kPending && scene.history.jobs.at(job.id).changed < attempt.placed)
+      scene.findings.broken(Rule::kEpilog, "job ", job.id, " is not held after a failed prolog");
+    return;
+  }
   if (const std::string why = needless_stop(scene, attempt, recorded); !why.empty())
     scene.findings.broken(Rule::kHealthyJob, attempt.name(), " is ", name_of(recorded.state), " (",
                           recorded.reason.text(), "), but ", why);
@@ -286,6 +299,23 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job) {
     check_final_end(scene, attempt, recorded, job);
   else
     check_restart(scene, attempt, recorded, job);
+}
+
+void check_hosts_of_parts(Scene& scene, const AttemptFacts& attempt, const Job& job) {
+  const std::vector<std::string> held = job.allocs.hosts();
+  const std::vector<std::vector<std::string>> listed = fit::hosts_of_parts(job);
+  const std::vector<Job> views = fit::views_of_parts(job);
+  auto next = attempt.hosts.begin();
+  for (size_t part = 0; part < listed.size(); ++part) {
+    const auto first = std::exchange(next, next + job.spec.options->parts[part].nodes);
+    const std::vector<std::string> placed(first, next);
+    std::vector<std::string> remaining;
+    for (const std::string& host : placed)
+      if (std::count(held.begin(), held.end(), host) != 0) remaining.push_back(host);
+    if (listed[part] != remaining || (!views.empty() && views[part].allocs.hosts() != placed))
+      scene.findings.broken(Rule::kHosts, "part ", part, " of ", attempt.name(),
+                            " no longer has its hosts ", fold(placed));
+  }
 }
 
 void check_deadlines(Scene& scene) {

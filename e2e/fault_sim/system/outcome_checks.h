@@ -13,6 +13,9 @@ void check_outcome(Scene& scene, const AttemptFacts& attempt, const Job& job);
 // Checks that no attempt has outlived its time limit, or the wait for a host that has lost power.
 void check_deadlines(Scene& scene);
 
+// Each part of a running job keeps the hosts on which it was placed.
+void check_hosts_of_parts(Scene& scene, const AttemptFacts& attempt, const Job& job);
+
 }  // namespace xce::sim
 
 #endif  // XCE_E2E_FAULT_SIM_SYSTEM_OUTCOME_CHECKS_H_

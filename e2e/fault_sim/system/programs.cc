@@ -195,6 +195,14 @@ std::unique_ptr<Program> Programs::execute(const Job& job, ComputeHost* host, Ex
       !scene_.troubles.any_on(host->name(), attempt.placed))
     scene_.findings.broken(Rule::kEpilog, attempt.name(), " starts on ", host->name(),
                            " before its prolog there, or after its epilog");
+  if (const auto prolog = attempt.prologs_ended.find(host->name());
+      prolog != attempt.prologs_ended.end()) {
+    const uint64_t ended = prolog->second;
+    for (const Trouble* const off : scene_.troubles.find(Trouble::kPowerOff, host->name(), ended))
+      if (off->from > ended)
+        scene_.findings.broken(Rule::kEpilog, attempt.name(), " starts on ", host->name(),
+                               ", which has rebooted since its prolog");
+  }
   Execution& execution = attempt.executions.emplace_back();
   execution.record = job.id;
   execution.host = host->name();
@@ -237,7 +245,10 @@ uint64_t Programs::epilog(JobId job, uint32_t attempt, ComputeHost* host) {
 
 bool Programs::site_program_ended(JobId job, uint32_t attempt, ComputeHost* host, bool is_epilog) {
   AttemptFacts& facts = scene_.history.jobs.at(job).attempts.at(attempt);
-  const bool fails = !scene_.peace && Random(scene_.world.now()).one_in(40);
+  // A prolog's failure is most dangerous while the script's result is on its way.
+  const bool races = !is_epilog && facts.script() != nullptr && facts.script()->exit_code == 0 &&
+                     facts.decided == 0;
+  const bool fails = !scene_.peace && Random(scene_.world.now()).one_in(races ? 2 : 40);
   scene_.world.tell(absl::StrCat(is_epilog ? "the epilog of " : "the prolog of ", facts.name(),
                                  fails ? " fails on " : " ends on ", host->name()));
   if (is_epilog)
@@ -245,6 +256,7 @@ bool Programs::site_program_ended(JobId job, uint32_t attempt, ComputeHost* host
   else
     facts.epilogs_owed.insert(host->name());
   if (is_epilog) facts.epilogs_ended.insert(host->name());
+  if (!is_epilog) facts.prologs_ended[host->name()] = scene_.world.now();
   if (fails && !is_epilog) facts.prolog_failed = true;
   return !fails;
 }
