@@ -71,6 +71,17 @@ class AuditTest(unittest.TestCase):
         self.assertEqual(alone.returncode, EXIT_INCOMPLETE, alone.stderr)
         self.assertEqual(len(json.loads(alone.stdout)["records"]), 1)
 
+    def test_one_controller_does_not_answer_for_another(self) -> None:
+        cluster = self.cluster
+        members = [one["address"] for one in cluster.query("audit")["controllers"]]
+        cluster.kill(*cluster.controllers)
+        cluster.start_controller_at("c2", "c1")
+        search = ("xce", "audit", "--json", "--deadline=2")
+        result = json.loads(wait_for("it answers", lambda: cluster.attempt(*search).stdout))
+        self.assertEqual([one["address"] for one in result["controllers"]], members)
+        self.assertEqual([one["answered"] for one in result["controllers"]], [False] * 3)
+        self.assertIn("leads to another controller", result["controllers"][0]["error"])
+
     def test_records_reads_of_other_users_jobs(self) -> None:
         cluster = self.cluster
         self.assertEqual(self.as_user("bin", "audit").returncode, EXIT_DENIED)

@@ -68,6 +68,13 @@ class Cluster:
         flags = [f"--host-grace-ms={HOST_GRACE_MS}", "--owner-is-admin"]
         self._launcher.start_controller(name, *flags, _TEXT_LOG, own_session=True)
 
+    def start_controller_at(self, name: str, other: str) -> None:
+        """Starts a controller that listens on the address of `other` instead of its own."""
+        launcher = self._launcher
+        flags = [*launcher.controller_flags(name), *launcher.tls_flags("controller", name[1:])]
+        flags[flags.index("--listen") + 1] = launcher.address(other)
+        launcher.start(name, CONTROLLER, *flags, "--owner-is-admin", own_session=True)
+
     def restore(self, backup: str) -> None:
         """Replaces the only controller with one that begins from the backup."""
         self.kill("c1")

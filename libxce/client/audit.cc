@@ -1,6 +1,7 @@
 #include "libxce/client/audit.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <utility>
 
@@ -30,6 +31,20 @@ int read_audit_pages(xcecli_ctx_t ctx, const AuditQuery& query,
   return 0;
 }
 
+int check_controller_id(xcecli_ctx_t ctx, uint64_t id) {
+  uint64_t answering_id = 0;
+  Operation op;
+  op.category = Category::kListedNode;
+  op.encode = [](wire::Op::Builder to) { to.setClusterStatus(); };
+  op.accept = guarded([&answering_id](wire::Reply::Reader reply) {
+    if (!reply.getBody().isCluster()) return kWrongAnswer;
+    answering_id = reply.getBody().getCluster().getNodeId();
+    return 0;
+  });
+  if (const int rc = ctx->run(&op); rc < 0) return rc;
+  return answering_id == id ? 0 : -ENXIO;
+}
+
 uint64_t number_in(const Json& record, const char* key) {
   const auto found = record.find(key);
   return found != record.end() && found->is_number_unsigned() ? found->get<uint64_t>() : 0;
@@ -37,7 +52,7 @@ uint64_t number_in(const Json& record, const char* key) {
 
 }  // namespace
 
-int search_audit_log(xcecli_ctx_t ctx, const std::string& host, uint16_t port,
+int search_audit_log(xcecli_ctx_t ctx, uint64_t id, const std::string& host, uint16_t port,
                      const AuditQuery& query, const std::function<bool(std::string_view)>& take) {
   if (ctx == nullptr) return -EINVAL;
   if (host.empty()) return read_audit_pages(ctx, query, take);
@@ -50,7 +65,8 @@ int search_audit_log(xcecli_ctx_t ctx, const std::string& host, uint16_t port,
   if (const int rc = xcecli_ctx_init(&made, &config); rc != 0) return rc;
   const std::unique_ptr<xcecli_ctx> own(made);
   return ctx->call_by(own.get(), [&] {
-    const int rc = own->start();
+    int rc = own->start();
+    if (rc == 0) rc = check_controller_id(own.get(), id);
     return rc == 0 ? read_audit_pages(own.get(), query, take) : rc;
   });
 }

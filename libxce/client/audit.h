@@ -18,7 +18,8 @@ namespace xce::client {
 
 // Calls `take` with each page of matching lines in one controller's log, until it returns false.
 // The controller may be a standby. With an empty `host`, it is the first one of `ctx` that answers.
-int search_audit_log(xcecli_ctx_t ctx, const std::string& host, uint16_t port,
+// Otherwise the result is -ENXIO if the controller at that address is not controller `id`.
+int search_audit_log(xcecli_ctx_t ctx, uint64_t id, const std::string& host, uint16_t port,
                      const AuditQuery& query, const std::function<bool(std::string_view)>& take);
 
 // Merges the lines of several controllers. PURE.

@@ -1,5 +1,6 @@
 // xce audit: searches the audit logs of all controllers.
 #include <algorithm>
+#include <cerrno>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -99,6 +100,13 @@ void print_audit_table(const client::AuditRecords& found) {
   }
 }
 
+absl::Status audit_failure(const Session& session, const std::string& what, int rc) {
+  if (rc == -E_XCE_NOT_READY) return absl::UnavailableError(what + " did not answer");
+  if (rc != -ENXIO) return session.error(what, rc);
+  return absl::UnavailableError(
+      what + " did not answer: from this machine, that address leads to another controller");
+}
+
 absl::StatusOr<int> run_audit(const Context& context, const AuditSearch& search) {
   if (search.query.until_ms != 0 && search.query.until_ms < search.query.since_ms)
     return absl::InvalidArgumentError("--until is before --since");
@@ -117,7 +125,8 @@ absl::StatusOr<int> run_audit(const Context& context, const AuditSearch& search)
     // A single controller may not know the address at which it is reached.
     const std::string host = cluster.nodes.size() == 1 ? "" : node.host;
     const std::string address = address_text(node.host, node.port);
-    const int rc = client::search_audit_log(session->ctx(), host, node.port, search.query, take);
+    const int rc =
+        client::search_audit_log(session->ctx(), node.id, host, node.port, search.query, take);
     if (!fits) {
       return absl::InvalidArgumentError(
           absl::StrCat("more than ", client::AuditRecords::kMaxBytes >> 20,
@@ -127,8 +136,7 @@ absl::StatusOr<int> run_audit(const Context& context, const AuditSearch& search)
     controllers.push_back({{"id", node.id}, {"address", address}, {"answered", rc >= 0}});
     if (rc >= 0) continue;
     const std::string what = absl::StrCat("controller ", node.id, " at ", printable(address));
-    failures.push_back(rc == -E_XCE_NOT_READY ? absl::UnavailableError(what + " did not answer")
-                                              : session->error(what, rc));
+    failures.push_back(audit_failure(*session, what, rc));
     controllers.back()["error"] = std::string(failures.back().message());
   }
   if (!failures.empty() && failures.size() == cluster.nodes.size()) {

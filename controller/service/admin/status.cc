@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/service/writes/cluster_identity.h"
 #include "libxce/base/version.h"
+#include "xce/config.h"
 
 namespace xce::service {
 namespace {
@@ -18,6 +19,14 @@ const char* word(consensus::NodeRole role) {
     case consensus::NodeRole::kUnavailable: break;
   }
   return "unknown";
+}
+
+// With --single and without --advertise, the member's address is only a placeholder.
+void show_listening_address(const LocalNode& local, NodeStatus* member) {
+  const bool is_placeholder = member->host == XCE_DEFAULT_HOST && member->port == XCE_DEFAULT_PORT;
+  if (local.port() == 0 || (!is_placeholder && member->port != 0)) return;
+  if (local.host() != "0.0.0.0" && local.host() != "::") member->host = local.host();
+  member->port = local.port();
 }
 
 }  // namespace
@@ -58,10 +67,7 @@ ClusterStatus StatusReporter::cluster_status() const {
   for (NodeStatus& node : status.nodes) {
     if (node.id == node_->id()) {
       node.role = status.role;
-      if (node_->port() != 0) {
-        node.host = node_->host();
-        node.port = node_->port();
-      }
+      if (status.nodes.size() == 1) show_listening_address(*node_, &node);
     } else {
       node.role = node.id == role.leader ? "leader" : node.connected ? "follower" : "unknown";
     }
