@@ -38,6 +38,7 @@ class SpendingTest(PoolCase):
         self.assertIn("pool p has reached its spending limit", self.cluster.job(stubborn)["reason"])
         self.wait_for_reason(restarts, "whose spending limit covers no further host")
         self.assertIn("the spending limit covers no further host", self.cluster.run("xce", "pools"))
+        self.assertIn("pool p: the spending limit", self.cluster.attempt("xce", "doctor").stdout)
         self.assertLessEqual(pool.status()["month_cost"], limit)
         self.assertEqual(len(pool.hosts("start")), 2)
 

@@ -1,9 +1,11 @@
 #include "libxce/base/settings_layout.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <iterator>
 #include <string_view>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 
@@ -32,9 +34,8 @@ std::string with_underscores(std::string key) {
   return key;
 }
 
-// What is wrong with a key before the first table, or "".
+// What is wrong with a key before the first table that is not one of kTopKeys.
 std::string top_key_mistake(const std::string& key, const std::string& own_table, bool is_own) {
-  if (is_listed_in(kTopKeys, key)) return "";
   if (is_listed_in(kTopKeys, with_underscores(key)))
     return absl::StrCat("write '", key, "' as ", with_underscores(key));
   if (is_own) return absl::StrCat("'", key, "' belongs under [", own_table, "]");
@@ -42,6 +43,26 @@ std::string top_key_mistake(const std::string& key, const std::string& own_table
                       "'; a daemon's settings go under its table, and the settings before the "
                       "first table are ",
                       absl::StrJoin(kTopKeys, ", "));
+}
+
+bool is_text_or_texts(const toml::node& value) {
+  const toml::array* const list = value.as_array();
+  return list == nullptr ? value.is_string() : list->empty() || list->is_homogeneous<std::string>();
+}
+
+// What is wrong with the value of one of kTopKeys, or "". The daemons do not read these values, but
+// a wrong one stops the certificate service or a command.
+std::string top_value_mistake(const std::string& key, const toml::node& value) {
+  constexpr int64_t kMaxLoginHours = 8760;  // as in frontend/session/login.h
+  if (key != "max_login_hours") return is_text_or_texts(value) ? "" : key + " must be a string";
+  int64_t hours = value.value_exact<int64_t>().value_or(0);
+  if (const auto text = value.value_exact<std::string>()) {
+    if (text->empty()) return "";
+    if (!absl::SimpleAtoi(*text, &hours)) hours = 0;
+  }
+  if (hours >= 1 && hours <= kMaxLoginHours) return "";
+  return absl::StrCat(key, " must be a whole number of hours from 1 to ", kMaxLoginHours,
+                      "; otherwise xce-certificates does not start on a controller");
 }
 
 }  // namespace
@@ -60,7 +81,9 @@ void check_settings_layout(const toml::table& file, const std::string& own_table
     }
     if (table == nullptr && !node->is_array_of_tables()) {
       const std::string mistake =
-          top_key_mistake(name, own_table, is_own_key(with_underscores(name)));
+          is_listed_in(kTopKeys, name)
+              ? top_value_mistake(name, *node)
+              : top_key_mistake(name, own_table, is_own_key(with_underscores(name)));
       if (!mistake.empty()) on_unread(TomlError(*node, mistake));
       continue;
     }

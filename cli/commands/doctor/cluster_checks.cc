@@ -118,6 +118,10 @@ void check_hosts(const ClusterFacts& cluster, Check check) {
 void check_pools(const ClusterFacts& cluster, Check check) {
   if (cluster.pools.empty()) return;
   for (const Pool& pool : cluster.pools) {
+    if (const std::string limit = value_of(cluster.pools_at_limit, pool.name); !limit.empty()) {
+      check.warning(StrCat("pool ", pool.name, ": ", limit),
+                    StrCat("wait, or raise the limit with 'xce pool modify ", pool.name, "'"));
+    }
     if (pool.status.error.empty()) continue;
     check.problem(StrCat("pool ", pool.name, ": ", pool.status.error.text()),
                   StrCat("see 'xce pool show ", pool.name, "' and the active scheduler's log"));

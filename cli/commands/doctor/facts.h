@@ -82,6 +82,7 @@ struct ClusterFacts {
   ClusterStatus status;
   std::vector<Host> hosts;
   std::vector<Pool> pools;
+  Properties pools_at_limit;  // by name: for how long its spending limit covers no further host
   std::vector<Policy> policies;
   bool hides_accounts = false;  // the policies include only the caller's accounts
 };

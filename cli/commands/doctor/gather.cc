@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "cli/commands/pool/pool_text.h"
 #include "cli/commands/setup/machine_file.h"
 #include "frontend/session/caller.h"
 #include "libxce/base/detached.h"
@@ -224,6 +225,9 @@ absl::Status read_cluster(const cli::Connection& connection, ClusterFacts* facts
   facts->hides_accounts = access.viewer.hides_accounts;
   for (const Policy& policy : facts->policies)
     if (policy.kind == PolicyKind::kPool) facts->pools.push_back(policy.pool);
+  ASSIGN_OR_RETURN(const int64_t now_ms, session->now_ms());
+  for (const Pool& pool : facts->pools)
+    facts->pools_at_limit[pool.name] = cli::spending_limit_words(pool, now_ms);
   return absl::OkStatus();
 }
 

@@ -50,11 +50,8 @@ std::string money_cell(const Pool& pool, uint64_t micros) {
 
 std::string pool_trouble_words(const Pool& pool, int64_t now_ms) {
   const PoolStatus& status = pool.status;
-  const Allowance allowed = allowance_to_start(pool, now_ms);
-  if (allowed.hosts <= status.hosts && allowed.hosts < pool.max_hosts)
-    return absl::StrCat(status.error.text(), status.error.empty() ? "" : "; ",
-                        "the spending limit covers no further host for ",
-                        long_duration((allowed.renewal_ms - now_ms + 999) / 1000 * 1000));
+  if (const std::string limit = spending_limit_words(pool, now_ms); !limit.empty())
+    return absl::StrCat(status.error.text(), status.error.empty() ? "" : "; ", limit);
   if (!is_backing_off(status, now_ms)) return status.error.text();
   const int64_t seconds = (status.retry_ms - now_ms + 999) / 1000;
   return absl::StrCat(status.error.text(), status.error.empty() ? "" : "; ", "next try in ",
@@ -163,6 +160,13 @@ std::string outsiders_hint(const Pool& pool, const std::vector<const Host*>& out
 }
 
 }  // namespace
+
+std::string spending_limit_words(const Pool& pool, int64_t now_ms) {
+  const Allowance allowed = allowance_to_start(pool, now_ms);
+  if (allowed.hosts > pool.status.hosts || allowed.hosts >= pool.max_hosts) return "";
+  return absl::StrCat("the spending limit covers no further host for ",
+                      long_duration((allowed.renewal_ms - now_ms + 999) / 1000 * 1000));
+}
 
 PoolHostLists hosts_of_pool(const Pool& pool, const std::vector<Host>& hosts) {
   const std::vector<std::string> list = host_names_of(pool);

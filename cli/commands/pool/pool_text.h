@@ -18,6 +18,9 @@ struct PoolHostLists {
 };
 PoolHostLists hosts_of_pool(const Pool& pool, const std::vector<Host>& hosts);
 
+// Says for how long the spending limit keeps the pool from growing; "" if it does not.
+std::string spending_limit_words(const Pool& pool, int64_t now_ms);
+
 Table pools_table(const std::vector<Pool>& pools, const std::vector<Host>& hosts, int64_t now_ms);
 
 // A width of 0 means any.
