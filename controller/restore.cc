@@ -1,5 +1,6 @@
 #include "controller/restore.h"
 
+#include <cstdint>
 #include <cstdio>
 #include <ctime>
 #include <memory>
@@ -60,6 +61,18 @@ std::string report_losses(const BackupContents& backup) {
                              : "The backup is damaged. The log above lists what was lost.\n";
 }
 
+// A line for the summary, or "". `backup_next` is the next job ID in the backup.
+std::string large_ids_warning(JobId next, JobId backup_next) {
+  constexpr JobId kMaxSmallId = INT32_MAX;
+  if (next <= kMaxSmallId) return "";
+  return absl::StrCat("The first new job ID is ", next,
+                      ", which does not fit a signed 32-bit number.",
+                      backup_next + state::kRestoreJobIds > kMaxSmallId
+                          ? " For this backup, --small-job-ids cannot avoid that.\n"
+                          : " If your programs need that, do not start the controller yet: repeat "
+                            "this command with --small-job-ids --replace-data\n");
+}
+
 consensus::Peer own_address(const consensus::Options& options) {
   for (const consensus::Peer& peer : options.peers)
     if (peer.id == options.self) return peer;
@@ -110,6 +123,7 @@ absl::StatusOr<std::string> restore(const Restore& what, const consensus::Option
       what.keep_pending
           ? ""
           : "Some held jobs may have run after the backup was taken; release only the others.\n",
+      large_ids_warning((*restored)->next_job(), backup.state->next_job()),
       "Start this controller without --restore; it will be the only controller of a new cluster.\n"
       "Before you start any other controller, run on it: xce_controller --prepare-join "
       "--replace-data");

@@ -123,6 +123,22 @@ class RestoreTest : public ::testing::Test {
   std::function<size_t(uint64_t)> chunk_bytes_ = [](uint64_t) { return consensus::kSnapshotChunk; };
 };
 
+TEST_F(RestoreTest, SaysHowToAvoidLargeJobIds) {
+  const auto large = run();
+  ASSERT_TRUE(large.ok()) << large.status();
+  EXPECT_NE(large->find("The first new job ID is "), std::string::npos) << *large;
+  EXPECT_NE(large->find("with --small-job-ids --replace-data"), std::string::npos) << *large;
+  Restore again{file()};
+  again.small_job_ids = again.replace_data = true;
+  consensus::Options options;
+  options.self = 1;
+  options.peers = {{1, "127.0.0.1", 9990}};
+  options.data_dir = dir_ + "/data";
+  const auto small = restore(again, options);
+  ASSERT_TRUE(small.ok()) << small.status();
+  EXPECT_EQ(small->find("first new job ID"), std::string::npos) << *small;
+}
+
 TEST_F(RestoreTest, TheHistoryComesWithIt) {
   add_history();
   write(backup());
