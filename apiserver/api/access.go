@@ -95,6 +95,10 @@ func (s *Server) lacks(ctx context.Context, need access) *Problem {
 		return nil
 	}
 	detail := fmt.Sprintf("this operation requires the role %s; %s has the role %s", need.role, person.User, person.Role)
+	if need.right != "" && person.Role == model.User {
+		detail = fmt.Sprintf("this operation requires the right %q, which %s does not have; "+
+			"'xce role rights' shows the roles that have it", need.right, person.User)
+	}
 	if s.options.Verifier == nil {
 		detail = "this server is read-only because the cluster requires authentication and the " +
 			"server was started without --auth-key"

@@ -191,7 +191,7 @@ func TestOnlyAUsersOwnUserTokenHasTheirRole(t *testing.T) {
 	status, body = s.send(s.issue("ada", "viewer"), `POST queues {"name": "q"}`)
 	require.Equal(t, 403, status, body)
 	_, body = s.send(s.tokens["ann"], "POST hosts/none/drain")
-	require.Contains(t, body, "this operation requires the role admin; ann has the role user")
+	require.Contains(t, body, `requires the right \"hosts\", which ann does not have`)
 	status, body = s.send(s.issue("daemon", "user"), cancel)
 	require.Equal(t, 200, status, body)
 

@@ -99,7 +99,7 @@ TEST(Arrays, WhatIsDoneToSomeIsDoneToThemAlone) {
   EXPECT_EQ(d.control(alice(), JobAction::kRelease, {3}), "ok: ");
   EXPECT_EQ(d.control(bob(), JobAction::kKill, {2, 3}), "PERM: ");
   EXPECT_EQ(d.message(),
-            "job 1[10-20:10] belongs to alice: only its owner or an administrator may control it");
+            "job 1[10-20:10] belongs to alice: your role does not permit you to control this job");
   EXPECT_EQ(listed(d), "jobs 1-5 PENDING");
 }
 
@@ -236,7 +236,7 @@ TEST(Administrators, WhatTheyHoldOrSuspendTheOwnerCannotLetGo) {
   EXPECT_EQ(c.control(root(), JobAction::kSuspend, {runs}), "ok: job 1 RUNNING to-suspend @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kResume, {runs}), "PERM: ");
   EXPECT_EQ(c.message(),
-            "job 1 was suspended by an administrator, so only an administrator can undo that");
+            "job 1 was suspended by an operator or an administrator, so you cannot undo that");
   EXPECT_EQ(c.control(root(), JobAction::kResume, {runs}), "ok: job 1 RUNNING @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kSuspend, {runs}), "ok: job 1 RUNNING to-suspend @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kResume, {runs}), "ok: job 1 RUNNING @n1");
@@ -247,7 +247,7 @@ TEST(Administrators, OnlyTheyRaiseAPriorityAboveZero) {
   JobSpec first = a_job();
   first.priority = 1;
   EXPECT_EQ(c.says(alice(), first), "PERM: ");
-  EXPECT_EQ(c.message(), "only an administrator can set priority 1; use a priority of 0 or lower");
+  EXPECT_EQ(c.message(), "only an operator or administrator can set priority 1; choose 0 or less");
   first.priority = -5;
   EXPECT_EQ(c.says(alice(), first), "ok: job 1 PENDING");
   JobControl modify;
@@ -256,7 +256,7 @@ TEST(Administrators, OnlyTheyRaiseAPriorityAboveZero) {
   modify.modify_mask = 1;
   modify.modify.priority = 3;
   EXPECT_EQ(c.says(alice(), modify), "PERM: ");
-  EXPECT_EQ(c.message(), "a priority of 3 needs admin rights; set job 1 to 0 or lower");
+  EXPECT_EQ(c.message(), "only an operator may set priority 3; set job 1 to 0 or less");
   EXPECT_EQ(c.says(root(), modify), "ok: job 1 PENDING");
   modify.modify.priority = 2;  // less than it has
   EXPECT_EQ(c.says(alice(), modify), "ok: job 1 PENDING");

@@ -257,7 +257,7 @@ TEST(Control, OnlyOnesOwnJobsUnlessAdministrator) {
   c.run(alice(), a_job());
   EXPECT_EQ(c.control(bob(), JobAction::kKill, {1}), "PERM: ");
   EXPECT_EQ(c.message(),
-            "job 1 belongs to alice: only its owner or an administrator may control it");
+            "job 1 belongs to alice: your role does not permit you to control this job");
   EXPECT_EQ(c.control(a_user("root", 7), JobAction::kKill, {1}), "PERM: ");
   EXPECT_EQ(c.control(a_user("bob", 0), JobAction::kKill, {1}), "PERM: ");
   EXPECT_EQ(c.control(a_daemon(Role::kWorker, "alice"), JobAction::kKill, {1}), "PERM: ");
@@ -265,7 +265,7 @@ TEST(Control, OnlyOnesOwnJobsUnlessAdministrator) {
   EXPECT_EQ(c.job(1).reason, "held by root");
   EXPECT_EQ(c.control(alice(), JobAction::kRelease, {1}), "PERM: ");
   EXPECT_EQ(c.message(),
-            "job 1 was held by an administrator, so only an administrator can undo that");
+            "job 1 was held by an operator or an administrator, so you cannot undo that");
   EXPECT_EQ(c.control(root(), JobAction::kRelease, {1}), "ok: job 1 PENDING");
   EXPECT_EQ(c.control(alice(), JobAction::kKill, {1}), "ok: job 1 KILLED");
   EXPECT_EQ(c.job(1).reason, "killed by alice before it started");
@@ -381,8 +381,8 @@ TEST(Control, WholeArrayAndMixedVerdicts) {
             "ok: job 2 KILLED, job 3 KILLED");  // job 2 was held alone
   EXPECT_EQ(c.applied.results[0].count, 2u);
   EXPECT_EQ(c.message(),
-            "job 1[1] has ended already (KILLED); job 4 belongs to bob: only its owner or an "
-            "administrator may control it");
+            "job 1[1] has ended already (KILLED); job 4 belongs to bob: your role does not "
+            "permit you to control this job");
 }
 
 TEST(Signals, AreSentAsOftenAsTheyAreAskedForAndEndNothing) {

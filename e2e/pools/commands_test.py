@@ -49,7 +49,7 @@ class CommandsTest(PoolCase):
         (self.cluster.folder / "slurm.conf").write_text(SLURM_CONF)
         run("xce", "import", "slurm.conf", "--apply")
         run("xce", "pool", "modify", "slurm-gpu", "--price=3")
-        run("xce", "import", "slurm.conf", "--apply")
+        self.assertRegex(run("xce", "import", "slurm.conf", "--apply"), r"Imported \d+ items$")
         self.assertIn("3.00 per host and hour", run("xce", "pool", "show", "slurm-gpu"))
         for state in ("cloud", "idle&powered_down"):
             self.assertEqual(run("sinfo", "-ht", state, "-o%t %G %N"), "idle~ gpu:4 gpu[1-2]")

@@ -66,6 +66,20 @@ class HostsTest(PoolCase):
         gone = self.cluster.attempt("xce", "logs", job)
         self.assertIn("its host p-1 is no longer in the cluster", gone.stderr)
 
+    def test_a_job_that_never_started_has_no_output_after_its_host_has_stopped(self) -> None:
+        prolog = self.cluster.folder / "prolog"
+        prolog.write_text(f"#!/bin/sh\ncd {self.cluster.folder}; touch began; {UNTIL_END}")
+        prolog.chmod(0o755)
+        pool = self.add_pool("p", 1, flags=f"--prolog={prolog}")
+        job = self.cluster.sbatch("true")
+        wait_for("the prolog runs", (self.cluster.folder / "began").exists)
+        self.cluster.run("xce", "kill", job)
+        self.let_jobs_end()
+        pool.wait_until_empty()
+        said = self.cluster.attempt("xce", "logs", job).stderr
+        self.assertIn(f"job {job} has no output", said)
+        self.assertNotIn("try again", said)
+
     def test_removing_a_host_stops_it_without_an_error(self) -> None:
         pool = self.add_pool("p", 1, idle=3600)
         pool.set_fault("stop", "hang")

@@ -231,7 +231,7 @@ absl::Status Session::error(const std::string& what, int rc) const {
   const bool waiting_is_useless =
       code == absl::StatusCode::kResourceExhausted && row != nullptr && row->retry == Retry::kNever;
   const std::string step = waiting_is_useless ? "" : next_step(code);
-  if (!step.empty()) absl::StrAppend(&text, "; ", step);
+  if (!absl::StrContains(detail, step)) absl::StrAppend(&text, "; ", step);
   if (connection_.verbose && last.trail[0] != '\0')
     absl::StrAppend(&text, " [attempts: ", printable(last.trail), "]");
   return coded_status(code, failure.with_text(text));

@@ -20,7 +20,7 @@ constexpr RightRow kRights[] = {  // in the order of Right
     {Right::kControlJobs, "control_jobs", "kill, signal, hold, suspend, requeue and modify jobs",
      {kOwn, kAccount, kAll, kAll}},
     {Right::kExceedLimits, "override_jobs",
-     "raise a job's priority or time limit, and give orders that its owner cannot undo",
+     "raise priorities and running jobs' time limits, and give orders that owners cannot undo",
      {kNo, kNo, kAll, kAll}},
     {Right::kJobContents, "job_contents",
      "read a job's script and output, change its name or paths, and run commands in it",

@@ -134,6 +134,9 @@ absl::StatusOr<Op> coordinator_change(Session& session, const std::string& accou
 absl::StatusOr<Op> site_role_change(const AccessInfo& access, RoleHolders AccessPolicy::*list,
                                     const RoleHolders& names, bool removes,
                                     const std::string& title) {
+  if (removes && list == &AccessPolicy::administrators && absl::c_linear_search(names, "root") &&
+      !absl::c_linear_search(access.policy.administrators, "root"))
+    return absl::InvalidArgumentError("root is always an administrator");
   // The lists may be hidden from the others, whom the controllers refuse.
   if (removes && may_do_all(access, authz::Right::kConfiguration))
     RETURN_IF_ERROR(check_listed(names, access.policy.*list, title));

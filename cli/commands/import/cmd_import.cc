@@ -151,7 +151,7 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
     keep_failure(status, &last);
     if (absl::IsUnavailable(status) || absl::IsUnknown(status)) break;
   }
-  if (!context.json) print(absl::StrCat("Made ", count_words(done, "change", "changes"), "\n"));
+  if (!context.json) print(absl::StrCat("Imported ", count_words(done, "item", "items"), "\n"));
   if (!last.ok()) return last;
   return kOk;
 }

@@ -70,7 +70,7 @@ using GoneHosts = std::set<std::string>;
 // Whether a pool has stopped the host of the job's output, or an administrator has removed it.
 bool has_lost_its_host(Session& session, const Job& job, GoneHosts* gone) {
   const OutputPlace place = output_place(job);
-  if (has_hosts(job.state) || place.host == nullptr || place.stdout_file->empty()) return false;
+  if (has_hosts(job.state) || place.host == nullptr) return false;
   const std::string& name = *place.host;
   if (gone->count(name) != 0) return true;
   const auto hosts = session.read<std::vector<Host>>("cannot list hosts", client::hosts);
@@ -91,6 +91,12 @@ absl::Status show_output(Session& session, const Job& job, const LogsOptions& op
   }
   absl::Status status = show_from_worker(session, job, options, range);
   if (!absl::IsResourceExhausted(status) || !has_lost_its_host(session, job, gone)) return status;
+  if (const OutputPlace place = output_place(job); place.stdout_file->empty()) {
+    if (failed_to_start(job)) return start_error(job);
+    return absl::NotFoundError(absl::StrCat("job ", id_of(job), " has no output: its host ",
+                                            *place.host,
+                                            " left the cluster without reporting a start"));
+  }
   ASSIGN_OR_RETURN(const ReadOutput read, local_output(job, options.stream(), range));
   ASSIGN_OR_RETURN(const uint64_t offset, first_offset(read, options.tail));
   return print_all(read, offset);

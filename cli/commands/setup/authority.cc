@@ -167,7 +167,8 @@ class Authority {
     uint32_t hours = std::min(kLoginHours, people_.max_login_hours);
     if (request.contains("hours") && (!absl::SimpleAtoi(text_of(request, "hours"), &hours) ||
                                       hours == 0 || hours > people_.max_login_hours))
-      return error_of(absl::StrCat("--hours must be between 1 and ", people_.max_login_hours,
+      return error_of(absl::StrCat("a token's lifetime in hours must be between 1 and ",
+                                   people_.max_login_hours,
                                    "; an administrator can raise max_login_hours"));
     const std::string secret = read_setup_file(people_.token_key).value_or("");
     if (secret.empty())

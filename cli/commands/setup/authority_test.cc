@@ -165,7 +165,8 @@ TEST_F(AuthorityTest, ATokenLastsAsRequestedUpToTheLimit) {
   EXPECT_EQ(lifetime_s(1, 1800), 1800);
   EXPECT_FALSE(log_in(address_, vouched(controller, ann_), 1, 3601).ok());
   const absl::Status refused = log_in(address_, vouched(controller, ann_), 49).status();
-  EXPECT_TRUE(absl::StrContains(refused.message(), "between 1 and 48")) << refused;
+  EXPECT_TRUE(absl::StrContains(refused.message(), "hours must be between 1 and 48;")) << refused;
+  EXPECT_FALSE(absl::StrContains(refused.message(), "--hours"));  // scontrol has no such option
 }
 
 TEST_F(AuthorityTest, AStolenLoginHostGetsNeitherRootNorALastingCertificate) {
