@@ -200,7 +200,8 @@ func TestTimesAreGivenAsOnTheCommandLine(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"2026-01": "2026-01-01T00:00:00Z", "2026-01-31T14:30:05.5+01:00": "2026-01-31T13:30:05.5Z",
-		"99999d": "1970-01-01T00:00:00.001Z",
+		"99999d": "1970-01-01T00:00:00.001Z", "0001-01-01T00:00:00Z": "1970-01-01T00:00:00.001Z",
+		"9999-12-31T23:59:59-05:00": "9999-12-31T23:59:59Z",
 	} {
 		at, err := s.momentOf("since", text)
 		require.NoError(t, err, text)
@@ -209,6 +210,14 @@ func TestTimesAreGivenAsOnTheCommandLine(t *testing.T) {
 	for _, text := range []string{"7", "d", "-1d", "1d-1h", "1w", "2026-02-31", "99999d2000000h"} {
 		require.Equal(t, 400, s.do("GET", "/api/v1/history?ended_since="+text, "").Code, text)
 	}
+}
+
+func TestABodyMayBeginWithAByteOrderMark(t *testing.T) {
+	s := newServer(t)
+	const body = `{"command": ["x"]}`
+	plain := s.do("POST", "/api/v1/jobs", body)
+	require.Less(t, plain.Code, 300, plain.Body.String())
+	require.Equal(t, plain.Code, s.do("POST", "/api/v1/jobs", "\ufeff"+body).Code)
 }
 
 func TestSelectedFieldsMatchTheDescription(t *testing.T) {

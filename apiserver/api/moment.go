@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"time"
 
 	"xce.example/apiserver/model"
 )
@@ -11,6 +12,14 @@ import (
 func (s *Server) momentOf(name, text string) (string, error) {
 	if text == "" {
 		return "", nil
+	}
+	// Programs use such times for "no bound", and the library reads only the years 1970 to 9999.
+	if at, err := time.Parse(time.RFC3339, text); err == nil {
+		if at.UTC().Year() > 9999 {
+			text = "9999-12-31T23:59:59Z"
+		} else if at.Unix() < 0 {
+			text = "1970-01-01T00:00:00Z"
+		}
 	}
 	parsed, err := s.backend.ParseTime(text)
 	if err != nil {

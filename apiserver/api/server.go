@@ -3,6 +3,7 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -182,6 +183,7 @@ func (s *Server) Handler(page http.Handler) http.Handler {
 	config.CreateHooks = nil // no "$schema" in answers
 	config.DocsPath = ""     // its page would load scripts from elsewhere
 	config.SchemasPath = ""
+	config.Formats = map[string]huma.Format{"application/json": jsonFormat, "json": jsonFormat}
 	config.OpenAPIPath = "" // see registerDescription
 	config.Info.Description = "REST API of an XCE cluster. Errors are returned as " +
 		"application/problem+json, with the fields code, request_id and retryable. For " +
@@ -293,4 +295,12 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	writeJSON(w, status, state)
+}
+
+// jsonFormat skips the byte order mark that some editors put at the start of a file.
+var jsonFormat = huma.Format{
+	Marshal: huma.DefaultJSONFormat.Marshal,
+	Unmarshal: func(data []byte, value any) error {
+		return huma.DefaultJSONFormat.Unmarshal(bytes.TrimPrefix(data, []byte("\ufeff")), value)
+	},
 }

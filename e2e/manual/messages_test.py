@@ -142,7 +142,8 @@ class MessagesTest(ShellTest):
         self.assertIn(f"such as {job}[4]", self.sh(f"xce logs -f {job}", succeeds=False))
 
     def test_an_allocation_is_no_array(self) -> None:
-        said = self.sh("xce alloc --array 1-2 -- true", succeeds=False)
+        said = self.sh("xce alloc --array 1-2%1 -- echo ran")
+        self.assertEqual(said.splitlines().count("ran"), 1)
         self.assertIn("--array works only with 'xce submit'", said)
 
     def test_a_waiting_job_shows_typed_durations_and_can_get_gpus(self) -> None:
@@ -224,12 +225,19 @@ class MessagesTest(ShellTest):
             "account modify art --user '' --max-cpus 1": "--user: must not be empty",
             "account remove art --user ,": "--user: must not be empty",
             "limits set --user '' jobs=1": "--user: must not be empty",
-            "account add art --user 'ann, bob'": "' bob' has a space",
-            "queue modify default --allow-users 'ann, bob'": "' bob' has a space",
+            "account add art --user ' '": "only spaces",
+            "queue modify default --allow-users ' , '": "only spaces",
+            "role remove administrator root": "root is always an administrator",
         }.items():
             with self.subTest(command):
                 self.assertIn(message, self.sh(f"xce {command}", succeeds=False))
         self.assertEqual(self.sh("xce config export"), before)
+
+    @as_root
+    def test_spaces_around_listed_names_are_dropped(self) -> None:
+        self.sh("xce queue add spaced --allow-users 'root, ann, '")
+        self.addCleanup(self.sh, "xce queue remove spaced")
+        self.assertRegex(self.sh("xce queue show spaced"), r"For users\W+root, ann\n")
 
     @as_root
     def test_the_audit_log_shows_typed_durations(self) -> None:
@@ -262,7 +270,9 @@ class MessagesTest(ShellTest):
         self.addCleanup(self.sh, "xce reservation delete fix")
         warning = self.sh("xce reservation modify fix --start 1h")
         self.assertIn(f"1 running job ({job}) may not end before maintenance 'fix'", warning)
-        self.assertRegex(self.sh("xce hosts"), r"maintenance from .* \(fix\)")
+        on_terminal = self.sh("script -qec 'stty cols 200; xce hosts' /dev/null")
+        self.assertRegex(on_terminal, r"maintenance from .* \(fix\)")
+        self.assertNotIn("maintenance", self.sh("xce hosts"))
 
 
 if __name__ == "__main__":

@@ -30,6 +30,18 @@ bool has_column_pattern(const std::string& text) {
   return replace_column_patterns(text, [](std::string_view /*name*/) { return ""; }) != text;
 }
 
+// The first %{NAME} that is not one of `columns`, which have their variables' prefix.
+std::optional<std::string> unknown_column(const std::string& pattern,
+                                          const std::vector<std::string>& columns) {
+  std::optional<std::string> unknown;
+  replace_column_patterns(pattern, [&](std::string_view name) {
+    const std::string variable = kRowVariablePrefix + std::string(name);
+    if (!unknown && std::count(columns.begin(), columns.end(), variable) == 0) unknown = name;
+    return std::nullopt;
+  });
+  return unknown;
+}
+
 // Two tasks whose cells give the same name, such as "tasks 1 and 3", or "".
 std::string tasks_with_same_name(const JobSpec& spec, const std::string& pattern) {
   std::vector<uint32_t> indices;
@@ -57,8 +69,13 @@ std::string tasks_with_same_name(const JobSpec& spec, const std::string& pattern
 std::optional<std::string> output_warning(const JobSpec& spec, const std::string& pattern) {
   const std::string name = printable(pattern);
   const bool has_column = has_column_pattern(pattern);
-  if (has_column && !spec.options->output_columns) {
+  const std::vector<std::string>& columns = spec.options->sheet_columns;
+  if (has_column && columns.empty()) {
     return absl::StrCat("the job has no sample sheet, so %{...} in ", name, " is not replaced");
+  }
+  if (const std::optional<std::string> unknown = unknown_column(pattern, columns)) {
+    return absl::StrCat("the sample sheet has no column '", printable(*unknown), "', so it is not ",
+                        "replaced in ", name, ", and tasks may overwrite each other's output");
   }
   if (spec.array.size() < 2 || spec.options->append || pattern.empty() ||
       absl::StartsWith(pattern, "/dev/") || has_task_number(pattern)) {
@@ -66,7 +83,6 @@ std::optional<std::string> output_warning(const JobSpec& spec, const std::string
   }
   const std::string tasks = has_column ? tasks_with_same_name(spec, pattern) : "all tasks";
   if (tasks.empty()) return std::nullopt;
-  const std::vector<std::string>& columns = spec.options->sheet_columns;
   const std::string column = has_column || columns.empty()
                                  ? ""
                                  : columns[0].substr(std::string_view(kRowVariablePrefix).size());

@@ -353,24 +353,18 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
 }
 
 // Rewrites %{Sample ID} as %{SAMPLE_ID}, which is what workers look up. Sets *found if there is any.
-absl::StatusOr<std::string> with_exact_columns(const std::string& pattern,
-                                               const std::vector<std::string>& columns,
-                                               bool* found) {
-  absl::Status status;
-  std::string exact = replace_column_patterns(pattern, [&](std::string_view typed) {
+// A name that is not a column stays as it is.
+std::string with_exact_columns(const std::string& pattern, const std::vector<std::string>& columns,
+                               bool* found) {
+  const auto exact = [&](std::string_view typed) -> std::optional<std::string> {
     std::string name = variable_name(std::string(typed), 0);
     const auto is_known = [&] { return std::count(columns.begin(), columns.end(), name) != 0; };
     if (!is_known()) name = std::string(absl::StripPrefix(name, kRowVariablePrefix));
-    if (!is_known()) {
-      status.Update(absl::InvalidArgumentError(
-          absl::StrCat("the name of an output file uses the column ", cell_text(std::string(typed)),
-                       ", but the sample sheet has only ", absl::StrJoin(columns, ", "))));
-    }
+    if (!is_known()) return std::nullopt;
     *found = true;
     return "%{" + name + "}";
-  });
-  RETURN_IF_ERROR(status);
-  return exact;
+  };
+  return replace_column_patterns(pattern, exact);
 }
 
 }  // namespace
@@ -419,7 +413,7 @@ absl::Status attach_sheet(const SampleSheet& sheet, JobSpec* spec) {
     options.sheet_columns.push_back(kRowVariablePrefix + name);
   }
   for (Rare<std::string>* const path : {&spec->stdout_path, &spec->stderr_path}) {
-    ASSIGN_OR_RETURN(*path, with_exact_columns(*path, sheet.columns, &options.output_columns));
+    *path = with_exact_columns(*path, sheet.columns, &options.output_columns);
   }
   spec->array = std::move(indices);
   spec->body = std::make_shared<const JobBody>(std::move(body));

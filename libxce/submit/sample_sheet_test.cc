@@ -79,6 +79,8 @@ TEST(SampleSheet, ReadsOnlyTheSamplesOfASequencersSheet) {
             "LANE,SAMPLE_ID/1|a[s.csv:4: reading only the section [BCLConvert_Data]]");
   EXPECT_EQ(sheet_text("[id]\na\nb\n"), "ID/a/b");
   EXPECT_EQ(sheet_text("id\n[a]\n[b]\n"), "ID/[a]/[b]");
+  EXPECT_TRUE(absl::EndsWith(sheet_text("[id]\n[a]\n[b]\n"), "/[a]/[b]"));
+  EXPECT_TRUE(absl::EndsWith(sheet_text("[id]\n[a]\nb\n"), "/[a]/b"));
 }
 
 TEST(SampleSheet, QuestionsTheHeaderOfOneColumn) {
@@ -115,7 +117,7 @@ std::string output_text(const std::string& pattern) {
   if (const absl::Status status = attach_sheet(sheet, &spec); !status.ok()) {
     return std::string(status.message());
   }
-  EXPECT_EQ(spec.options->output_columns, absl::StrContains(pattern, "%{"));
+  EXPECT_EQ(spec.options->output_columns, absl::StrContains(pattern, "%{") && pattern != "%{name}");
   std::vector<std::string> warnings;
   warn_of_shared_output(spec, &warnings);
   return spec.stdout_path.get() + (warnings.empty() ? "" : "[" + warnings[0] + "]");
@@ -126,8 +128,8 @@ TEST(SampleSheet, OutputNamesUseColumns) {
     EXPECT_EQ(output_text(pattern), "%{SAMPLE_ID}.out");
   }
   EXPECT_EQ(output_text("%{name}"),
-            "the name of an output file uses the column 'name', but the sample sheet has only "
-            "SAMPLE_ID, ORGAN");
+            "%{name}[the sample sheet has no column 'name', so it is not replaced in %{name}, and "
+            "tasks may overwrite each other's output]");
 }
 
 TEST(SampleSheet, WarnsIfTasksShareAnOutputFile) {

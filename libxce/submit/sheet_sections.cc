@@ -48,10 +48,12 @@ absl::StatusOr<SheetSection> keep_sample_section(std::string* text) {
   std::vector<Heading> headings;
   int number = 0;
   int first_line = 0;  // that is not blank
+  bool has_columns = false;
   for (const absl::string_view line : absl::StrSplit(*text, '\n')) {
     ++number;
     const absl::string_view bare = bare_line(line);
     if (first_line == 0 && !bare.empty()) first_line = number;
+    has_columns = has_columns || bare.find_first_of(",;\t") != absl::string_view::npos;
     const auto begin = static_cast<size_t>(line.data() - text->data());
     if (is_heading(bare)) {
       headings.push_back({{number, std::string(bare)}, begin, begin + line.size()});
@@ -64,7 +66,7 @@ absl::StatusOr<SheetSection> keep_sample_section(std::string* text) {
   // One of these signs alone may be a column name or a value in brackets.
   const int signs = static_cast<int>(headings[0].section.line == first_line) +
                     static_cast<int>(headings.size() > 1) + static_cast<int>(rank_of(*best) != 0);
-  if (signs < 2) return SheetSection();
+  if (signs < 2 || (rank_of(*best) == 0 && !has_columns)) return SheetSection();
   const auto is_rival = [&best](const Heading& other) { return rank_of(other) == rank_of(*best); };
   if (std::any_of(best + 1, headings.end(), is_rival)) {
     return absl::InvalidArgumentError(

@@ -45,6 +45,14 @@ class Error(Exception):
         return "check" if self.outcome_unknown else self._retry_class
 
 
+class SettingTypeError(Error, TypeError):
+    """A setting has the wrong type. Releases up to 0.5 raised a plain Error."""
+
+
+class SettingValueError(Error, ValueError):
+    """A setting has an unusable value. Releases up to 0.5 raised a plain Error."""
+
+
 class JobFailed(Exception):
     """A job ended without a result: it was killed, lost its host, timed out or crashed."""
 

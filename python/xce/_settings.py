@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Union
 
 from xce import _libxce
-from xce._errors import Error, log
+from xce._errors import Error, SettingTypeError, SettingValueError, log
 from xce._future import Job
 from xce._inputs import DEPENDENCY_KINDS
 
@@ -56,9 +56,11 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
         elif name == "work_dir" and value is not None:
             fields[name] = os.path.abspath(value)
         elif name == "gres" and not isinstance(value, (Mapping, type(None))):
-            raise TypeError(f'gres takes a dictionary such as {{"gpu": 1}}, not {value!r}')
+            raise SettingTypeError(f'gres takes a dictionary such as {{"gpu": 1}}, not {value!r}')
         elif name == "sheet" and value is not None and _names_file(value):
-            raise ValueError(f"sheet takes the text of a sheet, as in open({str(value)!r}).read()")
+            raise SettingValueError(
+                f"sheet takes the text of a sheet, as in open({str(value)!r}).read()"
+            )
         elif name != "gpus":
             fields[name] = os.fspath(value) if isinstance(value, os.PathLike) else value
     if "gpus" in settings:

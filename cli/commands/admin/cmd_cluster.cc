@@ -53,7 +53,9 @@ Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>
   const bool with_author = compatibility == Compatibility::k05 || terminal_width() != 0;
   for (const Host& host : hosts) {
     std::string reason = host_reason_words(host, with_author);
-    if (const std::string window = maintenance_words(maintenance, host.attrs.name); !window.empty())
+    // Scripts take any reason for a sign of trouble.
+    const std::string window = maintenance_words(maintenance, host.attrs.name);
+    if (!window.empty() && terminal_width() != 0)
       absl::StrAppend(&reason, reason.empty() ? "" : "; ", window);
     std::vector<Cell> row = {
         host.attrs.name,

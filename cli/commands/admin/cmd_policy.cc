@@ -230,13 +230,16 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
   for (const Policy& policy : all) there[key_of(policy)] = policy;
 
   const bool users = !options.users.empty();
-  const std::vector<std::string> names = users ? options.users : std::vector{options.name};
+  std::vector<std::string> names = users ? options.users : std::vector{options.name};
+  // The other verbs take names as they are, because older releases have stored spaces.
+  if (verb == kAdd && users) {
+    ASSIGN_OR_RETURN(names, trimmed_names(names));
+  }
   const auto record = [&](const std::string& name) {
     return users ? named(kind, options.name, name) : named(kind, name);
   };
   for (const std::string& name : names) {
     const std::string key = key_of(record(name));
-    if (verb == kAdd && users) RETURN_IF_ERROR(check_listed_name(name));
     if (verb == kAdd && there.count(key) != 0)
       return absl::AlreadyExistsError(
           absl::StrCat(key, " already exists; use 'modify' to change it"));

@@ -31,8 +31,11 @@ absl::StatusOr<std::unique_ptr<Allocation>> allocate(Session& session, Submissio
   ASSIGN_OR_RETURN(JobSpec spec, job->spec());
   if (!spec.options->sheet_columns.empty())
     return absl::InvalidArgumentError("--sheet works only with 'xce submit'");
-  if (!spec.array.empty())
-    return absl::InvalidArgumentError("--array works only with 'xce submit'");
+  if (!spec.array.empty()) {
+    complain("warning: --array works only with 'xce submit'; allocating once");
+    spec.array.clear();
+    spec.array_limit = 0;
+  }
   return Allocation::get(session, std::move(spec), [quiet](const Job& waiting) {
     if (!quiet && !waiting.reason.empty())
       complain(absl::StrCat("job ", waiting.id, " waits: ", printable(waiting.reason.text())));

@@ -123,10 +123,16 @@ absl::Status read_checked_text(const RecordSetting& setting, const std::string& 
 
 }  // namespace
 
-absl::Status check_listed_name(const std::string& name) {
-  if (absl::StripAsciiWhitespace(name) == name) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("the name '", printable(name),
-                                                 "' has a space; separate names with commas only"));
+absl::StatusOr<std::vector<std::string>> trimmed_names(const std::vector<std::string>& names) {
+  std::vector<std::string> trimmed;
+  for (const std::string& name : names) {
+    const absl::string_view bare = absl::StripAsciiWhitespace(name);
+    if (!bare.empty()) trimmed.emplace_back(bare);
+  }
+  // An empty list may mean everybody.
+  if (trimmed.empty() && !names.empty())
+    return absl::InvalidArgumentError("the list of names has only spaces");
+  return trimmed;
 }
 
 std::string option_names(const RecordSetting& setting) {
@@ -169,9 +175,7 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kNames:
     case Type::kAllowedNames:
     case Type::kOptionalNames:
-      for (const std::string& name : split_commas(text)) RETURN_IF_ERROR(check_listed_name(name));
-      *setting.value<std::vector<std::string>>() = split_commas(text);
-      return absl::OkStatus();
+      return store(trimmed_names(split_commas(text)), setting.value<std::vector<std::string>>());
     case Type::kHostList:
       return store(parse_host_list(text), setting.value<std::vector<std::string>>());
     case Type::kYesNo:

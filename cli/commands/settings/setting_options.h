@@ -33,8 +33,8 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text);
 // names its option.
 absl::StatusOr<uint32_t> apply_options(const GivenOptions& given, const RecordSettings& settings);
 
-// Refuses a name that begins or ends with a space, such as the second one in "ann, bob".
-absl::Status check_listed_name(const std::string& name);
+// Drops the spaces around each name, as in "ann, bob". Refuses a list that has nothing else.
+absl::StatusOr<std::vector<std::string>> trimmed_names(const std::vector<std::string>& names);
 
 }  // namespace xce::cli
 
