@@ -52,7 +52,7 @@ class SiteMaker {
   std::string some_host() { return site_.hosts[random_() % site_.hosts.size()].name; }
 
   void add_hosts() {
-    for (uint32_t i = 1, count = between(1, 4); i <= count; ++i) {
+    for (uint32_t i = 1, count = between(is_varied_ ? 2 : 1, 4); i <= count; ++i) {
       HostAttrs& host = site_.hosts.emplace_back();
       host.name = absl::StrCat("n", i);
       host.cpus = pick({2, 4, 4, 8});
@@ -179,7 +179,7 @@ class SiteMaker {
     pool.name = "q";
     pool.cpus = 1;
     pool.gres.clear();
-    pool.max_hosts = between(1, 2);
+    pool.max_hosts = between(2, 3);
     pool.price_micros = 1;
     policy.pool = std::move(pool);
     site_.policies.push_back(std::move(policy));
@@ -187,25 +187,27 @@ class SiteMaker {
 
   // Adds queues for parts, implied tasks, and time limits that change during the run.
   void vary() {
-    site_.reverses_hosts = one_in(2);
+    site_.reverses_hosts = true;
     site_.has_dry_runs = true;
     const auto some_queue = [this] { return site_.queues[random_() % site_.queues.size()]; };
     for (SiteJob& job : site_.jobs) {
       JobOptions options = job.spec.options;
       if (options.queues.empty() && !one_in(3))
         for (JobPart& part : options.parts) part.queue = some_queue().name;
+      // The checks do not know that such a job waits if a part's queue gets a maximum time.
+      if (!options.parts.empty() && uses_unlimited_) options.slurm = false;
       if (options.tasks != 0 && one_in(2)) {
         options.tasks = 0;
         options.tasks_per_host = 2;
       }
       job.spec.options = std::move(options);
-      if (uses_unlimited_ && one_in(8)) job.unlimit_ms = job.submit_ms + between(0, 5) * kTickMs;
+      if (uses_unlimited_ && one_in(3)) job.unlimit_ms = job.submit_ms + between(0, 5) * kTickMs;
     }
-    for (uint32_t left = uses_unlimited_ ? between(1, 3) : 0; left > 0; --left) {
+    for (uint32_t left = uses_unlimited_ ? between(3, 6) : 0; left > 0; --left) {
       Queue queue = some_queue();
       queue.default_time_s = pick({0, 20, 20, 50});
       if (!uses_reservation_ && one_in(3)) queue.max_time_s = 300;  // no job asks for more
-      site_.time_changes.push_back({kBeginningMs + between(0, 15) * kTickMs, std::move(queue)});
+      site_.time_changes.push_back({kBeginningMs + between(0, 6) * kTickMs, std::move(queue)});
     }
   }
 
@@ -234,7 +236,7 @@ class SiteMaker {
   }
 
   void ask_for_resources(JobSpec* spec, JobOptions* options) {
-    if (is_extended_ && one_in(3)) {
+    if (is_extended_ && one_in(is_varied_ ? 2 : 3)) {
       options->parts = {some_part(), some_part()};
       if (one_in(4)) options->parts.push_back(some_part());
       spec->exclusive = one_in(12);
@@ -303,7 +305,8 @@ class SiteMaker {
   const bool is_extended_;  // with parts, features and further limits
   Site site_;
   const bool uses_gpus_ = one_in(2), uses_fractions_ = one_in(2), uses_racks_ = one_in(3);
-  const bool uses_queues_ = one_in(2), uses_qos_ = one_in(3), uses_limits_ = one_in(2);
+  const bool uses_queues_ = is_varied_ || one_in(2), uses_qos_ = one_in(3);
+  const bool uses_limits_ = one_in(is_varied_ ? 4 : 2);
   const bool uses_accounts_ = !one_in(3), uses_guarantees_ = !one_in(3), uses_min_run_ = one_in(4);
   const bool uses_licenses_ = one_in(4), uses_reservation_ = one_in(3);
   const bool uses_pool_ = one_in(is_varied_ ? 3 : 5);
