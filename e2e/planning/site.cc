@@ -194,8 +194,9 @@ class SiteMaker {
       JobOptions options = job.spec.options;
       if (options.queues.empty() && !one_in(3))
         for (JobPart& part : options.parts) part.queue = some_queue().name;
-      // The checks do not know that such a job waits if a part's queue gets a maximum time.
-      if (!options.parts.empty() && uses_unlimited_) options.slurm = false;
+      // The checks do not know that an unlimited job waits if a part's queue gets a maximum time.
+      if (job.spec.time_limit_s == 0)
+        for (JobPart& part : options.parts) part.queue.clear();
       if (options.tasks != 0 && one_in(2)) {
         options.tasks = 0;
         options.tasks_per_host = 2;
