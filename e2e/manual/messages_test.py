@@ -151,6 +151,9 @@ class MessagesTest(ShellTest):
         self.assertIn("SIGUSR1 1h before", self.sh(f"xce job {job}"))
         self.sh(f"xce modify {job} --gpus 2")
         self.assertEqual(json.loads(self.sh(f"xce job {job} --json"))["gres"], {"gpu": 2})
+        self.sh(f"xce modify {job} --gres gpu:2,nic:1 && xce modify {job} --gpus 1")
+        gres = json.loads(self.sh(f"xce job {job} --json"))["gres"]
+        self.assertEqual(gres, {"gpu": 1, "nic": 1})
 
     def test_options_without_effect_get_a_warning(self) -> None:
         (self.home / "one.csv").write_text("id\na\n")

@@ -1,5 +1,6 @@
 // xce kill, hold, release, suspend, resume, requeue, modify: what is done to jobs.
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -17,6 +18,7 @@
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/site.h"
+#include "libxce/model/gpu_fractions.h"
 #include "libxce/text/words.h"
 
 namespace xce::cli {
@@ -193,6 +195,25 @@ absl::Status check_changed_requeue(Session& session, const ControlOptions& optio
       "'xce requeue --hold', 'xce modify' and 'xce release'");
 }
 
+// A change replaces all of a job's generic resources, but --gpus means only its GPUs.
+absl::Status keep_other_resources(Session& session, const std::vector<Resolved>& targets,
+                                  JobSpec* changed) {
+  ASSIGN_OR_RETURN(const auto records, records_of(session, targets, JobFilter(), Causes()));
+  std::optional<std::vector<Gres>> common;
+  for (const Job& job : records) {
+    if (!is_waiting(job.state)) continue;
+    std::vector<Gres> others;
+    for (const Gres& gres : job.spec.gres)
+      if (!is_gpu(gres.name)) others.push_back(gres);
+    if (common && *common != others)
+      return absl::InvalidArgumentError(
+          "the jobs request different resources besides GPUs; modify them separately");
+    common = std::move(others);
+  }
+  for (const Gres& gres : common.value_or(std::vector<Gres>())) changed->gres.push_back(gres);
+  return absl::OkStatus();
+}
+
 // Removes the jobs that have ended from `targets`, and returns them.
 std::vector<Resolved> take_ended(std::vector<Resolved>* targets) {
   const auto first = std::stable_partition(targets->begin(), targets->end(), [](const auto& one) {
@@ -285,6 +306,9 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   if (selection.found.empty()) warn_of_unknown_names(*session, options.filter);
   if (verb.action == JobAction::kRequeue && control.modify_mask != 0) {
     RETURN_IF_ERROR(check_changed_requeue(*session, options, selection.found));
+  }
+  if (options.changes.has("--gpus") && !options.changes.has("--gres") && !selection.found.empty()) {
+    RETURN_IF_ERROR(keep_other_resources(*session, selection.found, &control.modify));
   }
   std::vector<Resolved> ended;
   ASSIGN_OR_RETURN(const bool skips, skips_needless_changes(*session, options, selection.found));
