@@ -44,12 +44,13 @@ func (s *Server) registerSlurm(mux *http.ServeMux) {
 	describe := func(w http.ResponseWriter, r *http.Request) {
 		_ = writeSlurm(w, s.options.Slurm.SlurmOffline(model.SlurmRequest{Method: http.MethodGet, Path: r.URL.Path})) // the client has gone
 	}
-	mux.HandleFunc("GET /openapi/v3", describe)
-	mux.HandleFunc("GET /openapi/v3/{$}", describe)
+	for _, path := range []string{"/openapi", "/openapi/{$}", "/openapi/v3", "/openapi/v3/{$}"} {
+		mux.HandleFunc("GET "+path, describe)
+	}
 }
 
 func isSlurmPath(path string) bool {
-	return strings.HasPrefix(path, "/slurm/") || strings.HasPrefix(path, "/slurmdb/") || strings.HasPrefix(path, "/openapi/v3")
+	return strings.HasPrefix(path, "/slurm/") || strings.HasPrefix(path, "/slurmdb/") || strings.HasPrefix(path+"/", "/openapi/")
 }
 
 func (s *Server) serveSlurm(w http.ResponseWriter, r *http.Request) {
@@ -96,17 +97,41 @@ func (s *Server) slurmRequest(r *http.Request) (model.SlurmRequest, *slurmRefusa
 	if err != nil {
 		return request, &slurmRefusal{http.StatusBadRequest, "invalid query: " + err.Error()}
 	}
+	if r.Method != http.MethodGet {
+		if refusal = s.readSlurmWrite(r, &request); refusal != nil {
+			return request, refusal
+		}
+	}
+	if r.Method == http.MethodPost {
+		request.Body, refusal = readSlurmBody(r, s.options.BodyBytes)
+	} else {
+		query, refusal = s.slurmParameters(r, query)
+	}
 	for name, values := range query {
 		request.Query[name] = strings.Join(values, ",")
 	}
-	if r.Method == http.MethodGet {
-		return request, nil
-	}
-	refusal = s.readSlurmWrite(r, &request)
 	return request, refusal
 }
 
-// readSlurmWrite checks that the caller may change jobs, and adds the key and the body.
+// slurmParameters returns the parameters of the body if it has any, and otherwise those of the URL.
+func (s *Server) slurmParameters(r *http.Request, inURL url.Values) (url.Values, *slurmRefusal) {
+	body, refusal := readSlurmBody(r, min(s.options.BodyBytes, maxSlurmParameterBytes))
+	if refusal != nil {
+		return nil, refusal
+	}
+	inBody, err := slurmBodyParameters(r.Header.Get("Content-Type"), body)
+	switch {
+	case err != nil:
+		return nil, &slurmRefusal{http.StatusBadRequest, "invalid parameters in the request body: " + err.Error()}
+	case len(inBody) == 0:
+		return inURL, nil
+	case len(inURL) != 0:
+		return nil, &slurmRefusal{http.StatusBadRequest, "specify the parameters either in the URL or in the body, not in both"}
+	}
+	return inBody, nil
+}
+
+// readSlurmWrite checks that the caller may change jobs, and adds the key.
 func (s *Server) readSlurmWrite(r *http.Request, request *model.SlurmRequest) *slurmRefusal {
 	if p := s.lacks(r.Context(), changing); p != nil {
 		return &slurmRefusal{p.Status, p.Detail}
@@ -124,14 +149,18 @@ func (s *Server) readSlurmWrite(r *http.Request, request *model.SlurmRequest) *s
 	if request.Key == "" {
 		request.Key = "slurm-" + newID() // for this server's own repetitions
 	}
-	request.Body, err = io.ReadAll(r.Body)
-	if int64(len(request.Body)) > s.options.BodyBytes {
-		return &slurmRefusal{http.StatusRequestEntityTooLarge, fmt.Sprintf("the request body is too large: the limit is %d bytes", s.options.BodyBytes)}
+	return nil
+}
+
+func readSlurmBody(r *http.Request, maxBytes int64) ([]byte, *slurmRefusal) {
+	body, err := io.ReadAll(io.LimitReader(r.Body, maxBytes+1))
+	if int64(len(body)) > maxBytes {
+		return nil, &slurmRefusal{http.StatusRequestEntityTooLarge, fmt.Sprintf("the request body is too large: the limit is %d bytes", maxBytes)}
 	}
 	if err != nil {
-		return &slurmRefusal{http.StatusBadRequest, "cannot read the request body: " + err.Error()}
+		return nil, &slurmRefusal{http.StatusBadRequest, "cannot read the request body: " + err.Error()}
 	}
-	return nil
+	return body, nil
 }
 
 // askSlurm gets the next part of an answer, and repeats the request while the cluster is unavailable.

@@ -97,6 +97,42 @@ func TestAPortalActsAsAnOrdinaryUserAndOnlyInSlurmsAPI(t *testing.T) {
 	require.Contains(t, s.do("GET", "/api/v1/whoami", "", headers...).Body.String(), `"web"`)
 }
 
+func TestSlurmParametersInABodyAreUsedOrRefused(t *testing.T) {
+	const form, object = "application/x-www-form-urlencoded", "application/json"
+	type values = map[string]string
+	for _, c := range []struct {
+		query, kind, body string
+		status            int
+		want              values
+	}{
+		{"", object, `{"a": "x,y", "b": ["u", 1798733121], "c": false, "d": null, "e": []}`, 200, values{"a": "x,y", "b": "u,1798733121", "c": "false"}},
+		{"", form, ` {"a": "x"}`, 200, values{"a": "x"}},
+		{"", form + "; charset=utf-8", "a=x&a=y+z\n", 200, values{"a": "x,y z"}},
+		{"?a=x", object, "{}", 200, values{"a": "x"}},
+		{"?a=x", object, "[]", 200, values{"a": "x"}},
+		{"?a=x", object, `{"b": "y"}`, 400, nil},
+		{"", object, `{"a": {"b": 1}}`, 400, nil},
+		{"", object, `{"a": [["b"]]}`, 400, nil},
+		{"", object, `{"a": ["x,y"]}`, 400, nil},
+		{"", object, `{} {"a": 1}`, 400, nil},
+		{"", object, "a=x", 400, nil},
+		{"", form, "a: x", 400, nil},
+		{"", form, "a=%", 400, nil},
+		{"", form, "a=" + strings.Repeat("x", 2000), 413, nil},
+	} {
+		for _, method := range []string{"GET", "DELETE"} {
+			s, f := withSlurm(t, slurmPart("{}", ""))
+			headers := append(bearer("user"), "Content-Type", c.kind)
+			require.Equal(t, c.status, s.do(method, "/slurm/v0.0.42/job/1"+c.query, c.body, headers...).Code, c)
+			if c.want == nil {
+				require.Empty(t, f.requests, c)
+			} else {
+				require.Equal(t, c.want, f.requests[0].Query, c)
+			}
+		}
+	}
+}
+
 func TestASlurmSubmissionIsRepeatedUnderOneKey(t *testing.T) {
 	lost := &model.Error{Status: model.StatusOutcomeUnknown, Outcome: model.Maybe}
 	s, f := withSlurm(t, lost, model.SlurmAnswer{Status: 503}, slurmPart("{}", ""))

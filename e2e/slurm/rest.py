@@ -72,12 +72,40 @@ def a_minimum_of_one_host_is_no_maximum(folder: pathlib.Path) -> None:
 
 def a_signal_arrives(folder: pathlib.Path) -> None:
     script = "trap 'exit 7' USR1; touch ready; while :; do sleep 0.1; done"
-    number = ask("POST", API + "job/submit", {"job": job(folder, script)})[1]["job_id"]
-    cases.wait_for("the job is ready", (folder / "ready").exists)
-    await_state(folder, str(number), "RUNNING")
-    same(ask("DELETE", f"{API}job/{number}?signal=USR1&flags=BATCH_JOB")[1]["status"], [])
-    await_state(folder, str(number), "FAILED")
-    same(ask("GET", f"{API}job/{number}")[1]["jobs"][0]["exit_code"]["return_code"]["number"], 7)
+    for query, body in (
+        ("?signal=USR1&flags=BATCH_JOB", None),
+        ("?signal=USR1", None),
+        ("", {"signal": "USR1", "flags": ["BATCH_JOB"]}),
+    ):
+        number = ask("POST", API + "job/submit", {"job": job(folder, script)})[1]["job_id"]
+        cases.wait_for("the job is ready", (folder / "ready").exists)
+        (folder / "ready").unlink()
+        await_state(folder, str(number), "RUNNING")
+        same(ask("DELETE", f"{API}job/{number}{query}", body)[1]["status"], [])
+        await_state(folder, str(number), "FAILED")
+        shown = ask("GET", f"{API}job/{number}")[1]["jobs"][0]
+        same(shown["exit_code"]["return_code"]["number"], 7)
+
+
+def a_filter_is_applied_or_refused(folder: pathlib.Path) -> None:
+    number = submit(folder, "-J filtered --wrap true")
+    await_state(folder, number, "COMPLETED")
+    for users, wanted in ((["root"], [int(number)]), (["daemon"], [])):
+        listed = ask("GET", "/slurmdb/v0.0.42/jobs", {"job_name": "filtered", "users": users})[1]
+        same([one["job_id"] for one in listed["jobs"]], wanted)
+    same(ask("GET", "/slurmdb/v0.0.40/jobs?submit_time=1")[0], 422)
+    same(ask("GET", "/slurmdb/v0.0.42/jobs", {"exit_code": 1})[0], 422)
+
+
+def a_hidden_job_is_cancelled_like_an_unknown_one(folder: pathlib.Path) -> None:
+    number, stranger = submit(folder, "-H --wrap true"), token("username=nobody")
+    cases.sh("xce cluster privacy jobs", folder)  # the other cases read only their users' jobs
+    for target in (number, "999999"):
+        status, new = ask("DELETE", f"{API}job/{target}", token=stranger)
+        same((status, new["status"][0]["error"]["code"]), (200, 2017))
+        status, old = ask("DELETE", f"/slurm/v0.0.41/job/{target}", token=stranger)
+        same((status, old["errors"], len(old["warnings"])), (200, [], 1))
+    expect(folder, f"squeue -h -j {number} -o %T", "PENDING")
 
 
 def a_repeated_cancellation_spares_the_next_run(folder: pathlib.Path) -> None:
@@ -164,6 +192,8 @@ ALL = (
     a_repetition_finds_its_job_although_it_would_be_refused,
     a_minimum_of_one_host_is_no_maximum,
     a_signal_arrives,
+    a_filter_is_applied_or_refused,
+    a_hidden_job_is_cancelled_like_an_unknown_one,
     a_repeated_cancellation_spares_the_next_run,
     tokens_and_portals,
     commands_print_json,

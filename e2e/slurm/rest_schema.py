@@ -2,15 +2,18 @@
 """Validates XCE's REST answers and --json against the schemas that the real slurmrestd generates.
 
 It runs in a site. Unlike OpenAPI, it requires an object to have exactly the keys of its schema.
+It also asks for every list in the descriptions, with all its parameters.
 """
 
 import json
 import os
 import pathlib
 import pwd
+import re
 import subprocess
 import sys
 import tempfile
+import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
@@ -34,8 +37,18 @@ SLURM_CONF=/dev/null exec chroot --userspec=1:1 "$0" /usr/sbin/slurmrestd -f /de
 # Slurm's schema for jobs/state is that of jobs, which its own answers do not follow either.
 LISTS = {
     "slurm": "ping diag licenses jobs nodes partitions reservations",
-    "slurmdb": "jobs accounts associations qos users",
+    "slurmdb": "jobs accounts associations qos users clusters tres",
 }
+# The operations that XCE lacks. Any other GET in Slurm's descriptions must be served.
+NOT_SERVED = re.compile(
+    r"/slurm/[^/]+/(conf|job/.*/requeue|reconfigure|resources/.*|shares)"
+    r"|/slurmdb/[^/]+/(association|cluster/.*|conf|config|diag|instances?|ping|wckeys?(/.*)?)"
+)
+# Parameters that only add to an answer may be ignored with a warning, but filters may not.
+ONLY_ADDS = re.compile(
+    r"format|usage_(start|end)|with_\w+|without_(defaults|parent_info)|Include .*"
+    r"|Exclude parent id/name|DELETED|WithCoordinators"
+)
 COMMANDS = {
     "squeue": "slurm/jobs",
     "sacct": "slurmdb/jobs",
@@ -99,6 +112,22 @@ def answers(version: int, folder: pathlib.Path) -> Iterator[tuple[str, str, Any]
         yield method, "slurm/job/{job_id}", document
 
 
+def omissions(version: int, paths: dict[str, Any]) -> Iterator[str]:
+    """Yields the operations and filters of Slurm's description that XCE does not know."""
+    served = {path.rstrip("/") for path in ask("GET", "/openapi")[1]["paths"]}
+    for path, item in paths.items():
+        if "get" not in item or f"/v0.0.{version}/" not in path or NOT_SERVED.fullmatch(path):
+            continue
+        if path not in served:
+            yield f"get {path}: not served"
+            continue
+        names = [one["name"] for one in item["get"].get("parameters", ()) if one["in"] == "query"]
+        query = urllib.parse.urlencode({n: "false" for n in names if not ONLY_ADDS.fullmatch(n)})
+        for warning in ask("GET", re.sub("{.*}", "1", path) + "?" + query)[1]["warnings"]:
+            if warning["source"].startswith("#/"):
+                yield f"get {path}: {warning['description']}"
+
+
 def furnish(folder: pathlib.Path) -> None:
     """Makes one of everything that the documents list."""
     cases.sh(
@@ -124,6 +153,7 @@ def main() -> int:
         for version in RELEASES:
             spec = generate(version)
             paths = {path.rstrip("/"): item for path, item in spec["paths"].items()}
+            found.update(omissions(version, paths))
             for method, operation, document in answers(version, folder):
                 path = "/" + operation.replace("/", f"/v0.0.{version}/", 1)
                 response = paths[path][method]["responses"]["200"]

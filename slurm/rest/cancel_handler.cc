@@ -20,6 +20,7 @@ struct Cancellation {
   JobControl control;
   bool only_signals = false;  // it is not meant to end the job
   bool only_task = false;     // an array's ID means its first task
+  bool verbose = false;       // a success is listed too
 };
 
 absl::StatusOr<Cancellation> cancellation_of(Call& call) {
@@ -31,14 +32,19 @@ absl::StatusOr<Cancellation> cancellation_of(Call& call) {
     out.control.signal = *signal;
   }
   out.only_signals = out.control.signal != 0 && out.control.signal != SIGKILL;
-  SignalTo whom = SignalTo::kSteps;
-  for (const std::string& flag :
-       cli::split_commas(absl::AsciiStrToUpper(call.parameter("flags")))) {
-    if (flag == "BATCH_JOB" || flag == "FULL_JOB") {
-      whom = flag == "FULL_JOB" ? SignalTo::kAll : SignalTo::kScript;
+  const auto flags = cli::split_commas(absl::AsciiStrToUpper(call.parameter("flags")));
+  // FULL_JOB is slurmrestd's default, which any other flag replaces.
+  SignalTo whom = flags.empty() ? SignalTo::kAll : SignalTo::kSteps;
+  for (const std::string& flag : flags) {
+    if (flag == "FULL_JOB") {
+      whom = SignalTo::kAll;
+    } else if (flag == "BATCH_JOB") {
+      if (whom != SignalTo::kAll) whom = SignalTo::kScript;
     } else if (flag == "ARRAY_TASK") {
       out.only_task = true;
-    } else if (flag != "HURRY" && flag != "VERBOSE" && flag != "NO_SIBLING_JOBS") {
+    } else if (flag == "VERBOSE") {
+      out.verbose = true;
+    } else if (flag != "HURRY" && flag != "NO_SIBLING_JOBS") {
       return call.reject(absl::StrCat("the flag ", flag, " is not supported"));
     }
   }
@@ -84,7 +90,7 @@ absl::StatusOr<json::Error> cancel_found(Call& call, const Cancellation& asked,
   const json::Error ended = call.request.in_doubt
                                 ? json::Error()
                                 : json::Error{2021, "Job/step already completing or completed"};
-  const json::Error pending = {2024, "Job is pending execution"};
+  const json::Error pending = {2020, "Job can not be altered now, try again later"};
   if (asked.only_task) targets[0].array = false;
   const bool is_array = targets[0].array;
   if (is_array && asked.only_signals) {
@@ -137,9 +143,11 @@ absl::StatusOr<json::Content> cancel_job(Call& call) {
     job.id = found[0].id;
     ASSIGN_OR_RETURN(job.error, cancel_found(call, asked, found));
   }
-  if (job.error.number == 0) return json::cancellation_content({}, call.version());
-  if (call.version() < 42) {  // it has no list for this
-    call.document.errors.push_back({"JobId=" + job.name, call.operation, job.error});
+  if (job.error.number == 0) {
+    if (!asked.verbose) return json::cancellation_content({}, call.version());
+    job.error.text = "No error";
+  } else if (call.version() < 42) {  // it has no list for this, and Slurm reports no error
+    call.warn(absl::StrCat("JobId=", job.name, ": ", job.error.text));
   }
   return json::cancellation_content({job}, call.version());
 }

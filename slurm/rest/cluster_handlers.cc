@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/session/caller.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/status_macros.h"
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/read_contents.h"
@@ -31,6 +32,10 @@ absl::StatusOr<json::Content> read_if_modified(Call& call, ReadContent read, con
   return call.reject(description);
 }
 
+absl::StatusOr<std::vector<Policy>> read_policies(Call& call) {
+  return call.session().read<std::vector<Policy>>("cannot list accounts", client::policies);
+}
+
 // A query parameter, and the condition of sacctmgr that it stands for.
 struct AccountFilter {
   const char *parameter, *condition;
@@ -46,8 +51,7 @@ absl::StatusOr<json::Content> read_accounts(Call& call, const char* entity,
   ASSIGN_OR_RETURN(AccountRequest request, AccountRequest::of(words));
   if (!call.argument.empty()) request.names.assign(1, call.argument);
   request.associations = call.is_set("with_assocs") || call.is_set("WithAssociations");
-  ASSIGN_OR_RETURN(const auto policies, call.session().read<std::vector<Policy>>(
-                                            "cannot list accounts", client::policies));
+  ASSIGN_OR_RETURN(const auto policies, read_policies(call));
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(call.session()));
   request.access = access.policy;
   ASSIGN_OR_RETURN(json::Content content, shown_content(request, {}, policies, call.version()));
@@ -99,6 +103,16 @@ absl::StatusOr<json::Content> get_qos(Call& call) {
 
 absl::StatusOr<json::Content> get_users(Call& call) {
   return read_accounts(call, "user", {{"default_account", "DefaultAccount"}});
+}
+
+absl::StatusOr<json::Content> get_clusters(Call& call) {
+  return read_accounts(call, "cluster", {});
+}
+
+absl::StatusOr<json::Content> get_resources(Call& call) {
+  ASSIGN_OR_RETURN(const auto policies, read_policies(call));
+  ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(call.session()));
+  return shown_resources_content({}, hosts, policies, call.version());
 }
 
 }  // namespace xce::slurm::rest

@@ -18,6 +18,8 @@ absl::StatusOr<json::Content> get_accounts(Call& call);
 absl::StatusOr<json::Content> get_associations(Call& call);
 absl::StatusOr<json::Content> get_qos(Call& call);
 absl::StatusOr<json::Content> get_users(Call& call);
+absl::StatusOr<json::Content> get_clusters(Call& call);
+absl::StatusOr<json::Content> get_resources(Call& call);
 
 // job_handlers.cc. Each call returns one page, and advances Call::cursor.
 absl::StatusOr<json::Content> get_jobs(Call& call);

@@ -55,11 +55,12 @@ constexpr Route kRoutes[] = {
      "whole_hetjob",
      "association,constraints,disable_whole_hetjob,exit_code,groups,job_altered,job_started,reason,"
      "reservation_id,scheduled_by_backfill,scheduled_by_main,scheduled_on_submit,scheduler_unset,"
-     "show_batch_script,show_job_environment,usage_time_as_submit_time,wckey"},
+     "show_batch_script,show_job_environment,usage_time_as_submit_time,wckey,"
+     "cpus_max,cpus_min,nodes_max,nodes_min,submit_time,timelimit_max,timelimit_min"},
     {"GET", "slurmdb", "job/{job_id}", "get_job", "Get a job with its steps",
      Subject::kAccountedJobs, get_accounted_jobs},
     {"GET", "slurmdb", "accounts", "get_accounts", "List accounts", Subject::kAccounts,
-     get_accounts, "description,WithAssociations,with_assocs"},
+     get_accounts, "description,WithAssociations,with_assocs", "NoUsersAreCoords,UsersAreCoords"},
     {"GET", "slurmdb", "account/{account_name}", "get_account", "Get an account",
      Subject::kAccounts, get_accounts, "with_assocs"},
     {"GET", "slurmdb", "associations", "get_associations", "List accounts and users with limits",
@@ -73,6 +74,10 @@ constexpr Route kRoutes[] = {
      "default_account,with_assocs", "admin_level,default_wckey"},
     {"GET", "slurmdb", "user/{name}", "get_user", "Get a user", Subject::kUsers, get_users,
      "with_assocs"},
+    {"GET", "slurmdb", "clusters", "get_clusters", "List this cluster", Subject::kClusters,
+     get_clusters, "update_time"},
+    {"GET", "slurmdb", "tres", "get_tres", "List the resources that are counted",
+     Subject::kResources, get_resources},
 };
 
 using Segments = std::vector<std::string>;
@@ -183,7 +188,8 @@ Answer plain_answer(int status, std::string text) {
 
 absl::StatusOr<Answer> answer(xcecli_ctx_t ctx, const Request& request) {
   const Segments path = segments_of(request.path);
-  if (request.method == "GET" && path == segments_of("openapi/v3")) {
+  if (request.method == "GET" &&
+      (path == segments_of("openapi") || path == segments_of("openapi/v3"))) {
     return Answer{kOk, true, false, openapi_text()};
   }
   const std::optional<int> version = path.size() > 2 ? json::find_version(path[1]) : std::nullopt;
