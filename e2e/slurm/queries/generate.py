@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 import fields
 import formats
 import probes
+import rest_probes
 from fields import Field
 from query import ALL, Column, Query
 
@@ -427,5 +428,7 @@ def generate(seed: int) -> Query:
         return _sacctmgr(Line(rng, "sacctmgr"))
     if seed % 20 == 10:
         return probes.ALL[seed // 20 % len(probes.ALL)]
+    if seed % 20 == 19:
+        return rest_probes.ALL[seed // 20 % len(rest_probes.ALL)]
     command, build, _ = rng.choices(KINDS, [weight for _, _, weight in KINDS])[0]
     return build(Line(rng, command))

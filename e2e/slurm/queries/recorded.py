@@ -2,6 +2,7 @@
 
 import clusters
 import probes
+import rest_probes
 from query import Answer, Query
 
 ANSWERS = clusters.HERE / "answers.jsonl"
@@ -18,6 +19,7 @@ FIXED_SEEDS = (
     *(21344, 70314, 70740),  # REST
     *range(200002, 200500, 20),  # sacctmgr
     *range(200010, 200010 + 20 * len(probes.ALL), 20),
+    *range(200019, 200019 + 20 * len(rest_probes.ALL), 20),
 )
 _OPEN_HEADER = """\
 # The recorded seeds that XCE answers differently from Slurm, each with what differs. These are open
