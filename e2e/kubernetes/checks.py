@@ -29,11 +29,16 @@ def resources(release: Release) -> None:
     host = release.api("/hosts/xce-worker-1")
     expect((host["cpus"], host["memory_mb"], host["gres"]), (3, 300, {"gpu": 1}), "the offer")
     limits = release.pods()["xce-worker-1"]["spec"]["containers"][0]["resources"]["limits"]
-    expect(limits, {"cpu": "3", "memory": "556Mi", node.GPU_RESOURCE: "1"}, "the pod's limits")
+    expect(limits, {"cpu": "3", "memory": "812Mi", node.GPU_RESOURCE: "1"}, "the pod's limits")
     job = release.submit("test -e /etc/xce/pki/worker.key -a ! -r /etc/xce/pki/worker.key")
     expect(release.result(job), ("COMPLETED", 1), "the job that finds the key unreadable")
     shared_kib = release.as_user("xce run -- df -k --output=size /dev/shm").split()[-1]
-    expect(int(shared_kib) > 64 << 10, True, f"whether /dev/shm's {shared_kib} KiB exceed 64 MiB")
+    expect(int(shared_kib), 256 << 10, "the size of /dev/shm in KiB")
+    on_worker = "srun -w xce-worker-1 --mem"
+    release.as_user(f"{on_worker}=32 sh -c '! head -c 1G /dev/zero >/dev/shm/left'")
+    used = release.as_user(f"{on_worker}=300 sh -c 'head -c 270M /dev/zero | tail -c 270M | wc -c'")
+    expect(int(used), 270 << 20, "the bytes that a job held beside a full /dev/shm")
+    release.as_user(f"{on_worker}=32 rm /dev/shm/left")
 
 
 def metrics(release: Release) -> None:
@@ -179,7 +184,7 @@ def pool(release: Release) -> None:
     expect((host["cpus"], host["memory_mb"], host["gres"]), (2, 200, {"gpu": 1}), "the offer")
     [(name, pod)] = release.pods(there).items()
     limits = pod["spec"]["containers"][0]["resources"]["limits"]
-    expect(limits, {"cpu": "2", "memory": "456Mi", node.GPU_RESOURCE: "1"}, "the pod's limits")
+    expect(limits, {"cpu": "2", "memory": "712Mi", node.GPU_RESOURCE: "1"}, "the pod's limits")
     release.plane.kubectl("delete", there, "pod", name, "--wait=false")
     expect(release.result(job), ("COMPLETED", 2), "the job that outlasted its first pod")
     _remove_idle_pool(release, "burst")

@@ -24,6 +24,7 @@ scheduler:
 login: {resources: {limits: {mark28: 1}}, nodeSelector: {a: mark29}, tolerations: [{key: mark30}]}
 worker:
   memoryMiB: 2000000
+  shmMiB: 2000000
   gpus: 8
   gpuResource: a/mark31
   gpuType: mark32
@@ -36,6 +37,7 @@ worker:
   tolerations: [{key: mark37}]
 pools:
   namespace: mark38
+  shmMiB: 2000000
   requests: {mark39: 1}
   drainSeconds: 2000000
   podAnnotations: {a: mark48}

@@ -33,6 +33,7 @@ done
 refuses repository --set image.repository=
 refuses replica --set worker.replica=3
 refuses cpus --set worker.cpus=500m
+refuses shmMiB --set worker.shmMiB=0
 refuses flags --set 'controller.flags={lease_ms=1}'
 refuses "listed twice" --set-json 'users=[{"name":"ann","uid":1000},{"name":"bob","uid":1000}]'
 refuses "user of the image" --set-json 'users=[{"name":"root","uid":1000}]'

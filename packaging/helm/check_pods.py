@@ -126,6 +126,17 @@ class ChartTest(unittest.TestCase):
                 manifest = self._manifest(template, "--set=pools.namespace=pools", *options)
                 self.assertEqual(manifest.count("/dev/shm"), 1, manifest)
 
+    def test_shared_memory_is_bounded_and_beside_the_memory_of_jobs(self) -> None:
+        """Polling does not see its files, and they outlive their jobs."""
+        sizes = "--set=worker.memoryMiB=1000,worker.shmMiB=30,pools.shmMiB=40,pools.namespace=pools"
+        worker = self._manifest("worker", sizes)
+        self.assertIn("medium: Memory, sizeLimit: 30Mi", worker)
+        self.assertIn("memory: 1286Mi", worker)
+        self.assertIn("medium: Memory, sizeLimit: 40Mi", self._manifest("pools", sizes))
+        own = '--set-json=volumeMounts=[{"name":"own","mountPath":"/dev/shm"}]'
+        self.assertIn("memory: 1256Mi", self._manifest("worker", sizes, own))
+        self.assertNotIn("xce-shm", self._manifest("pools", sizes, own))
+
     def test_all_users_of_the_image_are_refused(self) -> None:
         """They come from Debian's base system and from XCE's packages."""
         base = Path("/usr/share/base-passwd/passwd.master").read_text()

@@ -6,6 +6,7 @@ import contextlib
 import copy
 import functools
 import hashlib
+import math
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
@@ -164,9 +165,22 @@ class Kubernetes(SequentialProvider):
         # Kubernetes requests as much as the limits, unless the template has requests.
         limits = worker.setdefault("resources", {}).setdefault("limits", {})
         limits["cpu"] = str(self.shape["cpus"])
-        limits["memory"] = f"{self.shape['memory_mb'] + self._reserved_mb}Mi"
+        beside_jobs_mb = self._reserved_mb + _memory_volumes_mb(spec["volumes"])
+        limits["memory"] = f"{self.shape['memory_mb'] + beside_jobs_mb}Mi"
         if gpus := sum(gpus_of(self.shape).values()):
             limits[self._gpu_resource] = str(gpus)
+
+
+def _memory_volumes_mb(volumes: Sequence[Object]) -> int:
+    """Their files count against the pod's limit, but not against that of a job."""
+    from kubernetes.utils import parse_quantity
+
+    dirs = [volume.get("emptyDir") or {} for volume in volumes]
+    sizes = [one.get("sizeLimit", 0) for one in dirs if one.get("medium") == "Memory"]
+    try:
+        return math.ceil(sum(map(parse_quantity, sizes)) / (1 << 20))
+    except (ValueError, ArithmeticError) as error:
+        raise Refusal(f"pod_template has an invalid sizeLimit: {error}") from None
 
 
 def _digest(text: str) -> str:

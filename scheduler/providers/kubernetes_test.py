@@ -94,6 +94,19 @@ class KubernetesTest(ProviderTest):
     def deleted(self):
         return ["deletionTimestamp" in pod["metadata"] for pod in self.pods.values()]
 
+    def test_volumes_in_memory_are_added_to_the_limit(self):
+        volumes = """  volumes:
+    - {name: shm, emptyDir: {medium: Memory, sizeLimit: SIZE}}
+    - {name: unbounded, emptyDir: {medium: Memory}}
+    - {name: disk, emptyDir: {sizeLimit: 5Gi}}
+"""
+        self.settings["pod_template"].write_text(TEMPLATE + volumes.replace("SIZE", "lots"))
+        self.expect_refusal("invalid sizeLimit")
+        self.settings["pod_template"].write_text(TEMPLATE + volumes.replace("SIZE", "1Gi"))
+        self.start("n1")
+        [pod] = self.pods.values()
+        self.assertEqual(pod["spec"]["containers"][0]["resources"]["limits"]["memory"], "1580Mi")
+
     def test_a_pod_has_the_shape_and_its_credential_is_in_a_secret(self):
         self.shape |= {"gres": {"gpu:h100": 2, "gpu:a100": 1, "disk": 5}, "features": ["ib"]}
         [instance] = self.start("n1", gpu_resource="amd.com/gpu")

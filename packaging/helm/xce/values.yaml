@@ -76,6 +76,8 @@ worker:
   gpuType: ""
   # Added to the pod's memory limit, for the worker itself.
   reservedMemoryMiB: 256
+  # Size of /dev/shm, which the pod's jobs share. Also added to the limit. NCCL often needs more.
+  shmMiB: 256
   # The pod's resource requests. Default: its limits.
   requests: {}
   # How long a stopping worker waits for its jobs. It then stops them.
@@ -97,6 +99,7 @@ pools:
   # gives access to the namespace's secrets, so it cannot be the release's own namespace.
   namespace: ""
   # As for the workers. The limits come from each pool.
+  shmMiB: 256
   requests: {}
   drainSeconds: 3600
   podAnnotations: {}

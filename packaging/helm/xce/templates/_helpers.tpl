@@ -153,6 +153,18 @@ timeoutSeconds: {{ int .Values.probes.timeoutSeconds }}
 {{- end }}
 {{- end }}
 
+{{/* The size of that mount in MiB. Takes the values of the workers or of the pools. */}}
+{{- define "xce.shmMiB" -}}
+{{- int (default 256 .shmMiB) }}
+{{- end }}
+
+{{/* That volume, unless the site has its own. Takes the root and the same values. */}}
+{{- define "xce.shmVolume" -}}
+{{- if include "xce.shmMount" (first .) -}}
+- {name: xce-shm, emptyDir: {medium: Memory, sizeLimit: {{ include "xce.shmMiB" (last .) }}Mi}}
+{{- end }}
+{{- end }}
+
 {{/* Lets the short names of hosts resolve. */}}
 {{- define "xce.dns" -}}
 {{- $domain := .Values.kubernetes.clusterDomain -}}

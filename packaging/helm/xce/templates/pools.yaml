@@ -24,7 +24,7 @@ spec:
         {{- end }}
   volumes:
     - {name: xce-users, configMap: {name: {{ .Release.Name }}-pool}}
-    - {name: xce-shm, emptyDir: {medium: Memory}}
+    {{- include "xce.shmVolume" (list . $pools) | nindent 4 }}
     {{- range .Values.volumes }}
     - {{ toJson . }}
     {{- end }}

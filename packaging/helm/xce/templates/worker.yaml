@@ -1,5 +1,6 @@
 {{- $component := list . "worker" }}
 {{- $worker := .Values.worker }}
+{{- $shmMiB := ternary "0" (include "xce.shmMiB" $worker) (empty (include "xce.shmMount" .)) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "xce.metadata" $component | nindent 2 }}
@@ -41,7 +42,7 @@ spec:
             requests: {{ toJson $worker.requests }}
             limits:
               cpu: {{ int $worker.cpus }}
-              memory: {{ add (int $worker.memoryMiB) (int $worker.reservedMemoryMiB) }}Mi
+              memory: {{ add (int $worker.memoryMiB) (int $worker.reservedMemoryMiB) (int $shmMiB) }}Mi
               {{- if $worker.gpus }}
               {{ $worker.gpuResource }}: {{ int $worker.gpus }}
               {{- end }}
@@ -51,7 +52,7 @@ spec:
             - {name: xce-data, mountPath: /var/lib/xce}
       volumes:
         {{- include "xce.hostVolumes" $component | nindent 8 }}
-        - {name: xce-shm, emptyDir: {medium: Memory}}
+        {{- include "xce.shmVolume" (list . $worker) | nindent 8 }}
         - {name: xce-data, emptyDir: {}}
 ---
 # Gives each worker a name in DNS, also while it drains.
