@@ -31,6 +31,7 @@ SIGNAL_SLACK_S = 60
 # it signals only job steps, so an idle step passes that on. TERM means that the end has come.
 BATCH_SCRIPT = """\
 #!/bin/bash
+export PATH  # after --export=NONE, only this shell may have one
 xce={xce}
 dir=$(mktemp -d {work_dir}/xce.XXXXXX) || exit
 trap 'trap "" TERM; rm -rf "$dir"' EXIT
@@ -51,7 +52,7 @@ trap 'notice 2 "is ending"; kill "$worker" 2>/dev/null' TERM
 
 "$xce" join "$dir/join.xce" --run "$dir/worker" -- {worker_flags} &
 worker=$!
-{srun} --quiet --overlap --ntasks=1 --mpi=none --job-name=xce-notice \\
+{srun} --quiet --overlap --ntasks=1 --mpi=none --export=ALL --job-name=xce-notice \\
   bash -c 'trap "kill -USR2 $0; exit" TERM; sleep infinity & wait' $$ &
 step=$!
 disown  # or the shell would report that it was killed

@@ -93,7 +93,7 @@ class SlurmTest(ProviderTest):
         self.assertEqual(jobs(), {job: "RUNNING"})
 
     def test_notice_when_the_grace_time_of_a_preemption_begins(self):
-        job = self.start_worker()
+        job = self.start_worker(sbatch_args="--export=NONE")  # which srun would inherit
         wait_for("the idle step", lambda: command_lines().count("sleep infinity ") == 2)
         run("sbatch", "--partition=urgent", "-c16", "--wrap=true", "-o/dev/null")
         wait_for("the notice", lambda: self.xce_calls(f"Slurm job {job} is being preempted"))
