@@ -71,10 +71,12 @@ TEST(SiteCodes, AnArrayThatCanNeverFitIsNotToldToWait) {
   ASSERT_EQ(put_association(c, "alice", quota).status, 0);
   JobSpec array = a_job();
   array.array = std::vector<uint32_t>{1, 2, 3, 4};
-  EXPECT_TRUE(c.run(alice(), array).message.is(code::kRequestOverAccountLimit));
+  EXPECT_EQ(c.run(alice(), array).message,
+            code::kRequestOverAccountSubmitLimit("lab", "alice", "user alice in ", 0, 3, 4));
   array.array = std::vector<uint32_t>{1, 2, 3};
   EXPECT_EQ(c.run(alice(), array).status, 0);
-  EXPECT_TRUE(c.run(alice(), array).message.is(code::kAccountSubmitLimit));
+  EXPECT_EQ(c.run(alice(), array).message,
+            code::kAccountSubmitLimit("lab", "alice", "user alice in ", 3, 3));
 }
 
 TEST(SiteCodes, AShortenedMessageKeepsItsCode) {

@@ -282,7 +282,7 @@ class RestoreTest(DisasterCase):
         self.await_lines("runs", 2)
         self.cluster.restore("backup")
         self.reach(job_id, "LOST")
-        self.assertEqual(self.cluster.job(job_id)["reason_code"], "ended_after_backup")
+        self.assertEqual(self.cluster.job(job_id)["reason_code"], "attempt_unknown_to_worker")
         self.xce("requeue", job_id)
         self.reach(job_id, "COMPLETED")
         self.assertEqual(self.cluster.lines("runs"), ["1", "2", "1002"])

@@ -27,6 +27,7 @@
 #include "libxce/client/settings.h"
 #include "libxce/codes/code.h"
 #include "libxce/codes/coded_status.h"
+#include "libxce/codes/oversized.h"
 #include "libxce/text/words.h"
 
 namespace xce::cli {
@@ -227,9 +228,8 @@ absl::Status Session::error(const std::string& what, int rc) const {
   const CodedText failure = client::last_failure(rc);
   absl::StrAppend(&text, what.empty() ? "" : ": ",
                   printable(readable_text(failure.with_text(detail))));
-  const CodeRow* const row = find_code(failure.code());
-  const bool waiting_is_useless =
-      code == absl::StatusCode::kResourceExhausted && row != nullptr && row->retry == Retry::kNever;
+  const bool waiting_is_useless = code == absl::StatusCode::kResourceExhausted &&
+                                  retry_class_of(failure, Retry::kLater) == Retry::kNever;
   const std::string step = waiting_is_useless ? "" : next_step(code);
   if (!absl::StrContains(detail, step)) absl::StrAppend(&text, "; ", step);
   if (connection_.verbose && last.trail[0] != '\0')

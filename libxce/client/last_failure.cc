@@ -8,6 +8,7 @@
 #include "libxce/client/context.h"
 #include "libxce/client/operations.h"
 #include "libxce/codes/client.h"
+#include "libxce/codes/oversized.h"
 #include "libxce/json/json.h"
 
 namespace xce::client {
@@ -61,7 +62,10 @@ const CodeRow& failure_row(int status) {
 Retry retry_class_of(int status) {
   if (status >= 0) return Retry::kNever;
   const bool in_doubt = has_details(status) && last_error()->outcome == XCE_OUTCOME_MAYBE;
-  return in_doubt ? Retry::kCheck : failure_row(status).retry;
+  if (in_doubt) return Retry::kCheck;
+  const CodeRow& row = failure_row(status);
+  const bool is_own_row = has_own_code(status) && kept_failure().code() == row.name;
+  return is_own_row ? xce::retry_class_of(kept_failure(), row.retry) : row.retry;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
+#include "libxce/codes/oversized.h"
 
 namespace xce {
 namespace {
@@ -69,6 +70,12 @@ std::string_view argument_of(const CodedText& value, std::string_view name) {
   const size_t position = position_of(*row, name);
   if (position >= value.arguments().size()) return {};
   return value.arguments()[position];
+}
+
+Retry retry_class_of(const CodedText& value, Retry if_unknown) {
+  const CodeRow* const row = find_code(value.code());
+  if (row == nullptr) return if_unknown;
+  return argument_of(value, "oversized").empty() ? row->retry : Retry::kNever;
 }
 
 CodedText code::make(const char* name, std::vector<std::string> arguments, const char* text) {

@@ -8,6 +8,10 @@
 #include "absl/strings/str_replace.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/jobs.h"
+#include "libxce/codes/oversized.h"
+#include "libxce/codes/restores.h"
+#include "libxce/codes/scheduler.h"
+#include "libxce/codes/site.h"
 
 namespace xce {
 namespace {
@@ -59,6 +63,23 @@ TEST(Codes, AnotherWordingHasTheSameCode) {
   EXPECT_EQ(value.code(), "job_not_found");
   EXPECT_EQ(argument_of(value, "job"), "17");
   EXPECT_EQ(find_code("no_such_job"), nullptr);
+}
+
+TEST(Codes, AnOversizedRequestHasTheUsualCodeButCanNeverSucceed) {
+  const CodedText full = code::kQueuePendingLimit("ann", 2, "q", 2);
+  const CodedText oversized = code::kRequestOverQueuePendingLimit("ann", 0, "q", 2, 5);
+  EXPECT_EQ(oversized.code(), "queue_pending_limit");
+  EXPECT_EQ(argument_of(oversized, "oversized"), "5");
+  EXPECT_EQ(retry_class_of(oversized, Retry::kSoon), Retry::kNever);
+  EXPECT_EQ(retry_class_of(full, Retry::kSoon), Retry::kLater);
+  EXPECT_EQ(retry_class_of("no code", Retry::kSoon), Retry::kSoon);
+}
+
+TEST(Codes, SituationsOf05KeepTheirCodes) {
+  EXPECT_EQ(code::kWaitingForRetry("noon").code(), "waiting_for_begin_time");
+  EXPECT_EQ(code::kLicensesKeptForJob(1).code(), "waiting_behind_job");
+  EXPECT_EQ(code::kLimitKeptForJob(1).code(), "waiting_behind_job");
+  EXPECT_EQ(code::kEndedAfterBackup("n1").code(), "attempt_unknown_to_worker");
 }
 
 }  // namespace

@@ -46,6 +46,9 @@ RETRY_CLASSES = ("never", "soon", "later", "check")
 NAME = re.compile(r"[a-z][a-z0-9_]{0,63}")
 PLACEHOLDER = re.compile(r"\{([a-z][a-z0-9_]*)\}")
 MAX_ARGUMENTS = 16
+OVERSIZED = "oversized"
+# Declared beside the wordings that have that argument, and defined in code.cc.
+RETRY_CLASS_OF = "namespace xce { Retry retry_class_of(const CodedText& value, Retry if_unknown); }"
 
 
 @dataclass
@@ -58,16 +61,22 @@ class Row:
     retry: str = ""
     slurm: str = ""
     same_as: str = ""  # the code of which this row is another wording
+    oversized: bool = False  # the code has the optional last argument of that name
 
 
 def camel(name: str) -> str:
     return "k" + "".join(word.capitalize() for word in name.split("_"))
 
 
+def all_arguments(row: Row) -> list[str]:
+    return [*row.arguments, OVERSIZED] if row.oversized else row.arguments
+
+
 def fault_of(row: Row) -> str:
     if not all(NAME.fullmatch(name) for name in [row.name, *row.arguments]):
         return "names must have 1 to 64 lower-case letters, digits and underscores"
-    if len(row.arguments) > MAX_ARGUMENTS or len(set(row.arguments)) != len(row.arguments):
+    names = all_arguments(row)
+    if len(names) > MAX_ARGUMENTS or len(set(names)) != len(names):
         return f"it needs at most {MAX_ARGUMENTS} arguments, with different names"
     if unknown := set(PLACEHOLDER.findall(row.text)) - set(row.arguments):
         return f"the text uses {sorted(unknown)}, which are not among its arguments"
@@ -94,7 +103,8 @@ def resolve(row: Row, table: dict[str, Row]) -> None:
         code = table.get(row.same_as)
         if code is None or code.same_as or row != Row(row.name, row.text, same_as=row.same_as):
             sys.exit(f"{row.name}: same_as must name a code, and the only other key must be text")
-        row.arguments = code.arguments
+        is_oversized = code.oversized and OVERSIZED in PLACEHOLDER.findall(row.text)
+        row.arguments = all_arguments(code) if is_oversized else code.arguments
     if fault := fault_of(row):
         sys.exit(f"{row.name}: {fault}")
 
@@ -110,6 +120,7 @@ def constant(row: Row) -> str:
 
 def header(rows: list[Row]) -> str:
     constants = map(constant, rows)
+    has_oversized = any(OVERSIZED in row.arguments for row in rows)
     return "\n".join(
         [
             "#pragma once",
@@ -117,6 +128,7 @@ def header(rows: list[Row]) -> str:
             "namespace xce::code {",
             *constants,
             "}",
+            *([RETRY_CLASS_OF] if has_oversized else []),
             "",
         ]
     )
@@ -126,7 +138,7 @@ def initializer(row: Row) -> str:
     status, retry, http_status, exit_code = STATUSES[row.status]
     name, arguments, text, slurm = (
         json.dumps(text, ensure_ascii=False)
-        for text in (row.name, " ".join(row.arguments), row.text, row.slurm)
+        for text in (row.name, " ".join(all_arguments(row)), row.text, row.slurm)
     )
     enums = f"Why::{camel(row.why)}, Retry::{camel(row.retry or retry)}"
     classes = f"{status}, {enums}, {http_status}, {exit_code}"

@@ -32,8 +32,18 @@ void each_holder(const JobSpec& spec, bool waits, const Each& each) {
   if (spec.step) return;
   each(absl::StrCat("queue ", spec.queue), spec.user);
   if (spec.account.empty() && spec.options.empty()) return;  // as with most jobs
-  for (const std::string& other : spec.options->queues)
-    if (waits && other != spec.queue) each(absl::StrCat("queue ", other), spec.user);
+  std::string others;
+  for (const std::string& other : spec.options->queues) {
+    if (!waits || other == spec.queue) continue;
+    each(absl::StrCat("queue ", other), spec.user);
+    absl::StrAppend(&others, ",", other);
+  }
+  // A QOS can apply to such a job in several ways, and counts it once: see account_rules.cc.
+  if (!others.empty() || !spec.options->qos.empty()) {
+    const std::string ways = absl::StrCat("in ", spec.queue, others, " ", spec.options->qos);
+    each(ways, spec.user);
+    each(ways, std::string());
+  }
   for (const auto& [kind, name] :
        {std::pair{"account ", &spec.account.get()}, {"qos ", &spec.options->qos}}) {
     if (name->empty()) continue;

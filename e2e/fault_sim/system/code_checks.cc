@@ -10,13 +10,20 @@
 namespace xce::sim {
 namespace {
 
+size_t wanted_arguments(const CodeRow& row, const CodedText& value) {
+  const std::vector<std::string_view> names = argument_names(row);
+  const bool lacks_optional =
+      !names.empty() && names.back() == "oversized" && argument_of(value, "oversized").empty();
+  return names.size() - (lacks_optional ? 1 : 0);
+}
+
 // Returns the value's row, or null if it has none.
 const CodeRow* checked_row(Findings& findings, const char* what, const CodedText& value) {
   const CodeRow* const row = find_code(value.code());
   if (row == nullptr) {
     findings.broken(Rule::kCodes, what, " \"", value.text(), "\" has the code '", value.code(),
                     "', which is not in the table");
-  } else if (const size_t wanted = argument_names(*row).size();
+  } else if (const size_t wanted = wanted_arguments(*row, value);
              value.arguments().size() != wanted) {
     findings.broken(Rule::kCodes, what, " ", value.code(), " has ", value.arguments().size(),
                     " arguments instead of ", wanted);

@@ -9,12 +9,10 @@ namespace xce::slurm {
 std::string refusing_limit_word(const absl::Status& status) {
   const CodedText refusal = coded_text_of(status);
   const bool of_user = !argument_of(refusal, "user").empty();
-  if (refusal.is(code::kAccountSubmitLimit, code::kAccountPendingLimit, code::kAccountAllowsNoJobs,
-                 code::kRequestOverAccountLimit))
+  if (refusal.is(code::kAccountSubmitLimit, code::kAccountPendingLimit, code::kAccountAllowsNoJobs))
     return of_user ? "AssocMaxSubmitJobLimit" : "AssocGrpSubmitJobsLimit";
   if (refusal.is(code::kQosSubmitLimit, code::kQosPendingLimit, code::kQosAllowsNoJobs,
-                 code::kRequestOverQosLimit, code::kQueuePendingLimit,
-                 code::kRequestOverQueueLimit))
+                 code::kQueuePendingLimit))
     return of_user ? "QOSMaxSubmitJobPerUserLimit" : "QOSGrpSubmitJobsLimit";
   constexpr struct {
     code::Code<5> refusal;
@@ -35,8 +33,7 @@ std::string refusing_limit_word(const absl::Status& status) {
 }
 
 bool is_final_refusal(const absl::Status& status) {
-  const CodeRow* const row = find_code(coded_text_of(status).code());
-  return row != nullptr && row->retry == Retry::kNever;
+  return retry_class_of(coded_text_of(status), Retry::kLater) == Retry::kNever;
 }
 
 }  // namespace xce::slurm

@@ -174,7 +174,8 @@ TEST(LimitWords, NameTheLimitAndWhoseItIs) {
   const auto status_of = [](const CodedText& refusal) {
     return coded_status(absl::StatusCode::kResourceExhausted, refusal);
   };
-  const absl::Status oversized = status_of(code::kRequestOverQosLimit("few", "ann", "", 3, 4));
+  const absl::Status oversized =
+      status_of(code::kRequestOverQosSubmitLimit("few", "ann", "", 0, 3, 4));
   EXPECT_EQ(refusing_limit_word(oversized), "QOSMaxSubmitJobPerUserLimit");
   EXPECT_TRUE(is_final_refusal(oversized));
   const absl::Status full = status_of(code::kAccountSubmitLimit("lab", "", "", 3, 3));

@@ -95,10 +95,12 @@ CodedText limit_reason(const View& view, const Limit& limit) {
 
 CodedText kept_limit_reason(const View& view, const Refusal& refusal) {
   const Holder& holder = refusal.limit.holder;
-  return code::kLimitKeptForJob(refusal.job, kHolderKinds.at(holder.kind),
-                                holder.kind == Holder::kArray
-                                    ? absl::StrCat(holder.name)
-                                    : view.name(static_cast<NameId>(holder.name)));
+  const std::string name = holder.kind == Holder::kArray
+                               ? absl::StrCat(holder.name)
+                               : view.name(static_cast<NameId>(holder.name));
+  const CodedText reason = code::kLimitKeptForJob(refusal.job);
+  return reason.with_text(absl::StrCat(reason.text(), "; the limit is that of ",
+                                       kHolderKinds.at(holder.kind), " '", name, "'"));
 }
 
 }  // namespace xce::sched

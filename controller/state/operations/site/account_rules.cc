@@ -1,10 +1,12 @@
 #include "controller/state/operations/site/account_rules.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_split.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/budget.h"
@@ -33,6 +35,9 @@ struct QuotaHolder {
   }
 };
 
+// Before 0.6, the QOS of a queue counted the jobs of each queue separately.
+bool qos_spans_queues(const Tables& tables) { return tables.follows(rule::kFootprints); }
+
 std::vector<QuotaHolder> holders_of(const Tables& tables, const AccountChain& chain,
                                     const Queue& queue, const JobSpec& spec) {
   std::vector<QuotaHolder> holders;
@@ -49,18 +54,72 @@ std::vector<QuotaHolder> holders_of(const Tables& tables, const AccountChain& ch
         {Why::kQosLimit, name, qos->each_user, nullptr, kind + counted, spec.user, true});
   };
   add_qos(spec.options->qos, "qos ", spec.options->qos);
-  add_qos(queue.limits_qos, "queue ", queue.name);
+  if (!qos_spans_queues(tables))
+    add_qos(queue.limits_qos, "queue ", queue.name);
+  else if (queue.limits_qos != spec.options->qos)
+    add_qos(queue.limits_qos, "qos ", queue.limits_qos);
   return holders;
 }
 
 std::vector<QuotaHolder> earlier_holders(const Tables& tables, const JobSpec* before) {
   if (before == nullptr) return {};
-  return holders_of(tables, account_chain(tables.policies.all(), before->account, before->user),
-                    tables.queues.at(before->queue), *before);
+  std::vector<QuotaHolder> holders =
+      holders_of(tables, account_chain(tables.policies.all(), before->account, before->user),
+                 tables.queues.at(before->queue), *before);
+  if (!qos_spans_queues(tables)) return holders;
+  for (const std::string& name : before->options->queues) {
+    const auto queue = tables.queues.find(name);
+    if (queue == tables.queues.end() || queue->second.limits_qos.empty()) continue;
+    for (QuotaHolder& holder : holders_of(tables, {}, queue->second, *before))
+      holders.push_back(std::move(holder));
+  }
+  return holders;
+}
+
+// The waiting or unfinished jobs that name the holder's QOS or are in a queue with its limits.
+uint64_t jobs_of_qos(const Tables& tables, const QuotaHolder& holder, bool only_waiting) {
+  const auto jobs_of = [&](const std::string& counted) {
+    return only_waiting ? tables.jobs.waiting(counted, holder.user)
+                        : tables.jobs.unfinished(counted, holder.user);
+  };
+  std::set<std::string> limited;
+  uint64_t sum = 0;
+  for (const auto& [name, queue] : tables.queues) {
+    if (queue.limits_qos != holder.name) continue;
+    limited.insert(name);
+    sum += holder.per_user ? jobs_of("queue " + name)
+                           : queue.pending + (only_waiting ? 0 : queue.running);
+  }
+  if (limited.empty()) return jobs_of(holder.counted);
+  // Corrects the sum for jobs with a QOS or several queues, which count as "in QUEUE,QUEUE QOS".
+  const std::string prefix = "in ";
+  std::set<std::string> all_ways;
+  tables.jobs.each_total(prefix, [&](const std::string& ways, uint64_t) { all_ways.insert(ways); });
+  for (const std::string& ways : all_ways) {
+    tables.count_progress();
+    const size_t end = ways.find(' ', prefix.size());
+    const std::vector<std::string> queues =
+        absl::StrSplit(ways.substr(prefix.size(), end - prefix.size()), ',');
+    uint64_t limited_queues = 0;
+    for (const std::string& queue : queues) limited_queues += limited.count(queue);
+    const uint64_t jobs = jobs_of(ways);
+    if (limited_queues != 0 || ways.substr(end + 1) == holder.name) sum += jobs;
+    // A queue's own totals have only the jobs whose first queue it is.
+    sum -= jobs * (holder.per_user ? limited_queues : limited.count(queues.front()));
+  }
+  return sum;
+}
+
+uint64_t waiting_jobs(const Tables& tables, const QuotaHolder& holder) {
+  return holder.why == Why::kQosLimit && qos_spans_queues(tables)
+             ? jobs_of_qos(tables, holder, /*only_waiting=*/true)
+             : tables.jobs.waiting(holder.counted, holder.user);
 }
 
 // The jobs that wait or run. Those of an account include its sub-accounts.
 uint64_t submitted_jobs(const Tables& tables, const QuotaHolder& holder) {
+  if (holder.why == Why::kQosLimit && qos_spans_queues(tables))
+    return jobs_of_qos(tables, holder, /*only_waiting=*/false);
   const std::string queue = "queue ";
   if (!holder.user.empty()) return tables.jobs.unfinished(holder.counted, holder.user);
   if (holder.counted.rfind(queue, 0) == 0) {
@@ -71,22 +130,16 @@ uint64_t submitted_jobs(const Tables& tables, const QuotaHolder& holder) {
   return tables.jobs.unfinished_below(holder.name, tables.policies);
 }
 
-// Refuses more jobs than would fit even if the holder had no others.
-Result check_request_size(const QuotaHolder& holder, size_t tasks) {
-  for (const QuotaField field : {&Quota::max_pending, &Quota::max_submitted}) {
-    if (exceeds(holder.quota, field, tasks))
-      return holder.refusal(code::kRequestOverAccountLimit, code::kRequestOverQosLimit,
-                            holder.quota.*field, tasks);
-  }
-  return {};
-}
-
 Result check_job_counts(const Tables& tables, const QuotaHolder& holder, size_t tasks) {
   const Quota& quota = holder.quota;
-  // With a limit of 0, the refusal has another status.
-  if (tables.follows(rule::kWordingIsFree) && quota_limit(quota, &Quota::max_submitted) != 0U)
-    if (Result r = check_request_size(holder, tasks); r.status) return r;
-  const uint64_t waiting = tables.jobs.waiting(holder.counted, holder.user);
+  const auto is_oversized = [&](QuotaField field) {
+    return exceeds(quota, field, tasks) && tables.follows(rule::kWordingIsFree);
+  };
+  const uint64_t waiting =
+      quota_limit(quota, &Quota::max_pending) ? waiting_jobs(tables, holder) : 0;
+  if (is_oversized(&Quota::max_pending))
+    return holder.refusal(code::kRequestOverAccountPendingLimit, code::kRequestOverQosPendingLimit,
+                          waiting, quota.max_pending, tasks);
   // A job that is counted already is only stopped by a limit of 0.
   const bool counted = tasks == 0 && tables.follows(rule::kAdmitOnEveryRoute);
   if (exceeds(quota, &Quota::max_pending, counted ? 1 : waiting + tasks))
@@ -97,6 +150,9 @@ Result check_job_counts(const Tables& tables, const QuotaHolder& holder, size_t 
     return holder.refusal(code::kAccountAllowsNoJobs, code::kQosAllowsNoJobs);
   const uint64_t submitted = tasks == 0 ? 0 : submitted_jobs(tables, holder);
   if (submitted + tasks <= quota.max_submitted) return {};
+  if (is_oversized(&Quota::max_submitted))
+    return holder.refusal(code::kRequestOverAccountSubmitLimit, code::kRequestOverQosSubmitLimit,
+                          submitted, quota.max_submitted, tasks);
   return holder.refusal(code::kAccountSubmitLimit, code::kQosSubmitLimit, submitted,
                         quota.max_submitted);
 }

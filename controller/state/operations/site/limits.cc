@@ -18,38 +18,40 @@ std::string size_words(uint64_t bytes) {
 
 enum class Counted { kJobs, kSteps };
 
-// Refuses a request that would not fit even if there were no other jobs.
-Result check_alone(const std::string& user, const JobUse::Use& more, const Limits& limits) {
-  const std::string scope = user == kAllUsers ? "--all" : "--user " + user;
-  if (limits.jobs != 0 && more.records > limits.jobs)
-    return refuse(
-        code::kRequestOverUserLimit("jobs", limits.jobs, more.records, scope, 2 * more.records));
-  if (limits.bytes == 0 || more.bytes <= limits.bytes) return {};
-  return refuse(code::kRequestOverUserLimit("bytes", size_words(limits.bytes),
-                                            size_words(more.bytes), scope,
-                                            absl::StrCat((2 * more.bytes >> 20) + 1, "M")));
-}
+// The refusals of one setting: for a user's jobs and steps, and for those of all users.
+struct Refusals {
+  code::Code<5> usual;
+  code::Code<6> oversized;
+};
+constexpr Refusals kByCount[] = {{code::kUserJobLimit, code::kRequestOverUserJobLimit},
+                                 {code::kUserStepLimit, code::kRequestOverUserStepLimit},
+                                 {code::kClusterJobLimit, code::kRequestOverClusterJobLimit},
+                                 {code::kClusterStepLimit, code::kRequestOverClusterStepLimit}};
+constexpr Refusals kByBytes[] = {
+    {code::kUserJobBytesLimit, code::kRequestOverUserJobBytesLimit},
+    {code::kUserStepBytesLimit, code::kRequestOverUserStepBytesLimit},
+    {code::kClusterJobBytesLimit, code::kRequestOverClusterJobBytesLimit},
+    {code::kClusterStepBytesLimit, code::kRequestOverClusterStepBytesLimit}};
+
+std::string count_words(uint64_t count) { return absl::StrCat(count); }
 
 // Refuses when there would be more than the limits of all users together, or of one.
 Result check(const Tables& tables, Counted counted, const std::string& user,
              const JobUse::Use& used, const JobUse::Use& more, const Limits& limits) {
-  const bool all = user == kAllUsers, steps = counted == Counted::kSteps;
-  if (tables.follows(rule::kWordingIsFree))
-    if (Result r = check_alone(user, more, limits); r.status) return r;
-  if (const uint64_t sum = used.records + more.records; limits.jobs != 0 && sum > limits.jobs) {
-    const auto limit = steps ? (all ? code::kClusterStepLimit : code::kUserStepLimit)
-                             : (all ? code::kClusterJobLimit : code::kUserJobLimit);
-    return refuse(
-        limit(user, used.records, more.records, limits.jobs, std::max(2 * limits.jobs, sum)));
-  }
-  if (const uint64_t sum = used.bytes + more.bytes; limits.bytes != 0 && sum > limits.bytes) {
-    const auto limit = steps ? (all ? code::kClusterStepBytesLimit : code::kUserStepBytesLimit)
-                             : (all ? code::kClusterJobBytesLimit : code::kUserJobBytesLimit);
-    return refuse(limit(user, size_words(used.bytes), size_words(more.bytes),
-                        size_words(limits.bytes),
-                        (std::max(2 * limits.bytes, sum) + (1 << 20) - 1) >> 20));
-  }
-  return {};
+  const size_t which = (user == kAllUsers ? 2 : 0) + (counted == Counted::kSteps ? 1 : 0);
+  const auto check_one = [&](const Refusals& codes, uint64_t has, uint64_t asked, uint64_t limit,
+                             std::string (*words)(uint64_t), uint64_t unit) -> Result {
+    if (limit == 0 || has + asked <= limit) return {};
+    const uint64_t suggested = (std::max(2 * limit, has + asked) + unit - 1) / unit;
+    const std::string size = words(asked);
+    return refuse(asked > limit && tables.follows(rule::kWordingIsFree)
+                      ? codes.oversized(user, words(has), size, words(limit), suggested, size)
+                      : codes.usual(user, words(has), size, words(limit), suggested));
+  };
+  Result result =
+      check_one(kByCount[which], used.records, more.records, limits.jobs, count_words, 1);
+  if (result.status != 0) return result;
+  return check_one(kByBytes[which], used.bytes, more.bytes, limits.bytes, size_words, 1U << 20);
 }
 
 Result check_use(const Tables& tables, const Identity& who, const std::string& user,

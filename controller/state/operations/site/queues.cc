@@ -152,7 +152,7 @@ Result check_pending(const Tables& tables, const Queue& queue, const std::string
   const uint32_t waiting = tables.jobs.waiting("queue " + queue.name, user);
   if (waiting + more <= most) return {};
   if (more > most && tables.follows(rule::kWordingIsFree))
-    return refuse(code::kRequestOverQueueLimit(user, queue.name, most, more));
+    return refuse(code::kRequestOverQueuePendingLimit(user, waiting, queue.name, most, more));
   return refuse(code::kQueuePendingLimit(user, waiting, queue.name, most));
 }
 
