@@ -300,5 +300,25 @@ TEST_F(Tokens, OnlyUnnamedOnesLeaveAFullList) {
   EXPECT_EQ(state.tokens().size(), 1U);
 }
 
+TEST_F(Delegation, RefusesTheNameRootAndTextsThatCannotBeExported) {
+  EXPECT_EQ(put(cora, "root", "", below("lab")), "account_name_needs_admin");
+  for (const std::string odd : {"caf\xe9", "\xed\xa0\x80", "\xc0\xaf", "\xf4\x90\x80\x80"}) {
+    const Edit edits[] = {[&](PolicyControl&, Association& of) { of.description = odd; },
+                          [&](PolicyControl&, Association& of) { of.organization = odd; },
+                          [&](PolicyControl&, Association& of) { of.coordinators = {odd}; },
+                          [&](PolicyControl&, Association& of) {
+                            of.max_gres.push_back({odd, 1});
+                          }};
+    for (const Edit& edit : edits) EXPECT_EQ(put(cora, "wet", "", edit), "delegated_text_invalid");
+    EXPECT_EQ(put(cora, "wet", odd), "delegated_text_invalid");
+  }
+  for (const char* const name : {"a\nb", "\x1b[2J", "\xc2\x9b"})
+    EXPECT_EQ(put(cora, "wet", name), "delegated_text_invalid");
+  EXPECT_EQ(put(cora, "wet", "zo\xc3\xab"), "");
+  const Edit latin = [](PolicyControl&, Association& of) { of.description = "caf\xe9"; };
+  EXPECT_EQ(put(root(), "wet", "", latin), "");
+  EXPECT_EQ(put(cora, "wet", ""), "");
+}
+
 }  // namespace
 }  // namespace xce::state

@@ -262,6 +262,23 @@ TEST_F(PartQueues, AWaitingJobCannotBypassALaterLimit) {
   EXPECT_EQ(c.job(held).state, JobState::kHeld);
 }
 
+TEST_F(PartQueues, ARequeueChecksTheGroupsOfEachQueue) {
+  const JobId parts = submit().job;
+  ASSERT_TRUE(starts_on(parts, {"a", "c"}));
+  JobSpec either = Cluster::with([](JobOptions& options) { options.queues = {"gpu", "cpu"}; });
+  const JobId in_gpu = c.start(either, {"c"});
+  either = Cluster::with([](JobOptions& options) { options.queues = {"cpu", "gpu"}; });
+  const JobId in_cpu = c.start(either, {"a"});
+  gpu.allowed_groups = {"others"};
+  update_queues();
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, parts), E_XCE_PERM);
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, in_gpu), E_XCE_PERM);
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, in_cpu), 0);
+  c.end(in_cpu, JobState::kKilled);
+  EXPECT_EQ(c.shows(in_cpu), "PENDING");
+  EXPECT_EQ(c.job(in_cpu).spec.options->queues, std::vector<std::string>{"cpu"});
+}
+
 // The scheduler has always added them up, so such a job could never start.
 TEST(SharedFit, GpusPerHostAndPerTaskAreAddedUpSince06) {
   AttemptCluster c(0, kVersion05);

@@ -1,5 +1,6 @@
 // Each rule that refuses a submission, against each other route into PENDING.
 #include <functional>
+#include <random>
 #include <string>
 
 #include "controller/state/attempts_testutil.h"
@@ -296,6 +297,87 @@ TEST(QueueTime, AJobWithoutALimitStartsWithTheNewMaximum) {
     limit_queue_to_a_minute(c);
     c.start_again(id, {"n1"});
     EXPECT_EQ(c.job(id).spec.time_limit_s, version == kVersion05 ? 60U : 0U);
+  }
+}
+
+TEST(RaisedPriority, EndsWithAnOwnersRequeueAndWithTheRunOfASeries) {
+  for (const ClusterVersion version : {kVersion05, kVersion06}) {
+    AttemptCluster c(1, version);
+    const JobSpec daily = Cluster::with([](JobOptions& o) { o.calendar = "@daily"; });
+    const JobId ended = c.start(a_job(), {"n1"}), running = c.start(a_job(), {"n1"});
+    const JobId of_root = c.run(root(), daily).job, of_alice = c.run(alice(), daily).job;
+    JobControl raise{{ended, running, of_root, of_alice}, JobAction::kModify};
+    raise.modify_mask = bit_of(JobChange::priority);
+    raise.modify.priority = 1000;
+    ASSERT_EQ(c.run(root(), raise).count, 4U);
+    c.pass(60'000);
+    for (const JobId id : {of_root, of_alice}) c.start_again(id, {"n1"});
+    for (const JobId id : {ended, of_root, of_alice}) c.end(id, JobState::kCompleted);
+    for (const JobId id : {ended, running}) EXPECT_EQ(c.order(alice(), JobAction::kRequeue, id), 0);
+    EXPECT_EQ(c.job(of_alice + 1).spec.priority, 1000);
+    for (const JobId id : {ended, running, of_alice + 2})
+      EXPECT_EQ(c.job(id).spec.priority, version == kVersion06 ? 0 : 1000) << id;
+  }
+}
+
+// The queues a and b have the limits of the QOS lim, and the queue default has none.
+struct SharedQos : AttemptCluster {
+  SharedQos(ClusterVersion version, Quota Qos::*scope, QuotaField field, uint32_t limit)
+      : AttemptCluster(1, version) {
+    Policy policy;
+    policy.kind = PolicyKind::kQos;
+    policy.qos.name = "lim";
+    policy.qos.*scope.*field = limit;
+    EXPECT_EQ(run(root(), PolicyControl{false, policy, true}).message, "");
+    Queue queue;
+    queue.limits_qos = "lim";
+    for (const char* const name : {"a", "b"}) {
+      queue.name = name;
+      EXPECT_EQ(run(root(), QueueControl{QueueAction::kCreate, queue}).message, "");
+    }
+  }
+  static JobSpec in(const std::vector<std::string>& queues, const char* qos = "") {
+    JobSpec spec = with([&](JobOptions& options) {
+      options.qos = qos;
+      if (queues.size() > 1) options.queues = queues;
+    });
+    spec.queue = queues[0];
+    return spec;
+  }
+};
+
+TEST(LimitsQos, CountsEachJobOfAllItsQueuesOnce) {
+  constexpr uint32_t kLimit = 5;
+  const std::vector<std::string> choices[] = {
+      {"a"}, {"b"}, {"default"}, {"a", "b"}, {"default", "b"}};
+  for (uint32_t seed = 0; seed < 40; ++seed) {
+    std::mt19937 random(seed);
+    const bool per_user = seed % 2 == 0;
+    SharedQos c(kVersion06, per_user ? &Qos::each_user : &Qos::all,
+                seed % 4 < 2 ? &Quota::max_submitted : &Quota::max_pending, kLimit);
+    uint32_t jobs[2] = {};
+    for (int i = 0; i < 30; ++i) {
+      const size_t user = random() % 2;
+      const std::vector<std::string>& queues = choices[random() % std::size(choices)];
+      const bool names_qos = random() % 3 == 0;
+      uint32_t& counted = jobs[per_user ? user : 0];
+      const Result result =
+          c.run(user == 0 ? alice() : bob(), c.in(queues, names_qos ? "lim" : ""));
+      const bool is_free = !names_qos && queues[0] == "default";
+      ASSERT_EQ(result.status == 0, is_free || counted < kLimit) << seed << " " << i;
+      if (counted < kLimit && (!is_free || queues.size() > 1)) ++counted;
+    }
+  }
+}
+
+TEST(LimitsQos, AMoveBetweenItsQueuesAddsNoJob) {
+  for (const ClusterVersion version : {kVersion05, kVersion06}) {
+    SharedQos c(version, &Qos::each_user, &Quota::max_submitted, 1);
+    JobControl move{{c.run(alice(), c.in({"a"})).job}, JobAction::kModify};
+    move.modify_mask = bit_of(JobChange::queue);
+    move.modify.queue = "b";
+    EXPECT_EQ(c.run(alice(), move).message, "");
+    EXPECT_EQ(c.run(alice(), c.in({"a"})).status, version == kVersion06 ? E_XCE_BUSY : 0);
   }
 }
 

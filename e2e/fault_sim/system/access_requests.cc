@@ -131,6 +131,15 @@ std::string reshape_account(Caller& caller) {
     text = absl::StrCat("create below ", control.policy.association.parent = some_account(caller),
                         ", ");
   text += change_setting(random, &control);
+  if (Association& record = control.policy.association;
+      !control.remove &&
+      caller.scene.rights.back().role_of(Subject(caller.client.who().user)) <
+          SiteRole::kAdministrator &&
+      random.one_in(16)) {
+    const bool renames = user.empty() && random.one_in(2);
+    (renames ? record.account : record.description) = renames ? "root" : "caf\xe9";
+    text += renames ? ", as root" : ", in Latin-1";
+  }
   return with_outcome(
       absl::StrCat("account ", account, user.empty() ? "" : " user ", user, ": ", text),
       caller.write(control));

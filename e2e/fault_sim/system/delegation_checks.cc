@@ -172,6 +172,10 @@ void check_delegated_change(Scene& scene, const Subject& sender, const PolicyCon
   const Association* const old = before.find(named.account, named.user);
   if (top_above(change, old != nullptr ? *old : named) == nullptr || control.reset_used)
     scene.findings.broken(Rule::kPermission, sender.user, " could change ", label(named));
+  const bool has_new_text = old == nullptr || old->description != named.description;
+  if (!control.remove && ((named.account == "root" && old == nullptr) ||
+                          (has_new_text && named.description.find('\xe9') != std::string::npos)))
+    scene.findings.broken(Rule::kDelegation, sender.user, " stored a reserved name or an odd text");
   for (const std::string& what : {foreign_record(change), foreign_default(change), excess(change),
                                   moved_usage(scene, change)})
     if (!what.empty()) scene.findings.broken(Rule::kDelegation, sender.user, " ", what);

@@ -129,6 +129,10 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
     const Job& record = scene_.history.jobs.at(id).record;
     if (!record.admin_hold && changes_.by_admin.count(id) == 0)
       check_admitted(scene_, record, decided);
+    if (decided.requeued && record.spec.priority > 0 && changes_.by_admin.count(id) == 0 &&
+        scene_.state.version() >= state::kVersion06)
+      scene_.findings.broken(Rule::kAdmission, "job ", id,
+                             " keeps its priority in a user's requeue");
     if (decided.account && changes_.by_admin.empty() && !changes_.unlimited)
       check_job_count(scene_, record);
   }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -20,11 +21,16 @@ using NameId = uint32_t;  // of an interned name; 0: ""
 struct Owner {  // of a job
   NameId user = 0, queue = 0, account = 0;
   NameId reservation = 0;  // that it names
+  std::shared_ptr<const std::vector<NameId>> part_queues;  // null: all parts are in `queue`
 
   // For is_reservation_member().
   using Names = std::vector<NameId>;
   bool user_in(const Names& names) const { return has(names, user); }
-  bool queue_in(const Names& names) const { return has(names, queue); }
+  bool queue_in(const Names& names) const {
+    const auto is_listed = [&names](NameId name) { return has(names, name); };
+    return is_listed(queue) &&
+           (!part_queues || std::all_of(part_queues->begin(), part_queues->end(), is_listed));
+  }
   bool account_in(const Names& names) const { return has(names, account); }
   static bool has(const Names& names, NameId name) {
     return name != 0 && std::binary_search(names.begin(), names.end(), name);

@@ -50,6 +50,25 @@ TEST_F(ReservationTest, OthersStartThereOnlyWhenTheyEndBefore) {
   EXPECT_THAT(s.reason(2), HasSubstr("(reservation 'exam'); a shorter time limit"));
 }
 
+TEST_F(ReservationTest, AllPartsOfAJobMustBeInItsQueues) {
+  for (const char* const name : {"h1", "h2"}) s.host(name, 8);
+  s.queue("lab");
+  s.tell_queues();
+  reserve({"h1", "h2"}, 0, 200);
+  for (const JobId id : {1, 2}) {
+    JobOptions options;
+    options.parts.resize(2);
+    options.parts[0].queue = "lab";
+    options.parts[1].queue = id == 1 ? "default" : "lab";
+    JobSpec& spec = job(id, 10).spec;
+    spec.queue = "lab";
+    spec.nodes = 2;
+    spec.options = std::move(options);
+  }
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(2));
+}
+
 TEST_F(ReservationTest, WhileItIsInForceOthersHaveOtherHosts) {
   s.host("h1", 8);
   s.host("h2", 1);

@@ -67,6 +67,12 @@ ClassKey JobReader::class_of(const JobSpec& spec, bool heard) {
   key.account = names_.known(spec.account);  // others matter to nobody
   key.qos = names_.known(spec.options->qos);
   key.need.owner = {key.user, key.queue, key.account};
+  if (key.terms && !key.terms->queues.empty()) {
+    auto queues = std::make_shared<std::vector<NameId>>();
+    for (const std::string& queue : key.terms->queues)
+      queues->push_back(heard ? names_.intern(queue) : names_.known(queue));
+    key.need.owner.part_queues = std::move(queues);
+  }
   if (const std::string& named = spec.options->reservation; !named.empty())
     key.need.owner.reservation = heard ? names_.intern(named) : names_.known(named);
   key.negated_priority = -static_cast<int64_t>(spec.priority);

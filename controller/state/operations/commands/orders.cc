@@ -11,6 +11,7 @@
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/pausing.h"
 #include "controller/state/operations/jobs/recovery.h"
+#include "controller/state/operations/jobs/several_queues.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/site.h"
@@ -133,12 +134,19 @@ JobSpec spec_for_requeue(const ApplyContext& context, const Job& job) {
   return spec;
 }
 
+// A requeue is new work, for which the caller could not have asked for a priority above 0.
+void drop_raised_priority(const Request& request, JobSpec& spec) {
+  if (request.follows(rule::kRequeueIsNewWork) && !may_exceed_limits(request))
+    spec.priority = std::min(spec.priority, 0);
+}
+
 Verdict requeue_ended(const Request& request, const Tasks& of) {
   Tables& tables = request.context.tables;
   if (!of.job.spec.options->calendar.empty()) return refused(of, code::kCannotRequeueRecurringJob);
   if (tables.queues.count(of.job.spec.queue) == 0 && of.job.spec.options->queues.empty())
     return refused(of, code::kRequeueQueueDeleted, of.job.spec.queue);
   JobSpec spec = spec_for_requeue(request.context, of.job);
+  drop_raised_priority(request, spec);
   if (Result r = admit_next(request, of, {Route::kRequeue, request.command.who, of.count}, spec);
       r.status)
     return refused(r);
@@ -154,6 +162,19 @@ Verdict requeue_ended(const Request& request, const Tasks& of) {
   return changed();
 }
 
+// For a user's requeue of a running job. Changes in `spec` only what the restart cannot decide.
+Result admit_next_run(const Request& request, const Tasks& of, JobSpec& spec) {
+  const Identity& who = request.command.who;
+  const bool is_new_work = request.follows(rule::kRequeueIsNewWork);
+  Admission admission{Route::kRepeat, who};
+  admission.automatic = !is_new_work && !spec.options->queues.empty();
+  JobSpec admitted = spec;
+  if (Result r = admit_next(request, of, admission, admitted); r.status) return r;
+  drop_raised_priority(request, spec);
+  if (!is_new_work || who.user != spec.user) return {};
+  return leave_queues_of_lost_groups(request.context.tables, who, spec);
+}
+
 // The job is admitted now so that a refusal leaves it running, and again when it has stopped.
 Verdict requeue_running(const Request& request, const Tasks& of) {
   Tables& tables = request.context.tables;
@@ -164,11 +185,13 @@ Verdict requeue_running(const Request& request, const Tasks& of) {
   if (stopping && of.job.attempts->stop != StopCause::kPreempted && !of.job.admin_suspend &&
       (!holds || is_held_by_caller(request, of.job)))
     return unchanged();
-  if (JobSpec spec = of.job.spec; !admin)
-    if (Result r = admit_next(request, of, {Route::kRepeat, request.command.who}, spec); r.status)
-      return refused(r);
+  JobSpec spec = of.job.spec;
+  if (!admin)
+    if (Result r = admit_next_run(request, of, spec); r.status) return refused(r);
   tables.requeue_wanted.insert(of.first);
   Job& job = own(request, of);
+  if (!admin && request.follows(rule::kRequeueIsNewWork))
+    tables.jobs.set_spec(job, std::move(spec));
   job.admin_suspend = job.admin_kill = false;
   if (job.why == Why::kPreempted) job.why = Why::kNone;
   if (holds) set_hold(request, job);

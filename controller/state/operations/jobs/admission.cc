@@ -61,7 +61,7 @@ uint64_t admission_work(const Tables& tables, const JobSpec& spec) {
 }
 
 Result admit_automatically(const Tables& tables, Route route, JobSpec& spec, const Job* job) {
-  return admit(tables, {route, owner_identity(tables, spec), 1, nullptr, job}, spec);
+  return admit(tables, {route, Identity(), 1, nullptr, job, /*automatic=*/true}, spec);
 }
 
 void admit_or_hold(ApplyContext& context, Job& job, Route route, bool is_new) {

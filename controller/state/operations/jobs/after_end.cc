@@ -9,6 +9,7 @@
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
+#include "controller/state/tables/roles.h"
 #include "libxce/calendar/calendar.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
@@ -47,6 +48,15 @@ void add_successor(ApplyContext& context, const Job& ended, Job next) {
   if (may_still_run(context.tables, ended.id)) await_predecessor(context, job, ended.id);
 }
 
+// Whether the owner could submit a job with a priority above 0. Their groups are unknown here.
+bool owner_may_raise_priority(const Tables& tables, const JobSpec& spec) {
+  Identity owner = owner_identity(tables, spec);
+  owner.groups.clear();
+  owner.with_roles = true;
+  owner.site_role = role_of(tables, owner);
+  return has_right(owner, authz::Right::kExceedLimits);
+}
+
 // It takes the place of the one that has ended, so its user's limits hold as before.
 void add_next(ApplyContext& context, const Job& ended) {
   const auto queue = context.tables.queues.find(ended.spec.queue);
@@ -55,6 +65,9 @@ void add_next(ApplyContext& context, const Job& ended) {
   job.spec = ended.spec;
   job.spec.submit_key.clear();
   job.spec.hold = false;
+  if (job.spec.priority > 0 && context.tables.follows(rule::kRequeueIsNewWork) &&
+      !owner_may_raise_priority(context.tables, job.spec))
+    job.spec.priority = 0;
   job.compatibility = ended.compatibility;
   job.slurm_rules = ended.slurm_rules;
   wait_for_calendar(context.now_ms, job.spec);

@@ -77,19 +77,9 @@ const Queue* find_queue_or_default(const Tables& tables, const std::string& name
   return nullptr;
 }
 
-// A job that waits again without a request is admitted with its owner's rights in that queue.
-Result admit_as_owner_if_automatic(const Tables& tables, const Admission& admission,
-                                   JobSpec& spec) {
-  if (admission.route != Route::kRepeat && admission.route != Route::kRestart)
-    return admit_to_queue(tables, admission, spec);
-  return admit_to_queue(
-      tables, {admission.route, owner_identity(tables, spec), 1, nullptr, admission.job}, spec);
-}
-
 // Admits the parts that are in a queue in which the job does not count.
 Result admit_guest_parts(const Tables& tables, Admission admission, JobSpec& parts) {
-  if (admission.route != Route::kModify)
-    return admit_as_owner_if_automatic(tables, admission, parts);
+  if (admission.route != Route::kModify) return admit_to_queue(tables, admission, parts);
   JobSpec before = *admission.before;
   before.queue = parts.queue;  // they are not new to it
   const uint32_t most_s = tables.queues.at(parts.queue).max_time_s;
@@ -119,7 +109,7 @@ Result admit_to_part_queues(const Tables& tables, const Admission& admission, Jo
   if (!fit::has_part_queues(spec)) return admit_to_queue(tables, admission, spec);
   if (Result r = choose_counting_queue(tables, spec); r.status) return r;
   const JobSpec asked = spec;
-  if (Result r = admit_as_owner_if_automatic(tables, admission, spec); r.status) return r;
+  if (Result r = admit_to_queue(tables, admission, spec); r.status) return r;
   JobOptions options = spec.options;  // one queue's default memory is not for the other parts
   options.memory_per_cpu_mb = asked.options->memory_per_cpu_mb;
   spec.options = std::move(options);

@@ -210,6 +210,11 @@ Result admit_to_queue(const Tables& tables, const Admission& admission, JobSpec&
   }
   const auto queue = tables.queues.find(spec.queue);
   if (queue == tables.queues.end()) return refuse(code::kNoSuchQueue(spec.queue));
+  if (admission.automatic) {
+    const Identity owner = owner_identity(tables, spec);
+    return admit_to(tables, {admission.route, owner, 1, nullptr, admission.job}, queue->second,
+                    spec);
+  }
   // API servers, operators and administrators submit with the rights of the job's user, but control
   // jobs with those of root.
   if (!has_right(admission.who, authz::Right::kExceedLimits) || is_exempt(admission.who) ||

@@ -26,6 +26,7 @@ struct Admission {
   size_t tasks = 1;
   const JobSpec* before = nullptr;  // of kModify: the job's current request
   const Job* job = nullptr;         // that was accepted earlier and waits again
+  bool automatic = false;           // nobody asked: owner_identity() in each queue replaces `who`
 };
 
 // admit() for a job that names at most one queue.

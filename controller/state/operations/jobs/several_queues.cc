@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/account_rules.h"
+#include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/rights.h"
@@ -56,10 +57,6 @@ Result admit_to_one(const Tables& tables, Admission admission, const JobSpec& sp
   const Queue& queue = found->second;
   *settled =
       admission.route == Route::kSubmit ? only_in_queue(spec, name) : request_in(queue, spec);
-  if (admission.route == Route::kRepeat || admission.route == Route::kRestart)
-    return admit_to_queue(
-        tables, {admission.route, owner_identity(tables, *settled), 1, nullptr, admission.job},
-        *settled);
   if (admission.route != Route::kModify) return admit_to_queue(tables, admission, *settled);
   JobSpec before = *admission.before;
   const bool stays = names_queue(before, name);
@@ -140,6 +137,23 @@ Result admit_to_queues(const Tables& tables, const Admission& admission, JobSpec
   return admitted;
 }
 
+Result leave_queues_of_lost_groups(const Tables& tables, const Identity& owner, JobSpec& spec) {
+  if (spec.options->queues.empty()) return {};
+  JobOptions options = spec.options;
+  options.queues.clear();
+  for (const std::string& name : spec.options->queues) {
+    const auto queue = tables.queues.find(name);
+    const bool has_groups = queue != tables.queues.end() && !queue->second.allowed_groups.empty();
+    Result access = has_groups ? check_access(queue->second, owner, spec.user) : Result();
+    if (access.status == 0)
+      options.queues.push_back(name);
+    else if (name == spec.queue)
+      return access;
+  }
+  spec.options = std::move(options);
+  return {};
+}
+
 Job moved_to_queue(const Tables& tables, const Job& job, const std::string& queue) {
   Job moved = job;
   JobSpec& spec = moved.spec;
@@ -157,8 +171,9 @@ bool leave_unless_admitted(ApplyContext& context, JobId id, const std::string& q
   Job& job = tables.jobs.at(tables.jobs.find(id)->id);
   if (queue == job.spec.queue) return false;
   JobSpec settled;
-  const Identity nobody;  // a restart is admitted with the owner's rights
-  if (admit_to_one(tables, {Route::kRestart, nobody}, job.spec, queue, &settled).status == 0 &&
+  const Identity nobody;
+  const Admission restart{Route::kRestart, nobody, 1, nullptr, nullptr, /*automatic=*/true};
+  if (admit_to_one(tables, restart, job.spec, queue, &settled).status == 0 &&
       (settled.time_limit_s >= job.spec.time_limit_s || job.attempts->admin_time_limit))
     return false;
   JobSpec spec = job.spec;

@@ -31,6 +31,10 @@ Job moved_to_queue(const Tables& tables, const Job& job, const std::string& queu
 // does not choose it again. Returns whether it did. Never takes JobSpec::queue.
 bool leave_unless_admitted(ApplyContext& context, JobId id, const std::string& queue);
 
+// For an owner's requeue of a running job, whose restart will not check groups. Removes the queues
+// whose groups exclude the owner, or refuses if the job runs in one.
+Result leave_queues_of_lost_groups(const Tables& tables, const Identity& owner, JobSpec& spec);
+
 }  // namespace xce::state
 
 #endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_SEVERAL_QUEUES_H_

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"
@@ -166,9 +168,45 @@ size_t bytes_of_record(const Association& association) {
   return encoded_bytes(policy);
 }
 
+// Whether the text is UTF-8, as a configuration file needs. A name also has no control characters.
+bool is_plain_text(const std::string& text, bool is_name) {
+  constexpr uint32_t kLeast[] = {0, 0x80, 0x800, 0x10000};  // by the number of further bytes
+  for (size_t i = 0; i < text.size();) {
+    uint32_t point = static_cast<unsigned char>(text[i++]);
+    if (point >= 0xf8 || (point & 0xc0) == 0x80) return false;
+    const size_t further = point >= 0xf0 ? 3 : point >= 0xe0 ? 2 : point >= 0xc0 ? 1 : 0;
+    if (further != 0) point &= 0x3fU >> further;
+    for (const size_t end = i + further; i < end; ++i) {
+      if (i == text.size() || (text[i] & 0xc0) != 0x80) return false;
+      point = point << 6 | (text[i] & 0x3f);
+    }
+    if (point < kLeast[further] || point > 0x10ffff || (point >= 0xd800 && point < 0xe000))
+      return false;
+    if (is_name && (point < 0x20 || (point >= 0x7f && point < 0xa0))) return false;
+  }
+  return true;
+}
+
+// The texts of a record that are not plain. Other checks cover the names of accounts, queues and QOS.
+std::set<std::string> odd_texts_of(const Association& record) {
+  std::set<std::string> odd;
+  const auto check = [&odd](const std::string& text, bool is_name = true) {
+    if (!is_plain_text(text, is_name)) odd.insert(text);
+  };
+  check(record.description, /*is_name=*/false);
+  check(record.organization, /*is_name=*/false);
+  check(record.user);
+  for (const std::string& name : record.coordinators) check(name);
+  for (const Gres& limit : record.max_gres) check(limit.name);
+  for (const Gres& type : record.guaranteed_gres) check(type.name);
+  for (const TimeBudget& budget : record.budgets) check(budget.resource);
+  return odd;
+}
+
 // Removing such an account would take its jobs and usage off the bill of the accounts above it.
 // Adding it would take them over, or the access that a rule gives to its name.
 bool is_name_in_use(const Tables& tables, const std::string& account) {
+  if (absl::EqualsIgnoreCase(account, "root")) return true;  // the top of the tree in Slurm
   const auto line = tables.ledger.lines().lower_bound({account, "", ""});
   if (line != tables.ledger.lines().end() && line->first.account == account) return true;
   const auto in_queue = [&](const auto& entry) {
@@ -218,6 +256,8 @@ Result check_delegation(const Tables& tables, const Identity& who, const PolicyC
   const Association old = there != nullptr ? *there : Association();
   if (bytes_of_record(wanted) > std::max(kMaxRecordBytes, bytes_of_record(old)))
     return refuse(code::kDelegatedRecordTooLarge(kMaxRecordBytes));
+  if (!absl::c_includes(odd_texts_of(old), odd_texts_of(wanted)))
+    return refuse(code::kDelegatedTextInvalid());
   if (Result r = check_tree_size(tables, *top, there, wanted); r.status != 0) return r;
   const AccountChain chain = account_chain(policies.all(), top->account, "");
   for (const std::string& excess :

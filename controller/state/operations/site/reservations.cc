@@ -28,7 +28,13 @@ struct ReservationCandidate {
   const Reservation& reservation;
 
   bool user_in(const Names& names) const { return is_one_of(names, spec.user); }
-  bool queue_in(const Names& names) const { return is_one_of(names, spec.queue); }
+  bool queue_in(const Names& names) const {
+    const std::vector<JobPart>& parts = spec.options->parts;
+    return is_one_of(names, spec.queue) &&
+           std::all_of(parts.begin(), parts.end(), [&names](const JobPart& part) {
+             return part.queue.empty() || is_one_of(names, part.queue);
+           });
+  }
   bool account_in(const Names& names) const {
     if (names.empty() || spec.account.empty()) return false;
     if (is_one_of(names, spec.account)) return true;
