@@ -43,13 +43,26 @@ bool is_in_queue(const Queue& queue, const std::string& host) {
   return queue.hosts.empty() || (host[0] == 'n' && host[1] <= queue.hosts[queue.hosts.size() - 2]);
 }
 
+// Whether the job, or the job of which this is a part, is only in queues that the reservation lists.
+bool is_in_reserved_queues(const Request& request, const Reservation& reservation) {
+  const auto is_listed = [&](const std::string& queue) {
+    return absl::c_linear_search(reservation.queues, queue);
+  };
+  const Job& whole = request.whole != nullptr ? *request.whole : *request.job;
+  return is_listed(request.queue->name) &&
+         absl::c_all_of(whole.spec.options->parts, [&](const JobPart& part) {
+           return part.queue.empty() || is_listed(part.queue);
+         });
+}
+
 bool is_reserved_for_others(const World& world, const Request& request, const std::string& host,
                             int64_t delay_ms) {
   const int64_t end_ms = plus(world.time_ms + delay_ms, request.limit_ms());
   return absl::c_any_of(world.reservations, [&](const Reservation* reservation) {
     return absl::c_linear_search(reservation->hosts, host) &&
            !absl::c_linear_search(reservation->users, request.spec().user) &&
-           reservation->start_ms < end_ms && world.time_ms < reservation->end_ms;
+           !is_in_reserved_queues(request, *reservation) && reservation->start_ms < end_ms &&
+           world.time_ms < reservation->end_ms;
   });
 }
 
@@ -130,7 +143,8 @@ std::vector<Placement> placements_of_parts(const World& world, const Request& re
   std::vector<Placement> all = {{}};
   for (const Job& part : parts_alone(*request.job)) {
     std::vector<Placement> longer;
-    for (const Placement& own : placements(world, request_of_part(world, request, part), delay_ms)) {
+    for (const Placement& own :
+         placements(world, request_of_part(world, request, part), delay_ms)) {
       for (Placement before : all) {
         if (absl::c_find_first_of(before, own, is_on_same_host) != before.end()) continue;
         before.insert(before.end(), own.begin(), own.end());
@@ -163,7 +177,8 @@ std::vector<Job> parts_alone(const Job& job) {
 
 Request request_of_part(const World& world, const Request& whole, const Job& part) {
   const bool has_own = !whole.spec().options->parts.empty() && !part.spec.queue.empty();
-  return {&part, whole.queue, whole.id, has_own ? &world.queues->at(part.spec.queue) : nullptr};
+  return {&part, whole.queue, whole.id, has_own ? &world.queues->at(part.spec.queue) : nullptr,
+          whole.job};
 }
 
 Machine machine_of(const HostAttrs& host, const std::string& rack) {
@@ -203,9 +218,13 @@ const Machine* World::find(const std::string& name) const {
   return found == machines.end() ? nullptr : &*found;
 }
 
-World World::without_tenants() const { return {machines, {}, reservations, licenses, time_ms, queues}; }
+World World::without_tenants() const {
+  return {machines, {}, reservations, licenses, time_ms, queues};
+}
 
-World World::without_reservations() const { return {machines, tenants, {}, licenses, time_ms, queues}; }
+World World::without_reservations() const {
+  return {machines, tenants, {}, licenses, time_ms, queues};
+}
 
 World World::at(int64_t later_ms) const {
   World later{machines, {}, reservations, licenses, later_ms, queues};

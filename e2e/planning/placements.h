@@ -31,6 +31,7 @@ struct Request {
   const Queue* queue = nullptr;
   JobId id = 0;
   const Queue* queue_of_hosts = nullptr;  // of a part that names a queue
+  const Job* whole = nullptr;             // of a part
 
   const JobSpec& spec() const { return job->spec; }
   // The time limit, and that with the grace period. kNoTime: there is none.

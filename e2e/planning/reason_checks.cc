@@ -3,19 +3,24 @@
 #include <string>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/codes/code.h"
+#include "libxce/codes/scheduler.h"
 
 namespace xce::planning {
 namespace {
 
 // Whether `other` can be what the job waits behind.
-bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other,
-                   const std::string& code) {
+bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other) {
   // The job loses its place if room is made for an earlier one that uses up their guarantee.
   if (&other > &job && !now.has_leaving_jobs() && !now.rules.has_guarantee(job)) return false;
-  if (code == "limit_kept_for_job") return now.rules.share_a_limit(job, other);
-  if (code == "licenses_kept_for_job") return job.licenses() != 0 && other.licenses() != 0;
+  const auto is_worded = [&](code::Code<1> wording) {  // all three have one code
+    return absl::StartsWith(job.job->reason.text(),
+                            wording(job.job->reason.arguments().at(0)).text());
+  };
+  if (is_worded(code::kLimitKeptForJob)) return now.rules.share_a_limit(job, other);
+  if (is_worded(code::kLicensesKeptForJob)) return job.licenses() != 0 && other.licenses() != 0;
   return other.competes() && (now.site.order.backfill == SiteOrder::kNone ||
                               absl::c_any_of(job.usable_hosts, [&](const std::string& host) {
                                 return other.usable_hosts.count(host) != 0;
@@ -27,11 +32,10 @@ bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other,
 bool has_true_reason(const Situation& now, const Waiter& job) {
   const CodedText& reason = job.job->reason;
   const std::string& code = reason.code();
-  if (code == "waiting_behind_job" || code == "limit_kept_for_job" ||
-      code == "licenses_kept_for_job") {
+  if (code == "waiting_behind_job") {
     const Job* const named = now.state.job(std::stoull(std::string(argument_of(reason, "job"))));
     return absl::c_any_of(now.line, [&](const Waiter& other) {
-      return other.job == named && is_in_the_way(now, job, other, code);
+      return other.job == named && is_in_the_way(now, job, other);
     });
   }
   switch (job.job->why) {

@@ -210,6 +210,9 @@ class SiteMaker {
       if (!uses_reservation_ && one_in(3)) queue.max_time_s = 300;  // no job asks for more
       site_.time_changes.push_back({kBeginningMs + between(0, 6) * kTickMs, std::move(queue)});
     }
+    for (Reservation& reservation : site_.reservations)
+      for (const Queue& queue : site_.queues)
+        if (site_.queues.size() > 1 && one_in(2)) reservation.queues.push_back(queue.name);
   }
 
   void choose_order() {
