@@ -97,8 +97,8 @@ std::string since_text(const JobRow& row, int64_t of_job_ms) {
   return time_text(*row.facts, row.step == "batch" ? row.job.start_ms : of_job_ms, "Unknown");
 }
 
-std::string memory_text(const JobRow& row, std::optional<uint64_t> kb) {
-  return kb && has_step_usage(row) ? size_text(*row.facts, *kb, 'K') : "";
+std::string memory_text(const JobRow& row, uint64_t kb) {
+  return has_step_usage(row) ? size_text(*row.facts, kb, 'K') : "";
 }
 
 std::string cpu_seconds_text(const JobRow& row, uint64_t ms) {
@@ -114,12 +114,10 @@ std::string gpu_usage_text(const JobRow& row) {
                       ",gres/gpuutil=", std::lround(*percent * row.gpus));
 }
 
-// Omits the unknown amounts. One of the two is always known.
-std::string usage_text(const JobRow& row, std::optional<uint64_t> cpu_ms,
-                       std::optional<uint64_t> memory_kb) {
+std::string usage_text(const JobRow& row, std::optional<uint64_t> cpu_ms, uint64_t memory_kb) {
   if (!has_step_usage(row) && row.gpus == 0) return "";
   return absl::StrCat(cpu_ms ? ",cpu=" + cpu_seconds_text(row, *cpu_ms) : "", gpu_usage_text(row),
-                      memory_kb ? ",mem=" : "", memory_text(row, memory_kb))
+                      ",mem=", memory_text(row, memory_kb))
       .substr(1);
 }
 
@@ -226,7 +224,7 @@ constexpr Field<JobRow> kFields[] = {
     field("Start", 19, TEXT(time_text(facts, job.start_ms, "Unknown"))),
     field("State", 10, state_text),
     field("Submit", 19, TEXT(since_text(row, job.submit_ms))),
-    field("SubmitLine", 20, kNothing),
+    field("SubmitLine", 20, JOB_TEXT(facts.is_newer() ? "" : job.spec.options->command)),
     field("Suspended", 10, TEXT(long_duration(facts, paused_s(job, facts.now_ms)))),
     field("SystemComment", 15, kNothing),
     field("SystemCPU", 10, TEXT(cpu_text(facts, job.usage->system_cpu_ms))),

@@ -258,9 +258,8 @@ Json step_json(const JobRow& row) {
   const Job& job = row.job;
   Json hosts = Json::array();
   for (const Alloc& alloc : job.allocs) hosts.push_back(alloc.host);
-  const auto memory = [](std::optional<uint64_t> kb) {
-    if (!kb) return Json::array();
-    return Json::array({{{"type", "mem"}, {"name", nullptr}, {"id", 2}, {"count", *kb * 1024}}});
+  const auto memory = [](uint64_t kb) {
+    return Json::array({{{"type", "mem"}, {"name", nullptr}, {"id", 2}, {"count", kb * 1024}}});
   };
   return {
       {"step",

@@ -57,11 +57,12 @@ JobRow batch_row(const Job& job, const Facts& facts) {
   return row;
 }
 
-// At the job's time limit its parts are cancelled. So is a step that a signal has killed.
+// At the job's time limit its parts are cancelled. So is a part that a signal has killed.
 JobState state_of_part(const Job& part, const Job& job) {
   const bool both = part.state == JobState::kTimeout && job.state == JobState::kTimeout;
-  const bool signalled = part.spec.step != nullptr && part.state == JobState::kFailed &&
-                         part.exit_signal != 0 && part.why != Why::kMemory;
+  const bool signalled =
+      part.state == JobState::kFailed && part.exit_signal != 0 &&
+      (part.spec.step != nullptr ? part.why != Why::kMemory : part.why == Why::kSignal);
   return both || signalled ? JobState::kKilled : part.state;
 }
 
@@ -556,14 +557,15 @@ TaskUsage task_usage_of(const JobRow& step) {
   const Usage& all = step.job.usage;
   if (step.host_usage.empty())  // a batch script
     return {all.cpu_ms, all.cpu_ms, all.peak_memory_kb, all.peak_memory_kb};
-  const uint32_t tasks = tasks_of(step.job);
-  if (tasks > step.host_usage.size()) return {all.cpu_ms / tasks, {}, {}, {}};
+  const uint32_t tasks = std::max(tasks_of(step.job), 1u);
   uint64_t max_cpu_ms = 0, memory_kb = 0;
   for (const Usage& host : step.host_usage) {
     max_cpu_ms = std::max(max_cpu_ms, host.cpu_ms);
     memory_kb += host.peak_memory_kb;
   }
-  return {all.cpu_ms / tasks, max_cpu_ms, memory_kb / tasks, memory_kb};
+  TaskUsage usage{all.cpu_ms / tasks, max_cpu_ms, memory_kb / tasks, memory_kb};
+  if (tasks > step.host_usage.size()) usage.max_cpu_ms.reset();
+  return usage;
 }
 
 std::string exit_text(const Job& job) {

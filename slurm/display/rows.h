@@ -128,11 +128,11 @@ std::string job_tres_text(const Facts& facts, const Job& job, bool billing = tru
 std::string qos_text(const Job& job);  // "normal" if it has none
 // "gpu:2,gpu:h100:1"; begin: before each.
 std::string gres_text(const std::vector<Gres>& gres, const std::string& begin = "");
-// What a step's tasks have used. Workers measure per host, so the optional values are known only if
-// no host has a second task.
+// What a step's tasks have used.
 struct TaskUsage {
   uint64_t mean_cpu_ms = 0;
-  std::optional<uint64_t> max_cpu_ms, mean_memory_kb, total_memory_kb;
+  std::optional<uint64_t> max_cpu_ms;  // unknown if a host has two tasks: workers measure per host
+  uint64_t mean_memory_kb = 0, total_memory_kb = 0;
 };
 TaskUsage task_usage_of(const JobRow& step);
 // "3:0": its code and the signal that ended it.

@@ -141,7 +141,7 @@ TEST(JobRows, AJobHasARowForItsScriptAndForEachStep) {
   EXPECT_EQ(account_text("derived%3", {rows[0]}), "3:0 \n");
 }
 
-TEST(JobRows, UsagePerTaskIsKnownOnlyWithOneTaskPerHost) {
+TEST(JobRows, MeansAndTotalsOfAStepComeFromAllItsHosts) {
   const auto usage_with = [](uint32_t tasks_per_host) {
     std::vector<Job> records;
     for (const uint64_t share : {1, 3}) {
@@ -159,7 +159,7 @@ TEST(JobRows, UsagePerTaskIsKnownOnlyWithOneTaskPerHost) {
   };
   EXPECT_EQ(usage_with(1),
             "300K|200K|cpu=00:00:08,mem=200K|cpu=00:00:12,mem=300K|cpu=00:00:16,mem=400K|");
-  EXPECT_EQ(usage_with(2), "300K||cpu=00:00:04|mem=300K|cpu=00:00:16|");
+  EXPECT_EQ(usage_with(2), "300K|100K|cpu=00:00:04,mem=100K|mem=300K|cpu=00:00:16,mem=400K|");
 }
 
 // The state and exit code of a step whose hosts ended with these codes, and its job's derived code.

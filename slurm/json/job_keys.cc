@@ -461,11 +461,11 @@ std::vector<std::string> host_names_of(const Job& job) {
 
 // CPU time in milliseconds, and memory in bytes.
 std::vector<Tres> used_tres(const JobRow& step, std::optional<uint64_t> cpu_ms,
-                            std::optional<uint64_t> memory_kb) {
+                            uint64_t memory_kb) {
   std::vector<Tres> used;
   if (step.job.usage.empty()) return used;
   if (cpu_ms) used.push_back(tres_named("cpu", *cpu_ms));
-  if (memory_kb) used.push_back(tres_named("mem", *memory_kb * 1024));
+  used.push_back(tres_named("mem", memory_kb * 1024));
   return used;
 }
 

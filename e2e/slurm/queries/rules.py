@@ -91,9 +91,8 @@ VARYING = (
     Rule("database index", "sacct dbindex", _NUMBER, "<number>"),
     # Measurements must have the right form.
     Rule("usage", r"\w+ (total|user|system|ave)cpu", r"^\d\d:\d\d[:.]\d\d\d?$", "<CPU time>"),
-    Rule("usage", r"\w+ maxrss", r"^\d+(\.\d\d)?[KMGTP]?$", "<size>"),
-    # XCE has these two only for steps with one task per host. probes.py checks their values.
-    Rule("usage", r"\w+ averss", r"^(\d+(\.\d\d)?[KMGTP]?)?$", "<size>"),
+    Rule("usage", r"\w+ (max|ave)rss", r"^\d+(\.\d\d)?[KMGTP]?$", "<size>"),
+    # XCE knows a task's maximum CPU time only for steps with one task per host.
     Rule("usage", r"\w+ tresusageinmax", "^mem=", "cpu="),
     Rule("usage", r"\w+ (tresusagein(ave|max|tot)|grptresraw)", "^cpu=.*", "<amounts>"),
     Rule("usage", "sshare rawusage|sreport used|sprio fairshare", _NUMBER, "<number>"),
