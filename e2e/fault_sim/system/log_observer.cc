@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "controller/service/request.h"
+#include "controller/state/compat/rules.h"
 #include "e2e/fault_sim/system/code_checks.h"
 #include "e2e/fault_sim/system/gpu_checks.h"
 #include "e2e/fault_sim/system/job_maker.h"
