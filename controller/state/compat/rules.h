@@ -186,10 +186,12 @@ inline constexpr Rule kCompatibility{kVersion06};
 // The cluster stores the release that the Slurm commands imitate.
 inline constexpr Rule kSlurmRelease{kVersion06};
 // A job pays for what it blocks, and for fractions of GPUs. New limits count in the same way.
+// A QOS counts the jobs of all its queues together.
 inline constexpr Rule kFootprints{kVersion06};
 // Whether a job fits is decided as in the scheduler (libxce/fit/host_need.h).
 inline constexpr Rule kSharedFit{kVersion06};
 // Any job loses its place in the queue when it is requeued on request.
+// It is also checked for groups, and loses a raised priority, as does a recurring job's next run.
 inline constexpr Rule kRequeueIsNewWork{kVersion06};
 // A preempted job that cannot restart keeps the reason for its preemption.
 inline constexpr Rule kKeepPreemptionReason{kVersion06};
