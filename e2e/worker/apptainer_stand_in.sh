@@ -24,6 +24,7 @@ while read -r bind; do
   [ ! -e "$root${bind#*:}" ] || mounts+=("${bind%:*}" "${bind#*:}")
 done < <([ ! -f "$0.conf" ] || sed -n 's/^bind path = //p' "$0.conf")
 mount --bind "$root" "$root"
+mounts=("${mounts[@]/#\/var\/system\///usr/}") # the absolute link of image.py
 for ((i = 0; i < ${#mounts[@]}; i += 2)); do mount --rbind "${mounts[i]}" "$root${mounts[i + 1]}"; done
 # shellcheck disable=SC2016  # for the shell in the container
 exec /usr/sbin/chroot "$root" /bin/sh -c 'for f in /.singularity.d/env/*; do [ ! -f "$f" ] || . "$f"; done

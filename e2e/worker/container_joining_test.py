@@ -173,6 +173,14 @@ class ContainerJoiningTest(ClusterTest):
             self.addCleanup(machine.as_root, f"umount {real}")
         self.sh(f"{srun} test -e /by/settings/file")
 
+    def test_a_mount_point_below_an_absolute_link_is_created_in_the_container(self) -> None:
+        self.sh("mkdir linked; touch linked/file")
+        srun = f"srun --quiet -w n1 --container-image={IMAGE} --container-name=linked"
+        self.sh(  # both targets exist on the host
+            f"APPTAINER_BINDPATH={HOME}/linked:/var/system/sbin {srun} "
+            "--container-mounts=./linked:/var/system/share cat /usr/sbin/file /usr/share/file"
+        )
+
     def test_a_container_with_a_pid_namespace_runs_but_cannot_be_joined(self) -> None:
         srun = f"APPTAINER_PID=1 srun --quiet -w n1 --container-image={IMAGE} --container-name"
         self.sh(f"{srun}=pids touch /kept")

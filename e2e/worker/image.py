@@ -49,6 +49,7 @@ def _build_base(root: Path) -> None:
         (root / name).mkdir(parents=True)
     for name in ("bin", "lib", "lib64"):
         (root / name).symlink_to(f"usr/{name}")
+    (root / "var/system").symlink_to("/usr")  # absolute, like Debian's /var/run
     for tool in TOOLS.split():
         _copy_with_libraries(Path("/bin", tool), root, f"/bin/{tool}")
     _write(root / "opt/bin/in-image", "#!/bin/sh\necho in the image\n")

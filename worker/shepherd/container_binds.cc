@@ -29,29 +29,35 @@ bool lists_binds(const std::string& entry) {
   return is_variable(entry, "BIND") || is_variable(entry, "BINDPATH");
 }
 
-void add_bind(ContainerMount bind, std::vector<ContainerMount>* binds) {
+bool selects_part_of_image(const std::string& option) {
+  return absl::StartsWith(option, "image-src=") || absl::StartsWith(option, "id=");
+}
+
+void add_bind(SiteBind bind, std::vector<SiteBind>* binds) {
   if (bind.target.empty()) bind.target = bind.source;
   if (absl::StartsWith(bind.target, "/")) binds->push_back(std::move(bind));
 }
 
-// SOURCE[:TARGET[:OPTIONS]],...
-void add_bind_list(const std::string& list, std::vector<ContainerMount>* binds) {
+// SOURCE[:TARGET[:OPTION,...]],...
+void add_bind_list(const std::string& list, std::vector<SiteBind>* binds) {
   for (std::string& item : Strings(absl::StrSplit(list, ','))) {
     absl::StripAsciiWhitespace(&item);
     const Strings fields = absl::StrSplit(item, ':');
     add_bind({fields[0], fields.size() > 1 ? fields[1] : ""}, binds);
+    if (selects_part_of_image(fields.back()) && !binds->empty()) binds->back().from_image = true;
   }
 }
 
 // One mount per line: type=bind,source=SOURCE,destination=TARGET
-void add_mount_lines(const std::string& lines, std::vector<ContainerMount>* binds) {
+void add_mount_lines(const std::string& lines, std::vector<SiteBind>* binds) {
   for (const std::string& line : Strings(absl::StrSplit(lines, '\n'))) {
-    ContainerMount bind;
+    SiteBind bind;
     for (const auto field : absl::StrSplit(line, ',')) {
       const auto [key, value] =
           name_and_value(std::string(absl::StripSuffix(absl::StripPrefix(field, "\""), "\"")));
       if (key == "source" || key == "src") bind.source = value;
       if (key == "destination" || key == "dst" || key == "target") bind.target = value;
+      if (selects_part_of_image(key + "=")) bind.from_image = true;
     }
     add_bind(std::move(bind), binds);
   }
@@ -59,8 +65,8 @@ void add_mount_lines(const std::string& lines, std::vector<ContainerMount>* bind
 
 }  // namespace
 
-std::vector<ContainerMount> site_binds(const std::string& settings, const Strings& env) {
-  std::vector<ContainerMount> binds;
+std::vector<SiteBind> site_binds(const std::string& settings, const Strings& env) {
+  std::vector<SiteBind> binds;
   for (const std::string& line : Strings(absl::StrSplit(settings, '\n')))
     if (const auto [name, value] = name_and_value(line); name == "bind path")
       add_bind_list(value, &binds);

@@ -5,14 +5,16 @@
 #include <string>
 #include <vector>
 
-#include "libxce/container/container_options.h"
-
 namespace xce::worker {
+
+struct SiteBind {
+  std::string source, target;
+  bool from_image = false;  // the source is an image file, of which a directory is mounted
+};
 
 // From the `bind path` lines of `settings`, the text of apptainer.conf, and from variables such as
 // APPTAINER_BINDPATH. Entries without an absolute target are left for Apptainer to refuse.
-std::vector<ContainerMount> site_binds(const std::string& settings,
-                                       const std::vector<std::string>& env);
+std::vector<SiteBind> site_binds(const std::string& settings, const std::vector<std::string>& env);
 
 std::vector<std::string> without_bind_variables(const std::vector<std::string>& env);
 

@@ -46,11 +46,20 @@ TEST(ContainerBinds, ComeFromTheSettingsAndTheVariables) {
                                         "SINGULARITY_BIND=/f", "APPTAINER_BINDING=/no",
                                         "APPTAINER_MOUNT=type=bind,src=/g,\"destination=/h\",ro"};
   std::string text;
-  for (const ContainerMount& bind :
+  for (const SiteBind& bind :
        site_binds("#bind path = /no\nbind path = /a\n bind path=/b:/in \nmount tmp = yes\n", env))
     text += bind.source + ":" + bind.target + " ";
   EXPECT_EQ(text, "/a:/a /b:/in /c:/c /d:/e /f:/f /g:/h ");
   EXPECT_THAT(without_bind_variables(env), testing::ElementsAre("APPTAINER_BINDING=/no"));
+}
+
+TEST(ContainerBinds, KnowWhetherTheSourceIsAnImage) {
+  std::string images;
+  for (const SiteBind& bind :
+       site_binds("", {"APPTAINER_BIND=a.sif:/a:image-src=/,/b:/b:ro,c.sif:/c:ro,id=2,/d",
+                       "APPTAINER_MOUNT=type=bind,src=e.sif,dst=/e,image-src=/\nsrc=/f,dst=/f"}))
+    if (bind.from_image) images += bind.target;
+  EXPECT_EQ(images, "/a/c/e");
 }
 
 TEST(ContainerOwners, AreTheSameAcrossRestoresButNotAcrossClusters) {

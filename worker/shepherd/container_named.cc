@@ -5,6 +5,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <deque>
 #include <filesystem>
 #include <optional>
 #include <system_error>
@@ -33,6 +34,25 @@ constexpr char kPrepareScript[] = R"sh(while [ $# -gt 0 ]; do
   esac || exit
   shift 2
 done)sh";
+
+// Where `path` of a container is on the host. Links resolve as they do inside, below `root`.
+std::filesystem::path resolve_in(const std::string& root, const std::filesystem::path& path) {
+  constexpr int kMaxLinks = 40;
+  std::filesystem::path done = "/";
+  std::deque<std::filesystem::path> left(path.begin(), path.end());
+  for (int links = 0; !left.empty();) {
+    const std::filesystem::path next = (done / left.front()).lexically_normal();
+    left.pop_front();
+    std::error_code no_link;
+    const std::filesystem::path target =
+        std::filesystem::read_symlink(root + next.string(), no_link);
+    if (no_link || ++links > kMaxLinks)
+      done = next;
+    else
+      left.insert(left.begin(), target.begin(), target.end());
+  }
+  return root + done.string();
+}
 
 // One request, from the time that it has the container's lock.
 class NamedOpener {
@@ -217,22 +237,23 @@ class NamedOpener {
   absl::Status prepare_files(const Container& container) const {
     std::vector<std::string> missing;
     const auto need = [&](const char* kind, const std::string& target) {
-      if (access((container.root + target).c_str(), F_OK) != 0)
+      if (access(resolve_in(container.root, target).c_str(), F_OK) != 0)
         missing.insert(missing.end(), {kind, target});
     };
-    for (const ContainerMount& bind : site_binds(runtime_settings(), request_.env)) {
+    for (const SiteBind& bind : site_binds(runtime_settings(), request_.env)) {
       // A link in the image may dangle, as /etc/localtime often does.
+      const std::filesystem::path target = bind.target;
+      const auto place = resolve_in(container.root, target.parent_path()) / target.filename();
       std::error_code error;
-      if (access(bind.source.c_str(), F_OK) == 0 &&
-          !std::filesystem::is_symlink(container.root + bind.target, error) &&
+      if (access(bind.source.c_str(), F_OK) == 0 && !std::filesystem::is_symlink(place, error) &&
           !(container.own_tmp && bind.target == "/etc/localtime"))  // see runtime_prefix()
-        need(is_directory(bind.source) ? "directory" : "file", bind.target);
+        need(bind.from_image || is_directory(bind.source) ? "directory" : "file", bind.target);
     }
     for (const ContainerMount& mount : all_mounts(container))
       need(is_directory(mount.source) ? "directory" : "file", mount.target);
     if (container.gpus == Container::Gpus::kNvidia) need("file", "/usr/bin/nvidia-smi");
     if (container.root_home) need("directory", "/root");
-    if (container.remap_root && is_directory(container.root + "/etc/apt/apt.conf.d"))
+    if (container.remap_root && is_directory(resolve_in(container.root, "/etc/apt/apt.conf.d")))
       need("apt", "/etc/apt/apt.conf.d/99-xce");
     if (missing.empty()) return absl::OkStatus();
     std::vector<std::string> words = runtime_prefix(bare_container());
