@@ -33,6 +33,20 @@ def handler_commands_survive(folder: pathlib.Path) -> None:
 
 
 @case
+def script_that_a_signal_kills_has_failed(folder: pathlib.Path) -> None:
+    for command, result in (
+        ("scancel --full -s TERM", "FAILED|0:15\nCANCELLED|0:15"),
+        ("scancel --batch -s USR1", "FAILED|0:10\nCANCELLED|0:10"),
+        ("xce kill", "CANCELLED|0:0\nCANCELLED|0:15"),
+    ):
+        job = checks.submit(folder, "--wrap 'exec sleep 600'")
+        checks.await_state(folder, job, "RUNNING")
+        cases.sh(f"{command} {job}", folder)
+        sacct = f"sacct -nP -j {job} -o state,exitcode | sed 's/ by [0-9]*//'"
+        checks.eventually(folder, sacct, result)
+
+
+@case
 def sacct_never_shows_configuring(folder: pathlib.Path) -> None:
     cases.sh("mkfifo pipe", folder)  # the job cannot start until this has a reader
     job = checks.submit(folder, "-o pipe --wrap true")

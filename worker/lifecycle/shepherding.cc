@@ -324,8 +324,7 @@ void Shepherding::obey(const std::string& order) {
       signals_ = 0;
     if (number <= signals_) return;  // a restarted worker repeats the last one
     signals_ = number;
-    course_.user_signal = argument;
-    signal_part(argument, static_cast<SignalTo>(number_at(words, 3)));
+    pass_on(argument, static_cast<SignalTo>(number_at(words, 3)));
   } else if (verb == "kill" && words.size() > 1) {
     kill_job(argument);
   } else if (verb == "limit" && words.size() > 1) {
@@ -368,6 +367,18 @@ void Shepherding::signal_part(uint32_t signal, SignalTo to) {
     return;
   if (to != SignalTo::kScript) return signal_all(signal);
   if (!paused_ || signal != kSigCont) job_->signal_script(signal);
+}
+
+// Delivers a signal from the controllers. Unless it is for the script alone, the steps get it too.
+void Shepherding::pass_on(uint32_t signal, SignalTo to) {
+  const JobSpec& spec = spec_.job.spec;
+  // A batch script of Slurm's that dies from the signal has failed.
+  const bool is_script = spec.step == nullptr && spec.options->launch == xce::Launch::kProgram;
+  if (!is_script || !gets_slurm_signals()) course_.user_signal = signal;
+  const bool is_forwarded = signal != kSigKill && signal != kSigCont;
+  if (spec.step == nullptr && to == SignalTo::kAll && is_forwarded)
+    return job_->signal_beside_steps(signal);
+  signal_part(signal, to);
 }
 
 bool Shepherding::gets_slurm_signals() const {

@@ -62,6 +62,9 @@ class ShepherdedJob {
   virtual Reaped reap() = 0;
   // Signals every process. With `spare_session`, SIGKILL spares those that close the PAM session.
   virtual void signal_all(uint32_t signal, bool spare_session) = 0;
+  // The same for a signal that the job's steps get from their own shepherds. It is marked, so that
+  // srun does not forward it to them.
+  virtual void signal_beside_steps(uint32_t signal) { signal_all(signal, false); }
   virtual void signal_script(uint32_t signal) = 0;
   virtual void kill_cgroup() = 0;
   // Whether some limit must be enforced by calling measure(), for lack of a cgroup.
@@ -126,6 +129,7 @@ class Shepherding {
   void obey(const std::string& order);
   void kill_job(uint32_t signal);
   void signal_part(uint32_t signal, SignalTo to);
+  void pass_on(uint32_t signal, SignalTo to);
   void set_suspended(bool suspended);
   void set_limit(uint32_t seconds);
   uint32_t limit_for(uint32_t ordered_s, uint64_t restore_id);

@@ -47,6 +47,10 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   std::optional<StartFailure> start_failure() const override { return std::nullopt; }
   Reaped reap() override { return {end, end.has_value()}; }
   void signal_all(uint32_t signal, bool /*spare_session*/) override { signal_job(signal); }
+  void signal_beside_steps(uint32_t signal) override {
+    ++marked;
+    signal_job(signal);
+  }
   void signal_script(uint32_t signal) override { signal_job(signal); }
   void kill_cgroup() override {}
   bool needs_polling() const override { return false; }
@@ -87,6 +91,7 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
 
   int64_t now_ms = 0;
   bool logs_sigcont = false;
+  int marked = 0;
   std::map<int64_t, std::function<void()>> script;  // what happens when
   Lease lease{kExpiryMs, 1, 0};
   Wakeup wakeup;
@@ -317,6 +322,33 @@ TEST(Shepherding, ShortenedLimitWarnsAtOnce) {
   job.script[1000] = [&] { job.orders = "limit 10\n"; };
   supervise(warned_spec(60), &job);
   EXPECT_EQ(job.signals, "12@1000 15@10000 9@15000 ");
+}
+
+TEST(Shepherding, MarksOnlyTheSignalsThatTheStepsGetToo) {
+  FakeJob job;
+  job.script[1000] = [&] { job.orders = "kill 10 1 0\nkill 10 2 1\nlimit 10\n"; };
+  supervise(warned_spec(60), &job);
+  EXPECT_EQ(job.signals, "10@1000 10@1000 12@1000 15@10000 9@15000 ");
+  EXPECT_EQ(job.marked, 1);
+}
+
+TEST(Shepherding, OnlyASlurmScriptFailsIfAUsersSignalKillsIt) {
+  const auto outcome = [](bool slurm, const char* order) {
+    ShepherdSpec spec;
+    JobOptions options;
+    options.slurm = slurm;
+    spec.job.spec.options = options;
+    FakeJob job;
+    job.script[1000] = [&] { job.orders = order; };
+    job.script[2000] = [&] { job.end = {128 + kSigTerm, kSigTerm}; };
+    supervise(spec, &job);
+    return job.outcome;
+  };
+  for (const char* const order : {"kill 15 1 0\n", "kill 15 1 1\n"}) {
+    EXPECT_EQ(outcome(true, order), "FAILED");
+    EXPECT_EQ(outcome(false, order), "KILLED");
+  }
+  EXPECT_EQ(outcome(true, "kill 0\n"), "KILLED");
 }
 
 TEST(Guarding, KillsTheJobOfAShepherdThatWaitsForADisk) {

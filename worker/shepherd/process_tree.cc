@@ -132,15 +132,23 @@ bool descends_from(pid_t pid, pid_t root) {
   return false;
 }
 
-void signal_process(pid_t pid, int signal, const std::function<bool()>& is_it) {
+void signal_process(pid_t pid, int signal, const std::function<bool()>& is_it, int mark) {
+  const bool marked = mark != 0 && signal < SIGRTMIN;
+  siginfo_t info{};
+  info.si_signo = signal;
+  info.si_code = SI_QUEUE;
+  info.si_pid = getpid();
+  info.si_uid = getuid();
+  info.si_value.sival_int = mark;
   // glibc 2.36 declares these for C only.
   const int fd = static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
   if (fd < 0) {
     // No pidfd: a kernel before 5.3, a seccomp filter, or no free descriptor.
-    if (errno != ESRCH && pid > 0 && is_it()) kill(pid, signal);
+    if (errno != ESRCH && pid > 0 && is_it())
+      marked ? sigqueue(pid, signal, info.si_value) : kill(pid, signal);
     return;
   }
-  if (is_it()) syscall(SYS_pidfd_send_signal, fd, signal, nullptr, 0);
+  if (is_it()) syscall(SYS_pidfd_send_signal, fd, signal, marked ? &info : nullptr, 0);
   close(fd);
 }
 

@@ -24,8 +24,9 @@ bool descends_from(pid_t pid, pid_t root);
 
 // Sends a signal to the process that has this pid now if `is_it` then says yes. So it reaches no
 // other process that was given the pid after it was read somewhere. Without pidfd_open, the pid
-// could still be reused between the question and the signal.
-void signal_process(pid_t pid, int signal, const std::function<bool()>& is_it);
+// could still be reused between the question and the signal. A `mark` other than 0 is sent along as
+// by sigqueue(3), except with a real-time signal, which could then be refused.
+void signal_process(pid_t pid, int signal, const std::function<bool()>& is_it, int mark = 0);
 
 // Every living process of that session, its leader included.
 std::vector<pid_t> session_members(pid_t session);

@@ -90,7 +90,13 @@ class Shepherd final : private ShepherdedJob {
   bool opened_files() const override { return start_->opened(); }
   std::optional<StartFailure> start_failure() const override;
   Reaped reap() override;
-  void signal_all(uint32_t signal, bool spare_session) override;
+  void signal_all(uint32_t signal, bool spare_session) override {
+    signal_tree(signal, spare_session, /*mark=*/0);
+  }
+  // frontend/launch/task_terminal.cc reads the mark.
+  void signal_beside_steps(uint32_t signal) override {
+    signal_tree(signal, /*spare_session=*/false, static_cast<int>(spec_.job.id));
+  }
   void signal_script(uint32_t signal) override;
   void kill_cgroup() override { cgroup_->kill_all(); }
   bool needs_polling() const override;
@@ -112,6 +118,7 @@ class Shepherd final : private ShepherdedJob {
   CodedText enter_cgroup();
   bool is_of_job(pid_t pid) const;
   bool closes_session(pid_t pid) const;
+  void signal_tree(uint32_t number, bool spare_session, int mark);
 
   const std::string data_dir_, dir_name_, job_dir_;
   StatusFile status_;
@@ -265,7 +272,7 @@ bool Shepherd::closes_session(pid_t pid) const {
 // Every process of the job gets the signal once. The tree may grow meanwhile, so it is read again
 // to kill, stop or continue the job. After any other signal, a new process may be a command of that
 // signal's handler, and must not get it.
-void Shepherd::signal_all(uint32_t number, bool spare_session) {
+void Shepherd::signal_tree(uint32_t number, bool spare_session, int mark) {
   const int signal = static_cast<int>(number);
   std::vector<pid_t> signalled;
   const int rounds = signal == SIGKILL || signal == SIGSTOP || signal == SIGCONT ? 10 : 1;
@@ -279,7 +286,8 @@ void Shepherd::signal_all(uint32_t number, bool spare_session) {
       if (std::find(signalled.begin(), signalled.end(), pid) != signalled.end()) continue;
       if (signal == SIGKILL && spare_session && closes_session(pid)) continue;
       if (runs_in_container(spec_) && runtime_must_not_get(pid, signal)) continue;
-      signal_process(pid, signal, [&] { return is_of_job(pid); });
+      const auto is_it = [&] { return is_of_job(pid); };
+      signal_process(pid, signal, is_it, mark);
       signalled.push_back(pid);
       fresh = true;
     }

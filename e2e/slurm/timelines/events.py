@@ -43,6 +43,8 @@ def _on_running(rng: random.Random, job: str, answer: Answer) -> Iterator[Choice
     # Slurm's scancel delivers the signal, but fails, if other tasks of the array are pending.
     if not any(other[0] == job[0] for other in jobs_in(answer, "PENDING")):
         yield 3, [f"scancel {target}-s {rng.choice(['USR1', 'HUP'])} {id_}"]
+        if not has_step:
+            yield 1, [f"scancel {target}-s TERM {id_}"]  # which kills the script
     yield 2, [f"scancel {rng.choice([id_, _id(job[0])])}"]
     yield 2, [f"{update} {rng.choice(['TimeLimit=50', 'TimeLimit=+10', 'Comment=changed'])}"]
     yield 2, [f"scontrol requeuehold {id_}"]
