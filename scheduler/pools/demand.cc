@@ -6,7 +6,7 @@
 
 #include "libxce/configuration/pool_rules.h"
 #include "libxce/configuration/pool_spending.h"
-#include "scheduler/policy/placement/selector.h"
+#include "scheduler/policy/placement/cheapest.h"
 #include "scheduler/policy/round/schedule.h"
 #include "scheduler/pools/trial.h"
 #include "scheduler/pools/unused_hosts.h"
@@ -45,11 +45,8 @@ class DemandFinder {
     }
     imagine_starting_hosts();
     trial_.run();
+    weighs_prices_ = has_wide_jobs();
     for (size_t pool = 0; pool < rooms_.size(); ++pool) try_pool(pool);
-    if (rooms_.size() > 1 && has_wide_jobs()) {
-      for (size_t pool = 0; pool < rooms_.size(); ++pool) offer(pool, left_[pool]);
-      place();
-    }
     for (const Dispatch& dispatch : trial_.placed()) {
       for (const Alloc& alloc : dispatch.allocs) claim(dispatch.job, alloc.host, awaited);
       if (dispatch.allocs.size() == 1 || awaited->count(dispatch.job) == 0) continue;
@@ -141,7 +138,9 @@ class DemandFinder {
     const auto attempt = [&](size_t names) {
       if (left_[pool] == 0 || !has_work()) return;
       offer(pool, names);
-      place(pool);
+      for (size_t cheaper = 0; weighs_prices_ && cheaper < pool; ++cheaper)
+        offer(cheaper, left_[cheaper]);
+      place();
     };
     const size_t fitting = std::min(left_[pool], room.sound_names);
     attempt(fitting);
@@ -165,27 +164,12 @@ class DemandFinder {
 
   void imagine(size_t pool, const std::string& name) {
     trial_.imagine(rooms_[pool].pool, name);
-    view_.set_price_rank(name, static_cast<uint32_t>(pool) + 1);
+    if (weighs_prices_) view_.set_price_rank(name, static_cast<uint32_t>(pool) + 1);
   }
 
-  // A job that needs this pool for one part may have others that fit a cheaper one. If such a job
-  // is among the placements from `first` on, they are made again with those pools.
-  void offer_cheaper_pools_to_parts(size_t first, size_t pool) {
-    const std::vector<Dispatch>& placed = trial_.placed();
-    const auto has_parts = [this](const Dispatch& dispatch) {
-      return view_.find(dispatch.job)->key.parts() != 0;
-    };
-    if (std::none_of(placed.begin() + static_cast<std::ptrdiff_t>(first), placed.end(), has_parts))
-      return;
-    trial_.undo_to(first);
-    for (size_t cheaper = 0; cheaper < pool; ++cheaper) offer(cheaper, left_[cheaper]);
-    view_.keep_for_parts_below(static_cast<uint32_t>(pool) + 1);
-    trial_.run();
-  }
-
-  // The offered hosts that the placements from `first` on use, in order. If the pools have no room
-  // for all, it takes the first ones and places the jobs again on those.
-  std::vector<std::string> used_hosts(size_t first) {
+  // If the pools have no room for all offered hosts that the placements from `first` on use, places
+  // the jobs again on the first ones.
+  void keep_within_room(size_t first) {
     std::vector<size_t> left = left_;
     std::vector<std::string> used;
     std::set<std::string> seen;
@@ -198,45 +182,18 @@ class DemandFinder {
         used.push_back(alloc.host);
       }
     }
-    if (used.size() < seen.size()) place_on(first, used, used.size());
-    return used;
-  }
-
-  // Places the jobs again, from `first` on, with only that many of the offered hosts.
-  void place_on(size_t first, const std::vector<std::string>& hosts, size_t count) {
+    if (used.size() == seen.size()) return;
     trial_.undo_to(first);
     for (const auto& [name, pool] : offered_) trial_.forget(name);
-    for (size_t i = 0; i < count; ++i) imagine(offered_.at(hosts[i]), hosts[i]);
+    for (const std::string& name : used) imagine(offered_.at(name), name);
     trial_.run();
-  }
-
-  // The selector does not prefer hosts that exist. A multi-host job may therefore have passed over
-  // idle ones, and the same jobs may fit on fewer new hosts.
-  void shrink(size_t first, const std::vector<std::string>& used) {
-    const std::vector<Dispatch>& placed = trial_.placed();
-    if (std::none_of(placed.begin() + static_cast<std::ptrdiff_t>(first), placed.end(),
-                     [](const Dispatch& dispatch) { return dispatch.allocs.size() > 1; }))
-      return;
-    size_t idle = 0;
-    for (const auto& [name, host] : view_.hosts().hosts())
-      if (host.usable() && host.idle() && offered_.count(name) == 0) ++idle;
-    if (idle == 0) return;
-    const size_t jobs = placed.size();
-    const uint32_t saved = largest(std::min(idle, used.size()), [&](uint32_t fewer) {
-      place_on(first, used, used.size() - fewer);
-      return placed.size() >= jobs;
-    });
-    place_on(first, used, used.size() - saved);
   }
 
   // Runs rounds with the offered hosts, chooses those that got a job, and withdraws the others.
-  // The pools before `first_pool` have not been offered.
-  void place(size_t first_pool = 0) {
+  void place() {
     const size_t first = trial_.placed().size();
     trial_.run();
-    if (first_pool != 0) offer_cheaper_pools_to_parts(first, first_pool);
-    shrink(first, used_hosts(first));
-    view_.keep_for_parts_below(0);
+    keep_within_room(first);
     const std::vector<Dispatch>& placed = trial_.placed();
     for (size_t i = first; i < placed.size(); ++i)
       for (const Alloc& alloc : placed[i].allocs)
@@ -281,9 +238,12 @@ class DemandFinder {
                    static_cast<int64_t>(cost)};
     });
     supply.all_idle = true;
-    std::vector<Share> hosts = select_hosts(key, allowed_hosts(view_, key, nullptr), supply).hosts;
-    if (!hosts.empty() && limit_on(view_, key, &hosts)) hosts.clear();
-    return hosts;
+    const auto select = [&](const Where& where) {
+      Selection found = select_hosts(key, where, supply);
+      return found.hosts.empty() || limit_on(view_, key, &found.hosts) ? Selection() : found;
+    };
+    const Where allowed = allowed_hosts(view_, key, nullptr);
+    return select(cheapest_hosts(key, allowed, select(allowed), select)).hosts;
   }
 
   // A promise does not cover a job for which the cluster is too small, so its hosts would be refilled.
@@ -367,6 +327,8 @@ class DemandFinder {
   std::vector<size_t> left_;               // of each pool's room
   std::map<std::string, size_t> offered_;  // imagined but not chosen, with the pool's position
   std::set<JobId> surprised_;              // jobs with a new host that is unlike the plan
+  // Jobs on one host need no prices, because each stage offers them only the cheapest pool.
+  bool weighs_prices_ = false;
   UnusedHosts unused_{&view_};
   HostDemand demand_;
 };

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "libxce/codes/code.h"
+#include "scheduler/policy/explain/why.h"
 #include "scheduler/policy/policy_testutil.h"
 
 namespace xce::sched {
@@ -430,14 +431,56 @@ TEST_F(PlannerTest, EachPartGetsTheCheapestPoolThatFitsIt) {
   EXPECT_EQ(round(), std::vector<JobId>{1});
 }
 
-TEST_F(PlannerTest, AJobWithoutPartsStaysInOnePoolBesideOneWithParts) {
-  pool("a", 1, 1);
-  pool("b", 4, 30).cpus = 8;
-  job(1, 4).spec.nodes = 2;
-  options(2, 1, [](JobOptions& asked) { asked.parts = {{1, 2}, {1, 8}}; }).spec.nodes = 2;
-  jobs[1].spec.exclusive = jobs[2].spec.exclusive = true;
-  EXPECT_EQ(plan(), "start a-1, start b-1, start b-2, start b-3");
-  EXPECT_EQ(hosts["a-1"].instance_of_pool->for_job, 2U);
+TEST_F(PlannerTest, AJobThatSpansPoolsTakesTheCheapestHosts) {
+  pool("spot", 2, 1);
+  pool("standard", 2, 10);
+  pool("premium", 4, 300);
+  job(1, 4).spec.nodes = 3;
+  EXPECT_EQ(plan(), "start spot-1, start spot-2, start standard-1");
+  EXPECT_EQ(plan(), "");
+}
+
+TEST_F(PlannerTest, AMultiHostJobUsesPartlyUsedHostsFirst) {
+  for (const char* const name : {"z1", "z2", "z3"}) host(name, 16);
+  job(1).spec.nodes = 3;
+  tell();
+  round();
+  pool("a", 8);
+  job(2, 4).spec.nodes = 4;
+  EXPECT_EQ(plan(), "start a-1");
+  join_all();
+  EXPECT_EQ(round(), std::vector<JobId>{2});
+}
+
+TEST_F(PlannerTest, StartsNoCheapHostForTasksThatFitANeededOne) {
+  pool("cheap", 2, 1);
+  pool("dear", 2, 30).cpus = 32;
+  options(1, 1, [](JobOptions& asked) { asked.tasks = 24; });
+  EXPECT_EQ(plan(), "start dear-1");
+}
+
+TEST_F(PlannerTest, StartsAHostIfTheExistingOnesWouldExceedALimit) {
+  for (const char* const name : {"z1", "z2"}) host(name, 2);
+  pool("a");
+  Policy policy;
+  policy.association.account = "lab";
+  policy.association.quota.max_hosts = 1;
+  put(policy);
+  options(1, 1, [](JobOptions& asked) { asked.tasks = 4; }).spec.account = "lab";
+  EXPECT_EQ(plan(), "start a-1");
+}
+
+TEST_F(PlannerTest, AJobsOwnHostsAreNotReportedAsFillingThePool) {
+  pool("a");
+  job(1, 4).spec.nodes = 3;
+  plan();
+  pool("a").status.hosts = 3;
+  EXPECT_EQ(plan(), "");
+  const EstimateLimits estimates;
+  Forecast forecast(gather_outlook(view, now_ms, estimates), estimates);
+  const std::vector<Reason> obstacles = explain_job(&forecast, 1).obstacles;
+  ASSERT_EQ(obstacles.size(), 1U);
+  EXPECT_EQ(obstacles[0].words.text(), "starting 3 hosts");
 }
 
 TEST_F(PlannerTest, SmallJobsCannotStarveALargeOne) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "libxce/codes/pools.h"
 #include "libxce/codes/scheduler.h"
 #include "scheduler/policy/explain/pool_reason.h"
 #include "scheduler/policy/round/round.h"
@@ -29,7 +30,9 @@ std::map<NameId, Refusal> refusals_of(Forecast* forecast, const JobRecord& job) 
 std::vector<Reason> obstacles_of(Forecast* forecast, const JobRecord& job) {
   const View& view = forecast->view();
   std::vector<Reason> found;
-  const auto add = [&found](Reason reason) {
+  const auto add = [&](Reason reason) {
+    // The hosts that are starting for the job are among those that fill the pool.
+    if (reason.words.is(code::kWaitingForPoolRoom) && view.starting_hosts(job.id) != 0) return;
     const auto is_same = [&](const Reason& other) {
       return other.words.text() == reason.words.text();
     };

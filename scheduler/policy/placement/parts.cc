@@ -45,19 +45,12 @@ class Matching {
         if (offer.cost <= most_cost) suitors_[offer.host->number].push_back(part);
   }
 
-  // Uses as many offers as it can up to each cost from `least_cost` on, before any dearer one.
-  Selection run(const Demand& asks, int64_t least_cost) {
-    std::vector<uint32_t> missing;
-    for (const Part& part : asks.terms->parts) missing.push_back(part.nodes);
-    for (cost_ = least_cost;; ++cost_) {
-      for (uint32_t part = 0; part < missing.size(); ++part) {
-        for (; missing[part] != 0; --missing[part]) {
-          std::vector<bool> asked(offers_.size());
-          if (!add_host(part, &asked)) break;
-        }
-        if (missing[part] != 0 && cost_ == most_cost_) return {};
+  Selection run(const Demand& asks) {
+    for (uint32_t part = 0; part < offers_.size(); ++part) {
+      for (uint32_t missing = asks.terms->parts[part].nodes; missing != 0; --missing) {
+        std::vector<bool> asked(offers_.size());
+        if (!add_host(part, &asked)) return {};
       }
-      if (cost_ == most_cost_) break;
     }
     Selection found;
     for (uint32_t part = 0; part < offers_.size(); ++part) {
@@ -77,7 +70,7 @@ class Matching {
   bool add_host(uint32_t part, std::vector<bool>* asked) {
     (*asked)[part] = true;
     const Offers& own = offers_[part];
-    for (size_t& i = next_[part]; i < own.size() && own[i].cost <= cost_; ++i)
+    for (size_t& i = next_[part]; i < own.size() && own[i].cost <= most_cost_; ++i)
       if (owners_[own[i].host->number] == kNobody) return give(own[i].host->number, part);
     for (uint32_t other = 0; other < offers_.size(); ++other) {
       std::vector<uint32_t>& hosts = wanted_[part][other];
@@ -97,7 +90,6 @@ class Matching {
 
   const std::vector<Offers>& offers_;
   const int64_t most_cost_;
-  int64_t cost_ = 0;                            // up to which offers are used so far
   std::vector<uint32_t> owners_;                // by HostSlot::number
   std::vector<std::vector<uint32_t>> suitors_;  // likewise: the parts that could use the host
   std::vector<size_t> next_;                    // by part: its offers before this one are taken
@@ -113,7 +105,9 @@ Offers best_offers(const Demand& part, const Where& where, const Supply& supply,
   return count < part.nodes ? Offers() : Packer(part, where).best(std::move(offers), count);
 }
 
-Selection at_lowest_cost(const Demand& asks, const Where& where, const Supply& supply) {
+}  // namespace
+
+Selection select_parts(const Demand& asks, const Where& where, const Supply& supply) {
   Selection best = one_after_the_other(asks, where, supply);
   if (!best.hosts.empty()) return best;
   std::vector<Offers> offers;
@@ -131,7 +125,7 @@ Selection at_lowest_cost(const Demand& asks, const Where& where, const Supply& s
   costs.erase(std::unique(costs.begin(), costs.end()), costs.end());
   for (size_t low = 0, high = costs.size(); low < high;) {
     const size_t middle = best.hosts.empty() ? high - 1 : low + (high - low) / 2;
-    Selection found = Matching(offers, host_numbers, costs[middle]).run(asks, costs[middle]);
+    Selection found = Matching(offers, host_numbers, costs[middle]).run(asks);
     if (found.hosts.empty()) {
       low = middle + 1;
     } else {
@@ -140,45 +134,6 @@ Selection at_lowest_cost(const Demand& asks, const Where& where, const Supply& s
     }
   }
   return best;
-}
-
-// Gives each part existing hosts, or else those of the cheapest pool that suits it. Of the existing
-// hosts that have a cost, it uses only those that `found` has.
-Selection in_cheapest_pools(const Demand& asks, const Where& where, const Supply& supply,
-                            const Selection& found, uint32_t most_rank) {
-  std::set<const HostSlot*> chosen;
-  for (const Share& share : found.hosts) chosen.insert(share.host);
-  Supply by_price = supply;
-  by_price.offers = [&](const Demand& part, const Where& way, size_t /*best*/) {
-    Offers usable;
-    for (Offer offer : supply.offers(part, way, 0)) {
-      const bool is_extra = offer.host->price_rank == 0 && chosen.count(offer.host) == 0;
-      if (offer.cost > (is_extra ? 0 : found.cost)) continue;
-      offer.cost = offer.host->price_rank;
-      usable.push_back(offer);
-    }
-    return usable;
-  };
-  std::vector<Offers> offers;
-  uint32_t host_numbers = 0;
-  for (uint32_t part = 0; part < asks.parts(); ++part) {
-    offers.push_back(best_offers(asks.part(part), where.of_part(part), by_price, asks.nodes));
-    for (const Offer& offer : offers.back())
-      host_numbers = std::max(host_numbers, offer.host->number + 1);
-  }
-  Selection cheapest = Matching(offers, host_numbers, most_rank).run(asks, 0);
-  cheapest.cost = found.cost;
-  return cheapest.hosts.empty() ? found : cheapest;
-}
-
-}  // namespace
-
-Selection select_parts(const Demand& asks, const Where& where, const Supply& supply) {
-  Selection found = at_lowest_cost(asks, where, supply);
-  uint32_t most_rank = 0;
-  for (const Share& share : found.hosts) most_rank = std::max(most_rank, share.host->price_rank);
-  if (most_rank <= 1) return found;
-  return in_cheapest_pools(asks, where, supply, found, most_rank);
 }
 
 }  // namespace xce::sched

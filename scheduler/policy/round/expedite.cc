@@ -5,6 +5,7 @@
 #include <map>
 #include <string_view>
 
+#include "scheduler/policy/placement/cheapest.h"
 #include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {
@@ -143,7 +144,10 @@ void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
   if (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses)) return;
   const std::vector<std::string> last_hosts = last_hosts_of(expedited, anywhere);
   const Supply supply = supply_for(view_, key, expedited, last_hosts, now_ms_);
-  std::vector<Share> shares = select_hosts(key, anywhere, supply).hosts;
+  const auto select = [&](const Where& where) { return select_hosts(key, where, supply); };
+  Selection found = select(anywhere);
+  if (highest_price_rank(found) != 0) found = select(cheapest_hosts(key, anywhere, found, select));
+  std::vector<Share> shares = std::move(found.hosts);
   if (shares.empty()) {
     if (still_keeps(expedited, now_ms_)) keep(job, supply.offers(key, anywhere, 0), expedited);
     return;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "scheduler/policy/placement/cheapest.h"
+
 namespace xce::sched {
 
 Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits)
@@ -50,6 +52,25 @@ JobId Schedule::blocker_on(const Candidate& job, const Source& source, const Hos
 }
 
 Fit Schedule::fit(const Candidate& job, const Where& where, const Source& source) {
+  Fit found = fit_anywhere(job, where, source);
+  const uint32_t rank = highest_price_rank(found.selection);
+  if (rank == 0 || (!source.taken_ms && rank <= lowest_ranks_[job.key])) return found;
+  const auto select = [&](const Where& fewer) {
+    return fit_anywhere(job, fewer, source).selection;
+  };
+  // The source may keep details of its last answer, such as the victims.
+  found = fit_anywhere(job, cheapest_hosts(*job.key, where, found.selection, select), source);
+  if (source.taken_ms || found.refusal || !job.key->has_equal_shares() || where.is_filtered() ||
+      where.binds_racks(*job.key))
+    return found;
+  uint32_t lowest = rank;
+  for (const Share& share : found.selection.hosts)
+    lowest = std::min(lowest, price_rank_of(*share.host));
+  lowest_ranks_[job.key] = lowest;
+  return found;
+}
+
+Fit Schedule::fit_anywhere(const Candidate& job, const Where& where, const Source& source) {
   const ClassKey& key = *job.key;
   const int64_t ends_ms = view_.latest_end_ms(key, source.start_ms);
   if (Refusal refusal = check_licenses(job, ends_ms)) return {{}, std::move(refusal)};

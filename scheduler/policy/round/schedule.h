@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -44,6 +45,7 @@ class Schedule {
   Refusal check_limits(const Candidate& job) const;
   // The hosts that the job's terms, its queue and its limits allow.
   Where where_of(const Candidate& job);
+  // In a plan for pools, these are the cheapest hosts (placement/cheapest.h).
   Fit fit(const Candidate& job, const Where& where, const Source& source);
   // With the room that is free now.
   Fit fit_now(const Candidate& job, const Where& where);
@@ -77,6 +79,7 @@ class Schedule {
   size_t& looks() { return looks_; }
 
  private:
+  Fit fit_anywhere(const Candidate& job, const Where& where, const Source& source);
   bool settle_promises();
   void close_for(const Candidate& job, const Where& where);
   Refusal check_licenses(const Candidate& job, int64_t ends_ms);
@@ -91,6 +94,8 @@ class Schedule {
   Claims claims_;
   KeptQuotas kept_quotas_;
   Failures failures_;
+  // No host below this price rank has room for the class. Room only shrinks during a round.
+  std::map<const ClassKey*, uint32_t> lowest_ranks_;
   size_t looks_ = 0;
   bool out_of_looks_ = false;  // so it is not known which job a start would delay
   // Without backfill: the first job that waits for hosts, and the first for which room is made.

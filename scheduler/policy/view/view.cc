@@ -54,11 +54,7 @@ void View::set_now(int64_t now_ms) {
 }
 
 Where View::where(const ClassKey& key, size_t* looks) const {
-  Where allowed = where_of(rules_, hosts_, key, looks);
-  if (for_parts_below_ == 0 || key.parts() != 0) return allowed;
-  return allowed.only([least = for_parts_below_](const HostSlot& host) {
-    return host.price_rank == 0 || host.price_rank >= least;
-  });
+  return where_of(rules_, hosts_, key, looks);
 }
 
 int64_t View::overdue_after_ms() const {

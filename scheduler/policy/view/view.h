@@ -121,8 +121,6 @@ class View {
   void imagine_host(Host host);
   void forget_imagined_host(const std::string& name);
   void set_price_rank(const std::string& name, uint32_t rank) { hosts_.set_price_rank(name, rank); }
-  // Only jobs with parts may use the hosts of pools before this HostSlot::price_rank.
-  void keep_for_parts_below(uint32_t rank) { for_parts_below_ = rank; }
   // By record: how many hosts are starting for it.
   void set_starting_hosts(std::map<JobId, uint32_t> counts) { starting_hosts_ = std::move(counts); }
   uint32_t starting_hosts(JobId id) const;
@@ -196,7 +194,6 @@ class View {
   Usage usage_{&names_, &rules_, &hosts_};
   JobTable jobs_{&names_, &rules_, &hosts_, &usage_};
   std::map<JobId, uint32_t> starting_hosts_;
-  uint32_t for_parts_below_ = 0;
   Bookings bookings_, pool_bookings_;
   size_t next_worded_ = 0;
   std::set<JobId> keeping_;  // see hold_kept()
