@@ -25,6 +25,7 @@ struct Amount {
   std::function<std::string(uint32_t steps)> text = [](uint32_t steps) {
     return absl::StrCat(steps);
   };
+  uint32_t least_steps = 1;
 };
 
 std::string minutes_text(uint32_t minutes) {
@@ -36,58 +37,96 @@ void limit_gpus(ClassKey* key, uint32_t most) {
     if (is_gpu(gres.name)) gres.count = std::min(gres.count, most);
 }
 
-std::vector<Amount> amounts_of(const View& view, const ClassKey& key) {
+// Any change admits the job again, which gives it its queue's default memory and maximum of hosts.
+// Empty if the effect cannot be simulated. Otherwise the job's memory per CPU, or 0.
+std::optional<uint32_t> memory_per_cpu_in(const View& view, const Queue& queue,
+                                          const JobRecord& job) {
+  const Shape* const shape = job.key.shape();
+  if (queue.max_nodes != 0 &&
+      (shape != nullptr ? shape->max_nodes : job.key.nodes) > queue.max_nodes)
+    return std::nullopt;
+  const uint32_t own_mb = job.wording.memory_per_cpu_mb;
+  // The job's memory may have come from its old queue.
+  const Queue* const old = view.rules().queue(job.key.queue);
+  const bool may_be_default = !job.wording.has_memory || (own_mb != 0 && old != nullptr &&
+                                                          own_mb == old->default_memory_per_cpu_mb);
+  if (!may_be_default || queue.default_memory_per_cpu_mb <= own_mb) return own_mb;
+  if (!job.key.has_equal_shares()) return std::nullopt;
+  return queue.default_memory_per_cpu_mb;
+}
+
+void set_memory_per_cpu(ClassKey* key, uint32_t per_cpu_mb) {
+  if (per_cpu_mb == 0 || !key->has_equal_shares()) return;
+  key->need.memory_mb = uint64_t{per_cpu_mb} * key->need.cpus;
+  if (key->need.whole_host) key->need.memory_per_cpu_mb = per_cpu_mb;
+}
+
+std::vector<Amount> amounts_of(const View& view, const JobRecord& job, uint32_t per_cpu_mb) {
+  const ClassKey& key = job.key;
+  const Wording& wording = job.wording;
   const uint32_t limit_s = view.time_limit_s(key);
   std::vector<Amount> amounts = {
       {"--time", limit_s == 0 ? kUnlimitedMinutes : (limit_s - 1) / 60 + 1,
        [](ClassKey* changed, uint32_t minutes) { changed->time_limit_s = minutes * 60; },
-       minutes_text}};
+       minutes_text, (std::max(wording.least_time_s, 1U) - 1) / 60 + 1}};
   // Several options together decide the size of these jobs.
   if (!key.has_equal_shares() || key.need.tasks != 1 || key.racks.segment != 0) return amounts;
-  if (!key.terms || !key.terms->choice || key.terms->choice->wanted().empty())
+  if (!wording.has_task_count && !wording.has_max_nodes &&
+      (!key.terms || !key.terms->choice || key.terms->choice->wanted().empty()))
     amounts.push_back(
         {"--nodes", key.nodes, [](ClassKey* changed, uint32_t nodes) { changed->nodes = nodes; }});
-  // --gpus names one type, and replaces all others.
+  // --gpus names one type, and replaces all others, but not those per task.
   const auto is_card = [](const Gres& gres) { return is_gpu(gres.name); };
-  if (absl::c_count_if(key.need.gres, is_card) == 1) {
+  if (!wording.has_task_gres && absl::c_count_if(key.need.gres, is_card) == 1) {
     const Gres& cards = *absl::c_find_if(key.need.gres, is_card);
     const size_t colon = cards.name.find(':');
     const std::string type = colon == std::string::npos ? "" : cards.name.substr(colon + 1) + ":";
     amounts.push_back({"--gpus", cards.count, limit_gpus,
                        [type](uint32_t count) { return absl::StrCat(type, count); }});
   }
-  amounts.push_back({"--cpus", key.need.cpus,
-                     [](ClassKey* changed, uint32_t cpus) { changed->need.cpus = cpus; }});
-  amounts.push_back(
-      {"--memory",
-       static_cast<uint32_t>(
-           std::min<uint64_t>((key.need.memory_mb + kGigabyteMb - 1) / kGigabyteMb, UINT32_MAX)),
-       [](ClassKey* changed, uint32_t gb) { changed->need.memory_mb = uint64_t{gb} * kGigabyteMb; },
-       [](uint32_t gb) { return absl::StrCat(gb, "G"); }});
+  if (!wording.has_min_cpus) {
+    amounts.push_back({"--cpus", key.need.cpus, [per_cpu_mb](ClassKey* changed, uint32_t cpus) {
+                         changed->need.cpus = cpus;
+                         set_memory_per_cpu(changed, per_cpu_mb);
+                       }});
+  }
+  amounts.push_back({"--memory",
+                     static_cast<uint32_t>(std::min<uint64_t>(
+                         (key.need.memory_mb + kGigabyteMb - 1) / kGigabyteMb, UINT32_MAX)),
+                     [](ClassKey* changed, uint32_t gb) {
+                       changed->need.memory_mb = uint64_t{gb} * kGigabyteMb;
+                       changed->need.memory_per_cpu_mb = 0;
+                     },
+                     [](uint32_t gb) { return absl::StrCat(gb, "G"); }});
   return amounts;
 }
 
-void set_in_all_queues(const Amount& amount, uint32_t steps, JobRecord* job) {
-  amount.set(&job->key, steps);
+void set_in_all_queues(const Amount& amount, uint32_t steps, uint32_t per_cpu_mb, JobRecord* job) {
+  const auto set = [&](ClassKey* key) {
+    set_memory_per_cpu(key, per_cpu_mb);
+    amount.set(key, steps);
+  };
+  set(&job->key);
   if (!job->queue_keys) return;
   auto keys = std::make_shared<std::vector<ClassKey>>(*job->queue_keys);
-  for (ClassKey& key : *keys) amount.set(&key, steps);
+  for (ClassKey& key : *keys) set(&key);
   job->queue_keys = std::move(keys);
 }
 
 std::optional<Suggestion> largest_that_helps(Forecast* forecast, JobId id, const Amount& amount,
-                                             int64_t start_ms) {
+                                             uint32_t per_cpu_mb, int64_t start_ms) {
   std::optional<Suggestion> best;
   const auto helps = [&](uint32_t steps) {
     if (forecast->is_exhausted()) return false;
-    const auto change = [&](JobRecord* job) { set_in_all_queues(amount, steps, job); };
+    const auto change = [&](JobRecord* job) { set_in_all_queues(amount, steps, per_cpu_mb, job); };
     const std::optional<PlannedStart> start = forecast->start_of(id, change, start_ms);
     if (start) best = {amount.option, amount.text(steps), start->start_ms};
     return start.has_value();
   };
   // The last call that succeeds has the largest value.
-  if (amount.steps > 1 && helps(1))
-    largest(amount.steps - 2, [&](uint32_t more) { return helps(1 + more); });
+  const uint32_t least = amount.least_steps;
+  if (amount.steps > least && helps(least))
+    largest(amount.steps - least - 1, [&](uint32_t more) { return helps(least + more); });
   return best;
 }
 
@@ -107,6 +146,10 @@ bool is_another_choice(const View& view, const Queue& queue, NameId id, const Jo
   job.each_key([&](const ClassKey& key) { is_own = is_own || key.queue == id; });
   const ClassKey& key = job.key;
   const std::string& user = view.name(key.user);
+  const bool stays_unlimited =
+      key.time_limit_s == 0 && key.default_time != fit::DefaultTime::kAlways;
+  if (queue.max_time_s != 0 && (stays_unlimited || key.time_limit_s > queue.max_time_s))
+    return false;
   // Only the controllers know the user's groups.
   const bool admits_user = (queue.allowed_users.empty() && queue.allowed_groups.empty()) ||
                            absl::c_linear_search(queue.allowed_users, user);
@@ -123,16 +166,20 @@ std::vector<Suggestion> suggest_changes(Forecast* forecast, JobId id, int64_t st
   const View& view = forecast->view();
   const JobRecord& job = *view.find(id);
   std::vector<Suggestion> found;
-  for (const Amount& amount : amounts_of(view, job.key))
-    if (auto best = largest_that_helps(forecast, id, amount, start_ms))
-      found.push_back(*std::move(best));
+  const Queue* const own = view.rules().queue(job.key.queue);
+  if (const auto per_cpu_mb = own != nullptr ? memory_per_cpu_in(view, *own, job) : std::nullopt) {
+    for (const Amount& amount : amounts_of(view, job, *per_cpu_mb))
+      if (auto best = largest_that_helps(forecast, id, amount, *per_cpu_mb, start_ms))
+        found.push_back(*std::move(best));
+  }
   for (const auto& [queue, record] : view.queues()) {
     if (forecast->is_exhausted() || !is_another_choice(view, record.queue, queue, job)) continue;
-    const auto move = [queue = queue](JobRecord* changed) {
+    const std::optional<uint32_t> per_cpu_mb = memory_per_cpu_in(view, record.queue, job);
+    if (!per_cpu_mb) continue;
+    const auto move = [queue = queue, per_cpu_mb = *per_cpu_mb](JobRecord* changed) {
+      set_memory_per_cpu(&changed->key, per_cpu_mb);
       changed->key.queue = changed->key.need.owner.queue = queue;
       changed->key.admin_time_limit = false;
-      if (changed->key.default_time == fit::DefaultTime::kNever)
-        changed->key.default_time = fit::DefaultTime::kUnderMaximum;
       changed->queue_keys.reset();
     };
     if (const std::optional<PlannedStart> start = forecast->start_of(id, move, start_ms))

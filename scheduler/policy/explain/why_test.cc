@@ -132,6 +132,40 @@ TEST_F(WhyTest, SuggestsNoQueueInWhichTheUserHasTooManyPendingJobs) {
   EXPECT_THAT(changes_of(why(2)), ElementsAre("--cpus 1 in 0"));
 }
 
+TEST_F(WhyTest, AMoveIsJudgedWithTheDefaultsAndLimitsOfTheNewQueue) {
+  s.host("h2", 8, 1000);
+  s.queue("default").hosts = "h1";
+  s.queue("fits").default_memory_per_cpu_mb = 250;
+  s.queue("large").default_memory_per_cpu_mb = 251;
+  s.queue("short").max_time_s = 60;
+  EXPECT_THAT(changes_of(why(2)), ElementsAre("--cpus 1 in 0", "--queue fits in 0"));
+}
+
+TEST_F(WhyTest, SuggestsNoOptionThatAnotherOneOverrides) {
+  s.host("g", 1, 1000, {{"gpu", 2}});
+  s.options(3, 1, [](JobOptions& o) { o.task_gres = {{"gpu", 4}}; });
+  s.options(4, 1, [](JobOptions& o) { o.min_cpus = 8; });
+  s.options(5, 1, [](JobOptions& o) { o.tasks = 3; }).spec.nodes = 3;
+  for (const JobId id : {3, 4, 5}) EXPECT_THAT(changes_of(why(id)), IsEmpty()) << id;
+}
+
+TEST_F(WhyTest, FewerCpusAlsoNeedLessMemory) {
+  s.host("h2", 4, 1000);
+  s.queue("other").hosts = "h2";
+  s.queue("default").hosts = "h1";
+  s.queue("default").open = false;
+  s.options(3, 4, [](JobOptions& o) { o.memory_per_cpu_mb = 500; }).spec.queue = "other";
+  EXPECT_THAT(changes_of(why(3)), testing::Contains("--cpus 2 in 0"));
+}
+
+TEST_F(WhyTest, SuggestsNoTimeLimitThatEndsBeforeTheWarningSignal) {
+  JobSpec& spec = s.job(3).spec;
+  spec.time_limit_s = 4 * 3600;
+  spec.warn_signal = 10;
+  spec.warn_before_s = 3600;
+  EXPECT_THAT(changes_of(why(3)), IsEmpty());
+}
+
 TEST_F(WhyTest, SaysWhenItCouldNotTryAllChanges) {
   limits.max_work = 100;
   EXPECT_FALSE(why(2).is_complete);

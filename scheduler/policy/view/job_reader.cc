@@ -54,6 +54,18 @@ uint32_t held_before_grace_s(const JobRecord& before, const Job& job, int64_t no
   return std::max(before.held_s, held_s - std::min<uint32_t>(held_s, job.spec.recovery->grace_s));
 }
 
+Wording wording_of(const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  const uint32_t warned_s = spec.warn_signal != 0 ? spec.warn_before_s + 1 : 0;
+  return {options.memory_per_cpu_mb,
+          std::max<uint32_t>(options.min_time_s, warned_s),
+          spec.memory_mb != 0 || options.all_memory || options.memory_per_cpu_mb != 0,
+          options.tasks != 0,
+          options.max_nodes != 0,
+          options.min_cpus > 1,
+          !options.task_gres.empty()};
+}
+
 }  // namespace
 
 ClassKey JobReader::class_of(const JobSpec& spec, bool heard) {
@@ -97,6 +109,7 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   record->key.outlasts_reservation = !spec.options->reservation.empty() && !follows_slurm(job);
   record->key.need.loose_shards = follows_04(job) && shards_in(record->key.need.gres) != 0;
   record->follows_04 = follows_04(job);
+  record->wording = wording_of(spec);
   record->key.requeued = requeued_of(job.attempts);
   record->dead_dependency = spec.options->dead_dependency;
   record->state = job.state;

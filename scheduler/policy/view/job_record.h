@@ -33,6 +33,14 @@ enum class DelayCause : uint8_t { kBeginTime, kRetry, kPreemption };
 // See Usage::spared_job().
 inline constexpr uint8_t kManyPreemptions = 3;
 
+// What a job's class does not show of its request, but decides the effect of a change.
+struct Wording {
+  uint32_t memory_per_cpu_mb = 0;
+  uint32_t least_time_s = 0;  // that its warning signal and its minimum time allow
+  bool has_memory = false;    // otherwise any change adds its queue's default
+  bool has_task_count = false, has_max_nodes = false, has_min_cpus = false, has_task_gres = false;
+};
+
 // A job; or tasks of an array that wait and are alike (libxce/model/job.h). A task that starts has
 // a record of its own.
 struct JobRecord {
@@ -87,6 +95,7 @@ struct JobRecord {
   bool loses_place = false;      // in the queue, by a preemption
   uint8_t preemptions = 0;       // of its earlier attempts, counted up to kManyPreemptions
   uint8_t vain_preemptions = 0;  // see restart_delay.h
+  Wording wording;
   Index modify_index = 0;
   std::vector<Alloc> allocs;
   Rare<std::vector<Alloc>> blocked;         // its footprint, if it is exclusive and holds hosts
