@@ -22,6 +22,7 @@ class DaemonQueries {
   DaemonQueries(const ServiceOptions* options, const Timekeeper* time, const LocalNode* node,
                 const Connections* connections, push::Hub* hub, Replies* replies)
       : answer_ms_(options->answer_ms),
+        has_submit_filter_(options->submit_filter != nullptr),
         time_(time),
         node_(node),
         connections_(connections),
@@ -45,6 +46,7 @@ class DaemonQueries {
 
  private:
   const uint64_t answer_ms_;
+  const bool has_submit_filter_;
   const Timekeeper* const time_;
   const LocalNode* const node_;
   const Connections* const connections_;

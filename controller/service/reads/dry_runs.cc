@@ -79,7 +79,12 @@ Result admit_dry_run(const DryRunContext& context, std::string* command) {
   JobOptions options = spec.options;
   options.must_fit = false;  // the scheduler explains what is missing
   spec.options = std::move(options);
+  const JobSpec asked = spec;
   const Result tried = context.state.try_submit(submitter_of(context, spec), context.now_ms, &job);
+  if (tried.status != 0 && context.has_submit_filter) {
+    *command = command->substr(0, kVerbBytes) + json_text(trial_job_json(asked));
+    return {};
+  }
   if (tried.message.is(code::kNoSuchQueue)) {
     const std::string queue(argument_of(tried.message, "queue"));
     return dry_run_refusal(E_XCE_INVALID, code::kTrialQueueUnknown(queue));

@@ -16,10 +16,12 @@ struct DryRunContext {
   const Viewer* viewer = nullptr;  // null: nothing is hidden from the caller
   int64_t now_ms = 0;
   bool has_older_scheduler = false;
+  bool has_submit_filter = false;
 };
 
 // If the command for the scheduler is a dry run, replaces its job by the admitted one. Fails with
-// E_XCE_PERM if the caller may not ask about the job, or else E_XCE_INVALID.
+// E_XCE_PERM if the caller may not ask about the job, or else E_XCE_INVALID. A submit filter
+// might make a refused job valid, so with one, the scheduler is asked about that job as it is.
 Result admit_dry_run(const DryRunContext& context, std::string* command);
 
 }  // namespace xce::service

@@ -30,11 +30,12 @@ class DryRuns : public testing::Test {
   }
   Result ask(const std::string& fields, const Viewer* viewer = nullptr) {
     command = R"(why {"command": ["true"], )" + fields + "}";
-    return admit_dry_run({c.state, state::alice(), viewer, c.time_ms}, &command);
+    return admit_dry_run({c.state, state::alice(), viewer, c.time_ms, false, has_filter}, &command);
   }
 
   state::AttemptCluster c{0, state::kVersion06};
   std::string command;
+  bool has_filter = false;
 };
 
 TEST_F(DryRuns, TheSchedulerGetsTheJobThatASubmissionCreates) {
@@ -64,6 +65,16 @@ TEST_F(DryRuns, RefusesWhatASubmissionWouldRefuse) {
     EXPECT_EQ(refused.status, E_XCE_INVALID) << fields;
     EXPECT_EQ(refused.message.code(), code);
   }
+}
+
+TEST_F(DryRuns, AJobThatASubmitFilterMightMakeValidIsNotRefused) {
+  has_filter = true;
+  ASSERT_EQ(ask(R"("time_limit_s": 3601)").message, "");
+  EXPECT_EQ(Json::parse(command.substr(command.find('{')))["time_limit_s"], 3601);
+  Viewer viewer;
+  viewer.user = "alice";
+  viewer.hides_usage = true;
+  EXPECT_EQ(ask(R"("user": "bob", "time_limit_s": 3601)", &viewer).status, E_XCE_PERM);
 }
 
 TEST_F(DryRuns, ARefusalDoesNotShowTheLimitsOfOthers) {
