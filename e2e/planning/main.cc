@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
+#include "e2e/planning/focused_sites.h"
 #include "e2e/planning/site_run.h"
 #include "e2e/planning/site_text.h"
 
@@ -19,22 +20,26 @@ int check_sites(uint64_t first, uint64_t count, bool traces) {
   SiteResult total;
   uint64_t failed = 0;
   for (uint64_t seed = first; seed < first + count; ++seed) {
-    const Site site = generate_site(seed);
-    std::string trace = traces ? site_text(site) : "";
-    const SiteResult result = run_site(site, traces ? &trace : nullptr);
-    std::cout << trace;
-    for (const Finding& finding : result.findings)
-      if (++sites_by_kind[finding.kind] <= kShownPerKind)
-        std::cout << "seed " << seed << ": " << finding.kind << ": " << finding.details
-                  << std::endl;
-    failed += result.findings.empty() ? 0 : 1;
-    total.starts += result.starts;
-    total.preemptions += result.preemptions;
-    total.estimates += result.estimates;
+    bool has_failed = false;
+    for (const Site& site : sites_of(seed)) {
+      std::string trace = traces ? site_text(site) : "";
+      const SiteResult result = run_site(site, traces ? &trace : nullptr);
+      std::cout << trace;
+      for (const Finding& finding : result.findings)
+        if (++sites_by_kind[finding.kind] <= kShownPerKind)
+          std::cout << "seed " << seed << ": " << finding.kind << ": " << finding.details
+                    << std::endl;
+      has_failed = has_failed || !result.findings.empty();
+      total.starts += result.starts;
+      total.preemptions += result.preemptions;
+      total.estimates += result.estimates;
+      total.suggestions += result.suggestions;
+    }
+    failed += has_failed ? 1 : 0;
   }
   for (const auto& [kind, sites] : sites_by_kind) std::cout << sites << " sites: " << kind << "\n";
-  std::cout << total.starts << " starts, " << total.preemptions << " preemptions and "
-            << total.estimates << " estimates were checked\n"
+  std::cout << total.starts << " starts, " << total.preemptions << " preemptions, "
+            << total.suggestions << " suggestions and "            << total.estimates << " estimates were checked\n"
             << count - failed << " passed, " << failed << " failed\n";
   return failed == 0 ? 0 : 1;
 }

@@ -1,3 +1,4 @@
+#include "e2e/planning/focused_sites.h"
 #include "e2e/planning/site_run.h"
 #include "gtest/gtest.h"
 
@@ -7,14 +8,18 @@ namespace {
 TEST(Planning, GeneratedSitesFollowTheManual) {
   SiteResult total;
   for (uint64_t seed = 1; seed <= 600; ++seed) {
-    const SiteResult result = run_site(generate_site(seed));
-    for (const Finding& finding : result.findings)
-      ADD_FAILURE() << "./dev planning " << seed << " 1 --trace: " << finding.kind << ": "
-                    << finding.details;
-    total.starts += result.starts;
-    total.preemptions += result.preemptions;
-    total.estimates += result.estimates;
+    for (const Site& site : sites_of(seed)) {
+      const SiteResult result = run_site(site);
+      for (const Finding& finding : result.findings)
+        ADD_FAILURE() << "./dev planning " << seed << " 1 --trace: " << finding.kind << ": "
+                      << finding.details;
+      total.starts += result.starts;
+      total.preemptions += result.preemptions;
+      total.estimates += result.estimates;
+      total.suggestions += result.suggestions;
+    }
   }
+  EXPECT_GT(total.suggestions, 100U);
   EXPECT_GT(total.starts, 5000U);
   EXPECT_GT(total.preemptions, 100U);
   EXPECT_GT(total.estimates, 500U);

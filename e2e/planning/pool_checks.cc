@@ -1,36 +1,40 @@
 #include "e2e/planning/pool_checks.h"
 
-#include "absl/algorithm/container.h"
+#include <functional>
+#include <map>
+#include <string>
+
 #include "absl/strings/str_cat.h"
+#include "libxce/configuration/pool_rules.h"
 
 namespace xce::planning {
-namespace {
 
-// The cheap pool of a site has no GPUs, and is in the same queues as the other one.
-bool has_room_for(const state::State& state, const Pool& pool, const Alloc& share) {
-  const auto hosts = absl::c_count_if(state.hosts(), [&pool](const auto& entry) {
-    return entry.second.instance_of_pool->pool == pool.name;
-  });
-  return static_cast<size_t>(hosts) < pool.max_hosts && pool.status.retry_ms <= state.now_ms() &&
-         share.cpus <= pool.cpus && share.memory_mb <= pool.memory_mb && share.gres.empty();
-}
-
-}  // namespace
-
-void check_prices(const state::State& state, const std::vector<InstanceChange>& changes,
+void check_prices(const Situation& now, const std::vector<InstanceChange>& changes,
                   Findings* findings) {
-  for (const InstanceChange& change : changes) {
-    const Job* const job = state.job(change.owner_job);
-    if (change.action != InstanceAction::kStart || job == nullptr ||
-        job->spec.options->parts.empty())
-      continue;
-    const Pool& used = state.policies().at("pool " + change.pool).pool;
-    for (const auto& [key, policy] : state.policies()) {
-      if (policy.kind == PolicyKind::kPool && policy.pool->price_micros < used.price_micros &&
-          has_room_for(state, policy.pool, change.planned_share.front()))
-        findings->push_back(
-            {"a cheaper pool fits", absl::StrCat(change.host, " starts for job ", job->id)});
+  if (now.line.size() != 1 || now.line[0].job->tasks != 1 || now.line[0].may_be_limited) return;
+  const Waiter& job = now.line[0];
+  std::map<std::string, uint64_t> prices;  // of the hosts that could start
+  // By price, the highest first, so that the comparison of two maps is that of their costs.
+  std::map<uint64_t, uint32_t, std::greater<>> none;
+  for (const auto& [key, policy] : now.state.policies()) {
+    if (policy.kind != PolicyKind::kPool) continue;
+    if (policy.pool->status.retry_ms > now.world.time_ms) return;
+    none[policy.pool->price_micros] = 0;
+    for (const std::string& name : host_names_of(policy.pool))
+      if (now.state.hosts().count(name) == 0) prices[name] = policy.pool->price_micros;
+  }
+  auto started = none;
+  for (const InstanceChange& change : changes)
+    if (change.action == InstanceAction::kStart) ++started[prices.at(change.host)];
+  for (const Placement& placement : placements(now.with_pool, job)) {
+    auto needed = none;
+    std::string hosts;
+    for (const Alloc& share : placement) {
+      if (prices.count(share.host) != 0) ++needed[prices.at(share.host)];
+      absl::StrAppend(&hosts, " ", share.host);
     }
+    if (needed < started)
+      return findings->push_back({"cheaper hosts fit", absl::StrCat("job ", job.id, " on", hosts)});
   }
 }
 

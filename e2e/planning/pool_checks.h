@@ -8,8 +8,9 @@
 
 namespace xce::planning {
 
-// No host starts for a part of a job that a cheaper pool has room for. `state` includes the changes.
-void check_prices(const state::State& state, const std::vector<InstanceChange>& changes,
+// A job that waits alone gets as few hosts as possible of the most expensive pool, then of the next
+// one, and so on. `now` is the situation before the changes.
+void check_prices(const Situation& now, const std::vector<InstanceChange>& changes,
                   Findings* findings);
 
 }  // namespace xce::planning

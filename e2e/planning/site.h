@@ -54,6 +54,7 @@ struct Site {
   bool is_predictable = false;     // all jobs use their time limits, and there is no pool
   bool reverses_hosts = false;     // the scheduler learns of them against the order of their names
   bool has_dry_runs = false;       // before the submissions
+  bool follows_suggestions = false;  // see suggestion_run.h
 };
 
 Site generate_site(uint64_t seed);

@@ -104,13 +104,14 @@ void SiteCluster::take(const Event& event) {
     view_->remove_reservation(gone->name, index_);
 }
 
-Result SiteCluster::apply(Role role, const std::string& name, Op op) {
+Result SiteCluster::apply(Role role, const std::string& name, Op op, const JobSpec* owner) {
   Entry entry;
   entry.time_ms = now_ms_;
   Command& command = entry.commands.emplace_back();
   command.who.role = role;
   command.who.name = name;
-  if (role == Role::kUser) command.who.user = "root";
+  if (role == Role::kUser) command.who.user = owner != nullptr ? owner->user : "root";
+  if (owner != nullptr) command.who.uid = owner->uid;
   command.op = std::move(op);
   const state::Applied applied = state_.apply(++index_, entry);
   if (view_ == nullptr) return applied.results.at(0);
@@ -156,6 +157,10 @@ std::string SiteCluster::why(const std::string& subject) {
       Json::parse(sched::answer_why(shared_.get(), now_ms_, estimate_limits(), Viewer(), subject));
   answer.erase("job_id");
   return json_text(answer);
+}
+
+Result SiteCluster::modify_as_owner(const JobControl& control) {
+  return apply(Role::kUser, "", control, &state_.job(control.ids.front())->spec);
 }
 
 std::string SiteCluster::dry_run(const JobSpec& spec) {
@@ -288,6 +293,8 @@ bool SiteCluster::run_pool() {
   };
   const sched::Bookings bookings = view_->pool_bookings();
   std::vector<InstanceChange> changes = sched::plan_pools(view_, now_ms_, options);
+  if (absl::c_any_of(changes, [](const auto& one) { return one.action == InstanceAction::kStart; }))
+    check_prices({state_, site_, line()}, changes, &findings_);
   for (InstanceChange& change : changes) {
     const bool starts = change.action == InstanceAction::kStart;
     if (starts) {
@@ -301,7 +308,6 @@ bool SiteCluster::run_pool() {
     change.action = InstanceAction::kGone;
     send(change);
   }
-  check_prices(state_, changes, &findings_);
   return !changes.empty() || bookings != view_->pool_bookings();
 }
 

@@ -40,6 +40,9 @@ class SiteCluster {
   void publish_reasons();
   std::vector<LineEntry> line();
   std::map<JobId, int64_t> estimates();
+  // The answer of `xce why` about a job's ID or a submission, without the ID.
+  std::string why(const std::string& subject);
+  Result modify_as_owner(const JobControl& control);
   double fair_share_usage(const std::string& user) const;
 
   const state::State& state() const { return state_; }
@@ -51,7 +54,7 @@ class SiteCluster {
     JobState outcome = JobState::kCompleted;
   };
 
-  Result apply(Role role, const std::string& name, Op op);
+  Result apply(Role role, const std::string& name, Op op, const JobSpec* owner = nullptr);
   void take(const Event& event);
   void join(const HostAttrs& host, const std::string& instance_key);
   void report(NotifyKind kind, JobId id, JobState outcome);
@@ -61,9 +64,7 @@ class SiteCluster {
   void submit(const SiteJob& job);
   void change_time_limits();
   sched::EstimateLimits estimate_limits() const;
-  // The answer of `xce why` about a job's ID or a submission, without the ID.
-  std::string why(const std::string& subject);
-  std::string dry_run(const JobSpec& spec);  // the same, or "" after a refusal
+  std::string dry_run(const JobSpec& spec);  // as why(), or "" after a refusal
 
   const Site& site_;
   std::string* const trace_;

@@ -12,6 +12,7 @@
 #include "e2e/planning/reason_checks.h"
 #include "e2e/planning/site_cluster.h"
 #include "e2e/planning/start_checks.h"
+#include "e2e/planning/suggestion_run.h"
 
 namespace xce::planning {
 namespace {
@@ -218,6 +219,8 @@ class SiteRun {
 
 }  // namespace
 
-SiteResult run_site(const Site& site, std::string* trace) { return SiteRun(site, trace).run(); }
+SiteResult run_site(const Site& site, std::string* trace) {
+  return site.follows_suggestions ? follow_suggestions(site, trace) : SiteRun(site, trace).run();
+}
 
 }  // namespace xce::planning

@@ -12,7 +12,7 @@ namespace xce::planning {
 
 struct SiteResult {
   Findings findings;  // the first of each kind
-  uint64_t starts = 0, preemptions = 0, estimates = 0;
+  uint64_t starts = 0, preemptions = 0, estimates = 0, suggestions = 0;
 };
 
 // `trace`, unless null, receives a line for each event.

@@ -1,0 +1,18 @@
+// Small sites for two checks that a general site rarely reaches. PURE.
+#ifndef XCE_E2E_PLANNING_FOCUSED_SITES_H_
+#define XCE_E2E_PLANNING_FOCUSED_SITES_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "e2e/planning/site.h"
+
+namespace xce::planning {
+
+// The seed's general site. Some seeds also have a site whose multi-host jobs choose among partly
+// used hosts and three pools, or one whose users follow the suggestions of `xce why`.
+std::vector<Site> sites_of(uint64_t seed);
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_PLANNING_FOCUSED_SITES_H_
