@@ -3,6 +3,7 @@
 
 import json
 import os
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -155,17 +156,44 @@ class MessagesTest(ShellTest):
         gres = json.loads(self.sh(f"xce job {job} --json"))["gres"]
         self.assertEqual(gres, {"gpu": 1, "nic": 1})
 
+    def test_a_change_says_that_gpus_per_task_stay(self) -> None:
+        job = self.submit("--hold --tasks 1 --gpus-per-task 1 -- date 2> /dev/null")
+        for change in ("--gres none", "--gpus 2"):
+            self.assertIn(
+                "keeps the GPUs of --gpus-per-task", self.sh(f"xce modify {job} {change}")
+            )
+
+    def test_none_removes_features_and_hosts(self) -> None:
+        options = "--features absent --hosts elsewhere --not-hosts other"
+        job = self.submit(f"--hold {options} -- date 2> /dev/null")
+        self.sh(f"xce modify {job} --features none --hosts none --not-hosts none")
+        shown = json.loads(self.sh(f"xce job {job} --json"))
+        self.assertEqual(
+            {shown[key] for key in ("features", "wanted_hosts", "refused_hosts")}, {""}
+        )
+
+    def test_a_dry_run_fails_if_the_job_would_be_refused(self) -> None:
+        for options in ("--queue absent", "--quiet --license absent:1", "--json --afterok 99999_1"):
+            said = self.sh(f"xce submit --dry-run {options} -- true", succeeds=False)
+            self.assertIn("the job would be refused: ", said)
+            self.assertNotIn("Would submit", said)
+        with socket.socket() as deaf:
+            deaf.bind(("127.0.0.1", 0))
+            alone = f"xce --masters 127.0.0.1:{deaf.getsockname()[1]} --deadline 1"
+            self.assertIn("cannot tell when", self.sh(f"{alone} submit --dry-run -- true"))
+
     def test_options_without_effect_get_a_warning(self) -> None:
         (self.home / "one.csv").write_text("id\na\n")
         submit = "xce submit --dry-run --quiet"
         for options, warning in {
-            "--max-racks-wait 1h": "--max-racks-wait has no effect without --within",
             "--notify-failure-only": "has no effect without --mail",
             "--sheet one.csv --input %{id}.fq": "%{...} in %{id}.fq is not replaced",
             "--sheet one.csv --name %{id}": "%{...} in %{id} is not replaced",
         }.items():
             with self.subTest(options):
                 self.assertIn(warning, self.sh(f"{submit} {options} -- true"))
+        said = self.sh(f"{submit} --max-racks-wait 1h -- true", succeeds=False)
+        self.assertIn("--max-racks-wait has no effect without --within", said)
         options = "--within rack --max-racks-wait 1h --mail ann --notify-failure-only"
         self.assertEqual(self.sh(f"{submit} {options} -- true"), "")
 
@@ -173,12 +201,13 @@ class MessagesTest(ShellTest):
         def said(*lines: str) -> str:
             script = "#!/bin/sh\n" + "".join(f"#XCE {line}\n" for line in lines)
             (self.home / "lines.sh").write_text(script)
-            return self.sh("xce submit --dry-run --quiet lines.sh || true")
+            # The cluster has none of the licenses.
+            return self.sh("xce submit --dry-run --quiet lines.sh 2>&1 | sed '/0 licences of/d'")
 
         for option in ("--gres", "--license"):
             self.assertIn(f":3: this {option} replaces", said(f"{option} a:1", f"{option} b:1"))
             self.assertEqual(said(f"{option} a:1 {option} b:1", "--env A=1", "--env B=1"), "")
-        self.assertIn("did you mean --memory? See", said("--mem 1G"))
+        self.assertIn("did you mean --memory? (see", said("--mem 1G"))
         self.assertIn("did you mean --queue?", said("--partition=gpu"))
 
     def test_a_kill_by_name_spares_other_jobs(self) -> None:
@@ -246,6 +275,14 @@ class MessagesTest(ShellTest):
     def test_the_audit_log_shows_typed_durations(self) -> None:
         self.sh("xce queue add slow --max-time 1h; xce queue modify slow --max-time 36h")
         self.assertIn("max_time_s 1h -> 1d12h", self.sh("xce audit --object 'queue slow'"))
+
+    @as_root
+    def test_an_audit_search_finds_a_task_or_refuses_the_object(self) -> None:
+        job = self.submit("--hold --array 1-3 -- date")
+        self.sh(f"xce kill {job}_3")
+        self.assertIn("kill", self.sh(f"xce audit --object 'job {job}_3'"))
+        for text in (job, f"job {job}.1", f"job {job}[1-2]", "hosts a", "host a,b", "cluster a"):
+            self.assertIn("--object", self.sh(f"xce audit --object '{text}'", succeeds=False))
 
     @as_root
     def test_a_pool_without_memory_gets_a_warning(self) -> None:

@@ -120,6 +120,18 @@ def a_group_admits_a_later_part(folder: pathlib.Path) -> None:
     expect(folder, "squeue -h -p members -o %u", "nobody")
 
 
+def xce_run_starts_the_tasks_of_each_part(folder: pathlib.Path) -> None:
+    parts = "--part nodes=2,tasks=3,features=small --part tasks=2,gpus-per-task=1"
+    (folder / "task").write_text('echo "$XCE_RANK $XCE_HOST ${CUDA_VISIBLE_DEVICES:--}"\n')
+    count = "sort | cut -d' ' -f2 | uniq -c | awk '{print $1}' | xargs"
+    step = "sh -c 'xce run --job $XCE_JOB_ID --tasks 5 -- sh task'"
+    for command in (f"xce run --quiet {parts} -- sh task", f"xce alloc --quiet {parts} -- {step}"):
+        expect(folder, f"{command} >out; cat out | {count}", "2 1 2")
+        expect(folder, "sort out | tail -n 2", "3 n4 0\n4 n4 1")
+    (folder / "once.sh").write_text("#!/bin/sh\necho once\n")
+    expect(folder, f"xce run --quiet {parts} once.sh", "once")
+
+
 ALL = [
     script_with_two_parts,
     parts_are_controlled_together,
@@ -133,6 +145,7 @@ ALL = [
     a_task_can_start_steps_in_the_job_of_its_srun,
     each_partition_limits_the_time,
     a_group_admits_a_later_part,
+    xce_run_starts_the_tasks_of_each_part,
 ]
 
 if __name__ == "__main__":

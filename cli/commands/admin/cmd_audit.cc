@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "cli/commands.h"
+#include "cli/commands/admin/audit_object.h"
 #include "libxce/base/host_port.h"
 #include "libxce/client/audit.h"
 #include "libxce/text/when.h"
@@ -114,6 +115,8 @@ absl::StatusOr<int> run_audit(const Context& context, const AuditSearch& search)
   connection.any_controller = true;
   if (!connection.deadline_given) connection.deadline_ms = kAuditDeadlineMs;
   ASSIGN_OR_RETURN(const auto session, Session::open(connection));
+  AuditQuery query = search.query;
+  ASSIGN_OR_RETURN(query.object, audit_object_of(*session, search.query.object));
   ASSIGN_OR_RETURN(const auto cluster,
                    session->read<ClusterConf>("cannot list the controllers", client::cluster_conf));
   client::AuditRecords found(search.only_denied);
@@ -125,8 +128,7 @@ absl::StatusOr<int> run_audit(const Context& context, const AuditSearch& search)
     // A single controller may not know the address at which it is reached.
     const std::string host = cluster.nodes.size() == 1 ? "" : node.host;
     const std::string address = address_text(node.host, node.port);
-    const int rc =
-        client::search_audit_log(session->ctx(), node.id, host, node.port, search.query, take);
+    const int rc = client::search_audit_log(session->ctx(), node.id, host, node.port, query, take);
     if (!fits) {
       return absl::InvalidArgumentError(
           absl::StrCat("more than ", client::AuditRecords::kMaxBytes >> 20,

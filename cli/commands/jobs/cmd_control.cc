@@ -63,7 +63,7 @@ constexpr Verb kVerbs[] = {
      "  xce requeue --hold 17  requeue the job and hold it until 'xce release 17'"},
     {"modify", JobAction::kModify, "Modified", "change pending or running jobs",
      "  xce modify 17 --priority 10 --time 2h\n"
-     "  xce modify 17 --afterok none --gres none   remove its dependencies and GPUs"},
+     "  xce modify 17 --afterok none --gres none   no dependencies or GPUs per host"},
 };
 
 constexpr size_t kMaxArchivedFound = 1000;
@@ -80,6 +80,10 @@ absl::Status read_changes(Session& session, const SubmitOptions& options, JobCon
   RETURN_IF_ERROR(find_awaited(session, &changed));
   ASSIGN_OR_RETURN(control->modify, changed.spec());
   control->modify.body = nullptr;
+  JobOptions rest = control->modify.options;
+  for (std::string* const text : {&rest.features, &rest.wanted_hosts, &rest.refused_hosts})
+    if (*text == "none") text->clear();
+  control->modify.options = std::move(rest);
   if (control->modify.options->all_memory)
     return absl::InvalidArgumentError(
         "'--memory all' works only at submission; specify a size instead");
@@ -214,6 +218,20 @@ absl::Status keep_other_resources(Session& session, const std::vector<Resolved>&
   return absl::OkStatus();
 }
 
+// No change reaches a job's resources per task, which count in addition to those per host.
+absl::Status warn_of_gpus_per_task(Session& session, const std::vector<Resolved>& targets) {
+  ASSIGN_OR_RETURN(const auto records, records_of(session, targets, JobFilter(), Causes()));
+  const auto keeps_some = [](const Job& job) {
+    return is_waiting(job.state) && !job.spec.options->task_gres.empty();
+  };
+  const auto first = std::find_if(records.begin(), records.end(), keeps_some);
+  if (first == records.end()) return absl::OkStatus();
+  const bool several = std::any_of(first + 1, records.end(), keeps_some);
+  complain(absl::StrCat("warning: job ", id_of(*first), several ? " and others keep" : " keeps",
+                        " the GPUs of --gpus-per-task in addition; to change those, submit again"));
+  return absl::OkStatus();
+}
+
 // Removes the jobs that have ended from `targets`, and returns them.
 std::vector<Resolved> take_ended(std::vector<Resolved>* targets) {
   const auto first = std::stable_partition(targets->begin(), targets->end(), [](const auto& one) {
@@ -309,6 +327,10 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   }
   if (options.changes.has("--gpus") && !options.changes.has("--gres") && !selection.found.empty()) {
     RETURN_IF_ERROR(keep_other_resources(*session, selection.found, &control.modify));
+  }
+  if ((control.modify_mask & bit_of(JobChange::gres)) != 0 && !options.quiet &&
+      !selection.found.empty()) {
+    RETURN_IF_ERROR(warn_of_gpus_per_task(*session, selection.found));
   }
   std::vector<Resolved> ended;
   ASSIGN_OR_RETURN(const bool skips, skips_needless_changes(*session, options, selection.found));

@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands.h"
 #include "cli/commands/jobs/dry_run.h"
+#include "cli/commands/jobs/part_tasks.h"
 #include "cli/commands/jobs/submitting.h"
 #include "cli/commands/jobs/waiting.h"
 #include "cli/commands/jobs/why_text.h"
@@ -22,8 +23,13 @@
 #include "frontend/session/waiter.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/client/why_json.h"
+#include "libxce/codes/access.h"
+#include "libxce/codes/coded_status.h"
+#include "libxce/codes/scheduler.h"
+#include "libxce/codes/service.h"
 #include "libxce/model/packed_step.h"
 #include "libxce/submit/array_output.h"
+#include "libxce/submit/slurm/limit_words.h"
 
 namespace xce::cli {
 namespace {
@@ -128,22 +134,42 @@ void report(const Context& context, const SubmitCommand& command, bool array,
   }
 }
 
-// A dry run also works without a cluster, so it does not wait long for one.
-absl::StatusOr<Json> outlook_of(const Context& context, Submission* job) {
-  constexpr int kDeadlineMs = 5000;
-  Connection connection = context.connection;
-  if (!connection.deadline_given) connection.deadline_ms = kDeadlineMs;
-  ASSIGN_OR_RETURN(auto session, Session::open(connection));
-  RETURN_IF_ERROR(find_awaited(*session, job));
+absl::StatusOr<Json> outlook_of(Session& session, Submission* job) {
+  RETURN_IF_ERROR(find_awaited(session, job));
   ASSIGN_OR_RETURN(const auto spec, job->spec());
-  return session->read<Json>("", [&spec](xcecli_ctx_t ctx, Json* answer) {
+  return session.read<Json>("", [&spec](xcecli_ctx_t ctx, Json* answer) {
     return client::explain_submission(ctx, spec, answer);
   });
 }
 
-int run_dry(const Context& context, const SubmitCommand& command, const JobSpec& spec, Submission* job) {
+// Whether an error of outlook_of() is about the job, rather than about the question.
+bool refuses_job(const absl::Status& status) {
+  const CodedText why = coded_text_of(status);
+  if (why.is(code::kSchedulerCannotSayWhy) || why.is(code::kSchedulerLacksJob) ||
+      why.is(code::kSchedulerLacksPrivacy) || why.is(code::kSchedulerCommandTooLong) ||
+      why.is(code::kHiddenJobDenied))
+    return false;
+  if (absl::IsResourceExhausted(status))
+    return slurm::is_final_refusal(status) || !slurm::refusing_limit_word(status).empty();
+  return absl::IsFailedPrecondition(status) || absl::IsInvalidArgument(status) ||
+         absl::IsNotFound(status) || absl::IsPermissionDenied(status);
+}
+
+// A dry run also works without a cluster, so it does not wait long for one.
+absl::StatusOr<int> run_dry(const Context& context, const SubmitCommand& command,
+                            const JobSpec& spec, Submission* job) {
+  constexpr int kDeadlineMs = 5000;
+  Connection connection = context.connection;
+  if (!connection.deadline_given) connection.deadline_ms = kDeadlineMs;
+  const auto session = Session::open(connection);
+  const absl::StatusOr<Json> outlook =
+      session.ok() ? outlook_of(**session, job) : absl::StatusOr<Json>(session.status());
+  const std::string why(outlook.status().message());
+  if (session.ok() && refuses_job(outlook.status()))
+    return coded_status(
+        outlook.status().code(),
+        coded_text_of(outlook.status()).with_text("the job would be refused: " + why));
   if (command.quiet && !context.json) return kOk;
-  const absl::StatusOr<Json> outlook = outlook_of(context, job);
   if (context.json) {
     Json json = dry_run_json(spec);
     json["outlook"] = outlook.value_or(Json());
@@ -152,8 +178,7 @@ int run_dry(const Context& context, const SubmitCommand& command, const JobSpec&
     print(dry_run_text(spec));
     if (outlook.ok()) print(why_text(*outlook, "", absl::ToUnixMillis(absl::Now())));
   }
-  if (!outlook.ok())
-    complain("cannot tell when it would start: " + std::string(outlook.status().message()));
+  if (!outlook.ok()) complain("cannot tell when it would start: " + why);
   return kOk;
 }
 
@@ -290,11 +315,20 @@ bool names_command(const std::string& word) {
   return false;
 }
 
+// Whether a command is to run as the tasks of its parts. A script starts its tasks itself.
+bool runs_tasks_of_parts(const Context& context, const SubmitCommand& command) {
+  Submission job;
+  if (!context.tail.after_dashes || !job.set_options(command.options).ok()) return false;
+  const absl::StatusOr<JobSpec> spec = job.spec();
+  return spec.ok() && parts_have_tasks(*spec);
+}
+
 absl::StatusOr<int> run_run(Context context, const SubmitCommand& command) {
   RETURN_IF_ERROR(check_run(command));
   if (!context.tail.words.empty() && names_command(context.tail.words[0]))
     context.tail.after_dashes = true;
-  if (command.has_tasks() || passes_input(context, command))
+  if (command.has_tasks() || runs_tasks_of_parts(context, command) ||
+      passes_input(context, command))
     return run_with_tasks(context, command);
   Submission job;
   RETURN_IF_ERROR(prepare(context, command.options, &job, command.job.has_value()));

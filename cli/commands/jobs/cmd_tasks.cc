@@ -7,6 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "cli/commands/jobs/part_tasks.h"
 #include "cli/commands/jobs/submitting.h"
 #include "cli/help.h"
 #include "frontend/launch/tasks.h"
@@ -69,7 +70,8 @@ TaskRun tasks_of(const SubmitCommand& command, const JobSpec& spec, JobId job) {
   step.job = job;
   if (command.options.has("--cpus")) step.share = StepShare::kExact;
   run.step.step = std::make_shared<const Step>(std::move(step));
-  run.tasks = (command.pty || !command.has_tasks()) && options.tasks == 0 ? 1 : options.tasks;
+  const bool counts_tasks = options.tasks != 0 || parts_have_tasks(spec);
+  run.tasks = (command.pty || !command.has_tasks()) && !counts_tasks ? 1 : options.tasks;
   run.tasks_per_host = options.tasks_per_host;
   if (!options.task_gres.empty()) run.gpus_per_task = options.task_gres[0].count;
   if (command.job) {  // which has more than is asked for
@@ -84,6 +86,14 @@ TaskRun tasks_of(const SubmitCommand& command, const JobSpec& spec, JobId job) {
   run.label = command.label;
   run.pty = command.pty;
   return run;
+}
+
+// Whether a step inside a job gives only its number of tasks, and leaves their layout to the job.
+bool leaves_layout_to_job(const SubmitOptions& options) {
+  for (const char* const option :
+       {"--nodes", "--hosts", "--not-hosts", "--tasks-per-node", "--cpus", "--gpus-per-task"})
+    if (options.has(option)) return false;
+  return options.has("--tasks");
 }
 
 absl::StatusOr<int> run_alloc(const Context& context, const SubmitCommand& command) {
@@ -129,12 +139,18 @@ absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& 
     }
     RETURN_IF_ERROR(job.set_step(command.options, inside, {}, true));
     ASSIGN_OR_RETURN(const JobSpec spec, job.spec());
-    return run_tasks(*session, tasks_of(command, spec, inside), tell);
+    TaskRun tasks = tasks_of(command, spec, inside);
+    if (leaves_layout_to_job(command.options)) {
+      ASSIGN_OR_RETURN(tasks.job, read_job(*session, inside));
+      place_tasks_by_part(*tasks.job, &tasks);
+    }
+    return run_tasks(*session, tasks, tell);
   }
   ASSIGN_OR_RETURN(const auto allocation, allocate(*session, &job, command.quiet));
   ASSIGN_OR_RETURN(const JobSpec spec, job.spec());
   TaskRun tasks = tasks_of(command, spec, allocation->job().id);
   tasks.allocation = allocation.get();
+  place_tasks_by_part(allocation->job(), &tasks);
   ASSIGN_OR_RETURN(const int code, run_tasks(*session, tasks, tell));
   allocation->end(code);
   return code;
