@@ -51,6 +51,13 @@ size_t usual_width(const TextRecords& records) {
   return widths.empty() ? 0 : widths[widths.size() / 2];
 }
 
+// The same without the delimiters that end rows but need not end their header.
+size_t filled_width(const TextRecords& records) {
+  size_t widest = 0;
+  for (const TextRecord& record : records) widest = std::max(widest, record.cells.size());
+  return std::min(usual_width(records), widest);
+}
+
 bool is_comment(const TextRecord& record) { return absl::StartsWith(record.cells[0], "#"); }
 
 // A comment as wide as a row needs a blank after its '#', because "#SampleID" is a column name and
@@ -90,7 +97,7 @@ bool is_set_apart(RecordIterator record, RecordIterator end) {
 // Skips titles and comments. A title has one cell, and is padded with empty cells or set apart by a
 // blank line. Otherwise it could be the header of a sheet with one column.
 RecordIterator find_header(const TextRecords& records) {
-  const size_t width = usual_width(records);
+  const size_t width = filled_width(records);
   const auto header = std::find_if(records.begin(), records.end(), [width](const TextRecord& one) {
     return one.cells.size() > 1 && !is_comment_among(one, width);
   });
@@ -280,6 +287,10 @@ void warn_of_doubtful_header(const std::string& name, RecordIterator header, Rec
                          "of column names above it",
                          warnings);
   }
+  if (is_comment(*header) && header->written < header[1].written) {
+    return warn_of_lines(name, {header->line},
+                         "this line is read as the header; if it is a comment, remove it", warnings);
+  }
   // The first of several columns often has no name, because it numbers the rows.
   const auto is_nameless = [](const std::string& cell) {
     return std::all_of(cell.begin(), cell.end(), absl::ascii_ispunct);
@@ -311,8 +322,9 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
   for (auto title = records.begin(); title != header; ++title) skipped.push_back(title->line);
   SampleSheet sheet;
   size_t width = header->cells.size();
+  const size_t unpadded = std::min(header->written, std::max<size_t>(width, 2));
   for (auto row = std::next(header); row != records.end(); ++row) {
-    if (is_comment_among(*row, header->written)) {
+    if (is_comment_among(*row, unpadded)) {
       skipped.push_back(row->line);
       continue;
     }

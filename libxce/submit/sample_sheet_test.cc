@@ -49,6 +49,13 @@ TEST(SampleSheet, CellsKeepTheirText) {
   EXPECT_EQ(sheet_text(",x\n0,a\n"), "COLUMN_1,X/0|a");
 }
 
+TEST(SampleSheet, TrailingDelimitersMakeNoLineAComment) {
+  EXPECT_EQ(sheet_text("#SampleID\tday\nS1\tx\t\nS2\ty\t\n"),
+            "SAMPLEID,DAY/S1|x/S2|y[s.csv:1: this line is read as the header; if it is a comment, "
+            "remove it]");
+  EXPECT_TRUE(absl::StartsWith(sheet_text("id,b,\n#1,x\nc,y\n"), "ID,B/#1|x/c|y[s.csv:2: this row"));
+}
+
 TEST(SampleSheet, WarnsOfEveryGuess) {
   EXPECT_EQ(sheet_text("Run 7,\n,\na,b\n1,2\n"), "A,B/1|2[s.csv:1: skipping a title or comment]");
   EXPECT_EQ(sheet_text("Run 7\n\na;b\n1;2\n3;4\n"),
