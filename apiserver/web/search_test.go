@@ -21,6 +21,15 @@ func TestJobsAreFoundByPartOfANameAccountAndDate(t *testing.T) {
 	})
 }
 
+func TestAnArrayWithStepsShowsItsTasks(t *testing.T) {
+	cluster := newMock(6, 0)
+	const id = 9000
+	cluster.add(row{ID: id, Name: "odd", User: "ann", ArrayID: ptr(id), ArrayIndex: ptr(1), Tasks: 6, Indices: ptr("1-9:2,20"), State: "HELD"})
+	p := browse(t, cluster, "?array=9000", 1280, 900)
+	p.shows("#job", "Request per task")
+	require.Equal(t, "1 3 5 7 9 20", p.script(`[...document.querySelectorAll(".cells a")].map((a) => a.title.match(/\d+/)[0]).join(" ")`))
+}
+
 func TestKilledJobsAreNotListedAsFailed(t *testing.T) {
 	cluster := newMock(6, 0)
 	cluster.add(row{Name: "unwanted", User: "ann", State: "KILLED", End: ptr(cluster.now)})

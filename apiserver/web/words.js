@@ -83,15 +83,15 @@ export function story(job) {
     .join("; ");
 }
 
-// The indices that a row stands for: "2-4,7", or the job's own.
+// The indices that a row stands for: "2-4,7,9-15:2", or the job's own.
 export function* indicesOf(job) {
   if (!job.indices) {
     yield job.array_index;
     return;
   }
   for (const part of job.indices.split(",")) {
-    const [first, last = first] = part.split("-").map(Number);
-    for (let index = first; index <= last; index++) yield index;
+    const [first, last = first, step = 1] = part.split(/[-:]/).map(Number);
+    for (let index = first; index <= last; index += step) yield index;
   }
 }
 
