@@ -175,8 +175,25 @@ def holds_of_an_administrator(folder: pathlib.Path) -> None:
     cases.sh("scrontab -u nobody -r", folder)
 
 
+def a_drain_hides_no_busy_host(folder: pathlib.Path) -> None:
+    job = submit(folder, "-w n2 -o /dev/null --wrap 'exec sleep 300'")
+    await_state(folder, job, "RUNNING")
+    cases.sh("scontrol update nodename=n2 state=drain reason=repair", folder)
+    for state in ("alloc", "draining", "'alloc&drain'"):
+        expect(folder, f"sinfo -hN -p normal -n n2 -t {state} -o %N", "n2")
+    cases.sh("scontrol update nodename=n2 state=resume", folder)
+    cases.sh(f"scancel {job}", folder)
+
+
+def limits_per_account_name_their_command(folder: pathlib.Path) -> None:
+    for limit in ("MaxTRESPA=cpu=4", "MaxJobsPerAccount=1"):
+        expect_match(folder, f"sacctmgr -i add qos x {limit}", "xce qos modify", code=1)
+
+
 ALL = (
     sdiag,
+    a_drain_hides_no_busy_host,
+    limits_per_account_name_their_command,
     windows_scripts,
     first_task,
     job_updates,

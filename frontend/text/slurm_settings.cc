@@ -510,6 +510,13 @@ absl::Status read_qos_preempt_mode(Text value, Qos* /*to*/) {
       "only REQUEUE is supported; preempted jobs are requeued unless they have --no-requeue");
 }
 
+absl::Status refuse_limit_per_account(Text value, Qos* to) {
+  if (unenforced(value, to).ok()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "set limits per account with 'xce qos modify', as in --max-running-per-account N or "
+      "--max-cpus-per-account N");
+}
+
 constexpr Key<Qos> kQos[] = {
     XCE_QUOTA_KEYS(Qos),
     {"Flags", read_qos_flags},
@@ -517,12 +524,12 @@ constexpr Key<Qos> kQos[] = {
     {"MaxTRESPerUser", user_amounts},
     {"MaxTRESPU", user_amounts},
     {"LimitFactor", unenforced<Qos>},
-    {"MaxJobsPA", unenforced<Qos>},
-    {"MaxJobsPerAccount", unenforced<Qos>},
+    {"MaxJobsPA", refuse_limit_per_account},
+    {"MaxJobsPerAccount", refuse_limit_per_account},
     {"MaxSubmitJobsPerAccount", unenforced<Qos>},
     {"MaxSubmitPA", unenforced<Qos>},
-    {"MaxTRESPA", unenforced<Qos>},
-    {"MaxTRESPerAccount", unenforced<Qos>},
+    {"MaxTRESPA", refuse_limit_per_account},
+    {"MaxTRESPerAccount", refuse_limit_per_account},
     {"MinTRESPerJob", unenforced<Qos>},
     {"UsageThreshold", unenforced<Qos>},
     {"GraceTime", nullptr, "set GraceTime on the partition instead"},

@@ -265,11 +265,15 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   line("MaxTasksPerNode", "512");  // safe on any host; the worker's --max-processes is the limit
   line("MinJobAge", "3600 sec");
   line("OverTimeLimit", "0 min");
-  if (std::any_of(policies.begin(), policies.end(),
-                  [](const Policy& policy) { return !policy.qos.preempts.empty(); })) {
-    line("PreemptMode", "REQUEUE");
-    line("PreemptType", "preempt/qos");
-  }
+  ASSIGN_OR_RETURN(const auto queues,
+                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
+  const bool by_qos = std::any_of(policies.begin(), policies.end(),
+                                  [](const Policy& one) { return !one.qos.preempts.empty(); });
+  const bool by_queue =
+      std::any_of(queues.begin(), queues.end(), [](const Queue& one) { return one.preemptible; });
+  const char* const no_preemption = facts.is_newer() ? "(null)" : "preempt/none";
+  line("PreemptMode", by_qos || by_queue ? "REQUEUE" : "OFF");
+  line("PreemptType", by_qos ? "preempt/qos" : by_queue ? "preempt/partition_prio" : no_preemption);
   line("PriorityType", "priority/multifactor");
   const std::vector<std::string>& hidden = access.policy.private_data;
   line("PrivateData", hidden.empty() ? "none" : absl::StrJoin(hidden, ","));
@@ -396,17 +400,28 @@ void expand_pattern(const std::string& pattern, std::vector<std::string>* names)
     const auto parsed = HostNames::parse(text);
     return parsed.ok() ? parsed->expand(kMostHosts - names->size()) : std::vector<std::string>();
   };
-  if (std::count(pattern.begin(), pattern.end(), '[') < 3) {
+  const size_t last = pattern.rfind('[');
+  if (last == std::string::npos) {
     for (std::string& name : expand(pattern)) names->push_back(std::move(name));
     return;
   }
-  const size_t open = pattern.rfind('[', pattern.rfind('[') - 1);
-  const size_t end = pattern.find(']', open) + 1;
-  for (const std::string& number : expand("n" + pattern.substr(open, end - open)))
-    expand_pattern(pattern.substr(0, open) + number.substr(1) + pattern.substr(end), names);
+  const size_t open = std::min(last, pattern.substr(0, last).rfind('['));
+  const size_t close = pattern.find(']', open);
+  const std::string before = pattern.substr(0, open), after = pattern.substr(close + 1);
+  // Each range alone, because ranges may overlap.
+  for (const std::string& range : cli::split_commas(pattern.substr(open + 1, close - open - 1))) {
+    for (const std::string& number : expand("n[" + range + "]")) {
+      if (names->size() >= kMostHosts) return;
+      std::string name = absl::StrCat(before, number.substr(1), after);
+      if (open == last)
+        names->push_back(std::move(name));
+      else
+        expand_pattern(name, names);
+    }
+  }
 }
 
-// A host is there once for each pattern that names it.
+// A host is there once for each pattern or range that names it.
 std::vector<std::string> expand_with_repeats(const std::string& list) {
   std::vector<std::string> names;
   bool in_range = false;

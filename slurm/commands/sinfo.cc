@@ -82,10 +82,15 @@ bool is_in(const Host& host, const std::string& state) {
   if (state == "reboot_issued") return host.reboot->issued();
   if (state == "reboot_requested" || state == "reboot") return host.reboot->waiting();
   if (state == "drain" && host.state == HostState::kDrained) return true;
-  const std::string own = host_state(host, false);
-  return own.rfind(state, 0) == 0 ||  // "down" is also "down*"; "drain" both of its kinds
-         (state == "allocated" && own == "mixed") ||
-         full_host_state(host).rfind(state + "+", 0) == 0;
+  // The word that is shown may be that of a flag, and hide the base state or another flag.
+  const std::string full = full_host_state(host) + "+";
+  const bool has_jobs = full.rfind("allocated+", 0) == 0 || full.rfind("mixed+", 0) == 0;
+  if (state == "allocated") return has_jobs;
+  if (full.find("+drain+") != std::string::npos &&
+      (state == "drain" || state == (has_jobs || runs_epilog(host) ? "draining" : "drained")))
+    return true;
+  // "down" is also "down*"; "drain" both of its kinds.
+  return host_state(host, false).rfind(state, 0) == 0 || full.rfind(state + "+", 0) == 0;
 }
 
 bool is_wanted(const Host& host, const Question& question, const Facts& facts) {

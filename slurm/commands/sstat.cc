@@ -28,6 +28,12 @@ constexpr char kUsual[] =
     "tresusageoutmax,tresusageoutmaxnode,tresusageoutmaxtask,tresusageoutmin,tresusageoutminnode,"
     "tresusageoutmintask,tresusageouttot";
 
+// Unlike sacct, sstat names a task of an array or a part of a job by its own ID.
+std::string step_id_text(const JobRow& row) {
+  return absl::StrCat(place_of(row.job).job, ".", row.step,
+                      row.step_part < 0 ? "" : absl::StrCat("+", row.step_part));
+}
+
 // sacct's columns about usage, and two more.
 Fields<JobRow> fields() {
   static const auto* const all = [] {
@@ -37,6 +43,7 @@ Fields<JobRow> fields() {
       for (const char* const begin : {"Ave", "Max", "Min", "Consumed", "ReqCPUF", "TRESU"})
         if (begins_with(name, begin)) made->push_back(field);
       if (name == "JobID" || name == "NTasks") made->push_back(field);
+      if (name == "JobID") made->back().text = step_id_text;
       if (begins_with(name, "AveDisk")) made->back().width = 12;
     }
     made->push_back(

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+
 #include <string>
 #include <utility>
 
@@ -60,6 +62,24 @@ TEST(SlurmWords, LimitsAreNamedByCodeAndResource) {
   for (const auto& [reason, words] : cases) {
     EXPECT_EQ(words_for_limit({"reworded", reason.code(), reason.arguments()}), words) << reason;
     EXPECT_EQ(words_for_limit(with_code(reason.text())), words) << reason;
+  }
+}
+
+TEST(SlurmWords, EachResourceHasAWordForEachHolder) {
+  const std::array<const char*, 4> cases[] = {
+      {"mem", "QOSGrpMemLimit", "QOSMaxMemoryPerUser", "MaxMemoryPerAccount"},
+      {"node", "QOSGrpNodeLimit", "QOSMaxNodePerUserLimit", "MaxNodePerAccount"},
+      {"gres/gpu:h100", "QOSGrpGRES", "QOSMaxGRESPerUser", "MaxGRESPerAccount"}};
+  const auto word = [](const CodedText& reason) {
+    Job job;
+    job.why = Why::kQosLimit;
+    job.reason = reason;
+    return reason_word(job);
+  };
+  for (const auto& [resource, of_all, of_user, of_account] : cases) {
+    EXPECT_EQ(word(code::kOverTotalLimit("QOS", "q", resource, 1, 2, "")), of_all);
+    EXPECT_EQ(word(code::kOverUserTotalLimit("u", "QOS", "q", resource, 1, 2, "")), of_user);
+    EXPECT_EQ(word(code::kOverLimitPerAccount("a", "q", resource, 1, 2, "")), of_account);
   }
 }
 

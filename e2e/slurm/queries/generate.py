@@ -285,7 +285,7 @@ def _time(line: Line) -> Query:
 
 
 def _sstat(line: Line) -> Query:
-    """Without arrays, because Slurm's sstat names their tasks by their own IDs."""
+    """Without arrays, whose tasks have other IDs in Slurm. A probe covers them."""
     line.add("-j --jobs", line.some("1 2 3 1.0 3.1 1.batch 4 8 999999".split()))
     line.flag(0.4, "-a --allsteps")
     line.flag(0.1, "--noconvert")

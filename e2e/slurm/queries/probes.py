@@ -78,6 +78,36 @@ print(ascii(json.loads(text)["jobs"][0]["name"]))
 assert "\x9b" not in text or not shutil.which("xce")'
 scancel $job
 """
+# Idle, partly used and full hosts, with and without a drain.
+_STATE_FILTERS = """
+until [ -z "$(squeue -h -t R,CG -o %i)" ]; do sleep 0.2; done
+show() {
+  for state in alloc mix idle drain draining drained; do
+    echo "$1 $state: $(sinfo -hN -p short -t $state -o %N | xargs)"
+  done
+}
+for cpus in 1 16; do
+  job=$(sbatch --parsable -p short -w n1 -c$cpus -t 5 -o /dev/null --wrap 'exec sleep 300')
+  until [ "$(squeue -h -j $job -o %T)" = RUNNING ]; do sleep 0.2; done
+  show "$cpus CPUs"
+  scontrol update nodename=n[1-2] state=drain reason=x
+  show "$cpus CPUs, drain"
+  scontrol update nodename=n[1-2] state=resume
+  scancel $job
+  until [ -z "$(squeue -h -t R,CG -o %i)" ]; do sleep 0.2; done
+done
+"""
+# The first task has the array's ID in XCE, and the last one in Slurm.
+_STEP_OF_TASK = """
+job=$(sbatch --parsable -a 1-3 -t 5 -o /dev/null --wrap 'exec sleep 300')
+until [ "$(squeue -h -j ${job}_2 -o %T)" = RUNNING ]; do sleep 0.2; done
+id=$(squeue -h -j ${job}_2 -o %A)
+for try in $(seq 40); do
+  sstat -anP -j $id -o jobid 2>/dev/null | sed "s/^$id[.]/ID./" | grep batch && break; sleep 0.3
+done
+scancel $job
+"""
+_OVERLAPS = ("n[1,1-2,2]", "n[3,1-3]x", "r[1,1]n[2,1-2]", "a[1-2]b[1,1]c[3,3-4]")
 
 
 def _probe(script: str, when: str = "after") -> Query:
@@ -113,4 +143,8 @@ ALL = (
     _probe(_DENIED_QUEUE),
     _probe(_ODD_TEXT),
     _probe(_CRONTAB),
+    _probe(_STATE_FILTERS),
+    _probe(_STEP_OF_TASK),
+    _probe("\n".join(f"scontrol show hostnames '{hosts}' | xargs" for hosts in _OVERLAPS)),
+    _probe("scontrol show config | grep -o '^Preempt[MT][a-z]* '"),
 )

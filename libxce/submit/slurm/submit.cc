@@ -585,7 +585,8 @@ absl::StatusOr<std::vector<Awaited>> parse_dependencies(std::string_view text, b
     uint32_t minutes = 0;
     const size_t plus = piece.find('+');
     if (plus != piece.npos && !read_number(piece.substr(plus + 1), &minutes, 0)) return bad;
-    next.delay_s = narrow(uint64_t{minutes} * 60);
+    // Slurm ignores the number after other kinds, where "17+1" is more likely a part of job 17.
+    if (kind == DependencyKind::kAfter) next.delay_s = narrow(uint64_t{minutes} * 60);
     ASSIGN_OR_RETURN(next.job, cli::parse_job_ref(piece.substr(0, plus)));
     RETURN_IF_ERROR(cli::count_dependencies(next.job, &jobs));
     out.push_back(std::move(next));

@@ -147,6 +147,8 @@ TEST_F(Submit, DependenciesAreLists) {
   EXPECT_EQ(all[1].kind, DependencyKind::kAfterOk);
   EXPECT_EQ(all[1].job.indices, (std::vector<uint32_t>{3}));
   EXPECT_EQ(all[2].delay_s, 300u);
+  for (const char* text : {"afterok:17+1", "afterany:17+30", "afternotok:17+1", "17+1"})
+    EXPECT_EQ((*parse_dependencies(text, &any))[0].delay_s, 0u) << text;
   EXPECT_EQ(parse_dependencies("afterany:17?afterok:18", &any)->size(), 2u);
   EXPECT_TRUE(any);
   EXPECT_EQ((*parse_dependencies("afterok:17,18", &any))[1].kind, DependencyKind::kAfterOk);

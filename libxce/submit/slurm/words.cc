@@ -74,12 +74,15 @@ constexpr struct {
 } kLimitEndings[] = {
     {"{budget}", "cpu", "CPUMinutesLimit"},   {"{budget}", "mem", "MemMinutes", "MemoryMinutes"},
     {"{budget}", "node", "NodeMinutesLimit"}, {"{budget}", "billing", "BillingMinutes"},
-    {"{budget}", "gres/gpu", "GRESMinutes"},  {"{budget}", "wall", "WallLimit"},
+    {"{budget}", "gpu", "GRESMinutes"},       {"{budget}", "wall", "WallLimit"},
     {"{total}", "cpu", "CpuLimit"},           {"{total}", "gpu", "GRES"},
     {"{total}", "node", "NodeLimit"},         {"{total}", "mem", "MemLimit"},
     {"{per_user}", "cpu", "CpuPerUserLimit"}, {"{per_user}", "gpu", "GRESPerUser"},
     {"{per_job}", "cpu", "CpuPerJobLimit"},   {"{per_job}", "mem", "MemPerJob", "MemoryPerJob"},
-    {"{per_job}", "gres/gpu", "GRESPerJob"},
+    {"{per_job}", "gpu", "GRESPerJob"},       {"{per_user}", "node", "NodePerUserLimit"},
+    {"{per_user}", "mem", "MemoryPerUser"},   {"{per_account}", "job", "JobsPerAccount"},
+    {"{per_account}", "cpu", "CpuPerAccount"}, {"{per_account}", "gpu", "GRESPerAccount"},
+    {"{per_account}", "node", "NodePerAccount"}, {"{per_account}", "mem", "MemoryPerAccount"},
 };
 
 // Slurm has a word for each limit. The row of the reason's code has one for accounts and one for QOS.
@@ -93,7 +96,8 @@ std::string limit_word(const Job& job) {
   const std::string_view word = account ? both.substr(0, space) : both.substr(space + 1);
   const size_t open = word.find('{');
   if (open == std::string_view::npos) return std::string(word);
-  const std::string_view resource = argument_of(job.reason, "resource");
+  std::string_view resource = argument_of(job.reason, "resource");
+  if (resource.rfind("gres/", 0) == 0) resource = "gpu";  // all have the same words
   for (const auto& limit : kLimitEndings) {
     if (limit.placeholder != word.substr(open) || limit.resource != resource) continue;
     return std::string(word.substr(0, open)) +
