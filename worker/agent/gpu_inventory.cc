@@ -5,8 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <filesystem>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "libxce/base/new_file.h"
 #include "libxce/model/gpu_devices.h"
 #include "libxce/model/host_choice.h"
@@ -28,6 +31,28 @@ std::string architecture() {
 }
 
 bool is_nvidia_card(const Gpu& gpu) { return !gpu.amd && !gpu.bus.empty(); }
+
+// Whether this is a Kubernetes pod, or a cgroup denies some GPU, as in a Slurm allocation.
+bool has_part_of_machine(const std::string& root) {
+  for (const char* const dir : {"/dev", "/dev/dri"}) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator file(root + dir, error), end; file != end;
+         file.increment(error)) {
+      const std::string name = file->path().filename();
+      if (name == "termination-log") return true;
+      if ((absl::StartsWith(name, "nvidia") || absl::StartsWith(name, "renderD")) &&
+          access(file->path().c_str(), R_OK) != 0 && errno == EPERM)
+        return true;
+    }
+  }
+  return false;
+}
+
+// Whether an unknown card belongs to another user of the machine. Calls no driver.
+bool is_foreign_card(const std::string& card, const std::string& root) {
+  return access((root + "/sys/bus/pci/devices/" + card + ".0").c_str(), F_OK) == 0 &&
+         has_part_of_machine(root);
+}
 
 void log_gpu_changes(const std::vector<Gpu>& before, const std::vector<Gpu>& now) {
   for (uint32_t i = 0; i < now.size(); ++i) {
@@ -139,7 +164,8 @@ std::string GpuInventory::unmatched_evidence() const {
       const auto is_on_card = [&card = card](const Gpu& gpu) {
         return card_address(gpu.bus) == card;
       };
-      if (std::none_of(gpus_.begin(), gpus_.end(), is_on_card))
+      if (std::none_of(gpus_.begin(), gpus_.end(), is_on_card) &&
+          !is_foreign_card(card, options_.root))
         return "card " + card + ", which is not a known GPU of this host: " + evidence.worst();
     }
   }

@@ -35,10 +35,13 @@ class GpuInventoryTest : public ::testing::Test {
   }
   ~GpuInventoryTest() override { std::filesystem::remove_all(root_); }
 
-  void add_driver_file(const std::string& name, const std::string& text) const {
-    const std::filesystem::path path = root_ + "/proc/driver/nvidia/" + name;
+  void add_file(const std::string& name, const std::string& text = "") const {
+    const std::filesystem::path path = root_ + name;
     std::filesystem::create_directories(path.parent_path());
     std::ofstream(path) << text;
+  }
+  void add_driver_file(const std::string& name, const std::string& text) const {
+    add_file("/proc/driver/nvidia/" + name, text);
   }
   void add_card(const std::string& bus, int minor) const {
     add_driver_file(
@@ -335,6 +338,22 @@ TEST_F(GpuInventoryTest, EvidenceAgainstAnUnknownCardIsNotDropped) {
   return_to_service("99");
   found.refresh(idle);
   EXPECT_EQ(found.unmatched_evidence(), "");
+}
+
+TEST_F(GpuInventoryTest, APodIgnoresEvidenceAgainstTheOtherCardsOfItsMachine) {
+  add_card("41", 0);
+  add_file("/sys/bus/pci/devices/0000:99:00.0/vendor");
+  log_xid("41", 13);
+  GpuInventory found = inventory();
+  found.refresh(idle);
+  log_xid("99", 79);
+  found.refresh(idle);
+  EXPECT_NE(found.unmatched_evidence(), "");
+  add_file("/dev/termination-log");
+  add_file("/dev/nvidia0");
+  EXPECT_EQ(found.unmatched_evidence(), "");
+  found.set_findings({{"0002:00:00", {"", "no such card"}}});
+  EXPECT_NE(found.unmatched_evidence(), "");
 }
 
 TEST_F(GpuInventoryTest, TrustsTheSettingOnAHostWithoutKnownGpus) {

@@ -14,6 +14,12 @@
 namespace xce::worker {
 namespace {
 
+// GKE mounts the driver at /usr/local/nvidia.
+constexpr char kScript[] = R"sh(command -v nvidia-smi >/dev/null ||
+  export PATH=/usr/local/nvidia/bin LD_LIBRARY_PATH=/usr/local/nvidia/lib64
+set -f; exec nvidia-smi $ARGUMENTS 2>&1
+)sh";
+
 class SmiRunner {
  public:
   std::string run(const std::string& arguments, int limit_s) {
@@ -40,7 +46,7 @@ class SmiRunner {
   }
 
   static ProgramEnd execute(const std::string& arguments, int limit_s) {
-    return run_site_filter("/bin/sh", "set -f; exec nvidia-smi $ARGUMENTS 2>&1\n",
+    return run_site_filter("/bin/sh", kScript,
                            {"PATH=/usr/local/bin:/usr/bin:/bin", "ARGUMENTS=" + arguments},
                            std::chrono::seconds(limit_s), nullptr);
   }

@@ -3,6 +3,7 @@
 
 import pathlib
 import re
+import shutil
 import subprocess
 import tempfile
 import unittest
@@ -66,9 +67,10 @@ class GpuHealthTest(unittest.TestCase):
             (device / name).write_text(text)
         return device
 
-    def check(self, smi_output: str = "", smi_code: int = 0) -> tuple[int, str]:
+    def check(self, smi_output: str = "", smi_code: int = 0, smi_dir: str = "") -> tuple[int, str]:
         (self.root / "output").write_text(smi_output)
-        smi = self.root / "nvidia-smi"
+        smi = self.root / smi_dir / "nvidia-smi"
+        smi.parent.mkdir(parents=True, exist_ok=True)
         smi.write_text(f"#!/bin/sh\ncat {self.root}/output\nexit {smi_code}\n")
         smi.chmod(0o755)
         env = {"PATH": f"{self.root}:/usr/bin:/bin", "XCE_GPU_HEALTH_ROOT": str(self.root)}
@@ -164,6 +166,28 @@ class GpuHealthTest(unittest.TestCase):
         lost = "Unable to determine the device handle for GPU 0000:02:00.0: GPU is lost."
         self.assertEqual(self.check(lost, 15), (3, "GPU 0000:02:00.0: nvidia-smi cannot reach it"))
         self.assertEqual(self.check("No driver", 9), (1, "nvidia-smi exited with 9: No driver"))
+
+    def test_a_pod_checks_only_its_own_gpus(self) -> None:
+        for minor in range(2):
+            bus = self.add_device("0x10de", "0x030200", "nvidia").name
+            about = self.root / f"proc/driver/nvidia/gpus/{bus}/information"
+            about.parent.mkdir(parents=True)
+            about.write_text(f"Device Minor: \t {minor}\n")
+        (self.add_amd() / "drm/renderD128").mkdir(parents=True)
+        self.add_device("0x1002", "0x120000", "")
+        (self.root / "dev/dri").mkdir(parents=True)
+        (self.root / "dev/termination-log").touch()
+        self.assertEqual(self.check(smi_code=127), (0, "0 NVIDIA and 0 AMD GPUs are healthy"))
+        (self.root / "dev/nvidia0").touch()
+        (self.root / "dev/dri/renderD128").touch()
+        self.assertEqual(self.check(A100), (0, "1 NVIDIA and 1 AMD GPUs are healthy"))
+        (self.root / "dev/nvidia1").touch()
+        self.assertEqual(self.check(A100), (3, "GPU 0000:02:00.0: nvidia-smi does not list it"))
+
+    @unittest.skipIf(shutil.which("nvidia-smi", path="/usr/bin:/bin"), "the real one comes first")
+    def test_finds_nvidia_smi_where_gke_mounts_it(self) -> None:
+        self.add_device("0x10de", "0x030200", "nvidia")
+        self.assertEqual(self.check(A100, smi_dir="usr/local/nvidia/bin")[0], 0)
 
     def test_starts_no_nvidia_smi_while_one_is_stuck(self) -> None:
         self.add_device("0x10de", "0x030200", "nvidia")
