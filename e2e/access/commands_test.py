@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import grp
+import json
 import pwd
 import re
 import subprocess
@@ -217,6 +218,15 @@ class RolesTest(unittest.TestCase):
         for line in ("xce why", "xce job", "xce jobs", "xce history", "xce kill", "xce logs"):
             for job in (other, 9999):
                 self.refuses(self.member, f"{line} {job}", NOT_FOUND, "jobs are private")
+
+    def test_commands_take_their_user_from_the_certificate(self) -> None:
+        self.admin("xce account modify lab --user bin --max-time 20m")
+        self.admin("xce cluster privacy jobs")
+        self.refuses(self.member, "sbatch --test-only -t 50 --wrap true", 1, "time limit")
+        tried = self.member("xce submit --json --dry-run --time 5m --workdir / -- true")
+        self.assertEqual(json.loads(tried)["outlook"]["state"], "PENDING")
+        self.assertIn("lab|bin", self.member("sshare -n -P -o account,user"))
+        self.member(f"scontrol uhold {self.submit(self.member)}")
 
     def test_a_wait_says_that_its_job_has_become_private(self) -> None:
         job = self.rival("xce submit --quiet --hold -- true")

@@ -1,5 +1,9 @@
 // The operations of operations.h on the whole site: its configuration, workload and usage.
+#include <pwd.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <map>
 #include <string>
 #include <tuple>
@@ -149,6 +153,15 @@ int ledger(xcecli_ctx_t ctx, const LedgerQuery& query, LedgerPage* out) {
     return 0;
   }
   return refuse(-E_XCE_STALE, code::kLedgerKeptChanging());
+}
+
+std::string caller_name(const AccessInfo& access) {
+  if (!access.viewer.user.empty()) return access.viewer.user;
+  passwd entry{};
+  passwd* found = nullptr;
+  std::array<char, 16384> buffer{};
+  getpwuid_r(getuid(), &entry, buffer.data(), buffer.size(), &found);
+  return found != nullptr ? found->pw_name : std::to_string(getuid());
 }
 
 int access_info(xcecli_ctx_t ctx, const ApiToken& token, AccessInfo* out) {

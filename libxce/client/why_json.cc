@@ -1,13 +1,11 @@
 #include "libxce/client/why_json.h"
 
-#include <pwd.h>
-#include <unistd.h>
 #include <xce/errnox.h>
 
-#include <array>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
 #include "libxce/codes/jobs.h"
@@ -44,14 +42,6 @@ Json without_scheduler(const Job& job, JobId id) {
           {"all_changes_tried", true}};
 }
 
-std::string own_user_name() {
-  passwd entry{};
-  passwd* found = nullptr;
-  std::array<char, 16384> buffer{};
-  getpwuid_r(getuid(), &entry, buffer.data(), buffer.size(), &found);
-  return found != nullptr ? found->pw_name : std::to_string(getuid());
-}
-
 }  // namespace
 
 int explain_job(xcecli_ctx_t ctx, JobId id, Json* answer) {
@@ -69,14 +59,17 @@ int explain_job(xcecli_ctx_t ctx, JobId id, Json* answer) {
 }
 
 int explain_submission(xcecli_ctx_t ctx, const JobSpec& spec, Json* answer) {
-  const int rc = ask_why(ctx, trial_job_text(spec), answer);
+  JobSpec tried = spec;
+  if (tried.user.empty()) {
+    AccessInfo access;
+    if (const int rc = access_info(ctx, {}, &access); rc < 0) return rc;
+    tried.user = caller_name(access);
+  }
+  const int rc = ask_why(ctx, trial_job_text(std::move(tried)), answer);
   if (rc >= 0) (*answer)["state"] = name_of(spec.hold ? JobState::kHeld : JobState::kPending);
   return rc;
 }
 
-std::string trial_job_text(JobSpec spec) {
-  if (spec.user.empty()) spec.user = own_user_name();
-  return json_text(trial_job_json(std::move(spec)));
-}
+std::string trial_job_text(JobSpec spec) { return json_text(trial_job_json(std::move(spec))); }
 
 }  // namespace xce::client

@@ -15,7 +15,7 @@ int explain_job(xcecli_ctx_t ctx, JobId id, Json* answer);
 // Submits nothing. A job without a user is the caller's.
 int explain_submission(xcecli_ctx_t ctx, const JobSpec& spec, Json* answer);
 
-// The job as the scheduler's questions take it, without its script and environment.
+// The job as the scheduler's questions take it, without its script and environment. It needs a user.
 std::string trial_job_text(JobSpec spec);
 
 }  // namespace xce::client

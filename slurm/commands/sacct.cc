@@ -18,6 +18,7 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/access.h"
 #include "libxce/client/implicit_fields.h"
 #include "libxce/model/attempts.h"
 #include "libxce/submit/slurm/submit.h"
@@ -319,8 +320,8 @@ absl::Status show(cli::Session& session, const Question& question, Printer* prin
 // The controllers omit the script and the environment without an error.
 bool may_read_body(cli::Session& session, const Job& job) {
   const AccessInfo access = cli::read_access(session).value_or(AccessInfo());
-  const std::string caller = cli::knows_roles(access) ? access.viewer.user : user_name(::getuid());
-  return job.spec.user == caller || cli::may_do_all(access, authz::Right::kJobContents);
+  return job.spec.user == client::caller_name(access) ||
+         cli::may_do_all(access, authz::Right::kJobContents);
 }
 
 // What a job ran, or with which environment.

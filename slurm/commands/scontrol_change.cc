@@ -18,6 +18,7 @@
 #include "frontend/text/labels.h"
 #include "frontend/text/slurm_settings.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/access.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/reasons.h"
@@ -177,8 +178,7 @@ absl::Status add_jobs_named(Session& session, const std::string& name, Words* id
   filter.states = cli::kAliveStates;
   filter.steps = Steps::kNone;
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(session));
-  if (!cli::may_do_all(access, authz::Right::kControlJobs))
-    filter.user = cli::knows_roles(access) ? access.viewer.user : user_name(::getuid());
+  if (!cli::may_do_all(access, authz::Right::kControlJobs)) filter.user = client::caller_name(access);
   std::set<JobId> found;
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
     if (job.spec.name == name) found.insert(job.array_id != 0 ? job.array_id : job.id);
@@ -197,7 +197,8 @@ int check_user_hold(Session& session, const std::string& call, const cli::Resolv
     return false;
   });
   if (!read.ok()) return complain(call, read);
-  if (owner.empty() || owner == user_name(::getuid())) return 0;
+  const AccessInfo access = cli::read_access(session).value_or(AccessInfo());
+  if (owner.empty() || owner == client::caller_name(access)) return 0;
   return complain(absl::StrCat("uhold works only on your own jobs, but job ", target.text,
                                " belongs to ", cli::printable(owner), "; run it as that user, or use ",
                                "'scontrol hold', which the owner may be unable to release"));

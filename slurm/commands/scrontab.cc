@@ -15,6 +15,7 @@
 #include "frontend/session/terminal.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/base/unique_fd.h"
+#include "libxce/client/access.h"
 #include "libxce/model/job_queues.h"
 #include "libxce/text/script.h"
 #include "slurm/commands.h"
@@ -182,12 +183,12 @@ absl::Status edit_crontab(cli::Session& session, const std::string& user,
 }
 
 absl::Status serve_crontab(const Given& given) {
-  const std::string me = user_name(::getuid());
-  const std::string user = given.has("user") ? given.text("user") : me;
   if (given.words.size() + given.has("list") + given.has("remove") + given.has("edit") > 1)
     return absl::InvalidArgumentError("specify only one of -e, -l, -r or FILE");
   ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
+  const std::string me = client::caller_name(access);
+  const std::string user = given.has("user") ? given.text("user") : me;
   // A crontab is stored in its jobs' scripts. Without that right, it would seem to be empty.
   if (user != me && (!cli::may_do_all(access, authz::Right::kJobContents) ||
                      !(given.has("list") || given.has("remove"))))

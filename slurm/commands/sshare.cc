@@ -14,6 +14,7 @@
 #include "frontend/session/terminal.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/access.h"
 #include "slurm/commands.h"
 #include "slurm/display/budgets.h"
 #include "slurm/display/print_json.h"
@@ -131,7 +132,7 @@ int run(const Given& given) {
   std::vector<std::string> users = users_of(given);
   const std::vector<std::string> accounts = cli::split_commas(given.text("accounts"));
   if (users.empty() && !given.has("all") && (accounts.empty() || facts.is_newer()))
-    users = {user_name(::getuid())};
+    users = {client::caller_name(cli::read_access(**session).value_or(AccessInfo()))};
   const auto has = [](const std::vector<std::string>& list, const std::string& value) {
     return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
   };

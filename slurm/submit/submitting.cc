@@ -22,10 +22,12 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/base/resource_limits.h"
 #include "libxce/base/status_macros.h"
+#include "libxce/client/access.h"
 #include "libxce/client/implicit_fields.h"
 #include "libxce/codes/client.h"
 #include "libxce/codes/coded_status.h"
@@ -467,7 +469,8 @@ absl::StatusOr<std::unique_ptr<cli::Allocation>> allocate(
 }
 
 absl::StatusOr<int> tell_start(cli::Session& session, JobSpec job) {
-  job.user = user_name(::getuid());
+  ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(session));
+  job.user = client::caller_name(access);
   const absl::StatusOr<Json> answer =
       ask_scheduler(session, "try " + client::trial_job_text(job), "");
   if (absl::IsInvalidArgument(answer.status()) || absl::IsFailedPrecondition(answer.status())) {
