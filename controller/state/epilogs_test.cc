@@ -217,6 +217,15 @@ TEST_F(EpilogTest, AScriptThatCompletedBeforeAPrologFailedKeepsItsResult) {
   }
 }
 
+TEST_F(EpilogTest, AScriptDoesNotCompleteAfterAPrologHasFailedItsStep) {
+  upgrade_to(kVersion06);
+  const JobId id = start(a_job(), {"n3", "n4"}), step = start_step(id);
+  prolog_fails("n4", id);
+  end(step + 1, JobState::kFailed, 1, {}, Why::kLaunch);
+  end(id, JobState::kCompleted);
+  EXPECT_EQ(job(id).state, JobState::kHeld);
+}
+
 TEST_F(EpilogTest, AUsersOrderOutlastsAStopForAProlog) {
   upgrade_to(kVersion06);
   const auto state_after = [this](JobAction action, JobState outcome) {

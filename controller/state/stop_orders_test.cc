@@ -73,6 +73,85 @@ TEST_F(LateStopOrders, ACompletedJobRunsAgainIfItsOwnerAsked) {
   }
 }
 
+// A job on n1 and n2 whose script ignores the failure of its steps.
+class LostSteps : public testing::TestWithParam<std::string> {
+ protected:
+  void SetUp() override {
+    Recovery recovery;
+    recovery.grace_s = 10;
+    id = c.start(AttemptCluster::job_with(true, recovery));
+  }
+  void order_stop() {
+    const std::string& cause = GetParam();
+    if (cause == "preemption") c.preempt(id);
+    if (cause == "hang") c.about(controller(), JobAction::kHung, id, 1);
+    if (cause == "kill") c.order(alice(), JobAction::kKill, id);
+    if (cause == "reboot") c.boot("n2", "second");
+    if (cause == "fence") {
+      c.silence("n2");
+      c.give_up(HostAction::kFenced, "n2");
+    }
+    if (cause == "prolog") {
+      Report item = c.report("n2", NotifyKind::kChkpt, id);
+      item.site_job = std::exchange(item.job, 0);
+      item.site_event = SiteEvent::kPrologFailed;
+      item.why = Why::kLaunch;
+      c.notify("n2", {item});
+    }
+    ASSERT_EQ(c.job(id).desired, Desired::kKill);
+  }
+  JobState state_after_exit(int64_t time_ms) {
+    Report item = c.report("n1", NotifyKind::kFinish, id);
+    item.outcome = JobState::kCompleted;
+    item.time_ms = time_ms;
+    c.notify("n1", {item});
+    for (JobId step = id + 1; c.state.job(step) != nullptr; ++step)
+      if (has_hosts(c.job(step).state)) c.end(step, JobState::kKilled);
+    return c.job(id).state;
+  }
+  static JobState state_after_stop() {
+    if (GetParam() == "kill") return JobState::kKilled;
+    return GetParam() == "prolog" ? JobState::kHeld : JobState::kPending;
+  }
+
+  AttemptCluster c{4, kVersion06};
+  JobId id = 0;
+};
+
+TEST_P(LostSteps, AScriptDoesNotCompleteWithoutAStoppedStep) {
+  c.start_step(id);
+  order_stop();
+  EXPECT_EQ(state_after_exit(c.time_ms + 1), state_after_stop());
+}
+
+TEST_P(LostSteps, AScriptDoesNotCompleteWithoutARefusedStep) {
+  order_stop();
+  JobSpec step = a_job();
+  step.step = std::make_shared<const Step>(Step{id});
+  EXPECT_NE(c.run(alice(), step).status, 0);
+  EXPECT_EQ(state_after_exit(c.time_ms + 1), state_after_stop());
+}
+
+TEST_P(LostSteps, AScriptThatHadLeftItsStepBehindCompletes) {
+  c.start_step(id);
+  const int64_t exit_ms = c.time_ms;
+  c.time_ms += 1000;
+  order_stop();
+  EXPECT_EQ(state_after_exit(exit_ms), JobState::kCompleted);
+}
+
+TEST_P(LostSteps, AScriptWhoseStepsHadEndedCompletes) {
+  const JobId step = c.start_step(id);
+  c.end(step, JobState::kCompleted);
+  c.end(step + 1, JobState::kFailed, 1);
+  order_stop();
+  EXPECT_EQ(state_after_exit(c.time_ms + 1), JobState::kCompleted);
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Causes, LostSteps,
+    testing::Values("preemption", "hang", "kill", "reboot", "fence", "prolog"));
+
 JobState state_after_signal(AttemptCluster& c, JobId step, uint8_t signal) {
   const std::string host = c.job(step).allocs[0].host;
   Report item = c.report(host, NotifyKind::kFinish, step);

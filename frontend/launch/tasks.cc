@@ -167,6 +167,7 @@ class TaskRunner {
   int abort_code_ = 0;  // of the first MPI_Abort; it overrides the codes of the tasks that it kills
   bool ending_ = false, output_failed_ = false, failure_noted_ = false;
   bool job_interrupted_ = false;  // the controllers stop the step in order to restart its job
+  bool lost_a_host_ = false;      // perhaps: only the job's record says so
   bool got_sigterm_ = false, has_grace_ = false;
   uint32_t attempt_ = 0;  // of the job
   absl::Status status_;
@@ -488,6 +489,9 @@ void TaskRunner::take_records() {
     if (stop == StopCause::kPreempted || stop == StopCause::kHung) job_interrupted_ = true;
     if (job.spec.step)
       step_name_ = StrCat("StepId=", job.spec.step->job, ".", job.spec.step->number);
+    if (stop == StopCause::kHostLost || job.why == Why::kHostLost || job.why == Why::kLaunch ||
+        job.reason.is(code::kStepJobEndedFirst))
+      lost_a_host_ = true;
     if (!job.allocs.empty() && !std::exchange(host.placed, true)) {
       host.name = job.allocs[0].host;  // a movable step may start elsewhere
       const std::vector<uint32_t>& ranks = layout_->ranks(job.id - first_);
@@ -620,13 +624,20 @@ bool TaskRunner::over() const {
   return !busy || stream::steady_ms() >= ended_ms_ + kGoodbyeMs;
 }
 
-// The order to stop a job can reach its steps before its script. If the script then exited with 0,
-// the job would count as completed and would not restart.
+// The order to stop a job can reach its steps before its script. The script must not go on as if
+// the step had done its work.
 void TaskRunner::await_stop_of_script(const Job& job, TaskSignals* signals) {
   const char* const own_job = std::getenv("XCE_JOB_ID");
-  if (!job_interrupted_ || job.spec.options->launch != Launch::kProgram || own_job == nullptr ||
+  if (job.spec.options->launch != Launch::kProgram || own_job == nullptr ||
       own_job != StrCat(job.id))
     return;
+  if (!job_interrupted_) {
+    if (!lost_a_host_ || got_sigterm_) return;
+    const absl::StatusOr<Job> now = read_job(session_, job.id);
+    if (!now.ok() || now->desired != Desired::kKill) return;
+    const bool prolog_failed = now->attempts->outcome_why == Why::kLaunch;
+    if (!prolog_failed && now->attempts->stop != StopCause::kHostLost) return;
+  }
   const int64_t until_ms = stream::steady_ms() + kStopOrderMs;
   while (!got_sigterm_ && stream::steady_ms() < until_ms) {
     stream::Turn turn;

@@ -52,6 +52,7 @@ struct AttemptFacts {
   std::set<std::string> epilogs_ended;  // on these
   std::map<std::string, uint64_t> prologs_ended;  // when each host's last one did
   bool prolog_failed = false;
+  bool skipped_step = false;  // its script went on after a stop had ended or refused its step
   // From the log.
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;
   uint64_t decided = 0;  // when it began to wait for epilogs, or else was released

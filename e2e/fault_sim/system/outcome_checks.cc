@@ -94,6 +94,10 @@ void check_result(Scene& scene, const AttemptFacts& attempt, const Attempt& reco
   if (exited && code != recorded.exit_code)
     scene.findings.broken(Rule::kResult, attempt.name(), " is ", name_of(recorded.state),
                           " with exit code ", recorded.exit_code, ", which its script never gave");
+  if (recorded.state == JobState::kCompleted && attempt.skipped_step &&
+      scene.state.version() >= state::kVersion06 && !scene.troubles.any(Trouble::kClock, "", 0))
+    scene.findings.broken(Rule::kResult, attempt.name(),
+                          " is COMPLETED, but the order to stop it ended its step");
   if (recorded.state == JobState::kFailed && code == kPeerDiedExitCode &&
       recorded.stop == StopCause::kNone && !attempt.spec.recovery->no_kill)
     scene.findings.broken(Rule::kResult, attempt.name(),

@@ -10,12 +10,14 @@
 #include "e2e/fault_sim/system/gpu_checks.h"
 #include "e2e/fault_sim/system/job_maker.h"
 #include "e2e/fault_sim/system/requests.h"
+#include "libxce/codes/steps.h"
 
 namespace xce::sim {
 namespace {
 
 constexpr uint64_t kSlice = kSecond;  // between two reports of progress
 constexpr uint32_t kAttemptsWithRequests = 2;
+constexpr uint64_t kStopOrderWait = 2 * kSecond;
 
 class JobProgram final : public Program {
  public:
@@ -120,6 +122,27 @@ class JobProgram final : public Program {
                        });
   }
 
+  bool stop_took_its_step() const {
+    if (behaviour_.step != Behaviour::Step::kForeground || attempt_.stop_ordered == 0) return false;
+    for (JobId id = step_.job; id < step_.job + step_.count; ++id) {
+      const Job* const row = scene_.state.job(id);
+      if (row == nullptr || !is_ended(row->state) || row->state == JobState::kCompleted) continue;
+      if (row->attempts->stop != StopCause::kNone) return true;
+      if ((row->why == Why::kLaunch || row->why == Why::kHostLost) &&
+          !attempt_.spec.recovery->no_kill)
+        return true;
+    }
+    return step_.message.is(code::kStepJobBeingKilled);
+  }
+
+  // As in `srun work; echo done`, if the order to stop the script takes longer than srun waits.
+  void go_on_without_step() {
+    Process::sleep(kStopOrderWait);
+    if (over()) return;
+    attempt_.skipped_step = true;
+    finish(0);
+  }
+
   // Once the faults have ended, long work is cut short to keep the run short.
   void work(uint64_t duration) {
     const bool reports = attempt_.spec.recovery->progress_timeout_s != 0;
@@ -127,6 +150,7 @@ class JobProgram final : public Program {
       Process::sleep(std::min(kSlice, duration - done));
       if (execution_.is_step) continue;
       if (behaviour_.fails_with_peer && a_peer_died()) return finish(kPeerDiedExitCode);
+      if (!behaviour_.fails_with_peer && stop_took_its_step()) return go_on_without_step();
       const bool checkpoint = behaviour_.checkpoints && done % (4 * kSlice) == 0;
       // An attempt on a silent host is the likeliest to be replaced while it still runs.
       const bool at_risk =
@@ -142,7 +166,7 @@ class JobProgram final : public Program {
     if (behaviour_.step != Behaviour::Step::kNone)
       process_.spawn([this] {
         command([&](Caller& caller) {
-          caller.write(make_step(random_, attempt_.spec.user, attempt_.job));
+          caller.write(make_step(random_, attempt_.spec.user, attempt_.job), &step_);
         });
       });
     const uint64_t half = behaviour_.work / 2;
@@ -181,6 +205,7 @@ class JobProgram final : public Program {
   Random random_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   bool handling_ = false;
+  Result step_;  // of the script's request for its step
   Process process_;
 };
 

@@ -15,6 +15,7 @@
 #include "controller/state/operations/jobs/racks.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/operations/jobs/steps.h"
+#include "controller/state/operations/jobs/stopping.h"
 #include "controller/state/operations/site/limits.h"
 #include "libxce/base/version.h"
 #include "libxce/codes/jobs.h"
@@ -324,7 +325,10 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   if (Result r = settle_request(tables, spec); r.status) return r;
   if (spec.step) {
     if (!spec.recovery.empty()) return refuse(code::kStepHasRecoveryOptions());
-    if (Result r = find_owner(tables, command, spec); r.status) return r;
+    if (Result r = find_owner(tables, command, spec); r.status) {
+      if (r.message.is(code::kStepJobBeingKilled)) note_lost_step(context, spec, spec.step->job);
+      return r;
+    }
     if (spec.name.empty()) spec.name = default_name(spec);
     return add_steps(context, command.who, std::move(spec));
   }

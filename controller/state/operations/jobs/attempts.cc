@@ -256,12 +256,16 @@ void record_attempt(const Tables& tables, Job& job) {
 }
 
 void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
+  const bool lost_step = ended_after_lost_step(job, end.time_ms);
+  // Its worker would have reported the same if the order had arrived in time.
+  if (lost_step && end.outcome == JobState::kCompleted) end.outcome = JobState::kKilled;
   if (job.attempts->outcome_why == Why::kLaunch && context.tables.follows(rule::kSitePrograms))
     apply_prolog_failure(context.tables, job, &end);
   if (end.outcome != JobState::kCompleted && is_stopped_for_idle_gpus(job))
     end.reason = job.attempts->outcome_reason;
   if (end.outcome == JobState::kLost) fail_attempt(context, job, job.allocs.front().host);
   if (context.tables.follows(rule::kOwnEndWins) &&
+      !(lost_step && end.outcome == JobState::kFailed) &&
       ended_before_stop(context.tables, job, end.outcome)) {
     withdraw_stop(context.tables, job);
     // A GPU fault is ignored while the job is being stopped.

@@ -154,6 +154,10 @@ bool is_covered(const ApplyContext& context, const Host& host, const Job& job,
 void lose_step(ApplyContext& context, Job& step, const std::string& host, bool proven) {
   const JobState outcome =
       step.attempts->stop == StopCause::kCancelled ? JobState::kKilled : JobState::kLost;
+  // The job is stopped for this host right after its steps.
+  if (const Job* const job = running_owner(context.tables, step);
+      job != nullptr && !job->spec.recovery->no_kill)
+    note_lost_step(context, step.spec, job->id);
   if (proven)
     end_job(context, step, outcome, context.now_ms, code::kHostLost(host));
   else

@@ -15,6 +15,7 @@
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/operations/jobs/site_hosts.h"
 #include "controller/state/operations/jobs/steps.h"
+#include "controller/state/operations/jobs/stopping.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
 #include "libxce/base/check.h"
@@ -147,6 +148,8 @@ void step_ended(ApplyContext& context, Job& step) {
       job == nullptr || !has_hosts(job->state) || job->attempt != step.spec.step->attempt;
   if (step.state == JobState::kKilled && alone && step.reason.empty())
     step.reason = code::kStepEndedWithJob(step.spec.step->job);
+  if (!alone && job->attempts->stop != StopCause::kNone && step.state != JobState::kCompleted)
+    note_lost_step(context, step.spec, job->id);
   if (!alone && context.tables.follows(rule::kStepRecords))
     context.freed.insert(job->id);
   else if (!alone)

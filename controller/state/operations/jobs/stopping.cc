@@ -17,10 +17,27 @@ StopCause stop_cause(const Tables& tables, const Job& job) {
   return tables.requeue_wanted.contains(job.id) ? StopCause::kRequeued : StopCause::kCancelled;
 }
 
+void note_lost_step(ApplyContext& context, const JobSpec& step, JobId job) {
+  if (!context.tables.follows(rule::kPrologsOnEveryHost) || step.options->launch == Launch::kHold)
+    return;
+  Job& owner = context.tables.jobs.at(job);
+  if (owner.spec.options->launch != Launch::kProgram || script_has_ended(owner) ||
+      owner.attempts->outcome_ms != 0)
+    return;
+  edit_attempts(owner, [&context](AttemptLog& log) { log.outcome_ms = context.now_ms; });
+  context.touch(owner);
+}
+
+bool ended_after_lost_step(const Job& job, int64_t end_ms) {
+  return job.desired == Desired::kKill && !script_has_ended(job) && job.attempts->outcome_ms != 0 &&
+         end_ms >= job.attempts->outcome_ms;
+}
+
 void stop_steps(ApplyContext& context, const Job& job) {
   const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some end here
   for (const JobId id : steps) {
     Job& step = context.tables.jobs.at(id);
+    note_lost_step(context, step.spec, job.id);
     if (is_waiting(step.state)) {
       end_job(context, step, JobState::kKilled, context.now_ms, code::kStepJobEndedFirst(job.id));
       continue;
