@@ -55,6 +55,11 @@ std::vector<Option> all_options() {
        [](uint32_t value, JobSpec& spec, JobOptions&) {
          spec.priority = -static_cast<int32_t>(value);
        }},
+      {"warn", 0,
+       [](uint32_t value, JobSpec& spec, JobOptions&) {
+         spec.warn_signal = 10;
+         spec.warn_before_s = value * 25;
+       }},
       {"exclude", bit_of(JobChange::refused_hosts),
        [](uint32_t value, JobSpec&, JobOptions& options) {
          options.refused_hosts = "n" + std::to_string(value);
@@ -122,6 +127,79 @@ TEST(Modify, GivesTheSameRequestAsASubmissionWithTheNewValues) {
     ++compared;
   }
   EXPECT_GT(compared, 500);
+}
+
+class Changes : public testing::Test {
+ protected:
+  Result modify(const Identity& who, JobId id, JobChange field, const JobSpec& to) {
+    JobControl change{{id}, JobAction::kModify};
+    change.modify = to;
+    change.modify_mask = bit_of(field);
+    return c.run(who, change);
+  }
+  // The most hosts of a job after its move out of a queue that allows one.
+  uint32_t max_nodes_after_move(const JobOptions& options) {
+    QueueControl add{QueueAction::kCreate};
+    add.queue.name = "single";
+    add.queue.max_nodes = 1;
+    c.run(root(), add);
+    JobSpec spec = a_job();
+    spec.queue = "single";
+    spec.options = options;
+    const JobId id = c.run(alice(), spec).job;
+    spec.queue = "default";
+    EXPECT_EQ(modify(alice(), id, JobChange::queue, spec).message, "");
+    return c.job(id).spec.options->max_nodes;
+  }
+
+  AttemptCluster c{4, kVersion06};
+};
+
+TEST_F(Changes, AMovedJobIsNotKeptWaitingByItsOldQueuesLimitOnHosts) {
+  JobOptions range, tasks;
+  range.max_nodes = 3;
+  EXPECT_EQ(max_nodes_after_move(range), 3U);
+  tasks.tasks = 8;
+  EXPECT_EQ(max_nodes_after_move(tasks), 0U);
+  tasks.slurm = true;
+  tasks.max_nodes = 1;
+  EXPECT_EQ(max_nodes_after_move(tasks), 1U) << "sbatch -N1 -n8";
+}
+
+TEST_F(Changes, NobodyMovesAJobToAnAccountThatDoesNotExist) {
+  c.put_account("geo");
+  c.put_account("geo", "alice");
+  c.put_account("bio");
+  const JobId id = c.run(alice(), a_job()).job;
+  JobSpec to = a_job();
+  to.account = std::string("goe");
+  EXPECT_NE(modify(root(), id, JobChange::account, to).status, 0);
+  const Result own = c.run(root(), to);
+  ASSERT_EQ(own.status, 0);
+  EXPECT_EQ(modify(root(), own.job, JobChange::cpus, to).status, 0);
+  for (const char* const account : {"bio", "root"}) {
+    to.account = std::string(account);
+    EXPECT_EQ(modify(root(), id, JobChange::account, to).status, 0);
+  }
+}
+
+TEST_F(Changes, AJobCannotWaitForItself) {
+  const auto after = [](JobId id) {
+    JobSpec spec = a_job();
+    spec.dependencies = std::vector<Dependency>{{DependencyKind::kAfterOk, id}};
+    return spec;
+  };
+  const JobId other = c.run(alice(), a_job()).job, first = c.run(alice(), a_job()).job;
+  const JobId second = c.run(alice(), after(first)).job, third = c.run(alice(), after(second)).job;
+  for (const JobId id : {first, second, third})
+    EXPECT_EQ(modify(alice(), first, JobChange::dependencies, after(id)).message.code(),
+              "circular_dependency");
+  EXPECT_EQ(modify(alice(), first, JobChange::dependencies, after(other)).status, 0);
+  JobSpec array = a_job();
+  array.array = {0, 1, 2};
+  const JobId tasks = c.run(alice(), array).job;
+  EXPECT_NE(modify(alice(), tasks + 2, JobChange::dependencies, after(tasks)).status, 0);
+  EXPECT_EQ(modify(alice(), tasks + 2, JobChange::dependencies, after(tasks + 1)).status, 0);
 }
 
 }  // namespace

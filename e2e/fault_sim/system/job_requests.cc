@@ -86,6 +86,12 @@ std::string choose_change(Caller& caller, JobControl* control) {
       to.memory_mb = random.between(100, 900);
       return absl::StrCat(" --memory ", to.memory_mb);
     case 3:
+      if (control->action == JobAction::kModify && caller.job % 2 == 0 &&
+          caller.scene.setup.has(Feature::kAccounts)) {
+        control->modify_mask = bit_of(JobChange::account);
+        to.account = std::string(kUnknownAccount);
+        return absl::StrCat(" --account ", kUnknownAccount);
+      }
       control->modify_mask = bit_of(JobChange::priority);
       to.priority = static_cast<int32_t>(random.below(3)) - 1;
       return absl::StrCat(" --priority ", to.priority);

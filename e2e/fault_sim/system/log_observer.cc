@@ -11,6 +11,7 @@
 #include "e2e/fault_sim/system/gpu_checks.h"
 #include "e2e/fault_sim/system/job_maker.h"
 #include "e2e/fault_sim/system/outcome_checks.h"
+#include "libxce/accounting/inheritance.h"
 #include "libxce/codes/gpu_usage.h"
 #include "libxce/model/compatibility.h"
 #include "libxce/model/job_queues.h"
@@ -218,6 +219,11 @@ void LogObserver::accepted_control(const Command& command, const JobControl& con
       (attempt == nullptr || attempt->number != control.attempt))
     scene_.findings.broken(Rule::kStaleWrite, "attempt ", control.attempt, " of job ", id,
                            " stores a checkpoint although it is not running");
+  if (control.modify.account.get() == kUnknownAccount && result.count != 0 &&
+      job.record.spec.account.get() != kUnknownAccount &&
+      scene_.state.version() >= state::kVersion06 &&
+      scene_.state.policies().count(association_key(job.record.spec.account)) != 0)
+    scene_.findings.broken(Rule::kAdmission, "job ", id, " moves to an unknown account");
   job.changed = scene_.world.now();
   accepted_order(job, control, admin);
   if (is_requeue(control.action)) changes_.requeued.insert(id);

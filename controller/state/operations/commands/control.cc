@@ -15,6 +15,7 @@
 #include "controller/state/operations/jobs/after_end.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/dependency_cycles.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
@@ -26,6 +27,7 @@
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"
 #include "libxce/codes/access.h"
+#include "libxce/codes/bounded_work.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/parts.h"
 #include "libxce/codes/reasons.h"
@@ -253,6 +255,8 @@ JobSpec changed_spec(const Request& request, const JobSpec& before) {
   if (!request.follows(rule::kTasksFollowNodes)) return spec;
   if ((mask & (kMemory | kMemoryPerCpu)) == kMemoryPerCpu && spec.options->memory_per_cpu_mb != 0)
     spec.memory_mb = 0;
+  if ((mask & kQueue) && !(mask & bit_of(JobChange::max_nodes)))
+    drop_host_limit_of_old_queue(request.context.tables, before, spec);
   const uint64_t implied_tasks = uint64_t{before.options->tasks_per_host} * before.nodes;
   if (spec.nodes != before.nodes && !(mask & bit_of(JobChange::tasks)) &&
       before.options->tasks == implied_tasks) {
@@ -261,6 +265,16 @@ JobSpec changed_spec(const Request& request, const JobSpec& before) {
     spec.options = std::move(options);
   }
   return spec;
+}
+
+// The checks of a submission that only a change of a job that is going to wait can break.
+Result settle_changed_job(const Request& request, const Tasks& of, JobSpec& spec) {
+  const Tables& tables = request.context.tables;
+  if (!request.follows(rule::kTasksFollowNodes) || has_hosts(of.job.state) || spec.step) return {};
+  if ((request.control.modify_mask & bit_of(JobChange::dependencies)) &&
+      waits_for_itself(tables, spec, of.job, of.first, of.count))
+    return refuse(code::kCircularDependency(label(of)));
+  return spec.time_limit_s == of.job.spec.time_limit_s ? Result() : settle_warning(tables, spec);
 }
 
 Verdict modify(const Request& request, const Tasks& of) {
@@ -275,6 +289,7 @@ Verdict modify(const Request& request, const Tasks& of) {
     if (Result r = check_change(request.context.tables, spec, &request.workers_release); r.status)
       return refused(r);
   }
+  if (Result r = settle_changed_job(request, of, spec); r.status) return refused(r);
   if (needs_admission(request, of.job)) {
     const bool counts = (mask & kHolders) || request.follows(rule::kAdmitOnEveryRoute);
     const Admission admission{Route::kModify, request.command.who, counts ? of.count : 0,
@@ -322,6 +337,7 @@ Verdict requeue_with_changes(const Request& request, const Tasks& of) {
   if (Result r = check_change(request.context.tables, modified.spec, &request.workers_release);
       r.status)
     return refused(r);
+  if (Result r = settle_changed_job(request, of, modified.spec); r.status) return refused(r);
   // This admits the request of `modified`, and then gives it to the stored job.
   Verdict verdict = orders(request).requeue(request, {modified, of.first, of.count});
   if (!verdict.status) note_who_set_time_limit(request, request.context.tables.jobs.at(of.first));

@@ -12,8 +12,10 @@
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/reasons.h"
+#include "libxce/fit/parts.h"
 #include "libxce/fit/time_limit.h"
 #include "libxce/layout/early_warning.h"
+#include "libxce/model/job_queues.h"
 
 namespace xce::state {
 namespace {
@@ -89,13 +91,7 @@ Result settle_new_job(const Tables& tables, const Queue& queue, JobSpec& spec) {
   if (Result r = settle_deadline(queue, tables.now_ms, spec); r.status) return r;
   if (spec.time_limit_s == 0) spec.time_limit_s = fit::default_time_s(queue);
   if (queue.max_time_s && spec.time_limit_s > queue.max_time_s) return refuse_time(queue, spec);
-  // sbatch does the same with a limit that it knows.
-  if (spec.options->slurm && spec.time_limit_s != 0 && tables.follows(rule::kDelayedEarlyWarnings))
-    spec.warn_before_s = layout::slurm_warning_s(spec.warn_before_s, spec.time_limit_s);
-  if (spec.options->slurm && spec.time_limit_s != 0 && tables.follows(rule::kEarlySlurmWarnings))
-    spec.warn_before_s = std::min(spec.warn_before_s, spec.time_limit_s - 1);
-  if (spec.warn_signal && spec.time_limit_s && spec.warn_before_s >= spec.time_limit_s)
-    return refuse(code::kWarningSignalTooEarly(spec.warn_before_s, spec.time_limit_s));
+  if (Result r = settle_warning(tables, spec); r.status) return r;
   return settle_recovery(queue, spec);
 }
 
@@ -139,7 +135,7 @@ Result settle_existing_job(const Tables& tables, const Admission& admission, con
 }
 
 // What the queue gives to jobs that ask for nothing of it, and whether it takes this one.
-Result settle_size(const Queue& queue, JobSpec& spec) {
+Result settle_size(const Tables& tables, const Queue& queue, JobSpec& spec) {
   if (spec.options.empty() && queue.default_memory_per_cpu_mb == 0 && queue.max_nodes == 0)
     return {};  // as with most jobs
   JobOptions options = spec.options;
@@ -147,11 +143,13 @@ Result settle_size(const Queue& queue, JobSpec& spec) {
     options.tasks = std::min(options.tasks_per_host, kMaxTasks / std::max(1U, spec.nodes)) *
                     std::max(1U, spec.nodes);
   if (queue.default_memory_per_cpu_mb != 0 && spec.memory_mb == 0 && !options.all_memory &&
-      options.memory_per_cpu_mb == 0)
+      options.memory_per_cpu_mb == 0 && !fit::has_part_queues(spec))
     options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
   if (queue.max_nodes != 0 && spec.nodes > queue.max_nodes)
     return refuse(code::kHostsOverQueueLimit(queue.name, queue.max_nodes, spec.nodes));
   spec.options = std::move(options);
+  // The scheduler itself narrows a range of hosts without tasks.
+  if (spec.options->tasks == 0 && tables.follows(rule::kTasksFollowNodes)) return {};
   if (queue.max_nodes != 0 && most_hosts(spec) > queue.max_nodes) {
     options = spec.options.get();
     options.max_nodes = queue.max_nodes;
@@ -184,7 +182,7 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
         r.status)
       return r;
   }
-  if (Result r = settle_size(queue, spec); r.status) return r;
+  if (Result r = settle_size(tables, queue, spec); r.status) return r;
   const bool counts = is_new || route == Route::kRequeue || route == Route::kModify;
   if (Result r =
           settle_account(tables, admission.who, counts ? admission.tasks : 0, spec, default_time,
@@ -201,6 +199,33 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
 }
 
 }  // namespace
+
+Result settle_warning(const Tables& tables, JobSpec& spec) {
+  // sbatch does the same with a limit that it knows.
+  if (spec.options->slurm && spec.time_limit_s != 0 && tables.follows(rule::kDelayedEarlyWarnings))
+    spec.warn_before_s = layout::slurm_warning_s(spec.warn_before_s, spec.time_limit_s);
+  if (spec.options->slurm && spec.time_limit_s != 0 && tables.follows(rule::kEarlySlurmWarnings))
+    spec.warn_before_s = std::min(spec.warn_before_s, spec.time_limit_s - 1);
+  if (spec.warn_signal && spec.time_limit_s && spec.warn_before_s >= spec.time_limit_s)
+    return refuse(code::kWarningSignalTooEarly(spec.warn_before_s, spec.time_limit_s));
+  return {};
+}
+
+void drop_host_limit_of_old_queue(const Tables& tables, const JobSpec& before, JobSpec& spec) {
+  JobOptions options = spec.options;
+  const auto gave_limit = [&](const auto& queue) {
+    return queue.second.max_nodes == options.max_nodes && names_queue(before, queue.first) &&
+           !names_queue(spec, queue.first);
+  };
+  // These are what sbatch makes of --nodes.
+  const bool may_be_asked = options.slurm && (options.spread || options.max_nodes == spec.nodes);
+  if (options.tasks == 0 || options.max_nodes == 0 || may_be_asked ||
+      std::none_of(tables.queues.begin(), tables.queues.end(), gave_limit) ||
+      check_hosts(tables, spec, /*must_fit=*/true).status == 0)
+    return;
+  options.max_nodes = 0;
+  spec.options = std::move(options);
+}
 
 Result admit_to_queue(const Tables& tables, const Admission& admission, JobSpec& spec) {
   if (spec.queue.empty() && admission.route == Route::kSubmit) {

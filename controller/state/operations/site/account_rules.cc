@@ -215,6 +215,11 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
       policies.member(account, spec.user) == nullptr)
     return refuse(account.empty() ? code::kUserHasNoAccount(spec.user)
                                   : code::kAccountAccessDenied(spec.user, account));
+  // Root may submit under any name, but a mistyped change would take a job out of its limits.
+  if (before != nullptr && account != before->account.get() && !account.empty() &&
+      account != "root" && policies.has(PolicyKind::kAssociation) &&
+      policies.account(account) == nullptr && tables.follows(rule::kTasksFollowNodes))
+    return refuse(code::kAccountAccessDenied(spec.user, account));
   const AccountChain chain = account_chain(policies.all(), account, spec.user);
   // In Slurm every job has a QOS.
   const bool implicit_qos = rules_of_04 && spec.options->slurm;
