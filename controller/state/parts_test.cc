@@ -249,6 +249,16 @@ TEST_F(PartQueues, TheJobCountsInAQueueThatAllowsAllItsHosts) {
   EXPECT_EQ(submit().message.code(), "hosts_over_queue_limit");
 }
 
+TEST_F(PartQueues, AJobWithGpusDoesNotCountWhereTheyAreFree) {
+  cpu.billing_weights = "cpu=1";
+  update_queues();
+  EXPECT_EQ(c.job(submit().job).spec.queue, "cpu");
+  std::vector<JobPart> parts = {{1, 1}, {1, 1, 0, {{"gpu", 1}}}};
+  parts[0].queue = "cpu";
+  parts[1].queue = "gpu";
+  EXPECT_EQ(c.job(c.run(alice(), with_parts(parts)).job).spec.queue, "gpu");
+}
+
 TEST_F(PartQueues, AWaitingJobCannotBypassALaterLimit) {
   const JobId moved = submit().job, held = submit().job;
   gpu.max_running = 5;

@@ -26,13 +26,22 @@ BillingWeights weights_of_queue(const Queue& queue) {
   return BillingWeights::parse(queue.billing_weights).value_or(BillingWeights());
 }
 
+// Fair share has a price of its own for GPUs, but only in a queue without weights.
+bool makes_gpus_free(const Queue& own, const Queue& other, const JobSpec& spec) {
+  if (own.billing_weights.empty() || !other.billing_weights.empty()) return false;
+  const Resources rates = weights_of_queue(own).exactly(0, 0, 0, fit::totals_of(spec).gres);
+  return rates.ppm(Resources::kGpu) != 0 && rates.ppm(Resources::kBilling) == 0;
+}
+
 // The setting of `other` that a job would bypass if it counted only in `own`, or null.
-const char* bypassed_setting(const Queue& own, const Queue& other) {
+const char* bypassed_setting(const Queue& own, const Queue& other, const JobSpec& spec) {
   if ((other.max_running | other.max_running_per_user | other.max_cpus_per_user |
        other.max_pending_per_user) != 0)
     return "limits on jobs and CPUs";
   if (!other.limits_qos.empty() && other.limits_qos != own.limits_qos) return "QOS limits";
-  if (!weights_of_queue(own).is_at_least(weights_of_queue(other))) return "billing weights";
+  if (!weights_of_queue(own).is_at_least(weights_of_queue(other)) ||
+      makes_gpus_free(own, other, spec))
+    return "billing weights";
   if (own.priority > other.priority || own.priority_factor > other.priority_factor)
     return "priority";
   if ((other.preemptible && !own.preemptible) || own.min_run_s > other.min_run_s)
@@ -44,13 +53,13 @@ const char* bypassed_setting(const Queue& own, const Queue& other) {
 }
 
 // Why the job cannot count in the queue `own`, or nothing. All these queues must exist.
-CodedText conflict_of_queues(const Tables& tables, const std::string& own,
+CodedText conflict_of_queues(const Tables& tables, const JobSpec& spec, const std::string& own,
                              const std::vector<std::string>& all) {
   for (const std::string& other : all) {
     if (other == own) continue;
     tables.count_progress();
     if (const char* const setting =
-            bypassed_setting(tables.queues.at(own), tables.queues.at(other)))
+            bypassed_setting(tables.queues.at(own), tables.queues.at(other), spec))
       return code::kPartQueuesConflict(own, other, setting);
   }
   return {};
@@ -60,11 +69,11 @@ Result choose_counting_queue(const Tables& tables, JobSpec& spec) {
   const std::vector<std::string> all = fit::queues_of_parts(spec);
   const std::string* chosen = nullptr;  // if none takes that many hosts, it refuses the job
   for (const std::string& name : all) {
-    if (!conflict_of_queues(tables, name, all).empty()) continue;
+    if (!conflict_of_queues(tables, spec, name, all).empty()) continue;
     chosen = &name;
     if (is_as_strict(spec.nodes, tables.queues.at(name).max_nodes)) break;
   }
-  if (chosen == nullptr) return refuse(conflict_of_queues(tables, all.front(), all));
+  if (chosen == nullptr) return refuse(conflict_of_queues(tables, spec, all.front(), all));
   spec.queue = *chosen;
   return {};
 }
@@ -110,9 +119,6 @@ Result admit_to_part_queues(const Tables& tables, const Admission& admission, Jo
   if (Result r = choose_counting_queue(tables, spec); r.status) return r;
   const JobSpec asked = spec;
   if (Result r = admit_to_queue(tables, admission, spec); r.status) return r;
-  JobOptions options = spec.options;  // one queue's default memory is not for the other parts
-  options.memory_per_cpu_mb = asked.options->memory_per_cpu_mb;
-  spec.options = std::move(options);
   for (JobSpec& parts : fit::split_by_queue(asked)) {
     if (parts.queue == spec.queue) continue;
     if (Result r = admit_guest_parts(tables, admission, parts); r.status) return r;
@@ -125,7 +131,7 @@ bool counts_in_right_queue(const Tables& tables, const JobSpec& spec) {
   const std::vector<std::string> all = fit::queues_of_parts(spec);
   const auto exists = [&tables](const std::string& name) { return tables.queues.count(name) != 0; };
   return std::all_of(all.begin(), all.end(), exists) &&
-         conflict_of_queues(tables, spec.queue, all).empty();
+         conflict_of_queues(tables, spec, spec.queue, all).empty();
 }
 
 }  // namespace xce::state

@@ -12,6 +12,7 @@
 #include "controller/state/tables/tables.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/rights.h"
+#include "libxce/fit/time_limit.h"
 #include "libxce/model/job_queues.h"
 
 namespace xce::state {
@@ -19,10 +20,6 @@ namespace {
 
 uint32_t smaller_limit(uint32_t a, uint32_t b) {  // 0: none
   return a == 0 || (b != 0 && b < a) ? b : a;
-}
-
-uint32_t default_time_s(const Queue& queue) {
-  return queue.default_time_s != 0 ? queue.default_time_s : queue.max_time_s;
 }
 
 void set_grace(uint32_t grace_s, JobSpec& spec) {
@@ -160,7 +157,7 @@ Job moved_to_queue(const Tables& tables, const Job& job, const std::string& queu
   spec.queue = queue;
   const auto found = tables.queues.find(queue);
   if (found == tables.queues.end()) return moved;
-  if (spec.time_limit_s == 0) spec.time_limit_s = default_time_s(found->second);
+  if (spec.time_limit_s == 0) spec.time_limit_s = fit::default_time_s(found->second);
   set_grace(std::min(spec.recovery->grace_s, max_grace_s(found->second)), spec);
   settle_recovery(found->second, spec);  // only for the defaults: admission has checked the rest
   return moved;

@@ -9,6 +9,7 @@
 #include "controller/state/tables/tables.h"
 #include "libxce/accounting/inheritance.h"
 #include "libxce/codes/site.h"
+#include "libxce/fit/time_limit.h"
 #include "libxce/model/reservation.h"
 #include "libxce/model/size.h"
 
@@ -225,7 +226,11 @@ Result check_reservation(const Tables& tables, const JobSpec& spec) {
 bool reservations_permit(const Tables& tables, const Job& job, const std::vector<Alloc>& allocs) {
   if (!job.spec.options->reservation.empty() && !is_inside_reservation(tables, job.spec, allocs))
     return false;
-  const int64_t limit_ms = int64_t{job.spec.time_limit_s} * 1000;
+  uint32_t limit_s = job.spec.time_limit_s;
+  if (const auto queue = tables.queues.find(job.spec.queue);
+      limit_s == 0 && queue != tables.queues.end() && tables.follows(rule::kSharedFit))
+    limit_s = fit::default_time_s(queue->second, fit::default_time_of(job));
+  const int64_t limit_ms = int64_t{limit_s} * 1000;
   const int64_t until_ms =
       limit_ms == 0 ? INT64_MAX
                     : tables.now_ms + std::max<int64_t>(limit_ms - kReservationSlackMs, 1);
