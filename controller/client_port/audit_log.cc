@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/client_port/audit_files.h"
+#include "controller/service/access/audit_match.h"
 #include "controller/state/queries/changes.h"
 #include "libxce/model/size.h"
 #include "spdlog/spdlog.h"
@@ -126,6 +127,10 @@ bool AuditLog::search(AuditQuery query, std::string after, std::function<void(Au
   const std::lock_guard<std::mutex> lock(mutex_);
   post(0, 0, [this, query = std::move(query), after = std::move(after), done = std::move(done)] {
     AuditPage page = files_->search(query, after);
+    if (missing_ != 0 && page.next_after.empty()) {  // the gap has no line in the file yet
+      const std::string gap = gap_line(missing_, std::max(missing_, newest_), time_ms_);
+      if (AuditMatcher(query).matches(gap)) page.lines += gap;
+    }
     --searches_;
     deliver_([done, page = std::move(page)]() mutable { done(std::move(page)); });
   });
@@ -203,6 +208,7 @@ void AuditLog::run() {
 
 void AuditLog::write(const AuditPosition& at, const std::string& lines) {
   if (!(last_ < at)) return;
+  newest_ = at.index;
   if (missing_ != 0 && missing_ < at.index) fill_gap(at.index - 1);
   if (missing_ != 0) return;
   if (append(lines))
@@ -212,6 +218,7 @@ void AuditLog::write(const AuditPosition& at, const std::string& lines) {
 }
 
 void AuditLog::write_note(Index index, const std::string& line) {
+  newest_ = std::max(newest_, index);
   if (missing_ != 0) fill_gap(std::max(index, missing_));
   if (missing_ != 0) return;
   if (append(line))

@@ -104,6 +104,7 @@ class AuditLog final : public Auditor {
   std::unique_ptr<AuditFiles> files_;
   AuditPosition last_{0, AuditPosition::kWhole};  // of what was written
   Index missing_ = 0;                             // the first entry without its lines; 0: none
+  Index newest_ = 0;                              // the last entry that should have lines
   int64_t time_ms_ = 0;                           // of the newest entry
 };
 

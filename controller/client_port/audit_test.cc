@@ -1,8 +1,10 @@
 #include "controller/service/access/audit.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <future>
@@ -362,6 +364,23 @@ TEST_F(AuditFile, TheNextFileBeginsWhenOneIsFull) {
     log.applied(submission(at.index + 1));
   }
   EXPECT_EQ(lines().size(), 1u);
+}
+
+TEST_F(AuditFile, ASearchShowsAGapForWhichTheDiskHasNoRoom) {
+  AuditLog log(options_, [](const std::function<void()>& work) { work(); });
+  ASSERT_TRUE(log.open().ok());
+  rlimit limit = {};
+  ASSERT_EQ(getrlimit(RLIMIT_FSIZE, &limit), 0);
+  const rlimit full = {0, limit.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &full), 0);
+  for (Index i = 1; i <= 3; ++i) log.applied(submission(i));
+  const auto page = std::make_shared<std::promise<AuditPage>>();
+  log.search({}, "", [page](AuditPage found) { page->set_value(std::move(found)); });
+  const std::string found = page->get_future().get().lines;
+  setrlimit(RLIMIT_FSIZE, &limit);
+  (void)std::signal(SIGXFSZ, handler);
+  EXPECT_TRUE(absl::StrContains(found, R"("index":3,"what":"gap","first":1)")) << found;
 }
 
 TEST_F(AuditFile, WhatFindsNoRoomLeavesALineThatSaysSo) {
