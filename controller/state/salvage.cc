@@ -147,6 +147,7 @@ class Mender final : public StateBuilder {
                                     job.spec.queue));
       job.spec = only_in_queue(job.spec, job.spec.queue);
     }
+    if (!is_ended(job.state)) move_parts_of_lost_queues(job);
     if (!job.spec.submit_key.empty() &&
         there_.keys.count({job.spec.user, hash128(job.spec.submit_key)}) == 0 &&
         there_.keys.count({job.spec.user, key_hash_0_1(job.spec.submit_key)}) == 0)
@@ -155,6 +156,18 @@ class Mender final : public StateBuilder {
   }
 
  private:
+  void move_parts_of_lost_queues(Job& job) {
+    if (job.spec.options->parts.empty()) return;
+    JobOptions options = job.spec.options;
+    for (JobPart& part : options.parts) {
+      if (part.queue.empty() || there_.queues.count(part.queue) != 0) continue;
+      lost_->push_back(absl::StrCat("queue ", part.queue, " of a part of job ", job.id,
+                                    "; the part was moved to queue ", job.spec.queue));
+      part.queue = job.spec.queue;
+    }
+    job.spec.options = std::move(options);
+  }
+
   const Survey& there_;
   std::vector<std::string>* const lost_;
   std::string default_queue_;  // made here

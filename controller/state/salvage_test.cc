@@ -1,6 +1,7 @@
 // States that lost parts by chance fit together again, and what is whole comes back as it was.
 #include "controller/state/salvage.h"
 
+#include "controller/state/attempts_testutil.h"
 #include "controller/state/chaos_testutil.h"
 #include "controller/state/snapshot.h"
 #include "controller/state/state_testutil.h"
@@ -79,6 +80,32 @@ TEST_P(Salvage, WhateverIsLostTheRestFitsTogether) {
     ASSERT_TRUE(rest.ok()) << rest.status();
     EXPECT_EQ((*rest)->check_invariants(), std::vector<std::string>{}) << "after entry " << index;
   }
+}
+
+TEST(SalvagedParts, LeaveTheirLostQueues) {
+  AttemptCluster c(2, kVersion06);
+  QueueControl add{QueueAction::kCreate};
+  add.queue.name = "other";
+  c.run(root(), add);
+  JobOptions options;
+  options.parts = {{1, 1}, {1, 1}};
+  options.parts[1].queue = "other";
+  JobSpec spec = a_job();
+  spec.nodes = 2;
+  spec.options = options;
+  const JobId id = c.run(alice(), spec).job;
+  ASSERT_NE(id, 0U);
+  class WithoutQueue final : public StateBuilder {
+    void queue(const Queue& queue) override {
+      if (queue.is_default) StateBuilder::queue(queue);
+    }
+  } builder;
+  c.state.save(builder);
+  std::vector<std::string> lost;
+  const auto rest = salvaged(**builder.finish(), &lost);
+  ASSERT_TRUE(rest.ok()) << rest.status();
+  EXPECT_EQ((*rest)->job(id)->spec.options->parts[1].queue, "default");
+  EXPECT_EQ(lost.size(), 1U);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, Salvage, testing::Range(1u, 9u));
