@@ -78,7 +78,7 @@ class LostSteps : public testing::TestWithParam<std::string> {
  protected:
   void SetUp() override {
     Recovery recovery;
-    recovery.grace_s = 10;
+    recovery.grace_s = GetParam() == "kill" ? 0 : 10;
     id = c.start(AttemptCluster::job_with(true, recovery));
   }
   void order_stop() {

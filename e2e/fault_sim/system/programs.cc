@@ -17,7 +17,7 @@ namespace {
 
 constexpr uint64_t kSlice = kSecond;  // between two reports of progress
 constexpr uint32_t kAttemptsWithRequests = 2;
-constexpr uint64_t kStopOrderWait = 2 * kSecond;
+constexpr uint64_t kStopOrderWait = kSecond;
 
 class JobProgram final : public Program {
  public:
@@ -126,7 +126,7 @@ class JobProgram final : public Program {
     if (behaviour_.step != Behaviour::Step::kForeground || attempt_.stop_ordered == 0) return false;
     for (JobId id = step_.job; id < step_.job + step_.count; ++id) {
       const Job* const row = scene_.state.job(id);
-      if (row == nullptr || !is_ended(row->state) || row->state == JobState::kCompleted) continue;
+      if (row == nullptr || row->state == JobState::kCompleted) continue;
       if (row->attempts->stop != StopCause::kNone) return true;
       if ((row->why == Why::kLaunch || row->why == Why::kHostLost) &&
           !attempt_.spec.recovery->no_kill)
@@ -150,7 +150,7 @@ class JobProgram final : public Program {
       Process::sleep(std::min(kSlice, duration - done));
       if (execution_.is_step) continue;
       if (behaviour_.fails_with_peer && a_peer_died()) return finish(kPeerDiedExitCode);
-      if (!behaviour_.fails_with_peer && stop_took_its_step()) return go_on_without_step();
+      if (stop_took_its_step()) return go_on_without_step();
       const bool checkpoint = behaviour_.checkpoints && done % (4 * kSlice) == 0;
       // An attempt on a silent host is the likeliest to be replaced while it still runs.
       const bool at_risk =

@@ -65,6 +65,12 @@ void stop_attempt(ApplyContext& context, Job& job, StopCause cause) {
   context.touch(job);
   if (job.spec.step) return;
   if (job.spec.recovery->grace_s != 0) stop_steps(context, job);
+  for (const JobId id : context.tables.jobs.steps_of(job.id)) {  // a kill stops the steps first
+    const Job& step = *context.tables.jobs.find(id);
+    if (step.desired != Desired::kKill) continue;
+    note_lost_step(context, step.spec, job.id);
+    break;
+  }
   context.unsettled.insert(job.id);
 }
 
