@@ -47,6 +47,33 @@ def script_that_a_signal_kills_has_failed(folder: pathlib.Path) -> None:
 
 
 @case
+def step_gets_each_signal_once(folder: pathlib.Path) -> None:
+    # The task notes who sent each USR1. It ends at a USR2, which srun forwards after any USR1.
+    (folder / "task.py").write_text(
+        "import os, signal\n"
+        "wanted = {signal.SIGUSR1, signal.SIGUSR2}\n"
+        "signal.pthread_sigmask(signal.SIG_BLOCK, wanted)\n"
+        "print('up', flush=True)\n"
+        "while (got := signal.sigwaitinfo(wanted)).si_signo == signal.SIGUSR1:\n"
+        "    print('forwarded' if got.si_pid == os.getppid() else 'direct', flush=True)\n"
+    )
+    for command, way in (
+        ("scancel --full -s USR1", "direct"),
+        ("xce kill -s USR1", "direct"),
+        ("scancel -s USR1", "direct"),
+        ("scancel --batch -s USR1", "forwarded"),
+    ):
+        job = checks.submit(folder, f"-o %j --wrap 'exec srun {sys.executable} task.py'")
+        checks.eventually(folder, f"cat {job}", "up")
+        checks.await_state(folder, job, "RUNNING")
+        cases.sh(f"{command} {job}", folder)
+        checks.eventually(folder, f"cat {job}", f"up\n{way}")
+        cases.sh(f"scancel --batch -s USR2 {job}", folder)
+        checks.await_state(folder, job, "COMPLETED")
+        checks.expect(folder, f"cat {job}", f"up\n{way}")
+
+
+@case
 def sacct_never_shows_configuring(folder: pathlib.Path) -> None:
     cases.sh("mkfifo pipe", folder)  # the job cannot start until this has a reader
     job = checks.submit(folder, "-o pipe --wrap true")

@@ -11,11 +11,14 @@ namespace xce::cli {
 namespace {
 
 std::atomic<int> told_fd{-1};
+std::atomic<int> own_mark{0};  // see Shepherd::signal_beside_steps()
 
 // Only what a signal handler may do.
-void on_signal(int number) {
+void on_signal(int number, siginfo_t* info, void* /*context*/) {
   const int error = errno;
-  const char byte = static_cast<char>(number);
+  const int mark = own_mark.load();
+  const bool marked = mark != 0 && info->si_code == SI_QUEUE && info->si_value.sival_int == mark;
+  const auto byte = static_cast<uint8_t>(marked ? number | TaskSignals::kStepsGetIt : number);
   const ssize_t ignored = write(told_fd.load(), &byte, 1);
   (void)ignored;
   errno = error;
@@ -23,12 +26,13 @@ void on_signal(int number) {
 
 }  // namespace
 
-TaskSignals::TaskSignals(const std::vector<int>& numbers) {
+TaskSignals::TaskSignals(const std::vector<int>& numbers, uint64_t job) {
   if (pipe2(ends_, O_CLOEXEC | O_NONBLOCK) != 0) return;  // then they do what they always do
   told_fd.store(ends_[1]);
+  own_mark.store(static_cast<int>(job));
   struct sigaction action {};
-  action.sa_handler = on_signal;
-  action.sa_flags = SA_RESTART;
+  action.sa_sigaction = on_signal;
+  action.sa_flags = SA_RESTART | SA_SIGINFO;
   sigemptyset(&action.sa_mask);
   for (const int number : numbers) {
     struct sigaction before {};
@@ -48,7 +52,7 @@ TaskSignals::~TaskSignals() {
 
 std::vector<int> TaskSignals::take() {
   std::vector<int> out;
-  for (char byte; read(ends_[0], &byte, 1) == 1;) out.push_back(byte);
+  for (uint8_t byte; read(ends_[0], &byte, 1) == 1;) out.push_back(byte);
   return out;
 }
 

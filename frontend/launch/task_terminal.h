@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <termios.h>
 
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -14,7 +15,10 @@ namespace xce::cli {
 // Signals are read instead of ending this process. Those that it ignores stay ignored.
 class TaskSignals {
  public:
-  explicit TaskSignals(const std::vector<int>& numbers);
+  // take() adds this to a signal that the shepherd of `job` has marked: the job's steps get it too.
+  static constexpr int kStepsGetIt = 0x80;
+
+  explicit TaskSignals(const std::vector<int>& numbers, uint64_t job = 0);
   ~TaskSignals();
   TaskSignals(const TaskSignals&) = delete;
   TaskSignals& operator=(const TaskSignals&) = delete;

@@ -136,7 +136,7 @@ class TaskRunner {
   void look_at_output();
   void ended(uint32_t rank, int code, uint32_t signal, const std::string& words);
   void note_failure(uint32_t rank, int code, uint32_t signal);
-  void take_signal(int number);
+  void take_signal(int taken);
   bool only_reports_interrupt();
   void report_tasks() const;
   void look_at_clock();
@@ -588,7 +588,8 @@ void TaskRunner::look_at_clock() {
   records_->kill();
 }
 
-void TaskRunner::take_signal(int number) {
+void TaskRunner::take_signal(int taken) {
+  const int number = taken & ~TaskSignals::kStepsGetIt;
   if (number == SIGTERM) got_sigterm_ = true;
   if (number == SIGINT && only_reports_interrupt()) return;
   if (number == SIGWINCH) {
@@ -604,7 +605,7 @@ void TaskRunner::take_signal(int number) {
   for (uint32_t place = 0; place < hosts_.size(); ++place)
     any_runs = any_runs || hub_->ever_connected(place);
   if (again) run_.notice("forcing job termination");
-  signal_all(again ? SIGKILL : number);
+  if (again || number == taken) signal_all(again ? SIGKILL : number);
   if (!again && any_runs) return;
   if (number != SIGUSR1 && number != SIGUSR2) {  // also of a step that still waits
     code_ = std::max(code_, 128 + number);
@@ -642,7 +643,8 @@ void TaskRunner::await_stop_of_script(const Job& job, TaskSignals* signals) {
   while (!got_sigterm_ && stream::steady_ms() < until_ms) {
     stream::Turn turn;
     turn.add(signals->fd(), POLLIN, [&] {
-      for (const int number : signals->take()) got_sigterm_ = got_sigterm_ || number == SIGTERM;
+      for (const int number : signals->take())
+        got_sigterm_ = got_sigterm_ || (number & ~TaskSignals::kStepsGetIt) == SIGTERM;
     });
     turn.until(until_ms);
     turn.run();
@@ -654,7 +656,7 @@ absl::StatusOr<int> TaskRunner::run() {
   attempt_ = job.attempt;
   has_grace_ = job.spec.recovery->grace_s != 0;
   RETURN_IF_ERROR(submit(job));
-  TaskSignals signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH});
+  TaskSignals signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH}, job.id);
   std::optional<RawTerminal> terminal;
   if (run_.pty) terminal.emplace();
   const TaskHub::Hear hear_it = [this](uint32_t host, const Message& message) {
