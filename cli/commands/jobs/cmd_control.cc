@@ -208,7 +208,7 @@ absl::Status keep_other_resources(Session& session, const std::vector<Resolved>&
     if (!is_waiting(job.state)) continue;
     std::vector<Gres> others;
     for (const Gres& gres : job.spec.gres)
-      if (!is_gpu(gres.name)) others.push_back(gres);
+      if (!is_gpu(gres.name) && gres.name != kShard) others.push_back(gres);
     if (common && *common != others)
       return absl::InvalidArgumentError(
           "the jobs request different resources besides GPUs; modify them separately");
