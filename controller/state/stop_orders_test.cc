@@ -148,6 +148,14 @@ TEST_P(LostSteps, AScriptWhoseStepsHadEndedCompletes) {
   EXPECT_EQ(state_after_exit(c.time_ms + 1), JobState::kCompleted);
 }
 
+TEST_P(LostSteps, AScriptThatHadCancelledItsStepCompletes) {
+  const JobId step = c.start_step(id);
+  for (const JobId record : {step, step + 1}) c.order(alice(), JobAction::kKill, record);
+  order_stop();
+  EXPECT_EQ(state_after_exit(c.time_ms + 1),
+            GetParam() == "kill" ? JobState::kKilled : JobState::kCompleted);
+}
+
 INSTANTIATE_TEST_SUITE_P(
     Causes, LostSteps,
     testing::Values("preemption", "hang", "kill", "reboot", "fence", "prolog"));

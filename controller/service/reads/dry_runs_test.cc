@@ -8,7 +8,7 @@
 namespace xce::service {
 namespace {
 
-class DryRuns : public testing::Test {
+class DryRuns : public ::testing::Test {
  protected:
   DryRuns() {
     c.join_host("a", 8);

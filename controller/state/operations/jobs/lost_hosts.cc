@@ -156,7 +156,7 @@ void lose_step(ApplyContext& context, Job& step, const std::string& host, bool p
       step.attempts->stop == StopCause::kCancelled ? JobState::kKilled : JobState::kLost;
   // The job is stopped for this host right after its steps.
   if (const Job* const job = running_owner(context.tables, step);
-      job != nullptr && !job->spec.recovery->no_kill)
+      job != nullptr && !job->spec.recovery->no_kill && !was_cancelled_alone(step, *job))
     note_lost_step(context, step.spec, job->id);
   if (proven)
     end_job(context, step, outcome, context.now_ms, code::kHostLost(host));

@@ -148,7 +148,8 @@ void step_ended(ApplyContext& context, Job& step) {
       job == nullptr || !has_hosts(job->state) || job->attempt != step.spec.step->attempt;
   if (step.state == JobState::kKilled && alone && step.reason.empty())
     step.reason = code::kStepEndedWithJob(step.spec.step->job);
-  if (!alone && job->attempts->stop != StopCause::kNone && step.state != JobState::kCompleted)
+  if (!alone && job->attempts->stop != StopCause::kNone && step.state != JobState::kCompleted &&
+      !was_cancelled_alone(step, *job))
     note_lost_step(context, step.spec, job->id);
   if (!alone && context.tables.follows(rule::kStepRecords))
     context.freed.insert(job->id);

@@ -28,6 +28,11 @@ void note_lost_step(ApplyContext& context, const JobSpec& step, JobId job) {
   context.touch(owner);
 }
 
+bool was_cancelled_alone(const Job& step, const Job& job) {
+  return step.attempts->stop == StopCause::kCancelled &&
+         job.attempts->stop != StopCause::kCancelled;
+}
+
 bool ended_after_lost_step(const Job& job, int64_t end_ms) {
   return job.desired == Desired::kKill && !script_has_ended(job) && job.attempts->outcome_ms != 0 &&
          end_ms >= job.attempts->outcome_ms;
@@ -37,7 +42,7 @@ void stop_steps(ApplyContext& context, const Job& job) {
   const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some end here
   for (const JobId id : steps) {
     Job& step = context.tables.jobs.at(id);
-    note_lost_step(context, step.spec, job.id);
+    if (!was_cancelled_alone(step, job)) note_lost_step(context, step.spec, job.id);
     if (is_waiting(step.state)) {
       end_job(context, step, JobState::kKilled, context.now_ms, code::kStepJobEndedFirst(job.id));
       continue;
@@ -67,7 +72,7 @@ void stop_attempt(ApplyContext& context, Job& job, StopCause cause) {
   if (job.spec.recovery->grace_s != 0) stop_steps(context, job);
   for (const JobId id : context.tables.jobs.steps_of(job.id)) {  // a kill stops the steps first
     const Job& step = *context.tables.jobs.find(id);
-    if (step.desired != Desired::kKill) continue;
+    if (step.desired != Desired::kKill || was_cancelled_alone(step, job)) continue;
     note_lost_step(context, step.spec, job.id);
     break;
   }

@@ -135,13 +135,14 @@ Result check_job_counts(const Tables& tables, const QuotaHolder& holder, size_t 
   const auto is_oversized = [&](QuotaField field) {
     return exceeds(quota, field, tasks) && tables.follows(rule::kWordingIsFree);
   };
-  const uint64_t waiting =
-      quota_limit(quota, &Quota::max_pending) ? waiting_jobs(tables, holder) : 0;
+  // A job that is counted already is only stopped by a limit of 0.
+  const bool counted = tasks == 0 && tables.follows(rule::kAdmitOnEveryRoute);
+  const auto most_waiting = quota_limit(quota, &Quota::max_pending);
+  const bool may_refuse = most_waiting && (!counted || *most_waiting == 0);
+  const uint64_t waiting = may_refuse ? waiting_jobs(tables, holder) : 0;  // counting can be slow
   if (is_oversized(&Quota::max_pending))
     return holder.refusal(code::kRequestOverAccountPendingLimit, code::kRequestOverQosPendingLimit,
                           waiting, quota.max_pending, tasks);
-  // A job that is counted already is only stopped by a limit of 0.
-  const bool counted = tasks == 0 && tables.follows(rule::kAdmitOnEveryRoute);
   if (exceeds(quota, &Quota::max_pending, counted ? 1 : waiting + tasks))
     return holder.refusal(code::kAccountPendingLimit, code::kQosPendingLimit, waiting,
                           quota.max_pending);
