@@ -156,9 +156,9 @@ TEST_P(LostSteps, AScriptThatHadCancelledItsStepCompletes) {
             GetParam() == "kill" ? JobState::kKilled : JobState::kCompleted);
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    Causes, LostSteps,
-    testing::Values("preemption", "hang", "kill", "reboot", "fence", "prolog"));
+INSTANTIATE_TEST_SUITE_P(Causes, LostSteps,
+                         testing::Values("preemption", "hang", "kill", "reboot", "fence",
+                                         "prolog"));
 
 JobState state_after_signal(AttemptCluster& c, JobId step, uint8_t signal) {
   const std::string host = c.job(step).allocs[0].host;

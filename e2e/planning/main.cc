@@ -39,7 +39,8 @@ int check_sites(uint64_t first, uint64_t count, bool traces) {
   }
   for (const auto& [kind, sites] : sites_by_kind) std::cout << sites << " sites: " << kind << "\n";
   std::cout << total.starts << " starts, " << total.preemptions << " preemptions, "
-            << total.suggestions << " suggestions and "            << total.estimates << " estimates were checked\n"
+            << total.suggestions << " suggestions and " << total.estimates
+            << " estimates were checked\n"
             << count - failed << " passed, " << failed << " failed\n";
   return failed == 0 ? 0 : 1;
 }

@@ -264,7 +264,8 @@ bool SiteCluster::start(const Dispatch& dispatch) {
   report(NotifyKind::kStart, dispatch.job, JobState::kCompleted);
   const int64_t run_ms = std::prev(run_ms_.upper_bound(dispatch.job))->second;
   const Request request{state_.job(dispatch.job)};
-  runs_[dispatch.job] = {now_ms_ + (run_ms != 0 ? std::min(run_ms, request.longest_ms()) : request.longest_ms())};
+  runs_[dispatch.job] = {
+      now_ms_ + (run_ms != 0 ? std::min(run_ms, request.longest_ms()) : request.longest_ms())};
   return true;
 }
 

@@ -289,7 +289,8 @@ void warn_of_doubtful_header(const std::string& name, RecordIterator header, Rec
   }
   if (is_comment(*header) && header->written < header[1].written) {
     return warn_of_lines(name, {header->line},
-                         "this line is read as the header; if it is a comment, remove it", warnings);
+                         "this line is read as the header; if it is a comment, remove it",
+                         warnings);
   }
   // The first of several columns often has no name, because it numbers the rows.
   const auto is_nameless = [](const std::string& cell) {

@@ -53,7 +53,8 @@ TEST(SampleSheet, TrailingDelimitersMakeNoLineAComment) {
   EXPECT_EQ(sheet_text("#SampleID\tday\nS1\tx\t\nS2\ty\t\n"),
             "SAMPLEID,DAY/S1|x/S2|y[s.csv:1: this line is read as the header; if it is a comment, "
             "remove it]");
-  EXPECT_TRUE(absl::StartsWith(sheet_text("id,b,\n#1,x\nc,y\n"), "ID,B/#1|x/c|y[s.csv:2: this row"));
+  EXPECT_TRUE(
+      absl::StartsWith(sheet_text("id,b,\n#1,x\nc,y\n"), "ID,B/#1|x/c|y[s.csv:2: this row"));
 }
 
 TEST(SampleSheet, WarnsOfEveryGuess) {

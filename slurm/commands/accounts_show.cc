@@ -228,8 +228,7 @@ std::string default_format(const AccountRequest& request) {
       "maxtrespernode,maxsubmit,maxwall,maxtresmins,qos,defaultqos,grptresrunmins";
   std::string of_user = limits, of_account = limits;
   if (request.is_newer) {
-    const std::string each =
-        "maxjobs,maxnodes,maxcpus,maxsubmit,maxwall,maxcpumins,qos,defaultqos";
+    const std::string each = "maxjobs,maxnodes,maxcpus,maxsubmit,maxwall,maxcpumins,qos,defaultqos";
     of_user = "share,priority," + each;
     of_account =
         "share,priority,grpjobs,grpnodes,grpcpus,grpmem,grpsubmit,grpwall,grpcpumins," + each;

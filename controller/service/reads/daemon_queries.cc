@@ -78,7 +78,7 @@ void DaemonQueries::ask_scheduler(const Request& request, const state::State& st
     replies_->fail(request, code::kSchedulerLacksPrivacy());
     return;
   }
-  const DryRunContext context{state, *request.who, viewer, time_of_state(*time_, state),
+  const DryRunContext context{state,    *request.who,      viewer, time_of_state(*time_, state),
                               is_older, has_submit_filter_};
   if (Result refused = admit_dry_run(context, &command); refused.status != 0) {
     Answer reply = replies_->answer_to(request);

@@ -48,8 +48,8 @@ struct AttemptFacts {
   uint64_t cpus = 0;
   uint64_t uncharged = 0;  // the length of an administrator's pauses
   std::deque<Execution> executions;
-  std::set<std::string> epilogs_owed;   // by these hosts
-  std::set<std::string> epilogs_ended;  // on these
+  std::set<std::string> epilogs_owed;             // by these hosts
+  std::set<std::string> epilogs_ended;            // on these
   std::map<std::string, uint64_t> prologs_ended;  // when each host's last one did
   bool prolog_failed = false;
   bool skipped_step = false;  // its script went on after a stop had ended or refused its step

@@ -33,7 +33,7 @@ inline constexpr char kAccount[] = "lab", kQosName[] = "fast", kLicenseName[] = 
 inline constexpr char kSlowQos[] = "slow";
 inline constexpr uint32_t kSlowQosMinRunS = 3;
 inline constexpr char kGuaranteedAccount[] = "core";  // may preempt the jobs of kAccount
-inline constexpr char kUnknownAccount[] = "lba";       // is never added
+inline constexpr char kUnknownAccount[] = "lba";      // is never added
 inline constexpr uint64_t kHostMemoryMb = 1024, kFilterMemoryMb = 512;
 inline constexpr uint32_t kHostGpus = 2;
 
