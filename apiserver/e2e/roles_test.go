@@ -133,7 +133,7 @@ var publicReads = map[string]string{
 	"": "access accounts cluster cluster/samples corrections events history hosts jobs licenses limits " +
 		"plan pools qos queues report reservations tokens topology users whoami /livez /readyz /metrics",
 	slurmAPI: "ping diag licenses jobs jobs/state nodes partitions reservations",
-	slurmDB:  "jobs accounts associations qos users",
+	slurmDB:  "jobs accounts associations clusters qos tres users",
 }
 
 func (s *site) try(one trial, user string) (int, string) {
