@@ -14,6 +14,7 @@
 #include "controller/state/operations/jobs/gpu_faults.h"
 #include "controller/state/operations/jobs/gpu_usage.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/lost_steps.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/notices.h"
 #include "controller/state/operations/jobs/outages.h"

@@ -4,6 +4,7 @@
 
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/lost_steps.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/steps.h"
@@ -15,27 +16,6 @@ StopCause stop_cause(const Tables& tables, const Job& job) {
   if (job.desired != Desired::kKill || script_has_ended(job)) return StopCause::kNone;
   if (job.why == Why::kPreempted) return StopCause::kPreempted;
   return tables.requeue_wanted.contains(job.id) ? StopCause::kRequeued : StopCause::kCancelled;
-}
-
-void note_lost_step(ApplyContext& context, const JobSpec& step, JobId job) {
-  if (!context.tables.follows(rule::kPrologsOnEveryHost) || step.options->launch == Launch::kHold)
-    return;
-  Job& owner = context.tables.jobs.at(job);
-  if (owner.spec.options->launch != Launch::kProgram || script_has_ended(owner) ||
-      owner.attempts->outcome_ms != 0)
-    return;
-  edit_attempts(owner, [&context](AttemptLog& log) { log.outcome_ms = context.now_ms; });
-  context.touch(owner);
-}
-
-bool was_cancelled_alone(const Job& step, const Job& job) {
-  return step.attempts->stop == StopCause::kCancelled &&
-         job.attempts->stop != StopCause::kCancelled;
-}
-
-bool ended_after_lost_step(const Job& job, int64_t end_ms) {
-  return job.desired == Desired::kKill && !script_has_ended(job) && job.attempts->outcome_ms != 0 &&
-         end_ms >= job.attempts->outcome_ms;
 }
 
 void stop_steps(ApplyContext& context, const Job& job) {

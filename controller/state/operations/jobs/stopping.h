@@ -16,15 +16,6 @@ StopCause stop_cause(const Tables& tables, const Job& job);
 // Orders the steps of a job to stop, with the job's signal and cause.
 void stop_steps(ApplyContext& context, const Job& job);
 
-// A stop can reach a job's steps before its script, which may then exit with 0 without their work.
-// Until the script has ended, AttemptLog::outcome_ms is the time of the first such loss, or 0.
-// Call when a step is stopped, fails or is refused while its job is being stopped.
-void note_lost_step(ApplyContext& context, const JobSpec& step, JobId job);
-// Such a step is not lost to the order to stop its job.
-bool was_cancelled_alone(const Job& step, const Job& job);
-// Whether a script that ended at this time had lost a step to the order to stop it.
-bool ended_after_lost_step(const Job& job, int64_t end_ms);
-
 // Records why a job or step with `desired` kKill is stopped. A cancel replaces any other cause.
 // If the job has a grace period, this also stops its steps.
 void stop_attempt(ApplyContext& context, Job& job, StopCause cause);

@@ -1,0 +1,22 @@
+// Steps that an order to stop their job has ended or refused. PURE.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_STEPS_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_STEPS_H_
+
+#include <cstdint>
+
+#include "controller/state/tables/tables.h"
+
+namespace xce::state {
+
+// A stop can reach a job's steps before its script, which may then exit with 0 without their work.
+// Until the script has ended, AttemptLog::outcome_ms is the time of the first such loss, or 0.
+// Call when a step is stopped, fails or is refused while its job is being stopped.
+void note_lost_step(ApplyContext& context, const JobSpec& step, JobId job);
+// Such a step is not lost to the order to stop its job.
+bool was_cancelled_alone(const Job& step, const Job& job);
+// Whether a script that ended at this time had lost a step to the order to stop it.
+bool ended_after_lost_step(const Job& job, int64_t end_ms);
+
+}  // namespace xce::state
+
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_STEPS_H_
