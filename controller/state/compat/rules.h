@@ -195,7 +195,7 @@ inline constexpr Rule kSharedFit{kVersion06};
 inline constexpr Rule kRequeueIsNewWork{kVersion06};
 // A preempted job that cannot restart keeps the reason for its preemption.
 inline constexpr Rule kKeepPreemptionReason{kVersion06};
-// A prolog runs on each host, and its failure stops the job. A stop of a step counts for the job.
+// A prolog runs on each host when the job is placed, and its failure there stops the job.
 inline constexpr Rule kPrologsOnEveryHost{kVersion06};
 // A Slurm job's warning signal that is due from the start comes later (early_warning.h).
 inline constexpr Rule kDelayedEarlyWarnings{kVersion06};
@@ -214,7 +214,7 @@ inline constexpr Rule kFitOnChosenHosts{kVersion06};
 inline constexpr Rule kOwnStepLimits{kVersion06};
 // The hosts that are dropped from an allocation are recorded, so each part keeps its hosts.
 inline constexpr Rule kPartsKeepHosts{kVersion06};
-// A changed job is derived and checked as a new one is: tasks, host limit, account, dependencies.
+// A change of the number of hosts also changes the number of tasks that it implied.
 inline constexpr Rule kTasksFollowNodes{kVersion06};
 // A recurring job continues after a run that the controllers stopped for its idle GPUs.
 inline constexpr Rule kSeriesContinues{kVersion06};
