@@ -19,7 +19,7 @@ import sys
 from pathlib import Path
 
 MAX_FILES_PER_UNIT = 20
-MAX_TESTS_PER_UNIT = 45  # tests are not optimized, so their time goes mostly into shared templates
+MAX_TESTS_PER_UNIT = 65  # tests are not optimized, so their time goes mostly into shared templates
 
 OPEN, CLOSE = "namespace {", "}  // namespace"
 COMMENT_OR_LITERAL = re.compile(
