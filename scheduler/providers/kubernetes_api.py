@@ -94,7 +94,7 @@ class Namespace:
                     or unanswered == MAX_UNANSWERED
                     or self._deadline.left_s() < pause_s + LEAST_START_S
                 ):
-                    # An unanswered attempt can still take effect, whatever later ones were told.
+                    # An unanswered attempt can still take effect, even if later ones are refused.
                     raise (NoAnswer(str(error)) if unanswered else error) from None
             time.sleep(random.uniform(0.5, 1) * pause_s)
 

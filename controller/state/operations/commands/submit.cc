@@ -216,7 +216,7 @@ Result add_jobs_0_1(ApplyContext& context, Job job, const std::vector<uint32_t>&
   return result;
 }
 
-// Checks a request by itself, and completes it.
+// Checks a request without regard to its queue, and fills in what it implies.
 Result settle_request(const Tables& tables, JobSpec& spec) {
   settle_exclusive_racks(tables, spec);
   fit::count_hosts_of_parts(&spec);
