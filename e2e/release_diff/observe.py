@@ -7,8 +7,9 @@ from typing import Any
 
 # JSON keys, columns, pairs and variables of which only the presence is compared.
 _MEASURED = """cpu_ms peak_memory_kb wall_ms lost_time_ms useful_share uptime_ms seconds
-    user_cpu_ms system_cpu_ms CPULoad FreeMem BootTime cpu_load free_memory boot_time
-    estimated_start_time TIME SUBMITTED RunTime SuspendTime SecsPreSuspend LastSchedEval Elapsed"""
+    user_cpu_ms system_cpu_ms peak_task_memory_kb CPULoad FreeMem BootTime cpu_load free_memory
+    boot_time estimated_start_time TIME SUBMITTED RunTime SuspendTime SecsPreSuspend LastSchedEval
+    Elapsed"""
 _UNIQUE = """modify_index revision request_id next_page_token cluster_id commit applied last_index
     match_index term sessions XCE_JOB_MARK SLURM_TASK_PID SLURM_SRUN_COMM_PORT"""
 _RELEASE = "version release Version slurmd_version"

@@ -238,11 +238,26 @@ def sstat_shows_the_largest_task(folder: pathlib.Path) -> None:
         raise cases.Failed(f"MaxRSS|AveRSS is {sizes}")
 
 
+def sacct_shows_the_largest_task(folder: pathlib.Path) -> None:
+    (folder / "task.py").write_text(
+        "import os, time\n"
+        "rank = os.environ['SLURM_PROCID']\n"
+        "held = b'x' * ((120 if rank == '0' else 40) << 20)\n"
+        "open('up' + rank, 'w').close()\n"
+        "while not all(os.path.exists(f'up{n}') for n in range(3)): time.sleep(0.05)\n"
+    )
+    job = submit(folder, "--wait -N1 -n3 --mem=1G -o out --wrap 'srun python3 task.py'")
+    size = cases.sh(f"sacct -nP --noconvert -j {job}.0 -o maxrss", folder)
+    if not 120 < int(size.strip().rstrip("K")) / 1024 < 160:
+        raise cases.Failed(f"MaxRSS is {size}")
+
+
 ALL = (
     sdiag,
     sacct_finds_the_state_of_an_earlier_run,
     export_keeps_quotes_inside_values,
     sstat_shows_the_largest_task,
+    sacct_shows_the_largest_task,
     a_drain_hides_no_busy_host,
     limits_per_account_name_their_command,
     windows_scripts,

@@ -797,6 +797,8 @@ struct Usage $model $hasEmpty {
   wallMs @2 :UInt64 $public;
   userCpuMs @3 :UInt64 $since("0.6") $public $description("the part of cpu_ms in user mode; 0 if unknown");
   systemCpuMs @4 :UInt64 $since("0.6") $public $description("the part of cpu_ms in the kernel; 0 if unknown");
+  peakTaskMemoryKb @5 :UInt64 $since("0.6") $public
+      $description("peak memory of the largest task, if a step has several on its host; otherwise 0");
 }
 
 struct Job $model $outOfLine {

@@ -54,8 +54,7 @@ Fields<JobRow> fields() {
   return *all;
 }
 
-// Also sets the peak of the host's largest task, unless the worker is older than 0.6.
-absl::Status read_usage(cli::Session& session, Job* job, uint64_t* task_peak_kb) {
+absl::Status read_usage(cli::Session& session, Job* job) {
   ASSIGN_OR_RETURN(
       const OutputChunk now,
       session.read<OutputChunk>("cannot get the job's resource usage from its host",
@@ -68,7 +67,7 @@ absl::Status read_usage(cli::Session& session, Job* job, uint64_t* task_peak_kb)
   for (uint64_t value = 0; in >> name >> value;) {
     if (name == "cpu_ms") usage.cpu_ms = value;
     if (name == "peak_memory_kb") usage.peak_memory_kb = value;
-    if (name == "peak_task_memory_kb") *task_peak_kb = value;
+    if (name == "peak_task_memory_kb") usage.peak_task_memory_kb = value;
   }
   job->usage = usage;
   return absl::OkStatus();
@@ -88,14 +87,12 @@ absl::Status read_row_usage(cli::Session& session, const std::vector<Job>& recor
   Usage total;
   row->host_usage.clear();
   for (Job& part : parts) {
-    uint64_t task_peak_kb = 0;
-    const absl::Status read = read_usage(session, &part, &task_peak_kb);
+    const absl::Status read = read_usage(session, &part);
     if (!read.ok() && !absl::IsNotFound(read)) return read;  // NotFound: it has ended meanwhile
     const Usage usage = part.usage;
     if (step != nullptr) row->host_usage.push_back(usage);
     total.cpu_ms += usage.cpu_ms;
-    if (step == nullptr || task_peak_kb == 0) task_peak_kb = usage.peak_memory_kb;
-    total.peak_memory_kb = std::max(total.peak_memory_kb, task_peak_kb);
+    total.peak_memory_kb = std::max(total.peak_memory_kb, usage.peak_memory_kb);
   }
   row->job.usage = total;
   return absl::OkStatus();

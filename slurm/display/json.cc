@@ -275,7 +275,7 @@ Json step_json(const JobRow& row) {
       {"tasks", {{"count", tasks_of(job)}}},
       {"tres",
        {{"requested",
-         {{"max", memory(job.usage->peak_memory_kb)},
+         {{"max", memory(task_usage_of(row).max_memory_kb)},
           {"total", memory(task_usage_of(row).total_memory_kb)}}},
         {"allocated", tres_json(allocated_tres(row))}}},
       {"task", {{"distribution", job.spec.step && job.spec.step->cyclic ? "Cyclic" : "Block"}}},

@@ -66,6 +66,10 @@ JobState state_of_part(const Job& part, const Job& job) {
   return both || signalled ? JobState::kKilled : part.state;
 }
 
+uint64_t peak_task_kb(const Usage& usage) {
+  return usage.peak_task_memory_kb != 0 ? usage.peak_task_memory_kb : usage.peak_memory_kb;
+}
+
 void add_usage(const Usage& more, Rare<Usage>* to) {
   Usage sum = *to;
   add_cpu_time(more, &sum);
@@ -556,14 +560,15 @@ std::string gres_text(const std::vector<Gres>& gres, const std::string& begin) {
 TaskUsage task_usage_of(const JobRow& step) {
   const Usage& all = step.job.usage;
   if (step.host_usage.empty())  // a batch script
-    return {all.cpu_ms, all.cpu_ms, all.peak_memory_kb, all.peak_memory_kb};
+    return {all.cpu_ms, all.cpu_ms, all.peak_memory_kb, all.peak_memory_kb, all.peak_memory_kb};
   const uint32_t tasks = std::max(tasks_of(step.job), 1u);
-  uint64_t max_cpu_ms = 0, memory_kb = 0;
+  uint64_t max_cpu_ms = 0, memory_kb = 0, max_memory_kb = 0;
   for (const Usage& host : step.host_usage) {
     max_cpu_ms = std::max(max_cpu_ms, host.cpu_ms);
     memory_kb += host.peak_memory_kb;
+    max_memory_kb = std::max(max_memory_kb, peak_task_kb(host));
   }
-  TaskUsage usage{all.cpu_ms / tasks, max_cpu_ms, memory_kb / tasks, memory_kb};
+  TaskUsage usage{all.cpu_ms / tasks, max_cpu_ms, memory_kb / tasks, max_memory_kb, memory_kb};
   if (tasks > step.host_usage.size()) usage.max_cpu_ms.reset();
   return usage;
 }

@@ -132,7 +132,7 @@ std::string gres_text(const std::vector<Gres>& gres, const std::string& begin = 
 struct TaskUsage {
   uint64_t mean_cpu_ms = 0;
   std::optional<uint64_t> max_cpu_ms;  // unknown if a host has two tasks: workers measure per host
-  uint64_t mean_memory_kb = 0, total_memory_kb = 0;
+  uint64_t mean_memory_kb = 0, max_memory_kb = 0, total_memory_kb = 0;
 };
 TaskUsage task_usage_of(const JobRow& step);
 // "3:0": its code and the signal that ended it.

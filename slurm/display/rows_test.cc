@@ -148,7 +148,9 @@ TEST(JobRows, MeansAndTotalsOfAStepComeFromAllItsHosts) {
       Job& record = records.emplace_back(job(100 + share, "solver", JobState::kCompleted));
       record.spec.step = std::make_shared<Step>(Step{17});
       record.allocs = {{"n" + std::to_string(share), 2, 200, {}, tasks_per_host}};
-      record.usage = Usage{share * 4000, share * 100, 0};
+      Usage usage{share * 4000, share * 100, 0};
+      if (tasks_per_host == 3) usage.peak_task_memory_kb = share == 1 ? 100 : 90;
+      record.usage = usage;
     }
     const JobRow step = rows_of({job(17, "work", JobState::kCompleted)}, records, kFacts).back();
     std::string out;
@@ -160,6 +162,8 @@ TEST(JobRows, MeansAndTotalsOfAStepComeFromAllItsHosts) {
   EXPECT_EQ(usage_with(1),
             "300K|200K|cpu=00:00:08,mem=200K|cpu=00:00:12,mem=300K|cpu=00:00:16,mem=400K|");
   EXPECT_EQ(usage_with(2), "300K|100K|cpu=00:00:04,mem=100K|mem=300K|cpu=00:00:16,mem=400K|");
+  // Workers since 0.6 report their largest task.
+  EXPECT_EQ(usage_with(3), "100K|66K|cpu=00:00:02,mem=66K|mem=100K|cpu=00:00:16,mem=400K|");
 }
 
 // The state and exit code of a step whose hosts ended with these codes, and its job's derived code.

@@ -492,7 +492,7 @@ const Table<JobRow>& accounted_step_table() {
           {"task/distribution", AS_TEXT(sacct_value("Layout", row))},
           {"tres/allocated", AS_LIST(tres_table, allocated_tres(row))},
           {"tres/requested/max", AS_LIST(tres_table, used_tres(row, task_usage_of(row).max_cpu_ms,
-                                                               row.job.usage->peak_memory_kb))},
+                                                               task_usage_of(row).max_memory_kb))},
           {"tres/requested/average",
            AS_LIST(tres_table, used_tres(row, task_usage_of(row).mean_cpu_ms,
                                          task_usage_of(row).mean_memory_kb))},

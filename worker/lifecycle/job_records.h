@@ -55,6 +55,10 @@ struct ShepherdSpec {
   bool leased() const { return job.spec.requeue; }
   // The short lease of an expedited attempt (lease.h); 0: none.
   int64_t short_lease_ms() const { return leased() ? job.attempts->lease_ms : 0; }
+  // The number of a step's tasks on this host; 0 if this is no step.
+  uint32_t step_tasks() const {
+    return job.spec.step == nullptr || job.allocs.empty() ? 0 : job.allocs.front().tasks;
+  }
   // From SIGTERM to SIGKILL, when the job is cancelled, preempted or reaches its time limit.
   int64_t grace_ms() const {
     const uint32_t grace_s = job.spec.recovery->grace_s;
@@ -141,6 +145,7 @@ struct StatusExit {
   uint32_t why = 0;  // a Why
   // The parts of cpu_ms. Shepherds before 0.6 write neither.
   uint64_t user_cpu_ms = 0, system_cpu_ms = 0;
+  uint64_t peak_task_memory_kb = 0;  // as in Usage
 };
 #define XCE_STATUS_EXIT_FIELDS(F) \
   F(time_ms)                      \
@@ -153,7 +158,8 @@ struct StatusExit {
   F(message)                      \
   F(why)                          \
   F(user_cpu_ms)                  \
-  F(system_cpu_ms)
+  F(system_cpu_ms)                \
+  F(peak_task_memory_kb)
 
 struct StatusChange {  // suspended or resumed
   bool suspended = false;

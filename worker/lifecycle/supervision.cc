@@ -21,8 +21,8 @@ Exited exited_event(Key key, const StatusExit& exit) {
   parse_job_state(exit.outcome, &event.outcome);
   event.exit_code = exit.exit_code;
   event.exit_signal = exit.exit_signal;
-  event.usage = {exit.cpu_ms, exit.peak_memory_kb, exit.wall_ms, exit.user_cpu_ms,
-                 exit.system_cpu_ms};
+  event.usage = {exit.cpu_ms,      exit.peak_memory_kb, exit.wall_ms,
+                 exit.user_cpu_ms, exit.system_cpu_ms,  exit.peak_task_memory_kb};
   event.message = exit.message;
   event.why = static_cast<Why>(exit.why);
   return event;

@@ -98,24 +98,6 @@ uint64_t known_peak_kb(const std::vector<pid_t>& pids, uint64_t now_kb) {
   return peak_kb;
 }
 
-// The peak of the largest task: a child of xce_step with its descendants. `job` lists parents
-// before their children. The result is at least an even share of `peak_kb`, which also counts the
-// processes of no task, so that the maximum is never below the mean.
-uint64_t largest_task_kb(const std::vector<pid_t>& job, uint64_t peak_kb) {
-  const auto launcher = std::find_if(job.begin(), job.end(), [](pid_t pid) {
-    return read_small_file("/proc/" + std::to_string(pid) + "/comm") == "xce_step\n";
-  });
-  std::vector<pid_t> tasks;
-  if (launcher == job.end() || !children(*launcher, &tasks) || tasks.size() < 2) return peak_kb;
-  uint64_t largest_kb = (peak_kb + tasks.size() - 1) / tasks.size();
-  for (const pid_t task : tasks) {
-    std::vector<pid_t> tree = descendants(task);
-    tree.push_back(task);
-    largest_kb = std::max(largest_kb, known_peak_kb(tree, usage_of(tree).memory_kb));
-  }
-  return largest_kb;
-}
-
 }  // namespace
 
 std::vector<pid_t> all_pids() {
@@ -207,6 +189,25 @@ uint64_t shared_memory_kb(const std::vector<pid_t>& pids) {
   return sum;
 }
 
+TaskPeak largest_task(const std::vector<pid_t>& step) {
+  const auto launcher = std::find_if(step.begin(), step.end(), [](pid_t pid) {
+    return read_small_file("/proc/" + std::to_string(pid) + "/comm") == "xce_step\n";
+  });
+  std::vector<pid_t> tasks;
+  if (launcher == step.end() || !children(*launcher, &tasks)) return {};
+  TaskPeak peak{tasks.size(), 0};
+  for (const pid_t task : tasks) {
+    std::vector<pid_t> tree = descendants(task);
+    tree.push_back(task);
+    peak.seen_kb = std::max(peak.seen_kb, known_peak_kb(tree, usage_of(tree).memory_kb));
+  }
+  return peak;
+}
+
+uint64_t TaskPeak::estimate_kb(uint64_t step_peak_kb) const {
+  return tasks < 2 ? step_peak_kb : std::max(seen_kb, (step_peak_kb + tasks - 1) / tasks);
+}
+
 std::string usage_line(pid_t first_process, uint64_t earlier_cpu_ms) {
   const auto first = read_stat(first_process);
   if (!first || first->parent <= 1) return "";
@@ -223,7 +224,7 @@ std::string usage_line(pid_t first_process, uint64_t earlier_cpu_ms) {
   return "cpu_ms " + std::to_string(cpu_ms) + " memory_kb " +
          std::to_string(now.memory_kb) + " peak_memory_kb " + std::to_string(peak_kb) +
          " processes " + std::to_string(now.processes) + " peak_task_memory_kb " +
-         std::to_string(largest_task_kb(job, peak_kb)) + "\n";
+         std::to_string(largest_task(job).estimate_kb(peak_kb)) + "\n";
 }
 
 std::string environment_of_process(pid_t pid) {

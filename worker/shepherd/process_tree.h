@@ -61,6 +61,18 @@ std::string mark_of(pid_t pid, const std::string& data_dir);
 // The shepherd that a process of a job descends from, or 0: it has none any more.
 pid_t shepherd_above(pid_t pid, const std::string& data_dir);
 
+// The peak memory of a step's largest task. A task is a child of xce_step with its descendants.
+struct TaskPeak {
+  size_t tasks = 0;
+  uint64_t seen_kb = 0;
+
+  // At least an even share of the step's peak, which also counts the processes of no task, so that
+  // the maximum is never below the mean.
+  uint64_t estimate_kb(uint64_t step_peak_kb) const;
+};
+// Among the tasks that run now. `step` lists the step's processes, parents before their children.
+TaskPeak largest_task(const std::vector<pid_t>& step);
+
 // What the job with this first process uses now, its steps apart, as "cpu_ms 5 memory_kb 4096
 // peak_memory_kb 4100 processes 2": also the time of processes that have ended, and the most memory
 // that is known of. "": it is gone. `earlier_cpu_ms` is StatusStarted's.

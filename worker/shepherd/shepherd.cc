@@ -101,6 +101,7 @@ class Shepherd final : private ShepherdedJob {
   void kill_cgroup() override { cgroup_->kill_all(); }
   bool needs_polling() const override;
   Excess measure() override;
+  void sample_tasks() override;
   void announce_stop(const ShepherdSpec& spec, StopCause cause,
                      const std::string& lost_host) override;
   StatusStarted describe_start(bool alive) override;
@@ -137,7 +138,7 @@ class Shepherd final : private ShepherdedJob {
   bool first_ended_ = false, no_children_ = false, completed_ = false;
   uint64_t earlier_cpu_ms_ = 0;
   int64_t children_user_us_ = 0, children_system_us_ = 0;
-  uint64_t peak_memory_kb_ = 0, cgroup_peak_kb_ = 0;
+  uint64_t peak_memory_kb_ = 0, cgroup_peak_kb_ = 0, peak_task_kb_ = 0;
 };
 
 bool Shepherd::run(bool reusable) {
@@ -246,6 +247,7 @@ Shepherd::Reaped Shepherd::reap() {
     children_user_us_ += microseconds_of(usage.ru_utime);
     children_system_us_ += microseconds_of(usage.ru_stime);
     peak_memory_kb_ = std::max<uint64_t>(peak_memory_kb_, usage.ru_maxrss);
+    peak_task_kb_ = std::max<uint64_t>(peak_task_kb_, usage.ru_maxrss);  // of one process
     if (pid != pid_ || std::exchange(first_ended_, true)) continue;
     const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     reaped.first = {signal != 0 ? 128 + signal : WEXITSTATUS(status),
@@ -316,6 +318,11 @@ Shepherd::Excess Shepherd::measure() {
           spec_.max_processes != 0 && usage.processes > spec_.max_processes};
 }
 
+void Shepherd::sample_tasks() {
+  const std::vector<pid_t> tree = descendants(getpid());
+  peak_task_kb_ = std::max(peak_task_kb_, largest_task(tree).seen_kb);
+}
+
 // ---- files --------------------------------------------------------------------------------------
 
 void Shepherd::announce_stop(const ShepherdSpec& spec, StopCause cause,
@@ -362,6 +369,11 @@ void Shepherd::describe_exit(const ShepherdSpec& spec, const Course& course, Sta
   exit->system_cpu_ms = static_cast<uint64_t>(children_system_us_ / 1000);
   exit->user_cpu_ms = exit->cpu_ms - exit->system_cpu_ms;
   exit->peak_memory_kb = std::max(peak_memory_kb_, cgroup_peak_kb_);
+  if (const uint32_t tasks = spec.step_tasks(); tasks > 1) {
+    // The sum over a task's processes counts their shared pages several times.
+    const TaskPeak peak{tasks, std::min(peak_task_kb_, exit->peak_memory_kb)};
+    exit->peak_task_memory_kb = peak.estimate_kb(exit->peak_memory_kb);
+  }
 }
 
 std::string Shepherd::encoded(const Status& records) const {

@@ -55,10 +55,11 @@ class FieldHash {
   }
   // It repeats the job's allocations.
   void add(const Rare<JobHosts>& /*hosts*/) {}
-  // Without the parts of the CPU time, its hash is the same as in earlier releases.
+  // Without the fields of 0.6, its hash is the same as in earlier releases.
   void add(const Usage& usage) {
     all(usage.cpu_ms, usage.peak_memory_kb, usage.wall_ms);
     if (usage.user_cpu_ms + usage.system_cpu_ms != 0) all(usage.user_cpu_ms, usage.system_cpu_ms);
+    if (usage.peak_task_memory_kb != 0) add(usage.peak_task_memory_kb);
   }
   template <typename T>
   void add(const Rare<T>& value) {
