@@ -2,8 +2,10 @@
 // hierarchy mounted for the test alone. Where the machine has bound memory, pids and cpu to version
 // 1, the one of version 2 limits nothing, but membership, nesting and cgroup.kill are the kernel's;
 // the files that set limits are tested in job_cgroup_test.cc.
+#include <sys/resource.h>
 #include <sys/sysmacros.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 
@@ -223,7 +225,11 @@ TEST_F(InCgroups, TheKernelEndsAJobThatTakesTooMuchMemory) {
   EXPECT_NE(exit.message.text().find("more than its 48 MiB of memory"), std::string::npos)
       << exit.message;
   EXPECT_GT(exit.peak_memory_kb, 40u * 1024);
-  EXPECT_LE(exit.peak_memory_kb, 64u * 1024) << "it was kept to its limit";
+  // A forked process starts with its parent's peak, which is large with a sanitizer.
+  rusage own{};
+  getrusage(RUSAGE_SELF, &own);
+  const uint64_t most_kb = std::max<uint64_t>(48 * 1024, own.ru_maxrss) + 16 * 1024;
+  EXPECT_LE(exit.peak_memory_kb, most_kb) << "it was kept to its limit";
 }
 
 }  // namespace
