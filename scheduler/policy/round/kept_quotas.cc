@@ -42,7 +42,7 @@ void KeptQuotas::add(const Candidate& job, const Limit& limit) {
   if (!std::all_of(limits.begin(), limits.end(), std::mem_fn(&Limit::passes_with_time))) return;
   looks_left_ -= std::min(looks_left_, view_.hosts().hosts().size());
   // A job that waits for a reservation to end could not use its part until then.
-  const Where where = view_.where(key);
+  const Where where = with_covered_spread(view_, key, view_.where(key), nullptr, nothing_runs);
   std::vector<Share> hosts =
       select_if_unreserved(view_.hosts(), key, where, now_ms_, view_.duration_ms(key));
   if (hosts.empty()) return;

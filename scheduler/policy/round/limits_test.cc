@@ -50,6 +50,59 @@ TEST(Quotas, TasksSpreadOverAsManyHostsAsTheLimitsAllow) {
   }
 }
 
+// Each host adds a GPU and memory, and an exclusive job takes all its CPUs.
+void add_spreading_job(Story* s, JobId id, QuotaField field) {
+  JobSpec& spec = s->options(id, 1, [](JobOptions& o) { o.tasks = 6, o.spread = true; }).spec;
+  spec.account = "physics";
+  spec.memory_mb = 100;
+  spec.gres = std::vector<Gres>{{"gpu", 1}};
+  spec.exclusive = field == &Quota::max_cpus;
+}
+
+TEST(Quotas, TasksSpreadOverAsManyHostsAsLimitsOnResourcesCover) {
+  for (const auto& [field, per_host] : {std::pair<QuotaField, uint32_t>{&Quota::max_cpus, 4},
+                                        {&Quota::max_gpus, 1},
+                                        {&Quota::max_memory_mb, 100}}) {
+    for (uint32_t covered = 1; covered <= 5; ++covered) {
+      SCOPED_TRACE(testing::Message() << covered << " hosts of " << per_host);
+      Story s;
+      for (const char* const name : {"h1", "h2", "h3", "h4"}) s.host(name, 4, 1000, {{"gpu", 1}});
+      Quota quota;
+      quota.*field = covered * per_host;
+      s.account("physics", "", 1, quota);
+      add_spreading_job(&s, 1, field);
+      s.tell();
+      if (covered == 1) {  // too few for the tasks
+        EXPECT_THAT(s.round(), IsEmpty());
+        EXPECT_EQ(s.why(1), Why::kAccountLimit);
+        continue;
+      }
+      ASSERT_THAT(s.round(), ElementsAre(1));
+      EXPECT_EQ(s.view.find(1)->footprint().size(), std::min(covered, 4U));
+    }
+  }
+}
+
+TEST(Quotas, ASpreadingJobTakesWhatIsLeftOfALimitAndWaitsOnlyForHosts) {
+  Story s;
+  for (const char* const name : {"h1", "h2", "h3", "h4"}) s.host(name, 4, 1000, {{"gpu", 2}});
+  Quota quota;
+  quota.max_gpus = 3;
+  s.account("physics", "", 1, quota);
+  s.job(1).spec.gres = std::vector<Gres>{{"gpu", 1}};
+  charge(&s, 1, "physics");
+  s.job(2, 4).spec.nodes = 3;
+  s.tell();
+  ASSERT_THAT(s.round(), ElementsAre(1, 2));
+  add_spreading_job(&s, 3, &Quota::max_gpus);
+  s.tell(3);
+  EXPECT_THAT(s.round(), IsEmpty());
+  EXPECT_EQ(s.why(3), Why::kResources);
+  s.end(2);
+  ASSERT_THAT(s.round(), ElementsAre(3));
+  EXPECT_EQ(s.view.find(3)->footprint().size(), 2U);
+}
+
 TEST(Quotas, ExclusiveRacksDoNotLiftALimitOnHosts) {
   Story s;
   for (const char* const name : {"h1", "h2", "h3"}) s.host(name, 4);

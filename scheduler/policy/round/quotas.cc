@@ -304,16 +304,37 @@ Where within_limits(const View& view, const ClassKey& key, const Where& where, s
 
 }  // namespace
 
+Where with_covered_spread(const View& view, const ClassKey& key, const Where& where, size_t* looks,
+                          const UseOfHolder& used) {
+  const Shape* const shape = key.shape();
+  if (shape == nullptr || !shape->spread || shape->tasks == 0 || !is_under_limits(view, key))
+    return where;
+  const uint32_t most = where.most_hosts() != 0 ? where.most_hosts() : shape->max_nodes;
+  if (most <= shape->nodes) return where;
+  bool fits = false;  // on the last number of hosts that was not too large
+  const uint32_t covered = largest(most, [&](uint32_t count) {
+    if (looks != nullptr) *looks += view.hosts().hosts().size();
+    const std::vector<Share> hosts =
+        select_if_idle(view.hosts(), key, where.with_most_hosts(count));
+    if (!hosts.empty() && limit_for(view, key, use_on(view, key, hosts), used)) return false;
+    fits = !hosts.empty();
+    return true;
+  });
+  return fits && covered < most ? where.with_most_hosts(covered) : where;
+}
+
 Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
-  const Where where = view.where(key, looks);
-  return limits_depend_on_hosts(view, key) ? within_limits(view, key, where, looks) : where;
+  Where where = view.where(key, looks);
+  if (limits_depend_on_hosts(view, key)) where = within_limits(view, key, where, looks);
+  return with_covered_spread(view, key, where, looks);
 }
 
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
   const bool may_need_more_hosts = key.shape() != nullptr && is_under_limits(view, key);
   if (!may_need_more_hosts && !limits_depend_on_hosts(view, key)) return {};
+  const Where within = within_limits(view, key, where, nullptr);
   std::vector<Share> hosts =
-      select_if_idle(view.hosts(), key, within_limits(view, key, where, nullptr));
+      select_if_idle(view.hosts(), key, with_covered_spread(view, key, within, nullptr));
   if (hosts.empty()) hosts = select_if_idle(view.hosts(), key, where);
   return limit_on(view, key, &hosts);
 }
