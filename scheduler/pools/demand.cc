@@ -8,6 +8,7 @@
 #include "libxce/configuration/pool_spending.h"
 #include "scheduler/policy/placement/cheapest.h"
 #include "scheduler/policy/round/schedule.h"
+#include "scheduler/pools/starting_order.h"
 #include "scheduler/pools/trial.h"
 #include "scheduler/pools/unused_hosts.h"
 
@@ -78,21 +79,35 @@ class DemandFinder {
     });
   }
 
-  // They are added pool by pool, as when they were chosen. Otherwise a job could move to a more
-  // expensive host, and the job that needs that host would get another one.
+  // They are added in stages. Otherwise a job could move to another job's host, and that job would
+  // get a further one. No order prevents that in every case, so a second one is tried if jobs are
+  // left over.
   void use_starting_hosts() {
-    const std::map<size_t, std::vector<Host>> by_pool = starting_hosts();
-    if (by_pool.empty()) trial_.run();
-    for (const auto& [pool, hosts] : by_pool) {
-      for (const Host& host : hosts) trial_.imagine(host);
-      trial_.run();
-    }
+    const std::vector<StartingHost> hosts = starting_hosts();
+    const Stages by_price = stages_by_price(hosts);
+    const size_t placed = place_on(by_price);
+    if (!has_work()) return;
+    const Stages by_time = stages_by_time(hosts);
+    if (by_time != by_price && place_on(by_time) <= placed) place_on(by_price);
   }
 
-  // By the pool's position. A worker may report its rack only when it joins. Until then, a host
-  // that is starting for a job is taken to be beside those that have joined for that job.
-  std::map<size_t, std::vector<Host>> starting_hosts() const {
-    std::map<size_t, std::vector<Host>> by_pool;
+  // Starts the trial afresh. Returns the number of jobs that it has placed.
+  size_t place_on(const Stages& stages) {
+    trial_.undo_to(0);
+    for (const std::vector<const Host*>& stage : stages)
+      for (const Host* const host : stage) trial_.forget(host->attrs.name);
+    if (stages.empty()) trial_.run();
+    for (const std::vector<const Host*>& stage : stages) {
+      for (const Host* const host : stage) trial_.imagine(*host);
+      trial_.run();
+    }
+    return trial_.placed().size();
+  }
+
+  // A worker may report its rack only when it joins. Until then, a host that is starting for a job
+  // is taken to be beside those that have joined for that job.
+  std::vector<StartingHost> starting_hosts() const {
+    std::vector<StartingHost> hosts;
     std::map<JobId, std::string> locations;
     for (const auto& [name, entry] : view_.pool_hosts().all()) {
       const Instance& instance = entry.host.instance_of_pool;
@@ -107,9 +122,9 @@ class DemandFinder {
       const auto room = std::find_if(rooms_.begin(), rooms_.end(), [&host](const PoolRoom& each) {
         return each.pool.name == host.instance_of_pool->pool;
       });
-      by_pool[room - rooms_.begin()].push_back(std::move(host));
+      hosts.push_back({std::move(host), static_cast<size_t>(room - rooms_.begin())});
     }
-    return by_pool;
+    return hosts;
   }
 
   // Whether the host has joined, and differs from the plan in a way that matters to its job.

@@ -659,7 +659,7 @@ TEST_F(PlannerTest, StopsSilentAndFaultyHostsButKeepsOneThatAUserDrained) {
 }
 
 TEST(PlannerTrialTest, StartsNothingMoreWhileTheChosenHostsBoot) {
-  for (uint32_t seed = 0; seed < 300; ++seed) {
+  for (uint32_t seed = 0; seed < 900; ++seed) {
     std::mt19937 random(seed);
     PoolStory story;
     for (const char* const name : {"a", "b", "c"}) {
@@ -671,9 +671,11 @@ TEST(PlannerTrialTest, StartsNothingMoreWhileTheChosenHostsBoot) {
       JobSpec& spec = story.job(id, 1 << random() % 3).spec;
       spec.memory_mb = 500 << random() % 4;
       spec.nodes = random() % 4 == 0 ? 2 : 1;
+      if (id < 6 && (seed < 300 || random() % 2 == 0)) continue;  // the next arrives with it
+      story.plan();
+      story.now_ms += 1000;
+      ASSERT_EQ(story.plan(), "") << seed;
     }
-    story.plan();
-    ASSERT_EQ(story.plan(), "") << seed;
   }
 }
 
