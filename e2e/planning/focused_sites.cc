@@ -63,6 +63,27 @@ class FocusedSiteMaker {
     return std::move(site_);
   }
 
+  Site with_spreading() {
+    site_.has_equal_hosts = true;
+    add_hosts(pick({3, 4}));
+    for (HostAttrs& host : site_.hosts) {
+      host.cpus = 4;
+      host.gres = {{"gpu:a", 2}};
+    }
+    site_.queues.emplace_back().name = "mid";
+    Association& account = site_.policies.emplace_back().association;
+    account.account = "a";
+    account.quota.max_nodes = pick({0, 0, 0, 2});
+    account.quota.max_cpus = pick({0, 0, 8, 12});
+    account.quota.max_gpus = pick({0, 2, 3});
+    account.quota.max_memory_mb = pick({0, 0, 2000, 8000});
+    Association& member = site_.policies.emplace_back().association;
+    member.account = "a";
+    member.user = "ann";
+    for (int64_t tick = 0; tick < 8; ++tick) ask_to_spread(&add_job(tick, pick({20, 50, 120})));
+    return std::move(site_);
+  }
+
  private:
   uint32_t pick(std::initializer_list<uint32_t> values) {
     return values.begin()[random_() % values.size()];
@@ -108,6 +129,17 @@ class FocusedSiteMaker {
     spec->options = std::move(options);
   }
 
+  void ask_to_spread(JobSpec* spec) {
+    JobOptions options;
+    spec->account = "a";
+    options.spread = !one_in(3);
+    if (options.spread) options.tasks = pick({2, 3, 4, 6});
+    if (one_in(2)) spec->memory_mb = 1000;
+    if (one_in(2)) spec->gres = std::vector<Gres>{{"gpu", 1}};
+    spec->exclusive = one_in(4);
+    spec->options = std::move(options);
+  }
+
   std::mt19937_64 random_;
   Site site_;
 };
@@ -118,6 +150,7 @@ std::vector<Site> sites_of(uint64_t seed) {
   std::vector<Site> sites = {generate_site(seed)};
   if (seed % 4 == 0) sites.push_back(FocusedSiteMaker(seed).with_prices());
   if (seed % 4 == 1) sites.push_back(FocusedSiteMaker(seed).with_suggestions());
+  if (seed % 4 == 2) sites.push_back(FocusedSiteMaker(seed).with_spreading());
   return sites;
 }
 

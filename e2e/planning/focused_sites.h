@@ -1,4 +1,4 @@
-// Small sites for two checks that a general site rarely reaches. PURE.
+// Small sites for checks that a general site rarely reaches. PURE.
 #ifndef XCE_E2E_PLANNING_FOCUSED_SITES_H_
 #define XCE_E2E_PLANNING_FOCUSED_SITES_H_
 
@@ -10,7 +10,8 @@
 namespace xce::planning {
 
 // The seed's general site. Some seeds also have a site whose multi-host jobs choose among partly
-// used hosts and three pools, or one whose users follow the suggestions of `xce why`.
+// used hosts and three pools, one whose users follow the suggestions of `xce why`, or one whose jobs
+// spread their tasks under limits.
 std::vector<Site> sites_of(uint64_t seed);
 
 }  // namespace xce::planning

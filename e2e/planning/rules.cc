@@ -39,7 +39,7 @@ bool breaks(const Scope& scope, Sums job, Sums all, int64_t slack_s) {
   };
   if (over(quota.max_running, 1, all.jobs) || over(quota.max_cpus, 1, all.cpus) ||
       over(quota.max_gpus * kOne, job.gpu_ppm, all.gpu_ppm) ||
-      over(quota.max_hosts, 1, all.hosts.size()) ||
+      over(quota.max_hosts, 1, all.hosts.size()) || over(quota.max_nodes, 1, job.hosts.size()) ||
       over(quota.max_memory_mb, job.memory_mb, all.memory_mb))
     return true;
   for (const Gres& limit : scope.max_gres)
@@ -57,7 +57,7 @@ bool breaks(const Scope& scope, Sums job, Sums all, int64_t slack_s) {
 
 bool limits_anything(const Scope& scope) {
   const Quota& quota = scope.quota;
-  return (quota.max_running | quota.max_cpus | quota.max_gpus | quota.max_hosts |
+  return (quota.max_running | quota.max_cpus | quota.max_gpus | quota.max_hosts | quota.max_nodes |
           quota.max_memory_mb) != 0 ||
          !scope.max_gres.empty() || scope.budgeted != nullptr;
 }

@@ -120,10 +120,12 @@ bool awaits_its_hosts(const Situation& now, const Waiter& job, World world) {
 }  // namespace
 
 bool must_start(const Situation& now, const Waiter& job) {
-  if (!has_licenses(now.world, job) || (job.may_be_limited && job.spec().options->tasks != 0))
+  // The scheduler does not search all sets of hosts for one that the limits cover.
+  const bool hosts_matter = job.may_be_limited && !now.site.has_equal_hosts;
+  if (!has_licenses(now.world, job) || (hosts_matter && job.spec().options->tasks != 0))
     return false;
   for (const Placement& placement : placements(now.world, job)) {
-    if (job.may_be_limited && placement.size() > 1) break;
+    if (hosts_matter && placement.size() > 1) break;
     if (now.rules.broken_limit(now.world, job, placement, -10).empty() &&
         !now.may_be_kept_from(job) && !may_delay_an_earlier_job(now, job, placement))
       return true;
