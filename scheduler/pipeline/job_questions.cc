@@ -15,6 +15,7 @@
 #include "scheduler/pipeline/trial_job.h"
 #include "scheduler/policy/explain/why.h"
 #include "scheduler/policy/placement/selector.h"
+#include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {
 namespace {
@@ -31,7 +32,7 @@ PlannedStart start_if_idle(const View& view, const JobRecord& job) {
       return;
     }
     start = {job.id, 0, 0, {}, view.name(key.queue)};
-    const Where where = view.where(key);
+    const Where where = with_covered_spread(view, key, view.where(key), nullptr);
     std::vector<Share> hosts = select_if_idle(view.hosts(), key, where);
     if (hosts.empty()) hosts = select_if_idle(view.hosts(), key, where.with_most_hosts(0));
     for (const Share& share : hosts) start->hosts.push_back(share.host->name);

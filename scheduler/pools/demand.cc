@@ -85,14 +85,16 @@ class DemandFinder {
   void use_starting_hosts() {
     const std::vector<StartingHost> hosts = starting_hosts();
     const Stages by_price = stages_by_price(hosts);
-    const size_t placed = place_on(by_price);
-    if (!has_work()) return;
+    const std::set<JobId> first = place_on(by_price);
     const Stages by_time = stages_by_time(hosts);
-    if (by_time != by_price && place_on(by_time) <= placed) place_on(by_price);
+    if (!has_work() || by_time == by_price) return;
+    const std::set<JobId> second = place_on(by_time);
+    if (second == first || !std::includes(second.begin(), second.end(), first.begin(), first.end()))
+      place_on(by_price);
   }
 
-  // Starts the trial afresh. Returns the number of jobs that it has placed.
-  size_t place_on(const Stages& stages) {
+  // Starts the trial afresh. Returns the jobs that it has placed.
+  std::set<JobId> place_on(const Stages& stages) {
     trial_.undo_to(0);
     for (const std::vector<const Host*>& stage : stages)
       for (const Host* const host : stage) trial_.forget(host->attrs.name);
@@ -101,7 +103,9 @@ class DemandFinder {
       for (const Host* const host : stage) trial_.imagine(*host);
       trial_.run();
     }
-    return trial_.placed().size();
+    std::set<JobId> jobs;
+    for (const Dispatch& dispatch : trial_.placed()) jobs.insert(dispatch.job);
+    return jobs;
   }
 
   // A worker may report its rack only when it joins. Until then, a host that is starting for a job

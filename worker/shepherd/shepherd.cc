@@ -321,6 +321,8 @@ Shepherd::Excess Shepherd::measure() {
 void Shepherd::sample_tasks() {
   const std::vector<pid_t> tree = descendants(getpid());
   peak_task_kb_ = std::max(peak_task_kb_, largest_task(tree).seen_kb);
+  if (cgroup_->peak_memory_kb() == 0)
+    peak_memory_kb_ = std::max(peak_memory_kb_, usage_of(tree).memory_kb);
 }
 
 // ---- files --------------------------------------------------------------------------------------

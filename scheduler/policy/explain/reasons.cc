@@ -444,7 +444,7 @@ PartReasons explain_parts(const View& view, const ClassKey& key, const Where& wh
 Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refusal, size_t* looks) {
   const int64_t now_ms = view.now_ms();
   if (looks != nullptr) *looks += view.hosts().hosts().size();
-  const Where where = view.where(key, looks);
+  const Where where = with_covered_spread(view, key, view.where(key, looks), looks);
   const int64_t until_ms = later(now_ms, view.duration_ms(key));
   const Survey s = survey(view.hosts(), key, where, now_ms, until_ms);
   if (s.joined == 0) return {Why::kNoHost, code::kNoHostJoined()};
@@ -572,7 +572,8 @@ Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& ref
 std::string latest_start_words(const View& view, const ClassKey& key, int64_t now_ms) {
   constexpr int64_t kDefaultGraceMs = 5000;  // which the ends of holds do not include
   Promise promise;
-  if (!promise.make(view.hosts(), 1, key, view.where(key), now_ms, view.duration_ms(key)) ||
+  const Where where = with_covered_spread(view, key, view.where(key), nullptr);
+  if (!promise.make(view.hosts(), 1, key, where, now_ms, view.duration_ms(key)) ||
       promise.starts_ms() == 0) {
     return "";
   }

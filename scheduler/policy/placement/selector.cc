@@ -162,6 +162,10 @@ Offer permitted_offer(const HostSlot& host, const Demand& asks, uint32_t tasks,
   return {&host, tasks, host.free.cpus, 0, &host.free};
 }
 
+Offer idle_offer(const HostSlot& host, const Demand& asks) {
+  return {&host, asks.tasks_in(host.total, host.total, true), host.total.cpus};
+}
+
 // The first host of the next kind (HostPool::Listed).
 HostPool::ByFree::const_iterator skip_kind(const HostPool::ByFree& hosts,
                                            HostPool::ByFree::const_iterator host) {
@@ -263,10 +267,7 @@ Selection select_free(const HostPool& pool, const Demand& asks, const Where& whe
 }
 
 Supply idle_hosts(const HostPool& pool) {
-  const auto offer = [](const HostSlot& host, const Demand& part) {
-    return Offer{&host, part.tasks_in(host.total, host.total, true), host.total.cpus};
-  };
-  Supply supply = each_host(pool, kNever, offer);
+  Supply supply = each_host(pool, kNever, idle_offer);
   supply.all_idle = true;
   return supply;
 }
@@ -286,9 +287,25 @@ std::vector<Share> select_if_unreserved(const HostPool& pool, const Demand& asks
     reserved_racks.resize(std::max<size_t>(reserved_racks.size(), host.rack + 1));
     if (host.usable() && is_reserved(host, asks.vacancy())) reserved_racks[host.rack] = true;
   }
-  return select_if_idle(pool, asks, where.only([&](const HostSlot& host) {
+  const auto is_open = [&](const HostSlot& host) {
     return asks.racks.exclusive ? !reserved_racks[host.rack] : !is_reserved(host, asks.need);
-  }));
+  };
+  Supply supply = idle_hosts(pool);
+  supply.most_hosts = 1;
+  return select_hosts(asks, where.only(is_open), supply).hosts;
+}
+
+std::vector<Share> select_among_idle(const std::vector<Share>& hosts, const Demand& asks,
+                                     const Where& where) {
+  const auto offers = [&hosts](const Demand& part, const Where& way, size_t /*best*/) {
+    Offers all;
+    for (const Share& share : hosts)
+      if (way.allows(*share.host)) all.push_back(idle_offer(*share.host, part));
+    return all;
+  };
+  Supply supply{offers, kNever};
+  supply.all_idle = true;
+  return select_hosts(asks, where, supply).hosts;
 }
 
 int64_t unreserved_ms(const Selection& selection, const Demand& asks, int64_t now_ms,

@@ -42,14 +42,9 @@ void KeptQuotas::add(const Candidate& job, const Limit& limit) {
   if (!std::all_of(limits.begin(), limits.end(), std::mem_fn(&Limit::passes_with_time))) return;
   looks_left_ -= std::min(looks_left_, view_.hosts().hosts().size());
   // A job that waits for a reservation to end could not use its part until then.
-  const Where where = with_covered_spread(view_, key, view_.where(key), nullptr, nothing_runs);
-  std::vector<Share> hosts =
-      select_if_unreserved(view_.hosts(), key, where, now_ms_, view_.duration_ms(key));
+  const std::vector<Share> hosts =
+      select_if_unreserved(view_.hosts(), key, view_.where(key), now_ms_, view_.duration_ms(key));
   if (hosts.empty()) return;
-  if (key.shape() != nullptr && key.shape()->tasks == 0) {
-    std::vector<Share> fewer = select_fewer(key, where, now_ms_, hosts, key.nodes);
-    if (!fewer.empty()) hosts = std::move(fewer);
-  }
   JobUse use = use_on(view_, key, hosts);
   if (limit_for(view_, key, use, nothing_runs)) return;
   use.reserved_s = {};

@@ -103,6 +103,31 @@ TEST(Quotas, ASpreadingJobTakesWhatIsLeftOfALimitAndWaitsOnlyForHosts) {
   EXPECT_EQ(s.view.find(3)->footprint().size(), 2U);
 }
 
+TEST(Quotas, AnOverdueSpreadingJobKeepsOnlyWhatItsFewestHostsCount) {
+  Story s;
+  for (const char* const name : {"h1", "h2", "h3", "h4"}) s.host(name, 4, 1000, {{"gpu", 2}});
+  Quota quota;
+  quota.max_gpus = 3;
+  s.account("physics", "", 1, quota);
+  JobSpec& wide = s.job(1, 3).spec;
+  wide.nodes = 4;
+  wide.time_limit_s = 86'400 * 30;
+  s.tell();
+  ASSERT_THAT(s.round(), ElementsAre(1));
+  add_spreading_job(&s, 2, &Quota::max_gpus);
+  s.tell(2);
+  ASSERT_THAT(s.round(), IsEmpty());
+  s.now_ms += 8 * 86'400'000;
+  for (const JobId id : {3, 4}) {
+    JobSpec& spec = s.job(id).spec;
+    spec.gres = std::vector<Gres>{{"gpu", 1}};
+    spec.time_limit_s = 60;
+    charge(&s, id, "physics");
+    s.tell(id);
+  }
+  EXPECT_THAT(s.round(), ElementsAre(3));
+}
+
 TEST(Quotas, ExclusiveRacksDoNotLiftALimitOnHosts) {
   Story s;
   for (const char* const name : {"h1", "h2", "h3"}) s.host(name, 4);

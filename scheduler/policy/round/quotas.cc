@@ -285,6 +285,17 @@ bool limits_depend_on_hosts(const View& view, const ClassKey& key) {
   return depends;
 }
 
+// Whether a limit counts something of which a job can take more on more hosts.
+bool limits_an_amount(const View& view, const ClassKey& key) {
+  bool limits = false;
+  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
+    limits = limits || view.budgets(holder) || !view.rules().gres_limits(holder).empty() ||
+             (quota.max_cpus | quota.max_gpus | quota.max_hosts | quota.max_memory_mb |
+              quota.max_job_cpus | quota.max_job_gpus | quota.max_job_memory_mb) != 0;
+  });
+  return limits;
+}
+
 Where within_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks) {
   const bool by_host = view.rules().counts_hosts();
   const auto verdicts =
@@ -304,23 +315,23 @@ Where within_limits(const View& view, const ClassKey& key, const Where& where, s
 
 }  // namespace
 
-Where with_covered_spread(const View& view, const ClassKey& key, const Where& where, size_t* looks,
-                          const UseOfHolder& used) {
+Where with_covered_spread(const View& view, const ClassKey& key, const Where& where,
+                          size_t* looks) {
   const Shape* const shape = key.shape();
-  if (shape == nullptr || !shape->spread || shape->tasks == 0 || !is_under_limits(view, key))
+  if (shape == nullptr || !shape->spread || shape->tasks == 0 || shape->nodes == shape->max_nodes ||
+      !limits_an_amount(view, key))
     return where;
-  const uint32_t most = where.most_hosts() != 0 ? where.most_hosts() : shape->max_nodes;
-  if (most <= shape->nodes) return where;
+  if (looks != nullptr) *looks += view.hosts().hosts().size();
+  const std::vector<Share> widest = select_if_idle(view.hosts(), key, where);
   bool fits = false;  // on the last number of hosts that was not too large
-  const uint32_t covered = largest(most, [&](uint32_t count) {
-    if (looks != nullptr) *looks += view.hosts().hosts().size();
-    const std::vector<Share> hosts =
-        select_if_idle(view.hosts(), key, where.with_most_hosts(count));
-    if (!hosts.empty() && limit_for(view, key, use_on(view, key, hosts), used)) return false;
+  const uint32_t covered = largest(static_cast<uint32_t>(widest.size()), [&](uint32_t count) {
+    if (looks != nullptr) *looks += widest.size();
+    const std::vector<Share> hosts = select_among_idle(widest, key, where.with_most_hosts(count));
+    if (!hosts.empty() && limit_for(view, key, use_on(view, key, hosts))) return false;
     fits = !hosts.empty();
     return true;
   });
-  return fits && covered < most ? where.with_most_hosts(covered) : where;
+  return fits && covered < widest.size() ? where.with_most_hosts(covered) : where;
 }
 
 Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
@@ -332,9 +343,8 @@ Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
   const bool may_need_more_hosts = key.shape() != nullptr && is_under_limits(view, key);
   if (!may_need_more_hosts && !limits_depend_on_hosts(view, key)) return {};
-  const Where within = within_limits(view, key, where, nullptr);
   std::vector<Share> hosts =
-      select_if_idle(view.hosts(), key, with_covered_spread(view, key, within, nullptr));
+      select_if_idle(view.hosts(), key, within_limits(view, key, where, nullptr));
   if (hosts.empty()) hosts = select_if_idle(view.hosts(), key, where);
   return limit_on(view, key, &hosts);
 }

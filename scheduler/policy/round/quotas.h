@@ -67,8 +67,7 @@ Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts)
 
 // Keeps a job that spreads its tasks to as many hosts as its limits cover. It judges by an idle
 // cluster, so limit_on() must still check the hosts that the job gets.
-Where with_covered_spread(const View& view, const ClassKey& key, const Where& where, size_t* looks,
-                          const UseOfHolder& used = {});
+Where with_covered_spread(const View& view, const ClassKey& key, const Where& where, size_t* looks);
 // The hosts that the job's terms and its queue allow, without those on which one share of the job
 // alone would exceed a limit. The work is added to `looks`, which may be null. The key and `looks`
 // must outlive the result.
