@@ -79,33 +79,15 @@ class DemandFinder {
     });
   }
 
-  // They are added in stages. Otherwise a job could move to another job's host, and that job would
-  // get a further one. No order prevents that in every case, so a second one is tried if jobs are
-  // left over.
+  // They are added in stages, as when they were chosen. Otherwise a job could move to a later job's
+  // host, and that job would get another one.
   void use_starting_hosts() {
     const std::vector<StartingHost> hosts = starting_hosts();
-    const Stages by_price = stages_by_price(hosts);
-    const std::set<JobId> first = place_on(by_price);
-    const Stages by_time = stages_by_time(hosts);
-    if (!has_work() || by_time == by_price) return;
-    const std::set<JobId> second = place_on(by_time);
-    if (second == first || !std::includes(second.begin(), second.end(), first.begin(), first.end()))
-      place_on(by_price);
-  }
-
-  // Starts the trial afresh. Returns the jobs that it has placed.
-  std::set<JobId> place_on(const Stages& stages) {
-    trial_.undo_to(0);
-    for (const std::vector<const Host*>& stage : stages)
-      for (const Host* const host : stage) trial_.forget(host->attrs.name);
-    if (stages.empty()) trial_.run();
-    for (const std::vector<const Host*>& stage : stages) {
+    if (hosts.empty()) trial_.run();
+    for (const std::vector<const Host*>& stage : stages_of(hosts)) {
       for (const Host* const host : stage) trial_.imagine(*host);
       trial_.run();
     }
-    std::set<JobId> jobs;
-    for (const Dispatch& dispatch : trial_.placed()) jobs.insert(dispatch.job);
-    return jobs;
   }
 
   // A worker may report its rack only when it joins. Until then, a host that is starting for a job

@@ -378,6 +378,21 @@ TEST_F(PlannerTest, TriesTheNextPoolWhileOneBacksOff) {
   EXPECT_EQ(plan(), "start b-1");
 }
 
+TEST_F(PlannerTest, AJobStaysOnItsBootingHostWhenACheaperOneBootsForALaterJob) {
+  pool("cheap", 4, 1).cpus = 2;
+  pool("large", 4, 5).cpus = 5;
+  job(1, 4);
+  ASSERT_EQ(plan(), "start large-1");
+  job(2, 1);
+  now_ms += 1000;
+  ASSERT_EQ(plan(), "");
+  job(3, 2);
+  now_ms += 1000;
+  ASSERT_EQ(plan(), "start cheap-1");
+  now_ms += 1000;
+  EXPECT_EQ(plan(), "");
+}
+
 TEST_F(PlannerTest, AMultiHostJobGetsAllItsHostsOrGivesThemBack) {
   pool("a", 3);
   job(1).spec.nodes = 4;

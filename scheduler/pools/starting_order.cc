@@ -5,12 +5,9 @@
 #include <utility>
 
 namespace xce::sched {
-namespace {
 
-constexpr size_t kMaxStagesByTime = 16;
-
-// Up to `timed` stages by time, then the others by price.
-Stages stages_of(const std::vector<StartingHost>& hosts, size_t timed) {
+std::vector<std::vector<const Host*>> stages_of(const std::vector<StartingHost>& hosts) {
+  constexpr size_t kMaxStagesByTime = 16;
   std::vector<const StartingHost*> sorted;
   sorted.reserve(hosts.size());
   for (const StartingHost& each : hosts) sorted.push_back(&each);
@@ -18,11 +15,11 @@ Stages stages_of(const std::vector<StartingHost>& hosts, size_t timed) {
     return std::pair(a->host.instance_of_pool->requested_ms, a->pool) <
            std::pair(b->host.instance_of_pool->requested_ms, b->pool);
   });
-  Stages stages;
+  std::vector<std::vector<const Host*>> stages;
   size_t next = 0;
   for (; next < sorted.size(); ++next) {
     if (next == 0 || sorted[next]->pool != sorted[next - 1]->pool) {
-      if (stages.size() == timed) break;
+      if (stages.size() == kMaxStagesByTime) break;
       stages.emplace_back();
     }
     stages.back().push_back(&sorted[next]->host);
@@ -31,14 +28,6 @@ Stages stages_of(const std::vector<StartingHost>& hosts, size_t timed) {
   for (; next < sorted.size(); ++next) by_pool[sorted[next]->pool].push_back(&sorted[next]->host);
   for (auto& [pool, stage] : by_pool) stages.push_back(std::move(stage));
   return stages;
-}
-
-}  // namespace
-
-Stages stages_by_price(const std::vector<StartingHost>& hosts) { return stages_of(hosts, 0); }
-
-Stages stages_by_time(const std::vector<StartingHost>& hosts) {
-  return stages_of(hosts, kMaxStagesByTime);
 }
 
 }  // namespace xce::sched

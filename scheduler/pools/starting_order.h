@@ -1,4 +1,4 @@
-// The orders in which a plan adds the hosts that are already starting. PURE.
+// The order in which a plan adds the hosts that are already starting. PURE.
 #ifndef XCE_SCHEDULER_POOLS_STARTING_ORDER_H_
 #define XCE_SCHEDULER_POOLS_STARTING_ORDER_H_
 
@@ -14,13 +14,9 @@ struct StartingHost {
   size_t pool = 0;  // the position of its pool, the cheapest first
 };
 
-// Each stage has hosts of one pool, and costs a scheduling round.
-using Stages = std::vector<std::vector<const Host*>>;
-
-// One stage per pool, the cheapest first.
-Stages stages_by_price(const std::vector<StartingHost>& hosts);
-// In the order in which the hosts were requested. After 16 stages, the rest follow by price.
-Stages stages_by_time(const std::vector<StartingHost>& hosts);
+// Groups the hosts in the order of their requests, and simultaneous ones by price. Each stage has
+// hosts of one pool. A stage costs a scheduling round, so after 16 the rest get one stage per pool.
+std::vector<std::vector<const Host*>> stages_of(const std::vector<StartingHost>& hosts);
 
 }  // namespace xce::sched
 
