@@ -38,6 +38,8 @@ if [ "${1:-}" = lint ] || [ -n "${XCE_INSTALL_LINTERS:-}" ]; then
   wanted+=(clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev python3-venv shellcheck shfmt zstd)
 fi
 command -v npm >/dev/null || wanted+=(npm)
+# For the test of the deployment page. The package conflicts with systemd, which has the same program.
+[ "${1:-}" = run ] || command -v systemd-sysusers >/dev/null || wanted+=(systemd-standalone-sysusers)
 missing=()
 for p in "${wanted[@]}"; do installed "$p" || missing+=("$p"); done
 if ((${#missing[@]})); then
