@@ -495,7 +495,11 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
     return {Why::kReservation, kept_words(*s.reserved_by, now_ms)};
   if (busy) {
     const CodedText for_racks = rack_reason(view.hosts(), key, where, now_ms);
-    return {Why::kResources, for_racks.empty() ? busy_hosts() : for_racks};
+    const CodedText words = for_racks.empty() ? busy_hosts() : for_racks;
+    if (where.most_hosts() == 0) return {Why::kResources, words};
+    const uint32_t most = std::max(where.most_hosts(), key.nodes);
+    return {Why::kResources, with_remark(words, absl::StrCat("; its limits allow at most ", most,
+                                                             " host", plural_suffix(most)))};
   }
   return {};
 }

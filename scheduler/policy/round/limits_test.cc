@@ -98,6 +98,7 @@ TEST(Quotas, ASpreadingJobTakesWhatIsLeftOfALimitAndWaitsOnlyForHosts) {
   s.tell(3);
   EXPECT_THAT(s.round(), IsEmpty());
   EXPECT_EQ(s.why(3), Why::kResources);
+  EXPECT_THAT(s.reason(3), HasSubstr("; its limits allow at most 2 hosts"));
   s.end(2);
   ASSERT_THAT(s.round(), ElementsAre(3));
   EXPECT_EQ(s.view.find(3)->footprint().size(), 2U);
