@@ -12,14 +12,14 @@
 namespace xce::worker {
 namespace {
 
-constexpr int64_t kSweepMs = 20;       // between two rounds of SIGKILL
-constexpr int64_t kGiveUpMs = 30'000;  // of SIGKILL without effect: processes stuck in the kernel
-constexpr int64_t kCloseMs = 500;      // for closing the PAM session of a killed job
-constexpr int64_t kBriefMs = 100;      // after a job that ends sooner, the shepherd takes another
-constexpr int64_t kLookMs = 500;       // between two looks at the lease and at what the job uses
+constexpr int64_t kSweepMs = 20;         // between two rounds of SIGKILL
+constexpr int64_t kGiveUpMs = 30'000;    // of SIGKILL without effect: processes stuck in the kernel
+constexpr int64_t kCloseMs = 500;        // for closing the PAM session of a killed job
+constexpr int64_t kBriefMs = 100;        // after a job that ends sooner, the shepherd takes another
+constexpr int64_t kLookMs = 500;         // between two looks at the lease and at what the job uses
 constexpr int64_t kMaxSampleMs = 30000;  // between two samples of the tasks, as in Slurm
-constexpr int64_t kPausedLookMs = 25;  // between two looks at a short lease that has expired
-constexpr int64_t kStopWaitMs = 2000;  // from SIGTSTP to SIGSTOP, as in Slurm
+constexpr int64_t kPausedLookMs = 25;    // between two looks at a short lease that has expired
+constexpr int64_t kStopWaitMs = 2000;    // from SIGTSTP to SIGSTOP, as in Slurm
 constexpr int64_t kMaxWaitMs = 1'000'000;
 
 // 0 if the word is missing or not a number.
