@@ -1,32 +1,33 @@
 #include "scheduler/pools/starting_order.h"
 
-#include <algorithm>
+#include <cstdint>
 #include <map>
+#include <set>
 #include <utility>
 
 namespace xce::sched {
 
 std::vector<std::vector<const Host*>> stages_of(const std::vector<StartingHost>& hosts) {
   constexpr size_t kMaxStagesByTime = 16;
-  std::vector<const StartingHost*> sorted;
-  sorted.reserve(hosts.size());
-  for (const StartingHost& each : hosts) sorted.push_back(&each);
-  std::stable_sort(sorted.begin(), sorted.end(), [](const StartingHost* a, const StartingHost* b) {
-    return std::pair(a->host.instance_of_pool->requested_ms, a->pool) <
-           std::pair(b->host.instance_of_pool->requested_ms, b->pool);
-  });
-  std::vector<std::vector<const Host*>> stages;
-  size_t next = 0;
-  for (; next < sorted.size(); ++next) {
-    if (next == 0 || sorted[next]->pool != sorted[next - 1]->pool) {
-      if (stages.size() == kMaxStagesByTime) break;
-      stages.emplace_back();
-    }
-    stages.back().push_back(&sorted[next]->host);
+  std::map<std::pair<int64_t, size_t>, std::vector<const Host*>> requests;
+  std::set<size_t> pools;
+  for (const StartingHost& each : hosts) {
+    requests[{each.host.instance_of_pool->requested_ms, each.pool}].push_back(&each.host);
+    pools.insert(each.pool);
   }
-  std::map<size_t, std::vector<const Host*>> by_pool;
-  for (; next < sorted.size(); ++next) by_pool[sorted[next]->pool].push_back(&sorted[next]->host);
-  for (auto& [pool, stage] : by_pool) stages.push_back(std::move(stage));
+  const bool merges = pools.size() == 1 || requests.size() > kMaxStagesByTime;
+  std::vector<std::vector<const Host*>> stages;
+  std::map<size_t, std::vector<const Host*>> rest;  // by pool
+  size_t last_pool = SIZE_MAX;
+  for (const auto& [request, requested] : requests) {
+    const size_t pool = request.second;
+    const bool is_new = std::exchange(last_pool, pool) != pool || !merges;
+    const bool is_late = !rest.empty() || (is_new && stages.size() == kMaxStagesByTime);
+    std::vector<const Host*>& stage =
+        is_late ? rest[pool] : (is_new ? stages.emplace_back() : stages.back());
+    stage.insert(stage.end(), requested.begin(), requested.end());
+  }
+  for (auto& [pool, stage] : rest) stages.push_back(std::move(stage));
   return stages;
 }
 

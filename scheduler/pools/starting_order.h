@@ -14,8 +14,9 @@ struct StartingHost {
   size_t pool = 0;  // the position of its pool, the cheapest first
 };
 
-// Groups the hosts in the order of their requests, and simultaneous ones by price. Each stage has
-// hosts of one pool. A stage costs a scheduling round, so after 16 the rest get one stage per pool.
+// One stage per request and pool, the oldest and then the cheapest first. A stage costs a
+// scheduling round, so consecutive stages of a pool are merged if there is only one pool, or more
+// than 16 stages. If 16 are still too few, the rest get one stage per pool.
 std::vector<std::vector<const Host*>> stages_of(const std::vector<StartingHost>& hosts);
 
 }  // namespace xce::sched
