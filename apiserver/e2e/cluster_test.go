@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -58,18 +57,11 @@ func newCluster(t *testing.T) *cluster {
 
 // prepare makes a cluster of which nothing runs yet.
 func prepare(t *testing.T) *cluster {
-	c := &cluster{t: t, dir: t.TempDir(), listen: "127.0.0.1:0", http: &http.Client{Timeout: 90 * time.Second}}
-	var listeners []net.Listener
+	c := &cluster{t: t, dir: t.TempDir(), listen: freeAddress(t), http: &http.Client{Timeout: 90 * time.Second}}
 	var peers, masters []string
 	for i := range nodes {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		require.NoError(t, err)
-		listeners = append(listeners, listener)
-		masters = append(masters, listener.Addr().String())
-		peers = append(peers, fmt.Sprintf("%d=%s", i+1, listener.Addr()))
-	}
-	for _, listener := range listeners {
-		require.NoError(t, listener.Close())
+		masters = append(masters, freeAddress(t))
+		peers = append(peers, fmt.Sprintf("%d=%s", i+1, masters[i]))
 	}
 	c.peers, c.masters = strings.Join(peers, ","), strings.Join(masters, ",")
 	t.Cleanup(c.stop)

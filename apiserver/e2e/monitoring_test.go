@@ -19,7 +19,6 @@ func TestARealPrometheusRaisesTheAlerts(t *testing.T) {
 	t.Parallel()
 	c := prepare(t)
 	c.metrics = []string{freeAddress(t), freeAddress(t), freeAddress(t)}
-	c.listen = freeAddress(t)
 	rules, address := program(t, "packaging/etc/prometheus-alerts.yml"), freeAddress(t)
 	prometheus := exec.Command(installed(t, "prometheus"), "--web.listen-address", address, "--storage.tsdb.path", c.dir+"/series", "--config.file",
 		c.write("prometheus.yml", fmt.Sprintf("{global: {scrape_interval: 1s, evaluation_interval: 1s}, rule_files: [%q], scrape_configs: [{job_name: xce, static_configs: [{targets: ['%s']}]}]}",

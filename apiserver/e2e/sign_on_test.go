@@ -24,7 +24,6 @@ type claims = map[string]any
 // further settings in auth.oidc.
 func signOnCluster(t *testing.T, settings string, logins map[string]claims, flags ...string) *cluster {
 	c := prepare(t)
-	c.listen = freeAddress(t)
 	accounts, err := json.Marshal(logins)
 	require.NoError(t, err)
 	provider := exec.Command(installed(t, "node"), append([]string{"provider.mjs",
