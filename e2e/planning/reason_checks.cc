@@ -27,9 +27,9 @@ bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other)
                               }));
 }
 
-// A job that spreads its tasks can wait for room on fewer hosts. Its reason must say so.
+// A job with tasks can wait for room on fewer hosts. Its reason must say so.
 bool waits_for_fewer_hosts(const Situation& now, const Waiter& job) {
-  return job.spec().options->spread && !job.is_limited &&
+  return job.spec().options->tasks != 0 && !job.is_limited &&
          absl::StrContains(job.job->reason.text(), "its limits allow at most") &&
          absl::c_none_of(placements(now.world, job), [&](const Placement& placement) {
            return now.rules.broken_limit(now.world, job, placement, -10).empty();
