@@ -45,20 +45,21 @@ uint64_t counted_ppm(const Quota& quota, QuotaField field, Resources::Kind resou
   }
 }
 
+constexpr struct {
+  QuotaField field;
+  Limit::Of of;
+  Resources::Kind resource;
+} kChecks[] = {{&Quota::max_running, Limit::kJobs, Resources::kWall},
+               {&Quota::max_cpus, Limit::kCpus, Resources::kCpu},
+               {&Quota::max_gpus, Limit::kGpus, Resources::kGpu},
+               {&Quota::max_hosts, Limit::kRunningHosts, Resources::kNode},
+               {&Quota::max_memory_mb, Limit::kMemory, Resources::kMemory},
+               {&Quota::max_job_cpus, Limit::kJobSize, Resources::kCpu},
+               {&Quota::max_job_gpus, Limit::kJobSize, Resources::kGpu},
+               {&Quota::max_job_memory_mb, Limit::kJobSize, Resources::kMemory}};
+
 bool check_quota(const Quota& quota, const Holder& holder, const Use& use, const JobUse& job,
                  const Report& report) {
-  constexpr struct {
-    QuotaField field;
-    Limit::Of of;
-    Resources::Kind resource;
-  } kChecks[] = {{&Quota::max_running, Limit::kJobs, Resources::kWall},
-                 {&Quota::max_cpus, Limit::kCpus, Resources::kCpu},
-                 {&Quota::max_gpus, Limit::kGpus, Resources::kGpu},
-                 {&Quota::max_hosts, Limit::kRunningHosts, Resources::kNode},
-                 {&Quota::max_memory_mb, Limit::kMemory, Resources::kMemory},
-                 {&Quota::max_job_cpus, Limit::kJobSize, Resources::kCpu},
-                 {&Quota::max_job_gpus, Limit::kJobSize, Resources::kGpu},
-                 {&Quota::max_job_memory_mb, Limit::kJobSize, Resources::kMemory}};
   for (const auto& [field, of, resource] : kChecks) {
     const std::optional<uint32_t> most = quota_limit(quota, field);
     if (!most) continue;
@@ -289,9 +290,9 @@ bool limits_depend_on_hosts(const View& view, const ClassKey& key) {
 bool limits_an_amount(const View& view, const ClassKey& key) {
   bool limits = false;
   view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    limits = limits || view.budgets(holder) || !view.rules().gres_limits(holder).empty() ||
-             (quota.max_cpus | quota.max_gpus | quota.max_hosts | quota.max_memory_mb |
-              quota.max_job_cpus | quota.max_job_gpus | quota.max_job_memory_mb) != 0;
+    limits = limits || view.budgets(holder) || !view.rules().gres_limits(holder).empty();
+    for (const auto& check : kChecks)
+      limits = limits || (check.of != Limit::kJobs && quota_limit(quota, check.field));
   });
   return limits;
 }
