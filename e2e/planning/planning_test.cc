@@ -37,5 +37,13 @@ TEST(Planning, RareSitesFollowTheManual) {
       ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
 }
 
+// Bookings of a booting host that could alternate, and tasks that fit only on too many hosts.
+TEST(Planning, RareSitesOfEveryKindFollowTheManual) {
+  for (const uint64_t seed : {32000144, 32001093, 32001373, 32001632})
+    for (const Site& site : sites_of(seed))
+      for (const Finding& finding : run_site(site).findings)
+        ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
+}
+
 }  // namespace
 }  // namespace xce::planning

@@ -310,6 +310,14 @@ bool SiteCluster::run_pool() {
     change.action = InstanceAction::kGone;
     send(change);
   }
+  if (trace_ != nullptr && bookings != view_->pool_bookings()) {
+    absl::StrAppend(trace_, "booked:");
+    for (const auto& [job, booking] : view_->pool_bookings()) {
+      absl::StrAppend(trace_, " job ", job, booking.waits_for_ends ? " after ends on" : " on");
+      for (const auto& [host, tasks] : booking.hosts) absl::StrAppend(trace_, " ", host);
+    }
+    absl::StrAppend(trace_, "\n");
+  }
   return !changes.empty() || bookings != view_->pool_bookings();
 }
 

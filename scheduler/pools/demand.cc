@@ -265,25 +265,26 @@ class DemandFinder {
   // A promise does not cover a job for which the cluster is too small, so its hosts would be refilled.
   void book(JobId id, const ClassKey& key, const std::vector<Share>& hosts) {
     const auto is_new = [this](const Share& share) { return trial_.is_imagined(share.host->name); };
-    if (std::none_of(hosts.begin(), hosts.end(), is_new)) {
-      if (!hosts.empty()) keep_booking(id);
-      return;
-    }
+    if (std::none_of(hosts.begin(), hosts.end(), is_new)) return;
     Booking booking = booking_of(key, {hosts});
     booking.waits_for_ends = true;
     demand_.bookings.emplace(id, std::move(booking));
   }
 
-  // A booking lets other jobs backfill its new hosts in the trial, which then look busy. If that
-  // ended the booking, two plans would alternate.
-  void keep_booking(JobId id) {
-    const auto earlier = view_.pool_bookings().find(id);
-    if (earlier == view_.pool_bookings().end() || !earlier->second.waits_for_ends) return;
+  // A booking changes which other jobs the trial places, and so which hosts look busy and which job
+  // is the first overdue one. If that ended the booking, two plans would alternate.
+  void keep_bookings() {
     const auto is_starting = [this](const auto& host) {
       return trial_.is_imagined(host.first) && offered_.count(host.first) == 0;
     };
-    if (std::any_of(earlier->second.hosts.begin(), earlier->second.hosts.end(), is_starting))
-      demand_.bookings.insert(*earlier);
+    for (const auto& [id, booking] : view_.pool_bookings()) {
+      if (!booking.waits_for_ends || demand_.bookings.count(id) != 0 ||
+          std::none_of(booking.hosts.begin(), booking.hosts.end(), is_starting))
+        continue;
+      const JobRecord* const job = view_.find(id);
+      if (job != nullptr && job->place == Place::kReady && !hosts_if_idle(job->key).empty())
+        demand_.bookings.emplace(id, booking);
+    }
   }
 
   // Multi-host jobs that must wait for busy hosts as well as for new ones.
@@ -306,6 +307,11 @@ class DemandFinder {
           limit_of(view_, job->key))
         demand_.bookings.insert(*earlier);
     }
+    serve_first_overdue_job(awaited);
+    keep_bookings();
+  }
+
+  void serve_first_overdue_job(std::map<JobId, std::vector<std::string>>* awaited) {
     // The other hosts cost money while they wait. A job without a limit is judged by its age.
     const auto may_be_free_soon = [this](const Share& share) {
       return std::all_of(share.host->holds.begin(), share.host->holds.end(), [&](const auto& hold) {
