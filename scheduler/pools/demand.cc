@@ -243,11 +243,13 @@ class DemandFinder {
   }
 
   // The hosts that the job would get if no other job ran, with as few new ones as possible.
-  std::vector<Share> hosts_if_idle(const ClassKey& key) const {
+  std::vector<Share> hosts_if_idle(const ClassKey& key,
+                                   const std::set<std::string>* among = nullptr) const {
     if (is_held_back(key)) return {};
     const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
     Supply supply = each_host(view_.hosts(), kNever, [&](const HostSlot& host, const Demand& part) {
       if (host.excludes(part.need, now_ms_, until_ms) != nullptr) return Offer{};
+      if (among != nullptr && among->count(host.name) == 0) return Offer{};
       const auto offered = offered_.find(host.name);
       const size_t cost = offered != offered_.end() ? 2 + offered->second : host.idle() ? 0 : 1;
       return Offer{&host, part.tasks_in(host.total, host.total, true), host.total.cpus,
@@ -281,10 +283,21 @@ class DemandFinder {
       if (!booking.waits_for_ends || demand_.bookings.count(id) != 0 ||
           std::none_of(booking.hosts.begin(), booking.hosts.end(), is_starting))
         continue;
-      const JobRecord* const job = view_.find(id);
-      if (job != nullptr && job->place == Place::kReady && !hosts_if_idle(job->key).empty())
-        demand_.bookings.emplace(id, booking);
+      if (still_suits(id, booking)) demand_.bookings.emplace(id, booking);
     }
+  }
+
+  // The job may have been changed, moved or held since it was booked.
+  bool still_suits(JobId id, const Booking& booking) const {
+    const JobRecord* const job = view_.find(id);
+    if (job == nullptr || job->place != Place::kReady) return false;
+    std::set<std::string> names;
+    for (const auto& [name, tasks] : booking.hosts) names.insert(name);
+    bool suits = false;
+    job->each_key([&](const ClassKey& key) {
+      if (key.queue == booking.queue) suits = hosts_if_idle(key, &names).size() == names.size();
+    });
+    return suits;
   }
 
   // Multi-host jobs that must wait for busy hosts as well as for new ones.

@@ -537,6 +537,31 @@ TEST_F(PlannerTest, StartsNoHostsThatWouldWaitForHours) {
   EXPECT_EQ(plan(), "start a-2, start a-3");
 }
 
+TEST_F(PlannerTest, ABookingOfABootingHostLastsWhileItSuitsTheJobInAnyOfItsQueues) {
+  pool("a", 1);
+  host("h1", 8);
+  host("h2", 8);
+  queue("default").hosts = "h1";
+  queue("cloud");
+  job(1, 8).spec.nodes = 2;
+  jobs[1].spec.queue = "cloud";
+  tell();
+  ASSERT_EQ(round(), std::vector<JobId>{1});
+  job(2).spec.queue = "cloud";
+  ASSERT_EQ(plan(), "start a-1");
+  options(3, 4, [](JobOptions& asked) { asked.queues = {"default", "cloud"}; }).spec.nodes = 2;
+  tell(3);
+  Booking& booking = view.pool_bookings()[3];
+  booking.queue = view.find(2)->key.queue;
+  booking.hosts = {{"h1", 1}, {"a-1", 1}};
+  booking.waits_for_ends = true;
+  plan();
+  EXPECT_EQ(view.pool_bookings().count(3), 1U);
+  jobs[3].spec.cpus = 8;
+  plan();
+  EXPECT_EQ(view.pool_bookings().count(3), 0U);
+}
+
 TEST_F(PlannerTest, AJobWithARangeGetsAsManyOfItsQueuesHostsAsThereIsRoomFor) {
   pool("a", 2).hosts = "n[1-9]";
   queue("default").hosts = "n[5-9]";
