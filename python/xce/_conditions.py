@@ -8,7 +8,10 @@ from __future__ import annotations
 
 import operator
 import threading
-from typing import Any
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+T = TypeVar("T")
 
 
 class Condition(threading.Condition):
@@ -24,8 +27,24 @@ class Condition(threading.Condition):
                 self.acquire()
             raise
 
+    def guard(self, wait: Callable[[float | None], T], timeout: float | None) -> T:
+        """Calls a function that takes the lock in a `with` statement, and never leaves it locked.
+
+        Python 3.14 can handle a signal between `__enter__` and the statement's body.
+        """
+        was_owned = self._is_owned()  # type: ignore[attr-defined]
+        try:
+            return wait(timeout)
+        except BaseException:
+            if not was_owned and self._is_owned():  # type: ignore[attr-defined]
+                self.release()
+            raise
+
 
 class Event(threading.Event):
     def __init__(self) -> None:
         super().__init__()
         self._cond = Condition()
+
+    def wait(self, timeout: float | None = None) -> bool:
+        return self._cond.guard(super().wait, timeout)

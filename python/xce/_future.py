@@ -60,7 +60,7 @@ class Job(concurrent.futures.Future[T]):
         self, owner: Owner, status: Status, stored: Stored | None = None, position: int = 0
     ) -> None:
         super().__init__()
-        self._condition = Condition()
+        self._condition: Condition = Condition()
         self._owner = owner
         # For the package's other modules:
         self._status = status
@@ -91,14 +91,13 @@ class Job(concurrent.futures.Future[T]):
     def exception(self, timeout: float | None = None) -> BaseException | None:
         while timeout is None and threading.current_thread() is threading.main_thread():
             with contextlib.suppress(concurrent.futures.TimeoutError):
-                return super().exception(WAIT_SLICE_S)
-        return super().exception(timeout)
+                return self._condition.guard(super().exception, WAIT_SLICE_S)
+        return self._condition.guard(super().exception, timeout)
 
     def result(self, timeout: float | None = None) -> T:
         try:
-            if timeout is None:
-                self.exception()
-            value: Any = super().result(timeout)
+            self.exception(timeout)
+            value: Any = super().result()
             return value.get() if type(value) is Deferred else value  # type: ignore[no-any-return]
         finally:
             del self  # an exception's traceback would keep the future alive

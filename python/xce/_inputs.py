@@ -18,7 +18,7 @@ from xce._host_pickler import Dumper
 from xce._stored import CLIENT
 
 DEPENDENCY_KINDS = ("after", "afterok", "afternotok", "afterany", "aftercorr")
-_MAX_TASKS_OF_AN_ARRAY = 256  # a job has at most 1,024 dependencies; beyond this, one on the array
+_MAX_TASKS_OF_AN_ARRAY = 256  # beyond this, one dependency on the whole array
 
 
 class Inputs:
