@@ -210,7 +210,8 @@ void register_token(Registry* registry, CLI::App* pki) {
       "token", "create a join file for new workers",
       "  xce pki token              on the first controller; then 'xce join worker.xce' on the "
       "worker\n"
-      "Anyone who has the file can add workers until it expires. It grants no other access.",
+      "Anyone who has the file can add workers until it expires, and act as the owners of\n"
+      "their jobs. Treat it like a password.",
       run_token, pki);
   token.app->add_option("FILE", options.file, "the join file to write")->capture_default_str();
   token.app->add_option("--hours", options.hours, "number of hours until the join file expires")
