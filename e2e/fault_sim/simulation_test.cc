@@ -121,6 +121,10 @@ TEST_F(SimulationTest, ASlowHostClockLowersTheBillAfterAnOutage) {
   EXPECT_EQ(simulate_pools(72000303).wrong, "");
 }
 
+TEST_F(SimulationTest, TheBootTimeThatAStartChargesMayExceedABudget) {
+  EXPECT_EQ(simulate_pools(20270101000022).wrong, "");
+}
+
 TEST_F(SimulationTest, NobodyDoesOrSeesMoreThanTheirRoleAllows) {
   Coverage sent;
   for (uint64_t seed = 1; seed <= kRoleSeeds; ++seed) {

@@ -149,8 +149,10 @@ void check_line(const Situation& now, Findings* findings) {
   check_kept_guarantees(now, findings);
 }
 
-void check_limits(const Situation& now, const Tenant& started, Findings* findings) {
-  const std::string scope = now.rules.broken_limit(now.world, started, started.placement, 10);
+void check_limits(const Situation& now, const Tenant& started, Findings* findings,
+                  int64_t charged_s) {
+  const std::string scope =
+      now.rules.broken_limit(now.world, started, started.placement, 10 + charged_s);
   if (!scope.empty())
     findings->push_back({"limit exceeded", absl::StrCat("job ", started.id, " in ", scope)});
 }

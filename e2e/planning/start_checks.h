@@ -12,8 +12,9 @@ bool must_start(const Situation& now, const Waiter& job);
 void check_nothing_can_start(const Situation& now, Findings* findings);
 // sprio lists every eligible job, in the order of its priorities.
 void check_line(const Situation& now, Findings* findings);
-// A start breaks no limit. Call it before the start.
-void check_limits(const Situation& now, const Tenant& started, Findings* findings);
+// A start breaks no limit. `charged_s` is usage in `now` that was charged only with the start.
+void check_limits(const Situation& now, const Tenant& started, Findings* findings,
+                  int64_t charged_s = 0);
 // A start passes an earlier job only as the backfill mode allows. Call it before the start, and
 // only if the line is still that of the scheduler.
 void check_passing(const Situation& now, const Tenant& started, Findings* findings);

@@ -166,14 +166,31 @@ bool changes_plan(const Entry& entry, const state::Applied& applied) {
 
 }  // namespace
 
+// Returns the most that the entry has added to a budget's usage. A start charges the time for which
+// its host has booted, and that may exceed the budget.
+int64_t PlanChecks::take_charges(const state::Applied& applied) {
+  int64_t most_s = 0;
+  for (const Event& event : applied.events) {
+    const auto* const policy = std::get_if<Policy>(&event);
+    if (policy == nullptr || !policy->association.user.empty()) continue;
+    for (const TimeUsed& used : policy->association.used) {
+      const auto seconds = static_cast<int64_t>(used.seconds);
+      int64_t& known_s = used_s_[{policy->association.account, used.resource}];
+      most_s = std::max(most_s, seconds - std::exchange(known_s, seconds));
+    }
+  }
+  return most_s;
+}
+
 void PlanChecks::applied(const Entry& entry, const state::Applied& applied) {
+  const int64_t charged_s = take_charges(applied);
   // After several commands, the state no longer shows the limits that held for each.
   const auto* const starts =
       entry.commands.size() == 1 ? std::get_if<Dispatches>(&entry.commands[0].op) : nullptr;
   if (starts != nullptr && applied.repeated.empty() && applied.results[0].status == 0) {
     const std::vector<int32_t>& statuses = applied.results[0].item_status;
     for (size_t i = 0; i < starts->items.size(); ++i)
-      if (statuses[i] == 0) check_start(starts->items[i].job);
+      if (statuses[i] == 0) check_start(starts->items[i].job, charged_s);
     if (absl::c_all_of(statuses, [](int32_t status) { return status == 0; })) check_order(*starts);
     for (const Eviction& eviction : starts->evictions) preemptors_.insert(eviction.for_job);
   }
@@ -252,7 +269,7 @@ void PlanChecks::check_order(const Dispatches& decisions) {
     scene_.findings.broken(Rule::kPlan, wrong.kind, ": ", wrong.details);
 }
 
-void PlanChecks::check_start(JobId id) {
+void PlanChecks::check_start(JobId id, int64_t charged_s) {
   const planning::Site site = site_of(scene_.setup);
   planning::Situation now(scene_.state, site, {});
   std::vector<planning::Tenant>& running = now.world.tenants;
@@ -267,7 +284,7 @@ void PlanChecks::check_start(JobId id) {
   const planning::Tenant started = *found;
   running.erase(found);
   planning::Findings found_wrong;
-  planning::check_limits(now, started, &found_wrong);
+  planning::check_limits(now, started, &found_wrong, charged_s);
   for (const planning::Finding& wrong : found_wrong)
     scene_.findings.broken(Rule::kPlan, wrong.kind, ": ", wrong.details);
 }

@@ -13,6 +13,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "e2e/fault_sim/scheduler_host.h"
@@ -33,7 +34,8 @@ class PlanChecks {
 
  private:
   std::vector<planning::LineEntry> present_line() const;
-  void check_start(JobId id);
+  int64_t take_charges(const state::Applied& applied);
+  void check_start(JobId id, int64_t charged_s);
   void check_order(const Dispatches& decisions);
 
   Scene& scene_;
@@ -41,6 +43,7 @@ class PlanChecks {
   // Shortly after the latest change, and as that was known at the time of this change.
   std::vector<planning::LineEntry> line_, line_before_change_;
   std::set<JobId> preemptors_;
+  std::map<std::pair<std::string, std::string>, int64_t> used_s_;  // by account and resource
   // The times of the latest two entries that changed what may start, the latest first.
   std::array<uint64_t, 2> changes_{};
   uint64_t next_check_ = 0;
