@@ -1,3 +1,5 @@
+#include <vector>
+
 #include "e2e/planning/focused_sites.h"
 #include "e2e/planning/site_run.h"
 #include "gtest/gtest.h"
@@ -37,9 +39,10 @@ TEST(Planning, RareSitesFollowTheManual) {
       ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
 }
 
-// Bookings of a booting host that could alternate, and tasks that fit only on too many hosts.
+// Bookings of a booting host that could alternate, tasks that fit only on too many hosts, and a host that joins an exclusive rack.
 TEST(Planning, RareSitesOfEveryKindFollowTheManual) {
-  for (const uint64_t seed : {32000144, 32001093, 32001373, 32001632})
+  for (const uint64_t seed :
+       std::vector<uint64_t>{32000144, 32001093, 32001373, 32001632, 20270101003480})
     for (const Site& site : sites_of(seed))
       for (const Finding& finding : run_site(site).findings)
         ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;

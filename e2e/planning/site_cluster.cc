@@ -331,6 +331,7 @@ void SiteCluster::publish_reasons() {
 }
 
 std::vector<LineEntry> SiteCluster::line() {
+  view_->set_now(now_ms_);  // as a round does; a host that has joined can enlarge a running job
   view_->release_parked(now_ms_);
   std::vector<LineEntry> entries;
   for (const sched::InLine& job : sched::first_in_line(*view_, now_ms_, SIZE_MAX))

@@ -163,7 +163,8 @@ void check_passing(const Situation& now, const Tenant& started, Findings* findin
   if (first == nullptr || first->job == started.job || now.has_leaving_jobs()) return;
   for (const Waiter* job = now.line.data(); job != first; ++job)
     if (job->job == started.job) return;
-  const std::string who = absl::StrCat("job ", started.id, " passes job ", first->id);
+  std::string who = absl::StrCat("job ", started.id, " passes job ", first->id, " in the line");
+  for (const Waiter& job : now.line) absl::StrAppend(&who, " ", job.id);
   World after = now.world;
   after.tenants.push_back(started);
   // A new scheduler does not know in its first round which hosts go with those of a pool.
