@@ -119,7 +119,7 @@ def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -
     if all(job.get("state") == "KILLED" and job.get("slurm_variables") for job in jobs):
         return "state of a killed Slurm job"
     if all(job.get("state") == "PENDING" and job.get("why") == "none" for job in jobs) and any(
-        job.get("reason_code") == "waiting_for_reservation" for job in old["jobs"].values()
+        job.get("why") == "reservation" and job.get("reservation") for job in old["jobs"].values()
     ):
         return "unexplained wait behind a job for a reservation"
     return None

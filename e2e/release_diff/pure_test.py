@@ -181,18 +181,17 @@ class CompareTest(unittest.TestCase):
             )
 
     def test_a_state_is_a_named_case_only_for_the_jobs_of_that_case(self) -> None:
-        def path(job: dict[str, Any], other_code: str | None = None) -> str:
-            other = {"reason_code": other_code}
+        def path(job: dict[str, Any], named: str = "") -> str:
+            other = {"why": "reservation", "reservation": named}
             old, new = ([{"jobs": {"1": job | x, "2": other}}] for x in ({}, {"state": "FAILED"}))
             return compared(old, new)[0].partition(":")[0].removeprefix("step0 ")
 
         killed, waiting = {"state": "KILLED"}, {"state": "PENDING", "why": "none"}
         self.assertEqual(path(killed | {"slurm_variables": True}), "state of a killed Slurm job")
         self.assertEqual(path(killed | {"slurm_variables": False}), "jobs[].state")
-        code = "waiting_for_reservation"
-        self.assertEqual(path(waiting, code), "unexplained wait behind a job for a reservation")
+        self.assertEqual(path(waiting, "exam"), "unexplained wait behind a job for a reservation")
         self.assertEqual(path(waiting), "jobs[].state")
-        self.assertEqual(path(waiting | {"why": "resources"}, code), "jobs[].state")
+        self.assertEqual(path(waiting | {"why": "resources"}, "exam"), "jobs[].state")
 
     def test_a_run_that_stops_early_differs(self) -> None:
         old = [{"failure": None, "exit_code": 0}] * 2
