@@ -210,7 +210,7 @@ void register_token(Registry* registry, CLI::App* pki) {
       "token", "create a join file for new workers",
       "  xce pki token              on the first controller; then 'xce join worker.xce' on the "
       "worker\n"
-      "Anyone who has the file can add workers until it expires, and act as the owners of\n"
+      "Anyone who has the file can add workers until it expires, and act as the owners of "
       "their jobs. Treat it like a password.",
       run_token, pki);
   token.app->add_option("FILE", options.file, "the join file to write")->capture_default_str();
