@@ -39,7 +39,8 @@ TEST(Planning, RareSitesFollowTheManual) {
       ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
 }
 
-// Bookings of a booting host that could alternate, tasks that fit only on too many hosts, and a host that joins an exclusive rack.
+// Bookings of a booting host that could alternate, tasks that fit only on too many hosts, and a
+// host that joins an exclusive rack.
 TEST(Planning, RareSitesOfEveryKindFollowTheManual) {
   for (const uint64_t seed :
        std::vector<uint64_t>{32000144, 32001093, 32001373, 32001632, 20270101003480})
