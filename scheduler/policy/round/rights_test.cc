@@ -154,6 +154,43 @@ TEST_F(RightsTest, BorrowedGpusAreTakenBackUpToTheGuarantee) {
   EXPECT_THAT(victims(), IsEmpty());
 }
 
+TEST_F(RightsTest, ARangeOfHostsCountsAgainstAGuaranteeOnlyUpToTheLimitOnHosts) {
+  guarantee("lab", 2);
+  guarantee("other", 0);
+  for (JobId id = 1; id <= 4; ++id) {
+    s.host("h" + std::to_string(id), 1);
+    submit(id, 1, "", "other");
+  }
+  s.round();
+  const auto limit_hosts = [this](uint32_t most) {
+    s.queue("default").max_nodes = most;
+    s.tell_queues();
+  };
+  JobSpec& spec = s.options(5, 1, [](JobOptions& o) { o.max_nodes = 4; }).spec;
+  spec.account = "lab";
+  spec.nodes = 2;
+  s.tell(5);
+  limit_hosts(3);
+  EXPECT_THAT(victims(), IsEmpty());
+  limit_hosts(2);
+  EXPECT_EQ(victims().size(), 2U);
+  EXPECT_THAT(s.round(), ElementsAre(5));
+}
+
+TEST_F(RightsTest, ARunningJobCountsWithAllItsHostsAfterTheirLimitIsLowered) {
+  guarantee("lab", 2);
+  for (const char* const name : {"h1", "h2", "h3"}) s.host(name, 1);
+  s.options(1, 1, [](JobOptions& o) { o.max_nodes = 3; }).spec.account = "lab";
+  s.tell(1);
+  ASSERT_THAT(s.round(), ElementsAre(1));
+  s.queue("default").max_nodes = 1;
+  s.tell_queues();
+  guarantee("other", 1);
+  s.tell(1);
+  submit(2, 1, "", "other");
+  EXPECT_THAT(victims(), ElementsAre(1));
+}
+
 TEST_F(RightsTest, AGuaranteeProtectsJobsWithinItButNotThoseThatBorrow) {
   s.host("h1", 2);
   guarantee("owner", 1);

@@ -91,8 +91,8 @@ const GuaranteedSizes::Allowed& GuaranteedSizes::allowed_for(const ClassKey& key
 }
 
 // Tasks are taken to fill as few hosts as they can, unless they are to spread.
-uint64_t GuaranteedSizes::on_kind_ppm(const Demand& key, const Allowed& allowed,
-                                      uint32_t kind) const {
+uint64_t GuaranteedSizes::on_kind_ppm(const Demand& key, const Allowed& allowed, uint32_t kind,
+                                      uint32_t most_hosts) const {
   const Amounts& total = hosts_.total_of(kind);
   const uint64_t room = key.tasks_in(total, total, true);
   if (room == 0) return 0;
@@ -101,7 +101,7 @@ uint64_t GuaranteedSizes::on_kind_ppm(const Demand& key, const Allowed& allowed,
   if (shape != nullptr) {
     tasks = shape->tasks;
     hosts = std::max<uint64_t>(hosts, tasks == 0 || shape->spread
-                                          ? std::min(shape->max_nodes, allowed.hosts)
+                                          ? std::min(shape->max_nodes, most_hosts)
                                           : (tasks + room - 1) / room);
   }
   if (key.racks.exclusive) {
@@ -119,11 +119,15 @@ uint64_t GuaranteedSizes::on_kind_ppm(const Demand& key, const Allowed& allowed,
                             1);
 }
 
-uint64_t GuaranteedSizes::waiting_ppm(const ClassKey& key) const {
+uint64_t GuaranteedSizes::largest_ppm(const ClassKey& key, uint32_t held_hosts) const {
   const Allowed& allowed = allowed_for(key);
+  uint32_t most_hosts = allowed.hosts;
+  if (key.shape() != nullptr)
+    most_hosts = std::min(most_hosts, std::max(held_hosts, host_limit_of(rules_, key)));
   const auto most_ppm = [&](const Demand& asks) {
     uint64_t ppm = 0;
-    for (const uint32_t kind : allowed.kinds) ppm = std::max(ppm, on_kind_ppm(asks, allowed, kind));
+    for (const uint32_t kind : allowed.kinds)
+      ppm = std::max(ppm, on_kind_ppm(asks, allowed, kind, most_hosts));
     return ppm == 0 ? UINT64_MAX : ppm;
   };
   uint64_t sum_ppm = key.parts() == 0 ? most_ppm(key) : 0;
@@ -145,7 +149,8 @@ uint64_t GuaranteedSizes::running_ppm(const ClassKey& key, const std::vector<All
       ppm += in_gpus ? gpu_ppm : uint64_t{alloc.cpus} * kWholeDevicePpm;
     }
   }
-  return key.shape() == nullptr ? ppm : std::min(ppm, waiting_ppm(key));
+  if (key.shape() == nullptr) return ppm;
+  return std::min(ppm, largest_ppm(key, static_cast<uint32_t>(footprint.size())));
 }
 
 }  // namespace xce::sched

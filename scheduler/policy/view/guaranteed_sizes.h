@@ -38,7 +38,7 @@ class GuaranteedSizes {
   GuaranteedSizes(const SiteRules* rules, const HostPool* hosts) : rules_(*rules), hosts_(*hosts) {}
 
   // The most that a waiting job could get. UINT64_MAX if no host can run it.
-  uint64_t waiting_ppm(const ClassKey& key) const;
+  uint64_t waiting_ppm(const ClassKey& key) const { return largest_ppm(key, 0); }
   // Never more than that, or a job could lose the protection of its guarantee by starting.
   // `is_known` becomes false if a host has not been reported yet.
   uint64_t running_ppm(const ClassKey& key, const std::vector<Alloc>& footprint,
@@ -51,7 +51,10 @@ class GuaranteedSizes {
     std::map<uint32_t, std::pair<uint64_t, uint64_t>> largest_racks;  // CPUs and GPUs, by kind
   };
   const Allowed& allowed_for(const ClassKey& key) const;
-  uint64_t on_kind_ppm(const Demand& key, const Allowed& allowed, uint32_t kind) const;
+  uint64_t on_kind_ppm(const Demand& key, const Allowed& allowed, uint32_t kind,
+                       uint32_t most_hosts) const;
+  // A running job can hold more hosts than a limit that was lowered after its start.
+  uint64_t largest_ppm(const ClassKey& key, uint32_t held_hosts) const;
 
   const SiteRules& rules_;
   const HostPool& hosts_;

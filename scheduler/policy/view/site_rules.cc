@@ -359,6 +359,15 @@ SiteRules::Budgets SiteRules::budgets(const Holder& holder) const {
   return {};
 }
 
+uint32_t host_limit_of(const SiteRules& rules, const ClassKey& key) {
+  uint32_t most = UINT32_MAX;
+  rules.each_holder(key, [&most](const Holder& /*holder*/, const Quota& quota) {
+    for (const uint32_t limit : {quota.max_nodes, quota.max_hosts})
+      if (limit != 0) most = std::min(most, limit);
+  });
+  return most;
+}
+
 Where where_of(const SiteRules& rules, const HostPool& hosts, const ClassKey& key, size_t* looks) {
   if (key.spans_queues())
     return hosts.where(key, judge_hosts_in_queues(rules, hosts, *key.terms, looks), nullptr);
@@ -370,11 +379,7 @@ Where where_of(const SiteRules& rules, const HostPool& hosts, const ClassKey& ke
   // for exclusive racks, which are chosen with the hosts.
   const Shape* const shape = key.shape();
   if (shape == nullptr || (shape->tasks == 0 && !key.racks.exclusive)) return where;
-  uint32_t most = shape->max_nodes;
-  rules.each_holder(key, [&most](const Holder& /*holder*/, const Quota& quota) {
-    for (const uint32_t limit : {quota.max_nodes, quota.max_hosts})
-      if (limit != 0) most = std::min(most, limit);
-  });
+  const uint32_t most = host_limit_of(rules, key);
   return most < shape->max_nodes ? where.with_most_hosts(most) : where;
 }
 

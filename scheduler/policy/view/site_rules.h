@@ -156,6 +156,9 @@ class SiteRules {
   bool recount_ = false;  // see settle()
 };
 
+// The lowest limit on the hosts of one job of this class, or UINT32_MAX if there is none.
+uint32_t host_limit_of(const SiteRules& rules, const ClassKey& key);
+
 // The hosts on which jobs of this class may run. Adds the cost of computing them to `looks`.
 Where where_of(const SiteRules& rules, const HostPool& hosts, const ClassKey& key, size_t* looks);
 
