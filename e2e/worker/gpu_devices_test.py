@@ -157,6 +157,13 @@ class GpuDevicesTest(ClusterTest):
         self.assertEqual(list(self.faults()), [good])
         self.wait_for_state(other, "LOST")
 
+    def test_the_output_of_a_stopped_job_blames_the_gpu_and_not_the_host(self) -> None:
+        self.begin("blamed", gpu_profiles.small_profile())
+        job = self.start_job("--gpus 1 --output blamed.out")
+        self.log_xid(self.opened_gpus(job)[0], 48)
+        self.wait_for_state(job, "LOST")
+        self.assertIn(": a GPU of host blamed failed\n", (machine.HOME / "blamed.out").read_text())
+
     def test_a_warning_spares_the_job_and_ends_when_the_driver_withdraws_it(self) -> None:
         self.begin("warned", gpu_profiles.small_profile())
         script = "until [ -e go ]; do sleep 0.05; done; srun printenv XCE_GPU_UUIDS > seen"

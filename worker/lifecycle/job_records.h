@@ -12,6 +12,12 @@
 
 namespace xce::worker {
 
+// What has failed, for StopCause::kHostLost.
+struct HostFault {
+  std::string host;       // may be empty
+  bool only_gpu = false;  // the host itself still works
+};
+
 // What to run. The file has the job as the controllers gave it, but for its script, which is a file
 // of its own, and what this host adds.
 struct ShepherdSpec {

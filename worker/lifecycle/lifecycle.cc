@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "libxce/base/check.h"
+#include "libxce/codes/devices.h"
 #include "libxce/codes/reasons.h"
 #include "libxce/codes/restores.h"
 #include "libxce/codes/worker.h"
@@ -156,7 +157,7 @@ void Lifecycle::take_in(const Job& job, LocalJob* local) {
   // SIGTERM on. See stop_attempt() and control_steps().
   local->stops_with_steps = !job.spec.step && local->cause != StopCause::kNone &&
                             (local->own_grace || job.reason.is(code::kBeingKilledByUser));
-  local->lost_host = job.attempts->lost_host;
+  local->fault = {job.attempts->lost_host, job.reason.is(code::kBeingKilledGpuFailed)};
   local->wanted = job.desired;
   local->wanted_signal = job.kill_signal;
   local->wanted_limit_s = job.spec.time_limit_s;
@@ -260,7 +261,7 @@ void Lifecycle::abandon(Key key, LocalJob* local, Actions* out) {
   order.key = key;
   order.signal = local->wanted_signal;
   order.cause = local->cause != StopCause::kNone ? local->cause : StopCause::kHostLost;
-  order.lost_host = local->cause != StopCause::kNone ? local->lost_host : host_;
+  order.fault = local->cause != StopCause::kNone ? local->fault : HostFault{host_};
   order.abandoned = true;
   out->push_back(order);
 }
@@ -323,7 +324,7 @@ void Lifecycle::align(Key key, LocalJob* local, Actions* out) {
       order.control = Control::kKill;
       order.signal = local->wanted_signal;
       order.cause = local->cause;
-      order.lost_host = local->lost_host;
+      order.fault = local->fault;
       order.with_steps = local->stops_with_steps;
       break;
     case Desired::kSuspend: order.control = Control::kSuspend; break;

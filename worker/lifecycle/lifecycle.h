@@ -24,6 +24,7 @@
 #include "libxce/model/command.h"
 #include "libxce/model/job.h"
 #include "libxce/model/types.h"
+#include "worker/lifecycle/job_records.h"
 
 namespace xce::worker {
 
@@ -145,7 +146,7 @@ struct Order {  // to the job's shepherd
   ClockStops stops = {};      // of kLimit
   // Of kKill:
   StopCause cause = StopCause::kNone;
-  std::string lost_host = {};
+  HostFault fault = {};
   bool abandoned = false;  // the controllers may start another attempt: no grace period
   bool with_steps = false;  // the job's steps get an order of their own
   uint64_t restore_id = 0;  // of kSignal: numbers count again after each restore
@@ -187,7 +188,7 @@ struct LocalJob {
   bool own_grace = false;  // it has a grace period other than the default
   bool stops_with_steps = false;  // see Order::with_steps
   StopCause cause = StopCause::kNone;
-  std::string lost_host;
+  HostFault fault;
   uint64_t cluster_id = 0;  // under which it was launched; 0: not known
   bool inherited = false;   // from before a restore, and the restored cluster has not listed it
   bool displaced = false;   // the restored cluster has given its number to a new attempt

@@ -25,7 +25,8 @@ std::string encode_order(const Order& order) {
       // The details are lines of their own, which shepherds of earlier releases ignore.
       return absl::StrCat(order.with_steps ? "with-steps\n" : "", "cause ",
                           static_cast<int>(order.cause), " ", order.abandoned ? 1 : 0, " ",
-                          order.lost_host, "\nkill ", order.signal, "\n");
+                          order.fault.host, order.fault.only_gpu ? "\nonly-gpu" : "", "\nkill ",
+                          order.signal, "\n");
     case Control::kSignal:
       return absl::StrCat("kill ", order.signal, " ", order.number, " ", static_cast<int>(order.to),
                           order.restore_id == 0 ? "" : absl::StrCat(" ", order.restore_id), "\n");

@@ -87,7 +87,7 @@ void Shepherding::take_signals(const ShepherdedJob::Wakeup& wakeup) {
     course_.lost = code::kShepherdTerminated();
   }
   cause_ = StopCause::kHostLost;
-  lost_host_ = spec_.host;
+  fault_ = {spec_.host};
   abandon();
   kill_job(0);
 }
@@ -251,7 +251,7 @@ void Shepherding::blame_lease() {
   if (terminating_ || first_ended_) return;
   course_.lost = code::kHostLeaseExpired();
   cause_ = StopCause::kHostLost;
-  lost_host_ = spec_.host;
+  fault_ = {spec_.host};
 }
 
 // Stops the job when its lease expires, also during a grace period. Pauses it while its short lease
@@ -318,9 +318,11 @@ void Shepherding::obey(const std::string& order) {
   const uint32_t argument = number_at(words, 1);
   if (verb == "with-steps") {
     with_steps_ = true;
+  } else if (verb == "only-gpu") {
+    fault_.only_gpu = true;
   } else if (verb == "cause") {
     cause_ = static_cast<StopCause>(argument);
-    if (words.size() > 3 && !words[3].empty()) lost_host_ = words[3];
+    if (words.size() > 3 && !words[3].empty()) fault_ = {words[3]};
     if (number_at(words, 2) != 0) abandon();
   } else if (first_ended_) {  // other processes of the job may still be in their grace period
     if (order == "kill 9") start_sweep();
@@ -407,7 +409,7 @@ void Shepherding::set_suspended(bool suspended) {
 
 void Shepherding::announce() {
   if (std::exchange(announced_, true) || spec_.job.spec.step != nullptr || first_ended_) return;
-  job_->announce_stop(spec_, cause_, lost_host_);
+  job_->announce_stop(spec_, cause_, fault_);
 }
 
 void Shepherding::terminate() {

@@ -73,8 +73,7 @@ class ShepherdedJob {
   // Records the memory of a step's largest task, for describe_exit().
   virtual void sample_tasks() {}
   // Writes why the job is stopped to its error output.
-  virtual void announce_stop(const ShepherdSpec& spec, StopCause cause,
-                             const std::string& lost_host) = 0;
+  virtual void announce_stop(const ShepherdSpec& spec, StopCause cause, const HostFault& fault) = 0;
 
   // The start record, except for its time. `alive`: the first process has not been reaped.
   virtual StatusStarted describe_start(bool alive) = 0;
@@ -168,7 +167,7 @@ class Shepherding {
   bool abandoned_ = false;   // another attempt may start soon, which shortens the grace period
   bool with_steps_ = false;  // the job's steps have their own order to stop
   StopCause cause_ = StopCause::kNone;
-  std::string lost_host_;
+  HostFault fault_;
 };
 
 }  // namespace xce::worker

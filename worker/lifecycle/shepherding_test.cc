@@ -57,7 +57,7 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   Excess measure() override { return {}; }
   void sample_tasks() override { absl::StrAppend(&samples, now_ms, " "); }
   void announce_stop(const ShepherdSpec& /*spec*/, StopCause /*cause*/,
-                     const std::string& /*lost_host*/) override {}
+                     const HostFault& /*fault*/) override {}
   StatusStarted describe_start(bool /*alive*/) override { return {}; }
   void describe_exit(const ShepherdSpec& spec, const Course& course, StatusExit* exit) override {
     describe_end(spec, course, EndEvidence(), exit);

@@ -6,7 +6,7 @@
 //   control   a FIFO: orders from the worker, one a line ("kill 0", "suspend", "resume",
 //             "limit 60"; "kill 10 3 1": signal 10, the third that was sent, to the script alone;
 //             "cause 4 1 n2" before a kill: its StopCause, 1 if the attempt has been abandoned, and
-//             the lost host)
+//             the lost host; then "only-gpu" if just a GPU of that host has failed)
 //   status    records by the shepherd, append-only: started, suspended, resumed, exit.
 //             It exists exactly when the attempt was launched, and its shepherd holds a lock
 //             (flock) on it for as long as it lives.

@@ -102,8 +102,7 @@ class Shepherd final : private ShepherdedJob {
   bool needs_polling() const override;
   Excess measure() override;
   void sample_tasks() override;
-  void announce_stop(const ShepherdSpec& spec, StopCause cause,
-                     const std::string& lost_host) override;
+  void announce_stop(const ShepherdSpec& spec, StopCause cause, const HostFault& fault) override;
   StatusStarted describe_start(bool alive) override;
   void describe_exit(const ShepherdSpec& spec, const Course& course, StatusExit* exit) override;
   void append_status(const Status& records) override;
@@ -327,12 +326,11 @@ void Shepherd::sample_tasks() {
 
 // ---- files --------------------------------------------------------------------------------------
 
-void Shepherd::announce_stop(const ShepherdSpec& spec, StopCause cause,
-                             const std::string& lost_host) {
+void Shepherd::announce_stop(const ShepherdSpec& spec, StopCause cause, const HostFault& fault) {
   const time_t now = time(nullptr);
   tm local{};
   localtime_r(&now, &local);
-  append_notice(spec, start_->stderr_file(), stop_notice(spec, cause, lost_host, local));
+  append_notice(spec, start_->stderr_file(), stop_notice(spec, cause, fault, local));
 }
 
 StatusStarted Shepherd::describe_start(bool alive) {

@@ -28,7 +28,7 @@ const char* slurm_cause(StopCause cause) {
   return "";
 }
 
-std::string native_cause(const JobSpec& spec, StopCause cause, const std::string& lost_host) {
+std::string native_cause(const JobSpec& spec, StopCause cause, const HostFault& fault) {
   switch (cause) {
     case StopCause::kNone:
     case StopCause::kCancelled: return "it was cancelled";
@@ -38,7 +38,8 @@ std::string native_cause(const JobSpec& spec, StopCause cause, const std::string
       return "it reported no progress for " + std::to_string(spec.recovery->progress_timeout_s) +
              " s";
     case StopCause::kHostLost:
-      return lost_host.empty() ? "a host was lost" : "host " + lost_host + " was lost";
+      if (fault.only_gpu) return "a GPU of host " + fault.host + " failed";
+      return fault.host.empty() ? "a host was lost" : "host " + fault.host + " was lost";
     case StopCause::kTimeLimit:
       return "it reached its time limit of " + std::to_string(spec.time_limit_s) + " s";
   }
@@ -55,7 +56,7 @@ std::string native_cause(const JobSpec& spec, StopCause cause, const std::string
 
 }  // namespace
 
-std::string stop_notice(const ShepherdSpec& spec, StopCause cause, const std::string& lost_host,
+std::string stop_notice(const ShepherdSpec& spec, StopCause cause, const HostFault& fault,
                         const std::tm& now) {
   std::array<char, 32> time{};
   std::strftime(time.data(), time.size(), "%Y-%m-%dT%H:%M:%S", &now);
@@ -64,7 +65,7 @@ std::string stop_notice(const ShepherdSpec& spec, StopCause cause, const std::st
     return "slurmstepd: error: *** JOB " + id + " ON " + spec.host + " CANCELLED AT " +
            time.data() + slurm_cause(cause) + " ***\n";
   return "xce: stopping job " + id + " at " + time.data() + ": " +
-         native_cause(spec.job.spec, cause, lost_host) + "\n";
+         native_cause(spec.job.spec, cause, fault) + "\n";
 }
 
 std::string memory_notice(const ShepherdSpec& spec) {

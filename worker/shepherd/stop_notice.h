@@ -10,8 +10,8 @@
 namespace xce::worker {
 
 // Returns the line, with its newline. Jobs submitted with Slurm's commands get Slurm's wording,
-// which workflow tools search for. `lost_host` may be empty.
-std::string stop_notice(const ShepherdSpec& spec, StopCause cause, const std::string& lost_host,
+// which workflow tools search for.
+std::string stop_notice(const ShepherdSpec& spec, StopCause cause, const HostFault& fault,
                         const std::tm& now);
 
 // The same for a job that exceeded its memory limit.

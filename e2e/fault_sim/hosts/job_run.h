@@ -67,7 +67,7 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
   bool needs_polling() const override { return false; }
   Excess measure() override { return {}; }
   void announce_stop(const worker::ShepherdSpec& /*spec*/, StopCause /*cause*/,
-                     const std::string& /*lost_host*/) override {}
+                     const worker::HostFault& /*fault*/) override {}
   worker::StatusStarted describe_start(bool alive) override;
   void describe_exit(const worker::ShepherdSpec& spec, const worker::Course& course,
                      worker::StatusExit* exit) override;
