@@ -52,7 +52,13 @@ def is_interrupted(wait, moment):
 class WaitTest(unittest.TestCase):
     def test_ctrl_c_at_any_moment_of_a_wait_leaves_no_lock_held(self):
         job, event = xce.Job(None, None), xce._conditions.Event()
-        for wait, lock in ((job.exception, job._condition), (event.wait, event._cond)):
+        done = xce.Job(None, None)
+        done.set_result(1)
+        for wait, lock in (
+            (job.exception, job._condition),
+            (done.result, done._condition),
+            (event.wait, event._cond),
+        ):
             moment = 0
             while is_interrupted(wait, moment):
                 self.assertFalse(lock._is_owned(), moment)

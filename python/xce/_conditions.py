@@ -39,6 +39,8 @@ class Condition(threading.Condition):
             if not was_owned and self._is_owned():  # type: ignore[attr-defined]
                 self.release()
             raise
+        finally:
+            del wait  # an exception's traceback would keep its object alive
 
 
 class Event(threading.Event):

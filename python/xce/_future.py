@@ -97,7 +97,7 @@ class Job(concurrent.futures.Future[T]):
     def result(self, timeout: float | None = None) -> T:
         try:
             self.exception(timeout)
-            value: Any = super().result()
+            value: Any = self._condition.guard(super().result, None)
             return value.get() if type(value) is Deferred else value  # type: ignore[no-any-return]
         finally:
             del self  # an exception's traceback would keep the future alive
