@@ -71,16 +71,32 @@ class FocusedSiteMaker {
       host.gres = {{"gpu:a", 2}};
     }
     site_.queues.emplace_back().name = "mid";
-    Association& account = site_.policies.emplace_back().association;
-    account.account = "a";
-    account.quota.max_nodes = pick({0, 0, 0, 2});
-    account.quota.max_cpus = pick({0, 0, 8, 12});
-    account.quota.max_gpus = pick({0, 2, 3});
-    account.quota.max_memory_mb = pick({0, 0, 2000, 8000});
-    Association& member = site_.policies.emplace_back().association;
-    member.account = "a";
-    member.user = "ann";
+    Quota& quota = add_account("a");
+    quota.max_nodes = pick({0, 0, 0, 2});
+    quota.max_cpus = pick({0, 0, 8, 12});
+    quota.max_gpus = pick({0, 2, 3});
+    quota.max_memory_mb = pick({0, 0, 2000, 8000});
     for (int64_t tick = 0; tick < 8; ++tick) ask_to_spread(&add_job(tick, pick({20, 50, 120})));
+    return std::move(site_);
+  }
+
+  // Another account's jobs take hosts without using up the limit.
+  Site with_spreading_on_unequal_hosts() {
+    add_hosts(pick({4, 5}));
+    for (HostAttrs& host : site_.hosts) host.cpus = pick({2, 2, 8});
+    site_.queues.emplace_back().name = "mid";
+    add_account("a").max_cpus = pick({4, 8, 10, 12});
+    add_account("b");
+    for (int64_t tick = 0; tick < 6; ++tick) {
+      JobSpec& spec = add_job(tick, pick({20, 50, 120}));
+      JobOptions options;
+      options.spread = one_in(2);
+      options.tasks = options.spread ? pick({4, 6, 10}) : 0;
+      spec.account = options.spread ? "a" : "b";
+      spec.cpus = options.spread ? 1 : pick({2, 8, 8});
+      spec.exclusive = true;
+      spec.options = std::move(options);
+    }
     return std::move(site_);
   }
 
@@ -97,6 +113,16 @@ class FocusedSiteMaker {
       host.cpus = pick({4, 8, 8});
       host.memory_mb = 4000;
     }
+  }
+
+  // Returns the account's limits, which stay valid until another policy is added.
+  Quota& add_account(const char* name) {
+    for (const char* const user : {"", "ann"}) {
+      Association& association = site_.policies.emplace_back().association;
+      association.account = name;
+      association.user = user;
+    }
+    return site_.policies[site_.policies.size() - 2].association.quota;
   }
 
   JobSpec& add_job(int64_t tick, uint32_t limit_s) {
@@ -151,6 +177,7 @@ std::vector<Site> sites_of(uint64_t seed) {
   if (seed % 4 == 0) sites.push_back(FocusedSiteMaker(seed).with_prices());
   if (seed % 4 == 1) sites.push_back(FocusedSiteMaker(seed).with_suggestions());
   if (seed % 4 == 2) sites.push_back(FocusedSiteMaker(seed).with_spreading());
+  if (seed % 4 == 3) sites.push_back(FocusedSiteMaker(seed).with_spreading_on_unequal_hosts());
   return sites;
 }
 

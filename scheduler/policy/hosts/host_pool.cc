@@ -118,6 +118,12 @@ Where Where::without_racks() const {
   return flat;
 }
 
+Where Where::packed() const {
+  Where packing = *this;
+  packing.is_packed_ = true;
+  return packing;
+}
+
 Where Where::with_most_hosts(uint32_t count) const {
   Where limited = *this;
   limited.most_hosts_ = count;

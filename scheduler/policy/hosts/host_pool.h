@@ -100,6 +100,9 @@ class Where {
   // The limit on hosts for a job whose tasks could use more. 0: there is none.
   uint32_t most_hosts() const { return most_hosts_; }
   Where with_most_hosts(uint32_t count) const;
+  // Whether a job that asks to spread its tasks must fill its hosts instead.
+  bool is_packed() const { return is_packed_; }
+  Where packed() const;
 
   // The same, but only on the hosts for which `filter` is true.
   Where only(std::function<bool(const HostSlot&)> filter) const;
@@ -146,6 +149,7 @@ class Where {
   std::shared_ptr<const std::vector<std::vector<bool>>> ways_;
   const std::vector<bool>* way_ = nullptr;  // in ways_; null: any
   uint32_t most_hosts_ = 0;
+  bool is_packed_ = false;
 };
 
 // What the job's rack options and the block sizes require of that many hosts at that time.

@@ -129,6 +129,45 @@ TEST(Quotas, AnOverdueSpreadingJobKeepsOnlyWhatItsFewestHostsCount) {
   EXPECT_THAT(s.round(), ElementsAre(3));
 }
 
+// Two large and four small hosts, of which other jobs hold the `busy` largest. Job 9 spreads.
+void spread_on_unequal_hosts(Story* s, uint32_t busy, uint32_t tasks, uint32_t max_cpus) {
+  for (JobId id = 1; id <= 6; ++id) {
+    const uint32_t cpus = id <= 2 ? 32 : 8;
+    s->host("h" + std::to_string(id), cpus);
+    if (id <= busy) s->job(id, cpus);
+  }
+  Quota quota;
+  quota.max_cpus = max_cpus;
+  s->account("physics", "", 1, quota);
+  s->tell();
+  ASSERT_EQ(s->round().size(), busy);
+  JobSpec& spec = s->options(9, 1, [=](JobOptions& o) { o.tasks = tasks, o.spread = true; }).spec;
+  spec.account = "physics";
+  spec.exclusive = true;
+  s->tell(9);
+}
+
+TEST(Quotas, ASpreadingJobEndsWithASmallHostIfItsLimitCoversNoLargeOne) {
+  Story s;
+  spread_on_unequal_hosts(&s, 0, 40, 40);
+  ASSERT_THAT(s.round(), ElementsAre(9));
+  EXPECT_EQ(s.view.find(9)->footprint().size(), 2U);
+}
+
+TEST(Quotas, ASpreadingJobTakesMoreSmallHostsWhileTheLargeOnesAreBusy) {
+  Story s;
+  spread_on_unequal_hosts(&s, 2, 32, 40);
+  ASSERT_THAT(s.round(), ElementsAre(9));
+  EXPECT_EQ(s.view.find(9)->footprint().size(), 4U);
+}
+
+TEST(Quotas, ASpreadingJobWaitsForResourcesIfItsLimitCoversSmallHosts) {
+  Story s;
+  spread_on_unequal_hosts(&s, 6, 16, 16);
+  ASSERT_THAT(s.round(), IsEmpty());
+  EXPECT_EQ(s.why(9), Why::kResources);
+}
+
 TEST(Quotas, ExclusiveRacksDoNotLiftALimitOnHosts) {
   Story s;
   for (const char* const name : {"h1", "h2", "h3"}) s.host(name, 4);

@@ -314,6 +314,37 @@ Where within_limits(const View& view, const ClassKey& key, const Where& where, s
   return where.only([is_within](const HostSlot& host) { return is_within(host, 0); });
 }
 
+Where without_excessive_hosts(const View& view, const ClassKey& key, Where where, size_t* looks) {
+  if (limits_depend_on_hosts(view, key)) return within_limits(view, key, where, looks);
+  return where;
+}
+
+bool are_covered(const View& view, const ClassKey& key, const std::vector<Share>& hosts) {
+  return !hosts.empty() && !limit_for(view, key, use_on(view, key, hosts));
+}
+
+// Selects a job's hosts. Unless `among` is empty, it can save work by considering only those.
+using Select = std::function<std::vector<Share>(const Where&, const std::vector<Share>& among)>;
+
+// Narrows `where` until the limits cover the hosts that `select` returns, if that is possible.
+std::optional<Where> narrow_spread(const View& view, const ClassKey& key, const Where& where,
+                                   const Select& select) {
+  const std::vector<Share> widest = select(where, {});
+  if (widest.empty()) return std::nullopt;
+  if (are_covered(view, key, widest)) return where;
+  bool fits = false;  // on the last number of hosts that was not too large
+  const uint32_t covered = largest(static_cast<uint32_t>(widest.size() - 1), [&](uint32_t count) {
+    const std::vector<Share> hosts = select(where.with_most_hosts(count), widest);
+    if (!hosts.empty() && !are_covered(view, key, hosts)) return false;
+    fits = !hosts.empty();
+    return true;
+  });
+  if (fits) return where.with_most_hosts(covered);
+  // Spreading takes the largest hosts, but packing can end with a small one.
+  if (are_covered(view, key, select(where.packed(), {}))) return where.packed();
+  return std::nullopt;
+}
+
 }  // namespace
 
 Where with_covered_spread(const View& view, const ClassKey& key, const Where& where,
@@ -322,23 +353,27 @@ Where with_covered_spread(const View& view, const ClassKey& key, const Where& wh
   if (shape == nullptr || !shape->spread || shape->tasks == 0 || shape->nodes == shape->max_nodes ||
       !limits_an_amount(view, key))
     return where;
-  if (looks != nullptr) *looks += view.hosts().hosts().size();
-  const std::vector<Share> widest = select_if_idle(view.hosts(), key, where);
-  bool fits = false;  // on the last number of hosts that was not too large
-  const uint32_t covered = largest(static_cast<uint32_t>(widest.size()), [&](uint32_t count) {
-    if (looks != nullptr) *looks += widest.size();
-    const std::vector<Share> hosts = select_among_idle(widest, key, where.with_most_hosts(count));
-    if (!hosts.empty() && limit_for(view, key, use_on(view, key, hosts))) return false;
-    fits = !hosts.empty();
-    return true;
-  });
-  return fits && covered < widest.size() ? where.with_most_hosts(covered) : where;
+  const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
+  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
+    return host.excludes(need, now_ms, until_ms) == nullptr;
+  };
+  const auto of_free = [&](const Where& some, const std::vector<Share>& /*among*/) {
+    return select_now(view.hosts(), key, without_excessive_hosts(view, key, some, looks), now_ms,
+                      is_unreserved, looks);
+  };
+  const auto of_idle = [&](const Where& some, const std::vector<Share>& among) {
+    if (looks != nullptr) *looks += among.empty() ? view.hosts().hosts().size() : among.size();
+    if (!among.empty()) return select_among_idle(among, key, some);
+    return select_if_idle(view.hosts(), key, without_excessive_hosts(view, key, some, looks));
+  };
+  Where if_idle = narrow_spread(view, key, where, of_idle).value_or(where);
+  if (are_covered(view, key, of_free(if_idle, {}))) return if_idle;
+  return narrow_spread(view, key, where, of_free).value_or(if_idle);
 }
 
 Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
-  Where where = view.where(key, looks);
-  if (limits_depend_on_hosts(view, key)) where = within_limits(view, key, where, looks);
-  return with_covered_spread(view, key, where, looks);
+  return without_excessive_hosts(
+      view, key, with_covered_spread(view, key, view.where(key, looks), looks), looks);
 }
 
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
