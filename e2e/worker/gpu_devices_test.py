@@ -162,7 +162,9 @@ class GpuDevicesTest(ClusterTest):
         job = self.start_job("--gpus 1 --output blamed.out")
         self.log_xid(self.opened_gpus(job)[0], 48)
         self.wait_for_state(job, "LOST")
-        self.assertIn(": a GPU of host blamed failed\n", (machine.HOME / "blamed.out").read_text())
+        output = machine.HOME / "blamed.out"
+        wait_until("the notice", lambda: "stopping job" in output.read_text())
+        self.assertIn(": a GPU of host blamed failed\n", output.read_text())
 
     def test_a_warning_spares_the_job_and_ends_when_the_driver_withdraws_it(self) -> None:
         self.begin("warned", gpu_profiles.small_profile())
