@@ -444,7 +444,8 @@ PartReasons explain_parts(const View& view, const ClassKey& key, const Where& wh
 Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refusal, size_t* looks) {
   const int64_t now_ms = view.now_ms();
   if (looks != nullptr) *looks += view.hosts().hosts().size();
-  const Where where = with_covered_spread(view, key, view.where(key, looks), looks);
+  Where where = with_covered_spread(view, key, view.where(key, looks), looks);
+  if (auto other = spread_on_free_hosts(view, key, where, looks)) where = *std::move(other);
   const int64_t until_ms = later(now_ms, view.duration_ms(key));
   const Survey s = survey(view.hosts(), key, where, now_ms, until_ms);
   if (s.joined == 0) return {Why::kNoHost, code::kNoHostJoined()};

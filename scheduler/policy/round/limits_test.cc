@@ -168,6 +168,29 @@ TEST(Quotas, ASpreadingJobWaitsForResourcesIfItsLimitCoversSmallHosts) {
   EXPECT_EQ(s.why(9), Why::kResources);
 }
 
+TEST(Quotas, LicensesAreKeptForASpreadingJobThatFitsOnSmallHosts) {
+  Story s;
+  s.license("matlab", 2);
+  for (JobId id = 1; id <= 6; ++id) s.host("h" + std::to_string(id), id <= 2 ? 32 : 8);
+  Quota quota;
+  quota.max_cpus = 40;
+  s.account("physics", "", 1, quota);
+  const auto one = [](JobOptions& o) { o.licenses = {{"matlab", 1}}; };
+  const auto both = [](JobOptions& o) {
+    o.licenses = {{"matlab", 2}}, o.tasks = 32, o.spread = true;
+  };
+  s.options(1, 30, one).spec.time_limit_s = 100;
+  s.job(2, 30).spec.time_limit_s = 100;
+  s.tell();
+  ASSERT_THAT(s.round(), ElementsAre(1, 2));
+  s.options(3, 1, both).spec.exclusive = true;
+  s.jobs[3].spec.time_limit_s = 100;
+  charge(&s, 3, "physics");
+  s.options(4, 1, one).spec.time_limit_s = 200;
+  for (const JobId id : {3, 4}) s.tell(id);
+  EXPECT_THAT(s.round(), IsEmpty());
+}
+
 TEST(Quotas, ExclusiveRacksDoNotLiftALimitOnHosts) {
   Story s;
   for (const char* const name : {"h1", "h2", "h3"}) s.host(name, 4);

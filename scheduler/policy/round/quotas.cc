@@ -345,30 +345,38 @@ std::optional<Where> narrow_spread(const View& view, const ClassKey& key, const 
   return std::nullopt;
 }
 
+bool spreads_under_limits(const View& view, const ClassKey& key) {
+  const Shape* const shape = key.shape();
+  return shape != nullptr && shape->spread && shape->tasks != 0 &&
+         shape->nodes != shape->max_nodes && limits_an_amount(view, key);
+}
+
 }  // namespace
 
 Where with_covered_spread(const View& view, const ClassKey& key, const Where& where,
                           size_t* looks) {
-  const Shape* const shape = key.shape();
-  if (shape == nullptr || !shape->spread || shape->tasks == 0 || shape->nodes == shape->max_nodes ||
-      !limits_an_amount(view, key))
-    return where;
-  const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
-  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
-    return host.excludes(need, now_ms, until_ms) == nullptr;
-  };
-  const auto of_free = [&](const Where& some, const std::vector<Share>& /*among*/) {
-    return select_now(view.hosts(), key, without_excessive_hosts(view, key, some, looks), now_ms,
-                      is_unreserved, looks);
-  };
-  const auto of_idle = [&](const Where& some, const std::vector<Share>& among) {
+  if (!spreads_under_limits(view, key)) return where;
+  const auto select = [&](const Where& some, const std::vector<Share>& among) {
     if (looks != nullptr) *looks += among.empty() ? view.hosts().hosts().size() : among.size();
     if (!among.empty()) return select_among_idle(among, key, some);
     return select_if_idle(view.hosts(), key, without_excessive_hosts(view, key, some, looks));
   };
-  Where if_idle = narrow_spread(view, key, where, of_idle).value_or(where);
-  if (are_covered(view, key, of_free(if_idle, {}))) return if_idle;
-  return narrow_spread(view, key, where, of_free).value_or(if_idle);
+  return narrow_spread(view, key, where, select).value_or(where);
+}
+
+std::optional<Where> spread_on_free_hosts(const View& view, const ClassKey& key, const Where& where,
+                                          size_t* looks) {
+  if (!spreads_under_limits(view, key)) return std::nullopt;
+  const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
+  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
+    return host.excludes(need, now_ms, until_ms) == nullptr;
+  };
+  const auto select = [&](const Where& some, const std::vector<Share>& /*among*/) {
+    return select_now(view.hosts(), key, some, now_ms, is_unreserved, looks);
+  };
+  if (are_covered(view, key, select(where, {}))) return std::nullopt;
+  const Where widest = without_excessive_hosts(view, key, view.where(key, looks), looks);
+  return narrow_spread(view, key, widest, select);
 }
 
 Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -65,9 +66,13 @@ JobUse use_on(const View& view, const ClassKey& key, const std::vector<Share>& h
 // Judges by that. If the job accepts fewer hosts, first drops those that the limits do not cover.
 Limit limit_on(const View& view, const ClassKey& key, std::vector<Share>* hosts);
 
-// Keeps a job that spreads its tasks to as many hosts as its limits cover. It considers an idle
-// cluster and the free hosts, but not promises, so limit_on() must still check the job's hosts.
+// Keeps a job that spreads its tasks to as many hosts as its limits cover. It judges by an idle
+// cluster, so limit_on() must still check the hosts that the job gets.
 Where with_covered_spread(const View& view, const ClassKey& key, const Where& where, size_t* looks);
+// The free hosts can be smaller than those of an idle cluster. If such a job can start now, but not
+// with `where`, returns what to use instead. Promises must not use it, as they include busy hosts.
+std::optional<Where> spread_on_free_hosts(const View& view, const ClassKey& key, const Where& where,
+                                          size_t* looks);
 // The hosts that the job's terms and its queue allow, without those on which one share of the job
 // alone would exceed a limit. The work is added to `looks`, which may be null. The key and `looks`
 // must outlive the result.

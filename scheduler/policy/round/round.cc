@@ -210,10 +210,13 @@ class Round {
     const Where where = schedule_.where_of(job);
     const bool is_early = awaits_later_pool(job.id);
     if (!refusal) {
-      Fit fit = walk_.is_follower() || is_early ? Fit{{}, {Refusal::kHosts}} : fit_now(job, where);
+      const bool tries = !walk_.is_follower() && !is_early;
+      const std::optional<Where> other = tries ? schedule_.where_now(job, where) : std::nullopt;
+      const Where& now = other ? *other : where;
+      Fit fit = tries ? fit_now(job, now) : Fit{{}, {Refusal::kHosts}};
       if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
       refusal = std::move(fit.refusal);
-      if (each_ != nullptr) refusal = schedule_.with_true_keeper(job, where, refusal);
+      if (each_ != nullptr) refusal = schedule_.with_true_keeper(job, now, refusal);
     }
     if (claimed != claimed_.end()) {
       if (!walk_.is_deferred()) walk_.follow();

@@ -45,6 +45,10 @@ class Schedule {
   Refusal check_limits(const Candidate& job) const;
   // The hosts that the job's terms, its queue and its limits allow.
   Where where_of(const Candidate& job);
+  // What replaces them for a start on the hosts that are free now, if anything.
+  std::optional<Where> where_now(const Candidate& job, const Where& where) {
+    return spread_on_free_hosts(view_, *job.key, where, &looks_);
+  }
   // In a plan for pools, these are the cheapest hosts (placement/cheapest.h).
   Fit fit(const Candidate& job, const Where& where, const Source& source);
   // With the room that is free now.
