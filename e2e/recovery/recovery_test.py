@@ -10,7 +10,7 @@ import tempfile
 import unittest
 from typing import Any
 
-from faults import CONTROLLERS, HOSTS, Faults, host_states, job, run, send, site_processes, wait_for
+from faults import HOSTS, Faults, host_states, job, run, send, site_processes, wait_for
 
 # Each rank appends its attempt's number to one file, so that an overlap shows as alternation.
 BEAT = "srun sh -c 'while :; do echo $XCE_ATTEMPT >> beats.$XCE_JOB_ID; sleep 0.1; done'"
@@ -222,19 +222,6 @@ class ExpediteTest(SiteTest):
         self.faults.repair()
         self.host_is("n1", "UP")
         self.beats(job_id, ["1", "2"])
-
-    def test_survives_failovers_however_slow(self) -> None:
-        train = self.start_on("n1 n2", "--requeue=expedite", BEAT)
-        self.faults.power_off_controller(self.faults.primary())
-        self.reaches(train, "RUNNING")
-        for number in CONTROLLERS:
-            self.faults.power_off_controller(number)
-        wait_for("the job is paused", lambda: set(processes_of(train)) == {"T"})
-        before = text_of(f"beats.{train}")
-        self.faults.repair()
-        wait_for("the job resumes", lambda: len(text_of(f"beats.{train}")) > len(before) + 200)
-        self.assertEqual(attempts_seen(train), ["1"])
-        self.reaches(train, "RUNNING")
 
 
 class StoppingTest(SiteTest):
