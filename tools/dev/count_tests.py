@@ -12,6 +12,7 @@ import re
 import sys
 import urllib.parse
 
+LAST_LINES = 12  # of a failed test's log, repeated below its name
 PASSED = {"PASSED", "FLAKY"}
 SKIPPED = re.compile(r"^(?:skipped |\[  SKIPPED \] \S+ \()", re.M)  # of e2e/slurm, of GoogleTest
 
@@ -35,9 +36,8 @@ def count(events):
     return status
 
 
-def skipped(events):
-    """Returns {label: cases that were skipped, by its log}."""
-    counts = collections.Counter()
+def logs(events):
+    """Yields the label, status and log of each run of a test."""
     for event in events:
         for output in event.get("testResult", {}).get("testActionOutput", []):
             if output.get("name") != "test.log":
@@ -45,9 +45,16 @@ def skipped(events):
             path = urllib.parse.unquote(urllib.parse.urlparse(output["uri"]).path)
             try:
                 with open(path, encoding="utf-8", errors="replace") as log:
-                    counts[event["id"]["testResult"]["label"]] += len(SKIPPED.findall(log.read()))
+                    yield event["id"]["testResult"]["label"], event["testResult"].get("status"), log.read()
             except OSError:
                 pass  # it is elsewhere
+
+
+def skipped(events):
+    """Returns {label: cases that were skipped, by its log}."""
+    counts = collections.Counter()
+    for label, _, log in logs(events):
+        counts[label] += len(SKIPPED.findall(log))
     return +counts
 
 
@@ -69,8 +76,11 @@ def main():
     sys.stderr.flush()
     for label, cases in sorted(skipped(read(sys.argv[1])).items()):
         print("%s: %d skipped" % (label, cases))
+    endings = {label: log.splitlines()[-LAST_LINES:] for label, s, log in logs(read(sys.argv[1])) if s not in PASSED}
     for label in bad:
         print("%s: %s" % (label, status[label]))
+        for line in endings.get(label, []):
+            print("  | " + line)
     if code and not bad:
         print("bazel failed with exit status %d: see above" % code)
     elif not status:

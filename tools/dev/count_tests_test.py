@@ -58,6 +58,14 @@ class CountTestsTest(unittest.TestCase):
             self.assertEqual(self.run_it(events), ("1 passed, 0 failed", 0))
         self.assertEqual(self.lines[0], "//a: 2 skipped")
 
+    def test_the_end_of_a_failed_log_follows_the_name(self):
+        with tempfile.NamedTemporaryFile("w", suffix=".log") as log:
+            log.write("the start\n" + "more\n" * 20 + "the cause\n")
+            log.flush()
+            result = {"status": "FAILED", "testActionOutput": [{"name": "test.log", "uri": "file://" + log.name}]}
+            self.run_it([{"id": {"testResult": {"label": "//a"}}, "testResult": result}, summary("//a", "FAILED")], 3)
+        self.assertEqual(self.lines, ["//a: FAILED", *["  | more"] * 11, "  | the cause", "0 passed, 1 failed"])
+
 
 if __name__ == "__main__":
     unittest.main()

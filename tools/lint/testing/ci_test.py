@@ -24,7 +24,8 @@ class CiTest(ScratchTest):
         (self.root / "dev").chmod(0o755)
         shutil.copytree(PROJECT / ".ci", self.root / ".ci", dirs_exist_ok=True)
         done = subprocess.run([self.root / ".ci/run"], capture_output=True, text=True, check=False)
-        return done.stdout.splitlines()[-1], done.returncode
+        self.lines = done.stdout.splitlines()
+        return self.lines[-1], done.returncode
 
     def test_the_last_line_is_the_total(self):
         self.assertEqual(self.run_ci(), ("115 passed, 0 failed", 0))
@@ -33,6 +34,10 @@ class CiTest(ScratchTest):
         failure = "echo 8 passed, 2 failed; exit 1"
         self.assertEqual(self.run_ci(lint=failure), ("113 passed, 2 failed", 1))
         self.assertEqual(self.run_ci(test=failure), ("23 passed, 2 failed", 1))
+
+    def test_the_summary_repeats_why_a_stage_failed(self):
+        self.run_ci(test="echo the cause; exit 1")
+        self.assertIn("ci:   the cause", self.lines[-6:])
 
     def test_a_stage_that_crashes_or_checks_nothing_counts_as_failed(self):
         for lint in ("exit 3", "echo no counts", "echo 0 passed, 0 failed"):
