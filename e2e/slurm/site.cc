@@ -269,9 +269,14 @@ int site_main(int argc, char** argv) {
   }
   cluster.reset();
   if (code != 0 && std::filesystem::exists(dir + "/logs")) {
-    const std::string kept = make_temp_dir("site-logs");
-    std::filesystem::rename(dir + "/logs", kept + "/logs");
-    say(absl::StrCat("the daemons' logs are kept in ", kept, "/logs"));
+    // Bazel deletes a test's temporary folders.
+    const char* const outputs = getenv("TEST_UNDECLARED_OUTPUTS_DIR");
+    const std::string kept = outputs != nullptr ? absl::StrCat(outputs, "/site-logs.", getpid())
+                                                : make_temp_dir("site-logs") + "/logs";
+    std::error_code error;
+    std::filesystem::copy(dir + "/logs", kept, std::filesystem::copy_options::recursive, error);
+    say(error ? "cannot keep the daemons' logs: " + error.message()
+              : "the daemons' logs are kept in " + kept);
   }
   remove_tree(dir);
   return code;
