@@ -254,7 +254,9 @@ bool Connection::decrypt(std::string_view bytes, std::string* plain) {
   log_line(XCE_LOG_WARN, absl::StrCat("no connection to ", to_string(peer_), ": ",
                                       std::string(status.message())));
   rejection_ = absl::StrCat(to_string(peer_), ": ", std::string(status.message()));
-  fail(absl::IsUnauthenticated(status) ? EKEYREJECTED : EPROTO);
+  // A rejection is final, unless renewed files were not read in time for this connection.
+  const bool is_final = absl::IsUnauthenticated(status) && credentials_->is_newest(*context_);
+  fail(is_final ? EKEYREJECTED : EPROTO);
   return false;
 }
 

@@ -456,6 +456,11 @@ std::shared_ptr<const TlsContext> TlsCredentials::current(std::string* complaint
   return shared_->context;
 }
 
+bool TlsCredentials::is_newest(const TlsContext& context) const {
+  const std::lock_guard<std::mutex> lock(shared_->mutex);
+  return !shared_->looking && shared_->context.get() == &context;
+}
+
 void TlsCredentials::set_time_s(int64_t time_s) {
   const std::lock_guard<std::mutex> lock(shared_->mutex);
   shared_->context->ahead_s_ = time_s - steady_s();

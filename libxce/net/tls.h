@@ -106,6 +106,8 @@ class TlsCredentials {
   // *complaint says why (once for each state of the files). Takes 0.1 s at most, once while the
   // files hang.
   std::shared_ptr<const TlsContext> current(std::string* complaint);
+  // False if the files have been read again since `context`, or are being read now.
+  bool is_newest(const TlsContext& context) const;
   // The time now, since the epoch, where that is known better than by this machine's clock: the
   // dates of certificates are compared with it from now on.
   void set_time_s(int64_t time_s);
