@@ -478,9 +478,7 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
   if (refusal.rule == Refusal::kRoomIsMade)
     return {Why::kResources, with_remark(busy_hosts(), "; other jobs are being stopped for it")};
   std::vector<Share> likely;
-  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
-    return host.excludes(need, now_ms, until_ms) == nullptr;
-  };
+  const Permits is_unreserved = unreserved_between(now_ms, until_ms);
   if (s.free >= key.nodes || shape != nullptr)
     likely = select_now(view.hosts(), key, where, now_ms, is_unreserved, looks);
   const bool busy = likely.empty();

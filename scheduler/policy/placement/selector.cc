@@ -245,6 +245,12 @@ Selection select_hosts(const Demand& asks, const Where& where, const Supply& sup
   return best;
 }
 
+Permits unreserved_between(int64_t from_ms, int64_t until_ms) {
+  return [from_ms, until_ms](const HostSlot& host, const Need& need) {
+    return host.excludes(need, from_ms, until_ms) == nullptr;
+  };
+}
+
 Offer offer_now(const HostSlot& host, const Demand& asks, const Permits& permits) {
   return permitted_offer(host, asks, asks.tasks_in(host.free, host.total, host.idle()), permits);
 }

@@ -47,6 +47,9 @@ Selection select_hosts(const Demand& asks, const Where& where, const Supply& sup
 // May refuse a host for a need. If it refuses a need, it must also refuse all larger ones.
 using Permits = std::function<bool(const HostSlot&, const Need&)>;
 
+// Permits the hosts that no reservation keeps a job off between these times.
+Permits unreserved_between(int64_t from_ms, int64_t until_ms);
+
 // The offer of the room that is free now. An empty `permits` permits everything.
 Offer offer_now(const HostSlot& host, const Demand& asks, const Permits& permits);
 

@@ -368,9 +368,7 @@ std::optional<Where> spread_on_free_hosts(const View& view, const ClassKey& key,
                                           size_t* looks) {
   if (!spreads_under_limits(view, key)) return std::nullopt;
   const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
-  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
-    return host.excludes(need, now_ms, until_ms) == nullptr;
-  };
+  const Permits is_unreserved = unreserved_between(now_ms, until_ms);
   const auto select = [&](const Where& some, const std::vector<Share>& /*among*/) {
     return select_now(view.hosts(), key, some, now_ms, is_unreserved, looks);
   };

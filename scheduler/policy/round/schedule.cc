@@ -120,9 +120,7 @@ Refusal Schedule::with_true_keeper(const Candidate& job, const Where& where, Ref
   const bool needs_one_host = key.nodes == 1 && key.has_equal_shares() && !key.racks.exclusive;
   if (refusal.rule != Refusal::kKeptHosts || needs_one_host) return refusal;
   const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
-  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
-    return host.excludes(need, now_ms_, until_ms) == nullptr;
-  };
+  const Permits is_unreserved = unreserved_between(now_ms_, until_ms);
   const Selection best = select_free(view_.hosts(), key, where, now_ms_, is_unreserved, &looks_);
   if (best.hosts.empty()) return {Refusal::kHosts};
   const auto keeper_of = [&](const HostSlot& host, const Need& need) {
