@@ -9,6 +9,10 @@ namespace {
 // Between a round and the time from which the state machine counts its victims' grace periods.
 constexpr int64_t kDelayMs = 1000;
 
+bool is_bound_by(const RoomClaim& claim, const Candidate& job, int64_t ends_ms) {
+  return claim.job != job.id && claim.turn <= job.turn && (ends_ms == 0 || ends_ms > claim.from_ms);
+}
+
 }  // namespace
 
 bool is_gone_by(const Hold& hold, int64_t time_ms) {
@@ -30,7 +34,12 @@ void Claims::add(const Candidate& job, const Selection& hosts, int64_t from_ms,
     claim(*hosts.hosts[i].host, job.key->of(hosts.hosts[i]));
 }
 
+void Claims::add_rack(const Candidate& job, const std::string& location, int64_t from_ms) {
+  racks_[location][job.id] = {job.id, job.turn, {}, from_ms};
+}
+
 void Claims::remove(JobId id) {
+  for (auto& [location, claims] : racks_) claims.erase(id);
   const auto [first, end] = hosts_of_.equal_range(id);
   for (auto it = first; it != end; ++it) {
     std::vector<RoomClaim>& all = claims_[it->second];
@@ -51,8 +60,7 @@ JobId Claims::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms
   std::vector<const RoomClaim*> binding;
   int64_t from_ms = kNever, due_ms = kNever;
   for (const RoomClaim& claim : on(host)) {
-    if (claim.job == job.id || claim.turn > job.turn || (ends_ms != 0 && ends_ms <= claim.from_ms))
-      continue;
+    if (!is_bound_by(claim, job, ends_ms)) continue;
     if (claim.need.exclusive || need.exclusive) return claim.job;
     binding.push_back(&claim);
     from_ms = std::min(from_ms, claim.from_ms);
@@ -81,6 +89,15 @@ JobId Claims::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms
 JobId Claims::later_blocker_on(const HostSlot& host, int64_t start_ms, int64_t ends_ms) const {
   for (const RoomClaim& claim : on(host))
     if (claim.from_ms > start_ms && (ends_ms == 0 || ends_ms > claim.from_ms)) return claim.job;
+  return 0;
+}
+
+JobId Claims::blocker_of_rack(const std::string& location, int64_t ends_ms,
+                              const Candidate& job) const {
+  const auto found = racks_.find(location);
+  if (found == racks_.end()) return 0;
+  for (const auto& [id, claim] : found->second)
+    if (is_bound_by(claim, job, ends_ms)) return id;
   return 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "scheduler/policy/placement/selector.h"
@@ -30,6 +31,8 @@ class Claims {
 
   void add(const Candidate& job, const Selection& hosts, int64_t from_ms,
            const std::vector<const JobRecord*>& victims);
+  // The job is about to get a host in this rack, which may still be booting.
+  void add_rack(const Candidate& job, const std::string& location, int64_t from_ms);
   void remove(JobId id);
   const std::vector<RoomClaim>& on(const HostSlot& host) const;
 
@@ -40,11 +43,14 @@ class Claims {
   // The same for a job that gets its room from running jobs at start_ms. Claims up to that time do
   // not block it, because it must make room beside them.
   JobId later_blocker_on(const HostSlot& host, int64_t start_ms, int64_t ends_ms) const;
+  // The job that another one would lock out by having this rack to itself until ends_ms, or 0.
+  JobId blocker_of_rack(const std::string& location, int64_t ends_ms, const Candidate& job) const;
 
  private:
   const int64_t now_ms_;
   std::map<uint32_t, std::vector<RoomClaim>> claims_;  // by HostSlot::number
   std::multimap<JobId, uint32_t> hosts_of_;
+  std::map<std::string, std::map<JobId, RoomClaim>> racks_;  // by location
 };
 
 }  // namespace xce::sched

@@ -41,6 +41,10 @@ Refusal Schedule::check_licenses(const Candidate& job, int64_t ends_ms) {
 JobId Schedule::blocker_on(const Candidate& job, const Source& source, const HostSlot& host,
                            const Need& need, int64_t ends_ms) const {
   if (const JobId id = promises_.blocker_on(host, need, ends_ms, job.turn); id != 0) return id;
+  if (job.key->racks.exclusive) {
+    const std::string& rack = view_.hosts().racks().location_of(host.rack);
+    if (const JobId id = claims_.blocker_of_rack(rack, ends_ms, job); id != 0) return id;
+  }
   if (source.taken_ms) {
     const JobId id = claims_.later_blocker_on(host, *source.taken_ms, ends_ms);
     return id != 0 ? id : plan_.blocker_before(host, ends_ms);
@@ -160,7 +164,11 @@ void Schedule::claim_with_pool(const Candidate& job, const Booking& booking) {
     from_ms =
         std::max(from_ms, earliest_on(*share.host, key.of(share), now_ms_, view_.duration_ms(key)));
   }
-  claims_.add(job, hosts, from_ms == kNever ? now_ms_ : from_ms, {});
+  if (from_ms == kNever) from_ms = now_ms_;
+  claims_.add(job, hosts, from_ms, {});
+  for (const auto& [name, tasks] : booking.hosts)
+    if (const Host* const host = view_.pool_hosts().find(name))
+      claims_.add_rack(job, host->location, from_ms);
   promises_.book_licenses(job);
   kept_quotas_.book(job, view_.usage().least_use(key));
 }
