@@ -1,6 +1,10 @@
 // A cluster in which every link is TLS: jobs run through a failover; who has no certificate of its
 // authority, or another one's, is kept out.
 
+#include <sys/stat.h>
+
+#include <filesystem>
+
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "e2e/cluster/fixture.h"
@@ -168,6 +172,23 @@ TEST_F(Tls, ARevokedCertificateIsRefusedAndItsConnectionsEnd) {
   EXPECT_TRUE(logged("the peer's certificate is not accepted: it was revoked"));
   const Finished other = xce(flags(cluster_->user_certificate()), {"jobs"});
   EXPECT_EQ(other.code, 0) << other.err;
+}
+
+TEST_F(Tls, ARejectionIsNotFinalWhileNewFilesAreBeingRead) {
+  ASSERT_NO_FATAL_FAILURE(start_tls(0));
+  const std::string pki = cluster_->dir() + "/pki";
+  ClientTls eve = cluster_->certificate("user", "eve");
+  eve.ca = cluster_->dir() + "/eve-ca.crt";
+  std::filesystem::copy_file(pki + "/ca.crt", eve.ca);
+  Client client(cluster_->masters(), 3000, eve);
+  ASSERT_EQ(run("cli/xce", {"pki", "revoke", pki, "--role", "user", "--name", "eve"}).code, 0);
+  const auto submit = [&] { return client.submit("true", "eve", cluster_->dir()); };
+  ASSERT_TRUE(wait_until([&] { return submit() == -E_XCE_AUTH; }, milliseconds(30000)));
+  // Reading a FIFO without a writer never ends.
+  ASSERT_EQ(mkfifo((eve.ca + ".new").c_str(), 0600), 0);
+  std::filesystem::rename(eve.ca + ".new", eve.ca);
+  EXPECT_TRUE(wait_until([&] { return submit() != -E_XCE_AUTH; }, milliseconds(30000)));
+  EXPECT_LT(submit(), 0);
 }
 
 }  // namespace
