@@ -57,9 +57,7 @@ class PoolPlan {
   // The view also has the starts that the controllers have not confirmed yet.
   bool has_jobs_in_view(const std::string& host) const {
     const auto slot = view_.hosts().hosts().find(host);
-    return slot != view_.hosts().hosts().end() &&
-           std::any_of(slot->second.holds.begin(), slot->second.holds.end(),
-                       [](const auto& hold) { return !hold.second.fence; });
+    return slot != view_.hosts().hosts().end() && slot->second.runs_jobs();
   }
   bool is_idle(const Host& host) const {
     return host.running_jobs == 0 && !has_jobs_in_view(host.attrs.name);

@@ -73,6 +73,7 @@ struct Survey {  // of the usable hosts
   uint64_t capable_tasks = 0, free_tasks = 0;
   size_t drained = 0, unreachable = 0;
   size_t capable_but_away = 0;
+  size_t fenced = 0;    // capable hosts without jobs, in a rack that a job has to itself
   size_t reserved = 0;  // capable hosts, free or busy, that are wholly reserved for others
   const HostReservation* reserved_by = nullptr;
   size_t of_queue = 0, usable_of_queue = 0;
@@ -114,6 +115,7 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
     if (could == 0) continue;
     ++s.capable;
     s.capable_tasks += could;
+    if (!host.idle() && !host.runs_jobs()) ++s.fenced;
     raise(&s.largest_free, host.free, need);
     if (host.total.fraction_ppm_for(need) != 0) {
       s.needs_card = true;
@@ -494,7 +496,11 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
     return {Why::kReservation, kept_words(*s.reserved_by, now_ms)};
   if (busy) {
     const CodedText for_racks = rack_reason(view.hosts(), key, where, now_ms);
-    const CodedText words = for_racks.empty() ? busy_hosts() : for_racks;
+    CodedText words = for_racks.empty() ? busy_hosts() : for_racks;
+    if (s.fenced != 0) {
+      words = with_remark(words, absl::StrCat("; ", plural(s.fenced, "idle host"), " ",
+                                              is_or_are(s.fenced), " in exclusive racks of other jobs"));
+    }
     if (where.most_hosts() == 0) return {Why::kResources, words};
     const uint32_t most = std::max(where.most_hosts(), key.nodes);
     return {Why::kResources, with_remark(words, absl::StrCat("; its limits allow at most ", most,

@@ -20,13 +20,8 @@ void enter_reservation(const std::shared_ptr<const HostReservation>& reservation
   list->insert(std::upper_bound(list->begin(), list->end(), reservation, before), reservation);
 }
 
-bool runs_jobs(const HostSlot& host) {
-  return std::any_of(host.holds.begin(), host.holds.end(),
-                     [](const auto& each) { return !each.second.fence; });
-}
-
 Racks::Member as_member(const HostSlot& host) {
-  return {host.rack, host.usable(), host.usable() ? host.idle() : !runs_jobs(host)};
+  return {host.rack, host.usable(), host.usable() ? host.idle() : !host.runs_jobs()};
 }
 
 HostPool::Listed as_listed(const HostSlot& host) {
@@ -79,6 +74,10 @@ bool HostSlot::excludes_repeatedly(const Owner& job) const {
   return std::any_of(kept.begin(), kept.end(), [&](const auto& each) {
     return each->times.repeats() && !admits(*each, job);
   });
+}
+
+bool HostSlot::runs_jobs() const {
+  return std::any_of(holds.begin(), holds.end(), [](const auto& each) { return !each.second.fence; });
 }
 
 const HostReservation* HostSlot::excludes(const Need& need, int64_t from_ms,
@@ -284,7 +283,7 @@ void HostPool::leave_rack(HostSlot* slot) {
 }
 
 void HostPool::erase_if_unused(HostSlot* slot) {
-  if (slot->joined || runs_jobs(*slot)) return;
+  if (slot->joined || slot->runs_jobs()) return;
   leave_rack(slot);
   unlist(*slot);
   free_numbers_.push_back(slot->number);

@@ -67,6 +67,7 @@ struct HostSlot {
   // Whether new jobs may be placed here.
   bool usable() const { return joined && state == HostState::kUp && !drained; }
   bool idle() const { return holds.empty(); }
+  bool runs_jobs() const;  // unlike idle(), this ignores fences
   bool has_gpus() const { return gpu_state != 0; }
   // Whether the need fits what is free now, exclusiveness included.
   bool fits_now(const Need& need) const { return has_room(need, free, total, idle()); }
