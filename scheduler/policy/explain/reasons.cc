@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -93,9 +94,22 @@ void raise(Amounts* to, const Amounts& amounts, const Need& need) {
   }
 }
 
+// The tasks that a host must take, if the job's other hosts are as large and as many as possible.
+uint64_t least_useful_tasks(const HostPool& pool, const Demand& asks, const Where& where) {
+  const Shape* const shape = asks.shape();
+  if (shape == nullptr || shape->tasks == 0) return 0;
+  const uint64_t other_hosts = where.most_hosts_of(*shape) - 1;
+  uint32_t largest = 0;
+  for (const auto& [name, host] : pool.hosts())
+    if (host.usable() && where.allows(host))
+      largest = std::max(largest, asks.tasks_in(host.total, host.total, true));
+  return shape->tasks - std::min<uint64_t>(shape->tasks, other_hosts * largest);
+}
+
 Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int64_t now_ms,
               int64_t until_ms) {
   Survey s;
+  std::optional<uint64_t> useful_tasks;
   const Need& need = asks.need;
   for (const auto& [name, host] : pool.hosts()) {
     if (!host.joined) continue;
@@ -134,7 +148,8 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
       s.free_tasks += tasks;
     } else if (s.kept == nullptr ||
                kept->times.next(now_ms).end_ms < s.kept->times.next(now_ms).end_ms) {
-      s.kept = kept;
+      if (!useful_tasks) useful_tasks = least_useful_tasks(pool, asks, where);
+      if (could >= *useful_tasks) s.kept = kept;
     }
   }
   return s;
@@ -193,6 +208,19 @@ CodedText busy_words(const Survey& s, const Demand& asks) {
                                  s.largest_free.gres[i].count);
   }
   return code::kWaitingForAllResources(need_words(need));
+}
+
+// Adds why hosts that look free do not help.
+CodedText with_obstacles(const CodedText& busy, const Survey& s, const Demand& asks,
+                         const Where& where) {
+  std::string remark;
+  if (s.fenced != 0)
+    absl::StrAppend(&remark, "; ", plural(s.fenced, "idle host"), " ", is_or_are(s.fenced),
+                    " in exclusive racks of other jobs");
+  if (where.most_hosts() != 0)
+    absl::StrAppend(&remark, "; its limits allow at most ",
+                    plural(std::max(where.most_hosts(), asks.nodes), "host"));
+  return with_remark(busy, remark);
 }
 
 CodedText limit_words(const View& view, const ClassKey& key, const Limit& limit, int64_t now_ms) {
@@ -456,7 +484,9 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
   const PartReasons of_parts = explain_parts(view, key, where, until_ms, looks);
   if (!of_parts.impossible.empty()) return {Why::kNoHost, of_parts.impossible};
   if (CodedText why = too_few_hosts(view, key, s); !why.empty()) return {Why::kNoHost, std::move(why)};
-  const auto busy_hosts = [&] { return key.parts() == 0 ? busy_words(s, key) : of_parts.busy; };
+  const auto busy_hosts = [&] {
+    return with_obstacles(key.parts() == 0 ? busy_words(s, key) : of_parts.busy, s, key, where);
+  };
   const Shape* const shape = key.shape();
   if (shape != nullptr && shape->wanted > shape->max_nodes)
     return {Why::kNoHost, code::kRequiredHostsExceedMaximum(shape->max_nodes)};
@@ -496,15 +526,7 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
     return {Why::kReservation, kept_words(*s.reserved_by, now_ms)};
   if (busy) {
     const CodedText for_racks = rack_reason(view.hosts(), key, where, now_ms);
-    CodedText words = for_racks.empty() ? busy_hosts() : for_racks;
-    if (s.fenced != 0) {
-      words = with_remark(words, absl::StrCat("; ", plural(s.fenced, "idle host"), " ",
-                                              is_or_are(s.fenced), " in exclusive racks of other jobs"));
-    }
-    if (where.most_hosts() == 0) return {Why::kResources, words};
-    const uint32_t most = std::max(where.most_hosts(), key.nodes);
-    return {Why::kResources, with_remark(words, absl::StrCat("; its limits allow at most ", most,
-                                                             " host", plural_suffix(most)))};
+    return {Why::kResources, for_racks.empty() ? busy_hosts() : with_obstacles(for_racks, s, key, where)};
   }
   return {};
 }

@@ -6,6 +6,7 @@
 #ifndef XCE_SCHEDULER_POLICY_HOSTS_HOST_POOL_H_
 #define XCE_SCHEDULER_POLICY_HOSTS_HOST_POOL_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -100,6 +101,9 @@ class Where {
   Where without_racks() const;
   // The limit on hosts for a job whose tasks could use more. 0: there is none.
   uint32_t most_hosts() const { return most_hosts_; }
+  uint32_t most_hosts_of(const Shape& shape) const {
+    return most_hosts() == 0 ? shape.max_nodes : std::max(shape.nodes, most_hosts());
+  }
   Where with_most_hosts(uint32_t count) const;
   // Whether a job that asks to spread its tasks must fill its hosts instead.
   bool is_packed() const { return is_packed_; }

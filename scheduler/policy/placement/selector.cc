@@ -119,7 +119,7 @@ class Search {
 
   Shape limited_shape() const {
     Shape shape = *asks_.shape();
-    if (where_.most_hosts() != 0) shape.max_nodes = std::max(shape.nodes, where_.most_hosts());
+    shape.max_nodes = where_.most_hosts_of(shape);
     if (where_.is_packed()) shape.spread = false;
     if (supply_.most_hosts == 0) return shape;
     shape.spread = false;
