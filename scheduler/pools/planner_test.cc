@@ -240,6 +240,22 @@ TEST_F(PlannerTest, SaysWhyNoPoolHelps) {
             "no host has 16 cpus (the largest has 1); no pool can start the hosts that it needs");
 }
 
+TEST_F(PlannerTest, SaysThatNoPoolHasRoomForAllTasks) {
+  pool("a", 2);
+  options(1, 1, [](JobOptions& asked) { asked.tasks = 9; });
+  options(2, 1, [](JobOptions& asked) {
+    asked.tasks = 5;
+    asked.max_nodes = 1;
+  });
+  options(3, 1, [](JobOptions& asked) { asked.tasks = 8; });
+  EXPECT_EQ(plan(), "start a-1, start a-2");
+  EXPECT_EQ(reason(1), "no pool can start the hosts that it needs");
+  EXPECT_EQ(reason(2), "no pool can start the hosts that it needs");
+  options(4, 1, [](JobOptions& asked) { asked.tasks = 8; });
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(why(4), Why::kResources);
+}
+
 TEST_F(PlannerTest, NamesTheRackOptionsThatNoPoolMeets) {
   pool("a");
   Policy policy;

@@ -1,6 +1,8 @@
 #include "scheduler/policy/explain/pool_reason.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
 #include <optional>
 
 #include "libxce/codes/pools.h"
@@ -69,6 +71,31 @@ size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, c
   return count;
 }
 
+// Whether the job's tasks would fit on as many hosts as it may have, if the pools started theirs.
+bool could_fit_tasks(const View& view, const ClassKey& key, const Where& where, size_t* looks) {
+  const Shape* const shape = key.shape();
+  if (shape == nullptr || shape->tasks == 0) return true;
+  uint32_t hosts_left = where.most_hosts_of(*shape);
+  std::map<uint32_t, uint32_t, std::greater<>> hosts_by_tasks;
+  const HostReservation* ignored = nullptr;
+  for (const Pool* const pool : view.rules().pools()) {
+    const Amounts total = Amounts::of(shape_of(*pool, ""));
+    hosts_by_tasks[key.tasks_in(total, total, true)] += suitable_hosts(
+        view, *pool, key, nullptr, std::min(pool->max_hosts, hosts_left), &ignored, looks);
+  }
+  if (looks != nullptr) *looks += view.hosts().hosts().size();
+  for (const auto& [name, host] : view.hosts().hosts())
+    if (host.usable() && where.allows(host) && view.pool_hosts().find(name) == nullptr)
+      ++hosts_by_tasks[key.tasks_in(host.total, host.total, true)];
+  uint64_t room = 0;
+  for (const auto& [tasks, hosts] : hosts_by_tasks) {
+    const uint32_t taken = std::min(hosts, hosts_left);
+    room += uint64_t{taken} * tasks;
+    hosts_left -= taken;
+  }
+  return room >= shape->tasks;
+}
+
 // Whether the job, and each of its parts, would have enough hosts if the pools started all theirs.
 bool could_have_enough_hosts(const View& view, const ClassKey& key, size_t* looks) {
   const auto has_enough = [&](const Demand& asks, const Where& where, const Part* only) {
@@ -89,7 +116,7 @@ bool could_have_enough_hosts(const View& view, const ClassKey& key, size_t* look
   const Where where = view.where(key);
   for (uint32_t i = 0; i < key.parts(); ++i)
     if (!has_enough(key.part(i), where.of_part(i), &key.terms->parts[i])) return false;
-  return has_enough(key, where, nullptr);
+  return has_enough(key, where, nullptr) && could_fit_tasks(view, key, where, looks);
 }
 
 // Adds to the reason that the hosts give why the pools do not help either.
