@@ -113,7 +113,7 @@ class Site:
         code, said = host.run(command, user)
         print(said, flush=True)
         if code != 0:
-            self.fail(f"'{command}' on {name} ended with {code}")
+            self.fail(f"'{command}' on {name} ended with {code}: {said}")
         return said
 
     def refuses(self, words, user, name, command):
