@@ -42,8 +42,8 @@ TEST(Planning, RareSitesFollowTheManual) {
 // Bookings of a booting host that could alternate, tasks that fit only on too many hosts, a host
 // that joins or boots in an exclusive rack, and a reserved host that is too small to matter.
 TEST(Planning, RareSitesOfEveryKindFollowTheManual) {
-  for (const uint64_t seed :
-       std::vector<uint64_t>{7321095, 7321413, 7331000, 32000144, 32001093, 32001373, 32001632, 20270101003480})
+  for (const uint64_t seed : std::vector<uint64_t>{7321095, 7321413, 7331000, 32000144, 32001093,
+                                                   32001373, 32001632, 20270101003480})
     for (const Site& site : sites_of(seed))
       for (const Finding& finding : run_site(site).findings)
         ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;

@@ -256,6 +256,19 @@ TEST_F(PlannerTest, SaysThatNoPoolHasRoomForAllTasks) {
   EXPECT_EQ(why(4), Why::kResources);
 }
 
+TEST_F(PlannerTest, NamesTheLimitOrReservationThatLeavesTooFewHostsForTasks) {
+  pool("a", 3);
+  view.put_reservation({"r", {"a-3"}, 0, now_ms, now_ms + 600'000, {"bob"}});
+  Quota quota;
+  quota.max_hosts = 1;
+  account("small", "", 1, quota);
+  options(1, 1, [](JobOptions& asked) { asked.tasks = 12; });
+  options(2, 1, [](JobOptions& asked) { asked.tasks = 8; }).spec.account = "small";
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(why(1), Why::kReservation);
+  EXPECT_EQ(reason(2), "no pool can start the hosts that it needs within its limit on hosts");
+}
+
 TEST_F(PlannerTest, NamesTheRackOptionsThatNoPoolMeets) {
   pool("a");
   Policy policy;

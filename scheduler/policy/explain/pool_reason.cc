@@ -72,16 +72,16 @@ size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, c
 }
 
 // Whether the job's tasks would fit on as many hosts as it may have, if the pools started theirs.
-bool could_fit_tasks(const View& view, const ClassKey& key, const Where& where, size_t* looks) {
+bool could_fit_tasks(const View& view, const ClassKey& key, const Where& where,
+                     const HostReservation** in_the_way, size_t* looks) {
   const Shape* const shape = key.shape();
   if (shape == nullptr || shape->tasks == 0) return true;
   uint32_t hosts_left = where.most_hosts_of(*shape);
   std::map<uint32_t, uint32_t, std::greater<>> hosts_by_tasks;
-  const HostReservation* ignored = nullptr;
   for (const Pool* const pool : view.rules().pools()) {
     const Amounts total = Amounts::of(shape_of(*pool, ""));
     hosts_by_tasks[key.tasks_in(total, total, true)] += suitable_hosts(
-        view, *pool, key, nullptr, std::min(pool->max_hosts, hosts_left), &ignored, looks);
+        view, *pool, key, nullptr, std::min(pool->max_hosts, hosts_left), in_the_way, looks);
   }
   if (looks != nullptr) *looks += view.hosts().hosts().size();
   for (const auto& [name, host] : view.hosts().hosts())
@@ -97,7 +97,8 @@ bool could_fit_tasks(const View& view, const ClassKey& key, const Where& where, 
 }
 
 // Whether the job, and each of its parts, would have enough hosts if the pools started all theirs.
-bool could_have_enough_hosts(const View& view, const ClassKey& key, size_t* looks) {
+bool could_have_enough_hosts(const View& view, const ClassKey& key,
+                             const HostReservation** in_the_way, size_t* looks) {
   const auto has_enough = [&](const Demand& asks, const Where& where, const Part* only) {
     size_t hosts = 0;
     const HostReservation* ignored = nullptr;
@@ -116,7 +117,8 @@ bool could_have_enough_hosts(const View& view, const ClassKey& key, size_t* look
   const Where where = view.where(key);
   for (uint32_t i = 0; i < key.parts(); ++i)
     if (!has_enough(key.part(i), where.of_part(i), &key.terms->parts[i])) return false;
-  return has_enough(key, where, nullptr) && could_fit_tasks(view, key, where, looks);
+  return has_enough(key, where, nullptr) &&
+         could_fit_tasks(view, key, where.with_most_hosts(0), in_the_way, looks);
 }
 
 // Adds to the reason that the hosts give why the pools do not help either.
@@ -157,7 +159,8 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
       crowded = pool;
     }
   }
-  if (hosts == 0 || (reason.why == Why::kNoHost && !could_have_enough_hosts(view, key, looks))) {
+  if (hosts == 0 ||
+      (reason.why == Why::kNoHost && !could_have_enough_hosts(view, key, &in_the_way, looks))) {
     if (reason.why == Why::kResources) return reason;
     if (in_the_way != nullptr) return {Why::kReservation, kept_words(*in_the_way, view.now_ms())};
     return {reason.why, without_pools(view, key, reason.words)};
@@ -183,6 +186,11 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
   on_new_host.host_names = {""};
   if (const Limit limit = limit_for(view, key, on_new_host))
     return {limit.why, limit_reason(view, limit)};
+  if (const Where where = view.where(key);
+      where.most_hosts() != 0 && !could_fit_tasks(view, key, where, &in_the_way, looks)) {
+    const CodedText words = code::kNoPoolSuits();
+    return {Why::kResources, words.with_text(words.text() + " within its limit on hosts")};
+  }
   if (crowded != nullptr)
     return {Why::kResources, code::kWaitingForPoolRoom(crowded->name, crowded->max_hosts)};
   return {Why::kResources,

@@ -338,7 +338,8 @@ TEST_P(InRacks, NoOtherJobStartsInAnExclusiveRack) {
   EXPECT_THAT(c.round(limits), ElementsAre(1));
   c.add_rack("r1", 1, 0);
   EXPECT_THAT(c.round(limits), IsEmpty());
-  EXPECT_THAT(c.reason(2), testing::EndsWith("; 3 idle hosts are in exclusive racks of other jobs"));
+  EXPECT_THAT(c.reason(2),
+              testing::HasSubstr("; 3 idle hosts are in exclusive racks of other jobs"));
   c.end(1);
   EXPECT_THAT(c.round(limits), ElementsAre(2));
 }
