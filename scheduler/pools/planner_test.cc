@@ -253,7 +253,7 @@ TEST_F(PlannerTest, SaysThatNoPoolHasRoomForAllTasks) {
   EXPECT_EQ(reason(2), "no pool can start the hosts that it needs");
   options(4, 1, [](JobOptions& asked) { asked.tasks = 8; });
   EXPECT_EQ(plan(), "");
-  EXPECT_EQ(why(4), Why::kResources);
+  EXPECT_EQ(why(4), Why::kPriority);  // behind job 3
 }
 
 TEST_F(PlannerTest, NamesTheLimitOrReservationThatLeavesTooFewHostsForTasks) {
