@@ -394,8 +394,10 @@ TEST_F(AgentTest, OutputIsReadThroughTheController) {
 }
 
 TEST_F(AgentTest, WhatAJobUsesIsToldWhileItRuns) {
-  daemon_->link.dispatch(17, 1, until("stop"), data_);
+  daemon_->link.dispatch(17, 1, {"sh", "-c", "echo up; while [ ! -e stop ]; do sleep 0.01; done"}, data_);
   ASSERT_TRUE(reaches(17, JobState::kRunning));
+  // Right after exec, the shell has almost no memory.
+  ASSERT_TRUE(eventually([&] { return read_small_file(data_ + "/xce-17.out") == "up\n"; }));
   const auto ask = [&](JobId job) {
     size_t before = 0;
     with_cluster([&] { before = cluster_.output_answers.size(); });
