@@ -3,12 +3,14 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "controller/state/attempts_testutil.h"
 #include "controller/state/snapshot.h"
+#include "libxce/accounting/budget.h"
 
 namespace xce::state {
 namespace {
@@ -148,6 +150,25 @@ TEST_F(Racks, AnExclusiveJobKeepsOthersOutOfItsRacksUntilItEnds) {
   EXPECT_TRUE(permits({"n5"}));
   c.end(id, JobState::kCompleted);
   EXPECT_TRUE(permits({"n2"}));
+}
+
+TEST_F(Racks, AnExclusiveJobStopsPayingForEachHostThatItLoses) {
+  c.upgrade_to(kVersion06);
+  options.exclusive_racks = true;
+  Recovery recovery;
+  recovery.no_kill = true;
+  JobSpec spec = job_on(3);
+  spec.recovery = recovery;
+  c.start(spec, {"n1", "n2", "n3"});
+  for (const char* const host : {"n2", "n3"}) {
+    c.pass(100'000);
+    c.silence(host);
+    c.give_up(HostAction::kTimeOut, host);
+  }
+  c.pass(100'000);
+  std::optional<LedgerKey> position;
+  const LedgerRow row = read_ledger(c.state.ledger(), {}, c.time_ms, &position).rows.at(0);
+  EXPECT_EQ(used_seconds(row.used, "node"), 300u + 200 + 100);
 }
 
 TEST_F(Racks, ASnapshotKeepsTheTopologyAndTheExclusiveRacks) {

@@ -111,7 +111,7 @@ bool is_metered(const Tables& tables, const Job& job) {
 
 void start_meter(Tables& tables, const Job& job, int64_t from_ms) {
   tables.ledger.start(job.id, ledger_key_of(tables, job.spec), billing_weights_of(tables, job.spec),
-                      billed_allocs(tables, job.spec, job.allocs), ledger_time(from_ms),
+                      billed_allocs(tables, job, job.allocs), ledger_time(from_ms),
                       tables.follows(rule::kFootprints));
 }
 
@@ -205,7 +205,7 @@ void charge_dropped_host(ApplyContext& context, const Job& job, const Alloc& dro
   for (const Alloc& alloc : job.allocs)
     if (alloc.host != dropped.host) kept.push_back(alloc);
   const int64_t seconds = charged_seconds(context, job, dropped.host, true, context.now_ms);
-  kept = billed_allocs(tables, job.spec, kept);
+  kept = billed_allocs(tables, job, kept);
   charge_budgets(context, job.spec, tables.ledger.release(job.id, kept, {seconds}), seconds);
 }
 

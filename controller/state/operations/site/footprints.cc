@@ -46,10 +46,18 @@ class StoredHosts : public HostInventory {
 
 }  // namespace
 
-std::vector<Alloc> billed_allocs(const Tables& tables, const JobSpec& spec,
+std::vector<Alloc> billed_allocs(const Tables& tables, const Job& job,
                                  const std::vector<Alloc>& allocs) {
   if (!tables.follows(rule::kFootprints)) return allocs;
-  return footprint_of(allocs, exclusivity_of(spec), StoredHosts(tables));
+  std::vector<Alloc> billed = footprint_of(allocs, exclusivity_of(job.spec), StoredHosts(tables));
+  if (billed.size() == allocs.size()) return billed;
+  std::set<std::string_view> lost;
+  for (const Alloc& alloc : job.attempts->dropped_allocs) lost.insert(alloc.host);
+  for (const Alloc& alloc : job.allocs) lost.insert(alloc.host);
+  for (const Alloc& alloc : allocs) lost.erase(alloc.host);
+  const auto is_lost = [&lost](const Alloc& alloc) { return lost.count(alloc.host) != 0; };
+  billed.erase(std::remove_if(billed.begin(), billed.end(), is_lost), billed.end());
+  return billed;
 }
 
 Alloc billed_share(const Tables& tables, const JobSpec& spec, const Alloc& alloc) {

@@ -10,8 +10,9 @@ namespace xce::state {
 
 struct Tables;
 
-// What a job with these allocations pays for.
-std::vector<Alloc> billed_allocs(const Tables& tables, const JobSpec& spec,
+// What the job pays for with these of its allocations. That excludes the hosts that it has lost, even
+// if they are in its exclusive racks.
+std::vector<Alloc> billed_allocs(const Tables& tables, const Job& job,
                                  const std::vector<Alloc>& allocs);
 // The part of that on one host.
 Alloc billed_share(const Tables& tables, const JobSpec& spec, const Alloc& alloc);
