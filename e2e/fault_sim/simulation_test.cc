@@ -118,7 +118,12 @@ TEST_F(SimulationTest, PoolsNeitherLeakNorRepeatInstancesWithAFaultyProvider) {
 }
 
 TEST_F(SimulationTest, ASlowHostClockLowersTheBillAfterAnOutage) {
-  EXPECT_EQ(simulate_pools(72000303).wrong, "");
+  EXPECT_EQ(simulate_pools(72000303).wrong, "") << "of the controllers";
+  EXPECT_EQ(simulate_pools(125).wrong, "") << "of the job's first host";
+}
+
+TEST_F(SimulationTest, AJobWithExclusiveRacksDoesNotPayForALostHost) {
+  EXPECT_EQ(simulate_pools(206).wrong, "");
 }
 
 TEST_F(SimulationTest, TheBootTimeThatAStartChargesMayExceedABudget) {

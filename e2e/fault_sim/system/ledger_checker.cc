@@ -45,14 +45,15 @@ void LedgerChecker::pass(uint64_t seconds) {
   }
 }
 
-LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, bool counts_fractions,
+LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, const Holding& holding,
                                                  bool most) const {
   std::map<std::string, Amounts> by_host;
   const auto count = [&](const std::string& host, uint64_t cpus, uint64_t memory_mb,
                          const std::vector<Gres>& all) {
     uint64_t gpu_ppm = 0;
     for (const Gres& gres : all)
-      gpu_ppm += counts_fractions && gres.fraction_ppm != 0 ? gres.fraction_ppm : gres.count * kPpm;
+      gpu_ppm += holding.counts_fractions && gres.fraction_ppm != 0 ? gres.fraction_ppm
+                                                                    : gres.count * kPpm;
     const Amounts amounts{cpus, memory_mb, 1, gpu_ppm};
     for (size_t i = 0; i < amounts.size(); ++i)
       by_host[host][i] = std::max(by_host[host][i], amounts[i]);
@@ -67,7 +68,8 @@ LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, bool counts_fra
   for (const auto& [name, host] : scene_.state.hosts()) {
     const bool is_there = host.state != HostState::kGone,
                was_there = hosts_before_.count(name) != 0;
-    const bool counts = is_there == was_there ? is_there : most;
+    const bool counts =
+        holding.placed_on.count(name) == 0 && (is_there == was_there ? is_there : most);
     const bool is_blocked = by_host.count(name) != 0 ? job.spec.exclusive || !racks.empty()
                                                      : racks.count(host.location) != 0 && counts;
     if (is_blocked && scene_.state.version() >= kFootprintVersion)
@@ -91,11 +93,14 @@ void LedgerChecker::job_changed(const Job& job) {
   Holding& holding = it->second;
   holding.open = true;
   holding.paused = job.attempts->paused_at_ms != 0;
+  if (scene_.state.hosts().at(job.allocs.front().host).state >= HostState::kUnreachable)
+    holding.was_unreachable = true;
   // A job pays at the rates of its start, less the hosts that it has lost.
   if (std::exchange(holding.hosts, job.allocs.size()) != job.allocs.size()) {
     if (fresh) holding.counts_fractions = scene_.state.version() >= kFootprintVersion;
+    for (const Alloc& alloc : job.allocs) holding.placed_on.insert(alloc.host);
     for (Amounts* const rates : {&holding.least, &holding.most}) {
-      const Amounts blocked = blocked_by(job, holding.counts_fractions, rates == &holding.most);
+      const Amounts blocked = blocked_by(job, holding, rates == &holding.most);
       for (size_t i = 0; i < kResources.size(); ++i)
         (*rates)[i] = fresh ? blocked[i] : std::min((*rates)[i], blocked[i]);
     }
@@ -108,15 +113,16 @@ void LedgerChecker::job_changed(const Job& job) {
   holding.shortest_limit_s = limit_s;
 }
 
-// After an outage, the measured run time holds as soon as it is reported, although the attempt may
-// keep its hosts. A host's slow clock then looks like a step of the controllers' clocks.
+// After an outage of the controllers or of the first host, the measured run time holds as soon as it
+// is reported, although the attempt may keep its hosts. A host's slow clock then looks like a step
+// of the controllers' clocks.
 uint64_t LedgerChecker::seconds_lost_by_host(const Job& job) const {
   if (job.usage->wall_ms == 0) return 0;
   const AttemptFacts& attempt = scene_.history.jobs.at(job.id).attempts.at(job.attempt);
   const Execution* const script = attempt.script();
-  if (script == nullptr || script->alive() ||
-      !scene_.troubles.any(Trouble::kControllers, "", attempt.placed))
-    return 0;
+  const bool was_unseen = holdings_.at({job.id, job.attempt}).was_unreachable ||
+                          scene_.troubles.any(Trouble::kControllers, "", attempt.placed);
+  if (script == nullptr || script->alive() || !was_unseen) return 0;
   const uint64_t lost = earlier(script->ended - script->started, job.usage->wall_ms * kMs);
   return lost < kSecond ? 0 : (lost + kSecond - 1) / kSecond;
 }

@@ -39,14 +39,16 @@ class LedgerChecker {
     Amounts least{}, most{}, sum{};  // per second, and the sum of `most`
     uint64_t held_s = 0, shortest_limit_s = UINT64_MAX;
     uint64_t ran_s = 0;   // in true time, if nothing disturbed it
-    uint64_t slow_s = 0;  // that its host's clock has lost while the script ran through an outage
+    uint64_t slow_s = 0;  // that its host's clock has lost while the script ran, partly unseen
     size_t hosts = 0;
+    std::set<std::string> placed_on;  // including the hosts that it has lost
+    bool was_unreachable = false;     // its first host
     bool open = false, paused = false, counts_fractions = false;
   };
 
   void pass(uint64_t seconds);
   // A host of the job's racks that came or went in this entry counts only for the `most`.
-  Amounts blocked_by(const Job& job, bool counts_fractions, bool most) const;
+  Amounts blocked_by(const Job& job, const Holding& holding, bool most) const;
   void job_changed(const Job& job);
   void follow_boots(uint64_t seconds);
   uint64_t seconds_lost_by_host(const Job& job) const;
