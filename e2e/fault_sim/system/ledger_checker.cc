@@ -19,6 +19,10 @@ void LedgerChecker::applied(const state::Applied& applied,
   for (const Event& event : applied.events)
     if (const auto* const job = std::get_if<Job>(&event); job != nullptr && !job->spec.step)
       job_changed(*job);
+  for (auto& [id, holding] : holdings_)
+    if (holding.open &&
+        scene_.state.hosts().at(holding.first_host).state >= HostState::kUnreachable)
+      holding.was_unreachable = true;
   hosts_before_.clear();
   for (const auto& [name, host] : scene_.state.hosts())
     if (host.state != HostState::kGone) hosts_before_.insert(name);
@@ -93,8 +97,6 @@ void LedgerChecker::job_changed(const Job& job) {
   Holding& holding = it->second;
   holding.open = true;
   holding.paused = job.attempts->paused_at_ms != 0;
-  if (scene_.state.hosts().at(job.allocs.front().host).state >= HostState::kUnreachable)
-    holding.was_unreachable = true;
   // A job pays at the rates of its start, less the hosts that it has lost.
   if (std::exchange(holding.hosts, job.allocs.size()) != job.allocs.size()) {
     if (fresh) holding.counts_fractions = scene_.state.version() >= kFootprintVersion;
@@ -110,12 +112,13 @@ void LedgerChecker::job_changed(const Job& job) {
     return;
   }
   holding.key = {job.spec.account, job.spec.user, job.spec.queue};
+  holding.first_host = job.allocs.front().host;
   holding.shortest_limit_s = limit_s;
 }
 
-// After an outage of the controllers or of the first host, the measured run time holds as soon as it
-// is reported, although the attempt may keep its hosts. A host's slow clock then looks like a step
-// of the controllers' clocks.
+// After an outage of the controllers or of the first host, the measured run time holds as soon as
+// it is reported, although the attempt may keep its hosts. A host's slow clock then looks like a
+// step of the controllers' clocks.
 uint64_t LedgerChecker::seconds_lost_by_host(const Job& job) const {
   if (job.usage->wall_ms == 0) return 0;
   const AttemptFacts& attempt = scene_.history.jobs.at(job.id).attempts.at(job.attempt);

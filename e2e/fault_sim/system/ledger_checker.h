@@ -41,6 +41,7 @@ class LedgerChecker {
     uint64_t ran_s = 0;   // in true time, if nothing disturbed it
     uint64_t slow_s = 0;  // that its host's clock has lost while the script ran, partly unseen
     size_t hosts = 0;
+    std::string first_host;
     std::set<std::string> placed_on;  // including the hosts that it has lost
     bool was_unreachable = false;     // its first host
     bool open = false, paused = false, counts_fractions = false;

@@ -10,8 +10,8 @@ namespace xce::state {
 
 struct Tables;
 
-// What the job pays for with these of its allocations. That excludes the hosts that it has lost, even
-// if they are in its exclusive racks.
+// What the job pays for with these of its allocations. That excludes the hosts that it has lost,
+// even if they are in its exclusive racks.
 std::vector<Alloc> billed_allocs(const Tables& tables, const Job& job,
                                  const std::vector<Alloc>& allocs);
 // The part of that on one host.
