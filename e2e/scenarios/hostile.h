@@ -14,6 +14,7 @@
 #include "controller/service/testing/test_client.h"
 #include "e2e/cluster/fixture.h"
 #include "e2e/cluster/run.h"
+#include "e2e/cluster/sanitized.h"
 #include "xce/errnox.h"
 
 namespace xce::e2e {
@@ -36,6 +37,7 @@ class HostileTest : public ClusterTest {
     options.controller_args = std::move(controller_args);
     options.worker_args = std::move(worker_args);
     start(options);
+    if (kSanitized && !HasFatalFailure()) idle_mb_ = memory_peak_mb();
   }
 
   // A connection that has said hello, by whatever it says it is.
@@ -105,17 +107,20 @@ class HostileTest : public ClusterTest {
     const auto found = jobs.find(job);
     return found == jobs.end() ? XCE_JOB_LOST : found->second.state;
   }
-  // The most memory that the controller has had, in MiB.
+  // The most memory that the controller has had, in MiB. With a sanitizer, only its growth.
   int64_t memory_peak_mb() {
     const std::string status =
         read_file(absl::StrCat("/proc/", cluster_->controller(0).pid(), "/status"));
     const size_t at = status.find("VmHWM:");
-    return at == std::string::npos ? -1 : std::stoll(status.substr(at + 6)) / 1024;
+    return at == std::string::npos ? -1 : std::stoll(status.substr(at + 6)) / 1024 - idle_mb_;
   }
   Finished xce(std::vector<std::string> args) {
     return run("cli/xce", args, {"XCE_MASTERS=" + cluster_->masters(), "NO_COLOR=1"}, "",
                milliseconds(kAnswerMs));
   }
+
+ private:
+  int64_t idle_mb_ = 0;
 };
 
 }  // namespace xce::e2e

@@ -35,10 +35,12 @@ class HostileLoad : public HostileTest {
   double wait_ms(const std::function<void(TestClient*)>& attack) {
     std::atomic<bool> stop{false};
     std::vector<std::thread> threads;
-    for (int i = 0; attack && i < kConnections; ++i)
-      threads.emplace_back([&] {
-        auto client = mallory();
-        while (!stop && client->connected()) attack(client.get());
+    // All connect first, or the user's own load could keep the last ones from taking part.
+    std::vector<std::unique_ptr<TestClient>> clients;
+    for (int i = 0; attack && i < kConnections; ++i) clients.push_back(mallory());
+    for (const auto& each : clients)
+      threads.emplace_back([&, client = each.get()] {
+        while (!stop && client->connected()) attack(client);
       });
     std::vector<double> waits;
     Client ann(cluster_->masters(), kAnswerMs);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/testing/test_client.h"
 #include "e2e/cluster/fixture.h"
 
 namespace xce::e2e {
@@ -46,6 +47,17 @@ class LargeState : public ClusterTest {
     spec.hold = true;
     spec.work_dir = cluster_->dir().c_str();
     if (client->submit(spec) <= 0) ADD_FAILURE() << "a submission failed";
+  }
+  // The last log entry that this controller has applied, or 0 if it does not answer.
+  uint64_t applied_by(int node) {
+    const std::string address = cluster_->address(node);
+    service::testing::TestClient client(
+        static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1))));
+    client.hello(Role::kUser);
+    const auto answer =
+        client.call([](wire::Request::Builder request) { request.initOp().setClusterStatus(); });
+    if (answer == nullptr || answer->reply().getStatus() != 0) return 0;
+    return answer->reply().getBody().getCluster().getApplied();
   }
   // Resident memory of a controller in MB.
   int memory_mb(int node) {
@@ -85,7 +97,7 @@ TEST_F(LargeState, AFailoverTakesNoLonger) {
         [&] {
           xce_cluster_status_t* status = nullptr;
           if (xcecli_clusterstatus(client.ctx(), &status) < 0) return false;
-          bool whole = status->nnodes == 3;
+          bool whole = status->nnodes == 3 && applied_by(node) + 10 >= status->commit;
           for (size_t i = 0; i < status->nnodes; ++i)
             whole = whole && (status->nodes[i].id == status->node_id ||
                               (status->nodes[i].connected &&
