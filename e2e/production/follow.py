@@ -74,6 +74,8 @@ class Host:
         shell = ["bash", "-c", f"cd ~ || exit; {command}"]
         home = "/root" if user == "root" else f"/home/{user}"
         who = ["env", "-i", f"HOME={home}", f"USER={user}", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
+        # OpenSSL's defaults: five hosts share the CPUs, and a site may configure a slow key exchange.
+        who.append("OPENSSL_CONF=/dev/null")
         if user != "root":
             who = ["setpriv", "--reuid", user, "--regid", user, "--init-groups", *who]
         done = subprocess.run(["nsenter", f"--net=/proc/{self.holder.pid}/ns/net", f"--uts=/proc/{self.holder.pid}/ns/uts",
