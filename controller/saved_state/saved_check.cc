@@ -36,6 +36,9 @@ class Parts final : public state::StateSink {
     part("host ", host.attrs.name, encoded_bytes(host), shrunk, holder);
   }
   void outbox(const std::string& host, uint64_t seq) override { part("host ", host, seq); }
+  void removed_worker(const std::string& host, uint64_t instance) override {
+    part("the worker of the removed host ", host, instance);
+  }
   void job(const Job& job, bool requeue_wanted) override {
     part("job ", std::to_string(job.id), encoded_bytes(job, true), job.modify_index, requeue_wanted,
          static_cast<uint64_t>(job.state));

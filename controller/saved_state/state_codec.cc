@@ -123,6 +123,13 @@ class Encoder final : public state::StateSink {
       to.setSeq(seq);
     });
   }
+  void removed_worker(const std::string& host, uint64_t instance) override {
+    emit([&](Record record) {
+      auto to = record.initRemovedWorkers(1)[0];
+      to.setHost(host);
+      to.setInstance(instance);
+    });
+  }
   void job(const Job& from, bool requeue_wanted) override {
     jobs_.push_back({&from, requeue_wanted});
     batch_bytes_ += encoded_bytes(from, true);
@@ -372,6 +379,11 @@ class Decoder {
       case wire::StateRecord::HOSTS:
         each(from.getHosts(), "a host", [&](auto host) {
           to_.host(wire::read<Host>(host.getHost()), host.getShrunk(), host.getHolder());
+        });
+        break;
+      case wire::StateRecord::REMOVED_WORKERS:
+        each(from.getRemovedWorkers(), "the worker of a removed host", [&](auto worker) {
+          to_.removed_worker(string_of(worker.getHost()), worker.getInstance());
         });
         break;
       case wire::StateRecord::OUTBOXES:

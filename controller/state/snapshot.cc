@@ -41,6 +41,7 @@ void State::save(StateSink& sink) const {
   for (const auto& [name, host] : tables.hosts.all())
     sink.host(host, tables.hosts.has_shrunk(name), tables.hosts.exclusive_holder(name));
   for (const auto& [name, seq] : tables.hosts.removed_outboxes()) sink.outbox(name, seq);
+  for (const auto& [name, instance] : tables.removed_workers) sink.removed_worker(name, instance);
   for (const auto& [key, line] : tables.ledger.lines()) sink.ledger_line(key, line);
   for (const auto& [id, meter] : tables.ledger.meters()) sink.meter(id, meter);
   SavedStep step;
@@ -139,6 +140,10 @@ void StateBuilder::host(const Host& host, bool shrunk, JobId holder) {
   Tables& tables = state_->impl_->tables;
   tables.hosts.restore(host, shrunk, holder);
   for (const UnfencedRun& run : host.unfenced) tables.unfenced.add(run);
+}
+
+void StateBuilder::removed_worker(const std::string& host, uint64_t instance) {
+  state_->impl_->tables.removed_workers[host] = instance;
 }
 
 void StateBuilder::outbox(const std::string& host, uint64_t seq) {

@@ -91,10 +91,13 @@ class HostsTest(PoolCase):
         wait_for("the worker exits", lambda: "the pool has stopped" in log.read_text())
         self.assertNotIn(" error ", log.read_text())
 
-    def test_removing_the_host_of_a_running_worker_warns_that_it_returns(self) -> None:
+    def test_removing_the_host_of_a_running_worker_warns_that_it_returns_drained(self) -> None:
         self.cluster.start_worker("fixed")
         said = self.cluster.run("sh", "-c", "xce host remove fixed 2>&1")
         self.assertIn("the host joins again", said)
+        listing = ("sinfo", "-h", "-n", "fixed", "-o", "%T %E")
+        drained = "drained removed while its worker was running"
+        wait_for("the host returns", lambda: drained in self.cluster.run(*listing))
 
     def test_a_refusal_names_a_pool_that_is_switched_off(self) -> None:
         self.add_pool("p", 0)

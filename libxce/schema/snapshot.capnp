@@ -27,6 +27,7 @@ struct StateRecord {
     meter @17 :SavedMeter $Client.since("0.5");
     access @18 :Client.AccessPolicy $Client.since("0.6");
     tokens @19 :List(Client.ApiToken) $Client.since("0.6");  # controller/state/tables/token_table.h
+    removedWorkers @20 :List(SavedRemovedWorker) $Client.since("0.6");
   }
 }
 
@@ -56,6 +57,7 @@ struct SavedTotals {
 
 struct SavedHost { host @0 :Client.Host; shrunk @1 :Bool; holder @2 :UInt64; }
 struct SavedOutbox { host @0 :Text; seq @1 :UInt64; }
+struct SavedRemovedWorker { host @0 :Text; instance @1 :UInt64; }
 struct SavedBody { id @0 :UInt64; script @1 :Data; args @2 :List(Text); env @3 :List(Text); envId @4 :UInt64; }
 struct SavedEnv { id @0 :UInt64; env @1 :List(Text); }
 

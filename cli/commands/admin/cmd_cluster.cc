@@ -151,8 +151,8 @@ absl::StatusOr<int> control_hosts(const Context& context, HostAction action,
   RETURN_IF_ERROR(change_each(context, *session, "hosts", names, false, change).status());
   if (returns) {
     complain(absl::StrCat("warning: if the worker of ", names.front(),
-                          " is still running, the host joins again and gets jobs; in that case, "
-                          "drain it, stop the worker, and remove it again"));
+                          " is still running, the host joins again; in that case, drain it, stop "
+                          "the worker, and remove it again"));
   }
   if (!options.wait) return kOk;
   return wait_until_empty(context, *session, names, options.timeout_ms);

@@ -227,6 +227,8 @@ inline constexpr Rule kHostLimitAtPlacement{kVersion06};
 inline constexpr Rule kLostSteps{kVersion06};
 // A changed job is checked as a new one is: its account, dependencies and warning signal.
 inline constexpr Rule kCheckChangedJobs{kVersion06};
+// A worker that outlives the removal of its host joins again drained (removed_workers.h).
+inline constexpr Rule kRemovedWorkers{kVersion06};
 
 }  // namespace rule
 

@@ -38,6 +38,7 @@ class Sample {
     add_part(tables.keys.all(),
              [this](const auto& entry) { hash_.all(entry.first, entry.second.size()); });
     add_ledger(tables);
+    if (!tables.removed_workers.empty()) add_part(tables.removed_workers, whole);
     return hash_.hash().a;
   }
 

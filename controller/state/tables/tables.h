@@ -47,6 +47,8 @@ struct Tables {
   Ledger ledger;
   JobTable jobs{&queues};
   HostTable hosts;
+  // By host name: the instance of a worker that may have outlived the removal of its host.
+  std::map<std::string, uint64_t> removed_workers;
   Sessions sessions;
   LimitTable limits;
   SubmitKeys keys;

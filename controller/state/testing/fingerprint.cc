@@ -53,6 +53,7 @@ std::string State::fingerprint() const {
   for (const auto& [name, host] : tables.hosts.all()) digest.add(host);
   for (const auto& [name, job] : tables.hosts.exclusive_holders()) digest.all(name, job);
   for (const auto& [name, seq] : tables.hosts.removed_outboxes()) digest.all(name, seq);
+  for (const auto& [name, instance] : tables.removed_workers) digest.all(name, instance);
   for (const auto& [name, queue] : tables.queues) digest.add(queue);
   for (const auto& [name, reservation] : tables.reservations) digest.add(reservation);
   for (const auto& [key, policy] : tables.policies.all()) digest.add(policy);

@@ -31,6 +31,7 @@ namespace xce::sim {
   F(kOwedRestart, "owed-restart")         \
   F(kRecoveryTime, "recovery-time")       \
   F(kReboot, "reboot")                    \
+  F(kRemovedHost, "removed-host")         \
   F(kTimeLimit, "time-limit")             \
   F(kUserHold, "user-hold")               \
   F(kAdminOrder, "admin-order")           \

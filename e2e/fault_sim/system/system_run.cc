@@ -21,6 +21,7 @@
 #include "e2e/fault_sim/system/programs.h"
 #include "e2e/fault_sim/system/racks.h"
 #include "e2e/fault_sim/system/reboot_checks.h"
+#include "e2e/fault_sim/system/removal_checks.h"
 #include "e2e/fault_sim/system/reply_checks.h"
 #include "e2e/fault_sim/system/requests.h"
 #include "e2e/fault_sim/system/role_checks.h"
@@ -61,6 +62,7 @@ class SystemRun {
       if (cloud_) spending_.check_stopped_jobs(applied);
       plan_checks_.applied(entry, applied);
       reboots_.applied(entry, applied);
+      removals_.applied(entry, applied);
       if (cloud_) pool_checks_.applied(entry, applied);
       if (cloud_) cloud_->applied(applied);
     });
@@ -288,6 +290,7 @@ class SystemRun {
   Programs programs_{&scene_};
   HostFaults host_faults_{&scene_};
   RebootChecks reboots_{&scene_, &host_faults_};
+  RemovalChecks removals_{&scene_};
   NoticeChecks notices_{&scene_};
   PoolChecks pool_checks_{&scene_};
   SpendingChecks spending_{&scene_};

@@ -6,6 +6,7 @@
 #include "controller/state/compat/old_texts.h"
 #include "controller/state/operations/commands/instances.h"
 #include "controller/state/operations/commands/reboots.h"
+#include "controller/state/operations/commands/removed_workers.h"
 #include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/epilogs.h"
 #include "controller/state/operations/jobs/gpu_faults.h"
@@ -189,6 +190,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   locate_host(context, *host);
   if (!host->attrs.has_epilog) give_up_epilogs(context, *host);
   host->instance = join.instance;
+  drain_if_removed(context, *host);
   note_return(context, *host);
   host->joined_ms = context.now_ms;
   bring_up(context, *host);
@@ -245,6 +247,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
         return refuse(lost_sight_of(*host) ? code::kLostHostHasJobs(control.name, running)
                                            : code::kHostHasJobs(control.name, running));
       if (!host->instance_of_pool.empty()) return stop_for_user(context, *host, command.who);
+      note_removal(context.tables, *host);
       fence_host(context, *host);
       context.hosts_removed.insert(control.name);
       context.tables.hosts.remove(control.name);
@@ -257,6 +260,7 @@ Result control_host(ApplyContext& context, const Command& command, const HostCon
       else
         give_up_jobs(context, control.name, /*all=*/true);
       if (!host->instance_of_pool.empty()) return stop_for_user(context, *host, command.who);
+      note_removal(context.tables, *host);
       context.hosts.erase(control.name);
       context.hosts_removed.insert(control.name);
       context.tables.hosts.remove(control.name);
