@@ -272,6 +272,41 @@ TEST_F(PartQueues, AWaitingJobCannotBypassALaterLimit) {
   EXPECT_EQ(c.job(held).state, JobState::kHeld);
 }
 
+TEST_F(PartQueues, AJobThatALaterLimitStopsPreemptsNoOther) {
+  cpu.preemptible = gpu.preemptible = true;
+  update_queues();
+  Dispatches decision;
+  decision.epoch = c.state.scheduler().epoch;
+  const JobId waiting = submit().job;
+  for (const char* const host : {"a", "b"}) {
+    JobSpec spec = a_job();
+    spec.queue = "cpu";
+    const JobId victim = c.run(bob(), spec).job;
+    ASSERT_TRUE(starts_on(victim, {host}));
+    decision.evictions.push_back({victim, 1, "preempted", waiting});
+  }
+  const auto stopped = [&] {
+    const Result result = c.run(a_daemon(Role::kScheduler, "s"), decision);
+    int count = 0;
+    for (const Eviction& each : decision.evictions)
+      count += c.job(each.job).desired == Desired::kKill ? 1 : 0;
+    EXPECT_EQ(result.item_status, std::vector<int>(2 - count, E_XCE_STALE));
+    return count;
+  };
+  gpu.max_running = 5;
+  update_queues();
+  EXPECT_EQ(stopped(), 0) << "the job now counts in another queue";
+  cpu.max_running = 5;
+  update_queues();
+  EXPECT_EQ(stopped(), 0);
+  EXPECT_EQ(c.job(waiting).state, JobState::kHeld);
+  EXPECT_EQ(stopped(), 0);
+  cpu.max_running = 0;
+  update_queues();
+  ASSERT_EQ(c.run(root(), JobControl{{waiting}, JobAction::kRelease}).status, 0);
+  EXPECT_EQ(stopped(), 2);
+}
+
 TEST_F(PartQueues, ARequeueChecksTheGroupsOfEachQueue) {
   const JobId parts = submit().job;
   ASSERT_TRUE(starts_on(parts, {"a", "c"}));

@@ -175,7 +175,7 @@ class FakePort : public client::Link {
     always_ = result;
     changed_.notify_all();
   }
-  // Item status for the next dispatch of this job.
+  // Item status for the next dispatch or eviction of this job.
   void refuse_next(JobId id, int status) {
     Lock lock(mutex_);
     refuse_[id] = status;
@@ -320,7 +320,7 @@ class FakePort : public client::Link {
       return 0;
     }
     const auto& all = std::get<Dispatches>(op);
-    return all.items.empty() ? evict(all.epoch, all.evictions)
+    return all.items.empty() ? evict(all.epoch, all.evictions, &result->item_status)
                              : dispatch(all.epoch, all.items, &result->item_status);
   }
   int join(Result* out) {
@@ -395,13 +395,18 @@ class FakePort : public client::Link {
     after_.pop_front();
     return result;
   }
-  int evict(uint64_t epoch, const std::vector<Eviction>& items) {
+  int evict(uint64_t epoch, const std::vector<Eviction>& items, std::vector<int>* item_status) {
     Call call;
     call.epoch = epoch;
     for (const Eviction& item : items) call.jobs.push_back(item.job);
     const int result = next(call);
     if (result < 0) return result;
     for (const Eviction& item : items) {  // stopped at once
+      Lock lock(mutex_);
+      const auto refusal = refuse_.extract(item.job);
+      lock.unlock();
+      item_status->push_back(refusal ? refusal.mapped() : 0);
+      if (refusal) continue;
       Job job = get(item.job);
       job.state = JobState::kPending;
       job.allocs.clear();

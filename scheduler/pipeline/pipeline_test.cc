@@ -514,7 +514,11 @@ TEST_F(PipelineTest, OrWaitsWhereThatIsWanted) {
   EXPECT_EQ(port.get(2).state, JobState::kPending);
 }
 
-TEST_F(PipelineTest, ALowQueueMakesRoomForAHighOne) {
+// The parameter says whether the controllers refuse the first eviction.
+class Evictions : public PipelineTest, public testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(Refused, Evictions, testing::Bool());
+
+TEST_P(Evictions, ALowQueueMakesRoomForAHighOne) {
   port.add_host("h1", 1);
   Queue low, high;
   low.name = "default";
@@ -526,6 +530,7 @@ TEST_F(PipelineTest, ALowQueueMakesRoomForAHighOne) {
   start();
   port.submit(1);
   ASSERT_TRUE(until([&] { return port.dispatched().size() == 1; }));
+  if (GetParam()) port.refuse_next(1, E_XCE_STALE);
   Job job;
   job.id = 2;
   job.spec.user = "bob";

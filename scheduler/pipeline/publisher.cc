@@ -198,7 +198,7 @@ int Publisher::attempt(const Decision& decision, Result* result) {
   if (!decision.dispatches.empty())
     return link_->write(Dispatches{decision.epoch, decision.dispatches, {}}, result);
   if (!decision.evictions.empty())
-    return link_->write(Dispatches{decision.epoch, {}, decision.evictions});
+    return link_->write(Dispatches{decision.epoch, {}, decision.evictions}, result);
   PendReasons reasons{decision.epoch, decision.reasons};
   const int rc = link_->write(reasons);
   if (rc != -E_XCE_INVALID) return rc;
@@ -213,9 +213,18 @@ void Publisher::succeeded(const Decision& decision, const std::vector<int>& item
                           int attempts) {
   ++stats_.published;
   stats_.reasons += decision.reasons.size();
-  stats_.evicted += decision.evictions.size();
-  for (const Eviction& eviction : decision.evictions)
+  bool is_any_spared = false;
+  for (size_t i = 0; i < decision.evictions.size(); ++i) {
+    const Eviction& eviction = decision.evictions[i];
+    if (i < item_status.size() && item_status[i] != 0) {
+      is_any_spared = true;
+      std::lock_guard<std::mutex> lock(shared_->mutex);
+      shared_->view.undo_eviction(eviction.job, eviction.attempt);
+      continue;
+    }
+    ++stats_.evicted;
     log_(XCE_LOG_INFO, absl::StrCat("job ", eviction.job, " ", eviction.reason.text()));
+  }
   stale_in_row_ = 0;
   if (attempts > 1) {
     log_(XCE_LOG_WARN,
@@ -235,7 +244,7 @@ void Publisher::succeeded(const Decision& decision, const std::vector<int>& item
   }
   stats_.dispatched += decision.dispatches.size() - refusals;
   stats_.refused += refusals;
-  if (refusals > 0) replan_();
+  if (refusals > 0 || is_any_spared) replan_();
 }
 
 void Publisher::refused(const Decision& decision, int rc) {

@@ -1,6 +1,7 @@
 #include "controller/state/operations/commands/scheduler.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -158,6 +159,25 @@ void evict(ApplyContext& context, const Eviction& eviction) {
                   bounded_reason(reason_for_owner(context.tables, eviction.reason)));
 }
 
+// No job is stopped for one whose parts' queues would then refuse its start. Returns the status of
+// each eviction, or nothing if none was refused for that reason.
+std::vector<int> evict_all(ApplyContext& context, const std::vector<Eviction>& evictions) {
+  std::map<JobId, bool> may_start;  // asked once, because a refusal can change the job's queue
+  std::vector<int> statuses;
+  for (const Eviction& eviction : evictions) {
+    const auto [answer, is_new] = may_start.emplace(eviction.for_job, true);
+    const Job* const waiting = is_new ? context.tables.jobs.find(eviction.for_job) : nullptr;
+    if (waiting != nullptr && fit::has_part_queues(waiting->spec)) {
+      answer->second = waiting->state == JobState::kPending &&
+                       part_queues_permit_start(context, eviction.for_job);
+    }
+    if (answer->second) evict(context, eviction);
+    statuses.push_back(answer->second ? 0 : E_XCE_STALE);
+  }
+  if (std::count(statuses.begin(), statuses.end(), E_XCE_STALE) == 0) statuses.clear();
+  return statuses;
+}
+
 }  // namespace
 
 Result check_epoch(const Tables& tables, const Command& command, uint64_t epoch) {
@@ -186,7 +206,8 @@ Result join_scheduler(ApplyContext& context, const Command& command) {
 Result dispatch(ApplyContext& context, const Command& command, const Dispatches& dispatches) {
   Result result = check_epoch(context.tables, command, dispatches.epoch);
   if (result.status) return result;
-  for (const Eviction& eviction : dispatches.evictions) evict(context, eviction);
+  std::vector<int> of_evictions = evict_all(context, dispatches.evictions);
+  if (dispatches.items.empty()) result.item_status = std::move(of_evictions);
   for (const Dispatch& item : dispatches.items) {
     result.item_status.push_back(place_one(context, item));
     if (result.item_status.back() == 0) ++result.count;
