@@ -3,6 +3,8 @@
 // one and can then lead.
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/time.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -189,6 +191,26 @@ TEST_F(SnapshotTest, OneThatDoesNotReadBackChangesNothingAndIsTold) {
   propose(60);
   EXPECT_TRUE(wait_for_snapshot(1));
   EXPECT_EQ(trouble(), "");
+}
+
+TEST_P(TakeStep, AProcessThatHangsIsKilledAndReported) {
+  build(1);
+  const std::string flag = cluster_->path() + "/hang";
+  std::ofstream(flag) << "x";
+  cluster_->shared_options().snapshot_hook = [flag, at = GetParam()](SnapshotStep step) {
+    if (step != at || !fs::exists(flag)) return 0;
+    const itimerval soon = {{}, {0, 1000}};
+    if (::alarm(0) != 0) ::setitimer(ITIMER_REAL, &soon, nullptr);  // shortens its timeout
+    return ::pause();
+  };
+  cluster_->start_all();
+  propose(100);
+  const auto trouble = [this] { return node(1).consensus->log().snapshot_trouble; };
+  ASSERT_TRUE(cluster_->run_until([&] { return !trouble().empty(); }));
+  EXPECT_NE(trouble().find("no progress for 10 minutes"), std::string::npos) << trouble();
+  fs::remove(flag);
+  propose(60);
+  EXPECT_TRUE(wait_for_snapshot(1));
 }
 
 // The whole data directory as a kill -9 of the process at that step leaves it.

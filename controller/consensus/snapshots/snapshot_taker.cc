@@ -22,8 +22,12 @@ namespace {
 
 constexpr int kFirstDescriptor = 3;  // standard input, output and error stay
 constexpr size_t kWords = 4096;      // of the child's explanation, at most
+constexpr unsigned kMaxStallMinutes = 10;
 
 // Everything below runs in the child. Exit status: 0, or an errno.
+
+// A child that hangs would prevent all further snapshots, so SIGALRM kills it.
+void note_progress() { ::alarm(kMaxStallMinutes * 60); }
 
 class ChildWriter {
  public:
@@ -44,6 +48,7 @@ class ChildWriter {
     if (fd_ < 0) ::_exit(errno);
   }
   void chunk(ChunkKind kind, std::string_view bytes) {
+    note_progress();
     out_.clear();
     append_chunk(kind, bytes, &chain_, &out_);
     const char* at = out_.data();
@@ -98,8 +103,12 @@ void leave_parent_alone(pid_t parent) {
   }
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(ECANCELED);
-  for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGCHLD, SIGUSR1, SIGUSR2})
+  for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGCHLD, SIGUSR1, SIGUSR2, SIGALRM})
     ::signal(number, SIG_DFL);
+  sigset_t none;
+  ::sigemptyset(&none);
+  ::sigprocmask(SIG_SETMASK, &none, nullptr);
+  note_progress();
   ::signal(SIGXFSZ, SIG_IGN);
   (void)!::nice(10);
 }
@@ -108,7 +117,10 @@ void leave_parent_alone(pid_t parent) {
 absl::Status read_back(const std::string& path, const SnapshotTaker::Check& check) {
   auto reader = SnapshotReader::open(posix_file_system(), path);
   if (!reader.ok()) return reader.status();
-  const absl::Status same = check([&](char* to, size_t n) { return (*reader)->read(to, n); });
+  const absl::Status same = check([&](char* to, size_t n) {
+    note_progress();
+    return (*reader)->read(to, n);
+  });
   absl::Status whole = (*reader)->finish();
   return same.ok() ? whole : same;
 }
@@ -190,6 +202,9 @@ std::optional<absl::Status> ForkingSnapshotTaker::poll() {
                      ". The previous snapshot and the log are kept. Please report this"));
   if (ended > 0 && WIFEXITED(status))
     return file_error(-WEXITSTATUS(status), "write", snapshot_path(directory_, meta_.index));
+  if (ended > 0 && WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM)
+    return absl::AbortedError(absl::StrCat("the snapshot process made no progress for ",
+                                           kMaxStallMinutes, " minutes, and was killed"));
   return absl::AbortedError(
       ended > 0 && WIFSIGNALED(status)
           ? absl::StrCat("the process that wrote the snapshot was killed by signal ",

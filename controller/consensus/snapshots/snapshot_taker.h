@@ -4,7 +4,8 @@
 //
 // The child closes every descriptor at once, so that a primary's connections, port and lock end
 // with its process even while the child lives, and the child dies with its parent. It calls nothing
-// that takes a lock of ours and does not log. Thread: the consensus thread.
+// that takes a lock of ours and does not log. After ten minutes without progress, it is killed.
+// Thread: the consensus thread.
 #ifndef XCE_CONTROLLER_CONSENSUS_SNAPSHOTS_SNAPSHOT_TAKER_H_
 #define XCE_CONTROLLER_CONSENSUS_SNAPSHOTS_SNAPSHOT_TAKER_H_
 
