@@ -276,6 +276,36 @@ def cancelling_filtered_ids(folder: pathlib.Path) -> None:
         cases.sh(f"scancel {array}", folder)
 
 
+def changing_a_row_by_its_id(folder: pathlib.Path) -> None:
+    """The numeric ID of a row is that of one task, so a change says that it omits the others."""
+    array = submit(folder, "-o /dev/null -a 0-9%1 --wrap 'exec sleep 300'")
+    eventually(folder, f"squeue -h -j {array} -t R -o %K", "0")
+    row, pending = int(array) + 1, f"squeue -h -j {array} -t PD"
+    expect(folder, f"{pending} -o %A", str(row))
+    warning = f"warning: job {row} is only one task of array {array}, which has 8 more pending"
+    update = f"scontrol update jobid={row} comment=x"
+    for command in (update, f"scontrol hold {row}", f"scancel {row}"):
+        expect_match(folder, command, warning)
+    expect(folder, f"scancel {array}_9", "")
+    expect(folder, f"scontrol hold {row + 1},{array}_[3-8]", "")
+    expect(folder, f"scontrol release {row + 1},{array}", "")
+    expect(folder, f"{pending} -r -o %A | xargs scancel", "")
+    expect(folder, f"squeue -h -j {array} -o %K", "0")
+    cases.sh(f"scancel {array}", folder)
+
+
+def extending_tasks(folder: pathlib.Path) -> None:
+    """A relative time limit starts from that of the unfinished tasks, and shortens none."""
+    array = submit(folder, "-H -t 5 -o /dev/null -a 0-2 --wrap true")
+    update, limits = f"scontrol update jobid={array}", f"squeue -h -r -j {array} -o %l | xargs"
+    cases.sh(f"{update}_[1-2] timelimit=20", folder)
+    expect_match(folder, f"{update} timelimit=+1", "have different time limits", code=1)
+    expect(folder, limits, "5:00 20:00 20:00")
+    cases.sh(f"scancel {array}_0; {update} timelimit=+1", folder)
+    expect(folder, limits, "21:00 21:00")
+    cases.sh(f"scancel {array}", folder)
+
+
 def cancelling_by_filter(folder: pathlib.Path) -> None:
     """A filter cancels only the tasks that match it, or all of them."""
     cases.sh("sacctmgr -i add account end; sacctmgr -i add user root account=end", folder)
@@ -334,6 +364,8 @@ ALL = [
     steps_in_tasks,
     cancelling_listed_ids,
     cancelling_filtered_ids,
+    changing_a_row_by_its_id,
+    extending_tasks,
     cancelling_by_filter,
     archived_failures,
 ]

@@ -108,6 +108,14 @@ def a_hidden_job_is_cancelled_like_an_unknown_one(folder: pathlib.Path) -> None:
     expect(folder, f"squeue -h -j {number} -o %T", "PENDING")
 
 
+def cancelling_a_row_by_its_id_warns_about_its_other_tasks(folder: pathlib.Path) -> None:
+    array = int(submit(folder, "-H -a 0-9 --wrap true"))
+    warnings = ask("DELETE", f"{API}job/{array + 1}")[1]["warnings"]
+    same(["which has 9 more pending" in one["description"] for one in warnings], [True])
+    for target in (f"{array}_2", array):
+        same(ask("DELETE", f"{API}job/{target}")[1]["warnings"], [])
+
+
 def a_repeated_cancellation_spares_the_next_run(folder: pathlib.Path) -> None:
     for query in ("", "?signal=KILL", "?signal=TERM&flags=FULL_JOB"):
         number = submit(folder, "--requeue --wrap 'sleep 600'")
@@ -194,6 +202,7 @@ ALL = (
     a_signal_arrives,
     a_filter_is_applied_or_refused,
     a_hidden_job_is_cancelled_like_an_unknown_one,
+    cancelling_a_row_by_its_id_warns_about_its_other_tasks,
     a_repeated_cancellation_spares_the_next_run,
     tokens_and_portals,
     commands_print_json,

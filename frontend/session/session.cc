@@ -339,7 +339,7 @@ namespace {
 
 Resolved resolved(const Job& job) {
   const bool array = job.array_id == job.id;
-  return {array ? absl::StrCat(job.id) : id_of(job), job.id, array, job.state};
+  return {array ? absl::StrCat(job.id) : id_of(job), job.id, array, job.state, job.array_id};
 }
 
 // The id of an array's last task that is remembered; 0: there is none.

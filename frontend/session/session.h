@@ -139,6 +139,7 @@ struct Resolved {
   JobId id = 0;                         // of a job; of an array: its id
   bool array = false;                   // the whole array
   JobState state = JobState::kPending;  // of a job
+  JobId array_id = 0;                   // of an array or a task that resolve() has found
 };
 
 // Finds what each reference names; `17[0-2]` gives three. What is not there goes to `missing`.

@@ -17,6 +17,7 @@
 namespace xce::cli {
 
 inline constexpr uint32_t kAliveStates = (1u << static_cast<int>(JobState::kCompleted)) - 1;
+inline constexpr uint32_t kWaitingStates = (1u << static_cast<int>(JobState::kStarting)) - 1;
 inline constexpr uint32_t kEndedStates = ((1u << kJobStates) - 1) & ~kAliveStates;
 // "running,failed", "alive", "ended" as bits of 1 << state.
 absl::StatusOr<uint32_t> parse_states(std::string_view text);

@@ -53,7 +53,6 @@ using Settings = std::vector<Setting>;
 
 constexpr int kSettleMs = 20000;  // for hosts to stop a job, or to let it go on
 constexpr int kLookMs = 50;
-constexpr uint32_t kWaitingStates = bit_of(JobState::kPending) | bit_of(JobState::kHeld);
 constexpr size_t kMostHosts = 10000;
 
 int unsupported(const Setting& setting, const std::string& why = "") {
@@ -142,6 +141,24 @@ JobFilter filter_of(const cli::Resolved& job) {
   else
     filter.ids = {job.id};
   return filter;
+}
+
+// One request gives all tasks the same limit, so a relative change needs them to have the same.
+// Leaves `limit_s` as it is if all tasks have finished.
+absl::Status read_common_time_limit(Session& session, const cli::Resolved& array,
+                                    uint32_t* limit_s) {
+  JobFilter filter = filter_of(array);
+  filter.states = cli::kAliveStates;
+  bool is_first = true, differ = false;
+  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& task) {
+    differ = !std::exchange(is_first, false) && task.spec.time_limit_s != *limit_s;
+    *limit_s = task.spec.time_limit_s;
+    return !differ;
+  }));
+  if (!differ) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the tasks of array ", array.id,
+      " have different time limits; give an absolute TimeLimit, or name single tasks"));
 }
 
 // Until its hosts have suspended the job, or let it go on.
@@ -236,7 +253,8 @@ int control_jobs(const Words& words) {
       control.lend_cpus = action == JobAction::kSuspend;
       if (incomplete) {
         JobFilter filter = filter_of(job);
-        filter.states = ~(bit_of(JobState::kCompleted) | kWaitingStates) & ((1U << kJobStates) - 1);
+        filter.states =
+            ~(bit_of(JobState::kCompleted) | cli::kWaitingStates) & ((1U << kJobStates) - 1);
         return control_all(session, call, filter, control);
       }
       const int code = change_jobs(session, call, control, {job});
@@ -263,6 +281,10 @@ int update_jobs(const std::string& ids, const Settings& settings) {
         return false;
       });
       if (!read.ok()) return complain(kCall, read);
+      if (target.array && update->has_relative_time()) {
+        const absl::Status same = read_common_time_limit(session, target, &first.spec.time_limit_s);
+        if (!same.ok()) return complain(std::string(same.message()));
+      }
       JobControl control = update->for_job(first);
       constexpr uint32_t kSizes = bit_of(JobChange::nodes) | bit_of(JobChange::wanted_hosts) |
                                   bit_of(JobChange::cpus) | bit_of(JobChange::tasks);
@@ -393,7 +415,7 @@ int write_script(const Words& words) {
 int clear_host(Session& session, const std::string& call, const std::string& host) {
   JobFilter filter;
   filter.host = host;
-  filter.states = cli::kAliveStates & ~kWaitingStates;
+  filter.states = cli::kAliveStates & ~cli::kWaitingStates;
   filter.steps = Steps::kNone;
   int code = 0;
   for (const bool requeue : {true, false}) {

@@ -31,14 +31,13 @@ constexpr State kStates[] = {
 };
 
 constexpr uint32_t bit_of(JobState state) { return 1u << static_cast<int>(state); }
-constexpr uint32_t kWaitingStates = bit_of(JobState::kPending) | bit_of(JobState::kHeld);
 
 // The states of the jobs that state_word() may show with this word.
 uint32_t states_shown_as(const std::string& word) {
-  if (word == "PENDING") return kWaitingStates;
+  if (word == "PENDING") return cli::kWaitingStates;
   if (word == "CONFIGURING") return bit_of(JobState::kStarting);
   if (word == "RUNNING") return bit_of(JobState::kStarting) | bit_of(JobState::kRunning);
-  if (word == "COMPLETING") return cli::kAliveStates & ~kWaitingStates;
+  if (word == "COMPLETING") return cli::kAliveStates & ~cli::kWaitingStates;
   if (word == "SUSPENDED") return bit_of(JobState::kSuspended);
   return cli::kEndedStates;
 }
@@ -88,7 +87,7 @@ JobFilter Choice::filter() const {
     if (names.size() == 1) filter.host = names[0];
     // A job that waits has no hosts. The filter cannot say "no state", so then takes() decides.
     const uint32_t placed = (filter.states == 0 ? cli::kAliveStates | cli::kEndedStates
-                                                : filter.states) & ~kWaitingStates;
+                                                : filter.states) & ~cli::kWaitingStates;
     if (placed != 0) filter.states = placed;
   }
   return filter;

@@ -22,6 +22,7 @@
 #include "slurm/display/older_scheduler.h"
 #include "slurm/display/own_task.h"
 #include "slurm/display/part_rows.h"
+#include "slurm/display/pending_tasks.h"
 #include "slurm/imitated_release.h"
 
 namespace xce::slurm {
@@ -146,6 +147,10 @@ absl::StatusOr<NamedJobs> resolve_refs(cli::Session& session, const std::vector<
   NamedJobs named;
   std::vector<std::string> unknown;
   ASSIGN_OR_RETURN(named.jobs, cli::resolve(session, jobs, &unknown));
+  if (use != IdUse::kShow) {
+    ASSIGN_OR_RETURN(const auto warnings, warnings_about_omitted_tasks(session, refs, named.jobs));
+    for (const std::string& warning : warnings) cli::complain("warning: " + warning);
+  }
   for (const std::string& text : unknown) {
     if (StepRef ref; absl::SimpleAtoi(text, &ref.job.id))
       parts.push_back(std::move(ref));

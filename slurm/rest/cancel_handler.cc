@@ -9,6 +9,7 @@
 #include "frontend/text/labels.h"
 #include "libxce/base/status_macros.h"
 #include "libxce/text/parse.h"
+#include "slurm/display/pending_tasks.h"
 #include "slurm/display/show.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_pages.h"
@@ -122,6 +123,9 @@ absl::StatusOr<json::Error> cancel_found(Call& call, const Cancellation& asked,
 absl::StatusOr<std::vector<cli::Resolved>> jobs_to_cancel(Call& call,
                                                           const std::vector<StepRef>& refs) {
   ASSIGN_OR_RETURN(NamedJobs named, resolve_refs(call.session(), refs, IdUse::kShow));
+  ASSIGN_OR_RETURN(const auto warnings,
+                   warnings_about_omitted_tasks(call.session(), refs, named.jobs));
+  for (const std::string& warning : warnings) call.warn(warning);
   for (const NamedPart& part : named.parts) {
     if (part.number != 0 && !is_ended(part.job.state)) {
       return call.reject(absl::StrCat(

@@ -156,9 +156,11 @@ JobControl JobUpdate::for_job(const Job& job) const {
     to.cpus = (all_cpus_ + tasks - 1) / tasks;
   }
   if (time_sign_ != 0) {
-    const int64_t limit =
-        job.spec.time_limit_s + int64_t{time_sign_} * control_.modify.time_limit_s;
-    to.time_limit_s = static_cast<uint32_t>(std::clamp<int64_t>(limit, 60, kUnlimitedS));
+    const uint32_t old_s = job.spec.time_limit_s;
+    const int64_t limit = old_s + int64_t{time_sign_} * control_.modify.time_limit_s;
+    const bool is_unlimited = old_s == 0 || old_s == kUnlimitedS;
+    to.time_limit_s =
+        is_unlimited ? old_s : static_cast<uint32_t>(std::clamp<int64_t>(limit, 60, kUnlimitedS));
   }
   return control;
 }

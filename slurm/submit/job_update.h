@@ -27,6 +27,7 @@ class JobUpdate {
   // The change of that job, or of the array that it is of, but for the ids. A mask of 0: none.
   JobControl for_job(const Job& job) const;
   bool holds() const { return holds_; }  // as a priority of 0 does
+  bool has_relative_time() const { return time_sign_ != 0; }
 
  private:
   JobControl control_;

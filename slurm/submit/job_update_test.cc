@@ -45,6 +45,15 @@ TEST(JobUpdate, TimeLimitsGrowAndShrink) {
   EXPECT_EQ(update_of({"TimeLimit=-60"}).for_job(job).modify.time_limit_s, 60u);
 }
 
+TEST(JobUpdate, ARelativeTimeLimitLeavesAnUnlimitedJobUnlimited) {
+  for (const uint32_t unlimited_s : {0u, UINT32_MAX}) {
+    Job job;
+    job.spec.time_limit_s = unlimited_s;
+    for (const char* const change : {"TimeLimit=+10", "TimeLimit=-10"})
+      EXPECT_EQ(update_of({change}).for_job(job).modify.time_limit_s, unlimited_s) << change;
+  }
+}
+
 TEST(JobUpdate, APriorityOfNoneHolds) {
   const JobUpdate update = update_of({"Priority=0"});
   EXPECT_TRUE(update.holds());
