@@ -47,7 +47,7 @@ constexpr Verb kVerbs[] = {
      "  xce kill 17            a job, or a whole array\n"
      "  xce kill 20[3] 20[5-9] tasks of an array\n"
      "  xce kill --mine --state pending   all your pending jobs\n"
-     "  xce kill -s USR1 17    only send this signal\n"
+     "  xce kill -s USR1 17    send this signal if the job has started\n"
      "  xce kill -s USR1 --script 17   signal only the script, not its steps"},
     {"hold", JobAction::kHold, "Held", "keep pending jobs from starting", "  xce hold 17"},
     {"release", JobAction::kRelease, "Released", "let held jobs start",
@@ -365,7 +365,9 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
 
 void add_signal_options(CLI::App* app, JobControl& control) {
   add_parsed(app, "-s,--signal", &control.signal, parse_signal,
-             "send this signal instead of killing the job, such as USR1 or 10", "SIGNAL");
+             "send this signal, such as USR1 or 10, instead of killing the job; without --script or "
+             "--steps, pending jobs are still killed",
+             "SIGNAL");
   CLI::Option* const script = app->add_flag_callback(
       "--script", [&control] { control.signal_to = SignalTo::kScript; },
       "signal only the job's script");
