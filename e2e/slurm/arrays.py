@@ -306,6 +306,25 @@ def extending_tasks(folder: pathlib.Path) -> None:
     cases.sh(f"scancel {array}", folder)
 
 
+def holding_by_name(folder: pathlib.Path) -> None:
+    """A name selects only the tasks that have it."""
+    array = submit(folder, "-J most --begin now+1hour -a 0-10:2 --wrap true")
+    held = f"squeue -h -r -j {array} -o '%K %r' | sed -n 's/ JobHeld.*//p' | sort -n | xargs"
+    cases.sh(f"scontrol update jobid={array}_[0,6,8] name=few; scontrol hold name=few", folder)
+    expect(folder, held, "0 6 8")
+    cases.sh(f"scontrol update jobid={array} name=few; scontrol hold name=few", folder)
+    expect(folder, held, "0 2 4 6 8 10")
+    cases.sh(f"scancel {array}", folder)
+
+
+def waiting_for_an_array_and_a_job(folder: pathlib.Path) -> None:
+    """The first failure in the given order determines the exit code."""
+    job = submit(folder, "-o /dev/null --wrap 'exit 9'")
+    array = submit(folder, "-o /dev/null -a 0-2 --wrap 'exit $((SLURM_ARRAY_TASK_ID * 3))'")
+    cases.sh(f"xce wait {array} {job}", folder, code=3)
+    cases.sh(f"xce wait {job} {array}", folder, code=9)
+
+
 def cancelling_by_filter(folder: pathlib.Path) -> None:
     """A filter cancels only the tasks that match it, or all of them."""
     cases.sh("sacctmgr -i add account end; sacctmgr -i add user root account=end", folder)
@@ -366,6 +385,8 @@ ALL = [
     cancelling_filtered_ids,
     changing_a_row_by_its_id,
     extending_tasks,
+    holding_by_name,
+    waiting_for_an_array_and_a_job,
     cancelling_by_filter,
     archived_failures,
 ]

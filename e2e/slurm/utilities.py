@@ -71,6 +71,11 @@ def administration(folder: pathlib.Path) -> None:
     cases.sh("scontrol update nodename=n3 state=down reason=test", folder)
     await_state(folder, job, "CANCELLED")
     cases.sh("scontrol update nodename=n3 state=resume", folder)
+    job = submit(folder, "-w n3 --wrap 'sleep 600'")
+    await_state(folder, job, "RUNNING")
+    cases.sh("scontrol update nodename=a1,n3 state=down reason=test", folder, code=1)
+    await_state(folder, job, "CANCELLED")
+    cases.sh("scontrol update nodename=n3 state=resume", folder)
 
 
 def sbcast(folder: pathlib.Path) -> None:

@@ -143,7 +143,7 @@ absl::StatusOr<int64_t> parse_duration_ms(std::string_view text) {
     return static_cast<int64_t>(ms);
   }
   const size_t dot = text.find('.');
-  if (dot != std::string_view::npos) {  // "0.2", "1.5s"
+  if (dot != std::string_view::npos && text.find_first_of("mhdMHD") == text.npos) {  // "0.2", "1.5s"
     std::string fraction(text.substr(dot + 1));
     if (!fraction.empty() && (fraction.back() == 's' || fraction.back() == 'S'))
       fraction.pop_back();

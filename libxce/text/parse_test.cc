@@ -39,7 +39,8 @@ TEST(Duration, Milliseconds) {
   EXPECT_EQ(*parse_duration_ms("2m"), 120000);
   EXPECT_EQ(*parse_duration_ms("0.2"), 200);
   EXPECT_EQ(*parse_duration_ms("1.25s"), 1250);
-  for (const char* text : {"0.0", ".5", "1.", "1.2345", "1.5m", "-1.5"})
+  EXPECT_EQ(parse_duration_ms("1.5m").value_or(0), 90000);
+  for (const char* text : {"0.0", ".5", "1.", "1.2345", "1.5ms", "-1.5"})
     EXPECT_FALSE(parse_duration_ms(text).ok()) << text;
   EXPECT_FALSE(parse_duration_ms("0ms").ok());
   EXPECT_FALSE(parse_duration_ms("ms").ok());

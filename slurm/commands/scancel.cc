@@ -270,7 +270,6 @@ absl::StatusOr<int> cancel(const Given& given) {
         return absl::InvalidArgumentError(word + " is only part of a step; specify the whole step");
       if (absl::SimpleAtoi(ref.step, &number)) {
         steps.emplace_back(ref, number).first.all_tasks = true;  // not narrowed to the own task
-        control.signal_to = SignalTo::kAll;  // of the step
         continue;
       }
       if (ref.step == "batch") control.signal_to = SignalTo::kScript;
@@ -284,8 +283,8 @@ absl::StatusOr<int> cancel(const Given& given) {
   ASSIGN_OR_RETURN(NamedJobs found, resolve_refs(*session, named, IdUse::kCancel));
   const bool signals = is_signal(control);
   const bool signals_steps = signals && control.signal_to != SignalTo::kScript;
-  Canceller canceller(*session, given, std::move(control));
-  Targets targets;
+  Canceller canceller(*session, given, control);
+  Targets targets, of_steps;
   ASSIGN_OR_RETURN(const int code_of_parts, take_parts(*session, signals_steps, &found, &targets));
   std::vector<std::string>& missing = found.missing;
   NamedJobs chosen;
@@ -304,12 +303,14 @@ absl::StatusOr<int> cancel(const Given& given) {
     missing.insert(missing.end(), of.missing.begin(), of.missing.end());
     for (const NamedPart& part : of.parts) of.jobs.push_back(part.whole());  // it is one step
     for (const cli::Resolved& job : of.jobs)
-      RETURN_IF_ERROR(list_step(*session, job, number, &targets));
+      RETURN_IF_ERROR(list_step(*session, job, number, &of_steps));
   }
   for (const std::string& job : missing) canceller.unknown(words_of(job));
-  if (targets.empty() && given.has("verbose") && chooses(given))
+  if (targets.empty() && of_steps.empty() && given.has("verbose") && chooses(given))
     complain("No active jobs match ALL job filters");
-  return std::max({code_of_parts, code_of_chosen, canceller.run(targets)});
+  control.signal_to = SignalTo::kAll;  // of each step
+  return std::max({code_of_parts, code_of_chosen, canceller.run(targets),
+                   Canceller(*session, given, std::move(control)).run(of_steps)});
 }
 
 int run(const Given& given) {

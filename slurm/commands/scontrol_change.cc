@@ -34,6 +34,7 @@
 #include "slurm/commands/reservation_settings.h"
 #include "slurm/commands/scontrol_reboot.h"
 #include "slurm/commands/scontrol_show.h"
+#include "slurm/commands/whole_array.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/format.h"
 #include "slurm/display/own_task.h"
@@ -200,12 +201,29 @@ absl::Status add_jobs_named(Session& session, const std::string& name, Words* id
   filter.steps = Steps::kNone;
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(session));
   if (!cli::may_do_all(access, authz::Right::kControlJobs)) filter.user = client::caller_name(access);
-  std::set<JobId> found;
+  std::map<JobId, std::vector<Job>> found;  // by job or array; with the rows of an array
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
-    if (job.spec.name == name) found.insert(job.array_id != 0 ? job.array_id : job.id);
+    if (job.spec.name != name) return true;
+    std::vector<Job>& rows = found[job.array_id != 0 ? job.array_id : job.id];
+    if (job.array_id != 0) rows.push_back(job);
     return true;
   }));
-  for (const JobId id : found) ids->push_back(absl::StrCat(id, "_*"));
+  Choice choice;
+  choice.names = {name};
+  for (const auto& [id, rows] : found) {
+    bool is_whole = true;
+    if (!rows.empty()) {
+      ASSIGN_OR_RETURN(is_whole, takes_all_tasks(session, choice, id));
+    }
+    if (is_whole) {
+      ids->push_back(absl::StrCat(id, "_*"));
+      continue;
+    }
+    for (const Job& row : rows)
+      for (uint32_t i = 0; i < row.tasks; ++i)
+        ids->push_back(absl::StrCat(
+            id, "_", row.indices.empty() ? row.array_index : row.indices->at(row.indices_at + i)));
+  }
   return found.empty() ? absl::NotFoundError("") : absl::OkStatus();
 }
 
@@ -518,20 +536,22 @@ int update_hosts(const std::string& list, const Settings& settings) {
                                   : power_down(session, kCall, *known, control.reason, down));
         continue;
       }
+      int own = 0;  // this host's exit code
       if (known != nullptr && cli::is_unstarted(*known)) {
-        code = complain(absl::StrCat(host, " is powered off and has no state to change; to keep it "
-                                     "off, remove it from the host names of pool ",
-                                     known->instance_of_pool->pool));
+        own = complain(absl::StrCat(host, " is powered off and has no state to change; to keep it "
+                                    "off, remove it from the host names of pool ",
+                                    known->instance_of_pool->pool));
       } else if (known != nullptr && resumes && known->state == HostState::kUp &&
           (undrain || known->reboot.empty())) {
         if (!undrain && !every)
-          code = complain(kCall, absl::InvalidArgumentError("Invalid node state specified"));
+          own = complain(kCall, absl::InvalidArgumentError("Invalid node state specified"));
       } else if (known != nullptr && !given && !known->drained) {
-        code = complain("only a drained host has a reason; add State=DRAIN to drain " + host);
+        own = complain("only a drained host has a reason; add State=DRAIN to drain " + host);
       } else {
-        code = std::max(code, change(session, kCall, control));
+        own = change(session, kCall, control);
       }
-      if (down && code == 0) code = clear_host(session, kCall, host);
+      if (down && own == 0) own = clear_host(session, kCall, host);
+      code = std::max(code, own);
     }
     return code;
   });

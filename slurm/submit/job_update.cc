@@ -103,6 +103,13 @@ absl::StatusOr<JobUpdate> JobUpdate::of(const std::vector<cli::Setting>& setting
     if (option == "time" && value.find_first_of("+-") == 0 && value != "-1") {
       update.time_sign_ = value[0] == '+' ? 1 : -1;
       value.erase(0, 1);
+      const bool is_unlimited = parse_limit(value).value_or(0) == kUnlimitedS;
+      if (is_unlimited && value[0] == '0') {  // as a difference, 0 is not unlimited
+        update.time_sign_ = 0;
+      } else if (is_unlimited && update.time_sign_ < 0) {
+        return absl::InvalidArgumentError("Invalid TimeLimit value: " + setting.value);
+      }
+      update.has_relative_time_ = true;
     }
     if (option == "requeue" && value == "0") option = "no-requeue";
     if (cli::same_word(setting.key, "NumCPUs")) {  // "4", "4-8"
@@ -155,12 +162,12 @@ JobControl JobUpdate::for_job(const Job& job) const {
                   will_have(JobChange::nodes, to.nodes, job.spec.nodes), 1u});
     to.cpus = (all_cpus_ + tasks - 1) / tasks;
   }
-  if (time_sign_ != 0) {
+  if (has_relative_time_) {
     const uint32_t old_s = job.spec.time_limit_s;
     const int64_t limit = old_s + int64_t{time_sign_} * control_.modify.time_limit_s;
-    const bool is_unlimited = old_s == 0 || old_s == kUnlimitedS;
+    const bool stays = time_sign_ == 0 || old_s == 0 || old_s == kUnlimitedS;
     to.time_limit_s =
-        is_unlimited ? old_s : static_cast<uint32_t>(std::clamp<int64_t>(limit, 60, kUnlimitedS));
+        stays ? old_s : static_cast<uint32_t>(std::clamp<int64_t>(limit, 60, kUnlimitedS));
   }
   return control;
 }

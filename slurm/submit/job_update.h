@@ -27,14 +27,14 @@ class JobUpdate {
   // The change of that job, or of the array that it is of, but for the ids. A mask of 0: none.
   JobControl for_job(const Job& job) const;
   bool holds() const { return holds_; }  // as a priority of 0 does
-  bool has_relative_time() const { return time_sign_ != 0; }
+  bool has_relative_time() const { return has_relative_time_; }
 
  private:
   JobControl control_;
   std::vector<Awaited> awaited_;
   uint32_t all_cpus_ = 0;  // of all tasks; 0: not given
   int time_sign_ = 0;      // of a limit that is to grow or shrink
-  bool holds_ = false;
+  bool holds_ = false, has_relative_time_ = false;
 };
 
 }  // namespace xce::slurm

@@ -45,6 +45,14 @@ TEST(JobUpdate, TimeLimitsGrowAndShrink) {
   EXPECT_EQ(update_of({"TimeLimit=-60"}).for_job(job).modify.time_limit_s, 60u);
 }
 
+TEST(JobUpdate, ADifferenceOfZeroKeepsTheTimeLimit) {
+  Job job;
+  job.spec.time_limit_s = 30;
+  for (const char* const change : {"TimeLimit=+0", "TimeLimit=-0", "TimeLimit=-00:00:00"})
+    EXPECT_EQ(update_of({change}).for_job(job).modify.time_limit_s, 30u) << change;
+  EXPECT_FALSE(JobUpdate::of({{"TimeLimit", "-UNLIMITED"}}, {}).ok());
+}
+
 TEST(JobUpdate, ARelativeTimeLimitLeavesAnUnlimitedJobUnlimited) {
   for (const uint32_t unlimited_s : {0u, UINT32_MAX}) {
     Job job;

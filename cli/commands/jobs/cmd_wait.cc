@@ -23,8 +23,10 @@ absl::StatusOr<int> run_wait(const Context& context, const WaitOptions& options)
                    wait_and_report(context, *session, targets, until, options.report));
   Json jobs = Json::array();
   std::map<uint64_t, int> codes;  // of every job that ended
+  std::map<JobId, std::map<JobId, int>> failed_tasks;  // by array
   for (const EndedJob& job : waited.jobs) {
     codes[job.id] = job.exit_code;
+    if (job.exit_code != kOk) failed_tasks[job.array_id][job.id] = job.exit_code;
     if (!context.json) continue;
     jobs.push_back(Json{{"id", job.id},
                         {"job", job.text},
@@ -33,11 +35,15 @@ absl::StatusOr<int> run_wait(const Context& context, const WaitOptions& options)
                         {"reason", job.reason.text()}});
     write_code("reason", job.reason, &jobs.back());
   }
-  // The first that did not succeed, in the order given; an array's tasks follow its id in the map.
+  // The first that did not succeed, in the order given, and of an array's tasks by their IDs.
   int code = kOk;
   for (const Resolved& target : targets) {
     if (code != kOk) break;
-    if (!target.array) code = codes[target.id];
+    if (!target.array) {
+      code = codes[target.id];
+    } else if (const auto tasks = failed_tasks.find(target.id); tasks != failed_tasks.end()) {
+      code = tasks->second.begin()->second;
+    }
   }
   for (auto it = codes.begin(); code == kOk && it != codes.end(); ++it) code = it->second;
   if (context.json)
