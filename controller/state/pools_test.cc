@@ -58,6 +58,23 @@ TEST_F(PoolProgressTest, BacksOffIfAHostIsDrainedOrRemovedBeforeItHasJoined) {
   EXPECT_EQ(pool().status.failures, 2U);
 }
 
+TEST_F(PoolProgressTest, RefusesAStartDuringABackOffButRecordsAStray) {
+  ASSERT_EQ(send(intent("p-1")), "ok");
+  ASSERT_EQ(step(Action::kFailed, "p-1"), "ok");
+  EXPECT_EQ(send(intent("p-1")), "STALE");
+  InstanceChange stray = intent("");
+  stray.action = Action::kStray;
+  EXPECT_EQ(send(stray), "ok");
+  time_ms = pool().status.retry_ms;
+  EXPECT_EQ(send(intent("p-1")), "ok");
+}
+
+TEST_F(PoolsTest, AcceptsAStartDuringABackOffUnderTheRulesOf05) {
+  ASSERT_EQ(send(intent("p-1")), "ok");
+  ASSERT_EQ(step(Action::kFailed, "p-1"), "ok");
+  EXPECT_EQ(send(intent("p-1")), "ok");
+}
+
 TEST_F(PoolProgressTest, KeepsAHostThatJoinsBeforeItsTimeoutIsLogged) {
   bring_up("p-1");
   EXPECT_EQ(send({Action::kStopFailed, "p-1", "", instance("p-1").key, "", 0, 0,

@@ -203,6 +203,7 @@ inline constexpr Rule kDelayedEarlyWarnings{kVersion06};
 inline constexpr Rule kContainerWarnings{kVersion06};
 // A pool backs off if a host is stopped before it has joined, and a host for a multi-host job ends
 // a back-off only by running a job. A host that has joined is not stopped for having failed to.
+// A start during a back-off is refused.
 inline constexpr Rule kPoolProgress{kVersion06};
 // A pool's hosts have owners and meters, and their cost is counted per day and month.
 inline constexpr Rule kPoolSpending{kVersion06};

@@ -136,9 +136,9 @@ void SpendingChecks::check_start(Account& account, const InstanceChange& change)
       account.spent + cost_during(pool, account.hosts.size() + 1, join_and_stop_s(pool)) >
           limit + kRoundingMicros)
     scene_.findings.broken(Rule::kPoolSpending, "the limit does not cover ", change.host);
-  // A back-off lasts 10 s at least, so this one did not begin while the plan was under way.
-  const int64_t left_ms = pool.status.retry_ms - scene_.state.now_ms();
-  if (left_ms > 1000 && left_ms < 8000 && was_calm(account, 2 * kRecoveryTime))
+  // Also if the back-off began while the plan was under way. A step of the clock moves its end.
+  if (pool.status.retry_ms > scene_.state.now_ms() &&
+      !scene_.troubles.any(Trouble::kClock, "", earlier(scene_.world.now(), 2 * kRecoveryTime)))
     scene_.findings.broken(Rule::kPoolSpending, change.host, " is started during a back-off");
   const Instance& instance = stored_host(scene_, change.host)->instance_of_pool;
   const Job* const job = scene_.state.job(change.owner_job);

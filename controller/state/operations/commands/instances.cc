@@ -166,6 +166,9 @@ Result add_instance(ApplyContext& context, const InstanceChange& change) {
     return refuse(code::kPoolIsFull(change.pool, pool->max_hosts));
   } else if (pool->status.hosts >= allowance_to_start(*pool, context.now_ms).hosts) {
     return refuse(code::kPoolCannotPay(change.pool));
+  } else if (tables.follows(rule::kPoolProgress) && is_backing_off(pool->status, context.now_ms)) {
+    // The scheduler can plan after it has seen a failed host go, but before it sees the back-off.
+    return refuse(code::kInstanceChangeOutdated(name));
   } else if (change.owner_job != 0 &&
              (change.planned_share.size() != 1 || !is_pending(tables, change.owner_job))) {
     return refuse(code::kInstanceChangeOutdated(name));
