@@ -103,6 +103,16 @@ def naming_a_step_does_not_signal_the_script_of_another_job(folder: pathlib.Path
 
 
 @case
+def naming_a_batch_step_does_not_signal_the_script_of_another_job(folder: pathlib.Path) -> None:
+    jobs = [checks.submit(folder, "--wrap 'srun sleep 600; exit 0'") for _ in range(2)]
+    for job in jobs:
+        checks.eventually(folder, f"sacct -nP -j {job}.0 -o state", "RUNNING")
+    cases.sh(f"scancel -s USR1 {jobs[0]}.batch {jobs[1]}", folder)
+    checks.await_state(folder, jobs[0], "FAILED")
+    checks.await_state(folder, jobs[1], "COMPLETED")
+
+
+@case
 def stopped_step_gets_sigterm_once(folder: pathlib.Path) -> None:
     # The task notes who sent each TERM, until the end of its grace period.
     (folder / "task.py").write_text(

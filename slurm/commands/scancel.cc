@@ -30,6 +30,12 @@ namespace {
 using Target = cli::Resolved;  // with a text such as "17", "17_3" or "17.2"
 using Targets = std::vector<Target>;
 
+struct Selection {
+  Targets targets;
+  std::vector<std::string> missing;  // the arguments that name no job
+  int code = 0;                      // the exit code, if an argument was refused
+};
+
 // Not meant to end a job: those that have not started get none.
 bool is_signal(const JobControl& control) {
   return control.signal != 0 && control.signal != SIGKILL;
@@ -174,9 +180,11 @@ class Canceller {
       : session_(session), given_(given), control_(std::move(control)) {}
 
   // Gives the exit code.
-  int run(const Targets& targets) {
+  int run(const Selection& selection) {
+    code_ = selection.code;
+    for (const std::string& job : selection.missing) unknown(words_of(job));
     Targets chosen;
-    for (const Target& target : targets) {
+    for (const Target& target : selection.targets) {
       const bool over = is_ended(target.state) && !target.array;
       if (given_.has("interactive") && over) {
         complain_of(target.text, "Job/step already completing or completed");
@@ -201,12 +209,11 @@ class Canceller {
     return code_;
   }
 
+ private:
   void unknown(const std::string& job) const {
     tell(job);
     nothing_to_end(job, "Invalid job id specified");
   }
-
- private:
   static void complain_of(const std::string& job, const std::string& why) {
     complain(absl::StrCat("Kill job error on job id ", job, ": ", why));
   }
@@ -256,10 +263,33 @@ absl::StatusOr<JobControl> control_of(const Given& given) {
   return control;
 }
 
+// The jobs that `refs` name, or without any arguments those that the filters choose.
+absl::StatusOr<Selection> select_jobs(cli::Session& session, const Given& given,
+                                      const Choice& choice, const JobControl& control,
+                                      const std::vector<StepRef>& refs) {
+  ASSIGN_OR_RETURN(NamedJobs found, resolve_refs(session, refs, IdUse::kCancel));
+  const bool signals = is_signal(control);
+  const bool signals_steps = signals && control.signal_to != SignalTo::kScript;
+  Targets targets;
+  ASSIGN_OR_RETURN(const int code_of_parts, take_parts(session, signals_steps, &found, &targets));
+  NamedJobs chosen;
+  if (given.words.empty())
+    RETURN_IF_ERROR(list_jobs(session, choice, nullptr, signals, &targets, &chosen.parts));
+  for (const cli::Resolved& job : found.jobs) {
+    if (chooses(given) || (job.array && signals))
+      RETURN_IF_ERROR(list_jobs(session, choice, &job, signals, &targets, &chosen.parts));
+    else
+      targets.push_back({words_of(job.text), job.id, job.array, job.state});
+  }
+  ASSIGN_OR_RETURN(const int code_of_chosen, take_parts(session, signals_steps, &chosen, &targets));
+  return Selection{std::move(targets), std::move(found.missing),
+                   std::max(code_of_parts, code_of_chosen)};
+}
+
 absl::StatusOr<int> cancel(const Given& given) {
   ASSIGN_OR_RETURN(JobControl control, control_of(given));
   ASSIGN_OR_RETURN(const Choice choice, choice_of(given));
-  std::vector<StepRef> named;
+  std::vector<StepRef> named, batch_steps;
   std::vector<std::pair<StepRef, uint32_t>> steps;
   for (const std::string& word : given.words) {
     const auto refs = parse_steps(word);
@@ -272,45 +302,37 @@ absl::StatusOr<int> cancel(const Given& given) {
         steps.emplace_back(ref, number).first.all_tasks = true;  // not narrowed to the own task
         continue;
       }
-      if (ref.step == "batch") control.signal_to = SignalTo::kScript;
-      named.push_back(ref);
+      (ref.step == "batch" ? batch_steps : named).push_back(ref);
     }
   }
   if (given.words.empty() && !chooses(given))
     return absl::InvalidArgumentError("No job identification provided");
 
   ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
-  ASSIGN_OR_RETURN(NamedJobs found, resolve_refs(*session, named, IdUse::kCancel));
-  const bool signals = is_signal(control);
-  const bool signals_steps = signals && control.signal_to != SignalTo::kScript;
-  Canceller canceller(*session, given, control);
-  Targets targets, of_steps;
-  ASSIGN_OR_RETURN(const int code_of_parts, take_parts(*session, signals_steps, &found, &targets));
-  std::vector<std::string>& missing = found.missing;
-  NamedJobs chosen;
-  if (given.words.empty())
-    RETURN_IF_ERROR(list_jobs(*session, choice, nullptr, signals, &targets, &chosen.parts));
-  for (const cli::Resolved& job : found.jobs) {
-    if (chooses(given) || (job.array && signals))
-      RETURN_IF_ERROR(list_jobs(*session, choice, &job, signals, &targets, &chosen.parts));
-    else
-      targets.push_back({words_of(job.text), job.id, job.array, job.state});
+  // Each kind of argument has its own recipients. All are looked up before anything is cancelled.
+  JobControl to_scripts = control, to_steps = control;
+  to_scripts.signal_to = SignalTo::kScript;
+  to_steps.signal_to = SignalTo::kAll;  // of each step
+  ASSIGN_OR_RETURN(const Selection jobs, select_jobs(*session, given, choice, control, named));
+  Selection scripts;
+  if (!batch_steps.empty()) {
+    ASSIGN_OR_RETURN(scripts, select_jobs(*session, given, choice, to_scripts, batch_steps));
   }
-  ASSIGN_OR_RETURN(const int code_of_chosen,
-                   take_parts(*session, signals_steps, &chosen, &targets));
+  Selection of_steps;
   for (const auto& [ref, number] : steps) {
     ASSIGN_OR_RETURN(NamedJobs of, resolve_refs(*session, {ref}, IdUse::kCancel));
-    missing.insert(missing.end(), of.missing.begin(), of.missing.end());
+    of_steps.missing.insert(of_steps.missing.end(), of.missing.begin(), of.missing.end());
     for (const NamedPart& part : of.parts) of.jobs.push_back(part.whole());  // it is one step
     for (const cli::Resolved& job : of.jobs)
-      RETURN_IF_ERROR(list_step(*session, job, number, &of_steps));
+      RETURN_IF_ERROR(list_step(*session, job, number, &of_steps.targets));
   }
-  for (const std::string& job : missing) canceller.unknown(words_of(job));
-  if (targets.empty() && of_steps.empty() && given.has("verbose") && chooses(given))
+  const int code = std::max({Canceller(*session, given, std::move(control)).run(jobs),
+                             Canceller(*session, given, std::move(to_scripts)).run(scripts),
+                             Canceller(*session, given, std::move(to_steps)).run(of_steps)});
+  if (jobs.targets.empty() && scripts.targets.empty() && of_steps.targets.empty() &&
+      given.has("verbose") && chooses(given))
     complain("No active jobs match ALL job filters");
-  control.signal_to = SignalTo::kAll;  // of each step
-  return std::max({code_of_parts, code_of_chosen, canceller.run(targets),
-                   Canceller(*session, given, std::move(control)).run(of_steps)});
+  return code;
 }
 
 int run(const Given& given) {
