@@ -10,6 +10,7 @@
 #include <set>
 
 #include "controller/saved_state/saved_check.h"
+#include "controller/state/attempts_testutil.h"
 #include "controller/state/chaos_testutil.h"
 #include "controller/state/state_testutil.h"
 #include "controller/state/tables/submit_keys.h"
@@ -115,6 +116,16 @@ TEST(StateCodec, AnEmptyStateComesBack) {
   auto copy = loaded(saved(state));
   ASSERT_TRUE(copy.ok()) << copy.status();
   EXPECT_EQ((*copy)->fingerprint(), state.fingerprint());
+}
+
+TEST(StateCodec, TheWorkerOfARemovedHostStillRejoinsDrained) {
+  state::AttemptCluster cluster(1, state::kVersion06);
+  ASSERT_EQ(cluster.run(state::root(), HostControl{HostAction::kRemove, "n1", ""}).status, 0);
+  auto copy = loaded(saved(cluster.state));
+  ASSERT_TRUE(copy.ok()) << copy.status();
+  cluster.state.swap(**copy);
+  cluster.boot("n1");
+  EXPECT_EQ(cluster.host("n1").state, HostState::kDrained);
 }
 
 TEST(StateCodec, TasksOfAnArrayShareTheirBodyOnDiskAndAfterwards) {
