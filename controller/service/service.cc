@@ -485,7 +485,8 @@ void Service::tick() {
   if (hosts_.scan_due(now_ms)) {
     reach_.check(now_ms);
     const int64_t time_ms = time_of_state(time_, *state_);
-    for (Op& op : hosts_.scan(now_ms, time_ms)) writer_.add_own(std::move(op));
+    for (Op& op : hosts_.scan(now_ms, time_ms, writer_.queue().stalled_ms()))
+      writer_.add_own(std::move(op));
   }
   if (!serving()) return;
   scheduler_.check(now_ms);

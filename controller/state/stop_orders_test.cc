@@ -148,6 +148,36 @@ TEST_P(LostSteps, AScriptWhoseStepsHadEndedCompletes) {
   EXPECT_EQ(state_after_exit(c.time_ms + 1), JobState::kCompleted);
 }
 
+TEST_P(LostSteps, AStoppedStepIsLostFromTheTimeOfTheOrder) {
+  const JobId step = c.start_step(id);
+  c.end(step + 1, JobState::kCompleted);
+  order_stop();
+  const int64_t exit_ms = c.time_ms + 1;
+  c.time_ms += 1000;
+  c.end(step, JobState::kKilled);
+  EXPECT_EQ(state_after_exit(exit_ms), state_after_stop());
+}
+
+TEST_P(LostSteps, AScriptWhoseStepCompletedBeforeTheOrderArrivedCompletes) {
+  const JobId step = c.start_step(id);
+  c.end(step + 1, JobState::kCompleted);
+  order_stop();
+  c.time_ms += 1000;
+  c.end(step, JobState::kCompleted);
+  EXPECT_EQ(state_after_exit(c.time_ms + 1), JobState::kCompleted);
+}
+
+TEST_P(LostSteps, ACompletedStepDoesNotMakeUpForARefusedOne) {
+  const JobId step = c.start_step(id);
+  c.end(step + 1, JobState::kCompleted);
+  order_stop();
+  JobSpec refused = a_job();
+  refused.step = std::make_shared<const Step>(Step{id});
+  EXPECT_NE(c.run(alice(), refused).status, 0);
+  c.end(step, JobState::kCompleted);
+  EXPECT_EQ(state_after_exit(c.time_ms + 1), state_after_stop());
+}
+
 TEST_P(LostSteps, AScriptThatHadCancelledItsStepCompletes) {
   const JobId step = c.start_step(id);
   for (const JobId record : {step, step + 1}) c.order(alice(), JobAction::kKill, record);

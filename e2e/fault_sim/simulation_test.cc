@@ -161,6 +161,10 @@ TEST_F(SimulationTest, RareCombinationsOfDisastersHarmNoJob) {
     EXPECT_EQ(simulate_disasters(seed).wrong, "") << "seed " << seed;
 }
 
+TEST_F(SimulationTest, AJobThatCompletesWhileTheDiskHangsDoesNotRunAgain) {
+  EXPECT_EQ(simulate_pools(20270101000053).wrong, "");
+}
+
 TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,

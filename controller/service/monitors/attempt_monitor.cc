@@ -17,6 +17,7 @@ constexpr uint64_t kRepeatProposalMs = 2000;
 constexpr uint64_t kStalledScanMs = 1000;    // scans are at most 700 ms apart
 constexpr uint64_t kLateHeartbeatMs = 1500;  // idle workers send one per second
 constexpr uint64_t kGpuEvidenceMs = 1000;    // for a worker to notice and report a failed GPU
+constexpr uint64_t kWriteOutageMs = 5000;    // shorter stalls are normal with very large requests
 
 JobControl about_attempt(JobAction action, const Job& job) {
   JobControl control;
@@ -63,11 +64,13 @@ void AttemptMonitor::on_job(const Job& job, uint64_t now_ms) {
   if (job.attempts->unconfirmed) timers_of(job, now_ms);
 }
 
-void AttemptMonitor::scan(uint64_t now_ms, int64_t time_ms, std::vector<Op>* ops) {
+void AttemptMonitor::scan(uint64_t now_ms, int64_t time_ms, uint64_t write_stall_ms,
+                          std::vector<Op>* ops) {
   if (state_->version() < state::kVersion04) return;
   if (now_ms - now_ms_ > kStalledScanMs) resumed_ms_ = now_ms;
   now_ms_ = now_ms;
   time_ms_ = time_ms;
+  write_stall_ms_ = write_stall_ms;
   spread_ms_ = reconnect_spread_ms(*options_, state_->hosts().size());
   ops_ = ops;
   short_leases_.clear();
@@ -110,6 +113,7 @@ void AttemptMonitor::scan_job(const Job& job) {
   if (timeout_ms == 0) return;
   const bool can_report =
       job.state == JobState::kRunning && job.desired == Desired::kRun &&
+      write_stall_ms_ < std::min(timeout_ms / 4, kWriteOutageMs) &&
       std::all_of(job.allocs.begin(), job.allocs.end(), [this](const Alloc& alloc) {
         return state_->hosts().at(alloc.host).state < HostState::kUnreachable;
       });

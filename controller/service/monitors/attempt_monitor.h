@@ -35,7 +35,8 @@ class AttemptMonitor {
   // A job was changed by an applied entry.
   void on_job(const Job& job, uint64_t now_ms);
   // Appends the operations to propose. now_ms is monotonic, and time_ms is the cluster time.
-  void scan(uint64_t now_ms, int64_t time_ms, std::vector<Op>* ops);
+  // write_stall_ms is how long writes have been waiting without any of them finishing.
+  void scan(uint64_t now_ms, int64_t time_ms, uint64_t write_stall_ms, std::vector<Op>* ops);
 
  private:
   struct JobTimers {
@@ -96,6 +97,7 @@ class AttemptMonitor {
   // Of the current scan:
   uint64_t now_ms_ = 0;
   int64_t time_ms_ = 0;
+  uint64_t write_stall_ms_ = 0;
   uint64_t spread_ms_ = 0;
   std::vector<Op>* ops_ = nullptr;
   std::map<std::string, ShortLease> short_leases_;

@@ -47,7 +47,7 @@ class AttemptTimers : public ::testing::Test {
       std::vector<Op> ops;
       for (std::string& name : liveness.lost(c.state.hosts(), now_ms))
         ops.emplace_back(HostLost{std::move(name)});
-      monitor.scan(now_ms, c.time_ms, &ops);
+      monitor.scan(now_ms, c.time_ms, stalled_ms, &ops);
       for (Op& op : ops) c.run(state::controller(), std::move(op));
     }
   }
@@ -79,6 +79,7 @@ class AttemptTimers : public ::testing::Test {
   Liveness liveness{options.host_grace_ms};
   AttemptMonitor monitor{&options, &c.state, &liveness};
   uint64_t now_ms = 1'000'000;
+  uint64_t stalled_ms = 0;  // of the primary's writes
   std::set<std::string> silent;
 };
 
@@ -263,6 +264,16 @@ TEST_F(AttemptTimers, AJobThatCannotReportIsNotHung) {
   const JobId id = start(false, recovery);
   silent = {"n2"};
   EXPECT_EQ(runs_for_ms(id, 20'000), 20'000u);
+}
+
+TEST_F(AttemptTimers, OnlyALongStallOfWritesRestartsTheProgressTimeout) {
+  Recovery recovery;
+  recovery.progress_timeout_s = 60;
+  const JobId id = start(false, recovery);
+  stalled_ms = 5000;
+  EXPECT_EQ(runs_for_ms(id, 90'000), 90'000u);
+  stalled_ms = 4999;
+  EXPECT_EQ(runs_for_ms(id, 90'000), 60'000u);
 }
 
 TEST_F(AttemptTimers, FencingCountsOnlyIfTheHostStayedSilent) {

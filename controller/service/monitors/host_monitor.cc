@@ -64,7 +64,7 @@ bool HostMonitor::scan_due(uint64_t now_ms) const {
          std::min<uint64_t>({spread_ms() / 4, options_->host_grace_ms / 4, kMaxScanIntervalMs});
 }
 
-std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
+std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms, uint64_t write_stall_ms) {
   scanned_ms_ = now_ms;
   counts_ = {};
   gpu_counts_ = {};
@@ -93,7 +93,7 @@ std::vector<Op> HostMonitor::scan(uint64_t now_ms, int64_t time_ms) {
         host);
     ops.emplace_back(HostControl{HostAction::kGiveUp, std::move(host), ""});
   }
-  attempts_.scan(now_ms, time_ms, &ops);
+  attempts_.scan(now_ms, time_ms, write_stall_ms, &ops);
   idle_gpus_.take_findings(&ops);
   if (is_any_overdue) scan_reboots(now_ms, time_ms, &ops);
   return ops;

@@ -66,8 +66,8 @@ class HostMonitor {
   // Whether to call scan() now. A scan visits every host, so large clusters scan less often.
   bool scan_due(uint64_t now_ms) const;
   // Returns the operations to propose for silent hosts and for attempts; none unless this node is
-  // serving. time_ms is the cluster time.
-  std::vector<Op> scan(uint64_t now_ms, int64_t time_ms);
+  // serving. time_ms is the cluster time, and write_stall_ms is how long no write has finished.
+  std::vector<Op> scan(uint64_t now_ms, int64_t time_ms, uint64_t write_stall_ms);
   // The number of hosts in each HostState at the last scan.
   const std::array<uint64_t, 4>& counts() const { return counts_; }
   // The number of GPUs at the last scan: healthy, and out of service.

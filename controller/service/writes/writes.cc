@@ -40,6 +40,7 @@ void Writes::add(Command command, Waiter waiter, uint64_t work_us) {
 
 void Writes::propose(uint64_t now_ms, int64_t wall_ms, ClusterVersion version) {
   now_ms_ = now_ms;
+  if (std::exchange(has_decided_, false) || under_way_ == 0) moved_ms_ = now_ms;
   wall_ms_ = wall_ms;
   version_ = version;
   propose_more();
@@ -91,6 +92,7 @@ void Writes::propose_entry() {
   under_way_us_ += proposal->work_us;
   replica_->propose(wire::encode_entry(entry), [this, proposal](const ProposalResult& result) {
     --under_way_;
+    has_decided_ = true;
     under_way_bytes_ -= proposal->bytes;
     under_way_us_ -= proposal->work_us;
     done(*proposal, result);

@@ -65,6 +65,8 @@ class Writes {
   // Nothing is added or under way.
   bool idle() const { return added_.empty() && under_way_ == 0; }
   size_t under_way() const { return under_way_; }  // entries proposed and undecided
+  // How long entries have been under way without a decision on any, as of the last propose().
+  uint64_t stalled_ms() const { return under_way_ == 0 || has_decided_ ? 0 : now_ms_ - moved_ms_; }
   size_t under_way_bytes() const { return under_way_bytes_; }
   const Histogram& commands_an_entry() const { return commands_; }
 
@@ -92,7 +94,9 @@ class Writes {
   size_t under_way_ = 0;  // entries proposed and undecided
   size_t under_way_bytes_ = 0;
   uint64_t under_way_us_ = 0;
-  uint64_t now_ms_ = 0;  // of the last propose()
+  uint64_t now_ms_ = 0;       // of the last propose()
+  uint64_t moved_ms_ = 0;     // of the last one that found no entry waiting, or one decided
+  bool has_decided_ = false;  // since the last propose()
   int64_t wall_ms_ = 0, clock_offset_ms_ = 0, serving_since_ms_ = 0;
   ClusterVersion version_ = 0;
   uint64_t cluster_id_ = 0;

@@ -46,6 +46,18 @@ class WritesTest : public ::testing::Test {
                  &last_};
 };
 
+TEST_F(WritesTest, AStallLastsFromTheProposalUntilAnyDecision) {
+  add("ann", 100);
+  writes_.propose(1000, 1);
+  EXPECT_EQ(writes_.stalled_ms(), 0u);
+  add("bob", 100);
+  writes_.propose(8000, 1);
+  EXPECT_EQ(writes_.stalled_ms(), 7000u);
+  replica_.commit();
+  writes_.propose(9000, 1);
+  EXPECT_EQ(writes_.stalled_ms(), 0u);
+}
+
 TEST_F(WritesTest, AFloodOfOnePersonHoldsUpNobodyElse) {
   for (int i = 0; i < 10000; ++i) add("flood", 100);
   writes_.propose(1, 1);

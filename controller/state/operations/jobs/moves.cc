@@ -151,6 +151,7 @@ void step_ended(ApplyContext& context, Job& step) {
   if (!alone && job->attempts->stop != StopCause::kNone && step.state != JobState::kCompleted &&
       !was_cancelled_alone(step, *job))
     note_lost_step(context, step.spec, job->id);
+  if (!alone) settle_stopped_step(context, step);
   if (!alone && context.tables.follows(rule::kStepRecords))
     context.freed.insert(job->id);
   else if (!alone)

@@ -22,7 +22,7 @@ void stop_steps(ApplyContext& context, const Job& job) {
   const IdSet steps = context.tables.jobs.steps_of(job.id);  // a copy: some end here
   for (const JobId id : steps) {
     Job& step = context.tables.jobs.at(id);
-    if (!was_cancelled_alone(step, job)) note_lost_step(context, step.spec, job.id);
+    note_stopped_step(context, step);
     if (is_waiting(step.state)) {
       end_job(context, step, JobState::kKilled, context.now_ms, code::kStepJobEndedFirst(job.id));
       continue;
@@ -51,10 +51,8 @@ void stop_attempt(ApplyContext& context, Job& job, StopCause cause) {
   if (job.spec.step) return;
   if (job.spec.recovery->grace_s != 0) stop_steps(context, job);
   for (const JobId id : context.tables.jobs.steps_of(job.id)) {  // a kill stops the steps first
-    const Job& step = *context.tables.jobs.find(id);
-    if (step.desired != Desired::kKill || was_cancelled_alone(step, job)) continue;
-    note_lost_step(context, step.spec, job.id);
-    break;
+    Job& step = context.tables.jobs.at(id);
+    if (step.desired == Desired::kKill) note_stopped_step(context, step);
   }
   context.unsettled.insert(job.id);
 }
