@@ -18,6 +18,7 @@ constexpr uint64_t kStalledScanMs = 1000;    // scans are at most 700 ms apart
 constexpr uint64_t kLateHeartbeatMs = 1500;  // idle workers send one per second
 constexpr uint64_t kGpuEvidenceMs = 1000;    // for a worker to notice and report a failed GPU
 constexpr uint64_t kWriteOutageMs = 5000;    // shorter stalls are normal with very large requests
+constexpr uint64_t kSlowWriteMs = 500;
 
 JobControl about_attempt(JobAction action, const Job& job) {
   JobControl control;
@@ -113,15 +114,20 @@ void AttemptMonitor::scan_job(const Job& job) {
   if (timeout_ms == 0) return;
   const bool can_report =
       job.state == JobState::kRunning && job.desired == Desired::kRun &&
-      write_stall_ms_ < std::min(timeout_ms / 4, kWriteOutageMs) &&
       std::all_of(job.allocs.begin(), job.allocs.end(), [this](const Alloc& alloc) {
         return state_->hosts().at(alloc.host).state < HostState::kUnreachable;
       });
-  if (!can_report || timers.progress_ms != log.progress_ms) timers.active_ms = now_ms_;
+  // Reports are writes. Only the first outage since a report restarts the timer, or recurring ones
+  // would keep a hung job alive.
+  const bool has_reported = timers.progress_ms != log.progress_ms;
+  const bool in_outage = write_stall_ms_ >= std::min(timeout_ms / 4, kWriteOutageMs);
+  if (std::exchange(timers.in_outage, in_outage) && !in_outage) timers.had_outage = true;
+  if (has_reported) timers.had_outage = false;
+  if (!can_report || has_reported || (in_outage && !timers.had_outage)) timers.active_ms = now_ms_;
   timers.active_ms = std::max(timers.active_ms, liveness_->since_ms());
   timers.progress_ms = log.progress_ms;
-  // A silent host explains the lack of progress, and has its own rules.
-  if (now_ms_ - timers.active_ms < timeout_ms ||
+  // A silent host explains the lack of progress, and has its own rules. A slow write may be a report.
+  if (now_ms_ - timers.active_ms < timeout_ms || write_stall_ms_ >= kSlowWriteMs ||
       !hosts_heard_since(job, timers.active_ms + timeout_ms) || !is_due(&timers.proposed_ms))
     return;
   spdlog::warn("job {} has reported no progress for {} ms", job.id, now_ms_ - timers.active_ms);

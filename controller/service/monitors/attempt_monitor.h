@@ -46,6 +46,8 @@ class AttemptMonitor {
     uint64_t active_ms = 0;    // start of the progress timeout
     int64_t progress_ms = 0;   // AttemptLog::progress_ms at that time
     uint64_t proposed_ms = 0;  // of the last operation; 0: none
+    bool in_outage = false;    // writes were stalled for long at the last scan
+    bool had_outage = false;   // such a stall has ended since the job's last report
   };
   struct ShortLease {  // of one host, over all its attempts
     uint32_t length_ms = 0;

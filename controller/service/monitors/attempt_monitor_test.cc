@@ -266,14 +266,32 @@ TEST_F(AttemptTimers, AJobThatCannotReportIsNotHung) {
   EXPECT_EQ(runs_for_ms(id, 20'000), 20'000u);
 }
 
-TEST_F(AttemptTimers, OnlyALongStallOfWritesRestartsTheProgressTimeout) {
+TEST_F(AttemptTimers, TheFirstOutageOfWritesSinceAReportRestartsTheProgressTimeout) {
   Recovery recovery;
   recovery.progress_timeout_s = 60;
   const JobId id = start(false, recovery);
-  stalled_ms = 5000;
+  const auto outage_after = [this](uint64_t ms) {
+    pass(ms);
+    stalled_ms = 5000;
+    pass(kTickMs);
+    stalled_ms = 0;
+  };
+  outage_after(50'000);
+  pass(50'000);
+  c.about(state::alice(), JobAction::kProgress, id, 1);
+  outage_after(50'000);
+  outage_after(20'000 - kTickMs);
+  EXPECT_EQ(runs_for_ms(id, 90'000), 40'000u);
+}
+
+TEST_F(AttemptTimers, AJobIsNotHungWhileItsReportMayBeAmongSlowWrites) {
+  Recovery recovery;
+  recovery.progress_timeout_s = 60;
+  const JobId id = start(false, recovery);
+  stalled_ms = 500;
   EXPECT_EQ(runs_for_ms(id, 90'000), 90'000u);
-  stalled_ms = 4999;
-  EXPECT_EQ(runs_for_ms(id, 90'000), 60'000u);
+  stalled_ms = 0;
+  EXPECT_EQ(runs_for_ms(id, 90'000), kTickMs);
 }
 
 TEST_F(AttemptTimers, FencingCountsOnlyIfTheHostStayedSilent) {
