@@ -383,7 +383,7 @@ void Lifecycle::on(const Found& event, int64_t now_ms, Actions* out) {
   if (event.phase == Phase::kSuspended) local.ordered = local.wanted = Desired::kSuspend;
   LocalJob* added = &jobs_.emplace(event.key, local).first->second;
   if (event.phase == Phase::kRunning || event.phase == Phase::kSuspended) {
-    report_start(event.key, added, now_ms, out);
+    report_start(event.key, added, event.started_ms != 0 ? event.started_ms : now_ms, out);
     const bool suspended = event.phase == Phase::kSuspended;
     if (suspended != event.suspend_reported) {
       Report report =

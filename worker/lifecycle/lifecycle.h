@@ -70,6 +70,7 @@ struct Found {  // at start: what lies on this host's disk of a job launched bef
   Key part_of{};
   OutputStart output_start = {};
   uint64_t cluster_id = 0;  // under which it was launched; 0: not known
+  int64_t started_ms = 0;   // as its shepherd recorded it; 0: not known
 };
 struct Started {
   Key key;

@@ -278,6 +278,13 @@ TEST_F(Story, ASignalWaitsForTheStart) {
   EXPECT_EQ(started(), "report start, signal 12 (1)");
 }
 
+TEST_F(Story, AJobThatStartedWhileTheWorkerWasDownKeepsItsStartTime) {
+  Found found{k17, Phase::kRunning, false, false, "/o", "/e"};
+  found.started_ms = kNow - 300;
+  EXPECT_EQ(tell(found), "report start");
+  EXPECT_EQ(last_.time_ms, kNow - 300);
+}
+
 TEST_F(Story, AfterARestartTheShepherdDecidesWhetherASignalIsNew) {
   EXPECT_EQ(tell(Found{k17, Phase::kRunning, true, false, "/o", "/e"}), "");
   EXPECT_EQ(tell(Observed{signalled(3, 10)}), "limit 0, signal 10 (3)");

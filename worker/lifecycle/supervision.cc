@@ -640,6 +640,7 @@ void Supervision::adopt(Key key, const Journal::LaunchState* launch) {
   if (status.started) {
     const bool suspended = !status.changes.empty() && status.changes.back().suspended;
     found.phase = suspended ? Phase::kSuspended : Phase::kRunning;
+    found.started_ms = status.started->time_ms;
     found.stdout_file = status.started->stdout_file;
     found.stderr_file = status.started->stderr_file;
     found.output_start = status.started->output_start();
