@@ -52,7 +52,8 @@ class SpendingTest(PoolCase):
         job = self.cluster.sbatch("true")
         self.wait_for_reason(job, "starting 1 host")
         user = pwd.getpwuid(os.geteuid()).pw_name
-        [host] = self.cluster.query("pool", "show", "p")["hosts"]
+        # The reason can appear before the host is on record.
+        [host] = wait_for("a host starts", lambda: self.cluster.query("pool", "show", "p")["hosts"])
         owner = [host["instance_of_pool"][key] for key in ("owner_job", "owner_user")]
         self.assertEqual(owner, [job, user])
         self.assertIn(f"{user}, job {job}", self.cluster.run("xce", "pool", "show", "p"))
