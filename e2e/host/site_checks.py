@@ -44,7 +44,7 @@ def pam(host: Host) -> None:
         expect_in("cannot open a PAM session for bob", record["reason"])
     finally:
         host.sh("usermod --expiredate '' bob; rm /etc/security/limits.d/xce.conf")
-        host.sh(": > /etc/environment")
+        host.sh(": > /etc/environment; rm /etc/pam.d/xce")
 
 
 def munge(host: Host) -> None:
