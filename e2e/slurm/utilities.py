@@ -5,7 +5,9 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import sys
+import tempfile
 
 import cases
 from checks import await_state, eventually, expect, expect_match, submit
@@ -257,7 +259,25 @@ def sacct_shows_the_largest_task(folder: pathlib.Path) -> None:
         raise cases.Failed(f"MaxRSS is {size}")
 
 
+def home_of_another_user(folder: pathlib.Path) -> None:
+    as_daemon = "setpriv --reuid=daemon --regid=daemon --clear-groups"
+    with tempfile.TemporaryDirectory(dir="/tmp") as home:
+        settings = pathlib.Path(home, ".config/xce")
+        settings.mkdir(mode=0o700, parents=True)
+        run = f"env -u XDG_CONFIG_HOME HOME={home}"
+        for variable in ("", f"XDG_CONFIG_HOME={home}/.config"):
+            for command in ("sinfo -hN", "xce hosts"):
+                expect_match(folder, f"{run} {variable} {as_daemon} {command}", "^n1 ")
+        # A user's own settings may name another cluster, so they are never skipped.
+        for path in (home, settings.parent):
+            shutil.chown(path, "daemon")
+        for mode in (0o700, 0):
+            os.chmod(home, mode)
+            expect_match(folder, f"{run} {as_daemon} sinfo", "config.toml: Permission denied", 1)
+
+
 ALL = (
+    home_of_another_user,
     sdiag,
     sacct_finds_the_state_of_an_earlier_run,
     export_keeps_quotes_inside_values,

@@ -1,6 +1,7 @@
 #include "libxce/client/found_settings.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <toml++/toml.h>
 #include <unistd.h>
 #include <xce/config.h>
@@ -66,6 +67,21 @@ std::string config_folder() {
   if (xdg != nullptr && xdg[0] == '/') return std::string(xdg) + "/xce";
   const char* home = std::getenv("HOME");
   return home != nullptr && home[0] != '\0' ? std::string(home) + "/.config/xce" : "";
+}
+
+// Whether a directory above `path` belongs to another user, and this process may not enter it.
+// A program that drops its privileges often keeps root's HOME, whose settings are not its own.
+bool is_behind_foreign_directory(std::string path) {
+  struct stat info {};
+  bool is_hidden = false;
+  while (stat(path.c_str(), &info) != 0) {
+    const size_t slash = path.rfind('/');
+    if (errno != EACCES || slash == std::string::npos) return false;
+    path.resize(slash);
+    is_hidden = true;
+  }
+  // NFS can also refuse a user's own home, below a directory that is open to everyone.
+  return is_hidden && info.st_uid != geteuid() && stat((path + "/.").c_str(), &info) != 0;
 }
 
 bool is_locked(const std::string& path) {
@@ -145,7 +161,8 @@ std::vector<std::string> config_files(const std::string& flag) {
   if (!named && is_locked(up) && (of_worker.empty() || name_same_cluster(up, of_worker)))
     files.push_back(up);
   if (!of_worker.empty()) files.push_back(of_worker);
-  if (const std::string folder = config_folder(); !folder.empty())
+  const std::string folder = config_folder();
+  if (!folder.empty() && !is_behind_foreign_directory(folder))
     files.push_back(folder + "/config.toml");
   files.push_back("/etc/xce/xce.toml");
   return files;
