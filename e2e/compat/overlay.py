@@ -43,6 +43,7 @@ _SOURCES = (
 _PYTHON_PACKAGE = ("packaging/wheel.sh", "pyproject.toml", "python/pyproject.toml", "python/xce")
 # The releases whose meanings are not the default, and need the cluster's compatibility setting.
 _OWN_MEANINGS = ("0.5",)
+_MOCK_EC2 = "scheduler/providers/testing/mock_ec2.py"
 
 
 def _make_room(path: Path) -> Path:
@@ -71,6 +72,12 @@ def _set_initial_compatibility(tree: Path, release: str) -> None:
     _copy((tree / _XCE).resolve(), tree / _XCE)
 
 
+def _complete_mock_ec2(tree: Path) -> None:
+    """0.5's mock crashes on actions that 0.5 did not use. This passes the new one on to moto."""
+    with (tree / _MOCK_EC2).open("a") as mock:
+        mock.write("\nEc2._DescribeLaunchTemplateVersions = Ec2._forward\n")
+
+
 def apply(release: str, tree: Path, source: Path, built: Path, *, old_package: bool) -> None:
     """Replaces the product in `tree` with today's, from the folders `source` and `built`.
 
@@ -82,5 +89,7 @@ def apply(release: str, tree: Path, source: Path, built: Path, *, old_package: b
         _copy(source / name, tree / name)
     if (tree / "libxce/abi/VERSION").exists():  # its place in 0.1
         _copy(source / "VERSION", tree / "libxce/abi/VERSION")
+    if release == "0.5":
+        _complete_mock_ec2(tree)
     if release in _OWN_MEANINGS:
         _set_initial_compatibility(tree, release)
