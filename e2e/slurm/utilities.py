@@ -269,8 +269,8 @@ def home_of_another_user(folder: pathlib.Path) -> None:
             for command in ("sinfo -hN", "xce hosts"):
                 expect_match(folder, f"{run} {variable} {as_daemon} {command}", "^n1 ")
         # A user's own settings may name another cluster, so they are never skipped.
-        for path in (home, settings.parent):
-            shutil.chown(path, "daemon")
+        shutil.chown(home, "daemon")
+        settings.parent.chmod(0o700)
         for mode in (0o700, 0):
             os.chmod(home, mode)
             expect_match(folder, f"{run} {as_daemon} sinfo", "config.toml: Permission denied", 1)

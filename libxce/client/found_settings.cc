@@ -69,19 +69,14 @@ std::string config_folder() {
   return home != nullptr && home[0] != '\0' ? std::string(home) + "/.config/xce" : "";
 }
 
-// Whether a directory above `path` belongs to another user, and this process may not enter it.
+// Whether `folder` is in a HOME that belongs to another user, and this process may not enter it.
 // A program that drops its privileges often keeps root's HOME, whose settings are not its own.
-bool is_behind_foreign_directory(std::string path) {
+bool is_closed_in_foreign_home(const std::string& folder) {
+  const char* const variable = std::getenv("HOME");
+  const std::string home = variable == nullptr ? "" : variable;
   struct stat info {};
-  bool is_hidden = false;
-  while (stat(path.c_str(), &info) != 0) {
-    const size_t slash = path.rfind('/');
-    if (errno != EACCES || slash == std::string::npos) return false;
-    path.resize(slash);
-    is_hidden = true;
-  }
-  // NFS can also refuse a user's own home, below a directory that is open to everyone.
-  return is_hidden && info.st_uid != geteuid() && stat((path + "/.").c_str(), &info) != 0;
+  return folder.rfind(home + "/", 0) == 0 && stat(home.c_str(), &info) == 0 &&
+         info.st_uid != geteuid() && stat((folder + "/.").c_str(), &info) != 0 && errno == EACCES;
 }
 
 bool is_locked(const std::string& path) {
@@ -162,7 +157,7 @@ std::vector<std::string> config_files(const std::string& flag) {
     files.push_back(up);
   if (!of_worker.empty()) files.push_back(of_worker);
   const std::string folder = config_folder();
-  if (!folder.empty() && !is_behind_foreign_directory(folder))
+  if (!folder.empty() && !is_closed_in_foreign_home(folder))
     files.push_back(folder + "/config.toml");
   files.push_back("/etc/xce/xce.toml");
   return files;
