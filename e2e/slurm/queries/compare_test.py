@@ -3,13 +3,17 @@
 
 import contextlib
 import io
+import os
+import time
 import unittest
+from unittest import mock
 
 import queries
 import recorded
+import scene
 from compare import Difference, Verdict, compare
 from generate import generate
-from query import ALL, Answer, Column, Facts, Query
+from query import ALL, START_S, Answer, Column, Facts, Query
 
 SLURM = Facts(1_800_000_000, "2027-01-15", [0, 2, 5, 6], {"14": "13"})
 LATER = Facts(1_800_900_000, "2027-01-25", [1, 4, 8, 9], {"13": "13"})
@@ -99,6 +103,20 @@ class Rules(unittest.TestCase):
             "2 passed, 1 failed",
         ]
         self.assertEqual(out.getvalue().splitlines()[-3:], summary)
+
+    def test_reports_have_the_date_of_the_scene_at_every_time_of_day(self):
+        def local(moment, after_midnight_s):
+            zone = scene.time_zone(moment, after_midnight_s)
+            with mock.patch.dict(os.environ, TZ=zone):
+                time.tzset()
+                return time.strftime("%F %T", time.localtime(moment)).split()
+
+        self.addCleanup(time.tzset)
+        for moment in range(SLURM.start, SLURM.start + 86400, 61):
+            day, clock = local(moment, START_S)
+            self.assertEqual(clock, "13:22:00")
+            self.assertEqual(local(moment, 13 * 3600), [day, "13:00:00"])
+            self.assertEqual(local(moment, 14 * 3600 - 1), [day, "13:59:59"])
 
     def test_every_open_seed_is_recorded(self):
         self.assertLessEqual(recorded.open_seeds(), recorded.read()[0].keys())

@@ -133,8 +133,9 @@ def _await_accounting() -> None:
 
 
 def time_zone(moment: int, after_midnight_s: int) -> str:
-    """The value of TZ that gives the moment this local time."""
-    behind_s = (moment - after_midnight_s + 43200) % 86400 - 43200
+    """The TZ that gives the moment this local time. The date depends only on `moment`."""
+    midnight = (moment - START_S + 43200) // 86400 * 86400
+    behind_s = moment - midnight - after_midnight_s
     hours, seconds = divmod(abs(behind_s), 3600)
     return f"LOC{'-' * (behind_s < 0)}{hours}:{seconds // 60}:{seconds % 60}"
 
