@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 """Runs .ci/soak in a tree whose ./dev and soak program are stand-ins."""
 
+import contextlib
 import os
 import re
 import shutil
@@ -10,6 +11,7 @@ import time
 import unittest
 from pathlib import Path
 
+import process
 from parts import PARTS
 
 ROOT = Path(__file__).absolute().parents[2]
@@ -104,6 +106,15 @@ class Nightly(unittest.TestCase):
         self.assertEqual(self.total, "0 passed, 0 failed")
         stat = Path("/proc", (self.root / "child").read_text().strip(), "stat")
         self.assertTrue(not stat.exists() or stat.read_text().split()[2] == "Z")
+
+    def test_a_child_may_clean_up_after_its_stopped_parent_has_ended(self):
+        # Like Bazel's client, which must cancel the command in its server.
+        self.script("client", "#!/bin/sh\ntrap 'sleep 0.2; touch clean' TERM\nsleep 600 & wait\n")
+        self.script("parent", "#!/bin/sh\n./client; true\n")
+        with contextlib.chdir(self.root):
+            codes = process.run_all({Path("log"): "./parent"}, limit_s=3, grace_s=30)
+        self.assertEqual(codes, {Path("log"): None})
+        self.assertTrue((self.root / "clean").exists())
 
     def test_each_failure_has_the_command_that_repeats_it(self):
         cases = """

@@ -9,18 +9,32 @@ import time
 from pathlib import Path
 
 _NOT_STARTED = 127
+_POLL_S = 0.05
+_KILL_WAIT_S = 1
+
+
+def _signal_group(process: subprocess.Popen[bytes], number: int) -> bool:
+    """Returns whether the command's process group still has members."""
+    process.poll()
+    try:
+        os.killpg(process.pid, number)
+    except (ProcessLookupError, PermissionError):
+        return False
+    return True
 
 
 def _stop(processes: list[subprocess.Popen[bytes]], grace_s: float) -> None:
-    """Ends each command and what it has started, gently at first."""
-    deadline = time.monotonic() + grace_s
-    for number in (signal.SIGTERM, signal.SIGKILL):
-        for process in processes:
-            with contextlib.suppress(ProcessLookupError, PermissionError):
-                os.killpg(process.pid, number)
-        for process in processes:
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                process.wait(max(0.1, deadline - time.monotonic()))
+    """Ends each command and what it has started, gently at first.
+
+    The whole group gets the grace period. If Bazel's client is killed, its server keeps running
+    the command and blocks the next one.
+    """
+    for number, wait_s in ((signal.SIGTERM, grace_s), (signal.SIGKILL, _KILL_WAIT_S)):
+        deadline = time.monotonic() + wait_s
+        processes = [process for process in processes if _signal_group(process, number)]
+        while processes and time.monotonic() < deadline:
+            time.sleep(_POLL_S)
+            processes = [process for process in processes if _signal_group(process, 0)]
 
 
 def run_all(lines: dict[Path, str], limit_s: float, grace_s: float) -> dict[Path, int | None]:
