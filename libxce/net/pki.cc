@@ -1,5 +1,6 @@
 #include "libxce/net/pki.h"
 
+#include <openssl/crypto.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -38,6 +39,10 @@ using absl::StrCat;
 constexpr long kSkewS = 300;  // clocks may differ: valid from a little earlier
 constexpr long kDayS = 86400;
 constexpr size_t kMaxChainBytes = size_t{1} << 20;
+
+// Detached threads may use OpenSSL while the program exits. Only OpenSSL's first call can disable
+// its cleanup, and a program with this file may handle certificates before it has a TlsContext.
+[[maybe_unused]] const int kNoCleanupAtExit = OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 
 absl::Status write_pair(const std::string& stem, X509* certificate, EVP_PKEY* key) {
   const PemPair pair{pem_of(certificate), pem_of(key)};

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <malloc.h>
+#include <openssl/crypto.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -48,6 +49,16 @@ class TlsTest : public ::testing::Test {
 
   std::string dir_;
 };
+
+// The fixture has used OpenSSL before any TLS context exists, as the authority's commands do.
+TEST_F(TlsTest, ExitLeavesOpenSslToTheDetachedThreads) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto leave = [this] {
+    TearDown();
+    exit(OPENSSL_atexit([] { _exit(1); }) == 1 ? 0 : 2);
+  };
+  EXPECT_EXIT(leave(), ::testing::ExitedWithCode(0), "");
+}
 
 // Two sessions, and what each made of the other.
 struct Pair {
