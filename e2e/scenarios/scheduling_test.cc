@@ -147,12 +147,16 @@ TEST_F(Scheduling, AnotherOneTakesOverWhenTheActiveOneDiesOrStops) {
 TEST_F(Scheduling, KilledInTheMiddleOfPublishing) {
   start_whole(1);
   std::vector<int64_t> ids;
-  for (int i = 0; i < 120; ++i) {
-    ids.push_back(client_->submit(ledger_line() + "sleep 0.05", absl::StrCat("j", i), work_));
-    ASSERT_GT(ids.back(), 0);
-  }
   for (int round = 0; round < 4; ++round) {
+    // Each round releases its jobs together, so that there is a queue even if submitting is slow.
+    std::vector<std::string> release = {"release"};
+    for (int i = 0; i < 30; ++i) {
+      ids.push_back(static_cast<int64_t>(submit({"--hold"}, ledger_line() + "sleep 0.05")));
+      ASSERT_GT(ids.back(), 0);
+      release.push_back(absl::StrCat(ids.back()));
+    }
     const size_t before = ledger().size();
+    expect_ok(release);
     ASSERT_TRUE(wait_until([&] { return ledger().size() >= before + 6; }, milliseconds(20000)));
     const bool frozen = round % 2 == 0;  // else at any moment
     for (int node = 0; frozen && node < 3; ++node) cluster_->controller(node).signal(SIGSTOP);
