@@ -112,7 +112,7 @@ class Nightly(unittest.TestCase):
         self.script("client", "#!/bin/sh\ntrap 'sleep 0.2; touch clean' TERM\nsleep 600 & wait\n")
         self.script("parent", "#!/bin/sh\n./client; true\n")
         with contextlib.chdir(self.root):
-            codes = process.run_all({Path("log"): "./parent"}, limit_s=3, grace_s=30)
+            codes = process.run_all({Path("log"): "./parent"}, limit_s=3, grace_s=10)
         self.assertEqual(codes, {Path("log"): None})
         self.assertTrue((self.root / "clean").exists())
 
