@@ -265,7 +265,8 @@ def home_of_another_user(folder: pathlib.Path) -> None:
         settings = pathlib.Path(home, ".config/xce")
         settings.mkdir(mode=0o700, parents=True)
         run = f"env -u XDG_CONFIG_HOME HOME={home}"
-        for variable in ("", f"XDG_CONFIG_HOME={home}/.config"):
+        xdg = f"XDG_CONFIG_HOME={home}/.config"
+        for variable in ("", xdg, f"HOME={home}/ {xdg}"):
             for command in ("sinfo -hN", "xce hosts"):
                 expect_match(folder, f"{run} {variable} {as_daemon} {command}", "^n1 ")
         # A user's own settings may name another cluster, so they are never skipped.

@@ -35,8 +35,9 @@ absl::StatusOr<std::string> text_of(const std::string& path, const std::string& 
   std::ifstream in(path);
   if (!in) {
     if (errno == ENOENT || errno == ENOTDIR) return std::string();
-    return absl::InvalidArgumentError(absl::StrCat("cannot read ", path, ": ", std::strerror(errno),
-                                                   "; correct its permissions, or use --masters"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot read ", path, ": ", std::strerror(errno),
+                     "; correct the permissions of the file and its directories"));
   }
   std::stringstream text;
   text << in.rdbuf();
@@ -74,8 +75,9 @@ std::string config_folder() {
 bool is_closed_in_foreign_home(const std::string& folder) {
   const char* const variable = std::getenv("HOME");
   const std::string home = variable == nullptr ? "" : variable;
+  const std::string prefix = home.substr(0, home.find_last_not_of('/') + 1) + "/";
   struct stat info {};
-  return folder.rfind(home + "/", 0) == 0 && stat(home.c_str(), &info) == 0 &&
+  return folder.rfind(prefix, 0) == 0 && stat(home.c_str(), &info) == 0 &&
          info.st_uid != geteuid() && stat((folder + "/.").c_str(), &info) != 0 && errno == EACCES;
 }
 
