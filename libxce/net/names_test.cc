@@ -1,6 +1,7 @@
 #include "libxce/net/names.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <condition_variable>
@@ -28,6 +29,11 @@ Addresses ask(const std::string&, uint16_t port) {
   sockaddr_storage address;
   numeric_address("192.0.2.7", port, &address);
   return {address};
+}
+
+// Its thread outlives the test, so it must not read `server`.
+Addresses never_answer(const std::string&, uint16_t) {
+  while (true) pause();
 }
 
 Addresses find_nothing(const std::string&, uint16_t) { return {}; }
@@ -75,7 +81,7 @@ TEST_F(NamesTest, OneLookUpServesAllWhoWaitForAName) {
 }
 
 TEST_F(NamesTest, ADeadNameServerHoldsUpNeitherNumbersNorTheEnd) {
-  Names names(&loop_, &ask);
+  Names names(&loop_, &never_answer);
   EXPECT_TRUE(names.known("head", 9990).empty());
   EXPECT_EQ(1u, names.known("192.0.2.1", 9990).size());
   EXPECT_EQ(1u, names.known("::1", 9990).size());
