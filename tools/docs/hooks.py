@@ -26,6 +26,7 @@ def on_config(config: dict[str, Any]) -> None:
 def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     """Checks source paths."""
     for top, rest in SOURCE_PATH.findall(markdown):
-        if os.path.isdir(top) and not top.startswith("bazel-") and not os.path.exists(top + rest):
+        is_output = top.startswith(("bazel-", "packages"))
+        if os.path.isdir(top) and not is_output and not os.path.exists(top + rest):
             LOG.warning("%s names %s%s, which does not exist", page.file.src_uri, top, rest)
     return markdown
