@@ -22,7 +22,11 @@ class Leading : public ::testing::Test {
     replica_.known.all.clear();
     replica_.later = [this](std::function<void()> job) { later_.push_back(std::move(job)); };
     replica_.apply = [this](Index index, std::string_view entry) { service_.apply(index, entry); };
+    join_hosts();
+  }
+  void join_hosts(int64_t time_ms = 0) {
     Entry entry;
+    entry.time_ms = time_ms;
     for (const char* host : {"n1", "n2", "n3"}) {
       Command command;
       command.who = *who(Role::kWorker, host);
@@ -254,6 +258,31 @@ TEST_F(Leading, AFormerPrimaryDoesNotCountItsOwnHostsAsCutOff) {
   EXPECT_TRUE(replica_.told_cut_off.empty());
   is(NodeRole::kLeader, 1);
   EXPECT_EQ(service_.telemetry().trouble, "");
+}
+
+TEST_F(Leading, HostsThatJoinAfterEachRedirectAreNotCutOff) {
+  add_controller(2);
+  is(NodeRole::kFollower, 2);
+  pass(1, {"n1", "n2"});
+  join_hosts(1000);
+  pass(3);
+  pass(1, {"n1", "n2"});
+  EXPECT_TRUE(replica_.told_cut_off.empty());
+  is(NodeRole::kLeader, 1);
+  EXPECT_EQ(service_.telemetry().trouble, "");
+}
+
+TEST_F(Leading, HostsThatHaveJoinedAgainAreNoLongerCutOff) {
+  add_controller(2);
+  is(NodeRole::kFollower, 2);
+  pass(4, {"n1", "n2"});
+  ASSERT_FALSE(std::exchange(replica_.told_cut_off, {}).empty());
+  join_hosts(1000);
+  pass(2);
+  EXPECT_TRUE(replica_.told_cut_off.empty());
+  pass(4, {"n1"});
+  ASSERT_FALSE(replica_.told_cut_off.empty());
+  EXPECT_EQ(replica_.told_cut_off.back(), 1u);
 }
 
 TEST_F(Leading, AStandbyTellsThePrimaryOfHostsThatCannotReachIt) {

@@ -10,10 +10,13 @@ constexpr uint64_t kPauseMs = 6000;     // libxce's longest between two attempts
 }  // namespace
 
 void Reach::came(const Hosts& hosts, const std::string& name, uint64_t now_ms) {
-  if (!visits_.contains(name) && hosts.count(name) == 0) return;
-  const auto [at, first] = visits_.try_emplace(name, Visits{now_ms, now_ms});
-  if (!first && now_ms - at->second.last_ms > kPauseMs + spread_ms_) at->second.first_ms = now_ms;
-  at->second.last_ms = now_ms;
+  const auto host = hosts.find(name);
+  if (host == hosts.end()) return;
+  const Visits first{now_ms, now_ms, host->second.joined_ms};
+  Visits& visits = visits_.try_emplace(name, first).first->second;
+  if (now_ms - visits.last_ms > kPauseMs + spread_ms_ || visits.joined_ms != first.joined_ms)
+    visits = first;
+  visits.last_ms = now_ms;
 }
 
 Reach::Count Reach::count(const Hosts& hosts, uint64_t now_ms) {
@@ -22,12 +25,14 @@ Reach::Count Reach::count(const Hosts& hosts, uint64_t now_ms) {
   for (auto at = visits_.begin(); at != visits_.end();) {
     const Visits& visits = at->second;
     const uint64_t silent_ms = now_ms - visits.last_ms;
-    if (silent_ms > kPauseMs + spread_ms_ || hosts.count(at->first) == 0) {
+    const auto host = hosts.find(at->first);
+    if (silent_ms > kPauseMs + spread_ms_ || host == hosts.end()) {
       at = visits_.erase(at);
       continue;
     }
     if (silent_ms <= kSilentMs + spread_ms_) ++out.heard;
-    if (visits.last_ms - visits.first_ms >= kPatienceMs + spread_ms_) ++out.cut_off;
+    const bool has_joined = host->second.joined_ms != visits.joined_ms;
+    if (!has_joined && visits.last_ms - visits.first_ms >= kPatienceMs + spread_ms_) ++out.cut_off;
     ++at;
   }
   return out;

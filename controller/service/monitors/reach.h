@@ -51,6 +51,7 @@ class Reach {
   struct Visits {  // of one host, without a long pause between them
     uint64_t first_ms = 0;
     uint64_t last_ms = 0;
+    int64_t joined_ms = 0;  // the host's, at first_ms; a later join shows it reached the primary
   };
   absl::btree_map<std::string, Visits> visits_;
   uint64_t spread_ms_ = 0;
