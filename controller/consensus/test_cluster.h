@@ -22,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/consensus/log/testing/forwarding_file_system.h"
 #include "controller/consensus/node.h"
 #include "controller/consensus/peers/uv_handle.h"
 #include "controller/consensus/test_proxy.h"
@@ -237,6 +238,7 @@ class TestCluster {
     for (const auto& node : nodes_)
       options_.peers.push_back({node->id(), "127.0.0.1", node->port()});
     options_.segment_bytes = segment_bytes;
+    options_.fs = &disk_;
   }
   ~TestCluster() {
     nodes_.clear();
@@ -408,6 +410,7 @@ class TestCluster {
  private:
   uv_loop_t loop_;
   TestDirectory directory_;
+  ForwardingFileSystem disk_;
   Options options_;
   std::vector<std::unique_ptr<TestNode>> nodes_;
   std::map<std::pair<NodeId, NodeId>, std::unique_ptr<TestProxy>> links_;

@@ -1,8 +1,12 @@
 // A FileSystem for tests that does as the real one does: what misbehaves derives from it and says
-// only where. Thread: as FileSystem.
+// only where. It does not wait for the disk: beside a build, one sync can take longer than the
+// election timeout. Subclasses simulate slow disks and power losses. Thread: as FileSystem.
 #ifndef XCE_CONTROLLER_CONSENSUS_LOG_TESTING_FORWARDING_FILE_SYSTEM_H_
 #define XCE_CONTROLLER_CONSENSUS_LOG_TESTING_FORWARDING_FILE_SYSTEM_H_
 
+#include <fcntl.h>
+
+#include <cerrno>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -14,7 +18,7 @@ namespace xce::consensus {
 class ForwardingFileSystem : public FileSystem {
  public:
   int open(const std::string& path, int flags, int mode) override {
-    return real_->open(path, flags, mode);
+    return real_->open(path, flags & ~O_DSYNC, mode);
   }
   int64_t pwrite(int fd, const void* bytes, size_t n, uint64_t offset) override {
     return real_->pwrite(fd, bytes, n, offset);
@@ -23,8 +27,8 @@ class ForwardingFileSystem : public FileSystem {
     return real_->pread(fd, bytes, n, offset);
   }
   int64_t size(int fd) override { return real_->size(fd); }
-  int fdatasync(int fd) override { return real_->fdatasync(fd); }
-  int fsync(int fd) override { return real_->fsync(fd); }
+  int fdatasync(int fd) override { return check_open(fd); }
+  int fsync(int fd) override { return check_open(fd); }
   int close(int fd) override { return real_->close(fd); }
   int rename(const std::string& from, const std::string& to) override {
     return real_->rename(from, to);
@@ -39,6 +43,9 @@ class ForwardingFileSystem : public FileSystem {
 
  protected:
   FileSystem* const real_ = posix_file_system();
+
+ private:
+  static int check_open(int fd) { return ::fcntl(fd, F_GETFD) < 0 ? -errno : 0; }
 };
 
 }  // namespace xce::consensus
