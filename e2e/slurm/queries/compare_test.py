@@ -52,6 +52,17 @@ class Rules(unittest.TestCase):
         self.assertEqual(kinds(query, slurm, "00:00.200|00:00:09\n"), [])
         self.assertEqual(kinds(query, slurm, "|00:00:00\n"), ["sacct usercpu", "sacct elapsed"])
 
+    def test_a_value_that_overflows_its_column_is_compared_by_itself(self):
+        for command, field, value in (
+            ("sacct", "suspended", "00:00:01"),
+            ("sshare", "normshares", "8.000000e-01"),
+            ("squeue", "reqnodes", "n[1-3]"),
+        ):
+            columns = (Column(field, 2, " "), Column("user", 3, " "))
+            query, slurm = Query((command,), columns=columns, header=False), f"{value} ann \n"
+            self.assertEqual(kinds(query, slurm, f"{value} bob \n"), [f"{command} user"])
+            self.assertEqual(kinds(query, slurm, slurm.replace("1", "2")), [f"{command} {field}"])
+
     def test_only_the_ids_of_array_tasks_may_differ(self):
         query = table("squeue", "jobid")
         self.assertEqual(kinds(query, "14\n", "13\n"), [])

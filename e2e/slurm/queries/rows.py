@@ -17,7 +17,11 @@ class Cell(NamedTuple):
 Row = list[Cell]
 HEAD = "header"  # the field of lines above the rows
 UNSPLIT = "line"  # the field of a line that does not have the expected columns
-_DURATIONS = ("timelimit", "timeleft", "timeused")  # they may overflow their columns
+# The characters of the values that Slurm prints whole, even if they overflow their columns.
+_UNCUT = dict.fromkeys(("timelimit", "timeleft", "timeused", "suspended"), "[0-9:-]") | {
+    "normshares": "[0-9.e+-]",
+    "reqnodes": r"[\w,\[\]-]",
+}
 _ABOVE_HEADER = re.compile(r"(\w{3} \w{3} [ \d]\d [\d:]{8} \d{4}\n|-{80}\n(.*\n)+?-{80}\n)?")
 
 
@@ -42,8 +46,8 @@ def _split(line: str, prefix: str, columns: list[Column]) -> Row:
     pattern = re.escape(prefix)
     for column in columns:
         suffix = re.escape(column.suffix)
-        if column.width and column.field in _DURATIONS:
-            pattern += f"(.{{{column.width}}}|[0-9:-]{{{column.width},}})({suffix})"
+        if column.width and (uncut := _UNCUT.get(column.field)):
+            pattern += f"(.{{{column.width}}}|{uncut}{{{column.width},}})({suffix})"
         elif column.width:
             pattern += f"(.{{{column.width}}})({suffix})"
         else:  # the last one may lack its separator
