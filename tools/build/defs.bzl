@@ -4,7 +4,7 @@ Includes are written from the workspace root ("libxce/model/job.h"). Visibility 
 """
 
 load("//tools/build:combine.bzl", "combined", "is_combined")
-load("//tools/build:precompiled.bzl", "FOLD_INLINES", "precompiled_for")
+load("//tools/build:precompiled.bzl", "FOLD_INLINES", "REPORT_PRECOMPILED", "precompiled_for")
 load("//tools/build:pure.bzl", "pure_mark")
 
 _WARNINGS = [
@@ -30,7 +30,7 @@ def _copts(srcs, copts, combine = True):
     # g++ refuses C++ warnings for C only with a warning, which -Werror would raise: ask for them only when no C file is there.
     has_c = any([type(s) == "string" and s.endswith(".c") for s in srcs])
     header = precompiled_for(srcs, copts).header
-    precompiled = ["-fpch-deps"] if header else []
+    precompiled = REPORT_PRECOMPILED if header else []
     if header and not (combine and is_combined(srcs)):  # units include it themselves
         precompiled += ["-include", header]
     folded = FOLD_INLINES if header and copts == ["-O0"] else []

@@ -14,6 +14,12 @@ FOLD_INLINES = select({
     "//conditions:default": ["-ffold-simple-inlines"],
 })
 
+# Clang, which builds the fuzzers, refuses this option.
+REPORT_PRECOMPILED = select({
+    "//tools/build:fuzz": [],
+    "//conditions:default": ["-fpch-deps"],
+})
+
 def _compile(ctx, header, output):
     toolchain = ctx.attr._cc_toolchain[cc_common.CcToolchainInfo]
     features = cc_common.configure_features(ctx = ctx, cc_toolchain = toolchain)
