@@ -27,6 +27,7 @@
 #include "libxce/net/digest.h"
 #include "libxce/net/key_pair.h"
 #include "libxce/net/ledger.h"
+#include "libxce/net/openssl_exit.h"
 #include "libxce/net/pem.h"
 #include "libxce/net/proxy.h"
 #include "libxce/net/signer.h"
@@ -40,9 +41,8 @@ constexpr long kSkewS = 300;  // clocks may differ: valid from a little earlier
 constexpr long kDayS = 86400;
 constexpr size_t kMaxChainBytes = size_t{1} << 20;
 
-// Detached threads may use OpenSSL while the program exits. Only OpenSSL's first call can disable
-// its cleanup, and a program with this file may handle certificates before it has a TlsContext.
-[[maybe_unused]] const int kNoCleanupAtExit = OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+// A program with this file may handle certificates before it has a TlsContext.
+[[maybe_unused]] const bool kNoCleanupAtExit = disable_openssl_cleanup();
 
 absl::Status write_pair(const std::string& stem, X509* certificate, EVP_PKEY* key) {
   const PemPair pair{pem_of(certificate), pem_of(key)};

@@ -23,6 +23,7 @@
 #include "libxce/base/check.h"
 #include "libxce/base/detached.h"
 #include "libxce/net/key_pair.h"
+#include "libxce/net/openssl_exit.h"
 #include "libxce/net/pem.h"
 #include "libxce/net/proxy.h"
 #include "libxce/net/voucher.h"
@@ -236,8 +237,7 @@ bool looks_like_tls(std::string_view first_bytes) {
 // ---- context ------------------------------------------------------------------------------------
 
 TlsContext::TlsContext() {
-  // Freeing OpenSSL's tables at exit delays short commands, and detached threads may use them.
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+  disable_openssl_cleanup();
   ERR_clear_error();
   SSL_CTX* ctx = SSL_CTX_new(TLS_method());
   if (ctx == nullptr) abort_because("no memory for a TLS context");
