@@ -268,6 +268,21 @@ TEST(ClusterTest, AStandbyTellsTheLeaderWhomItDoesNotReach) {
   EXPECT_EQ(said(), 0u);
 }
 
+TEST(ClusterTest, ANewLeaderKnowsWhetherItsReportCausedTheHandOver) {
+  TestCluster cluster(2);
+  cluster.start_all();
+  for (const bool confirmed : {false, true, false, false}) {
+    TestNode* const leader = cluster.settle();
+    ASSERT_NE(leader, nullptr);
+    TestNode& next = cluster.node(leader->id() % 2 + 1);
+    next.consensus->tell_cut_off(5);
+    if (confirmed) leader->consensus->confirm_cut_off(next.id());
+    leader->consensus->transfer(next.id(), [](const absl::Status&) {});
+    ASSERT_TRUE(cluster.run_until([&] { return next.leads(); }));
+    EXPECT_EQ(next.consensus->is_cut_off_confirmed(), confirmed);
+  }
+}
+
 TEST(ClusterTest, ThePrimaryKnowsTheAlarmsThatAStandbyRepeats) {
   TestCluster cluster(3);
   cluster.start_all();

@@ -256,6 +256,17 @@ void Node::tell_cut_off(uint32_t hosts) {
   raft_->outbox().send(role().leader, std::move(frame));
 }
 
+void Node::confirm_cut_off(NodeId to) {
+  if (role().role != NodeRole::kLeader) return;
+  std::string frame;
+  append_cut_off_frame({role().term, 0}, &frame);
+  raft_->outbox().send(to, std::move(frame));
+}
+
+bool Node::is_cut_off_confirmed() const {
+  return cut_off_term_ != 0 && cut_off_term_ + 1 == role().term;
+}
+
 void Node::report_alarms(const std::vector<Alarm>& alarms) {
   if (alarms.empty() || role().role != NodeRole::kFollower || role().leader == 0) return;
   std::string frame;
@@ -433,7 +444,9 @@ void Node::on_message(uint64_t from, PeerMessage& message) {
       if (reads_.on_answer(from, message.question)) advance();
       break;
     case PeerMessage::kCutOff:
-      if (role().role != NodeRole::kLeader || message.cut_off.term != role().term) break;
+      if (message.cut_off.term != role().term) break;
+      if (from == role().leader) cut_off_term_ = role().term;
+      if (role().role != NodeRole::kLeader) break;
       report.cut_off_hosts = message.cut_off.hosts;
       report.cut_off_ms = now;
       break;

@@ -84,6 +84,8 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
   void barrier(std::function<void(bool)> done) override;
   void transfer(NodeId to, std::function<void(const absl::Status&)> done) override;
   void tell_cut_off(uint32_t hosts) override;
+  void confirm_cut_off(NodeId to) override;
+  bool is_cut_off_confirmed() const override;
   void report_alarms(const std::vector<Alarm>& alarms) override;
   void keep_alive() override;
   bool is_applying() const override { return applier_.is_applying(); }
@@ -136,6 +138,7 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
 
   const std::unique_ptr<Raft> raft_;
   PeerReports reports_;
+  uint64_t cut_off_term_ = 0;  // in which a leader last confirmed this node's report; 0: none
   InstanceId instance_;  // of the data directory, as the peers know it
   std::map<NodeId, std::string> releases_;  // of the peers' programs, by their hello
   Proposals proposals_;

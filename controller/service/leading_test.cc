@@ -239,6 +239,7 @@ TEST_F(Leading, APrimaryThatHostsCannotReachHandsOver) {
   EXPECT_TRUE(replica_.transfers.empty());
   pass(5);
   EXPECT_EQ(replica_.transfers, std::vector<uint64_t>{2});
+  EXPECT_EQ(replica_.confirmed_to, std::vector<uint64_t>{2});
 }
 
 TEST_F(Leading, APrimaryWhoseHostsAreGoneStays) {
@@ -285,6 +286,15 @@ TEST_F(Leading, HostsThatHaveJoinedAgainAreNoLongerCutOff) {
   EXPECT_EQ(replica_.told_cut_off.back(), 1u);
 }
 
+TEST_F(Leading, AFailoverForAnotherReasonDoesNotBlameTheNetwork) {
+  add_controller(2);
+  is(NodeRole::kFollower, 2);
+  pass(4, {"n1", "n2"});
+  ASSERT_FALSE(replica_.told_cut_off.empty());
+  is(NodeRole::kLeader, 1);
+  EXPECT_EQ(service_.telemetry().trouble, "");
+}
+
 TEST_F(Leading, AStandbyTellsThePrimaryOfHostsThatCannotReachIt) {
   add_controller(2);
   is(NodeRole::kFollower, 2);
@@ -293,6 +303,7 @@ TEST_F(Leading, AStandbyTellsThePrimaryOfHostsThatCannotReachIt) {
   pass(2, {"n1", "n2"});
   ASSERT_FALSE(replica_.told_cut_off.empty());
   EXPECT_EQ(replica_.told_cut_off.back(), 2u);
+  replica_.cut_off_confirmed = true;
   is(NodeRole::kLeader, 1);
   const std::string why = service_.telemetry().trouble;
   EXPECT_EQ(

@@ -61,7 +61,8 @@ struct LeaderQuestion {
   bool operator==(const LeaderQuestion& o) const { return term == o.term && seq == o.seq; }
 };
 
-// Hosts that reach the sender, a standby, and not the primary.
+// Hosts that reach the sender, a standby, and not the primary. From the primary, with no hosts, it
+// confirms that report: see Replica::confirm_cut_off.
 struct CutOff {
   uint64_t term = 0;
   uint32_t hosts = 0;

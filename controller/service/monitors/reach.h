@@ -38,7 +38,7 @@ class Reach {
   struct Count {
     size_t hosts = 0;    // that there are
     size_t heard = 0;    // of those, said hello here in the last 3 s
-    size_t cut_off = 0;  // of a standby: come back again and again, for 2 s at least
+    size_t cut_off = 0;  // of a standby: have come back for at least 2 s, without joining
   };
   Count count(const Hosts& hosts, uint64_t now_ms);
 

@@ -13,6 +13,8 @@ constexpr uint64_t kWarningMs = 3600 * 1000;
 
 void ReachMonitor::on_became_primary(uint64_t now_ms) {
   stays_until_ms_ = now_ms + kStaysMs;
+  // A report alone proves nothing: workers also probe the standbys while the primary is slow.
+  if (!replica_->is_cut_off_confirmed()) return;
   if (last_report_.at_ms == 0 || now_ms - last_report_.at_ms >= kRecentReportMs) return;
   warning_ = absl::StrCat(
       "controller ", last_report_.primary,
@@ -44,6 +46,7 @@ void ReachMonitor::check(uint64_t now_ms) {
       "but not this one. Only {} of {} hosts send heartbeats to this controller; check this "
       "controller's network connection",
       best.id, best.cut_off, here.heard, here.hosts);
+  replica_->confirm_cut_off(best.id);
   replica_->transfer(best.id, [](const absl::Status& status) {
     if (!status.ok()) spdlog::warn("hand-over: {}", std::string(status.message()));
   });

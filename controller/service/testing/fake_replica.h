@@ -57,6 +57,10 @@ class FakeReplica : public consensus::Replica {
   std::vector<uint64_t> transfers;  // to whom
   std::vector<uint32_t> told_cut_off;
   void tell_cut_off(uint32_t hosts) override { told_cut_off.push_back(hosts); }
+  std::vector<uint64_t> confirmed_to;
+  void confirm_cut_off(uint64_t to) override { confirmed_to.push_back(to); }
+  bool cut_off_confirmed = false;
+  bool is_cut_off_confirmed() const override { return cut_off_confirmed; }
   int keep_alives = 0;
   std::function<void()> on_keep_alive;
   void keep_alive() override {

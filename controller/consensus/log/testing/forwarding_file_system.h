@@ -1,6 +1,6 @@
 // A FileSystem for tests that does as the real one does: what misbehaves derives from it and says
 // only where. It does not wait for the disk: beside a build, one sync can take longer than the
-// election timeout. Subclasses simulate slow disks and power losses. Thread: as FileSystem.
+// election timeout. Calls through real_ do wait. Thread: as FileSystem.
 #ifndef XCE_CONTROLLER_CONSENSUS_LOG_TESTING_FORWARDING_FILE_SYSTEM_H_
 #define XCE_CONTROLLER_CONSENSUS_LOG_TESTING_FORWARDING_FILE_SYSTEM_H_
 
