@@ -300,8 +300,10 @@ class Pass {
     const bool ends = job->dead_dependency == DeadDependency::kCluster
                           ? limits_.end_hopeless
                           : job->dead_dependency == DeadDependency::kEnd;
-    // Tasks that wait for partners of their own may be a part of what the controllers have as one.
-    const bool alone = job->waits && !job->waits->partners().empty();
+    // Tasks that wait for their own partners, or for each other, may be only a part of the
+    // controllers' record.
+    const bool alone = (job->waits && !job->waits->partners().empty()) ||
+                       (job->serial_tasks && job->array_id != 0);
     items_.push_back(
         PendReason{id, reason.words, hopeless && ends, reason.why, alone ? job->tasks : 0});
     if (items_.back().hopeless) items_.back().job_version = job->version + 1;
