@@ -232,6 +232,7 @@ TEST_F(Reads, AListHasARowARecordAndANamedTaskIsItself) {
 
 TEST_F(Reads, AllPagesOfTheLedgerEndAtTheTimeOfTheFirst) {
   Request request;
+  request.who = std::make_shared<const Identity>(person("ann"));
   request.what = LedgerQuery{};
   const auto read_at = [&](int64_t time_ms) {
     Answer answer;
