@@ -121,6 +121,17 @@ TEST_F(CommandLine, WhatRunsComesFirstAnArrayIsOneRowAndAllFitsTheTerminal) {
                  milliseconds(30000)));
 }
 
+TEST_F(CommandLine, AWaitingArrayShowsTheReasonOfItsFirstTask) {
+  xce({"submit", "--array", "1-4", "--singleton", "--cpus", "999", "--", "true"});
+  ASSERT_TRUE(wait_until(
+      [&] {
+        const std::string tasks = xce({"jobs", "1"}).out;
+        return absl::StrContains(tasks, "999 cpus") && absl::StrContains(tasks, "same name");
+      },
+      milliseconds(20000)));
+  EXPECT_THAT(xce({"jobs"}).out, testing::HasSubstr("4 pending (no host has 999 cpus"));
+}
+
 TEST_F(CommandLine, ListsShowWholeReasonsOnANarrowTerminal) {
   ASSERT_TRUE(becomes_ready());
   EXPECT_EQ(xce({"run", "--workdir", work(), "-m", "20M", "--", "python3", "-c",

@@ -81,10 +81,12 @@ absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, 
   const uint32_t states = filter.states == 0 ? kAliveStates | kEndedStates : filter.states;
   std::map<JobState, uint64_t> tasks;
   std::string trouble;
+  CodedText reason;  // of the first task in the row's state, for which the others may be waiting
   size_t records = 0;
   const auto add = [&](const Job& record) {
     tasks[record.state] += record.tasks;
     if (is_unreachable(record)) trouble = "; " + place_of(record);
+    if (reason.empty() && record.state == task.state) reason = record.reason;
     ++records;
     return true;
   };
@@ -104,7 +106,7 @@ absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, 
     counts.insert(has_hosts(state) ? counts.begin() : counts.end(),
                   absl::StrCat(incomplete.count(state) != 0 ? "at least " : "", count, " ",
                                absl::AsciiStrToLower(name_of(state))));
-  if (is_waiting(task.state) && !task.reason.empty()) trouble = " (" + readable_text(task.reason) + ")";
+  if (is_waiting(task.state) && !reason.empty()) trouble = " (" + readable_text(reason) + ")";
   // One that has ended is COMPLETED only if all its tasks are.
   JobState state = is_ended(task.state) ? tasks.rbegin()->first : task.state;
   if (state == JobState::kKilled && tasks.count(JobState::kFailed) != 0) state = JobState::kFailed;
