@@ -105,9 +105,10 @@ class Replica {
   // Tells the leader that so many hosts reach this node and not the leader. To be repeated for as
   // long as it is so. Does nothing where no leader is known.
   virtual void tell_cut_off(uint32_t hosts) = 0;
-  // For the leader: tells a node that its report is the reason for the transfer that follows.
+  // For the leader: notifies a node that its report is the reason for the transfer that follows.
   virtual void confirm_cut_off(NodeId to) = 0;
-  // Whether the leader of the previous term confirmed this node's report. Before 0.6, none does.
+  // Whether the leader of the previous term confirmed this node's report. Leaders older than 0.6
+  // never confirm.
   virtual bool is_cut_off_confirmed() const = 0;
   // Reports this controller's alarms to the leader, which forgets them unless they are repeated.
   virtual void report_alarms(const std::vector<Alarm>& /*alarms*/) {}

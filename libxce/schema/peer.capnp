@@ -119,7 +119,9 @@ struct StillFollowing {      # the answer, sent after the question has come
   seq @1 :UInt64;
 }
 
-struct CutOff {              # to the primary: "hosts reach me, and not you"
+# A standby reports hosts that reach it but not the primary. The primary sends this message back if
+# it hands over for that reason.
+struct CutOff {
   term @0 :UInt64;
   hosts @1 :UInt32;
 }
