@@ -161,7 +161,8 @@ TEST_F(StrangerTest, WhoComesFirstIsNotBelieved) {
   FakePeer two(&cluster_, &node_);
   two.hello(hello(2));
   EXPECT_EQ(two.answer(), "");
-  // It is known also after a restart.
+  // It is known also after a restart. A kill would discard a write that is still queued.
+  ASSERT_TRUE(cluster_.run_until([&] { return node_.consensus->disk().backlog_bytes == 0; }));
   node_.kill();
   ASSERT_TRUE(cluster_.start(1).ok());
   FakePeer later(&cluster_, &node_);

@@ -185,7 +185,10 @@ TEST(Session, FollowingOutlivesAnOutageAndACallDoesNot) {
   ASSERT_TRUE(session.ok()) << session.status();
   int calls = 0;
   const auto op = [&](xcecli_ctx_t ctx) {
-    if (++calls == 3) out = false;
+    if (++calls == 3) {
+      out = false;
+      xcecli_set_deadline(ctx, 30'000);  // only the outage may fail a call
+    }
     client::JobPage page;
     return client::jobs(ctx, {}, &page);
   };
