@@ -345,6 +345,7 @@ int run(Options options) {
   for_supervisor.health.max_launch_failures = options.max_launch_failures;
   for_supervisor.site = {options.prolog, options.epilog, options.health_check,
                          int64_t{options.site_timeout_s} * 1000};
+  for_supervisor.site.prolog_at_placement = options.prolog_at_placement;
   for_supervisor.site.on_gpu_findings = [gpus = settings.gpus](CardFaults findings) {
     gpus->set_findings(std::move(findings));
   };

@@ -43,6 +43,7 @@ struct Options {
   std::string location;  // "spine1/rack7"; "": the controllers decide
   std::string container_runtime = "apptainer", container_dir = "/var/tmp";
   std::string prolog, epilog, health_check;
+  bool prolog_at_placement = false;
   std::string kernel_log = "/dev/kmsg";  // for Xid errors; "": they are ignored
   int site_timeout_s = 300;
   int gpu_report_interval_s = 60;

@@ -152,7 +152,8 @@ absl::StatusOr<std::unique_ptr<Cluster>> build(const std::string& dir, Network* 
   options.worker_args = {"--no-limit-memory"};
   if (!hook.empty()) {
     const std::string path = std::filesystem::absolute(hook);
-    options.worker_args.insert(options.worker_args.end(), {"--prolog", path, "--epilog", path});
+    options.worker_args.insert(options.worker_args.end(),
+                               {"--prolog", path, "--epilog", path, "--prolog-at-placement"});
   }
   for (int i = 0; i < kHosts; ++i)
     options.hosts.push_back({host_name(i), {"--features", i < kHosts - 1 ? "small" : "big"}});

@@ -7,6 +7,8 @@ import time
 import machine
 from machine import BIN, HOME, TOP, ClusterTest, wait_until
 
+AT_PLACEMENT = "--prolog-at-placement"
+
 # It waits while the file PROGRAM.slow exists, and fails while PROGRAM.fails exists.
 # It leaves its environment in PROGRAM.JOB.RESTARTS.
 PROGRAM = """#!/bin/sh
@@ -75,18 +77,31 @@ class PrologsTest(ClusterTest):
         self.shows(f"sacct -XnP -j {job} -o state,exitcode", "CANCELLED by 0|0:0")
 
     def test_failed_prolog_on_another_host_holds_the_job(self) -> None:
-        self.worker("c1")
-        self.worker("c2")
+        self.worker("c1", AT_PLACEMENT)
+        self.worker("c2", AT_PLACEMENT)
         self.flag("c2.prolog.fails")
         job = self.sbatch("-N 2 -w c1,c2 --wrap 'sleep 600'")
         self.shows(f"squeue -h -j {job} -o %T,%r", "PENDING,launch failed requeued held")
         up = [host for host in ("c1", "c2") if self.host(host)["state"] == "UP"]
         self.assertEqual(up, ["c1"])
 
+    def test_by_default_the_programs_run_only_for_a_process(self) -> None:
+        for host in ("l1", "l2", "l3"):
+            self.worker(host)
+        script = "touch l.started; until [ -e l.go ]; do sleep .05; done; srun -N1 -n1 -w l2 true"
+        job = self.sbatch(f"-N 3 -w l[1-3] --wrap '{script}; exit 3'")
+        wait_until("the script", (HOME / "l.started").exists)
+        self.assertEqual(list(TOP.glob(f"l[23].*.{job}.*")), [])
+        (HOME / "l.go").touch()
+        self.wait_for_state(job, "FAILED")
+        self.assertEqual(self.variables("l2.prolog", job)["SLURM_JOB_NODELIST"], "l[1-3]")
+        self.assertEqual(self.variables("l2.epilog", job)["SLURM_JOB_EXIT_CODE2"], "3:0")
+        self.assertEqual(list(TOP.glob(f"l3.*.{job}.*")), [])
+
     def test_every_host_gets_the_variables_of_the_whole_job_without_a_step(self) -> None:
         hosts = ("v1", "v2", "v3")
         for host in hosts:
-            self.worker(host, "--gres=gpu:2", "--features=fast")
+            self.worker(host, AT_PLACEMENT, "--gres=gpu:2", "--features=fast")
         job = self.sbatch(
             "-N 3 -n 4 -w v[1-3] --gres=gpu:2 -C fast --comment='$(id) x' "
             "--export=ALL,LD_PRELOAD=/none,SLURM_JOB_LICENSES=forged "
@@ -114,7 +129,7 @@ class PrologsTest(ClusterTest):
 
     def test_hosts_of_a_heterogeneous_job_get_the_variables_of_their_part(self) -> None:
         self.worker("p1")
-        self.worker("p2")
+        self.worker("p2", AT_PLACEMENT)
         job = self.sbatch("-w p1 : --mem=100 -w p2 -n 2 --wrap true")
         for offset, host in enumerate(("p1", "p2")):
             seen = self.variables(f"{host}.epilog", str(int(job) + offset))

@@ -216,9 +216,9 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "SMALL_RELATIVE_TO_TIME",
      kNoEquivalent, "the factors of a priority are fixed: see docs/admin/scheduling.md"},
 
-    {"PrologFlags", "Alloc", kNoEffect, "the prolog runs on every host of a job"},
+    {"PrologFlags", "Alloc", kByHand, "xcecd --prolog-at-placement"},
     {"PrologFlags", "Contain DeferBatch ForceRequeueOnFail NoHold RunInJob Serial", kNoEquivalent,
-     "XCE has no settings for how the prolog runs"},
+     "the only setting for how the prolog runs is xcecd --prolog-at-placement"},
     {"PrologFlags", "X11", kNoEquivalent, "XCE has no X11 forwarding"},
 
     {"SchedulerParameters",

@@ -62,6 +62,7 @@ class LocalHost final : public JobHost {
   bool owes_epilog(Key job) override { return site_.owes_epilog(job); }
   std::vector<SiteFailure> take_site_failures() override { return site_.take_failures(); }
   bool has_site_programs() const override { return site_.has_programs(); }
+  bool runs_prolog_at_placement() const override { return site_.runs_prolog_at_placement(); }
   void describe(const Job& job) override;
   bool begin_prolog(Key job) override { return site_.begin_prolog(job); }
   void owe_epilog(Key job) override { site_.owe_epilog(job); }

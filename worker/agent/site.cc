@@ -208,6 +208,8 @@ bool Site::has_programs() const {
   return !state_->settings.prolog.empty() || !state_->settings.epilog.empty();
 }
 
+bool Site::runs_prolog_at_placement() const { return state_->settings.prolog_at_placement; }
+
 void Site::describe(Key job, ShepherdSpec spec) {
   spec.env.clear();
   spec.args.clear();

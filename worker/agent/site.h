@@ -35,6 +35,7 @@ class Site {
     // Why evidence against GPUs concerns the whole host, or "". Called by fault().
     std::function<std::string()> gpu_illness = nullptr;
     std::string boot_id = {};  // of this boot; "": as the kernel says
+    bool prolog_at_placement = false;
   };
   Site(Settings settings, const std::string& data_dir);
   ~Site();
@@ -45,6 +46,7 @@ class Site {
 
   // See SitePrograms.
   bool has_programs() const;
+  bool runs_prolog_at_placement() const;
   void describe(Key job, ShepherdSpec spec);
   bool begin_prolog(Key job);
   void owe_epilog(Key job);

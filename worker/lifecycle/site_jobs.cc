@@ -29,7 +29,8 @@ void SiteJobs::observe(const Job& job, const Lifecycle& lifecycle) {
 
 void SiteJobs::observe_elsewhere(const Job& job, const Entry& entry) {
   const Key key{job.id, job.attempt};
-  const bool lacks_prolog = entry.described && !entry.prolog_begun;
+  const bool lacks_prolog =
+      programs_->runs_prolog_at_placement() && entry.described && !entry.prolog_begun;
   prologs_due_.erase(key);
   if (is_completing(job) || is_ended(job.state)) {
     if (lacks_prolog && is_completing(job) && job.start_ms != 0) programs_->owe_epilog(key);

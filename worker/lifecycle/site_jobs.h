@@ -1,9 +1,9 @@
-// Makes the site's prolog and epilog run on every host of a job, with the whole job's variables.
+// Gives the site's prolog and epilog the whole job's variables on every host.
 //
-// On the first host, the script's launch runs the prolog. Any other host begins it when it learns
-// of the attempt, and the job's steps there wait for it. If the script ends before that, the epilog
-// runs alone, as in Slurm. Older controllers do not describe the whole job, so with them only a
-// step begins the prolog.
+// A job's first launch on a host runs the prolog. With --prolog-at-placement, a host without the
+// script begins it when it learns of the attempt, and the job's steps there wait for it. If the
+// script ends before that, the epilog runs alone, as in Slurm. Older controllers do not describe
+// the whole job, so with them only a step begins the prolog.
 //
 // PURE. Not thread safe: the supervisor's.
 #ifndef XCE_WORKER_LIFECYCLE_SITE_JOBS_H_

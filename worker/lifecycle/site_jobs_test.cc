@@ -25,6 +25,7 @@ class SiteJobsTest : public ::testing::Test, public SitePrograms {
   }
 
   bool has_site_programs() const override { return true; }
+  bool runs_prolog_at_placement() const override { return at_placement_; }
   void describe(const Job& /*job*/) override { calls_ += "describe "; }
   bool begin_prolog(Key /*job*/) override {
     if (!busy_) calls_ += "prolog ";
@@ -54,6 +55,7 @@ class SiteJobsTest : public ::testing::Test, public SitePrograms {
   }
 
   Job digest_;
+  bool at_placement_ = true;
   bool busy_ = false;
   std::string calls_;
   Lifecycle lifecycle_{"n2"};
@@ -66,6 +68,13 @@ TEST_F(SiteJobsTest, ThePrologBeginsOnceWithoutAStep) {
   end_script();
   EXPECT_EQ(observe(), "result=3 ");
   EXPECT_EQ(observe(), "");
+}
+
+TEST_F(SiteJobsTest, WithoutTheOptionAJobIsOnlyDescribed) {
+  at_placement_ = false;
+  EXPECT_EQ(observe(), "describe ");
+  end_script();
+  EXPECT_EQ(observe(), "result=3 ");
 }
 
 TEST_F(SiteJobsTest, TheEpilogRunsAloneIfTheScriptEndsBeforeThePrologBegins) {

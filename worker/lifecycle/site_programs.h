@@ -24,6 +24,8 @@ class SitePrograms {
   virtual ~SitePrograms() = default;
 
   virtual bool has_site_programs() const = 0;
+  // False: the programs run only for a job that starts a process on this host.
+  virtual bool runs_prolog_at_placement() const = 0;
   // The programs get their variables from this result of layout::job_for_site(), until the job is
   // released. A job that has a description keeps it.
   virtual void describe(const Job& job) = 0;

@@ -69,6 +69,7 @@ class DisasterRun {
     options.address = kFirstComputeHost + number;
     options.fixed_worker_id = true;  // or a new data directory would make it another worker
     options.prolog = plan_.site_programs;
+    options.prolog_at_placement = number % 3 != 0;
     scene_.hosts[options.attrs.name] =
         std::make_unique<ComputeHost>(&world_, &clients_, &programs_, options);
   }

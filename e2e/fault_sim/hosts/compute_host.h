@@ -63,7 +63,7 @@ class ComputeHost {
     HostId address = 0;
     int64_t clock_rate_percent = 100;
     bool fixed_worker_id = false;  // started with --worker-id, as a diskless host is
-    bool prolog = false;
+    bool prolog = false, prolog_at_placement = false;
     // The site's reboot program, which a thread of the worker calls. Returns its failure, or "".
     std::function<std::string(Index order, const std::string& boot_id)> reboot = nullptr;
     // The utilization of its GPUs by number; -1: unknown. A thread of the worker calls it.

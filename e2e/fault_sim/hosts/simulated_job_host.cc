@@ -54,6 +54,7 @@ class SimulatedJobHost final : public worker::JobHost {
     return prologs_.take_failures();
   }
   bool has_site_programs() const override { return host_->options.prolog; }
+  bool runs_prolog_at_placement() const override { return host_->options.prolog_at_placement; }
   void describe(const Job& job) override { described_.emplace(Key{job.id, job.attempt}, job); }
   bool begin_prolog(Key job) override;
   void owe_epilog(Key job) override {

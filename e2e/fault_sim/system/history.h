@@ -82,6 +82,7 @@ struct JobFacts {
   uint64_t changed = 0;  // when it last became pending, or a request changed it
   // Orders that were accepted and have not been lifted.
   bool user_hold = false, admin_hold = false, admin_suspension = false, admin_kill = false;
+  bool has_steps = false;         // in any attempt so far
   bool released_early = false;    // by a user, while it waited for its previous run
   bool touched_by_admin = false;  // who is exempt from most rules of admission
 

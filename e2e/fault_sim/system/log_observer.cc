@@ -113,7 +113,10 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
   check_reservation_ends(scene_, entry, applied);
   for (const Event& event : applied.events) {
     const auto* const record = std::get_if<Job>(&event);
-    if (record != nullptr && record->spec.step) check_step_limit(scene_, *record);
+    if (record != nullptr && record->spec.step) {
+      check_step_limit(scene_, *record);
+      scene_.history.jobs.at(record->spec.step->job).has_steps = true;
+    }
     if (record == nullptr || record->spec.step) continue;
     for (uint32_t task = 0; task < record->tasks; ++task)
       job_changed(record->tasks == 1 ? *record : part_of(*record, record->id + task, 1));

@@ -56,6 +56,7 @@ Setup make_setup(Random& random) {
   setup.features = static_cast<uint32_t>(random.next());
   setup.features |= static_cast<uint32_t>(random.next());  // three quarters of them
   setup.starts_as_05 = setup.features % 3 == 0;
+  setup.prolog_at_placement = setup.features % 5 < 3;
   for (size_t kind = 0; !needs_pools(static_cast<EventKind>(kind)); ++kind)
     if (kind == 0 || random.below(5) < 2) setup.kinds.push_back(static_cast<EventKind>(kind));
   add_focus(random, &setup);
@@ -170,7 +171,7 @@ std::string Setup::describe() const {
       "controllers=", controllers, " schedulers=", schedulers, " hosts=", hosts, " cpus=", cpus,
       " lease=", lease_ms, "ms host-grace=", host_grace_ms, "ms host-timeout=", host_timeout_ms,
       "ms", spare_connections ? " spare-connections" : "", fencing ? " fencing" : "",
-      filter ? " submit-filter" : "", prolog ? " prolog" : "", diskless ? " fixed-worker-ids" : "",
+      filter ? " submit-filter" : "", prolog ? " prolog" : "", prolog && prolog_at_placement ? "-at-placement" : "", diskless ? " fixed-worker-ids" : "",
       has(Feature::kAccounts) ? " accounts" : "", has(Feature::kRacks) ? " racks" : "",
       starts_as_05 ? " compatibility=0.5" : "", has_roles ? " roles" : "", about_pools);
 }

@@ -152,6 +152,7 @@ struct Setup {
   uint64_t host_grace_ms = 0, host_timeout_ms = 0, mass_silence_timeout_ms = 0;
   uint64_t longest_fault = 0;
   bool spare_connections = false, fencing = false, filter = false, prolog = false;
+  bool prolog_at_placement = false;
   bool diskless = false, watcher = false, conservative_backfill = false, fair_share = false;
   uint32_t features = 0;
   bool starts_as_05 = false;  // its compatibility, which the administrator may change

@@ -174,6 +174,7 @@ class SystemRun {
         options.clock_rate_percent = static_cast<int64_t>(random.between(91, 109));
       options.fixed_worker_id = plan_.setup.diskless;
       options.prolog = plan_.setup.prolog;
+      options.prolog_at_placement = plan_.setup.prolog_at_placement;
       gpu_usage_.equip(&options);
       scene_.hosts[options.attrs.name] =
           std::make_unique<ComputeHost>(&world_, &clients_, &programs_, options);

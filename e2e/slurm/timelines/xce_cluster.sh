@@ -42,7 +42,8 @@ export XCE_MASTERS
 start scheduler/xce_scheduler --fair-share-half-life-s $((365 * 86400))
 while read -r host; do
   start worker/xcecd --name "$host" --data-dir "$dir/$host" --cpus 2 --memory-mb 4000 \
-    --jobs-as-root --cgroup none --no-limit-memory --prolog "$dir/prolog" --epilog "$dir/epilog"
+    --jobs-as-root --cgroup none --no-limit-memory --prolog "$dir/prolog" --epilog "$dir/epilog" \
+    --prolog-at-placement
 done <"$dir/hosts"
 await all_idle
 await sacctmgr -i add account lab
