@@ -95,6 +95,11 @@ void add_rare_options(Dice& dice, JobSpec* spec, JobOptions* options) {
   options->slurm = dice.uses(Feature::kRareOptions, 3);
 }
 
+void make_singleton(JobSpec* spec) {
+  spec->comment = std::exchange(spec->name, kSingletonName);
+  spec->dependencies = std::vector<Dependency>{{DependencyKind::kSingleton, 0}};
+}
+
 }  // namespace
 
 Behaviour Behaviour::of(const Setup& setup, const JobSpec& spec) {
@@ -162,14 +167,12 @@ JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, J
   } else if (dice.uses(Feature::kArray, 5)) {
     spec.array = std::vector<uint32_t>{0, 1, 2};
     spec.array_limit = dice.between(0, 2);
+    if (setup.has(Feature::kDependency) && number % 4 == 0) make_singleton(&spec);
   } else if (dice.uses(Feature::kDependency, 3) && other != 0) {
     constexpr DependencyKind kKinds[] = {DependencyKind::kAfterOk, DependencyKind::kAfterAny,
                                          DependencyKind::kAfterNotOk, DependencyKind::kAfter};
     spec.dependencies = std::vector<Dependency>{{one_of(random, kKinds), other}};
-    if (number % 2 == 0) {
-      spec.comment = std::exchange(spec.name, kSingletonName);
-      spec.dependencies = std::vector<Dependency>{{DependencyKind::kSingleton, 0}};
-    }
+    if (number % 2 == 0) make_singleton(&spec);
   }
   add_rare_options(dice, &spec, &options);
   if (setup.has(Feature::kRacks)) add_rack_options(number >> 32, spec.nodes, &options);

@@ -171,7 +171,8 @@ std::string Setup::describe() const {
       "controllers=", controllers, " schedulers=", schedulers, " hosts=", hosts, " cpus=", cpus,
       " lease=", lease_ms, "ms host-grace=", host_grace_ms, "ms host-timeout=", host_timeout_ms,
       "ms", spare_connections ? " spare-connections" : "", fencing ? " fencing" : "",
-      filter ? " submit-filter" : "", prolog ? " prolog" : "", prolog && prolog_at_placement ? "-at-placement" : "", diskless ? " fixed-worker-ids" : "",
+      filter ? " submit-filter" : "", prolog ? " prolog" : "",
+      prolog && prolog_at_placement ? "-at-placement" : "", diskless ? " fixed-worker-ids" : "",
       has(Feature::kAccounts) ? " accounts" : "", has(Feature::kRacks) ? " racks" : "",
       starts_as_05 ? " compatibility=0.5" : "", has_roles ? " roles" : "", about_pools);
 }

@@ -194,11 +194,25 @@ void PlanChecks::applied(const Entry& entry, const state::Applied& applied) {
     if (absl::c_all_of(statuses, [](int32_t status) { return status == 0; })) check_order(*starts);
     for (const Eviction& eviction : starts->evictions) preemptors_.insert(eviction.for_job);
   }
-  if (!changes_plan(entry, applied)) return;
+  if (!changes_plan(entry, applied)) return check_reasons_settle(entry, applied);
+  reason_writes_.clear();
   changes_ = {scene_.world.now(), changes_[0]};
   // A submission's place in the line is known once the scheduler has heard of it.
   scene_.world.after(kLineAfter, [this] { line_ = present_line(); });
   line_before_change_ = line_;
+}
+
+// An idle cluster must not fill its log with reasons that replace each other.
+void PlanChecks::check_reasons_settle(const Entry& entry, const state::Applied& applied) {
+  constexpr int kMaxWrites = 5;  // failovers and the passing of time can repeat a reason
+  for (size_t i = 0; i < entry.commands.size(); ++i) {
+    const auto* const reasons = std::get_if<PendReasons>(&entry.commands[i].op);
+    if (reasons == nullptr || absl::c_linear_search(applied.repeated, i)) continue;
+    for (const PendReason& item : reasons->items)
+      if (++reason_writes_[{item.job, item.reason.text()}] > kMaxWrites)
+        scene_.findings.broken(Rule::kPlan, "job ", item.job, " keeps getting the reason '",
+                               item.reason.text(), "' although nothing changes");
+  }
 }
 
 std::vector<LineEntry> PlanChecks::present_line() const {

@@ -37,6 +37,7 @@ class PlanChecks {
   int64_t take_charges(const state::Applied& applied);
   void check_start(JobId id, int64_t charged_s);
   void check_order(const Dispatches& decisions);
+  void check_reasons_settle(const Entry& entry, const state::Applied& applied);
 
   Scene& scene_;
   const std::vector<std::unique_ptr<SchedulerHost>>& schedulers_;
@@ -46,6 +47,8 @@ class PlanChecks {
   std::map<std::pair<std::string, std::string>, int64_t> used_s_;  // by account and resource
   // The times of the latest two entries that changed what may start, the latest first.
   std::array<uint64_t, 2> changes_{};
+  // How often each job has got each reason since the latest of those entries.
+  std::map<std::pair<JobId, std::string>, int> reason_writes_;
   uint64_t next_check_ = 0;
   std::map<std::string, uint64_t> found_since_;  // what every check since then has found
 };
