@@ -166,8 +166,8 @@ ParsedOptions parse_options(int argc, char** argv) {
       "program to run before each job starts on this host; runs as the worker's user");
   app.add_option("--epilog", o.epilog, "program to run after each job ends on this host");
   app.add_flag("--prolog-at-placement", o.prolog_at_placement,
-               "run the prolog as soon as a job is placed on this host, and later the epilog, even "
-               "if the job starts no process here");
+               "run the prolog as soon as a job is placed on this host, instead of before its "
+               "first process here");
   app.add_option("--health-check", o.health_check,
                  "program that checks this host's health once a minute; a failure drains the host");
   app.add_option("--kernel-log", o.kernel_log,

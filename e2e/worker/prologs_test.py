@@ -85,18 +85,29 @@ class PrologsTest(ClusterTest):
         up = [host for host in ("c1", "c2") if self.host(host)["state"] == "UP"]
         self.assertEqual(up, ["c1"])
 
-    def test_by_default_the_programs_run_only_for_a_process(self) -> None:
+    def test_failed_prolog_before_a_step_holds_the_job(self) -> None:
+        self.worker("s1")
+        self.worker("s2")
+        self.flag("s2.prolog.fails")
+        job = self.sbatch("-N 2 -w s1,s2 --wrap 'srun true; sleep 600'")
+        self.shows(f"squeue -h -j {job} -o %T,%r", "PENDING,launch failed requeued held")
+        self.shows("sinfo -hN -n s1,s2 -o %T | xargs", "idle drained")
+
+    def test_by_default_only_the_epilog_runs_without_a_process(self) -> None:
         for host in ("l1", "l2", "l3"):
             self.worker(host)
         script = "touch l.started; until [ -e l.go ]; do sleep .05; done; srun -N1 -n1 -w l2 true"
         job = self.sbatch(f"-N 3 -w l[1-3] --wrap '{script}; exit 3'")
         wait_until("the script", (HOME / "l.started").exists)
         self.assertEqual(list(TOP.glob(f"l[23].*.{job}.*")), [])
+        self.sh(f"xce-slurm scontrol update JobId={job} JobName=renamed")
         (HOME / "l.go").touch()
         self.wait_for_state(job, "FAILED")
         self.assertEqual(self.variables("l2.prolog", job)["SLURM_JOB_NODELIST"], "l[1-3]")
         self.assertEqual(self.variables("l2.epilog", job)["SLURM_JOB_EXIT_CODE2"], "3:0")
-        self.assertEqual(list(TOP.glob(f"l3.*.{job}.*")), [])
+        self.assertEqual(self.variables("l2.prolog", job)["SLURM_JOB_NAME"], "renamed")
+        self.assertEqual(self.variables("l3.epilog", job)["SLURM_JOB_EXIT_CODE2"], "3:0")
+        self.assertFalse((TOP / f"l3.prolog.{job}.0").exists())
 
     def test_every_host_gets_the_variables_of_the_whole_job_without_a_step(self) -> None:
         hosts = ("v1", "v2", "v3")
@@ -129,7 +140,7 @@ class PrologsTest(ClusterTest):
 
     def test_hosts_of_a_heterogeneous_job_get_the_variables_of_their_part(self) -> None:
         self.worker("p1")
-        self.worker("p2", AT_PLACEMENT)
+        self.worker("p2")
         job = self.sbatch("-w p1 : --mem=100 -w p2 -n 2 --wrap true")
         for offset, host in enumerate(("p1", "p2")):
             seen = self.variables(f"{host}.epilog", str(int(job) + offset))

@@ -216,8 +216,8 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "SMALL_RELATIVE_TO_TIME",
      kNoEquivalent, "the factors of a priority are fixed: see docs/admin/scheduling.md"},
 
-    {"PrologFlags", "Alloc", kByHand, "xcecd --prolog-at-placement"},
-    {"PrologFlags", "Contain DeferBatch ForceRequeueOnFail NoHold RunInJob Serial", kNoEquivalent,
+    {"PrologFlags", "Alloc Contain", kByHand, "xcecd --prolog-at-placement"},
+    {"PrologFlags", "DeferBatch ForceRequeueOnFail NoHold RunInJob Serial", kNoEquivalent,
      "the only setting for how the prolog runs is xcecd --prolog-at-placement"},
     {"PrologFlags", "X11", kNoEquivalent, "XCE has no X11 forwarding"},
 

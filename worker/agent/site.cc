@@ -211,6 +211,10 @@ bool Site::has_programs() const {
 bool Site::runs_prolog_at_placement() const { return state_->settings.prolog_at_placement; }
 
 void Site::describe(Key job, ShepherdSpec spec) {
+  remember(job, std::move(spec), /*updates=*/true);
+}
+
+void Site::remember(Key job, ShepherdSpec spec, bool updates) {
   spec.env.clear();
   spec.args.clear();
   absl::MutexLock lock(&state_->mutex);
@@ -218,7 +222,8 @@ void Site::describe(Key job, ShepherdSpec spec) {
   State::Known& known = it->second;
   known.left = false;
   const bool replaces_step = known.spec.job.spec.step != nullptr && spec.job.spec.step == nullptr;
-  if (added || replaces_step) known.spec = std::move(spec);
+  if (added || replaces_step || (updates && !state_->prologs.owes_epilog(job)))
+    known.spec = std::move(spec);
 }
 
 bool Site::begin_prolog(Key job) {
@@ -249,7 +254,7 @@ void Site::note_result(Key job, const SiteResult& result) {
 
 bool Site::prepare(Key job, const ShepherdSpec& given) {
   if (!has_programs()) return true;
-  describe(job, given);
+  remember(job, given, /*updates=*/false);
   {
     absl::MutexLock lock(&state_->mutex);
     const Prologs::Next next = state_->prologs.enter(job);

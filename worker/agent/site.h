@@ -71,6 +71,9 @@ class Site {
   std::vector<Left> restore();
 
  private:
+  // With `updates`, it replaces the description of a job whose prolog has not begun.
+  void remember(Key job, ShepherdSpec spec, bool updates);
+
   struct State;  // outlives this object while a program runs
   static void run(const std::shared_ptr<State>& state, Key job, bool epilog);
   const std::shared_ptr<State> state_;

@@ -19,26 +19,34 @@ void SiteJobs::observe(const Job& job, const Lifecycle& lifecycle) {
   }
   Entry& entry = jobs_[key];
   entry.first_failure = job.attempts->first_failure;
-  if (!entry.described) {
+  const bool elsewhere = job.allocs.front().host != host_;
+  // The job can change during the hours before its first step here.
+  const bool awaits_prolog =
+      elsewhere && !entry.prolog_begun && !is_completing(job) && !is_ended(job.state);
+  if (!entry.described || awaits_prolog) {
     const std::optional<Job> whole = layout::job_for_site(job, host_);
     if (whole) programs_->describe(*whole);
-    entry.described = whole.has_value();
+    entry.described = entry.described || whole.has_value();
   }
-  if (job.allocs.front().host != host_) observe_elsewhere(job, entry);
+  if (elsewhere) observe_elsewhere(job, entry);
 }
 
 void SiteJobs::observe_elsewhere(const Job& job, const Entry& entry) {
   const Key key{job.id, job.attempt};
-  const bool lacks_prolog =
-      programs_->runs_prolog_at_placement() && entry.described && !entry.prolog_begun;
+  const bool lacks_prolog = entry.described && !entry.prolog_begun;
   prologs_due_.erase(key);
   if (is_completing(job) || is_ended(job.state)) {
     if (lacks_prolog && is_completing(job) && job.start_ms != 0) programs_->owe_epilog(key);
     const int64_t end_ms = is_completing(job) ? job.attempts->outcome_ms : job.end_ms;
     programs_->note_result(key, {end_ms, job.exit_code, job.exit_signal, entry.first_failure});
-  } else if (lacks_prolog && job.desired != Desired::kKill) {
+  } else if (lacks_prolog && job.desired != Desired::kKill &&
+             programs_->runs_prolog_at_placement()) {
     prologs_due_.insert(key);
   }
+}
+
+void SiteJobs::step_began_prolog(Key job) {
+  if (const auto it = jobs_.find(job); it != jobs_.end()) it->second.prolog_begun = true;
 }
 
 void SiteJobs::ended(const Report& report) {

@@ -2,8 +2,8 @@
 //
 // A job's first launch on a host runs the prolog. With --prolog-at-placement, a host without the
 // script begins it when it learns of the attempt, and the job's steps there wait for it. If the
-// script ends before that, the epilog runs alone, as in Slurm. Older controllers do not describe
-// the whole job, so with them only a step begins the prolog.
+// script ends before a host's prolog began, the epilog runs alone, as in Slurm. Older controllers
+// do not describe the whole job, so with them both programs run only for a step.
 //
 // PURE. Not thread safe: the supervisor's.
 #ifndef XCE_WORKER_LIFECYCLE_SITE_JOBS_H_
@@ -27,6 +27,7 @@ class SiteJobs {
 
   // Call it before the lifecycle sees the record.
   void observe(const Job& job, const Lifecycle& lifecycle);
+  void step_began_prolog(Key job);
   // The final report of an attempt that was launched here. Call it before release().
   void ended(const Report& report);
   void release(Key job);
@@ -43,7 +44,7 @@ class SiteJobs {
  private:
   struct Entry {
     bool described = false;
-    bool prolog_begun = false;  // by begin_prologs()
+    bool prolog_begun = false;  // by begin_prologs(), or for a step
     TaskFailure first_failure;
   };
 

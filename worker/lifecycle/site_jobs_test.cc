@@ -70,9 +70,19 @@ TEST_F(SiteJobsTest, ThePrologBeginsOnceWithoutAStep) {
   EXPECT_EQ(observe(), "");
 }
 
-TEST_F(SiteJobsTest, WithoutTheOptionAJobIsOnlyDescribed) {
+TEST_F(SiteJobsTest, ByDefaultAHostWithoutAStepRunsOnlyTheEpilog) {
   at_placement_ = false;
   EXPECT_EQ(observe(), "describe ");
+  end_script();
+  EXPECT_EQ(observe(), "owe result=3 ");
+}
+
+TEST_F(SiteJobsTest, TheDescriptionIsUpdatedUntilAStepBeginsTheProlog) {
+  at_placement_ = false;
+  EXPECT_EQ(observe(), "describe ");
+  EXPECT_EQ(observe(), "describe ");
+  jobs_.step_began_prolog({17, 1});
+  EXPECT_EQ(observe(), "");
   end_script();
   EXPECT_EQ(observe(), "result=3 ");
 }

@@ -24,10 +24,10 @@ class SitePrograms {
   virtual ~SitePrograms() = default;
 
   virtual bool has_site_programs() const = 0;
-  // False: the programs run only for a job that starts a process on this host.
+  // False: the prolog waits for the job's first process on this host.
   virtual bool runs_prolog_at_placement() const = 0;
   // The programs get their variables from this result of layout::job_for_site(), until the job is
-  // released. A job that has a description keeps it.
+  // released. A job whose prolog has begun keeps its description.
   virtual void describe(const Job& job) = 0;
   // For a described job. False: its prolog must wait for other programs; ask again later.
   virtual bool begin_prolog(Key job) = 0;

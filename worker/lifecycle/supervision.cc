@@ -321,6 +321,7 @@ void Supervision::launch(const Launch& launch) {
       local == nullptr ? HeldResources()
                        : HeldResources{local->cpus, local->memory_mb, &lifecycle_.lenders()};
   const Preparation prepared = host_->prepare(launch, job, held, lease.epoch);
+  if (spec.step != nullptr && host_->owes_epilog(job)) site_jobs_.step_began_prolog(job);
   switch (prepared.result) {
     case Preparation::Result::kReady:
       tracks_[launch.key] = Track{0, /*asked=*/false};

@@ -55,7 +55,11 @@ class SimulatedJobHost final : public worker::JobHost {
   }
   bool has_site_programs() const override { return host_->options.prolog; }
   bool runs_prolog_at_placement() const override { return host_->options.prolog_at_placement; }
-  void describe(const Job& job) override { described_.emplace(Key{job.id, job.attempt}, job); }
+  void describe(const Job& job) override {
+    const Key key{job.id, job.attempt};
+    if (!prologs_.owes_epilog(key)) described_.erase(key);
+    described_.emplace(key, job);
+  }
   bool begin_prolog(Key job) override;
   void owe_epilog(Key job) override {
     if (!process_->ending() && prologs_.owe_epilog(job))

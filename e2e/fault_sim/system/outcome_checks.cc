@@ -155,8 +155,7 @@ void check_epilog_on_each_host(Scene& scene, const AttemptFacts& attempt) {
       !undisturbed(scene, attempt, earlier(attempt.placed, kDelay)))
     return;
   for (const std::string& host : attempt.hosts)
-    if ((scene.setup.prolog_at_placement || attempt.prologs_ended.count(host) != 0) &&
-        attempt.epilogs_ended.count(host) == 0)
+    if (attempt.epilogs_ended.count(host) == 0)
       scene.findings.broken(Rule::kEpilog, attempt.name(), " had no epilog on ", host);
 }
 

@@ -270,9 +270,9 @@ uint64_t Programs::epilog(JobId job, uint32_t attempt, ComputeHost* host) {
 
 bool Programs::site_program_ended(JobId job, uint32_t attempt, ComputeHost* host, bool is_epilog) {
   AttemptFacts& facts = scene_.history.jobs.at(job).attempts.at(attempt);
-  if (!scene_.setup.prolog_at_placement && host->name() != facts.hosts[0] &&
+  if (!is_epilog && !scene_.setup.prolog_at_placement && host->name() != facts.hosts[0] &&
       !scene_.history.jobs.at(job).has_steps)
-    scene_.findings.broken(Rule::kEpilog, facts.name(), " has no step, but a prolog or epilog on ",
+    scene_.findings.broken(Rule::kEpilog, facts.name(), " has no step, but a prolog on ",
                            host->name());
   // A prolog's failure is most dangerous while the script's result is on its way.
   const bool races = !is_epilog && facts.script() != nullptr && facts.script()->exit_code == 0 &&

@@ -42,8 +42,7 @@ export XCE_MASTERS
 start scheduler/xce_scheduler --fair-share-half-life-s $((365 * 86400))
 while read -r host; do
   start worker/xcecd --name "$host" --data-dir "$dir/$host" --cpus 2 --memory-mb 4000 \
-    --jobs-as-root --cgroup none --no-limit-memory --prolog "$dir/prolog" --epilog "$dir/epilog" \
-    --prolog-at-placement
+    --jobs-as-root --cgroup none --no-limit-memory --prolog "$dir/prolog" --epilog "$dir/epilog"
 done <"$dir/hosts"
 await all_idle
 await sacctmgr -i add account lab
