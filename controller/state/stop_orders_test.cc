@@ -140,6 +140,20 @@ TEST_P(LostSteps, AScriptThatHadLeftItsStepBehindCompletes) {
   EXPECT_EQ(state_after_exit(exit_ms), JobState::kCompleted);
 }
 
+TEST_P(LostSteps, AStepLeftBesideTheScriptIsNotLostByAnInexactClock) {
+  c.end(c.start_step(id) + 1, JobState::kCompleted);
+  order_stop();
+  c.time_ms += 50;
+  EXPECT_EQ(state_after_exit(c.time_ms), JobState::kCompleted);
+}
+
+TEST_P(LostSteps, AStepBesideTheScriptIsLostAfterItsCommandsPause) {
+  c.end(c.start_step(id) + 1, JobState::kCompleted);
+  order_stop();
+  c.time_ms += 200;
+  EXPECT_EQ(state_after_exit(c.time_ms), state_after_stop());
+}
+
 TEST_P(LostSteps, AScriptWhoseStepsHadEndedCompletes) {
   const JobId step = c.start_step(id);
   c.end(step, JobState::kCompleted);
