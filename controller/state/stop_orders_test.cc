@@ -140,18 +140,11 @@ TEST_P(LostSteps, AScriptThatHadLeftItsStepBehindCompletes) {
   EXPECT_EQ(state_after_exit(exit_ms), JobState::kCompleted);
 }
 
-TEST_P(LostSteps, AStepLeftBesideTheScriptIsNotLostByAnInexactClock) {
+// A script can see its task die through a pipe, and exit before that step's end is reported.
+TEST_P(LostSteps, AnUnreportedStepOnTheScriptsHostIsLostAtOnce) {
   c.end(c.start_step(id) + 1, JobState::kCompleted);
   order_stop();
-  c.time_ms += 50;
-  EXPECT_EQ(state_after_exit(c.time_ms), JobState::kCompleted);
-}
-
-TEST_P(LostSteps, AStepBesideTheScriptIsLostAfterItsCommandsPause) {
-  c.end(c.start_step(id) + 1, JobState::kCompleted);
-  order_stop();
-  c.time_ms += 200;
-  EXPECT_EQ(state_after_exit(c.time_ms), state_after_stop());
+  EXPECT_EQ(state_after_exit(c.time_ms + 1), state_after_stop());
 }
 
 TEST_P(LostSteps, AScriptWhoseStepsHadEndedCompletes) {

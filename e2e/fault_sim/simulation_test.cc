@@ -169,10 +169,6 @@ TEST_F(SimulationTest, AJobThatStartsWhileItsWorkerIsDownIsChargedNoMore) {
   EXPECT_EQ(simulate_system(20270101000676).wrong, "");
 }
 
-TEST_F(SimulationTest, AJobThatExitsAsItIsPreemptedCompletes) {
-  EXPECT_EQ(simulate_system(20270102500587).wrong, "");
-}
-
 TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,

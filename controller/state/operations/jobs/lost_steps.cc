@@ -16,15 +16,6 @@ bool has_loss_by(const Job& record, int64_t time_ms) {
   return record.attempts->outcome_ms != 0 && record.attempts->outcome_ms <= time_ms;
 }
 
-// For a step whose end is not reported yet. The script's own worker would have reported that first,
-// unless it crashed. So there, an exit that seems just after the order is an error of its clock.
-int64_t clock_margin_ms(const Job& step, const Job& job) {
-  constexpr int64_t kMarginMs = 100;  // above that error, and well below kLostStepPauseMs
-  const bool beside_script =
-      step.allocs.size() == 1 && step.allocs.front().host == job.allocs.front().host;
-  return beside_script ? kMarginMs : 0;
-}
-
 void keep_earliest_loss(ApplyContext& context, Job& record, int64_t time_ms) {
   if (has_loss_by(record, time_ms)) return;
   edit_attempts(record, [time_ms](AttemptLog& log) { log.outcome_ms = time_ms; });
@@ -62,8 +53,7 @@ bool ended_after_lost_step(const JobTable& jobs, const Job& job, int64_t end_ms)
   const IdSet& steps = jobs.steps_of(job.id);
   return has_loss_by(job, end_ms) || std::any_of(steps.begin(), steps.end(), [&](JobId id) {
            const Job& step = *jobs.find(id);
-           return step.spec.step->attempt == job.attempt &&
-                  has_loss_by(step, end_ms - clock_margin_ms(step, job));
+           return step.spec.step->attempt == job.attempt && has_loss_by(step, end_ms);
          });
 }
 
