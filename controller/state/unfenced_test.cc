@@ -123,6 +123,32 @@ TEST_F(Unfenced, ASingletonWaitsUntilItsOwnerAcceptsTheRisk) {
   c.start_again(second, {"n2"});
 }
 
+TEST(Singleton, WaitsForTheStepsOfAnEndedNamesake) {
+  for (const bool from_snapshot : {false, true}) {
+    AttemptCluster c{4, kVersion06};
+    const JobId first = c.start(AttemptCluster::job_with(false));
+    const JobId step = c.start_step(first);
+    c.end(step, JobState::kCompleted);
+    c.end(first, JobState::kCompleted);
+    ASSERT_EQ(c.job(first).state, JobState::kCompleted);
+    if (from_snapshot) {
+      StateBuilder builder;
+      c.state.save(builder);
+      c.state.swap(**builder.finish());
+    }
+    JobSpec spec = a_job();
+    spec.dependencies = {{DependencyKind::kSingleton}};
+    const JobId second = c.run(alice(), spec).job;
+    spec.name = "other";
+    c.start(spec, {"n3"});
+    c.dispatch(c.plan(second, {"n1"}));
+    EXPECT_EQ(c.shows(second), "HELD");
+    c.end(step + 1, JobState::kKilled);
+    EXPECT_EQ(c.shows(second), "PENDING");
+    c.start_again(second, {"n1"});
+  }
+}
+
 TEST_F(Unfenced, ARequeuedSingletonWaitsForALaterOneThatWasLost) {
   JobSpec spec = a_job();
   spec.dependencies = {{DependencyKind::kSingleton}};

@@ -169,6 +169,10 @@ TEST_F(SimulationTest, AJobThatStartsWhileItsWorkerIsDownIsChargedNoMore) {
   EXPECT_EQ(simulate_system(20270101000676).wrong, "");
 }
 
+TEST_F(SimulationTest, ASingletonWaitsForAStepWhoseWorkerIsDown) {
+  EXPECT_EQ(simulate_system(1043).wrong, "");
+}
+
 TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,

@@ -195,7 +195,8 @@ inline constexpr Rule kSharedFit{kVersion06};
 inline constexpr Rule kRequeueIsNewWork{kVersion06};
 // A preempted job that cannot restart keeps the reason for its preemption.
 inline constexpr Rule kKeepPreemptionReason{kVersion06};
-// A prolog runs on each host when the job is placed, and its failure there stops the job.
+// Each host learns enough to run the prolog and epilog without a step. A failed prolog there
+// stops the job.
 inline constexpr Rule kPrologsOnEveryHost{kVersion06};
 // A Slurm job's warning signal that is due from the start comes later (early_warning.h).
 inline constexpr Rule kDelayedEarlyWarnings{kVersion06};
@@ -230,6 +231,8 @@ inline constexpr Rule kLostSteps{kVersion06};
 inline constexpr Rule kCheckChangedJobs{kVersion06};
 // A worker that outlives the removal of its host joins again drained (removed_workers.h).
 inline constexpr Rule kRemovedWorkers{kVersion06};
+// A singleton waits for the remaining steps of an ended job of its name.
+inline constexpr Rule kSingletonsAwaitSteps{kVersion06};
 
 }  // namespace rule
 

@@ -90,6 +90,9 @@ void check_holds(const Tables& tables, const Job& job, Faults& faults) {
 }
 
 void check_unfenced(const Tables& tables, Faults& faults) {
+  for (const auto& [index, id] : tables.jobs.ended())
+    faults.unless(tables.jobs.steps_of(id).empty() || tables.ended_with_steps.contains(id), "job ",
+                  id, " is missing in the index of ended jobs with steps");
   size_t runs = 0;
   for (const auto& [name, host] : tables.hosts.all()) {
     runs += host.unfenced.size();

@@ -58,6 +58,8 @@ struct Tables {
   UnfencedIndex unfenced;
   // Predecessors and the jobs that wait for them (holds.h). Derived; some may no longer wait.
   std::set<std::pair<JobId, JobId>> successors;
+  // Ended jobs with unfinished steps. Derived; some may have been requeued or archived since.
+  IdSet ended_with_steps;
   // The racks of the jobs that have exclusive_racks and hold hosts, with each job. Derived.
   std::set<std::pair<std::string, JobId>> rack_holders;
   IdSet requeue_wanted;   // jobs being killed that shall then wait again

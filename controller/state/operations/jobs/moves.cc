@@ -118,6 +118,7 @@ void end_job(ApplyContext& context, Job& job, JobState outcome, int64_t end_ms, 
   job.awaits_earlier_run = false;
   if (job.spec.step) return step_ended(context, job);
   kill_steps(context, job);
+  if (!context.tables.jobs.steps_of(job.id).empty()) context.tables.ended_with_steps.insert(job.id);
   if (job.spec.options.empty()) return;  // as with most jobs
   if (job.spec.options->notifies() || !job.spec.options->calendar.empty())
     context.followed.insert(job.id);
@@ -151,6 +152,8 @@ void step_ended(ApplyContext& context, Job& step) {
   if (!alone && job->attempts->stop != StopCause::kNone && step.state != JobState::kCompleted &&
       !was_cancelled_alone(step, *job))
     note_lost_step(context, step.spec, job->id);
+  if (context.tables.jobs.steps_of(step.spec.step->job).empty())
+    context.tables.ended_with_steps.erase(step.spec.step->job);
   if (!alone) settle_stopped_step(context, step);
   if (!alone && context.tables.follows(rule::kStepRecords))
     context.freed.insert(job->id);

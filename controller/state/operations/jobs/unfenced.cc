@@ -47,6 +47,20 @@ void remove_runs(ApplyContext& context, Host& host, const HasStopped& has_stoppe
   context.touch(host);
 }
 
+// The newest ended job of the same user and name whose steps are still being killed, or 0.
+JobId namesake_with_steps(const Tables& tables, const Job& job) {
+  if (!tables.follows(rule::kSingletonsAwaitSteps)) return 0;
+  const bool tasks_run_together = job.array_id != 0 && tables.follows_slurm(job);
+  for (auto id = tables.ended_with_steps.rbegin(); id != tables.ended_with_steps.rend(); ++id) {
+    tables.count_progress();
+    const Job* const other = tables.jobs.find(*id);
+    if (other == nullptr || !is_ended(other->state) || tables.jobs.steps_of(*id).empty()) continue;
+    if (tasks_run_together && other->array_id == job.array_id) continue;
+    if (other->spec.user == job.spec.user && other->spec.name == job.spec.name) return *id;
+  }
+  return 0;
+}
+
 }  // namespace
 
 void note_unfenced(ApplyContext& context, const Job& script_or_step) {
@@ -113,12 +127,13 @@ JobId unfenced_namesake(const Tables& tables, const Job& job) {
   const auto is_singleton = [](const Dependency& dependency) {
     return dependency.kind == DependencyKind::kSingleton;
   };
-  if (tables.unfenced.size() == 0 ||
+  if ((tables.unfenced.size() == 0 && tables.ended_with_steps.empty()) ||
       std::none_of(job.spec.dependencies.begin(), job.spec.dependencies.end(), is_singleton))
     return 0;
   const uint64_t name_hash = name_hash_of(job.spec);
   JobId namesake = tables.unfenced.newest_named(name_hash, tables.jobs.next_id());
   if (namesake == job.id) namesake = tables.unfenced.newest_named(name_hash, job.id);
+  namesake = std::max(namesake, namesake_with_steps(tables, job));
   // If it is the predecessor already, a user has released the job from that wait.
   return namesake > job.attempts->predecessor ? namesake : 0;
 }

@@ -39,7 +39,7 @@ void fence_returned_hosts(ApplyContext& context);
 // Clears AttemptLog::unfenced of the jobs in ApplyContext::fenced that have no such run left.
 void settle_fenced_jobs(ApplyContext& context);
 
-// The other job with an unfenced run that a job with a singleton dependency must wait for, or 0.
+// The other job with an unfenced run or a remaining step that a singleton must wait for, or 0.
 JobId unfenced_namesake(const Tables& tables, const Job& job);
 
 }  // namespace xce::state
