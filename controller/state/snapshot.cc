@@ -162,7 +162,7 @@ void StateBuilder::take_job(Job job, bool requeue_wanted) {
     tables.successors.insert({job.attempts->predecessor, id});
   if (job.spec.step && !is_ended(job.state)) {
     const Job* const owner = tables.jobs.find(job.spec.step->job);
-    if (owner != nullptr && is_ended(owner->state)) tables.ended_with_steps.insert(owner->id);
+    if (owner != nullptr && !has_hosts(owner->state)) tables.ended_with_steps.insert(owner->id);
   }
   if (has_hosts(job.state) && !job.spec.step) {  // what a step has is its job's
     for (const Alloc& alloc : job.allocs) tables.hosts.restore_indices(alloc);

@@ -149,6 +149,20 @@ TEST(Singleton, WaitsForTheStepsOfAnEndedNamesake) {
   }
 }
 
+TEST(Singleton, WaitsForTheStepsOfALaterNamesakeThatWasRequeued) {
+  AttemptCluster c{4, kVersion06};
+  JobSpec spec = a_job();
+  spec.dependencies = {{DependencyKind::kSingleton}};
+  const JobId first = c.start(spec, {"n3"});
+  c.end(first, JobState::kCompleted);
+  const JobId later = c.start(AttemptCluster::job_with(false));
+  c.start_step(later);
+  c.end(later, JobState::kCompleted);
+  for (const JobId id : {later, first}) EXPECT_EQ(c.order(alice(), JobAction::kRequeue, id), 0);
+  c.dispatch(c.plan(first, {"n3"}));
+  EXPECT_EQ(c.shows(first), "HELD");
+}
+
 TEST_F(Unfenced, ARequeuedSingletonWaitsForALaterOneThatWasLost) {
   JobSpec spec = a_job();
   spec.dependencies = {{DependencyKind::kSingleton}};

@@ -9,6 +9,7 @@
 #include "libxce/codes/coded_status.h"
 #include "libxce/codes/jobs.h"
 #include "libxce/codes/old_texts.h"
+#include "libxce/codes/reasons.h"
 #include "libxce/codes/scheduler.h"
 
 namespace xce::slurm {
@@ -21,6 +22,15 @@ std::string words_for_limit(const CodedText& reason) {
   const std::string of_account = reason_word(job);
   job.why = Why::kQosLimit;
   return of_account + " " + reason_word(job);
+}
+
+TEST(Words, AWaitForAPredecessorIsNotAUsersHold) {
+  Job job;
+  job.state = JobState::kHeld;
+  job.reason = code::kWaitingForPredecessor(JobId{17});
+  EXPECT_EQ(reason_word(job), "Dependency");
+  job.why = Why::kHeld;
+  EXPECT_EQ(reason_word(job), "JobHeldUser");
 }
 
 TEST(SlurmWords, ReasonsAboutTheQueueAreNamedByCode) {

@@ -83,6 +83,8 @@ void check_holds(const Tables& tables, const Job& job, Faults& faults) {
                 " waits although an administrator has suspended or killed it");
   faults.unless(job.awaits_earlier_run || tables.jobs.steps_of(job.id).empty(), "job ", job.id,
                 " does not wait for the steps of its last attempt");
+  faults.unless(tables.jobs.steps_of(job.id).empty() || tables.ended_with_steps.contains(job.id),
+                "requeued job ", job.id, " is missing in the index of ended jobs with steps");
   const JobId predecessor = job.attempts->predecessor;
   faults.unless(!job.awaits_earlier_run || predecessor == 0 ||
                     tables.successors.count({predecessor, job.id}),

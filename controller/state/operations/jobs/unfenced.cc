@@ -47,15 +47,15 @@ void remove_runs(ApplyContext& context, Host& host, const HasStopped& has_stoppe
   context.touch(host);
 }
 
-// The newest ended job of the same user and name whose steps are still being killed, or 0.
+// The newest ended or requeued job of the same user and name whose steps are being killed, or 0.
 JobId namesake_with_steps(const Tables& tables, const Job& job) {
   if (!tables.follows(rule::kSingletonsAwaitSteps)) return 0;
   const bool tasks_run_together = job.array_id != 0 && tables.follows_slurm(job);
   for (auto id = tables.ended_with_steps.rbegin(); id != tables.ended_with_steps.rend(); ++id) {
     tables.count_progress();
     const Job* const other = tables.jobs.find(*id);
-    if (other == nullptr || !is_ended(other->state) || tables.jobs.steps_of(*id).empty()) continue;
-    if (tasks_run_together && other->array_id == job.array_id) continue;
+    if (other == nullptr || has_hosts(other->state) || tables.jobs.steps_of(*id).empty()) continue;
+    if (*id == job.id || (tasks_run_together && other->array_id == job.array_id)) continue;
     if (other->spec.user == job.spec.user && other->spec.name == job.spec.name) return *id;
   }
   return 0;
