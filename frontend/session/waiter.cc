@@ -189,9 +189,10 @@ EndedJob ended_job(const Job& job) {
 std::string stuck_words(const Job& job) {
   const std::string reason = printable(readable_text(job.reason));
   const std::string rest = reason.empty() ? "" : absl::StrCat(" (", reason, ")");
-  if (job.state == JobState::kHeld)
+  if (needs_release(job))
     return absl::StrCat("job ", id_of(job), " is held", rest,
                         "; to let it start, run 'xce release ", id_of(job), "'");
+  if (job.state == JobState::kHeld) return absl::StrCat("job ", id_of(job), " is held", rest);
   return absl::StrCat("job ", id_of(job), " cannot start at present: ", reason,
                       "; to cancel it, run 'xce kill ", id_of(job), "'");
 }

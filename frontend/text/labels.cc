@@ -93,6 +93,11 @@ std::string hosts_of(const Job& job) {
                        [](std::string* out, const Alloc& alloc) { out->append(alloc.host); });
 }
 
+bool needs_release(const Job& job) {
+  return job.state == JobState::kHeld &&
+         (job.user_hold || job.admin_hold || !job.awaits_earlier_run);
+}
+
 bool is_stuck(const Job& job) {
   if (job.state == JobState::kHeld) return true;
   if (job.state != JobState::kPending) return false;

@@ -38,6 +38,8 @@ std::string id_of(const Job& job);
 std::string indices_of(const Job& job);
 // Whether it will not start by itself: held, or no host and no future can satisfy it.
 bool is_stuck(const Job& job);
+// Whether it has a hold. A job that only waits for an earlier run to stop is also HELD.
+bool needs_release(const Job& job);
 // Whether it runs on a host that does not answer.
 bool is_unreachable(const Job& job);
 // How long it has run, or ran; -1 when it never started. now_ms: the primary's clock.

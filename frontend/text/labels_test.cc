@@ -85,6 +85,15 @@ TEST(Labels, AJobIsStuckIfNoHostCanRunIt) {
   EXPECT_TRUE(is_stuck(job));
 }
 
+TEST(Labels, AWaitForAnEarlierRunNeedsNoRelease) {
+  Job job = job_in(JobState::kHeld);
+  EXPECT_TRUE(needs_release(job)) << "controllers before 0.5 send no flags";
+  job.awaits_earlier_run = true;
+  EXPECT_FALSE(needs_release(job));
+  job.user_hold = true;
+  EXPECT_TRUE(needs_release(job));
+}
+
 TEST(Labels, UnreachableDependsOnTheCode) {
   Job job = job_in(JobState::kRunning);
   job.reason = "unreachable";

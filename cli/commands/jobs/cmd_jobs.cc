@@ -108,7 +108,7 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
 
 std::string why(const Job& job) {
   std::string reason = printable(readable_text(job.reason));
-  if (job.state == JobState::kHeld) {
+  if (needs_release(job)) {
     return absl::StrCat(reason.empty() ? "held" : reason, "; run 'xce release ", id_of(job),
                         "' to let it start");
   }
