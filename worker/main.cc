@@ -247,6 +247,10 @@ bool choose_pam(const Options& options, JobSettings* settings) {
 
 // False: one of the site's programs cannot be run; it has been explained.
 bool choose_programs(Options* options) {
+  if (options->prolog_at_placement && options->prolog.empty()) {
+    spdlog::error("--prolog-at-placement requires --prolog");
+    return false;
+  }
   std::vector<std::string*> programs = {&options->prolog, &options->epilog, &options->health_check};
   if (!options->reboot_command.empty()) programs.push_back(&options->reboot_command.front());
   for (std::string* program : programs) {

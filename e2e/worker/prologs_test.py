@@ -53,6 +53,11 @@ class PrologsTest(ClusterTest):
             [str(BIN / name), *arguments], env=self.env, capture_output=True, text=True, check=False
         )
 
+    def test_prolog_at_placement_needs_a_prolog(self) -> None:
+        result = self.administer(f"xcecd --jobs-as=ann --data-dir={TOP}/refused {AT_PLACEMENT}")
+        self.assertEqual(result.returncode, 2)
+        self.assertIn("requires --prolog", result.stderr)
+
     def test_failed_prolog_drains_its_host_and_holds_the_job(self) -> None:
         self.worker("a1")
         self.flag("a1.prolog.fails")
