@@ -100,10 +100,11 @@ class LostSteps : public testing::TestWithParam<std::string> {
     }
     ASSERT_EQ(c.job(id).desired, Desired::kKill);
   }
-  JobState state_after_exit(int64_t time_ms) {
+  JobState state_after_exit(int64_t time_ms, bool before_stop = false) {
     Report item = c.report("n1", NotifyKind::kFinish, id);
     item.outcome = JobState::kCompleted;
     item.time_ms = time_ms;
+    item.before_stop = before_stop;
     c.notify("n1", {item});
     for (JobId step = id + 1; c.state.job(step) != nullptr; ++step)
       if (has_hosts(c.job(step).state)) c.end(step, JobState::kKilled);
@@ -145,6 +146,18 @@ TEST_P(LostSteps, AnUnreportedStepOnTheScriptsHostIsLostAtOnce) {
   c.end(c.start_step(id) + 1, JobState::kCompleted);
   order_stop();
   EXPECT_EQ(state_after_exit(c.time_ms + 1), state_after_stop());
+}
+
+TEST_P(LostSteps, AScriptCompletesIfTheOrderHadNotReachedItsOnlyHost) {
+  c.end(c.start_step(id) + 1, JobState::kCompleted);
+  order_stop();
+  EXPECT_EQ(state_after_exit(c.time_ms + 1, /*before_stop=*/true), JobState::kCompleted);
+}
+
+TEST_P(LostSteps, TheOrderCanReachAnotherHostFirst) {
+  c.start_step(id);
+  order_stop();
+  EXPECT_EQ(state_after_exit(c.time_ms + 1, /*before_stop=*/true), state_after_stop());
 }
 
 TEST_P(LostSteps, AScriptWhoseStepsHadEndedCompletes) {

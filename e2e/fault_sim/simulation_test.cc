@@ -169,6 +169,10 @@ TEST_F(SimulationTest, AJobThatStartsWhileItsWorkerIsDownIsChargedNoMore) {
   EXPECT_EQ(simulate_system(20270101000676).wrong, "");
 }
 
+TEST_F(SimulationTest, AJobThatLeavesAStepJustBeforeItsPreemptionCompletes) {
+  EXPECT_EQ(simulate_system(20270102500587).wrong, "");
+}
+
 TEST_F(SimulationTest, ASingletonWaitsForAStepWhoseWorkerIsDown) {
   EXPECT_EQ(simulate_system(1043).wrong, "");
 }

@@ -1715,6 +1715,7 @@ struct Report $model {
   siteEvent @15 :SiteEvent $since("0.5");
   siteJob @16 :UInt64 $since("0.5");
   inherited @18 :Bool $since("0.6");  # the attempt was launched before a restore, which may have reused its number
+  beforeStop @19 :Bool $since("0.6");  # a script exited before an order to stop it, or any of its steps, reached this host
   outputStart @13 :OutputStart $since("0.5") $rare;  # of start
   gpuUsage @17 :GpuUsage $since("0.5") $rare;  # of the site event gpuUsage
 }

@@ -47,6 +47,16 @@ const Alloc* part_on(const std::string& host, const Job& job) {
   return it == job.allocs.end() ? nullptr : &*it;
 }
 
+// Whether an order to stop may have reached a job's script or one of its remaining steps. After a
+// restart, the worker does not know what it has ordered until it sees the controllers' records.
+bool may_have_been_stopped(const std::map<Key, LocalJob>& jobs, Key job) {
+  return std::any_of(jobs.begin(), jobs.end(), [job](const auto& item) {
+    const auto& [key, local] = item;
+    return (key == job || local.part_of == job) && local.phase != Phase::kEnded &&
+           (local.wanted == Desired::kKill || local.modify_index == 0);
+  });
+}
+
 }  // namespace
 
 Key job_of_step(const Job& job) {
@@ -473,6 +483,7 @@ void Lifecycle::on(const Exited& event, int64_t, Actions* out) {
   report.usage = event.usage;
   report.why = event.why;
   report.message = event.message;
+  report.before_stop = it->second.part_of.job == 0 && !may_have_been_stopped(jobs_, event.key);
   end(event.key, &it->second, std::move(report), out);
 }
 

@@ -240,9 +240,9 @@ void ended(ApplyContext& context, Job& job, const Report& report) {
   if (job.start_ms > end_ms)
     began_by(job, end_ms - static_cast<int64_t>(std::min<uint64_t>(report.usage.wall_ms, end_ms)));
   if (context.tables.follows(rule::kAttempts))
-    return end_reported(
-        context, job,
-        {outcome, why_ended(report, outcome, job.why), end_ms, message_of(context, report)});
+    return end_reported(context, job,
+                        {outcome, why_ended(report, outcome, job.why), end_ms,
+                         message_of(context, report), report.before_stop});
   if (outcome == JobState::kLost)
     return lose_job(context, job, end_ms, message_of(context, report));
   end_job(context, job, outcome, end_ms, message_of(context, report));

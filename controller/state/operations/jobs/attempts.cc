@@ -257,7 +257,8 @@ void record_attempt(const Tables& tables, Job& job) {
 }
 
 void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
-  const bool lost_step = ended_after_lost_step(context.tables.jobs, job, end.time_ms);
+  const bool lost_step =
+      ended_after_lost_step(context.tables.jobs, job, end.time_ms, end.before_stop);
   // Its worker would have reported the same if the order had arrived in time.
   if (lost_step && end.outcome == JobState::kCompleted) end.outcome = JobState::kKilled;
   if (job.attempts->outcome_why == Why::kLaunch && context.tables.follows(rule::kSitePrograms))

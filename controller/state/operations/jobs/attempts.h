@@ -26,6 +26,7 @@ struct ScriptEnd {
   Why why = Why::kNone;
   int64_t time_ms = 0;
   CodedText reason;
+  bool before_stop = false;  // see Report.beforeStop
 };
 // The job's script has ended, or is given up.
 void end_script(ApplyContext& context, Job& job, ScriptEnd end);

@@ -48,12 +48,15 @@ bool was_cancelled_alone(const Job& step, const Job& job) {
          job.attempts->stop != StopCause::kCancelled;
 }
 
-bool ended_after_lost_step(const JobTable& jobs, const Job& job, int64_t end_ms) {
+bool ended_after_lost_step(const JobTable& jobs, const Job& job, int64_t end_ms, bool before_stop) {
   if (job.desired != Desired::kKill || script_has_ended(job)) return false;
   const IdSet& steps = jobs.steps_of(job.id);
   return has_loss_by(job, end_ms) || std::any_of(steps.begin(), steps.end(), [&](JobId id) {
            const Job& step = *jobs.find(id);
-           return step.spec.step->attempt == job.attempt && has_loss_by(step, end_ms);
+           const bool unaffected = before_stop && has_hosts(step.state) &&
+                                   step.allocs.front().host == job.allocs.front().host;
+           return !unaffected && step.spec.step->attempt == job.attempt &&
+                  has_loss_by(step, end_ms);
          });
 }
 
