@@ -29,6 +29,8 @@ TEST(Words, AWaitForAPredecessorIsNotAUsersHold) {
   job.state = JobState::kHeld;
   job.reason = code::kWaitingForPredecessor(JobId{17});
   EXPECT_EQ(reason_word(job), "Dependency");
+  job.reason = code::kWaitingForEarlierSteps();
+  EXPECT_EQ(reason_word(job), "None");
   job.why = Why::kHeld;
   EXPECT_EQ(reason_word(job), "JobHeldUser");
 }

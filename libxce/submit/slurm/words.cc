@@ -46,6 +46,7 @@ Why why_of(const Job& job) {
   if (is_ended(job.state) && has_failed_prolog(job)) return Why::kNone;
   if (job.why != Why::kNone) return slurm_why(job);
   if (job.reason.is(code::kWaitingForPredecessor)) return Why::kDependency;
+  if (job.reason.is(code::kWaitingForEarlierSteps)) return Why::kNone;
   switch (job.state) {
     case JobState::kHeld: return job.admin_hold ? Why::kHeldByAdmin : Why::kHeld;
     case JobState::kFailed: return job.exit_signal != 0 ? Why::kSignal : Why::kExitCode;
