@@ -216,7 +216,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
      "SMALL_RELATIVE_TO_TIME",
      kNoEquivalent, "the factors of a priority are fixed: see docs/admin/scheduling.md"},
 
-    {"PrologFlags", "Alloc Contain", kByHand, "xcecd --prolog-at-placement"},
+    {"PrologFlags", "Alloc Contain", kByHand, "xcecd --prolog-at-placement, if there is a prolog"},
     {"PrologFlags", "DeferBatch ForceRequeueOnFail NoHold RunInJob Serial", kNoEquivalent,
      "the only setting for how the prolog runs is xcecd --prolog-at-placement"},
     {"PrologFlags", "X11", kNoEquivalent, "XCE has no X11 forwarding"},
