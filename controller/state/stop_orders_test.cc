@@ -154,6 +154,13 @@ TEST_P(LostSteps, AScriptCompletesIfTheOrderHadNotReachedItsOnlyHost) {
   EXPECT_EQ(state_after_exit(c.time_ms + 1, /*before_stop=*/true), JobState::kCompleted);
 }
 
+TEST_P(LostSteps, AScriptCanLearnOfTheOrderWhileItsWorkerIsCutOff) {
+  c.end(c.start_step(id) + 1, JobState::kCompleted);
+  order_stop();
+  c.time_ms += 200;
+  EXPECT_EQ(state_after_exit(c.time_ms, /*before_stop=*/true), state_after_stop());
+}
+
 TEST_P(LostSteps, TheOrderCanReachAnotherHostFirst) {
   c.start_step(id);
   order_stop();

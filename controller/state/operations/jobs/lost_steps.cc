@@ -7,6 +7,10 @@
 namespace xce::state {
 namespace {
 
+// Twice the usual error of a worker's times. A script that exits later than this may have learned
+// of the order from the controllers, even if its worker has not.
+constexpr int64_t kClockMarginMs = 100;
+
 bool is_needed_by_script(const Tables& tables, const JobSpec& step, const Job& owner) {
   return tables.follows(rule::kLostSteps) && step.options->launch != Launch::kHold &&
          owner.spec.options->launch == Launch::kProgram && !script_has_ended(owner);
@@ -55,8 +59,8 @@ bool ended_after_lost_step(const JobTable& jobs, const Job& job, int64_t end_ms,
            const Job& step = *jobs.find(id);
            const bool unaffected = before_stop && has_hosts(step.state) &&
                                    step.allocs.front().host == job.allocs.front().host;
-           return !unaffected && step.spec.step->attempt == job.attempt &&
-                  has_loss_by(step, end_ms);
+           return step.spec.step->attempt == job.attempt &&
+                  has_loss_by(step, unaffected ? end_ms - kClockMarginMs : end_ms);
          });
 }
 

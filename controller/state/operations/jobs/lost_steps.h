@@ -20,7 +20,7 @@ void settle_stopped_step(ApplyContext& context, const Job& step);
 // Such a step is not lost to the order to stop its job.
 bool was_cancelled_alone(const Job& step, const Job& job);
 // Whether a script that ended at this time had lost a step to the order to stop it.
-// With Report.beforeStop, the steps that remain on the script's host do not count.
+// With Report.beforeStop, the steps that remain on the script's host count as lost a little later.
 bool ended_after_lost_step(const JobTable& jobs, const Job& job, int64_t end_ms, bool before_stop);
 
 }  // namespace xce::state
