@@ -41,7 +41,8 @@ class PrologsTest(ClusterTest):
         self.addCleanup((TOP / name).unlink, missing_ok=True)
 
     def sbatch(self, arguments: str) -> str:
-        return self.sh(f"sbatch --parsable --mem=100 {arguments}").split()[-1]
+        # With ASan, srun alone needs more than 100 MB.
+        return self.sh(f"sbatch --parsable --mem=1000 {arguments}").split()[-1]
 
     def shows(self, command: str, expected: str) -> None:
         script = f"xce-slurm 2> /dev/null {command}"
