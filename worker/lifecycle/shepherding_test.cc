@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -83,7 +84,7 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   void signal_job(uint32_t signal) override {
     if (end || (signal == kSigCont && !logs_sigcont)) return;
     absl::StrAppend(&signals, signal, "@", now_ms, " ");
-    if (signal == kSigKill) end = {128 + kSigKill, kSigKill};
+    if (signal == kSigKill) end = end_at_sigkill;
   }
   std::optional<End> reap_shepherd() override {
     return end || now_ms > 2 * kExpiryMs ? std::optional<End>(End{}) : std::nullopt;
@@ -98,6 +99,7 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   Wakeup wakeup;
   std::string orders;
   std::optional<ProcessEnd> end;
+  ProcessEnd end_at_sigkill{128 + kSigKill, kSigKill};
   std::string signals, files, outcome, samples;  // what the shepherd did
 
  private:
@@ -238,6 +240,22 @@ TEST(Shepherding, JobThatEndedBeforeAKillKeepsItsResult) {
   };
   supervise({}, &job);
   EXPECT_EQ(job.outcome, "COMPLETED");
+}
+
+TEST(Shepherding, StepThatWasExitingAtAKillKeepsItsResult) {
+  ShepherdSpec spec;
+  spec.job.spec.step = std::make_shared<const Step>();
+  JobOptions options;
+  options.launch = xce::Launch::kTasks;
+  spec.job.spec.options = options;
+  for (const bool was_exiting : {false, true}) {
+    FakeJob job;
+    if (was_exiting) job.end_at_sigkill = {0, 0};
+    job.script[1000] = [&job] { job.orders = "kill 9\n"; };
+    supervise(spec, &job);
+    EXPECT_EQ(job.signals, "9@1000 ");
+    EXPECT_EQ(job.outcome, was_exiting ? "COMPLETED" : "KILLED");
+  }
 }
 
 TEST(Shepherding, BriefJobsStartAndResultAreNotDelayed) {
