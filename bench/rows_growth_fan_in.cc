@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "bench/growth_site.h"
 #include "bench/rows_growth.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::bench::growth {
 namespace {

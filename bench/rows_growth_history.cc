@@ -11,7 +11,7 @@
 #include "bench/growth_site.h"
 #include "bench/rows_growth.h"
 #include "controller/history/store.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::bench::growth {
 namespace {

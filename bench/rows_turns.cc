@@ -9,7 +9,7 @@
 #include "bench/growth_site.h"
 #include "bench/rows_growth.h"
 #include "bench/turn_watch.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::bench::growth {
 namespace {

@@ -15,7 +15,7 @@
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/snapshot.h"
 #include "e2e/cluster/run.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "nlohmann/json.hpp"
 
 namespace xce::bench {

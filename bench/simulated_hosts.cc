@@ -10,8 +10,8 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/net/pki.h"
+#include "common/base/status_macros.h"
+#include "common/net/pki.h"
 
 namespace xce::bench {
 namespace {

@@ -14,7 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "e2e/cluster/http.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::bench::growth {
 namespace {

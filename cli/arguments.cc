@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/synonyms.h"
-#include "libxce/submit/other_words.h"
+#include "submission/native/other_words.h"
 
 namespace xce::cli {
 namespace {

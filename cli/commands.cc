@@ -4,10 +4,10 @@
 #include <unistd.h>
 
 #include "absl/time/time.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/pools.h"
-#include "libxce/codes/reasons.h"
+#include "common/base/status_macros.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/pools.h"
+#include "model/codes/reasons.h"
 
 namespace xce::cli {
 

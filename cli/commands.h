@@ -14,10 +14,10 @@
 #include "frontend/session/exit_code.h"
 #include "frontend/session/session.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/json/json.h"
-#include "libxce/text/parse.h"
-#include "libxce/text/table.h"
+#include "common/base/status_macros.h"
+#include "model/json/json.h"
+#include "common/text/parse.h"
+#include "common/text/table.h"
 
 namespace xce::cli {
 

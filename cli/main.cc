@@ -13,13 +13,13 @@
 #include "cli/suggestions.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/flag_values.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/usage_errors.h"
-#include "libxce/base/version.h"
-#include "libxce/codes/client.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/text/parse.h"
+#include "common/base/flag_values.h"
+#include "common/base/status_macros.h"
+#include "common/base/usage_errors.h"
+#include "common/base/version.h"
+#include "model/codes/client.h"
+#include "model/codes/coded_status.h"
+#include "common/text/parse.h"
 
 namespace xce::cli {
 namespace {

@@ -10,14 +10,14 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/cli.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/pools.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/codes/site.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/codes/cli.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/jobs.h"
+#include "model/codes/pools.h"
+#include "model/codes/scheduler.h"
+#include "model/codes/site.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

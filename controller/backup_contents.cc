@@ -19,8 +19,8 @@
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/salvage.h"
 #include "controller/state/upgrade_0_1.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/unique_fd.h"
+#include "common/base/status_macros.h"
+#include "common/base/unique_fd.h"
 
 namespace xce {
 namespace {

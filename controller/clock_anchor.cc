@@ -4,7 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/strip.h"
-#include "libxce/base/files.h"
+#include "common/base/files.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

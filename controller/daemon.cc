@@ -16,9 +16,9 @@
 #include "controller/saved_state/saved_check.h"
 #include "controller/saved_state/state_codec.h"
 #include "controller/service/admin/describe_entry.h"
-#include "libxce/base/check.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/version.h"
+#include "common/base/check.h"
+#include "common/base/new_file.h"
+#include "common/base/version.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

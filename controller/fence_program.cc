@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/base/detached.h"
-#include "libxce/base/site_program.h"
+#include "common/base/detached.h"
+#include "common/base/site_program.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

@@ -18,9 +18,9 @@
 #include "absl/time/time.h"
 #include "controller/consensus/log/data_dir.h"
 #include "controller/consensus/log/file_system.h"
-#include "libxce/base/data_dir.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/unique_fd.h"
+#include "common/base/data_dir.h"
+#include "common/base/status_macros.h"
+#include "common/base/unique_fd.h"
 
 namespace xce {
 namespace {

@@ -12,9 +12,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "controller/fence_program.h"
-#include "libxce/base/host_port.h"
-#include "libxce/base/loopback.h"
-#include "libxce/model/compatibility.h"
+#include "common/base/host_port.h"
+#include "common/base/loopback.h"
+#include "model/types/compatibility.h"
 #include "xce/cluster.h"
 #include "xce/config.h"
 

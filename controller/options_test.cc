@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "libxce/net/pki.h"
+#include "common/net/pki.h"
 
 namespace xce {
 namespace {

@@ -15,9 +15,9 @@
 #include "controller/new_data_dir.h"
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/restore.h"
-#include "libxce/base/host_port.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/host_port.h"
+#include "common/base/new_file.h"
+#include "common/base/status_macros.h"
 #include "spdlog/spdlog.h"
 
 namespace xce {

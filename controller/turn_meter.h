@@ -6,7 +6,7 @@
 
 #include <optional>
 
-#include "libxce/base/histogram.h"
+#include "common/base/histogram.h"
 
 namespace xce::service {
 

@@ -15,10 +15,10 @@
 #include "controller/saved_state/state_codec.h"
 #include "libxce/client/c_values.h"
 #include "libxce/client/operations.h"
-#include "libxce/json/json.h"
-#include "libxce/wire/by_fields.h"
-#include "libxce/wire/since.h"
-#include "libxce/wire/testing/fill.h"
+#include "model/json/json.h"
+#include "model/wire/by_fields.h"
+#include "model/wire/since.h"
+#include "model/wire/testing/fill.h"
 #include "worker/shepherd/job_files.h"
 
 namespace xce {

@@ -1,8 +1,8 @@
 // A log entry: read and applied.
 #include "fuzz/fuzz.h"
 #include "fuzz/state_check.h"
-#include "libxce/base/version.h"
-#include "libxce/wire/codec.h"
+#include "common/base/version.h"
+#include "model/wire/codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   xce::Entry entry;

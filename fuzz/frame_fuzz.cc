@@ -1,6 +1,6 @@
 // Frames and the preamble: the same bytes give the same frames, in whatever pieces they arrive.
 #include "fuzz/fuzz.h"
-#include "libxce/net/frame.h"
+#include "common/net/frame.h"
 
 namespace {
 

@@ -1,9 +1,9 @@
-// Requests of the schema's own making (libxce/wire/testing/hostile.h), chosen by the input and sent
+// Requests of the schema's own making (model/wire/testing/hostile.h), chosen by the input and sent
 // to a whole controller, by a person, a worker, a scheduler or an apiserver: nobody but the sender
 // is hurt. Each piece of the input is its sender, its length and the choices for one request.
 #include "controller/service/testing/bench.h"
 #include "fuzz/fuzz.h"
-#include "libxce/wire/testing/hostile.h"
+#include "model/wire/testing/hostile.h"
 #include "spdlog/spdlog.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

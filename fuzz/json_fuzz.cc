@@ -1,7 +1,7 @@
 // Requests in JSON, as REST and xcecli_json take them: read, or refused with words.
 #include "fuzz/fuzz.h"
-#include "libxce/json/json.h"
-#include "libxce/json/pools.h"
+#include "model/json/json.h"
+#include "model/json/pools.h"
 
 namespace {
 

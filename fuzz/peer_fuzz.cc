@@ -1,7 +1,7 @@
 // A message between controllers: read, and said again the same.
 #include "controller/consensus/peers/peer_codec.h"
 #include "fuzz/fuzz.h"
-#include "libxce/net/frame.h"
+#include "common/net/frame.h"
 
 namespace {
 

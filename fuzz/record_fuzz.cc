@@ -1,7 +1,7 @@
 // The records in which a worker and its shepherds keep what must not be lost: bytes as they are, or
 // a record with a right checksum around any body.
 #include "fuzz/fuzz.h"
-#include "libxce/base/crc32c.h"
+#include "common/base/crc32c.h"
 #include "worker/shepherd/record.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -4,8 +4,8 @@
 #include "controller/service/request.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/state_check.h"
-#include "libxce/model/size.h"
-#include "libxce/wire/codec.h"
+#include "model/types/size.h"
+#include "model/wire/codec.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using xce::fuzz::require;

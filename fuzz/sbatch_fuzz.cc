@@ -2,8 +2,8 @@
 #include <getopt.h>
 
 #include "fuzz/fuzz.h"
-#include "libxce/submit/slurm/submit.h"
-#include "libxce/text/script.h"
+#include "submission/slurm/submit.h"
+#include "common/text/script.h"
 #include "slurm/commands.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

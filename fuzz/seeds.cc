@@ -10,9 +10,9 @@
 #include "controller/consensus/snapshots/snapshot_format.h"
 #include "controller/saved_state/state_codec.h"
 #include "fuzz/state_check.h"
-#include "libxce/net/frame.h"
-#include "libxce/schema/client.capnp.h"
-#include "libxce/wire/codec.h"
+#include "common/net/frame.h"
+#include "model/schema/client.capnp.h"
+#include "model/wire/codec.h"
 
 namespace {
 

@@ -4,7 +4,7 @@
 
 #include "fuzz/fuzz.h"
 #include "libxce/client/c_values.h"
-#include "libxce/wire/by_fields.h"
+#include "model/wire/by_fields.h"
 
 namespace {
 

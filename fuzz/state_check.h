@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "controller/state/state.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::fuzz {
 

@@ -1,8 +1,8 @@
 // topology.conf, topology.yaml and the output of ibnetdiscover.
 #include "cli/commands/topology/topology_file.h"
 #include "fuzz/fuzz.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/rack_rules.h"
+#include "model/types/host_names.h"
+#include "model/types/rack_rules.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using xce::fuzz::require;

@@ -19,15 +19,15 @@
 #include <thread>
 #include <vector>
 
-#include "libxce/base/files.h"
-#include "libxce/base/flag_values.h"
-#include "libxce/base/log.h"
-#include "libxce/base/settings_file.h"
-#include "libxce/base/systemd.h"
-#include "libxce/base/usage_errors.h"
-#include "libxce/base/version.h"
+#include "common/base/files.h"
+#include "common/base/flag_values.h"
+#include "common/base/log.h"
+#include "common/base/settings_file.h"
+#include "common/base/systemd.h"
+#include "common/base/usage_errors.h"
+#include "common/base/version.h"
 #include "libxce/client/context_link.h"
-#include "libxce/net/host_credential.h"
+#include "common/net/host_credential.h"
 #include "scheduler/notify/webhooks.h"
 #include "scheduler/order_flags.h"
 #include "scheduler/pipeline/pipeline.h"

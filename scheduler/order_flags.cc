@@ -1,6 +1,6 @@
 #include "scheduler/order_flags.h"
 
-#include "libxce/base/flag_values.h"
+#include "common/base/flag_values.h"
 
 namespace xce::sched {
 namespace {

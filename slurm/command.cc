@@ -13,12 +13,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/argv.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/parts.h"
-#include "libxce/fit/parts.h"
-#include "libxce/submit/slurm/part_options.h"
-#include "libxce/submit/slurm/words.h"
+#include "common/base/argv.h"
+#include "common/base/status_macros.h"
+#include "model/codes/parts.h"
+#include "model/fit/parts.h"
+#include "submission/slurm/part_options.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

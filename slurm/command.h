@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/submit/slurm/options.h"
-#include "libxce/submit/slurm/script_options.h"
+#include "submission/slurm/options.h"
+#include "submission/slurm/script_options.h"
 
 namespace xce::slurm {
 

@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/submit/slurm/release.h"
+#include "submission/slurm/release.h"
 
 namespace xce::slurm {
 

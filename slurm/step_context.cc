@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "libxce/base/status_macros.h"
-#include "libxce/layout/release_changes.h"
+#include "common/base/status_macros.h"
+#include "submission/layout/release_changes.h"
 #include "slurm/imitated_release.h"
 
 namespace xce::slurm {

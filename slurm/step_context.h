@@ -5,8 +5,8 @@
 #include "absl/status/status.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/session.h"
-#include "libxce/submit/slurm/options.h"
-#include "libxce/submit/slurm/submit.h"
+#include "submission/slurm/options.h"
+#include "submission/slurm/submit.h"
 
 namespace xce::slurm {
 

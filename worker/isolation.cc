@@ -15,8 +15,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/data_dir.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/data_dir.h"
+#include "common/base/status_macros.h"
 #include "worker/shepherd/job_cgroup.h"
 #include "worker/shepherd/jobs_unit.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 #include "worker/agent/job_store.h"
 #include "worker/options.h"
 

@@ -25,12 +25,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/data_dir.h"
-#include "libxce/base/detached.h"
-#include "libxce/base/log.h"
-#include "libxce/base/systemd.h"
-#include "libxce/base/version.h"
-#include "libxce/net/own_address.h"
+#include "common/base/data_dir.h"
+#include "common/base/detached.h"
+#include "common/base/log.h"
+#include "common/base/systemd.h"
+#include "common/base/version.h"
+#include "common/net/own_address.h"
 #include "worker/agent/connector.h"
 #include "worker/agent/former_jobs.h"
 #include "worker/agent/gpu_inventory.h"

@@ -15,12 +15,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/flag_values.h"
-#include "libxce/base/settings_file.h"
-#include "libxce/base/usage_errors.h"
-#include "libxce/base/version.h"
-#include "libxce/configuration/topology_check.h"
-#include "libxce/net/address.h"
+#include "common/base/flag_values.h"
+#include "common/base/settings_file.h"
+#include "common/base/usage_errors.h"
+#include "common/base/version.h"
+#include "model/configuration/topology_check.h"
+#include "common/net/address.h"
 
 namespace xce::worker {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::worker {
 

@@ -11,8 +11,8 @@
 #include <variant>
 
 #include "libxce/client/context_link.h"
-#include "libxce/codes/pools.h"
-#include "libxce/codes/restores.h"
+#include "model/codes/pools.h"
+#include "model/codes/restores.h"
 #include "worker/agent/cluster_guard.h"
 #include "worker/exit_status.h"
 

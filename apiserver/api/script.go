@@ -56,7 +56,7 @@ func (s *Server) parse(request any) (answer parsed, err error) {
 	return answer, json.Unmarshal(text, &answer)
 }
 
-// notice is a message of the API server, with a code from libxce/codes/cli.toml.
+// notice is a message of the API server, with a code from model/codes/cli.toml.
 type notice struct {
 	text, code string
 	arguments  map[string]string

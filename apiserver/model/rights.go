@@ -6,7 +6,7 @@ import (
 )
 
 // Rights is what the controllers say that a person may do and see: the answer of the operation
-// "access". The zero value has no rights, and hides nothing. libxce/access/privacy.cc has the same
+// "access". The zero value has no rights, and hides nothing. model/access/privacy.cc has the same
 // rules for what the controllers answer themselves.
 type Rights struct {
 	User          string            `json:"user"`
@@ -26,7 +26,7 @@ const (
 	TokenRevoked  = "revoked"
 )
 
-// Names of rights, from libxce/access/roles.cc.
+// Names of rights, from model/access/roles.cc.
 const (
 	RightJobContents   = "job_contents"
 	RightHosts         = "hosts"

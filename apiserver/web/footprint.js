@@ -1,5 +1,5 @@
 // What a running job counts against limits and guarantees. Pure. The rules are those of
-// libxce/accounting/footprint.h and scheduler/policy/view/guaranteed_sizes.h.
+// model/accounting/footprint.h and scheduler/policy/view/guaranteed_sizes.h.
 import { gpusOf, isGpu } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */

@@ -1,4 +1,4 @@
-// The times of a repeating reservation, as in libxce/model/reservation.h.
+// The times of a repeating reservation, as in model/types/reservation.h.
 /** @typedef {import("./parts.js").Resource} Resource */
 
 const PERIOD_HOURS = { hourly: 1, daily: 24, weekly: 168, weekday: 24, weekend: 24 };

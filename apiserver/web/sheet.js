@@ -1,4 +1,4 @@
-// The sample sheet of an array, as libxce/sheet/sheet_rows.cc stores it in the environment. Pure.
+// The sample sheet of an array, as submission/sheet/sheet_rows.cc stores it in the environment. Pure.
 // Only a job's owner and administrators receive it.
 
 /** @typedef {import("./parts.js").Resource} Resource */

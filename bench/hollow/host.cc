@@ -7,8 +7,8 @@
 #include <cstdlib>
 
 #include "absl/strings/match.h"
-#include "libxce/base/version.h"
-#include "libxce/wire/codec.h"
+#include "common/base/version.h"
+#include "model/wire/codec.h"
 
 namespace xce::bench {
 

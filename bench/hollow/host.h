@@ -10,9 +10,9 @@
 #include <memory>
 #include <set>
 
-#include "libxce/client/loop.h"
-#include "libxce/client/reflector_state.h"
-#include "libxce/model/command.h"
+#include "libxce/failover/loop.h"
+#include "libxce/failover/reflector_state.h"
+#include "model/types/command.h"
 
 namespace xce::bench {
 

@@ -15,10 +15,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/hollow/host.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/version.h"
-#include "libxce/net/host_credential.h"
-#include "libxce/net/pki.h"
+#include "common/base/status_macros.h"
+#include "common/base/version.h"
+#include "common/net/host_credential.h"
+#include "common/net/pki.h"
 
 namespace {
 

@@ -8,12 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/host_port.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/host_port.h"
+#include "common/base/status_macros.h"
 #include "libxce/client/operations.h"
-#include "libxce/json/json.h"
-#include "libxce/text/parse.h"
-#include "libxce/text/words.h"
+#include "model/json/json.h"
+#include "common/text/parse.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

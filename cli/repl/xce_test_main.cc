@@ -14,9 +14,9 @@
 #include "frontend/session/exit_code.h"
 #include "frontend/session/settings.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/usage_errors.h"
-#include "libxce/base/version.h"
-#include "libxce/text/parse.h"
+#include "common/base/usage_errors.h"
+#include "common/base/version.h"
+#include "common/text/parse.h"
 
 namespace xce::cli {
 namespace {

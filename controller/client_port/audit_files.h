@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "controller/service/access/audit.h"
-#include "libxce/base/unique_fd.h"
+#include "common/base/unique_fd.h"
 
 namespace xce::service {
 

@@ -5,7 +5,7 @@
 #include "controller/client_port/audit_files.h"
 #include "controller/service/access/audit_match.h"
 #include "controller/state/queries/changes.h"
-#include "libxce/model/size.h"
+#include "model/types/size.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

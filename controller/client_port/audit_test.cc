@@ -17,8 +17,8 @@
 #include "controller/client_port/audit_log.h"
 #include "controller/service/access/audit_match.h"
 #include "controller/state/state.h"
-#include "libxce/base/version.h"
-#include "libxce/codes/site.h"
+#include "common/base/version.h"
+#include "model/codes/site.h"
 #include "xce/errnox.h"
 
 namespace xce::service {

@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "controller/state/state.h"
-#include "libxce/codes/service.h"
+#include "model/codes/service.h"
 
 namespace xce::service {
 namespace {

@@ -10,7 +10,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

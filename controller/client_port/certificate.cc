@@ -1,6 +1,6 @@
 #include "controller/client_port/certificate.h"
 
-#include "libxce/codes/service.h"
+#include "model/codes/service.h"
 
 namespace xce::service {
 

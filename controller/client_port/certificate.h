@@ -7,8 +7,8 @@
 #include <string>
 
 #include "controller/service/request.h"
-#include "libxce/model/command.h"
-#include "libxce/net/tls.h"
+#include "model/types/command.h"
+#include "common/net/tls.h"
 
 namespace xce::service {
 

@@ -13,9 +13,9 @@
 
 #include "controller/client_port/older_client.h"
 #include "controller/push/batch.h"
-#include "libxce/model/command.h"
-#include "libxce/net/frame.h"
-#include "libxce/net/tls.h"
+#include "model/types/command.h"
+#include "common/net/frame.h"
+#include "common/net/tls.h"
 
 namespace xce::service {
 

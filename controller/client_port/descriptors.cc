@@ -7,7 +7,7 @@
 #include <array>
 #include <climits>
 
-#include "libxce/codes/service.h"
+#include "model/codes/service.h"
 
 namespace xce::service {
 namespace {

@@ -6,7 +6,7 @@
 #include <cstddef>
 
 #include "controller/client_port/connection.h"
-#include "libxce/model/coded_text.h"
+#include "model/types/coded_text.h"
 
 namespace xce::service {
 

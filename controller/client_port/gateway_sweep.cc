@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/client_port/descriptors.h"
 #include "controller/client_port/gateway.h"
-#include "libxce/codes/service.h"
+#include "model/codes/service.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

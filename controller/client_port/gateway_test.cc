@@ -20,10 +20,10 @@
 
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
-#include "libxce/base/unique_fd.h"
-#include "libxce/net/exchange.h"
-#include "libxce/net/pki.h"
-#include "libxce/net/testing/raw_tls_client.h"
+#include "common/base/unique_fd.h"
+#include "common/net/exchange.h"
+#include "common/net/pki.h"
+#include "common/net/testing/raw_tls_client.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <utility>
 
-#include "libxce/base/detached.h"
+#include "common/base/detached.h"
 
 namespace xce::service {
 namespace {

@@ -8,8 +8,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "libxce/base/version.h"
-#include "libxce/codes/alarms.h"
+#include "common/base/version.h"
+#include "model/codes/alarms.h"
 #include "xce/client.h"
 
 namespace xce::service {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/client_port/http_request.h"
-#include "libxce/base/host_port.h"
-#include "libxce/net/address.h"
+#include "common/base/host_port.h"
+#include "common/net/address.h"
 
 namespace xce::service {
 namespace {

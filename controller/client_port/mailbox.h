@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/base/check.h"
-#include "libxce/net/loop_waker.h"
+#include "common/base/check.h"
+#include "common/net/loop_waker.h"
 
 namespace xce::service {
 

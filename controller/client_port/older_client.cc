@@ -6,7 +6,7 @@
 #include "controller/service/writes/dependency_limits.h"
 #include "controller/service/writes/scheduler_release.h"
 #include "controller/state/compat/rules.h"
-#include "libxce/model/size.h"
+#include "model/types/size.h"
 
 namespace xce::service {
 namespace {

@@ -5,10 +5,10 @@
 #include <optional>
 #include <tuple>
 
-#include "libxce/base/version.h"
-#include "libxce/model/event.h"
-#include "libxce/model/job.h"
-#include "libxce/model/packed_step.h"
+#include "common/base/version.h"
+#include "model/types/event.h"
+#include "model/types/job.h"
+#include "model/types/packed_step.h"
 
 namespace xce::service {
 

@@ -7,7 +7,7 @@
 #include "controller/client_port/older_client.h"
 #include "controller/client_port/wire.h"
 #include "controller/push/hub.h"
-#include "libxce/net/frame.h"
+#include "common/net/frame.h"
 
 namespace xce::service {
 namespace {

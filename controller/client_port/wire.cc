@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/service.h"
-#include "libxce/net/frame.h"
-#include "libxce/wire/by_fields.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/service.h"
+#include "common/net/frame.h"
+#include "model/wire/by_fields.h"
 #include "xce/config.h"
 
 namespace xce::service {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "controller/consensus/log/skipped_entries.h"
-#include "libxce/base/crash_point.h"
+#include "common/base/crash_point.h"
 
 namespace xce::consensus {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
-#include "libxce/base/crash_point.h"
+#include "common/base/crash_point.h"
 
 namespace xce::consensus {
 namespace {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "controller/consensus/core/failover.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/service.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/service.h"
 
 namespace xce::consensus {
 namespace {

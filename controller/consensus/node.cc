@@ -10,9 +10,9 @@
 #include "controller/consensus/log/release_0_1.h"
 #include "controller/consensus/recovery.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
-#include "libxce/base/supported_daemons.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/service.h"
+#include "common/base/supported_daemons.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/service.h"
 
 namespace xce::consensus {
 namespace {

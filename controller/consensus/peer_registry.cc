@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/host_port.h"
+#include "common/base/host_port.h"
 
 namespace xce::consensus {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/consensus/core/core.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
-#include "libxce/base/host_port.h"
+#include "common/base/host_port.h"
 
 namespace xce::consensus {
 namespace {

@@ -13,8 +13,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "controller/consensus/core/members.h"
-#include "libxce/base/histogram.h"
-#include "libxce/model/reply.h"
+#include "common/base/histogram.h"
+#include "model/types/reply.h"
 
 namespace xce::net {
 class TlsSession;
@@ -126,7 +126,7 @@ class Replica {
   // Unavailable (not leader, nothing was changed; also after leadership was handed over because
   // this node is to be removed: ask the new one), Cancelled (the role was lost on the way: ask the
   // new leader, saying that it was asked before). All but the last two carry a code
-  // (libxce/codes/coded_status.h).
+  // (model/codes/coded_status.h).
   virtual void change_members(const MemberChange& change,
                               std::function<void(const absl::Status&)> done) = 0;
 

@@ -9,7 +9,7 @@
 
 #include "controller/consensus/core/digest_votes.h"
 #include "controller/consensus/raft.h"
-#include "libxce/base/state_digest.h"
+#include "common/base/state_digest.h"
 
 namespace xce::consensus {
 

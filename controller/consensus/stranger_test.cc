@@ -10,8 +10,8 @@
 #include "controller/consensus/log/memory_log.h"
 #include "controller/consensus/peers/peer_codec.h"
 #include "controller/consensus/test_cluster.h"
-#include "libxce/base/version.h"
-#include "libxce/net/frame.h"
+#include "common/base/version.h"
+#include "common/net/frame.h"
 
 namespace xce::consensus {
 namespace {

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/consensus/test_cluster.h"
-#include "libxce/net/pki.h"
+#include "common/net/pki.h"
 
 namespace xce::consensus {
 namespace {

@@ -6,8 +6,8 @@
 #include "controller/consensus/log/data_dir.h"
 #include "controller/consensus/peers/peer_net.h"
 #include "controller/consensus/peers/uv_handle.h"
-#include "libxce/base/check.h"
-#include "libxce/net/loop_waker.h"
+#include "common/base/check.h"
+#include "common/net/loop_waker.h"
 
 namespace xce::consensus {
 namespace {

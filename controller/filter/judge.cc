@@ -12,8 +12,8 @@
 #include "controller/filter/protocol.h"
 #include "controller/state/operations/commands/control.h"
 #include "controller/state/operations/jobs/recovery.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/job_queues.h"
+#include "model/fit/parts.h"
+#include "model/types/job_queues.h"
 
 namespace xce::service {
 namespace {

@@ -12,9 +12,9 @@
 #include "controller/filter/protocol.h"
 #include "controller/state/operations/commands/control.h"
 #include "controller/state/operations/jobs/recovery.h"
-#include "libxce/base/site_program.h"
-#include "libxce/json/json.h"
-#include "libxce/model/job_queues.h"
+#include "common/base/site_program.h"
+#include "model/json/json.h"
+#include "model/types/job_queues.h"
 
 namespace xce::service {
 namespace {

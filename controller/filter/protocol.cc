@@ -6,11 +6,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/base/site_program.h"
-#include "libxce/fit/parts.h"
-#include "libxce/json/json.h"
-#include "libxce/model/job_queues.h"
+#include "common/base/json_parse.h"
+#include "common/base/site_program.h"
+#include "model/fit/parts.h"
+#include "model/json/json.h"
+#include "model/types/job_queues.h"
 
 namespace xce::service {
 namespace {

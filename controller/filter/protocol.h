@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "controller/service/request.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

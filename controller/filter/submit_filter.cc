@@ -5,7 +5,7 @@
 #include "controller/filter/judge.h"
 #include "controller/filter/protocol.h"
 #include "controller/state/state.h"
-#include "libxce/base/site_program.h"
+#include "common/base/site_program.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

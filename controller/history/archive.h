@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::history {
 

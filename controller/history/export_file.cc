@@ -13,7 +13,7 @@
 #include "controller/history/keys.h"
 #include "controller/history/release_0_1.h"
 #include "controller/history/table_scan.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::history {
 namespace {

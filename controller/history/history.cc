@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/history/record.h"
-#include "libxce/base/crash_point.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/size.h"
+#include "common/base/crash_point.h"
+#include "common/base/status_macros.h"
+#include "model/types/size.h"
 
 namespace xce::history {
 namespace {

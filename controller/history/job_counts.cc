@@ -7,7 +7,7 @@
 #include <string>
 
 #include "controller/history/keys.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::history {
 namespace {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/model/packed_step.h"
-#include "libxce/wire/codec.h"
+#include "model/types/packed_step.h"
+#include "model/wire/codec.h"
 
 namespace xce::history {
 namespace {

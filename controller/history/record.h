@@ -11,8 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "controller/history/time_index.h"
-#include "libxce/base/hash.h"
-#include "libxce/model/command.h"
+#include "common/base/hash.h"
+#include "model/types/command.h"
 
 namespace xce::history {
 

@@ -9,9 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/history/keys.h"
-#include "libxce/base/crash_point.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/wire/codec.h"
+#include "common/base/crash_point.h"
+#include "common/base/status_macros.h"
+#include "model/wire/codec.h"
 
 namespace xce::history {
 namespace {

@@ -21,10 +21,10 @@
 #include "absl/strings/str_cat.h"
 #include "controller/history/keys.h"
 #include "controller/history/release_0_1.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/array_spec.h"
-#include "libxce/model/size.h"
-#include "libxce/model/packed_step.h"
+#include "common/base/status_macros.h"
+#include "model/types/array_spec.h"
+#include "model/types/size.h"
+#include "model/types/packed_step.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::history {

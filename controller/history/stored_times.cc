@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "controller/history/keys.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::history {
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::history {
 

@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include "libxce/model/push.h"
+#include "model/types/push.h"
 
 namespace xce::push {
 

@@ -7,11 +7,11 @@
 #include <type_traits>
 
 #include "controller/push/job_digest.h"
-#include "libxce/access/privacy.h"
-#include "libxce/model/fields.h"
-#include "libxce/model/packed_step.h"
-#include "libxce/model/size.h"
-#include "libxce/wire/redaction.h"
+#include "model/access/privacy.h"
+#include "model/types/fields.h"
+#include "model/types/packed_step.h"
+#include "model/types/size.h"
+#include "model/wire/redaction.h"
 
 namespace xce::push {
 namespace {

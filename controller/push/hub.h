@@ -22,7 +22,7 @@
 
 #include "absl/container/btree_set.h"
 #include "controller/push/batch.h"
-#include "libxce/model/access.h"
+#include "model/types/access.h"
 
 namespace xce::push {
 
@@ -67,7 +67,7 @@ class Hub {
   void send_digests(ConnId conn);
   // This consumer's release needs steps unpacked, so fewer of them fit into a batch.
   void count_steps_unpacked(ConnId conn);
-  // From now on, this consumer gets the private fields (libxce/wire/redaction.h) of the user's jobs,
+  // From now on, this consumer gets the private fields (model/wire/redaction.h) of the user's jobs,
   // or as an administrator of all jobs. Other consumers, except workers, get only public fields.
   void reveal_jobs_of(ConnId conn, const std::string& user, bool administrator);
   // From now on, this consumer gets only what the viewer may see. Null: everything.

@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "libxce/layout/job_hosts.h"
-#include "libxce/sheet/sheet_rows.h"
+#include "submission/layout/job_hosts.h"
+#include "submission/sheet/sheet_rows.h"
 
 namespace xce::push {
 

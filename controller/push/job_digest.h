@@ -3,7 +3,7 @@
 #ifndef XCE_CONTROLLER_PUSH_JOB_DIGEST_H_
 #define XCE_CONTROLLER_PUSH_JOB_DIGEST_H_
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::push {
 
@@ -15,7 +15,7 @@ Job without_step_lists(Job step);
 
 // For a worker that does not launch the job: the record without its script, environment, options,
 // earlier attempts and lists of hosts. Of its allocations, only the first remains. What a prolog
-// needs is kept (libxce/layout/job_hosts.h).
+// needs is kept (submission/layout/job_hosts.h).
 Job digest_of(Job job);
 // The allocation at `place`; null if the digest has it already, or the job has no such place.
 const Alloc* alloc_beyond_digest(const Job& job, size_t place);

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/compat/rules.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/schema/snapshot.capnp.h"
+#include "common/base/status_macros.h"
+#include "model/schema/snapshot.capnp.h"
 
 namespace xce::service {
 namespace {

@@ -1,6 +1,6 @@
 #include "controller/saved_state/ledger_codec.h"
 
-#include "libxce/wire/by_fields.h"
+#include "model/wire/by_fields.h"
 
 namespace xce::service {
 namespace {

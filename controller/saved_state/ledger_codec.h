@@ -3,7 +3,7 @@
 #define XCE_CONTROLLER_SAVED_STATE_LEDGER_CODEC_H_
 
 #include "controller/state/snapshot.h"
-#include "libxce/schema/snapshot.capnp.h"
+#include "model/schema/snapshot.capnp.h"
 
 namespace xce::service {
 

@@ -6,7 +6,7 @@
 
 #include <cstddef>
 
-#include "libxce/schema/snapshot.capnp.h"
+#include "model/schema/snapshot.capnp.h"
 
 namespace xce::service {
 

@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/snapshot.h"
-#include "libxce/base/hash.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/size.h"
+#include "common/base/hash.h"
+#include "common/base/status_macros.h"
+#include "model/types/size.h"
 
 namespace xce::service {
 namespace {

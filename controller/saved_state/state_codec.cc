@@ -16,10 +16,10 @@
 #include "controller/saved_state/step_codec.h"
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/compat/rules.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/size.h"
-#include "libxce/schema/snapshot.capnp.h"
-#include "libxce/wire/by_fields.h"
+#include "common/base/status_macros.h"
+#include "model/types/size.h"
+#include "model/schema/snapshot.capnp.h"
+#include "model/wire/by_fields.h"
 
 namespace xce::service {
 namespace {

@@ -1,4 +1,4 @@
-// The replicated state as bytes: a row of Cap'n Proto records (libxce/schema/snapshot.capnp), each
+// The replicated state as bytes: a row of Cap'n Proto records (model/schema/snapshot.capnp), each
 // behind its length. Not PURE only because of Cap'n Proto; no I/O, no locks of its own: fit for a
 // forked child.
 #ifndef XCE_CONTROLLER_SAVED_STATE_STATE_CODEC_H_

@@ -14,8 +14,8 @@
 #include "controller/state/chaos_testutil.h"
 #include "controller/state/state_testutil.h"
 #include "controller/state/tables/submit_keys.h"
-#include "libxce/schema/snapshot.capnp.h"
-#include "libxce/wire/codec.h"
+#include "model/schema/snapshot.capnp.h"
+#include "model/wire/codec.h"
 
 namespace xce::service {
 namespace {

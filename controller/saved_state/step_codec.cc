@@ -5,9 +5,9 @@
 
 #include <utility>
 
-#include "libxce/model/size.h"
-#include "libxce/schema/snapshot.capnp.h"
-#include "libxce/wire/by_fields.h"
+#include "model/types/size.h"
+#include "model/schema/snapshot.capnp.h"
+#include "model/wire/by_fields.h"
 
 namespace xce::service {
 namespace {

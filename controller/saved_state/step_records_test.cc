@@ -6,7 +6,7 @@
 #include "controller/state/compat/rules.h"
 #include "controller/state/snapshot.h"
 #include "controller/state/state_testutil.h"
-#include "libxce/model/packed_step.h"
+#include "model/types/packed_step.h"
 
 namespace xce::state {
 namespace {

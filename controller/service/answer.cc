@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "libxce/codes/code.h"
+#include "model/codes/code.h"
 #include "xce/errnox.h"
 
 namespace xce::service {

@@ -11,11 +11,11 @@
 
 #include "controller/push/batch.h"
 #include "controller/service/request.h"
-#include "libxce/model/coded_text.h"
-#include "libxce/model/command.h"
-#include "libxce/model/ledger.h"
-#include "libxce/model/out_of_line.h"
-#include "libxce/model/reply.h"
+#include "model/types/coded_text.h"
+#include "model/types/command.h"
+#include "model/types/ledger.h"
+#include "model/types/out_of_line.h"
+#include "model/types/reply.h"
 
 namespace xce::service {
 
@@ -65,7 +65,7 @@ struct Answer {
   Body body;
   int64_t bytes = 0;  // of the rows in it, in memory, about
 
-  // Sets the message, and from its row in libxce/codes the status, the Why and the outcome.
+  // Sets the message, and from its row in model/codes the status, the Why and the outcome.
   void refuse(CodedText refusal);
 
   XCE_DECLARE_OUT_OF_LINE(Answer);

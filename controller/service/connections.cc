@@ -7,9 +7,9 @@
 #include "controller/service/access/caller_roles.h"
 #include "controller/service/access/host_credentials.h"
 #include "controller/state/compat/rules.h"
-#include "libxce/codes/service.h"
-#include "libxce/configuration/records.h"
-#include "libxce/net/digest.h"
+#include "model/codes/service.h"
+#include "model/configuration/records.h"
+#include "common/net/digest.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

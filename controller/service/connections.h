@@ -22,7 +22,7 @@
 #include "controller/service/request.h"
 #include "controller/service/time/timekeeper.h"
 #include "controller/state/state.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 
 namespace xce::service {
 

@@ -3,7 +3,7 @@
 //   - all that it leaves can be read back: from the log, a snapshot, the history, lists, pushes
 //   - it costs what it weighs: steps and memory are bounded by a small multiple of its own bytes,
 //     whatever others, or earlier requests, have put there
-#include "libxce/wire/testing/hostile.h"
+#include "model/wire/testing/hostile.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "controller/service/testing/fake_replica.h"
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

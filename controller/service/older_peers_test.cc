@@ -13,8 +13,8 @@
 #include "controller/service/testing/test_client.h"
 #include "controller/service/writes/dependency_limits.h"
 #include "controller/service/writes/scheduler_release.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/wire/codec.h"
+#include "model/types/job_queues.h"
+#include "model/wire/codec.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

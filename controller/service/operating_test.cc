@@ -11,10 +11,10 @@
 
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
-#include "libxce/base/crc32c.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/service.h"
-#include "libxce/wire/codec.h"
+#include "common/base/crc32c.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/service.h"
+#include "model/wire/codec.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

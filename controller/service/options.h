@@ -11,7 +11,7 @@
 #include "controller/push/hub.h"
 #include "controller/service/monitors/fencer.h"
 #include "controller/service/request.h"
-#include "libxce/model/host_names.h"
+#include "model/types/host_names.h"
 
 namespace xce::service {
 

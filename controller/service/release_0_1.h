@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/service/request.h"
 #include "controller/state/state.h"
-#include "libxce/net/digest.h"
+#include "common/net/digest.h"
 
 namespace xce::service {
 

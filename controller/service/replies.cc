@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/service/writes/cluster_identity.h"
-#include "libxce/base/host_port.h"
-#include "libxce/codes/access.h"
-#include "libxce/codes/service.h"
+#include "common/base/host_port.h"
+#include "model/codes/access.h"
+#include "model/codes/service.h"
 
 namespace xce::service {
 namespace {

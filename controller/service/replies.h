@@ -49,7 +49,7 @@ class Replies {
     outgoing_.emplace_back(std::move(answer));
   }
   void succeed(const Request& request) { send(request, answer_to(request)); }
-  // Answers with a refusal of libxce/codes. Any status but E_XCE_OUTCOME_UNKNOWN says that nothing
+  // Answers with a refusal of model/codes. Any status but E_XCE_OUTCOME_UNKNOWN says that nothing
   // was changed.
   void fail(const Request& request, CodedText refusal);
   // A refusal needs a code.

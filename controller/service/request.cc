@@ -2,7 +2,7 @@
 
 #include <capnp/schema.h>
 
-#include "libxce/schema/client.capnp.h"
+#include "model/schema/client.capnp.h"
 
 namespace xce::service {
 

@@ -11,12 +11,12 @@
 #include <vector>
 
 #include "controller/push/batch.h"
-#include "libxce/base/version.h"
-#include "libxce/model/command.h"
-#include "libxce/model/ledger.h"
-#include "libxce/model/out_of_line.h"
-#include "libxce/model/push.h"
-#include "libxce/model/request.h"
+#include "common/base/version.h"
+#include "model/types/command.h"
+#include "model/types/ledger.h"
+#include "model/types/out_of_line.h"
+#include "model/types/push.h"
+#include "model/types/request.h"
 
 namespace xce::net {
 class TlsSession;
@@ -144,7 +144,7 @@ struct Request {
   bool hides_filter_changes = false;  // from the filter's run for the job's largest retry
   uint64_t largest_memory_mb = 0;  // of any host
   ClusterVersion release = 0;      // of the connection's hello; 0: it names none
-  std::string failed_check = {};   // of a hello's sender; see libxce/base/check.h
+  std::string failed_check = {};   // of a hello's sender; see common/base/check.h
   HostLoad load = {};              // of a worker's hello
 
   XCE_DECLARE_OUT_OF_LINE(Request);

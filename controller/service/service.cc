@@ -13,12 +13,12 @@
 #include "controller/service/access/rights.h"
 #include "controller/service/time/state_time.h"
 #include "controller/service/writes/cluster_identity.h"
-#include "libxce/base/check.h"
-#include "libxce/base/crash_point.h"
-#include "libxce/base/host_port.h"
-#include "libxce/codes/restores.h"
-#include "libxce/codes/service.h"
-#include "libxce/wire/codec.h"
+#include "common/base/check.h"
+#include "common/base/crash_point.h"
+#include "common/base/host_port.h"
+#include "model/codes/restores.h"
+#include "model/codes/service.h"
+#include "model/wire/codec.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

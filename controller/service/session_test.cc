@@ -11,7 +11,7 @@
 
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

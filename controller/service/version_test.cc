@@ -1,5 +1,5 @@
 // The cluster's version (docs/internals/storage.md), as a controller of the next release raises it.
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 // Limits at submission, the usage of budgets, and the verdicts of the submit filter.
 #include "controller/state/state_testutil.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/accounting/quota.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
+#include "model/accounting/quota.h"
 
 namespace xce::state {
 namespace {

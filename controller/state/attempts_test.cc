@@ -1,11 +1,11 @@
-#include "libxce/model/attempts.h"
+#include "model/types/attempts.h"
 
 #include <string>
 #include <vector>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/model/precedence.h"
+#include "model/accounting/budget.h"
+#include "model/types/precedence.h"
 
 namespace xce::state {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "controller/state/state_testutil.h"
-#include "libxce/model/job_queues.h"
+#include "model/types/job_queues.h"
 
 namespace xce::state {
 

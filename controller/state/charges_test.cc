@@ -4,7 +4,7 @@
 #include "controller/state/attempts_testutil.h"
 #include "controller/state/salvage.h"
 #include "controller/state/snapshot.h"
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 
 namespace xce::state {
 namespace {

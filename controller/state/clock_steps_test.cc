@@ -2,8 +2,8 @@
 #include <cstdint>
 
 #include "controller/state/billed_testutil.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/pool_spending.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "controller/state/state_testutil.h"
-#include "libxce/configuration/generator_testutil.h"
+#include "model/configuration/generator_testutil.h"
 
 namespace xce::state {
 namespace {

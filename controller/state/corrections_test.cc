@@ -4,7 +4,7 @@
 #include <string>
 
 #include "controller/state/billed_testutil.h"
-#include "libxce/codes/ledger.h"
+#include "model/codes/ledger.h"
 
 namespace xce::state {
 namespace {

@@ -1,5 +1,5 @@
 // A worker that joins with another data directory.
-#include "libxce/codes/data_loss.h"
+#include "model/codes/data_loss.h"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/accounting/inheritance.h"
+#include "model/accounting/inheritance.h"
 
 namespace xce::state {
 namespace {

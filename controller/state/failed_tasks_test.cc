@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/model/attempts.h"
-#include "libxce/sheet/sheet_rows.h"
+#include "model/types/attempts.h"
+#include "submission/sheet/sheet_rows.h"
 
 namespace xce::state {
 namespace {

@@ -2,7 +2,7 @@
 #include <cstdint>
 
 #include "controller/state/billed_testutil.h"
-#include "libxce/accounting/quota.h"
+#include "model/accounting/quota.h"
 
 namespace xce::state {
 namespace {

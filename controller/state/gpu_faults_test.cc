@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/codes/devices.h"
-#include "libxce/model/attempts.h"
-#include "libxce/model/gpu_devices.h"
+#include "model/codes/devices.h"
+#include "model/types/attempts.h"
+#include "model/types/gpu_devices.h"
 
 namespace xce::state {
 namespace {

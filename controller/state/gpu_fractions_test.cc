@@ -1,5 +1,5 @@
 // Devices that the scheduler chooses, and fractions of them.
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_fractions.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <random>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/codes/fractions.h"
+#include "model/codes/fractions.h"
 
 namespace xce::state {
 namespace {

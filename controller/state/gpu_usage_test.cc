@@ -1,10 +1,10 @@
 // The use of a job's GPUs, and IMEX channels. The rules for idle GPUs are tested with their monitor.
-#include "libxce/codes/gpu_usage.h"
+#include "model/codes/gpu_usage.h"
 
 #include <gtest/gtest.h>
 
 #include "controller/state/gpu_testutil.h"
-#include "libxce/model/gpu_series.h"
+#include "model/types/gpu_series.h"
 
 namespace xce::state {
 namespace {

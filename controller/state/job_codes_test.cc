@@ -4,9 +4,9 @@
 
 #include "controller/state/attempts_testutil.h"
 #include "controller/state/tables/bounds.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/steps.h"
+#include "model/codes/jobs.h"
+#include "model/codes/reasons.h"
+#include "model/codes/steps.h"
 
 namespace xce::state {
 namespace {

@@ -9,7 +9,7 @@
 #include "controller/state/state_testutil.h"
 #include "controller/state/tables/limit_table.h"
 #include "controller/state/tables/submit_keys.h"
-#include "libxce/model/size.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/model/fields.h"
+#include "model/types/fields.h"
 
 namespace xce::state {
 namespace {

@@ -1,9 +1,9 @@
 // Jobs with several parts, and the test whether a job fits that the scheduler shares.
-#include "libxce/codes/parts.h"
+#include "model/codes/parts.h"
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/size.h"
+#include "model/fit/parts.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

@@ -1,5 +1,5 @@
 // An administrator's suspension: the job's clock, and the CPUs that it lends.
-#include "libxce/model/pauses.h"
+#include "model/types/pauses.h"
 
 #include "controller/state/attempts_testutil.h"
 #include "controller/state/snapshot.h"

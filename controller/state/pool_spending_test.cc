@@ -1,5 +1,5 @@
 // Who pays for the hosts of pools, their spending limits, and the addresses of their hosts.
-#include "libxce/configuration/pool_spending.h"
+#include "model/configuration/pool_spending.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include "controller/state/pools_testutil.h"
 #include "controller/state/restore.h"
 #include "controller/state/snapshot.h"
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 
 namespace xce::state {
 namespace {

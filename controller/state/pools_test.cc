@@ -1,5 +1,5 @@
 // Pools, the life of their instances, and notices.
-#include "libxce/codes/pools.h"
+#include "model/codes/pools.h"
 
 #include <gtest/gtest.h>
 
@@ -10,8 +10,8 @@
 
 #include "controller/state/pools_testutil.h"
 #include "controller/state/snapshot.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/pool_spending.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {

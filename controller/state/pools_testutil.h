@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/configuration/pool_rules.h"
+#include "model/configuration/pool_rules.h"
 
 namespace xce::state {
 

@@ -1,4 +1,4 @@
-#include "libxce/codes/racks.h"
+#include "model/codes/racks.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 
 #include "controller/state/attempts_testutil.h"
 #include "controller/state/snapshot.h"
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 
 namespace xce::state {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "controller/state/attempts_testutil.h"
 #include "controller/state/tables/bounds.h"
-#include "libxce/accounting/quota.h"
+#include "model/accounting/quota.h"
 
 namespace xce::state {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/codes/reasons.h"
+#include "model/codes/reasons.h"
 
 namespace xce::state {
 namespace {

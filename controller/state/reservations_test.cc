@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "controller/state/state_testutil.h"
-#include "libxce/model/reservation.h"
+#include "model/types/reservation.h"
 
 namespace xce::state {
 namespace {

@@ -8,7 +8,7 @@
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/snapshot.h"
-#include "libxce/codes/site.h"
+#include "model/codes/site.h"
 
 namespace xce::state {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/codes/worker.h"
+#include "model/codes/worker.h"
 
 namespace xce::state {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "controller/state/attempts_testutil.h"
 #include "controller/state/restore.h"
-#include "libxce/codes/restores.h"
-#include "libxce/codes/site.h"
-#include "libxce/codes/worker.h"
+#include "model/codes/restores.h"
+#include "model/codes/site.h"
+#include "model/codes/worker.h"
 
 namespace xce::state {
 namespace {

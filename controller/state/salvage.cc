@@ -10,8 +10,8 @@
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/snapshot.h"
 #include "controller/state/tables/held_devices.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/model/pauses.h"
+#include "model/types/job_queues.h"
+#include "model/types/pauses.h"
 
 namespace xce::state {
 namespace {

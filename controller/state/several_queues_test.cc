@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/model/job_queues.h"
+#include "model/types/job_queues.h"
 
 namespace xce::state {
 namespace {

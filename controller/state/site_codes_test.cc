@@ -4,8 +4,8 @@
 
 #include "controller/state/state_testutil.h"
 #include "controller/state/tables/sessions.h"
-#include "libxce/codes/oversized.h"
-#include "libxce/codes/site.h"
+#include "model/codes/oversized.h"
+#include "model/codes/site.h"
 
 namespace xce::state {
 namespace {

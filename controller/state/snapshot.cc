@@ -7,7 +7,7 @@
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/host_charges.h"
 #include "controller/state/state_impl.h"
-#include "libxce/model/pauses.h"
+#include "model/types/pauses.h"
 
 namespace xce::state {
 

@@ -41,8 +41,8 @@
 #include "controller/state/tables/roles.h"
 #include "controller/state/tables/tables.h"
 #include "controller/state/upgrade_0_1.h"
-#include "libxce/base/check.h"
-#include "libxce/codes/site.h"
+#include "common/base/check.h"
+#include "model/codes/site.h"
 
 namespace xce::state {
 namespace {

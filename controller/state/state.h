@@ -25,7 +25,7 @@
 //   apiserver   control of any job, queue and host; submits for spec.user (else for who.user)
 //   user        submits as who.user, controls its own jobs (same user name); the user "root" with
 //               uid 0 controls everything, and submits for spec.user too
-// A user's role adds the rights in libxce/access/roles.h.
+// A user's role adds the rights in model/access/roles.h.
 #ifndef XCE_CONTROLLER_STATE_STATE_H_
 #define XCE_CONTROLLER_STATE_STATE_H_
 
@@ -50,11 +50,11 @@
 #include "controller/state/tables/limit_table.h"
 #include "controller/state/tables/lineage.h"
 #include "controller/state/tables/token_table.h"
-#include "libxce/base/state_digest.h"
-#include "libxce/base/version.h"
-#include "libxce/model/command.h"
-#include "libxce/model/event.h"
-#include "libxce/model/reply.h"
+#include "common/base/state_digest.h"
+#include "common/base/version.h"
+#include "model/types/command.h"
+#include "model/types/event.h"
+#include "model/types/reply.h"
 
 namespace xce::state {
 

@@ -11,7 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/schema/snapshot.capnp.h"
+#include "model/schema/snapshot.capnp.h"
 
 namespace xce::state {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/snapshot.h"
-#include "libxce/base/check.h"
+#include "common/base/check.h"
 
 namespace xce::state {
 namespace {

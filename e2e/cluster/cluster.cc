@@ -13,7 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "e2e/cluster/run.h"
-#include "libxce/net/pki.h"
+#include "common/net/pki.h"
 
 namespace xce::e2e {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "e2e/cluster/run.h"
-#include "libxce/base/json_parse.h"
+#include "common/base/json_parse.h"
 
 namespace xce::e2e {
 

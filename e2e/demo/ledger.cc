@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/model/types.h"
+#include "model/types/types.h"
 
 namespace xce::e2e {
 namespace {

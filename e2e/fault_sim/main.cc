@@ -17,7 +17,7 @@
 #include "e2e/fault_sim/shrink.h"
 #include "e2e/fault_sim/simulation.h"
 #include "e2e/fault_sim/system/findings.h"
-#include "libxce/base/check.h"
+#include "common/base/check.h"
 
 namespace {
 

@@ -5,7 +5,7 @@
 
 #include "controller/client_port/wire.h"
 #include "e2e/fault_sim/os/client_driver.h"
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 
 namespace xce::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "e2e/fault_sim/os/user_client.h"
-#include "libxce/wire/testing/hostile.h"
+#include "model/wire/testing/hostile.h"
 
 namespace xce::sim {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "e2e/fault_sim/corruption.h"
 #include "e2e/fault_sim/mallory.h"
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 #include "xce/errnox.h"
 
 namespace xce::sim {

@@ -29,7 +29,7 @@ struct RunOptions {
   }
 };
 
-// Not "Report": that is what a worker sends (libxce/model), in the namespace around this one.
+// Not "Report": that is what a worker sends (model/types), in the namespace around this one.
 struct RunReport {
   std::string wrong;                          // what ended the run; empty: nothing did
   std::string rule;                           // that `wrong` breaks

@@ -9,7 +9,7 @@
 #include <cstdlib>
 
 #include "e2e/fault_sim/system/plan.h"
-#include "libxce/schema/client.capnp.h"
+#include "model/schema/client.capnp.h"
 
 namespace xce::sim {
 namespace {

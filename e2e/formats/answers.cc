@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "e2e/cluster/run.h"
-#include "libxce/base/json_parse.h"
+#include "common/base/json_parse.h"
 
 namespace xce::formats {
 

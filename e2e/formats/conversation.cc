@@ -4,7 +4,7 @@
 #include <fstream>
 
 #include "e2e/cluster/process.h"
-#include "libxce/net/frame.h"
+#include "common/net/frame.h"
 
 namespace xce::formats {
 namespace {

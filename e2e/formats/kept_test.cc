@@ -13,10 +13,10 @@
 #include "e2e/cluster/run.h"
 #include "e2e/formats/answers.h"
 #include "e2e/formats/conversation.h"
-#include "libxce/base/supported_daemons.h"
+#include "common/base/supported_daemons.h"
 #include "libxce/client/operations.h"
-#include "libxce/net/frame.h"
-#include "libxce/wire/codec.h"
+#include "common/net/frame.h"
+#include "model/wire/codec.h"
 
 namespace xce::formats {
 namespace {

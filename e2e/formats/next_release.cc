@@ -3,8 +3,8 @@
 #include <variant>
 
 #include "controller/state/compat/rules.h"
-#include "libxce/base/version.h"
-#include "libxce/wire/since.h"
+#include "common/base/version.h"
+#include "model/wire/since.h"
 
 namespace xce {
 

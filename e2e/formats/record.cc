@@ -16,7 +16,7 @@
 #include "e2e/formats/answers.h"
 #include "e2e/formats/conversation.h"
 #include "e2e/formats/schema.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 #include "libxce/client/operations.h"
 
 namespace xce::formats {

@@ -46,6 +46,7 @@ def record_replay(tree: Path) -> None:
     header = DIRECTORY / "include/e2e/formats/replay.h"
     header.parent.mkdir(parents=True)
     shutil.copy(HERE / header.name, header)
+    (DIRECTORY / "include/model").symlink_to(tree / "libxce")  # where 0.1 has model/wire/
     libraries = ["capnp", "kj", "absl_statusor", "absl_status", "absl_strings", "absl_cord"]
     libraries += ["absl_bad_optional_access", "absl_bad_variant_access", "absl_throw_delegate"]
     program = DIRECTORY / "record_replay"

@@ -12,7 +12,7 @@
 
 #include "controller/state/chaos_testutil.h"
 #include "e2e/formats/replay.h"
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 
 #if __has_include("controller/service/state_codec.h")  // release 0.1
 #include "controller/service/state_codec.h"

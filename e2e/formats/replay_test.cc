@@ -15,7 +15,7 @@
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/state_testutil.h"
 #include "e2e/cluster/run.h"
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 
 namespace xce::formats {
 namespace {

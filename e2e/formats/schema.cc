@@ -5,11 +5,11 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/schema/client.capnp.h"
-#include "libxce/schema/log.capnp.h"
-#include "libxce/schema/peer.capnp.h"
-#include "libxce/schema/snapshot.capnp.h"
-#include "libxce/wire/since.h"
+#include "model/schema/client.capnp.h"
+#include "model/schema/log.capnp.h"
+#include "model/schema/peer.capnp.h"
+#include "model/schema/snapshot.capnp.h"
+#include "model/wire/since.h"
 
 namespace xce::formats {
 namespace {

@@ -9,7 +9,7 @@
 #include <set>
 
 #include "absl/strings/match.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 
 namespace xce::formats {
 namespace {

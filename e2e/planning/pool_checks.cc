@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/configuration/pool_rules.h"
+#include "model/configuration/pool_rules.h"
 
 namespace xce::planning {
 

@@ -5,8 +5,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/codes/code.h"
-#include "libxce/codes/scheduler.h"
+#include "model/codes/code.h"
+#include "model/codes/scheduler.h"
 
 namespace xce::planning {
 namespace {

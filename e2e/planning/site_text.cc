@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/model/fields.h"
+#include "model/types/fields.h"
 
 namespace xce::planning {
 namespace {

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "e2e/planning/site_cluster.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/json/json.h"
-#include "libxce/report/period.h"
+#include "common/base/json_parse.h"
+#include "model/json/json.h"
+#include "model/report/period.h"
 
 namespace xce::planning {
 namespace {

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "e2e/cluster/fixture.h"
 #include "e2e/cluster/run.h"
-#include "libxce/net/frame.h"
+#include "common/net/frame.h"
 
 namespace xce::e2e {
 namespace {

@@ -1,4 +1,4 @@
-// Kills a controller at each named point of its work (libxce/base/crash_point.h), under load,
+// Kills a controller at each named point of its work (common/base/crash_point.h), under load,
 // starts it again and checks the books: nothing acknowledged is lost, nothing is there twice.
 
 #include <atomic>

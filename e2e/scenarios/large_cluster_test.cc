@@ -15,7 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "e2e/cluster/fixture.h"
 #include "e2e/cluster/run.h"
-#include "libxce/net/pki.h"
+#include "common/net/pki.h"
 
 namespace xce::e2e {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "e2e/cluster/fixture.h"
 #include "e2e/cluster/run.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 
 namespace xce::e2e {
 namespace {

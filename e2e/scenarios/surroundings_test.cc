@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "e2e/cluster/fixture.h"
 #include "e2e/cluster/run.h"
-#include "libxce/net/pki.h"
+#include "common/net/pki.h"
 
 namespace xce::e2e {
 namespace {

@@ -3,7 +3,7 @@
 // goes back. No acknowledged write is lost or done twice, and new rules act once all know them.
 #include "e2e/cluster/run.h"
 #include "e2e/scenarios/loaded.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 
 namespace xce::e2e {
 namespace {

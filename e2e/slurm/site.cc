@@ -30,9 +30,9 @@
 #include "e2e/cluster/cluster.h"
 #include "e2e/cluster/run.h"
 #include "e2e/slurm/site_control.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 #include "libxce/client/operations.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::e2e {
 namespace {

@@ -17,7 +17,7 @@
 #include <string>
 
 #include "e2e/cluster/cluster.h"
-#include "libxce/base/unique_fd.h"
+#include "common/base/unique_fd.h"
 
 namespace xce::e2e {
 

@@ -13,7 +13,7 @@
 
 #include "controller/service/testing/test_client.h"
 #include "e2e/cluster/client.h"
-#include "libxce/wire/testing/hostile.h"
+#include "model/wire/testing/hostile.h"
 
 namespace xce::e2e {
 

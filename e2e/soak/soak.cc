@@ -26,7 +26,7 @@
 #include "e2e/soak/plan.h"
 #include "e2e/soak/stream.h"
 #include "e2e/soak/strike.h"
-#include "libxce/model/types.h"
+#include "model/types/types.h"
 
 namespace xce::e2e {
 namespace {

@@ -6,8 +6,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/model/types.h"
+#include "common/base/json_parse.h"
+#include "model/types/types.h"
 
 namespace xce::e2e {
 namespace {

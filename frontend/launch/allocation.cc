@@ -15,8 +15,8 @@
 #include "frontend/launch/task_terminal.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/argv.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/argv.h"
+#include "common/base/status_macros.h"
 
 extern char** environ;  // POSIX
 

@@ -2,7 +2,7 @@
 #ifndef XCE_FRONTEND_LAUNCH_STEP_LIMITS_H_
 #define XCE_FRONTEND_LAUNCH_STEP_LIMITS_H_
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::cli {
 

@@ -14,7 +14,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/net/own_address.h"
+#include "common/net/own_address.h"
 
 namespace xce::cli {
 namespace {

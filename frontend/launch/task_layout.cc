@@ -5,10 +5,10 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/fit/host_need.h"
-#include "libxce/model/host_names.h"
-#include "libxce/stream/layout.h"
+#include "common/base/status_macros.h"
+#include "model/fit/host_need.h"
+#include "model/types/host_names.h"
+#include "common/stream/layout.h"
 
 namespace xce::cli {
 

@@ -11,8 +11,8 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "libxce/stream/labels.h"
-#include "libxce/stream/turn.h"
+#include "common/stream/labels.h"
+#include "common/stream/turn.h"
 
 namespace xce::cli {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "frontend/session/terminal.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::cli {
 namespace {

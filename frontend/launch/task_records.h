@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::cli {
 

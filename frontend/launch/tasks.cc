@@ -28,11 +28,11 @@
 #include "frontend/session/lost_step_pause.h"
 #include "frontend/session/settings.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/steps.h"
-#include "libxce/stream/groups.h"
-#include "libxce/stream/layout.h"
+#include "common/base/status_macros.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/steps.h"
+#include "common/stream/groups.h"
+#include "common/stream/layout.h"
 
 namespace xce::cli {
 namespace {

@@ -1,6 +1,6 @@
 // Tasks inside a running job, with this process's terminal and files, and allocations: what srun,
 // salloc, `xce run --tasks` and `xce alloc` share. The hosts connect to this process
-// (libxce/stream/messages.h), which goes on through failovers and broken connections. I/O; for the
+// (common/stream/messages.h), which goes on through failovers and broken connections. I/O; for the
 // main thread, which must be the only one to use the session.
 #ifndef XCE_FRONTEND_LAUNCH_TASKS_H_
 #define XCE_FRONTEND_LAUNCH_TASKS_H_
@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "frontend/launch/task_layout.h"
 #include "frontend/session/session.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::stream {
 class Turn;

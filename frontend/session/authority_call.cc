@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/json_parse.h"
+#include "common/base/status_macros.h"
 
 namespace xce::cli::authority {
 namespace {

@@ -10,10 +10,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "libxce/json/json.h"
-#include "libxce/net/exchange.h"
-#include "libxce/net/tls.h"
-#include "libxce/stream/socket.h"
+#include "model/json/json.h"
+#include "common/net/exchange.h"
+#include "common/net/tls.h"
+#include "common/stream/socket.h"
 
 namespace xce::cli {
 

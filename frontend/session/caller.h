@@ -6,8 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/access/roles.h"
-#include "libxce/model/access.h"
+#include "model/access/roles.h"
+#include "model/types/access.h"
 
 namespace xce::cli {
 

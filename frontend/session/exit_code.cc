@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <cstdlib>
 
-#include "libxce/codes/coded_status.h"
+#include "model/codes/coded_status.h"
 
 namespace xce::cli {
 

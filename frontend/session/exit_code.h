@@ -9,7 +9,7 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
-#include "libxce/model/types.h"
+#include "model/types/types.h"
 
 namespace xce::cli {
 
@@ -27,7 +27,7 @@ enum ExitCode : int {
 // `xce wait` and `xce run` add this to their own failures, to tell them from the job's exit code.
 inline constexpr int kOwnFailure = 120;
 
-// From the row of the error's code (libxce/codes/coded_status.h) if it has one, otherwise as above.
+// From the row of the error's code (model/codes/coded_status.h) if it has one, otherwise as above.
 int exit_code_of(const absl::Status& status);
 // As exit_code_of, moved out of the way of a job's exit codes.
 int own_exit_code_of(const absl::Status& status);

@@ -6,7 +6,7 @@
 
 #include <cerrno>
 
-#include "libxce/codes/coded_status.h"
+#include "model/codes/coded_status.h"
 
 namespace xce::cli {
 namespace {

@@ -15,9 +15,9 @@
 #include "frontend/session/exit_code.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/job_output.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/types/job_output.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

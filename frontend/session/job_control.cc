@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/rights.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/rights.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -13,9 +13,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/session/authority_call.h"
-#include "libxce/base/files.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/text/parse.h"
+#include "common/base/files.h"
+#include "common/base/status_macros.h"
+#include "common/text/parse.h"
 
 namespace xce::cli {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/settings.h"
-#include "libxce/net/pki.h"
+#include "common/net/pki.h"
 
 namespace xce::cli {
 

@@ -20,7 +20,7 @@
 #include "frontend/session/job_watch.h"
 #include "frontend/session/settings.h"
 #include "libxce/client/operations.h"
-#include "libxce/text/parse.h"
+#include "common/text/parse.h"
 
 namespace xce::cli {
 

@@ -13,7 +13,7 @@
 #include <string>
 
 #include "frontend/session/exit_code.h"
-#include "libxce/base/standard_files.h"
+#include "common/base/standard_files.h"
 
 namespace xce::cli {
 namespace {

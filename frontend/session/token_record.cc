@@ -6,10 +6,10 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/json/json.h"
-#include "libxce/net/pki.h"
+#include "common/base/json_parse.h"
+#include "common/base/status_macros.h"
+#include "model/json/json.h"
+#include "common/net/pki.h"
 
 namespace xce::cli {
 namespace {

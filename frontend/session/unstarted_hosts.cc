@@ -6,9 +6,9 @@
 #include <string>
 #include <utility>
 
-#include "libxce/base/status_macros.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/model/host_names.h"
+#include "common/base/status_macros.h"
+#include "model/configuration/pool_rules.h"
+#include "model/types/host_names.h"
 
 namespace xce::cli {
 namespace {

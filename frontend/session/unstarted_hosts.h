@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/model/host.h"
-#include "libxce/model/policy.h"
+#include "model/types/host.h"
+#include "model/types/policy.h"
 
 namespace xce::cli {
 

@@ -8,8 +8,8 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

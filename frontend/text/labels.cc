@@ -5,12 +5,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/model/gpu_fractions.h"
-#include "libxce/model/pauses.h"
-#include "libxce/text/parse.h"
-#include "libxce/text/words.h"
+#include "model/codes/reasons.h"
+#include "model/codes/scheduler.h"
+#include "model/types/gpu_fractions.h"
+#include "model/types/pauses.h"
+#include "common/text/parse.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 

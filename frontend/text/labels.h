@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/failures/explanation.h"
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
-#include "libxce/text/table.h"
+#include "model/failures/explanation.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
+#include "common/text/table.h"
 
 namespace xce::cli {
 

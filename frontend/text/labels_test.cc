@@ -2,10 +2,10 @@
 
 #include <gtest/gtest.h>
 
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/old_texts.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/scheduler.h"
+#include "model/codes/jobs.h"
+#include "model/codes/old_texts.h"
+#include "model/codes/reasons.h"
+#include "model/codes/scheduler.h"
 
 namespace xce::cli {
 namespace {

@@ -13,12 +13,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "frontend/text/slurm_keys.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/host_names.h"
-#include "libxce/settings/settings.h"
-#include "libxce/text/parse.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
+#include "common/base/status_macros.h"
+#include "model/types/host_names.h"
+#include "model/settings/settings.h"
+#include "common/text/parse.h"
 
 namespace xce::cli {
 namespace {

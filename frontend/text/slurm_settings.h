@@ -10,10 +10,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/model/command.h"
-#include "libxce/model/host.h"
-#include "libxce/model/policy.h"
+#include "model/accounting/quota.h"
+#include "model/types/command.h"
+#include "model/types/host.h"
+#include "model/types/policy.h"
 
 namespace xce::cli {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/access.h"
+#include "model/types/access.h"
 #include "xce/client.h"
 
 namespace xce::client {

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
-#include "libxce/base/json_parse.h"
+#include "common/base/json_parse.h"
 #include "libxce/client/ops.h"
-#include "libxce/wire/by_fields.h"
+#include "model/wire/by_fields.h"
 
 namespace xce::client {
 namespace {

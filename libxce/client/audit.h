@@ -10,8 +10,8 @@
 #include <tuple>
 #include <vector>
 
-#include "libxce/json/json.h"
-#include "libxce/model/access.h"
+#include "model/json/json.h"
+#include "model/types/access.h"
 #include "xce/client.h"
 
 namespace xce::client {

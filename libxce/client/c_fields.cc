@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/json_parse.h"
+#include "common/base/json_parse.h"
 #include "libxce/client/c_values.h"
 #include "libxce/client/context.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
-#include "libxce/codes/client.h"
-#include "libxce/json/json.h"
+#include "model/codes/client.h"
+#include "model/json/json.h"
 #include "xce/fields.h"
 
 struct xce_fields {

@@ -1,5 +1,5 @@
 #include "libxce/client/c_values.h"
-#include "libxce/model/compatibility.h"
+#include "model/types/compatibility.h"
 
 #include <cstring>
 

@@ -1,4 +1,4 @@
-// Between model values and the C structs of xce/types.h, by the lists of libxce/model/fields.h: the
+// Between model values and the C structs of xce/types.h, by the lists of model/types/fields.h: the
 // members of both have the same names. A list `x` is a pointer `x` and a count `nx` in C.
 //
 // The C structs are frozen. A model field without a C member is skipped on the way to C and keeps
@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "libxce/client/arena.h"
-#include "libxce/model/fields.h"
-#include "libxce/model/packed_step.h"
+#include "model/types/fields.h"
+#include "model/types/packed_step.h"
 #include "xce/client.h"
 
 namespace xce::client {

@@ -6,7 +6,7 @@
 #include <cstring>
 
 #include "gtest/gtest.h"
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 
 namespace xce::client {
 namespace {

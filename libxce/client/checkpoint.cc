@@ -10,7 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
-#include "libxce/codes/client.h"
+#include "model/codes/client.h"
 
 int xcecli_checkpoint(xcecli_ctx_t ctx, const char* path) {
   using xce::client::or_empty;

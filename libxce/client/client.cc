@@ -9,13 +9,13 @@
 #include <string>
 #include <utility>
 
-#include "libxce/base/trail.h"
-#include "libxce/base/version.h"
+#include "common/base/trail.h"
+#include "common/base/version.h"
 #include "libxce/client/c_values.h"
-#include "libxce/client/client_log.h"
+#include "libxce/failover/client_log.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
-#include "libxce/codes/client.h"
+#include "model/codes/client.h"
 
 using namespace xce::client;  // NOLINT: the C ABI below is a thin skin over it
 

@@ -14,7 +14,7 @@
 
 #include "gtest/gtest.h"
 #include "libxce/client/testing/client_fixture.h"
-#include "libxce/client/testing/failover_case.h"
+#include "libxce/failover/testing/failover_case.h"
 
 namespace xce::client {
 namespace {

@@ -13,15 +13,15 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/check.h"
-#include "libxce/base/detached.h"
-#include "libxce/base/version.h"
-#include "libxce/client/client_log.h"
+#include "common/base/check.h"
+#include "common/base/detached.h"
+#include "common/base/version.h"
+#include "libxce/failover/client_log.h"
 #include "libxce/client/older_release.h"
-#include "libxce/client/worker_search.h"
-#include "libxce/codes/client.h"
-#include "libxce/wire/by_fields.h"
-#include "libxce/wire/codec.h"
+#include "libxce/failover/worker_search.h"
+#include "model/codes/client.h"
+#include "model/wire/by_fields.h"
+#include "model/wire/codec.h"
 
 namespace xce::client {
 namespace {

@@ -19,13 +19,13 @@
 #include <type_traits>
 #include <vector>
 
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 #include "libxce/client/implicit_fields.h"
-#include "libxce/client/loop.h"
-#include "libxce/model/coded_text.h"
-#include "libxce/model/host.h"
-#include "libxce/net/digest.h"
-#include "libxce/schema/client.capnp.h"
+#include "libxce/failover/loop.h"
+#include "model/types/coded_text.h"
+#include "model/types/host.h"
+#include "common/net/digest.h"
+#include "model/schema/client.capnp.h"
 #include "xce/client.h"
 
 namespace xce::client {

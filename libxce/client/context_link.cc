@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/trail.h"
+#include "common/base/trail.h"
 #include "libxce/client/c_values.h"
-#include "libxce/client/client_log.h"
+#include "libxce/failover/client_log.h"
 #include "libxce/client/context.h"
-#include "libxce/client/loop.h"
+#include "libxce/failover/loop.h"
 
 namespace xce::client {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "libxce/client/operations.h"
 #include "libxce/client/report_json.h"
-#include "libxce/codes/client.h"
-#include "libxce/codes/coded_status.h"
+#include "model/codes/client.h"
+#include "model/codes/coded_status.h"
 
 namespace xce::client {
 namespace {

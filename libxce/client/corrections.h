@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "libxce/json/json.h"
-#include "libxce/report/period.h"
+#include "model/json/json.h"
+#include "model/report/period.h"
 #include "xce/client.h"
 
 namespace xce::client {

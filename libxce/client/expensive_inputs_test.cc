@@ -12,8 +12,8 @@
 #include "absl/strings/str_replace.h"
 #include "controller/service/testing/cost.h"
 #include "libxce/client/parse_submission.h"
-#include "libxce/submit/options.h"
-#include "libxce/submit/slurm/options.h"
+#include "submission/native/options.h"
+#include "submission/slurm/options.h"
 
 namespace xce::client {
 namespace {

@@ -18,12 +18,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/toml_file.h"
+#include "common/base/status_macros.h"
+#include "common/base/toml_file.h"
 #include "libxce/client/context.h"
-#include "libxce/codes/client.h"
+#include "model/codes/client.h"
 #include "libxce/client/settings.h"
-#include "libxce/net/voucher.h"
+#include "common/net/voucher.h"
 
 namespace xce::client {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "libxce/client/context.h"
 #include "libxce/client/context_link.h"
-#include "libxce/codes/client.h"
+#include "model/codes/client.h"
 
 namespace xce::client {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "libxce/calendar/time_text.h"
+#include "common/calendar/time_text.h"
 #include "libxce/client/access.h"
 #include "libxce/client/corrections.h"
 #include "libxce/client/listed_reservations.h"
@@ -22,15 +22,15 @@
 #include "libxce/client/usage_report.h"
 #include "libxce/client/why_json.h"
 #include "libxce/client/workload_json.h"
-#include "libxce/codes/cli.h"
-#include "libxce/codes/client.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/json/access.h"
-#include "libxce/json/array_description.h"
-#include "libxce/json/json.h"
-#include "libxce/json/pools.h"
-#include "libxce/submit/options.h"
-#include "libxce/wire/redaction.h"
+#include "model/codes/cli.h"
+#include "model/codes/client.h"
+#include "model/codes/jobs.h"
+#include "model/json/access.h"
+#include "model/json/array_description.h"
+#include "model/json/json.h"
+#include "model/json/pools.h"
+#include "submission/native/options.h"
+#include "model/wire/redaction.h"
 
 namespace xce::client {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "libxce/client/context.h"
 #include "libxce/client/operations.h"
-#include "libxce/codes/client.h"
-#include "libxce/codes/oversized.h"
-#include "libxce/json/json.h"
+#include "model/codes/client.h"
+#include "model/codes/oversized.h"
+#include "model/json/json.h"
 
 namespace xce::client {
 namespace {

@@ -30,7 +30,7 @@ class Link {
   virtual int more_patience_ms() { return 0; }
   // "host:port" of the controller, or "".
   virtual std::string current_master() { return ""; }
-  // Of this thread's last failed call: words, and its attempts (libxce/base/trail.h).
+  // Of this thread's last failed call: words, and its attempts (common/base/trail.h).
   virtual std::string last_error() { return ""; }
   virtual std::string last_trail() { return ""; }
 

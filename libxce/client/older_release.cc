@@ -5,8 +5,8 @@
 #include <initializer_list>
 
 #include "libxce/client/implicit_fields.h"
-#include "libxce/codes/client.h"
-#include "libxce/wire/since.h"
+#include "model/codes/client.h"
+#include "model/wire/since.h"
 
 namespace xce::client {
 namespace {

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <string>
 
-#include "libxce/base/version.h"
-#include "libxce/model/coded_text.h"
-#include "libxce/schema/client.capnp.h"
+#include "common/base/version.h"
+#include "model/types/coded_text.h"
+#include "model/schema/client.capnp.h"
 
 namespace xce::client {
 

@@ -2,7 +2,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 #include "libxce/client/implicit_fields.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/testing/client_fixture.h"

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "libxce/client/ops.h"
-#include "libxce/net/digest.h"
+#include "common/net/digest.h"
 
 extern "C" {
 

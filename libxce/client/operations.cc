@@ -12,11 +12,11 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/client/ops.h"
-#include "libxce/codes/client.h"
-#include "libxce/codes/old_texts.h"
-#include "libxce/codes/steps.h"
-#include "libxce/model/compatibility.h"
-#include "libxce/wire/by_fields.h"
+#include "model/codes/client.h"
+#include "model/codes/old_texts.h"
+#include "model/codes/steps.h"
+#include "model/types/compatibility.h"
+#include "model/wire/by_fields.h"
 
 namespace xce::client {
 namespace {

@@ -1,4 +1,4 @@
-// XCE's operations in C++, with values of libxce/model. The functions of xce/client.h are a skin
+// XCE's operations in C++, with values of model/types. The functions of xce/client.h are a skin
 // over these; results, errors and threads are theirs: >= 0 on success, else -E_XCE_... or -errno.
 #ifndef XCE_LIBXCE_CLIENT_OPERATIONS_H_
 #define XCE_LIBXCE_CLIENT_OPERATIONS_H_
@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/command.h"
-#include "libxce/model/ledger.h"
-#include "libxce/model/push.h"
-#include "libxce/model/reply.h"
-#include "libxce/model/request.h"
+#include "model/types/command.h"
+#include "model/types/ledger.h"
+#include "model/types/push.h"
+#include "model/types/reply.h"
+#include "model/types/request.h"
 #include "xce/client.h"
 
 namespace xce::client {
@@ -59,7 +59,7 @@ int ledger(xcecli_ctx_t ctx, const LedgerQuery& query, LedgerPage* out);
 // Any controller answers these for itself, without a primary.
 int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out);
 int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out);
-// The cluster's setting (libxce/model/compatibility.h), which is never unset. It costs no request
+// The cluster's setting (model/types/compatibility.h), which is never unset. It costs no request
 // while the context is connected to the primary.
 int compatibility(xcecli_ctx_t ctx, Compatibility* out);
 // The cluster's setting as of the last hello, such as "24.11", or "". It costs no request.

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "libxce/client/context.h"
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 
 namespace xce::client {
 

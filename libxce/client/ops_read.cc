@@ -8,7 +8,7 @@
 #include "libxce/client/listed_reservations.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
-#include "libxce/wire/by_fields.h"
+#include "model/wire/by_fields.h"
 
 namespace xce::client {
 namespace {

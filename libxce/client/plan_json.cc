@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <string>
 
-#include "libxce/base/json_parse.h"
-#include "libxce/report/period.h"
+#include "common/base/json_parse.h"
+#include "model/report/period.h"
 
 namespace xce::client {
 

@@ -2,7 +2,7 @@
 #ifndef XCE_LIBXCE_CLIENT_PLAN_JSON_H_
 #define XCE_LIBXCE_CLIENT_PLAN_JSON_H_
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 #include "xce/client.h"
 
 namespace xce::client {

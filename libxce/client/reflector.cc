@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/trail.h"
-#include "libxce/client/client_log.h"
+#include "common/base/trail.h"
+#include "libxce/failover/client_log.h"
 
 namespace xce::client {
 namespace {

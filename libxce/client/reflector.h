@@ -12,8 +12,8 @@
 #include <string>
 
 #include "libxce/client/link.h"
-#include "libxce/client/reflector_state.h"
-#include "libxce/model/push.h"
+#include "libxce/failover/reflector_state.h"
+#include "model/types/push.h"
 
 namespace xce::client {
 

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
-#include "libxce/codes/client.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/report/csv.h"
+#include "model/codes/client.h"
+#include "model/codes/coded_status.h"
+#include "model/report/csv.h"
 
 namespace xce::client {
 namespace {

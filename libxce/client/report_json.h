@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "libxce/json/json.h"
-#include "libxce/report/report.h"
+#include "model/json/json.h"
+#include "model/report/report.h"
 
 namespace xce::client {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "libxce/model/types.h"
+#include "model/types/types.h"
 #include "xce/client.h"
 
 namespace xce::client {

@@ -12,10 +12,10 @@
 #include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
-#include "libxce/codes/client.h"
-#include "libxce/codes/service.h"
-#include "libxce/configuration/records.h"
-#include "libxce/wire/by_fields.h"
+#include "model/codes/client.h"
+#include "model/codes/service.h"
+#include "model/configuration/records.h"
+#include "model/wire/by_fields.h"
 #include "xce/errnox.h"
 
 namespace xce::client {

@@ -12,9 +12,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/codes/requests.h"
-#include "libxce/fit/parts.h"
-#include "libxce/json/json.h"
+#include "model/codes/requests.h"
+#include "model/fit/parts.h"
+#include "model/json/json.h"
 
 namespace xce::client {
 namespace {

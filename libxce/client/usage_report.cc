@@ -7,9 +7,9 @@
 
 #include "libxce/client/context.h"
 #include "libxce/client/operations.h"
-#include "libxce/codes/client.h"
-#include "libxce/codes/service.h"
-#include "libxce/report/job_usage.h"
+#include "model/codes/client.h"
+#include "model/codes/service.h"
+#include "model/report/job_usage.h"
 #include "xce/errnox.h"
 
 namespace xce::client {

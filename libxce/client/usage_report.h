@@ -6,7 +6,7 @@
 #include <functional>
 #include <vector>
 
-#include "libxce/report/report.h"
+#include "model/report/report.h"
 #include "xce/client.h"
 
 namespace xce::client {

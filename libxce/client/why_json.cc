@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/json_parse.h"
+#include "common/base/json_parse.h"
 #include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/json/trial_job.h"
+#include "model/codes/jobs.h"
+#include "model/codes/scheduler.h"
+#include "model/json/trial_job.h"
 
 namespace xce::client {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 #include "xce/client.h"
 
 namespace xce::client {

@@ -4,8 +4,8 @@
 #include <map>
 #include <string>
 
-#include "libxce/model/host_choice.h"
-#include "libxce/model/host_names.h"
+#include "model/types/host_choice.h"
+#include "model/types/host_names.h"
 
 namespace xce::client {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 
 namespace xce::client {
 

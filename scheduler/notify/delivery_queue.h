@@ -13,7 +13,7 @@
 #include <set>
 #include <string>
 
-#include "libxce/model/types.h"
+#include "model/types/types.h"
 
 namespace xce::sched {
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 #include "scheduler/notify/text.h"
 
 namespace xce::sched {

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce {
 class ArraySummary;

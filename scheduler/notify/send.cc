@@ -13,8 +13,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "libxce/base/clock.h"
-#include "libxce/base/site_program.h"
+#include "common/base/clock.h"
+#include "common/base/site_program.h"
 
 namespace xce::sched {
 namespace {

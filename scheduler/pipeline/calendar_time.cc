@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "libxce/calendar/calendar.h"
-#include "libxce/model/attempt_numbers.h"
+#include "common/calendar/calendar.h"
+#include "model/types/attempt_numbers.h"
 
 namespace xce::sched {
 

@@ -3,7 +3,7 @@
 #define XCE_SCHEDULER_PIPELINE_CALENDAR_TIME_H_
 
 #include "absl/time/time.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::sched {
 

@@ -9,7 +9,7 @@
 #include <new>
 #include <vector>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {

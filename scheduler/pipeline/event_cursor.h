@@ -8,7 +8,7 @@
 
 #include <cstdint>
 
-#include "libxce/model/event.h"
+#include "model/types/event.h"
 
 namespace xce::sched {
 

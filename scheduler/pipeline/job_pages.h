@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/base/log.h"
+#include "common/base/log.h"
 #include "libxce/client/link.h"
 
 namespace xce::sched {

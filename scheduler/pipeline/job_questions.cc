@@ -5,12 +5,12 @@
 #include <vector>
 
 #include "absl/strings/numbers.h"
-#include "libxce/access/privacy.h"
-#include "libxce/codes/access.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/json/json.h"
-#include "libxce/report/period.h"
+#include "model/access/privacy.h"
+#include "model/codes/access.h"
+#include "model/codes/jobs.h"
+#include "model/codes/scheduler.h"
+#include "model/json/json.h"
+#include "model/report/period.h"
 #include "scheduler/pipeline/read_outlook.h"
 #include "scheduler/pipeline/trial_job.h"
 #include "scheduler/policy/explain/why.h"

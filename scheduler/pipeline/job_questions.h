@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "libxce/model/access.h"
+#include "model/types/access.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/policy/explain/outlook.h"
 

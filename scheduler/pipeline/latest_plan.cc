@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 
 namespace xce::sched {
 

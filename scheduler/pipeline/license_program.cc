@@ -7,7 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/site_program.h"
+#include "common/base/site_program.h"
 
 namespace xce::sched {
 namespace {

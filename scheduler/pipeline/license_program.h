@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/base/log.h"
+#include "common/base/log.h"
 #include "libxce/client/link.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/scheduler_session.h"

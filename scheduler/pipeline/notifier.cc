@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/clock.h"
-#include "libxce/json/json.h"
+#include "common/base/clock.h"
+#include "model/json/json.h"
 #include "scheduler/pipeline/job_pages.h"
 
 namespace xce::sched {

@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/base/log.h"
+#include "common/base/log.h"
 #include "libxce/client/link.h"
 #include "scheduler/notify/delivery_queue.h"
 #include "scheduler/notify/send.h"

@@ -25,7 +25,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/base/log.h"
+#include "common/base/log.h"
 #include "libxce/client/link.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/estimator.h"

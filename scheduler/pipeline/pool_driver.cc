@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/crash_point.h"
-#include "libxce/configuration/pool_rules.h"
+#include "common/base/crash_point.h"
+#include "model/configuration/pool_rules.h"
 
 namespace xce::sched {
 namespace {

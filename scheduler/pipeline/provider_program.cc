@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "libxce/base/site_program.h"
+#include "common/base/site_program.h"
 #include "scheduler/pools/protocol.h"
 
 namespace xce::sched {

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/base/log.h"
+#include "common/base/log.h"
 #include "libxce/client/link.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/fifo.h"

@@ -10,12 +10,12 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "libxce/access/privacy.h"
-#include "libxce/codes/access.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/configuration/records.h"
-#include "libxce/json/json.h"
+#include "model/access/privacy.h"
+#include "model/codes/access.h"
+#include "model/codes/jobs.h"
+#include "model/codes/scheduler.h"
+#include "model/configuration/records.h"
+#include "model/json/json.h"
 #include "scheduler/pipeline/job_questions.h"
 #include "scheduler/policy/round/order.h"
 

@@ -13,8 +13,8 @@
 #include <string>
 
 #include "libxce/client/link.h"
-#include "libxce/model/push.h"
-#include "libxce/json/json.h"
+#include "model/types/push.h"
+#include "model/json/json.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/pipeline/latest_plan.h"
 #include "scheduler/pipeline/statistics.h"

@@ -8,7 +8,7 @@
 #include <set>
 #include <thread>
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 #include "scheduler/pipeline/fake_port_testutil.h"
 
 namespace xce::sched {

@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "libxce/base/log.h"
+#include "common/base/log.h"
 #include "libxce/client/link.h"
 #include "libxce/client/reflector.h"
 #include "scheduler/pipeline/clock_watch.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 
 namespace xce::sched {
 

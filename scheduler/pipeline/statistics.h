@@ -7,7 +7,7 @@
 #include <mutex>
 #include <string>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 #include "scheduler/policy/round/round.h"
 
 namespace xce::sched {

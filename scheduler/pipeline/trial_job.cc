@@ -1,12 +1,12 @@
 #include "scheduler/pipeline/trial_job.h"
 
-#include "libxce/codes/bounded_work.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/codes/site.h"
-#include "libxce/fit/parts.h"
-#include "libxce/json/trial_job.h"
-#include "libxce/model/host_list_bounds.h"
+#include "model/codes/bounded_work.h"
+#include "model/codes/jobs.h"
+#include "model/codes/scheduler.h"
+#include "model/codes/site.h"
+#include "model/fit/parts.h"
+#include "model/json/trial_job.h"
+#include "model/types/host_list_bounds.h"
 #include "scheduler/pipeline/calendar_time.h"
 
 namespace xce::sched {

@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <utility>
 
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/pool_spending.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/pool_spending.h"
 #include "scheduler/policy/placement/cheapest.h"
 #include "scheduler/policy/round/schedule.h"
 #include "scheduler/pools/starting_order.h"

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/codes/pools.h"
-#include "libxce/configuration/pool_rules.h"
+#include "model/codes/pools.h"
+#include "model/configuration/pool_rules.h"
 
 namespace xce::sched {
 namespace {

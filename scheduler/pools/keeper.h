@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/pool.h"
+#include "model/types/pool.h"
 #include "scheduler/pools/provider_call.h"
 
 namespace xce::sched {

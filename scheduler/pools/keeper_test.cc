@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/configuration/pool_rules.h"
+#include "model/configuration/pool_rules.h"
 
 namespace xce::sched {
 namespace {

@@ -9,9 +9,9 @@
 #include <tuple>
 #include <utility>
 
-#include "libxce/codes/pools.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/pool_spending.h"
+#include "model/codes/pools.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/pool_spending.h"
 #include "scheduler/pools/demand.h"
 #include "scheduler/pools/spending.h"
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "libxce/model/pool.h"
+#include "model/types/pool.h"
 #include "scheduler/policy/round/round.h"
 
 namespace xce::sched {

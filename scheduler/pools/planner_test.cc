@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/codes/code.h"
+#include "model/codes/code.h"
 #include "scheduler/policy/explain/why.h"
 #include "scheduler/policy/policy_testutil.h"
 

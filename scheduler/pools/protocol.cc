@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/json_depth.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/configuration/pool_rules.h"
+#include "common/base/json_depth.h"
+#include "common/base/json_parse.h"
+#include "model/configuration/pool_rules.h"
 
 namespace xce::sched {
 namespace {

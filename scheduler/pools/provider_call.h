@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/pool.h"
+#include "model/types/pool.h"
 
 namespace xce::sched {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "libxce/configuration/pool_spending.h"
+#include "model/configuration/pool_spending.h"
 
 namespace xce::sched {
 namespace {

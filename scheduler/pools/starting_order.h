@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::sched {
 

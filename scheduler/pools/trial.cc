@@ -3,9 +3,9 @@
 #include <iterator>
 #include <utility>
 
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/topology_check.h"
-#include "libxce/model/host_names.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/topology_check.h"
+#include "model/types/host_names.h"
 
 namespace xce::sched {
 

@@ -3,7 +3,7 @@
 #include <optional>
 #include <vector>
 
-#include "libxce/configuration/pool_records.h"
+#include "model/configuration/pool_records.h"
 #include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {

@@ -10,7 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/flag_values.h"
+#include "common/base/flag_values.h"
 #include "scheduler/trace_sim/formats.h"
 #include "scheduler/trace_sim/json_traces.h"
 

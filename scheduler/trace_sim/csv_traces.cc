@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "libxce/model/host_choice.h"
-#include "libxce/submit/delimited_text.h"
+#include "model/types/host_choice.h"
+#include "submission/native/delimited_text.h"
 
 namespace xce::sched {
 namespace {

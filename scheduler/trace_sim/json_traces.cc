@@ -11,9 +11,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "libxce/base/json_depth.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/model/gpu_fractions.h"
+#include "common/base/json_depth.h"
+#include "common/base/json_parse.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 #include "scheduler/trace_sim/trace.h"
 
 namespace xce::sched {

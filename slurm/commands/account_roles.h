@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/model/access.h"
-#include "libxce/model/command.h"
+#include "model/types/access.h"
+#include "model/types/command.h"
 #include "slurm/commands/accounts.h"
 #include "slurm/display/account_row.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/text/parse.h"
+#include "common/base/status_macros.h"
+#include "common/text/parse.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/format.h"
 

@@ -10,9 +10,9 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/text/slurm_settings.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/model/access.h"
-#include "libxce/model/policy.h"
+#include "model/accounting/inheritance.h"
+#include "model/types/access.h"
+#include "model/types/policy.h"
 
 namespace xce::slurm {
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/model/host.h"
-#include "libxce/submit/slurm/options.h"
+#include "model/types/host.h"
+#include "submission/slurm/options.h"
 #include "slurm/commands/accounts.h"
 #include "slurm/json/contents.h"
 

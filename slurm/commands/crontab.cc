@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/calendar/calendar.h"
-#include "libxce/text/parse.h"
-#include "libxce/text/script.h"
+#include "common/base/status_macros.h"
+#include "common/calendar/calendar.h"
+#include "common/text/parse.h"
+#include "common/text/script.h"
 
 namespace xce::slurm {
 namespace {

@@ -9,11 +9,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/reservation.h"
-#include "libxce/submit/slurm/when.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/types/host_names.h"
+#include "model/types/reservation.h"
+#include "submission/slurm/when.h"
+#include "common/text/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/text/slurm_settings.h"
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::slurm {
 

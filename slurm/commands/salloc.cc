@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/resource_limits.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/resource_limits.h"
+#include "common/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/submit/submitting.h"
 

@@ -10,9 +10,9 @@
 #include "absl/strings/str_split.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/waiter.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/submit/slurm/directives.h"
-#include "libxce/text/script.h"
+#include "common/base/status_macros.h"
+#include "submission/slurm/directives.h"
+#include "common/text/script.h"
 #include "slurm/commands.h"
 #include "slurm/submit/submitting.h"
 

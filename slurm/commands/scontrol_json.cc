@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/print_json.h"
 #include "slurm/display/read_contents.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/submit/slurm/options.h"
+#include "submission/slurm/options.h"
 
 namespace xce::slurm {
 

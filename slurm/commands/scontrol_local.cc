@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "frontend/session/terminal.h"
-#include "libxce/text/words.h"
+#include "common/text/words.h"
 #include "slurm/command.h"
 #include "slurm/display/show.h"
 

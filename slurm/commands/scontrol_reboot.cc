@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/text/slurm_settings.h"
-#include "libxce/model/host_names.h"
+#include "model/types/host_names.h"
 #include "slurm/command.h"
 
 namespace xce::slurm {

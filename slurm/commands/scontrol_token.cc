@@ -9,7 +9,7 @@
 #include "frontend/session/login.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/token_record.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/host_rows.h"

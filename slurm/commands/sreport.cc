@@ -14,7 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
-#include "libxce/submit/slurm/when.h"
+#include "submission/slurm/when.h"
 #include "slurm/commands.h"
 #include "slurm/commands/sreport_usage.h"
 #include "slurm/display/show.h"

@@ -8,10 +8,10 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "libxce/client/usage_report.h"
-#include "libxce/model/host_names.h"
-#include "libxce/report/job_usage.h"
+#include "model/types/host_names.h"
+#include "model/report/job_usage.h"
 
 namespace xce::slurm {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/report/report.h"
+#include "model/report/report.h"
 
 namespace xce::slurm {
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/display/newer_fields.h"
 #include "slurm/display/part_rows.h"

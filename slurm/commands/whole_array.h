@@ -6,8 +6,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/submit/slurm/words.h"
+#include "common/base/status_macros.h"
+#include "submission/slurm/words.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/show.h"
 

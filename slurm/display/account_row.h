@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "libxce/accounting/quota.h"
-#include "libxce/model/policy.h"
+#include "model/accounting/quota.h"
+#include "model/types/policy.h"
 
 namespace xce::slurm {
 

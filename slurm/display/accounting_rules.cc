@@ -4,8 +4,8 @@
 #include <string_view>
 #include <utility>
 
-#include "libxce/submit/slurm/when.h"
-#include "libxce/submit/slurm/words.h"
+#include "submission/slurm/when.h"
+#include "submission/slurm/words.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/show.h"

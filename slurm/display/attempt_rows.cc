@@ -6,14 +6,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "libxce/model/attempt_numbers.h"
-#include "libxce/model/attempts.h"
-#include "libxce/model/cpu_time.h"
-#include "libxce/model/gpu_fractions.h"
-#include "libxce/model/gpu_series.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/pauses.h"
-#include "libxce/submit/slurm/words.h"
+#include "model/types/attempt_numbers.h"
+#include "model/types/attempts.h"
+#include "model/types/cpu_time.h"
+#include "model/types/gpu_fractions.h"
+#include "model/types/gpu_series.h"
+#include "model/types/host_names.h"
+#include "model/types/pauses.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

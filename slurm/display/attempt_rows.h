@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {

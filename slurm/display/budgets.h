@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 
 namespace xce::slurm {
 

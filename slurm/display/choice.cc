@@ -8,9 +8,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/submit/slurm/words.h"
+#include "common/base/status_macros.h"
+#include "model/types/job_queues.h"
+#include "submission/slurm/words.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/rows.h"
 

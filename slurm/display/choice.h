@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/model/command.h"
-#include "libxce/model/host_names.h"
-#include "libxce/text/parse.h"
+#include "model/types/command.h"
+#include "model/types/host_names.h"
+#include "common/text/parse.h"
 
 namespace xce::slurm {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "libxce/codes/reasons.h"
+#include "model/codes/reasons.h"
 
 namespace xce::slurm {
 namespace {

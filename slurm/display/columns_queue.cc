@@ -3,9 +3,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/submit/slurm/words.h"
+#include "model/codes/reasons.h"
+#include "model/types/job_queues.h"
+#include "submission/slurm/words.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/records.h"
 #include "slurm/display/rows.h"

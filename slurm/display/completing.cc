@@ -4,9 +4,9 @@
 #include <map>
 #include <set>
 
-#include "libxce/codes/scheduler.h"
-#include "libxce/model/compatibility.h"
-#include "libxce/submit/slurm/words.h"
+#include "model/codes/scheduler.h"
+#include "model/types/compatibility.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
 #include "slurm/display/host_rows.h"
 
 namespace xce::slurm {

@@ -8,9 +8,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "libxce/text/parse.h"
-#include "libxce/text/table.h"
-#include "libxce/text/words.h"
+#include "common/text/parse.h"
+#include "common/text/table.h"
+#include "common/text/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "frontend/session/unstarted_hosts.h"
-#include "libxce/codes/pools.h"
-#include "libxce/submit/slurm/words.h"
+#include "model/codes/pools.h"
+#include "submission/slurm/words.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/json.h"
 #include "slurm/display/records.h"

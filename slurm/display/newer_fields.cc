@@ -13,7 +13,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "libxce/accounting/inheritance.h"
+#include "model/accounting/inheritance.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/records.h"
 

@@ -1,9 +1,9 @@
 #include "slurm/display/older_scheduler.h"
 
-#include "libxce/codes/client.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/requests.h"
-#include "libxce/codes/scheduler.h"
+#include "model/codes/client.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/requests.h"
+#include "model/codes/scheduler.h"
 
 namespace xce::slurm {
 

@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/old_texts.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/old_texts.h"
 
 namespace xce::slurm {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/submit/slurm/own_id.h"
+#include "submission/slurm/own_id.h"
 #include "slurm/display/choice.h"
 
 namespace xce::slurm {

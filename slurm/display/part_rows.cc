@@ -8,12 +8,12 @@
 #include <tuple>
 #include <utility>
 
-#include "libxce/fit/host_need.h"
-#include "libxce/fit/parts.h"
-#include "libxce/hetjob/step_parts.h"
-#include "libxce/model/attempt_numbers.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/packed_step.h"
+#include "model/fit/host_need.h"
+#include "model/fit/parts.h"
+#include "submission/hetjob/step_parts.h"
+#include "model/types/attempt_numbers.h"
+#include "model/types/host_names.h"
+#include "model/types/packed_step.h"
 
 namespace xce::slurm {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::slurm {
 

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::slurm {
 

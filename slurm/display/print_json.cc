@@ -11,7 +11,7 @@
 #include "absl/strings/strip.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "slurm/display/json.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/submit/slurm/options.h"
+#include "submission/slurm/options.h"
 #include "slurm/json/contents.h"
 
 namespace xce::slurm {

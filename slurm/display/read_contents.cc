@@ -4,8 +4,8 @@
 
 #include "absl/time/clock.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/host_names.h"
+#include "common/base/status_macros.h"
+#include "model/types/host_names.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/show.h"
 

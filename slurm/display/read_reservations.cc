@@ -7,9 +7,9 @@
 
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/model/reservation.h"
+#include "common/base/status_macros.h"
+#include "model/codes/scheduler.h"
+#include "model/types/reservation.h"
 #include "slurm/display/completing.h"
 
 namespace xce::slurm {

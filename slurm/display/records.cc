@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "libxce/model/host_names.h"
+#include "model/types/host_names.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/json.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/policy.h"
+#include "model/types/policy.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/rows.h"
 

@@ -3,7 +3,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "libxce/model/reservation.h"
+#include "model/types/reservation.h"
 
 namespace xce::slurm {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "libxce/fit/parts.h"
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
-#include "libxce/submit/slurm/release.h"
-#include "libxce/submit/slurm/words.h"
+#include "model/fit/parts.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
+#include "submission/slurm/release.h"
+#include "submission/slurm/words.h"
 #include "slurm/display/format.h"
 
 namespace xce::slurm {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 
 namespace xce::slurm {
 

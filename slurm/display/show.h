@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "frontend/session/session.h"
 #include "frontend/session/terminal.h"
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 #include "slurm/command.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/own_task.h"

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/rack_rules.h"
+#include "model/types/host_names.h"
+#include "model/types/rack_rules.h"
 
 namespace xce::slurm {
 namespace {

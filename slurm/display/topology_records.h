@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/host.h"
-#include "libxce/model/policy.h"
+#include "model/types/host.h"
+#include "model/types/policy.h"
 
 namespace xce::slurm {
 

@@ -1,4 +1,4 @@
-#include "libxce/submit/slurm/words.h"
+#include "submission/slurm/words.h"
 
 #include <gtest/gtest.h>
 
@@ -6,11 +6,11 @@
 #include <string>
 #include <utility>
 
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/old_texts.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/scheduler.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/jobs.h"
+#include "model/codes/old_texts.h"
+#include "model/codes/reasons.h"
+#include "model/codes/scheduler.h"
 
 namespace xce::slurm {
 namespace {

@@ -16,13 +16,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/argv.h"
-#include "libxce/base/files.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/unique_fd.h"
-#include "libxce/container/container_store.h"
-#include "libxce/container/running_container.h"
+#include "common/base/argv.h"
+#include "common/base/files.h"
+#include "common/base/new_file.h"
+#include "common/base/status_macros.h"
+#include "common/base/unique_fd.h"
+#include "model/container/container_store.h"
+#include "model/container/running_container.h"
 
 // Each command returns NotFound if it does not concern XCE's containers, before it has any effect.
 namespace xce::slurm {

@@ -4,9 +4,9 @@
 #include <map>
 
 #include "frontend/text/slurm_settings.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/text/parse.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
+#include "common/text/parse.h"
 #include "slurm/display/share_tree.h"
 #include "slurm/json/keys.h"
 

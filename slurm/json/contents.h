@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 #include "slurm/display/account_row.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/json.h"

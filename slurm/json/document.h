@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/submit/slurm/release.h"
+#include "submission/slurm/release.h"
 #include "slurm/json/contents.h"
 #include "slurm/json/table.h"
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "libxce/model/host_names.h"
+#include "model/types/host_names.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/reservation_words.h"
 #include "slurm/json/keys.h"

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 
 namespace xce::slurm::json {
 

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "libxce/base/json_parse.h"
+#include "common/base/json_parse.h"
 #include "slurm/rest/routes.h"
 
 namespace xce::slurm::rest {

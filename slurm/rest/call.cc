@@ -6,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/submit/slurm/when.h"
+#include "submission/slurm/when.h"
 
 namespace xce::slurm::rest {
 

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/submit/slurm/script_options.h"
-#include "libxce/text/parse.h"
+#include "common/base/status_macros.h"
+#include "submission/slurm/script_options.h"
+#include "common/text/parse.h"
 
 namespace xce::slurm::rest {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/submit/slurm/options.h"
+#include "submission/slurm/options.h"
 #include "slurm/json/document.h"
 
 namespace xce::slurm::rest {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/text/parse.h"
+#include "common/base/status_macros.h"
+#include "common/text/parse.h"
 #include "slurm/display/accounting_rules.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "slurm/display/part_rows.h"
 #include "slurm/display/show.h"
 

@@ -9,9 +9,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/fit/parts.h"
-#include "libxce/text/script.h"
+#include "common/base/status_macros.h"
+#include "model/fit/parts.h"
+#include "common/text/script.h"
 
 namespace xce::slurm::rest {
 namespace {

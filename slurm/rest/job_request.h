@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/submit/slurm/submit.h"
+#include "submission/slurm/submit.h"
 #include "slurm/rest/job_fields.h"
 
 namespace xce::slurm::rest {

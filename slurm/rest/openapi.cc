@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/json_parse.h"
+#include "common/base/json_parse.h"
 #include "slurm/rest/job_request.h"
 #include "slurm/rest/routes.h"
 

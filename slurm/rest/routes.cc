@@ -7,9 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/site.h"
+#include "common/base/status_macros.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/site.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/openapi.h"
 

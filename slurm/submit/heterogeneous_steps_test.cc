@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/base/status_macros.h"
-#include "libxce/hetjob/step_parts.h"
+#include "common/base/status_macros.h"
+#include "submission/hetjob/step_parts.h"
 #include "slurm/submit/steps.h"
 
 namespace xce::slurm {

@@ -7,9 +7,9 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/submit/slurm/words.h"
+#include "common/base/status_macros.h"
+#include "model/types/job_queues.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

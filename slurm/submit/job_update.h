@@ -8,8 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/text/slurm_settings.h"
-#include "libxce/model/command.h"
-#include "libxce/submit/slurm/submit.h"
+#include "model/types/command.h"
+#include "submission/slurm/submit.h"
 
 namespace xce::slurm {
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/hetjob/variables.h"
+#include "submission/hetjob/variables.h"
 
 namespace xce::slurm {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/launch/tasks.h"
-#include "libxce/submit/slurm/options.h"
-#include "libxce/submit/slurm/submit.h"
+#include "submission/slurm/options.h"
+#include "submission/slurm/submit.h"
 
 namespace xce::slurm {
 

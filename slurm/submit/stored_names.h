@@ -4,7 +4,7 @@
 
 #include "absl/status/status.h"
 #include "frontend/session/session.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::slurm {
 

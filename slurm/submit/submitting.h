@@ -10,8 +10,8 @@
 #include "absl/status/statusor.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/session.h"
-#include "libxce/submit/slurm/options.h"
-#include "libxce/submit/slurm/submit.h"
+#include "submission/slurm/options.h"
+#include "submission/slurm/submit.h"
 
 namespace xce::slurm {
 

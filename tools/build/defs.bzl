@@ -1,6 +1,6 @@
 """The one facade for XCE's C++ targets: language level is in .bazelrc, warnings and copts are here and only here.
 
-Includes are written from the workspace root ("libxce/model/job.h"). Visibility is private unless said otherwise.
+Includes are written from the workspace root ("model/types/job.h"). Visibility is private unless said otherwise.
 """
 
 load("//tools/build:combine.bzl", "combined", "is_combined")

@@ -30,7 +30,7 @@ DAEMONS = (
 PROVIDERS = {name: name for name in ("ec2", "ipmi", "scripts", "slurm")} | {
     "kubernetes": "kubernetes_pods"
 }
-# libxce/submit/slurm/options_test.cc generates and checks this page's tables.
+# submission/slurm/options_test.cc generates and checks this page's tables.
 SLURM_OPTIONS = Path("docs/reference/slurm-options.md")
 WHOAMI = "/api/v1/whoami"
 # Objects that share most of their fields with another.

@@ -62,11 +62,11 @@ def _generate_schema_headers() -> Path:
 
 
 def _generate_code_headers() -> Path:
-    parts = [path for path in tree.list_files() if re.fullmatch(r"libxce/codes/\w+\.toml", path)]
-    script = "libxce/codes/generate.py"
+    parts = [path for path in tree.list_files() if re.fullmatch(r"model/codes/\w+\.toml", path)]
+    script = "model/codes/generate.py"
 
     def run_generator(output: Path) -> None:
-        folder = output / "libxce/codes"
+        folder = output / "model/codes"
         folder.mkdir(parents=True)
         toolbox.output_of([sys.executable, script, str(folder), *parts])
 
@@ -74,15 +74,15 @@ def _generate_code_headers() -> Path:
 
 
 def _generate_model_headers() -> Path:
-    schema = "libxce/schema/client.capnp"
-    script = "libxce/model/generate_model.py"
+    schema = "model/schema/client.capnp"
+    script = "model/types/generate_model.py"
 
     def run_generator(output: Path) -> None:
         text = output / "schema.txt"
         text.write_text(toolbox.output_of(["capnp", "compile", "-ocapnp", schema]), "utf-8")
         toolbox.output_of([sys.executable, "-B", script, str(text), str(output)])
 
-    sources = [script, "libxce/model/schema_text.py", schema]
+    sources = [script, "model/types/schema_text.py", schema]
     return _generate_once("model", sources if Path(schema).exists() else [], run_generator)
 
 

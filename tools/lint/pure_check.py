@@ -13,14 +13,14 @@ import sys
 
 # Globs from the workspace root. Tests may do as they please.
 PURE = [
-    "libxce/model/**/*",
-    "libxce/client/address*",
-    "libxce/client/engine*",
-    "libxce/client/errors*",
-    "libxce/client/failover*",
-    "libxce/client/worker_search*",
-    "libxce/stream/l*",
-    "libxce/stream/messages*",
+    "model/types/**/*",
+    "libxce/failover/address*",
+    "libxce/failover/engine*",
+    "libxce/failover/errors*",
+    "libxce/failover/failover*",
+    "libxce/failover/worker_search*",
+    "common/stream/l*",
+    "common/stream/messages*",
     "controller/state/**/*",
     "scheduler/policy/**/*",
     "worker/lifecycle/**/*",
@@ -35,7 +35,7 @@ HEADERS = {
     r"sys/(?!types\.h).*|netdb\.h|netinet/.*|arpa/.*|poll\.h|dirent\.h|openssl/.*|uv/.*|rocksdb/.*|systemd/.*",
     "threads": r"thread|mutex|shared_mutex|condition_variable|future|atomic|semaphore\.h|pthread\.h|"
     r"absl/synchronization/.*|absl/base/(thread_annotations|call_once)\.h",
-    "logging": r"spdlog/.*|syslog\.h|absl/log/.*|libxce/base/log\.h",
+    "logging": r"spdlog/.*|syslog\.h|absl/log/.*|common/base/log\.h",
     "signals or processes": r"csignal|signal\.h|spawn\.h",
     "hash containers (their order differs between machines)": r"unordered_map|unordered_set|"
     r"absl/container/(flat|node)_hash_.*",

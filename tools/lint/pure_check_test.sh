@@ -33,7 +33,7 @@ while IFS= read -r line; do expect clean "$line"; done <<'LINES'
 #include <map>
 #include <sys/types.h>
 #include "absl/time/time.h"
-#include "libxce/model/time.h"
+#include "model/types/time.h"
 // A std::thread would be wrong here.
 /* #include <chrono> */ int x;
 state.time(now);

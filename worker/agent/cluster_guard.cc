@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/base/new_file.h"
-#include "libxce/base/version.h"
+#include "common/base/new_file.h"
+#include "common/base/version.h"
 #include "worker/agent/clock.h"
 
 namespace xce::worker {

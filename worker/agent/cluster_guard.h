@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "libxce/client/link.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 #include "worker/lifecycle/membership.h"
 
 namespace xce::worker {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "libxce/client/reflector.h"
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 #include "worker/agent/cluster_guard.h"
 #include "worker/agent/supervisor_loop.h"
 #include "worker/lifecycle/reboot_orders.h"

@@ -5,7 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/hash.h"
+#include "common/base/hash.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/hardware.h"
+#include "model/types/hardware.h"
 #include "worker/agent/processors.h"
 
 namespace xce::worker {

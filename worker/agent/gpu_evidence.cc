@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "libxce/model/gpu_devices.h"
+#include "model/types/gpu_devices.h"
 
 namespace xce::worker {
 namespace {

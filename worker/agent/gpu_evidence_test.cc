@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/gpu_devices.h"
+#include "model/types/gpu_devices.h"
 #include "worker/agent/gpu_links.h"
 
 namespace xce::worker {

@@ -4,8 +4,8 @@
 #include <set>
 #include <tuple>
 
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/gpu_fractions.h"
 #include "worker/agent/gpu_evidence.h"
 
 namespace xce::worker {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 #include "worker/agent/host_layout.h"
 #include "worker/shepherd/gpus.h"
 
@@ -16,7 +16,7 @@ namespace xce::worker {
 std::vector<GpuDevice> describe_gpus(const std::vector<Gpu>& gpus, const std::vector<Gres>& offered,
                                      const HostLayout& layout);
 
-// Cuts the lists to the bounds that the controllers accept (libxce/model/gpu_devices.h). Returns
+// Cuts the lists to the bounds that the controllers accept (model/types/gpu_devices.h). Returns
 // whether anything was left out.
 bool cut_to_bounds(Hardware* hardware);
 

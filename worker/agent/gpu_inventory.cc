@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "libxce/base/new_file.h"
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/host_choice.h"
+#include "common/base/new_file.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/host_choice.h"
 #include "worker/agent/gpu_hardware.h"
 #include "worker/agent/gpu_numbers.h"
 #include "worker/lifecycle/gpu_obstacle.h"

@@ -14,7 +14,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 #include "worker/agent/gpu_evidence.h"
 #include "worker/agent/gpu_scanner.h"
 #include "worker/agent/xid_log.h"

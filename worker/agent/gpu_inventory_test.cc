@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "libxce/model/gpu_devices.h"
+#include "model/types/gpu_devices.h"
 #include "worker/agent/gpu_numbers.h"
 #include "worker/shepherd/process_tree.h"
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "libxce/model/host_choice.h"
+#include "model/types/host_choice.h"
 #include "worker/shepherd/record.h"
 
 namespace xce::worker {

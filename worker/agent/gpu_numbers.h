@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 #include "worker/shepherd/gpus.h"
 
 namespace xce::worker {

@@ -8,7 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/detached.h"
+#include "common/base/detached.h"
 #include "worker/agent/gpu_links.h"
 #include "worker/agent/mig.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/hardware.h"
+#include "model/types/hardware.h"
 
 namespace xce::worker {
 

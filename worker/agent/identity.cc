@@ -5,8 +5,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "libxce/base/hash.h"
-#include "libxce/base/new_file.h"
+#include "common/base/hash.h"
+#include "common/base/new_file.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {

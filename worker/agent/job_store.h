@@ -11,7 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 #include "worker/agent/gpu_inventory.h"
 #include "worker/agent/users.h"
 #include "worker/lifecycle/job_host.h"

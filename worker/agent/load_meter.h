@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::worker {
 

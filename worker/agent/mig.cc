@@ -10,7 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {

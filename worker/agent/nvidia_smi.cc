@@ -9,7 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "absl/synchronization/mutex.h"
-#include "libxce/base/site_program.h"
+#include "common/base/site_program.h"
 
 namespace xce::worker {
 namespace {

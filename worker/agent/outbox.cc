@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/wire/by_fields.h"
+#include "model/wire/by_fields.h"
 #include "worker/shepherd/release_0_1.h"
 
 namespace xce::worker {

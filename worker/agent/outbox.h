@@ -24,7 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 #include "worker/agent/outbox_file.h"
 #include "worker/lifecycle/journal.h"
 #include "worker/lifecycle/lifecycle.h"

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/unique_fd.h"
+#include "common/base/new_file.h"
+#include "common/base/unique_fd.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {

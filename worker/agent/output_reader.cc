@@ -15,8 +15,8 @@
 #include <cstring>
 #include <system_error>
 
-#include "libxce/codes/worker.h"
-#include "libxce/model/job_output.h"
+#include "model/codes/worker.h"
+#include "model/types/job_output.h"
 #include "worker/agent/clock.h"
 
 namespace xce::worker {

@@ -15,8 +15,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/detached.h"
-#include "libxce/base/site_program.h"
+#include "common/base/detached.h"
+#include "common/base/site_program.h"
 #include "worker/shepherd/job_files.h"
 #include "worker/shepherd/mounts.h"
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "libxce/layout/job_variables.h"
-#include "libxce/model/host_choice.h"
+#include "submission/layout/job_variables.h"
+#include "model/types/host_choice.h"
 
 namespace xce::worker {
 namespace {

@@ -8,9 +8,9 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/detached.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/site_program.h"
+#include "common/base/detached.h"
+#include "common/base/new_file.h"
+#include "common/base/site_program.h"
 
 namespace xce::worker {
 namespace {

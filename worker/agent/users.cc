@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
-#include "libxce/base/detached.h"
+#include "common/base/detached.h"
 #include "worker/agent/clock.h"
 
 namespace xce::worker {

@@ -14,7 +14,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/new_file.h"
+#include "common/base/new_file.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {

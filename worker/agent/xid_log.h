@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/base/unique_fd.h"
+#include "common/base/unique_fd.h"
 #include "worker/agent/gpu_evidence.h"
 #include "worker/agent/xid_errors.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "libxce/model/host_choice.h"
+#include "model/types/host_choice.h"
 
 namespace xce::worker {
 namespace {

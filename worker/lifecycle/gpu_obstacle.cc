@@ -1,8 +1,8 @@
 #include "worker/lifecycle/gpu_obstacle.h"
 
-#include "libxce/codes/devices.h"
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/codes/devices.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::worker {
 

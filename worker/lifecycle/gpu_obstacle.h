@@ -2,9 +2,9 @@
 #ifndef XCE_WORKER_LIFECYCLE_GPU_OBSTACLE_H_
 #define XCE_WORKER_LIFECYCLE_GPU_OBSTACLE_H_
 
-#include "libxce/model/allocation.h"
-#include "libxce/model/coded_text.h"
-#include "libxce/model/hardware.h"
+#include "model/types/allocation.h"
+#include "model/types/coded_text.h"
+#include "model/types/hardware.h"
 
 namespace xce::worker {
 

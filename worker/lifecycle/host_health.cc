@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "libxce/codes/devices.h"
-#include "libxce/codes/worker.h"
+#include "model/codes/devices.h"
+#include "model/codes/worker.h"
 
 namespace xce::worker {
 

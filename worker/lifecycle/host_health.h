@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "libxce/model/coded_text.h"
+#include "model/types/coded_text.h"
 
 namespace xce::worker {
 

@@ -3,7 +3,7 @@
 #include <cstring>
 #include <utility>
 
-#include "libxce/codes/worker.h"
+#include "model/codes/worker.h"
 
 namespace xce::worker {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::worker {
 

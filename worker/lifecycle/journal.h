@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 #include "worker/lifecycle/lifecycle.h"
 
 namespace xce::worker {

@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "libxce/base/check.h"
-#include "libxce/codes/devices.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/restores.h"
-#include "libxce/codes/worker.h"
-#include "libxce/model/packed_step.h"
-#include "libxce/model/pauses.h"
+#include "common/base/check.h"
+#include "model/codes/devices.h"
+#include "model/codes/reasons.h"
+#include "model/codes/restores.h"
+#include "model/codes/worker.h"
+#include "model/types/packed_step.h"
+#include "model/types/pauses.h"
 
 namespace xce::worker {
 namespace {

@@ -21,9 +21,9 @@
 #include <variant>
 #include <vector>
 
-#include "libxce/model/command.h"
-#include "libxce/model/job.h"
-#include "libxce/model/types.h"
+#include "model/types/command.h"
+#include "model/types/job.h"
+#include "model/types/types.h"
 #include "worker/lifecycle/job_records.h"
 
 namespace xce::worker {

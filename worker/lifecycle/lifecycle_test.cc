@@ -5,8 +5,8 @@
 
 #include <memory>
 
-#include "libxce/codes/worker.h"
-#include "libxce/model/packed_step.h"
+#include "model/codes/worker.h"
+#include "model/types/packed_step.h"
 
 namespace xce::worker {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/types.h"
+#include "model/types/types.h"
 
 namespace xce::worker {
 

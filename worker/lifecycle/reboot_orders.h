@@ -8,7 +8,7 @@
 
 #include <string>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::worker {
 

@@ -6,8 +6,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
-#include "libxce/codes/worker.h"
-#include "libxce/model/compatibility.h"
+#include "model/codes/worker.h"
+#include "model/types/compatibility.h"
 
 namespace xce::worker {
 namespace {

@@ -3,7 +3,7 @@
 #include <iterator>
 #include <optional>
 
-#include "libxce/layout/job_hosts.h"
+#include "submission/layout/job_hosts.h"
 
 namespace xce::worker {
 

@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 #include "worker/lifecycle/lifecycle.h"
 #include "worker/lifecycle/site_programs.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <variant>
 
-#include "libxce/layout/job_hosts.h"
+#include "submission/layout/job_hosts.h"
 
 namespace xce::worker {
 namespace {

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 #include "worker/lifecycle/lifecycle.h"
 
 namespace xce::worker {

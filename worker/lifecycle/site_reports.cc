@@ -1,6 +1,6 @@
 #include "worker/lifecycle/site_reports.h"
 
-#include "libxce/codes/worker.h"
+#include "model/codes/worker.h"
 
 namespace xce::worker {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/codes/worker.h"
+#include "model/codes/worker.h"
 
 namespace xce::worker {
 namespace {

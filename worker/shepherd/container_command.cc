@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "libxce/container/running_container.h"
+#include "model/container/running_container.h"
 
 namespace xce::worker {
 namespace {

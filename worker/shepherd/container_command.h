@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/container/container_options.h"
+#include "model/container/container_options.h"
 
 namespace xce::worker {
 
@@ -39,7 +39,7 @@ std::vector<std::string> setup_prefix(const Container& container);
 // Passes the command to the image's entry point, if it has one.
 std::vector<std::string> entrypoint_prefix();
 
-// What the mark of a running container says about it (libxce/container/running_container.h).
+// What the mark of a running container says about it (model/container/running_container.h).
 std::vector<std::string> properties_of(const Container& container);
 // Something that `wanted` asks for and that a running container lacks, or "". With `options_only`,
 // only what the user specified counts, and not defaults such as the GPU driver.

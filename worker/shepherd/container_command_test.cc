@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/container/running_container.h"
+#include "model/container/running_container.h"
 #include "worker/shepherd/container_binds.h"
 
 namespace xce::worker {

@@ -14,11 +14,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/argv.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/unique_fd.h"
-#include "libxce/container/container_store.h"
+#include "common/base/argv.h"
+#include "common/base/new_file.h"
+#include "common/base/status_macros.h"
+#include "common/base/unique_fd.h"
+#include "model/container/container_store.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/container/running_container.h"
+#include "model/container/running_container.h"
 
 namespace xce::worker {
 

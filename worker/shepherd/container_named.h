@@ -1,7 +1,7 @@
 // Creates, starts and joins named containers. For a single-threaded process.
 //
 // Apptainer only sets a named container up, and exits. All tasks then enter it in the same way,
-// whether their step started it or joins it (libxce/container/running_container.h). Apptainer's own
+// whether their step started it or joins it (model/container/running_container.h). Apptainer's own
 // instances are not used, because they belong to a user and not to a job, and end with the step
 // that started them.
 #ifndef XCE_WORKER_SHEPHERD_CONTAINER_NAMED_H_
@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/container/running_container.h"
-#include "libxce/model/job.h"
+#include "model/container/running_container.h"
+#include "model/types/job.h"
 #include "worker/shepherd/container_command.h"
 
 namespace xce::worker {
 
 struct NamedRequest {
-  std::string store;    // see libxce/container/container_store.h
+  std::string store;    // see model/container/container_store.h
   JobOptions options;   // with absolute paths
   JobId step = 0;       // the same on all of a step's hosts; 0: the job itself asks
   Container container;  // without its root

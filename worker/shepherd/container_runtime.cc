@@ -13,12 +13,12 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/argv.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/unique_fd.h"
-#include "libxce/container/container_options.h"
-#include "libxce/container/container_store.h"
+#include "common/base/argv.h"
+#include "common/base/new_file.h"
+#include "common/base/status_macros.h"
+#include "common/base/unique_fd.h"
+#include "model/container/container_options.h"
+#include "model/container/container_store.h"
 #include "worker/shepherd/container_command.h"
 #include "worker/shepherd/process_tree.h"
 

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "libxce/base/detached.h"
+#include "common/base/detached.h"
 
 namespace xce::worker {
 namespace {

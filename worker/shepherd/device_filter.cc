@@ -11,7 +11,7 @@
 #include <cstring>
 #include <sstream>
 
-#include "libxce/base/unique_fd.h"
+#include "common/base/unique_fd.h"
 
 namespace xce::worker {
 namespace {

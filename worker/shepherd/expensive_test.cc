@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/service/testing/cost.h"
-#include "libxce/sheet/output_names.h"
-#include "libxce/sheet/sheet_rows.h"
+#include "submission/sheet/output_names.h"
+#include "submission/sheet/sheet_rows.h"
 #include "worker/shepherd/container_command.h"
 #include "worker/shepherd/login_variables.h"
 #include "worker/shepherd/own_variables.h"

@@ -16,7 +16,7 @@
 #include <sstream>
 #include <tuple>
 
-#include "libxce/model/compatibility.h"
+#include "model/types/compatibility.h"
 #include "worker/shepherd/imex.h"
 #include "worker/shepherd/process_tree.h"
 

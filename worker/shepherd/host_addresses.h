@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::worker {
 

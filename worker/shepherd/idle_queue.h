@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "libxce/base/unique_fd.h"
+#include "common/base/unique_fd.h"
 
 namespace xce::worker {
 

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "libxce/model/compatibility.h"
+#include "model/types/compatibility.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 #include "worker/shepherd/record.h"
 #include "worker/shepherd/release_0_1.h"
 

@@ -22,7 +22,7 @@
 #include <string_view>
 #include <vector>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 #include "worker/lifecycle/job_records.h"
 
 namespace xce::worker {

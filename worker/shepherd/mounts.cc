@@ -11,7 +11,7 @@
 #include <cstdlib>
 #include <set>
 
-#include "libxce/base/detached.h"
+#include "common/base/detached.h"
 
 namespace xce::worker {
 namespace {

@@ -15,7 +15,7 @@
 #include <sstream>
 #include <vector>
 
-#include "libxce/base/clock.h"
+#include "common/base/clock.h"
 #include "worker/shepherd/job_cgroup.h"
 #include "worker/shepherd/process_tree.h"
 

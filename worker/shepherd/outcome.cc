@@ -5,8 +5,8 @@
 
 #include <chrono>
 
-#include "libxce/base/detached.h"
-#include "libxce/codes/worker.h"
+#include "common/base/detached.h"
+#include "model/codes/worker.h"
 
 namespace xce::worker {
 namespace {

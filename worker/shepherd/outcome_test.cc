@@ -22,7 +22,7 @@ extern "C" int statvfs(const char* path, struct statvfs* out) {
   return 0;
 }
 
-#include "libxce/codes/worker.h"
+#include "model/codes/worker.h"
 
 namespace xce::worker {
 namespace {

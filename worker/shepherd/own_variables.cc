@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "libxce/layout/job_variables.h"
-#include "libxce/model/packed_step.h"
-#include "libxce/sheet/sheet_rows.h"
+#include "submission/layout/job_variables.h"
+#include "model/types/packed_step.h"
+#include "submission/sheet/sheet_rows.h"
 #include "worker/shepherd/host_addresses.h"
 
 namespace xce::worker {

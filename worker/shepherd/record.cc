@@ -1,6 +1,6 @@
 #include "worker/shepherd/record.h"
 
-#include "libxce/base/crc32c.h"
+#include "common/base/crc32c.h"
 
 namespace xce::worker {
 namespace {

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/model/coded_text.h"
+#include "model/types/coded_text.h"
 
 namespace xce::worker {
 

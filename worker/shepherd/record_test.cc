@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "libxce/base/crc32c.h"
-#include "libxce/codes/worker.h"
+#include "common/base/crc32c.h"
+#include "model/codes/worker.h"
 #include "worker/shepherd/job_files.h"
 
 namespace xce::worker {

@@ -4,7 +4,7 @@
 #ifndef XCE_WORKER_SHEPHERD_RELEASE_0_1_H_
 #define XCE_WORKER_SHEPHERD_RELEASE_0_1_H_
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 #include "worker/shepherd/job_files.h"
 #include "worker/shepherd/record.h"
 

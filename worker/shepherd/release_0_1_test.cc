@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 
 namespace xce::worker {
 namespace {

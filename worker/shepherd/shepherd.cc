@@ -18,9 +18,9 @@
 #include <optional>
 #include <utility>
 
-#include "libxce/base/crc32c.h"
-#include "libxce/base/unique_fd.h"
-#include "libxce/codes/worker.h"
+#include "common/base/crc32c.h"
+#include "common/base/unique_fd.h"
+#include "model/codes/worker.h"
 #include "worker/lifecycle/shepherding.h"
 #include "worker/shepherd/carryover.h"
 #include "worker/shepherd/container.h"

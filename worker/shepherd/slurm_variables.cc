@@ -7,11 +7,11 @@
 #include <string_view>
 #include <utility>
 
-#include "libxce/fit/parts.h"
-#include "libxce/hetjob/variables.h"
-#include "libxce/layout/task_counts.h"
-#include "libxce/model/gpu_fractions.h"
-#include "libxce/model/host_names.h"
+#include "model/fit/parts.h"
+#include "submission/hetjob/variables.h"
+#include "submission/layout/task_counts.h"
+#include "model/types/gpu_fractions.h"
+#include "model/types/host_names.h"
 #include "worker/shepherd/own_variables.h"
 
 namespace xce::worker {

@@ -19,14 +19,14 @@
 #include <ctime>
 #include <utility>
 
-#include "libxce/base/argv.h"
-#include "libxce/base/resource_limits.h"
-#include "libxce/base/unique_fd.h"
-#include "libxce/codes/worker.h"
-#include "libxce/model/attempt_numbers.h"
-#include "libxce/model/host_names.h"
-#include "libxce/sheet/output_names.h"
-#include "libxce/stream/open_mode.h"
+#include "common/base/argv.h"
+#include "common/base/resource_limits.h"
+#include "common/base/unique_fd.h"
+#include "model/codes/worker.h"
+#include "model/types/attempt_numbers.h"
+#include "model/types/host_names.h"
+#include "submission/sheet/output_names.h"
+#include "common/stream/open_mode.h"
 #include "worker/shepherd/container.h"
 #include "worker/shepherd/gpus.h"
 #include "worker/shepherd/imex.h"

@@ -8,7 +8,7 @@
 #include <tuple>
 #include <utility>
 
-#include "libxce/base/unique_fd.h"
+#include "common/base/unique_fd.h"
 #include "worker/shepherd/job_files.h"
 
 namespace xce::worker {

@@ -6,7 +6,7 @@
 
 #include <array>
 
-#include "libxce/base/unique_fd.h"
+#include "common/base/unique_fd.h"
 #include "worker/shepherd/mounts.h"
 #include "worker/shepherd/start_job.h"
 

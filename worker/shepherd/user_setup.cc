@@ -14,8 +14,8 @@
 #include <optional>
 #include <string_view>
 
-#include "libxce/base/argv.h"
-#include "libxce/base/unique_fd.h"
+#include "common/base/argv.h"
+#include "common/base/unique_fd.h"
 #include "worker/shepherd/login_variables.h"
 #include "worker/shepherd/mounts.h"
 

@@ -20,7 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "worker/shepherd/gpus.h"
 #include "worker/shepherd/job_cgroup.h"
 #include "worker/shepherd/mounts.h"

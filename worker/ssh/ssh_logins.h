@@ -18,7 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "libxce/base/unique_fd.h"
+#include "common/base/unique_fd.h"
 #include "libxce/client/link.h"
 #include "worker/agent/job_store.h"
 

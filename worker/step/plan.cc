@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/layout/job_variables.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/rack_rules.h"
+#include "common/base/status_macros.h"
+#include "submission/layout/job_variables.h"
+#include "model/types/host_names.h"
+#include "model/types/rack_rules.h"
 
 namespace xce::worker {
 namespace {

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "libxce/layout/binding.h"
-#include "libxce/stream/groups.h"
-#include "libxce/stream/layout.h"
-#include "libxce/stream/messages.h"
+#include "submission/layout/binding.h"
+#include "common/stream/groups.h"
+#include "common/stream/layout.h"
+#include "common/stream/messages.h"
 
 namespace xce::worker {
 

@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "libxce/base/new_file.h"
-#include "libxce/model/exit_severity.h"
-#include "libxce/stream/labels.h"
-#include "libxce/stream/messages.h"
-#include "libxce/stream/turn.h"
+#include "common/base/new_file.h"
+#include "model/types/exit_severity.h"
+#include "common/stream/labels.h"
+#include "common/stream/messages.h"
+#include "common/stream/turn.h"
 #include "worker/step/pmi.h"
 #include "worker/step/pmi2.h"
 #include "worker/step/pmix.h"

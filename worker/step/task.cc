@@ -15,9 +15,9 @@
 #include <cstring>
 #include <utility>
 
-#include "libxce/base/new_file.h"
-#include "libxce/base/resource_limits.h"
-#include "libxce/stream/messages.h"
+#include "common/base/new_file.h"
+#include "common/base/resource_limits.h"
+#include "common/stream/messages.h"
 #include "worker/shepherd/container_signals.h"
 #include "worker/step/pmi2.h"
 #include "worker/step/task_scripts.h"

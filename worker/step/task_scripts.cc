@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "libxce/base/new_file.h"
+#include "common/base/new_file.h"
 
 namespace xce::worker {
 namespace {

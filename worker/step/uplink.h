@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "libxce/stream/link.h"
-#include "libxce/stream/messages.h"
-#include "libxce/stream/socket.h"
-#include "libxce/stream/turn.h"
+#include "common/stream/link.h"
+#include "common/stream/messages.h"
+#include "common/stream/socket.h"
+#include "common/stream/turn.h"
 
 namespace xce::worker {
 

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/text/parse.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "common/text/parse.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

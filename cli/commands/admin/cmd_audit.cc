@@ -13,10 +13,10 @@
 #include "absl/time/time.h"
 #include "cli/commands.h"
 #include "cli/commands/admin/audit_object.h"
-#include "libxce/base/host_port.h"
+#include "common/base/host_port.h"
 #include "libxce/client/audit.h"
-#include "libxce/text/when.h"
-#include "libxce/text/words.h"
+#include "common/text/when.h"
+#include "common/text/words.h"
 #include "xce/errnox.h"
 
 namespace xce::cli {

@@ -10,10 +10,10 @@
 #include "cli/commands/setup/host_notice.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/host_port.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/trail.h"
-#include "libxce/text/words.h"
+#include "common/base/host_port.h"
+#include "common/base/status_macros.h"
+#include "common/base/trail.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

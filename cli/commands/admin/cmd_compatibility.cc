@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/compatibility.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/types/compatibility.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -14,9 +14,9 @@
 #include "absl/time/clock.h"
 #include "cli/commands.h"
 #include "libxce/client/corrections.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/ledger.h"
-#include "libxce/text/words.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/ledger.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

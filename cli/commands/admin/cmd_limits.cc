@@ -5,9 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "cli/commands/config/sizes.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/text/no_limit.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "common/text/no_limit.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

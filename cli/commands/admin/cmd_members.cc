@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "cli/commands/backup/cmd_backup.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::cli {
 namespace {

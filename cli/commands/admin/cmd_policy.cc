@@ -12,14 +12,14 @@
 #include "cli/commands.h"
 #include "cli/commands/settings/add_settings.h"
 #include "frontend/session/terminal.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/cli.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/model/policy.h"
-#include "libxce/text/words.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
+#include "model/accounting/quota.h"
+#include "common/base/status_macros.h"
+#include "model/codes/cli.h"
+#include "model/codes/coded_status.h"
+#include "model/types/policy.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

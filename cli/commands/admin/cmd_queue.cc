@@ -4,10 +4,10 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/settings/add_settings.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/cli.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/codes/cli.h"
+#include "model/codes/coded_status.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

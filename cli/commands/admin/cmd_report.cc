@@ -9,13 +9,13 @@
 #include "absl/time/clock.h"
 #include "cli/commands.h"
 #include "frontend/session/caller.h"
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 #include "libxce/client/report_json.h"
 #include "libxce/client/usage_report.h"
-#include "libxce/codes/client.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/report/csv.h"
-#include "libxce/text/words.h"
+#include "model/codes/client.h"
+#include "model/codes/coded_status.h"
+#include "model/report/csv.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -8,10 +8,10 @@
 #include "cli/commands.h"
 #include "cli/commands/admin/maintenance_windows.h"
 #include "cli/commands/settings/add_settings.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "libxce/client/listed_reservations.h"
-#include "libxce/model/reservation.h"
-#include "libxce/text/when.h"
+#include "model/types/reservation.h"
+#include "common/text/when.h"
 
 namespace xce::cli {
 namespace {

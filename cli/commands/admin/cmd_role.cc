@@ -10,11 +10,11 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "frontend/session/caller.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/codes/cli.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/json/access.h"
-#include "libxce/text/words.h"
+#include "model/accounting/inheritance.h"
+#include "model/codes/cli.h"
+#include "model/codes/coded_status.h"
+#include "model/json/access.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -3,9 +3,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/submit/slurm/release.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "submission/slurm/release.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "libxce/client/access.h"
-#include "libxce/text/words.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include "absl/strings/str_join.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "libxce/model/gpu_devices.h"
-#include "libxce/text/words.h"
+#include "model/types/gpu_devices.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

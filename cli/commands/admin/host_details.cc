@@ -11,9 +11,9 @@
 #include "cli/commands/jobs/job_table.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
-#include "libxce/codes/cli.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/text/words.h"
+#include "model/codes/cli.h"
+#include "model/codes/coded_status.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "frontend/text/labels.h"
-#include "libxce/model/reservation.h"
-#include "libxce/text/words.h"
+#include "model/types/reservation.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -18,10 +18,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
-#include "libxce/base/crc32c.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/unique_fd.h"
+#include "common/base/crc32c.h"
+#include "common/base/new_file.h"
+#include "common/base/status_macros.h"
+#include "common/base/unique_fd.h"
 
 namespace xce::cli {
 namespace {

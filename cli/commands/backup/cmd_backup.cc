@@ -13,11 +13,11 @@
 #include "absl/strings/str_format.h"
 #include "cli/commands/backup/backup_directory.h"
 #include "cli/commands/setup/daemons.h"
-#include "libxce/base/crc32c.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/site_program.h"
-#include "libxce/text/words.h"
+#include "common/base/crc32c.h"
+#include "common/base/json_parse.h"
+#include "common/base/new_file.h"
+#include "common/base/site_program.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

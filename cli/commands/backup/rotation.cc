@@ -8,7 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "libxce/base/hash.h"
+#include "common/base/hash.h"
 
 namespace xce::cli {
 

@@ -15,10 +15,10 @@
 #include "cli/commands/config/plan.h"
 #include "cli/commands/settings/setting_reference.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "libxce/base/files.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/text/words.h"
+#include "common/base/files.h"
+#include "common/base/json_parse.h"
+#include "model/codes/coded_status.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/config/keys.h"
-#include "libxce/access/roles.h"
-#include "libxce/configuration/records.h"
-#include "libxce/model/compatibility.h"
-#include "libxce/submit/slurm/release.h"
-#include "libxce/text/words.h"
+#include "model/access/roles.h"
+#include "model/configuration/records.h"
+#include "model/types/compatibility.h"
+#include "submission/slurm/release.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

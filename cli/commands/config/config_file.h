@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/commands/config/undefined_names.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::cli {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "libxce/configuration/generator_testutil.h"
+#include "model/configuration/generator_testutil.h"
 
 namespace xce::cli {
 namespace {

@@ -1,7 +1,7 @@
 #include "cli/commands/config/config_session.h"
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 
 namespace xce::cli {
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "libxce/model/rack_rules.h"
+#include "model/types/rack_rules.h"
 
 namespace xce::cli {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/configuration/records.h"
-#include "libxce/model/gpu_fractions.h"
-#include "libxce/model/host_names.h"
+#include "model/configuration/records.h"
+#include "model/types/gpu_fractions.h"
+#include "model/types/host_names.h"
 
 namespace xce::cli {
 namespace {

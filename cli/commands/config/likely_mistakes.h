@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/commands/config/config_file.h"
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::cli {
 

@@ -10,13 +10,13 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/records.h"
-#include "libxce/model/reservation.h"
-#include "libxce/model/size.h"
-#include "libxce/text/words.h"
+#include "model/accounting/inheritance.h"
+#include "common/base/status_macros.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/records.h"
+#include "model/types/reservation.h"
+#include "model/types/size.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

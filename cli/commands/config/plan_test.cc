@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_join.h"
 #include "cli/commands/config/likely_mistakes.h"
-#include "libxce/configuration/generator_testutil.h"
+#include "model/configuration/generator_testutil.h"
 
 namespace xce::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <cstdlib>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/text/parse.h"
+#include "common/base/status_macros.h"
+#include "common/text/parse.h"
 
 namespace xce::cli {
 

@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "libxce/configuration/records.h"
+#include "model/configuration/records.h"
 
 namespace xce::cli {
 

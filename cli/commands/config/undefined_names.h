@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::cli {
 

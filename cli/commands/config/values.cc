@@ -18,12 +18,12 @@
 #include "absl/time/time.h"
 #include "cli/commands/config/sizes.h"
 #include "cli/commands/pool/price.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/reservation.h"
-#include "libxce/text/no_limit.h"
-#include "libxce/text/parse.h"
-#include "libxce/text/words.h"
+#include "model/accounting/budget.h"
+#include "model/types/host_names.h"
+#include "model/types/reservation.h"
+#include "common/text/no_limit.h"
+#include "common/text/parse.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "libxce/base/toml_file.h"
-#include "libxce/model/command.h"
-#include "libxce/settings/settings.h"
+#include "common/base/toml_file.h"
+#include "model/types/command.h"
+#include "model/settings/settings.h"
 
 namespace xce::cli {
 

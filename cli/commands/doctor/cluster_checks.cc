@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands/doctor/checks.h"
-#include "libxce/base/host_port.h"
+#include "common/base/host_port.h"
 
 namespace xce::doctor {
 namespace {

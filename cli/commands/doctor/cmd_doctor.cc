@@ -7,7 +7,7 @@
 #include "cli/commands/doctor/checks.h"
 #include "cli/commands/doctor/gather.h"
 #include "cli/commands/doctor/gather_daemons.h"
-#include "libxce/text/words.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

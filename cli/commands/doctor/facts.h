@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/host.h"
-#include "libxce/model/policy.h"
-#include "libxce/model/reply.h"
+#include "model/types/host.h"
+#include "model/types/policy.h"
+#include "model/types/reply.h"
 
 namespace xce::doctor {
 

@@ -19,12 +19,12 @@
 #include "cli/commands/pool/pool_text.h"
 #include "cli/commands/setup/machine_file.h"
 #include "frontend/session/caller.h"
-#include "libxce/base/detached.h"
-#include "libxce/base/site_program.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/toml_file.h"
-#include "libxce/net/exchange.h"
-#include "libxce/net/pki.h"
+#include "common/base/detached.h"
+#include "common/base/site_program.h"
+#include "common/base/status_macros.h"
+#include "common/base/toml_file.h"
+#include "common/net/exchange.h"
+#include "common/net/pki.h"
 #include "xce/config.h"
 
 namespace xce::doctor {

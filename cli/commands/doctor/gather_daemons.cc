@@ -18,7 +18,7 @@
 #include "cli/commands/backup/backup_directory.h"
 #include "cli/commands/doctor/checks.h"
 #include "cli/commands/setup/daemons.h"
-#include "libxce/base/site_program.h"
+#include "common/base/site_program.h"
 
 namespace xce::doctor {
 namespace {

@@ -7,8 +7,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/doctor/checks.h"
-#include "libxce/base/host_port.h"
-#include "libxce/base/loopback.h"
+#include "common/base/host_port.h"
+#include "common/base/loopback.h"
 
 namespace xce::doctor {
 namespace {

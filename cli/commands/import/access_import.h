@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cli/commands/import/import_report.h"
-#include "libxce/model/access.h"
+#include "model/types/access.h"
 
 namespace xce::cli {
 

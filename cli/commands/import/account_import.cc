@@ -10,8 +10,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/import/slurm_syntax.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/quota.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/quota.h"
 
 namespace xce::cli {
 namespace {

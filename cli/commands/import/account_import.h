@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "cli/commands/import/access_import.h"
 #include "cli/commands/import/import_report.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/model/policy.h"
+#include "model/accounting/inheritance.h"
+#include "model/types/policy.h"
 
 namespace xce::cli {
 

@@ -17,9 +17,9 @@
 #include "cli/commands/import/slurm_import.h"
 #include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/text/words.h"
+#include "common/base/new_file.h"
+#include "common/base/status_macros.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/site_program.h"
+#include "common/base/site_program.h"
 
 namespace xce::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "libxce/submit/slurm/release.h"
+#include "submission/slurm/release.h"
 
 namespace xce::cli {
 

@@ -7,9 +7,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/import/slurm_syntax.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/text/parse.h"
+#include "common/base/status_macros.h"
+#include "model/configuration/pool_rules.h"
+#include "common/text/parse.h"
 
 namespace xce::cli {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/commands/import/import_report.h"
-#include "libxce/model/pool.h"
+#include "model/types/pool.h"
 
 namespace xce::cli {
 

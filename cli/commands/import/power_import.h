@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "cli/commands/import/import_report.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/pool.h"
+#include "model/types/host_names.h"
+#include "model/types/pool.h"
 
 namespace xce::cli {
 

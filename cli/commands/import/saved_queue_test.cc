@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/commands/import/slurm_import.h"
-#include "libxce/configuration/generator_testutil.h"
+#include "model/configuration/generator_testutil.h"
 
 namespace xce::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/toml_file.h"
+#include "common/base/toml_file.h"
 
 namespace xce::cli {
 

@@ -14,9 +14,9 @@
 #include "cli/commands/import/slurm_syntax.h"
 #include "cli/commands/import/unconverted.h"
 #include "frontend/text/saved_queue.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/configuration/record_name.h"
-#include "libxce/text/parse.h"
+#include "common/base/status_macros.h"
+#include "model/configuration/record_name.h"
+#include "common/text/parse.h"
 
 namespace xce::cli {
 namespace {

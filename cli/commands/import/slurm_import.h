@@ -17,7 +17,7 @@
 #include "cli/commands/import/priority_import.h"
 #include "cli/commands/topology/imported_topology.h"
 #include "frontend/text/slurm_settings.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::cli {
 

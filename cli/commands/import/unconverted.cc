@@ -5,7 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_replace.h"
 #include "frontend/text/slurm_keys.h"
-#include "libxce/text/parse.h"
+#include "common/text/parse.h"
 
 namespace xce::cli {
 namespace {

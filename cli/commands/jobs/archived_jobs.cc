@@ -9,9 +9,9 @@
 #include "absl/strings/str_join.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/failures/failures.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/failures/failures.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

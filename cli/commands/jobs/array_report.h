@@ -10,8 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/failures/failures.h"
-#include "libxce/json/json.h"
+#include "model/failures/failures.h"
+#include "model/json/json.h"
 
 namespace xce::cli {
 

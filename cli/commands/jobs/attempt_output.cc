@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/text/labels.h"
-#include "libxce/model/attempts.h"
-#include "libxce/stream/open_mode.h"
-#include "libxce/text/words.h"
+#include "model/types/attempts.h"
+#include "common/stream/open_mode.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "absl/status/statusor.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::cli {
 

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/files.h"
-#include "libxce/text/script.h"
-#include "libxce/text/words.h"
+#include "common/base/files.h"
+#include "common/text/script.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cli/commands.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::cli {
 namespace {

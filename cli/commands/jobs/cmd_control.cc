@@ -13,13 +13,13 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/version.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/site.h"
-#include "libxce/model/gpu_fractions.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "common/base/version.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/jobs.h"
+#include "model/codes/site.h"
+#include "model/types/gpu_fractions.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

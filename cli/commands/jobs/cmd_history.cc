@@ -3,10 +3,10 @@
 #include "cli/commands/jobs/job_list.h"
 #include "cli/suggestions.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/fit/parts.h"
-#include "libxce/text/when.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/fit/parts.h"
+#include "common/text/when.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -15,14 +15,14 @@
 #include "cli/suggestions.h"
 #include "frontend/session/caller.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/fit/parts.h"
-#include "libxce/json/array_description.h"
-#include "libxce/model/job_output.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/model/pauses.h"
-#include "libxce/sheet/sheet_rows.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/fit/parts.h"
+#include "model/json/array_description.h"
+#include "model/types/job_output.h"
+#include "model/types/job_queues.h"
+#include "model/types/pauses.h"
+#include "submission/sheet/sheet_rows.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

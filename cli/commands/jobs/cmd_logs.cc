@@ -12,9 +12,9 @@
 #include "cli/commands/jobs/worker_output.h"
 #include "frontend/session/follower.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/job_output.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/types/job_output.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -21,15 +21,15 @@
 #include "cli/help.h"
 #include "frontend/session/follower.h"
 #include "frontend/session/waiter.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "libxce/client/why_json.h"
-#include "libxce/codes/access.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/codes/service.h"
-#include "libxce/model/packed_step.h"
-#include "libxce/submit/array_output.h"
-#include "libxce/submit/slurm/limit_words.h"
+#include "model/codes/access.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/scheduler.h"
+#include "model/codes/service.h"
+#include "model/types/packed_step.h"
+#include "submission/native/array_output.h"
+#include "submission/slurm/limit_words.h"
 
 namespace xce::cli {
 namespace {

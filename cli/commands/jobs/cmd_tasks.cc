@@ -12,9 +12,9 @@
 #include "cli/help.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/container/container_options.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/container/container_options.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -13,9 +13,9 @@
 #include "cli/commands/jobs/job_table.h"
 #include "frontend/session/caller.h"
 #include "frontend/text/labels.h"
-#include "libxce/model/host_choice.h"
-#include "libxce/model/host_names.h"
-#include "libxce/text/words.h"
+#include "model/types/host_choice.h"
+#include "model/types/host_names.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

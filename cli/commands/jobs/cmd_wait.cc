@@ -3,7 +3,7 @@
 
 #include "cli/commands.h"
 #include "cli/commands/jobs/waiting.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 
 namespace xce::cli {
 namespace {

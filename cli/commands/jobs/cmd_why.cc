@@ -4,7 +4,7 @@
 #include "absl/time/clock.h"
 #include "cli/commands.h"
 #include "cli/commands/jobs/why_text.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/status_macros.h"
 #include "libxce/client/why_json.h"
 
 namespace xce::cli {

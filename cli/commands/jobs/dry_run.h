@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "libxce/json/json.h"
-#include "libxce/model/job.h"
+#include "model/json/json.h"
+#include "model/types/job.h"
 
 namespace xce::cli {
 

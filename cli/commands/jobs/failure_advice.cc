@@ -10,10 +10,10 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands/jobs/worker_output.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/failures/failures.h"
-#include "libxce/model/job_output.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/failures/failures.h"
+#include "model/types/job_output.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

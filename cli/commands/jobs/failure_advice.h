@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "frontend/session/session.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::cli {
 

@@ -9,11 +9,11 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/attempts.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/pauses.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/types/attempts.h"
+#include "model/types/host_names.h"
+#include "model/types/pauses.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "libxce/model/job.h"
-#include "libxce/text/table.h"
+#include "model/types/job.h"
+#include "common/text/table.h"
 
 namespace xce::cli {
 

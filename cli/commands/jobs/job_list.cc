@@ -6,9 +6,9 @@
 #include "absl/time/clock.h"
 #include "frontend/session/caller.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/net/tls.h"
-#include "libxce/text/when.h"
+#include "common/base/status_macros.h"
+#include "common/net/tls.h"
+#include "common/text/when.h"
 
 namespace xce::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
-#include "libxce/failures/failures.h"
+#include "model/failures/failures.h"
 
 namespace xce::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/version.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "common/base/version.h"
+#include "model/fit/parts.h"
+#include "model/types/job_queues.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

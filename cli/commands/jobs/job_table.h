@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "frontend/session/session.h"
-#include "libxce/text/table.h"
+#include "common/text/table.h"
 
 namespace xce::cli {
 

@@ -11,9 +11,9 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/unique_fd.h"
-#include "libxce/model/job_output.h"
-#include "libxce/text/words.h"
+#include "common/base/unique_fd.h"
+#include "model/types/job_output.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 

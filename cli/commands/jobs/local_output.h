@@ -5,7 +5,7 @@
 #include "absl/status/statusor.h"
 #include "cli/commands/jobs/attempt_output.h"
 #include "cli/commands/jobs/output_tail.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::cli {
 

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/fit/host_need.h"
-#include "libxce/fit/parts.h"
-#include "libxce/hetjob/step_parts.h"
-#include "libxce/model/host_names.h"
+#include "model/fit/host_need.h"
+#include "model/fit/parts.h"
+#include "submission/hetjob/step_parts.h"
+#include "model/types/host_names.h"
 
 namespace xce::cli {
 namespace {

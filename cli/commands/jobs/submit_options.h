@@ -1,12 +1,12 @@
-// Binds the submission options of libxce/submit/options.h to a command line.
+// Binds the submission options of submission/native/options.h to a command line.
 #ifndef XCE_CLI_COMMANDS_JOBS_SUBMIT_OPTIONS_H_
 #define XCE_CLI_COMMANDS_JOBS_SUBMIT_OPTIONS_H_
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
 
-#include "libxce/submit/directives.h"
-#include "libxce/submit/options.h"
+#include "submission/native/directives.h"
+#include "submission/native/options.h"
 
 namespace xce::cli {
 

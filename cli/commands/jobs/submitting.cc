@@ -15,9 +15,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/submit/sample_sheet.h"
-#include "libxce/text/script.h"
+#include "common/base/status_macros.h"
+#include "submission/native/sample_sheet.h"
+#include "common/text/script.h"
 
 extern char** environ;  // POSIX
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "libxce/json/json.h"
+#include "model/json/json.h"
 
 namespace xce::cli {
 

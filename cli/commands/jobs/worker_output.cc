@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/session/exit_code.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/job_output.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/types/job_output.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 

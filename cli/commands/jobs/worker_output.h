@@ -7,7 +7,7 @@
 #include "cli/commands/jobs/attempt_output.h"
 #include "cli/commands/jobs/output_tail.h"
 #include "frontend/session/session.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::cli {
 

@@ -11,10 +11,10 @@
 #include "cli/commands/pool/pool_options.h"
 #include "cli/commands/pool/pool_text.h"
 #include "cli/commands/settings/add_settings.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/pools.h"
-#include "libxce/json/pools.h"
-#include "libxce/text/words.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/pools.h"
+#include "model/json/pools.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/text/words.h"
+#include "common/base/status_macros.h"
+#include "model/codes/coded_status.h"
+#include "model/configuration/pool_rules.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/commands/settings/setting_options.h"
-#include "libxce/model/pool.h"
+#include "model/types/pool.h"
 
 namespace xce::cli {
 

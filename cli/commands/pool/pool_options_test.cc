@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "cli/commands/pool/price.h"
-#include "libxce/configuration/generator_testutil.h"
+#include "model/configuration/generator_testutil.h"
 
 namespace xce::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands/pool/price.h"
 #include "frontend/text/labels.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/pool_spending.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/rack_rules.h"
-#include "libxce/text/words.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/pool_spending.h"
+#include "model/types/host_names.h"
+#include "model/types/rack_rules.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/host.h"
-#include "libxce/text/table.h"
+#include "model/types/host.h"
+#include "common/text/table.h"
 
 namespace xce::cli {
 

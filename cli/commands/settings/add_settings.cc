@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "libxce/settings/setting_syntax.h"
+#include "model/settings/setting_syntax.h"
 
 namespace xce::cli {
 

@@ -12,14 +12,14 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/pool/price.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/reservation.h"
-#include "libxce/settings/setting_syntax.h"
-#include "libxce/text/no_limit.h"
-#include "libxce/text/parse.h"
-#include "libxce/text/words.h"
+#include "model/accounting/budget.h"
+#include "common/base/status_macros.h"
+#include "model/types/host_names.h"
+#include "model/types/reservation.h"
+#include "model/settings/setting_syntax.h"
+#include "common/text/no_limit.h"
+#include "common/text/parse.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -1,4 +1,4 @@
-// The options with which commands change the settings of a record (libxce/settings/settings.h).
+// The options with which commands change the settings of a record (model/settings/settings.h).
 // PURE.
 #ifndef XCE_CLI_COMMANDS_SETTINGS_SETTING_OPTIONS_H_
 #define XCE_CLI_COMMANDS_SETTINGS_SETTING_OPTIONS_H_
@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "libxce/settings/settings.h"
+#include "model/settings/settings.h"
 
 namespace xce::cli {
 

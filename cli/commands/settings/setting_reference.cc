@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/settings/setting_options.h"
-#include "libxce/json/settings.h"
-#include "libxce/settings/setting_syntax.h"
+#include "model/json/settings.h"
+#include "model/settings/setting_syntax.h"
 
 namespace xce::cli {
 namespace {

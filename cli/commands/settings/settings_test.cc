@@ -1,4 +1,4 @@
-#include "libxce/settings/settings.h"
+#include "model/settings/settings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/config/keys.h"
 #include "cli/commands/settings/setting_options.h"
-#include "libxce/configuration/records.h"
-#include "libxce/json/json.h"
-#include "libxce/json/settings.h"
+#include "model/configuration/records.h"
+#include "model/json/json.h"
+#include "model/json/settings.h"
 
 namespace xce::cli {
 namespace {

@@ -23,13 +23,13 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/machine_file.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/detached.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/json/json.h"
-#include "libxce/net/exchange.h"
-#include "libxce/net/voucher.h"
-#include "libxce/stream/socket.h"
+#include "common/base/detached.h"
+#include "common/base/json_parse.h"
+#include "common/base/status_macros.h"
+#include "model/json/json.h"
+#include "common/net/exchange.h"
+#include "common/net/voucher.h"
+#include "common/stream/socket.h"
 
 namespace xce::cli {
 namespace {

@@ -1,4 +1,4 @@
-// The cluster's certificate authority (libxce/net/pki.h) on the network. It signs keys: those of
+// The cluster's certificate authority (common/net/pki.h) on the network. It signs keys: those of
 // hosts that join with a token, and new ones of everybody who has a good certificate. Private keys
 // never leave their machine. I/O; any thread.
 //
@@ -10,12 +10,12 @@
 //   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
 // "revoked" is left out for a join, and when the host already has that list. Release 0.3 sends no
 // digest, always expects a list, and reads at most 64 KiB.
-// Once a replacement of the authority has begun (libxce/net/replacement.h), the answer to "renew"
+// Once a replacement of the authority has begun (common/net/replacement.h), the answer to "renew"
 // also has "trusted" and "previous". A host that has followed sends the digest of "trusted" as
 // "follows". Releases before 0.6 know none of these.
 // After "login" it is TLS by certificates. The request is {} or {"hours": "48"}, and the answer is
 // {"token": "...", "hours": "48"}; release 0.3 ignores and omits "hours". Since 0.6, "seconds" in
-// both shortens the lifetime. Any other first line is for a voucher (libxce/net/voucher.h). Every
+// both shortens the lifetime. Any other first line is for a voucher (common/net/voucher.h). Every
 // controller serves logins and vouchers: they need no CA key.
 #ifndef XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 #define XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
@@ -28,9 +28,9 @@
 #include "absl/status/statusor.h"
 #include "frontend/session/authority_call.h"
 #include "frontend/session/login.h"
-#include "libxce/model/host_names.h"
-#include "libxce/net/pki.h"
-#include "libxce/net/replacement.h"
+#include "model/types/host_names.h"
+#include "common/net/pki.h"
+#include "common/net/replacement.h"
 
 namespace xce::cli {
 

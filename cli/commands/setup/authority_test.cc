@@ -16,10 +16,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/setup/pool_host.h"
-#include "libxce/base/new_file.h"
-#include "libxce/json/json.h"
-#include "libxce/net/exchange.h"
-#include "libxce/net/voucher.h"
+#include "common/base/new_file.h"
+#include "model/json/json.h"
+#include "common/net/exchange.h"
+#include "common/net/voucher.h"
 
 namespace xce::cli {
 namespace {

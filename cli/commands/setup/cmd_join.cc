@@ -19,7 +19,7 @@
 #include "cli/commands/setup/private_worker.h"
 #include "cli/commands/setup/renewal.h"
 #include "frontend/session/token_record.h"
-#include "libxce/base/systemd.h"
+#include "common/base/systemd.h"
 
 namespace xce::cli {
 namespace {

@@ -13,10 +13,10 @@
 #include "cli/commands/admin/cmd_token.h"
 #include "cli/commands/setup/cmd_pki_replace.h"
 #include "cli/commands/setup/machine_file.h"
-#include "libxce/base/flag_values.h"
-#include "libxce/base/new_file.h"
-#include "libxce/net/key_pair.h"
-#include "libxce/text/words.h"
+#include "common/base/flag_values.h"
+#include "common/base/new_file.h"
+#include "common/net/key_pair.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

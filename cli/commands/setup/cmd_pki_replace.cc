@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "libxce/net/replacement.h"
+#include "common/net/replacement.h"
 
 namespace xce::cli {
 namespace {

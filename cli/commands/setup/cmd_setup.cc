@@ -7,8 +7,8 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/setup/machine_file.h"
-#include "libxce/base/flag_values.h"
-#include "libxce/base/new_file.h"
+#include "common/base/flag_values.h"
+#include "common/base/new_file.h"
 #include "xce/config.h"
 
 namespace xce::cli {

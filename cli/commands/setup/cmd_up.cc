@@ -19,10 +19,10 @@
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/settings_tables.h"
 #include "frontend/text/labels.h"
-#include "libxce/base/data_dir.h"
-#include "libxce/base/host_port.h"
-#include "libxce/base/new_file.h"
-#include "libxce/net/pki.h"
+#include "common/base/data_dir.h"
+#include "common/base/host_port.h"
+#include "common/base/new_file.h"
+#include "common/net/pki.h"
 #include "xce/config.h"
 
 namespace xce::cli {

@@ -14,8 +14,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "frontend/session/terminal.h"
-#include "libxce/base/argv.h"
-#include "libxce/base/status_macros.h"
+#include "common/base/argv.h"
+#include "common/base/status_macros.h"
 
 namespace xce::cli {
 namespace {

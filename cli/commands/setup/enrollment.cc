@@ -10,9 +10,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/settings_tables.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/net/key_pair.h"
+#include "common/base/new_file.h"
+#include "common/base/status_macros.h"
+#include "common/net/key_pair.h"
 
 namespace xce::cli {
 namespace {

@@ -7,9 +7,9 @@
 #include <string>
 
 #include "cli/commands/setup/settings_tables.h"
-#include "libxce/base/new_file.h"
-#include "libxce/net/testing/failing_renames.h"
-#include "libxce/net/testing/test_authority.h"
+#include "common/base/new_file.h"
+#include "common/net/testing/failing_renames.h"
+#include "common/net/testing/test_authority.h"
 
 namespace xce::cli {
 namespace {

@@ -10,8 +10,8 @@
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/private_worker.h"
 #include "libxce/client/context_link.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/text/words.h"
+#include "model/codes/coded_status.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstdlib>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/check.h"
+#include "common/base/check.h"
 
 namespace xce::cli {
 

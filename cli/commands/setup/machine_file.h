@@ -15,9 +15,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "cli/commands/setup/authority.h"
-#include "libxce/base/files.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/json/json.h"
+#include "common/base/files.h"
+#include "common/base/json_parse.h"
+#include "model/json/json.h"
 
 namespace xce::cli {
 

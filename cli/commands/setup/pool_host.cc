@@ -7,11 +7,11 @@
 
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/settings_tables.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/net/key_pair.h"
-#include "libxce/net/replacement.h"
-#include "libxce/net/voucher.h"
+#include "common/base/new_file.h"
+#include "common/base/status_macros.h"
+#include "common/net/key_pair.h"
+#include "common/net/replacement.h"
+#include "common/net/voucher.h"
 
 namespace xce::cli {
 namespace {

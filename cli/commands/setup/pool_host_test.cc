@@ -7,9 +7,9 @@
 
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/renewal.h"
-#include "libxce/base/new_file.h"
-#include "libxce/net/key_pair.h"
-#include "libxce/net/testing/test_authority.h"
+#include "common/base/new_file.h"
+#include "common/net/key_pair.h"
+#include "common/net/testing/test_authority.h"
 
 namespace xce::cli {
 namespace {

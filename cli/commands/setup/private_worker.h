@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "libxce/net/host_credential.h"
+#include "common/net/host_credential.h"
 
 namespace xce::cli {
 

@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/authority.h"
 #include "cli/commands/setup/machine_file.h"
-#include "libxce/base/files.h"
-#include "libxce/base/new_file.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/net/key_pair.h"
+#include "common/base/files.h"
+#include "common/base/new_file.h"
+#include "common/base/status_macros.h"
+#include "common/net/key_pair.h"
 
 namespace xce::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/enrollment.h"
-#include "libxce/net/exchange.h"
-#include "libxce/net/key_pair.h"
-#include "libxce/net/testing/failing_renames.h"
-#include "libxce/net/testing/test_authority.h"
-#include "libxce/stream/socket.h"
+#include "common/net/exchange.h"
+#include "common/net/key_pair.h"
+#include "common/net/testing/failing_renames.h"
+#include "common/net/testing/test_authority.h"
+#include "common/stream/socket.h"
 
 namespace xce::cli {
 namespace {

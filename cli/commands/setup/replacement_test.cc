@@ -1,5 +1,5 @@
 // A machine follows the replacement of its certificate authority.
-#include "libxce/net/replacement.h"
+#include "common/net/replacement.h"
 
 #include <gtest/gtest.h>
 
@@ -11,9 +11,9 @@
 #include "cli/commands/setup/authority.h"
 #include "cli/commands/setup/enrollment.h"
 #include "cli/commands/setup/renewal.h"
-#include "libxce/base/new_file.h"
-#include "libxce/net/testing/failing_renames.h"
-#include "libxce/net/testing/test_authority.h"
+#include "common/base/new_file.h"
+#include "common/net/testing/failing_renames.h"
+#include "common/net/testing/test_authority.h"
 
 namespace xce::cli {
 namespace {

@@ -11,12 +11,12 @@
 #include "cli/commands.h"
 #include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
-#include "libxce/base/files.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/configuration/topology_check.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/rack_rules.h"
-#include "libxce/text/words.h"
+#include "common/base/files.h"
+#include "common/base/status_macros.h"
+#include "model/configuration/topology_check.h"
+#include "model/types/host_names.h"
+#include "model/types/rack_rules.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

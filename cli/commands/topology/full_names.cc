@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
-#include "libxce/configuration/topology_check.h"
-#include "libxce/model/host_names.h"
+#include "model/configuration/topology_check.h"
+#include "model/types/host_names.h"
 
 namespace xce::cli {
 

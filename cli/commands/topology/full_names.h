@@ -4,8 +4,8 @@
 
 #include <vector>
 
-#include "libxce/model/host.h"
-#include "libxce/model/topology.h"
+#include "model/types/host.h"
+#include "model/types/topology.h"
 
 namespace xce::cli {
 

@@ -13,9 +13,9 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands/import/slurm_syntax.h"
 #include "cli/commands/topology/switch_tree.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/rack_rules.h"
+#include "common/base/status_macros.h"
+#include "model/types/host_names.h"
+#include "model/types/rack_rules.h"
 
 namespace xce::cli {
 namespace {

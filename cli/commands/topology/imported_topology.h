@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/topology.h"
+#include "model/types/topology.h"
 
 namespace xce::cli {
 

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/rack_rules.h"
+#include "common/base/status_macros.h"
+#include "model/types/host_names.h"
+#include "model/types/rack_rules.h"
 
 namespace xce::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "cli/commands/topology/ibnetdiscover.h"
 #include "cli/commands/topology/slurm_topology.h"
 #include "cli/commands/topology/topology_yaml.h"
-#include "libxce/configuration/topology_check.h"
+#include "model/configuration/topology_check.h"
 
 namespace xce::cli {
 namespace {

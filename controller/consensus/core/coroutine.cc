@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "libxce/base/check.h"
+#include "common/base/check.h"
 
 #ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/asan_interface.h>

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "controller/consensus/core/members.h"
-#include "libxce/base/state_digest.h"
+#include "common/base/state_digest.h"
 
 namespace xce::consensus {
 

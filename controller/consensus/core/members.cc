@@ -5,9 +5,9 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/base/host_port.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/service.h"
+#include "common/base/host_port.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/service.h"
 
 namespace xce::consensus {
 namespace {

@@ -18,7 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "libxce/model/request.h"
+#include "model/types/request.h"
 
 namespace xce::consensus {
 

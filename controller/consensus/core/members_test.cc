@@ -5,7 +5,7 @@
 #include <cstdlib>
 
 #include "controller/consensus/core/core.h"
-#include "libxce/codes/coded_status.h"
+#include "model/codes/coded_status.h"
 
 namespace xce::consensus {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "libxce/base/state_digest.h"
+#include "common/base/state_digest.h"
 
 namespace xce::consensus {
 

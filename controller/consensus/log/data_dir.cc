@@ -15,9 +15,9 @@
 #include "controller/consensus/core/core.h"
 #include "controller/consensus/log/apply_mark.h"
 #include "controller/consensus/log/release_0_1.h"
-#include "libxce/base/check.h"
-#include "libxce/base/crash_point.h"
-#include "libxce/base/crc32c.h"
+#include "common/base/check.h"
+#include "common/base/crash_point.h"
+#include "common/base/crc32c.h"
 
 namespace xce::consensus {
 namespace {

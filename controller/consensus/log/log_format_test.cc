@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/consensus/log/memory_log.h"
-#include "libxce/base/crc32c.h"
+#include "common/base/crc32c.h"
 
 namespace xce::consensus {
 namespace {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/crash_point.h"
+#include "common/base/crash_point.h"
 
 namespace xce::consensus {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "controller/consensus/log/log_store.h"
-#include "libxce/base/histogram.h"
+#include "common/base/histogram.h"
 
 namespace xce::consensus {
 

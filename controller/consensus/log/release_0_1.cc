@@ -5,7 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "controller/consensus/log/apply_mark.h"
-#include "libxce/base/crash_point.h"
+#include "common/base/crash_point.h"
 
 namespace xce::consensus {
 namespace {

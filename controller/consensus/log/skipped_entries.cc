@@ -7,7 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "controller/consensus/log/apply_mark.h"
 #include "controller/consensus/log/data_dir.h"
-#include "libxce/base/crc32c.h"
+#include "common/base/crc32c.h"
 
 namespace xce::consensus {
 namespace {

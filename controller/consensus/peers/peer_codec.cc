@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/net/frame.h"
-#include "libxce/schema/peer.capnp.h"
-#include "libxce/wire/by_fields.h"
+#include "common/net/frame.h"
+#include "model/schema/peer.capnp.h"
+#include "model/wire/by_fields.h"
 
 namespace xce::consensus {
 namespace {

@@ -13,8 +13,8 @@
 #include "controller/consensus/core/core.h"
 #include "controller/consensus/log/log_format.h"
 #include "controller/consensus/log/skip_view.h"
-#include "libxce/base/state_digest.h"
-#include "libxce/model/reply.h"
+#include "common/base/state_digest.h"
+#include "model/types/reply.h"
 
 namespace xce::consensus {
 

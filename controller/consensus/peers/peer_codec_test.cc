@@ -5,7 +5,7 @@
 
 #include <random>
 
-#include "libxce/net/frame.h"
+#include "common/net/frame.h"
 
 namespace xce::consensus {
 namespace {

@@ -17,7 +17,7 @@
 #include <string_view>
 
 #include "controller/consensus/peers/transport.h"
-#include "libxce/net/frame.h"
+#include "common/net/frame.h"
 
 namespace xce::consensus {
 

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "controller/consensus/peers/uv_handle.h"
-#include "libxce/net/address.h"
-#include "libxce/net/frame.h"
+#include "common/net/address.h"
+#include "common/net/frame.h"
 
 namespace xce::consensus {
 namespace {

@@ -16,8 +16,8 @@
 
 #include "controller/consensus/peers/peer_links.h"
 #include "controller/consensus/peers/transport.h"
-#include "libxce/net/names.h"
-#include "libxce/net/tls.h"
+#include "common/net/names.h"
+#include "common/net/tls.h"
 
 namespace xce::consensus {
 

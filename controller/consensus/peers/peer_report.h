@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "libxce/model/reply.h"
+#include "model/types/reply.h"
 
 namespace xce::consensus {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "controller/consensus/peers/transport.h"
-#include "libxce/net/frame.h"
+#include "common/net/frame.h"
 
 namespace xce::consensus {
 

@@ -7,8 +7,8 @@
 #include <chrono>
 
 #include "controller/consensus/snapshots/backup_format.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/service.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/service.h"
 
 namespace xce::consensus {
 

@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/base/crc32c.h"
+#include "common/base/crc32c.h"
 
 namespace xce::consensus {
 namespace {

@@ -8,9 +8,9 @@
 #include "absl/time/time.h"
 #include "controller/service/access/audit_match.h"
 #include "controller/service/access/audit_values.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/codes/site.h"
-#include "libxce/configuration/records.h"
+#include "common/base/json_parse.h"
+#include "model/codes/site.h"
+#include "model/configuration/records.h"
 #include "xce/errnox.h"
 
 namespace xce::service {

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "controller/service/request.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 struct Changes;

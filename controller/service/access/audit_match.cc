@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "libxce/base/json_parse.h"
-#include "libxce/json/json.h"
+#include "common/base/json_parse.h"
+#include "model/json/json.h"
 
 namespace xce::service {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "libxce/model/access.h"
-#include "libxce/model/types.h"
+#include "model/types/access.h"
+#include "model/types/types.h"
 
 namespace xce::service {
 

@@ -9,9 +9,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "controller/state/tables/limit_table.h"
-#include "libxce/json/json.h"
-#include "libxce/model/compatibility.h"
-#include "libxce/wire/redaction.h"
+#include "model/json/json.h"
+#include "model/types/compatibility.h"
+#include "model/wire/redaction.h"
 
 namespace xce::service {
 namespace {

@@ -1,6 +1,6 @@
 #include "controller/service/access/host_credentials.h"
 
-#include "libxce/codes/pools.h"
+#include "model/codes/pools.h"
 
 namespace xce::service {
 

@@ -14,7 +14,7 @@
 
 #include "controller/client_port/certificate.h"
 #include "controller/service/testing/fake_replica.h"
-#include "libxce/configuration/pool_rules.h"
+#include "model/configuration/pool_rules.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "controller/state/state.h"
-#include "libxce/codes/ledger.h"
-#include "libxce/codes/pools.h"
-#include "libxce/codes/service.h"
+#include "model/codes/ledger.h"
+#include "model/codes/pools.h"
+#include "model/codes/service.h"
 
 namespace xce::service {
 

@@ -4,9 +4,9 @@
 
 #include "controller/service/request.h"
 #include "controller/state/state.h"
-#include "libxce/model/coded_text.h"
-#include "libxce/model/command.h"
-#include "libxce/model/host_names.h"
+#include "model/types/coded_text.h"
+#include "model/types/command.h"
+#include "model/types/host_names.h"
 
 namespace xce::service {
 
@@ -16,7 +16,7 @@ bool may_ask(Role role, OpCode ask, CodedText* why);
 // owner, an administrator, and workers of hosts that the job has or had. Not the scheduler.
 bool may_see(const Job& job, const Identity& who);
 // Whether this caller may make such a change, as far as that can be told without the state: see
-// libxce/access/roles.h. Otherwise *why says who may.
+// model/access/roles.h. Otherwise *why says who may.
 bool may_change(const Identity& who, const Op& op, CodedText* why);
 // Why the host that signed this user's proxy certificate is not trusted for this user. "": it is
 // trusted, or there is no proxy certificate. A worker is trusted if it is one of `login_hosts`, or

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "controller/service/testing/fake_replica.h"
-#include "libxce/base/version.h"
-#include "libxce/schema/client.capnp.h"
+#include "common/base/version.h"
+#include "model/schema/client.capnp.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/coded_text.h"
-#include "libxce/model/reply.h"
+#include "model/types/coded_text.h"
+#include "model/types/reply.h"
 
 namespace xce::service {
 

@@ -12,9 +12,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/service/testing/fake_replica.h"
-#include "libxce/base/check.h"
+#include "common/base/check.h"
 #include "libxce/client/context_link.h"
-#include "libxce/codes/alarms.h"
+#include "model/codes/alarms.h"
 
 namespace xce::service::testing {
 namespace {

@@ -3,9 +3,9 @@
 #include <string>
 #include <utility>
 
-#include "libxce/base/crc32c.h"
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/service.h"
+#include "common/base/crc32c.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/service.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

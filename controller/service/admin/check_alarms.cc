@@ -1,7 +1,7 @@
 #include "controller/service/admin/check_alarms.h"
 
 #include "absl/strings/str_cat.h"
-#include "libxce/codes/alarms.h"
+#include "model/codes/alarms.h"
 
 namespace xce::service {
 namespace {

@@ -1,4 +1,4 @@
-// Turns failed checks (libxce/base/check.h) into alarms: those of this controller, and those that
+// Turns failed checks (common/base/check.h) into alarms: those of this controller, and those that
 // workers and schedulers report in their hellos. Thread: the consensus thread.
 #ifndef XCE_CONTROLLER_SERVICE_ADMIN_CHECK_ALARMS_H_
 #define XCE_CONTROLLER_SERVICE_ADMIN_CHECK_ALARMS_H_

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/codes/coded_status.h"
-#include "libxce/codes/service.h"
+#include "model/codes/coded_status.h"
+#include "model/codes/service.h"
 #include "spdlog/spdlog.h"
 #include "xce/config.h"
 

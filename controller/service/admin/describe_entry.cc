@@ -4,9 +4,9 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/model/command.h"
-#include "libxce/model/size.h"
-#include "libxce/wire/codec.h"
+#include "model/types/command.h"
+#include "model/types/size.h"
+#include "model/wire/codec.h"
 
 namespace xce::service {
 namespace {

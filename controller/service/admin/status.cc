@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/service/writes/cluster_identity.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 #include "xce/config.h"
 
 namespace xce::service {

@@ -14,8 +14,8 @@
 #include "controller/consensus/replica.h"
 #include "controller/service/answer.h"
 #include "controller/service/request.h"
-#include "libxce/base/histogram.h"
-#include "libxce/model/types.h"
+#include "common/base/histogram.h"
+#include "model/types/types.h"
 
 namespace xce::service {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "controller/state/compat/rules.h"
-#include "libxce/client/worker_search.h"
-#include "libxce/model/gpu_devices.h"
+#include "libxce/failover/worker_search.h"
+#include "model/types/gpu_devices.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

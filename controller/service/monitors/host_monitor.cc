@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "libxce/model/gpu_devices.h"
+#include "model/types/gpu_devices.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "controller/state/compat/rules.h"
-#include "libxce/model/host_choice.h"
+#include "model/types/host_choice.h"
 
 namespace xce::service {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "controller/state/gpu_testutil.h"
-#include "libxce/codes/gpu_usage.h"
+#include "model/codes/gpu_usage.h"
 
 namespace xce::service {
 namespace {

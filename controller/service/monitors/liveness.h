@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::service {
 

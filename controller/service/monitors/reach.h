@@ -17,7 +17,7 @@
 #include <string>
 
 #include "absl/container/btree_map.h"
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::service {
 

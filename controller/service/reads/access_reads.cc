@@ -7,8 +7,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/access/roles.h"
-#include "libxce/model/size.h"
+#include "model/access/roles.h"
+#include "model/types/size.h"
 
 namespace xce::service {
 

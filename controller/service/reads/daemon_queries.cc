@@ -7,9 +7,9 @@
 #include "controller/service/access/rights.h"
 #include "controller/service/reads/dry_runs.h"
 #include "controller/service/time/state_time.h"
-#include "libxce/codes/access.h"
-#include "libxce/codes/service.h"
-#include "libxce/model/job_output.h"
+#include "model/codes/access.h"
+#include "model/codes/service.h"
+#include "model/types/job_output.h"
 #include "xce/config.h"
 
 namespace xce::service {

@@ -8,13 +8,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "controller/service/writes/host_list_limits.h"
-#include "libxce/codes/access.h"
-#include "libxce/codes/code.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/codes/site.h"
-#include "libxce/json/trial_job.h"
-#include "libxce/model/job_queues.h"
+#include "model/codes/access.h"
+#include "model/codes/code.h"
+#include "model/codes/jobs.h"
+#include "model/codes/scheduler.h"
+#include "model/codes/site.h"
+#include "model/json/trial_job.h"
+#include "model/types/job_queues.h"
 
 namespace xce::service {
 namespace {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "controller/state/attempts_testutil.h"
-#include "libxce/json/trial_job.h"
+#include "model/json/trial_job.h"
 
 namespace xce::service {
 namespace {

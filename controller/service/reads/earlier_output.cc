@@ -1,10 +1,10 @@
 #include "controller/service/reads/earlier_output.h"
 
 #include "controller/state/compat/rules.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/service.h"
-#include "libxce/model/daemon_release.h"
-#include "libxce/model/job_output.h"
+#include "model/codes/jobs.h"
+#include "model/codes/service.h"
+#include "model/types/daemon_release.h"
+#include "model/types/job_output.h"
 
 namespace xce::service {
 

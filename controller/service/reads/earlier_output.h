@@ -3,7 +3,7 @@
 #define XCE_CONTROLLER_SERVICE_READS_EARLIER_OUTPUT_H_
 
 #include "controller/state/state.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

@@ -9,7 +9,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/types/span.h"
 #include "controller/service/request.h"
-#include "libxce/model/event.h"
+#include "model/types/event.h"
 
 namespace xce::service {
 

@@ -12,9 +12,9 @@
 #include "absl/strings/str_split.h"
 #include "controller/service/access/caller_roles.h"
 #include "controller/state/compat/rules.h"
-#include "libxce/access/privacy.h"
-#include "libxce/codes/service.h"
-#include "libxce/model/size.h"
+#include "model/access/privacy.h"
+#include "model/codes/service.h"
+#include "model/types/size.h"
 
 namespace xce::service {
 namespace {

@@ -12,8 +12,8 @@
 #include "controller/service/reads/ledger_read.h"
 #include "controller/service/reads/site_reads.h"
 #include "controller/service/time/state_time.h"
-#include "libxce/codes/access.h"
-#include "libxce/codes/service.h"
+#include "model/codes/access.h"
+#include "model/codes/service.h"
 
 namespace xce::service {
 

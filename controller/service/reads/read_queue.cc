@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "libxce/codes/service.h"
+#include "model/codes/service.h"
 #include "xce/errnox.h"
 
 namespace xce::service {

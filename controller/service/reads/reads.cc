@@ -11,10 +11,10 @@
 #include "controller/push/job_digest.h"
 #include "controller/service/access/caller_roles.h"
 #include "controller/service/access/rights.h"
-#include "libxce/access/privacy.h"
-#include "libxce/codes/service.h"
-#include "libxce/model/size.h"
-#include "libxce/wire/redaction.h"
+#include "model/access/privacy.h"
+#include "model/codes/service.h"
+#include "model/types/size.h"
+#include "model/wire/redaction.h"
 
 namespace xce::service {
 namespace {

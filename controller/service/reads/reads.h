@@ -11,7 +11,7 @@
 #include "controller/service/answer.h"
 #include "controller/service/request.h"
 #include "controller/state/state.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

@@ -13,7 +13,7 @@
 #include "controller/state/compat/rules.h"
 #include "controller/state/snapshot.h"
 #include "controller/state/state.h"
-#include "libxce/net/frame.h"
+#include "common/net/frame.h"
 
 namespace xce::service {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
-#include "libxce/codes/service.h"
-#include "libxce/model/size.h"
+#include "model/codes/service.h"
+#include "model/types/size.h"
 
 namespace xce::service {
 namespace {

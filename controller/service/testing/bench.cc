@@ -12,9 +12,9 @@
 #include "controller/history/record.h"
 #include "controller/saved_state/saved_check.h"
 #include "controller/saved_state/state_codec.h"
-#include "libxce/base/version.h"
-#include "libxce/net/frame.h"
-#include "libxce/wire/codec.h"
+#include "common/base/version.h"
+#include "common/net/frame.h"
+#include "model/wire/codec.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

@@ -22,7 +22,7 @@
 #include "controller/service/testing/cost.h"
 #include "controller/service/testing/fake_replica.h"
 #include "controller/state/state.h"
-#include "libxce/schema/client.capnp.h"
+#include "model/schema/client.capnp.h"
 
 namespace xce::service::testing {
 

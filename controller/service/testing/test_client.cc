@@ -10,7 +10,7 @@
 #include <random>
 #include <utility>
 
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 
 namespace xce::service::testing {
 namespace {

@@ -14,10 +14,10 @@
 #include <string_view>
 #include <vector>
 
-#include "libxce/model/types.h"
-#include "libxce/net/frame.h"
-#include "libxce/net/tls.h"
-#include "libxce/schema/client.capnp.h"
+#include "model/types/types.h"
+#include "common/net/frame.h"
+#include "common/net/tls.h"
+#include "model/schema/client.capnp.h"
 
 namespace xce::service::testing {
 

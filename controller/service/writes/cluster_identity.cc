@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "controller/state/compat/rules.h"
 #include "controller/state/restore.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/restores.h"
-#include "libxce/codes/site.h"
+#include "model/codes/jobs.h"
+#include "model/codes/restores.h"
+#include "model/codes/site.h"
 
 namespace xce::service {
 namespace {

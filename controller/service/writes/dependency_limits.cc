@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <variant>
 
-#include "libxce/codes/service.h"
-#include "libxce/model/size.h"
+#include "model/codes/service.h"
+#include "model/types/size.h"
 
 namespace xce::service {
 namespace {

@@ -1,13 +1,13 @@
 // Limits on requests that list many dependencies. The decoder bounds the list itself
-// (libxce/wire/by_fields.h). PURE.
+// (model/wire/by_fields.h). PURE.
 #ifndef XCE_CONTROLLER_SERVICE_WRITES_DEPENDENCY_LIMITS_H_
 #define XCE_CONTROLLER_SERVICE_WRITES_DEPENDENCY_LIMITS_H_
 
 #include <cstddef>
 
 #include "controller/state/state.h"
-#include "libxce/model/coded_text.h"
-#include "libxce/model/command.h"
+#include "model/types/coded_text.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

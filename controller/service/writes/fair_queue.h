@@ -15,7 +15,7 @@
 #include <tuple>
 #include <utility>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

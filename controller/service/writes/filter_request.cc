@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "controller/state/operations/commands/control.h"
-#include "libxce/model/size.h"
-#include "libxce/wire/codec.h"
+#include "model/types/size.h"
+#include "model/wire/codec.h"
 
 namespace xce::service {
 namespace {

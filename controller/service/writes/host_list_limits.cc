@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "controller/state/tables/bounds.h"
-#include "libxce/codes/bounded_work.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/topology_check.h"
-#include "libxce/model/host_list_bounds.h"
+#include "model/codes/bounded_work.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/topology_check.h"
+#include "model/types/host_list_bounds.h"
 
 namespace xce::service {
 namespace {

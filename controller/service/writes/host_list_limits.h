@@ -5,7 +5,7 @@
 
 #include <functional>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

@@ -7,7 +7,7 @@
 
 #include "controller/service/writes/dependency_limits.h"
 #include "controller/state/compat/rules.h"
-#include "libxce/accounting/inheritance.h"
+#include "model/accounting/inheritance.h"
 
 namespace xce::service {
 namespace {

@@ -4,9 +4,9 @@
 #define XCE_CONTROLLER_SERVICE_WRITES_SCHEDULER_RELEASE_H_
 
 #include "controller/state/state.h"
-#include "libxce/base/version.h"
-#include "libxce/model/command.h"
-#include "libxce/model/daemon_release.h"
+#include "common/base/version.h"
+#include "model/types/command.h"
+#include "model/types/daemon_release.h"
 
 namespace xce::service {
 

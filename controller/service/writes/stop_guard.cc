@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/codes/restores.h"
+#include "model/codes/restores.h"
 
 namespace xce::service {
 namespace {

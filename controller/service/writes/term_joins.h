@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <set>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

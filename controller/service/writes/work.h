@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "controller/state/state.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

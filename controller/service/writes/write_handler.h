@@ -19,7 +19,7 @@
 #include "controller/service/time/timekeeper.h"
 #include "controller/service/writes/writes.h"
 #include "controller/state/state.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 
 namespace xce::service {
 

@@ -4,8 +4,8 @@
 #include <memory>
 #include <utility>
 
-#include "libxce/model/size.h"
-#include "libxce/wire/codec.h"
+#include "model/types/size.h"
+#include "model/wire/codec.h"
 
 namespace xce::service {
 namespace {

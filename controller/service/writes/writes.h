@@ -14,9 +14,9 @@
 #include "controller/consensus/replica.h"
 #include "controller/service/request.h"
 #include "controller/service/writes/fair_queue.h"
-#include "libxce/base/histogram.h"
-#include "libxce/base/version.h"
-#include "libxce/model/command.h"
+#include "common/base/histogram.h"
+#include "common/base/version.h"
+#include "model/types/command.h"
 
 namespace xce::service {
 

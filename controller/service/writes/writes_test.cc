@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "controller/service/testing/fake_replica.h"
-#include "libxce/wire/codec.h"
+#include "model/wire/codec.h"
 
 namespace xce::service::testing {
 namespace {

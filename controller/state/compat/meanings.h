@@ -1,10 +1,10 @@
-// The cluster's compatibility setting (libxce/model/compatibility.h), and the value that applies to
+// The cluster's compatibility setting (model/types/compatibility.h), and the value that applies to
 // records from before 0.6. Those records are not rewritten, because there may be millions. PURE.
 #ifndef XCE_CONTROLLER_STATE_COMPAT_MEANINGS_H_
 #define XCE_CONTROLLER_STATE_COMPAT_MEANINGS_H_
 
-#include "libxce/base/version.h"
-#include "libxce/model/compatibility.h"
+#include "common/base/version.h"
+#include "model/types/compatibility.h"
 
 namespace xce::state {
 

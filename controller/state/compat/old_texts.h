@@ -1,5 +1,5 @@
 // Reasons as releases 0.1 to 0.4 worded them, where their rules depend on the text. These phrases
-// are frozen, so that rewording a row of libxce/codes cannot change the state. The rules cannot
+// are frozen, so that rewording a row of model/codes cannot change the state. The rules cannot
 // use codes instead: a replica that stored a reason under an older release has none. PURE.
 #ifndef XCE_CONTROLLER_STATE_COMPAT_OLD_TEXTS_H_
 #define XCE_CONTROLLER_STATE_COMPAT_OLD_TEXTS_H_

@@ -16,9 +16,9 @@
 #include <string_view>
 #include <vector>
 
-#include "libxce/base/hash.h"
-#include "libxce/base/version.h"
-#include "libxce/model/job.h"
+#include "common/base/hash.h"
+#include "common/base/version.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

@@ -6,8 +6,8 @@
 
 #include <cstddef>
 
-#include "libxce/base/version.h"
-#include "libxce/model/command.h"
+#include "common/base/version.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 
@@ -139,13 +139,13 @@ inline constexpr Rule kOutputStart{kVersion05};
 inline constexpr Rule kEarlierOutput{kVersion06};
 // Steps are compared with the limits apart from jobs.
 inline constexpr Rule kOwnLimitsOfSteps{kVersion05};
-// No job gets a host whose worker would ignore its options (libxce/model/daemon_release.h).
+// No job gets a host whose worker would ignore its options (model/types/daemon_release.h).
 inline constexpr Rule kWorkerReleases{kVersion05};
 // An attempt with a step that ended under 0.3 does not add its steps to its usage.
 inline constexpr Rule kKeepUsageOf03{kVersion05};
 // The length of a message and the text of a reason affect nothing but texts.
 inline constexpr Rule kWordingIsFree{kVersion05};
-// A step is one record (step_record.h) with packed lists (libxce/model/packed_step.h). Waiting steps
+// A step is one record (step_record.h) with packed lists (model/types/packed_step.h). Waiting steps
 // start once per entry, and a job with many hosts may have more rows of steps.
 inline constexpr Rule kStepRecords{kVersion05};
 // The scheduler chooses a job's devices, and may give it a fraction of a GPU.
@@ -188,7 +188,7 @@ inline constexpr Rule kSlurmRelease{kVersion06};
 // A job pays for what it blocks, and for fractions of GPUs. New limits count in the same way.
 // A QOS counts the jobs of all its queues together.
 inline constexpr Rule kFootprints{kVersion06};
-// Whether a job fits is decided as in the scheduler (libxce/fit/host_need.h).
+// Whether a job fits is decided as in the scheduler (model/fit/host_need.h).
 inline constexpr Rule kSharedFit{kVersion06};
 // Any job loses its place in the queue when it is requeued on request.
 // It is also checked for groups, and loses a raised priority, as does a recurring job's next run.

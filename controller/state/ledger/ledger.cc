@@ -6,8 +6,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
-#include "libxce/base/check.h"
-#include "libxce/base/hash.h"
+#include "common/base/check.h"
+#include "common/base/hash.h"
 
 namespace xce::state {
 namespace {

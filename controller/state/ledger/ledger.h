@@ -14,9 +14,9 @@
 
 #include "controller/state/ledger/periods.h"
 #include "controller/state/ledger/series.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/base/check.h"
-#include "libxce/model/ledger.h"
+#include "model/accounting/budget.h"
+#include "common/base/check.h"
+#include "model/types/ledger.h"
 
 namespace xce::state {
 

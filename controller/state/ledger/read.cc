@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/access/privacy.h"
+#include "model/access/privacy.h"
 
 namespace xce::state {
 namespace {

@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "controller/state/ledger/ledger.h"
-#include "libxce/model/access.h"
-#include "libxce/model/ledger.h"
+#include "model/types/access.h"
+#include "model/types/ledger.h"
 
 namespace xce::state {
 

@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "absl/numeric/int128.h"
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 
 namespace xce::state {
 namespace {

@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/gpu_fractions.h"
-#include "libxce/model/pauses.h"
-#include "libxce/model/size.h"
+#include "model/fit/parts.h"
+#include "model/types/gpu_fractions.h"
+#include "model/types/pauses.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
-#include "libxce/configuration/records.h"
-#include "libxce/model/size.h"
+#include "model/configuration/records.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/container/btree_map.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/model/reply.h"
+#include "model/types/reply.h"
 
 namespace xce::state {
 

@@ -8,10 +8,10 @@
 #include <optional>
 #include <vector>
 
-#include "libxce/base/hash.h"
-#include "libxce/base/state_digest.h"
-#include "libxce/model/command.h"
-#include "libxce/model/event.h"
+#include "common/base/hash.h"
+#include "common/base/state_digest.h"
+#include "model/types/command.h"
+#include "model/types/event.h"
 
 namespace xce::state {
 

@@ -1,4 +1,4 @@
-// Hashes values by their lists of fields (libxce/model/fields.h). It finds replicas that differ by
+// Hashes values by their lists of fields (model/types/fields.h). It finds replicas that differ by
 // mistake, and is not meant against an adversary. PURE.
 #ifndef XCE_CONTROLLER_STATE_QUERIES_FIELD_HASH_H_
 #define XCE_CONTROLLER_STATE_QUERIES_FIELD_HASH_H_
@@ -11,8 +11,8 @@
 #include <type_traits>
 #include <vector>
 
-#include "libxce/base/hash.h"
-#include "libxce/model/fields.h"
+#include "common/base/hash.h"
+#include "model/types/fields.h"
 
 namespace xce::state {
 

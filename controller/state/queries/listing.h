@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

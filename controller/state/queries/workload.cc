@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "controller/state/tables/tables.h"
-#include "libxce/model/host_choice.h"
+#include "model/types/host_choice.h"
 
 namespace xce::state {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "libxce/model/reply.h"
+#include "model/types/reply.h"
 
 namespace xce::state {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "libxce/model/attempt_numbers.h"
+#include "model/types/attempt_numbers.h"
 
 namespace xce::state {
 

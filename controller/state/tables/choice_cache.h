@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "libxce/model/host_choice.h"
+#include "model/types/host_choice.h"
 
 namespace xce::state {
 

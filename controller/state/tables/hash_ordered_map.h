@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "libxce/base/hash.h"
+#include "common/base/hash.h"
 
 namespace xce::state {
 

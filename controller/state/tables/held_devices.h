@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/allocation.h"
+#include "model/types/allocation.h"
 
 namespace xce::state {
 

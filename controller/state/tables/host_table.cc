@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "controller/state/compat/rules.h"
-#include "libxce/base/check.h"
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/gpu_fractions.h"
+#include "common/base/check.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::state {
 namespace {

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "controller/state/tables/held_devices.h"
-#include "libxce/base/version.h"
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
+#include "common/base/version.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 
@@ -75,7 +75,7 @@ class HostTable {
 // A host's resources of one name are told apart up to this many (gpus are, licences need not be).
 inline constexpr uint32_t kMaxIndexed = 1024;
 // Kinds of resources that a host's jobs hold. A host may rename what it has while they do; the wire
-// takes no more than this (libxce/wire/codec.cc).
+// takes no more than this (model/wire/codec.cc).
 inline constexpr size_t kMaxKindsInUse = 1024;
 
 uint32_t count_of(const std::vector<Gres>& gres, const std::string& name);

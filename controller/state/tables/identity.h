@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "libxce/access/roles.h"
-#include "libxce/model/command.h"
+#include "model/access/roles.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

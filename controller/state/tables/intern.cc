@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "libxce/base/hash.h"
+#include "common/base/hash.h"
 
 namespace xce::state {
 namespace {

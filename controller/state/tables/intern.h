@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "absl/container/btree_map.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "libxce/model/pauses.h"
+#include "model/types/pauses.h"
 
 namespace xce::state {
 

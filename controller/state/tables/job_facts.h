@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string>
 
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

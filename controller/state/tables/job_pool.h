@@ -9,7 +9,7 @@
 #include <memory>
 #include <set>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

@@ -6,14 +6,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/tables/policy_table.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/base/check.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/attempts.h"
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/model/size.h"
-#include "libxce/sheet/sheet_rows.h"
+#include "model/accounting/inheritance.h"
+#include "common/base/check.h"
+#include "model/fit/parts.h"
+#include "model/types/attempts.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/job_queues.h"
+#include "model/types/size.h"
+#include "submission/sheet/sheet_rows.h"
 
 namespace xce::state {
 namespace {

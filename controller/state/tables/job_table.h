@@ -21,8 +21,8 @@
 #include "controller/state/tables/job_pool.h"
 #include "controller/state/tables/limit_table.h"
 #include "controller/state/tables/step_record.h"
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

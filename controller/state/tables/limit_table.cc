@@ -2,9 +2,9 @@
 
 #include <iterator>
 
-#include "libxce/base/check.h"
-#include "libxce/model/packed_step.h"
-#include "libxce/model/size.h"
+#include "common/base/check.h"
+#include "model/types/packed_step.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

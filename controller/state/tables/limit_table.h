@@ -15,8 +15,8 @@
 #include <map>
 #include <string>
 
-#include "libxce/model/command.h"
-#include "libxce/model/job.h"
+#include "model/types/command.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "libxce/access/roles.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/topology_check.h"
-#include "libxce/model/host_names.h"
+#include "model/access/roles.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/topology_check.h"
+#include "model/types/host_names.h"
 
 namespace xce::state {
 

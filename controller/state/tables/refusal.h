@@ -4,13 +4,13 @@
 
 #include <utility>
 
-#include "libxce/codes/code.h"
-#include "libxce/model/command.h"
+#include "model/codes/code.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 
 // A result with the status and the Why of the code's row: refuse(code::kNoSuchQueue(name)).
-// `message` must come from a constant of libxce/codes.
+// `message` must come from a constant of model/codes.
 inline Result refuse(CodedText message) {
   const CodeRow& row = *find_code(message.code());
   Result result;

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "libxce/access/privacy.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/codes/access.h"
+#include "model/access/privacy.h"
+#include "model/accounting/inheritance.h"
+#include "model/codes/access.h"
 
 namespace xce::state {
 namespace {

@@ -5,8 +5,8 @@
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/tables/identity.h"
 #include "controller/state/tables/refusal.h"
-#include "libxce/codes/site.h"
-#include "libxce/model/size.h"
+#include "model/codes/site.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 

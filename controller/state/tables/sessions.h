@@ -34,7 +34,7 @@
 #include <string_view>
 #include <utility>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

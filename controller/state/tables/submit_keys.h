@@ -15,8 +15,8 @@
 #include <utility>
 
 #include "controller/state/tables/hash_ordered_map.h"
-#include "libxce/base/hash.h"
-#include "libxce/model/job.h"
+#include "common/base/hash.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

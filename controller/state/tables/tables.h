@@ -82,7 +82,7 @@ struct Tables {
     if (on_progress) on_progress();
   }
   bool follows(Rule rule) const { return rule.holds_at(version); }
-  // As in libxce/model/compatibility.h, for a job or a reservation of any release.
+  // As in model/types/compatibility.h, for a job or a reservation of any release.
   template <typename Record>
   bool follows_04(const Record& record) const {
     const bool is_set = record.compatibility != Compatibility::kUnset;

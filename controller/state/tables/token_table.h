@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "libxce/model/access.h"
+#include "model/types/access.h"
 
 namespace xce::state {
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::state {
 

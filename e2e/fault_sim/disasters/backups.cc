@@ -10,8 +10,8 @@
 #include "controller/consensus/snapshots/backup_file.h"
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/restore.h"
-#include "libxce/base/status_macros.h"
-#include "libxce/base/unique_fd.h"
+#include "common/base/status_macros.h"
+#include "common/base/unique_fd.h"
 #include "libxce/client/operations.h"
 
 namespace xce::sim::disasters {

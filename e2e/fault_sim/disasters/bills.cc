@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 
 namespace xce::sim::disasters {
 namespace {

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/model/command.h"
-#include "libxce/model/job.h"
+#include "model/types/command.h"
+#include "model/types/job.h"
 
 namespace xce::sim::disasters {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sim::disasters {
 namespace {

@@ -7,7 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "e2e/fault_sim/disasters/process_checks.h"
 #include "libxce/client/operations.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sim::disasters {
 namespace {

@@ -9,8 +9,8 @@
 #include "e2e/fault_sim/disasters/programs.h"
 #include "e2e/fault_sim/disasters/tokens.h"
 #include "libxce/client/operations.h"
-#include "libxce/codes/site.h"
-#include "libxce/model/fields.h"
+#include "model/codes/site.h"
+#include "model/types/fields.h"
 
 namespace xce::sim::disasters {
 namespace {

@@ -14,7 +14,7 @@
 #include "e2e/fault_sim/os/clients.h"
 #include "e2e/fault_sim/os/clock.h"
 #include "e2e/fault_sim/world.h"
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::sim {
 

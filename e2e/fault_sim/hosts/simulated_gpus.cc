@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/gpu_fractions.h"
 #include "worker/lifecycle/gpu_obstacle.h"
 
 namespace xce::sim {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/host.h"
+#include "model/types/host.h"
 
 namespace xce::sim {
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "e2e/fault_sim/hosts/job_run.h"
-#include "libxce/codes/devices.h"
+#include "model/codes/devices.h"
 #include "worker/lifecycle/orders.h"
 #include "worker/lifecycle/prologs.h"
 

@@ -6,7 +6,7 @@
 
 #include "e2e/fault_sim/hosts/job_run.h"
 #include "e2e/fault_sim/hosts/simulated_job_host.h"
-#include "libxce/base/version.h"
+#include "common/base/version.h"
 #include "worker/agent/connector.h"
 #include "worker/agent/outbox.h"
 #include "worker/agent/reporter.h"

@@ -7,7 +7,7 @@
 #include "e2e/fault_sim/hosts/shared_host.h"
 #include "e2e/fault_sim/os/clients.h"
 #include "e2e/fault_sim/os/process.h"
-#include "libxce/model/push.h"
+#include "model/types/push.h"
 
 namespace xce::worker {
 class Connector;

@@ -6,9 +6,9 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/client/loop.h"
-#include "libxce/net/frame.h"
-#include "libxce/wire/codec.h"
+#include "libxce/failover/loop.h"
+#include "common/net/frame.h"
+#include "model/wire/codec.h"
 
 namespace xce::sim {
 namespace {

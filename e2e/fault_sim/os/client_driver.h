@@ -11,8 +11,8 @@
 
 #include "e2e/fault_sim/network.h"
 #include "e2e/fault_sim/os/process.h"
-#include "libxce/client/driver.h"
-#include "libxce/model/command.h"
+#include "libxce/failover/driver.h"
+#include "model/types/command.h"
 
 namespace xce::sim {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "libxce/client/loop.h"
+#include "libxce/failover/loop.h"
 
 namespace xce::sim {
 namespace {

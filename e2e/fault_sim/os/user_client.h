@@ -8,8 +8,8 @@
 #include <string>
 
 #include "e2e/fault_sim/os/clients.h"
-#include "libxce/client/driver.h"
-#include "libxce/schema/client.capnp.h"
+#include "libxce/failover/driver.h"
+#include "model/schema/client.capnp.h"
 
 namespace xce::sim {
 

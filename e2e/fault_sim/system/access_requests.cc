@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "e2e/fault_sim/groups.h"
 #include "e2e/fault_sim/system/requests.h"
-#include "libxce/accounting/quota.h"
+#include "model/accounting/quota.h"
 #include "libxce/client/access.h"
 
 namespace xce::sim {

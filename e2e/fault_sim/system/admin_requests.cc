@@ -10,9 +10,9 @@
 #include "e2e/fault_sim/system/racks.h"
 #include "e2e/fault_sim/system/reboot_checks.h"
 #include "e2e/fault_sim/system/requests.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/model/reservation.h"
+#include "model/accounting/inheritance.h"
+#include "model/accounting/quota.h"
+#include "model/types/reservation.h"
 
 namespace xce::sim {
 namespace {

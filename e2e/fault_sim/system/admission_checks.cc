@@ -5,12 +5,12 @@
 #include <set>
 
 #include "e2e/fault_sim/system/racks.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/compatibility.h"
-#include "libxce/model/job_queues.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
+#include "model/accounting/quota.h"
+#include "model/fit/parts.h"
+#include "model/types/compatibility.h"
+#include "model/types/job_queues.h"
 
 namespace xce::sim {
 namespace {

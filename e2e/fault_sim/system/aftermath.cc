@@ -6,7 +6,7 @@
 #include "e2e/fault_sim/system/pools.h"
 #include "e2e/fault_sim/system/racks.h"
 #include "e2e/fault_sim/system/requests.h"
-#include "libxce/model/compatibility.h"
+#include "model/types/compatibility.h"
 
 namespace xce::sim {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "e2e/fault_sim/system/pools.h"
 #include "e2e/fault_sim/system/racks.h"
-#include "libxce/configuration/pool_rules.h"
+#include "model/configuration/pool_rules.h"
 
 namespace xce::sim {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <variant>
 
-#include "libxce/codes/code.h"
-#include "libxce/wire/codec.h"
+#include "model/codes/code.h"
+#include "model/wire/codec.h"
 
 namespace xce::sim {
 namespace {

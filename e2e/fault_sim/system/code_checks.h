@@ -1,4 +1,4 @@
-// The rule "codes": every refusal and reason agrees with its row in libxce/codes.
+// The rule "codes": every refusal and reason agrees with its row in model/codes.
 #ifndef XCE_E2E_FAULT_SIM_SYSTEM_CODE_CHECKS_H_
 #define XCE_E2E_FAULT_SIM_SYSTEM_CODE_CHECKS_H_
 

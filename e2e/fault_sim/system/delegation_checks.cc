@@ -4,9 +4,9 @@
 #include <optional>
 
 #include "absl/algorithm/container.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/configuration/records.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/quota.h"
+#include "model/configuration/records.h"
 
 namespace xce::sim {
 namespace {

@@ -1,7 +1,7 @@
 #include "e2e/fault_sim/system/execution_checks.h"
 
 #include "e2e/fault_sim/system/job_maker.h"
-#include "libxce/model/compatibility.h"
+#include "model/types/compatibility.h"
 
 namespace xce::sim {
 namespace {

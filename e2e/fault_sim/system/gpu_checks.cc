@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "libxce/codes/devices.h"
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/codes/devices.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sim {
 namespace {

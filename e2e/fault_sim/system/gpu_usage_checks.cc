@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "libxce/codes/gpu_usage.h"
-#include "libxce/model/gpu_series.h"
+#include "model/codes/gpu_usage.h"
+#include "model/types/gpu_series.h"
 
 namespace xce::sim {
 namespace {

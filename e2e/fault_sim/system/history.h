@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::sim {
 

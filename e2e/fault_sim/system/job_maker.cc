@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "e2e/fault_sim/system/racks.h"
-#include "libxce/model/gpu_fractions.h"
-#include "libxce/model/rack_rules.h"
+#include "model/types/gpu_fractions.h"
+#include "model/types/rack_rules.h"
 
 namespace xce::sim {
 namespace {

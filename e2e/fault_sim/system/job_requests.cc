@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "e2e/fault_sim/system/job_maker.h"
 #include "e2e/fault_sim/system/requests.h"
-#include "libxce/model/job_queues.h"
+#include "model/types/job_queues.h"
 #include "xce/errnox.h"
 
 namespace xce::sim {

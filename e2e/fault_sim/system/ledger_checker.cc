@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "absl/strings/str_join.h"
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 
 namespace xce::sim {
 

@@ -11,12 +11,12 @@
 #include "e2e/fault_sim/system/gpu_checks.h"
 #include "e2e/fault_sim/system/job_maker.h"
 #include "e2e/fault_sim/system/outcome_checks.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/codes/gpu_usage.h"
-#include "libxce/model/compatibility.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/model/pauses.h"
-#include "libxce/model/reservation.h"
+#include "model/accounting/inheritance.h"
+#include "model/codes/gpu_usage.h"
+#include "model/types/compatibility.h"
+#include "model/types/job_queues.h"
+#include "model/types/pauses.h"
+#include "model/types/reservation.h"
 #include "xce/errnox.h"
 
 namespace xce::sim {

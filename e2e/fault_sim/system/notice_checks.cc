@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "libxce/codes/pools.h"
+#include "model/codes/pools.h"
 
 namespace xce::sim {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "e2e/fault_sim/system/admission_checks.h"
 #include "e2e/fault_sim/system/gpu_checks.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/attempts.h"
-#include "libxce/model/host_names.h"
+#include "model/fit/parts.h"
+#include "model/types/attempts.h"
+#include "model/types/host_names.h"
 
 namespace xce::sim {
 namespace {

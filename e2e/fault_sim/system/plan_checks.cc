@@ -11,7 +11,7 @@
 #include "e2e/planning/preemption_checks.h"
 #include "e2e/planning/reason_checks.h"
 #include "e2e/planning/start_checks.h"
-#include "libxce/codes/gpu_usage.h"
+#include "model/codes/gpu_usage.h"
 
 namespace xce::sim {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "e2e/fault_sim/system/admission_checks.h"
 #include "e2e/fault_sim/system/pools.h"
-#include "libxce/codes/pools.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/pool_spending.h"
+#include "model/codes/pools.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/pool_spending.h"
 
 namespace xce::sim {
 namespace {

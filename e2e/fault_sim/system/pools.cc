@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "e2e/fault_sim/system/racks.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/fit/parts.h"
+#include "model/configuration/pool_rules.h"
+#include "model/fit/parts.h"
 
 namespace xce::sim {
 namespace {

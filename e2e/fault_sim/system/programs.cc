@@ -10,7 +10,7 @@
 #include "e2e/fault_sim/system/gpu_checks.h"
 #include "e2e/fault_sim/system/job_maker.h"
 #include "e2e/fault_sim/system/requests.h"
-#include "libxce/codes/steps.h"
+#include "model/codes/steps.h"
 
 namespace xce::sim {
 namespace {

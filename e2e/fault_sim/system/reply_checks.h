@@ -9,7 +9,7 @@
 #include "e2e/fault_sim/os/client_driver.h"
 #include "e2e/fault_sim/system/scene.h"
 #include "e2e/fault_sim/system/token_checks.h"
-#include "libxce/schema/client.capnp.h"
+#include "model/schema/client.capnp.h"
 
 namespace xce::sim {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::sim {
 

@@ -12,7 +12,7 @@
 #include "controller/service/request.h"
 #include "e2e/fault_sim/system/host_faults.h"
 #include "e2e/fault_sim/system/scene.h"
-#include "libxce/fit/parts.h"
+#include "model/fit/parts.h"
 
 namespace xce::sim {
 

@@ -8,8 +8,8 @@
 
 #include "absl/algorithm/container.h"
 #include "e2e/fault_sim/system/pools.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/codes/pools.h"
+#include "model/accounting/budget.h"
+#include "model/codes/pools.h"
 
 namespace xce::sim {
 namespace {

@@ -12,8 +12,8 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "libxce/net/frame.h"
-#include "libxce/wire/codec.h"
+#include "common/net/frame.h"
+#include "model/wire/codec.h"
 
 namespace xce::client {
 namespace {

@@ -15,8 +15,8 @@
 #include <thread>
 #include <vector>
 
-#include "libxce/model/coded_text.h"
-#include "libxce/schema/client.capnp.h"
+#include "model/types/coded_text.h"
+#include "model/schema/client.capnp.h"
 
 namespace xce::client {
 

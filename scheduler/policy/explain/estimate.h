@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "libxce/model/request.h"
+#include "model/types/request.h"
 #include "scheduler/policy/explain/forward_run.h"
 
 namespace xce::sched {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/codes/scheduler.h"
+#include "model/codes/scheduler.h"
 
 namespace xce::sched {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "libxce/model/coded_text.h"
+#include "model/types/coded_text.h"
 #include "scheduler/policy/round/candidate.h"
 #include "scheduler/policy/view/view.h"
 

@@ -5,10 +5,10 @@
 #include <map>
 #include <optional>
 
-#include "libxce/codes/pools.h"
-#include "libxce/codes/scheduler.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/pool_spending.h"
+#include "model/codes/pools.h"
+#include "model/codes/scheduler.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/pool_spending.h"
 #include "scheduler/policy/explain/limit_reason.h"
 #include "scheduler/policy/view/part_queues.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "libxce/codes/placement.h"
+#include "model/codes/placement.h"
 #include "scheduler/policy/placement/selector.h"
 
 namespace xce::sched {

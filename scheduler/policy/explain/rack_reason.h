@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "libxce/model/coded_text.h"
+#include "model/types/coded_text.h"
 #include "scheduler/policy/hosts/host_pool.h"
 
 namespace xce::sched {

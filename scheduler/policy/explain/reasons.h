@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 #include "scheduler/policy/round/candidate.h"
 #include "scheduler/policy/round/round_limits.h"
 #include "scheduler/policy/view/view.h"

@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "libxce/codes/scheduler.h"
+#include "model/codes/scheduler.h"
 #include "scheduler/policy/policy_testutil.h"
 #include "scheduler/policy/round/order.h"
 

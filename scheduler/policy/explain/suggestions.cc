@@ -8,8 +8,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "libxce/accounting/queue_access.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/accounting/queue_access.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
 namespace {

@@ -4,8 +4,8 @@
 #include <map>
 #include <utility>
 
-#include "libxce/codes/pools.h"
-#include "libxce/codes/scheduler.h"
+#include "model/codes/pools.h"
+#include "model/codes/scheduler.h"
 #include "scheduler/policy/explain/pool_reason.h"
 #include "scheduler/policy/round/round.h"
 

@@ -5,7 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/container/inlined_vector.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "libxce/base/check.h"
-#include "libxce/base/hash.h"
-#include "libxce/model/gpu_fractions.h"
+#include "common/base/check.h"
+#include "common/base/hash.h"
+#include "model/types/gpu_fractions.h"
 #include "scheduler/policy/hosts/linked_gpus.h"
 
 namespace xce::sched {

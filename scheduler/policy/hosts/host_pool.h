@@ -19,9 +19,9 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/accounting/footprint.h"
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
+#include "model/accounting/footprint.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
 #include "scheduler/policy/hosts/gpu_mix.h"
 #include "scheduler/policy/hosts/host_reservation.h"
 #include "scheduler/policy/hosts/need.h"

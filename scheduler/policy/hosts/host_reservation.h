@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/reservation.h"
-#include "libxce/model/types.h"
+#include "model/types/reservation.h"
+#include "model/types/types.h"
 
 namespace xce::sched {
 

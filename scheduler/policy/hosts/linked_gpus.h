@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "libxce/model/hardware.h"
+#include "model/types/hardware.h"
 
 namespace xce::sched {
 

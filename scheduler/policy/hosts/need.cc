@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/host_names.h"
+#include "model/fit/parts.h"
+#include "model/types/host_names.h"
 
 namespace xce::sched {
 namespace {

@@ -11,11 +11,11 @@
 #include <tuple>
 #include <vector>
 
-#include "libxce/fit/host_need.h"
-#include "libxce/model/host.h"
-#include "libxce/model/host_choice.h"
-#include "libxce/model/job.h"
-#include "libxce/model/daemon_release.h"
+#include "model/fit/host_need.h"
+#include "model/types/host.h"
+#include "model/types/host_choice.h"
+#include "model/types/job.h"
+#include "model/types/daemon_release.h"
 #include "scheduler/policy/hosts/host_reservation.h"
 
 namespace xce::sched {
@@ -69,7 +69,7 @@ struct JudgedHosts {
   Index queues_index = 0;
 };
 
-// Equal hosts of a job with parts (libxce/fit/parts.h). A part with uneven tasks makes two of
+// Equal hosts of a job with parts (model/fit/parts.h). A part with uneven tasks makes two of
 // these, and equal neighbors in a heterogeneous job make one.
 struct Part {
   fit::HostNeed need;

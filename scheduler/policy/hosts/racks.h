@@ -1,4 +1,4 @@
-// The cluster's racks, and the groups that they form (libxce/model/rack_rules.h). PURE.
+// The cluster's racks, and the groups that they form (model/types/rack_rules.h). PURE.
 #ifndef XCE_SCHEDULER_POLICY_HOSTS_RACKS_H_
 #define XCE_SCHEDULER_POLICY_HOSTS_RACKS_H_
 
@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/rack_rules.h"
+#include "model/types/rack_rules.h"
 
 namespace xce::sched {
 

@@ -4,7 +4,7 @@
 #include <queue>
 #include <utility>
 
-#include "libxce/fit/contiguous.h"
+#include "model/fit/contiguous.h"
 
 namespace xce::sched {
 namespace {

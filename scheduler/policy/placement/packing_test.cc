@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/gpu_fractions.h"
 #include "scheduler/policy/policy_testutil.h"
 
 namespace xce::sched {

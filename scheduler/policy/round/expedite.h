@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/view/view.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
 

@@ -7,8 +7,8 @@
 #include <tuple>
 #include <utility>
 
-#include "libxce/accounting/quota.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/accounting/quota.h"
+#include "model/types/gpu_fractions.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/view/part_queues.h"
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "libxce/codes/order.h"
-#include "libxce/codes/scheduler.h"
+#include "model/codes/order.h"
+#include "model/codes/scheduler.h"
 
 namespace xce::sched {
 

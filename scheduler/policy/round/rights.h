@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "libxce/codes/code.h"
+#include "model/codes/code.h"
 #include "scheduler/policy/round/candidate.h"
 
 namespace xce::sched {

@@ -7,8 +7,8 @@
 #include <tuple>
 #include <utility>
 
-#include "libxce/accounting/inheritance.h"
-#include "libxce/model/policy.h"
+#include "model/accounting/inheritance.h"
+#include "model/types/policy.h"
 #include "scheduler/policy/shares/lookup_map.h"
 #include "scheduler/policy/shares/fair_share.h"
 

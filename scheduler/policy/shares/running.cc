@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "libxce/model/host_choice.h"
+#include "model/types/host_choice.h"
 
 namespace xce::sched {
 namespace {

@@ -9,12 +9,12 @@
 #include <string_view>
 #include <vector>
 
-#include "libxce/accounting/budget.h"
+#include "model/accounting/budget.h"
 #include "scheduler/policy/shares/accounts.h"
 
 namespace xce::sched {
 
-// Of the footprints of some jobs (libxce/accounting/footprint.h).
+// Of the footprints of some jobs (model/accounting/footprint.h).
 struct Sums {
   // Of a generic resource with all its types, in millionths.
   uint64_t ppm_of(std::string_view kind) const;

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/model/types.h"
+#include "model/types/types.h"
 #include "scheduler/policy/hosts/host_reservation.h"
 
 namespace xce::sched {

@@ -3,7 +3,7 @@
 #include <iterator>
 #include <utility>
 
-#include "libxce/codes/scheduler.h"
+#include "model/codes/scheduler.h"
 
 namespace xce::sched {
 

@@ -12,7 +12,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 #include "scheduler/policy/view/ranges.h"
 
 namespace xce::sched {

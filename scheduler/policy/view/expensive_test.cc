@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "libxce/wire/testing/expensive_texts.h"
+#include "model/wire/testing/expensive_texts.h"
 #include "scheduler/policy/policy_testutil.h"
 
 namespace xce::sched {

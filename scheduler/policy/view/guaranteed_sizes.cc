@@ -5,7 +5,7 @@
 #include <set>
 
 #include "absl/numeric/int128.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
 namespace {

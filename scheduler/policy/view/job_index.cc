@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "libxce/accounting/budget.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/accounting/budget.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
 namespace {

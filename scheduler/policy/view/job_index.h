@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "libxce/fit/time_limit.h"
-#include "libxce/model/job.h"
+#include "model/fit/time_limit.h"
+#include "model/types/job.h"
 #include "scheduler/policy/hosts/host_pool.h"
 #include "scheduler/policy/shares/fair_share.h"
 

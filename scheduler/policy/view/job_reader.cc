@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/base/hash.h"
-#include "libxce/model/compatibility.h"
-#include "libxce/model/gpu_fractions.h"
-#include "libxce/model/pauses.h"
-#include "libxce/model/precedence.h"
+#include "common/base/hash.h"
+#include "model/types/compatibility.h"
+#include "model/types/gpu_fractions.h"
+#include "model/types/pauses.h"
+#include "model/types/precedence.h"
 #include "scheduler/policy/view/restart_delay.h"
 
 namespace xce::sched {

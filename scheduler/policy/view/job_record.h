@@ -7,9 +7,9 @@
 #include <memory>
 #include <vector>
 
-#include "libxce/model/command.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/job.h"
+#include "model/types/command.h"
+#include "model/types/host_names.h"
+#include "model/types/job.h"
 #include "scheduler/policy/view/dependencies.h"
 #include "scheduler/policy/view/job_index.h"
 
@@ -41,7 +41,7 @@ struct Wording {
   bool has_task_count = false, has_max_nodes = false, has_min_cpus = false, has_task_gres = false;
 };
 
-// A job; or tasks of an array that wait and are alike (libxce/model/job.h). A task that starts has
+// A job; or tasks of an array that wait and are alike (model/types/job.h). A task that starts has
 // a record of its own.
 struct JobRecord {
   JobId id = 0;
@@ -90,7 +90,7 @@ struct JobRecord {
   bool preempted = false;        // for that reason
   bool singleton = false;        // waits for others of its name and user
   bool serial_tasks = false;     // and for the earlier tasks of its own array
-  bool follows_04 = false;       // see libxce/model/compatibility.h
+  bool follows_04 = false;       // see model/types/compatibility.h
   bool restarts = true;          // after a preemption
   bool loses_place = false;      // in the queue, by a preemption
   uint8_t preemptions = 0;       // of its earlier attempts, counted up to kManyPreemptions

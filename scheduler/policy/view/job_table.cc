@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "libxce/base/check.h"
+#include "common/base/check.h"
 #include "scheduler/policy/hosts/host_profile.h"
 
 namespace xce::sched {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "libxce/model/types.h"
+#include "model/types/types.h"
 
 namespace xce::sched {
 

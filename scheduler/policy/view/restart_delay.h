@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::sched {
 

@@ -4,9 +4,9 @@
 #include <iterator>
 #include <utility>
 
-#include "libxce/accounting/inheritance.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/accounting/inheritance.h"
+#include "model/configuration/pool_rules.h"
+#include "model/types/gpu_fractions.h"
 #include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/view/part_queues.h"
 #include "scheduler/policy/view/terms_cache.h"

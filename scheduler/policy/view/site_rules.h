@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/model/host.h"
-#include "libxce/model/policy.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/quota.h"
+#include "model/types/host.h"
+#include "model/types/policy.h"
 #include "scheduler/policy/hosts/host_pool.h"
 #include "scheduler/policy/shares/accounts.h"
 #include "scheduler/policy/view/job_index.h"

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/fit/containers.h"
-#include "libxce/fit/parts.h"
+#include "model/fit/containers.h"
+#include "model/fit/parts.h"
 
 namespace xce::sched {
 namespace {

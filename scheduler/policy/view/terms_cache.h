@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 #include "scheduler/policy/hosts/host_pool.h"
 
 namespace xce::sched {

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/base/check.h"
-#include "libxce/model/gpu_fractions.h"
+#include "common/base/check.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
 namespace {

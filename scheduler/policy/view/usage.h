@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "libxce/model/ledger.h"
+#include "model/types/ledger.h"
 #include "scheduler/policy/shares/fair_share.h"
 #include "scheduler/policy/shares/running.h"
 #include "scheduler/policy/view/guaranteed_sizes.h"

@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "libxce/model/command.h"
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
+#include "model/types/command.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
 #include "scheduler/policy/hosts/host_pool.h"
 #include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/shares/fair_tree.h"

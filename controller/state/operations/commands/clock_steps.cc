@@ -11,9 +11,9 @@
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/tokens.h"
-#include "libxce/calendar/calendar.h"
-#include "libxce/codes/gpu_usage.h"
-#include "libxce/configuration/pool_spending.h"
+#include "common/calendar/calendar.h"
+#include "model/codes/gpu_usage.h"
+#include "model/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {

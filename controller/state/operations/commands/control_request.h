@@ -11,8 +11,8 @@
 #include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/codes/bounded_work.h"
-#include "libxce/codes/code.h"
+#include "model/codes/bounded_work.h"
+#include "model/codes/code.h"
 
 namespace xce::state::controls {
 

@@ -19,12 +19,12 @@
 #include "controller/state/operations/site/locations.h"
 #include "controller/state/tables/job_facts.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/codes/data_loss.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/pools.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/configuration/topology_check.h"
-#include "libxce/model/size.h"
+#include "model/codes/data_loss.h"
+#include "model/codes/jobs.h"
+#include "model/codes/pools.h"
+#include "model/codes/reasons.h"
+#include "model/configuration/topology_check.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

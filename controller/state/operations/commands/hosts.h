@@ -15,8 +15,8 @@
 
 #include <cstddef>
 
-#include "libxce/model/command.h"
-#include "libxce/model/host.h"
+#include "model/types/command.h"
+#include "model/types/host.h"
 
 namespace xce::state {
 

@@ -14,10 +14,10 @@
 #include "controller/state/operations/site/host_charges.h"
 #include "controller/state/operations/site/locations.h"
 #include "controller/state/operations/site/pools.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/pools.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/pool_spending.h"
+#include "model/codes/jobs.h"
+#include "model/codes/pools.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {

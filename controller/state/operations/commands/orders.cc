@@ -12,9 +12,9 @@
 #include "controller/state/operations/jobs/pausing.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/several_queues.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/site.h"
+#include "model/codes/jobs.h"
+#include "model/codes/reasons.h"
+#include "model/codes/site.h"
 
 namespace xce::state::controls {
 namespace {

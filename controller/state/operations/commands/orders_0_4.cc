@@ -3,8 +3,8 @@
 #include "controller/state/operations/commands/orders.h"
 #include "controller/state/operations/jobs/attempts.h"
 #include "controller/state/operations/jobs/moves.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/reasons.h"
+#include "model/codes/jobs.h"
+#include "model/codes/reasons.h"
 
 namespace xce::state::controls {
 namespace release_0_4 {

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "libxce/codes/jobs.h"
+#include "model/codes/jobs.h"
 
 namespace xce::state {
 

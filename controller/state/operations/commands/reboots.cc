@@ -10,11 +10,11 @@
 #include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/pools.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/model/daemon_release.h"
-#include "libxce/model/host_names.h"
+#include "model/codes/jobs.h"
+#include "model/codes/pools.h"
+#include "model/codes/reasons.h"
+#include "model/types/daemon_release.h"
+#include "model/types/host_names.h"
 
 namespace xce::state {
 namespace {

@@ -11,8 +11,8 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_REBOOTS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_REBOOTS_H_
 
-#include "libxce/model/command.h"
-#include "libxce/model/host.h"
+#include "model/types/command.h"
+#include "model/types/host.h"
 
 namespace xce::state {
 

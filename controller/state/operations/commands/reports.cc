@@ -20,11 +20,11 @@
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/pools.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/restores.h"
-#include "libxce/codes/worker.h"
+#include "model/codes/jobs.h"
+#include "model/codes/pools.h"
+#include "model/codes/reasons.h"
+#include "model/codes/restores.h"
+#include "model/codes/worker.h"
 
 namespace xce::state {
 namespace {

@@ -26,10 +26,10 @@
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/tables/roles.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/job_queues.h"
-#include "libxce/model/daemon_release.h"
+#include "model/codes/jobs.h"
+#include "model/fit/parts.h"
+#include "model/types/job_queues.h"
+#include "model/types/daemon_release.h"
 #include "xce/errnox.h"
 
 namespace xce::state {

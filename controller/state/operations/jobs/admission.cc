@@ -12,10 +12,10 @@
 #include "controller/state/operations/jobs/several_queues.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/size.h"
+#include "model/codes/jobs.h"
+#include "model/codes/reasons.h"
+#include "model/fit/parts.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

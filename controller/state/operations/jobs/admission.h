@@ -20,7 +20,7 @@
 #include <cstdint>
 
 #include "controller/state/operations/jobs/queue_admission.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

@@ -10,9 +10,9 @@
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"
-#include "libxce/calendar/calendar.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/reasons.h"
+#include "common/calendar/calendar.h"
+#include "model/codes/jobs.h"
+#include "model/codes/reasons.h"
 
 namespace xce::state {
 namespace {

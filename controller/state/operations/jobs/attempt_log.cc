@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "libxce/model/precedence.h"
+#include "model/types/precedence.h"
 
 namespace xce::state {
 

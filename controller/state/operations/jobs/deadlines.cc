@@ -5,7 +5,7 @@
 
 #include "controller/state/operations/jobs/failed_tasks.h"
 #include "controller/state/operations/jobs/moves.h"
-#include "libxce/codes/reasons.h"
+#include "model/codes/reasons.h"
 
 namespace xce::state {
 namespace {

@@ -1,7 +1,7 @@
 #include "controller/state/operations/jobs/drains.h"
 
 #include "controller/state/operations/jobs/reasons.h"
-#include "libxce/codes/reasons.h"
+#include "model/codes/reasons.h"
 
 namespace xce::state {
 namespace {

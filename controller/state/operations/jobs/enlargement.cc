@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "controller/state/operations/jobs/job_shape.h"
-#include "libxce/fit/host_need.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/command.h"
-#include "libxce/model/job_queues.h"
+#include "model/fit/host_need.h"
+#include "model/fit/parts.h"
+#include "model/types/command.h"
+#include "model/types/job_queues.h"
 
 namespace xce::state {
 namespace {

@@ -9,8 +9,8 @@
 #include "controller/state/operations/jobs/pausing.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/charges.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/model/pauses.h"
+#include "model/codes/reasons.h"
+#include "model/types/pauses.h"
 
 namespace xce::state {
 namespace {

@@ -9,9 +9,9 @@
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/tables/roles.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/model/host_names.h"
-#include "libxce/model/reservation.h"
+#include "model/codes/jobs.h"
+#include "model/types/host_names.h"
+#include "model/types/reservation.h"
 
 namespace xce::state {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "libxce/fit/host_need.h"
+#include "model/fit/host_need.h"
 
 namespace xce::state {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "controller/state/operations/jobs/job_shape.h"
-#include "libxce/model/command.h"
-#include "libxce/model/host.h"
+#include "model/types/command.h"
+#include "model/types/host.h"
 
 namespace xce::state {
 

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "controller/state/operations/jobs/holds.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/site.h"
+#include "model/codes/reasons.h"
+#include "model/codes/site.h"
 
 namespace xce::state {
 

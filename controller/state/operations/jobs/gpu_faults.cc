@@ -8,9 +8,9 @@
 
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/stopping.h"
-#include "libxce/codes/devices.h"
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/codes/devices.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::state {
 namespace {

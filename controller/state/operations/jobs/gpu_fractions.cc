@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "controller/state/tables/refusal.h"
-#include "libxce/codes/fractions.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/codes/fractions.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::state {
 namespace {

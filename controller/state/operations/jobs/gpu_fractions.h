@@ -2,7 +2,7 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_GPU_FRACTIONS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_GPU_FRACTIONS_H_
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "libxce/model/gpu_devices.h"
-#include "libxce/model/gpu_fractions.h"
-#include "libxce/model/size.h"
+#include "model/types/gpu_devices.h"
+#include "model/types/gpu_fractions.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/stopping.h"
-#include "libxce/codes/gpu_usage.h"
-#include "libxce/model/gpu_series.h"
-#include "libxce/model/host_names.h"
+#include "model/codes/gpu_usage.h"
+#include "model/types/gpu_series.h"
+#include "model/types/host_names.h"
 
 namespace xce::state {
 namespace {

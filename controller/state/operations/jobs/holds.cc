@@ -7,7 +7,7 @@
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/reservations.h"
-#include "libxce/codes/reasons.h"
+#include "model/codes/reasons.h"
 
 namespace xce::state {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "controller/state/operations/jobs/job_shape.h"
 #include "controller/state/operations/site/possible_hosts.h"
-#include "libxce/model/host_choice.h"
+#include "model/types/host_choice.h"
 
 namespace xce::state {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "libxce/codes/gpu_usage.h"
-#include "libxce/model/host_choice.h"
+#include "model/codes/gpu_usage.h"
+#include "model/types/host_choice.h"
 
 namespace xce::state {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <cstdint>
 
-#include "libxce/fit/host_need.h"
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
+#include "model/fit/host_need.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "controller/state/operations/jobs/attempt_log.h"
-#include "libxce/model/pauses.h"
+#include "model/types/pauses.h"
 
 namespace xce::state {
 namespace {

@@ -20,8 +20,8 @@
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/steps.h"
+#include "model/codes/reasons.h"
+#include "model/codes/steps.h"
 
 namespace xce::state {
 namespace {

@@ -18,10 +18,10 @@
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
-#include "libxce/base/check.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/steps.h"
-#include "libxce/fit/parts.h"
+#include "common/base/check.h"
+#include "model/codes/reasons.h"
+#include "model/codes/steps.h"
+#include "model/fit/parts.h"
 
 namespace xce::state {
 namespace {

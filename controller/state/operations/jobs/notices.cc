@@ -6,7 +6,7 @@
 #include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/stopping.h"
-#include "libxce/codes/pools.h"
+#include "model/codes/pools.h"
 
 namespace xce::state {
 namespace {

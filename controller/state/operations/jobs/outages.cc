@@ -10,7 +10,7 @@
 #include "controller/state/operations/jobs/drains.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/stopping.h"
-#include "libxce/codes/reasons.h"
+#include "model/codes/reasons.h"
 
 namespace xce::state {
 namespace {

@@ -8,11 +8,11 @@
 
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/parts.h"
-#include "libxce/fit/part_queues.h"
-#include "libxce/fit/parts.h"
+#include "model/accounting/budget.h"
+#include "model/codes/jobs.h"
+#include "model/codes/parts.h"
+#include "model/fit/part_queues.h"
+#include "model/fit/parts.h"
 
 namespace xce::state {
 namespace {

@@ -10,7 +10,7 @@
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_PART_QUEUES_H_
 
 #include "controller/state/operations/jobs/queue_admission.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

@@ -2,7 +2,7 @@
 
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/site/charges.h"
-#include "libxce/model/pauses.h"
+#include "model/types/pauses.h"
 
 namespace xce::state {
 

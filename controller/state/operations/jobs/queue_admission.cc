@@ -11,11 +11,11 @@
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/fit/parts.h"
-#include "libxce/fit/time_limit.h"
-#include "libxce/layout/early_warning.h"
+#include "model/codes/jobs.h"
+#include "model/codes/reasons.h"
+#include "model/fit/parts.h"
+#include "model/fit/time_limit.h"
+#include "submission/layout/early_warning.h"
 
 namespace xce::state {
 namespace {

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

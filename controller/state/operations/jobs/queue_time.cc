@@ -4,7 +4,7 @@
 
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/fit/time_limit.h"
+#include "model/fit/time_limit.h"
 
 namespace xce::state {
 namespace {

@@ -2,7 +2,7 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_QUEUE_TIME_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_QUEUE_TIME_H_
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

@@ -12,10 +12,10 @@
 #include "controller/state/operations/jobs/host_search.h"
 #include "controller/state/operations/jobs/job_shape.h"
 #include "controller/state/operations/site/possible_hosts.h"
-#include "libxce/codes/racks.h"
-#include "libxce/model/host_choice.h"
-#include "libxce/model/rack_rules.h"
-#include "libxce/model/size.h"
+#include "model/codes/racks.h"
+#include "model/types/host_choice.h"
+#include "model/types/rack_rules.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

@@ -1,4 +1,4 @@
-// Applies the rules of libxce/model/rack_rules.h to submissions and placements. PURE.
+// Applies the rules of model/types/rack_rules.h to submissions and placements. PURE.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_RACKS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_RACKS_H_
 
@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "controller/state/tables/tables.h"
-#include "libxce/model/host_choice.h"
+#include "model/types/host_choice.h"
 
 namespace xce::state {
 

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "libxce/codes/code.h"
+#include "model/codes/code.h"
 
 namespace xce::state {
 

@@ -8,9 +8,9 @@
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/operations/site/account_rules.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/reasons.h"
+#include "model/accounting/budget.h"
+#include "model/codes/jobs.h"
+#include "model/codes/reasons.h"
 
 namespace xce::state {
 namespace {

@@ -8,8 +8,8 @@
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/stopping.h"
 #include "controller/state/operations/site/reservations.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/model/reservation.h"
+#include "model/codes/reasons.h"
+#include "model/types/reservation.h"
 
 namespace xce::state {
 namespace {

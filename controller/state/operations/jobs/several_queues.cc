@@ -10,10 +10,10 @@
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/codes/jobs.h"
-#include "libxce/codes/rights.h"
-#include "libxce/fit/time_limit.h"
-#include "libxce/model/job_queues.h"
+#include "model/codes/jobs.h"
+#include "model/codes/rights.h"
+#include "model/fit/time_limit.h"
+#include "model/types/job_queues.h"
 
 namespace xce::state {
 namespace {

@@ -14,7 +14,7 @@
 #include <string>
 
 #include "controller/state/operations/jobs/queue_admission.h"
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/site/pools.h"
-#include "libxce/layout/job_hosts.h"
+#include "submission/layout/job_hosts.h"
 
 namespace xce::state {
 

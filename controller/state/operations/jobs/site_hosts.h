@@ -1,4 +1,4 @@
-// The short list of a job's hosts that its prologs and epilogs need (libxce/layout/job_hosts.h), and
+// The short list of a job's hosts that its prologs and epilogs need (submission/layout/job_hosts.h), and
 // their addresses. PURE.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_SITE_HOSTS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_SITE_HOSTS_H_

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "libxce/model/host_choice.h"
-#include "libxce/model/packed_step.h"
+#include "model/types/host_choice.h"
+#include "model/types/packed_step.h"
 
 namespace xce::state {
 namespace {

@@ -17,14 +17,14 @@
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/tables/roles.h"
-#include "libxce/codes/parts.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/steps.h"
-#include "libxce/container/container_options.h"
-#include "libxce/fit/parts.h"
-#include "libxce/model/packed_step.h"
-#include "libxce/model/pauses.h"
-#include "libxce/sheet/sheet_rows.h"
+#include "model/codes/parts.h"
+#include "model/codes/reasons.h"
+#include "model/codes/steps.h"
+#include "model/container/container_options.h"
+#include "model/fit/parts.h"
+#include "model/types/packed_step.h"
+#include "model/types/pauses.h"
+#include "submission/sheet/sheet_rows.h"
 
 namespace xce::state {
 namespace {

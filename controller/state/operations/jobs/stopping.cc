@@ -6,8 +6,8 @@
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lost_steps.h"
 #include "controller/state/operations/jobs/moves.h"
-#include "libxce/codes/reasons.h"
-#include "libxce/codes/steps.h"
+#include "model/codes/reasons.h"
+#include "model/codes/steps.h"
 
 namespace xce::state {
 

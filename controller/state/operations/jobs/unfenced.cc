@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/operations/jobs/attempt_log.h"
-#include "libxce/base/hash.h"
+#include "common/base/hash.h"
 
 namespace xce::state {
 namespace {

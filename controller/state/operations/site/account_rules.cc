@@ -9,12 +9,12 @@
 #include "absl/strings/str_split.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/accounting/queue_access.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/codes/oversized.h"
-#include "libxce/codes/site.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
+#include "model/accounting/queue_access.h"
+#include "model/accounting/quota.h"
+#include "model/codes/oversized.h"
+#include "model/codes/site.h"
 
 namespace xce::state {
 namespace {

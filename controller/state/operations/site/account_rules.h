@@ -4,7 +4,7 @@
 
 #include <cstddef>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

@@ -6,8 +6,8 @@
 
 #include "controller/state/operations/site/footprints.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/accounting/inheritance.h"
+#include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
 
 namespace xce::state {
 namespace {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "controller/state/ledger/ledger.h"
-#include "libxce/model/host.h"
-#include "libxce/model/job.h"
+#include "model/types/host.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

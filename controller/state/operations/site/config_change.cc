@@ -10,10 +10,10 @@
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/resource_limits.h"
 #include "controller/state/queries/config_read.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/codes/compatibility.h"
-#include "libxce/codes/site.h"
-#include "libxce/configuration/records.h"
+#include "model/accounting/budget.h"
+#include "model/codes/compatibility.h"
+#include "model/codes/site.h"
+#include "model/configuration/records.h"
 
 namespace xce::state {
 namespace {

@@ -16,12 +16,12 @@
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservation_overlaps.h"
 #include "controller/state/operations/site/reservations.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/codes/pools.h"
-#include "libxce/codes/racks.h"
-#include "libxce/codes/site.h"
-#include "libxce/configuration/records.h"
-#include "libxce/model/reservation.h"
+#include "model/accounting/inheritance.h"
+#include "model/codes/pools.h"
+#include "model/codes/racks.h"
+#include "model/codes/site.h"
+#include "model/configuration/records.h"
+#include "model/types/reservation.h"
 
 namespace xce::state {
 namespace {

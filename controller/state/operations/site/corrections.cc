@@ -13,8 +13,8 @@
 #include "absl/strings/str_join.h"
 #include "controller/state/ledger/corrector.h"
 #include "controller/state/operations/site/charges.h"
-#include "libxce/codes/ledger.h"
-#include "libxce/codes/service.h"
+#include "model/codes/ledger.h"
+#include "model/codes/service.h"
 
 namespace xce::state {
 namespace {

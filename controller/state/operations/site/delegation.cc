@@ -11,12 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/codes/access.h"
-#include "libxce/codes/site.h"
-#include "libxce/model/fields.h"
-#include "libxce/model/size.h"
+#include "model/accounting/inheritance.h"
+#include "model/accounting/quota.h"
+#include "model/codes/access.h"
+#include "model/codes/site.h"
+#include "model/types/fields.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

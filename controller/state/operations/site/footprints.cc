@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "controller/state/tables/tables.h"
-#include "libxce/accounting/footprint.h"
+#include "model/accounting/footprint.h"
 
 namespace xce::state {
 namespace {

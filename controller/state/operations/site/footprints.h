@@ -1,10 +1,10 @@
-// The footprints of jobs on the cluster's hosts (libxce/accounting/footprint.h). PURE.
+// The footprints of jobs on the cluster's hosts (model/accounting/footprint.h). PURE.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_SITE_FOOTPRINTS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_SITE_FOOTPRINTS_H_
 
 #include <vector>
 
-#include "libxce/model/job.h"
+#include "model/types/job.h"
 
 namespace xce::state {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "controller/state/operations/site/charges.h"
-#include "libxce/configuration/pool_records.h"
-#include "libxce/configuration/pool_rules.h"
+#include "model/configuration/pool_records.h"
+#include "model/configuration/pool_rules.h"
 
 namespace xce::state {
 

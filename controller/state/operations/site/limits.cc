@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/codes/oversized.h"
-#include "libxce/codes/site.h"
+#include "model/codes/oversized.h"
+#include "model/codes/site.h"
 
 namespace xce::state {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "controller/state/tables/limit_table.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

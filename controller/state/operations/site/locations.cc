@@ -3,7 +3,7 @@
 #include <string>
 #include <string_view>
 
-#include "libxce/model/rack_rules.h"
+#include "model/types/rack_rules.h"
 
 namespace xce::state {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/tables/policy_table.h"
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "controller/state/operations/site/host_charges.h"
-#include "libxce/base/hash.h"
-#include "libxce/codes/pools.h"
-#include "libxce/configuration/pool_rules.h"
-#include "libxce/configuration/pool_spending.h"
+#include "common/base/hash.h"
+#include "model/codes/pools.h"
+#include "model/configuration/pool_rules.h"
+#include "model/configuration/pool_spending.h"
 
 namespace xce::state {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <map>
 
-#include "libxce/configuration/pool_rules.h"
+#include "model/configuration/pool_rules.h"
 
 namespace xce::state {
 namespace {

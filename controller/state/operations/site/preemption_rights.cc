@@ -11,9 +11,9 @@
 
 #include "absl/algorithm/container.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/codes/rights.h"
-#include "libxce/codes/site.h"
+#include "model/accounting/inheritance.h"
+#include "model/codes/rights.h"
+#include "model/codes/site.h"
 
 namespace xce::state {
 namespace {

@@ -7,7 +7,7 @@
 #include <functional>
 #include <string>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

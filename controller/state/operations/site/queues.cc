@@ -5,11 +5,11 @@
 
 #include "absl/strings/ascii.h"
 #include "controller/state/operations/site/preemption_rights.h"
-#include "libxce/accounting/budget.h"
-#include "libxce/codes/oversized.h"
-#include "libxce/codes/rights.h"
-#include "libxce/codes/site.h"
-#include "libxce/model/host_names.h"
+#include "model/accounting/budget.h"
+#include "model/codes/oversized.h"
+#include "model/codes/rights.h"
+#include "model/codes/site.h"
+#include "model/types/host_names.h"
 
 namespace xce::state {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "controller/state/tables/tables.h"
-#include "libxce/configuration/record_name.h"
+#include "model/configuration/record_name.h"
 
 namespace xce::state {
 

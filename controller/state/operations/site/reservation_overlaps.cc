@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "controller/state/operations/site/reservations.h"
-#include "libxce/model/reservation.h"
+#include "model/types/reservation.h"
 
 namespace xce::state {
 namespace {

@@ -7,11 +7,11 @@
 #include "controller/state/operations/site/possible_hosts.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/accounting/inheritance.h"
-#include "libxce/codes/site.h"
-#include "libxce/fit/time_limit.h"
-#include "libxce/model/reservation.h"
-#include "libxce/model/size.h"
+#include "model/accounting/inheritance.h"
+#include "model/codes/site.h"
+#include "model/fit/time_limit.h"
+#include "model/types/reservation.h"
+#include "model/types/size.h"
 
 namespace xce::state {
 namespace {

@@ -9,7 +9,7 @@
 
 #include <vector>
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

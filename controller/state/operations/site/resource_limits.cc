@@ -7,10 +7,10 @@
 
 #include "absl/algorithm/container.h"
 #include "controller/state/tables/tables.h"
-#include "libxce/accounting/quota.h"
-#include "libxce/codes/rights.h"
-#include "libxce/configuration/pool_records.h"
-#include "libxce/model/gpu_fractions.h"
+#include "model/accounting/quota.h"
+#include "model/codes/rights.h"
+#include "model/configuration/pool_records.h"
+#include "model/types/gpu_fractions.h"
 
 namespace xce::state {
 namespace {

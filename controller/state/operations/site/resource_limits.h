@@ -3,7 +3,7 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_SITE_RESOURCE_LIMITS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_SITE_RESOURCE_LIMITS_H_
 
-#include "libxce/model/command.h"
+#include "model/types/command.h"
 
 namespace xce::state {
 

@@ -8,7 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
-#include "libxce/codes/access.h"
+#include "model/codes/access.h"
 
 namespace xce::state {
 namespace {

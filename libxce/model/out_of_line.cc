@@ -1,9 +1,0 @@
-#include "libxce/model/out_of_line.h"
-
-#include "libxce/model/command.h"
-
-namespace xce {
-
-XCE_DEFINE_OUT_OF_LINE(Command);  // the others are generated
-
-}  // namespace xce

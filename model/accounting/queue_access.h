@@ -1,0 +1,19 @@
+// Whether a job's account and QOS may use a queue. PURE.
+#ifndef XCE_MODEL_ACCOUNTING_QUEUE_ACCESS_H_
+#define XCE_MODEL_ACCOUNTING_QUEUE_ACCESS_H_
+
+#include <string>
+
+#include "model/accounting/inheritance.h"
+#include "model/types/coded_text.h"
+#include "model/types/host.h"
+
+namespace xce {
+
+// Empty if they may. `chain` is that of the user in the account.
+CodedText queue_refusal(const Queue& queue, const AccountChain& chain, const std::string& user,
+                        const std::string& account, const std::string& qos);
+
+}  // namespace xce
+
+#endif  // XCE_MODEL_ACCOUNTING_QUEUE_ACCESS_H_

@@ -1,0 +1,437 @@
+#include "submission/native/sample_sheet.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <numeric>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
+#include "common/base/status_macros.h"
+#include "model/types/array_spec.h"
+#include "submission/sheet/output_names.h"
+#include "submission/native/delimited_text.h"
+#include "submission/native/sheet_sections.h"
+#include "common/text/script.h"
+#include "common/text/words.h"
+
+namespace xce::cli {
+namespace {
+
+using TextRecords = std::vector<TextRecord>;
+using RecordIterator = TextRecords::const_iterator;
+
+constexpr size_t kMaxColumnNameBytes = 64;
+constexpr size_t kMaxSheetRecords = size_t{2} * kMaxArrayTasks;  // leaves room for comments
+constexpr size_t kMaxRowBytes = size_t{256} << 10;  // leaves room in a process's environment
+
+template <typename... Parts>
+absl::Status sheet_error(int line, const Parts&... parts) {
+  return absl::InvalidArgumentError(absl::StrCat(line, ": ", parts...));
+}
+
+std::string cell_text(const std::string& cell) {
+  return absl::StrCat("'", printable(cell.substr(0, kMaxColumnNameBytes)), "'");
+}
+
+// The median number of cells. Unlike the width of the first line, titles do not change it.
+size_t usual_width(const TextRecords& records) {
+  std::vector<size_t> widths;
+  for (const TextRecord& record : records) widths.push_back(record.written);
+  std::sort(widths.begin(), widths.end());
+  return widths.empty() ? 0 : widths[widths.size() / 2];
+}
+
+// The same without the delimiters that end rows but need not end their header.
+size_t filled_width(const TextRecords& records) {
+  size_t widest = 0;
+  for (const TextRecord& record : records) widest = std::max(widest, record.cells.size());
+  return std::min(usual_width(records), widest);
+}
+
+bool is_comment(const TextRecord& record) { return absl::StartsWith(record.cells[0], "#"); }
+
+// A comment as wide as a row needs a blank after its '#', because "#SampleID" is a column name and
+// "#12" a value. "#q2:" begins a directive of QIIME 2.
+bool is_comment_among(const TextRecord& record, size_t width) {
+  if (absl::StartsWith(record.cells[0], "#q2:")) return true;
+  return is_comment(record) &&
+         (record.written < width || (width > 1 && absl::StartsWith(record.cells[0], "# ")));
+}
+
+bool has_digit(const std::string& cell) {
+  return std::any_of(cell.begin(), cell.end(), absl::ascii_isdigit);
+}
+
+// Whether a cell is most likely of the same series as another: "SRR001" and "SRR002", or two paths.
+bool resembles(const std::string& cell, const std::string& other) {
+  const auto without_digits = [](std::string text) {
+    text.erase(std::remove_if(text.begin(), text.end(), absl::ascii_isdigit), text.end());
+    return text;
+  };
+  const auto extension = [](const std::string& text) {
+    return text.substr(std::min(text.rfind('.'), text.size()));
+  };
+  if (has_digit(cell) && has_digit(other) && without_digits(cell) == without_digits(other)) {
+    return true;
+  }
+  return (absl::StartsWith(cell, "/") && absl::StartsWith(other, "/")) ||
+         (extension(cell).size() > 1 && extension(cell) == extension(other));
+}
+
+// Whether a blank line follows the record, in a sheet that does not have one after every row.
+bool is_set_apart(RecordIterator record, RecordIterator end) {
+  return end - record > 2 && record->line + 1 < record[1].line &&
+         record[1].line + 1 == record[2].line;
+}
+
+// Skips titles and comments. A title has one cell, and is padded with empty cells or set apart by a
+// blank line. Otherwise it could be the header of a sheet with one column.
+RecordIterator find_header(const TextRecords& records) {
+  const size_t width = filled_width(records);
+  const auto header = std::find_if(records.begin(), records.end(), [width](const TextRecord& one) {
+    return one.cells.size() > 1 && !is_comment_among(one, width);
+  });
+  if (width < 2 || header == records.begin() || header == records.end()) return records.begin();
+  const TextRecord& above = *std::prev(header);
+  const bool is_title = above.written > 1 || above.line + 1 < header->line || is_comment(above);
+  return is_title ? header : records.begin();
+}
+
+// Removes a first line such as "sep=;", which gives Excel the delimiter, and returns that.
+std::optional<char> take_declared_delimiter(std::string* text) {
+  const std::string first = text->substr(0, text->find('\n'));
+  const size_t at = absl::StartsWith(first, "\"") ? 1 : 0;
+  if (first.size() != 5 + 2 * at || !absl::StartsWithIgnoreCase(first.substr(at), "sep=")) {
+    return std::nullopt;
+  }
+  text->erase(0, first.size());  // its line end stays, so that line numbers do
+  return first[at + 4];
+}
+
+// How well a delimiter explains a text: whether it splits the header, how many rows then have the
+// same width, and that width.
+std::pair<size_t, size_t> delimiter_score(const TextRecords& records) {
+  if (records.empty()) return {0, 0};
+  const auto header = find_header(records);
+  if (header->written < 2) return {0, 0};
+  return {
+      std::count_if(header, records.end(),
+                    [&header](const TextRecord& row) { return row.written == header->written; }),
+      header->written};
+}
+
+// A sheet whose header has no delimiter has one column, unless that header is really a title.
+absl::StatusOr<TextRecords> single_column(const std::string& text) {
+  for (const char delimiter : {'\t', ';'}) {
+    auto records = split_records(text, delimiter, kMaxSheetRecords);
+    if (records.ok() && usual_width(*records) > 1) return records;  // its rows are then refused
+  }
+  return split_records(text, ',', kMaxSheetRecords);
+}
+
+absl::StatusOr<TextRecords> split_sheet(std::string text) {
+  if (const auto declared = take_declared_delimiter(&text))
+    return split_records(text, *declared, kMaxSheetRecords);
+  const std::string first_line = text.substr(0, text.find('\n'));
+  std::optional<TextRecords> best;
+  std::pair<size_t, size_t> best_score{0, 0};
+  bool tied = false;
+  absl::Status likely_error;
+  for (const char delimiter : {'\t', ',', ';', '|'}) {
+    auto records = split_records(text, delimiter, kMaxSheetRecords);
+    if (!records.ok()) {
+      if (absl::StrContains(first_line, delimiter)) likely_error.Update(records.status());
+      continue;
+    }
+    const auto score = delimiter_score(*records);
+    if (score.first == 0 || score < best_score) continue;
+    if (delimiter == '\t' && score.first > 1) return records;  // cells rarely contain tabs
+    tied = score == best_score;
+    best_score = score;
+    best = *std::move(records);
+  }
+  if (tied) {
+    return sheet_error(1, "cannot tell which character separates the columns; add a first line ",
+                       "such as sep=; or save the sheet as TSV");
+  }
+  if (best) return *std::move(best);
+  RETURN_IF_ERROR(likely_error);
+  return single_column(text);
+}
+
+// "Sample ID" becomes SAMPLE_ID. A column without ASCII letters or digits is named by its number.
+std::string variable_name(const std::string& heading, size_t column) {
+  std::string name;
+  bool gap = false;
+  for (const char c : heading) {
+    if (!absl::ascii_isalnum(c)) {
+      gap = true;
+      continue;
+    }
+    if (std::exchange(gap, false) && !name.empty()) name += '_';
+    name += absl::ascii_toupper(c);
+  }
+  return name.empty() ? absl::StrCat("COLUMN_", column + 1) : name.substr(0, kMaxColumnNameBytes);
+}
+
+absl::StatusOr<std::vector<std::string>> column_names(const TextRecord& header, size_t width) {
+  if (width > kMaxSheetColumns) {
+    return sheet_error(header.line, "the sheet has ", width, " columns; the limit is ",
+                       kMaxSheetColumns);
+  }
+  std::vector<std::string> headings = header.cells;
+  if (std::all_of(headings.begin(), headings.end(), [](const std::string& heading) {
+        double number = 0;
+        return absl::SimpleAtod(heading, &number);
+      })) {
+    return sheet_error(header.line, "the first row has only numbers; add a row of column names");
+  }
+  headings.resize(width);
+  std::vector<std::string> names;
+  std::map<std::string, size_t> columns;
+  for (size_t i = 0; i < width; ++i) {
+    names.push_back(variable_name(headings[i], i));
+    const auto [other, fresh] = columns.emplace(names.back(), i);
+    if (fresh) continue;
+    return sheet_error(header.line, "the columns ", cell_text(headings[other->second]), " and ",
+                       cell_text(headings[i]), " would both set ", kRowVariablePrefix, names.back(),
+                       "; rename one of them");
+  }
+  return names;
+}
+
+absl::Status check_row(const TextRecord& row, const TextRecord& header) {
+  if (row.cells.size() > header.written) {
+    return sheet_error(row.line, "this row has ", row.cells.size(),
+                       " cells, but the header on line ", header.line, " has ", header.written,
+                       "; quote cells that contain the delimiter, and remove any title above the "
+                       "header");
+  }
+  if (row.cells == header.cells) {
+    return sheet_error(row.line, "this row repeats the header; remove it");
+  }
+  size_t bytes = 0;
+  for (const std::string& cell : row.cells) {
+    bytes += cell.size();
+    if (cell.size() <= kMaxCellBytes && bytes <= kMaxRowBytes) continue;
+    return sheet_error(row.line, "this row is too large: the limits are ", kMaxCellBytes >> 10,
+                       " KiB per cell and ", kMaxRowBytes >> 10, " KiB per row");
+  }
+  return absl::OkStatus();
+}
+
+// Whether the first cell that is not empty is a word such as "Total:".
+bool has_total_label(const std::vector<std::string>& row) {
+  constexpr const char* kLabels[] = {"TOTAL", "TOTALS", "GRAND_TOTAL", "SUBTOTAL", "SUM",
+                                     "SUMME", "GESAMT", "TOTALE",      "TOTAAL",   "AVERAGE"};
+  const auto first =
+      std::find_if(row.begin(), row.end(), [](const std::string& cell) { return !cell.empty(); });
+  return first != row.end() &&
+         std::count(std::begin(kLabels), std::end(kLabels), variable_name(*first, 0)) != 0;
+}
+
+std::optional<double> number_in(const std::string& cell) {
+  double number = 0;
+  if (!absl::SimpleAtod(absl::StrReplaceAll(cell, {{",", "."}}), &number)) return std::nullopt;
+  return number;
+}
+
+// Whether the last row has no first cell, and each of its cells is the sum of those above it.
+bool ends_with_sums(const std::vector<std::vector<std::string>>& rows) {
+  const std::vector<std::string>& last = rows.back();
+  if (rows.size() < 3 || !last[0].empty()) return false;
+  for (size_t column = 1; column < last.size(); ++column) {
+    if (last[column].empty()) continue;
+    double sum = 0;
+    double number = 0;
+    for (const std::vector<std::string>& row : rows) {
+      sum += std::exchange(number, 0);
+      if (row[column].empty()) continue;
+      const std::optional<double> value = number_in(row[column]);
+      if (!value) return false;
+      number = *value;
+    }
+    if (std::abs(sum - number) > 1e-6 * std::abs(number)) return false;
+  }
+  return true;
+}
+
+// Whether the first row has no first cell, and only text in columns that continue with a number.
+bool begins_with_units(const std::vector<std::vector<std::string>>& rows) {
+  if (rows.size() < 2 || !rows[0][0].empty()) return false;
+  for (size_t column = 1; column < rows[0].size(); ++column) {
+    const std::string& cell = rows[0][column];
+    if (!cell.empty() && (number_in(cell) || !number_in(rows[1][column]))) return false;
+  }
+  return true;
+}
+
+// Warns if the header may be a row or a title.
+void warn_of_doubtful_header(const std::string& name, RecordIterator header, RecordIterator end,
+                             const std::vector<std::string>& first_row,
+                             std::vector<std::string>* warnings) {
+  for (size_t column = 0; column < header->cells.size(); ++column) {
+    if (!resembles(header->cells[column], first_row[column])) continue;
+    return warn_of_lines(name, {header->line},
+                         "this line is read as the header, but looks like a row; if so, add a line "
+                         "of column names above it",
+                         warnings);
+  }
+  if (is_comment(*header) && header->written < header[1].written) {
+    return warn_of_lines(name, {header->line},
+                         "this line is read as the header; if it is a comment, remove it",
+                         warnings);
+  }
+  // The first of several columns often has no name, because it numbers the rows.
+  const auto is_nameless = [](const std::string& cell) {
+    return std::all_of(cell.begin(), cell.end(), absl::ascii_ispunct);
+  };
+  if (std::any_of(header->cells.begin() + (first_row.size() > 1 ? 1 : 0), header->cells.end(),
+                  is_nameless)) {
+    return warn_of_lines(name, {header->line},
+                         "this header has a column without a name; if the real header is the next "
+                         "line, remove this one",
+                         warnings);
+  }
+  if (first_row.size() == 1 &&
+      (is_set_apart(header, end) || absl::StartsWith(header->cells[0], "# "))) {
+    warn_of_lines(name, {header->line},
+                  "this line is read as the header; if it is a title, remove it", warnings);
+  }
+}
+
+// Errors begin with a line number.
+absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const TextRecords& records,
+                                             std::vector<std::string>* warnings) {
+  if (records.empty()) return sheet_error(1, "the sheet is empty");
+  const auto header = find_header(records);
+  std::vector<int> skipped;
+  std::vector<int> short_rows;
+  std::vector<int> totals;
+  std::vector<int> marked;  // with #
+  std::vector<int> lines;   // of the rows
+  for (auto title = records.begin(); title != header; ++title) skipped.push_back(title->line);
+  SampleSheet sheet;
+  size_t width = header->cells.size();
+  const size_t unpadded = std::min(header->written, std::max<size_t>(width, 2));
+  for (auto row = std::next(header); row != records.end(); ++row) {
+    if (is_comment_among(*row, unpadded)) {
+      skipped.push_back(row->line);
+      continue;
+    }
+    RETURN_IF_ERROR(check_row(*row, *header));
+    if (row->written < header->cells.size()) short_rows.push_back(row->line);
+    width = std::max(width, row->cells.size());
+    if (is_comment(*row)) marked.push_back(row->line);
+    if (has_total_label(row->cells)) totals.push_back(row->line);
+    lines.push_back(row->line);
+    sheet.rows.push_back(row->cells);
+  }
+  if (sheet.rows.empty()) return sheet_error(header->line, "the sheet has a header but no rows");
+  if (sheet.rows.size() > kMaxArrayTasks || sheet.rows.size() * width > kMaxSheetBytes) {
+    return sheet_error(header->line, "the sheet is too large: the limits are ", kMaxArrayTasks,
+                       " rows and ", kMaxSheetBytes, " cells; split it");
+  }
+  ASSIGN_OR_RETURN(sheet.columns, column_names(*header, width));
+  for (std::vector<std::string>& row : sheet.rows) row.resize(width);
+  warn_of_doubtful_header(name, header, records.end(), sheet.rows[0], warnings);
+  if (ends_with_sums(sheet.rows)) totals.push_back(lines.back());
+  if (begins_with_units(sheet.rows)) {
+    warn_of_lines(name, {lines[0]},
+                  "this row becomes a task, but looks like units; if so, remove it", warnings);
+  }
+  warn_of_lines(name, totals, "this row becomes a task, but looks like a total; if so, remove it",
+                warnings);
+  warn_of_lines(name, skipped, "skipping a title or comment", warnings);
+  warn_of_lines(name, marked,
+                "this row becomes a task, but begins with #; if it is a comment, remove it",
+                warnings);
+  if (width > header->cells.size())
+    warn_of_lines(name, {header->line},
+                  "this header has no name for its last column; if it is a title, remove it",
+                  warnings);
+  warn_of_lines(name, short_rows, "this row has fewer cells than the header; the others are empty",
+                warnings);
+  return sheet;
+}
+
+// Rewrites %{Sample ID} as %{SAMPLE_ID}, which is what workers look up. Sets *found if there is any.
+// A name that is not a column stays as it is.
+std::string with_exact_columns(const std::string& pattern, const std::vector<std::string>& columns,
+                               bool* found) {
+  const auto exact = [&](std::string_view typed) -> std::optional<std::string> {
+    std::string name = variable_name(std::string(typed), 0);
+    const auto is_known = [&] { return std::count(columns.begin(), columns.end(), name) != 0; };
+    if (!is_known()) name = std::string(absl::StripPrefix(name, kRowVariablePrefix));
+    if (!is_known()) return std::nullopt;
+    *found = true;
+    return "%{" + name + "}";
+  };
+  return replace_column_patterns(pattern, exact);
+}
+
+}  // namespace
+
+absl::StatusOr<SampleSheet> read_sample_sheet(const std::string& name, std::string_view bytes,
+                                              std::vector<std::string>* warnings) {
+  if (bytes.size() > kMaxSheetBytes) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(name, " is too large: a sample sheet is limited to ", kMaxSheetBytes >> 20,
+                     " MiB; split it, or remove columns"));
+  }
+  auto decoded = decode_text(bytes);
+  if (!decoded.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(name, " ", decoded.status().message()));
+  }
+  if (decoded->guessed) warnings->push_back(name + " is not in UTF-8; reading it as Windows-1252");
+  const absl::StatusOr<SheetSection> section = keep_sample_section(&decoded->text);
+  if (section.ok() && section->line != 0) {
+    warn_of_lines(name, {section->line}, "reading only the section " + section->name, warnings);
+  }
+  const auto records = section.ok() ? split_sheet(std::move(decoded->text)) : section.status();
+  auto sheet = records.ok() ? sheet_of_records(name, *records, warnings) : records.status();
+  if (!sheet.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat(name, ":", sheet.status().message()));
+  }
+  return sheet;
+}
+
+absl::Status attach_sheet(const SampleSheet& sheet, JobSpec* spec) {
+  std::vector<uint32_t> indices = spec->array;
+  for (const uint32_t index : indices) {
+    if (index >= 1 && index <= sheet.rows.size()) continue;
+    return absl::InvalidArgumentError(absl::StrCat("the sample sheet has no row for array index ",
+                                                   index, "; its rows are numbered from 1 to ",
+                                                   sheet.rows.size()));
+  }
+  if (indices.empty()) {
+    indices.resize(sheet.rows.size());
+    std::iota(indices.begin(), indices.end(), 1);
+  }
+  JobBody body = *spec->body;
+  body.env = with_sheet(body.env, sheet, indices);
+  JobOptions options = spec->options;
+  options.sheet_columns.clear();
+  for (const std::string& name : sheet.columns) {
+    options.sheet_columns.push_back(kRowVariablePrefix + name);
+  }
+  for (Rare<std::string>* const path : {&spec->stdout_path, &spec->stderr_path}) {
+    *path = with_exact_columns(*path, sheet.columns, &options.output_columns);
+  }
+  spec->array = std::move(indices);
+  spec->body = std::make_shared<const JobBody>(std::move(body));
+  spec->options = std::move(options);
+  return absl::OkStatus();
+}
+
+}  // namespace xce::cli

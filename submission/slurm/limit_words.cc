@@ -1,0 +1,39 @@
+#include "submission/slurm/limit_words.h"
+
+#include "model/codes/coded_status.h"
+#include "model/codes/oversized.h"
+#include "model/codes/site.h"
+
+namespace xce::slurm {
+
+std::string refusing_limit_word(const absl::Status& status) {
+  const CodedText refusal = coded_text_of(status);
+  const bool of_user = !argument_of(refusal, "user").empty();
+  if (refusal.is(code::kAccountSubmitLimit, code::kAccountPendingLimit, code::kAccountAllowsNoJobs))
+    return of_user ? "AssocMaxSubmitJobLimit" : "AssocGrpSubmitJobsLimit";
+  if (refusal.is(code::kQosSubmitLimit, code::kQosPendingLimit, code::kQosAllowsNoJobs,
+                 code::kQueuePendingLimit))
+    return of_user ? "QOSMaxSubmitJobPerUserLimit" : "QOSGrpSubmitJobsLimit";
+  constexpr struct {
+    code::Code<5> refusal;
+    const char* word;
+  } kPerJobLimits[] = {{code::kAccountJobCpuLimit, "AssocMaxCpuPerJobLimit"},
+                       {code::kAccountJobGpuLimit, "AssocMaxGRESPerJob"},
+                       {code::kAccountJobHostLimit, "AssocMaxNodePerJobLimit"},
+                       {code::kAccountJobMemoryLimit, "AssocMaxMemPerJob"},
+                       {code::kAccountJobTimeLimit, "AssocMaxWallDurationPerJobLimit"},
+                       {code::kQosJobCpuLimit, "QOSMaxCpuPerJobLimit"},
+                       {code::kQosJobGpuLimit, "QOSMaxGRESPerJob"},
+                       {code::kQosJobHostLimit, "QOSMaxNodePerJobLimit"},
+                       {code::kQosJobMemoryLimit, "QOSMaxMemoryPerJob"},
+                       {code::kQosJobTimeLimit, "QOSMaxWallDurationPerJobLimit"}};
+  for (const auto& limit : kPerJobLimits)
+    if (refusal.is(limit.refusal)) return limit.word;
+  return "";
+}
+
+bool is_final_refusal(const absl::Status& status) {
+  return retry_class_of(coded_text_of(status), Retry::kLater) == Retry::kNever;
+}
+
+}  // namespace xce::slurm
