@@ -31,7 +31,7 @@ go_rules_dependencies()
 go_register_toolchains(
     modules = [
         "apiserver",
-        "e2e/checker/check",
+        "e2e/failover/checker/check",
         "tools/build/testdata/go",
     ],
     version = "host",

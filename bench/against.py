@@ -13,7 +13,7 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "e2e/upgrade"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "e2e/releases/upgrade"))
 
 import releases
 

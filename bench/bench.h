@@ -11,7 +11,7 @@
 
 #include "bench/limits.h"
 #include "bench/report.h"
-#include "e2e/cluster/cluster.h"
+#include "e2e/framework/cluster.h"
 
 namespace xce::bench {
 

@@ -17,7 +17,7 @@ import time
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "e2e/slurm"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "e2e/system/slurm"))
 
 PACKAGE = "hyperqueue==0.27.0"
 SLOTS = (64, 256)  # with fewer, it waits for its scheduler

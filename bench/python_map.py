@@ -29,7 +29,7 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 ROOT = Path(__file__).absolute().parents[1]
-sys.path[:0] = [str(ROOT / "python"), str(ROOT / "e2e/slurm")]
+sys.path[:0] = [str(ROOT / "python"), str(ROOT / "e2e/system/slurm")]
 
 import xce  # noqa: E402
 from testing import cluster  # noqa: E402

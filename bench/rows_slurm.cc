@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "bench/bench.h"
-#include "e2e/cluster/run.h"
+#include "e2e/framework/run.h"
 
 namespace xce::bench {
 

@@ -14,7 +14,7 @@
 #include "controller/history/store.h"
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/snapshot.h"
-#include "e2e/cluster/run.h"
+#include "e2e/framework/run.h"
 #include "common/base/status_macros.h"
 #include "nlohmann/json.hpp"
 

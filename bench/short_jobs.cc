@@ -15,7 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "e2e/cluster/run.h"
+#include "e2e/framework/run.h"
 #include "libxce/client/operations.h"
 
 namespace xce::bench {

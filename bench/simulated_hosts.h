@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "e2e/cluster/cluster.h"
+#include "e2e/framework/cluster.h"
 
 namespace xce::bench {
 

@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "e2e/cluster/http.h"
+#include "e2e/framework/http.h"
 #include "common/base/status_macros.h"
 
 namespace xce::bench::growth {

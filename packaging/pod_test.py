@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-sys.path.append(str(Path(__file__).absolute().parents[1] / "e2e/cluster"))
+sys.path.append(str(Path(__file__).absolute().parents[1] / "e2e/framework"))
 from waiting import Waiter
 
 ROOT = Path(__file__).absolute().parents[1]

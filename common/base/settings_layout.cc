@@ -17,7 +17,7 @@ constexpr const char* kTables[] = {"controller", "scheduler", "worker"};
 constexpr const char* kTopKeys[] = {"masters",    "tls_ca",    "tls_cert", "tls_key",
                                     "vouchers",   "authority", "munge",    "max_login_hours",
                                     "step_ports", "mpi"};
-// The settings that more than one daemon has. //e2e:settings_test compares them with the flags.
+// The settings that more than one daemon has. //e2e/features:settings_test compares them with the flags.
 constexpr const char* kCommonKeys[] = {"data_dir",   "exit_if_unreachable",
                                        "log_format", "log_level",
                                        "name",       "peers",

@@ -1,6 +1,6 @@
 // What a Node takes from outside: the time, random numbers, its turns on a loop, the network, and
 // the helpers that do blocking work on threads or in processes of their own. The real ones are
-// libuv's (uv_runtime.h); the simulation (e2e/fault_sim) has its own, in which nothing
+// libuv's (uv_runtime.h); the simulation (e2e/sim/fault_sim) has its own, in which nothing
 // happens by itself.
 //
 // Everything is called on the consensus thread and calls back on it, except where it says

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "e2e/cluster/client.h"
+#include "e2e/framework/client.h"
 
 namespace xce::e2e {
 

@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "e2e/cluster/process.h"
+#include "e2e/framework/process.h"
 
 namespace xce::e2e {
 namespace {

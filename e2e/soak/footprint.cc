@@ -6,7 +6,7 @@
 #include <cstdlib>
 
 #include "absl/strings/str_cat.h"
-#include "e2e/cluster/process.h"
+#include "e2e/framework/process.h"
 
 namespace xce::e2e {
 namespace {

@@ -15,9 +15,9 @@
 #include <thread>
 #include <vector>
 
-#include "e2e/cluster/client.h"
-#include "e2e/cluster/http.h"
-#include "e2e/cluster/run.h"
+#include "e2e/framework/client.h"
+#include "e2e/framework/http.h"
+#include "e2e/framework/run.h"
 #include "e2e/demo/ledger.h"
 
 namespace xce::e2e {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "controller/service/testing/test_client.h"
-#include "e2e/cluster/client.h"
+#include "e2e/framework/client.h"
 #include "model/wire/testing/hostile.h"
 
 namespace xce::e2e {

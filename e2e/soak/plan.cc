@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "e2e/fault_sim/random.h"
+#include "e2e/sim/fault_sim/random.h"
 
 namespace xce::e2e {
 namespace {

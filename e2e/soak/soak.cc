@@ -17,7 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "e2e/cluster/cluster.h"
+#include "e2e/framework/cluster.h"
 #include "e2e/demo/ledger.h"
 #include "e2e/soak/footprint.h"
 #include "e2e/soak/load.h"

@@ -13,9 +13,9 @@
 #include <thread>
 #include <vector>
 
-#include "e2e/cluster/client.h"
-#include "e2e/cluster/http.h"
-#include "e2e/cluster/process.h"
+#include "e2e/framework/client.h"
+#include "e2e/framework/http.h"
+#include "e2e/framework/process.h"
 
 namespace xce::e2e {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "e2e/cluster/cluster.h"
+#include "e2e/framework/cluster.h"
 #include "e2e/soak/plan.h"
 
 namespace xce::e2e {

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import abi
 
-sys.path.append("e2e/compat")
+sys.path.append("e2e/releases/compat")
 import history
 
 TODAY = abi.Interface(Path("libxce/include"), abi.exports_of(Path("libxce/abi/libxce.so.0")))
@@ -44,7 +44,7 @@ def setUpModule() -> None:
     releases = list(history.COMMITS)
     for name in releases[releases.index("0.3") :]:
         headers = history.unpack(name, folder / name, "libxce/include") / "libxce/include"
-        RELEASES[name] = abi.Interface(headers, Path("e2e/compat", name, "exports.txt").read_text())
+        RELEASES[name] = abi.Interface(headers, Path("e2e/releases/compat", name, "exports.txt").read_text())
 
 
 def changes_after_edit(header: str, old: str, new: str) -> str:

@@ -1,4 +1,4 @@
-// Fields by name, against a scripted controller. //e2e:client_functions_test uses a real cluster.
+// Fields by name, against a scripted controller. //e2e/features:client_functions_test uses a real cluster.
 #include <cerrno>
 #include <memory>
 #include <string>

@@ -21,7 +21,7 @@
 //   itself on them, and a worker that gets the announcement rejoins at once, without a handshake.
 //
 // Two drivers run it: Loop (loop.h) over sockets, and the cluster simulation
-// (e2e/fault_sim/os/). A driver hands in each event, then carries out the effects in
+// (e2e/sim/fault_sim/os/). A driver hands in each event, then carries out the effects in
 // their order, and calls tick() no later than next_tick_ms() says.
 #ifndef XCE_LIBXCE_FAILOVER_ENGINE_H_
 #define XCE_LIBXCE_FAILOVER_ENGINE_H_

@@ -1,5 +1,5 @@
 // Every field of the schema survives decoding and encoding: a field that no list of model/types has
-// is lost here. What other forms keep of a value: e2e/every_field_test.cc.
+// is lost here. What other forms keep of a value: e2e/features/every_field_test.cc.
 #include <capnp/dynamic.h>
 #include <capnp/message.h>
 #include <gtest/gtest.h>

@@ -14,7 +14,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e/cluster"))
+sys.path.append(str(Path(__file__).resolve().parents[2] / "e2e/framework"))
 from launcher import Launcher
 from waiting import Waiter
 

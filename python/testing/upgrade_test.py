@@ -10,7 +10,7 @@ from pathlib import Path
 from cluster import ROOT
 from fixture import ClusterTest
 
-sys.path.append(str(ROOT / "e2e/compat"))
+sys.path.append(str(ROOT / "e2e/releases/compat"))
 import history
 
 OLD = {}  # the environment that selects the package of 0.4

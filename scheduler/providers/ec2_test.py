@@ -13,7 +13,7 @@ from calls import ProviderTest, copy_of, free_port, lines_of, new_folder, wait_f
 from mock_ec2 import HANG, INTERNAL_ERROR, LOSE_REPLY, NO_CAPACITY, NO_QUOTA, OK, THROTTLE
 from mock_metadata import INTERRUPTION, MAINTENANCE, SPOT, Metadata
 
-sys.path.append("e2e/compat")
+sys.path.append("e2e/releases/compat")
 import history
 
 

@@ -1,4 +1,4 @@
-// The rules that the recorded answers of Slurm in e2e/slurm/diff do not reach.
+// The rules that the recorded answers of Slurm in e2e/system/slurm/diff do not reach.
 #include <gtest/gtest.h>
 
 #include "submission/layout/binding.h"

@@ -1,7 +1,7 @@
 // Where the layouts of later Slurm releases differ from those of 22.05. PURE.
 //
 // Each change was observed in 24.11. The releases between the two were not compared, and switch at
-// 23.11. docs/slurm/differences.md describes the changes for users, and e2e/slurm/diff/model*.py
+// 23.11. docs/slurm/differences.md describes the changes for users, and e2e/system/slurm/diff/model*.py
 // has them too.
 #ifndef XCE_SUBMISSION_LAYOUT_RELEASE_CHANGES_H_
 #define XCE_SUBMISSION_LAYOUT_RELEASE_CHANGES_H_

@@ -14,7 +14,7 @@ import urllib.parse
 
 LAST_LINES = 12  # of a failed test's log, repeated below its name
 PASSED = {"PASSED", "FLAKY"}
-SKIPPED = re.compile(r"^(?:skipped |\[  SKIPPED \] \S+ \()", re.M)  # of e2e/slurm, of GoogleTest
+SKIPPED = re.compile(r"^(?:skipped |\[  SKIPPED \] \S+ \()", re.M)  # of e2e/system/slurm, of GoogleTest
 
 
 def count(events):

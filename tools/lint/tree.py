@@ -17,7 +17,7 @@ _LANGUAGES = {
 }
 _INTERPRETERS = {"shell": rb"(ba|da)?sh", "python": rb"python[\d.]*", "javascript": rb"node"}
 # Recorded copies of a release's programs are data. They are in a folder named after the release.
-_RECORDED = re.compile(r"e2e/formats/kept/(.*/)?\d+\.\d+(\.\d+)?/")
+_RECORDED = re.compile(r"e2e/features/formats/kept/(.*/)?\d+\.\d+(\.\d+)?/")
 _TEST = re.compile(r"(^|/)(e2e|testdata|testing)/|[_.]test\.\w+$")
 
 

@@ -191,16 +191,16 @@ def _bench(_settings: Settings, _minutes: float) -> Stages:
 
 
 def _fixed_seeds(_settings: Settings, _minutes: float) -> Stages:
-    line = "./dev test --test_env=XCE_ALL_SEEDS=1 //e2e/fault_sim:simulation_test"
+    line = "./dev test --test_env=XCE_ALL_SEEDS=1 //e2e/sim/fault_sim:simulation_test"
     return [[Command("fixed-seeds", line)]]
 
 
 def _slurm_schema(_settings: Settings, _minutes: float) -> Stages:
-    return [[Command("slurm-schema", "./dev test //e2e/slurm:rest_schema_test")]]
+    return [[Command("slurm-schema", "./dev test //e2e/system/slurm:rest_schema_test")]]
 
 
 def _slurm_tools(_settings: Settings, _minutes: float) -> Stages:
-    line = "./dev test //e2e/slurm:all_tools_test //e2e/slurm:frameworks_test"
+    line = "./dev test //e2e/system/slurm:all_tools_test //e2e/external/frameworks:frameworks_test"
     return [[Command("slurm-tools", line)]]
 
 

@@ -1,4 +1,4 @@
-// Edge cases of the protocol. e2e/worker/mpi_test.py runs the real client.
+// Edge cases of the protocol. e2e/system/worker/mpi_test.py runs the real client.
 #include "worker/step/pmi2.h"
 
 #include <gtest/gtest.h>

@@ -9,7 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).absolute().parents[3] / "e2e/cluster"))
+sys.path.append(str(Path(__file__).absolute().parents[3] / "e2e/framework"))
 from launcher import API_SERVER, Launcher
 from waiting import Waiter
 

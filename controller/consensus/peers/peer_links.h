@@ -1,6 +1,6 @@
 // The rules of the connections between controllers, apart from sockets and clocks: whom to dial and
 // when, what a hello must say, and what the end of a connection tells. peer_net.h has them over
-// sockets, e2e/fault_sim over a simulated network.
+// sockets, e2e/sim/fault_sim over a simulated network.
 //
 // Each node dials every other one and sends on the link that it has dialled; what it receives comes
 // on the links that the others have dialled. A link starts with both sides' hello; nothing else is

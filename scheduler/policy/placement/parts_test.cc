@@ -1,4 +1,4 @@
-// Jobs with several parts. e2e/planning combines them with all other features.
+// Jobs with several parts. e2e/sim/planning combines them with all other features.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

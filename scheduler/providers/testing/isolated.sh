@@ -13,7 +13,7 @@ if [ "$1" = --inside ]; then
   mkdir -m 1777 /run/tmp
   [ ! -d /etc/xce ] || mount -t tmpfs tmpfs /etc/xce
   unset "${!XCE_@}" "${!AWS_@}" "${!SLURM_@}" {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
-  export HOME=/run/tmp TMPDIR=/run/tmp PYTHONPATH=$PWD/$here:$PWD/e2e/cluster
+  export HOME=/run/tmp TMPDIR=/run/tmp PYTHONPATH=$PWD/$here:$PWD/e2e/framework
   export AWS_EC2_METADATA_DISABLED=true
   # This shell stays, to reap orphans.
   "${@:2}"
@@ -44,7 +44,7 @@ case $1 in
     shift
     ;;
   --slurm)
-    flock "$cache/slurm-22.05.lock" e2e/slurm/diff/fetch_slurm.sh
+    flock "$cache/slurm-22.05.lock" e2e/system/slurm/diff/fetch_slurm.sh
     export UNPACKED_SLURM=$cache/slurm-22.05
     shift
     ;;

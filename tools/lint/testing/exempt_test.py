@@ -84,9 +84,9 @@ class ExemptTest(ScratchTest):
                 self.assert_fails("shellcheck")
 
     def test_recorded_releases_are_data_but_their_drivers_are_code(self):
-        self.write({"e2e/formats/kept/0.3/bin/a": script()})
+        self.write({"e2e/features/formats/kept/0.3/bin/a": script()})
         self.assert_passes()
-        self.write({"e2e/formats/driver.sh": script()})
+        self.write({"e2e/features/formats/driver.sh": script()})
         self.assert_fails("shellcheck")
 
     def test_arguments_select_files_and_folders(self):

@@ -1,0 +1,212 @@
+// What an earlier release wrote (record.cc) is read by this one: by controllers, workers and
+// clients, with the same meaning.
+#include <capnp/serialize.h>
+
+#include <filesystem>
+#include <fstream>
+#include <set>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "controller/service/testing/test_client.h"
+#include "e2e/framework/fixture.h"
+#include "e2e/framework/run.h"
+#include "e2e/features/formats/answers.h"
+#include "e2e/features/formats/conversation.h"
+#include "common/base/supported_daemons.h"
+#include "libxce/client/operations.h"
+#include "common/net/frame.h"
+#include "model/wire/codec.h"
+
+namespace xce::formats {
+namespace {
+
+using e2e::milliseconds;
+using e2e::wait_until;
+
+constexpr char kKept[] = "e2e/features/formats/kept";
+constexpr milliseconds kLimit{30000};
+
+std::vector<std::string> releases() {
+  std::vector<std::string> out;
+  for (const auto& each : std::filesystem::directory_iterator(kKept))
+    // Release 0.1 had no such recording: release_0_1_test.py reads what it wrote.
+    if (each.is_directory() && each.path().filename() != "0.1")
+      out.push_back(each.path().filename());
+  return out;
+}
+
+int operation_of(const std::vector<uint64_t>& request) {
+  capnp::FlatArrayMessageReader message(
+      kj::arrayPtr(reinterpret_cast<const capnp::word*>(request.data()), request.size()));
+  return message.getRoot<wire::Request>().getOp().which();
+}
+
+// The frame of a request. Users' requests depend on those of the recorded daemons, so a daemon that
+// would be refused for its age names the oldest supported release instead.
+std::string frame_to_replay(const Message& recorded) {
+  std::string frame(recorded.bytes.data(), recorded.bytes.size());
+  if (frame.size() == net::kPreambleSize) return frame;
+  const std::vector<uint64_t> payload = payload_of(recorded);
+  if (operation_of(payload) != wire::Op::HELLO) return frame;
+  capnp::FlatArrayMessageReader reader(
+      kj::arrayPtr(reinterpret_cast<const capnp::word*>(payload.data()), payload.size()));
+  capnp::MallocMessageBuilder request;
+  request.setRoot(reader.getRoot<wire::Request>());
+  auto hello = request.getRoot<wire::Request>().getOp().getHello();
+  if (hello.getRole() == wire::Role::USER ||
+      !is_unsupported_daemon(version_of(hello.getVersion().cStr())))
+    return frame;
+  hello.setVersion(version_text(oldest_daemon_version()) + ".0");
+  const auto words = capnp::messageToFlatArray(request);
+  frame.clear();
+  net::append_frame({words.asChars().begin(), words.asChars().size()}, &frame);
+  return frame;
+}
+
+// Before release 0.4, a queue counted steps among its running jobs.
+void uncount_steps(nlohmann::json& recorded) {
+  for (const nlohmann::json& job : recorded["jobs --all"]["jobs"]) {
+    if (job["step_of"].is_null() || job["state"] != "STARTING") continue;
+    for (nlohmann::json& queue : recorded["queues"]["queues"])
+      if (queue["name"] == job["queue"]) queue["running"] = queue["running"].get<int>() - 1;
+  }
+}
+
+class Kept : public e2e::ClusterTest, public ::testing::WithParamInterface<std::string> {
+ protected:
+  void SetUp() override {
+    ClusterTest::SetUp();
+    dir_ = e2e::make_temp_dir("kept");
+    const e2e::Finished unpacked = e2e::run(
+        "/bin/tar", {"-C", dir_, "-xzf", absl::StrCat(kKept, "/", GetParam(), "/data.tar.gz")});
+    ASSERT_EQ(unpacked.code, 0) << unpacked.err;
+    before_ = nlohmann::json::parse(e2e::read_file(dir_ + "/answers.json"));
+    if (GetParam() == "0.2" || GetParam() == "0.3") uncount_steps(before_);
+  }
+  void TearDown() override {
+    ClusterTest::TearDown();
+    e2e::remove_tree(dir_);
+  }
+  void go_on(int daemons) {
+    e2e::ClusterOptions options;
+    options.controllers = 1;
+    options.workers = options.schedulers = daemons;
+    options.dir = dir_;
+    // As it was when they were recorded: another one keeps more ended jobs, and lists them.
+    options.controller_program = "e2e/features/formats/xce_controller_small";
+    options.controller_args = {"--host-grace-ms", "600000"};
+    start(options);
+  }
+
+  std::string dir_;
+  nlohmann::json before_;  // what `xce` told then
+};
+
+TEST_P(Kept, AControllerGoesOnFromItsSnapshot) {
+  ASSERT_FALSE(std::filesystem::is_empty(dir_ + "/c1/snapshots"));
+  ASSERT_NO_FATAL_FAILURE(go_on(0));
+  EXPECT_EQ(difference(before_, answers(cluster_->masters())), "");
+}
+
+TEST_P(Kept, AControllerAppliesTheWholeLogAnew) {
+  for (const auto& file : std::filesystem::directory_iterator(dir_ + "/c1/snapshots"))
+    std::filesystem::remove(file);
+  ASSERT_NO_FATAL_FAILURE(go_on(0));
+  EXPECT_EQ(difference(before_, answers(cluster_->masters())), "");
+}
+
+TEST_P(Kept, AWorkerTellsWhatIsStillToBeTold) {
+  ASSERT_NO_FATAL_FAILURE(go_on(1));
+  e2e::Client client(cluster_->masters());
+  std::map<std::string, e2e::JobRow> jobs;
+  EXPECT_TRUE(wait_until(
+      [&] {
+        for (const auto& [id, row] : client.jobs()) jobs[row.name] = row;
+        return jobs["untold"].state == XCE_JOB_FAILED && jobs["alone"].state == XCE_JOB_FAILED;
+      },
+      kLimit));
+  for (const char* name : {"untold", "alone"}) {
+    EXPECT_EQ(jobs[name].exit_code, 7) << name << ": " << jobs[name].reason;
+    EXPECT_EQ(jobs[name].starts, 1u) << name;
+  }
+}
+
+TEST_P(Kept, ABackupIsRestored) {
+  std::filesystem::remove_all(dir_ + "/c1");
+  const e2e::Finished restored =
+      e2e::run("controller/xce_controller",
+               {"--restore", dir_ + "/backup", "--single", "--data-dir", dir_ + "/c1"});
+  ASSERT_EQ(restored.code, 0) << restored.err;
+  ASSERT_NO_FATAL_FAILURE(go_on(0));
+  nlohmann::json now = answers(cluster_->masters());
+  // The backup is from before its last jobs.
+  for (nlohmann::json* of : {&before_, &now})
+    for (nlohmann::json& queue : (*of)["queues"]["queues"])
+      for (const char* count : {"pending", "running"}) queue.erase(count);
+  for (const char* same : {"queues", "reservation list"})
+    EXPECT_EQ(difference(before_[same], now[same]), "") << same;
+  size_t compared = 0;
+  for (const auto& [command, job] : before_.items()) {
+    if (!now.contains(command) || !job.contains("script")) continue;
+    for (const char* same : {"name", "user", "script", "args", "env", "work_dir", "comment"})
+      EXPECT_EQ(job[same], now[command][same]) << command << " " << same;
+    ++compared;
+  }
+  EXPECT_GT(compared, 5u);
+}
+
+// An old client says all that it ever said.
+TEST_P(Kept, ClientsAreAnsweredAsBefore) {
+  std::filesystem::remove_all(dir_ + "/c1");
+  ASSERT_NO_FATAL_FAILURE(go_on(0));
+  // Until then a new cluster asks for a retry, which libxce makes and this replay cannot.
+  e2e::Client observer(cluster_->masters());
+  const auto has_own_version = [&] {
+    ClusterStatus status;
+    return client::cluster_status(observer.ctx(), &status) >= 0 &&
+           status.version == version_text(own_version());
+  };
+  ASSERT_TRUE(wait_until(has_own_version, kLimit));
+  const std::string address = cluster_->address(0);
+  const auto port = static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
+  std::map<uint64_t, std::unique_ptr<service::testing::TestClient>> clients;
+  std::set<int> operations;
+  size_t answered = 0;
+  for (const Message& message : load_messages(dir_ + "/conversation")) {
+    auto& client = clients[message.connection];
+    if (client == nullptr) client = std::make_unique<service::testing::TestClient>(port);
+    if (!message.answer) {
+      ASSERT_TRUE(client->send_raw(frame_to_replay(message)));
+      if (message.bytes.size() == net::kPreambleSize) continue;
+      operations.insert(operation_of(payload_of(message)));
+      continue;
+    }
+    service::testing::Message before(payload_of(message));
+    if (!before.is_reply()) {
+      for (const auto event : before.push().getEvents())
+        EXPECT_NO_THROW(wire::read_push(event, before.push().getRevision()));
+      continue;
+    }
+    const auto now = client->reply(before.reply().getSeq());
+    ASSERT_NE(now, nullptr) << "no answer to message " << answered;
+    EXPECT_EQ(now->reply().getStatus(), before.reply().getStatus())
+        << now->reply().getMessage().cStr();
+    EXPECT_EQ(now->reply().getBody().which(), before.reply().getBody().which());
+    ++answered;
+  }
+  EXPECT_GT(answered, 50u);
+  // All but `tick` and `hostLost`, which are the primary's own.
+  std::ifstream schema(absl::StrCat(kKept, "/", GetParam(), "/schema.txt"));
+  size_t known = 0;
+  for (std::string line; std::getline(schema, line);)
+    known += absl::StartsWith(line, "client.capnp:Op.");
+  EXPECT_EQ(operations.size(), known - 2);
+}
+
+INSTANTIATE_TEST_SUITE_P(Of, Kept, ::testing::ValuesIn(releases()), [](const auto& info) {
+  return "Release" + std::to_string(version_of(info.param + ".0"));
+});
+
+}  // namespace
+}  // namespace xce::formats

@@ -1,0 +1,99 @@
+"""Puts this build into a release's source tree, where the release's tests expect their own."""
+
+import shlex
+import shutil
+from pathlib import Path
+
+_CONTROLLER = "controller/xce_controller"
+_XCE = "cli/xce"
+_BUILT = (
+    "apiserver/xce_apiserver",
+    _XCE,
+    "cli/xce_test",
+    _CONTROLLER,
+    "libxce/abi/libxce.so.0",
+    "packaging/licenses/third-party-licenses.txt",
+    *(f"scheduler/providers/{name}" for name in ("ec2", "ipmi", "kubernetes", "scripts", "slurm")),
+    "scheduler/xce_scheduler",
+    "slurm/xce-slurm",
+    "worker/shepherd/xce_pam_session",
+    "worker/shepherd/xce_shepherd",
+    "worker/ssh/pam_xce.so",
+    "worker/step/xce_pmix.so",
+    "worker/step/xce_step",
+    "worker/xcecd",
+)
+# Compiled test harnesses, from their path in a release to today's. The release's own would need a
+# build of that release.
+_HARNESSES = {
+    "e2e/slurm/site": "e2e/framework/site",
+    "e2e/worker/libcuda.so": "e2e/system/worker/libcuda.so",
+}
+# The parts of the product that are not compiled, what installs the product, and a test driver.
+_SOURCES = (
+    "VERSION",
+    "e2e/releases/compat/every_recorded_case.py",
+    "libxce/abi/xce.pc.in",
+    "libxce/include",
+    "packaging/etc",
+    "packaging/from_help.py",
+    "packaging/selinux",
+    "packaging/systemd",
+    "tools/build/own_network.sh",
+    "tools/install.sh",
+    "worker/health/xce_gpu_health",
+)
+_PYTHON_PACKAGE = ("packaging/wheel.sh", "pyproject.toml", "python/pyproject.toml", "python/xce")
+# The releases whose meanings are not the default, and need the cluster's compatibility setting.
+_OWN_MEANINGS = ("0.5",)
+_MOCK_EC2 = "scheduler/providers/testing/mock_ec2.py"
+
+
+def _make_room(path: Path) -> Path:
+    if path.is_dir():
+        shutil.rmtree(path)
+    path.unlink(missing_ok=True)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    return path
+
+
+def _copy(source: Path, target: Path) -> None:
+    if source.is_dir():
+        shutil.copytree(source, _make_room(target), ignore=shutil.ignore_patterns("__pycache__"))
+    else:
+        shutil.copy(source, _make_room(target))
+
+
+def _set_initial_compatibility(tree: Path, release: str) -> None:
+    """Wraps the controller in a script, because the tests choose its flags and environment."""
+    wrapper, controller = tree / _CONTROLLER, tree / "wrapped" / _CONTROLLER
+    _copy(wrapper, controller)  # some tests run it as a user who cannot reach the build
+    command = shlex.join(["env", f"XCE_INITIAL_COMPATIBILITY={release}", str(controller)])
+    _make_room(wrapper).write_text(f'#!/bin/sh\nexec {command} "$@"\n')
+    wrapper.chmod(0o755)
+    # `xce up` looks for the controller near its own file, so it must not be a link.
+    _copy((tree / _XCE).resolve(), tree / _XCE)
+
+
+def _complete_mock_ec2(tree: Path) -> None:
+    """0.5's mock crashes on actions that 0.5 did not use. This passes the new one on to moto."""
+    with (tree / _MOCK_EC2).open("a") as mock:
+        mock.write("\nEc2._DescribeLaunchTemplateVersions = Ec2._forward\n")
+
+
+def apply(release: str, tree: Path, source: Path, built: Path, *, old_package: bool) -> None:
+    """Replaces the product in `tree` with today's, from the folders `source` and `built`.
+
+    With `old_package`, the release's Python package stays. Raises OSError if a file is missing.
+    """
+    for name in (*_BUILT, *_HARNESSES):
+        program = built / _HARNESSES.get(name, name)
+        _make_room(tree / name).symlink_to(program.resolve(strict=True))
+    for name in _SOURCES + (() if old_package else _PYTHON_PACKAGE):
+        _copy(source / name, tree / name)
+    if (tree / "libxce/abi/VERSION").exists():  # its place in 0.1
+        _copy(source / "VERSION", tree / "libxce/abi/VERSION")
+    if release == "0.5":
+        _complete_mock_ec2(tree)
+    if release in _OWN_MEANINGS:
+        _set_initial_compatibility(tree, release)

@@ -1,0 +1,184 @@
+#include "e2e/sim/planning/focused_sites.h"
+
+#include <initializer_list>
+#include <memory>
+#include <random>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace xce::planning {
+namespace {
+
+class FocusedSiteMaker {
+ public:
+  explicit FocusedSiteMaker(uint64_t seed) : random_(seed) {}
+
+  Site with_prices() {
+    add_hosts(pick({1, 2, 3}));
+    site_.queues.emplace_back().name = "mid";
+    const uint32_t first = pick({0, 1, 2});
+    for (uint32_t i = 0; i < 3; ++i) {
+      Pool pool;
+      pool.name = absl::StrCat(i == 0 ? "p" : i == 1 ? "q" : "r");
+      pool.provider = "cloud";
+      pool.cpus = pick({2, 4, 4, 8});
+      pool.memory_mb = 4000;
+      pool.max_hosts = pick({1, 2, 2});
+      pool.idle_s = 30;
+      pool.price_micros = 1 + (first + i) % 3;
+      Policy& policy = site_.policies.emplace_back();
+      policy.kind = PolicyKind::kPool;
+      policy.pool = std::move(pool);
+    }
+    JobSpec& small = add_job(0, 1000);
+    small.nodes = 1 + random_() % site_.hosts.size();
+    for (const int64_t tick : {1, 12, 24}) {
+      JobSpec& spec = add_job(tick, 20);
+      JobOptions options;
+      const uint32_t kind = pick({0, 0, 1, 2});
+      if (kind != 2) spec.cpus = pick({1, 2, 2, 4});
+      if (kind == 0) spec.nodes = pick({2, 3, 4, 5});
+      if (kind == 1) options.tasks = pick({4, 6, 9, 12});
+      for (uint32_t i = 0; kind == 2 && i < 2; ++i)
+        options.parts.push_back({pick({1, 2}), pick({1, 2, 4, 8})});
+      spec.options = std::move(options);
+    }
+    return std::move(site_);
+  }
+
+  Site with_suggestions() {
+    site_.follows_suggestions = true;
+    add_hosts(pick({1, 2, 3}));
+    for (HostAttrs& host : site_.hosts) host.gres = {{"gpu:a", 4}};
+    for (const char* const name : {"mid", "other", "third"}) {
+      Queue& queue = site_.queues.emplace_back();
+      queue.name = name;
+      queue.max_running = pick({0, 1, 2});
+      queue.default_memory_per_cpu_mb = pick({0, 0, 200, 1000});
+      queue.max_nodes = pick({0, 0, 1, 2});
+      queue.max_time_s = pick({0, 0, 300});
+    }
+    for (int64_t tick = 0; tick < 10; ++tick) ask_for_anything(&add_job(tick, pick({0, 120, 600})));
+    return std::move(site_);
+  }
+
+  Site with_spreading() {
+    site_.has_equal_hosts = true;
+    add_hosts(pick({3, 4}));
+    for (HostAttrs& host : site_.hosts) {
+      host.cpus = 4;
+      host.gres = {{"gpu:a", 2}};
+    }
+    site_.queues.emplace_back().name = "mid";
+    Quota& quota = add_account("a");
+    quota.max_nodes = pick({0, 0, 0, 2});
+    quota.max_cpus = pick({0, 0, 8, 12});
+    quota.max_gpus = pick({0, 2, 3});
+    quota.max_memory_mb = pick({0, 0, 2000, 8000});
+    for (int64_t tick = 0; tick < 8; ++tick) ask_to_spread(&add_job(tick, pick({20, 50, 120})));
+    return std::move(site_);
+  }
+
+  // Another account's jobs take hosts without using up the limit.
+  Site with_spreading_on_unequal_hosts() {
+    add_hosts(pick({4, 5}));
+    for (HostAttrs& host : site_.hosts) host.cpus = pick({2, 2, 8});
+    site_.queues.emplace_back().name = "mid";
+    add_account("a").max_cpus = pick({4, 8, 10, 12});
+    add_account("b");
+    for (int64_t tick = 0; tick < 6; ++tick) {
+      JobSpec& spec = add_job(tick, pick({20, 50, 120}));
+      JobOptions options;
+      options.spread = one_in(2);
+      options.tasks = options.spread ? pick({4, 6, 10}) : 0;
+      spec.account = options.spread ? "a" : "b";
+      spec.cpus = options.spread ? 1 : pick({2, 8, 8});
+      spec.exclusive = true;
+      spec.options = std::move(options);
+    }
+    return std::move(site_);
+  }
+
+ private:
+  uint32_t pick(std::initializer_list<uint32_t> values) {
+    return values.begin()[random_() % values.size()];
+  }
+  bool one_in(uint32_t n) { return random_() % n == 0; }
+
+  void add_hosts(uint32_t count) {
+    for (uint32_t i = 1; i <= count; ++i) {
+      HostAttrs& host = site_.hosts.emplace_back();
+      host.name = absl::StrCat("n", i);
+      host.cpus = pick({4, 8, 8});
+      host.memory_mb = 4000;
+    }
+  }
+
+  // Returns the account's limits, which stay valid until another policy is added.
+  Quota& add_account(const char* name) {
+    for (const char* const user : {"", "ann"}) {
+      Association& association = site_.policies.emplace_back().association;
+      association.account = name;
+      association.user = user;
+    }
+    return site_.policies[site_.policies.size() - 2].association.quota;
+  }
+
+  JobSpec& add_job(int64_t tick, uint32_t limit_s) {
+    SiteJob& job = site_.jobs.emplace_back();
+    job.submit_ms = kBeginningMs + tick * kTickMs;
+    job.run_ms = limit_s == 0 ? 30 * kTickMs : 0;
+    JobSpec& spec = job.spec;
+    spec.body = std::make_shared<const JobBody>(JobBody{"", {"/bin/true"}, {}});
+    spec.user = "ann";
+    spec.uid = spec.gid = 1001;
+    spec.queue = site_.queues[random_() % site_.queues.size()].name;
+    spec.time_limit_s = limit_s;
+    return spec;
+  }
+
+  void ask_for_anything(JobSpec* spec) {
+    JobOptions options;
+    spec->cpus = pick({1, 2, 4});
+    spec->nodes = pick({1, 1, 2});
+    if (one_in(3)) options.tasks = spec->nodes * pick({1, 1, 3});
+    if (one_in(6)) options.min_cpus = 4;
+    if (one_in(4))
+      spec->memory_mb = 3000;
+    else if (one_in(3))
+      options.memory_per_cpu_mb = 900;
+    if (one_in(4))
+      spec->gres = std::vector<Gres>{{"gpu", pick({1, 3})}};
+    else if (one_in(3))
+      options.task_gres = {{"gpu", pick({1, 3})}};
+    spec->options = std::move(options);
+  }
+
+  void ask_to_spread(JobSpec* spec) {
+    JobOptions options;
+    spec->account = "a";
+    options.spread = !one_in(3);
+    if (options.spread) options.tasks = pick({2, 3, 4, 6});
+    if (one_in(2)) spec->memory_mb = 1000;
+    if (one_in(2)) spec->gres = std::vector<Gres>{{"gpu", 1}};
+    spec->exclusive = one_in(4);
+    spec->options = std::move(options);
+  }
+
+  std::mt19937_64 random_;
+  Site site_;
+};
+
+}  // namespace
+
+std::vector<Site> sites_of(uint64_t seed) {
+  std::vector<Site> sites = {generate_site(seed)};
+  if (seed % 4 == 0) sites.push_back(FocusedSiteMaker(seed).with_prices());
+  if (seed % 4 == 1) sites.push_back(FocusedSiteMaker(seed).with_suggestions());
+  if (seed % 4 == 2) sites.push_back(FocusedSiteMaker(seed).with_spreading());
+  if (seed % 4 == 3) sites.push_back(FocusedSiteMaker(seed).with_spreading_on_unequal_hosts());
+  return sites;
+}
+
+}  // namespace xce::planning

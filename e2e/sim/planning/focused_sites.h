@@ -1,0 +1,19 @@
+// Small sites for checks that a general site rarely reaches. PURE.
+#ifndef XCE_E2E_SIM_PLANNING_FOCUSED_SITES_H_
+#define XCE_E2E_SIM_PLANNING_FOCUSED_SITES_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "e2e/sim/planning/site.h"
+
+namespace xce::planning {
+
+// The seed's general site. Each seed also has a site whose multi-host jobs choose among partly
+// used hosts and three pools, one whose users follow the suggestions of `xce why`, or one whose jobs
+// spread their tasks under limits, on equal or unequal hosts.
+std::vector<Site> sites_of(uint64_t seed);
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_SIM_PLANNING_FOCUSED_SITES_H_

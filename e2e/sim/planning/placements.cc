@@ -1,0 +1,293 @@
+#include "e2e/sim/planning/placements.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+
+namespace xce::planning {
+namespace {
+
+constexpr uint32_t kShardsPerCard = 4;
+
+struct Vacancy {
+  uint64_t cpus = 0, memory_mb = 0;
+  std::vector<uint64_t> cards_ppm;
+  bool is_idle = true, is_closed = false;
+};
+
+Vacancy vacancy_of(const World& world, const Machine& host) {
+  Vacancy left{host.cpus, host.memory_mb, std::vector<uint64_t>(host.cards, kOne)};
+  for (const Tenant& tenant : world.tenants) {
+    for (const Alloc& alloc : tenant.placement) {
+      const Machine* const there = world.find(alloc.host);
+      if (tenant.spec().options->exclusive_racks && there != nullptr && there->rack == host.rack)
+        left.is_closed = true;
+      if (alloc.host != host.name) continue;
+      left.is_idle = false;
+      left.is_closed = left.is_closed || tenant.spec().exclusive;
+      left.cpus -= alloc.cpus;
+      left.memory_mb -= alloc.memory_mb;
+      for (const Gres& gres : alloc.gres)
+        if (absl::StartsWith(gres.name, "gpu"))
+          for (const uint32_t card : gres.indices)
+            left.cards_ppm.at(card) -= gres.fraction_ppm == 0 ? kOne : gres.fraction_ppm;
+    }
+  }
+  return left;
+}
+
+// Sites list a queue's hosts as "n[1-K]".
+bool is_in_queue(const Queue& queue, const std::string& host) {
+  return queue.hosts.empty() || (host[0] == 'n' && host[1] <= queue.hosts[queue.hosts.size() - 2]);
+}
+
+// Whether the job, or the job of which this is a part, is only in queues that the reservation lists.
+bool is_in_reserved_queues(const Request& request, const Reservation& reservation) {
+  const auto is_listed = [&](const std::string& queue) {
+    return absl::c_linear_search(reservation.queues, queue);
+  };
+  const Job& whole = request.whole != nullptr ? *request.whole : *request.job;
+  return is_listed(request.queue->name) &&
+         absl::c_all_of(whole.spec.options->parts, [&](const JobPart& part) {
+           return part.queue.empty() || is_listed(part.queue);
+         });
+}
+
+bool is_reserved_for_others(const World& world, const Request& request, const std::string& host,
+                            int64_t delay_ms) {
+  const int64_t end_ms = plus(world.time_ms + delay_ms, request.limit_ms());
+  return absl::c_any_of(world.reservations, [&](const Reservation* reservation) {
+    return absl::c_linear_search(reservation->hosts, host) &&
+           !absl::c_linear_search(reservation->users, request.spec().user) &&
+           !is_in_reserved_queues(request, *reservation) && reservation->start_ms < end_ms &&
+           world.time_ms < reservation->end_ms;
+  });
+}
+
+bool is_in_named_reservation(const World& world, const Request& request, const std::string& host) {
+  const std::string& name = request.spec().options->reservation;
+  return name.empty() || absl::c_any_of(world.reservations, [&](const Reservation* reservation) {
+           return reservation->name == name && absl::c_linear_search(reservation->hosts, host) &&
+                  reservation->start_ms <= world.time_ms && world.time_ms < reservation->end_ms;
+         });
+}
+
+std::optional<Gres> cards_for(const Gres& asked, const Machine& host, const Vacancy& left) {
+  const bool shards = asked.name == "shard";
+  if (shards ? !host.has_shards : asked.name != "gpu" && asked.name != host.gpu_type) return {};
+  Gres got{host.gpu_type, shards ? 1 : asked.count};
+  got.fraction_ppm = shards ? asked.count * kOne / kShardsPerCard : asked.fraction_ppm;
+  const uint64_t each_ppm = got.fraction_ppm == 0 ? kOne : got.fraction_ppm;
+  for (uint32_t card = 0; card < host.cards && got.indices.size() < got.count; ++card)
+    if (left.cards_ppm[card] >= each_ppm) got.indices.push_back(card);
+  if (got.indices.size() < got.count) return {};
+  return got;
+}
+
+// The most that the host can give the job; Alloc::tasks is the number of tasks.
+std::optional<Alloc> share_of(const World& world, const Request& request, const Machine& host,
+                              int64_t delay_ms) {
+  const JobSpec& spec = request.spec();
+  const std::string& wanted = spec.options->wanted_hosts;
+  const Queue& queue = request.queue_of_hosts != nullptr ? *request.queue_of_hosts : *request.queue;
+  if (!is_in_queue(queue, host.name) || (!wanted.empty() && wanted != host.name) ||
+      !is_in_named_reservation(world, request, host.name))
+    return {};
+  const std::string& feature = spec.options->features;
+  if (!feature.empty() && !absl::c_linear_search(host.features, feature)) return {};
+  for (const Machine& other : world.machines) {
+    const bool in_rack = spec.options->exclusive_racks && other.rack == host.rack;
+    if ((in_rack || &other == &host) &&
+        is_reserved_for_others(world, request, other.name, delay_ms))
+      return {};
+    if (in_rack && !vacancy_of(world, other).is_idle) return {};
+  }
+  const Vacancy left = vacancy_of(world, host);
+  if (left.is_closed || (spec.exclusive && !left.is_idle) || left.cpus < spec.cpus ||
+      left.memory_mb < spec.memory_mb)
+    return {};
+  Alloc share{host.name, spec.cpus, spec.memory_mb};
+  share.tasks = spec.options->tasks == 0 ? 1 : left.cpus / spec.cpus;
+  if (spec.options->tasks_per_host != 0)
+    share.tasks = std::min<uint32_t>(share.tasks, spec.options->tasks_per_host);
+  for (const Gres& asked : spec.gres) {
+    const std::optional<Gres> cards = cards_for(asked, host, left);
+    if (!cards) return {};
+    share.gres.push_back(*cards);
+  }
+  return share;
+}
+
+// Turns the shares of some hosts into a placement, if they are one.
+bool completes(const World& world, const JobSpec& spec, Placement* shares) {
+  std::set<std::string> racks;
+  for (const Alloc& share : *shares) racks.insert(world.find(share.host)->rack);
+  if (spec.options->max_racks != 0 && racks.size() > spec.options->max_racks) return false;
+  if (spec.options->tasks == 0) return shares->size() == spec.nodes;
+  if (shares->size() < spec.nodes || shares->size() > spec.options->tasks) return false;
+  uint32_t more = spec.options->tasks - shares->size();
+  for (Alloc& share : *shares) {
+    share.tasks = 1 + std::min(more, share.tasks - 1);
+    share.cpus = share.tasks * spec.cpus;
+    more -= share.tasks - 1;
+  }
+  return more == 0;
+}
+
+// Every way to give each part hosts of its own.
+std::vector<Placement> placements_of_parts(const World& world, const Request& request,
+                                           int64_t delay_ms) {
+  const auto is_on_same_host = [](const Alloc& a, const Alloc& b) { return a.host == b.host; };
+  std::vector<Placement> all = {{}};
+  for (const Job& part : parts_alone(*request.job)) {
+    std::vector<Placement> longer;
+    for (const Placement& own :
+         placements(world, request_of_part(world, request, part), delay_ms)) {
+      for (Placement before : all) {
+        if (absl::c_find_first_of(before, own, is_on_same_host) != before.end()) continue;
+        before.insert(before.end(), own.begin(), own.end());
+        longer.push_back(std::move(before));
+      }
+    }
+    all = std::move(longer);
+  }
+  return all;
+}
+
+}  // namespace
+
+std::vector<Job> parts_alone(const Job& job) {
+  std::vector<Job> all;
+  for (const JobPart& part : job.spec.options->parts) {
+    JobSpec& spec = all.emplace_back(job).spec;
+    spec.nodes = part.nodes;
+    spec.cpus = part.cpus;
+    spec.memory_mb = part.memory_mb;
+    spec.gres = part.gres;
+    spec.queue = part.queue;
+    JobOptions options = spec.options;
+    options.parts.clear();
+    options.features = part.features;
+    spec.options = std::move(options);
+  }
+  return all.empty() ? std::vector{job} : all;
+}
+
+Request request_of_part(const World& world, const Request& whole, const Job& part) {
+  const bool has_own = !whole.spec().options->parts.empty() && !part.spec.queue.empty();
+  return {&part, whole.queue, whole.id, has_own ? &world.queues->at(part.spec.queue) : nullptr,
+          whole.job};
+}
+
+Machine machine_of(const HostAttrs& host, const std::string& rack) {
+  Machine machine{host.name, rack, host.cpus, 0, host.memory_mb};
+  machine.features = host.features;
+  for (const Gres& gres : host.gres) {
+    if (gres.name == "shard") {
+      machine.has_shards = true;
+    } else {
+      machine.gpu_type = gres.name;
+      machine.cards = gres.count;
+    }
+  }
+  return machine;
+}
+
+int64_t Request::limit_ms() const {
+  int64_t limit_s = spec().time_limit_s;
+  if (limit_s == 0 && job->state == JobState::kPending &&
+      (!spec().options->queues.empty() ||
+       (queue->max_time_s != 0 && !job->attempts->admin_time_limit)))
+    limit_s = queue->default_time_s != 0 ? queue->default_time_s : queue->max_time_s;
+  return limit_s == 0 ? kNoTime : limit_s * 1000;
+}
+
+int64_t Request::longest_ms() const {
+  return plus(limit_ms(), int64_t{spec().recovery->grace_s} * 1000);
+}
+
+uint32_t Request::licenses() const {
+  return spec().options->licenses.empty() ? 0 : spec().options->licenses[0].count;
+}
+
+const Machine* World::find(const std::string& name) const {
+  const auto found =
+      absl::c_find_if(machines, [&](const Machine& one) { return one.name == name; });
+  return found == machines.end() ? nullptr : &*found;
+}
+
+World World::without_tenants() const {
+  return {machines, {}, reservations, licenses, time_ms, queues};
+}
+
+World World::without_reservations() const {
+  return {machines, tenants, {}, licenses, time_ms, queues};
+}
+
+World World::at(int64_t later_ms) const {
+  World later{machines, {}, reservations, licenses, later_ms, queues};
+  for (const Tenant& tenant : tenants)
+    if (tenant.end_ms > later_ms) later.tenants.push_back(tenant);
+  return later;
+}
+
+std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms) {
+  if (!request.spec().options->parts.empty()) return placements_of_parts(world, request, delay_ms);
+  std::vector<Alloc> shares;
+  for (const Machine& host : world.machines)
+    if (std::optional<Alloc> share = share_of(world, request, host, delay_ms))
+      shares.push_back(*std::move(share));
+  std::vector<Placement> all;
+  for (uint32_t chosen = 1; chosen < 1U << shares.size(); ++chosen) {
+    if (request.spec().options->tasks == 0 && __builtin_popcount(chosen) != request.spec().nodes)
+      continue;
+    Placement placement;
+    for (size_t i = 0; i < shares.size(); ++i)
+      if ((chosen >> i & 1) != 0) placement.push_back(shares[i]);
+    if (completes(world, request.spec(), &placement)) all.push_back(std::move(placement));
+  }
+  return all;
+}
+
+bool has_licenses(const World& world, const Request& request) {
+  uint32_t used = request.licenses();
+  for (const Tenant& tenant : world.tenants) used += tenant.licenses();
+  return request.licenses() == 0 || used <= world.licenses;
+}
+
+int64_t earliest_start_ms(const World& world, const Request& request) {
+  std::set<int64_t> times = {world.time_ms};
+  for (const Tenant& tenant : world.tenants) times.insert(tenant.end_ms);
+  for (const Reservation* const reservation : world.reservations) times.insert(reservation->end_ms);
+  for (const int64_t time_ms : times) {
+    if (time_ms < world.time_ms || time_ms == kNoTime) continue;
+    const World later = world.at(time_ms);
+    if (has_licenses(later, request) && !placements(later, request).empty()) return time_ms;
+  }
+  return kNoTime;
+}
+
+std::vector<Blocked> blocked_by(const World& world, const JobSpec& spec,
+                                const Placement& placement) {
+  std::vector<Blocked> all;
+  for (const Machine& host : world.machines) {
+    Blocked part{&host};
+    bool whole = false;
+    for (const Alloc& alloc : placement) {
+      whole = whole || (spec.options->exclusive_racks && world.find(alloc.host)->rack == host.rack);
+      if (alloc.host != host.name) continue;
+      whole = whole || spec.exclusive;
+      part = {&host, alloc.cpus, alloc.memory_mb};
+      for (const Gres& gres : alloc.gres)
+        if (gres.name != "shard")
+          part.gpu_ppm += gres.fraction_ppm == 0 ? gres.count * kOne : gres.fraction_ppm;
+    }
+    if (whole) part = {&host, host.cpus, host.memory_mb, host.cards * kOne};
+    if (part.cpus != 0) all.push_back(part);
+  }
+  return all;
+}
+
+}  // namespace xce::planning

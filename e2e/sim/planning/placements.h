@@ -1,0 +1,91 @@
+// Where a job fits, found by trying every set of hosts. It follows the user guide, and shares no
+// code with the scheduler. PURE.
+#ifndef XCE_E2E_SIM_PLANNING_PLACEMENTS_H_
+#define XCE_E2E_SIM_PLANNING_PLACEMENTS_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "e2e/sim/planning/site.h"
+
+namespace xce::planning {
+
+inline constexpr uint64_t kOne = 1'000'000;  // a whole device, in millionths
+
+struct Machine {
+  std::string name, rack;
+  uint32_t cpus = 0, cards = 0;
+  uint64_t memory_mb = 0;
+  std::string gpu_type;  // of all its cards, such as "gpu:a"
+  bool has_shards = false;
+  std::vector<std::string> features;
+};
+Machine machine_of(const HostAttrs& host, const std::string& rack);
+
+// A job in one of its queues.
+struct Request {
+  const Job* job = nullptr;
+  const Queue* queue = nullptr;
+  JobId id = 0;
+  const Queue* queue_of_hosts = nullptr;  // of a part that names a queue
+  const Job* whole = nullptr;             // of a part
+
+  const JobSpec& spec() const { return job->spec; }
+  // The time limit, and that with the grace period. kNoTime: there is none.
+  int64_t limit_ms() const;
+  int64_t longest_ms() const;
+  uint32_t licenses() const;
+};
+
+using Placement = std::vector<Alloc>;
+
+struct Tenant : Request {
+  Placement placement;
+  int64_t end_ms = kNoTime;  // at the latest
+  bool is_leaving = false;   // it has been preempted
+};
+
+// The cluster at some time.
+struct World {
+  std::vector<Machine> machines;
+  std::vector<Tenant> tenants;
+  std::vector<const Reservation*> reservations;
+  uint32_t licenses = 0;
+  int64_t time_ms = 0;
+  const std::map<std::string, Queue>* queues = nullptr;  // for parts that name theirs
+
+  const Machine* find(const std::string& name) const;
+  World without_tenants() const;
+  World without_reservations() const;
+  // At a later time, if every job uses its time limit.
+  World at(int64_t later_ms) const;
+};
+
+// Each part of a job as a job of its own; or the job itself, if it has no parts.
+std::vector<Job> parts_alone(const Job& job);
+Request request_of_part(const World& world, const Request& whole, const Job& part);
+
+// Every set of hosts on which the job could start. It ends `delay_ms` later than its time limit says.
+std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms = 0);
+bool has_licenses(const World& world, const Request& request);
+// The first time at which it has hosts and licenses, if nothing else starts; or kNoTime.
+int64_t earliest_start_ms(const World& world, const Request& request);
+
+// What a job takes or blocks of one host.
+struct Blocked {
+  const Machine* host = nullptr;
+  uint64_t cpus = 0, memory_mb = 0, gpu_ppm = 0;
+};
+std::vector<Blocked> blocked_by(const World& world, const JobSpec& spec,
+                                const Placement& placement);
+
+inline int64_t plus(int64_t time_ms, int64_t ms) {
+  return time_ms == kNoTime || ms == kNoTime ? kNoTime : time_ms + ms;
+}
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_SIM_PLANNING_PLACEMENTS_H_

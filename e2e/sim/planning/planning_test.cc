@@ -1,0 +1,53 @@
+#include <vector>
+
+#include "e2e/sim/planning/focused_sites.h"
+#include "e2e/sim/planning/site_run.h"
+#include "gtest/gtest.h"
+
+namespace xce::planning {
+namespace {
+
+TEST(Planning, GeneratedSitesFollowTheManual) {
+  SiteResult total;
+  for (uint64_t seed = 1; seed <= 600; ++seed) {
+    for (const Site& site : sites_of(seed)) {
+      const SiteResult result = run_site(site);
+      for (const Finding& finding : result.findings)
+        ADD_FAILURE() << "./dev planning " << seed << " 1 --trace: " << finding.kind << ": "
+                      << finding.details;
+      total.starts += result.starts;
+      total.preemptions += result.preemptions;
+      total.estimates += result.estimates;
+      total.suggestions += result.suggestions;
+    }
+  }
+  EXPECT_GT(total.suggestions, 100U);
+  EXPECT_GT(total.starts, 5000U);
+  EXPECT_GT(total.preemptions, 100U);
+  EXPECT_GT(total.estimates, 500U);
+}
+
+// Rare combinations: a cycle of preemptions, victims in racks, a full queue, and the end of a
+// reservation in an estimate, among others.
+TEST(Planning, RareSitesFollowTheManual) {
+  for (const uint64_t seed :
+       {43043,   50524,   55507,   55726,   60406,   70242,   114832,  7002948, 7004057,
+        7005007, 7008070, 7009370, 7012335, 7014485, 7015191, 7015318, 7015518, 7018404,
+        8018027, 9118084, 9200630, 9205951, 9216019, 9310852, 9311649, 9316110, 9324717,
+        9328371, 9355533, 9387062, 9387572, 9450691, 9465276, 9518854, 9520485})
+    for (const Finding& finding : run_site(generate_site(seed)).findings)
+      ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
+}
+
+// Bookings of a booting host that could alternate, tasks that fit only on too many hosts, a host
+// that joins or boots in an exclusive rack, and a reserved host that is too small to matter.
+TEST(Planning, RareSitesOfEveryKindFollowTheManual) {
+  for (const uint64_t seed : std::vector<uint64_t>{7321095, 7321413, 7331000, 32000144, 32001093,
+                                                   32001373, 32001632, 20270101003480})
+    for (const Site& site : sites_of(seed))
+      for (const Finding& finding : run_site(site).findings)
+        ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
+}
+
+}  // namespace
+}  // namespace xce::planning

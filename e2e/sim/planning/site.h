@@ -1,0 +1,65 @@
+// Generated sites: a few hosts, settings that mix the scheduler's features, and jobs. PURE.
+#ifndef XCE_E2E_SIM_PLANNING_SITE_H_
+#define XCE_E2E_SIM_PLANNING_SITE_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "model/types/command.h"
+
+namespace xce::planning {
+
+// Every time in a site is a multiple of the tick after the beginning.
+inline constexpr int64_t kBeginningMs = 1'800'000'000'000, kTickMs = 10'000;
+inline constexpr int64_t kLongestGraceMs = 30'000;
+inline constexpr int64_t kNoTime = INT64_MAX;
+
+struct SiteJob {
+  int64_t submit_ms = 0;
+  int64_t release_ms = 0;  // of a job that is submitted on hold
+  int64_t run_ms = 0;      // 0: it uses its time limit and its grace period
+  JobSpec spec;            // its dependencies name places in Site::jobs
+  int64_t unlimit_ms = 0;  // when an administrator removes its time limit; 0: never
+};
+
+// An administrator sets the default and maximum time of a queue.
+struct TimeChange {
+  int64_t time_ms = 0;
+  Queue queue;
+};
+
+// The scheduler's settings, as in its section of the manual.
+struct SiteOrder {
+  enum Backfill : uint8_t { kNone, kEasy, kShortest, kConservative } backfill = kShortest;
+  bool fair_share = false, smallest_first = false;
+  int64_t overdue_after_s = 604'800;
+  uint32_t age_weight = 0, qos_weight = 0, size_weight = 0, fair_share_weight = 0;
+  int64_t max_age_s = 1000;
+
+  bool has_weights() const {
+    return (age_weight | qos_weight | size_weight | fair_share_weight) != 0;
+  }
+};
+
+struct Site {
+  std::vector<HostAttrs> hosts;
+  std::vector<Queue> queues;
+  std::vector<Policy> policies;  // in an order in which they can be created
+  std::vector<Reservation> reservations;
+  std::vector<SiteJob> jobs;  // by the time of submission
+  std::vector<TimeChange> time_changes;
+  SiteOrder order;
+  int64_t restart_ms = 0;          // of the scheduler; 0: never
+  bool starts_one_by_one = false;  // a round starts one job, so that each start can be checked
+  bool is_predictable = false;     // all jobs use their time limits, and there is no pool
+  bool reverses_hosts = false;     // the scheduler learns of them against the order of their names
+  bool has_dry_runs = false;       // before the submissions
+  bool follows_suggestions = false;  // see suggestion_run.h
+  bool has_equal_hosts = false;      // what a job counts depends only on its number of hosts
+};
+
+Site generate_site(uint64_t seed);
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_SIM_PLANNING_SITE_H_

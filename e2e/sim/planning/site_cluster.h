@@ -1,0 +1,86 @@
+// A generated site with the real state machine and the real policy. Workers and the pool's provider
+// are simulated, and never fail.
+#ifndef XCE_E2E_SIM_PLANNING_SITE_CLUSTER_H_
+#define XCE_E2E_SIM_PLANNING_SITE_CLUSTER_H_
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "e2e/sim/planning/situation.h"
+#include "scheduler/pipeline/decision.h"
+#include "scheduler/policy/explain/outlook.h"
+#include "scheduler/policy/round/round.h"
+
+namespace xce::planning {
+
+class SiteCluster {
+ public:
+  // `trace`, unless null, receives a line for each event. All three must outlive it.
+  SiteCluster(const Site* site, std::string* trace, Findings* findings);
+
+  // Lets a tick pass: jobs end, hosts join, and jobs are submitted and released.
+  void tick();
+  void restart_scheduler();
+  // Whether jobs are still to be submitted, released or changed.
+  bool has_arrivals() const;
+
+  // The scheduler's decisions. Each of the first two must be carried out before the next.
+  sched::RoundResult run_round();
+  bool start(const Dispatch& dispatch);  // false: the state machine has refused it
+  // Whether a budget has been charged for a host's boot since the round. The state machine then
+  // refuses the round's further starts under it, and the scheduler decides again.
+  bool is_round_outdated() const;
+  // Takes back the starts from `first` on, and the preemptions.
+  void withdraw(const sched::RoundResult& round, size_t first);
+  void evict(const std::vector<Eviction>& evictions);
+  bool run_pool();  // true: it has changed something
+  void publish_reasons();
+  std::vector<LineEntry> line();
+  std::map<JobId, int64_t> estimates();
+  // The answer of `xce why` about a job's ID or a submission, without the ID.
+  std::string why(const std::string& subject);
+  Result modify_as_owner(const JobControl& control);
+  double fair_share_usage(const std::string& user) const;
+
+  const state::State& state() const { return state_; }
+  int64_t now_ms() const { return now_ms_; }
+
+ private:
+  struct Run {
+    int64_t end_ms = 0;
+    JobState outcome = JobState::kCompleted;
+  };
+
+  Result apply(Role role, const std::string& name, Op op, const JobSpec* owner = nullptr);
+  void take(const Event& event);
+  void join(const HostAttrs& host, const std::string& instance_key);
+  void report(NotifyKind kind, JobId id, JobState outcome);
+  void answer_tracker();
+  void obey_stops();
+  void end_due_jobs();
+  void submit(const SiteJob& job);
+  void change_time_limits();
+  sched::EstimateLimits estimate_limits() const;
+  std::string dry_run(const JobSpec& spec);  // as why(), or "" after a refusal
+
+  const Site& site_;
+  std::string* const trace_;
+  Findings& findings_;
+  state::State state_;
+  std::unique_ptr<sched::SharedView> shared_;
+  sched::View* view_ = nullptr;  // in `shared_`
+  sched::RoundLimits limits_;
+  Index index_ = 0, round_index_ = 0;
+  int64_t now_ms_ = kBeginningMs - kTickMs;
+  std::vector<JobId> ids_;           // by place in Site::jobs; 0: it was refused
+  std::map<JobId, int64_t> run_ms_;  // by the first ID of each submission
+  std::map<JobId, Run> runs_;
+  std::map<std::string, int64_t> boots_ms_;
+};
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_SIM_PLANNING_SITE_CLUSTER_H_

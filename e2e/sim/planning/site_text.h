@@ -1,0 +1,16 @@
+// A generated site as text, to read beside its trace. PURE.
+#ifndef XCE_E2E_SIM_PLANNING_SITE_TEXT_H_
+#define XCE_E2E_SIM_PLANNING_SITE_TEXT_H_
+
+#include <string>
+
+#include "e2e/sim/planning/site.h"
+
+namespace xce::planning {
+
+// One line per record, with the fields that differ from their defaults.
+std::string site_text(const Site& site);
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_SIM_PLANNING_SITE_TEXT_H_

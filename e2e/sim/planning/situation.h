@@ -1,0 +1,83 @@
+// The cluster at one moment, as users see it, and what the manual says about its waiting jobs. PURE.
+#ifndef XCE_E2E_SIM_PLANNING_SITUATION_H_
+#define XCE_E2E_SIM_PLANNING_SITUATION_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "controller/state/state.h"
+#include "e2e/sim/planning/rules.h"
+
+namespace xce::planning {
+
+// One row of sprio.
+struct LineEntry {
+  JobId id = 0;
+  std::string queue;
+  int64_t priority = 0;
+  double age = 0;  // the factor, from 0 to 1
+};
+
+struct Finding {
+  std::string kind, details;
+};
+using Findings = std::vector<Finding>;
+
+struct Waiter : Request {
+  LineEntry entry;
+  // On an idle cluster with all hosts of its pool, at any time: the hosts that it could block.
+  std::set<std::string> usable_hosts;
+  bool is_limited = false;        // by a limit, wherever it runs
+  bool may_be_limited = false;    // by a limit, on some hosts
+  int64_t reserved_until_ms = 0;  // on an idle cluster, reservations let it start then
+
+  // Whether it may be waiting for hosts, so that later jobs must make way for it.
+  bool competes() const { return !usable_hosts.empty() && !is_limited; }
+};
+
+// Valid until the state changes.
+class Situation {
+ public:
+  Situation(const state::State& state, const Site& site, const std::vector<LineEntry>& line);
+
+  // Call it after a change of `world.tenants`.
+  void set_line(const std::vector<LineEntry>& entries);
+
+  const Waiter* waiter(JobId id) const;  // in its first queue in line
+  bool has_leaving_jobs() const;
+  uint64_t least_size_ppm(const Request& job) const;
+  bool is_maybe_overdue(const Request& request) const;
+  bool is_surely_overdue(const Request& request) const;
+  // Whether the job may have a right to preempt `victim`, or any running job.
+  bool might_preempt(const Request& job, const Request& victim) const;
+  bool might_preempt(const Request& job) const;
+  // The account whose guarantee covers the job however large it turns out, or null.
+  const Association* sure_claim(const Waiter& job) const;
+  // Whether an earlier job may keep a part of a limit, or licenses, from this one.
+  bool may_be_kept_from(const Waiter& job) const;
+  // The first job that waits for hosts, if that is certain. It passes over jobs that wait for a
+  // reservation, and `horizon_ms` receives the time until which those cannot start.
+  const Waiter* first_for_hosts(int64_t* horizon_ms) const;
+
+  const state::State& state;
+  const Site& site;
+  const Rules rules;
+  World world;      // with the hosts that accept jobs
+  World with_pool;  // also those that the pool could start
+  bool has_pool = false;
+  std::vector<const Job*> pending;  // records
+  std::vector<Waiter> line;
+
+ private:
+  void read_hosts();
+  void read_pool(const Pool& pool);
+  void read_jobs();
+  Waiter waiter_of(const LineEntry& entry) const;
+  int64_t overdue_after_ms() const;
+};
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_SIM_PLANNING_SITUATION_H_

@@ -1,0 +1,194 @@
+#include "e2e/sim/planning/start_checks.h"
+
+#include <algorithm>
+#include <cmath>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+
+namespace xce::planning {
+namespace {
+
+// Until when the job is sure not to start, so that others may backfill.
+int64_t backfill_until_ms(const Situation& now, const Waiter& job) {
+  const bool is_timed = absl::c_none_of(
+      now.world.tenants, [](const Tenant& tenant) { return tenant.end_ms == kNoTime; });
+  if (!is_timed || now.has_pool || now.might_preempt(job)) return job.reserved_until_ms;
+  // If its reservation would be over by then, it can only hope that other jobs end early.
+  const int64_t start_ms = earliest_start_ms(now.world, job);
+  return start_ms == kNoTime && !job.spec().options->reservation.empty() ? job.reserved_until_ms
+                                                                         : start_ms;
+}
+
+bool may_delay_an_earlier_job(const Situation& now, const Waiter& job, const Placement& placement) {
+  const std::vector<Blocked> blocked = blocked_by(now.world, job.spec(), placement);
+  const int64_t end_ms = plus(now.world.time_ms, job.longest_ms());
+  for (const Waiter& other : now.line) {
+    if (&other == &job) break;
+    if (!other.competes()) continue;
+    if (now.site.order.backfill == SiteOrder::kNone) return true;
+    const bool overlaps = absl::c_any_of(blocked, [&](const Blocked& part) {
+      return other.usable_hosts.count(part.host->name) != 0;
+    });
+    if (overlaps && (end_ms == kNoTime || end_ms > backfill_until_ms(now, other))) return true;
+  }
+  return false;
+}
+
+// Says which of the earlier jobs is the likely cause.
+const char* idle_kind(const Situation& now, const Waiter& job) {
+  for (const Waiter& other : now.line) {
+    if (&other == &job) break;
+    if (!other.spec().options->reservation.empty() && other.usable_hosts.empty())
+      return "idle behind a job for a future reservation";
+    if (other.usable_hosts.empty() || other.reserved_until_ms == now.world.time_ms) continue;
+    return now.rules.share_a_limit(other, job) ? "limit kept for a job behind a reservation"
+                                               : "idle behind a job that a reservation excludes";
+  }
+  return "idle";
+}
+
+bool is_surely_eligible(const Situation& now, const Job& job) {
+  constexpr size_t kPreemptionsWithoutDelay = 2;
+  return job.spec.dependencies.empty() && job.spec.options->begin_ms <= now.world.time_ms &&
+         job.attempts->earlier.size() <= kPreemptionsWithoutDelay;
+}
+
+bool has_plain_priority(const Situation& now, const Waiter& job) {
+  return !now.rules.has_guarantee(job) && job.spec().options->reservation.empty();
+}
+
+void check_weights(const Situation& now, Findings* findings) {
+  const Waiter* before = nullptr;
+  for (const Waiter& job : now.line) {
+    const int64_t since_ms = std::max(job.job->eligible_ms, job.spec().options->begin_ms);
+    const double age = std::min(1.0, static_cast<double>(now.world.time_ms - since_ms) /
+                                         static_cast<double>(now.site.order.max_age_s * 1000));
+    if (job.job->attempt == 0 && job.spec().dependencies.empty() &&
+        std::abs(job.entry.age - age) > 0.001)
+      findings->push_back({"wrong age", absl::StrCat("job ", job.id)});
+    if (!has_plain_priority(now, job)) continue;
+    if (before != nullptr && before->queue->priority == job.queue->priority &&
+        before->entry.priority < job.entry.priority)
+      findings->push_back({"order differs from priorities", absl::StrCat("job ", job.id)});
+    before = &job;
+  }
+}
+
+// The account's later jobs must not use up the guarantee that an overdue job needs.
+void check_kept_guarantees(const Situation& now, Findings* findings) {
+  const SiteOrder& order = now.site.order;
+  if (order.has_weights() || order.smallest_first || now.has_pool || now.has_leaving_jobs()) return;
+  for (const Waiter& large : now.line) {
+    if (!now.rules.has_guarantee(large) || !now.is_surely_overdue(large) || large.may_be_limited ||
+        !large.competes() || large.reserved_until_ms != now.world.time_ms)
+      continue;
+    const Association& account = *now.rules.accounts_of(large).back();
+    const uint64_t guarantee_ppm = Rules::guarantee_ppm(large, account);
+    if (large.spec().account.get() != account.account ||
+        Rules::most_size_ppm(now.world, large) > guarantee_ppm)
+      continue;
+    for (const Waiter& small : now.line) {
+      if (&small == &large) break;
+      const JobSpec &a = small.spec(), &b = large.spec();
+      if (small.id > large.id && small.queue == large.queue && a.account == b.account &&
+          a.user == b.user && a.priority == b.priority && a.options->qos == b.options->qos &&
+          a.options->reservation == b.options->reservation &&
+          Rules::guaranteed_resource(small, account) ==
+              Rules::guaranteed_resource(large, account) &&
+          now.rules.used_ppm(now.world, large, account) + Rules::least_size_ppm(now.world, small) +
+                  Rules::least_size_ppm(now.world, large) >
+              guarantee_ppm)
+        findings->push_back({"later jobs take an overdue job's guarantee",
+                             absl::StrCat("job ", small.id, " is before job ", large.id)});
+    }
+  }
+}
+
+// Whether the job needs only hosts that are free now, or are booting for it.
+bool awaits_its_hosts(const Situation& now, const Waiter& job, World world) {
+  bool booting = false;
+  for (const auto& [name, host] : now.state.hosts()) {
+    const Instance& instance = host.instance_of_pool;
+    if (!instance.starting() || instance.for_job != job.id) continue;
+    booting = true;
+    world.machines.push_back(machine_of(host.attrs, host.location));
+  }
+  return booting && has_licenses(world, job) && !placements(world, job).empty();
+}
+
+}  // namespace
+
+bool must_start(const Situation& now, const Waiter& job) {
+  // The scheduler does not search all sets of hosts for one that the limits cover.
+  const bool hosts_matter = job.may_be_limited && !now.site.has_equal_hosts;
+  if (!has_licenses(now.world, job)) return false;
+  const auto is_allowed = [&](const Placement& placement) {
+    return now.rules.broken_limit(now.world, job, placement, -10).empty() &&
+           !now.may_be_kept_from(job) && !may_delay_an_earlier_job(now, job, placement);
+  };
+  if (hosts_matter && job.spec().options->tasks != 0) {
+    if (!job.spec().options->spread) return false;
+    const std::vector<Placement> all = placements(now.world, job);
+    return !all.empty() && std::all_of(all.begin(), all.end(), is_allowed);
+  }
+  for (const Placement& placement : placements(now.world, job)) {
+    if (hosts_matter && placement.size() > 1) break;
+    if (is_allowed(placement)) return true;
+  }
+  return false;
+}
+
+void check_nothing_can_start(const Situation& now, Findings* findings) {
+  if (now.has_leaving_jobs()) return;
+  for (const Waiter& job : now.line)
+    if (must_start(now, job))
+      return findings->push_back(
+          {idle_kind(now, job), absl::StrCat("job ", job.id, " could start")});
+}
+
+void check_line(const Situation& now, Findings* findings) {
+  for (const Job* const job : now.pending)
+    if (is_surely_eligible(now, *job) && now.waiter(job->id) == nullptr)
+      findings->push_back({"missing from the line", absl::StrCat("job ", job->id)});
+  if (now.site.order.has_weights()) check_weights(now, findings);
+  check_kept_guarantees(now, findings);
+}
+
+void check_limits(const Situation& now, const Tenant& started, Findings* findings,
+                  int64_t charged_s) {
+  const std::string scope =
+      now.rules.broken_limit(now.world, started, started.placement, 10 + charged_s);
+  if (!scope.empty())
+    findings->push_back({"limit exceeded", absl::StrCat("job ", started.id, " in ", scope)});
+}
+
+void check_passing(const Situation& now, const Tenant& started, Findings* findings) {
+  int64_t horizon_ms = 0;
+  const Waiter* const first = now.first_for_hosts(&horizon_ms);
+  if (first == nullptr || first->job == started.job || now.has_leaving_jobs()) return;
+  for (const Waiter* job = now.line.data(); job != first; ++job)
+    if (job->job == started.job) return;
+  std::string who = absl::StrCat("job ", started.id, " passes job ", first->id, " in the line");
+  for (const Waiter& job : now.line) absl::StrAppend(&who, " ", job.id);
+  World after = now.world;
+  after.tenants.push_back(started);
+  // A new scheduler does not know in its first round which hosts go with those of a pool.
+  if (horizon_ms == kNoTime && now.world.time_ms != now.site.restart_ms &&
+      !now.might_preempt(*first) && awaits_its_hosts(now, *first, now.world) &&
+      !awaits_its_hosts(now, *first, after))
+    return findings->push_back({"hosts of a pool are taken from their job", who});
+  const int64_t promised_ms = earliest_start_ms(now.world, *first);
+  if (promised_ms == kNoTime) return;
+  if (horizon_ms != kNoTime && plus(promised_ms, first->longest_ms()) > horizon_ms) return;
+  if (promised_ms == now.world.time_ms) return findings->push_back({"passes a job that fits", who});
+  if (now.might_preempt(*first)) return;
+  if (now.site.order.backfill == SiteOrder::kNone) return findings->push_back({"backfills", who});
+  if (earliest_start_ms(after, *first) > promised_ms) {
+    findings->push_back(
+        {horizon_ms == kNoTime ? "delays the first job" : "delays a job behind a distant promise",
+         who});
+  }
+}
+
+}  // namespace xce::planning

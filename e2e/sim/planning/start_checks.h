@@ -1,0 +1,24 @@
+// Which jobs start, and in which order. PURE.
+#ifndef XCE_E2E_SIM_PLANNING_START_CHECKS_H_
+#define XCE_E2E_SIM_PLANNING_START_CHECKS_H_
+
+#include "e2e/sim/planning/situation.h"
+
+namespace xce::planning {
+
+// Whether the rules let the job start in its place in the line, however the scheduler picks hosts.
+bool must_start(const Situation& now, const Waiter& job);
+// Once the rounds have settled, no job waits that the rules let start.
+void check_nothing_can_start(const Situation& now, Findings* findings);
+// sprio lists every eligible job, in the order of its priorities.
+void check_line(const Situation& now, Findings* findings);
+// A start breaks no limit. `charged_s` is usage in `now` that was charged only with the start.
+void check_limits(const Situation& now, const Tenant& started, Findings* findings,
+                  int64_t charged_s = 0);
+// A start passes an earlier job only as the backfill mode allows. Call it before the start, and
+// only if the line is still that of the scheduler.
+void check_passing(const Situation& now, const Tenant& started, Findings* findings);
+
+}  // namespace xce::planning
+
+#endif  // XCE_E2E_SIM_PLANNING_START_CHECKS_H_

@@ -1,3 +1,0 @@
-#!/bin/bash
-# A test is a command in a site (site.cc).
-exec e2e/slurm/site --or-skip "$@"
