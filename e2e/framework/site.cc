@@ -222,13 +222,13 @@ int run_command(Cluster& cluster, const std::vector<std::string>& command, int k
 int site_main(int argc, char** argv) {
   CLI::App app{"Runs a command in a site that looks like one of Slurm's."};
   int kill_every_s = 0, gpu_hosts = 1;
-  bool on_network = false, or_skip = false;
+  bool on_network = false;
   app.add_option("--kill", kill_every_s, "kill the primary every so many seconds")
       ->check(CLI::Range(1, 3600));
   app.add_option("--gpu-hosts", gpu_hosts, "how many of the last hosts have two GPUs")
       ->check(CLI::Range(0, kHosts));
   app.add_flag("--network", on_network, "each host has a network card of its own; speaks TLS");
-  app.add_flag("--or-skip", or_skip, "succeed where there can be no such site");
+  app.add_flag("--or-skip")->group("");  // the tests of releases up to 0.6 pass it
   bool faults = false;
   app.add_flag("--faults", faults, "let the command stop and start daemons: see site_control.h");
   app.add_option("--controller-arg", controller_args, "one more argument of each controller")
@@ -258,10 +258,7 @@ int site_main(int argc, char** argv) {
     if (built.ok()) cluster = *std::move(built);
   }
   int code = 1;
-  if (or_skip && absl::IsPermissionDenied(status)) {
-    printf("skipped all: %s\n", std::string(status.message()).c_str());
-    code = 0;
-  } else if (!status.ok()) {
+  if (!status.ok()) {
     say(status.ToString());
   } else {
     std::unique_ptr<SiteControl> control;

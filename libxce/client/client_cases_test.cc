@@ -207,7 +207,6 @@ class ClientCases : public testing::TestWithParam<FailoverCase> {};
 
 TEST_P(ClientCases, Hold) {
   const FailoverCase& c = GetParam();
-  if (c.engine_only) GTEST_SKIP() << "too slow for the real clock";
   Cluster cluster(c);
   const xcecli_ctx_t ctx = context_of(c, cluster);
   xcecli_set_reconnect_handler(ctx, on_reconnect, &cluster);
@@ -245,7 +244,15 @@ TEST_P(ClientCases, Hold) {
   xcecli_ctx_free(ctx);
 }
 
-INSTANTIATE_TEST_SUITE_P(Client, ClientCases, testing::ValuesIn(all_failover_cases()),
+// The others would take too long, and run only against the engine.
+std::vector<FailoverCase> real_clock_cases() {
+  std::vector<FailoverCase> cases;
+  for (const FailoverCase& c : all_failover_cases())
+    if (!c.engine_only) cases.push_back(c);
+  return cases;
+}
+
+INSTANTIATE_TEST_SUITE_P(Client, ClientCases, testing::ValuesIn(real_clock_cases()),
                          [](const testing::TestParamInfo<FailoverCase>& info) {
                            return test_name(info.param);
                          });

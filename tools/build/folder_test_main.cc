@@ -1,5 +1,6 @@
-// The main function of a folder's test binary (xce_folder_test_binary in defs.bzl). Each test target
-// lists its own files in XCE_TEST_FILES, separated by spaces, and runs only their tests.
+// The main function of every GoogleTest binary. A skipped test makes it fail. Targets that share a
+// binary (xce_folder_test_binary in defs.bzl) list their own files in XCE_TEST_FILES, separated by
+// spaces, and run only the tests of those.
 #include <cstdio>
 #include <cstdlib>
 #include <set>
@@ -46,5 +47,8 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "no test is defined in %s\n", own_files);
     return 1;
   }
-  return RUN_ALL_TESTS();
+  const int code = RUN_ALL_TESTS();
+  if (testing::UnitTest::GetInstance()->skipped_test_count() == 0) return code;
+  std::fprintf(stderr, "FAILED: a selected test could not run; see tools/build/tiers.bzl\n");
+  return 1;
 }

@@ -1,5 +1,5 @@
-// The cluster under a seeded clock, network and disk: a few hundred seeds, the same as everywhere.
-// With XCE_ALL_SEEDS=1, as in the nightly run, many more. More: ./dev sim --seeds 5000.
+// The cluster under a seeded clock, network and disk: the same seeds everywhere. The cases of
+// LongSimulation run a few hundred, or many more with XCE_ALL_SEEDS=1.
 #include "e2e/sim/fault_sim/simulation.h"
 
 #include <capnp/schema.h>
@@ -14,6 +14,7 @@
 namespace xce::sim {
 namespace {
 
+constexpr uint64_t kFirstSeeds = 10;
 const bool kAllSeeds = std::getenv("XCE_ALL_SEEDS") != nullptr;
 const uint64_t kSeeds = kAllSeeds ? 200 : 50;
 const uint64_t kSystemSeeds = kAllSeeds ? 1400 : 350;
@@ -32,6 +33,8 @@ class SimulationTest : public testing::Test {
  protected:
   void SetUp() override { spdlog::set_level(spdlog::level::off); }
 };
+
+using LongSimulation = SimulationTest;
 
 template <typename Enum>
 void expect_each_value(const std::set<int>& sent) {
@@ -67,7 +70,18 @@ void expect_each_sender(const Coverage& sent, bool of_pools) {
   }
 }
 
-TEST_F(SimulationTest, KeepsItsPromisesWithManySeeds) {
+TEST_F(SimulationTest, TheFirstSeedsOfEachKindKeepTheGuarantees) {
+  for (uint64_t seed = 1; seed <= kFirstSeeds; ++seed) {
+    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    ASSERT_EQ(simulate_controllers(seed).wrong, "");
+    ASSERT_EQ(simulate_system(seed).wrong, "");
+    ASSERT_EQ(simulate_pools(seed).wrong, "");
+    ASSERT_EQ(simulate_roles(seed).wrong, "");
+    ASSERT_EQ(simulate_disasters(seed).wrong, "");
+  }
+}
+
+TEST_F(LongSimulation, KeepsItsPromisesWithManySeeds) {
   uint64_t stale_snapshot_answers = 0;
   uint64_t successors = 0;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
@@ -81,7 +95,7 @@ TEST_F(SimulationTest, KeepsItsPromisesWithManySeeds) {
       << "too few runs answer a snapshot after its sender's re-election";
 }
 
-TEST_F(SimulationTest, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {
+TEST_F(LongSimulation, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {
   Coverage sent;
   uint64_t restarts = 0, stale_writes = 0, scheduler_resumes = 0;
   for (uint64_t seed = 1; seed <= kSystemSeeds; ++seed) {
@@ -102,7 +116,7 @@ TEST_F(SimulationTest, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {
   expect_each_sender(sent, /*of_pools=*/false);
 }
 
-TEST_F(SimulationTest, PoolsNeitherLeakNorRepeatInstancesWithAFaultyProvider) {
+TEST_F(LongSimulation, PoolsNeitherLeakNorRepeatInstancesWithAFaultyProvider) {
   Coverage sent;
   for (uint64_t seed = 1; seed <= kPoolSeeds; ++seed) {
     const RunReport report = simulate_pools(seed);
@@ -130,7 +144,7 @@ TEST_F(SimulationTest, TheBootTimeThatAStartChargesMayExceedABudget) {
   EXPECT_EQ(simulate_pools(20270101000022).wrong, "");
 }
 
-TEST_F(SimulationTest, NobodyDoesOrSeesMoreThanTheirRoleAllows) {
+TEST_F(LongSimulation, NobodyDoesOrSeesMoreThanTheirRoleAllows) {
   Coverage sent;
   for (uint64_t seed = 1; seed <= kRoleSeeds; ++seed) {
     const RunReport report = simulate_roles(seed);
@@ -141,7 +155,7 @@ TEST_F(SimulationTest, NobodyDoesOrSeesMoreThanTheirRoleAllows) {
   for (const int op : kAccessOperations) EXPECT_EQ(sent.operations.count(op), 1u) << op;
 }
 
-TEST_F(SimulationTest, RestoresEmptyDisksAndClockStepsHarmNoJob) {
+TEST_F(LongSimulation, RestoresEmptyDisksAndClockStepsHarmNoJob) {
   Coverage reached;
   for (uint64_t seed = 1; seed <= kDisasterSeeds; ++seed) {
     const RunReport report = simulate_disasters(seed);

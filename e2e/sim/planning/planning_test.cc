@@ -7,9 +7,9 @@
 namespace xce::planning {
 namespace {
 
-TEST(Planning, GeneratedSitesFollowTheManual) {
+SiteResult check_seeds(uint64_t count) {
   SiteResult total;
-  for (uint64_t seed = 1; seed <= 600; ++seed) {
+  for (uint64_t seed = 1; seed <= count; ++seed) {
     for (const Site& site : sites_of(seed)) {
       const SiteResult result = run_site(site);
       for (const Finding& finding : result.findings)
@@ -21,6 +21,13 @@ TEST(Planning, GeneratedSitesFollowTheManual) {
       total.suggestions += result.suggestions;
     }
   }
+  return total;
+}
+
+TEST(Planning, TheFirstGeneratedSitesFollowTheManual) { EXPECT_GT(check_seeds(30).starts, 250U); }
+
+TEST(Planning, GeneratedSitesFollowTheManual) {
+  const SiteResult total = check_seeds(600);
   EXPECT_GT(total.suggestions, 100U);
   EXPECT_GT(total.starts, 5000U);
   EXPECT_GT(total.preemptions, 100U);
