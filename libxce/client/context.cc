@@ -41,6 +41,17 @@ FailoverConfig failover_config(xce_retry_config_t retry, xce_host_role_t role) {
   return out;
 }
 
+// A scheduler decides nothing while it loads the state, which takes longer than handling the events.
+// So it may lag as far as a controller would let it, and it resumes after a gap if it can.
+PushLimits push_limits(xce_host_role_t role) {
+  PushLimits limits;
+  if (role != HostRole_scheduler) return limits;
+  limits.bytes = size_t{96} << 20;
+  limits.age_ms = 600'000;
+  limits.whole_batches = true;
+  return limits;
+}
+
 template <typename Number>
 Number number_in_environment(const char* name) {
   const char* const text = std::getenv(name);
@@ -98,7 +109,7 @@ xcecli_ctx_t new_context(const xce_client_config_t& config, const MakeDriver& ma
 }
 
 Driver::Callbacks Context::callbacks() {
-  return {[this](const Words& words) { on_push(words); },
+  return {[this](const Words& words, auto is_interrupted) { on_push(words, is_interrupted); },
           [this] {
             const auto lost = handler(&disconnect_);
             if (lost.function != nullptr) lost.function(static_cast<xcecli_ctx*>(this), lost.arg);
@@ -108,7 +119,8 @@ Driver::Callbacks Context::callbacks() {
             return hook.function == nullptr
                        ? 0
                        : hook.function(static_cast<xcecli_ctx*>(this), hook.arg);
-          }};
+          },
+          push_limits(role())};
 }
 
 // Settles the client's id, too.
@@ -385,6 +397,10 @@ void Context::set_push_handler(PushHandler handler) {
   push_ = handler == nullptr ? nullptr : std::make_shared<const PushHandler>(std::move(handler));
 }
 
+void Context::await_pushes() {
+  if (!forked()) loop_->await_pushes();
+}
+
 void Context::set_stop_handler(std::function<void()> handler) {
   std::lock_guard<std::mutex> lock(mu_);
   on_stop_ = std::move(handler);
@@ -404,16 +420,19 @@ int Context::call_by(Context* other, const std::function<int()>& call) {
   return rc;
 }
 
-void Context::on_push(const Words& words) {
-  const std::shared_ptr<const PushHandler> take = handler(&push_);
-  if (take == nullptr) return;
+void Context::on_push(const Words& words, absl::FunctionRef<bool()> is_interrupted) {
   std::string problem;
   try {
     capnp::FlatArrayMessageReader message(
         kj::arrayPtr(reinterpret_cast<const capnp::word*>(words.data()), words.size()),
         wire::reader_options(words.size() * 8));
     const auto push = message.getRoot<wire::ServerMessage>().getPush();
-    for (const auto event : push.getEvents()) (*take)(push.getRevision(), event);
+    bool is_first = true;
+    for (const auto event : push.getEvents()) {
+      const std::shared_ptr<const PushHandler> take = handler(&push_);
+      if (take == nullptr || (!std::exchange(is_first, false) && is_interrupted())) return;
+      (*take)(push.getRevision(), event);
+    }
   } catch (const kj::Exception& e) {
     problem = e.getDescription().cStr();
   } catch (const wire::CodecError& e) {

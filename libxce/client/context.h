@@ -97,6 +97,7 @@ class Context {
   // On the context's own thread; null: none. It may throw what reading the event throws.
   using PushHandler = std::function<void(uint64_t revision, wire::Event::Reader event)>;
   void set_push_handler(PushHandler handler);
+  void await_pushes();  // see Driver
   // On the thread that stops the context, once its calls are being ended; at its end, too.
   void set_stop_handler(std::function<void()> handler);
   // Runs a call of this context that goes by way of `other`: stopping this one stops both.
@@ -138,7 +139,7 @@ class Context {
   int take_answer(Operation* op, const Loop::Call& call);
   int fail(Operation* op, xce_error_t* error, int status, const CodedText& message = {});
   std::string own_frame(uint64_t seq) const;
-  void on_push(const Words& words);
+  void on_push(const Words& words, absl::FunctionRef<bool()> is_interrupted);
   // In a child process the lock may be held for ever.
   template <typename Read>
   auto look(Read read) {

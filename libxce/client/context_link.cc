@@ -106,6 +106,8 @@ void ContextLink::attach(Reflector* reflector) {
       ctx_, [reflector](Index revision, Push push) { reflector->push(revision, std::move(push)); });
 }
 
+void ContextLink::await_pushes() { ctx_->await_pushes(); }
+
 int ContextLink::more_patience_ms() { return ctx_->more_patience_ms(); }
 
 void ContextLink::set_load(const HostLoad& load) { ctx_->set_load(load); }

@@ -30,6 +30,7 @@ class ContextLink : public Link {
   // Takes ctx's reconnect, disconnect and push handlers for good: free it before the reflector.
   void attach(Reflector* reflector) override;
   void stop() override { xcecli_stop(ctx_); }
+  void await_pushes() override;
   uint64_t generation() override { return xcecli_generation(ctx_); }
   int more_patience_ms() override;
   std::string current_master() override;

@@ -24,6 +24,8 @@ class Link {
   virtual void attach(Reflector* reflector) = 0;
   // Ends the calls in flight; later ones fail at once. From any thread.
   virtual void stop() {}
+  // Waits until the reflector has received the pushes that have arrived, or a gap for them.
+  virtual void await_pushes() {}
   // Rises with every connection made.
   virtual uint64_t generation() = 0;
   // By how much the primary wants hellos to be further apart (engine.h).
@@ -47,8 +49,8 @@ class Link {
   // This thread's next write is done once for this key, however often it is made (xce_op_id_of_key).
   virtual void set_op_key(const std::string&) {}
   virtual int write(const Op&, Result* = nullptr) { return -ENOSYS; }
-  // As xcecli_subscribe and xcecli_unsubscribe. When a call returns, the reflector has received
-  // every push that was sent before its reply.
+  // As xcecli_subscribe and xcecli_unsubscribe. When one of these or a join returns, the reflector
+  // has received every push that was sent before its reply, or a gap. Other replies overtake pushes.
   virtual int subscribe(Index /*from*/) { return -ENOSYS; }
   virtual int unsubscribe() { return -ENOSYS; }
   virtual int jobs(const JobFilter&, JobPage*) { return -ENOSYS; }

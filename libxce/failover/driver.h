@@ -16,18 +16,20 @@
 
 #include "absl/functional/function_ref.h"
 #include "libxce/failover/engine.h"
+#include "libxce/failover/push_queue.h"
 #include "xce/client.h"
 
 namespace xce::client {
 
-using Words = std::vector<uint64_t>;  // one message in its flat form
-
 class Driver {
  public:
-  struct Callbacks {  // on the driver's thread, except for the hook
-    std::function<void(const Words&)> push;
+  // Handles the events of one push. It calls `is_interrupted` between them, and returns if so.
+  using HandlePush = std::function<void(const Words&, absl::FunctionRef<bool()> is_interrupted)>;
+  struct Callbacks {  // in order, on one thread of the driver, except for the hook
+    HandlePush push;
     std::function<void()> lost;  // the connection to the primary
     std::function<int()> hook;   // on the thread of a call, which is in run(); < 0: it failed
+    PushLimits push_limits = {};
   };
 
   // Filled in by the calling thread. It then belongs to the driver until run() returns.
@@ -42,7 +44,7 @@ class Driver {
     enum class News { kNone, kHook, kOver };
     void tell(News news) {
       std::unique_lock<std::mutex> lock(mu_);
-      news_ = news;
+      if (news_ != News::kOver) news_ = news;  // a stop can overtake the request for the hook
       lock.unlock();
       changed_.notify_one();
     }
@@ -75,6 +77,8 @@ class Driver {
   virtual bool is_callback() const = 0;
 
   virtual void watch_idle() = 0;  // see Engine::watch_idle()
+  // Waits until the pushes received so far are handled, or replaced by a gap that is handled.
+  virtual void await_pushes() = 0;
   // `read` must not keep the reference.
   virtual void read_engine(absl::FunctionRef<void(const Engine&)> read) = 0;
 };

@@ -1,8 +1,6 @@
 #include "libxce/failover/loop.h"
 
 #include <capnp/serialize.h>
-#include <pthread.h>
-#include <signal.h>
 
 #include <cerrno>
 #include <utility>
@@ -87,11 +85,14 @@ Loop::Loop(Engine::Settings settings, std::shared_ptr<net::TlsCredentials> tls, 
     : candidates_(settings.candidates),
       tls_(std::move(tls)),
       callbacks_(std::move(callbacks)),
-      engine_(std::move(settings)) {}
+      engine_(std::move(settings)),
+      handlers_(callbacks_.push_limits, callbacks_.push,
+                [this] { post([this] { end_job_subscription(); }); }) {}
 
 Loop::~Loop() {
   stop();
   if (thread_.joinable()) thread_.join();
+  handlers_.join();
 }
 
 int Loop::start(std::string hello, std::string ping) {
@@ -112,17 +113,11 @@ int Loop::start(std::string hello, std::string ping) {
   uv_timer_init(&uv_, &timer_);
   names_ = std::make_unique<net::Names>(&uv_);
   started_ = true;
-  // A library's thread takes no signals: they are the program's.
-  sigset_t all, before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);
-  thread_ = std::thread([this] {
+  thread_ = start_library_thread("xce-client", [this] {
     thread_id_ = std::this_thread::get_id();
-    pthread_setname_np(pthread_self(), "xce-client");
     lender_.run();
     uv_loop_close(&uv_);
   });
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
   return 0;
 }
 
@@ -183,7 +178,8 @@ bool Loop::send_at_once(const std::shared_ptr<Call>& call) {
 
 bool Loop::is_callback() const {
   const std::thread::id self = std::this_thread::get_id();
-  return self == thread_id_ || self == hook_thread_ || lender_.is_borrowed_by_this_thread();
+  return self == thread_id_ || self == hook_thread_ || handlers_.is_current() ||
+         lender_.is_borrowed_by_this_thread();
 }
 
 void Loop::read_engine(absl::FunctionRef<void(const Engine&)> read) { look(read); }
@@ -243,10 +239,28 @@ void Loop::tick() {
   });
 }
 
+void Loop::after_pushes(PushQueue::Action action) {
+  if (expects_pushes_)
+    handlers_.add_urgent_action(std::move(action));
+  else
+    action();
+}
+
+// xcecli_subscribe_jobs promises that the connection ends after a gap, and programs may react only
+// to that.
+void Loop::end_job_subscription() {
+  const auto found = connections_.find(job_subscription_);
+  if (found == connections_.end()) return;
+  const std::shared_ptr<Connection> connection = found->second;
+  connection->close();
+  on_failed(connection.get(), ENOBUFS);
+}
+
 void Loop::close_all() {
   feed([](Engine& engine, int64_t now) { engine.stop(now); });
   for (auto& [id, connection] : connections_) connection->close();
   connections_.clear();
+  handlers_.stop();
   names_.reset();
   uv_close(reinterpret_cast<uv_handle_t*>(&timer_), nullptr);
   waker_.close();
@@ -277,10 +291,8 @@ void Loop::on_frame(Connection* connection, Words words) {
     const auto root = message.getRoot<wire::ServerMessage>();
     if (root.isPush()) {
       if (look([](const Engine& engine) { return engine.primary_connection(); }) != id) return;
-      if (lender_.is_borrowed_by_this_thread())
-        post([this, words] { callbacks_.push(words); });
-      else
-        callbacks_.push(words);
+      const uint64_t revision = root.getPush().getRevision();
+      if (expects_pushes_) handlers_.add_batch(std::move(words), revision);
       return;
     }
     reply = read_reply(root.getReply());
@@ -326,7 +338,12 @@ void Loop::carry_out(HangUp& hang_up) {
 void Loop::carry_out(Send& send) {
   const auto connection = connections_.find(send.connection);
   if (connection == connections_.end()) return;
-  connection->second->write(frame_of(send.envelope, calls_.at(send.call)->message));
+  Call& call = *calls_.at(send.call);
+  if (changes_subscription(&call)) {
+    const auto op = call.message.getRoot<wire::Request>().asReader().getOp();
+    job_subscription_ = op.isSubscribe() && op.getSubscribe().hasJobs() ? send.connection : 0;
+  }
+  connection->second->write(frame_of(send.envelope, call.message));
 }
 
 void Loop::carry_out(Ping& ping) {
@@ -334,7 +351,10 @@ void Loop::carry_out(Ping& ping) {
   if (connection != connections_.end()) connection->second->write(ping_);
 }
 
-void Loop::carry_out(RunHook& hook) { calls_.at(hook.call)->tell(Call::News::kHook); }
+// The program must have seen the end of the old connection, which may be another cluster's.
+void Loop::carry_out(RunHook& hook) {
+  after_pushes([call = calls_.at(hook.call)] { call->tell(Call::News::kHook); });
+}
 
 void Loop::carry_out(EndCall& end) {
   const auto found = calls_.find(end.call);
@@ -342,14 +362,17 @@ void Loop::carry_out(EndCall& end) {
   calls_.erase(found);
   call->result = std::move(end.result);
   if (call->result.answered) call->reply = std::move(*frame_);
-  call->tell(Call::News::kOver);
+  if (call->result.answered && changes_subscription(call.get()))
+    after_pushes([call] { call->tell(Call::News::kOver); });
+  else
+    call->tell(Call::News::kOver);
 }
 
 void Loop::carry_out(TellLoss&) {
   if (lender_.is_borrowed_by_this_thread())
-    post(callbacks_.lost);
+    post([this] { after_pushes(callbacks_.lost); });
   else
-    callbacks_.lost();
+    after_pushes(callbacks_.lost);
 }
 
 void Loop::carry_out(LogLine& line) { log_line(line.level, line.text); }

@@ -2,6 +2,7 @@
 // Callers block on their own call until the engine ends it. A caller that finds the context idle
 // borrows the loop to send its request and read the reply, which saves two thread wake-ups. So
 // "the loop's thread" below includes a borrower, except for the program's callbacks.
+// A context with a push handler runs its handlers on a second thread (handler_thread.h).
 #ifndef XCE_LIBXCE_FAILOVER_LOOP_H_
 #define XCE_LIBXCE_FAILOVER_LOOP_H_
 
@@ -21,6 +22,7 @@
 #include "libxce/failover/connection.h"
 #include "libxce/failover/driver.h"
 #include "libxce/failover/engine.h"
+#include "libxce/failover/handler_thread.h"
 #include "common/net/lendable_loop.h"
 #include "common/net/loop_waker.h"
 #include "model/schema/client.capnp.h"
@@ -44,6 +46,7 @@ class Loop final : public Driver, public Connection::Events {
   bool send_at_once(const std::shared_ptr<Call>& call) override;
   bool is_callback() const override;
   void watch_idle() override;
+  void await_pushes() override { handlers_.await_pushes(); }
   void read_engine(absl::FunctionRef<void(const Engine&)> read) override;
 
  private:
@@ -66,6 +69,8 @@ class Loop final : public Driver, public Connection::Events {
   template <typename Event>
   void feed(Event event);
   void tick();
+  void after_pushes(PushQueue::Action action);
+  void end_job_subscription();
 
   void carry_out(Dial& dial);
   void carry_out(Greet& greet);
@@ -82,13 +87,15 @@ class Loop final : public Driver, public Connection::Events {
   const Callbacks callbacks_;
   std::string hello_, ping_;
 
-  std::mutex mu_;  // guards the five below; only the loop's thread hands the engine events
+  std::mutex mu_;  // guards the four below; only the loop's thread hands the engine events
   Engine engine_;
   std::vector<std::function<void()>> posted_;
-  bool started_ = false, stopped_ = false, expects_pushes_ = false;
+  bool started_ = false, stopped_ = false;
 
   std::thread thread_;
   std::atomic<std::thread::id> thread_id_{}, hook_thread_{};
+  std::atomic<bool> expects_pushes_{false};
+  HandlerThread handlers_;
 
   // The loop's thread only.
   uv_loop_t uv_;
@@ -99,6 +106,7 @@ class Loop final : public Driver, public Connection::Events {
   std::unique_ptr<net::Names> names_;
   std::map<ConnectionId, std::shared_ptr<Connection>> connections_;
   std::map<CallId, std::shared_ptr<Call>> calls_;
+  ConnectionId job_subscription_ = 0;  // the connection, if it is subscribed to single jobs
   Words* frame_ = nullptr;  // the reply that the engine looks at
 };
 

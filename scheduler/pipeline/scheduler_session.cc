@@ -238,6 +238,7 @@ int SchedulerSession::resume_events() {
   xce_hello_t hello = {};
   if (rc >= 0) rc = link_->hello(&hello, kHelloDeadlineMs);
   if (rc < 0) return rc;
+  link_->await_pushes();
   follow_cluster(hello);
   Lock lock(mutex_);
   cursor_.confirm(cluster_id_);

@@ -7,6 +7,7 @@
 #include <deque>
 #include <utility>
 
+#include "common/base/check.h"
 #include "controller/consensus/log/log_format.h"
 
 namespace xce::consensus {
@@ -34,12 +35,12 @@ class MemoryLog {
                                       : 0;
   }
   // These need an index that the log has. StoredLog::entry() also expands a compressed entry.
-  const LogEntry& as_stored(uint64_t index) const { return entries_[index - first_]; }
+  const LogEntry& as_stored(uint64_t index) const { return entries_[position_of(index)]; }
   size_t bytes_at(uint64_t index) const {
     const LogEntry& entry = as_stored(index);
     return entry.expanded_bytes != 0 ? entry.expanded_bytes : entry.data.size();
   }
-  void replace(uint64_t index, LogEntry entry) { std::swap(entries_[index - first_], entry); }
+  void replace(uint64_t index, LogEntry entry) { std::swap(entries_[position_of(index)], entry); }
 
   void append(LogEntry entry) { entries_.push_back(std::move(entry)); }
   // Removes entries from `index` on.
@@ -60,6 +61,12 @@ class MemoryLog {
   }
 
  private:
+  size_t position_of(uint64_t index) const {
+    // Any other index would read freed memory, and could replicate or apply it as an entry.
+    XCE_CHECK(has(index));
+    return index - first_;
+  }
+
   uint64_t first_ = 1;
   uint64_t snapshot_index_ = 0;
   uint64_t snapshot_term_ = 0;

@@ -20,6 +20,12 @@ client::Engine::Settings with_random(client::Engine::Settings settings, Random* 
   return settings;
 }
 
+// So that the few events of a simulation can overflow the queue.
+client::PushLimits with_little_room(client::PushLimits limits) {
+  limits.bytes = 8192;
+  return limits;
+}
+
 }  // namespace
 
 Message Message::of(std::string_view flat) {
@@ -32,7 +38,12 @@ ClientDriver::ClientDriver(Place place, client::Engine::Settings settings, Callb
     : place_(std::move(place)),
       callbacks_(std::move(callbacks)),
       random_(place_.process->world()->random().fork()),
-      engine_(with_random(std::move(settings), &random_)) {
+      engine_(with_random(std::move(settings), &random_)),
+      has_slow_handler_(random_.one_in(3)),
+      handlers_(
+          has_slow_handler_ ? with_little_room(callbacks_.push_limits) : callbacks_.push_limits,
+          [this](const auto& words, auto is_interrupted) { handle_push(words, is_interrupted); },
+          [] {}) {
   if (place_.process->ending()) {
     stop();
     return;
@@ -62,6 +73,7 @@ void ClientDriver::stop() {
     place_.network->close(connection, 0);
   engine_.stop(now_ms());
   carry_out_effects();
+  handlers_.stop();
 }
 
 void ClientDriver::begin(const std::shared_ptr<Call>& call) {
@@ -93,6 +105,7 @@ bool ClientDriver::send_at_once(const std::shared_ptr<Call>& call) {
 }
 
 void ClientDriver::watch_idle() {
+  expects_pushes_ = true;
   engine_.watch_idle();
   carry_out_effects();
 }
@@ -136,13 +149,35 @@ void ClientDriver::take_message(client::ConnectionId id, const Message& message)
   if (root.isPush()) {
     if (engine_.primary_connection() != id) return;
     engine_.heard(id, now_ms());
-    return callbacks_.push(message.words);
+    if (expects_pushes_) handlers_.add_batch(message.words, root.getPush().getRevision());
+    return;
   }
   const client::ReplyHeader header = client::read_reply(root.getReply());
   if (header.seq == client::kHelloSeq && header.status != 0 && !xce_is_retriable(header.status))
     place_.process->world()->wrong(absl::StrCat("hello was answered with status ", header.status));
   reply_ = &message;
   engine_.received(id, header, now_ms());
+}
+
+// A slow handler lets replies overtake pushes, and causes gaps.
+void ClientDriver::handle_push(const client::Words& words,
+                               absl::FunctionRef<bool()> is_interrupted) {
+  const auto stall = [this] {
+    if (has_slow_handler_ && random_.one_in(20)) Process::sleep(random_.below(300 * kMs));
+  };
+  stall();
+  if (stopped_) return;
+  callbacks_.push(words, [&] {
+    stall();
+    return is_interrupted();
+  });
+}
+
+void ClientDriver::after_pushes(client::PushQueue::Action action) {
+  if (expects_pushes_ && !stopped_)
+    handlers_.add_urgent_action(std::move(action));
+  else
+    action();
 }
 
 // ---- effects ------------------------------------------------------------------------------------
@@ -188,7 +223,7 @@ void ClientDriver::carry_out(const client::Send& what) {
 }
 
 void ClientDriver::carry_out(const client::RunHook& hook) {
-  calls_.at(hook.call).call->tell(Call::News::kHook);
+  after_pushes([call = calls_.at(hook.call).call] { call->tell(Call::News::kHook); });
 }
 
 void ClientDriver::carry_out(const client::EndCall& end) {
@@ -198,11 +233,16 @@ void ClientDriver::carry_out(const client::EndCall& end) {
   if (reply != nullptr) open.call->reply = reply->words;
   if (place_.observer != nullptr && !stopped_)
     place_.observer->call_ended(*place_.who, open.began, *open.call, reply);
-  open.call->tell(Call::News::kOver);
+  if (reply != nullptr && client::changes_subscription(open.call.get()))
+    after_pushes([call = open.call] { call->tell(Call::News::kOver); });
+  else
+    open.call->tell(Call::News::kOver);
 }
 
 void ClientDriver::carry_out(const client::TellLoss& /*loss*/) {
-  if (!stopped_) callbacks_.lost();
+  after_pushes([this] {
+    if (!stopped_) callbacks_.lost();
+  });
 }
 
 void ClientDriver::carry_out(const client::LogLine& line) {

@@ -12,6 +12,7 @@
 #include "e2e/sim/fault_sim/network.h"
 #include "e2e/sim/fault_sim/os/process.h"
 #include "libxce/failover/driver.h"
+#include "libxce/failover/handler_thread.h"
 #include "model/types/command.h"
 
 namespace xce::sim {
@@ -57,6 +58,7 @@ class ClientDriver final : public client::Driver {
   bool send_at_once(const std::shared_ptr<Call>& call) override;
   bool is_callback() const override { return false; }
   void watch_idle() override;
+  void await_pushes() override { handlers_.await_pushes(); }
   void read_engine(absl::FunctionRef<void(const client::Engine&)> read) override { read(engine_); }
 
  private:
@@ -72,6 +74,8 @@ class ClientDriver final : public client::Driver {
   void take(client::ConnectionId id, const NetEvent& event);
   void take_message(client::ConnectionId id, const Message& message);
   void send(client::ConnectionId id, std::string_view frame);
+  void handle_push(const client::Words& words, absl::FunctionRef<bool()> is_interrupted);
+  void after_pushes(client::PushQueue::Action action);
   void carry_out_effects();
   void carry_out(const client::Dial& dial);
   void carry_out(const client::Greet& greet) { send(greet.connection, hello_); }
@@ -95,7 +99,9 @@ class ClientDriver final : public client::Driver {
   std::deque<std::pair<client::ConnectionId, NetEvent>> inbox_;  // while the process is frozen
   const Message* reply_ = nullptr;                               // that the engine is looking at
   int64_t tick_at_ms_ = INT64_MAX;
-  bool started_ = false, stopped_ = false;
+  bool started_ = false, stopped_ = false, expects_pushes_ = false;
+  const bool has_slow_handler_;
+  client::HandlerThread handlers_;
 };
 
 }  // namespace xce::sim
