@@ -5,13 +5,13 @@
 #include <string>
 #include <vector>
 
+#include "common/base/version.h"
+#include "common/net/frame.h"
 #include "controller/consensus/core/core.h"
 #include "controller/consensus/core/members.h"
 #include "controller/consensus/log/memory_log.h"
 #include "controller/consensus/peers/peer_codec.h"
 #include "controller/consensus/test_cluster.h"
-#include "common/base/version.h"
-#include "common/net/frame.h"
 
 namespace xce::consensus {
 namespace {
@@ -177,14 +177,16 @@ TEST_F(StrangerTest, RefusesAControllerOfRelease01) {
   FakePeer peer(&cluster_, &node_);
   peer.hello(old);
   EXPECT_NE(peer.answer().find("controller 2 runs release 0.1"), std::string::npos);
-  old.release = "0.3.2";
-  FakePeer of_03(&cluster_, &node_);
-  of_03.hello(old);
-  EXPECT_NE(of_03.answer().find("first upgrade the whole cluster to 0.4"), std::string::npos);
-  old.release = "0.4.0";
-  FakePeer of_04(&cluster_, &node_);
-  of_04.hello(old);
-  EXPECT_EQ(of_04.answer(), "");
+  const std::string oldest = version_text(own_version() - 2);
+  old.release = version_text(own_version() - 3) + ".2";
+  FakePeer unsupported(&cluster_, &node_);
+  unsupported.hello(old);
+  EXPECT_NE(unsupported.answer().find("first upgrade the whole cluster to " + oldest),
+            std::string::npos);
+  old.release = oldest + ".0";
+  FakePeer supported(&cluster_, &node_);
+  supported.hello(old);
+  EXPECT_EQ(supported.answer(), "");
 }
 
 TEST_F(StrangerTest, OnlyMembersOfTheClusterAreLetIn) {

@@ -43,7 +43,7 @@ SiteCluster::SiteCluster(const Site* site, std::string* trace, Findings* finding
   if (site_.starts_one_by_one) limits_.max_dispatches = 1;
   Entry first;
   first.time_ms = now_ms_;
-  first.version = state::kVersion06;
+  first.version = own_version();
   first.initial_compatibility = Compatibility::k05;
   state_.apply(++index_, first);
   apply(Role::kScheduler, "s", Join{Role::kScheduler});
