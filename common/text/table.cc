@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/utf8.h"
 #include "common/text/words.h"
 
 namespace xce::cli {
@@ -21,8 +22,6 @@ const char* escape_of(Colour colour) {
   }
   return "";
 }
-
-bool continues(char c) { return (static_cast<unsigned char>(c) & 0xc0) == 0x80; }
 
 // Removes from `text` the words that fit into `width` columns, at least one, and returns them.
 std::string_view take_line(std::string_view* text, size_t width) {
@@ -45,23 +44,12 @@ std::string paint(std::string_view text, Colour colour, bool on) {
   return escape_of(colour) + std::string(text) + "\x1b[0m";
 }
 
-size_t text_width(std::string_view text) {
-  return static_cast<size_t>(
-      std::count_if(text.begin(), text.end(), [](char c) { return !continues(c); }));
-}
+size_t text_width(std::string_view text) { return utf8::count_characters(text); }
 
 std::string clip(std::string_view text, size_t width) {
   if (text.size() <= width || text_width(text) <= width) return std::string(text);
   if (width == 0) return "";
-  size_t end = 0, columns = 0;
-  while (end < text.size()) {
-    size_t next = end + 1;
-    while (next < text.size() && continues(text[next])) ++next;
-    if (columns + 1 > width - 1) break;
-    ++columns;
-    end = next;
-  }
-  return std::string(text.substr(0, end)) + "\u2026";
+  return utf8::first_characters(text, width - 1) + "\u2026";
 }
 
 void Table::add_row(std::vector<Cell> cells) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "common/base/utf8.h"
 #include "common/text/parse.h"
 
 namespace xce::cli {
@@ -26,21 +27,8 @@ std::string coarse_ahead(int64_t seconds) {
 // Length of the UTF-8 sequence that starts at text[i], or 0 when it is broken or a control
 // character.
 size_t sequence_length(std::string_view text, size_t i) {
-  const unsigned char c = static_cast<unsigned char>(text[i]);
-  if (c < 0x80) return c >= 0x20 && c != 0x7f ? 1 : 0;
-  const size_t n = c >= 0xf0 && c < 0xf5 ? 4 : c >= 0xe0 ? 3 : c >= 0xc2 ? 2 : 0;
-  if (n == 0 || c >= 0xf5 || i + n > text.size()) return 0;
-  for (size_t k = 1; k < n; ++k) {
-    if ((static_cast<unsigned char>(text[i + k]) & 0xc0) != 0x80) return 0;
-  }
-  if (c == 0xc2 && static_cast<unsigned char>(text[i + 1]) < 0xa0)
-    return 0;  // C1 control characters
-  // Bidirectional overrides and isolates would reorder the rest of the line.
-  const std::string_view one = text.substr(i, n);
-  if ((one >= "\xe2\x80\xaa" && one <= "\xe2\x80\xae") ||
-      (one >= "\xe2\x81\xa6" && one <= "\xe2\x81\xa9"))
-    return 0;
-  return n;
+  const auto [point, bytes] = utf8::decode(text.substr(i));
+  return utf8::is_control(point) || utf8::is_bidi_override(point) ? 0 : bytes;
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/json_parse.h"
 #include "common/base/site_program.h"
+#include "common/base/utf8.h"
 #include "model/fit/parts.h"
 #include "model/json/json.h"
 #include "model/types/job_queues.h"
@@ -57,7 +58,7 @@ const char* conflict_with_parts(const JobSpec& spec, JsonRequest* changes) {
 
 // The log cannot hold a NUL byte.
 std::string message_of(const JsonRequest& text) {
-  std::string message = text.get_ref<const std::string&>().substr(0, kMaxFilterMessageBytes);
+  std::string message = utf8::cut(text.get_ref<const std::string&>(), kMaxFilterMessageBytes);
   std::replace(message.begin(), message.end(), '\0', ' ');
   return message;
 }

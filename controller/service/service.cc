@@ -7,15 +7,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/check.h"
+#include "common/base/crash_point.h"
+#include "common/base/host_port.h"
 #include "controller/service/access/caller_roles.h"
 #include "controller/service/access/host_credentials.h"
 #include "controller/service/access/owner.h"
 #include "controller/service/access/rights.h"
 #include "controller/service/time/state_time.h"
 #include "controller/service/writes/cluster_identity.h"
-#include "common/base/check.h"
-#include "common/base/crash_point.h"
-#include "common/base/host_port.h"
 #include "model/codes/restores.h"
 #include "model/codes/service.h"
 #include "model/wire/codec.h"
@@ -393,8 +393,7 @@ void Service::restored() {
 void Service::tell_holders() {
   replayed_ = false;
   JobFilter holding;
-  for (int s = 0; s < kJobStates; ++s)
-    if (has_hosts(static_cast<JobState>(s))) holding.states |= 1u << s;
+  holding.states = kPlacedStates;
   do {
     const state::State::JobPage page = state_->jobs(holding, 10000);
     for (const Job* job : page.jobs) hub_.holding(*job);

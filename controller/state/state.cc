@@ -5,6 +5,8 @@
 #include <limits>
 #include <utility>
 
+#include "common/base/check.h"
+#include "common/base/utf8.h"
 #include "controller/state/compat/rules.h"
 #include "controller/state/operations/commands/clock_steps.h"
 #include "controller/state/operations/commands/control.h"
@@ -25,9 +27,9 @@
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
 #include "controller/state/operations/site/charges.h"
-#include "controller/state/operations/site/host_charges.h"
 #include "controller/state/operations/site/config_change.h"
 #include "controller/state/operations/site/corrections.h"
+#include "controller/state/operations/site/host_charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/policies.h"
 #include "controller/state/operations/site/queues.h"
@@ -41,7 +43,6 @@
 #include "controller/state/tables/roles.h"
 #include "controller/state/tables/tables.h"
 #include "controller/state/upgrade_0_1.h"
-#include "common/base/check.h"
 #include "model/codes/site.h"
 
 namespace xce::state {
@@ -144,9 +145,7 @@ Result operate_and_note(ApplyContext& context, const Command& command, Applied* 
 void shorten(CodedText& message) {
   const std::string& text = message.text();
   if (text.size() <= kMaxMessageBytes) return;
-  size_t end = kMaxMessageBytes;
-  while ((static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;  // not within a letter
-  message = message.with_text(text.substr(0, end) + "...");
+  message = message.with_text(utf8::cut(text, kMaxMessageBytes) + "...");
 }
 
 void add_filter_message(const Command& command, Result* result) {

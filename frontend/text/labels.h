@@ -9,16 +9,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/text/table.h"
 #include "model/failures/explanation.h"
 #include "model/types/host.h"
 #include "model/types/job.h"
-#include "common/text/table.h"
 
 namespace xce::cli {
 
-inline constexpr uint32_t kAliveStates = (1u << static_cast<int>(JobState::kCompleted)) - 1;
-inline constexpr uint32_t kWaitingStates = (1u << static_cast<int>(JobState::kStarting)) - 1;
-inline constexpr uint32_t kEndedStates = ((1u << kJobStates) - 1) & ~kAliveStates;
 // "running,failed", "alive", "ended" as bits of 1 << state.
 absl::StatusOr<uint32_t> parse_states(std::string_view text);
 

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/json_parse.h"
+#include "common/base/utf8.h"
 #include "libxce/client/c_values.h"
 #include "libxce/client/context.h"
 #include "libxce/client/operations.h"
@@ -27,18 +28,9 @@ namespace {
 
 int refuse_null() { return refuse(-EINVAL, code::kNullArgument()); }
 
-bool is_utf8(const char* text) {
-  try {
-    static_cast<void>(Json(text).dump());
-    return true;
-  } catch (const Json::type_error&) {
-    return false;
-  }
-}
-
 int set_field(xce_fields_t* fields, const char* name, Json value) {
   if (fields == nullptr || name == nullptr) return refuse_null();
-  if (!is_utf8(name)) return refuse(-EILSEQ, code::kFieldNameNotUtf8());
+  if (!utf8::is_valid(name)) return refuse(-EILSEQ, code::kFieldNameNotUtf8());
   fields->values[name] = std::move(value);
   return 0;
 }
@@ -118,7 +110,7 @@ int xce_fields_set_bool(xce_fields_t* fields, const char* name, bool value) {
 
 int xce_fields_set_text(xce_fields_t* fields, const char* name, const char* value) {
   if (name == nullptr || value == nullptr) return refuse_null();
-  if (!is_utf8(value)) return refuse(-EILSEQ, xce::code::kFieldNotUtf8(name));
+  if (!xce::utf8::is_valid(value)) return refuse(-EILSEQ, xce::code::kFieldNotUtf8(name));
   return set_field(fields, name, value);
 }
 

@@ -91,7 +91,7 @@ int usage_of_jobs(xcecli_ctx_t ctx, const report::Query& query, int64_t ended_be
   filter.user = sole_name(query.users);
   filter.queue = sole_name(query.queues);
   filter.submitted_until_ms = query.period.until_ms;
-  filter.states = (1U << static_cast<unsigned>(JobState::kCompleted)) - 1;  // not ended
+  filter.states = kAliveStates;
   if (const int rc = each_reported_job(ctx, jobs, filter, add); rc < 0) return rc;
   filter.states = 0;
   filter.since_ms = query.period.since_ms;

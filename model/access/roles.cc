@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/base/utf8.h"
 #include "model/codes/access.h"
 
 namespace xce::authz {
@@ -79,14 +80,14 @@ CodedText role_required(Right right) {
 CodedText check_role_holders(const std::vector<std::string>& holders) {
   if (holders.size() > kMaxRoleHolders) return code::kTooManyRoleHolders(kMaxRoleHolders);
   for (const std::string& holder : holders)
-    if (!is_role_holder(holder)) return code::kInvalidRoleHolder(holder.substr(0, kShownBytes));
+    if (!is_role_holder(holder)) return code::kInvalidRoleHolder(utf8::cut(holder, kShownBytes));
   return {};
 }
 
 CodedText check_policy(const AccessPolicy& policy) {
   for (const std::string& name : policy.private_data)
     if (name != kPrivateJobs && name != kPrivateUsage && name != kPrivateAccounts)
-      return code::kUnknownPrivateData(name.substr(0, kShownBytes));
+      return code::kUnknownPrivateData(utf8::cut(name, kShownBytes));
   CodedText why = check_role_holders(policy.administrators);
   return why.empty() ? check_role_holders(policy.operators) : why;
 }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/utf8.h"
 #include "model/codes/racks.h"
 #include "model/types/host_names.h"
 #include "model/types/rack_rules.h"
@@ -31,7 +32,7 @@ CodedText check_hosts(const std::vector<Rack>& racks, const std::function<void()
       if (on_host) on_host();
       const auto [entry, is_new] = rack_of.emplace(std::move(host), &rack);
       if (!is_new)
-        return code::kHostInTwoRacks(entry->first.substr(0, kMaxLocationBytes),
+        return code::kHostInTwoRacks(utf8::cut(entry->first, kMaxLocationBytes),
                                      entry->second->location, rack.location);
       if (rack_of.size() > kMaxTopologyHosts)
         return code::kTopologyTooLarge(kMaxRacks, kMaxTopologyHosts, kMaxTopologyBytes);
@@ -59,7 +60,7 @@ CodedText check_topology(const Topology& topology, const std::function<void()>& 
 
 CodedText check_location(const std::string& location) {
   if (is_valid_location(location)) return {};
-  return code::kInvalidLocation(location.substr(0, kMaxLocationBytes), kMaxLocationParts,
+  return code::kInvalidLocation(utf8::cut(location, kMaxLocationBytes), kMaxLocationParts,
                                 kMaxLocationBytes);
 }
 

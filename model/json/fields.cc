@@ -41,17 +41,15 @@ int64_t read_time(const JsonField& field, const JsonRequest& from) {
 }
 
 uint64_t read_states(const JsonField& field, const JsonRequest& from) {
-  constexpr uint64_t kAll = (1 << kJobStates) - 1;
-  constexpr uint64_t kActive = (1 << static_cast<int>(JobState::kCompleted)) - 1;
   std::vector<std::string> words;
   JsonForm<std::vector<std::string>>::read({field.name}, from, &words);
   uint64_t states = 0;
   for (const std::string& word : words) {
     JobState state;
     if (absl::EqualsIgnoreCase(word, "active"))
-      states |= kActive;
+      states |= kAliveStates;
     else if (absl::EqualsIgnoreCase(word, "ended"))
-      states |= kAll & ~kActive;
+      states |= kEndedStates;
     else if (parse_job_state(word, &state))
       states |= 1 << static_cast<int>(state);
     else

@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/time/civil_time.h"
 #include "absl/time/time.h"
+#include "common/base/utf8.h"
 #include "common/calendar/time_text.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
@@ -40,7 +41,7 @@ absl::Status parse_bound(const std::string& text, int64_t now_ms, int64_t* bound
   if (text.empty()) return absl::OkStatus();
   const std::optional<int64_t> time_ms = parse_time_ms(text, now_ms, kUtcZone);
   if (!time_ms || *time_ms < 0 || *time_ms > whole(absl::CivilYear(kLastYear)).until_ms) {
-    return period_error(code::kInvalidReportTime(text.substr(0, kMaxQuotedBytes)));
+    return period_error(code::kInvalidReportTime(utf8::cut(text, kMaxQuotedBytes)));
   }
   *bound_ms = *time_ms;
   return absl::OkStatus();
@@ -59,7 +60,7 @@ absl::StatusOr<Period> parse_month(const std::string& text, std::optional<int> y
     year = number_between(text.substr(0, dash), kFirstYear, kLastYear);
     if (year) month = number_between(text.substr(dash + 1), 1, 12);
   }
-  if (!month) return period_error(code::kInvalidReportMonth(text.substr(0, kMaxQuotedBytes)));
+  if (!month) return period_error(code::kInvalidReportMonth(utf8::cut(text, kMaxQuotedBytes)));
   if (year) return whole(absl::CivilMonth(*year, *month));
   return whole(absl::CivilMonth(current.year() - (*month > current.month() ? 1 : 0), *month));
 }
@@ -81,7 +82,7 @@ absl::StatusOr<Period> parse_period(const PeriodOptions& options, int64_t now_ms
   }
   const auto year = number_between(options.year, kFirstYear, kLastYear);
   if (!year && !options.year.empty()) {
-    return period_error(code::kInvalidReportYear(options.year.substr(0, kMaxQuotedBytes)));
+    return period_error(code::kInvalidReportYear(utf8::cut(options.year, kMaxQuotedBytes)));
   }
   const auto current = absl::ToCivilMonth(absl::FromUnixMillis(now_ms), absl::UTCTimeZone());
   if (!options.month.empty()) return parse_month(options.month, year, current);

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "common/base/utf8.h"
 #include "model/types/host_names.h"
 
 namespace xce {
@@ -14,9 +15,7 @@ constexpr size_t kMaxAttemptDevices = 32;  // so that a job with many attempts f
 // Cuts between two UTF-8 characters.
 std::string shortened(std::string text) {
   if (text.size() <= kMaxAttemptTextBytes) return text;
-  size_t end = kMaxAttemptTextBytes - 3;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
-  return text.substr(0, end) + "...";
+  return utf8::cut(text, kMaxAttemptTextBytes - 3) + "...";
 }
 
 // Unsigned, because the times of a stored job can be anything.

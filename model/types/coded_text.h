@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/utf8.h"
 #include "model/types/rare.h"
 
 namespace xce {
@@ -45,12 +46,7 @@ class CodedText {
   // The same code with a text that was shortened or extended. No argument is longer than that text.
   CodedText with_text(std::string text) const {
     std::vector<std::string> kept = arguments();
-    for (std::string& argument : kept) {
-      if (argument.size() <= text.size()) continue;
-      size_t end = text.size();
-      while (end > 0 && (static_cast<unsigned char>(argument[end]) & 0xc0) == 0x80) --end;
-      argument.resize(end);
-    }
+    for (std::string& argument : kept) argument = utf8::cut(argument, text.size());
     return {std::move(text), code(), std::move(kept)};
   }
 

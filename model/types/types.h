@@ -34,6 +34,18 @@ constexpr bool has_hosts(JobState s) {
   return !is_ended(s) && !is_waiting(s);
 }  // holds an allocation
 
+// The states that meet a condition, as a mask of 1 << state such as JobFilter::states.
+constexpr uint32_t states_where(bool (*condition)(JobState)) {
+  uint32_t states = 0;
+  for (int state = 0; state < kJobStates; ++state)
+    if (condition(static_cast<JobState>(state))) states |= 1U << state;
+  return states;
+}
+inline constexpr uint32_t kWaitingStates = states_where(is_waiting);
+inline constexpr uint32_t kPlacedStates = states_where(has_hosts);
+inline constexpr uint32_t kAliveStates = kWaitingStates | kPlacedStates;
+inline constexpr uint32_t kEndedStates = states_where(is_ended);
+
 // The value's name in the schema, such as "host_lost"; "?" for an unknown value.
 template <typename Enum>
 const char* schema_name(Enum value) {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "common/base/utf8.h"
 
 namespace xce::sched {
 namespace {
@@ -16,32 +17,12 @@ constexpr std::string_view kReplacement = "\xEF\xBF\xBD";  // U+FFFD
 constexpr size_t kEncodedLineBytes = 76;                   // RFC 2045 and RFC 2047
 
 bool is_ascii(char c) { return absl::ascii_isascii(static_cast<unsigned char>(c)); }
-bool is_continuation(char c) { return (static_cast<unsigned char>(c) & 0xC0) == 0x80; }
-
-// Decodes the first character of a non-empty text. Returns its length in bytes, or 0 if it is invalid.
-size_t decode(std::string_view text, uint32_t* code) {
-  constexpr uint32_t kLowest[] = {0, 0, 0x80, 0x800, 0x10000};  // by length
-  const auto lead = static_cast<unsigned char>(text[0]);
-  *code = lead;
-  if (lead < 0x80) return 1;
-  if (lead < 0xC0 || lead >= 0xF8) return 0;
-  const size_t length = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2;
-  if (text.size() < length) return 0;
-  *code &= 0x7FU >> length;
-  for (size_t i = 1; i < length; ++i) {
-    if (!is_continuation(text[i])) return 0;
-    *code = *code << 6 | (static_cast<unsigned char>(text[i]) & 0x3FU);
-  }
-  const bool surrogate = *code >= 0xD800 && *code <= 0xDFFF;
-  return *code < kLowest[length] || *code > 0x10FFFF || surrogate ? 0 : length;
-}
 
 bool is_control(uint32_t code) {
   const auto in = [code](uint32_t first, uint32_t last) { return code >= first && code <= last; };
-  return in(0x00, 0x1F) || in(0x7F, 0x9F) ||        // C0, DEL and C1
-         in(0x2028, 0x2029) ||                      // line and paragraph separators
-         code == 0x061C || in(0x200E, 0x200F) ||    // bidirectional marks
-         in(0x202A, 0x202E) || in(0x2066, 0x2069);  // embeddings, overrides and isolates
+  return utf8::is_control(code) || utf8::is_bidi_override(code) ||
+         in(0x2028, 0x2029) ||                  // line and paragraph separators
+         code == 0x061C || in(0x200E, 0x200F);  // bidirectional marks
 }
 
 }  // namespace
@@ -49,8 +30,7 @@ bool is_control(uint32_t code) {
 std::string plain_line(std::string_view text, size_t max_bytes) {
   std::string line;
   while (!text.empty()) {
-    uint32_t code = 0;
-    const size_t length = decode(text, &code);
+    const auto [code, length] = utf8::decode(text);
     std::string_view character = text.substr(0, length);
     if (length == 0) {
       character = kReplacement;
@@ -85,8 +65,7 @@ std::string mail_header(std::string_view name, std::string_view line) {
       "?=";
   const size_t word_bytes = (kEncodedLineBytes - header.size() - kEmptyWord.size()) / 4 * 3;
   while (!line.empty()) {
-    size_t length = std::min(word_bytes, line.size());
-    while (length > 1 && length < line.size() && is_continuation(line[length])) --length;
+    const size_t length = std::max<size_t>(utf8::cut(line, word_bytes).size(), 1);
     absl::StrAppend(&header, " =?UTF-8?B?", absl::Base64Escape({line.data(), length}), "?=\n");
     line.remove_prefix(length);
   }

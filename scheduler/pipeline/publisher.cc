@@ -13,9 +13,7 @@
 namespace xce::sched {
 namespace {
 
-constexpr uint32_t kAliveStates = (1u << static_cast<int>(JobState::kCompleted)) - 1;
-constexpr uint32_t kBadEnds =
-    (1u << kJobStates) - 1 - kAliveStates - (1u << static_cast<int>(JobState::kCompleted));
+constexpr uint32_t kBadEnds = kEndedStates & ~bit_of(JobState::kCompleted);
 constexpr size_t kIdsPerQuery = 256;
 
 // Whether trying the same again cannot help. Everything else is tried again: no decision is lost to

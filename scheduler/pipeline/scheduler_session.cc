@@ -13,7 +13,6 @@ namespace xce::sched {
 namespace {
 
 constexpr int kHelloDeadlineMs = 1000;
-constexpr uint32_t kAliveStates = (1u << static_cast<int>(JobState::kCompleted)) - 1;
 
 int64_t steady_now_ms() {
   return std::chrono::steady_clock::now().time_since_epoch() / std::chrono::milliseconds(1);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/json_depth.h"
 #include "common/base/json_parse.h"
+#include "common/base/utf8.h"
 #include "model/configuration/pool_rules.h"
 
 namespace xce::sched {
@@ -21,11 +22,7 @@ constexpr int kMaxAnswerDepth = 16;
 
 // One line of bounded length, which logs and terminals can show.
 std::string printable_line(std::string text) {
-  if (text.size() > kMaxProviderTextBytes) {
-    size_t end = kMaxProviderTextBytes;
-    while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
-    text.replace(end, std::string::npos, "...");
-  }
+  if (text.size() > kMaxProviderTextBytes) text = utf8::cut(text, kMaxProviderTextBytes) + "...";
   std::replace_if(
       text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
   return text;

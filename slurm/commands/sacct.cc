@@ -14,16 +14,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/base/status_macros.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
 #include "libxce/client/access.h"
 #include "libxce/client/implicit_fields.h"
 #include "model/types/attempts.h"
-#include "submission/slurm/submit.h"
-#include "submission/slurm/when.h"
-#include "submission/slurm/words.h"
 #include "slurm/commands.h"
 #include "slurm/display/accounting_rules.h"
 #include "slurm/display/attempt_rows.h"
@@ -31,6 +28,9 @@
 #include "slurm/display/newer_fields.h"
 #include "slurm/display/print_json.h"
 #include "slurm/display/show.h"
+#include "submission/slurm/submit.h"
+#include "submission/slurm/when.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {
@@ -308,7 +308,7 @@ absl::Status show(cli::Session& session, const Question& question, Printer* prin
   } else {
     client::set_implicit(session.ctx(), client::kImplicitSubmitBound, true);  // only saves work
     filter.submitted_until_ms = question.window.until_ms + 1;
-    filter.states = cli::kAliveStates;
+    filter.states = kAliveStates;
     RETURN_IF_ERROR(read_jobs(session, filter, {}, false, keep));
     filter.states = 0;
     filter.since_ms = std::max<int64_t>(question.window.since_ms, 1);

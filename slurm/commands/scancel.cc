@@ -10,19 +10,19 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "common/base/status_macros.h"
+#include "common/text/words.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
 #include "model/fit/parts.h"
 #include "model/types/host_names.h"
-#include "submission/slurm/words.h"
-#include "common/text/words.h"
 #include "slurm/commands.h"
 #include "slurm/commands/whole_array.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/own_task.h"
 #include "slurm/display/show.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {
@@ -82,8 +82,8 @@ bool chooses(const Given& given) {
 absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::Resolved* of,
                        bool started, Targets* to, std::vector<NamedPart>* later) {
   JobFilter filter = choice.filter();
-  filter.states &= cli::kAliveStates;
-  if (filter.states == 0) filter.states = cli::kAliveStates;
+  filter.states &= kAliveStates;
+  if (filter.states == 0) filter.states = kAliveStates;
   filter.steps = Steps::kNone;
   if (of != nullptr && of->array) filter.array_id = of->id;
   if (of != nullptr && !of->array) filter.ids = {of->id};
@@ -132,7 +132,7 @@ absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::R
 absl::Status list_step(cli::Session& session, const cli::Resolved& job, uint32_t number,
                        Targets* to) {
   JobFilter filter;
-  filter.states = cli::kAliveStates;
+  filter.states = kAliveStates;
   filter.steps = Steps::kOnly;
   filter.steps_of = {job.id};
   return session.all_jobs(filter, [&](const Job& row) {

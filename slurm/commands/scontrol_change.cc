@@ -11,13 +11,14 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
+#include "common/text/words.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/slurm_settings.h"
-#include "common/base/status_macros.h"
 #include "libxce/client/access.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
@@ -27,9 +28,6 @@
 #include "model/types/compatibility.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
-#include "submission/slurm/when.h"
-#include "submission/slurm/words.h"
-#include "common/text/words.h"
 #include "slurm/command.h"
 #include "slurm/commands/reservation_settings.h"
 #include "slurm/commands/scontrol_reboot.h"
@@ -43,6 +41,8 @@
 #include "slurm/submit/job_update.h"
 #include "slurm/submit/stored_names.h"
 #include "slurm/submit/submitting.h"
+#include "submission/slurm/when.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {
@@ -149,7 +149,7 @@ JobFilter filter_of(const cli::Resolved& job) {
 absl::Status read_common_time_limit(Session& session, const cli::Resolved& array,
                                     uint32_t* limit_s) {
   JobFilter filter = filter_of(array);
-  filter.states = cli::kAliveStates;
+  filter.states = kAliveStates;
   bool is_first = true, differ = false;
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& task) {
     differ = !std::exchange(is_first, false) && task.spec.time_limit_s != *limit_s;
@@ -197,7 +197,7 @@ int control_all(Session& session, const std::string& call, const JobFilter& filt
 absl::Status add_jobs_named(Session& session, const std::string& name, Words* ids) {
   JobFilter filter;
   filter.name = name;
-  filter.states = cli::kAliveStates;
+  filter.states = kAliveStates;
   filter.steps = Steps::kNone;
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(session));
   if (!cli::may_do_all(access, authz::Right::kControlJobs)) filter.user = client::caller_name(access);
@@ -271,8 +271,7 @@ int control_jobs(const Words& words) {
       control.lend_cpus = action == JobAction::kSuspend;
       if (incomplete) {
         JobFilter filter = filter_of(job);
-        filter.states =
-            ~(bit_of(JobState::kCompleted) | cli::kWaitingStates) & ((1U << kJobStates) - 1);
+        filter.states = ~(bit_of(JobState::kCompleted) | kWaitingStates) & ((1U << kJobStates) - 1);
         return control_all(session, call, filter, control);
       }
       const int code = change_jobs(session, call, control, {job});
@@ -342,7 +341,7 @@ int update_steps(const std::string& ids, const Settings& settings) {
     if (part) named.id = part->job.id;
     ASSIGN_OR_RETURN(const cli::Resolved job, cli::resolve_one(session, named));
     JobFilter filter;
-    filter.states = cli::kAliveStates;
+    filter.states = kAliveStates;
     filter.steps = Steps::kOnly;
     filter.steps_of = {job.id};
     bool found = false;
@@ -433,7 +432,7 @@ int write_script(const Words& words) {
 int clear_host(Session& session, const std::string& call, const std::string& host) {
   JobFilter filter;
   filter.host = host;
-  filter.states = cli::kAliveStates & ~cli::kWaitingStates;
+  filter.states = kPlacedStates;
   filter.steps = Steps::kNone;
   int code = 0;
   for (const bool requeue : {true, false}) {
@@ -654,7 +653,7 @@ int update_reservation(const std::string& name, const Settings& settings) {
 int delete_reservation(const std::string& name, const Settings&) {
   return with_cluster("slurm_delete_reservation", [&](Session& session) -> absl::StatusOr<int> {
     JobFilter filter;
-    filter.states = cli::kAliveStates;
+    filter.states = kAliveStates;
     filter.steps = Steps::kNone;
     bool used = false;
     RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {

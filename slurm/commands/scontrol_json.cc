@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
+#include "frontend/text/labels.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/print_json.h"
 #include "slurm/display/read_contents.h"
@@ -29,7 +29,7 @@ absl::StatusOr<json::Content> read_jobs_or_steps(const ContentQuery& query, bool
   facts.release = {24, 11};  // no older release has these documents
   RETURN_IF_ERROR(read_billing_weights(query.session, &facts));
   JobFilter filter;
-  if (steps) filter.states = cli::kAliveStates;
+  if (steps) filter.states = kAliveStates;
   std::vector<Job> jobs;
   RETURN_IF_ERROR(read_jobs(query.session, filter, *refs, false,
                             [&jobs](const Job& job) { jobs.push_back(job); }));

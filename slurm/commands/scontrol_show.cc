@@ -14,15 +14,15 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "common/base/status_macros.h"
+#include "common/text/words.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/saved_queue.h"
 #include "model/accounting/budget.h"
-#include "common/base/status_macros.h"
 #include "model/types/array_spec.h"
 #include "model/types/host_names.h"
-#include "common/text/words.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/records.h"
@@ -111,7 +111,7 @@ int show_steps(const Request& request) {
   size_t missing = refs.ok() ? 0 : 1;
   absl::Status status;
   JobFilter filter;
-  filter.states = cli::kAliveStates;
+  filter.states = kAliveStates;
   const auto keep = [&](const Job& job) { jobs.push_back(job); };
   if (refs.ok()) status = read_jobs(request.session, filter, *refs, false, keep, &missing);
   if (missing != 0) status = absl::NotFoundError(kNoJob);
@@ -549,7 +549,7 @@ int scontrol_completing() {
   const auto session = connect();
   if (!session.ok()) return complain("slurm_load_jobs", session.status());
   JobFilter filter;
-  filter.states = cli::kAliveStates;
+  filter.states = kAliveStates;
   const absl::Status read = read_jobs(**session, filter, {}, false, [](const Job& job) {
     if (has_hosts(job.state) && job.desired == Desired::kKill)
       cli::print(absl::StrCat("JobId=", job.id, " Nodes(COMPLETING)=", hosts_text(job), "\n"));

@@ -11,13 +11,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "frontend/session/caller.h"
-#include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
 #include "common/base/unique_fd.h"
+#include "common/text/script.h"
+#include "frontend/session/caller.h"
+#include "frontend/session/terminal.h"
 #include "libxce/client/access.h"
 #include "model/types/job_queues.h"
-#include "common/text/script.h"
 #include "slurm/commands.h"
 #include "slurm/commands/crontab.h"
 #include "slurm/display/show.h"
@@ -41,7 +41,7 @@ struct InstalledCrontab {
 absl::StatusOr<InstalledCrontab> read_crontab(cli::Session& session, const std::string& user) {
   JobFilter filter;
   filter.user = user;
-  filter.states = bit_of(JobState::kCompleted) - 1;
+  filter.states = kAliveStates;
   filter.steps = Steps::kNone;
   std::vector<JobId> recurring;
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {

@@ -13,11 +13,11 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
+#include "common/base/version.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
-#include "common/base/version.h"
 #include "slurm/commands.h"
 #include "slurm/commands/whole_array.h"
 #include "slurm/display/completing.h"
@@ -217,9 +217,9 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
       return absl::NotFoundError("Invalid job id specified");
   } else {
     const uint32_t states = filter.states == 0 ? ~0u : filter.states;
-    filter.states = states & cli::kAliveStates;
+    filter.states = states & kAliveStates;
     if (filter.states != 0) RETURN_IF_ERROR(read_jobs(session, filter, {}, false, take));
-    filter.states = states & cli::kEndedStates;
+    filter.states = states & kEndedStates;
     filter.since_ms = facts.now_ms - kRecentMs;
     if (filter.states != 0 && !question.steps) {
       ASSIGN_OR_RETURN(const auto status,

@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/base/status_macros.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
 #include "slurm/commands.h"
 #include "slurm/display/newer_fields.h"
 #include "slurm/display/part_rows.h"
@@ -147,7 +147,7 @@ int run(const Given& given) {
   }
   std::vector<Job> jobs;
   JobFilter filter;
-  filter.states = cli::kAliveStates;
+  filter.states = kAliveStates;
   const auto keep = [&](const Job& job) {
     if (has_hosts(job.state) && !is_completing(job)) jobs.push_back(job);
   };

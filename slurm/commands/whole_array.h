@@ -5,11 +5,11 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
-#include "submission/slurm/words.h"
+#include "frontend/text/labels.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/show.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 
@@ -26,7 +26,7 @@ inline absl::StatusOr<bool> takes_all_tasks(cli::Session& session, const Choice&
                                             JobId array) {
   JobFilter tasks;
   tasks.array_id = array;
-  tasks.states = cli::kAliveStates;
+  tasks.states = kAliveStates;
   bool all = true;
   RETURN_IF_ERROR(read_jobs(session, tasks, {}, false, [&](const Job& task) {
     all = all && (choice.takes(task) || std::string_view(state_word(task)) == "COMPLETING");

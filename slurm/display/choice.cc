@@ -7,12 +7,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
+#include "frontend/text/labels.h"
 #include "model/types/job_queues.h"
-#include "submission/slurm/words.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/rows.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {
@@ -34,12 +34,12 @@ constexpr uint32_t bit_of(JobState state) { return 1u << static_cast<int>(state)
 
 // The states of the jobs that state_word() may show with this word.
 uint32_t states_shown_as(const std::string& word) {
-  if (word == "PENDING") return cli::kWaitingStates;
+  if (word == "PENDING") return kWaitingStates;
   if (word == "CONFIGURING") return bit_of(JobState::kStarting);
   if (word == "RUNNING") return bit_of(JobState::kStarting) | bit_of(JobState::kRunning);
-  if (word == "COMPLETING") return cli::kAliveStates & ~cli::kWaitingStates;
+  if (word == "COMPLETING") return kPlacedStates;
   if (word == "SUSPENDED") return bit_of(JobState::kSuspended);
-  return cli::kEndedStates;
+  return kEndedStates;
 }
 
 bool has(const std::vector<std::string>& list, const std::string& value) {
@@ -86,8 +86,8 @@ JobFilter Choice::filter() const {
     const std::vector<std::string> names = hosts->expand(2);
     if (names.size() == 1) filter.host = names[0];
     // A job that waits has no hosts. The filter cannot say "no state", so then takes() decides.
-    const uint32_t placed = (filter.states == 0 ? cli::kAliveStates | cli::kEndedStates
-                                                : filter.states) & ~cli::kWaitingStates;
+    const uint32_t placed =
+        (filter.states == 0 ? kAliveStates | kEndedStates : filter.states) & ~kWaitingStates;
     if (placed != 0) filter.states = placed;
   }
   return filter;

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "common/base/utf8.h"
 #include "common/text/parse.h"
 #include "common/text/table.h"
 #include "common/text/words.h"
@@ -56,11 +57,7 @@ std::string fit(std::string text, const Asked& column, size_t width, bool mark) 
   }
   if (is_number || (column.numbers && text.find_first_not_of("0123456789:-") == std::string::npos))
     return text;
-  size_t end = 0;  // of the character that still has room
-  for (size_t left = width - (mark ? 1 : 0); left > 0; --left) do
-      ++end;
-    while (end < text.size() && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80);
-  return text.substr(0, end) + (mark ? "+" : "");
+  return utf8::first_characters(text, width - (mark ? 1 : 0)) + (mark ? "+" : "");
 }
 
 // Widths are chosen for Slurm's job IDs, which have at most eight digits. After a restore, ours

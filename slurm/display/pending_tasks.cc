@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
+#include "frontend/text/labels.h"
 
 namespace xce::slurm {
 
@@ -34,7 +34,7 @@ absl::StatusOr<std::vector<std::string>> warnings_about_omitted_tasks(
     const std::set<JobId>& named = named_tasks.at(array);
     JobFilter filter;
     filter.array_id = array;
-    filter.states = cli::kWaitingStates;
+    filter.states = kWaitingStates;
     int64_t omitted = 0;
     RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& row) {
       omitted += row.tasks -

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "common/base/status_macros.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
 #include "model/codes/scheduler.h"
 #include "model/types/reservation.h"
 #include "slurm/display/completing.h"
@@ -46,7 +46,7 @@ absl::Status mark_hosts_after_epilogs(cli::Session& session, const std::vector<H
   ASSIGN_OR_RETURN(const auto queues,
                    session.read<std::vector<Queue>>("cannot list queues", client::queues));
   JobFilter filter;
-  filter.states = cli::kAliveStates;
+  filter.states = kAliveStates;
   filter.steps = Steps::kNone;
   constexpr size_t kMaxJobsRead = 10'000;
   std::vector<Job> jobs;

@@ -12,10 +12,10 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "frontend/session/unstarted_hosts.h"
-#include "frontend/text/labels.h"
 #include "common/base/json_parse.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/unstarted_hosts.h"
+#include "frontend/text/labels.h"
 #include "model/fit/parts.h"
 #include "model/types/packed_step.h"
 #include "slurm/display/host_rows.h"
@@ -82,7 +82,7 @@ absl::Status add_finished_hosts(cli::Session& session, std::vector<Job>* records
   for (const auto& step : partial) {
     JobFilter filter;
     filter.array_id = step.first;
-    filter.states = cli::kEndedStates;
+    filter.states = kEndedStates;
     RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& record) {
       if (record.spec.step != nullptr && step.second.count(record.id) == 0)
         records->push_back(record);
@@ -235,7 +235,7 @@ absl::Status read_jobs(cli::Session& session, const JobFilter& filter,
 absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::vector<Job>& jobs,
                                             bool ended) {
   ASSIGN_OR_RETURN(std::vector<Job> records,
-                   read_step_records(session, jobs, ended ? 0 : cli::kAliveStates));
+                   read_step_records(session, jobs, ended ? 0 : kAliveStates));
   if (!ended) RETURN_IF_ERROR(add_finished_hosts(session, &records));
   assign_steps_to_parts(jobs, &records);
   return records;
@@ -244,7 +244,7 @@ absl::StatusOr<std::vector<Job>> read_steps(cli::Session& session, const std::ve
 absl::StatusOr<std::vector<JobRow>> read_job_rows(cli::Session& session,
                                                   const std::vector<Job>& jobs,
                                                   const Facts& facts) {
-  const uint32_t states = (cli::kAliveStates | cli::kEndedStates) & ~bit_of(JobState::kCompleted);
+  const uint32_t states = (kAliveStates | kEndedStates) & ~bit_of(JobState::kCompleted);
   ASSIGN_OR_RETURN(std::vector<Job> records, read_step_records(session, jobs, states));
   assign_steps_to_parts(jobs, &records);
   return job_rows_of(jobs, records, facts);

@@ -5,10 +5,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "frontend/session/job_control.h"
-#include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
+#include "frontend/session/job_control.h"
+#include "frontend/text/labels.h"
 #include "slurm/display/pending_tasks.h"
 #include "slurm/display/show.h"
 #include "slurm/rest/handlers.h"
@@ -57,7 +57,7 @@ absl::StatusOr<Cancellation> cancellation_of(Call& call) {
 absl::StatusOr<std::vector<cli::Resolved>> started_tasks(Call& call, JobId array) {
   JobFilter filter;
   filter.array_id = array;
-  filter.states = cli::kAliveStates;
+  filter.states = kAliveStates;
   filter.steps = Steps::kNone;
   std::vector<cli::Resolved> tasks;
   RETURN_IF_ERROR(call.session().all_jobs(filter, [&tasks](const Job& task) {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
+#include "frontend/text/labels.h"
 #include "slurm/display/part_rows.h"
 #include "slurm/display/show.h"
 
@@ -30,7 +30,7 @@ absl::StatusOr<client::JobPage> read_job_page(Call& call, ListJobs list, JobFilt
 // Unfinished jobs are read first, so that a job that ends between the two reads is not missed.
 absl::StatusOr<client::JobPage> page_of_all_jobs(Call& call, const JobSelection& selection) {
   JobFilter filter = selection.filter;
-  filter.states = cli::kAliveStates;
+  filter.states = kAliveStates;
   ASSIGN_OR_RETURN(client::JobPage alive, read_job_page(call, client::jobs, filter));
   filter.states = 0;
   filter.since_ms = std::max<int64_t>(selection.ended_since_ms, 1);

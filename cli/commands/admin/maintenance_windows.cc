@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
+#include "common/text/words.h"
 #include "frontend/text/labels.h"
 #include "model/types/reservation.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -63,7 +63,7 @@ std::vector<std::string> jobs_in_maintenance(Session& session,
   std::vector<uint64_t> counts(windows.size());
   std::vector<std::string> examples(windows.size());
   JobFilter running;
-  running.states = kAliveStates & ~((1U << static_cast<int>(JobState::kStarting)) - 1);
+  running.states = kPlacedStates;
   running.steps = Steps::kNone;
   const absl::Status status = session.all_jobs(running, [&](const Job& job) {
     for (size_t i = 0; i < windows.size(); ++i) {

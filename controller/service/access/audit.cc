@@ -6,9 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "common/base/json_parse.h"
+#include "common/base/utf8.h"
 #include "controller/service/access/audit_match.h"
 #include "controller/service/access/audit_values.h"
-#include "common/base/json_parse.h"
 #include "model/codes/site.h"
 #include "model/configuration/records.h"
 #include "xce/errnox.h"
@@ -29,7 +30,7 @@ class Line {
   Line() { out_.reserve(kMaxText); }
   void add(const char* key, const std::string& text) {
     begin(key);
-    const std::string cut = text.size() <= kMaxText ? "" : text.substr(0, kMaxText) + "...";
+    const std::string cut = text.size() <= kMaxText ? "" : utf8::cut(text, kMaxText) + "...";
     const std::string& shown = cut.empty() ? text : cut;
     const bool plain = std::all_of(shown.begin(), shown.end(), [](char c) {
       return c >= ' ' && c < 0x7f && c != '"' && c != '\\';
@@ -86,7 +87,7 @@ void add_records(const char* key, const char* more_key, const Configuration& rec
   uint64_t more = 0;
   each_record(records, [&](const auto& record) {
     if (names.size() < kMaxIds)
-      names.push_back(record_key(record).substr(0, kMaxText));
+      names.push_back(utf8::cut(record_key(record), kMaxText));
     else
       ++more;
   });
@@ -177,7 +178,7 @@ struct Deed {
       objects.emplace_back(kEveryHost);
     } else {
       for (const std::string& host : control.hosts)
-        objects.push_back("host " + host.substr(0, kMaxText));
+        objects.push_back("host " + utf8::cut(host, kMaxText));
     }
     if (!control.reason.empty()) line.add("reason", control.reason);
     return true;
@@ -214,9 +215,9 @@ struct Deed {
                                      change.host.empty() ? change.pool : change.host));
     for (size_t i = 0; i < std::min(control.items.size(), kMaxNamedHosts); ++i) {
       const InstanceChange& change = control.items[i];
-      if (!change.host.empty()) objects.push_back("host " + change.host.substr(0, kMaxText));
+      if (!change.host.empty()) objects.push_back("host " + utf8::cut(change.host, kMaxText));
       if (!change.pool.empty() && (i == 0 || change.pool != control.items[i - 1].pool))
-        objects.push_back("pool " + change.pool.substr(0, kMaxText));
+        objects.push_back("pool " + utf8::cut(change.pool, kMaxText));
     }
     if (control.items.size() > kMaxNamedHosts) objects.emplace_back(kEveryHost);
     line.add("what", "change pool hosts");
@@ -275,7 +276,7 @@ struct Subject {
   AuditNote& note;
 
   void add(const std::string& object) {
-    if (note.objects.size() < kMaxIds) note.objects.push_back(object.substr(0, kMaxText));
+    if (note.objects.size() < kMaxIds) note.objects.push_back(utf8::cut(object, kMaxText));
   }
   void operator()(const JobControl& control) { note.jobs = control.ids; }
   void operator()(const QueueControl& control) { add(record_key(control.queue)); }

@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/utf8.h"
 #include "controller/state/tables/limit_table.h"
 #include "model/json/json.h"
 #include "model/types/compatibility.h"
@@ -113,7 +114,7 @@ std::string old_and_new(const Json& old_value, const Json& new_value) {
     new_text = json_text(only_in(new_value, old_value));
   }
   for (std::string* const text : {&old_text, &new_text}) {
-    if (text->size() > kMaxValueBytes) *text = json_text(text->substr(0, kMaxValueBytes) + "...");
+    if (text->size() > kMaxValueBytes) *text = json_text(utf8::cut(*text, kMaxValueBytes) + "...");
   }
   return absl::StrCat("\"old\":", old_text, ",\"new\":", new_text,
                       is_long ? ",\"shortened\":true" : "");

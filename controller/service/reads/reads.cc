@@ -8,9 +8,11 @@
 #include <type_traits>
 #include <utility>
 
+#include "common/base/utf8.h"
 #include "controller/push/job_digest.h"
 #include "controller/service/access/caller_roles.h"
 #include "controller/service/access/rights.h"
+#include "controller/state/compat/rules.h"
 #include "model/access/privacy.h"
 #include "model/codes/service.h"
 #include "model/types/size.h"
@@ -103,13 +105,6 @@ void answer_jobs(const state::State& state, const JobFilter& filter, const Ident
   answer_page(std::move(rows), filter.full, found.next_after_id, found.total, who, answer);
 }
 
-constexpr uint32_t ended_states() {
-  uint32_t states = 0;
-  for (int s = 0; s < kJobStates; ++s)
-    if (is_ended(static_cast<JobState>(s))) states |= 1u << s;
-  return states;
-}
-
 // What a read asks of jobs that may have departed; nothing: it asks nothing of them.
 std::optional<JobFilter> wanted_of(const state::State& state, const Request& request) {
   JobFilter filter;
@@ -123,11 +118,11 @@ std::optional<JobFilter> wanted_of(const state::State& state, const Request& req
     default: return std::nullopt;
   }
   if (request.ask == OpCode::kJobHist) {
-    filter.states = filter.states == 0 ? ended_states() : filter.states & ended_states();
+    filter.states = filter.states == 0 ? kEndedStates : filter.states & kEndedStates;
     if (filter.states == 0) filter.states = 1u << kJobStates;  // none, where 0 would mean all
     return filter;
   }
-  if (filter.states != 0 && (filter.states & ended_states()) == 0) return std::nullopt;
+  if (filter.states != 0 && (filter.states & kEndedStates) == 0) return std::nullopt;
   if (!filter.steps_of.empty()) return filter;
   if (filter.ids.empty())
     return filter.array_id != 0 && filter.array_id < state.next_job() ? std::make_optional(filter)
@@ -172,7 +167,7 @@ void answer_resource(const state::State& state, const std::string& name, Answer*
       answer->body = std::vector<Gres>{std::move(gres)};
       return;
     }
-  answer->refuse(code::kResourceNotFound(name.substr(0, kMaxShownName)));
+  answer->refuse(code::kResourceNotFound(utf8::cut(name, kMaxShownName)));
 }
 
 // What comes behind the name `after`, as much as a page may hold. viewer: see restriction_of().

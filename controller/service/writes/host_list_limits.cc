@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/base/utf8.h"
 #include "controller/state/tables/bounds.h"
 #include "model/codes/bounded_work.h"
 #include "model/configuration/pool_rules.h"
@@ -59,7 +60,7 @@ class ListCheck {
   HostNames check_search(const std::string& text) {
     HostNames names = parse(text, state::kMaxTextBytes);
     if (is_cheap_to_search(names)) return names;
-    refusal_ = code::kHostListTooComplex(text.substr(0, kShownBytes), kMaxHostSearchWork);
+    refusal_ = code::kHostListTooComplex(utf8::cut(text, kShownBytes), kMaxHostSearchWork);
     return {};
   }
 
@@ -67,7 +68,7 @@ class ListCheck {
   uint64_t check_expansion(const std::string& text, const HostNames& names, size_t most) {
     const uint64_t work = names.expansion_work(most + 1);
     if (work <= kMaxVisitsPerName * most) return work;
-    refusal_ = code::kHostListTooRepetitive(text.substr(0, kShownBytes));
+    refusal_ = code::kHostListTooRepetitive(utf8::cut(text, kShownBytes));
     return 0;
   }
 

@@ -5,7 +5,9 @@
 #define XCE_CONTROLLER_STATE_COMPAT_RULES_H_
 
 #include <cstddef>
+#include <string>
 
+#include "common/base/utf8.h"
 #include "common/base/version.h"
 #include "model/types/command.h"
 
@@ -22,6 +24,7 @@ inline constexpr ClusterVersion kSlurmVersion = 3;
 inline constexpr ClusterVersion kVersion04 = 4;
 inline constexpr ClusterVersion kVersion05 = 5;
 inline constexpr ClusterVersion kVersion06 = 6;
+inline constexpr ClusterVersion kVersion07 = 7;
 
 // Operations ask Tables::follows() for a rule by its name, and never compare versions themselves.
 struct Rule {
@@ -234,7 +237,16 @@ inline constexpr Rule kRemovedWorkers{kVersion06};
 // A singleton waits for the remaining steps of an ended job of its name.
 inline constexpr Rule kSingletonsAwaitSteps{kVersion06};
 
+// A stored text that is too long is cut between two UTF-8 characters, not at any byte.
+inline constexpr Rule kWholeCharacters{kVersion07};
+
 }  // namespace rule
+
+// Shortens a text that the state machine stores to at most `max_bytes`.
+inline std::string cut_text(ClusterVersion version, const std::string& text, size_t max_bytes) {
+  return rule::kWholeCharacters.holds_at(version) ? utf8::cut(text, max_bytes)
+                                                  : text.substr(0, max_bytes);
+}
 
 // The maximum number of running and waiting step rows in a job with this number of hosts.
 constexpr size_t max_steps(ClusterVersion version, size_t hosts = 1) {

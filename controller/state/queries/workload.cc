@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/utf8.h"
 #include "controller/state/tables/tables.h"
 #include "model/types/host_choice.h"
 
@@ -48,7 +49,7 @@ std::vector<WorkloadRow> sum_workload(const Tables& tables, JobId after, JobId* 
     if (is_ended(job.state) || job.spec.step != nullptr) continue;
     WorkloadRow key;
     key.queue = job.spec.queue;
-    key.account = std::string(job.spec.account).substr(0, kMaxWorkloadAccountBytes);
+    key.account = utf8::cut(std::string(job.spec.account), kMaxWorkloadAccountBytes);
     key.waiting = is_waiting(job.state);
     if (key.waiting) key.why = job.why;
     if (job.state == JobState::kHeld && key.why == Why::kNone) key.why = Why::kHeld;

@@ -3,6 +3,7 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/compat/rules.h"
 
 namespace xce::state {
 namespace {
@@ -42,11 +43,12 @@ bool is_exempt(const Identity& who) {
 
 bool is_limited(const Identity& who) { return who.role == Role::kUser && !is_privileged(who); }
 
-std::string words_for(const Identity& who, bool whole) {
+std::string words_for(const Identity& who, ClusterVersion version) {
   if (who.role == Role::kScheduler) return "the scheduler";
   if (who.role == Role::kController) return "the controller";
   if (who.user.empty()) return "an administrator";
-  return whole ? who.user : who.user.substr(0, kMaxShownName);
+  if (!rule::kBoundedSizes.holds_at(version)) return who.user;
+  return cut_text(version, who.user, kMaxShownName);
 }
 
 std::string owner_of(const Identity& who) {

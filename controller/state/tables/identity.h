@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "common/base/version.h"
 #include "model/access/roles.h"
 #include "model/types/command.h"
 
@@ -27,8 +28,8 @@ bool is_limited(const Identity& who);
 // Whose share a request of this identity uses up: a user's name; of a daemon "worker:n1".
 std::string owner_of(const Identity& who);
 
-// "alice", "root", "the scheduler": for messages. A long name is cut unless `whole`.
-std::string words_for(const Identity& who, bool whole = false);
+// "alice", "root", "the scheduler": for messages. A long name is cut.
+std::string words_for(const Identity& who, ClusterVersion version);
 
 }  // namespace xce::state
 

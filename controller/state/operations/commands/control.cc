@@ -657,7 +657,7 @@ Result apply_control(ApplyContext& context, const Command& command, const JobCon
   Sum sum;
   size_t checked = 0;
   const Request request{
-      context, command, control, words_for(command.who, /*whole=*/!bounded), ender(command.who),
+      context, command, control, words_for(command.who, context.tables.version), ender(command.who),
       &checked};
   if (!request.follows(rule::kArrayRecords))
     control_in_order(request, sum);

@@ -134,7 +134,7 @@ Result check_host_size(const HostAttrs& attrs) {
 
 // A pool's host stays on record until its provider has stopped it.
 Result stop_for_user(ApplyContext& context, Host& host, const Identity& who) {
-  const CodedText reason = code::kPoolHostStoppedByUser(words_for(who, false));
+  const CodedText reason = code::kPoolHostStoppedByUser(words_for(who, context.tables.version));
   fail_start(context, host, code::kPoolHostStoppedEarly(host.attrs.name, reason.text()));
   begin_stop(context, host, reason);
   Result result;
@@ -178,7 +178,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   host->short_lease_ms = join.short_leases ? join.short_lease_ms : 0;
   host->drain_after = std::min(join.drain_after, kMaxDrainAfter);
   host->attrs = join.host;
-  host->attrs.fault.resize(std::min<size_t>(host->attrs.fault.size(), kMaxReasonBytes));
+  host->attrs.fault = cut_text(context.tables.version, join.host.fault, kMaxReasonBytes);
   join_instance(context, *host, join);
   // A lease that was given may not be counted shorter than it is; one without end neither.
   if (host->running_jobs == 0)

@@ -69,7 +69,7 @@ void begin_drain(ApplyContext& context, Host& host, const CodedText& reason) {
   drain_automatically(context, host, reason);
   edit_instance(context, host, [&](Instance& instance) {
     instance.phase = InstancePhase::kDraining;
-    instance.reason = bounded_reason(reason);
+    instance.reason = bounded_reason(context.tables, reason);
   });
 }
 
@@ -208,7 +208,7 @@ Result advance_instance(ApplyContext& context, Host& host, const InstanceChange&
   const Instance instance = host.instance_of_pool;
   const auto outdated = [&] { return refuse(code::kInstanceChangeOutdated(change.host)); };
   const auto fail = [&] {
-    back_off(context, instance.pool, change.host, bounded_reason(change.reason));
+    back_off(context, instance.pool, change.host, bounded_reason(context.tables, change.reason));
   };
   switch (change.action) {
     case InstanceAction::kStarted: confirm_start(context, host, change.provider_id); return {};
@@ -253,7 +253,7 @@ Result change_instance(ApplyContext& context, const Identity& who, const Instanc
     return add_instance(context, change);
   if (change.action == InstanceAction::kExhaust) return exhaust_pool(context, change);
   if (change.action == InstanceAction::kError) {
-    note_pool_error(context, change.pool, bounded_reason(change.reason));
+    note_pool_error(context, change.pool, bounded_reason(context.tables, change.reason));
     return {};
   }
   Host* const host = context.tables.hosts.find(change.host);
@@ -268,7 +268,8 @@ Result change_instance(ApplyContext& context, const Identity& who, const Instanc
   if (host->instance_of_pool.empty()) return refuse(code::kHostNotInPool(change.host));
   if (change.action == InstanceAction::kDrain) {
     const CodedText reason =
-        change.reason.empty() ? code::kPoolHostStoppedByUser(words_for(who, false)) : change.reason;
+        change.reason.empty() ? code::kPoolHostStoppedByUser(words_for(who, context.tables.version))
+                              : change.reason;
     if (!by_scheduler)
       fail_start(context, *host, code::kPoolHostStoppedEarly(change.host, reason.text()));
     begin_drain(context, *host, reason);
@@ -390,7 +391,7 @@ void begin_stop(ApplyContext& context, Host& host, const CodedText& reason) {
   host.reboot.clear();
   edit_instance(context, host, [&](Instance& instance) {
     instance.phase = InstancePhase::kStopping;
-    if (!reason.empty()) instance.reason = bounded_reason(reason);
+    if (!reason.empty()) instance.reason = bounded_reason(context.tables, reason);
   });
 }
 
@@ -398,7 +399,8 @@ void fail_start(ApplyContext& context, const Host& host, const CodedText& error)
   // An earlier drain has already counted.
   if (host.instance_of_pool->starting() && !host.drained &&
       context.tables.follows(rule::kPoolProgress))
-    back_off(context, host.instance_of_pool->pool, host.attrs.name, bounded_reason(error));
+    back_off(context, host.instance_of_pool->pool, host.attrs.name,
+             bounded_reason(context.tables, error));
 }
 
 void follow_instances(ApplyContext& context) {

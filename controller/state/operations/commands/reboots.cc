@@ -32,7 +32,7 @@ void set_reboot(ApplyContext& context, Host& host, HostReboot reboot) {
 void fail_reboot(ApplyContext& context, Host& host, const CodedText& why) {
   HostReboot reboot = host.reboot;
   reboot.phase = RebootPhase::kFailed;
-  reboot.failure = bounded_reason(why);
+  reboot.failure = bounded_reason(context.tables, why);
   set_reboot(context, host, std::move(reboot));
 }
 

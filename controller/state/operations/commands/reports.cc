@@ -87,11 +87,13 @@ int64_t settle_run_time(ApplyContext& context, Job& job, const Report& report) {
 
 // A worker's words, at the length that everybody keeps.
 std::string cut(const ApplyContext& context, const std::string& text, size_t max_bytes) {
-  return context.tables.follows(rule::kBoundedSizes) ? text.substr(0, max_bytes) : text;
+  if (!context.tables.follows(rule::kBoundedSizes)) return text;
+  return cut_text(context.tables.version, text, max_bytes);
 }
 CodedText message_of(const ApplyContext& context, const Report& report) {
-  return context.tables.follows(rule::kBoundedSizes) ? bounded_reason(report.message)
-                                                     : report.message;
+  return context.tables.follows(rule::kBoundedSizes)
+             ? bounded_reason(context.tables, report.message)
+             : report.message;
 }
 
 // Of a job that a worker says has ended.

@@ -28,8 +28,8 @@
 #include "controller/state/tables/roles.h"
 #include "model/codes/jobs.h"
 #include "model/fit/parts.h"
-#include "model/types/job_queues.h"
 #include "model/types/daemon_release.h"
+#include "model/types/job_queues.h"
 #include "xce/errnox.h"
 
 namespace xce::state {
@@ -155,8 +155,9 @@ void evict(ApplyContext& context, const Eviction& eviction) {
     return;
   if (runs->desired == Desired::kKill) return;
   if (!may_preempt(context.tables, *runs, eviction.for_job, context.now_ms + kSlackMs)) return;
-  preempt_attempt(context, context.tables.jobs.at(eviction.job),
-                  bounded_reason(reason_for_owner(context.tables, eviction.reason)));
+  preempt_attempt(
+      context, context.tables.jobs.at(eviction.job),
+      bounded_reason(context.tables, reason_for_owner(context.tables, eviction.reason)));
 }
 
 // No job is stopped for one whose parts' queues would then refuse its start. Returns the status of
@@ -224,7 +225,8 @@ Result set_pend_reasons(ApplyContext& context, const Command& command, const Pen
       continue;  // a held job's reason tells who held it
     if (has_changed(context.tables, *waits, item.job_version)) continue;
     if (hides_wait_for_imex_channel(*waits, item)) continue;
-    CodedText reason = bounded_reason(reason_for_owner(context.tables, item.reason));
+    CodedText reason =
+        bounded_reason(context.tables, reason_for_owner(context.tables, item.reason));
     const bool ends = item.hopeless && !waits->spec.dependencies.empty();
     const bool same_why = waits->why == item.why || !context.tables.follows(rule::kPendingCodes);
     if (!ends && waits->reason.text() == reason.text() && same_why &&

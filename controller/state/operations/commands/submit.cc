@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/version.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/after_end.h"
 #include "controller/state/operations/jobs/fitting.h"
@@ -17,7 +18,6 @@
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/site/limits.h"
-#include "common/base/version.h"
 #include "model/codes/jobs.h"
 #include "model/codes/parts.h"
 #include "model/codes/reasons.h"
@@ -28,10 +28,10 @@
 #include "model/codes/steps.h"
 #include "model/container/container_options.h"
 #include "model/fit/parts.h"
+#include "model/types/daemon_release.h"
 #include "model/types/fields.h"
 #include "model/types/job_queues.h"
 #include "model/types/size.h"
-#include "model/types/daemon_release.h"
 
 namespace xce::state {
 namespace {
@@ -196,10 +196,10 @@ Result duplicate(const SubmitKeys::Made& made, const JobSpec& spec) {
   return result;
 }
 
-std::string default_name(const JobSpec& spec) {
+std::string default_name(const Tables& tables, const JobSpec& spec) {
   if (spec.body->args.empty() || !spec.body->script.empty()) return "job";
   const std::string& path = spec.body->args[0];
-  return path.substr(path.rfind('/') + 1).substr(0, 64);
+  return cut_text(tables.version, path.substr(path.rfind('/') + 1), 64);
 }
 
 // Release 0.1 made a record for each task.
@@ -239,7 +239,7 @@ Result admit_new_job(const Tables& tables, const Identity& who, JobSpec& spec) {
 // What an admitted job gets from the cluster and from the time of its submission.
 void complete_job(const Tables& tables, int64_t now_ms, Job& job) {
   JobSpec& spec = job.spec;
-  if (spec.name.empty()) spec.name = default_name(spec);
+  if (spec.name.empty()) spec.name = default_name(tables, spec);
   if (spec.nodes == 0) spec.nodes = 1;
   wait_for_calendar(now_ms, spec);
   job.compatibility = tables.meanings.current;
@@ -313,7 +313,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   }
   if (spec.options->command.size() > kMaxTextBytes) {  // only shown
     JobOptions options = spec.options;
-    options.command.resize(kMaxTextBytes);
+    options.command = cut_text(tables.version, options.command, kMaxTextBytes);
     spec.options = std::move(options);
   }
   if (Result r = check_texts(tables, spec); r.status) return r;
@@ -329,7 +329,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
       if (r.message.is(code::kStepJobBeingKilled)) note_lost_step(context, spec, spec.step->job);
       return r;
     }
-    if (spec.name.empty()) spec.name = default_name(spec);
+    if (spec.name.empty()) spec.name = default_name(tables, spec);
     return add_steps(context, command.who, std::move(spec));
   }
   const Result admitted = admit_new_job(tables, command.who, spec);

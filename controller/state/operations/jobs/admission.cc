@@ -85,7 +85,7 @@ void admit_or_hold(ApplyContext& context, Job& job, Route route, bool is_new) {
   if (is_held(job)) return;  // its release is checked in any case
   // Under 0.4's rules, an owner's release does not check whether the queue is open.
   (is_new && context.tables.follows_04(job) ? job.admin_hold : job.user_hold) = true;
-  job.reason = bounded_reason(code::kHeldNotAdmitted(result.message));
+  job.reason = bounded_reason(context.tables, code::kHeldNotAdmitted(result.message));
   apply_holds(context, job);
 }
 

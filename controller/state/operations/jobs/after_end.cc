@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "common/calendar/calendar.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"
-#include "common/calendar/calendar.h"
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
 
@@ -77,7 +77,8 @@ void add_next(ApplyContext& context, const Job& ended) {
   if (const uint32_t most = queue->second.max_time_s;
       most != 0 && (job.spec.time_limit_s == 0 || job.spec.time_limit_s > most))
     job.spec.time_limit_s = most;
-  job.reason = bounded_reason(obstacle_of_04(context.tables, queue->second, job.spec));
+  job.reason =
+      bounded_reason(context.tables, obstacle_of_04(context.tables, queue->second, job.spec));
   job.admin_hold = !job.reason.empty();
   job.state = job.admin_hold ? JobState::kHeld : JobState::kPending;
   job.why = job.admin_hold ? Why::kHeldByAdmin : Why::kBegin;
@@ -138,8 +139,8 @@ Result take_notification(ApplyContext& context, const Command& command, const Jo
   result.count = static_cast<uint32_t>(jobs.to_notify().erase(id));
   if (!control.modify.comment.empty() && jobs.all().count(id) != 0 && is_ended(jobs.at(id).state)) {
     CodedText& reason = jobs.at(id).reason;  // not touched: its place among the ended ones stays
-    reason =
-        bounded_reason(extended(reason, code::kNotificationFailed(control.modify.comment.get())));
+    reason = bounded_reason(
+        context.tables, extended(reason, code::kNotificationFailed(control.modify.comment.get())));
   }
   return result;
 }

@@ -14,17 +14,17 @@ void sign_drain(const ApplyContext& context, Host& host, int64_t time_ms,
   host.drained_by_uid = uid;
 }
 
-CodedText reason_of_reboot(const HostReboot& reboot) {
+CodedText reason_of_reboot(const ApplyContext& context, const HostReboot& reboot) {
   if (reboot.reason.empty())
     return reboot.issued() ? code::kRebootIssued() : code::kRebootRequested();
-  return bounded_reason(reboot.issued() ? code::kRebootIssuedFor(reboot.reason)
-                                        : code::kRebootRequestedFor(reboot.reason));
+  return bounded_reason(context.tables, reboot.issued() ? code::kRebootIssuedFor(reboot.reason)
+                                                        : code::kRebootRequestedFor(reboot.reason));
 }
 
 void derive_drain_reason(const ApplyContext& context, Host& host) {
   const HostReboot& reboot = host.reboot;
   if (reboot.issued() || (reboot.waiting() && reboot.stops_jobs())) {
-    host.drain_reason = reason_of_reboot(reboot);
+    host.drain_reason = reason_of_reboot(context, reboot);
     return sign_drain(context, host, reboot.requested_ms, reboot.user, reboot.uid);
   }
   host.drain_reason =
@@ -44,7 +44,7 @@ void drain_automatically(ApplyContext& context, Host& host, const CodedText& rea
 void drain_for_user(ApplyContext& context, Host& host, const CodedText& reason,
                     const std::string& user, uint32_t uid) {
   host.drained = true;
-  host.drain_reason = bounded_reason(reason);
+  host.drain_reason = bounded_reason(context.tables, reason);
   sign_drain(context, host, context.now_ms, user, uid);
   settle_host(context, host);
 }

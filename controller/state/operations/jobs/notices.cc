@@ -19,11 +19,13 @@ bool may_restart_after_notice(const Job& job) {
   return job.spec.requeue && !job.spec.options->never_again;
 }
 
-CodedText reason_of_notice(const Host& host) {
+CodedText reason_of_notice(const ApplyContext& context, const Host& host) {
   const CodedText& notice =
       host.drain_reason.is(code::kHostNotice) ? host.drain_reason : host.instance_of_pool->reason;
-  return bounded_reason(code::kPreemptedByNotice(
-      host.attrs.name, notice.arguments().empty() ? notice.text() : notice.arguments()[0]));
+  return bounded_reason(
+      context.tables,
+      code::kPreemptedByNotice(host.attrs.name,
+                               notice.arguments().empty() ? notice.text() : notice.arguments()[0]));
 }
 
 void send_warning(ApplyContext& context, Job& to, uint32_t signal, SignalTo part) {
@@ -64,7 +66,7 @@ void give_notice(ApplyContext& context, Host& host, const std::string& notice) {
     if (can_react)
       warn_job(context, job);
     else if (may_restart_after_notice(job) && !continues)
-      preempt_attempt(context, job, reason_of_notice(host));
+      preempt_attempt(context, job, reason_of_notice(context, host));
   }
 }
 
@@ -107,7 +109,7 @@ bool preempt_if_warned(ApplyContext& context, Job& job) {
   for (const Alloc& alloc : job.allocs) {
     const Host* const host = context.tables.hosts.find(alloc.host);
     if (host == nullptr || !has_notice(*host)) continue;
-    preempt_attempt(context, job, reason_of_notice(*host));
+    preempt_attempt(context, job, reason_of_notice(context, *host));
     return true;
   }
   return false;

@@ -5,7 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/utf8.h"
 #include "controller/state/tables/bounds.h"
+#include "controller/state/tables/tables.h"
 
 namespace xce::state {
 
@@ -14,7 +16,7 @@ CodedText extended(const CodedText& first, const CodedText& second) {
   return first.with_text(first.text() + "; " + second.text());
 }
 
-CodedText bounded_reason(const CodedText& reason) {
+CodedText bounded_reason(const Tables& tables, const CodedText& reason) {
   if (reason.text().empty()) return {};
   size_t argument_bytes = 0;
   for (const std::string& argument : reason.arguments()) argument_bytes += argument.size();
@@ -22,13 +24,11 @@ CodedText bounded_reason(const CodedText& reason) {
   std::vector<std::string> arguments;
   size_t left = kMaxReasonBytes;
   for (const std::string& argument : reason.arguments()) {
-    size_t end = std::min(argument.size(), left);
-    // Do not split a UTF-8 character.
-    while (end > 0 && (static_cast<unsigned char>(argument[end]) & 0xc0) == 0x80) --end;
-    arguments.push_back(argument.substr(0, end));
-    left -= end;
+    arguments.push_back(utf8::cut(argument, left));
+    left -= arguments.back().size();
   }
-  return {reason.text().substr(0, kMaxReasonBytes), reason.code(), std::move(arguments)};
+  return {cut_text(tables.version, reason.text(), kMaxReasonBytes), reason.code(),
+          std::move(arguments)};
 }
 
 CodedText unless_empty(code::Code<1> reason, const std::string& text) {

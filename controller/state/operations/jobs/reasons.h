@@ -9,12 +9,14 @@
 
 namespace xce::state {
 
+struct Tables;
+
 // "first; second" with the code of `first`, or `second` if `first` is empty.
 CodedText extended(const CodedText& first, const CodedText& second);
 
 // Cuts the text to kMaxReasonBytes, and the arguments to that size in total. An empty text loses
 // its code.
-CodedText bounded_reason(const CodedText& reason);
+CodedText bounded_reason(const Tables& tables, const CodedText& reason);
 
 // `reason` with the text as its argument, or no reason if the text is empty.
 CodedText unless_empty(code::Code<1> reason, const std::string& text);

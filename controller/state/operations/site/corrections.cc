@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/base/utf8.h"
 #include "controller/state/ledger/corrector.h"
 #include "controller/state/operations/site/charges.h"
 #include "model/codes/ledger.h"
@@ -92,7 +93,7 @@ Result check_corrected_amounts(const LedgerCorrector& corrector, const LedgerCor
   if (!corrector.has_period()) return refuse(code::kCorrectionPeriodEmpty());
   for (const UsageChange& change : asked.changes) {
     const std::optional<size_t> resource = corrector.resource_named(change.resource);
-    if (!resource) return refuse(code::kCorrectionResourceUnknown(change.resource.substr(0, 100)));
+    if (!resource) return refuse(code::kCorrectionResourceUnknown(utf8::cut(change.resource, 100)));
     if (change.seconds > 0) continue;
     if (const uint64_t used = corrector.creditable(*resource);
         used < static_cast<uint64_t>(-change.seconds)) {
@@ -166,7 +167,8 @@ Result correct_ledger(ApplyContext& context, const Command& command,
   if (Result r = check_corrected_amounts(corrector, asked); r.status != 0) return r;
   result.message = apply_correction(context, corrector, asked);
   LedgerCorrection made = asked;
-  made.author = command.who.user.empty() ? words_for(command.who) : command.who.user;
+  made.author =
+      command.who.user.empty() ? words_for(command.who, context.tables.version) : command.who.user;
   made.made_ms = context.now_ms;
   corrector.record(std::move(made), kMaxCorrections);
   result.count = 1;

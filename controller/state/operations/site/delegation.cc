@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/utf8.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"
 #include "model/accounting/inheritance.h"
@@ -169,20 +170,11 @@ size_t bytes_of_record(const Association& association) {
 }
 
 // Whether the text is UTF-8, as a configuration file needs. A name also has no control characters.
-bool is_plain_text(const std::string& text, bool is_name) {
-  constexpr uint32_t kLeast[] = {0, 0x80, 0x800, 0x10000};  // by the number of further bytes
-  for (size_t i = 0; i < text.size();) {
-    uint32_t point = static_cast<unsigned char>(text[i++]);
-    if (point >= 0xf8 || (point & 0xc0) == 0x80) return false;
-    const size_t further = point >= 0xf0 ? 3 : point >= 0xe0 ? 2 : point >= 0xc0 ? 1 : 0;
-    if (further != 0) point &= 0x3fU >> further;
-    for (const size_t end = i + further; i < end; ++i) {
-      if (i == text.size() || (text[i] & 0xc0) != 0x80) return false;
-      point = point << 6 | (text[i] & 0x3f);
-    }
-    if (point < kLeast[further] || point > 0x10ffff || (point >= 0xd800 && point < 0xe000))
-      return false;
-    if (is_name && (point < 0x20 || (point >= 0x7f && point < 0xa0))) return false;
+bool is_plain_text(std::string_view text, bool is_name) {
+  while (!text.empty()) {
+    const auto [point, bytes] = utf8::decode(text);
+    if (bytes == 0 || (is_name && utf8::is_control(point))) return false;
+    text.remove_prefix(bytes);
   }
   return true;
 }

@@ -86,7 +86,7 @@ Result create_reservation(ApplyContext& context, Reservation wanted) {
   if (tables.reservations.count(wanted.name)) return refuse(code::kReservationExists(wanted.name));
   if (tables.reservations.size() >= kMaxReservations)
     return refuse(code::kTooManyReservations(kMaxReservations));
-  wanted.comment.resize(std::min(wanted.comment.size(), kMaxReservationCommentBytes));
+  wanted.comment = cut_text(tables.version, wanted.comment, kMaxReservationCommentBytes);
   return store_reservation(context, std::move(wanted), nullptr);
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "common/base/utf8.h"
 #include "controller/state/tables/tables.h"
 #include "model/accounting/quota.h"
 #include "model/codes/rights.h"
@@ -25,7 +26,7 @@ Result check_limited_resources(const std::vector<Gres>& limits) {
     if (limit.name.empty() || limit.name.size() > kMaxResourceNameBytes ||
         limit.name.find_first_of(" \t\n=,") != std::string::npos || limit.fraction_ppm != 0 ||
         !limit.indices.empty() || !limit.devices.empty() || !seen.insert(limit.name).second)
-      return refuse(code::kInvalidResourceLimit(limit.name.substr(0, kMaxResourceNameBytes)));
+      return refuse(code::kInvalidResourceLimit(utf8::cut(limit.name, kMaxResourceNameBytes)));
   }
   return {};
 }

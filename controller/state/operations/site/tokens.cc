@@ -130,7 +130,8 @@ Result revoke_token(Tables& tables, const ApiToken& wanted) {
     ++result.count;
   }
   if (found) return result;
-  return refuse(code::kTokenNotFound(wanted.user, wanted.id.substr(0, kMaxTokenTextBytes)));
+  return refuse(
+      code::kTokenNotFound(wanted.user, cut_text(tables.version, wanted.id, kMaxTokenTextBytes)));
 }
 
 // This is never refused for lack of room: it adds at most one record for each user. In that record,

@@ -101,7 +101,7 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
 std::optional<std::pair<Rule, std::string>> unfinished_business(const Scene& scene,
                                                                 const std::set<std::string>& dead) {
   JobFilter unfinished;
-  unfinished.states = (1U << static_cast<unsigned>(JobState::kCompleted)) - 1;
+  unfinished.states = kAliveStates;
   if (const auto page = scene.state.jobs(unfinished, 1); !page.jobs.empty()) {
     const Job& job = *page.jobs[0];
     return {{Rule::kJobsEnd, absl::StrCat(job.spec.step ? "step " : "job ", job.id, " is still ",
