@@ -4,6 +4,7 @@ Includes are written from the workspace root ("model/types/job.h"). Visibility i
 """
 
 load("//tools/build:combine.bzl", "combined", "is_combined")
+load("//tools/build:development.bzl", "by_compiler", "clang_header_for")
 load("//tools/build:precompiled.bzl", "FOLD_INLINES", "REPORT_PRECOMPILED", "precompiled_for")
 load("//tools/build:pure.bzl", "pure_mark")
 
@@ -20,27 +21,42 @@ _CXX_WARNINGS = [
     "-Woverloaded-virtual",
 ]
 
-# For copts of code whose speed does not matter, such as option parsing and printing: compiles faster.
+# Clang warns about these in code that is correct, or inside the standard library of GCC 12.
+_CLANG_WARNINGS = [
+    "-Wno-deprecated-declarations",
+    "-Wno-unknown-warning-option",
+]
+
+# For copts of code whose speed does not matter, such as option parsing and printing: GCC compiles it faster.
 LIGHTLY_OPTIMIZED = ["-O1"]
 
 _ALONE = ".alone"
 _GTEST_MAIN = "//third_party/gtest:gtest_main"
 
-def _copts(srcs, copts, combine = True):
+def _clang_header(srcs, copts, deps):
+    if not precompiled_for(srcs, []).header:  # not C++
+        return struct(copts = [], deps = [])
+    return clang_header_for(deps if type(deps) == "list" else [], is_test = "-O0" in copts)
+
+def _copts(srcs, copts, deps, combine = True):
     # g++ refuses C++ warnings for C only with a warning, which -Werror would raise: ask for them only when no C file is there.
     has_c = any([type(s) == "string" and s.endswith(".c") for s in srcs])
     header = precompiled_for(srcs, copts).header
-    precompiled = REPORT_PRECOMPILED if header else []
+    gcc = copts
     if header and not (combine and is_combined(srcs)):  # units include it themselves
-        precompiled += ["-include", header]
+        gcc = gcc + ["-include", header]
+
+    # .bazelrc says which files the development build optimizes.
+    clang = [copt for copt in copts if not copt.startswith("-O")] + _CLANG_WARNINGS + _clang_header(srcs, copts, deps).copts
+    reported = REPORT_PRECOMPILED if header else []
     folded = FOLD_INLINES if header and copts == ["-O0"] else []
-    return _WARNINGS + ([] if has_c else _CXX_WARNINGS) + copts + precompiled + folded
+    return _WARNINGS + ([] if has_c else _CXX_WARNINGS) + by_compiler(clang, gcc) + reported + folded
 
 def _srcs(name, srcs, copts, testonly):
     return combined(name, srcs, precompiled_for(srcs, copts).header, testonly)
 
 def _deps(srcs, copts, deps):
-    return deps + precompiled_for(srcs, copts).deps
+    return deps + precompiled_for(srcs, copts).deps + _clang_header(srcs, copts, deps).deps
 
 def xce_cc_library(name, srcs = [], hdrs = [], deps = [], copts = [], **kwargs):
     """A cc_library with XCE's warnings as errors."""
@@ -48,7 +64,7 @@ def xce_cc_library(name, srcs = [], hdrs = [], deps = [], copts = [], **kwargs):
         name = name,
         srcs = _srcs(name, srcs, copts, kwargs.get("testonly", False)),
         hdrs = hdrs,
-        copts = _copts(srcs, copts),
+        copts = _copts(srcs, copts, deps),
         deps = _deps(srcs, copts, deps),
         **kwargs
     )
@@ -74,7 +90,7 @@ def xce_pure_library(name, srcs = [], hdrs = [], deps = [], copts = [], tags = [
         name = name,
         srcs = _srcs(name, srcs, copts, kwargs.get("testonly", False)) + separate_srcs,
         hdrs = hdrs,
-        copts = _copts(srcs, copts),
+        copts = _copts(srcs, copts, deps),
         tags = tags,
         deps = _deps(srcs, copts, deps) + [":" + name + ".pure"],
         **kwargs
@@ -85,7 +101,7 @@ def xce_cc_binary(name, srcs = [], deps = [], copts = [], **kwargs):
     native.cc_binary(
         name = name,
         srcs = _srcs(name, srcs, copts, kwargs.get("testonly", False)),
-        copts = _copts(srcs, copts),
+        copts = _copts(srcs, copts, deps),
         deps = _deps(srcs, copts, deps),
         **kwargs
     )
@@ -100,7 +116,7 @@ def xce_cc_test(name, srcs, deps = [], copts = [], size = "small", main = True, 
         name = name,
         size = size,
         srcs = _srcs(name, srcs, copts, testonly = True),
-        copts = _copts(srcs, copts),
+        copts = _copts(srcs, copts, deps),
         deps = _deps(srcs, copts, deps) + ([_GTEST_MAIN] if main else []),
         **kwargs
     )
@@ -121,7 +137,7 @@ def xce_folder_test(name, srcs, deps = [], size = "small", tags = [], data = [],
         name = name + _ALONE,
         size = size,
         srcs = srcs,
-        copts = _copts(srcs, ["-O0"], combine = False),
+        copts = _copts(srcs, ["-O0"], deps, combine = False),
         data = data,
         tags = tags + ["manual"],
         deps = _deps(srcs, ["-O0"], deps) + [_GTEST_MAIN],
@@ -142,7 +158,7 @@ def xce_folder_test_binary():
     """The binary of every xce_folder_test that the BUILD file has declared before this call."""
     tests = [rule for name, rule in native.existing_rules().items() if name.endswith(_ALONE)]
     srcs = {src.lstrip(":"): None for test in tests for src in test["srcs"]}.keys()
-    implied = tuple([_GTEST_MAIN] + precompiled_for(srcs, ["-O0"]).deps)
+    implied = tuple(_deps(srcs, ["-O0"], [_GTEST_MAIN]))
     deps = {dep: None for test in tests for dep in test["deps"] if not dep.endswith(implied)}
     xce_cc_binary(
         name = "folder_tests",

@@ -1,4 +1,4 @@
-"""Precompiles precompiled.h, once for each level of optimization.
+"""Precompiles precompiled.h for GCC, once for each level of optimization.
 
 GCC uses NAME.h.gch instead of NAME.h if both were compiled with the same options.
 """
@@ -11,41 +11,66 @@ _NOT_WITH = ["goarch", "portable", "sanitized", "separate"]
 FOLD_INLINES = select({
     "//tools/build:portable": [],
     "//tools/build:sanitized": [],
-    "//conditions:default": ["-ffold-simple-inlines"],
+    "//tools/build:gcc": ["-ffold-simple-inlines"],
+    "//conditions:default": [],
 })
 
 # Clang, which builds the fuzzers, refuses this option.
 REPORT_PRECOMPILED = select({
     "//tools/build:fuzz": [],
-    "//conditions:default": ["-fpch-deps"],
+    "//tools/build:gcc": ["-fpch-deps"],
+    "//conditions:default": [],
 })
 
-def _compile(ctx, header, output):
+def compiler(ctx, copts):
+    """Returns what an action needs to call the C++ compiler as Bazel does.
+
+    Args:
+      ctx: of a rule with the attribute _cc_toolchain
+      copts: further options
+
+    Returns:
+      A struct of path, flags, env, toolchain and features.
+    """
     toolchain = ctx.attr._cc_toolchain[cc_common.CcToolchainInfo]
     features = cc_common.configure_features(ctx = ctx, cc_toolchain = toolchain)
     variables = cc_common.create_compile_variables(
         cc_toolchain = toolchain,
         feature_configuration = features,
-        user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + ctx.attr.copts,
+        user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + copts,
         use_pic = True,
     )
     action = {"feature_configuration": features, "action_name": "c++-compile"}
-    flags = cc_common.get_memory_inefficient_command_line(variables = variables, **action)
+    return struct(
+        path = cc_common.get_tool_for_action(**action),
+        flags = cc_common.get_memory_inefficient_command_line(variables = variables, **action),
+        env = {
+            "CCACHE_DISABLE": "1",
+            "PACKAGES": ctx.var.get("packages", ""),  # Bazel does not see system headers change
+            "PATH": "/usr/bin:/bin",
+            "PWD": "/proc/self/cwd",  # keeps the sandbox's path out of the output
+        },
+        toolchain = toolchain,
+        features = features,
+    )
+
+def _compile(ctx, header, output):
+    cc = compiler(ctx, ctx.attr.copts)
 
     # -MD records the included headers in the output, from which -fpch-deps reports them to ccache.
     ctx.actions.run(
-        executable = cc_common.get_tool_for_action(**action),
-        arguments = flags + ["-MD", "-MF", "/dev/null", "-x", "c++-header", "-c", header.path, "-o", output.path],
-        inputs = depset([header], transitive = [toolchain.all_files]),
+        executable = cc.path,
+        arguments = cc.flags + ["-MD", "-MF", "/dev/null", "-x", "c++-header", "-c", header.path, "-o", output.path],
+        inputs = depset([header], transitive = [cc.toolchain.all_files]),
         outputs = [output],
-        env = {"CCACHE_DISABLE": "1", "PATH": "/usr/bin:/bin"},
+        env = cc.env,
         mnemonic = "Precompile",
     )
 
 def _precompiled_header_impl(ctx):
     header = ctx.actions.declare_file(ctx.label.name + ".h")
     files = [header]
-    if any([name in ctx.var for name in _NOT_WITH]):
+    if "gcc" not in ctx.var or any([name in ctx.var for name in _NOT_WITH]):
         ctx.actions.write(header, "")
     else:
         ctx.actions.expand_template(template = ctx.file._source, output = header, substitutions = {})
