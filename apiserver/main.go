@@ -38,6 +38,9 @@ const (
 	nameServicesFor = 10 * time.Second // at the start
 )
 
+// buildNote follows the release in --version. The release build makes it empty.
+var buildNote = " (development build)"
+
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == "token" {
 		if err := issueToken(os.Args[2:], os.Stdout); err != nil {
@@ -45,7 +48,7 @@ func main() {
 		}
 		return
 	}
-	settings, err := config.Load(os.Args[1:], os.Getenv, backend.Version(), os.Stdout)
+	settings, err := config.Load(os.Args[1:], os.Getenv, backend.Version()+buildNote, os.Stdout)
 	if errors.Is(err, config.ErrShown) {
 		return
 	}

@@ -121,7 +121,7 @@ void register_version(Registry* registry) {
     if (context.json)
       print_json(Json{{"version", std::string(kRelease)}});
     else
-      print(absl::StrCat("xce ", kRelease, "\n"));
+      print(version_line("xce") + "\n");
     return kOk;
   };
 }
@@ -238,7 +238,7 @@ int run_main(std::vector<std::string> args) {
   Registry registry(&app);
   for (const CommandGroup& group : kGroups) group.add(&registry);
   add_global_options(&app, &global);
-  app.set_version_flag("--version", std::string("xce ") + kRelease);
+  app.set_version_flag("--version", version_line("xce"));
   app.footer(kFooter);
   app.allow_extras();
 

@@ -128,7 +128,7 @@ int main(int argc, char** argv) {
       "  joining: xce_controller --id 4 --join --peers 1=hostA:9990,2=hostB:9990 --listen "
       "hostD:9990 --data-dir DIR",
       "xce_controller");
-  app.set_version_flag("--version", std::string("xce_controller ") + xce::kRelease);
+  app.set_version_flag("--version", xce::version_line("xce_controller"));
   app.add_flag("--single", flags.single, "Run as the cluster's only controller");
   app.add_flag("--join", flags.join,
                "Join an existing cluster: start with no data and wait for 'xce cluster add'. List "

@@ -182,7 +182,7 @@ int main(int argc, char** argv) {
   Flags flags;
   flags.name = host_name();
   CLI::App app("The XCE scheduler decides when and where pending jobs start.", "xce_scheduler");
-  app.set_version_flag("--version", std::string("xce_scheduler ") + xce::kRelease);
+  app.set_version_flag("--version", xce::version_line("xce_scheduler"));
   app.add_option("--peers", flags.peers, "controllers, [name=]host:port[,...]")
       ->envname("XCE_MASTERS")
       ->capture_default_str();

@@ -55,7 +55,7 @@ mkdir -p "$state/ccache"
 [ -L "$state/ccache/clang-22" ] || ln -s /usr/bin/ccache "$state/ccache/clang-22"
 # An update of these outdates the precompiled headers.
 packages=$(dpkg-query -W clang-22 g++-12 linux-libc-dev lib{c6,absl,capnp,cli11,fmt,spdlog,gtest}-dev nlohmann-json3-dev | sha256sum | cut -c1-16)
-printf '%s\n' 'depend_mode = true' 'hash_dir = false' 'max_size = 10G' 'inode_cache = true' \
+printf '%s\n' 'depend_mode = true' 'hash_dir = false' 'max_size = 10G' 'inode_cache = true' 'path = /usr/bin' \
   'sloppiness = pch_defines,time_macros,include_file_mtime,include_file_ctime' | update_file "$state/ccache/ccache.conf"
 {
   printf 'build "%s"\n' "--repo_env=CC=$state/ccache/clang-22" "--define=packages=$packages" "--sandbox_writable_path=$state/ccache" \

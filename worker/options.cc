@@ -111,7 +111,7 @@ ParsedOptions parse_options(int argc, char** argv) {
   Options& o = parsed.options;
   std::string gres, features, reboot_program;
   CLI::App app(kAbout, "xcecd");
-  app.set_version_flag("--version", std::string("xcecd ") + kRelease);
+  app.set_version_flag("--version", version_line("xcecd"));
   app.add_option("--peers", o.peers,
                  "addresses of the controllers, as [name=]host:port[,...]; default: localhost:9990")
       ->envname("XCE_MASTERS");

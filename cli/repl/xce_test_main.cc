@@ -59,7 +59,7 @@ int run_main(int argc, char** argv) {
       ->type_name("LINE")
       ->expected(1)
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-  app.set_version_flag("--version", std::string("xce_test ") + kRelease);
+  app.set_version_flag("--version", version_line("xce_test"));
   app.footer(
       "Examples:\n"
       "  xce_test --masters a:9990,b:9990,c:9990\n"

@@ -8,6 +8,14 @@
 
 namespace xce {
 
+std::string version_line(const std::string& program) {
+#ifdef XCE_RELEASE_BUILD
+  return absl::StrCat(program, " ", kRelease);
+#else
+  return absl::StrCat(program, " ", kRelease, " (development build)");
+#endif
+}
+
 ClusterVersion version_of(const std::string& release) {
   const std::vector<std::string> parts = absl::StrSplit(release, '.');
   uint32_t major = 0, minor = 0;

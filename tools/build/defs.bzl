@@ -31,7 +31,7 @@ _CLANG_WARNINGS = [
 LIGHTLY_OPTIMIZED = ["-O1"]
 
 _ALONE = ".alone"
-_GTEST_MAIN = "//third_party/gtest:gtest_main"
+_GTEST_MAIN = "//tools/build:folder_test_main"
 
 def _clang_header(srcs, copts, deps):
     if not precompiled_for(srcs, []).header:  # not C++
@@ -165,7 +165,7 @@ def xce_folder_test_binary():
         testonly = True,
         srcs = sorted(srcs),
         copts = ["-O0"],
-        deps = deps.keys() + ["//tools/build:folder_test_main"],
+        deps = deps.keys() + [_GTEST_MAIN],
     )
 
 def xce_capnp_library(name, srcs, deps = [], **kwargs):

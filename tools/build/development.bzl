@@ -19,12 +19,24 @@ def by_compiler(clang, gcc):
     return select({"//tools/build:gcc": gcc, "//conditions:default": clang})
 
 def clang_header_for(deps, is_test):
-    """Returns the `copts` and `deps` that give a target its precompiled header."""
+    """Returns the `copts` and `deps` that give a target its precompiled header.
+
+    Args:
+      deps: the target's direct dependencies
+      is_test: whether it has test cases
+
+    Returns:
+      A struct of copts and deps.
+    """
     name = "options" if "//third_party/cli11" in deps else "model"
     if is_test or "//third_party/gtest" in deps:
         name = "tests"
+    files = ["$(BINDIR)/%s/%s.pch" % (_PACKAGE, each) for each in ["model", name]]
+
+    # Bazel and ccache recompile a unit only for the files in its dependency list.
+    listed = ["-Xclang=-fdepfile-entry=" + file for file in files]
     return struct(
-        copts = ["-include-pch", "$(BINDIR)/%s/%s.pch" % (_PACKAGE, name)] + _UNCHECKED,
+        copts = ["-include-pch", files[-1]] + listed + _UNCHECKED,
         deps = ["//%s:%s" % (_PACKAGE, name)],
     )
 
