@@ -52,11 +52,15 @@ fi
 # Bazel's cache misses when any header of a dependency changes. ccache misses only for headers that
 # the source includes. Bazel needs its absolute path, so the options cannot be in .bazelrc.
 mkdir -p "$state/ccache"
-[ -L "$state/ccache/clang-22" ] || ln -s /usr/bin/ccache "$state/ccache/clang-22"
+update_file "$state/ccache/clang-22" <<'SCRIPT'
+#!/bin/sh
+export CCACHE_INODECACHE=1 CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
+exec /usr/bin/ccache /usr/bin/clang-22 -Qunused-arguments "$@"
+SCRIPT
+chmod +x "$state/ccache/clang-22"
 # An update of these outdates the precompiled headers.
 packages=$(dpkg-query -W clang-22 g++-12 linux-libc-dev lib{c6,absl,capnp,cli11,fmt,spdlog,gtest}-dev nlohmann-json3-dev | sha256sum | cut -c1-16)
-printf '%s\n' 'depend_mode = true' 'hash_dir = false' 'max_size = 10G' 'inode_cache = true' 'path = /usr/bin' \
-  'sloppiness = pch_defines,time_macros,include_file_mtime,include_file_ctime' | update_file "$state/ccache/ccache.conf"
+printf '%s\n' 'depend_mode = true' 'hash_dir = false' 'max_size = 10G' | update_file "$state/ccache/ccache.conf"
 {
   printf 'build "%s"\n' "--repo_env=CC=$state/ccache/clang-22" "--define=packages=$packages" "--sandbox_writable_path=$state/ccache" \
     --{,host_}action_env="CCACHE_DIR=$state/ccache"
