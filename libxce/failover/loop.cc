@@ -216,7 +216,7 @@ void Loop::feed(Event event) {
     effects = engine_.take_effects();
     next_ms = engine_.next_tick_ms();
   }
-  for (Effect& effect : effects) std::visit([this](auto& each) { carry_out(each); }, effect);
+  for (Effect& effect : effects) std::visit([this](auto& each) { this->carry_out(each); }, effect);
   if (next_ms >= timer_at_ms_) return;
   timer_at_ms_ = next_ms;
   const int64_t in_ms = std::max<int64_t>(0, next_ms - steady_ms());

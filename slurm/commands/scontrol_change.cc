@@ -54,7 +54,6 @@ using Settings = std::vector<Setting>;
 
 constexpr int kSettleMs = 20000;  // for hosts to stop a job, or to let it go on
 constexpr int kLookMs = 50;
-constexpr size_t kMostHosts = 10000;
 
 int unsupported(const Setting& setting, const std::string& why = "") {
   cli::write_all(2,
