@@ -10,9 +10,9 @@ import subprocess
 import sys
 from collections.abc import Mapping
 
-BUDGET_BYTES = 82_000_000  # code and constants, with Debian 12's GCC on x86-64
+BUDGET_BYTES = 82_000_000  # code and constants, of the development build on x86-64
 _LISTED = 10
-_TARGETS = '//... - attr(tags, "\\bmanual\\b", //...)'
+_TARGETS = '//... - attr(tags, "\\b(manual|nightly|platform)\\b", //...)'
 
 
 def _output(*command: str, cwd: str | None = None) -> str:
@@ -21,7 +21,7 @@ def _output(*command: str, cwd: str | None = None) -> str:
 
 def _object_sizes() -> dict[str, int]:
     """Builds everything, and returns the bytes of code and constants in each object file."""
-    _output("bazel", "build", "//...")
+    _output("bazel", "build", "--build_tag_filters=-nightly,-platform", "//...")
     query = f"mnemonic(CppCompile, deps({_TARGETS}))"
     actions = json.loads(_output("bazel", "aquery", "--output=jsonproto", query))["actions"]
     paths = {a["arguments"][a["arguments"].index("-o") + 1] for a in actions}

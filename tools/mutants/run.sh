@@ -71,7 +71,7 @@ for name in "${names[@]}"; do
   echo "mutants: $name: $(field Fault "$name")" >&2
   caught=() survived=() broken=
   for label in $(field Tests "$name"); do
-    bazel test --test_output=errors --test_env=XCE_ALL_SEEDS=1 "$label" >"$scratch/log" 2>&1
+    bazel test --config=release --test_tag_filters= --test_output=errors --test_env=XCE_ALL_SEEDS=1 "$label" >"$scratch/log" 2>&1
     case $? in
       0) survived+=("$label") ;;
       3) caught+=("$label ($(first_failure "$label"))"); [ $every = yes ] || break ;;

@@ -58,7 +58,10 @@ def _run(folder: Path, *command: str) -> None:
 
 
 def _build(tree: Path) -> None:
-    _run(tree, "bazel", "build", *("//" + ":".join(name.rsplit("/", 1)) for name in PROGRAMS))
+    # Until 0.6, the only build was the optimized one.
+    config = ["--config=release"] if "build:release" in (tree / ".bazelrc").read_text() else []
+    labels = ["//" + ":".join(name.rsplit("/", 1)) for name in PROGRAMS]
+    _run(tree, "bazel", "build", *config, *labels)
 
 
 def build_current() -> Release:

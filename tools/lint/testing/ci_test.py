@@ -9,11 +9,10 @@ from scratch import PROJECT, ScratchTest
 DEV = """\
 #!/bin/sh
 case "$*" in
-  test) {test} ;;
+  "test unit cluster system") {test} ;;
   lint) {lint} ;;
-  code-size) echo 1 passed, 0 failed ;;
+  "lint --code-size") echo 4 passed, 0 failed ;;
   "lint --self-test") echo 1 passed, 0 failed ;;
-  "test-host --short") echo 3 passed, 0 failed ;;
 esac
 """
 

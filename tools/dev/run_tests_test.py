@@ -1,0 +1,52 @@
+#!/usr/bin/python3 -B
+"""Which tests ./dev test selects, and what it says about the others."""
+
+import unittest
+
+from run_tests import Request, parse, select
+
+FOUND = {
+    "//:unit": set(),
+    "//:unit.alone": {"manual"},
+    "//:go": {"cluster", "no-sanitizer"},
+    "//:root": {"system", "local"},
+    "//:long": {"nightly"},
+}
+
+
+def selected(line, named=()):
+    tests, note = select(parse(line.split()), FOUND, {label: FOUND[label] for label in named})
+    return list(tests), note
+
+
+class SelectionTest(unittest.TestCase):
+    def test_the_default_tiers_run_and_the_others_are_named(self):
+        note = "tiers not run: system (1), nightly (1), platform"
+        self.assertEqual(selected(""), (["//:unit", "//:go"], note))
+
+    def test_a_tier_replaces_the_default(self):
+        note = "tiers not run: unit (1), cluster (1), nightly (1), platform"
+        self.assertEqual(selected("system"), (["//:root"], note))
+
+    def test_a_named_test_runs_in_any_tier(self):
+        named = ["//:unit.alone", "//:long"]
+        self.assertEqual(selected("unit", named)[0], ["//:unit", *named])
+
+    def test_tests_that_a_sanitizer_excludes_are_counted(self):
+        for line in ("--config=asan", "--config tsan"):
+            tests, note = selected(line)
+            self.assertEqual(tests, ["//:unit"])
+            self.assertIn("cannot run with a sanitizer: 1", note)
+
+    def test_options_and_their_values_are_not_targets(self):
+        self.assertEqual(
+            parse(["-c", "opt", "system", "-k", "cli/...", "--", "-//cli:a", "//b"]),
+            Request(["system"], ["cli/...", "-//cli:a", "//b"], ["-c", "opt", "-k"]),
+        )
+
+    def test_a_misspelled_tier_does_not_select_everything(self):
+        self.assertEqual(parse(["sytem"]).patterns, ["sytem"])
+
+
+if __name__ == "__main__":
+    unittest.main()
