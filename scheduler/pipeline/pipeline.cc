@@ -47,8 +47,7 @@ PipelineOptions with_one_policy(PipelineOptions options) {
 
 Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher::Clock now_ms,
                    LogFn log)
-    : link_(link),
-      options_(with_one_policy(options)),
+    : options_(with_one_policy(options)),
       now_ms_(now_ms),
       log_(log),
       ledger_(link, &shared_, options.fair_share_half_life_ms, options.session.past_jobs),

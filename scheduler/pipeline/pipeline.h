@@ -94,7 +94,6 @@ class Pipeline {
   std::string status();
   void watch_the_active_one();
 
-  client::Link* const link_;
   const PipelineOptions options_;
   const Publisher::Clock now_ms_;
   const LogFn log_;

@@ -134,7 +134,7 @@ std::optional<CodedText> GpuInventory::obstacle_to(const Alloc& alloc, bool is_s
   if (gpus_.empty() && !has_hardware_ && !has_known_gpus(std::vector<Alloc>{alloc}))
     return CodedText();  // see unverified_gres()
   Hardware usable = hardware_;
-  const auto is_absent = [this](const GpuDevice& gpu) {
+  const auto is_absent = [this](const GpuDevice& gpu) ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
     return gpu.fault.empty() && !gpus_[gpu.number].present();
   };
   usable.gpus.erase(std::remove_if(usable.gpus.begin(), usable.gpus.end(), is_absent),

@@ -164,7 +164,7 @@ void SupervisorLoop::reports_committed() {
 }
 
 void SupervisorLoop::fault_changed(const std::string& fault) {
-  exclusively([&] { fault_ = fault; });
+  exclusively([&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { fault_ = fault; });
   if (on_fault_) on_fault_();
 }
 

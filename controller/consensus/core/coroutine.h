@@ -49,9 +49,9 @@ class Coroutine {
   ucontext_t context_{}, caller_{};
   bool finished_ = false;
   // For the sanitizers, which must be told when the stack changes.
-  const void* caller_stack_ = nullptr;
-  size_t caller_stack_bytes_ = 0;
-  void *tsan_fiber_ = nullptr, *tsan_caller_ = nullptr;
+  [[maybe_unused]] const void* caller_stack_ = nullptr;
+  [[maybe_unused]] size_t caller_stack_bytes_ = 0;
+  [[maybe_unused]] void *tsan_fiber_ = nullptr, *tsan_caller_ = nullptr;
 };
 
 }  // namespace xce::consensus
