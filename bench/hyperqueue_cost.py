@@ -82,7 +82,7 @@ def main() -> None:
         run_client(options.client, options.shape, options.count)
     try:
         programs = importlib.import_module("packages").python([PACKAGE])
-    except importlib.import_module("cases").Skipped as error:
+    except importlib.import_module("cases").Failed as error:
         sys.exit(f"{PACKAGE}: {error}")
     if Path(sys.prefix) != programs.parent:
         os.execv(programs / "python", [str(programs / "python"), "-B", *sys.argv])

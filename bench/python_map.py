@@ -159,7 +159,7 @@ def restart_with_competitors() -> None:
     """Runs this program again in a virtual environment that has PACKAGES, unless it is in it."""
     try:
         programs = importlib.import_module("packages").python(PACKAGES)
-    except importlib.import_module("cases").Skipped as error:
+    except importlib.import_module("cases").Failed as error:
         sys.exit(f"bench: {' and '.join(PACKAGES)}: {error}")
     if Path(sys.prefix) != programs.parent:
         os.execv(programs / "python", [str(programs / "python"), "-B", *sys.argv])

@@ -1,15 +1,14 @@
 #!/bin/bash
 # The packages in a Debian 12 that has nothing else: installed, used by a whole cluster, upgraded, used, removed. And the
-# tarball in the next Debian, whose libraries are others. Needs root and a Debian mirror, and is skipped without them.
+# tarball in the next Debian, whose libraries are others. Needs root and a Debian mirror.
 set -euo pipefail
 fail() { printf 'packages_test: %s\n' "$*" >&2; exit 1; }
 step() { printf '%s: %s\n' "$(date +%T)" "$*"; }
-skip() { printf 'skipped packages: %s\n' "$*"; exit 0; }
 built=${1:-.} # where the built programs are
 work=$(mktemp -d) version=$(cat VERSION)
 trap 'rm -rf --one-file-system "$work"' EXIT
-for tool in dh lintian mmdebstrap patchelf; do command -v $tool > /dev/null || skip "$tool is missing"; done
-[ "$(id -u)" = 0 ] && unshare --mount --net true 2> /dev/null || skip "only root can make roots of other systems"
+for tool in dh lintian mmdebstrap patchelf; do command -v $tool > /dev/null || fail "$tool is missing"; done
+[ "$(id -u)" = 0 ] && unshare --mount --net true 2> /dev/null || fail "only root can make roots of other systems"
 
 step "make them"
 DPKG_DEB_COMPRESSOR_LEVEL=1 packaging/package.sh --built "$built" --out "$work/packages"
@@ -17,7 +16,6 @@ lintian --fail-on error "$work"/packages/*.deb || fail "lintian has found errors
 
 make_root() { # DIR SUITE [PACKAGE...]
   mmdebstrap --quiet --variant=apt --mode=root --dpkgopt=force-unsafe-io "$2" "$1" > "$work/log" 2>&1 && return
-  grep -qiE 'resolve|connect|timed out|unreachable|40[34]|NO_PUBKEY' "$work/log" && skip "no mirror has Debian $2: $(tail -n 1 "$work/log")"
   fail "$(tail "$work/log")"
 }
 # A shell in a root, with processes of its own that end with it; without a network unless $net says so.

@@ -148,8 +148,7 @@ def main() -> None:
     """Enters the namespaces, and starts a cluster without workers."""
     if os.getpid() != 1:
         if os.getuid() != 0 or subprocess.run([*ISOLATE, "true"], check=False).returncode:
-            print("skipped: needs root and namespaces")
-            return
+            sys.exit("needs root and namespaces")
         env = {"PATH": "/run/bin:/usr/sbin:/usr/bin", "HOME": str(WORK)}
         os.execvpe(ISOLATE[0], [*ISOLATE, sys.executable, "-B", *sys.argv], env)
     subprocess.run(["sh", "-ec", SET_UP], check=True)

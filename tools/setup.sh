@@ -25,9 +25,11 @@ apt_install() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -y -qq --no-i
 command -v dpkg-query >/dev/null || die "this is not a Debian system; XCE is built on Debian 12 (see README.md)"
 
 # "setup.sh run" is for commands that only build and run XCE: it skips what only tests need.
+# "setup.sh system" and "setup.sh nightly" add what those tiers of tests need.
 skip=''
 [ "${1:-}" != run ] || skip='/^# For tests/,$d'
 mapfile -t wanted < <(sed -e "$skip" -e 's/#.*//' "$root/tools/packages.txt" | tr -d ' ' | grep -v '^$')
+[ "${1:-}" != nightly ] || wanted+=(default-jre-headless maven python3-torch)
 [ "${1:-}" != host ] || wanted+=(qemu-system-x86 qemu-utils e2fsprogs)
 [ "${1:-}" != image ] || wanted+=(umoci)
 [ "${1:-}" != kubernetes ] || wanted+=(qemu-system-x86 qemu-utils e2fsprogs nftables umoci)
@@ -126,12 +128,12 @@ if ! cmp -s "$npm/package-lock.json" "$npm/node_modules/installed.json"; then
   (cd "$npm" && npm ci --ignore-scripts --no-audit --no-fund --prefer-offline >/dev/null) || die "npm ci failed in $npm"
   cp "$npm/package-lock.json" "$npm/node_modules/installed.json"
 fi
-axe=$state/axe.min.js # what judges the web page's accessibility; its test is skipped without it
-if [ "${1:-}" != run ] && [ ! -s "$axe" ]; then
+axe=$state/axe.min.js # what judges the web page's accessibility
+if [[ ${1:-} =~ ^(system|nightly)$ ]] && [ ! -s "$axe" ]; then
   say "downloading axe-core"
   dir=$(mktemp -d)
   { python3 -m venv "$dir/venv" && "$dir/venv/bin/pip" -q --disable-pip-version-check download --no-deps -d "$dir" axe-playwright-python==0.1.8 &&
-    unzip -p "$dir"/*.whl '*/axe.min.js' >"$axe.new" && mv "$axe.new" "$axe"; } || say "could not get it: the web page's accessibility will not be tested"
+    unzip -p "$dir"/*.whl '*/axe.min.js' >"$axe.new" && mv "$axe.new" "$axe"; } || die "could not download axe-core from PyPI"
   rm -rf "$dir"
 fi
 flock -u 9

@@ -15,12 +15,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// installed finds a program of the system. Without it the test is skipped, and counted.
+// installed finds a program of the system. Without it the test fails.
 func installed(t *testing.T, name string) string {
 	path, err := exec.LookPath(name)
 	if err != nil {
-		fmt.Printf("skipped %s: %s is not installed\n", t.Name(), name)
-		t.SkipNow()
+		t.Fatalf("%s is not installed; run tools/setup.sh", name)
 	}
 	return path
 }

@@ -44,7 +44,7 @@ func program(t *testing.T, path string) string {
 	full, err := filepath.Abs("../../" + path) // tests run in their package's folder
 	require.NoError(t, err)
 	if _, err := os.Stat(full); err != nil {
-		t.Skip("run by bazel, which builds " + path)
+		t.Fatal("run by bazel, which builds " + path)
 	}
 	return full
 }

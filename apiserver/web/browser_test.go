@@ -68,12 +68,11 @@ var browser = sync.OnceValue(func() context.Context {
 	return nil
 })
 
-// browse opens the page. Without Chromium the test is skipped, and counted.
+// browse opens the page. Without Chromium the test fails.
 func browse(t *testing.T, cluster *mock, address string, width, height int64, more ...chromedp.EmulateViewportOption) *page {
 	t.Helper()
 	if browser() == nil {
-		fmt.Printf("skipped %s: chromium is not installed\n", t.Name())
-		t.SkipNow()
+		t.Fatal("chromium is not installed; run tools/setup.sh")
 	}
 	require.NoError(t, chromedp.Run(browser()))
 	server := httptest.NewServer(cluster)

@@ -26,10 +26,7 @@ func (p *page) axe() {
 	me, err := user.Current()
 	require.NoError(p.t, err)
 	source, err := os.ReadFile(me.HomeDir + "/.cache/xce/axe.min.js") // tools/setup.sh puts it there
-	if err != nil {
-		fmt.Printf("skipped %s: axe-core is not there\n", p.t.Name())
-		return
-	}
+	require.NoError(p.t, err, "run tools/setup.sh system")
 	var found string
 	p.do(chromedp.Evaluate(string(source)+";0", nil), chromedp.Evaluate(`axe.run({ runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"] }).then((all) => JSON.stringify(all.violations.map((one) =>
 		[one.id, one.nodes.length, one.nodes[0].html.slice(0, 200), one.nodes[0].failureSummary])))`, &found, awaited))

@@ -1,3 +1,3 @@
 #!/bin/bash
 # A test is a command in a site (site.cc).
-exec e2e/framework/site --or-skip "$@"
+exec e2e/framework/site "$@"

@@ -9,9 +9,6 @@ API_SERVER = ["//apiserver:xce_apiserver"]
 FAULTS = ["//e2e/framework:libsystem_faults.so"]
 LINKS = ["//e2e/framework:liblinks.so"]
 
-# Tags for a test that bounds a pause in real time. The others may share the machine.
-ALONE = ["cpu:2", "exclusive"]
-
 def scenario(name, data, deps = [], tags = [], **kwargs):
     """The xce_folder_test of NAME.cc. `data` lists the programs that it runs."""
 

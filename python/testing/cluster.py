@@ -63,7 +63,9 @@ class Cluster:
 
     def start_controller(self, number: int) -> None:
         metrics = self.metrics_addresses[number - 1 : number]
-        self.launcher.start_controller(f"c{number}", *(f"--metrics-listen={at}" for at in metrics))
+        flags = [f"--metrics-listen={at}" for at in metrics]
+        flags += ["--owner-is-admin"] * (os.geteuid() != 0)
+        self.launcher.start_controller(f"c{number}", *flags)
 
     def start_worker(self, name: str, *flags: str, wrapper: Sequence[str] = ()) -> None:
         as_root = ["--jobs-as-root"] * (os.geteuid() == 0)

@@ -83,9 +83,7 @@ def load_tests(loader, tests, pattern):
     assert NOT_APPLICABLE.keys() <= names, NOT_APPLICABLE.keys() - names
     found = unittest.TestSuite()
     for pooled in (False, True):
-        members = {"pooled": pooled}
-        for name, reason in NOT_APPLICABLE.items():
-            members[name] = unittest.skip(reason)(lambda _: None)
+        members = {"pooled": pooled, **dict.fromkeys(NOT_APPLICABLE)}
         bases = (Adapter, *SUITES[1:])
         found.addTests(
             loader.loadTestsFromTestCase(type("Pool" if pooled else "OwnJobs", bases, members))

@@ -213,7 +213,6 @@ class KeysTest(ClusterTest):
             self.assertEqual(explicit.split()[0], "None")
             self.assertEqual(self.script(source, setting), explicit)
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root can change the setting")
     def test_every_variable_that_the_program_sets_counts_if_the_cluster_follows_0_5(self):
         source = """
             import os, sys, xce

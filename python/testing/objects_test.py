@@ -5,6 +5,7 @@ import sys
 import unittest
 
 from fixture import ClusterTest
+from tiers import nightly_case
 
 # Compares what `describe` says of each of `values` here, in a job, and after the way back.
 COMPARE = """
@@ -141,7 +142,7 @@ class ObjectsTest(ClusterTest):
             + COMPARE
         )
 
-    @unittest.skipIf(sys.version_info < (3, 12), "the type statement is new in Python 3.12")
+    @nightly_case(selected=sys.version_info >= (3, 12))  # the type statement is new in Python 3.12
     def test_type_aliases_and_parameters(self):
         source = """
             import dataclasses, sys, typing, xce
@@ -166,7 +167,7 @@ class ObjectsTest(ClusterTest):
             self.assertEqual(self.script(source, key), "3 list[float] True True True\n")
         self.assertIn("list[int]", self.script(source.replace("[float]", "[int]"), "k"))
 
-    @unittest.skipIf(sys.version_info < (3, 14), "annotations are lazy from Python 3.14")
+    @nightly_case(selected=sys.version_info >= (3, 14))  # annotations are lazy from Python 3.14
     def test_annotations_may_name_what_only_a_type_checker_imports(self):
         said = self.script("""
             import dataclasses, typing, xce

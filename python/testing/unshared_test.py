@@ -90,6 +90,5 @@ class UnsharedTest(ClusterTest):
 
 if __name__ == "__main__":
     if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
-        print("skipped unshared: only root can create a mount namespace")
-        sys.exit()
+        sys.exit("only root can create a mount namespace")
     unittest.main()

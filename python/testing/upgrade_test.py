@@ -1,7 +1,6 @@
 #!/usr/bin/python3 -B
 """A keyed run that began with the package of release 0.4 or 0.5 resumes with today's."""
 
-import os
 import sys
 import tempfile
 import unittest
@@ -102,7 +101,6 @@ class UpgradeTest(ClusterTest):
         new, *reused = self.script(source, 0, 2, 1).splitlines()
         self.assertEqual((new.split()[0], reused), ("0", before[::-1]))
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root can change the setting")
     def test_keys_of_both_releases_resume_under_both_settings(self):
         source = """
             import os, sys, xce

@@ -7,6 +7,7 @@ load("//tools/build:combine.bzl", "combined", "is_combined")
 load("//tools/build:development.bzl", "by_compiler", "clang_header_for")
 load("//tools/build:precompiled.bzl", "FOLD_INLINES", "REPORT_PRECOMPILED", "precompiled_for")
 load("//tools/build:pure.bzl", "pure_mark")
+load("//tools/build:tiers.bzl", "gtest_targets", "tier_tags")
 
 _WARNINGS = [
     "-Wall",
@@ -107,24 +108,25 @@ def xce_cc_binary(name, srcs = [], deps = [], copts = [], **kwargs):
     )
 
 def xce_cc_test(name, srcs, deps = [], copts = [], size = "small", main = True, optimize = False, **kwargs):
-    """A GoogleTest cc_test; main = False when the test brings its own main().
+    """A GoogleTest cc_test; main = False when the test brings its own main(). See tiers.bzl for `tier` and `parts`.
 
     The test's own sources are not optimised, which halves the time to compile them; optimize = True for one that computes or measures.
     """
     copts = copts if optimize else copts + ["-O0"]
+    targets = gtest_targets(name, size = size, **kwargs)
     native.cc_test(
-        name = name,
-        size = size,
         srcs = _srcs(name, srcs, copts, testonly = True),
         copts = _copts(srcs, copts, deps),
         deps = _deps(srcs, copts, deps) + ([_GTEST_MAIN] if main else []),
-        **kwargs
+        **targets[0]
     )
+    for part in targets[1:]:
+        native.sh_test(srcs = [name], **part)
 
 def _path_of(src):
     return src[2:].replace(":", "/") if src.startswith("//") else native.package_name() + "/" + src
 
-def xce_folder_test(name, srcs, deps = [], size = "small", tags = [], data = [], **kwargs):
+def xce_folder_test(name, srcs, deps = [], size = "small", tags = [], data = [], tier = None, parts = {}, **kwargs):
     """A GoogleTest target that shares one binary with the other such tests of its package.
 
     It still runs in its own process, and runs only the tests of its `srcs`. The BUILD file must end
@@ -139,20 +141,13 @@ def xce_folder_test(name, srcs, deps = [], size = "small", tags = [], data = [],
         srcs = srcs,
         copts = _copts(srcs, ["-O0"], deps, combine = False),
         data = data,
-        tags = tags + ["manual"],
+        tags = tags + tier_tags(tier) + ["manual"],
         deps = _deps(srcs, ["-O0"], deps) + [_GTEST_MAIN],
         **kwargs
     )
     files = [_path_of(src) for src in srcs if src.endswith(".cc")]
-    native.sh_test(
-        name = name,
-        size = size,
-        srcs = [":folder_tests"],
-        data = data,
-        env = {"XCE_TEST_FILES": " ".join(files)},
-        tags = tags,
-        **kwargs
-    )
+    for target in gtest_targets(name, tier, parts, tags, size = size, data = data, **kwargs):
+        native.sh_test(srcs = [":folder_tests"], env = {"XCE_TEST_FILES": " ".join(files)}, **target)
 
 def xce_folder_test_binary():
     """The binary of every xce_folder_test that the BUILD file has declared before this call."""

@@ -1,10 +1,16 @@
 #!/bin/bash
 # own_network.sh COMMAND...: runs a test that takes XCE's default ports, so that it can run beside
-# others of its kind. Root gives it a network namespace; other users' tests take turns.
+# others of its kind. It gets a network namespace. Where there are none, such tests take turns.
 set -euo pipefail
 
-if [ "$(id -u)" = 0 ] && unshare --net true 2>/dev/null; then
+isolate=(unshare --net) as_before=()
+if [ "$(id -u)" != 0 ]; then
+  isolate+=(--map-current-user --keep-caps)
+  as_before=(setpriv --inh-caps=-all --ambient-caps=-all)
+fi
+if "${isolate[@]}" ip link set lo up 2>/dev/null; then
   # Every address is local there, including the one that this machine's name resolves to.
-  exec unshare --net sh -ec 'ip link set lo up; ip route add local default dev lo; exec "$@"' sh "$@"
+  exec "${isolate[@]}" sh -ec 'ip link set lo up; ip route add local default dev lo; exec "$@"' \
+    sh "${as_before[@]}" "$@"
 fi
 exec flock --close "/tmp/xce-default-ports.$(id -u).lock" "$@"

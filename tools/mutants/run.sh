@@ -54,7 +54,7 @@ git diff --quiet HEAD || echo "mutants: what is not committed takes no part" >&2
 first_failure() { # LABEL: the first test case that failed, from the test's log
   local log=bazel-testlogs/${1#//}
   log=${log/://}
-  sed -nE -e 's/^\[  FAILED  \] ([A-Za-z0-9_/]+\.[A-Za-z0-9_/]+).*/\1/p' -e 's/^ *--- FAIL: ([^ ]+).*/\1/p' "$log"/test.log "$log"/shard_*/test.log 2>/dev/null | head -n 1
+  sed -nE -e 's/^\[  FAILED  \] ([A-Za-z0-9_/]+\.[A-Za-z0-9_/]+).*/\1/p' -e 's/^ *--- FAIL: ([^ ]+).*/\1/p' "$log"{,.*}/{,shard_*/}test.log 2>/dev/null | head -n 1
 }
 
 row() { printf '%-24s %-9s %s\n' "$1" "$2" "$3"; }
@@ -71,7 +71,9 @@ for name in "${names[@]}"; do
   echo "mutants: $name: $(field Fault "$name")" >&2
   caught=() survived=() broken=
   for label in $(field Tests "$name"); do
-    bazel test --config=release --test_tag_filters= --test_output=errors --test_env=XCE_ALL_SEEDS=1 "$label" >"$scratch/log" 2>&1
+    # With its parts, in every tier.
+    mapfile -t parts < <(bazel query "filter('^$label(\.(?!alone).*)?\$', tests(${label%:*}:all))" 2>/dev/null)
+    bazel test --config=release --test_output=errors --test_env=XCE_ALL_SEEDS=1 --test_tag_filters= "${parts[@]}" >"$scratch/log" 2>&1
     case $? in
       0) survived+=("$label") ;;
       3) caught+=("$label ($(first_failure "$label"))"); [ $every = yes ] || break ;;

@@ -42,11 +42,13 @@ class Nightly(unittest.TestCase):
         path.write_text(text)
         path.chmod(0o755)
 
-    def soak(self, arguments="", cases="", **variables):
+    def soak(self, arguments="", cases="", uid=0, **variables):
         """Returns the exit code. Sets `output`, `total`, `again` and `calls`."""
         for name in ("dev", "bazel-bin/e2e/soak/soak"):
             self.script(name, STAND_IN.format(cases=cases))
         (self.root / "calls").write_text("")
+        self.script("bin/sitecustomize.py", f"import os; os.geteuid = lambda: {uid}")
+        variables["PYTHONPATH"] = str(self.root / "bin")
         done = subprocess.run(
             [self.root / ".ci/soak", "--date", "2027-01-31", *arguments.split()],
             env={"PATH": f"{self.root}/bin:/usr/bin:/bin", **variables},
@@ -65,15 +67,16 @@ class Nightly(unittest.TestCase):
         self.assertEqual(self.soak("--minutes 1000"), 0, self.output)
         expected = {"build", "--minutes", "sim", "test", "fuzz", "mutants", "test-host"}
         expected |= {"test-upgrade", "test-python", "bench", "planning"}
-        if os.geteuid() == 0:
-            expected |= {"soak", "slurm-diff", "test-portable", "test-mpi", "test-arm64"}
-            expected |= {"test-releases", "release-diff", "test-kubernetes"}
-        else:
-            for part in ROOT_PARTS:
-                self.assertIn(f"skipped {part}: it needs root", self.output)
+        expected |= {"soak", "slurm-diff", "test-portable", "test-mpi", "test-arm64"}
+        expected |= {"test-releases", "release-diff", "test-kubernetes"}
         self.assertEqual({call.split()[0] for call in self.calls}, expected)
         self.assertEqual(sum(call.startswith("test --config=") for call in self.calls), 4)
         self.assertEqual(self.total, f"{len(self.calls) - 1} passed, 0 failed")
+
+    def test_the_parts_that_need_root_are_named_to_other_users(self):
+        self.assertEqual(self.soak("--minutes 1000", uid=1000), 0, self.output)
+        for part in ROOT_PARTS:
+            self.assertIn(f"skipped {part}: it needs root", self.output)
 
     def test_each_day_has_other_seeds_and_mutants(self):
         self.soak("sim soak mutants --minutes 10 --list")
@@ -174,13 +177,11 @@ class Nightly(unittest.TestCase):
         self.assertEqual(self.calls, ["test-python 3.9", "test-python 3.14"])
         self.assertEqual(self.again, ["./dev test-python 3.14 keys_test"])
 
-    @unittest.skipIf(os.geteuid() != 0, "the part needs root")
     def test_a_failed_suite_of_an_earlier_release_is_repeated_alone(self):
         cases = "*) echo 'FAILED 0.4 a/b:c_test (3 s): 2 ran'; echo 1 passed, 1 failed; exit 1 ;;"
         self.assertEqual(self.soak("releases", cases), 1)
         self.assertEqual(self.again, ["./dev test-releases 0.4 a/b:c_test"])
 
-    @unittest.skipIf(os.geteuid() != 0, "the part needs root")
     def test_a_scenario_that_differs_is_repeated_alone(self):
         cases = "*0.5\\ --seeds*) echo 'FAILED seed 7: differs'; echo 1 passed, 1 failed; exit 1 ;;"
         self.assertEqual(self.soak("release-diff", cases), 1)

@@ -3,7 +3,6 @@
 
 import pathlib
 import re
-import shutil
 import subprocess
 import tempfile
 import unittest
@@ -40,6 +39,8 @@ def fabric(state: str, status: str) -> str:
 
 
 class GpuHealthTest(unittest.TestCase):
+    programs = pathlib.Path("/usr/bin")
+
     def setUp(self) -> None:
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.devices = 0
@@ -73,7 +74,7 @@ class GpuHealthTest(unittest.TestCase):
         smi.parent.mkdir(parents=True, exist_ok=True)
         smi.write_text(f"#!/bin/sh\ncat {self.root}/output\nexit {smi_code}\n")
         smi.chmod(0o755)
-        env = {"PATH": f"{self.root}:/usr/bin:/bin", "XCE_GPU_HEALTH_ROOT": str(self.root)}
+        env = {"PATH": f"{self.root}:{self.programs}", "XCE_GPU_HEALTH_ROOT": str(self.root)}
         # The check can write no file, as if jobs had filled /tmp and /dev/shm.
         command = ["sh", "-c", 'ulimit -f 0; exec "$0"', str(HERE / "xce_gpu_health")]
         done = subprocess.run(command, env=env, capture_output=True, text=True)
@@ -192,8 +193,11 @@ class GpuHealthTest(unittest.TestCase):
         (self.root / "dev/nvidia1").touch()
         self.assertEqual(self.check(A100), (3, "GPU 0000:02:00.0: nvidia-smi does not list it"))
 
-    @unittest.skipIf(shutil.which("nvidia-smi", path="/usr/bin:/bin"), "the real one comes first")
     def test_finds_nvidia_smi_where_gke_mounts_it(self) -> None:
+        self.programs = self.root / "programs"  # without the real one, which would come first
+        self.programs.mkdir()
+        for program in set(pathlib.Path("/usr/bin").iterdir()) - {pathlib.Path("/usr/bin/nvidia-smi")}:
+            (self.programs / program.name).symlink_to(program)
         self.add_device("0x10de", "0x030200", "nvidia")
         self.assertEqual(self.check(A100, smi_dir="usr/local/nvidia/bin")[0], 0)
 

@@ -25,7 +25,7 @@ LIMIT_S = 600
 
 
 def installed(name: str) -> pathlib.Path:
-    """A folder for PATH with the framework's programs. Skipped: it cannot be installed."""
+    """A folder for PATH with the framework's programs. Failed: it cannot be installed."""
     requirements, conda = HERE / name / "requirements.txt", HERE / name / "conda.txt"
 
     def make(folder: pathlib.Path) -> None:

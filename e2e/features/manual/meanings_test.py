@@ -2,7 +2,6 @@
 """What commands and REST mean under each value of the cluster's compatibility setting."""
 
 import json
-import os
 import unittest
 
 import messages_test
@@ -10,7 +9,6 @@ import messages_test
 HOST_COLUMNS = "HOST STATE CPUS MEMORY GRES FEATURES JOBS REASON"
 
 
-@unittest.skipUnless(os.geteuid() == 0, "only root can change the setting")
 class MeaningsTest(messages_test.ShellTest):
     def setUp(self) -> None:
         self.follow("0.4")

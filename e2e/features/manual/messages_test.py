@@ -2,7 +2,6 @@
 """What users see when a job fails or waits, and what administrators are warned of, on `xce up`."""
 
 import json
-import os
 import socket
 import subprocess
 import tempfile
@@ -12,7 +11,6 @@ from pathlib import Path
 import pages_test
 
 BUILT = Path("bazel-bin" if Path("bazel-bin").exists() else ".").absolute()
-as_root = unittest.skipUnless(os.geteuid() == 0, "only root can administer a cluster")
 
 
 class ShellTest(unittest.TestCase):
@@ -216,7 +214,6 @@ class MessagesTest(ShellTest):
         self.assertIn("KILLED", self.sh(f"xce job {named}"))
         self.assertNotIn("KILLED", self.sh(f"xce job {other}"))
 
-    @as_root
     def test_a_budget_with_a_user_applies_only_to_that_user(self) -> None:
         self.sh("xce account add sea; xce account add sea --user ann --budget cpu=2000")
         self.addCleanup(self.sh, "xce account remove sea --user ann; xce account remove sea")
@@ -247,7 +244,6 @@ class MessagesTest(ShellTest):
             (self.home / "t.yaml").write_text(text)
             self.assertIn(message, self.sh("xce topology import t.yaml", succeeds=False))
 
-    @as_root
     def test_a_slip_in_a_list_of_users_changes_nothing(self) -> None:
         self.sh("xce account add art")
         self.addCleanup(self.sh, "xce account remove art")
@@ -265,18 +261,15 @@ class MessagesTest(ShellTest):
                 self.assertIn(message, self.sh(f"xce {command}", succeeds=False))
         self.assertEqual(self.sh("xce config export"), before)
 
-    @as_root
     def test_spaces_around_listed_names_are_dropped(self) -> None:
         self.sh("xce queue add spaced --allow-users 'root, ann, '")
         self.addCleanup(self.sh, "xce queue remove spaced")
         self.assertRegex(self.sh("xce queue show spaced"), r"For users\W+root, ann\n")
 
-    @as_root
     def test_the_audit_log_shows_typed_durations(self) -> None:
         self.sh("xce queue add slow --max-time 1h; xce queue modify slow --max-time 36h")
         self.assertIn("max_time_s 1h -> 1d12h", self.sh("xce audit --object 'queue slow'"))
 
-    @as_root
     def test_an_audit_search_finds_a_task_or_refuses_the_object(self) -> None:
         job = self.submit("--hold --array 1-3 -- date")
         self.sh(f"xce kill {job}_3")
@@ -284,14 +277,12 @@ class MessagesTest(ShellTest):
         for text in (job, f"job {job}.1", f"job {job}[1-2]", "hosts a", "host a,b", "cluster a"):
             self.assertIn("--object", self.sh(f"xce audit --object '{text}'", succeeds=False))
 
-    @as_root
     def test_a_pool_without_memory_gets_a_warning(self) -> None:
         add = "xce pool add p --provider /bin/true --cpus 1 --max 0"
         warning = "starts no host for a job that asks for memory"
         self.assertIn(warning, self.sh(f"{add}; xce pool remove p"))
         self.assertNotIn(warning, self.sh(f"{add} --mem 1G; xce pool remove p"))
 
-    @as_root
     def test_refusals_use_typed_durations_and_do_not_advise_useless_waits(self) -> None:
         self.sh("xce queue add day --max-time 1d")
         refusal = self.sh("xce submit -q day -t 3d -- true", succeeds=False)
@@ -301,7 +292,6 @@ class MessagesTest(ShellTest):
         self.assertRegex(self.sh("xce account show"), r"bob \(default\) +1 +low")
         self.assertRegex(self.sh("xce account remove bio", succeeds=False), "remove that first\n$")
 
-    @as_root
     def test_maintenance_over_running_jobs_is_announced(self) -> None:
         job = self.submit("--time 2h -- sleep 600")
         self.wait_for(f"xce job {job}", "RUNNING")

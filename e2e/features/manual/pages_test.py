@@ -147,9 +147,6 @@ def run(text: str, built: pathlib.Path) -> list[tuple[str, str]]:
 
 
 def check(page: pathlib.Path, built: pathlib.Path, update: bool) -> bool:
-    if page.parent.name == "admin" and os.geteuid() != 0:
-        print(f"skipped {page}: only root can administer a cluster")
-        return True
     text = page.read_text()
     passed = True
     edits = []

@@ -50,7 +50,8 @@ def _sh_tests(build_file: Path) -> list[dict[str, Any]]:
     """Returns the attributes of each sh_test. A BUILD file is also valid Python."""
     found: list[dict[str, Any]] = []
     if "sh_test(" in (text := build_file.read_text()):
-        exec(text, _Globals(sh_test=lambda **attributes: found.append(attributes)))
+        rules = dict.fromkeys(("sh_test", "xce_sh_test"), lambda **given: found.append(given))
+        exec(text, _Globals(rules))
     return found
 
 

@@ -84,7 +84,6 @@ class RotationTest(BackupCase):
             self.assertEqual(done.returncode, 1, at)
             self.assertIn("damaged", done.stderr)
 
-    @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_root_restores_as_the_owner_of_the_directory(self) -> None:
         backup, data = self.back_up(1), self.cluster.folder / "c1"
         self.cluster.kill("c1")

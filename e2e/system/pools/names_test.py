@@ -65,7 +65,7 @@ class TorchrunTest(NamedPoolCase):
 
 if __name__ == "__main__":
     if os.geteuid() != 0:
-        print("skipped: a private network and /etc/hosts need root")
+        sys.exit("a private network and /etc/hosts need root")
     elif "OWN_NETWORK" not in os.environ:
         enter = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
         os.execvpe(enter[0], enter + sys.argv, os.environ | {"OWN_NETWORK": "1"})

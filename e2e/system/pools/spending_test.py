@@ -8,18 +8,22 @@ import unittest
 
 from cluster import FINAL_STATES, wait_for
 from pool_case import UNTIL_END, PoolCase
+from waiting import Waiter
 
 PRICE = 3600  # 1 per second
 QUICK = {"join_timeout": 8, "provider_timeout": 4, "list_delay": 1, "price": PRICE}
 
 
-def month() -> int:
-    return datetime.datetime.now(datetime.UTC).month
+def month_outlasts_a_test() -> bool:
+    now = datetime.datetime.now(datetime.UTC)
+    return (now + datetime.timedelta(seconds=90)).month == now.month
 
 
 class SpendingTest(PoolCase):
     def test_a_pool_stops_its_jobs_and_hosts_within_its_limit(self) -> None:
-        limit, began = 50, month()
+        # A new month would renew the limit.
+        Waiter(100, AssertionError)("the month has begun", month_outlasts_a_test)
+        limit = 50
         epilog = self.cluster.folder / "epilog"
         epilog.write_text(
             f"#!/bin/sh\ncd {self.cluster.folder}; [ -e hang ] || exit 0; {UNTIL_END}"
@@ -33,8 +37,6 @@ class SpendingTest(PoolCase):
         (self.cluster.folder / "hang").touch()
         wait_for("the job is stopped", lambda: self.cluster.job(stubborn)["state"] in FINAL_STATES)
         pool.wait_until_empty()
-        if month() != began:
-            self.skipTest("a new month has renewed the limit")
         self.assertIn("pool p has reached its spending limit", self.cluster.job(stubborn)["reason"])
         self.wait_for_reason(restarts, "whose spending limit covers no further host")
         self.assertIn("the spending limit covers no further host", self.cluster.run("xce", "pools"))

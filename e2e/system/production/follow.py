@@ -163,9 +163,7 @@ def try_login_limit(site):
 
 def try_munge(site):
     """On a machine without XCE's voucher."""
-    if not shutil.which("munged"):
-        print("skipped munge: it is not installed")
-        return
+    assert shutil.which("munged"), "munge is not installed"
     site.do("root", "node2", "mv /run/xce /run/xce-away")
     site.refuses("can authenticate you", "bob", "node2", "xce jobs")
     for name in ("node2", "ctl3"):

@@ -18,10 +18,6 @@ from waiting import Waiter
 SLOW_CALL_NOTICE = re.compile(r"^\w+: no primary controller yet, still trying .*\n", re.MULTILINE)
 
 
-class Skipped(Exception):
-    """The case needs what this machine cannot have; tells what."""
-
-
 class Failed(Exception):
     """Tells why."""
 
@@ -65,7 +61,7 @@ def jobs_in(folder, options=""):
 
 def run(cases, at_once=1):
     """Runs (name, function of the folder) in order, some at once. Returns the exit code."""
-    counts = {"ok": 0, "FAILED": 0, "skipped": 0}
+    counts = {"ok": 0, "FAILED": 0}
     base = pathlib.Path(tempfile.mkdtemp(prefix="cases."))
 
     def one(case):
@@ -74,8 +70,6 @@ def run(cases, at_once=1):
         folder.mkdir()
         try:
             function(folder)
-        except Skipped as reason:
-            how, why = "skipped", f": {reason}"
         except (Failed, OSError, subprocess.SubprocessError) as reason:
             how, why = "FAILED", f": {reason}"
         for job, _ in jobs_in(folder) or []:
@@ -87,5 +81,5 @@ def run(cases, at_once=1):
             counts[how] += 1
             print(line, flush=True)
     shutil.rmtree(base, ignore_errors=True)
-    print(f"{counts['ok']} passed, {counts['FAILED']} failed, {counts['skipped']} skipped", flush=True)
+    print(f"{counts['ok']} passed, {counts['FAILED']} failed", flush=True)
     return 1 if counts["FAILED"] else 0

@@ -36,7 +36,7 @@ SHOWN = re.compile(r"submitted with SLURM jobid|steps \(\d+%\) done|rror")
 def main():
     try:
         programs = packages.python(PACKAGES)
-    except cases.Skipped as reason:
+    except cases.Failed as reason:
         print(f"Snakemake is not there: {reason}")
         return 1
     with tempfile.TemporaryDirectory(prefix="pipeline.") as name:

@@ -5,10 +5,6 @@
 # client can look for updates or cloud metadata. The primary is killed every SECONDS.
 set -euo pipefail
 
-if ! unshare --net true 2>/dev/null; then
-  echo "skipped all: a network namespace needs root"
-  exit 0
-fi
 e2e/system/slurm/pages.py --install "${@:2}" >&2
 exec unshare --net sh -ec 'ip link set lo up; exec "$@"' sh \
-  e2e/framework/site --or-skip --kill "$1" e2e/system/slurm/pages.py "${@:2}"
+  e2e/framework/site --kill "$1" e2e/system/slurm/pages.py "${@:2}"

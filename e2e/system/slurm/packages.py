@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import sys
 
-from cases import Skipped
+from cases import Failed
 
 HERE = pathlib.Path(__file__).absolute().parent
 CACHE = pathlib.Path(pwd.getpwuid(os.getuid()).pw_dir) / ".cache/xce/clients"
@@ -23,12 +23,12 @@ JAVA_OPENS = """
 
 
 def quietly(command):
-    """Runs it. Skipped: it failed."""
+    """Runs it. Failed: it failed."""
     try:
         subprocess.run(command, check=True, capture_output=True, text=True, timeout=LIMIT_S)
     except (OSError, subprocess.SubprocessError) as error:
         words = (getattr(error, "stderr", None) or str(error)).strip().splitlines()
-        raise Skipped(f"cannot install it: {words[-1] if words else error}") from None
+        raise Failed(f"cannot install it: {words[-1] if words else error}") from None
 
 
 def install(kind, wanted, make):
@@ -64,7 +64,7 @@ def debian(packages):
         query = ["dpkg-query", "--show", "--showformat=${db:Status-Status}", package]
         state = subprocess.run(query, capture_output=True, text=True, check=False)
         if state.stdout != "installed":
-            raise Skipped(f"the package {package} is not installed")
+            raise Failed(f"the package {package} is not installed")
     return []
 
 

@@ -5,7 +5,7 @@ usage: pages.py [--install] [PAGE...]      default: all; --install only fetches 
 
 A page's fenced blocks, from top to bottom:
   ```python title="NAME"   is the file of that name
-  ```sh                    is typed; what installs a client fetches it once, in a folder for tests, or skips the page
+  ```sh                    is typed; what installs a client fetches it once, in a folder for tests
   ```text                  is what the commands before it have printed, among other things
 
 A full-screen program runs until it has drawn the text block that follows it.

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Slurm's REST API, its tokens and --json, in a site. With --install, only installs the client."""
 
-import contextlib
 import json
 import pathlib
 import sys
@@ -208,13 +207,12 @@ ALL = (
     commands_print_json,
     an_array_is_listed_as_in_slurm,
     a_task_that_is_named_twice_is_listed_once,
-    typed_client,
 )
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["--install"]:
-        with contextlib.suppress(cases.Skipped):  # its case reports that
-            packages.python(CLIENT)
+        packages.python(CLIENT)
         sys.exit(0)
+    chosen = (typed_client,) if sys.argv[1:] == ["--client"] else ALL
     with serving("apiserver/xce_apiserver"):
-        sys.exit(cases.run([(case.__name__, case) for case in ALL], at_once=3))
+        sys.exit(cases.run([(case.__name__, case) for case in chosen], at_once=3))

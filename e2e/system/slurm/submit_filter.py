@@ -98,7 +98,7 @@ def main() -> int:
         os.environ["SUBMIT_FILTER"] = path = f"{folder}/filter"
         site = sys.argv[1] if len(sys.argv) > 1 else "e2e/framework/site"
         return subprocess.call(
-            [site, "--or-skip", f"--controller-arg=--submit-filter={path}", __file__]
+            [site, f"--controller-arg=--submit-filter={path}", __file__]
         )
 
 

@@ -6,12 +6,12 @@ The runtime is the Apptainer that the variable APPTAINER names, or else apptaine
 
 import os
 import shutil
-import unittest
 from pathlib import Path
 
 import image
 import machine
 from machine import BIN, HOME, TOP, UID, ClusterTest, wait_until
+from tiers import nightly_case
 
 APPTAINER = os.environ.get("APPTAINER")
 IMAGE = TOP / "image"
@@ -223,7 +223,7 @@ class ContainerJoiningTest(ClusterTest):
         self.assertNotIn("pyxis_sky", self.sh(f"{on_host} enroot list").split())
         self.assertEqual(list((TOP / f"containers/n2/xce-containers-{UID}").glob(".removed*")), [])
 
-    @unittest.skipUnless(APPTAINER, "it needs Apptainer's mksquashfs")
+    @nightly_case(selected=bool(APPTAINER))  # it needs Apptainer's mksquashfs
     def test_skypilot_stops_and_starts_a_cluster(self) -> None:
         join = self.start_as_skypilot("stopped", IMAGE)
         self.sh(f"{join} sh -c 'echo saved > ~/file'")

@@ -183,10 +183,9 @@ class ClusterTest(unittest.TestCase):
 
 
 def main() -> None:
-    """Runs the tests, or skips them where this process cannot have a mount namespace."""
+    """Runs the tests, in a mount namespace of their own."""
     if os.geteuid() != 0 or ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
-        print("skipped all: they need root")
-        return
+        sys.exit("these tests need root")
     passed = unittest.main(exit=False).result.wasSuccessful()
     if not passed and (TOP / "daemons.log").exists():
         with (TOP / "daemons.log").open() as log:

@@ -2,14 +2,14 @@
 """Real MPI clients on one host and on several. ./dev test-mpi adds clients and PMIx libraries."""
 
 import itertools
-import unittest
 
 import machine
 import mpi_programs
 from machine import BIN, ClusterTest, wait_until
 from mpi_programs import srun
+from tiers import nightly_case
 
-needs_prefixes = unittest.skipUnless(mpi_programs.PREFIXES, "only in ./dev test-mpi")
+needs_prefixes = nightly_case(selected=bool(mpi_programs.PREFIXES))
 
 
 class MpiTest(ClusterTest):

@@ -83,7 +83,7 @@ class PamTest(ClusterTest):
 
     def lasting_login(self, host: str) -> subprocess.Popen[str]:
         if self.host(host)["enforces"]["memory"] != "cgroup":
-            self.skipTest("the worker has no cgroups here")
+            self.fail("the worker has no cgroups here")
         login = self.login(host, "trap '' TERM; cat /proc/self/cgroup | xargs; exec sleep 600")
         assert login.stdout is not None
         self.assertIn("/step.", login.stdout.readline())

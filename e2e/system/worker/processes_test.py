@@ -21,7 +21,7 @@ class ProcessesTest(ClusterTest):
     def start_job(self, host: str, cpus: int = 1) -> tuple[str, int, int]:
         """Returns the job's ID, its process and its shepherd."""
         if self.host(host)["enforces"]["processes"] != "cgroup":
-            self.skipTest("needs cgroups")
+            self.fail("needs cgroups")
         script = "echo $$ $PPID > $XCE_JOB_ID.pid; exec sleep 600"
         job = self.submit(f"--hosts {host} --cpus {cpus} -- sh -c '{script}'")
         self.wait_for_state(job, "RUNNING")
@@ -33,7 +33,7 @@ class ProcessesTest(ClusterTest):
     def freeze(self, pid: int) -> Path:
         """Makes a process survive SIGKILL, and returns the file that thaws it."""
         if not os.access(CGROUPS / "freezer/tasks", os.W_OK):
-            self.skipTest("needs the freezer of cgroup v1")
+            self.fail("needs the freezer of cgroup v1")
         group = CGROUPS / f"freezer/xce-test.{pid}"
         state = group / "freezer.state"
         group.mkdir()

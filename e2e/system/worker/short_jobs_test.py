@@ -87,7 +87,7 @@ class ShortJobsTest(ClusterTest):
 
     def test_jobs_that_share_a_shepherd_have_their_own_cgroup_limit_and_result(self):
         if self.host("n1")["enforces"]["memory"] != "cgroup":
-            self.skipTest("no memory cgroups here")
+            self.fail("no memory cgroups here")
         (HOME / "report").write_text(REPORT)
         jobs = self.run_arrays("--memory 64M report", "--memory 96M report")
         reports = [line.split() for line in (HOME / "reports").read_text().splitlines()]

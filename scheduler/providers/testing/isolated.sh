@@ -22,8 +22,8 @@ fi
 
 isolate=(unshare --net --mount --uts --pid --fork --mount-proc --kill-child)
 if [ "$(id -u)" != 0 ] || ! "${isolate[@]}" true 2>/dev/null; then
-  echo "skipped $*: needs root and namespaces"
-  exit
+  echo "$*: needs root and namespaces" >&2
+  exit 1
 fi
 
 export XDG_CACHE_HOME=${XDG_CACHE_HOME:-~root/.cache}

@@ -108,8 +108,7 @@ def main() -> int:
     mode.add_argument("--recorded", action="store_true", help="use Slurm's stored answers")
     flags = parser.parse_args()
     if os.geteuid() != 0 or subprocess.run([*NAMESPACES, "true"], check=False).returncode != 0:
-        print("skipped all: namespaces need root")
-        return 0 if flags.recorded else 1
+        sys.exit("namespaces need root")
     seeds = list(range(flags.seed, flags.seed + flags.blocks))
     slurm = recorded() if flags.recorded else ask_slurm(seeds)
     if missing := set(seeds) - set(slurm):

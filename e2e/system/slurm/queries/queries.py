@@ -66,8 +66,7 @@ def main() -> int:
     replays = arguments.recorded or arguments.update_open
     if replays:
         if os.geteuid() != 0:
-            print("skipped all: hosts with names of their own need root")
-            return 0
+            sys.exit("hosts with names of their own need root")
         queries, slurm = recorded.read()
     else:
         seeds = range(arguments.seed, arguments.seed + arguments.queries)

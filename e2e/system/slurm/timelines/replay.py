@@ -26,8 +26,7 @@ def record(timelines: dict[int, Timeline]) -> None:
 
 def main() -> int:
     if subprocess.run(["unshare", "--pid", "--fork", "--mount-proc", "true"]).returncode:
-        print("skipped all: a PID namespace needs root")
-        return 0
+        sys.exit("a PID namespace needs root")
     expected = {
         int(path.stem): [json.loads(line) for line in path.read_text().splitlines()]
         for path in FOLDER.glob("*.jsonl")
