@@ -97,7 +97,9 @@ def _runs_early(path: str, case: str, targets: list[Target]) -> bool:
 def check_requirements(page: str, targets: list[Target]) -> Iterator[str]:
     """Yields an error for each numbered requirement whose tests all run late, or never."""
     for row in re.finditer(r"^\| ([LA]\d\.\d) \|.*", page, re.MULTILINE):
-        cases = [(path, name.strip()) for path, names in named_tests(row[0]) for name in names or []]
+        cases = [
+            (path, name.strip()) for path, names in named_tests(row[0]) for name in names or []
+        ]
         if not any(_runs_early(path, case, targets) for path, case in cases):
             yield f"requirement {row[1]} has no test in the unit, cluster or system tier"
 

@@ -2,7 +2,6 @@
 """Runs .ci/soak in a tree whose ./dev and soak program are stand-ins."""
 
 import contextlib
-import os
 import re
 import shutil
 import subprocess

@@ -196,7 +196,9 @@ class GpuHealthTest(unittest.TestCase):
     def test_finds_nvidia_smi_where_gke_mounts_it(self) -> None:
         self.programs = self.root / "programs"  # without the real one, which would come first
         self.programs.mkdir()
-        for program in set(pathlib.Path("/usr/bin").iterdir()) - {pathlib.Path("/usr/bin/nvidia-smi")}:
+        for program in set(pathlib.Path("/usr/bin").iterdir()) - {
+            pathlib.Path("/usr/bin/nvidia-smi")
+        }:
             (self.programs / program.name).symlink_to(program)
         self.add_device("0x10de", "0x030200", "nvidia")
         self.assertEqual(self.check(A100, smi_dir="usr/local/nvidia/bin")[0], 0)

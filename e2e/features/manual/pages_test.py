@@ -12,9 +12,9 @@ that follows the line "<!-- numbers vary -->". --update writes the actual output
 import argparse
 import contextlib
 import dataclasses
-import getpass
 import os
 import pathlib
+import pwd
 import re
 import signal
 import socket
@@ -24,6 +24,7 @@ import tempfile
 from collections.abc import Iterator
 
 PAGE_TIMEOUT_S = 120
+USER = pwd.getpwuid(os.geteuid()).pw_name
 END_JOBS = "xce kill --state alive; xce wait $(xce jobs --state alive | grep -o '^[0-9]*')"
 FILE = re.compile(r'^```\w+ title="([^"]+)"\n(.*?)^```$', re.M | re.S)
 CONSOLE = re.compile(r"^(<!-- numbers vary -->\n)?```console\n(.*?)^```$", re.M | re.S)
@@ -52,6 +53,7 @@ def examples(text: str) -> list[Example]:
 
 
 def comparable(output: str, numbers_vary: bool) -> list[list[str]]:
+    output = substitute(output, {USER: "ann"})  # the name may also be a word of the page
     output = TIME.sub("TIME", SLOW_CALL_NOTICE.sub("", output))
     if numbers_vary:
         output = re.sub(r"\d+(\.\d+)?[KMGT]?", "N", output)
@@ -114,7 +116,7 @@ def run(text: str, built: pathlib.Path) -> list[tuple[str, str]]:
         with cluster(env) as address:
             names = {
                 "/home/ann": str(home),
-                "ann": getpass.getuser(),
+                "ann": USER,
                 "node1": socket.gethostname(),
                 "127.0.0.1:9980": address,
             }

@@ -1,7 +1,7 @@
 """Plays generated scenarios on an earlier release and on this build, and compares the results.
 
 Each scenario runs three times: on the earlier release, on this build, and with an upgrade in the
-middle. A difference fails unless e2e/releases/compat/accepted_differences.toml lists it. Needs root.
+middle. A difference fails unless ../compat/accepted_differences.toml lists it. Needs root.
 The last line is "N passed, N failed".
 """
 

@@ -97,9 +97,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as folder:
         os.environ["SUBMIT_FILTER"] = path = f"{folder}/filter"
         site = sys.argv[1] if len(sys.argv) > 1 else "e2e/framework/site"
-        return subprocess.call(
-            [site, f"--controller-arg=--submit-filter={path}", __file__]
-        )
+        return subprocess.call([site, f"--controller-arg=--submit-filter={path}", __file__])
 
 
 if __name__ == "__main__":

@@ -23,7 +23,9 @@ TOOLCHAIN = TOP / "toolchain"
 TARBALL = TOP / "xce"
 BUILT = TOP / "built"  # has the layout that the format tests expect
 FORMAT_TESTS = [f"e2e/features/formats/{name}_test" for name in ("schema", "replay", "kept")]
-SMALL_CONTROLLER = "e2e/features/formats/xce_controller_small"  # moves all but 10 jobs to its history
+SMALL_CONTROLLER = (
+    "e2e/features/formats/xce_controller_small"  # moves all but 10 jobs to its history
+)
 FORMAT_PROGRAMS = [
     SMALL_CONTROLLER,
     "cli/xce",

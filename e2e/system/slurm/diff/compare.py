@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterable, Iterator
 import accepted
 import equivalent
 import heterogeneous
-import model
 import newer
 import options
 from case import Case
 from observe import Answer
+
+import model
 
 # A rule's name, a key, and its new value.
 Change = tuple[str, str, str]

@@ -6,12 +6,13 @@ import unittest
 import accepted
 import compare
 import imitation
-import model
 import newer
 import recorded
 from case import Case
 from generate import generate
 from observe import Answer
+
+import model
 
 SLURM = dict(recorded.read())
 LIMITS = {"stack": "111", "files": "222"}

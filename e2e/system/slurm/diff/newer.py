@@ -6,10 +6,11 @@ command did in an XCE release.
 
 from collections.abc import Iterator
 
-import model
 import options
 from case import Case
 from observe import Answer
+
+import model
 
 CPUS = "job.SLURM_JOB_CPUS_PER_NODE"
 ADDS = "24.11: srun's options set variables"
