@@ -56,11 +56,13 @@ void Faults::cause(Kind kind) {
       }
       world_->tell("all nodes lose their power");
       return;
-    case kDelay:
-      network_->set_delay(random_.between(0, 20) * kMs, random_.between(20, 250) * kMs);
+    case kDelay: {
+      const uint64_t longest = random_.between(20, 250) * kMs;
+      network_->set_delay(random_.between(0, 20) * kMs, longest);
       world_->tell("messages are delayed");
       world_->after(some_time(), [this] { network_->set_delay(100 * kUs, 600 * kUs); });
       return;
+    }
     case kIsolate:
     case kCutOne:
     case kCutOneWay:

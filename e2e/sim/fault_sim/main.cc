@@ -30,7 +30,7 @@ constexpr size_t kMostShrinkRuns = 400;
 struct Flags {
   uint64_t seeds = 1, seed = 1;
   double minutes = 0;
-  bool keep_going = false, no_shrink = false, survey = false;
+  bool keep_going = false, no_shrink = false, survey = false, hashes = false;
   std::string only;
   RunOptions run;
 };
@@ -132,9 +132,9 @@ int run(const Flags& flags) {
     if (flags.minutes > 0 && totals.seeds > 0 && took_s() >= flags.minutes * 60) break;
     const RunReport report = simulate(flags, flags.run);
     totals.add(report);
-    if (flags.run.print)
-      std::printf("hash %016" PRIx64 ", %" PRIu64 " events, %" PRIu64 " terms\n", report.hash,
-                  report.events, report.terms);
+    if (flags.run.print || flags.hashes)
+      std::printf("hash %016" PRIx64 ", %" PRIu64 " events, %" PRIu64 " terms, seed %" PRIu64 "\n",
+                  report.hash, report.events, report.terms, running);
     for (const auto& [rule, what] : report.broken)
       std::printf("seed %" PRIu64 ": %s: %s\n  again: %s\n", running, rule.c_str(), what.c_str(),
                   command(flags, rule).c_str());
@@ -161,6 +161,7 @@ int main(int argc, char** argv) {
   app.add_option("--minutes", flags.minutes, "start no new seed after this time")
       ->check(CLI::PositiveNumber);
   app.add_flag("--trace", flags.run.print, "print what happens (for one seed)");
+  app.add_flag("--hashes", flags.hashes, "print a hash of each run's events, log and states");
   app.add_flag("--keep-going", flags.keep_going, "continue after a seed that fails");
   app.add_flag("--no-shrink", flags.no_shrink, "do not reduce a failure to the events it needs");
   std::vector<std::string> rules(std::begin(xce::sim::kRuleNames), std::end(xce::sim::kRuleNames));

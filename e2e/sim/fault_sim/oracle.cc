@@ -62,6 +62,7 @@ void Oracle::applied(HostId node, uint64_t index, uint64_t term, std::string_vie
   last = index;
   if (known == entries_.end()) {
     entries_[index] = hash;
+    world_->mark(hash);
     apply_to_model(index, entry);
   } else if (known->second != hash) {
     world_->wrong(absl::StrCat("node ", node, " applies another entry at index ", index,
@@ -99,7 +100,10 @@ void Oracle::apply_to_model(uint64_t index, std::string_view bytes) {
       world_->wrong(absl::StrCat("submission ", job->spec.name, " was done twice: jobs ",
                                  it->second, " and ", job->id));
   }
-  if (index % kCompareEvery == 0) fingerprints_[index] = model_.fingerprint();
+  if (index % kCompareEvery == 0) {
+    fingerprints_[index] = model_.fingerprint();
+    world_->mark(hash_of(index, fingerprints_[index]));
+  }
   if (index % kCheckEvery == 0) check_model();
 }
 

@@ -87,8 +87,10 @@ class Simulation {
     Random& random = world_.random();
     for (const auto& machine : machines_)
       world_.after(random.below(300) * kMs, [&machine] { machine->start(); });
-    for (const auto& user : users_)
-      user->start(static_cast<int>(random.between(1, 4)), random.between(10, 60) * kMs);
+    for (const auto& user : users_) {
+      const uint64_t pause = random.between(10, 60) * kMs;
+      user->start(static_cast<int>(random.between(1, 4)), pause);
+    }
     start_daemons();
     mallory_->start();
     const uint64_t peace = random.between(4, 12) * kSecond;

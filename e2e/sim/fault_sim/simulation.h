@@ -37,7 +37,7 @@ struct RunReport {
   size_t planned_events = 0;
   std::vector<std::string> story;  // the cluster, and the planned events that took place
   Coverage coverage;
-  uint64_t hash = 0;  // of everything that happened: equal for equal seeds
+  uint64_t hash = 0;  // of the events, the log and the state: equal for equal seeds
   uint64_t events = 0;
   uint64_t writes = 0;            // that the log holds
   uint64_t reads_and_writes = 0;  // answered
