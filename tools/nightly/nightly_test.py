@@ -23,6 +23,7 @@ esac
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
 ROOT_PARTS += ["releases", "release-diff", "slurm-queries", "slurm-schema", "kubernetes"]
 ROOT_PARTS += ["slurm-tools"]
+ROOT_PARTS += [f"{a}-{b}" for a in ("release", "asan", "tsan") for b in ("e2e", "unit")]
 
 
 class Nightly(unittest.TestCase):
@@ -67,9 +68,10 @@ class Nightly(unittest.TestCase):
         expected = {"build", "--minutes", "sim", "test", "fuzz", "mutants", "test-host"}
         expected |= {"test-upgrade", "test-python", "bench", "planning"}
         expected |= {"soak", "slurm-diff", "test-portable", "test-mpi", "test-arm64"}
-        expected |= {"test-releases", "release-diff", "test-kubernetes"}
+        expected |= {"test-releases", "release-diff", "test-kubernetes", "compare"}
         self.assertEqual({call.split()[0] for call in self.calls}, expected)
-        self.assertEqual(sum(call.startswith("test --config=") for call in self.calls), 4)
+        every_tier = [call.split()[1] for call in self.calls if "cluster system nightly" in call]
+        self.assertCountEqual(every_tier, ["--config=release", "--config=asan", "--config=tsan"] * 2)
         self.assertEqual(self.total, f"{len(self.calls) - 1} passed, 0 failed")
 
     def test_the_parts_that_need_root_are_named_to_other_users(self):
@@ -155,7 +157,7 @@ class Nightly(unittest.TestCase):
         variables = {"MINUTES": "0.5", "CLUSTERS": "3", "SEED": "5", "EVIDENCE": "e", "HOST": "no"}
         self.soak("soak test-host", cases, **{f"XCE_SOAK_{k}": v for k, v in variables.items()})
         clusters = [f"--minutes 0.5 --seed {seed}" for seed in ("5", "6 --tls", "7")]
-        self.assertCountEqual(self.calls, ["build //e2e/soak", *clusters])
+        self.assertCountEqual(self.calls, ["build --config=release //e2e/soak", *clusters])
         self.assertEqual(self.again, ["./dev soak --minutes 0.5 --seed 6 --tls"])
         self.assertTrue((self.root / "e/seed-6").is_dir())
         self.assertEqual(self.total, "2 passed, 1 failed")
@@ -164,7 +166,7 @@ class Nightly(unittest.TestCase):
         cases = """*2027013101) mkdir left; echo "upgrade: logs, and more are kept in left"
           echo 14 passed, 2 failed; exit 1 ;;"""
         self.assertEqual(self.soak("upgrade --minutes 22", cases), 1)
-        runs = ["--from 0.4 --seed 2027013100", "--from 0.5 --seed 2027013101"]
+        runs = ["--from 0.5 --seed 2027013100", "--from 0.6 --seed 2027013101"]
         self.assertEqual(self.calls, [f"test-upgrade {flags}" for flags in runs])
         self.assertEqual(self.again, [f"./dev test-upgrade {runs[1]}"])
         self.assertTrue((self.root / "soak-evidence/upgrade-2027013101").is_dir())
@@ -186,6 +188,11 @@ class Nightly(unittest.TestCase):
         self.assertEqual(self.soak("release-diff", cases), 1)
         self.assertEqual([call.split()[2] for call in self.calls], ["0.4", "0.4", "0.5", "0.5"])
         self.assertEqual(self.again, ["./dev release-diff --from 0.5 --seeds 1 --seed 7 --shrink"])
+
+    def test_a_seed_on_which_the_builds_differ_is_repeated_alone(self):
+        cases = "*) echo 'FAILED seed 7: the builds differ'; echo 1 passed, 1 failed; exit 1 ;;"
+        self.assertEqual(self.soak("builds", cases), 1)
+        self.assertEqual(self.again, ["./dev compare builds --seeds 1 --seed 7"])
 
     def test_invalid_settings_are_refused(self):
         for arguments, variables, cause in [

@@ -14,7 +14,10 @@ _QUERIES_PER_MINUTE = 500
 _SITES_PER_MINUTE = 3000
 _SCENARIOS_PER_MINUTE = 5
 _MINUTES_PER_MUTANT = 2
-_UPGRADE_FROM = ("0.4", "0.5")
+_UPGRADE_FROM = ("0.5", "0.6")
+_COMPARED_RELEASES = ("0.4", "0.5")
+_BUILD_SEEDS_PER_MINUTE = 40
+_TIERS = "unit cluster system nightly"  # the tier platform has parts of its own
 _PYTHON_VERSIONS = ("3.9", "3.14")  # the oldest and the newest that the package supports
 _UPGRADE_SEEDS_PER_DAY = 100
 
@@ -75,7 +78,8 @@ def _soak(settings: Settings, minutes: float) -> Stages:
         flags = f"--minutes {minutes:g} --seed {seed}{' --tls' if tls else ''}"
         line = f"bazel-bin/e2e/soak/soak {flags}"
         clusters.append(Command(f"seed-{seed}", line, again=f"./dev soak {flags}"))
-    return [[Command("soak-build", "./dev build //e2e/soak", prepares=True)], clusters]
+    build = Command("soak-build", "./dev build --config=release //e2e/soak", prepares=True)
+    return [[build], clusters]
 
 
 def _soak_hosts(settings: Settings, minutes: float) -> Stages:
@@ -131,13 +135,19 @@ def _mutants(settings: Settings, minutes: float) -> Stages:
     return [[Command("mutants", f"./dev mutants {' '.join(names)}", each_failure=each)]]
 
 
-def _sanitized(sanitizer: str, name: str, targets: str) -> Callable[[Settings, float], Stages]:
-    test = f"./dev test --config={sanitizer}"
-    flags = "--nocache_test_results --build_tests_only --test_tag_filters=-manual,-no-sanitizer"
+def _tests(config: str, name: str, targets: str) -> Callable[[Settings, float], Stages]:
+    test = f"./dev test --config={config}"
+    line = f"{test} --nocache_test_results {_TIERS} -- {targets}"
     each = (r"(//\S+): [A-Z][A-Z_ ]+", test + " {}")
-    return lambda _settings, _minutes: [
-        [Command(f"{sanitizer}-{name}", f"{test} {flags} -- {targets}", each_failure=each)]
-    ]
+    return lambda _settings, _minutes: [[Command(f"{config}-{name}", line, each_failure=each)]]
+
+
+def _builds(settings: Settings, minutes: float) -> Stages:
+    seed = day_number(settings.date) * _SIM_SEEDS_PER_DAY
+    run = "./dev compare builds"
+    line = f"{run} --seeds {max(1, round(minutes * _BUILD_SEEDS_PER_MINUTE))} --seed {seed}"
+    each = (r"FAILED seed (\d+): .*", run + " --seeds 1 --seed {}")
+    return [[Command("builds", line, each_failure=each)]]
 
 
 def _test_host(_settings: Settings, _minutes: float) -> Stages:
@@ -169,13 +179,13 @@ def _upgrade(settings: Settings, minutes: float) -> Stages:
 
 
 def _release_diff(settings: Settings, minutes: float) -> Stages:
-    seeds = max(1, round(minutes * _SCENARIOS_PER_MINUTE / len(_UPGRADE_FROM)))
+    seeds = max(1, round(minutes * _SCENARIOS_PER_MINUTE / len(_COMPARED_RELEASES)))
     runs = {
         "kept": "--kept",
         "seeds": f"--seeds {seeds} --seed {day_number(settings.date) * _DIFF_SEEDS_PER_DAY}",
     }
     stages = []
-    for release in _UPGRADE_FROM:
+    for release in _COMPARED_RELEASES:
         test = f"./dev release-diff --from {release}"
         each = (r"FAILED seed (\d+): .*", test + " --seeds 1 --seed {} --shrink")
         for name, flags in runs.items():
@@ -191,7 +201,8 @@ def _bench(_settings: Settings, _minutes: float) -> Stages:
 
 
 def _fixed_seeds(_settings: Settings, _minutes: float) -> Stages:
-    line = "./dev test --test_env=XCE_ALL_SEEDS=1 //e2e/sim/fault_sim:simulation_test"
+    test = "./dev test --config=release --test_env=XCE_ALL_SEEDS=1"
+    line = f"{test} //e2e/sim/fault_sim:simulation_test.nightly"
     return [[Command("fixed-seeds", line)]]
 
 
@@ -229,19 +240,22 @@ PARTS = [
     Part("soak", 2, 10, _soak),
     Part("soak-hosts", 2, 10, _soak_hosts, needs=("root",)),
     Part("sim", 2, 20, _sim),
-    Part("fixed-seeds", 10, 0, _fixed_seeds, leads=True),  # ./dev test runs only some of them
+    Part("fixed-seeds", 10, 0, _fixed_seeds, leads=True),  # the tiers run only some of them
     Part("planning", 2, 7, _planning),
     Part("upgrade", 20, 8, _upgrade),
     Part("releases", 50, 0, _releases, needs=("root",)),
     Part("release-diff", 5, 20, _release_diff, needs=("root",)),
     Part("bench", 8, 0, _bench),
-    Part("asan-e2e", 45, 0, _sanitized("asan", "e2e", "//e2e/...")),
-    Part("asan-unit", 35, 0, _sanitized("asan", "unit", "//... -//e2e/...")),
+    Part("builds", 15, 5, _builds),
+    Part("release-e2e", 60, 0, _tests("release", "e2e", "//e2e/..."), needs=("root",)),
+    Part("release-unit", 40, 0, _tests("release", "unit", "//... -//e2e/..."), needs=("root",)),
+    Part("asan-e2e", 45, 0, _tests("asan", "e2e", "//e2e/..."), needs=("root",)),
+    Part("asan-unit", 35, 0, _tests("asan", "unit", "//... -//e2e/..."), needs=("root",)),
     Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),
     Part("slurm-queries", 3, 4, _slurm_queries, needs=("root",)),
     Part("fuzz", 15, 20, _fuzz),
-    Part("tsan-e2e", 40, 0, _sanitized("tsan", "e2e", "//e2e/...")),
-    Part("tsan-unit", 35, 0, _sanitized("tsan", "unit", "//... -//e2e/...")),
+    Part("tsan-e2e", 40, 0, _tests("tsan", "e2e", "//e2e/..."), needs=("root",)),
+    Part("tsan-unit", 35, 0, _tests("tsan", "unit", "//... -//e2e/..."), needs=("root",)),
     Part("mutants", 3, 40, _mutants),
     Part("slurm-schema", 4, 0, _slurm_schema, needs=("root",)),
     Part("slurm-tools", 15, 0, _slurm_tools, needs=("root",)),
