@@ -405,8 +405,8 @@ TEST_F(MembershipTest, ThePrimaryDiesWhileAMemberIsReplaced) {
         if (peer.id == lost && peer.connected) return false;
       return true;
     }));
-    const MemberChange request = {MemberChange::kReplace, lost, "127.0.0.1",
-                                  cluster_->node(lost).port()};
+    const MemberChange request = {
+        {MemberChange::kReplace, lost, "127.0.0.1", cluster_->node(lost).port()}};
     first->consensus->change_members(request, [](const absl::Status&) {});
     ASSERT_TRUE(cluster_->run_until([&] {
       const Member* const member = first->consensus->members().find(lost);

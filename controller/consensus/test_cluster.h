@@ -301,10 +301,10 @@ class TestCluster {
     return asked ? absl::DeadlineExceededError("no answer") : status;
   }
   MemberChange add(NodeId id, uint16_t port = 0) {
-    return {MemberChange::kAdd, id, "127.0.0.1", port != 0 ? port : node(id).port()};
+    return {{MemberChange::kAdd, id, "127.0.0.1", port != 0 ? port : node(id).port()}};
   }
-  static MemberChange remove(NodeId id) { return {MemberChange::kRemove, id, "", 0}; }
-  static MemberChange replace(NodeId id) { return {MemberChange::kReplace, id, "", 0}; }
+  static MemberChange remove(NodeId id) { return {{MemberChange::kRemove, id, "", 0}}; }
+  static MemberChange replace(NodeId id) { return {{MemberChange::kReplace, id, "", 0}}; }
 
   Options options(NodeId id) const {
     Options out = options_;

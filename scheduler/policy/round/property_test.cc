@@ -158,7 +158,7 @@ class Chaos {
       for (const Alloc& a : job.allocs) {
         // An exclusive job counts as what it asks for until it has all of its host.
         if (job.spec.account.get() == "lab" && !job.spec.exclusive) lab_cpus += a.cpus;
-        Need need{a.cpus, a.memory_mb, a.gres, false};
+        Need need{{a.cpus, a.memory_mb, a.gres, false}};
         ASSERT_TRUE(left[a.host].fits(need))
             << "host " << a.host << " is given away twice by job " << id;
         left[a.host].take(a);
