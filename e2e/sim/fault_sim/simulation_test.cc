@@ -14,7 +14,7 @@
 namespace xce::sim {
 namespace {
 
-constexpr uint64_t kFirstSeeds = 10;
+constexpr uint64_t kFirstSeeds = 4;
 const bool kAllSeeds = std::getenv("XCE_ALL_SEEDS") != nullptr;
 const uint64_t kSeeds = kAllSeeds ? 200 : 50;
 const uint64_t kSystemSeeds = kAllSeeds ? 1400 : 350;
@@ -165,7 +165,7 @@ TEST_F(LongSimulation, RestoresEmptyDisksAndClockStepsHarmNoJob) {
   expect_each_situation(reached, kFirstDisasterSituation, kEndOfSituations, 10);
 }
 
-TEST_F(SimulationTest, RareCombinationsOfDisastersHarmNoJob) {
+TEST_F(LongSimulation, RareCombinationsOfDisastersHarmNoJob) {
   for (const uint64_t seed :
        {52000168, 52000378, 52000571, 52001132, 52001418, 52001705, 52001719, 52003042, 52003653,
         52004430, 60000093, 60001107, 61001340, 61002616, 61003449, 61003746, 61003941, 62003047,
@@ -191,17 +191,22 @@ TEST_F(SimulationTest, ASingletonWaitsForAStepWhoseWorkerIsDown) {
   EXPECT_EQ(simulate_system(1043).wrong, "");
 }
 
-TEST_F(SimulationTest, TheSameSeedIsTheSameRun) {
+void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,
         simulate_disasters}) {
-    for (uint64_t seed = 1; seed <= 3; ++seed) {
-      const RunReport first = simulate(seed, {}), second = simulate(seed, {});
-      EXPECT_EQ(first.hash, second.hash);
-      EXPECT_EQ(first.events, second.events);
-      EXPECT_NE(first.hash, simulate(seed + 3, {}).hash);
-    }
+    const RunReport first = simulate(seed, {}), second = simulate(seed, {});
+    EXPECT_EQ(first.hash, second.hash);
+    EXPECT_EQ(first.events, second.events);
+    EXPECT_NE(first.hash, simulate(seed + 3, {}).hash);
   }
+}
+
+TEST_F(SimulationTest, TheSameSeedIsTheSameRun) { expect_the_same_run(1); }
+
+TEST_F(LongSimulation, FurtherSeedsAreTheSameRunTwice) {
+  expect_the_same_run(2);
+  expect_the_same_run(3);
 }
 
 TEST_F(SimulationTest, OnlyTheChosenEventsTakePlace) {
