@@ -65,7 +65,7 @@ def changes_after_edit(header: str, old: str, new: str) -> str:
 
 class Abi(unittest.TestCase):
     def test_is_compatible_with_every_release(self) -> None:
-        self.assertLessEqual({"0.3", "0.4", "0.5"}, set(RELEASES))
+        self.assertLessEqual({"0.3", "0.4", "0.5", "0.6"}, set(RELEASES))
         for name, release in RELEASES.items():
             with self.subTest(release=name):
                 if report := abi.breaking_changes(release, TODAY):

@@ -10,6 +10,7 @@ COMMITS = {
     "0.3": "30daa403b616f1c8db7931ea654da88d64bc5fbd",
     "0.4": "71fe57e6d758b50c2f4670021d872df87ce11af6",
     "0.5": "5574a87af7826ab818ecedf23bbc5e5dfc8ed51f",
+    "0.6": "5b295fc1c9ce221f1fda5895518a8e0af3579f3b",
 }
 # Bazel's runfiles link to the source tree. A commit's hash fixes its files, so reading them without
 # declaring them as inputs cannot make a cached test result wrong.
