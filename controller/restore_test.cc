@@ -16,7 +16,7 @@
 #include "controller/consensus/snapshots/snapshot_format.h"
 #include "controller/history/store.h"
 #include "controller/saved_state/state_codec.h"
-#include "controller/state/state_testutil.h"
+#include "controller/state/testing/state_testutil.h"
 
 namespace xce {
 namespace {

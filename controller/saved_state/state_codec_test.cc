@@ -10,9 +10,9 @@
 #include <set>
 
 #include "controller/saved_state/saved_check.h"
-#include "controller/state/attempts_testutil.h"
-#include "controller/state/chaos_testutil.h"
-#include "controller/state/state_testutil.h"
+#include "controller/state/testing/attempts_testutil.h"
+#include "controller/state/testing/chaos_testutil.h"
+#include "controller/state/testing/state_testutil.h"
 #include "controller/state/tables/submit_keys.h"
 #include "model/schema/snapshot.capnp.h"
 #include "model/wire/codec.h"

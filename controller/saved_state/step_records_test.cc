@@ -5,7 +5,7 @@
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/compat/rules.h"
 #include "controller/state/snapshot.h"
-#include "controller/state/state_testutil.h"
+#include "controller/state/testing/state_testutil.h"
 #include "model/types/packed_step.h"
 
 namespace xce::state {

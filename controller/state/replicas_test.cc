@@ -3,9 +3,9 @@
 // may happen twice.
 #include <algorithm>
 
-#include "controller/state/chaos_testutil.h"
+#include "controller/state/testing/chaos_testutil.h"
 #include "controller/state/snapshot.h"
-#include "controller/state/state_testutil.h"
+#include "controller/state/testing/state_testutil.h"
 
 namespace xce::state {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "controller/state/attempts_testutil.h"
+#include "controller/state/testing/attempts_testutil.h"
 #include "model/codes/worker.h"
 
 namespace xce::state {

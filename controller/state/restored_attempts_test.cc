@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "controller/state/attempts_testutil.h"
+#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/restore.h"
 #include "model/codes/restores.h"
 #include "model/codes/site.h"

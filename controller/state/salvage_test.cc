@@ -1,10 +1,10 @@
 // States that lost parts by chance fit together again, and what is whole comes back as it was.
 #include "controller/state/salvage.h"
 
-#include "controller/state/attempts_testutil.h"
-#include "controller/state/chaos_testutil.h"
+#include "controller/state/testing/attempts_testutil.h"
+#include "controller/state/testing/chaos_testutil.h"
 #include "controller/state/snapshot.h"
-#include "controller/state/state_testutil.h"
+#include "controller/state/testing/state_testutil.h"
 
 namespace xce::state {
 namespace {

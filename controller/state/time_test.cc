@@ -1,5 +1,5 @@
 // The cluster's time, as entries tell it, and what a wrong clock leaves behind.
-#include "controller/state/state_testutil.h"
+#include "controller/state/testing/state_testutil.h"
 
 namespace xce::state {
 namespace {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/attempts_testutil.h"
+#include "controller/state/testing/attempts_testutil.h"
 
 namespace xce::service {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/gpu_testutil.h"
+#include "controller/state/testing/gpu_testutil.h"
 #include "model/codes/gpu_usage.h"
 
 namespace xce::service {

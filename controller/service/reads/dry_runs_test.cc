@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "controller/state/attempts_testutil.h"
+#include "controller/state/testing/attempts_testutil.h"
 #include "model/json/trial_job.h"
 
 namespace xce::service {

@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include "controller/state/chaos_testutil.h"
+#include "controller/state/testing/chaos_testutil.h"
 #include "e2e/features/formats/replay.h"
 #include "model/wire/codec.h"
 

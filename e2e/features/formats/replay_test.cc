@@ -13,7 +13,7 @@
 
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/compat/release_0_1.h"
-#include "controller/state/state_testutil.h"
+#include "controller/state/testing/state_testutil.h"
 #include "e2e/framework/run.h"
 #include "model/wire/codec.h"
 
