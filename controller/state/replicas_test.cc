@@ -63,27 +63,27 @@ class Known {
 
 class Replicas : public testing::TestWithParam<uint32_t> {};
 
-TEST_P(Replicas, AgreeAndKeepTheInvariants) {
-  Chaos chaos(GetParam());
+// `upgrades` has the rounds in which the cluster's version rises.
+void expect_agreement(uint32_t seed, int rounds, const std::map<int, ClusterVersion>& upgrades) {
+  Chaos chaos(seed);
   State first, second;
   Index index = 0;
   int64_t time_ms = 1000;
   Known known;
   std::vector<std::pair<Command, Result>> answered;
-  for (int round = 0; round < 10000; ++round) {
+  for (int round = 0; round < rounds; ++round) {
     Entry entry;
     time_ms += static_cast<int64_t>(chaos.upto(2000)) - 200;
     entry.time_ms = time_ms;
-    if (round == 1000) entry.version = kSlurmVersion;
-    if (round == 3000) entry.version = kVersion04;
-    if (round == 5000) entry.version = kVersion05;
-    if (round == 8000) entry.version = kVersion06;
-    if (round > 5000 && round % 500 == 0) reload(second);
+    entry.initial_compatibility = tested_compatibility();
+    if (const auto at = upgrades.find(round); at != upgrades.end()) entry.version = at->second;
+    const bool is_since_05 = first.version() >= kVersion05;
+    if (is_since_05 && round % 500 == 0) reload(second);
     for (uint64_t n = chaos.upto(4); n > 0; --n) entry.commands.push_back(chaos.command(first));
     for (Command& command : entry.commands) {
       // A requeue refuses most random changes.
       if (auto* control = std::get_if<JobControl>(&command.op);
-          control != nullptr && control->action != JobAction::kModify && round >= 5000)
+          control != nullptr && control->action != JobAction::kModify && is_since_05)
         control->modify_mask &= round % 3 == 0 ? bit_of(JobChange::time_limit_s) : 0;
       if (command.client == ClientId{}) command.client = {5, chaos.upto(3)};
       command.op_seq =
@@ -107,7 +107,7 @@ TEST_P(Replicas, AgreeAndKeepTheInvariants) {
     }
     if (round % 50 != 0) continue;
     ASSERT_EQ(first.check_invariants(), std::vector<std::string>{})
-        << "seed " << GetParam() << " index " << index;
+        << "seed " << seed << " index " << index;
     ASSERT_EQ(first.fingerprint(), second.fingerprint());
   }
   // Following the events gives the same jobs as asking.
@@ -122,9 +122,22 @@ TEST_P(Replicas, AgreeAndKeepTheInvariants) {
   EXPECT_GT(first.stats().finished, 100u) << "the random life was too dull to test anything";
 }
 
+TEST_P(Replicas, AgreeAndKeepTheInvariants) {
+  expect_agreement(GetParam(), 2500, {{0, since(kVersion06)}});
+}
+
+TEST_P(Replicas, AgreeAndKeepTheInvariantsThroughEveryUpgrade) {
+  std::map<int, ClusterVersion> upgrades;
+  int round = 1000;
+  for (ClusterVersion version = kSlurmVersion; version <= own_version(); ++version, round += 2000)
+    upgrades[round] = version;
+  expect_agreement(GetParam(), round, upgrades);
+}
+
 TEST_P(Replicas, EachWriteHasItsEffectOnceInWhateverOrderItIsResent) {
   Chaos chaos(GetParam() + 1000);
-  State state;
+  Cluster c;
+  State& state = c.state;
   constexpr uint64_t kClients = 4, kWrites = 300;
   struct Sent {
     Command command;
@@ -151,7 +164,7 @@ TEST_P(Replicas, EachWriteHasItsEffectOnceInWhateverOrderItIsResent) {
   }
   std::stable_sort(arrivals.begin(), arrivals.end(),
                    [](const auto& a, const auto& b) { return a.first < b.first; });
-  Index index = 0;
+  Index index = c.index;
   for (size_t at = 0; at < arrivals.size();) {
     Entry entry;
     std::vector<size_t> which;
@@ -175,7 +188,8 @@ TEST_P(Replicas, EachWriteHasItsEffectOnceInWhateverOrderItIsResent) {
   EXPECT_EQ(state.check_invariants(), std::vector<std::string>{});
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, Replicas, testing::Range(1u, 13u));
+INSTANTIATE_TEST_SUITE_P(Seeds, Replicas, testing::Values(1u));
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, Replicas, testing::Range(2u, 13u));
 
 TEST(Fingerprint, SeesEveryDifference) {
   Cluster a, b;

@@ -78,7 +78,7 @@ TEST(RestoreOptions, AnOldClientsWriteIsNotAppliedAgain) {
 
 // A job with a step on n1 and n2.
 struct StepCluster : AttemptCluster {
-  explicit StepCluster(ClusterVersion version = kVersion05, uint64_t data_dir_id = 1)
+  explicit StepCluster(ClusterVersion version = since(kVersion05), uint64_t data_dir_id = 1)
       : AttemptCluster(2, version) {
     join_with("n1", data_dir_id);
     join_with("n2", data_dir_id);
@@ -121,7 +121,7 @@ TEST(RestoredSteps, AStepThatEndedAfterTheBackupDoesNotStopItsJob) {
 TEST(RestoredSteps, EveryOtherLossStopsTheJob) {
   for (const std::string loss :
        {"wipe", "reboot", "shepherd", "new step", "no restore", "old worker", "0.4"}) {
-    StepCluster c(loss == "0.4" ? kVersion04 : kVersion05, loss == "old worker" ? 0 : 1);
+    StepCluster c(loss == "0.4" ? kVersion04 : since(kVersion05), loss == "old worker" ? 0 : 1);
     if (loss != "no restore") c.restore_backup();
     if (loss == "wipe") c.join_with("n2", 2);
     if (loss == "reboot") c.join_with("n2", 1, "second");

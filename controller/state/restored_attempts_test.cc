@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/restore.h"
+#include "controller/state/testing/attempts_testutil.h"
 #include "model/codes/restores.h"
 #include "model/codes/site.h"
 #include "model/codes/worker.h"
@@ -18,7 +18,7 @@ constexpr int64_t kHourMs = 3'600'000;
 
 class RestoredAttempts : public ::testing::Test, public AttemptCluster {
  protected:
-  RestoredAttempts() : AttemptCluster(2, kVersion06) {}
+  RestoredAttempts() : AttemptCluster(2, since(kVersion06)) {}
 
   std::unique_ptr<State> restored_after(int64_t age_ms) const {
     RestoreOptions how;
@@ -241,7 +241,7 @@ TEST_F(RestoredAttempts, AWrongClockStillRaisesEveryNumber) {
 
 TEST_F(RestoredAttempts, TheFounderStaysTheSameOverRestores) {
   restore_after(kHourMs);
-  Entry entry{kVersion06, time_ms, {}};
+  Entry entry{since(kVersion06), time_ms, {}};
   entry.cluster_id = 8;
   state.apply(++index, entry);
   EXPECT_EQ(state.lineage().cluster_id, 8U);

@@ -64,8 +64,9 @@ class Salvage : public testing::TestWithParam<uint32_t> {};
 
 TEST_P(Salvage, WhateverIsLostTheRestFitsTogether) {
   Chaos chaos(GetParam());
-  State state;
-  for (Index index = 1; index <= 1200; ++index) {
+  Cluster c;
+  State& state = c.state;
+  for (Index index = c.index + 1; index <= 1200; ++index) {
     Entry entry;
     entry.time_ms = 1000000 + 900 * static_cast<int64_t>(index);
     entry.commands.push_back(chaos.command(state));
@@ -83,7 +84,7 @@ TEST_P(Salvage, WhateverIsLostTheRestFitsTogether) {
 }
 
 TEST(SalvagedParts, LeaveTheirLostQueues) {
-  AttemptCluster c(2, kVersion06);
+  AttemptCluster c(2, since(kVersion06));
   QueueControl add{QueueAction::kCreate};
   add.queue.name = "other";
   c.run(root(), add);

@@ -2,8 +2,8 @@
 #include <memory>
 #include <string>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/restore.h"
+#include "controller/state/testing/attempts_testutil.h"
 
 namespace xce::state {
 namespace {
@@ -35,8 +35,8 @@ JobSpec job_in_reservation(bool slurm) {
 TEST(CompatibilitySetting, FollowsTheReleaseThatTheClusterComesFrom) {
   const auto after_upgrade = [](ClusterVersion from, Compatibility initial) {
     AttemptCluster c(0, from);
-    c.upgrade_to(kVersion06, initial);
-    c.upgrade_to(kVersion06, k05);  // only the entry that raises the version counts
+    c.upgrade_to(since(kVersion06), initial);
+    c.upgrade_to(since(kVersion06), k05);  // only the entry that raises the version counts
     const Meanings meanings = c.state.meanings();
     return std::string(name_of(meanings.current)) + " " + name_of(meanings.earlier);
   };
@@ -49,7 +49,7 @@ TEST(CompatibilitySetting, FollowsTheReleaseThatTheClusterComesFrom) {
 }
 
 TEST(SlurmReleaseSetting, IsCheckedStoredAndRestored) {
-  AttemptCluster c(0, kVersion06, kUnset);
+  AttemptCluster c(0, since(kVersion06), kUnset);
   ConfigChange change;
   for (const char* wrong : {"24.1", "24-11", "2.411", "24.11.5", "24.1x"}) {
     change.put.slurm_release = wrong;
@@ -67,7 +67,7 @@ TEST(SlurmReleaseSetting, IsCheckedStoredAndRestored) {
 }
 
 TEST(CompatibilitySetting, IsChangedOnlyByAnAdministratorAndSurvivesARestore) {
-  AttemptCluster c(0, kVersion06, kUnset);
+  AttemptCluster c(0, since(kVersion06), kUnset);
   EXPECT_EQ(words(set_compatibility(c, k05, alice())), "PERM");
   ConfigChange change;
   change.remove.compatibility = k04;
@@ -99,7 +99,7 @@ class StoredRecords : public testing::TestWithParam<Origin> {
   StoredRecords() : c(2, GetParam().version, GetParam().made) {}
   bool is_04() const { return GetParam().made == k04; }
   void switch_setting() {
-    c.upgrade_to(kVersion06, kUnset);
+    c.upgrade_to(since(kVersion06), kUnset);
     ASSERT_EQ(set_compatibility(c, is_04() ? k05 : k04), 0);
   }
   void reserve(const Reservation& reservation) {
@@ -198,12 +198,12 @@ TEST_P(StoredRecords, AStepFollowsItsJob) {
 INSTANTIATE_TEST_SUITE_P(Compatibility, StoredRecords,
                          testing::Values(Origin{"Release04", kVersion04, k04},
                                          Origin{"Release05", kVersion05, k05},
-                                         Origin{"Setting04", kVersion06, k04},
-                                         Origin{"Setting05", kVersion06, k05}),
+                                         Origin{"Setting04", since(kVersion06), k04},
+                                         Origin{"Setting05", since(kVersion06), k05}),
                          [](const auto& each) { return each.param.name; });
 
 TEST(CompatibilitySetting, DecidesWhetherExclusiveTopoNeedsRacks) {
-  AttemptCluster c(1, kVersion06, k04);
+  AttemptCluster c(1, since(kVersion06), k04);
   const auto submit = [&c](bool slurm) {
     const auto set = [slurm](JobOptions& options) {
       options.exclusive_racks = true;

@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/snapshot.h"
+#include "controller/state/testing/attempts_testutil.h"
 
 namespace xce::state {
 namespace {
@@ -60,12 +60,6 @@ TEST_F(Digests, AreMadeOncePerSecondAndLeaveOutSentences) {
   EXPECT_EQ(later.changes, other.changes);
 }
 
-TEST_F(Digests, AreNotMadeWhileAnOlderReleaseMayBeThere) {
-  AttemptCluster old(1, kVersion04);
-  old.pass(5000);
-  EXPECT_FALSE(old.applied.digest.has_value());
-}
-
 TEST_F(Digests, ShowAChangedScriptOfASmallStateAtOnce) {
   c_.run(alice(), a_job());
   copy([](Job& job) { job.spec.body = a_job({"/bin/false"}).body; });
@@ -112,7 +106,8 @@ TEST(SessionPlaces, DoNotDependOnTheLengthOfAMessage) {
     for (command.op_seq = 1; command.op_seq <= 50; ++command.op_seq) c.apply({command});
     return c.state.limit_use("alice").front().used.sessions;
   };
-  EXPECT_EQ(places_after("x", kVersion05), places_after(std::string(300, 'x'), kVersion05));
+  const ClusterVersion version = since(kVersion05);
+  EXPECT_EQ(places_after("x", version), places_after(std::string(300, 'x'), version));
   EXPECT_LT(places_after("x", kVersion04), places_after(std::string(300, 'x'), kVersion04));
 }
 

@@ -40,16 +40,17 @@ TEST(ExactlyOnce, AReplayGetsTheFirstAnswerAndChangesNothing) {
 }
 
 TEST(ExactlyOnce, WhatWasSkippedIsNotDoneWhenItIsRepeated) {
-  State state;
+  Cluster c;
+  State& state = c.state;
   Entry entry;
   entry.commands.push_back(write(1, 1));
-  const Applied skipped = state.apply(1, entry, true);
+  const Applied skipped = state.apply(c.index + 1, entry, true);
   EXPECT_EQ(words(skipped.results[0].status), "INVALID");
   EXPECT_EQ(state.next_job(), 1u);
-  const Applied again = state.apply(2, entry);
+  const Applied again = state.apply(c.index + 2, entry);
   EXPECT_NE(again.results[0].message.text().find("skipped"), std::string::npos);
   EXPECT_EQ(state.next_job(), 1u);
-  EXPECT_EQ(state.applied(), 2u);
+  EXPECT_EQ(state.applied(), c.index + 2);
 }
 
 TEST(ExactlyOnce, AnOperationIdStandsForOneRequest) {

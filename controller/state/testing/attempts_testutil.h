@@ -14,20 +14,13 @@ namespace xce::state {
 
 class AttemptCluster : public Cluster {
  public:
-  explicit AttemptCluster(int hosts = 4, ClusterVersion version = kVersion05,
-                          Compatibility initial = Compatibility::k05) {
-    upgrade_to(version, initial);
+  explicit AttemptCluster(int hosts = 4, ClusterVersion version = since(kVersion05),
+                          Compatibility initial = tested_compatibility())
+      : Cluster(version, initial) {
     join_scheduler("s", 1);
     for (int i = 1; i <= hosts; ++i) boot("n" + std::to_string(i));
   }
 
-  void upgrade_to(ClusterVersion version, Compatibility initial = Compatibility::k05) {
-    Entry entry;
-    entry.time_ms = time_ms;
-    entry.version = version;
-    entry.initial_compatibility = initial;
-    applied = state.apply(++index, entry);
-  }
   // Changes the fields of the default queue that the mask names, such as bit_of(QueueChange::hosts).
   void change_queue(uint32_t mask, Queue to) {
     to.name = "default";

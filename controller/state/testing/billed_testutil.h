@@ -1,4 +1,4 @@
-// A cluster of this release in which alice's jobs are charged to the account lab.
+// A cluster in which alice's jobs are charged to the account lab.
 #ifndef XCE_CONTROLLER_STATE_TESTING_BILLED_TESTUTIL_H_
 #define XCE_CONTROLLER_STATE_TESTING_BILLED_TESTUTIL_H_
 
@@ -14,7 +14,7 @@ class BilledCluster : public AttemptCluster {
  public:
   static constexpr int64_t kHourMs = 3'600'000, kDayMs = 24 * kHourMs;
 
-  BilledCluster() : AttemptCluster(2, kVersion06) {
+  BilledCluster() : AttemptCluster(2, since(kVersion06)) {
     time_ms = 20'000 * kDayMs;
     boot("n1");
     boot("n2");

@@ -7,14 +7,14 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/snapshot.h"
+#include "controller/state/testing/attempts_testutil.h"
 
 namespace xce::state {
 
 class GpuCluster : public AttemptCluster {
  public:
-  explicit GpuCluster(ClusterVersion version = kVersion05) : AttemptCluster(4, version) {
+  explicit GpuCluster(ClusterVersion version = since(kVersion05)) : AttemptCluster(4, version) {
     for (const char* const name : {"n1", "n2", "n3", "n4"}) join_domain(name, "", 0);
   }
 

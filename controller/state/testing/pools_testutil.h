@@ -14,7 +14,7 @@ namespace xce::state {
 
 class PoolCluster : public AttemptCluster {
  public:
-  explicit PoolCluster(ClusterVersion version) : AttemptCluster(0, version) {
+  explicit PoolCluster(ClusterVersion version = since(kVersion05)) : AttemptCluster(0, version) {
     EXPECT_EQ(put(defined()), "");
   }
 

@@ -12,6 +12,7 @@
 
 #include "controller/state/compat/rules.h"
 #include "controller/state/state.h"
+#include "controller/state/testing/version_testutil.h"
 #include "gtest/gtest.h"
 #include "xce/errnox.h"
 
@@ -110,6 +111,10 @@ inline std::string tell(const std::vector<Event>& events) {
 
 class Cluster {
  public:
+  explicit Cluster(ClusterVersion version = since(kFirstVersion),
+                   Compatibility initial = tested_compatibility()) {
+    upgrade_to(version, initial);
+  }
   ~Cluster() { EXPECT_EQ(state.check_invariants(), std::vector<std::string>{}); }
 
   // Applies one entry; remembers results and events.
@@ -129,12 +134,13 @@ class Cluster {
       run(controller(), Tick{});
     }
   }
-  // The cluster's version rises to this release's: its rules hold from now on.
-  void upgrade() {
+  // The rules of that version hold from the next entry on.
+  void upgrade_to(ClusterVersion version, Compatibility initial = tested_compatibility()) {
     Entry entry;
     entry.time_ms = time_ms;
-    entry.version = kSlurmVersion;
-    state.apply(++index, entry);
+    entry.version = version;
+    entry.initial_compatibility = initial;
+    applied = state.apply(++index, entry);
   }
   Result run(const Identity& who, Op op) {
     Command command;

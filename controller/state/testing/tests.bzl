@@ -2,16 +2,38 @@
 
 load("//tools/build:defs.bzl", "xce_folder_test", "xce_folder_test_binary")
 
-def state_tests(deps = []):
+# Targets that run all cases of the folder again, in another cluster. See version_testutil.h.
+_VARIANTS = {
+    "compatibility_0_5_test": {"XCE_TEST_COMPATIBILITY": "0.5"},
+    "oldest_version_test": {"XCE_TEST_VERSION": "oldest", "XCE_TEST_COMPATIBILITY": "0.5"},
+    "previous_version_test": {"XCE_TEST_VERSION": "previous"},
+}
+
+def state_tests(deps = [], parts = {}, once = [], variants = True):
     """Declares a target for each NAME_test.cc of the package, and the binary that they share.
 
     Args:
       deps: what the tests need besides the state machine and its fixtures
+      parts: by the name of a test, its `parts` (tools/build/tiers.bzl). No variant runs those.
+      once: patterns of slow cases that are the same in every variant, which therefore omit them
+      variants: False if no test of the package has a cluster
     """
     for src in native.glob(["*_test.cc"]):
+        name = src[:-len(".cc")]
         xce_folder_test(
-            name = src[:-len(".cc")],
+            name = name,
+            size = "medium" if name in parts else "small",
             srcs = [src],
+            parts = parts.get(name, {}),
             deps = deps + ["//controller/state", "//controller/state:testutil"],
         )
     xce_folder_test_binary()
+    apart = once + [pattern for test in parts.values() for part in test.values() for pattern in part.patterns]
+    for name, env in _VARIANTS.items() if variants else []:
+        native.sh_test(
+            name = name,
+            size = "medium",
+            srcs = [":folder_tests"],
+            args = ["--gtest_filter=-" + ":".join(apart)],
+            env = env,
+        )

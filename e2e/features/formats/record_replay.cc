@@ -10,9 +10,14 @@
 #include <variant>
 #include <vector>
 
-#include "controller/state/testing/chaos_testutil.h"
 #include "e2e/features/formats/replay.h"
 #include "model/wire/codec.h"
+
+#if __has_include("controller/state/chaos_testutil.h")  // until release 0.6
+#include "controller/state/chaos_testutil.h"
+#else
+#include "controller/state/testing/chaos_testutil.h"
+#endif
 
 #if __has_include("controller/service/state_codec.h")  // release 0.1
 #include "controller/service/state_codec.h"

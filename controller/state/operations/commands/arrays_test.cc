@@ -38,11 +38,7 @@ TEST(Arrays, WhatIsDoneToAllCostsOneEvent) {
 }
 
 TEST(Arrays, RefusalsBeyondTheThirdAreCounted) {
-  Cluster c;
-  Entry upgrade;
-  upgrade.time_ms = c.time_ms;
-  upgrade.version = kVersion05;
-  c.state.apply(++c.index, upgrade);
+  Cluster c(since(kVersion05));
   c.run(alice(), array_of(9));
   for (JobId id = 1; id <= 8; ++id) c.control(alice(), JobAction::kKill, {id});
   for (const JobAction action :

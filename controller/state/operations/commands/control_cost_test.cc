@@ -11,7 +11,7 @@ namespace {
 
 TEST(ControlCost, ManyDependenciesLimitTheRecordsOfOneRequestButNotOfAKill) {
   constexpr uint32_t kTasks = 40;
-  AttemptCluster c(1, kVersion06);
+  AttemptCluster c(1, since(kVersion06));
   const JobId first = c.run(alice(), a_job()).job;
   JobSpec spec = a_job();
   std::vector<uint32_t> indices(kTasks);

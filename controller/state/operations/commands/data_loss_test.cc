@@ -10,13 +10,7 @@ namespace {
 
 class DataLossTest : public ::testing::Test, protected AttemptCluster {
  protected:
-  DataLossTest() {
-    Entry entry;
-    entry.time_ms = time_ms;
-    entry.version = 5;
-    state.apply(++index, entry);
-    join_with(1);
-  }
+  DataLossTest() { join_with(1); }
   void join_with(uint64_t data_dir_id) { EXPECT_EQ(try_join(data_dir_id).status, 0); }
   Result try_join(uint64_t data_dir_id, const std::string& boot_id = "first") {
     Join join{Role::kWorker, host("n1").attrs, 1, 30000};
@@ -39,7 +33,8 @@ TEST_F(DataLossTest, EndsEverythingPlacedOnTheHost) {
   const JobId running = start(job_with(false), {"n1"});
   const JobId wide = start(job_with(false), {"n2", "n1"});
   const JobId steps = start_step(wide);
-  join_with(2);
+  // From 0.6, only a reboot proves that the processes have stopped.
+  EXPECT_EQ(try_join(2, state.version() >= kVersion06 ? "second" : "first").status, 0);
   EXPECT_EQ(job(starting).state, JobState::kLost);
   EXPECT_EQ(job(requeued).state, JobState::kPending);
   EXPECT_EQ(job(running).state, JobState::kLost);
@@ -59,7 +54,7 @@ TEST_F(DataLossTest, TheSameOrAnUnknownDirectoryChangesNothing) {
 }
 
 TEST_F(DataLossTest, WithoutARebootTheWorkerWaitsForTheLeases) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   const JobId id = start(job_with(/*requeue=*/true), {"n1"});
   EXPECT_TRUE(try_join(2).message.is(code::kOldLeaseNotExpired));
   silence("n1");
@@ -72,7 +67,7 @@ TEST_F(DataLossTest, WithoutARebootTheWorkerWaitsForTheLeases) {
 }
 
 TEST_F(DataLossTest, WithoutARebootJobsWithoutALeaseEndWithoutProof) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   const JobId id = start(job_with(/*requeue=*/false), {"n1"});
   join_with(2);
   EXPECT_EQ(job(id).state, JobState::kLost);
@@ -81,7 +76,7 @@ TEST_F(DataLossTest, WithoutARebootJobsWithoutALeaseEndWithoutProof) {
 }
 
 TEST_F(DataLossTest, ARebootIsProof) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   const JobId id = start(job_with(/*requeue=*/true), {"n1"});
   start(job_with(/*requeue=*/false), {"n1"});
   EXPECT_EQ(try_join(2, "second").status, 0);

@@ -398,7 +398,7 @@ TEST(Queues, AMaskChangesOnlyWhatItNames) {
   EXPECT_EQ(queue.priority, 7);
   EXPECT_TRUE(queue.preemptible);
   EXPECT_TRUE(queue.allowed_users.empty());
-  control.mask = 4096;
+  control.mask = c.state.version() == kVersion02 ? 4096 : kAllChanges<QueueChange> + 1;
   EXPECT_EQ(c.says(root(), control), "INVALID: ");
   given.priority = 1;
   control = {QueueAction::kUpdate, given, 2 | 4};

@@ -294,8 +294,6 @@ TEST(Control, RunningJobIsKilledByItsWorker) {
 TEST(Control, SuspendAndResume) {
   Cluster c;
   const JobId id = c.running();
-  EXPECT_EQ(c.control(alice(), JobAction::kHold, {id}), "INVALID: ");
-  EXPECT_EQ(c.message(), "job 1 is RUNNING: it has started; suspend it instead");
   EXPECT_EQ(c.control(alice(), JobAction::kSuspend, {id}), "ok: job 1 RUNNING to-suspend @n1");
   EXPECT_EQ(c.notify("n1", {c.report("n1", NotifyKind::kStop, id)}),
             "ok: job 1 SUSPENDED to-suspend @n1, outbox n1 2");
@@ -347,7 +345,7 @@ TEST(Control, ModifyIsAllOrNothing) {
   EXPECT_EQ(c.job(1).spec.name, "sim");
   EXPECT_EQ(c.state.queues().at("night").pending, 1u);
   EXPECT_EQ(c.state.queues().at("default").pending, 0u);
-  modify.modify_mask = 16;
+  modify.modify_mask = c.state.version() == kVersion02 ? 16 : kAllChanges<JobChange> + 1;
   EXPECT_EQ(c.says(alice(), modify), "INVALID: ");
 }
 
@@ -386,8 +384,7 @@ TEST(Control, WholeArrayAndMixedVerdicts) {
 }
 
 TEST(Signals, AreSentAsOftenAsTheyAreAskedForAndEndNothing) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   const JobId id = c.running();
   constexpr uint32_t kUsr1 = 10;
   EXPECT_EQ(c.control(alice(), JobAction::kKill, {id}, kUsr1), "ok: job 1 RUNNING @n1");
@@ -402,8 +399,7 @@ TEST(Signals, AreSentAsOftenAsTheyAreAskedForAndEndNothing) {
 }
 
 TEST(Signals, GoToTheScriptOrToTheStepsAlone) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   const JobId id = c.running();
   JobControl control{{id}, JobAction::kKill, 12};
   control.signal_to = SignalTo::kSteps;
@@ -424,19 +420,12 @@ TEST(Signals, GoToTheScriptOrToTheStepsAlone) {
       << "has no script yet";
 }
 
-TEST(Signals, KillAsEverUntilAllControllersKnowThem) {
-  Cluster c;
-  const JobId id = c.running();
-  EXPECT_EQ(c.control(alice(), JobAction::kKill, {id}, 10), "ok: job 1 RUNNING to-kill @n1");
-  EXPECT_EQ(c.job(id).signals, 0u);
-  EXPECT_EQ(c.job(id).ended_by, 0u);
-}
-
 TEST(Control, ARunningJobIsHeldForWhenItWaitsAgain) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   const JobId id = c.running();
   EXPECT_EQ(c.control(alice(), JobAction::kHold, {id}), "ok: job 1 RUNNING @n1");
+  EXPECT_EQ(c.message(),
+            "job 1 keeps running and will be held only if requeued; suspend it instead");
   c.control(alice(), JobAction::kRequeue, {id});
   EXPECT_EQ(c.notify("n1", {c.report("n1", NotifyKind::kFinish, id)}),
             "ok: host n1 UP 0/4, job 1 HELD, outbox n1 2");
@@ -446,8 +435,7 @@ TEST(Control, ARunningJobIsHeldForWhenItWaitsAgain) {
 }
 
 TEST(Control, AJobIsRequeuedAndHeldInOneGo) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   const JobId id = c.running();
   c.control(alice(), JobAction::kRequeueHold, {id});
   c.notify("n1", {c.report("n1", NotifyKind::kFinish, id)});
@@ -460,15 +448,13 @@ TEST(Control, AJobIsRequeuedAndHeldInOneGo) {
 }
 
 TEST(Control, NobodyRequeuesAJobThatWantsItSo) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   const JobId id = c.running(c.with([](JobOptions& o) { o.never_again = true; }));
   EXPECT_EQ(c.control(root(), JobAction::kRequeue, {id}), "INVALID: ");
 }
 
 TEST(Control, MuchOfAWaitingJobCanBeChanged) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   JobSpec spec = c.with([](JobOptions& o) { o.memory_per_cpu_mb = 100; });
   spec.dependencies = {{DependencyKind::kAfterOk, 1}};
   c.run(alice(), a_job());
@@ -496,8 +482,7 @@ TEST(Control, MuchOfAWaitingJobCanBeChanged) {
 }
 
 TEST(Reasons, SayHowAJobEnded) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   const auto ends = [&c](JobState outcome, int exit_code, uint32_t signal, Why told = Why::kNone) {
     const JobId id = c.running();
     Report report = c.report("n1", NotifyKind::kFinish, id);

@@ -97,7 +97,7 @@ TEST(Modify, GivesTheSameRequestAsASubmissionWithTheNewValues) {
   for (uint32_t seed = 0; seed < 1000; ++seed) {
     std::mt19937 random(seed);
     const auto draw = [&random] { return static_cast<uint32_t>(1 + random() % 4); };
-    AttemptCluster c(0, kVersion06);
+    AttemptCluster c(0, since(kVersion06));
     for (const char* const name : {"n1", "n2", "n3", "n4", "n5"})
       c.join_host(name, 64, 10'000, 1, {{"gpu", 4}});
     Queue queue;
@@ -152,7 +152,7 @@ class Changes : public testing::Test {
     return c.job(id).spec.options->max_nodes;
   }
 
-  AttemptCluster c{4, kVersion06};
+  AttemptCluster c{4, since(kVersion06)};
 };
 
 TEST_F(Changes, AMovedJobIsNotKeptWaitingByItsOldQueuesLimitOnHosts) {

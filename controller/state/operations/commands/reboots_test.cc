@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/restore.h"
+#include "controller/state/testing/attempts_testutil.h"
 
 namespace xce::state {
 namespace {

@@ -19,7 +19,7 @@ class RemovedWorkers : public testing::Test {
     return c.host("n1").state;
   }
 
-  AttemptCluster c{1, kVersion06};
+  AttemptCluster c{1, since(kVersion06)};
 };
 
 TEST_F(RemovedWorkers, OneThatStillRunsStaysDrainedUntilItIsUndrained) {
@@ -47,13 +47,6 @@ TEST_F(RemovedWorkers, ALostOneReturnsToServiceUnlessItWasDrained) {
     EXPECT_EQ(state_after_join(), HostState::kDrained);
     control(HostAction::kResume);
   }
-}
-
-TEST(RemovedWorkersOf05, TakeJobsAgain) {
-  AttemptCluster c(1, kVersion05);
-  ASSERT_EQ(c.run(root(), HostControl{HostAction::kRemove, "n1", ""}).status, 0);
-  c.boot("n1");
-  EXPECT_EQ(c.host("n1").state, HostState::kUp);
 }
 
 }  // namespace

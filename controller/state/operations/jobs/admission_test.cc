@@ -9,11 +9,7 @@ namespace {
 
 // Alice is in account lab, which is part of physics. The QOS are normal and high.
 struct Center : Cluster {
-  explicit Center(ClusterVersion version = kVersion04) {
-    Entry entry;
-    entry.time_ms = time_ms;
-    entry.version = version;
-    state.apply(++index, entry);
+  explicit Center(ClusterVersion version = since(kVersion04)) : Cluster(version) {
     for (const char* name : {"normal", "high"}) {
       Policy qos;
       qos.kind = PolicyKind::kQos;
@@ -79,7 +75,7 @@ TEST(Admission, UsersInheritDefaultsUnlessTheyHaveTheirOwn) {
 }
 
 TEST(Admission, AJobWithoutATimeGetsTheSmallestLimitFromVersion04) {
-  for (const ClusterVersion version : {kSlurmVersion, kVersion04}) {
+  for (const ClusterVersion version : {kSlurmVersion, since(kVersion04)}) {
     Center c(version);
     Queue queue;
     queue.max_time_s = 86400;
@@ -88,7 +84,7 @@ TEST(Admission, AJobWithoutATimeGetsTheSmallestLimitFromVersion04) {
     c.change("account lab", [](Association& of) { of.quota.max_time_s = 3600; });
     const Result result = c.run(alice(), a_job());
     EXPECT_EQ(result.status == 0 ? c.job(result.job).spec.time_limit_s : 0,
-              version == kVersion04 ? 3600U : 0U);
+              version >= kVersion04 ? 3600U : 0U);
   }
 }
 

@@ -10,7 +10,7 @@ using Ids = std::vector<JobId>;
 
 class AfterEnd : public ::testing::Test, protected Cluster {
  protected:
-  AfterEnd() { upgrade(); }
+  AfterEnd() : Cluster(since(kSlurmVersion)) {}
   static JobSpec mailing(const char* to = "ann") {
     return with([to](JobOptions& o) { o.mail = to; });
   }

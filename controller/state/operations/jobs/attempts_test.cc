@@ -483,7 +483,7 @@ TEST_F(Attempts, DrainsAHostAfterThreeOutagesButNotTheWholeCluster) {
 }
 
 TEST_F(Attempts, OnlyASlurmJobsWarningMayBeDueFromTheStart) {
-  c.upgrade_to(kVersion06);
+  c.upgrade_to(since(kVersion06));
   JobSpec spec = a_job();
   spec.time_limit_s = 60;
   spec.warn_signal = 12;

@@ -6,7 +6,7 @@ namespace {
 class DeadlinesTest : public testing::Test {
  protected:
   DeadlinesTest() {
-    c_.upgrade();
+    c_.upgrade_to(since(kSlurmVersion));
     c_.join_scheduler("s", 1);
     c_.join_host("n1", 4);
   }

@@ -10,7 +10,8 @@ namespace {
 // n1 and n2 have an epilog.
 class EpilogTest : public ::testing::Test, protected AttemptCluster {
  protected:
-  EpilogTest() {
+  explicit EpilogTest(Compatibility compatibility = tested_compatibility())
+      : AttemptCluster(4, since(kVersion05), compatibility) {
     join_with_epilog("n1");
     join_with_epilog("n2");
   }
@@ -90,7 +91,13 @@ TEST_F(EpilogTest, APausedJobCompletesWithItsChargeStopped) {
   EXPECT_EQ(state.check_invariants(), std::vector<std::string>{});
 }
 
-TEST_F(EpilogTest, TheEndOfAReservationIsATimeoutBeforeTheEpilogEnds) {
+// With compatibility 0.4, a job outlasts its reservation.
+class EpilogInReservation : public EpilogTest {
+ protected:
+  EpilogInReservation() : EpilogTest(Compatibility::k05) {}
+};
+
+TEST_F(EpilogInReservation, TheEndOfAReservationIsATimeoutBeforeTheEpilogEnds) {
   ReservationControl create;
   create.reservation.name = "course";
   create.reservation.hosts = {"n1"};
@@ -175,7 +182,7 @@ TEST_F(EpilogTest, AFailureKeepsTheReasonOfAnEarlierDrain) {
 }
 
 TEST_F(EpilogTest, AJobListsItsHostsForTheSiteOnlyWhileItHoldsThem) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   const JobId id = completing_job({"n1", "n2", "n3"});
   EXPECT_EQ(job(id).attempts->job_hosts->names, "n[1-3]");
   epilog_ends("n1", id);
@@ -184,7 +191,7 @@ TEST_F(EpilogTest, AJobListsItsHostsForTheSiteOnlyWhileItHoldsThem) {
 }
 
 TEST_F(EpilogTest, AFailedPrologOnAnotherHostHoldsTheJobOnceItsFirstHostHasReported) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   JobSpec spec = a_job();
   spec.nodes = 2;
   const JobId id = run(alice(), spec).job;
@@ -201,7 +208,7 @@ TEST_F(EpilogTest, AFailedPrologOnAnotherHostHoldsTheJobOnceItsFirstHostHasRepor
 }
 
 TEST_F(EpilogTest, AScriptThatCompletedBeforeAPrologFailedKeepsItsResult) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   for (const bool never_again : {false, true}) {
     const JobId id =
         start(with([never_again](JobOptions& options) { options.never_again = never_again; }));
@@ -218,7 +225,7 @@ TEST_F(EpilogTest, AScriptThatCompletedBeforeAPrologFailedKeepsItsResult) {
 }
 
 TEST_F(EpilogTest, AScriptDoesNotCompleteAfterAPrologHasFailedItsStep) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   const JobId id = start(a_job(), {"n3", "n4"}), step = start_step(id);
   prolog_fails("n4", id);
   end(step + 1, JobState::kFailed, 1, {}, Why::kLaunch);
@@ -227,7 +234,7 @@ TEST_F(EpilogTest, AScriptDoesNotCompleteAfterAPrologHasFailedItsStep) {
 }
 
 TEST_F(EpilogTest, AUsersOrderOutlastsAStopForAProlog) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   const auto state_after = [this](JobAction action, JobState outcome) {
     const JobId id = start(a_job(), {"n3", "n4"});
     prolog_fails("n4", id);
@@ -244,7 +251,7 @@ TEST_F(EpilogTest, AUsersOrderOutlastsAStopForAProlog) {
 }
 
 TEST_F(EpilogTest, AStepThatRunsOutOfMemoryDoesNotHideAFailedProlog) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   const JobId id = start(a_job(), {"n3", "n4"}), step = start_step(id);
   prolog_fails("n4", id);
   end(step, JobState::kFailed, 1, {}, Why::kMemory);
@@ -255,7 +262,7 @@ TEST_F(EpilogTest, AStepThatRunsOutOfMemoryDoesNotHideAFailedProlog) {
 }
 
 TEST_F(EpilogTest, AFailedPrologStopsOnlyAnAttemptThatNeedsThatHost) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   Recovery no_kill;
   no_kill.no_kill = true;
   const JobId tolerant = start(job_with(/*requeue=*/false, no_kill));

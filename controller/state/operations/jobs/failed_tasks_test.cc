@@ -12,13 +12,6 @@ namespace {
 
 class FailedTasks : public testing::Test {
  protected:
-  FailedTasks() {
-    Entry entry;
-    entry.time_ms = c.time_ms;
-    entry.version = kVersion05;
-    c.state.apply(++c.index, entry);
-  }
-
   JobId start(const std::vector<std::string>& hosts) {
     Recovery recovery;
     recovery.retries = 5;

@@ -7,7 +7,7 @@ namespace {
 // n1 to n4 with 16 processors each; n4 has the feature big and two gpus of a kind.
 struct FourHosts : Cluster {
   FourHosts() {
-    upgrade();
+    upgrade_to(since(kSlurmVersion));
     join_scheduler("s", 1);
     for (const std::string name : {"n1", "n2", "n3", "n4"}) {
       Join join;
@@ -76,10 +76,7 @@ TEST(MustFit, RefusesWhatNoHostsOfTheClusterCouldEverRun) {
 
 struct FourHostsOf06 : FourHosts {
   FourHostsOf06() {
-    Entry entry;
-    entry.time_ms = time_ms;
-    entry.version = kVersion06;
-    state.apply(++index, entry);
+    upgrade_to(since(kVersion06));
   }
 };
 

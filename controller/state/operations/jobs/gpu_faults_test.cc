@@ -94,7 +94,7 @@ TEST_F(GpuFaultTest, AFailedGpuRestartsOnlyItsOwnJob) {
 }
 
 TEST_F(GpuFaultTest, AWarningWithdrawsAGpuButKeepsItsJob) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   const JobId id = begin(placed(a_job(), {"n1"}));
   Hardware hardware = gpus_of("n1");
   hardware.gpus[1].warning = "hot";
@@ -107,7 +107,7 @@ TEST_F(GpuFaultTest, AWarningWithdrawsAGpuButKeepsItsJob) {
 }
 
 TEST_F(GpuFaultTest, AHeldGpuStaysHeldUnderAnotherName) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   begin(placed(a_job(), {"n2", "n1"}));
   Join join{Role::kWorker, host("n1").attrs, 1, 30000};
   join.host.gres = {{"gpu:a", 3, {0, 1, 2}}, {"gpu:b", 1, {3}}};

@@ -53,7 +53,7 @@ TEST_F(GpuUsageTest, ALateReportCountsForItsOwnAttempt) {
 }
 
 TEST_F(GpuUsageTest, OnlyAUsersKillEndsTheSeriesOfARunWithIdleGpus) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   QueueControl create{QueueAction::kCreate};
   create.queue.name = "gpu";
   create.queue.idle_gpu_warn_s = 30;
@@ -77,22 +77,14 @@ TEST_F(GpuUsageTest, OnlyAUsersKillEndsTheSeriesOfARunWithIdleGpus) {
   EXPECT_EQ(state.next_job(), first + 2);
 }
 
-TEST(GpuUsage, IsSkippedBeforeTheClusterIsUpgraded) {
-  GpuCluster c(kVersion04);
-  const JobId id = c.start_on_gpus();
-  c.notify("n2", {c.gpu_report("n2", id, 50)});
-  EXPECT_EQ(c.state.outbox_applied("n2"), 1U);
-  EXPECT_TRUE(c.job(id).attempts->gpu_usage.empty());
-}
-
-TEST_F(GpuUsageTest, OnlyJobsWithGpusOnSeveralHostsOfADomainGetAChannel) {
+TEST_F(GpuUsageTest, OnlyJobsWithGpusOnSeveralHostsGetAChannel) {
   for (const char* const name : {"n1", "n2"}) join_domain(name, "a", 2048);
   join_domain("n3", "b", 2048);
   join_domain("n4", "b", 0);  // its worker cannot create the device
   EXPECT_EQ(channel(start_on_gpus({"n1"})), 0U);
   EXPECT_EQ(channel(start(a_job(), {"n1", "n2"})), 0U);
-  EXPECT_EQ(channel(start_on_gpus({"n3", "n4"})), 0U);
-  const JobId id = start_on_gpus({"n1", "n2", "n3"});
+  EXPECT_EQ(channel(start_on_gpus({"n3", "n4"}), 1), 0U);
+  const JobId id = start_on_gpus({"n1", "n2", "n4"});
   EXPECT_NE(channel(id, 0), 0U);
   EXPECT_EQ(channel(id, 1), channel(id, 0));
   EXPECT_EQ(channel(id, 2), 0U);
@@ -103,7 +95,7 @@ TEST_F(GpuUsageTest, OnlyJobsWithGpusOnSeveralHostsOfADomainGetAChannel) {
 }
 
 TEST_F(GpuUsageTest, AJobsOnlyHostInADomainGetsAChannelFromVersion06) {
-  upgrade_to(kVersion06);
+  upgrade_to(since(kVersion06));
   for (const char* const name : {"n1", "n2"}) join_domain(name, "a", 2048);
   join_domain("n3", "b", 2048);
   EXPECT_EQ(channel(start_on_gpus({"n3"})), 0U);

@@ -112,29 +112,5 @@ TEST_F(Holds, OnlyAnAdministratorRequeuesWhatAnAdministratorKilled) {
   }
 }
 
-TEST_F(Holds, RecordsOfRelease04AreConverted) {
-  AttemptCluster old(4, kVersion04);
-  JobId step = 0;
-  const JobId waits = waiting_for_step(old, &step);
-  const JobId own = old.run(alice(), a_job()).job, held = old.run(alice(), a_job()).job;
-  const JobId suspended = old.start(a_job(), {"n2"}), held_later = old.start(a_job(), {"n2"});
-  const JobId dying = old.start(a_job(), {"n2"}), killed = old.run(alice(), a_job()).job;
-  old.order(alice(), JobAction::kHold, own);
-  old.control(root(), JobAction::kHold, {held, held_later});
-  old.order(root(), JobAction::kSuspend, suspended);
-  old.control(root(), JobAction::kKill, {dying, killed});
-  old.upgrade_to(kVersion05);
-  EXPECT_EQ(old.state.check_invariants(), std::vector<std::string>{});
-
-  old.end(step, JobState::kKilled);
-  EXPECT_EQ(old.shows(waits), "PENDING");
-  EXPECT_EQ(old.order(alice(), JobAction::kRelease, own), 0);
-  EXPECT_EQ(old.order(alice(), JobAction::kRelease, held), E_XCE_PERM);
-  EXPECT_EQ(old.order(alice(), JobAction::kRelease, held_later), E_XCE_PERM);
-  EXPECT_EQ(old.order(alice(), JobAction::kResume, suspended), E_XCE_PERM);
-  EXPECT_EQ(old.order(alice(), JobAction::kRequeue, dying), E_XCE_PERM);
-  EXPECT_EQ(old.order(alice(), JobAction::kRequeue, killed), E_XCE_PERM);
-}
-
 }  // namespace
 }  // namespace xce::state

@@ -2,8 +2,8 @@
 #include <memory>
 #include <string>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/tables/bounds.h"
+#include "controller/state/testing/attempts_testutil.h"
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
 #include "model/codes/steps.h"

@@ -27,7 +27,7 @@ class Parts : public testing::Test {
   }
   CodedText refusal(JobSpec spec) { return c.run(alice(), std::move(spec)).message; }
 
-  AttemptCluster c{0, kVersion06};
+  AttemptCluster c{0, since(kVersion06)};
 };
 
 TEST_F(Parts, EachHostMustCoverItsOwnPart) {
@@ -106,7 +106,7 @@ HostLists hosts_of_views(const Job& job) {
 
 TEST(LostParts, ARemovedHostStaysInItsPartOfAHeterogeneousJob) {
   for (const bool requeue : {false, true}) {
-    AttemptCluster c(3, kVersion06);
+    AttemptCluster c(3, since(kVersion06));
     JobSpec spec = Cluster::with([](JobOptions& options) { options.heterogeneous = true; },
                                  with_parts({{1, 1}, {1, 1}, {1, 1}}));
     spec.requeue = requeue;
@@ -127,7 +127,7 @@ TEST(LostParts, ARemovedHostStaysInItsPartOfAHeterogeneousJob) {
 TEST(LostParts, ANoKillJobListsItsRemainingHostsAndAtItsEndAllOfThem) {
   std::vector<std::string> losses = {"n2", "n3", "n5"};
   do {
-    AttemptCluster c(5, kVersion06);
+    AttemptCluster c(5, since(kVersion06));
     JobSpec spec = with_parts({{2, 1}, {3, 1}});
     Recovery recovery;
     recovery.no_kill = true;
@@ -145,7 +145,7 @@ TEST(LostParts, ANoKillJobListsItsRemainingHostsAndAtItsEndAllOfThem) {
 }
 
 TEST(LostParts, AJobThatItsHostGivesBackForgetsItsDroppedHosts) {
-  AttemptCluster c(3, kVersion06);
+  AttemptCluster c(3, since(kVersion06));
   Recovery recovery;
   recovery.no_kill = true;
   JobSpec spec = AttemptCluster::job_with(/*requeue=*/false, recovery);
@@ -322,20 +322,6 @@ TEST_F(PartQueues, ARequeueChecksTheGroupsOfEachQueue) {
   c.end(in_cpu, JobState::kKilled);
   EXPECT_EQ(c.shows(in_cpu), "PENDING");
   EXPECT_EQ(c.job(in_cpu).spec.options->queues, std::vector<std::string>{"cpu"});
-}
-
-// The scheduler has always added them up, so such a job could never start.
-TEST(SharedFit, GpusPerHostAndPerTaskAreAddedUpSince06) {
-  AttemptCluster c(0, kVersion05);
-  c.join_host("a", 8, 1000, 1, {{"gpu:t4", 2}});
-  JobSpec spec = Cluster::with([](JobOptions& options) {
-    options.task_gres = {{"gpu", 1}};
-    options.must_fit = true;
-  });
-  spec.gres = std::vector<Gres>{{"gpu", 2}};
-  EXPECT_EQ(c.run(alice(), spec).status, 0);
-  c.upgrade_to(kVersion06);
-  EXPECT_EQ(c.run(alice(), spec).status, E_XCE_INVALID);
 }
 
 }  // namespace

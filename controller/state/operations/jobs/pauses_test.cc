@@ -1,14 +1,17 @@
 // An administrator's suspension: the job's clock, and the CPUs that it lends.
 #include "model/types/pauses.h"
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/snapshot.h"
+#include "controller/state/testing/attempts_testutil.h"
 
 namespace xce::state {
 namespace {
 
 class Pauses : public testing::Test {
  protected:
+  explicit Pauses(Compatibility compatibility = tested_compatibility())
+      : c(4, since(kVersion05), compatibility) {}
+
   // A job with a limit of one minute and one CPU per host.
   JobId start(const std::vector<std::string>& hosts = {"n1"}, Recovery recovery = {}) {
     JobSpec spec = AttemptCluster::job_with(false, std::move(recovery));
@@ -33,6 +36,12 @@ class Pauses : public testing::Test {
   AttemptCluster c;
 };
 
+// With compatibility 0.4, a suspended job keeps its CPUs.
+class Loans : public Pauses {
+ protected:
+  Loans() : Pauses(Compatibility::k05) {}
+};
+
 TEST_F(Pauses, DoNotCountForTheJobOrItsSteps) {
   const JobId id = start(), step = c.start_step(id);
   c.pass(10'000);
@@ -55,7 +64,7 @@ TEST_F(Pauses, DoNotCountForTheJobOrItsSteps) {
   EXPECT_EQ(c.job(later).spec.time_limit_s, 80U);
 }
 
-TEST_F(Pauses, AreOnlyForAdministrators) {
+TEST_F(Loans, AreOnlyForAdministrators) {
   const JobId id = start();
   lend(id, alice());
   EXPECT_FALSE(is_paused(c.job(id)));
@@ -103,7 +112,7 @@ TEST_F(Pauses, EndWithTheAttempt) {
   EXPECT_EQ(used_cpus(), 1U);
 }
 
-TEST_F(Pauses, AResumedJobSharesItsCpuWithTheBorrower) {
+TEST_F(Loans, AResumedJobSharesItsCpuWithTheBorrower) {
   const std::vector<JobId> jobs = {start(), start(), start(), start()};
   lend(jobs[0]);
   const JobId borrower = start();
@@ -119,7 +128,7 @@ TEST_F(Pauses, AResumedJobSharesItsCpuWithTheBorrower) {
   EXPECT_TRUE(c.job(jobs[0]).attempts->lent_cpus.empty());
 }
 
-TEST_F(Pauses, OverlappingLoansEndWithTheLastBorrower) {
+TEST_F(Loans, OverlappingLoansEndWithTheLastBorrower) {
   const std::vector<JobId> jobs = {start(), start(), start(), start()};
   lend(jobs[0]);
   const JobId first_borrower = start();
@@ -132,7 +141,7 @@ TEST_F(Pauses, OverlappingLoansEndWithTheLastBorrower) {
   EXPECT_EQ(used_cpus(), 4U);
 }
 
-TEST_F(Pauses, OutlastTheLossOfAnotherHost) {
+TEST_F(Loans, OutlastTheLossOfAnotherHost) {
   Recovery no_kill;
   no_kill.no_kill = true;
   const JobId id = start({"n1", "n2", "n3"}, no_kill);
@@ -143,6 +152,15 @@ TEST_F(Pauses, OutlastTheLossOfAnotherHost) {
   EXPECT_TRUE(is_paused(c.job(id)));
   resume(id);
   EXPECT_EQ(used_cpus(), 1U);
+}
+
+TEST(LoansOf04, AreNotMade) {
+  AttemptCluster c(1, since(kVersion06), Compatibility::k04);
+  JobControl control{{c.start(a_job(), {"n1"})}, JobAction::kSuspend};
+  control.lend_cpus = true;
+  EXPECT_EQ(c.run(root(), control).status, 0);
+  EXPECT_TRUE(is_paused(c.job(control.ids[0])));
+  EXPECT_EQ(c.host("n1").used_cpus, 1U);
 }
 
 }  // namespace

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/snapshot.h"
+#include "controller/state/testing/attempts_testutil.h"
 #include "model/accounting/budget.h"
 
 namespace xce::state {
@@ -153,7 +153,7 @@ TEST_F(Racks, AnExclusiveJobKeepsOthersOutOfItsRacksUntilItEnds) {
 }
 
 TEST_F(Racks, AnExclusiveJobStopsPayingForEachHostThatItLoses) {
-  c.upgrade_to(kVersion06);
+  c.upgrade_to(since(kVersion06));
   options.exclusive_racks = true;
   Recovery recovery;
   recovery.no_kill = true;

@@ -3,8 +3,8 @@
 #include <random>
 #include <string>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/tables/bounds.h"
+#include "controller/state/testing/attempts_testutil.h"
 #include "model/accounting/quota.h"
 
 namespace xce::state {
@@ -14,6 +14,7 @@ struct Obstacle {
   std::string name;
   std::function<void(AttemptCluster&)> raise;
   bool stops_restarts = true;
+  Compatibility compatibility = tested_compatibility();
 };
 
 void limit_alice(AttemptCluster& c, QuotaField field, uint32_t limit) {
@@ -24,7 +25,8 @@ void limit_alice(AttemptCluster& c, QuotaField field, uint32_t limit) {
 
 std::vector<Obstacle> obstacles() {
   return {
-      {"ClosedQueue", [](AttemptCluster& c) { c.set_queue(QueueAction::kClose); }, false},
+      {"ClosedQueue", [](AttemptCluster& c) { c.set_queue(QueueAction::kClose); }, false,
+       Compatibility::k05},
       {"AllowedUsers",
        [](AttemptCluster& c) {
          Queue queue;
@@ -47,7 +49,8 @@ std::vector<Obstacle> obstacles() {
 }
 
 struct Lab : AttemptCluster {
-  Lab() {
+  explicit Lab(Compatibility compatibility = tested_compatibility())
+      : AttemptCluster(4, since(kVersion05), compatibility) {
     put_account("lab");
     put_account("lab", "alice");
   }
@@ -67,7 +70,7 @@ class Readmission : public testing::TestWithParam<Obstacle> {
     GetParam().raise(c);
     EXPECT_NE(c.run(alice(), Lab::hour_long()).status, 0);
   }
-  Lab c;
+  Lab c{GetParam().compatibility};
 };
 
 TEST_P(Readmission, RefusesRequeues) {
@@ -112,7 +115,7 @@ INSTANTIATE_TEST_SUITE_P(Obstacles, Readmission, testing::ValuesIn(obstacles()),
                          [](const auto& each) { return each.param.name; });
 
 TEST(Routes, TheOwnerReleasesAHeldRetryOnceItIsAdmittedAgain) {
-  Lab c;
+  Lab c(Compatibility::k05);
   const JobId id = c.start_one();
   c.set_queue(QueueAction::kClose);
   c.end(id, JobState::kFailed, 1);
@@ -149,7 +152,7 @@ TEST(Routes, OnlyARequeueOfAnEndedJobCountsAsANewJob) {
 }
 
 TEST(Routes, ALoweredQueueTimeLimitRefusesARequeueAndShortensARestart) {
-  Lab c;
+  Lab c(Compatibility::k05);
   const JobId ended = c.start_one(), lost = c.start_one();
   c.end(ended, JobState::kCompleted);
   Queue queue;
@@ -236,10 +239,10 @@ TEST(Routes, OnlyARequeueByHandChecksTheDependenciesAgain) {
   EXPECT_EQ(c.job(id).spec.dependencies.begin()->kind, DependencyKind::kSingleton);
 }
 
-TEST(PlaceInQueue, OnlySlurmJobsLoseItAtAPreemptionOrRequeue) {
-  for (const ClusterVersion version : {kVersion04, kVersion05}) {
+TEST(PlaceInQueue, OnlySlurmJobsLoseItAtAPreemptionButSince06AllAtARequeue) {
+  for (const ClusterVersion version : {kVersion04, since(kVersion05)}) {
     for (const bool slurm : {false, true}) {
-      const bool loses = slurm && version == kVersion05;
+      const bool loses = slurm && version >= kVersion05;
       AttemptCluster c(1, version);
       const JobId id = c.start(Cluster::with([&](JobOptions& o) { o.slurm = slurm; }), {"n1"});
       const JobId second = c.run(alice(), a_job()).job;
@@ -250,7 +253,7 @@ TEST(PlaceInQueue, OnlySlurmJobsLoseItAtAPreemptionOrRequeue) {
       c.end(id, JobState::kCompleted);
       const JobId third = c.run(alice(), a_job()).job;
       EXPECT_EQ(c.order(alice(), JobAction::kRequeue, id), 0);
-      EXPECT_EQ(c.job(id).attempts->behind_job, loses ? third : 0);
+      EXPECT_EQ(c.job(id).attempts->behind_job, loses || version >= kVersion06 ? third : 0);
     }
   }
 }
@@ -274,34 +277,20 @@ void limit_queue_to_a_minute(AttemptCluster& c) {
   c.change_queue(bit_of(QueueChange::max_time_s), queue);
 }
 
-TEST(AdminTimeLimit, IsAssumedForJobsThatExceedTheMaximumAtTheUpgrade) {
-  for (const uint32_t limit_s : {0U, 60U, 61U}) {
-    AttemptCluster c(1, kVersion04);
-    JobSpec spec = a_job();
-    spec.time_limit_s = limit_s;
-    const JobId id = c.run(alice(), spec).job;
-    limit_queue_to_a_minute(c);
-    c.upgrade_to(kVersion05);
-    EXPECT_EQ(c.job(id).attempts->admin_time_limit, limit_s != 60);
-    c.start_again(id, {"n1"});
-    EXPECT_EQ(c.job(id).spec.time_limit_s, limit_s);
-  }
-}
-
 TEST(QueueTime, AJobWithoutALimitStartsWithTheNewMaximum) {
-  for (const ClusterVersion version : {kVersion04, kVersion05}) {
+  for (const ClusterVersion version : {kVersion04, since(kVersion05)}) {
     AttemptCluster c(1, version);
     JobSpec spec = a_job();
     spec.time_limit_s = 0;
     const JobId id = c.run(alice(), spec).job;
     limit_queue_to_a_minute(c);
     c.start_again(id, {"n1"});
-    EXPECT_EQ(c.job(id).spec.time_limit_s, version == kVersion05 ? 60U : 0U);
+    EXPECT_EQ(c.job(id).spec.time_limit_s, version >= kVersion05 ? 60U : 0U);
   }
 }
 
 TEST(RaisedPriority, EndsWithAnOwnersRequeueAndWithTheRunOfASeries) {
-  for (const ClusterVersion version : {kVersion05, kVersion06}) {
+  for (const ClusterVersion version : {kVersion05, since(kVersion06)}) {
     AttemptCluster c(1, version);
     const JobSpec daily = Cluster::with([](JobOptions& o) { o.calendar = "@daily"; });
     const JobId ended = c.start(a_job(), {"n1"}), running = c.start(a_job(), {"n1"});
@@ -316,7 +305,7 @@ TEST(RaisedPriority, EndsWithAnOwnersRequeueAndWithTheRunOfASeries) {
     for (const JobId id : {ended, running}) EXPECT_EQ(c.order(alice(), JobAction::kRequeue, id), 0);
     EXPECT_EQ(c.job(of_alice + 1).spec.priority, 1000);
     for (const JobId id : {ended, running, of_alice + 2})
-      EXPECT_EQ(c.job(id).spec.priority, version == kVersion06 ? 0 : 1000) << id;
+      EXPECT_EQ(c.job(id).spec.priority, version >= kVersion06 ? 0 : 1000) << id;
   }
 }
 
@@ -336,13 +325,13 @@ TEST(OperatorsExceptions, DoNotCoverALargerRequest) {
   };
   JobSpec granted;
   granted.priority = granted.time_limit_s = 1000;
-  for (const ClusterVersion version : {kVersion05, kVersion06})
+  for (const ClusterVersion version : {kVersion05, since(kVersion06)})
     for (const JobChange field : {JobChange::cpus, JobChange::memory_mb, JobChange::gres,
                                   JobChange::max_nodes, JobChange::time_limit_s})
       for (const uint32_t size : {1, 2, 3}) {
         AttemptCluster c(1, version);
         limit_queue_to_a_minute(c);
-        const bool ends = version == kVersion06 && size == 3;
+        const bool ends = version >= kVersion06 && size == 3;
         const JobId first = c.run(alice(), sized(2)).job, longer = c.run(alice(), sized(2)).job;
         ASSERT_EQ(change_job(c, root(), first, JobChange::priority, granted).status, 0);
         ASSERT_EQ(change_job(c, root(), longer, JobChange::time_limit_s, granted).status, 0);
@@ -355,7 +344,7 @@ TEST(OperatorsExceptions, DoNotCoverALargerRequest) {
 }
 
 TEST(RequestLimits, ApplyToAChangeThatMakesARequestLarge) {
-  AttemptCluster c(1, kVersion06);
+  AttemptCluster c(1, since(kVersion06));
   const JobId awaited = c.run(alice(), a_job()).job, id = c.run(alice(), a_job()).job;
   LimitControl control;
   control.mask = kAllLimits;
@@ -404,7 +393,7 @@ TEST(LimitsQos, CountsEachJobOfAllItsQueuesOnce) {
   for (uint32_t seed = 0; seed < 40; ++seed) {
     std::mt19937 random(seed);
     const bool per_user = seed % 2 == 0;
-    SharedQos c(kVersion06, per_user ? &Qos::each_user : &Qos::all,
+    SharedQos c(since(kVersion06), per_user ? &Qos::each_user : &Qos::all,
                 seed % 4 < 2 ? &Quota::max_submitted : &Quota::max_pending, kLimit);
     uint32_t jobs[2] = {};
     for (int i = 0; i < 30; ++i) {
@@ -422,13 +411,13 @@ TEST(LimitsQos, CountsEachJobOfAllItsQueuesOnce) {
 }
 
 TEST(LimitsQos, AMoveBetweenItsQueuesAddsNoJob) {
-  for (const ClusterVersion version : {kVersion05, kVersion06}) {
+  for (const ClusterVersion version : {kVersion05, since(kVersion06)}) {
     SharedQos c(version, &Qos::each_user, &Quota::max_submitted, 1);
     JobControl move{{c.run(alice(), c.in({"a"})).job}, JobAction::kModify};
     move.modify_mask = bit_of(JobChange::queue);
     move.modify.queue = "b";
     EXPECT_EQ(c.run(alice(), move).message, "");
-    EXPECT_EQ(c.run(alice(), c.in({"a"})).status, version == kVersion06 ? E_XCE_BUSY : 0);
+    EXPECT_EQ(c.run(alice(), c.in({"a"})).status, version >= kVersion06 ? E_XCE_BUSY : 0);
   }
 }
 

@@ -57,7 +57,7 @@ class SeveralQueues : public testing::Test {
   }
   std::string queues(JobId id) const { return queues_text(c.job(id)); }
 
-  AttemptCluster c{4, kVersion06};
+  AttemptCluster c{4, since(kVersion06)};
   Queue brief, lengthy;
 };
 

@@ -8,7 +8,7 @@ namespace {
 class StepRoomTest : public testing::Test {
  protected:
   StepRoomTest() {
-    c_.upgrade();
+    c_.upgrade_to(since(kSlurmVersion));
     c_.join_scheduler("s", 1);
     for (const char* host : {"n1", "n2"}) c_.join_host(host, 4, 1000, 1, {{"gpu:h100", 2}});
     JobSpec spec;

@@ -16,7 +16,8 @@ JobSpec a_step(JobId job, std::vector<std::string> hosts = {},
 
 // Job 1 of alice runs on n1 and n2.
 struct TwoHosts : Cluster {
-  explicit TwoHosts(JobSpec spec = a_job()) {
+  explicit TwoHosts(JobSpec spec = a_job(), ClusterVersion version = since(kFirstVersion))
+      : Cluster(version) {
     join_scheduler("s", 1);
     join_host("n1", 4);
     join_host("n2", 4);
@@ -55,10 +56,7 @@ TEST(Steps, StartAtOnceWhereTheirJobRuns) {
 TEST(Steps, StartAlthoughTheQueueIsFullAndHaveTheirOwnLimit) {
   for (const char* const whose : {"alice", "*"}) {
     TwoHosts c;
-    Entry upgrade;
-    upgrade.time_ms = c.time_ms;
-    upgrade.version = kVersion05;
-    c.state.apply(++c.index, upgrade);
+    c.upgrade_to(since(kVersion05));
     LimitControl three_jobs;
     three_jobs.user = whose;
     three_jobs.mask = 1;
@@ -106,11 +104,9 @@ TEST(Steps, AWorkerMaySubmitOnlyAnSshStepOnItsOwnHost) {
     return Cluster::with([](JobOptions& options) { options.launch = Launch::kHold; },
                          a_step(1, std::move(hosts)));
   };
-  EXPECT_EQ(c.run(a_daemon(Role::kWorker, "n2"), ssh({"n2"})).status, E_XCE_PERM);  // as 0.3 would
-  Entry upgrade;
-  upgrade.time_ms = c.time_ms;
-  upgrade.version = kVersion04;
-  c.state.apply(++c.index, upgrade);
+  TwoHosts old(a_job(), kSlurmVersion);
+  EXPECT_EQ(old.run(a_daemon(Role::kWorker, "n2"), ssh({"n2"})).status, E_XCE_PERM);
+  c.upgrade_to(since(kVersion04));
   EXPECT_EQ(c.says(a_daemon(Role::kWorker, "n2"), ssh({"n2"})), "ok: job 2 STARTING @n2");
   EXPECT_EQ(c.job(2).spec.user, "alice");
   for (const JobSpec& spec : {ssh({"n1"}), ssh({"n2", "n1"}), ssh({}), a_step(1, {"n2"}), a_job()})
@@ -213,7 +209,10 @@ TEST(Steps, AreRefusedWithAReason) {
   EXPECT_EQ(c.says(alice(), a_step(1, {"*"})), "BUSY: ");
   EXPECT_EQ(c.message(), "host n2 of job 1 does not answer now: try again later");
   c.control(alice(), JobAction::kKill, {1});
-  EXPECT_EQ(c.says(alice(), a_step(1)), "INVALID: ");
+  // From 0.6, the job records that its stop has cost it a step.
+  EXPECT_EQ(c.says(alice(), a_step(1)),
+            c.state.version() >= kVersion06 ? "INVALID: job 1 RUNNING to-kill @n1 @n2"
+                                            : "INVALID: ");
   EXPECT_EQ(c.message(), "job 1 is being killed: commands can be started only within RUNNING jobs");
 }
 
@@ -257,8 +256,10 @@ TEST(Steps, FollowWhatIsDoneToTheirJob) {
             "ok: job 1 RUNNING to-suspend @n1 @n2, job 2 STARTING to-suspend @n1");
   EXPECT_EQ(c.control(alice(), JobAction::kResume, {1}),
             "ok: job 1 RUNNING @n1 @n2, job 2 STARTING @n1");
-  // A signal is for the job's own processes.
-  EXPECT_EQ(c.control(alice(), JobAction::kKill, {1}, 10), "ok: job 1 RUNNING to-kill @n1 @n2");
+  // A signal reaches the steps too. In 0.2, it was for the job's own processes, and ended them.
+  EXPECT_EQ(c.control(alice(), JobAction::kKill, {1}, 10),
+            c.state.version() >= kSlurmVersion ? "ok: job 1 RUNNING @n1 @n2, job 2 STARTING @n1"
+                                               : "ok: job 1 RUNNING to-kill @n1 @n2");
   EXPECT_EQ(c.control(alice(), JobAction::kKill, {1}),
             "ok: job 1 RUNNING to-kill @n1 @n2, job 2 STARTING to-kill @n1");
   EXPECT_EQ(c.job(2).kill_signal, 0u);
@@ -289,10 +290,7 @@ TEST(Steps, KeepTheirOwnShorterLimitWhenThatOfTheJobChanges) {
   JobSpec spec = a_job();
   spec.time_limit_s = 100;
   TwoHosts c(spec);
-  Entry upgrade;
-  upgrade.time_ms = c.time_ms;
-  upgrade.version = kVersion06;
-  c.state.apply(++c.index, upgrade);
+  c.upgrade_to(since(kVersion06));
   const auto add_step = [&c](uint32_t limit_s) {
     JobSpec asked = a_step(1, {"*"});
     Step step = *asked.step;
@@ -353,8 +351,11 @@ TEST(Steps, OfALostHostAreLostAndNotStartedAgain) {
   c.run(alice(), a_step(1, {"n2"}));
   EXPECT_TRUE(c.job(2).spec.requeue);  // it has a lease, as its job
   c.run(controller(), HostLost{"n2"});
+  // From 0.4, the loss of any host stops the attempt.
   EXPECT_EQ(c.says(controller(), HostControl{HostAction::kGiveUp, "n2", ""}),
-            "ok: host n2 GONE 1/4, job 2 LOST");
+            c.state.version() >= kVersion04
+                ? "ok: host n2 GONE 1/4, job 1 RUNNING to-kill @n1 @n2, job 2 LOST"
+                : "ok: host n2 GONE 1/4, job 2 LOST");
   EXPECT_EQ(c.job(1).state, JobState::kRunning);
 }
 
@@ -398,7 +399,7 @@ JobSpec tasks_of(JobId job, StepShare share, std::vector<uint32_t> tasks,
 
 TEST(StepsWithShares, WaitUntilOthersHaveGivenBackTheirProcessors) {
   TwoHosts c;  // with 2 processors on each host
-  c.upgrade();
+  c.upgrade_to(since(kSlurmVersion));
   EXPECT_EQ(c.says(alice(), tasks_of(1, StepShare::kExact, {1})), "ok: job 2 STARTING @n1");
   EXPECT_EQ(c.says(alice(), tasks_of(1, StepShare::kExact, {1})), "ok: job 3 STARTING @n1");
   EXPECT_EQ(c.says(alice(), tasks_of(1, StepShare::kWhole, {1})), "ok: job 4 PENDING");
@@ -417,7 +418,7 @@ TEST(StepsWithShares, WaitUntilOthersHaveGivenBackTheirProcessors) {
 
 TEST(StepsWithShares, StartOnAllTheirHostsTogether) {
   TwoHosts c;
-  c.upgrade();
+  c.upgrade_to(since(kSlurmVersion));
   c.run(alice(), tasks_of(1, StepShare::kExact, {2}, {"n2"}));
   EXPECT_EQ(c.says(alice(), tasks_of(1, StepShare::kExact, {2, 1}, {"n2", "n1"})),
             "ok: job 3 PENDING, job 4 PENDING");
@@ -432,7 +433,7 @@ TEST(StepsWithShares, StartOnAllTheirHostsTogether) {
 
 TEST(StepsWithShares, AreRefusedWhenTheirJobCouldNeverHoldThem) {
   TwoHosts c;
-  c.upgrade();
+  c.upgrade_to(since(kSlurmVersion));
   EXPECT_EQ(c.says(alice(), tasks_of(1, StepShare::kExact, {3})), "INVALID: ");
   EXPECT_EQ(c.applied.results[0].why, Why::kBadResources);
   EXPECT_EQ(c.says(alice(), tasks_of(1, StepShare::kNone, {1, 1})), "INVALID: ");
@@ -441,7 +442,7 @@ TEST(StepsWithShares, AreRefusedWhenTheirJobCouldNeverHoldThem) {
 
 TEST(StepsWithShares, WaitForTheirHostToComeBack) {
   TwoHosts c;
-  c.upgrade();
+  c.upgrade_to(since(kSlurmVersion));
   c.run(alice(), tasks_of(1, StepShare::kWhole, {1}, {"n2"}));
   c.run(alice(), tasks_of(1, StepShare::kWhole, {1}, {"n2"}));
   c.run(controller(), HostLost{"n2"});
@@ -454,7 +455,7 @@ TEST(StepsWithShares, WaitForTheirHostToComeBack) {
 
 TEST(StepsWithShares, ThatWaitNeitherAreHeldNorScheduledAndEndWithTheirJob) {
   TwoHosts c;
-  c.upgrade();
+  c.upgrade_to(since(kSlurmVersion));
   c.run(alice(), tasks_of(1, StepShare::kWhole, {1}));
   c.run(alice(), tasks_of(1, StepShare::kWhole, {1}));
   EXPECT_EQ(c.control(alice(), JobAction::kHold, {3}), "INVALID: ");

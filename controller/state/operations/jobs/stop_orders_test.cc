@@ -115,7 +115,7 @@ class LostSteps : public testing::TestWithParam<std::string> {
     return GetParam() == "prolog" ? JobState::kHeld : JobState::kPending;
   }
 
-  AttemptCluster c{4, kVersion06};
+  AttemptCluster c{4, since(kVersion06)};
   JobId id = 0;
 };
 
@@ -228,10 +228,10 @@ JobState state_after_signal(AttemptCluster& c, JobId step, uint8_t signal) {
 }
 
 TEST(StoppedSteps, AreKilledWhetherTheyEndBeforeOrAfterTheScript) {
-  for (const ClusterVersion version : {kVersion04, kVersion05}) {
+  for (const ClusterVersion version : {kVersion04, since(kVersion05)}) {
     for (const JobAction action : {JobAction::kRequeue, JobAction::kKill}) {
       AttemptCluster c(2, version);
-      const JobState expected = version == kVersion05 ? JobState::kKilled : JobState::kFailed;
+      const JobState expected = version >= kVersion05 ? JobState::kKilled : JobState::kFailed;
       const JobId id = c.start(a_job()), step = c.start_step(id);
       c.order(alice(), action, id);
       EXPECT_EQ(state_after_signal(c, step, 15), expected);

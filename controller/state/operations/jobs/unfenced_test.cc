@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/snapshot.h"
+#include "controller/state/testing/attempts_testutil.h"
 
 namespace xce::state {
 namespace {
@@ -125,7 +125,7 @@ TEST_F(Unfenced, ASingletonWaitsUntilItsOwnerAcceptsTheRisk) {
 
 TEST(Singleton, WaitsForTheStepsOfAnEndedNamesake) {
   for (const bool from_snapshot : {false, true}) {
-    AttemptCluster c{4, kVersion06};
+    AttemptCluster c{4, since(kVersion06)};
     const JobId first = c.start(AttemptCluster::job_with(false));
     const JobId step = c.start_step(first);
     c.end(step, JobState::kCompleted);
@@ -150,7 +150,7 @@ TEST(Singleton, WaitsForTheStepsOfAnEndedNamesake) {
 }
 
 TEST(Singleton, WaitsForTheStepsOfALaterNamesakeThatWasRequeued) {
-  AttemptCluster c{4, kVersion06};
+  AttemptCluster c{4, since(kVersion06)};
   JobSpec spec = a_job();
   spec.dependencies = {{DependencyKind::kSingleton}};
   const JobId first = c.start(spec, {"n3"});

@@ -1,9 +1,9 @@
 // The time for which an attempt is charged.
 #include <cstdint>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/salvage.h"
 #include "controller/state/snapshot.h"
+#include "controller/state/testing/attempts_testutil.h"
 #include "model/accounting/budget.h"
 
 namespace xce::state {
@@ -26,6 +26,10 @@ class ChargedTime : public testing::Test {
     return id;
   }
   void report_start(JobId id) { c.notify("n1", {c.report("n1", NotifyKind::kStart, id)}); }
+  // From 0.6, a killed step counts only with the run time that its host measured.
+  void kill_step(JobId step, uint64_t wall_ms) {
+    c.end(step, JobState::kKilled, 0, {0, 0, c.state.version() >= kVersion06 ? wall_ms : 0});
+  }
   uint64_t used_s() const {
     return used_seconds(used_of(c.state.policies().at("account lab")), "cpu");
   }
@@ -52,7 +56,7 @@ TEST_F(ChargedTime, StepsThatUseTheGracePeriodAreCharged) {
   c.pass(2000);
   c.end(id, JobState::kTimeout);
   c.pass(100'000);
-  c.end(step, JobState::kKilled);
+  kill_step(step, 102'000);
   EXPECT_EQ(used_s(), 102u);
 }
 
@@ -63,16 +67,28 @@ TEST_F(ChargedTime, AStepThatOutlivesTheGracePeriodIsCharged) {
   const JobId step = c.start_step(id);
   c.end(id, JobState::kTimeout);
   c.pass(11'000);
-  c.end(step, JobState::kKilled);
+  kill_step(step, 11'000);
   EXPECT_EQ(used_s(), 20u);
 }
 
-TEST_F(ChargedTime, ALateReportCostsAtMostTheTimeLimitAndTheGracePeriod) {
+TEST_F(ChargedTime, ALateReportCostsOnlyTheMeasuredRunTime) {
+  c.upgrade_to(since(kVersion06));
   const JobId id = place(10, 20);
   report_start(id);
-  const Report finish = c.report("n1", NotifyKind::kFinish, id);
+  c.pass(4000);
+  Report finish = c.report("n1", NotifyKind::kFinish, id);
+  finish.usage.wall_ms = 4000;
   c.pass(200'000);
   c.notify("n1", {finish});
+  EXPECT_EQ(used_s(), 4u);
+  EXPECT_EQ(used_seconds(row().used, "cpu"), 4u);
+}
+
+TEST_F(ChargedTime, ALostAttemptCostsAtMostTheTimeLimitAndTheGracePeriod) {
+  const JobId id = place(10, 20);
+  report_start(id);
+  c.pass(200'000);
+  c.end(id, JobState::kLost);
   EXPECT_EQ(used_s(), 30u);
   EXPECT_EQ(used_seconds(row().used, "cpu"), 30u);
 }
@@ -172,20 +188,6 @@ TEST_F(ChargedTime, AClockThatGoesBackMakesNoNegativeCharge) {
   c.pass(900'000);
   EXPECT_EQ(used_s(), 0u);
   EXPECT_TRUE(row().used.empty());
-}
-
-TEST_F(ChargedTime, AnAttemptThatRunsDuringTheUpgradeIsChargedWhole) {
-  EXPECT_EQ(c.state.ledger().head().began_ms, 0);
-  AttemptCluster old(1, kVersion04);
-  const JobId early = old.start(a_job(), {"n1"}), id = old.start(a_job(), {"n1"});
-  old.pass(20'000);
-  old.end(early, JobState::kCompleted);
-  EXPECT_TRUE(old.state.ledger().lines().empty());
-  old.upgrade_to(kVersion05);
-  EXPECT_EQ(old.state.ledger().head().began_ms, old.time_ms);
-  old.pass(5000);
-  old.end(id, JobState::kCompleted);
-  EXPECT_EQ(used_seconds(row_at(old.state, old.time_ms + 9000).used, "cpu"), 25u);
 }
 
 TEST_F(ChargedTime, ASalvagedStateChargesTheJobsThatItStillHas) {

@@ -12,12 +12,7 @@ namespace {
 
 class ConfigChangeTest : public testing::Test, public Cluster {
  protected:
-  ConfigChangeTest() {
-    Entry entry;
-    entry.time_ms = time_ms;
-    entry.version = own_version();
-    state.apply(++index, entry);
-  }
+  ConfigChangeTest() : Cluster(since(kVersion06)) {}
 
   // Leaves out the limits that all users share.
   ConfigPage read(int* pages = nullptr) const {

@@ -53,28 +53,6 @@ TEST_F(Footprints, AFractionOfAGpuCostsThatFraction) {
   EXPECT_EQ(in_ledger_s("billing"), 50U);
 }
 
-TEST(StoredLimits, KeepTheirWayOfCountingUntilTheyChange) {
-  AttemptCluster c(1, kVersion05);
-  Quota quota;
-  quota.max_gpus = quota.max_hosts = 4;
-  c.put_account("lab", "", quota);
-  c.upgrade_to(kVersion06);
-  const auto stored = [&] { return c.state.policies().at("account lab").association.quota; };
-  const auto put = [&] {
-    Policy policy = c.state.policies().at("account lab");
-    policy.association.quota = quota;
-    ASSERT_EQ(c.run(root(), PolicyControl{false, policy, true, false, true}).status, 0);
-  };
-  quota.max_hosts = 5;
-  put();
-  EXPECT_FALSE(is_exact(stored(), &Quota::max_gpus));
-  EXPECT_TRUE(is_exact(stored(), &Quota::max_hosts));
-  quota.max_gpus = 5;
-  put();
-  EXPECT_TRUE(is_exact(stored(), &Quota::max_gpus));
-  EXPECT_TRUE(is_exact(stored(), &Quota::max_hosts));
-}
-
 TEST(StoredLimits, SurviveAChangeByAClientThatDoesNotKnowThem) {
   BilledCluster c;
   PolicyControl control{false, c.state.policies().at("account lab"), true, false, true};

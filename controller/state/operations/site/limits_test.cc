@@ -42,7 +42,8 @@ JobSpec a_large_job(size_t bytes) {
 }
 
 TEST(LimitsTest, ANewClusterHasSomeWithoutBeingTold) {
-  State state;
+  const Cluster c;
+  const State& state = c.state;
   EXPECT_GT(state.limits().of("alice").jobs, 0u);
   EXPECT_GT(state.limits().of("alice").bytes, 0u);
   EXPECT_GT(state.limits().of("alice").sessions, 0u);

@@ -5,7 +5,7 @@ namespace xce::state {
 namespace {
 
 struct Site : Cluster {
-  Site() { upgrade(); }
+  Site() : Cluster(since(kSlurmVersion)) {}
   std::string account(const std::string& name, const std::string& user = "",
                       const std::string& parent = "", Quota quota = {},
                       std::vector<std::string> qos = {}) {

@@ -7,9 +7,9 @@
 #include <random>
 #include <string>
 
-#include "controller/state/testing/pools_testutil.h"
 #include "controller/state/restore.h"
 #include "controller/state/snapshot.h"
+#include "controller/state/testing/pools_testutil.h"
 #include "model/accounting/budget.h"
 
 namespace xce::state {
@@ -20,7 +20,7 @@ constexpr uint64_t kCostPerS = 1000;  // of PoolCluster::defined()
 
 class PoolSpendingTest : public ::testing::Test, protected PoolCluster {
  protected:
-  PoolSpendingTest() : PoolCluster(kVersion06) {}
+  PoolSpendingTest() : PoolCluster(since(kVersion06)) {}
 
   void pass_s(int seconds) {
     for (int i = 0; i < seconds; ++i) {
@@ -247,14 +247,6 @@ TEST(PoolAllowanceTest, ANewDayRenewsTheDailyLimitButNotTheMonthlyOne) {
   pool.monthly_limit_micros = pool.daily_limit_micros;
   EXPECT_EQ(allowance_to_run(pool, last_ms, 600).hosts, 0U);
   EXPECT_EQ(allowance_to_run(pool, last_ms, 600).renewal_ms, 31 * kOneDayMs);
-}
-
-TEST(PoolUpgradeTest, HostsOfAnEarlierReleaseGetTheirMeters) {
-  PoolCluster cluster(kVersion05);
-  cluster.bring_up("p-1");
-  EXPECT_EQ(cluster.state.ledger().meters().size(), 0U);
-  cluster.upgrade_to(kVersion06);
-  EXPECT_EQ(cluster.state.ledger().meters().size(), 1U);
 }
 
 }  // namespace

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/testing/pools_testutil.h"
 #include "controller/state/snapshot.h"
+#include "controller/state/testing/pools_testutil.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/pool_spending.h"
 
@@ -20,7 +20,7 @@ using Action = InstanceAction;
 
 class PoolsTest : public ::testing::Test, protected PoolCluster {
  protected:
-  explicit PoolsTest(ClusterVersion version = kVersion05) : PoolCluster(version) {}
+  explicit PoolsTest(ClusterVersion version = since(kVersion05)) : PoolCluster(version) {}
 
   static JobSpec warned_job(SignalTo to = SignalTo::kAll) {
     JobSpec spec = with([to](JobOptions& options) { options.warn_to = to; }, job_with(true));
@@ -33,7 +33,7 @@ class PoolsTest : public ::testing::Test, protected PoolCluster {
 
 class PoolProgressTest : public PoolsTest {
  protected:
-  PoolProgressTest() : PoolsTest(kVersion06) {}
+  PoolProgressTest() : PoolsTest(since(kVersion06)) {}
 };
 
 TEST_F(PoolProgressTest, BacksOffIfAHostIsStoppedBeforeItHasJoined) {
@@ -66,12 +66,6 @@ TEST_F(PoolProgressTest, RefusesAStartDuringABackOffButRecordsAStray) {
   stray.action = Action::kStray;
   EXPECT_EQ(send(stray), "ok");
   time_ms = pool().status.retry_ms;
-  EXPECT_EQ(send(intent("p-1")), "ok");
-}
-
-TEST_F(PoolsTest, AcceptsAStartDuringABackOffUnderTheRulesOf05) {
-  ASSERT_EQ(send(intent("p-1")), "ok");
-  ASSERT_EQ(step(Action::kFailed, "p-1"), "ok");
   EXPECT_EQ(send(intent("p-1")), "ok");
 }
 

@@ -28,7 +28,8 @@ ReservationControl removal(const std::string& name) {
 
 class Reservations : public testing::Test {
  protected:
-  Reservations() {
+  explicit Reservations(Compatibility compatibility = tested_compatibility())
+      : c(since(kFirstVersion), compatibility) {
     c.time_ms = 1'000'000;
     c.join_scheduler("s", 1);
     c.join_host("n1", 4);
@@ -43,7 +44,6 @@ class Reservations : public testing::Test {
   static JobSpec job_in(const std::string& name) {
     return Cluster::with([&name](JobOptions& options) { options.reservation = name; });
   }
-  void upgrade_to_0_5() { c.state.apply(++c.index, Entry{kVersion05, c.time_ms, {}}); }
   int set_end(int64_t end_ms) {
     ReservationControl control = make("r", {}, 0, end_ms, {});
     control.action = ReservationAction::kUpdate;
@@ -142,8 +142,14 @@ TEST_F(Reservations, AreForQueuesToo) {
   EXPECT_EQ(c.dispatch(c.plan(in_lab, {"n1"})), "ok: host n1 UP 1/4, job 1 STARTING @n1");
 }
 
-TEST_F(Reservations, TimeOutTheirJobsAtTheUpdatedEndAndHoldThoseThatWait) {
-  upgrade_to_0_5();
+// With compatibility 0.4, a job outlasts its reservation.
+class BindingReservations : public Reservations {
+ protected:
+  BindingReservations() : Reservations(Compatibility::k05) {}
+};
+
+TEST_F(BindingReservations, TimeOutTheirJobsAtTheUpdatedEndAndHoldThoseThatWait) {
+  c.upgrade_to(since(kVersion05));
   c.run(root(), make("r", {"n1"}, 0, 1'100'000, {"alice"}));
   JobSpec spec = job_in("r");
   spec.requeue = true;
@@ -163,8 +169,8 @@ TEST_F(Reservations, TimeOutTheirJobsAtTheUpdatedEndAndHoldThoseThatWait) {
   EXPECT_TRUE(starts(waiting, "n2"));
 }
 
-TEST_F(Reservations, RepeatAndKeepLongJobsOutOfTheNextOccurrence) {
-  upgrade_to_0_5();
+TEST_F(BindingReservations, RepeatAndKeepLongJobsOutOfTheNextOccurrence) {
+  c.upgrade_to(since(kVersion05));
   ReservationControl hourly = make("r", {"n1"}, 0, 1'100'000, {"alice"});
   hourly.reservation.repeat = Repetition::kHourly;
   ASSERT_EQ(c.run(root(), hourly).status, 0);
@@ -183,7 +189,7 @@ TEST_F(Reservations, RepeatAndKeepLongJobsOutOfTheNextOccurrence) {
 }
 
 TEST_F(Reservations, MaintenanceOverridesOthersAndCoversNewHosts) {
-  upgrade_to_0_5();
+  c.upgrade_to(since(kVersion05));
   c.run(root(), make("r", {"n1"}, 0, 2'000'000, {"alice"}));
   ReservationControl outage = make("m", {}, 0, 2'000'000, {"bob"});
   outage.reservation.all_hosts = true;

@@ -2,8 +2,8 @@
 #include <string>
 #include <vector>
 
-#include "controller/state/testing/state_testutil.h"
 #include "controller/state/tables/sessions.h"
+#include "controller/state/testing/state_testutil.h"
 #include "model/codes/oversized.h"
 #include "model/codes/site.h"
 
@@ -26,8 +26,7 @@ Result remove_queue(Cluster& c, const std::string& name) {
 }
 
 TEST(SiteCodes, ARefusalNamesTheMissingRecord) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   const Result queue = remove_queue(c, "gpu");
   EXPECT_EQ(queue.status, E_XCE_NOENT);
   EXPECT_EQ(queue.message, code::kQueueNotFound("gpu"));
@@ -41,8 +40,7 @@ TEST(SiteCodes, ARefusalNamesTheMissingRecord) {
 }
 
 TEST(SiteCodes, AQuotaNamesItsAccountAndUser) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   Quota quota;
   quota.max_pending = 1;
   ASSERT_EQ(put_association(c, "").status, 0);
@@ -60,11 +58,7 @@ TEST(SiteCodes, AQuotaNamesItsAccountAndUser) {
 }
 
 TEST(SiteCodes, AnArrayThatCanNeverFitIsNotToldToWait) {
-  Cluster c;
-  Entry upgrade;
-  upgrade.time_ms = c.time_ms;
-  upgrade.version = kVersion06;
-  c.state.apply(++c.index, upgrade);
+  Cluster c(since(kVersion06));
   Quota quota;
   quota.max_submitted = 3;
   ASSERT_EQ(put_association(c, "").status, 0);
@@ -88,8 +82,7 @@ TEST(SiteCodes, AShortenedMessageKeepsItsCode) {
 }
 
 TEST(SiteCodes, AFilterMessageHasItsOwnCode) {
-  Cluster c;
-  c.upgrade();
+  Cluster c(since(kSlurmVersion));
   c.join_host("n1", 4);
   Command command;
   command.who = alice();
