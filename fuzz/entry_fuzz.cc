@@ -11,10 +11,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   } catch (const xce::wire::CodecError&) {
     return 0;
   }
-  const auto state = xce::fuzz::small_state();
-  const auto applied = state->apply(state->applied() + 1, entry);
-  xce::fuzz::require(applied.results.size() == entry.commands.size(), "one result a command");
-  // A controller stops at a newer version, and saves nothing any more.
-  if (state->version() <= xce::own_version()) xce::fuzz::check_state(*state);
+  for (const xce::ClusterVersion version : xce::fuzz::versions()) {
+    const auto state = xce::fuzz::small_state(version);
+    const auto applied = state->apply(state->applied() + 1, entry);
+    xce::fuzz::require(applied.results.size() == entry.commands.size(), "one result a command");
+    // A controller stops at a newer version, and saves nothing any more.
+    if (state->version() <= xce::own_version()) xce::fuzz::check_state(*state);
+  }
   return 0;
 }

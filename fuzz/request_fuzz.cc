@@ -36,13 +36,15 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   } catch (const xce::wire::CodecError& error) {
     require(false, std::string("what was proposed can be applied: ") + error.what());
   }
-  const auto state = xce::fuzz::small_state();
-  const auto applied = state->apply(state->applied() + 1, read);
-  require(applied.results.size() == 1, "one result a command");
-  xce::fuzz::check_state(*state);
-  // The same on every controller.
-  const auto other = xce::fuzz::small_state();
-  other->apply(other->applied() + 1, read);
-  require(other->fingerprint() == state->fingerprint(), "the same log gives the same state");
+  for (const xce::ClusterVersion version : xce::fuzz::versions()) {
+    const auto state = xce::fuzz::small_state(version);
+    const auto applied = state->apply(state->applied() + 1, read);
+    require(applied.results.size() == 1, "one result a command");
+    xce::fuzz::check_state(*state);
+    // The same on every controller.
+    const auto other = xce::fuzz::small_state(version);
+    other->apply(other->applied() + 1, read);
+    require(other->fingerprint() == state->fingerprint(), "the same log gives the same state");
+  }
   return 0;
 }

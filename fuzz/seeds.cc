@@ -1,5 +1,6 @@
 // Writes inputs that are right, one of each kind, as a beginning for the fuzz targets of binary
 // formats: seeds DIRECTORY makes DIRECTORY/TARGET/seed-*. Run it anew when a format grows.
+#include <capnp/dynamic.h>
 #include <capnp/message.h>
 
 #include <filesystem>
@@ -36,6 +37,48 @@ void fill_spec(wire::JobSpec::Builder spec) {
   spec.initArray(2).set(1, 1);
   spec.initDependencies(1)[0].setJobId(1);
   spec.setSubmitKey("k");
+}
+
+// The operations on the site's configuration and records.
+xce::Op site_op(unsigned which) {
+  xce::Policy account;
+  account.association.account = "lab";
+  account.association.quota.max_running = 1;
+  switch (which) {
+    case wire::Op::RESERVATION_CTRL:
+      return xce::ReservationControl{xce::ReservationAction::kCreate,
+                                     {"r", {"h1"}, 0, 0, 1700000100000, {"ann"}}};
+    case wire::Op::LIMIT_CTRL: return xce::LimitControl{"ann", {5}, 1};
+    case wire::Op::POLICY_CTRL: return xce::PolicyControl{false, account, true};
+    case wire::Op::CONFIG_CHANGE: {
+      xce::ConfigChange change;
+      change.put.queues.emplace_back().name = "q";
+      change.put.qos.emplace_back().name = "high";
+      change.put.associations = {account.association};
+      change.put.pools = {xce::Pool{"p", "scripts", {}, "n1", /*cpus=*/1}};
+      change.put.pools[0].max_hosts = 1;
+      change.put.compatibility = xce::Compatibility::k05;
+      return change;
+    }
+    case wire::Op::POOL_CTRL: return xce::PoolControl{0, {{xce::InstanceAction::kNotice, "h1"}}};
+    case wire::Op::LEDGER_CTRL: {
+      xce::LedgerCorrection correction;
+      correction.user = "ann";
+      correction.queue = "default";
+      correction.changes = {{"cpu", 60}};
+      correction.reason = "r";
+      return correction;
+    }
+    case wire::Op::TOKEN_CTRL: {
+      xce::ApiToken token;
+      token.id = "a1";
+      token.user = "ann";
+      token.issued_ms = 1700000000000;
+      token.expires_ms = 1700000100000;
+      return xce::TokenControl{xce::TokenAction::kIssue, token};
+    }
+    default: return std::monostate{};
+  }
 }
 
 void fill_op(wire::Op::Builder op, unsigned which) {
@@ -112,7 +155,13 @@ void fill_op(wire::Op::Builder op, unsigned which) {
       estimates.initItems(2)[0].setJobId(1);
       break;
     }
-    default: break;  // nothing goes with it
+    default:
+      if (const xce::Op site = site_op(which); site.index() != 0) {
+        wire::write_op(site, op);
+      } else {
+        capnp::DynamicStruct::Builder any = op;
+        any.clear(any.getSchema().getUnionFields()[which]);  // selects it, with nothing in it
+      }
   }
 }
 
@@ -127,12 +176,15 @@ char role_of(unsigned which) {
     case wire::Op::SET_PEND_REASON: return static_cast<char>(xce::Role::kScheduler);
     case wire::Op::TICK:
     case wire::Op::HOST_LOST: return static_cast<char>(xce::Role::kController);
-    default: return static_cast<char>(xce::Role::kUser);
+    default:
+      return static_cast<char>(site_op(which).index() == 0 ? xce::Role::kUser
+                                                           : xce::Role::kController);
   }
 }
 
 void requests() {
-  for (unsigned which = 1; which <= wire::Op::ESTIMATES; ++which) {
+  const unsigned operations = capnp::Schema::from<wire::Op>().getUnionFields().size();
+  for (unsigned which = 1; which < operations; ++which) {
     capnp::MallocMessageBuilder message;
     auto request = message.initRoot<wire::Request>();
     request.setSeq(1);
@@ -270,7 +322,7 @@ void logs() {
 }
 
 void snapshots() {
-  const auto state = xce::fuzz::small_state();
+  const auto state = xce::fuzz::small_state(xce::own_version());
   std::string bytes;
   xce::service::save_state(*state, [&](std::string_view more) {
     bytes.append(more);

@@ -2,8 +2,10 @@
 #ifndef XCE_FUZZ_STATE_CHECK_H_
 #define XCE_FUZZ_STATE_CHECK_H_
 
+#include <array>
 #include <memory>
 
+#include "common/base/version.h"
 #include "controller/state/state.h"
 #include "model/types/command.h"
 
@@ -11,8 +13,12 @@ namespace xce::fuzz {
 
 Identity identity(Role role);
 
+// The versions at which an input is applied. The first version is that of a new cluster's first
+// entry, and an entry can raise it to any other.
+inline std::array<ClusterVersion, 2> versions() { return {own_version(), kFirstVersion}; }
+
 // A state with a queue, a host with a running job, a pending array and a scheduler.
-std::unique_ptr<state::State> small_state();
+std::unique_ptr<state::State> small_state(ClusterVersion version);
 
 // Its invariants hold, and a snapshot of it is equal to it.
 void check_state(const state::State& state);
