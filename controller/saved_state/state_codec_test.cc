@@ -63,7 +63,7 @@ TEST(SavedLedger, KeepsEveryField) {
   ledger.waive_until(7, 1500);
   ledger.reset("lab", "", 2000);
   state::SavedTotals totals;
-  totals.version = state::kVersion05;
+  totals.version = own_version();
   totals.ledger = {99, {{5, 4, 3, 2, 1}}, {"a", "b", "c"}, 6};
   totals.ledger.clock_offset_ms = -5000;
   totals.ledger.corrections = {{"lab", "ann", "gpu", "q", 1, 2, {{"cpu", -3}}, "r", "k", 4, "a", 5}};
@@ -76,12 +76,14 @@ TEST(SavedLedger, KeepsEveryField) {
   EXPECT_EQ(loaded(saved(*state)).value()->fingerprint(), state->fingerprint());
 }
 
-class RoundTrip : public testing::TestWithParam<uint32_t> {};
+class RoundTrip : public testing::TestWithParam<std::tuple<ClusterVersion, uint32_t>> {};
 
 TEST_P(RoundTrip, AReplicaThatIsLoadedGoesOnAsTheOneThatWasSaved) {
-  state::Chaos chaos(GetParam());
+  const auto [version, seed] = GetParam();
+  state::Chaos chaos(seed);
   State first, second;
-  Index index = 0;
+  Index index = 1;
+  for (State* const each : {&first, &second}) each->apply(index, Entry{version});
   for (int round = 1; round <= 1500; ++round) {
     Entry entry;
     entry.time_ms = 1000000 + 900 * round;
@@ -109,7 +111,12 @@ TEST_P(RoundTrip, AReplicaThatIsLoadedGoesOnAsTheOneThatWasSaved) {
   EXPECT_EQ(first.fingerprint(), second.fingerprint());
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, RoundTrip, testing::Range(1u, 9u));
+INSTANTIATE_TEST_SUITE_P(Seeds, RoundTrip,
+                         testing::Combine(testing::Values(kFirstVersion, own_version()),
+                                          testing::Values(1u)));
+INSTANTIATE_TEST_SUITE_P(MoreSeeds, RoundTrip,
+                         testing::Combine(testing::Values(kFirstVersion, own_version()),
+                                          testing::Range(2u, 9u)));
 
 TEST(StateCodec, AnEmptyStateComesBack) {
   State state;
@@ -119,7 +126,7 @@ TEST(StateCodec, AnEmptyStateComesBack) {
 }
 
 TEST(StateCodec, TheWorkerOfARemovedHostStillRejoinsDrained) {
-  state::AttemptCluster cluster(1, state::kVersion06);
+  state::AttemptCluster cluster(1, own_version());
   ASSERT_EQ(cluster.run(state::root(), HostControl{HostAction::kRemove, "n1", ""}).status, 0);
   auto copy = loaded(saved(cluster.state));
   ASSERT_TRUE(copy.ok()) << copy.status();
@@ -198,7 +205,8 @@ TEST(StateCodec, AReleaseOlderThanTheClustersVersionRefusesIt) {
 }
 
 TEST(StateCodec, AResentWriteGetsItsFirstResultAfterwards) {
-  State state;
+  state::Cluster cluster;
+  State& state = cluster.state;
   Entry entry;
   entry.commands.resize(1);
   entry.commands[0].client = {1, 2};
@@ -206,14 +214,14 @@ TEST(StateCodec, AResentWriteGetsItsFirstResultAfterwards) {
   entry.commands[0].who = state::alice();
   entry.commands[0].op = state::a_job();
   entry.commands[0].op_hash = 99;
-  const Result before = state.apply(1, entry).results[0];
+  const Result before = state.apply(2, entry).results[0];
   auto copy = loaded(saved(state));
   ASSERT_TRUE(copy.ok()) << copy.status();
-  const Applied again = (*copy)->apply(2, entry);
+  const Applied again = (*copy)->apply(3, entry);
   EXPECT_EQ(again.results[0].job, before.job);
   EXPECT_TRUE(again.events.empty());
   entry.commands[0].op_hash = 98;  // the id was another request's
-  EXPECT_EQ((*copy)->apply(3, entry).results[0].status, E_XCE_INVALID);
+  EXPECT_EQ((*copy)->apply(4, entry).results[0].status, E_XCE_INVALID);
 }
 
 TEST(StateCodec, WhatIsCutShortOrChangedIsRefused) {

@@ -51,8 +51,7 @@ void expect_round_trip(const State& saved) {
 // Job 1 of alice runs on the hosts n0, n1 and so on, with two CPUs on each.
 class WideJob : public Cluster {
  public:
-  explicit WideJob(uint32_t count, ClusterVersion version = kVersion05) {
-    raise_to(version);
+  explicit WideJob(uint32_t count, ClusterVersion version = since(kVersion05)) : Cluster(version) {
     join_scheduler("s", 1);
     for (uint32_t i = 0; i < count; ++i) join_host(hosts.emplace_back("n" + std::to_string(i)), 2);
     JobSpec spec = a_job();
@@ -60,12 +59,6 @@ class WideJob : public Cluster {
     run(alice(), std::move(spec));
     dispatch(plan(1, hosts, 2));
     notify("n0", {report("n0", NotifyKind::kStart, 1)});
-  }
-  void raise_to(ClusterVersion version) {
-    Entry entry;
-    entry.time_ms = time_ms;
-    entry.version = version;
-    state.apply(++index, entry);
   }
   JobId add_step(std::vector<std::string> where, StepShare share = StepShare::kNone,
                  bool movable = false) {
@@ -164,7 +157,7 @@ TEST(StepRecords, StepsStayRowsUntilTheClusterHasVersion05) {
   WideJob c(5, kVersion04);
   c.add_step({"*"});
   EXPECT_EQ(record_sizes_of(c.state), std::vector<size_t>{});
-  c.raise_to(kVersion05);
+  c.upgrade_to(kVersion05);
   c.tell(3, NotifyKind::kStart);
   EXPECT_EQ(record_sizes_of(c.state), std::vector<size_t>{5});
   EXPECT_EQ(c.job(3).spec.step->hosts, c.hosts);

@@ -22,7 +22,12 @@ class Leading : public ::testing::Test {
     replica_.known.all.clear();
     replica_.later = [this](std::function<void()> job) { later_.push_back(std::move(job)); };
     replica_.apply = [this](Index index, std::string_view entry) { service_.apply(index, entry); };
+    commit(Entry{own_version()});
     join_hosts();
+  }
+  void commit(const Entry& entry) {
+    replica_.propose(wire::encode_entry(entry), [](const consensus::ProposalResult&) {});
+    replica_.commit();
   }
   void join_hosts(int64_t time_ms = 0) {
     Entry entry;
@@ -37,8 +42,7 @@ class Leading : public ::testing::Test {
       command.op = join;
       entry.commands.push_back(command);
     }
-    replica_.propose(wire::encode_entry(entry), [](const consensus::ProposalResult&) {});
-    replica_.commit();
+    commit(entry);
   }
   static std::shared_ptr<const Identity> who(Role role, const std::string& name) {
     Identity who;
@@ -80,7 +84,7 @@ class Leading : public ::testing::Test {
     return out;
   }
   void add_controller(uint64_t id) {
-    replica_.statuses.push_back({id, "", 0, "", true, 0, 0});
+    replica_.statuses.push_back(FakeReplica::status_of(id));
     replica_.known.all.push_back({id, "c" + std::to_string(id), 9990, 0, true});
   }
 
@@ -110,8 +114,7 @@ TEST_F(Leading, EveryPhaseOfALongEntryKeepsTheControllerAlive) {
   command.op = spec;
   Entry entry;
   entry.commands.assign(512, command);
-  replica_.propose(wire::encode_entry(entry), [](const consensus::ProposalResult&) {});
-  replica_.commit();
+  commit(entry);
   ASSERT_NE(state_.job(512), nullptr);
   EXPECT_GE(replica_.keep_alives, 6) << "twice each for the changes, the events and the pushes";
 }
@@ -149,8 +152,7 @@ TEST_F(Leading, ARestartedLeaderContinuesTheTimeOfItsLog) {
   service_.role_changed(replica_.view);
   Entry entry;
   entry.time_ms = kLogMs;
-  replica_.propose(wire::encode_entry(entry), [](const consensus::ProposalResult&) {});
-  replica_.commit();
+  commit(entry);
   is(NodeRole::kLeader, 1);
   EXPECT_EQ(service_.agreed_time_ms(), kLogMs);
 }

@@ -47,6 +47,24 @@ JobSpec in_one_rack() {
   return spec;
 }
 
+// Needs a scheduler of 0.6, as does the next function.
+JobSpec in_parts() {
+  JobSpec spec = waiting_for(0);
+  JobOptions options;
+  options.parts = {{1, 1}, {1, 1}};
+  spec.options = options;
+  return spec;
+}
+
+PolicyControl qos_with_gpu_limit() {
+  PolicyControl control;
+  control.complete = control.with_preemption = control.with_resource_limits = true;
+  control.policy.kind = PolicyKind::kQos;
+  control.policy.qos.name = "steady";
+  control.policy.qos.max_gres = {{"gpu:t4", 2}};
+  return control;
+}
+
 PolicyControl qos_with_min_run() {
   PolicyControl control;
   control.complete = control.with_preemption = true;
@@ -144,7 +162,7 @@ class OlderPeersTest : public ::testing::Test {
     return wire::read_job(answer->reply().getBody().getJobs().getJobs()[0]);
   }
 
-  Harness harness_;
+  Harness harness_{{}, {}, /*release=*/""};
   std::unique_ptr<TestClient> root_;
   std::string message_;  // of the latest write
   uint64_t clients_ = 0, writes_ = 0;
@@ -201,7 +219,7 @@ TEST_F(OlderPeersTest, EachSubscriberGetsAListThatItCanDecode) {
   set_controllers(kRelease);
   std::vector<std::pair<std::unique_ptr<TestClient>, size_t>> subscribers;
   subscribers.emplace_back(connect(Role::kUser, kRelease), 2000);
-  subscribers.emplace_back(connect(Role::kApiserver, "0.4.0"), 1024);
+  subscribers.emplace_back(connect(Role::kUser, "0.4.0"), 1024);
   subscribers.emplace_back(connect(Role::kApiserver, kRelease), 2000);
   for (const auto& [client, expected] : subscribers)
     client->call([](wire::Request::Builder request) { request.initOp().initSubscribe(); });
@@ -244,13 +262,14 @@ TEST_F(OlderPeersTest, OnlyAnApiServerThatRedactsEventsGetsPrivateFields) {
 TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithALongListAsHeld) {
   set_controllers(kRelease);
   ASSERT_EQ(write(waiting_for(2000)), 0) << message_;
-  EXPECT_EQ(job_seen_by(Role::kScheduler, kRelease, 2).state, JobState::kPending);
-  const Job seen = job_seen_by(Role::kScheduler, "0.4.0", 2);
+  const Job job = job_seen_by(Role::kScheduler, kRelease, 2);
+  EXPECT_EQ(job.state, JobState::kPending);
+  const Job seen = job_for_older(job, {Role::kScheduler, 4}).value_or(job);
   EXPECT_EQ(seen.state, JobState::kHeld);
   EXPECT_TRUE(seen.spec.dependencies.empty());
 }
 
-TEST_F(OlderPeersTest, RefusesDaemonsBefore04ButNotTheirClients) {
+TEST_F(OlderPeersTest, RefusesDaemonsBefore05ButNotTheirClients) {
   const auto hello = [this](Role role, const char* release) {
     TestClient client(harness_.port());
     client.client_hi = client.client_lo = ++clients_;
@@ -266,10 +285,10 @@ TEST_F(OlderPeersTest, RefusesDaemonsBefore04ButNotTheirClients) {
     return answer->reply().getStatus();
   };
   for (const Role role : {Role::kWorker, Role::kScheduler, Role::kApiserver}) {
-    EXPECT_EQ(hello(role, "0.4.0"), 0) << message_;
-    for (const char* release : {"0.1.0", "0.2.0", "0.3.1"}) {
+    EXPECT_EQ(hello(role, "0.5.0"), 0) << message_;
+    for (const char* release : {"0.1.0", "0.2.0", "0.3.1", "0.4.0"}) {
       EXPECT_EQ(hello(role, release), E_XCE_AUTH) << name_of(role) << " " << release;
-      EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.4 or later"));
+      EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.5 or later"));
     }
   }
   EXPECT_EQ(hello(Role::kUser, "0.1.0"), 0) << message_;
@@ -277,99 +296,98 @@ TEST_F(OlderPeersTest, RefusesDaemonsBefore04ButNotTheirClients) {
 
 TEST_F(OlderPeersTest, RefusesWhatAConnectedSchedulerWouldIgnore) {
   set_controllers(kRelease);
+  const auto of_06 = connect(Role::kScheduler, "0.6.0");
+  EXPECT_EQ(write(in_parts()), 0) << message_;
   const auto of_05 = connect(Role::kScheduler, "0.5.0");
+  EXPECT_EQ(write(qos_with_gpu_limit()), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("scheduler 's1' runs release 0.5"));
+  EXPECT_EQ(write(in_parts()), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.6"));
   EXPECT_EQ(write(in_one_rack()), 0) << message_;
-  const auto of_04 = connect(Role::kScheduler, "0.4.0");
-  EXPECT_EQ(write(waiting_for(1025)), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("scheduler 's1' runs release 0.4"));
-  EXPECT_EQ(write(in_one_rack()), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.5"));
-  EXPECT_EQ(write(waiting_for(1)), 0) << message_;
 }
 
 TEST_F(OlderPeersTest, TheCompatibilitySettingChangesOnlyToWhatTheSchedulersFollow) {
   set_controllers(kRelease);
-  const auto of_04 = connect(Role::kScheduler, "0.4.0");
+  const auto of_05 = connect(Role::kScheduler, "0.5.0");
   ConfigChange change;
   change.put.compatibility = Compatibility::k05;
+  EXPECT_EQ(write(change), 0) << message_;
+  change.put.compatibility = Compatibility::k04;
   EXPECT_EQ(write(change), E_XCE_INVALID);
   EXPECT_THAT(message_, HasSubstr("does not support this compatibility setting"));
 }
 
-TEST_F(OlderPeersTest, ASchedulerOf04WouldIgnorePreemptionRightsAndSeveralQueues) {
-  set_controllers(kRelease);
-  const auto of_04 = connect(Role::kScheduler, "0.4.0");
+TEST(SchedulerRelease, Is05ForPreemptionRightsSeveralQueuesRacksAndLongLists) {
   PolicyControl account;
   account.with_preemption = true;
   account.policy.association.account = "lab";
-  EXPECT_EQ(write(account), 0) << message_;
+  EXPECT_EQ(scheduler_release_for_op(account).version, 0);
   account.policy.association.guaranteed_gpus = 1;
   QueueControl queue;
   queue.queue.name = "night";
   queue.queue.min_run_s = 60;
   JobSpec job = waiting_for(0);
   set_queues({"default", "night"}, &job);
-  for (const Op& op : {Op(account), Op(queue), Op(job)}) {
-    EXPECT_EQ(write(op), E_XCE_INVALID);
-    EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.5"));
-  }
+  for (const Op& op : {Op(account), Op(queue), Op(job), Op(in_one_rack()), Op(waiting_for(1025))})
+    EXPECT_EQ(scheduler_release_for_op(op).version, 5);
 }
 
 TEST_F(OlderPeersTest, TheActiveSchedulerCountsUntilAnotherTakesOver) {
   set_controllers(kRelease);
-  auto old = connect(Role::kScheduler, "0.4.0");
+  auto old = connect(Role::kScheduler, "0.5.0");
   ASSERT_EQ(old->join(Role::kScheduler)->reply().getStatus(), 0);
   old.reset();
   ASSERT_TRUE(harness_.eventually(
       [&] { return harness_.service().telemetry().cluster.scheduler.empty(); }));
   const auto current = connect(Role::kScheduler, kRelease);
-  EXPECT_EQ(write(in_one_rack()), E_XCE_INVALID);
+  EXPECT_EQ(write(in_parts()), E_XCE_INVALID);
   ASSERT_EQ(current->join(Role::kScheduler)->reply().getStatus(), 0);
-  EXPECT_EQ(write(in_one_rack()), 0) << message_;
+  EXPECT_EQ(write(in_parts()), 0) << message_;
 }
 
 TEST_F(OlderPeersTest, AnActiveSchedulerStartsNoJobWhoseSettingsItIgnores) {
   set_controllers(kRelease);
-  ASSERT_EQ(write(qos_with_min_run()), 0) << message_;
+  ASSERT_EQ(write(qos_with_gpu_limit()), 0) << message_;
   JobSpec steady = waiting_for(0);
   JobOptions options;
   options.qos = "steady";
   steady.options = options;
   ASSERT_EQ(write(steady), 0) << message_;
   const auto worker = join_worker();
-  // A 0.4 scheduler cannot become active now, so its session starts as 0.5.
-  const auto earlier = connect(Role::kScheduler, "0.5.0");
+  // A 0.5 scheduler cannot become active now, so its session starts as 0.6.
+  const auto earlier = connect(Role::kScheduler, "0.6.0");
   const uint64_t epoch = take_over(*earlier);
   --clients_;
-  const auto scheduler = connect(Role::kScheduler, "0.4.0");
+  const auto scheduler = connect(Role::kScheduler, "0.5.0");
   ASSERT_EQ(take_over(*scheduler), epoch);
   EXPECT_THAT(place(*scheduler, epoch, {1, 2}), ElementsAre(0, E_XCE_STALE));
 
   Dispatches preempting;
   preempting.evictions = {Eviction{1, 1}};
-  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 5, &preempting); });
+  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 6, &preempting); });
   EXPECT_EQ(preempting.evictions.size(), 1U);
-  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 4, &preempting); });
+  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 5, &preempting); });
   EXPECT_TRUE(preempting.evictions.empty());
 }
 
 TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithNewerOptionsAsHeld) {
   set_controllers(kRelease);
-  ASSERT_EQ(write(in_one_rack()), 0) << message_;
-  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.4.0", 2).state, JobState::kHeld);
-  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.4.0", 1).state, JobState::kPending);
-  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.5.0", 2).state, JobState::kPending);
-  EXPECT_EQ(job_seen_by(Role::kUser, "0.4.0", 2).state, JobState::kPending);
+  ASSERT_EQ(write(in_parts()), 0) << message_;
+  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.5.0", 2).state, JobState::kHeld);
+  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.5.0", 1).state, JobState::kPending);
+  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.6.0", 2).state, JobState::kPending);
+  EXPECT_EQ(job_seen_by(Role::kUser, "0.5.0", 2).state, JobState::kPending);
 }
 
 TEST_F(OlderPeersTest, ASchedulerThatWouldIgnoreASettingCannotTakeOver) {
   set_controllers(kRelease);
-  ASSERT_EQ(write(qos_with_min_run()), 0) << message_;
-  const auto of_04 = connect(Role::kScheduler, "0.4.0");
-  const auto refused = of_04->join(Role::kScheduler);
+  ASSERT_EQ(write(qos_with_gpu_limit()), 0) << message_;
+  const auto of_05 = connect(Role::kScheduler, "0.5.0");
+  const auto refused = of_05->join(Role::kScheduler);
   EXPECT_EQ(refused->reply().getStatus(), E_XCE_INVALID);
-  EXPECT_THAT(refused->reply().getMessage().cStr(), HasSubstr("not support minimum run times"));
-  EXPECT_EQ(connect(Role::kScheduler, "0.5.0")->join(Role::kScheduler)->reply().getStatus(), 0);
+  EXPECT_THAT(refused->reply().getMessage().cStr(),
+              HasSubstr("not support limits on generic resources"));
+  EXPECT_EQ(connect(Role::kScheduler, "0.6.0")->join(Role::kScheduler)->reply().getStatus(), 0);
 }
 
 TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {

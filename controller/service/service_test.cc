@@ -119,7 +119,7 @@ TEST(Service, AWriteIsAnsweredAfterItIsApplied) {
   auto answer = client.reply(seq);
   ASSERT_NE(answer, nullptr);
   EXPECT_EQ(answer->reply().getStatus(), 0) << answer->reply().getMessage().cStr();
-  EXPECT_EQ(answer->reply().getIndex(), 1u);
+  EXPECT_EQ(answer->reply().getIndex(), 2u);
   EXPECT_EQ(answer->reply().getBody().getSubmitted().getJobId(), 1u);
 }
 
@@ -691,11 +691,11 @@ TEST(Service, SubscriptionsResumeOrTellOfTheGap) {
     return client->push();
   };
   TestClient near(harness.port()), far(harness.port());
-  auto resumed = first(7, &near);
+  auto resumed = first(8, &near);
   ASSERT_NE(resumed, nullptr);
   EXPECT_FALSE(resumed->push().getEvents()[0].isGap());
-  EXPECT_EQ(resumed->push().getRevision(), 8u);
-  auto gap = first(1, &far);
+  EXPECT_EQ(resumed->push().getRevision(), 9u);
+  auto gap = first(2, &far);
   ASSERT_NE(gap, nullptr);
   EXPECT_TRUE(gap->push().getEvents()[0].isGap());
 }

@@ -14,7 +14,7 @@ namespace xce::service::testing {
 namespace {
 
 TEST(Version, RisesWithAnEntryOnceEveryControllerKnowsIt) {
-  Harness harness;
+  Harness harness({}, {}, /*release=*/"");
   TestClient root(harness.port());
   ASSERT_EQ(root.hello(Role::kUser, "", "root", 0), 0);
   // The cluster's version after the next write, with another controller like this.
@@ -41,7 +41,7 @@ TEST(Version, RisesWithAnEntryOnceEveryControllerKnowsIt) {
 }
 
 TEST(Version, ARequestThatIsTooEarlyIsSentAgainUnlessAControllerIsOld) {
-  Harness harness;
+  Harness harness({}, {}, /*release=*/"");
   TestClient root(harness.port());
   ASSERT_EQ(root.hello(Role::kUser, "", "root", 0), 0);
   const auto status_with = [&](const char* release) {
@@ -63,7 +63,7 @@ TEST(Version, ARequestThatIsTooEarlyIsSentAgainUnlessAControllerIsOld) {
 
 TEST(Version, AWorkerLosesItsNewerFieldsOnlyIfAControllerIsOld) {
   for (const auto& [release, status] : {std::pair{"0.2.7", 0}, {"0.3.0", int{E_XCE_NOMASTER}}}) {
-    Harness harness;
+    Harness harness({}, {}, /*release=*/"");
     TestClient worker(harness.port());
     ASSERT_EQ(worker.hello(Role::kWorker, "n1", "root", 0), 0);
     harness.on_loop([&, release = release] {

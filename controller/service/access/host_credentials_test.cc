@@ -29,7 +29,6 @@ class HostCredentials : public ::testing::Test {
   void SetUp() override {
     replica_.later = [this](std::function<void()> job) { later_.push_back(std::move(job)); };
     replica_.apply = [this](Index index, std::string_view entry) { service_.apply(index, entry); };
-    replica_.statuses[0].release = kRelease;
     service_.role_changed(replica_.view);
     // A new primary stops no host before its worker could have joined.
     for (int s = 0; s < 30; ++s) pass(1000);

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "controller/service/testing/fake_replica.h"
 #include "common/base/version.h"
+#include "controller/service/testing/fake_replica.h"
 #include "model/schema/client.capnp.h"
 #include "xce/errnox.h"
 
@@ -35,7 +35,6 @@ class RoleCluster {
                  &state_, &replica_, [this](const std::vector<Outgoing>& out) { leave(out); }) {
     replica_.later = [this](std::function<void()> job) { later_.push_back(std::move(job)); };
     replica_.apply = [this](Index index, std::string_view entry) { service_.apply(index, entry); };
-    replica_.statuses[0].release = kRelease;
     service_.role_changed(replica_.view);
     now_ms_ += 1000;
     service_.tick();

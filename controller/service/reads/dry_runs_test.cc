@@ -33,7 +33,7 @@ class DryRuns : public ::testing::Test {
     return admit_dry_run({c.state, state::alice(), viewer, c.time_ms, false, has_filter}, &command);
   }
 
-  state::AttemptCluster c{0, state::kVersion06};
+  state::AttemptCluster c{0, own_version()};
   std::string command;
   bool has_filter = false;
 };

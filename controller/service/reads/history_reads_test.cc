@@ -196,7 +196,7 @@ TEST_F(HistoryReads, ADepartureInBetween) {
   std::vector<uint64_t> ids;
   for (const auto job : answer->reply().getBody().getJobs().getJobs()) ids.push_back(job.getId());
   EXPECT_EQ(ids, range(kDeparted - 1, kDeparted + 2));
-  EXPECT_EQ(answer->reply().getIndex(), 10u);  // it is of when it was asked
+  EXPECT_EQ(answer->reply().getIndex(), 11u);  // it is of when it was asked
 }
 
 TEST_F(HistoryReads, OtherRequestsDoNotWaitForTheDisk) {

@@ -28,6 +28,7 @@ Identity person(const std::string& name) {
 
 class Reads : public ::testing::Test {
  protected:
+  Reads() { state_.apply(1, Entry{own_version(), 1000}); }
   Result apply(const Identity& who, Op op) {
     Entry entry;
     entry.time_ms = 1000;
@@ -53,10 +54,6 @@ class Reads : public ::testing::Test {
 };
 
 TEST_F(Reads, AClientOf04GetsTheNamesOfAllReservedHosts) {
-  Entry upgrade;
-  upgrade.time_ms = 1000;
-  upgrade.version = state::kVersion06;
-  state_.apply(1, upgrade);
   Identity who;
   who.role = Role::kWorker;
   Join join{Role::kWorker};
@@ -184,7 +181,11 @@ TEST_F(Reads, RowsWithManyDependenciesFitAPage) {
   JobControl hold;  // each task a row
   hold.action = JobAction::kHold;
   for (JobId id = array; id < array + 1000; id += 2) hold.ids.push_back(id);
-  ASSERT_EQ(apply(person("ann"), hold).status, 0);
+  for (size_t held = 0; held < hold.ids.size();) {  // one request does a bounded amount of work
+    const Result result = apply(person("ann"), hold);
+    ASSERT_NE(result.count, 0u) << result.message;
+    held += result.count;
+  }
   Request request;
   request.ask = OpCode::kJobList;
   JobFilter filter;
@@ -239,12 +240,14 @@ TEST_F(Reads, AllPagesOfTheLedgerEndAtTheTimeOfTheFirst) {
     answer_ledger(state_, time_ms, request, &answer);
     return answer;
   };
+  state::State of_first_version;
+  state_.swap(of_first_version);
   EXPECT_EQ(read_at(1).message.code(), "feature_needs_release");
   state::Ledger ledger;
   for (JobId id = 1; id <= 1200; ++id)
     ledger.start(id, {"a,b", std::to_string(id), "q"}, "", {{"n1", 1, 0, {}}}, 10);
   state::SavedTotals totals;
-  totals.version = state::kVersion05;
+  totals.version = own_version();
   state::StateBuilder builder;
   builder.totals(totals);
   for (const auto& [key, line] : ledger.lines()) builder.ledger_line(key, line);

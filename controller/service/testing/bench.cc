@@ -72,9 +72,7 @@ Bench::Bench()
   archive_.later = replica_.later;
   replica_.on_keep_alive = [this] { end_silence(); };
   replica_.apply = [this](Index index, std::string_view entry) { apply(index, entry); };
-  replica_.statuses[0].release =
-      kRelease;  // the cluster's version rises to it with the first write
-  service_.role_changed(replica_.view);
+  service_.role_changed(replica_.view);  // the cluster's version rises with the first write
 }
 
 ConnId Bench::connect(Role role, const std::string& name, const std::string& user, uint32_t uid,

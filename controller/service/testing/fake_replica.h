@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/version.h"
 #include "controller/client_port/gateway.h"
 #include "controller/client_port/runner.h"
 #include "controller/consensus/replica.h"
@@ -99,7 +100,13 @@ class FakeReplica : public consensus::Replica {
   const consensus::Members& members() const override { return known; }
   consensus::Members known{{{2, "primary.example", 4711, 0, true}}};  // whose address is known
   std::vector<NodeStatus> nodes() const override { return statuses; }
-  std::vector<NodeStatus> statuses = {{1, "here", 1, "", true, 0, 0}};
+  std::vector<NodeStatus> statuses = {status_of(1, "here")};
+  // A controller of this release that is connected.
+  static NodeStatus status_of(uint64_t id, const std::string& host = "") {
+    NodeStatus status{id, host, 1, "", true, 0, 0};
+    status.release = kRelease;
+    return status;
+  }
   consensus::LogStatus log() const override { return {}; }
   consensus::DiskStatus disk() const override { return {}; }
   uint64_t cluster_id() const override { return 99; }
@@ -189,7 +196,9 @@ class FakeArchive : public history::Archive {
 
 class Harness {
  public:
-  explicit Harness(ServiceOptions options = {}, Limits limits = {})
+  // The log's first entry raises the cluster's version to `release`, and is not counted in
+  // FakeReplica::proposals. With "", the log is empty and the cluster has the first version.
+  explicit Harness(ServiceOptions options = {}, Limits limits = {}, const char* release = kRelease)
       : service_(
             std::move(options), Runner::clock(), &state_, &replica_,
             [this](std::vector<Outgoing> outgoing) { gateway_.post(std::move(outgoing)); },
@@ -206,7 +215,13 @@ class Harness {
     replica_.apply = [this](Index index, std::string_view entry) { service_.apply(index, entry); };
     if (!gateway_.listen("127.0.0.1", 0).ok()) std::abort();
     service_.set_outbox(gateway_.outbox());
+    replica_.statuses[0].release = release;
     service_.role_changed(replica_.view);
+    service_.tick();
+    service_.turn();
+    replica_.commit();
+    if (state_.version() != std::max(kFirstVersion, version_of(release))) std::abort();
+    replica_.proposals = 0;
     gateway_.start();
     thread_ = std::thread([this] { uv_run(&loop_, UV_RUN_DEFAULT); });
   }

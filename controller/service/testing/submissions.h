@@ -38,9 +38,10 @@ inline JobSpec submission(uint64_t n) {
 }
 
 // Submits `jobs` of them, from number `first` on, 500 an entry, in entries after `index`; the index
-// of the last. No limits hold any more.
+// of the last. No limits hold any more, and the cluster has this release's version.
 inline Index submit_many(state::State* state, Index index, uint64_t jobs, uint64_t first = 0) {
   Entry limits;
+  limits.version = own_version();
   for (const char* users : {"", state::kAllUsers}) {
     limits.commands.emplace_back();
     limits.commands.back().who.role = Role::kController;

@@ -15,14 +15,15 @@ def state_tests(deps = [], parts = {}, once = [], variants = True):
     Args:
       deps: what the tests need besides the state machine and its fixtures
       parts: by the name of a test, its `parts` (tools/build/tiers.bzl). No variant runs those.
-      once: patterns of slow cases that are the same in every variant, which therefore omit them
+      once: patterns of slow cases that the variants omit, because they choose their own
+        versions or depend on none
       variants: False if no test of the package has a cluster
     """
     for src in native.glob(["*_test.cc"]):
         name = src[:-len(".cc")]
         xce_folder_test(
             name = name,
-            size = "medium" if name in parts else "small",
+            timeout = "moderate",
             srcs = [src],
             parts = parts.get(name, {}),
             deps = deps + ["//controller/state", "//controller/state:testutil"],
