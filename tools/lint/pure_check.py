@@ -26,7 +26,7 @@ PURE = [
     "worker/lifecycle/**/*",
 ]
 # rare.h counts the owners of a shared value atomically, as std::shared_ptr does.
-EXEMPT = re.compile(r"(_test|_bench|_testutil|_fuzz)\.(cc|h)$|/testdata/|model/rare\.h$")
+EXEMPT = re.compile(r"(_test|_bench|_testutil|_fuzz)\.(cc|h)$|/testdata/|model/types/rare\.h$")
 
 HEADERS = {
     "a clock": r"chrono|ctime|time\.h|sys/time\.h|sys/times\.h|absl/time/clock\.h|uv\.h",
