@@ -1,12 +1,13 @@
 #!/usr/bin/env -S python3 -B
 """Counts the written and the generated words of the manual, per folder and in total.
 
-A word is a run of characters between white space that contains a letter or a digit. Code blocks
-therefore count, but table bars and list bullets do not. Words are generated if they are between the
-markers that generate.py fills in. The markers themselves are not counted.
+A word is a run of characters between white space that contains a letter or a digit, so table bars
+and list bullets do not count. Neither do HTML comments and fenced code blocks, so examples are
+free. Words are generated if they are between the markers that generate.py fills in.
 """
 
 import argparse
+import re
 import sys
 from collections import Counter
 from collections.abc import Mapping
@@ -14,10 +15,12 @@ from pathlib import Path
 
 import reference
 
+CODE_OR_COMMENT = re.compile(r"^ *(`{3,})[^`\n]*\n.*?^ *\1$|^<!--.*?-->$", re.M | re.S)
+
 
 def count(text: str) -> int:
-    """Returns the number of words in a text."""
-    return sum(any(map(str.isalnum, token)) for token in text.split())
+    """Returns the number of words in a text's prose."""
+    return sum(any(map(str.isalnum, token)) for token in CODE_OR_COMMENT.sub("", text).split())
 
 
 def table(pages: Mapping[Path, str]) -> str:

@@ -14,8 +14,16 @@ class WordsTest(unittest.TestCase):
     def test_punctuation_alone_is_not_a_word(self) -> None:
         self.assertEqual(words.count("## Limits\n\n| `--max` | 10 |\n|---|---|\n- één\n"), 4)
 
-    def test_code_counts_without_its_fences(self) -> None:
-        self.assertEqual(words.count("```\n$ xce wait 1\n```\n"), 3)
+    def test_counts_the_prose_around_code_blocks(self) -> None:
+        for block in (
+            "```\n$ xce wait 1\n```",
+            '```sh title="a job.sh"\n#!/bin/sh\n\necho `date`\n```',
+            "<!-- numbers vary -->\n```console\n$ xce jobs\n```",
+            "    ```sh\n    xce drain n1\n    ```",
+            "````md\n```\ninner block\n```\n````",
+        ):
+            with self.subTest(block):
+                self.assertEqual(words.count(f"One\n{block}\ntwo `three`\n{block}\nfour\n"), 4)
 
     def test_separates_generated_words_and_adds_up_each_folder(self) -> None:
         filled = reference.fill(f"One\n{EMPTY_SECTION}two\n{EMPTY_SECTION}", {"flags": "a b c"})
