@@ -1,4 +1,4 @@
-/* For programs that people write: what the command `xce` does by itself. Link with -lxce. */
+/* Functions that do for a program what the `xce` command does for a user. Link with -lxce. */
 #ifndef XCE_CONVENIENCE_H_
 #define XCE_CONVENIENCE_H_
 
@@ -8,21 +8,25 @@
 extern "C" {
 #endif
 
-/* The settings of the command `xce`: XCE_MASTERS, XCE_TLS_CA, XCE_TLS_CERT and XCE_TLS_KEY in the
- * environment, else masters, tls_ca, tls_cert and tls_key in ~/.config/xce/config.toml, else in
- * /etc/xce/xce.toml; defaults for all else. 0; -EINVAL: xcecli_last_error says what is wrong. */
+/* ---- Configuration --------------------------------------------------------------------------- */
+
+/* Fills `config` with the controllers and TLS files that the `xce` command would use: those of
+ * XCE_MASTERS, XCE_TLS_CA, XCE_TLS_CERT and XCE_TLS_KEY, or else of your `xce up` cluster,
+ * ~/.config/xce/config.toml or /etc/xce/xce.toml. All other settings get their defaults. Returns
+ * -EINVAL if a setting is invalid. */
 XCE_API int xce_client_config_load(xce_client_config_t* config);
 
-/* Waits until a job has ended, through every failover, and gives it in full. The primary tells: the
- * wait has a connection of its own, and may take longer than ctx's deadline. timeout_ms < 0: as
- * long as it takes. -ETIMEDOUT: the job is still under way. */
+/* ---- Submitting and changing jobs ------------------------------------------------------------ */
+
+/* Waits until a job has ended, through every failover, and returns it like xcecli_jobinfo. It uses
+ * a connection of its own, and ignores the context's deadline. Returns -ETIMEDOUT after
+ * `timeout_ms`, unless that is negative. */
 XCE_API int xcecli_jobwait(xcecli_ctx_t ctx, uint64_t id, int timeout_ms, xce_job_page_t** out);
 
-/* For use inside a job, which XCE_JOB_ID and XCE_ATTEMPT identify. Records `path` as the job's
- * latest checkpoint, which later attempts find in XCE_CHECKPOINT, and resets the job's progress
- * timeout. With a NULL `path`, it only resets the timeout. A relative path is made absolute,
- * and a URL is kept.
- * Returns 0, -EINVAL outside a job, or -E_XCE_STALE if this attempt is no longer the current one. */
+/* Inside a job, records `path` as its latest checkpoint, which later attempts find in
+ * XCE_CHECKPOINT, and resets its progress timeout. With a NULL `path`, it only resets the timeout.
+ * A relative path is made absolute, and a URL is kept. Returns -EINVAL outside a job, and
+ * -E_XCE_STALE if this attempt is no longer the current one. */
 XCE_API int xcecli_checkpoint(xcecli_ctx_t ctx, const char* path);
 
 #ifdef __cplusplus

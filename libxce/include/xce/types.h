@@ -1,6 +1,6 @@
-/* Values that operations take and give. Strings are NUL-terminated UTF-8; NULL in an input means
- * "not given", outputs never hold NULL strings. What a call gives is freed with the xce_free_...
- * function of its type, by any thread.
+/* The values that operations take and return. Strings are NUL-terminated UTF-8. In an input, NULL
+ * means "not given"; a result has no NULL strings. Any thread can free a result with the
+ * xce_free_... function of its type.
  *
  * The layout of every struct in these headers is frozen, so that compiled programs keep working
  * with newer libraries. Fields added after release 0.3 are accessed by name: see xce/fields.h. */
@@ -87,8 +87,8 @@ typedef enum {
 typedef enum {
   XCE_STDOUT = 0,
   XCE_STDERR = 1,
-  XCE_USAGE = 2,  /* what the job uses now, as one line */
-  XCE_SAMPLES = 3 /* over time, a line each: time_ms, cpu_ms, memory_kb, gpu_percent */
+  XCE_USAGE = 2,  /* the job's current usage, as one line */
+  XCE_SAMPLES = 3 /* one line per sample: time_ms, cpu_ms, memory_kb, gpu_percent */
 } xce_stream_t;
 typedef enum { XCE_LAUNCH_PROGRAM = 0, XCE_LAUNCH_TASKS, XCE_LAUNCH_HOLD } xce_launch_t;
 typedef enum { XCE_TO_ALL = 0, XCE_TO_SCRIPT, XCE_TO_STEPS } xce_signal_to_t;
@@ -102,7 +102,7 @@ typedef enum { XCE_STEPS_ALL = 0, XCE_STEPS_NONE, XCE_STEPS_ONLY } xce_steps_t;
 /* Why a job waits, why it ended, or why a request was refused. */
 typedef enum {
   XCE_WHY_NONE = 0,
-  XCE_WHY_HELD, /* it waits */
+  XCE_WHY_HELD, /* why a job waits */
   XCE_WHY_HELD_BY_ADMIN,
   XCE_WHY_REQUEUED_HELD,
   XCE_WHY_BEGIN,
@@ -118,7 +118,7 @@ typedef enum {
   XCE_WHY_LICENSE,
   XCE_WHY_RESERVATION,
   XCE_WHY_NO_HOST,
-  XCE_WHY_EXIT_CODE, /* it ended */
+  XCE_WHY_EXIT_CODE, /* why a job ended */
   XCE_WHY_SIGNAL,
   XCE_WHY_TIME_LIMIT,
   XCE_WHY_MEMORY,
@@ -126,7 +126,7 @@ typedef enum {
   XCE_WHY_HOST_LOST,
   XCE_WHY_LAUNCH,
   XCE_WHY_PREEMPTED,
-  XCE_WHY_BAD_QUEUE, /* refused */
+  XCE_WHY_BAD_QUEUE, /* why a request was refused */
   XCE_WHY_BAD_TIME,
   XCE_WHY_BAD_NODES,
   XCE_WHY_BAD_HOST,
@@ -143,69 +143,70 @@ typedef enum {
 typedef struct {
   const char* name;
   uint32_t count;
-  const uint32_t* indices; /* of what a job holds on a host: which ones, from 0 on; else NULL */
+  const uint32_t* indices; /* in an allocation: the assigned units, from 0; else NULL */
   size_t nindices;
 } xce_gres_t;
 typedef struct {
   xce_dependency_kind_t kind;
   XCE_JOB_MEMBER;
-  uint32_t delay_s; /* so much later */
+  uint32_t delay_s; /* wait this long after the dependency is met */
 } xce_dependency_t;
 
-/* Which running job's allocation a command runs in. job 0: none, it is a job of its own. The
- * rest but hosts is the controllers' to fill in. */
+/* The running job in which a step runs. If `job` is 0, the submission is not a step. The
+ * controllers fill in all members except `job` and `hosts`. */
 typedef struct {
   XCE_JOB_MEMBER;
-  const char* const* hosts; /* submitting: where, one step a host; "*": on each of the job's; none:
-                               on its first. Of a job: all hosts of the job that it belongs to */
+  /* In a submission, each of these hosts gets a step: "*" means all the job's hosts, and none means
+   * its first. In a result, these are all the job's hosts. */
+  const char* const* hosts;
   size_t nhosts;
-  uint32_t attempt;  /* of that job */
-  uint64_t array_id; /* and its array */
+  uint32_t attempt;  /* the job's attempt */
+  uint64_t array_id; /* the job's array */
   uint32_t array_index;
-  uint32_t number;       /* of this step among the job's */
-  const uint32_t* tasks; /* on each of the hosts; none: one */
+  uint32_t number;       /* the step's number within the job */
+  const uint32_t* tasks; /* tasks on each host; none: one per host */
   size_t ntasks;
-  xce_step_share_t share; /* of the job's processors: exact or whole ones are waited for */
-  bool cyclic;            /* ranks are dealt round the hosts */
+  xce_step_share_t share; /* CPUs of the job that the step waits for */
+  bool cyclic;            /* ranks go to the hosts in turn */
 } xce_step_t;
 
-/* What few jobs ask for. */
+/* The less common options of a job. */
 typedef struct {
-  uint32_t tasks;              /* processes that start together, over all hosts; 0: one a host */
-  uint32_t tasks_per_host;     /* at most; 0: any */
-  uint32_t max_nodes;          /* hosts at most; 0: without tasks as nodes, else any */
+  uint32_t tasks;              /* total number of parallel tasks; 0: one per host */
+  uint32_t tasks_per_host;     /* maximum; 0: no limit */
+  uint32_t max_nodes;          /* maximum; 0: `nodes`, or no limit if `tasks` is set */
   uint32_t memory_per_cpu_mb;  /* instead of memory_mb */
-  bool all_memory;             /* of each host, instead of memory_mb */
-  const xce_gres_t* task_gres; /* of each task */
+  bool all_memory;             /* all memory of each host, instead of memory_mb */
+  const xce_gres_t* task_gres; /* per task */
   size_t ntask_gres;
-  const char* features;       /* of its hosts: "intel&(ib|opa)" */
-  const char* wanted_hosts;   /* "n[1-3,7]": these must be among its hosts */
-  const char* refused_hosts;  /* these must not */
-  const xce_gres_t* licenses; /* of the whole cluster */
+  const char* features;       /* required host features: "intel&(ib|opa)" */
+  const char* wanted_hosts;   /* hosts that the job must use: "n[1-3,7]" */
+  const char* refused_hosts;  /* hosts to exclude */
+  const xce_gres_t* licenses; /* cluster-wide licenses */
   size_t nlicenses;
   const char* qos;
-  const char* reservation; /* it starts only in what this one keeps */
-  int64_t begin_ms;        /* not before, milliseconds since the epoch */
-  bool spread;             /* over many hosts instead of few */
+  const char* reservation; /* run only in this reservation */
+  int64_t begin_ms;        /* earliest start, in milliseconds since the epoch */
+  bool spread;             /* use as many hosts as possible */
   xce_launch_t launch;
-  xce_signal_to_t warn_to;               /* who gets warn_signal */
-  bool append;                           /* to its output files */
-  bool any_dependency;                   /* one of its dependencies is enough */
-  xce_dead_dependency_t dead_dependency; /* when one can never be met */
-  bool never_again;                      /* nobody can requeue it */
-  bool must_fit;                         /* refuse it if no hosts could ever run it */
-  bool slurm;                            /* its processes find SLURM_... variables, too */
-  const char* command;                   /* what a person typed */
-  const char* mail;                      /* addresses, with commas between them, told of its end */
-  const char* webhook;                   /* URL, or the name of one, called at its end */
-  bool notify_failure_only;              /* neither of them when it has completed */
-  const char* calendar;                  /* as in a crontab: it runs at each of these times */
+  xce_signal_to_t warn_to;               /* the processes that get warn_signal */
+  bool append;                           /* append to the output files */
+  bool any_dependency;                   /* one met dependency is enough */
+  xce_dead_dependency_t dead_dependency; /* if a dependency can never be met */
+  bool never_again;                      /* the job cannot be restarted or requeued */
+  bool must_fit;                         /* refuse the job if no hosts could ever run it */
+  bool slurm;                            /* also set the SLURM_... variables */
+  const char* command;                   /* the command line that the user typed */
+  const char* mail;                      /* comma-separated addresses to notify at the job's end */
+  const char* webhook;                   /* URL or name of a webhook to call at the job's end */
+  bool notify_failure_only;              /* notify only if the job does not complete */
+  const char* calendar;                  /* cron schedule of a recurring job */
 } xce_job_options_t;
 
-/* What to run. Zero everything first (xce_job_spec_init): every zero is a sensible default. */
+/* A submission. Start with xce_job_spec_init: zero is the default of every member. */
 typedef struct {
   const char* name;
-  const char* user; /* a person's tool leaves it NULL: the connection's user */
+  const char* user; /* NULL: the connection's user */
   uint32_t uid, gid;
   const char* queue;       /* NULL: the default queue */
   const void* script;      /* a script with a #! line; NULL when args is the command */
@@ -216,29 +217,28 @@ typedef struct {
   size_t nenv;
   const char* work_dir;
   const char* stdin_path;
-  const char*
-      stdout_path; /* patterns %j job, %A array, %a index, %x name, %u user; NULL: xce-%j.out */
-  const char* stderr_path; /* NULL: as stdout */
-  uint32_t cpus;           /* a task, of which a job without options.tasks has one a host; 0: 1 */
-  uint64_t memory_mb;      /* a host */
-  const xce_gres_t* gres;  /* a host */
+  const char* stdout_path; /* %j job, %A array, %a index, %x name, %u user; NULL: xce-%j.out */
+  const char* stderr_path; /* NULL: the same file as stdout */
+  uint32_t cpus;           /* per task, or per host without options.tasks; 0: 1 */
+  uint64_t memory_mb;      /* per host, in MiB */
+  const xce_gres_t* gres;  /* per host */
   size_t ngres;
   uint32_t nodes; /* hosts; 0 counts as 1 */
   bool exclusive, hold, requeue;
   uint32_t time_limit_s, warn_signal, warn_before_s;
   int32_t priority;
-  const char* submit_key; /* two submissions of one key are one job; NULL: libxce makes one */
+  const char* submit_key; /* a key creates at most one job; NULL: libxce chooses one */
   const uint32_t* array;  /* indices */
   size_t narray;
   uint32_t array_limit;
   const xce_dependency_t* dependencies;
   size_t ndependencies;
   const char* comment;
-  xce_step_t step;     /* a command inside a running job: resources, queue and dependencies are that
-                         job's; environment and work directory too, where none is given here */
-  uint32_t umask;      /* of the job's processes: XCE_UMASK(mask of umask(2)); 0: 022 */
-  uint64_t body_hash;  /* of everything but the submit key; libxce fills it in */
-  const char* account; /* that the job is charged to */
+  /* A step uses its job's resources and queue, and by default its environment and directory. */
+  xce_step_t step;
+  uint32_t umask;      /* XCE_UMASK(mask); 0: 022 */
+  uint64_t body_hash;  /* set by libxce: a hash of everything except the key */
+  const char* account; /* the account to charge */
   xce_job_options_t options;
 } xce_job_spec_t;
 #define XCE_UMASK(mask) (01000u | (mask))
@@ -260,11 +260,11 @@ typedef struct {
   uint64_t id;
   uint64_t array_id; /* id of the array's first task; 0: no array */
   uint32_t array_index;
-  xce_job_spec_t spec; /* script, args, env only where asked for (jobinfo, a worker's push) */
+  xce_job_spec_t spec; /* script, args and env only with xcecli_jobinfo or `full` */
   xce_job_state_t state;
   xce_desired_t desired;
   uint32_t kill_signal;
-  uint32_t attempt; /* number of its newest dispatch; 0: never dispatched */
+  uint32_t attempt; /* the latest attempt; 0: never assigned to a host */
   uint32_t starts;
   const xce_alloc_t* allocs;
   size_t nallocs;
@@ -276,28 +276,29 @@ typedef struct {
   const char* stdout_file;
   const char* stderr_file;
   uint64_t modify_index;
-  int64_t estimated_start_ms; /* of a pending job: when it may start; 0: not known */
-  uint32_t tasks; /* more than 1: stands for so many tasks of an array, with the ids from `id` on,
-                     that wait or ended without having started */
-  const char* indices; /* of those tasks, such as "2-499", the first few of many; else "" */
+  int64_t estimated_start_ms; /* of a pending job; 0: unknown */
+  /* If more than 1, the record represents this many array tasks that have never started, with
+   * consecutive IDs from `id`. */
+  uint32_t tasks;
+  const char* indices; /* their indices, such as "2-499", cut if long; else "" */
   bool admin_hold;     /* held by an administrator: its owner cannot release it */
-  xce_why_t why;       /* it waits, or ended as it did */
-  uint32_t ended_by;   /* uid of who killed it, and one more; 0: nobody did */
-  uint32_t signals;    /* sent to this attempt so far; the last one, and who gets it: */
+  xce_why_t why;       /* why it waits or ended */
+  uint32_t ended_by;   /* 1 + the UID of the user who killed it; 0: nobody did */
+  uint32_t signals;    /* signals sent to this attempt; the last one is `signal` */
   uint32_t signal;
   xce_signal_to_t signal_to;
-  uint32_t steps; /* made in it so far */
+  uint32_t steps; /* number of steps created so far */
 } xce_job_t;
 
 typedef struct {
   uint64_t revision;      /* log index that the page reflects */
-  uint64_t next_after_id; /* give it as after_id for the next page; 0: this was the last */
+  uint64_t next_after_id; /* after_id for the next page; 0 after the last page */
   uint64_t total;         /* jobs that match, on all pages */
   xce_job_t* jobs;
   size_t njobs;
 } xce_job_page_t;
 
-typedef struct { /* zero: all jobs, in summary */
+typedef struct { /* all zero: a summary of every job */
   const uint64_t* ids;
   size_t nids;
   uint32_t states; /* bits of 1u << xce_job_state_t; 0: all */
@@ -307,15 +308,14 @@ typedef struct { /* zero: all jobs, in summary */
   const char* name;
   uint64_t array_id;
   uint64_t after_id;
-  uint32_t limit; /* rows a page; 0: the server's choice */
+  uint32_t limit; /* rows per page; 0: the server chooses */
   bool descending;
   bool full;
   bool stale_ok;     /* any controller may answer from what it has applied */
-  int64_t since_ms;  /* ended at this time or later, milliseconds since the epoch; 0: any time, and
-                       jobs that have not ended */
-  int64_t until_ms;  /* ended before this time; 0: any time, and jobs that have not ended */
-  xce_steps_t steps; /* jobs and steps, jobs alone, steps alone */
-  const uint64_t* steps_of; /* the steps of these jobs alone */
+  int64_t since_ms;  /* ended at or after this time, in milliseconds since the epoch; 0: no limit */
+  int64_t until_ms;  /* ended before this time; 0: no limit */
+  xce_steps_t steps; /* jobs and steps, only jobs, or only steps */
+  const uint64_t* steps_of; /* only the steps of these jobs */
   size_t nsteps_of;
   const char* account;
   bool to_notify; /* ended jobs whose mail or webhook is still to be sent */
@@ -330,11 +330,11 @@ typedef struct {
   uint64_t memory_mb;
   const xce_gres_t* gres;
   size_t ngres;
-  uint64_t worker_id; /* of its worker's data directory: the name belongs to it; 0: none */
-  const char* fault;  /* why it can start no jobs now, by its own word; "" or NULL: it can */
-  const char* const* features; /* that jobs can ask for */
+  uint64_t worker_id;          /* ID of the data directory that owns the name; 0: none */
+  const char* fault;           /* why the worker can start no jobs; "" or NULL: it can */
+  const char* const* features; /* features that jobs can request */
   size_t nfeatures;
-  uint32_t sockets, cores, threads; /* of the machine, a socket, a core; 0: not known */
+  uint32_t sockets, cores, threads; /* per host, per socket and per core; 0: unknown */
 } xce_host_attrs_t;
 
 typedef struct {
@@ -351,7 +351,7 @@ typedef struct {
   uint64_t outbox_applied;
   uint64_t instance;
   uint64_t modify_index;
-  uint32_t lease_ms; /* its jobs with requeue run so long after a hello at most; 0: for ever */
+  uint32_t lease_ms; /* lease of its `requeue` jobs after each hello; 0: no limit */
 } xce_host_t;
 
 typedef struct {
@@ -361,50 +361,50 @@ typedef struct {
   bool open, active, is_default;
   uint32_t pending, running;
   uint64_t modify_index;
-  const char* const* allowed_users; /* with the groups: who may submit; none of both: everybody */
+  const char* const* allowed_users; /* users and groups that may submit; none: all */
   size_t nallowed_users;
   const char* const* allowed_groups;
   size_t nallowed_groups;
-  uint32_t max_pending_per_user; /* more submissions are refused; 0: any number */
-  uint32_t max_cpus_per_user;    /* held by a user's running jobs of this queue; 0: any number */
-  bool preemptible;  /* its running jobs may be requeued for jobs of queues of higher priority */
-  const char* hosts; /* "n[1-3,7]": where its jobs run; "" or NULL: anywhere */
-  uint32_t default_memory_per_cpu_mb;  /* of jobs that ask for no memory */
-  uint32_t max_nodes;                  /* of a job; 0: any */
+  uint32_t max_pending_per_user;       /* further submissions are refused; 0: no limit */
+  uint32_t max_cpus_per_user;          /* CPUs of a user's running jobs in it; 0: no limit */
+  bool preemptible;                    /* jobs of higher-priority queues may preempt its jobs */
+  const char* hosts;                   /* its hosts: "n[1-3,7]"; "" or NULL: all */
+  uint32_t default_memory_per_cpu_mb;  /* for jobs that request no memory */
+  uint32_t max_nodes;                  /* per job; 0: no limit */
   const char* const* allowed_accounts; /* none: all */
   size_t nallowed_accounts;
   const char* const* allowed_qos;
   size_t nallowed_qos;
 } xce_queue_t;
 
-typedef struct { /* hosts, or cpus of them, that are kept for some users and queues for a time */
+typedef struct { /* hosts or CPUs that are reserved for a period */
   const char* name;
   const char* const* hosts;
   size_t nhosts;
-  uint32_t cpus;            /* of each host; 0: all of it */
-  int64_t start_ms, end_ms; /* milliseconds since the epoch; start 0 in a creation: now */
-  const char* const* users; /* for whom it is; with the queues: any of both */
+  uint32_t cpus;            /* per host; 0: all */
+  int64_t start_ms, end_ms; /* milliseconds since the epoch; a start of 0: now */
+  const char* const* users; /* a job must match one of the users, queues or accounts */
   size_t nusers;
   const char* const* queues;
   size_t nqueues;
   const char* comment;
   uint64_t modify_index;
-  const char* const* accounts; /* for whom it is, too */
+  const char* const* accounts; /* see `users` */
   size_t naccounts;
 } xce_reservation_t;
 
-typedef struct { /* 0: any */
+typedef struct { /* 0: no limit */
   uint32_t max_running, max_pending, max_cpus, max_gpus;
-  uint32_t max_nodes, max_time_s; /* of one job */
+  uint32_t max_nodes, max_time_s; /* per job */
 } xce_quota_t;
 typedef struct { /* an account, or a user in one */
   const char* account;
   const char* user;   /* "" or NULL: the account itself */
   const char* parent; /* of an account */
   uint32_t shares;
-  bool is_default; /* of a user: of jobs that name no account */
+  bool is_default; /* the user's account for jobs that name none */
   xce_quota_t quota;
-  const char* const* qos; /* that its jobs may name; the first is the default; none: all */
+  const char* const* qos; /* allowed QOS, the default first; none: all */
   size_t nqos;
 } xce_association_t;
 typedef struct {
@@ -414,11 +414,11 @@ typedef struct {
 } xce_qos_t;
 typedef struct {
   const char* name;
-  uint32_t total, elsewhere; /* of them in use outside this cluster */
-  uint32_t used;             /* by running jobs; only read */
+  uint32_t total, elsewhere; /* elsewhere: in use outside this cluster */
+  uint32_t used;             /* by running jobs; read-only */
 } xce_license_t;
 typedef enum { XCE_ASSOCIATION = 0, XCE_QOS, XCE_LICENSE } xce_policy_kind_t;
-typedef struct { /* one of the three, by its kind */
+typedef struct { /* `kind` selects the member */
   xce_policy_kind_t kind;
   xce_association_t association;
   xce_qos_t qos;
@@ -432,12 +432,12 @@ typedef struct {
   uint64_t finished, cpu_ms;
 } xce_user_t;
 
-typedef struct {     /* what one user may have at a time; 0: no limit */
-  uint64_t jobs;     /* records of jobs that wait or run; the waiting tasks of an array are one */
-  uint64_t bytes;    /* that his jobs take: scripts, environments, all fields */
-  uint64_t sessions; /* client programs whose answers are remembered */
+typedef struct {     /* a user's request limits; 0: no limit */
+  uint64_t jobs;     /* unfinished jobs; the pending tasks of an array count as one */
+  uint64_t bytes;    /* size of those jobs, with scripts and environments */
+  uint64_t sessions; /* clients whose results are remembered */
   uint64_t connections;
-  uint64_t watches; /* jobs of which his connections are told */
+  uint64_t watches; /* jobs whose events the user subscribes to */
   uint64_t requests_per_s;
 } xce_limits_t;
 typedef struct {
@@ -452,12 +452,12 @@ typedef struct {
   const char* role; /* "leader", "follower", "candidate", "joining", "unknown" */
   bool connected;
   uint64_t match_index;
-  int64_t last_contact_ms; /* ago; -1: never */
-  const char* release;     /* of its program, "0.2.0"; "": not known */
+  int64_t last_contact_ms; /* time since the last contact; -1: never */
+  const char* release;     /* the controller's release; "": unknown */
 } xce_node_t;
 
 typedef struct {
-  uint64_t node_id; /* who answers */
+  uint64_t node_id; /* the controller that answered */
   const char* role;
   bool ready;
   uint64_t leader_id, term, commit, applied, last_index, cluster_id;
@@ -470,26 +470,25 @@ typedef struct {
   uint32_t heartbeat_ms, election_timeout_ms;
   const char* disk;      /* "ok", or what is wrong */
   const char* scheduler; /* the active one; "" when there is none */
-  const char* version;   /* of the cluster, "0.2": the oldest release that can take part */
+  const char* version;   /* cluster version: the oldest release that can join */
 } xce_cluster_status_t;
 
-typedef struct {   /* of the bytes of a backup */
-  uint64_t id;     /* of the backup, for the next piece */
-  uint64_t index;  /* everything up to this log index is in it */
-  uint64_t total;  /* bytes of the backup */
-  uint64_t offset; /* of data */
+typedef struct {   /* one part of a backup */
+  uint64_t id;     /* pass it to get the next part */
+  uint64_t index;  /* the backup includes the log up to this index */
+  uint64_t total;  /* size of the whole backup */
+  uint64_t offset; /* position of `data` in the backup */
   uint8_t* data;
   size_t len;
   uint32_t crc; /* CRC32C of all bytes up to the end of data */
 } xce_backup_part_t;
 
-typedef struct { /* what hello tells */
+typedef struct { /* the result of xcecli_hello */
   uint64_t node_id, applied, outbox_applied, scheduler_epoch, cluster_id, term;
   bool joined; /* this connection has joined */
   int64_t server_ms;
   const char* version;
-  uint32_t lease_ms; /* of a joined worker: its jobs with requeue may run so long after the sending
-                        of this hello */
+  uint32_t lease_ms; /* a joined worker's lease, counted from when it sent this hello */
 } xce_hello_t;
 
 typedef struct {
@@ -513,9 +512,9 @@ typedef struct {
   const char* reason;
   bool hopeless; /* a dependency can never be met: the job is ended with that reason */
   xce_why_t why;
-  uint32_t tasks; /* of its record, from `job` on; 0: all */
+  uint32_t tasks; /* tasks of its record, starting at `job`; 0: all */
 } xce_pend_reason_t;
-typedef struct { /* a running job is stopped and waits again, like a requeued one */
+typedef struct { /* preempts a running job */
   XCE_JOB_MEMBER;
   uint32_t attempt;
   const char* reason;
@@ -533,8 +532,8 @@ typedef enum {
   XCE_NOTIFY_CHKPT,
   XCE_NOTIFY_RESUMED
 } xce_notify_kind_t;
-typedef struct {          /* a worker's report of a job */
-  uint64_t outbox_seq;    /* rises by one a report of a host, over restarts */
+typedef struct {          /* a worker's report about a job */
+  uint64_t outbox_seq;    /* rises by one per report of a host, also across restarts */
   xce_notify_kind_t kind; /* set by xcecli_notify_* */
   XCE_JOB_MEMBER;
   uint32_t attempt;
@@ -575,7 +574,7 @@ typedef enum {
   XCE_EVENT_RESERVATION,
   XCE_EVENT_RESERVATION_REMOVED,
   XCE_EVENT_POLICY,
-  XCE_EVENT_POLICY_REMOVED /* its kind and names */
+  XCE_EVENT_POLICY_REMOVED /* has only the record's kind and names */
 } xce_event_kind_t;
 typedef struct {
   xce_event_kind_t kind;
@@ -584,12 +583,12 @@ typedef struct {
   const xce_host_t* host;   /* HOST */
   const xce_queue_t* queue; /* QUEUE */
   uint64_t id; /* JOB_REMOVED: job; GAP: revision; OUTBOX_APPLIED: sequence; SCHEDULER: epoch */
-  const char* name;          /* of what was REMOVED, SCHEDULER; SCHED_ADMIN: the command */
+  const char* name;          /* ..._REMOVED, SCHEDULER: the name; SCHED_ADMIN: the query */
   uint64_t query_id, offset; /* LOG_QUERY, with id = job; SCHED_ADMIN */
   uint32_t limit;
   xce_stream_t stream;
-  uint32_t wait_ms;                     /* LOG_QUERY: for output that is not there yet */
-  uint32_t tasks;                       /* JOB_REMOVED: so many ids from `id` on */
+  uint32_t wait_ms;                     /* LOG_QUERY: how long to wait for output */
+  uint32_t tasks;                       /* JOB_REMOVED: number of IDs, starting at `id` */
   const xce_reservation_t* reservation; /* RESERVATION */
   const xce_policy_t* policy;           /* POLICY, POLICY_REMOVED */
   const void* push;                     /* for xce_event_json */
