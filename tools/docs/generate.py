@@ -115,7 +115,7 @@ def sections() -> dict[str, str]:
     return {
         "commands": reference.commands(helps("cli/xce")),
         "flags": reference.settings(helps(*DAEMONS)),
-        "functions": reference.functions({f"xce/{h.name}": h.read_text() for h in headers}),
+        **reference.functions({f"xce/{h.name}": h.read_text() for h in headers}),
         "records": reference.record_settings(json.loads(keys)),
         "rights": reference.rights(json.loads(rights)),
         **{

@@ -14,10 +14,15 @@ GENERATED = re.compile(
 _OPTION = re.compile(r"^  (-\S+?)(?:=(\S+))?(?: (\S.*?))?(?:  +(.*))?$", re.M)
 _DECLARATION = re.compile(
     r"^/\* -+ (?P<section>[^\n]*?) -+ \*/"
-    r"|^(?P<before>/\*(?:(?!\*/).)*\*/\n)?"
-    r"(?P<code>XCE_API [^;]*|typedef [^;{\n]*\(\*[^;]*);(?P<after> +/\*.*?\*/)?",
+    r"|^(?:(?P<comment>/\*(?:(?!\*/).)*\*/)\n)?"
+    r"(?P<code>XCE_API [^;]*|typedef [^;{\n]*\(\*[^;]*);",
     re.M | re.S,
 )
+# Code that is already marked or quoted, or else a C name to mark.
+_C_NAME = re.compile(
+    r"""(`[^`]*`|"[^"]*")|((?:\b(?:xce|xcecli|XCE|E_XCE|N_MAX)_|-E(?=[A-Z_]))[\w*]*|\bNULL\b)"""
+)
+_REQUIREMENT = re.compile(r"\b[AL]\d+(\.\d+)?\b")
 # Groups of options with more lines than this are printed only for their first command.
 _SHORT_GROUP_LINES = 4
 
@@ -33,11 +38,15 @@ def fill(page: str, sections: Mapping[str, str]) -> str:
     )
 
 
-def _cell(text: str) -> str:
-    """Keeps what Markdown would interpret, such as the | of a choice or the * of a pointer."""
+def _escaped(text: str) -> str:
+    """Keeps what Markdown would interpret outside code, such as the * of a pointer."""
     parts = " ".join(text.split()).split("`")
     parts[::2] = [re.sub(r"([*\[\]])", r"\\\1", part).replace("<", "&lt;") for part in parts[::2]]
-    return "`".join(parts).replace("|", "\\|")
+    return "`".join(parts)
+
+
+def _cell(text: str) -> str:
+    return _escaped(text).replace("|", "\\|")
 
 
 def _table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
@@ -221,25 +230,46 @@ def operations(openapi: Json) -> str:
     return "\n".join(out)
 
 
-def functions(headers: Mapping[str, str]) -> str:
-    """Returns the exported functions and callbacks of each header, with their comments."""
-    tables: dict[str, list[Sequence[str]]] = {}
+def _described(code: str, comment: str) -> str:
+    text = _C_NAME.sub(lambda name: name[1] or f"`{name[2]}`", comment)
+    prose = textwrap.fill(_escaped(text), 100, break_on_hyphens=False, break_long_words=False)
+    declaration = re.sub(r"\n +", "\n    ", code)
+    return f"```c\n{declaration};\n```\n\n{prose}\n"
+
+
+def functions(headers: Mapping[str, str]) -> dict[str, str]:
+    """Returns the sections "user-functions" and "daemon-functions" for the C headers by name.
+
+    Each exported function and callback needs its own comment. If that starts with "For workers:" or
+    the like, it is listed under those words for daemons, and otherwise under its header's section.
+    """
+    users: dict[str, list[str]] = {}
+    daemons: dict[str, list[str]] = {}
     for header, text in headers.items():
         title = header
         for found in _DECLARATION.finditer(text):
             if found["section"]:
-                title = f"{header}: {found['section'].partition(':')[0]}"
+                title = found["section"]
                 continue
-            comment = f"{found['before'] or ''} {found['after'] or ''}"
-            tables.setdefault(title, []).append(
-                (
-                    f"`{found['code'].removeprefix('XCE_API ')}`",
-                    re.sub(r"/\*|\*/|\n \*", " ", comment),
-                )
-            )
-    return "\n".join(
-        f"### {title}\n\n{_table(('Declaration', 'Notes'), rows)}" for title, rows in tables.items()
-    )
+            code = found["code"].removeprefix("XCE_API ")
+            comment = " ".join(re.sub(r"^/\*|\*/$|\n \*", " ", found["comment"] or "").split())
+            if not comment:
+                raise ValueError(f"{header}: no comment describes {code}")
+            if requirement := _REQUIREMENT.search(comment):
+                raise ValueError(f"{header}: the comment on {code} cites {requirement[0]}")
+            if header != "xce/client.h":
+                comment += f" Declared in `{header}`."
+            if daemon := re.fullmatch(r"(For [\w ]+): (.*)", comment):
+                daemons.setdefault(daemon[1], []).append(_described(code, daemon[2]))
+            else:
+                users.setdefault(title, []).append(_described(code, comment))
+    return {
+        name: "\n".join(f"### {title}\n\n" + "\n".join(calls) for title, calls in groups)
+        for name, groups in (
+            ("user-functions", users.items()),
+            ("daemon-functions", sorted(daemons.items())),
+        )
+    }
 
 
 def metrics(scraped: str) -> str:
