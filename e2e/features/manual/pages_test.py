@@ -143,7 +143,7 @@ def worker(env: dict[str, str], name: str, *flags: str) -> Iterator[None]:
 
 @contextlib.contextmanager
 def cluster(env: dict[str, str], hosts: Sequence[str] = ()) -> Iterator[str]:
-    """Runs `xce up`, with `hosts` instead of its own worker, and yields the API server's address."""
+    """Runs `xce up`, with `hosts` instead of its own worker, and yields its REST address."""
     command = ["xce", "up", *(["--no-worker"] if hosts else [])]
     with contextlib.ExitStack() as stack:
         up = stack.enter_context(
