@@ -62,7 +62,7 @@ def examples(text: str) -> list[Example]:
         for match in COMMAND.finditer(text, *block.span(2))
     ]
     for match in HIDDEN.finditer(text):
-        loop = f"until {match[2]}; do sleep 0.02; done" if match[1] == "until" else match[2]
+        loop = f"until {match[2]}; do sleep 0.1; done" if match[1] == "until" else match[2]
         found.append(Example(loop, None, match.span(), False))
     return sorted(found, key=lambda example: example.output_span)
 
@@ -157,7 +157,7 @@ def cluster(env: dict[str, str], hosts: Sequence[str] = ()) -> Iterator[str]:
         for host in hosts:
             stack.enter_context(worker(env, *shlex.split(host)))
         ready = (
-            f"until [ $(xce hosts 2>&1 | grep -cw UP) = {len(hosts) or 1} ]; do sleep 0.02; done"
+            f"until [ $(xce hosts 2>&1 | grep -cw UP) = {len(hosts) or 1} ]; do sleep 0.1; done"
         )
         subprocess.run(["sh", "-c", ready], env=env, check=True, timeout=PAGE_TIMEOUT_S)
         try:
