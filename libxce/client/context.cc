@@ -52,6 +52,13 @@ PushLimits push_limits(xce_host_role_t role) {
   return limits;
 }
 
+// Most replies overtake the pushes that wait for the handler, but not these:
+// - A program could not distinguish the pushes of its previous subscription from the new one's.
+// - A hello renews a worker's lease, and an overtaken order to start or kill would misuse it.
+bool follows_pushes(xce_host_role_t role, Driver::Call* call) {
+  return role == HostRole_worker || changes_subscription(call);
+}
+
 template <typename Number>
 Number number_in_environment(const char* name) {
   const char* const text = std::getenv(name);
@@ -230,6 +237,7 @@ int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) 
     encode(op, options, &call->message);
     if (capnp::computeSerializedSizeInWords(call->message) * 8 > net::kMaxFrame)
       return fail(op, error, -E_XCE_INVALID, code::kRequestExceedsFrame(net::kMaxFrame));
+    call->follows_pushes = follows_pushes(role(), call.get());
   }
   call->what.own_id = op->chosen.has_value();
   call->what.session_start_index = op->chosen ? op->chosen->birth : 0;

@@ -94,7 +94,7 @@ class Context {
 
   int set_reconnect_handler(xcecli_reconnect_cb cb, void* arg);
   int set_disconnect_handler(xcecli_disconnect_cb cb, void* arg);
-  // On the context's own thread; null: none. It may throw what reading the event throws.
+  // On the context's handler thread; null: none. It may throw what reading the event throws.
   using PushHandler = std::function<void(uint64_t revision, wire::Event::Reader event)>;
   void set_push_handler(PushHandler handler);
   void await_pushes();  // see Driver

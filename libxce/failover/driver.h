@@ -37,6 +37,7 @@ class Driver {
    public:
     NewCall what;
     capnp::MallocMessageBuilder message;  // a wire::Request without its envelope
+    bool follows_pushes = false;  // it returns only after the pushes that came before its reply
     CallResult result;
     Words reply;  // with result.answered
 

@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/check.h"
 #include "libxce/failover/worker_search.h"
 #include "model/codes/client.h"
 
@@ -99,6 +100,23 @@ void Engine::go_on() {
              failover_.not_before_ms <= now_ms_) {
     look_for_primary();
   }
+  check_calls();
+}
+
+void Engine::check_calls() const {
+  // Each call is in exactly one place. One that is in none is never sent, and one that is in two is
+  // sent or ended twice.
+  const size_t racing = races_.size() - races_.count(kForLink) - races_.count(kForProbe);
+  XCE_CHECK(held_.size() + waiting_.size() + in_flight_.size() + visits_.size() + racing ==
+            calls_.size());
+  // A request of a lost connection must wait again, or it is never resent.
+  XCE_CHECK(in_flight_.empty() || link_.serving);
+  // An operation number that outlives its call holds back later writes forever.
+  XCE_CHECK(open_ops_.size() + held_.size() <= calls_.size());
+  // Only the end of an open write admits a held one.
+  XCE_CHECK(held_.empty() || !open_ops_.empty());
+  // The hook needs the thread of a waiting call, or the new connection never serves.
+  XCE_CHECK(hook_call_ == 0 || waiting_.count(hook_call_) != 0);
 }
 
 void Engine::send(CallId id, ConnectionId connection) {
@@ -115,6 +133,8 @@ void Engine::send(CallId id, ConnectionId connection) {
   envelope.seq = ++last_seq_;
   envelope.deadline_ms =
       static_cast<uint32_t>(std::max<int64_t>(1, call.state.deadline_ms - now_ms_));
+  // The controllers forget results below the lowest open number, and could not detect a resend.
+  XCE_CHECK(!call.state.write || call.what.own_id || open_ops_.count(call.op_seq) != 0);
   if (call.state.write) {
     if (!call.session_start_index) call.session_start_index = session_start_index_;
     envelope.op_seq = call.op_seq;
@@ -224,6 +244,9 @@ void Engine::leave_time_for_last_attempt() {
 // reply: the controller's word that ends it; null: there is none.
 void Engine::end(CallId id, int status, const ReplyHeader* reply) {
   const auto found = calls_.find(id);
+  // A call ends once: its caller has already returned with the first result.
+  XCE_CHECK(found != calls_.end());
+  if (found == calls_.end()) return;
   const Call call = std::move(found->second);
   calls_.erase(found);
   waiting_.erase(id);
@@ -274,7 +297,12 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
   const std::string tried = absl::StrCat(failed, " attempt", plural, " in ", took_ms, " ms");
   if (call.what.category != Category::kFireAndForget) {
     ++stats_.exhaustions;
-    log(XCE_LOG_WARN, absl::StrCat("no controller is available as primary; gave up after ", tried,
+    const char* const cause = call.seq != 0 ? "the request was sent, but no reply was read"
+                                            : "the request could not be sent in that time";
+    log(XCE_LOG_WARN,
+        failed == 0 ? absl::StrCat("gave up after ", took_ms, " ms: ", cause,
+                                   "; this process, the network or a controller may be slow")
+                    : absl::StrCat("no controller is available as primary; gave up after ", tried,
                                    " (", result->trail, ")"));
   }
   result->message = call.message.empty()

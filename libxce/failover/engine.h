@@ -260,6 +260,7 @@ class Engine {
   // engine.cc
   void admit_writes();
   void go_on();
+  void check_calls() const;
   void send(CallId id, ConnectionId connection);
   void answered(CallId id, const ReplyHeader& reply);
   void time_is_up(CallId id);

@@ -354,6 +354,19 @@ TEST_F(EngineTest, AWriteWhoseTimeIsUpAfterItWasSentMayBeApplied) {
   EXPECT_EQ(result_of(id)->outcome, XCE_OUTCOME_MAYBE);
 }
 
+TEST_F(EngineTest, ATimeoutWithoutAFailedAttemptIsNotBlamedOnTheControllers) {
+  const std::string cause = "; this process, the network or a controller may be slow";
+  call(Category::kRead, 100);
+  reply(dialled_.back().connection, kHelloSeq);
+  pass(500);
+  hook_done();
+  call(Category::kRead, 100);
+  pass(100);
+  EXPECT_EQ(log_, (std::vector<std::string>{
+                      "gave up after 500 ms: the request could not be sent in that time" + cause,
+                      "gave up after 100 ms: the request was sent, but no reply was read" + cause}));
+}
+
 // A refusal by the state machine is the result of every attempt. One by the gateway is not.
 TEST_F(EngineTest, ARefusalOfAResentWriteSettlesItOnlyIfItComesFromTheStateMachine) {
   for (const int status :

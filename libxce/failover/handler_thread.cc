@@ -66,7 +66,7 @@ void HandlerThread::add_batch(Words batch, uint64_t revision) {
 
 void HandlerThread::add_urgent_action(PushQueue::Action action) {
   std::unique_lock<std::mutex> lock(mutex_);
-  queue_.add_urgent_action(std::move(action), queue_time_ms());
+  queue_.add_urgent_action(std::move(action));
   wake(std::move(lock));
 }
 

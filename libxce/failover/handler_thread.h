@@ -17,8 +17,7 @@ namespace xce::client {
 // Starts a thread that takes no signals, because they belong to the program.
 std::thread start_library_thread(const char* name, std::function<void()> main);
 
-// Whether a call replaces its connection's subscription. It must return only after the pushes of
-// the previous subscription, because the program cannot distinguish them from those of the new one.
+// Whether a call replaces its connection's subscription.
 bool changes_subscription(Driver::Call* call);
 
 class HandlerThread {

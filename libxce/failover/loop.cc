@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/standard_files.h"
 #include "common/base/version.h"
 #include "libxce/failover/client_log.h"
@@ -86,8 +87,10 @@ Loop::Loop(Engine::Settings settings, std::shared_ptr<net::TlsCredentials> tls, 
       tls_(std::move(tls)),
       callbacks_(std::move(callbacks)),
       engine_(std::move(settings)),
-      handlers_(callbacks_.push_limits, callbacks_.push,
-                [this] { post([this] { end_job_subscription(); }); }) {}
+      handlers_(callbacks_.push_limits, callbacks_.push, [this] {
+        log_line(XCE_LOG_INFO, "this process fell behind the events; a gap replaces the backlog");
+        post([this] { end_job_subscription(); });
+      }) {}
 
 Loop::~Loop() {
   stop();
@@ -358,11 +361,14 @@ void Loop::carry_out(RunHook& hook) {
 
 void Loop::carry_out(EndCall& end) {
   const auto found = calls_.find(end.call);
+  // The caller of a call that ended twice has returned, and has read the first result.
+  XCE_CHECK(found != calls_.end());
+  if (found == calls_.end()) return;
   const std::shared_ptr<Call> call = std::move(found->second);
   calls_.erase(found);
   call->result = std::move(end.result);
   if (call->result.answered) call->reply = std::move(*frame_);
-  if (call->result.answered && changes_subscription(call.get()))
+  if (call->result.answered && call->follows_pushes)
     after_pushes([call] { call->tell(Call::News::kOver); });
   else
     call->tell(Call::News::kOver);

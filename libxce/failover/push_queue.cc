@@ -36,12 +36,10 @@ void PushQueue::add_action(Action action) {
   items_.push_back(std::move(item));
 }
 
-void PushQueue::add_urgent_action(Action action, int64_t now_ms) {
-  const int64_t deadline_ms = now_ms + limits_.urgent_ms;
-  taken_deadline_ms_ = std::min(taken_deadline_ms_, deadline_ms);
-  for (Item& item : items_)
-    if (item.kind == Kind::kBatch) item.deadline_ms = std::min(item.deadline_ms, deadline_ms);
+void PushQueue::add_urgent_action(Action action) {
   add_action(std::move(action));
+  items_.back().is_urgent = true;
+  ++urgent_actions_;
 }
 
 void PushQueue::stop() {
@@ -52,7 +50,12 @@ void PushQueue::stop() {
 }
 
 PushQueue::Item PushQueue::take(int64_t now_ms) {
-  Item item = now_ms >= items_.at(0).deadline_ms ? pop_as_gap(0) : pop();
+  const int64_t deadline_ms = std::min(items_.at(0).deadline_ms, urgent_deadline_ms(now_ms));
+  Item item = items_.front().kind != Kind::kAction && now_ms >= deadline_ms ? pop_as_gap(0) : pop();
+  if (item.is_urgent) {
+    --urgent_actions_;
+    urgent_deadlines_ms_.pop_front();
+  }
   taken_revision_ = item.revision;
   taken_deadline_ms_ = item.deadline_ms;
   return item;
@@ -60,9 +63,16 @@ PushQueue::Item PushQueue::take(int64_t now_ms) {
 
 bool PushQueue::interrupt_batch(int64_t now_ms) {
   if (stopped_) return true;
-  if (limits_.whole_batches || now_ms < taken_deadline_ms_) return false;
+  const int64_t deadline_ms = std::min(taken_deadline_ms_, urgent_deadline_ms(now_ms));
+  if (limits_.whole_batches || now_ms < deadline_ms) return false;
   items_.push_front(pop_as_gap(taken_revision_));
   return true;
+}
+
+// Starts the time of new urgent actions, and returns the earliest deadline.
+int64_t PushQueue::urgent_deadline_ms(int64_t now_ms) {
+  urgent_deadlines_ms_.resize(urgent_actions_, now_ms + limits_.urgent_ms);
+  return urgent_deadlines_ms_.empty() ? INT64_MAX : urgent_deadlines_ms_.front();
 }
 
 PushQueue::Item PushQueue::pop() {

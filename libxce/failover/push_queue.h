@@ -36,14 +36,17 @@ class PushQueue {
     Words batch = {};
     int64_t deadline_ms = INT64_MAX;  // of a batch
     Action action = nullptr;
+    bool is_urgent = false;  // of an action
   };
 
   explicit PushQueue(const PushLimits& limits) : limits_(limits) {}
 
   void add_batch(Words batch, uint64_t revision, int64_t now_ms);
   void add_action(Action action);
-  // Also limits the time that is left for all earlier batches to PushLimits::urgent_ms.
-  void add_urgent_action(Action action, int64_t now_ms);
+  // Also limits the time that is left for all earlier batches to PushLimits::urgent_ms. That time
+  // starts at the next take() or interrupt_batch(), so that a thread that only had to wait for a CPU
+  // loses nothing.
+  void add_urgent_action(Action action);
   // Drops all batches and gaps, including later ones. Actions remain.
   void stop();
 
@@ -56,12 +59,15 @@ class PushQueue {
   bool interrupt_batch(int64_t now_ms);
 
  private:
+  int64_t urgent_deadline_ms(int64_t now_ms);
   Item pop();
   Item pop_as_gap(uint64_t revision);
 
   const PushLimits limits_;
   std::deque<Item> items_;
   size_t bytes_ = 0;
+  size_t urgent_actions_ = 0;
+  std::deque<int64_t> urgent_deadlines_ms_;  // of the first urgent actions, whose time has started
   uint64_t taken_revision_ = 0;
   int64_t taken_deadline_ms_ = INT64_MAX;
   bool stopped_ = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/check.h"
 #include "libxce/failover/worker_search.h"
 #include "xce/errnox.h"
 
@@ -62,6 +63,8 @@ ReflectorState::Step ReflectorState::next(int64_t now_ms) {
 }
 
 int ReflectorState::done(const Outcome& outcome, int64_t now_ms) {
+  // The outcome would be lost, and with it the need to repeat a step that failed.
+  XCE_CHECK(step_ != Step::kNone);
   const Step step = step_;
   step_ = Step::kNone;
   if (outcome.status < 0) return fail(step, outcome.status);

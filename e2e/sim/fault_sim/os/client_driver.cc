@@ -233,7 +233,7 @@ void ClientDriver::carry_out(const client::EndCall& end) {
   if (reply != nullptr) open.call->reply = reply->words;
   if (place_.observer != nullptr && !stopped_)
     place_.observer->call_ended(*place_.who, open.began, *open.call, reply);
-  if (reply != nullptr && client::changes_subscription(open.call.get()))
+  if (reply != nullptr && open.call->follows_pushes)
     after_pushes([call = open.call] { call->tell(Call::News::kOver); });
   else
     open.call->tell(Call::News::kOver);
