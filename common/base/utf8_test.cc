@@ -26,6 +26,15 @@ TEST(Utf8, RejectsBrokenOverlongAndReservedForms) {
     EXPECT_FALSE(is_valid(text)) << ::testing::PrintToString(text);
 }
 
+TEST(Utf8, KnowsTheCharactersThatTerminalsObey) {
+  for (const uint32_t point : {0x0U, 0x1FU, 0x7FU, 0x9FU}) EXPECT_TRUE(is_control(point)) << point;
+  for (const uint32_t point : {0x20U, 0x7EU, 0xA0U}) EXPECT_FALSE(is_control(point)) << point;
+  for (const uint32_t point : {0x202AU, 0x202EU, 0x2066U, 0x2069U})
+    EXPECT_TRUE(is_bidi_override(point)) << point;
+  for (const uint32_t point : {0x2029U, 0x202FU, 0x2065U, 0x206AU})
+    EXPECT_FALSE(is_bidi_override(point)) << point;
+}
+
 TEST(Utf8, CutsBetweenCharacters) {
   size_t limit = 0;
   for (const size_t bytes : {0, 1, 1, 3, 3, 3, 6, 6, 6, 6, 10, 10})
