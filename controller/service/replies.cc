@@ -3,8 +3,8 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "controller/service/redirect.h"
 #include "controller/service/writes/cluster_identity.h"
-#include "common/base/host_port.h"
 #include "model/codes/access.h"
 #include "model/codes/service.h"
 
@@ -48,27 +48,7 @@ Answer Replies::refusal_to(const Request& request) const {
 }
 
 void Replies::fill_refusal(Answer* answer) const {
-  const uint64_t self = node_->id();
-  const consensus::RoleInfo& role = node_->role();
-  if (!node_->disk_ok()) {
-    answer->refuse(code::kControllerOutOfService(self, node_->disk()));
-    return;
-  }
-  switch (role.role) {
-    case consensus::NodeRole::kLeader: answer->refuse(code::kControllerCatchingUp(self)); return;
-    case consensus::NodeRole::kCandidate: answer->refuse(code::kControllerElecting(self)); return;
-    case consensus::NodeRole::kUnavailable: answer->refuse(code::kControllerStarting(self)); return;
-    case consensus::NodeRole::kFollower: break;
-  }
-  const consensus::Member* const primary = replica_->members().find(role.leader);
-  if (primary != nullptr && role.leader != self) {
-    answer->redirect_host = primary->host;
-    answer->redirect_port = primary->port;
-    answer->refuse(
-        code::kRedirectToPrimary(self, role.leader, address_text(primary->host, primary->port)));
-    return;
-  }
-  answer->refuse(code::kNoKnownPrimary(self));
+  redirect_or_refuse(*node_, replica_->members(), answer);
 }
 
 void Replies::fail(const Request& request, CodedText refusal) {
