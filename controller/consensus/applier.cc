@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "controller/consensus/log/skipped_entries.h"
+#include "common/base/check.h"
 #include "common/base/crash_point.h"
 
 namespace xce::consensus {
@@ -126,6 +127,8 @@ void Applier::apply_command(uint64_t index, const LogEntry& entry) {
   if (skipped)
     spdlog::warn("consensus: skipping {}, which an administrator marked with --skip-entry",
                  describe(index));
+  // An entry is atomic: none may start while another is paused halfway.
+  XCE_CHECK(applying_ == 0);
   applying_ = index;
   mark_->begin(index);
   if (skipped)

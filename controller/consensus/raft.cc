@@ -6,6 +6,7 @@
 #include <forward_list>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/check.h"
 #include "common/base/crash_point.h"
 
 namespace xce::consensus {
@@ -347,6 +348,8 @@ void Raft::keep_alive() {
 }
 
 void Raft::set_applied(uint64_t index) {
+  // A controller that skips or repeats an entry gets another state than the others.
+  XCE_CHECK(index == applied_ + 1);
   applied_ = index;
   log_.on_applied(index, options_->plain_log_bytes);
   const LogEntry& entry = log_.memory().as_stored(index);  // only commands are compressed

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/check.h"
 #include "scheduler/pipeline/job_pages.h"
 
 namespace xce::sched {
@@ -193,6 +194,9 @@ void Publisher::publish_halves(Decision first) {
 }
 
 int Publisher::attempt(const Decision& decision, Result* result) {
+  // Only one kind is sent. The view would keep the others as if the controllers had accepted them.
+  XCE_CHECK(size_of(decision) == std::max({decision.dispatches.size(), decision.evictions.size(),
+                                           decision.reasons.size()}));
   if (!decision.dispatches.empty())
     return link_->write(Dispatches{decision.epoch, decision.dispatches, {}}, result);
   if (!decision.evictions.empty())

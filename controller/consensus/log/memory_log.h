@@ -35,12 +35,12 @@ class MemoryLog {
                                       : 0;
   }
   // These need an index that the log has. StoredLog::entry() also expands a compressed entry.
-  const LogEntry& as_stored(uint64_t index) const { return entries_[position_of(index)]; }
+  const LogEntry& as_stored(uint64_t index) const { return entries_.at(position_of(index)); }
   size_t bytes_at(uint64_t index) const {
     const LogEntry& entry = as_stored(index);
     return entry.expanded_bytes != 0 ? entry.expanded_bytes : entry.data.size();
   }
-  void replace(uint64_t index, LogEntry entry) { std::swap(entries_[position_of(index)], entry); }
+  void replace(uint64_t index, LogEntry entry) { entries_.at(position_of(index)) = std::move(entry); }
 
   void append(LogEntry entry) { entries_.push_back(std::move(entry)); }
   // Removes entries from `index` on.
@@ -52,6 +52,8 @@ class MemoryLog {
   // A snapshot of what is applied up to `index`, which the log has, is on disk. Entries up to
   // `forget` go.
   void snapshot_taken(uint64_t index, uint64_t forget) {
+    // A follower could get the removed entries neither from the log nor from the snapshot.
+    XCE_CHECK(forget <= index);
     snapshot_term_ = term_at(index);
     snapshot_index_ = index;
     while (!entries_.empty() && first_ <= forget) {
@@ -62,7 +64,8 @@ class MemoryLog {
 
  private:
   size_t position_of(uint64_t index) const {
-    // Any other index would read freed memory, and could replicate or apply it as an entry.
+    // There is no entry to return for any other index. Callers use at(), because it is better to
+    // stop than to replicate or apply arbitrary memory.
     XCE_CHECK(has(index));
     return index - first_;
   }

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/check.h"
+
 namespace xce::consensus {
 
 void StoredLog::restore(MemoryLog log) {
@@ -39,6 +41,8 @@ void StoredLog::on_applied(uint64_t index, size_t plain_bytes) {
 }
 
 void StoredLog::write(uint64_t first, const xce_core_entry* entries, unsigned n, uint64_t now_ms) {
+  // After a hole, memory and disk would give the same entries different indexes.
+  XCE_CHECK(first <= memory_.last_index() + 1);
   std::string items;
   if (first <= memory_.last_index()) {
     // Writes under way of what is now gone must never count as stored.
@@ -88,6 +92,8 @@ uint64_t StoredLog::on_progress(const LogWriter::Progress& progress, uint64_t no
     stored = writes_.front().last;
     writes_.pop_front();
   }
+  // A truncated entry that counted as stored could be committed without a majority.
+  XCE_CHECK(stored <= memory_.last_index());
   if (stored <= stored_) return 0;
   return stored_ = stored;
 }
