@@ -25,7 +25,8 @@ class PushQueueTest : public testing::Test {
   std::string take(int64_t now_ms) {
     const PushQueue::Item item = queue_.take(now_ms);
     if (item.kind != PushQueue::Item::Kind::kAction)
-      return (item.kind == PushQueue::Item::Kind::kGap ? "gap" : "") + std::to_string(item.revision);
+      return (item.kind == PushQueue::Item::Kind::kGap ? "gap" : "") +
+             std::to_string(item.revision);
     item.action();
     return ran_;
   }
