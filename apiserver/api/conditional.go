@@ -92,6 +92,7 @@ func (s *Server) ask(ctx context.Context, operation string, request any) func() 
 
 // poll answers a read: at once, or with ?wait= when what `read` gives has changed. That is: at once when If-None-Match no longer holds or
 // index is 0; else when an event after index that is `about` it has come (and If-None-Match, if given, no longer holds), or the time is over.
+// `about` may look only at an event's outline (see events.Wants).
 func poll(ctx context.Context, s *Server, in *Conditional, about func(*model.Event) bool, read func() (reading, error)) (*answer, error) {
 	wait, err := in.duration()
 	if err != nil {
@@ -100,7 +101,7 @@ func poll(ctx context.Context, s *Server, in *Conditional, about func(*model.Eve
 	waits := wait > 0 && in.Index > 0
 	var changes *events.Subscription
 	if waits { // before the read, so that nothing falls in between
-		changes = s.hub.Watch(in.Index)
+		changes = s.hub.Watch(in.Index, about)
 		defer changes.Close()
 	}
 	got, tag, err := readTagged(ctx, read)

@@ -65,6 +65,12 @@ func parseEventFilter(query url.Values) (eventFilter, error) {
 	return filter, nil
 }
 
+// maySelect is selects for an outline (see events.Wants), which lacks a job's queues.
+func (f eventFilter) maySelect(outline *model.Event) bool {
+	f.queue = ""
+	return f.selects(outline)
+}
+
 func (f eventFilter) selects(event *model.Event) bool {
 	kind := strings.TrimSuffix(event.Kind, "_removed")
 	if kind == "gap" || f.kinds == nil {

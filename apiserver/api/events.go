@@ -34,7 +34,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 	if after > 0 {
 		s.hub.CatchUp(after, catchUpWithin)
 	}
-	subscription := s.hub.Subscribe(after)
+	subscription := s.hub.Subscribe(after, filter.maySelect)
 	if subscription == nil {
 		newProblem(http.StatusGone, "E_XCE_STALE", fmt.Sprintf("the events after ID %d are no "+
 			"longer available; reconnect without Last-Event-ID, then fetch the current state again",

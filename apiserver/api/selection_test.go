@@ -80,6 +80,25 @@ func TestEventFilters(t *testing.T) {
 	}
 }
 
+func TestAFloodIsEncodedOnlyForStreamsThatMayWantIt(t *testing.T) {
+	for query, skips := range map[string]bool{
+		"": false, "kind=job": false, "user=ann": false, "id=1": false, "queue=day": false,
+		"kind=host": true, "user=bob": true, "id=2": true, "queue=day&user=bob": true,
+	} {
+		s := newServer(t)
+		web := httptest.NewServer(s.handler)
+		answer, err := web.Client().Get(web.URL + "/api/v1/events?" + query)
+		require.NoError(t, err)
+		outline, now := &model.Event{Kind: "job", Revision: 1, Job: &model.Job{ID: 1, User: "ann"}}, time.Now()
+		for range 2000 {
+			s.hub.Skips(outline, now)
+		}
+		require.Equal(t, skips, s.hub.Skips(outline, now), query)
+		require.NoError(t, answer.Body.Close())
+		web.Close()
+	}
+}
+
 func TestAGuessedFieldNameGetsASuggestion(t *testing.T) {
 	s := newServer(t)
 	for field, want := range map[string]string{"memory": "did you mean memory_mb?", "gpus": "did you mean gres"} {

@@ -39,7 +39,7 @@ func pollUntil(ctx context.Context, s *Server, in *Conditional, until Awaited, f
 	if err != nil {
 		return nil, problemOf(ctx, err, true)
 	}
-	changes := s.hub.Watch(s.hub.Last()) // before the first read, so that no change is missed
+	changes := s.hub.Watch(s.hub.Last(), about) // before the first read, so that no change is missed
 	defer changes.Close()
 	timer := time.NewTimer(wait)
 	defer timer.Stop()

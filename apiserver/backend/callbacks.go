@@ -64,12 +64,12 @@ func goBackendInStep(handle C.uintptr_t, revision C.uint64_t) {
 	}
 }
 
-// goBackendPush runs on libxce's own thread and must not block: the hub never does.
+// goBackendPush runs on libxce's handler thread and must not block: the hub never does.
 //
 //export goBackendPush
 func goBackendPush(handle C.uintptr_t, event *C.xce_event_t) {
 	hub := cgo.Handle(handle).Value().(*Client).hub
-	if hub.Skips(uint64(event.revision), time.Now()) {
+	if outline, ok := outlineOf(event); !ok || hub.Skips(&outline, time.Now()) {
 		return
 	}
 	if converted, ok := goEvent(event); ok {

@@ -24,7 +24,7 @@ type Hub struct {
 	published   uint64
 	gaps        uint64
 	closed      bool
-	second      int64 // Unix time of the newest event without a subscriber
+	second      int64 // Unix time of the newest event that no subscriber wanted
 	unread      int   // such events in that second
 }
 
@@ -36,26 +36,40 @@ type Counts struct {
 	Last        uint64 // newest revision
 }
 
-// Subscription is one stream. Read C until it is closed.
+// Subscription is one stream. Read C until it is closed. It may also get events that it does not want.
 type Subscription struct {
-	C   <-chan model.Event
-	c   chan model.Event
-	hub *Hub
-	gap bool // the newest item put into c is a gap for events that it missed
+	C     <-chan model.Event
+	c     chan model.Event
+	hub   *Hub
+	wants Wants
+	gap   bool // the newest item put into c is a gap for events that it missed
 }
 
-// Skips says whether the event of this revision is not worth its JSON: nobody subscribes, and more events have come in this second than
-// are kept for streams that resume. Then the hub has published a gap in its place.
-func (h *Hub) Skips(revision uint64, now time.Time) bool {
+// Wants says whether a subscriber may use an event. It gets only an outline: the kind and the
+// revision, and for jobs the IDs and the user. It runs under the hub's lock. Nil wants everything.
+type Wants func(outline *model.Event) bool
+
+// Skips says whether an event is not worth its JSON: no subscriber wants it, and more such events
+// have come in this second than are kept for streams that resume. Then only those streams get a gap.
+func (h *Hub) Skips(outline *model.Event, now time.Time) bool {
 	h.mu.Lock()
-	if len(h.subscribers) > 0 || h.second != now.Unix() {
+	defer h.mu.Unlock()
+	if outline.Kind == "gap" {
+		return false
+	}
+	for s := range h.subscribers {
+		if !s.isFull() && (s.wants == nil || s.wants(outline)) {
+			return false
+		}
+	}
+	if h.second != now.Unix() {
 		h.second, h.unread = now.Unix(), 0
 	}
 	h.unread++
 	skips := h.unread > kept
-	h.mu.Unlock()
 	if skips {
-		h.Publish(model.Event{Kind: "gap", Revision: revision})
+		h.ring = h.ring[:0]
+		h.keep(model.Event{Kind: "gap", Revision: outline.Revision})
 	}
 	return skips
 }
@@ -68,6 +82,14 @@ func (h *Hub) Publish(event model.Event) {
 	if h.closed {
 		return
 	}
+	h.keep(event)
+	for s := range h.subscribers {
+		s.offer(event)
+	}
+}
+
+// keep runs under the lock.
+func (h *Hub) keep(event model.Event) {
 	h.published++
 	if n := len(h.ring); n > 0 && event.Revision < h.ring[n-1].Revision {
 		h.ring = nil
@@ -80,26 +102,23 @@ func (h *Hub) Publish(event model.Event) {
 		h.whole = max(h.whole, h.ring[kept/4-1].Revision+1)
 		h.ring = append([]model.Event(nil), h.ring[kept/4:]...)
 	}
-	for s := range h.subscribers {
-		s.offer(event)
-	}
 }
 
 // Subscribe starts a stream of the events from now on; with after > 0 first those kept whose revision is not lower, because several share
 // one. Nil: what came after that is no longer known. A subscriber that sees that lists everything anew.
-func (h *Hub) Subscribe(after uint64) *Subscription {
+func (h *Hub) Subscribe(after uint64, wants Wants) *Subscription {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if after > 0 && !h.closed && (len(h.ring) == 0 || after < h.whole || after > h.ring[len(h.ring)-1].Revision) {
 		return nil
 	}
-	return h.subscribe(behind, func(event *model.Event) bool { return after > 0 && event.Revision >= after })
+	return h.subscribe(behind, wants, func(event *model.Event) bool { return after > 0 && event.Revision >= after })
 }
 
 // CatchUp waits until the events have come that another server had when it told of that revision, but not for long. At once when it is known
 // or too old.
 func (h *Hub) CatchUp(revision uint64, within time.Duration) {
-	s := h.Watch(revision - 1)
+	s := h.Watch(revision-1, nil)
 	defer s.Close()
 	timer := time.NewTimer(within)
 	defer timer.Stop()
@@ -116,26 +135,26 @@ func (h *Hub) CatchUp(revision uint64, within time.Duration) {
 }
 
 // Watch starts a stream of the events after a revision that a read has given. When they are not all known the first is a gap.
-func (h *Hub) Watch(index uint64) *Subscription {
+func (h *Hub) Watch(index uint64, wants Wants) *Subscription {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s := h.subscribe(watchBehind, func(event *model.Event) bool { return event.Revision > index })
+	s := h.subscribe(watchBehind, wants, func(event *model.Event) bool { return event.Revision > index })
 	if !h.closed && (len(h.ring) == 0 || index+1 < h.whole) {
 		s.offer(model.Event{Kind: "gap", Revision: index})
 	}
 	return s
 }
 
-// subscribe runs under the lock; the new stream begins with the kept events that `wanted` takes.
-func (h *Hub) subscribe(room int, wanted func(event *model.Event) bool) *Subscription {
+// subscribe runs under the lock; the new stream begins with the kept events that `isNew` takes.
+func (h *Hub) subscribe(room int, wants Wants, isNew func(event *model.Event) bool) *Subscription {
 	var first []model.Event
 	for i := range h.ring {
-		if !h.closed && wanted(&h.ring[i]) {
+		if !h.closed && isNew(&h.ring[i]) {
 			first = append(first, h.ring[i])
 		}
 	}
 	c := make(chan model.Event, len(first)+room+1) // the last slot is for a gap
-	s := &Subscription{C: c, c: c, hub: h}
+	s := &Subscription{C: c, c: c, hub: h, wants: wants}
 	if h.closed {
 		close(c)
 		return s
@@ -198,6 +217,9 @@ func (s *Subscription) Close() {
 		close(s.c)
 	}
 }
+
+// isFull says whether offer would drop the next event without a trace. It runs under the hub's lock.
+func (s *Subscription) isFull() bool { return s.gap && len(s.c) >= cap(s.c)-1 }
 
 // offer runs under the hub's lock. An event is dropped only while an unread gap is last in the channel, so the reader always learns of
 // the loss afterwards, even if nothing more is published.

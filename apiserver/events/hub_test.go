@@ -26,7 +26,7 @@ func revisions(s *Subscription) (list []uint64, kinds []string) {
 func TestSubscriberGetsWhatComesAfterIt(t *testing.T) {
 	hub := &Hub{}
 	hub.Publish(model.Event{Kind: "job", Revision: 1})
-	s := hub.Subscribe(0)
+	s := hub.Subscribe(0, nil)
 	hub.Publish(model.Event{Kind: "job", Revision: 2})
 	hub.Publish(model.Event{Kind: "host", Revision: 2})
 	got, kinds := revisions(s)
@@ -42,48 +42,48 @@ func TestResumeRepeatsTheRevisionThatMayHaveBeenCut(t *testing.T) {
 	for _, revision := range []uint64{5, 6, 6, 7} {
 		hub.Publish(model.Event{Kind: "job", Revision: revision})
 	}
-	got, kinds := revisions(hub.Subscribe(6))
+	got, kinds := revisions(hub.Subscribe(6, nil))
 	require.Equal(t, []uint64{6, 6, 7}, got)
 	require.NotContains(t, kinds, "gap")
 }
 
 func TestWhatIsForgottenCannotBeResumed(t *testing.T) {
 	hub := &Hub{}
-	require.Nil(t, hub.Subscribe(3), "nothing is known yet")
+	require.Nil(t, hub.Subscribe(3, nil), "nothing is known yet")
 	for revision := uint64(10); revision < 10+2*kept; revision++ {
 		hub.Publish(model.Event{Kind: "job", Revision: revision})
 	}
-	require.Nil(t, hub.Subscribe(10))
-	require.Nil(t, hub.Subscribe(1<<40), "of another life of the cluster")
-	require.NotNil(t, hub.Subscribe(10+2*kept-3))
+	require.Nil(t, hub.Subscribe(10, nil))
+	require.Nil(t, hub.Subscribe(1<<40, nil), "of another life of the cluster")
+	require.NotNil(t, hub.Subscribe(10+2*kept-3, nil))
 	hub.Publish(model.Event{Kind: "gap", Revision: 10 + 2*kept})
-	require.Nil(t, hub.Subscribe(10+2*kept-3), "what came before a gap is not whole")
-	require.NotNil(t, hub.Subscribe(10+2*kept))
+	require.Nil(t, hub.Subscribe(10+2*kept-3, nil), "what came before a gap is not whole")
+	require.NotNil(t, hub.Subscribe(10+2*kept, nil))
 	require.Equal(t, uint64(10+2*kept), hub.Last())
 }
 
 func TestAWatchSeesWhatCameAfterARead(t *testing.T) {
 	hub := &Hub{}
-	require.Equal(t, []string{"gap"}, second(revisions(hub.Watch(5))), "nothing is known yet")
+	require.Equal(t, []string{"gap"}, second(revisions(hub.Watch(5, nil))), "nothing is known yet")
 	hub.Publish(model.Event{Kind: "gap", Revision: 10}) // joined
-	w := hub.Watch(12)                                  // a read may be newer than the newest event
+	w := hub.Watch(12, nil)                             // a read may be newer than the newest event
 	require.Empty(t, second(revisions(w)))
 	hub.Publish(model.Event{Kind: "job", Revision: 12})
 	hub.Publish(model.Event{Kind: "job", Revision: 13})
 	got, _ := revisions(w)
 	require.Equal(t, []uint64{12, 13}, got)
-	got, kinds := revisions(hub.Watch(11))
+	got, kinds := revisions(hub.Watch(11, nil))
 	require.Equal(t, []uint64{12, 13}, got, "it came before the watch began")
 	require.NotContains(t, kinds, "gap")
-	require.Contains(t, second(revisions(hub.Watch(5))), "gap")
+	require.Contains(t, second(revisions(hub.Watch(5, nil))), "gap")
 	hub.Close()
-	_, open := <-hub.Watch(13).C
+	_, open := <-hub.Watch(13, nil).C
 	require.False(t, open)
 }
 
 func TestSlowSubscriberIsToldOfAGap(t *testing.T) {
 	hub := &Hub{}
-	s := hub.Subscribe(0)
+	s := hub.Subscribe(0, nil)
 	for revision := uint64(1); revision <= 2*behind; revision++ {
 		hub.Publish(model.Event{Kind: "job", Revision: revision})
 	}
@@ -105,7 +105,7 @@ func TestAWatchThatMissesTheEndOfABurstGetsAGap(t *testing.T) {
 		for burst := range 5 {
 			hub := &Hub{}
 			hub.Publish(model.Event{Kind: "job", Revision: 1})
-			w := hub.Watch(1)
+			w := hub.Watch(1, nil)
 			publish := func(count int) {
 				for range count {
 					hub.Publish(model.Event{Kind: "job", Revision: hub.Last() + 1})
@@ -125,15 +125,15 @@ func TestAWatchThatMissesTheEndOfABurstGetsAGap(t *testing.T) {
 
 func TestCloseEndsStreams(t *testing.T) {
 	hub := &Hub{}
-	s := hub.Subscribe(0)
+	s := hub.Subscribe(0, nil)
 	hub.Close()
 	_, open := <-s.C
 	require.False(t, open)
 	s.Close()
 	hub.Publish(model.Event{Kind: "job", Revision: 1})
-	_, open = <-hub.Subscribe(7).C
+	_, open = <-hub.Subscribe(7, nil).C
 	require.False(t, open)
-	_, open = <-hub.Subscribe(0).C
+	_, open = <-hub.Subscribe(0, nil).C
 	require.False(t, open)
 }
 
@@ -149,25 +149,58 @@ func TestAStreamFromAServerThatIsAheadWaitsForItsEvents(t *testing.T) {
 		}
 	}()
 	hub.CatchUp(13, time.Minute)
-	got, _ := revisions(hub.Subscribe(13))
+	got, _ := revisions(hub.Subscribe(13, nil))
 	require.Equal(t, uint64(13), got[0])
 	hub.CatchUp(13, time.Minute) // known
 	hub.CatchUp(3, time.Minute)  // too old
 	hub.CatchUp(99, time.Millisecond)
-	require.Nil(t, hub.Subscribe(99))
+	require.Nil(t, hub.Subscribe(99, nil))
 	(&Hub{}).CatchUp(99, time.Minute) // nothing is known yet
 }
 
+// flood pushes events of one kind as the backend does, in one second, and counts those that it encodes.
+func flood(hub *Hub, kind string, count int) (encoded int) {
+	for range count {
+		event := model.Event{Kind: kind, Revision: hub.Last() + 1}
+		if !hub.Skips(&event, time.Unix(100, 0)) {
+			hub.Publish(event)
+			encoded++
+		}
+	}
+	return encoded
+}
+
 func TestAFloodThatNobodyReadsBecomesAGap(t *testing.T) {
-	hub, now := &Hub{}, time.Unix(100, 0)
-	for revision := uint64(1); revision <= kept; revision++ {
-		require.False(t, hub.Skips(revision, now))
-		hub.Publish(model.Event{Kind: "job", Revision: revision})
+	hub := &Hub{}
+	require.Equal(t, kept, flood(hub, "job", kept+1))
+	require.Nil(t, hub.Subscribe(kept, nil), "a stream cannot resume across it")
+	resumed := hub.Subscribe(kept+1, nil)
+	require.Equal(t, []string{"gap"}, second(revisions(resumed)))
+	for range 3 {
+		require.Equal(t, kept, flood(hub, "job", kept), "a subscriber gets every event")
+		require.Len(t, second(revisions(resumed)), kept)
 	}
-	require.True(t, hub.Skips(kept+1, now))
-	require.Nil(t, hub.Subscribe(kept), "a stream cannot resume across it")
-	defer hub.Subscribe(0).Close()
-	for revision := uint64(kept + 2); revision < 3*kept; revision++ {
-		require.False(t, hub.Skips(revision, now), "a subscriber gets every event")
-	}
+	resumed.Close()
+	require.False(t, hub.Skips(&model.Event{Kind: "job"}, time.Unix(101, 0)), "in the next second")
+}
+
+func TestAFloodOfOtherEventsIsNotEncodedForASubscriber(t *testing.T) {
+	hub := &Hub{}
+	flood(hub, "job", kept)
+	hosts := func(outline *model.Event) bool { return outline.Kind == "host" }
+	stream, watch := hub.Subscribe(0, hosts), hub.Watch(kept, hosts)
+	require.Zero(t, flood(hub, "job", 10*kept))
+	require.Equal(t, 1, flood(hub, "host", 1))
+	require.Equal(t, 1, flood(hub, "gap", 1))
+	require.Equal(t, []string{"host", "gap"}, second(revisions(stream)))
+	require.Equal(t, []string{"host", "gap"}, second(revisions(watch)))
+	require.Contains(t, second(revisions(hub.Watch(kept, nil))), "gap", "a later watch has missed them")
+}
+
+func TestEventsThatASlowSubscriberWouldMissAreNotEncoded(t *testing.T) {
+	hub := &Hub{}
+	slow := hub.Subscribe(0, nil)
+	require.Equal(t, behind+1+kept, flood(hub, "job", 10*kept))
+	require.Equal(t, "gap", second(revisions(slow))[behind])
+	require.Equal(t, 1, flood(hub, "job", 1), "it has caught up")
 }
