@@ -9,17 +9,20 @@ import (
 	"time"
 )
 
-// assets holds the scripts and style sheets by name. Their indentation and the type comments that
-// fill a line are removed, so a string must not depend on them. Line numbers stay as in the sources.
+// assets holds the scripts and style sheets by name. Their indentation and the comments that fill
+// whole lines are removed, so a string must not depend on them. Line numbers stay as in the sources.
 var assets = sync.OnceValue(func() map[string][]byte {
-	unneeded := regexp.MustCompile(`(?m)^ *(/\*\* [^*\n]* \*/$)?`)
+	unneeded := regexp.MustCompile(`(?m)^ *(//.*|/\*\*([^*]|\*[^/])*\*/$)?`)
+	lineEnds := func(text []byte) []byte {
+		return bytes.Repeat([]byte("\n"), bytes.Count(text, []byte("\n")))
+	}
 	all := map[string][]byte{}
 	for _, pattern := range []string{"*.js", "*.css"} {
 		// The files are in the binary, so nothing here can fail.
 		names, _ := fs.Glob(files, pattern)
 		for _, name := range names {
 			content, _ := files.ReadFile(name)
-			all[name] = unneeded.ReplaceAll(content, nil)
+			all[name] = unneeded.ReplaceAllFunc(content, lineEnds)
 		}
 	}
 	return all

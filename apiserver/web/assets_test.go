@@ -7,15 +7,25 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAScriptLosesOnlyItsIndentationAndTypeComments(t *testing.T) {
-	source, err := files.ReadFile("timeline.js")
+func TestAScriptLosesOnlyItsIndentationAndWholeLineComments(t *testing.T) {
+	for _, name := range []string{"timeline.js", "lanes.js", "dashboard.css"} {
+		requireSameCode(t, name)
+	}
+}
+
+func requireSameCode(t *testing.T, name string) {
+	source, err := files.ReadFile(name)
 	require.NoError(t, err)
 	lines := strings.Split(string(source), "\n")
+	inComment := false
 	for i := range lines {
-		lines[i] = strings.TrimLeft(lines[i], " ")
-		if strings.HasPrefix(lines[i], "/** ") && strings.HasSuffix(lines[i], " */") && strings.Count(lines[i], "*") == 3 {
+		line := strings.TrimLeft(lines[i], " ")
+		isType := strings.HasPrefix(line, "/** ") && strings.HasSuffix(line, " */") && strings.Count(line, "*") == 3
+		inComment = inComment || line == "/**"
+		if lines[i] = line; inComment || isType || strings.HasPrefix(line, "//") {
 			lines[i] = ""
 		}
+		inComment = inComment && line != "*/"
 	}
-	require.Equal(t, lines, strings.Split(get("/assets/timeline.js").Body.String(), "\n"))
+	require.Equal(t, lines, strings.Split(get("/assets/"+name).Body.String(), "\n"), name)
 }
