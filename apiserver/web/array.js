@@ -1,17 +1,17 @@
 // The page of an array: a grid of its tasks.
 import { actions } from "./actions.js";
 import { get } from "./api.js";
+import { failureTable, taskCharts, taskTable } from "./array_tasks.js";
 import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
-import { badge, commandLine, facts, scriptOf, table } from "./parts.js";
+import { commandLine, facts, scriptOf } from "./parts.js";
 import { amountFields, requeueWith, resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
 import { sheetOf } from "./sheet.js";
-import { ago, asks, count, FAILED, indicesOf, kindOf, story } from "./words.js";
+import { ago, asks, count, FAILED, indicesOf, kindOf, taskStates } from "./words.js";
 
-const CELLS = 5000, // tasks that are shown
-  SAMPLES = 200, // in the table of samples
-  NAMED = 10; // samples per cause of failure
+const CELLS = 5000; // tasks that are shown
+let latest = null; // what was read last
 
 async function cellsOf(id, filter = "") {
   const cells = [];
@@ -53,38 +53,10 @@ function requeueFailed(id, cells, all) {
         amountFields(cells[0].job),
       ],
       "Requeue",
-      (form) => cells.map((cell) => requeueWith(`task ${cell.index}`, cell.id, form)),
+      (form) => cells.map((cell) => requeueWith(`task ${cell.index}`, cell.id, cell.job, form)),
     );
   return make("button", { type: "button", onclick: ask }, "Requeue failed tasks");
 }
-
-// The samples of the first tasks of a failure.
-function samplesOf({ indices, tasks }, sheet) {
-  const names = [];
-  for (const index of indicesOf({ indices }))
-    if (Number.isInteger(index) && names.push(sheet.nameOf(index)) === NAMED) break;
-  return names.join(", ") + (tasks > names.length ? ` and ${tasks - names.length} more` : "");
-}
-
-function sampleTable(cells, failed, tasks, sheet) {
-  const shown = [...failed, ...cells.filter((cell) => !FAILED.includes(cell.state))].slice(0, SAMPLES);
-  const rows = shown.map(({ id, index, state, job }) => [
-    index,
-    make("a", { href: `?job=${id}` }, sheet.nameOf(index) || "no name"),
-    badge(state),
-    story(job),
-  ]);
-  return [
-    table("Samples", ["Task", "Sample", "State", "Hosts or reason"], rows),
-    tasks > rows.length &&
-      make("p", { class: "quiet" }, `Showing ${rows.length} of ${count(tasks, "sample")}, failed ones first.`),
-  ];
-}
-
-export const taskStates = (array) =>
-  Object.entries(array.states)
-    .map(([state, n]) => `${n.toLocaleString("en")} ${state.toLowerCase()}`)
-    .join(", ");
 
 export async function refreshArray(id) {
   const [array, cells] = await Promise.all([get(`arrays/${id}`), cellsOf(id)]);
@@ -94,7 +66,16 @@ export async function refreshArray(id) {
       failedTasks > 0 && array.tasks > cells.length
         ? await cellsOf(id, `&state=${FAILED.join()}`)
         : cells.filter((cell) => FAILED.includes(cell.state));
-  if (new URLSearchParams(location.search).get("array") !== String(id)) return;
+  if (!isShown(id)) return;
+  latest = { id, array, cells, first, failed, failedTasks };
+  draw();
+}
+
+const isShown = (id) => new URLSearchParams(location.search).get("array") === String(id);
+
+function draw() {
+  const { id, array, cells, first, failed, failedTasks } = latest;
+  if (!isShown(id)) return;
   const states = taskStates(array),
     sheet = sheetOf(first),
     waiting = cells.find((cell) => kindOf(cell.state) === "waiting");
@@ -152,21 +133,11 @@ export async function refreshArray(id) {
         { class: "quiet" },
         `Showing the first ${count(cells.length, "task")} of ${array.tasks.toLocaleString("en")}.`,
       ),
-    table(
-      "Failures",
-      ["Cause", "Tasks", "Indices", ...(sheet ? ["Samples"] : []), "Example"],
-      array.failures.map(({ cause, tasks, indices, reason }) => [
-        cause,
-        tasks.toLocaleString("en"),
-        indices.replace(/^((?:[^,]+,){20}).+/, "$1..."),
-        ...(sheet ? [samplesOf({ indices, tasks }, sheet)] : []),
-        reason || "–",
-      ]),
-    ),
+    taskCharts(cells),
+    failureTable(array, failed, sheet, draw),
     failed.length > 0 &&
       mayControl(array.user, first?.account) &&
       make("p", { class: "actions" }, requeueFailed(id, failed, failedTasks)),
-    sheet && sampleTable(cells, failed, array.tasks, sheet),
     facts([
       ["User", array.user],
       ["Queue", array.queue],
@@ -175,5 +146,6 @@ export async function refreshArray(id) {
       ["Command", !first?.script && commandLine(first?.args || [])],
     ]),
     scriptOf(first),
+    taskTable(array, cells, failed, sheet, draw),
   );
 }

@@ -2,7 +2,7 @@
 import { get } from "./api.js";
 import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
-import { isAway, isInService, powerOf, wrongWith } from "./host_status.js";
+import { countHosts, isAway, isInService, powerOf, wrongWith } from "./host_status.js";
 import { hostAddress } from "./parts.js";
 import { byRack } from "./racks.js";
 import { hidesJobs } from "./rights.js";
@@ -24,11 +24,9 @@ export async function allHosts() {
 }
 
 export function showFigures(cluster, hosts) {
-  const up = hosts.filter((host) => host.state === "UP" || host.state === "DRAINED");
-  // What is idle on a drained host cannot be used, so it does not count as capacity.
-  const capacity = (all, used) =>
-    sum(up, (host) => (isInService(host) ? all : used)(host));
-  const figure = (words, used, all) =>
+  const connected = hosts.filter((host) => !isAway(host)),
+    { up, all: counted } = countHosts(hosts);
+  const figure = (words, used, all, missing) =>
     make(
       "div",
       { key: words },
@@ -39,30 +37,23 @@ export function showFigures(cluster, hosts) {
         used.toLocaleString("en"),
         all !== undefined && make("small", {}, ` of ${all.toLocaleString("en")}`),
         all > 0 && make("span", { class: "level", style: { "--use": used / all } }),
+        missing > 0 && make("small", { class: "missing" }, `${missing.toLocaleString("en")} more out of service`),
       ),
     );
+  // What is idle on a drained host cannot be used, so it does not count as capacity.
+  const inUse = (words, all, used) => {
+    const capacity = sum(connected, (host) => (isInService(host) ? all : used)(host)),
+      installed = sum(hosts, (host) => (powerOf(host) ? 0 : all(host)));
+    return figure(words, sum(connected, used), capacity, installed - capacity);
+  };
   show(
     byId("figures"),
     figure("running", cluster.jobs_running),
     figure("pending", cluster.jobs_pending),
-    figure(
-      "CPUs in use",
-      sum(up, (host) => host.used_cpus),
-      capacity(
-        (host) => host.cpus,
-        (host) => host.used_cpus,
-      ),
-    ),
+    inUse("CPUs in use", (host) => host.cpus, (host) => host.used_cpus),
     sum(hosts, (host) => gpusOf(host.gres)) > 0 &&
-      figure(
-        "GPUs in use",
-        sum(up, (host) => gpusOf(host.used_gres)),
-        capacity(
-          (host) => gpusOf(host.gres),
-          (host) => gpusOf(host.used_gres),
-        ),
-      ),
-    figure("hosts up", up.length, hosts.length - hosts.filter(powerOf).length),
+      inUse("GPUs in use", (host) => gpusOf(host.gres), (host) => gpusOf(host.used_gres)),
+    figure("hosts up", up, counted),
   );
 }
 
@@ -114,7 +105,7 @@ export function showHosts(hosts, chosen) {
   const kind = (host) => {
     if (powerOf(host) || isAway(host)) return powerOf(host) ? "changing" : "down";
     if (host.drained || (host.reboot && host.state === "DRAINED")) return "drained";
-    return host.fault ? "faulty" : "up";
+    return isInService(host) ? "up" : host.fault ? "faulty" : "drained";
   };
   show(
     byId("hosts"),
@@ -152,7 +143,7 @@ export function showHosts(hosts, chosen) {
           `: ${wrongWith(host)}`,
         ),
       ),
-    wrong.length > 8 && make("li", {}, `and ${wrong.length - 8} more`),
+    wrong.length > 8 && make("li", {}, make("a", { href: "?view=hosts&order=state" }, `and ${wrong.length - 8} more`)),
   );
   const onclick = () => {
     showsLoad = !showsLoad;

@@ -1,6 +1,5 @@
 // The page: asks the REST interface every two seconds and shows what it says. What is shown is in the address, so a view can be bookmarked and sent.
 import { get, setToken, whenUnauthorized } from "./api.js";
-import { refreshArray } from "./array.js";
 import { resumeChanges } from "./changes.js";
 import { setFilter, showChoice, whenChosen } from "./choice.js";
 import { showCharts } from "./chart.js";
@@ -16,6 +15,7 @@ import { byId, make, show } from "./dom.js";
 import { showFreeGpus } from "./free_gpus.js";
 import { refreshJob } from "./job.js";
 import { CHOICES, filterOf, nextPage, PHONE, readJobs, showJobs } from "./jobs.js";
+import { showMaintenance } from "./maintenance.js";
 import { setWho } from "./rights.js";
 import { submit } from "./submit.js";
 import { span } from "./words.js";
@@ -37,6 +37,7 @@ const VIEWS = {
   report: async () => (await load("./report.js")).refreshReport(),
   pools: async () => (await load("./pools.js")).refreshPools(),
   tokens: async () => (await load("./tokens.js")).refreshTokens(),
+  hosts: async () => Promise.all([(await load("./hosts.js")).refreshHosts(), showMaintenance()]),
   host: async (at) => (await load("./host.js")).refreshHost(at.get("host") || ""),
 };
 
@@ -55,14 +56,16 @@ async function read() {
   }
   byId("one").hidden = !job && !array && !Object.hasOwn(VIEWS, view);
   byId("cluster").hidden = !byId("one").hidden;
+  byId("maintenance").hidden = byId("cluster").hidden && view !== "hosts";
   if (Object.hasOwn(VIEWS, view)) return VIEWS[view](at);
   if (job) return refreshJob(Number(job));
-  if (array) return refreshArray(Number(array));
+  if (array) return (await load("./array.js")).refreshArray(Number(array));
   const [parts, hosts, { queues }, cluster] = await Promise.all([
     readJobs(at),
     allHosts(),
     get("queues"),
     get("cluster"),
+    showMaintenance(),
     showCharts(at.get("over")).catch((error) => show(byId("failovers"), error.message)),
   ]);
   if (at.toString() !== address().toString()) return null;
@@ -148,7 +151,10 @@ function showFilter() {
     field.value = wanted;
   }
   byId("clear").hidden = !CHOICES.some((name) => at.get(name));
-  byId("filter-part").open ||= !PHONE.matches || !byId("clear").hidden;
+  byId("filter-part").open ||= !PHONE.matches;
+  byId("filter-words").textContent = CHOICES.filter((name) => at.get(name))
+    .map((name) => `${name.replace("_", " ")}: ${at.get(name)}`)
+    .join(", ");
   showChoice();
 }
 

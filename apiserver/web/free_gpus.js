@@ -1,6 +1,6 @@
 // The GPUs that a new job could get, by type.
 import { byId } from "./dom.js";
-import { isInService } from "./host_status.js";
+import { isInService, powerOf } from "./host_status.js";
 import { showIn, table } from "./parts.js";
 import { isGpu } from "./words.js";
 
@@ -8,7 +8,7 @@ import { isGpu } from "./words.js";
 export function showFreeGpus(hosts) {
   /** @type {Map<string, { free: number, all: number, most: number }>} */
   const types = new Map();
-  for (const host of hosts)
+  for (const host of hosts.filter((one) => !powerOf(one)))
     for (const name of Object.keys(host.gres || {}).filter(isGpu)) {
       const sums = types.get(name) ?? { free: 0, all: 0, most: 0 },
         unused = Math.max(0, host.gres[name] - (host.used_gres?.[name] ?? 0)),

@@ -32,10 +32,28 @@ export function reasonsOf(host) {
   return [...new Set(reasons.filter(Boolean))].join("; ");
 }
 
+/** The state, and a drain that it does not show. @param {Resource} host @returns {string} */
+export function statesOf(host) {
+  const states = new Set([stateOf(host), host.drained && !powerOf(host) && "drained"]);
+  return [...states].filter((state) => state && state !== "up").join(", ") || "up";
+}
+
 /** The state and the reasons, or "" if nothing is wrong. @param {Resource} host @returns {string} */
 export function wrongWith(host) {
   if (powerOf(host)) return "";
-  const states = new Set([stateOf(host), host.drained && "drained"]);
-  states.delete("up");
-  return [[...states].filter(Boolean).join(", "), reasonsOf(host)].filter(Boolean).join(": ");
+  return [statesOf(host) !== "up" && statesOf(host), reasonsOf(host)].filter(Boolean).join(": ");
+}
+
+/**
+ * Every count of hosts comes from here. A host is up if it is in service. One that a pool is
+ * starting or stopping is not counted.
+ * @param {Resource[]} hosts
+ */
+export function countHosts(hosts) {
+  const up = hosts.filter(isInService);
+  return {
+    all: hosts.length - hosts.filter(powerOf).length,
+    up: up.length,
+    idle: up.filter((host) => host.running_jobs === 0).length,
+  };
 }

@@ -1,7 +1,6 @@
 // The page of a job.
 import { ask, get } from "./api.js";
 import { actions } from "./actions.js";
-import { taskStates } from "./array.js";
 import { attemptTable, timeline } from "./attempts.js";
 import { byId, make, show } from "./dom.js";
 import { gpuChart, idleGpuWarning } from "./job_gpus.js";
@@ -13,7 +12,7 @@ import { figure, round } from "./plot.js";
 import { resizeButton } from "./resize.js";
 import { mayControl } from "./rights.js";
 import { sheetOf } from "./sheet.js";
-import { ago, asks, count, kindOf, memory, queuesOf, span, story } from "./words.js";
+import { ago, asks, count, kindOf, memory, queuesOf, span, story, taskStates } from "./words.js";
 
 const STEPS = 1000;
 

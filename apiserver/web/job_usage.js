@@ -20,7 +20,7 @@ const wallMs = (job) =>
 const sum = (rows, of) => rows.reduce((total, row) => total + of(row), 0);
 
 /** @param {Resource} job */
-function totalsOf(job) {
+export function totalsOf(job) {
   const held = job.allocations || [],
     wall = Math.max(0, (job.usage.wall_ms || wallMs(job)) - (job.suspended_ms || 0)),
     hosts = Math.max(1, job.hosts.length);

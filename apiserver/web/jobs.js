@@ -198,9 +198,15 @@ const TITLES = {
   killed: "Killed",
   all: "All jobs",
 };
+// An array is one row, but the figures above the list count each of its tasks.
+function rowWords(rows) {
+  const arrays = rows.filter((row) => row.array).length;
+  if (arrays === 0) return String(rows.length);
+  return [rows.length > arrays && count(rows.length - arrays, "job"), count(arrays, "array")].filter(Boolean).join(" and ");
+}
 const totalWords = ({ rows, total, more, token }) =>
   !more && !token
-    ? String(rows.length)
+    ? rowWords(rows)
     : total > rows.length
       ? `${rows.length} of ${total.toLocaleString("en")}`
       : `${rows.length} so far`; // a search is not counted in full

@@ -263,6 +263,8 @@ func (m *mock) read(path string, q map[string][]string) any {
 		return m.array(id)
 	case parts[0] == "hosts" && strings.HasSuffix(path, "/changes"):
 		return map[string]any{"changes": []any{}}
+	case path == "reservations":
+		return map[string]any{"reservations": []any{}}
 	case path == "plan":
 		return map[string]any{"starts": []any{}, "more": false}
 	case path == "hosts":
@@ -392,6 +394,9 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer = fault{401, "E_XCE_AUTH", "this server requires a token"}
 	case path == "submissions/parse":
 		answer = parse(r)
+	case path == "submissions/dry-run":
+		_ = json.NewDecoder(r.Body).Decode(&m.body)
+		answer = m.more[path]
 	case m.down:
 		answer = fault{503, "E_XCE_NOT_READY", "the controllers do not answer"}
 	case strings.HasSuffix(path, "/estimates"):
@@ -399,9 +404,12 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer = map[string]any{"estimates": []map[string]time.Time{{"time": at(-9), "start_time": at(5)}, {"time": at(-4), "start_time": at(35)}}}
 	case strings.HasSuffix(path, "/output") && m.more[path] == nil:
 		offset, _ := strconv.Atoi(r.URL.Query().Get("offset"))
-		w.Header().Set("X-Next-Offset", strconv.Itoa(len(m.output)))
+		limit, _ := strconv.Atoi(cmp.Or(r.URL.Query().Get("limit"), "65536"))
+		end := min(offset+limit, len(m.output))
+		m.asked = append(m.asked, path+"?"+r.URL.RawQuery)
+		w.Header().Set("X-Next-Offset", strconv.Itoa(end))
 		w.Header().Set("X-End-Of-Output", "false")
-		_, _ = w.Write([]byte(m.output[min(offset, len(m.output)):]))
+		_, _ = w.Write([]byte(m.output[min(offset, end):end]))
 		return
 	case r.Method == http.MethodGet:
 		m.asked = append(m.asked, path+"?"+r.URL.RawQuery)

@@ -1,9 +1,11 @@
-// What is ahead of a pending job: where it is planned, and the answer of `xce why`.
-import { get } from "./api.js";
+// What is ahead of a pending job, or of one in the form: where it is planned, and the answer of
+// `xce why`.
+import { ask, get } from "./api.js";
 import { make } from "./dom.js";
 import { keptFor } from "./lists.js";
 import { dateTime, hostLinks, table } from "./parts.js";
 import { readPlan } from "./plan.js";
+import { count, since, span } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -67,6 +69,24 @@ function answer(why) {
     !why.all_changes_tried &&
       make("p", { class: "quiet" }, "There was no time to try other changes."),
   ];
+}
+
+/** Returns what would happen to a submission, and submits nothing. @param {Resource} body */
+export async function dryRun(body) {
+  const request = { method: "POST", body };
+  const why = await ask("/api/v1/submissions/dry-run", request)
+    .then((reply) => reply.json())
+    .catch((error) => ({ problem: error.status ? error.message : "the server is not responding" }));
+  if (why.problem) return make("p", { class: "problem" }, `The dry run failed: ${why.problem}`);
+  const time = why.estimated_start_time,
+    wait = -since(time),
+    when = wait < 1000 ? "now" : `in about ${span(wait)}, at ${dateTime(time)}`,
+    // Links would leave the form.
+    hosts = why.hosts?.length > 3 ? count(why.hosts.length, "host") : why.hosts?.join(", ");
+  const verdict = time
+    ? `It would start ${when}${hosts ? `, on ${hosts}` : ""}.`
+    : "It would wait, with no estimated start.";
+  return [make("p", {}, make("b", {}, verdict), " Nothing was submitted."), answer(why)];
 }
 
 /** Returns two parts of the job's page. @param {Resource} job */

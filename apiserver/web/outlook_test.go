@@ -39,6 +39,29 @@ func TestAPendingJobShowsWhatIsInItsWayAndWhatWouldStartItSooner(t *testing.T) {
 	require.Empty(t, p.text("#why, #planned"))
 }
 
+func TestADryRunSaysWhenAJobWouldStartAndSubmitsNothing(t *testing.T) {
+	cluster, _ := withOutlook()
+	cluster.more["submissions/dry-run"] = cluster.more["jobs/525/why"]
+	p := browse(t, cluster, "", 1280, 900)
+	p.shows("#jobs", "sweep")
+	p.click("#submit")
+	p.fill("gpus", "2")
+	p.click("#try")
+	p.shows("#dry-run", "It would start in about ")
+	require.Regexp(t, `(?s)on node02, node03\. Nothing was submitted.*Number 731.*license <b>x</b>.*--time 2h`, p.text("#dry-run"))
+	p.inEveryLook("dry-run")
+	cluster.with(func() {
+		require.Equal(t, object{"gpu": 2.0}, cluster.body["gres"])
+		require.Empty(t, cluster.done)
+		cluster.more["submissions/dry-run"] = fault{400, "E_XCE_INVALID", "at most 8 GPUs"}
+	})
+
+	p.fill("gpus", "0")
+	require.Empty(t, p.text("#dry-run"), "the answer was for another job")
+	p.click("#try")
+	p.shows("#dry-run", "The dry run failed: at most 8 GPUs")
+}
+
 func TestASlowSchedulerDoesNotHoldUpAJobsPageAndIsAskedOnce(t *testing.T) {
 	cluster, address := withOutlook()
 	asked, answer := make(chan struct{}, 100), make(chan struct{})

@@ -31,6 +31,8 @@ func (p *page) inEveryLook(name string) {
 		p.picture(name + "-" + look.name)
 		if look.name != "phone" {
 			p.axe()
+		} else {
+			p.requireTablesFit()
 		}
 	}
 }
@@ -292,8 +294,7 @@ func TestTheFormSubmitsWhatTheServerParsed(t *testing.T) {
 func TestOnlyTheFailedTasksOfAnArrayAreRequeued(t *testing.T) {
 	cluster := newMock(6, 0)
 	p := browse(t, cluster, "?array=23", 1280, 900)
-	p.shows("#job", "Requeue failed tasks")
-	p.do(chromedp.Evaluate("[...document.querySelectorAll('#job button')].at(-1).click()", nil))
+	p.press("Requeue failed tasks")
 	p.click("#proposal-do")
 	p.shows("#changes", "done")
 	cluster.with(func() { require.Equal(t, map[string]int{"jobs/27/requeue": 1}, cluster.done) })

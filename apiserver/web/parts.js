@@ -46,25 +46,36 @@ export const facts = (rows) =>
       .map(([name, value]) => [make("dt", {}, name), make("dd", {}, value)]),
   );
 
+/** @typedef {string | { name: string, view: View, sort: string | null }} Heading */
+
+const MAX_PHONE_COLUMNS = 3;
+
 /**
  * A table under a heading. Without rows it shows the text `empty`, or nothing if there is none.
- * @param {string} title @param {string[]} columns @param {View[][]} rows @param {string} [empty]
+ * On a phone, each row of a wide table is a card of the cells that have a value, with their names.
+ * @param {string} title @param {Heading[]} columns @param {View[][]} rows @param {string} [empty]
  * @returns {View}
  */
 export function table(title, columns, rows, empty) {
   if (rows.length === 0 && !empty) return null;
+  const headings = columns.map((one) =>
+    typeof one === "string" ? { name: one, view: one, sort: null } : one,
+  );
   const head = make(
     "tr",
     {},
-    columns.map((name) => make("th", { scope: "col" }, name)),
+    headings.map(({ view, sort }) => make("th", { scope: "col", "aria-sort": sort }, view)),
   );
   const body = rows.map((row) =>
     make(
       "tr",
       {},
-      row.map((cell) => make("td", {}, cell)),
+      row.map((cell, i) =>
+        make("td", { "data-name": cell === "–" ? null : headings[i].name }, cell),
+      ),
     ),
   );
+  const look = { class: columns.length > MAX_PHONE_COLUMNS ? "cards" : null };
   return make(
     "div",
     { key: title, id: title.toLowerCase().replace(/\W+/g, "-") + "-table" },
@@ -74,7 +85,7 @@ export function table(title, columns, rows, empty) {
       : make(
           "div",
           { class: "scrolls", tabindex: 0, role: "group", "aria-label": title },
-          make("table", {}, make("thead", {}, head), make("tbody", {}, body)),
+          make("table", look, make("thead", {}, head), make("tbody", {}, body)),
         ),
   );
 }

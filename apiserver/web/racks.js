@@ -1,10 +1,10 @@
 // The map of hosts, divided into racks.
 import { make } from "./dom.js";
-import { powerOf } from "./host_status.js";
+import { countHosts } from "./host_status.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
-const inNetworkOrder = new Intl.Collator("en", { numeric: true }).compare;
+export const inNetworkOrder = new Intl.Collator("en", { numeric: true }).compare;
 
 /**
  * Returns the items of the map: the tiles, with a heading before each rack if any host has a
@@ -32,13 +32,11 @@ export function racksOf(hosts) {
 
 /** @param {string} location @param {Resource[]} hosts */
 function heading(location, hosts) {
-  const up = hosts.filter((host) => host.state === "UP");
-  const idle = up.filter((host) => host.running_jobs === 0);
-  const all = hosts.length - hosts.filter(powerOf).length;
+  const { up, all, idle } = countHosts(hosts);
   return make(
     "li",
     { key: `rack ${location}`, class: "rack" },
     make("b", {}, location || "No location"),
-    make("small", {}, ` ${up.length} of ${all} up, ${idle.length} idle`),
+    make("small", {}, ` ${up} of ${all} up, ${idle} idle`),
   );
 }

@@ -1,21 +1,60 @@
 // Changing what a job requests, and running a finished job again with other resources.
 import { propose } from "./changes.js";
 import { make } from "./dom.js";
-import { kindOf } from "./words.js";
+import { gpusOf, isGpu, kindOf, queuesOf } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
-// By field of a job: its label, and how many of the field's units one unit of the form has.
-/** @type {Record<string, [string, number]>} */
-const AMOUNTS = {
-  memory_mb: ["Memory per host, GiB", 1024],
-  time_limit_s: ["Time limit, minutes", 60],
-  cpus: ["CPUs per task", 1],
+/**
+ * @typedef {object} Field
+ * @property {string} label
+ * @property {Resource} input The attributes of its input element.
+ * @property {(job: Resource) => string | number} hint The job's value.
+ * @property {(text: string, job: Resource) => unknown} read The value to send.
+ * @property {(job: Resource) => boolean} [suits]
+ */
+
+/** @param {string} label @param {string} name @param {number} unit Of the form, in those of the job. @returns {Field} */
+const amount = (label, name, unit = 1) => ({
+  label,
+  input: { type: "number", ...(unit === 1 ? { min: 1 } : { min: 0.001, step: "any" }) },
+  hint: (job) => (job[name] ? +(job[name] / unit).toFixed(3) : ""),
+  read: (text) => Math.ceil(Number(text) * unit),
+});
+
+/** @param {Resource | undefined} gres */
+const gpuNames = (gres) => Object.keys(gres ?? {}).filter(isGpu);
+
+/** By field of a job. They cover each option that `xce why` suggests. @type {Record<string, Field>} */
+const FIELDS = {
+  memory_mb: amount("Memory per host, GiB", "memory_mb", 1024),
+  time_limit_s: amount("Time limit, minutes", "time_limit_s", 60),
+  cpus: amount("CPUs per task", "cpus"),
+  gres: {
+    label: "GPUs per host",
+    input: { type: "number", min: 0 },
+    hint: (job) => job.gpu_fraction || gpusOf(job.gres),
+    // A change replaces all generic resources, so it repeats the type and the other resources.
+    read: (text, { gres }) => {
+      const all = { ...gres, [gpuNames(gres)[0] ?? "gpu"]: Number(text) };
+      return Object.fromEntries(Object.entries(all).filter(([, n]) => n));
+    },
+    suits: (job) => gpuNames(job.gres).length <= 1 && gpuNames(job.task_gres).length === 0,
+  },
+  nodes: { ...amount("Hosts", "nodes"), suits: (job) => !job.max_nodes },
+  queue: {
+    label: "Queue",
+    input: { maxlength: 255, autocomplete: "off", spellcheck: false },
+    hint: queuesOf,
+    read: (text) => text,
+  },
 };
 
 /** The resources of a running job, and those of parts, cannot be changed. @param {Resource} job */
 const changeable = (job, isRunning = false) =>
-  isRunning || job.parts?.length ? ["time_limit_s"] : Object.keys(AMOUNTS);
+  isRunning || job.parts?.length
+    ? ["time_limit_s"]
+    : Object.keys(FIELDS).filter((name) => FIELDS[name].suits?.(job) ?? true);
 
 /** Empty fields that show the job's values as hints. @param {Resource} job */
 export const amountFields = (job, isRunning = false) =>
@@ -24,34 +63,32 @@ export const amountFields = (job, isRunning = false) =>
     { class: "fields" },
     make("small", { class: "wide" }, "A field that you leave empty keeps its value."),
     changeable(job, isRunning).map((name) => {
-      const [label, unit] = AMOUNTS[name],
-        limits = unit === 1 ? { min: 1 } : { min: 0.001, step: "any" },
-        placeholder = job[name] ? String(+(job[name] / unit).toFixed(3)) : "";
+      const { label, input, hint } = FIELDS[name];
       return make(
         "label",
         {},
         label,
-        make("input", { name, type: "number", placeholder, ...limits }),
+        make("input", { name, placeholder: String(hint(job)), ...input }),
       );
     }),
   );
 
-/** Returns the body of a PATCH, or null if the form changes nothing. @param {FormData} form */
-function changeOf(form) {
-  const given = Object.entries(AMOUNTS).filter(([name]) => form.get(name));
-  if (given.length === 0) return null;
-  return Object.fromEntries(
-    given.map(([name, [, unit]]) => [name, Math.ceil(Number(form.get(name)) * unit)]),
-  );
+/** Returns the body of a PATCH, or null if the form changes nothing. @param {Resource} job @param {FormData} form */
+function changeOf(job, form) {
+  const given = Object.entries(FIELDS).flatMap(([name, { read }]) => {
+    const text = String(form.get(name) ?? "").trim();
+    return text ? [[name, read(text, job)]] : [];
+  });
+  return given.length > 0 ? Object.fromEntries(given) : null;
 }
 
 /**
  * The request that requeues a finished job with the form's changes. The job is held until it has
  * them, so that it cannot start with the old values.
- * @param {string} name @param {number} id @param {FormData} form
+ * @param {string} name @param {number} id @param {Resource} job @param {FormData} form
  */
-export function requeueWith(name, id, form) {
-  const body = changeOf(form);
+export function requeueWith(name, id, job, form) {
+  const body = changeOf(job, form);
   if (!body) return { name, path: `jobs/${id}/requeue` };
   const rest = [
     {
@@ -78,7 +115,7 @@ export function resizeButton(job, state, path, id) {
       `Run ${what} again?`,
       amountFields(job),
       "Run again",
-      (/** @type {FormData} */ form) => [requeueWith(what, id, form)],
+      (/** @type {FormData} */ form) => [requeueWith(what, id, job, form)],
     );
   const change = () =>
     propose(
@@ -86,7 +123,7 @@ export function resizeButton(job, state, path, id) {
       amountFields(job, kindOf(state) === "running"),
       "Change",
       (/** @type {FormData} */ form) => {
-        const body = changeOf(form);
+        const body = changeOf(job, form);
         return body ? [{ name: what, path: `${path}/${id}`, method: "PATCH", body }] : [];
       },
     );

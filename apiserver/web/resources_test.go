@@ -110,6 +110,22 @@ func TestAWaitingJobIsChanged(t *testing.T) {
 	cluster.with(func() { require.Equal(t, []string{`jobs/524 {"cpus":64}`}, cluster.changes) })
 }
 
+func TestChangeOffersEachOptionThatTheAdviceNames(t *testing.T) {
+	cluster := newMock(6, 0)
+	cluster.add(row{Name: "fold", User: "ann", State: "PENDING", Nodes: 2, Gres: map[string]int{"gpu:a100": 4, "scratch": 1}})
+	p := browse(t, cluster, "?job=525", 1400, 900)
+	p.press("Change")
+	require.Equal(t, "4", p.script("document.querySelector('#proposal [name=gres]').placeholder"))
+	p.fill("gres", "2")
+	p.fill("nodes", "1")
+	p.fill("queue", "gpu")
+	p.picture("change")
+	p.click("#proposal-do")
+	p.shows("#changes", "done")
+	want := []string{`jobs/525 {"gres":{"gpu:a100":2,"scratch":1},"nodes":1,"queue":"gpu"}`}
+	cluster.with(func() { require.Equal(t, want, cluster.changes) })
+}
+
 func TestAJobRunsAgainOnlyOnceItHasMoreMemoryAndTime(t *testing.T) {
 	cluster := newMock(6, 0)
 	cluster.lose = 2

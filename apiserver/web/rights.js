@@ -18,6 +18,8 @@ export const mayChange = () => Boolean(who) && who?.role !== "viewer";
 /** Whether a right covers everything. @param {string} right */
 export const may = (right) =>
   who?.role === "admin" || (mayChange() && who?.rights?.[right] === "all");
+/** @param {string} owner */
+export const mayReadOutput = (owner) => who?.user === owner || may("job_contents");
 /** @param {string} owner @param {string} [account] */
 export const mayControl = (owner, account) =>
   may("control_jobs") ||

@@ -13,10 +13,10 @@ import { count, indicesOf, kindOf } from "./words.js";
  * @property {number} from
  * @property {number} to Infinity if it has no known end.
  * @property {number} [job]
+ * @property {string} [tag] The shortest label: the ID with which a job's name ends.
  */
 
 const MAX_NAMES = 100000; // per list of hosts
-const LANE_SLACK_MS = 5000; // a planned start may slightly precede the time limit that it waits for
 
 /** Expands a list such as "n[01-03,7],gpu1". @param {string} folded @returns {string[]} */
 export function expandHosts(folded) {
@@ -40,8 +40,10 @@ export function expandHosts(folded) {
 const overlaps = (period, span) => period.from <= span.to && period.to >= span.from;
 
 /** @param {Resource} job */
-const nameOf = (job) =>
-  `${job.name || "job"} ${job.array_id ? `${job.array_id}[${job.indices || job.array_index}]` : job.id}`;
+function nameOf(job) {
+  const tag = job.array_id ? `${job.array_id}[${job.indices || job.array_index}]` : `${job.id}`;
+  return { name: `${job.name || "job"} ${tag}`, tag };
+}
 
 /** @param {Resource} job @param {number} id One of the tasks that the row stands for. */
 function taskNameOf(job, id) {
@@ -73,7 +75,7 @@ export function jobsByHost(jobs, span) {
         ended = Date.parse(attempt.end_time);
       const period = {
         kind: ended ? kindOf(attempt.state).replace("waiting", "failed") : "running",
-        name: nameOf(job),
+        ...nameOf(job),
         text: [job.user, attempt.state.toLowerCase(), attempt.explanation]
           .filter(Boolean)
           .join(", "),
@@ -113,7 +115,7 @@ export function planByHost(starts, jobs, span) {
     const job = byId.get(id) ?? arrays.find((one) => id > one.id && id < one.id + one.tasks);
     const period = {
       kind: "waiting",
-      name: job ? taskNameOf(job, id) : `job ${id}`,
+      ...(job ? taskNameOf(job, id) : nameOf({ id })),
       text: [job?.user, "planned", job?.explanation].filter(Boolean).join(", "),
       from: Math.max(span.now, Date.parse(start_time)),
       to: Date.parse(end_time),
@@ -133,7 +135,7 @@ export const plannedStarts = (jobs, span) =>
         text = [job.user, job.explanation].filter(Boolean).join(", ");
       return {
         kind: "waiting",
-        name: nameOf(job),
+        ...nameOf(job),
         text,
         from,
         to: limitOf(job, from),
@@ -187,24 +189,4 @@ export function outagesOf(host, changes, span) {
       to: states[i + 1]?.from ?? Infinity,
     }))
     .filter((period) => period.text && overlaps(period, span));
-}
-
-/**
- * Gives each period one of at most `most` lanes, so that few of them overlap.
- * @param {Period[]} periods @param {number} most
- * @returns {{ lanes: number, placed: [Period, number][] }}
- */
-export function inLanes(periods, most) {
-  /** @type {number[]} */
-  const ends = [];
-  /** @type {[Period, number][]} */
-  const placed = periods
-    .toSorted((a, b) => a.from - b.from)
-    .map((period) => {
-      let lane = ends.findIndex((end) => end <= period.from + LANE_SLACK_MS);
-      if (lane < 0) lane = ends.length < most ? ends.length : ends.indexOf(Math.min(...ends));
-      ends[lane] = Math.max(ends[lane] ?? 0, period.to);
-      return [period, lane];
-    });
-  return { lanes: Math.max(1, ends.length), placed };
 }

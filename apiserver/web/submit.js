@@ -2,6 +2,7 @@
 import { ask } from "./api.js";
 import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
+import { dryRun } from "./outlook.js";
 import { asks, count, span } from "./words.js";
 
 const TYPING_MS = 250;
@@ -59,7 +60,8 @@ function summaryOf(job, queues) {
 export function submit(queues) {
   const form = byId("proposal-form");
   let timer = 0,
-    newest = 0;
+    newest = 0,
+    tried = 0;
   const explain = async (data) => {
     clearTimeout(timer);
     const turn = ++newest,
@@ -72,7 +74,19 @@ export function submit(queues) {
       );
     return job;
   };
+  // An answer is shown only while the form is as it was when it was asked for.
+  const tryIt = async (event) => {
+    if (!form.reportValidity()) return;
+    const turn = ++tried,
+      place = event.target.nextElementSibling;
+    show(place, "Asking the scheduler…");
+    const job = await explain(new FormData(form)),
+      outcome = job && turn === tried && (await dryRun(job));
+    if (turn === tried) show(place, outcome);
+  };
   const explainSoon = () => {
+    tried++;
+    show(byId("dry-run"));
     clearTimeout(timer);
     timer = setTimeout(() => form.elements.script && explain(new FormData(form)), TYPING_MS);
   };
@@ -121,6 +135,11 @@ export function submit(queues) {
     const body = await explain(data);
     return body && [{ name: "the job", path: "jobs?directives=applied", body }];
   };
-  propose("Submit a job", [what, make("output", { id: "submit-summary" })], "Submit", requests);
+  const below = [
+    make("output", { id: "submit-summary" }),
+    make("button", { id: "try", type: "button", onclick: tryIt }, "Dry run"),
+    make("div", { id: "dry-run", role: "status" }),
+  ];
+  propose("Submit a job", [what, below], "Submit", requests);
   explain(new FormData(form));
 }

@@ -1,5 +1,6 @@
 // The timeline page: hosts by rack against time. Only the rows in view exist in the document.
 import { make } from "./dom.js";
+import { heightOf, inLanes } from "./lanes.js";
 import { dateTime, hostAddress, showIn, table } from "./parts.js";
 import { racksOf } from "./racks.js";
 import { hidesJobs } from "./rights.js";
@@ -14,8 +15,7 @@ import { count } from "./words.js";
 /** @typedef {import("./timeline_data.js").Schedule} Schedule */
 /** @typedef {{ rack: string, host?: Resource }} Row A host, or else the heading of a rack. */
 
-const ROW_PX = 32, // as in the style sheet
-  MAX_ROWS_IN_VIEW = 24,
+const MAX_ROWS_IN_VIEW = 24, // of the lowest kind, as in the style sheet
   SPARE_ROWS = 4, // above and below, so that the Tab key always finds a next row
   MAX_LISTED = 200,
   SETTLE_MS = 150;
@@ -41,6 +41,8 @@ const view = {
   rows: [],
   /** What the tracks draw, by host. @type {Map<string, import("./track.js").Shown>} */
   tracks: new Map(),
+  /** By host, also for rows out of view, whose heights place the others. @type {Map<string, Period[][]>} */
+  lanes: new Map(),
   problem: "",
   timer: 0,
 };
@@ -77,23 +79,36 @@ function axis(span) {
   );
 }
 
+/** @param {Schedule} schedule @param {string} name @returns {Period[]} */
+const jobsOf = (schedule, name) =>
+  name === WAITING
+    ? schedule.planned
+    : [...(schedule.jobs.get(name) ?? []), ...(schedule.plan.get(name) ?? [])];
+
+/** @param {Schedule} schedule @param {string} name */
+function lanesOf(schedule, name) {
+  let lanes = view.lanes.get(name);
+  if (!lanes) view.lanes.set(name, (lanes = inLanes(jobsOf(schedule, name))));
+  return lanes;
+}
+
 /** @param {Schedule} schedule @param {Resource} [host] Without one, the waiting jobs. */
 function trackOf(schedule, host) {
   const name = host?.name ?? WAITING,
     { span } = schedule;
   let track = view.tracks.get(name);
   if (!track) {
-    const jobs = schedule.jobs.get(name) ?? [];
+    const jobs = jobsOf(schedule, name),
+      lanes = lanesOf(schedule, name);
     const periods = host
       ? [
           ...(hidesJobs() ? privateJobsOf(host, jobs, span) : []),
           ...outagesOf(host, changesOf(name) ?? [], span),
           ...schedule.reservationsOf(name),
           ...jobs,
-          ...(schedule.plan.get(name) ?? []),
         ]
-      : schedule.planned;
-    view.tracks.set(name, (track = { periods, span, ticks: ticksOf(span) }));
+      : jobs;
+    view.tracks.set(name, (track = { periods, lanes, span, ticks: ticksOf(span) }));
   }
   return track;
 }
@@ -199,12 +214,17 @@ function onHostRead(host, changed, error) {
   if (problem === view.problem && !changed) return;
   view.problem = problem;
   view.tracks.delete(host);
+  view.lanes.delete(host);
   draw(false);
 }
 
 /** @param {Schedule} schedule @param {boolean} mayRead */
 function rowsInView(schedule, mayRead) {
-  const top = Math.floor((document.getElementById("tracks")?.scrollTop ?? 0) / ROW_PX),
+  const tops = [0]; // of each row, and then the end of the last
+  for (const [i, { host }] of view.rows.entries())
+    tops.push(tops[i] + heightOf(host ? lanesOf(schedule, host.name) : []));
+  const scrolled = document.getElementById("tracks")?.scrollTop ?? 0,
+    top = tops.findLastIndex((px) => px <= scrolled),
     first = Math.max(0, Math.min(top, view.rows.length - MAX_ROWS_IN_VIEW) - SPARE_ROWS),
     rows = view.rows.slice(first, first + MAX_ROWS_IN_VIEW + 2 * SPARE_ROWS);
   if (mayRead) {
@@ -213,19 +233,23 @@ function rowsInView(schedule, mayRead) {
     if (view.selected && !hosts.includes(view.selected)) hosts.push(view.selected);
     view.timer = window.setTimeout(() => readHosts(schedule, hosts, onHostRead), SETTLE_MS);
   }
-  return rows.map(({ rack, host }, i) =>
+  const items = rows.map(({ rack, host }, i) =>
     make(
       "li",
       {
         key: host ? `host ${host.name}` : `rack ${rack}`,
         class: host ? "track" : "rack",
-        style: { top: `${(first + i) * ROW_PX}px` },
+        style: {
+          top: `${tops[first + i]}px`,
+          height: `${tops[first + i + 1] - tops[first + i]}px`,
+        },
         "aria-posinset": first + i + 1,
         "aria-setsize": view.rows.length,
       },
       host ? cells(schedule, host) : rack || "No location",
     ),
   );
+  return make("ul", { "aria-label": "Hosts", style: { height: `${tops.at(-1)}px` } }, items);
 }
 
 /** @param {Schedule} schedule */
@@ -276,17 +300,13 @@ function draw(mayRead = true) {
         "div",
         { class: "pinned" },
         axis(schedule.span),
-        make("div", { class: "track" }, cells(schedule)),
-      ),
-      make(
-        "div",
-        { id: "tracks", onscroll: () => draw() },
         make(
-          "ul",
-          { "aria-label": "Hosts", style: { height: `${view.rows.length * ROW_PX}px` } },
-          rowsInView(schedule, mayRead),
+          "div",
+          { class: "track", style: { height: `${heightOf(lanesOf(schedule, WAITING))}px` } },
+          cells(schedule),
         ),
       ),
+      make("div", { id: "tracks", onscroll: () => draw() }, rowsInView(schedule, mayRead)),
       view.rows.length === 0 && make("p", { class: "empty" }, "No host matches."),
     ),
     make(
@@ -314,7 +334,7 @@ export async function refreshTimeline(wanted) {
   if (schedule !== view.schedule) {
     for (const host of view.tracks.keys())
       if (view.schedule) keepRunning(view.schedule, schedule, host);
-    Object.assign(view, { schedule, range, tracks: new Map() });
+    Object.assign(view, { schedule, range, tracks: new Map(), lanes: new Map() });
     findRows(schedule);
   }
   draw();

@@ -40,7 +40,10 @@ export const readSchedule = keptFor(KEPT_MS, async (/** @type {string} */ range)
     [...waiting.jobs, ...running.jobs, ...ended.jobs].map((job) => [job.id, job]),
   );
   const planned = plannedStarts([...jobs.values()], span),
-    unplanned = waiting.jobs.length - planned.length;
+    plannedIds = new Set(planned.map((period) => period.job)),
+    unplanned = waiting.jobs
+      .filter((job) => !plannedIds.has(job.id))
+      .reduce((sum, job) => sum + (job.tasks || 1), 0);
   return {
     span,
     /** @type {Resource[]} */

@@ -78,6 +78,43 @@ func TestTheTimelineShowsJobsReservationsOutagesAndEstimates(t *testing.T) {
 	p.shows("#job h2", "sweep")
 }
 
+// labels returns the texts that a host's track draws, without the marks of their direction.
+func (p *page) labels(host string) []string {
+	p.t.Helper()
+	return strings.Split(p.script(fmt.Sprintf(`((track) => {
+		const texts = [];
+		track.canvas.getContext("2d").fillText = (text) => texts.push(text.replace(/[\u2068\u2069]/g, ""));
+		track.draw();
+		return texts.join("|");
+	})(document.querySelector("[title=%s] + *"))`, host)), "|")
+}
+
+func TestABusyHostsRowGrowsAndNoLabelCutsAnID(t *testing.T) {
+	cluster := newMock(9, 0)
+	run := func(name, host string, from, minutes time.Duration) {
+		start := cluster.now.Add(-from * time.Minute)
+		cluster.add(row{Name: name, User: "ann", State: "COMPLETED", Start: &start,
+			End: ptr(start.Add(minutes * time.Minute)), Hosts: []string{host}})
+	}
+	for i := range time.Duration(8) { // 525 to 532, of which the later ones are longer
+		run("busy", "node07", 300-i, 100+10*i)
+	}
+	run("a-name-that-is-too-long-for-its-bar", "node08", 300, 40) // 533
+	run("short", "node08", 260, 14)
+	run("tiny", "node08", 246, 1)
+	run("last", "node08", 245, 1) // 536
+	cluster.add(row{Name: "held", User: "ann", State: "HELD", ArrayID: ptr(537), Tasks: 10, Indices: ptr("0-9")})
+	p := browse(t, cluster, "?view=timeline", 1400, 900)
+	p.shows("#tracks", "node09")
+	require.ElementsMatch(t, []string{"busy 528", "busy 529", "busy 530", "busy 531", "busy 532", "3 more jobs"}, p.labels("node07"))
+	require.Regexp(t, `^a-n[\w-]*… 533\|534\|last 536$`, strings.Join(p.labels("node08"), "|"))
+	require.Equal(t, "101,32,32 0,0", p.script(`((rows) => rows.map((one) => one.height) + " " +
+		rows.slice(1).map((one, i) => one.top - rows[i].bottom))(
+		[...document.querySelectorAll("#tracks li")].slice(6).map((one) => one.getBoundingClientRect()))`))
+	p.shows("#unplanned", "12 jobs")
+	p.picture("timeline-busy")
+}
+
 func TestTheTimelineOfAHugeClusterIsBoundedAndSaysWhatItOmits(t *testing.T) {
 	cluster := newMock(10000, 2500)
 	for i := range 10500 {

@@ -28,5 +28,9 @@ export async function refreshTokens() {
   if (new URLSearchParams(location.search).get("view") !== "tokens") return;
   document.title = "Tokens – XCE";
   const columns = ["ID", "Name", "Role", "Issued", "Expires", "Status"];
-  showIn("job", table("Your tokens", columns, tokens.map(row), "No tokens are listed."));
+  showIn(
+    "job",
+    make("h2", {}, "Tokens"),
+    table("Your tokens", columns, tokens.map(row), "No tokens are listed."),
+  );
 }

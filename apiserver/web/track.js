@@ -1,25 +1,31 @@
 // <time-track>: one row of the timeline, drawn on a canvas.
-import { inLanes } from "./schedule.js";
+import { labelOf, LANE_PX } from "./lanes.js";
 
 /** @typedef {import("./schedule.js").Period} Period */
 /** @typedef {import("./schedule.js").Span} Span */
-/** @typedef {{ periods: Period[], span: Span, ticks: number[] }} Shown */
+/** @typedef {{ periods: Period[], lanes: Period[][], span: Span, ticks: number[] }} Shown */
+/**
+ * A band is not in a lane, but behind all of them. `end` is where the next box of its lane begins.
+ * @typedef {{ period: Period, x: number, y: number, width: number, height: number, end: number, isBand: boolean }} Box
+ */
 
-const MIN_LANE_PX = 2,
-  MIN_WIDTH_PX = 2,
-  LABEL_PX = 12; // the height that a name needs
+const MIN_WIDTH_PX = 2,
+  PADDING_PX = 3;
 /** @type {Record<string, string>} */
-const COLORS = { killed: "quiet", private: "quiet", reserved: "gpu", outage: "failed" };
-
-/** @param {Period} period */
-const isJob = (period) => period.job !== undefined;
+const COLORS = {
+  killed: "quiet",
+  private: "quiet",
+  mixed: "quiet",
+  reserved: "gpu",
+  outage: "failed",
+};
 
 class TimeTrack extends HTMLElement {
   canvas = document.createElement("canvas");
   sizes = new ResizeObserver(() => this.draw());
   /** @type {Shown | null} */
   content = null;
-  /** @type {{ period: Period, x: number, y: number, width: number, height: number }[]} */
+  /** @type {Box[]} */
   boxes = [];
 
   /** @param {Shown} content */
@@ -63,64 +69,85 @@ class TimeTrack extends HTMLElement {
     canvas.width = width * devicePixelRatio;
     canvas.height = height * devicePixelRatio;
     pen.scale(devicePixelRatio, devicePixelRatio);
-    const { periods, span, ticks } = content;
+    const { periods, lanes, span, ticks } = content;
     /** @param {number} time */
     const xOf = (time) =>
       width * Math.min(1, Math.max(0, (time - span.from) / (span.to - span.from)));
-    /** @param {Period} period @param {number} y @param {number} tall */
-    const box = (period, y, tall) => {
+    /** @param {Period} period */
+    const extentOf = (period) => {
       const x = xOf(period.from);
-      return { period, x, y, width: Math.max(MIN_WIDTH_PX, xOf(period.to) - x - 1), height: tall };
+      return { period, x, width: Math.max(MIN_WIDTH_PX, xOf(period.to) - x - 1) };
     };
-    const { lanes, placed } = inLanes(periods.filter(isJob), (height - 4) / MIN_LANE_PX),
-      lanePx = (height - 4) / lanes;
+    const top = Math.floor((height - lanes.length * LANE_PX) / 2);
     this.boxes = [
-      ...periods.filter((one) => !isJob(one)).map((one) => box(one, 0, height)),
-      ...placed.map(([one, lane]) => box(one, 2 + lane * lanePx, lanePx - (lanePx > 3 ? 1 : 0))),
+      ...periods
+        .filter((one) => one.job === undefined)
+        .map((one) => ({ ...extentOf(one), y: 0, height, end: width, isBand: true })),
+      ...lanes.flatMap((lane, n) =>
+        lane.map((one, i) => ({
+          ...extentOf(one),
+          y: top + n * LANE_PX,
+          height: LANE_PX - 1,
+          end: xOf(lane[i + 1]?.from ?? Infinity),
+          isBand: false,
+        })),
+      ),
     ];
     pen.fillStyle = this.color("line");
     for (const time of ticks) pen.fillRect(Math.round(xOf(time)), 0, 1, height);
     this.drawBoxes(pen, xOf(span.now));
-    pen.fillStyle = this.color("text");
+    pen.fillStyle = this.color("quiet");
     pen.fillRect(Math.round(xOf(span.now)), 0, 1, height);
-  }
-
-  /**
-   * Where the label of a reservation or an outage begins, so that no job's name is drawn over it.
-   * @param {number} x @param {number} width
-   */
-  afterJobs(x, width) {
-    return this.boxes
-      .filter((box) => isJob(box.period) && box.x < x + width)
-      .reduce((start, box) => Math.max(start, box.x + box.width), x);
+    pen.fillStyle = this.color("text");
+    this.drawLabels(pen);
   }
 
   /** What lies ahead is paler. @param {CanvasRenderingContext2D} pen @param {number} nowX */
   drawBoxes(pen, nowX) {
-    const kinds = new Set(["text", ...this.boxes.map(({ period }) => period.kind)]);
+    const kinds = new Set(this.boxes.map(({ period }) => period.kind));
     const colors = new Map([...kinds].map((kind) => [kind, this.color(COLORS[kind] ?? kind)]));
-    Object.assign(pen, { font: "11px system-ui, sans-serif", textBaseline: "middle" });
-    for (const { period, x, y, width, height } of this.boxes) {
+    for (const { period, x, y, width, height, isBand } of this.boxes) {
       pen.save();
       pen.beginPath();
       pen.rect(x, y, width, height);
       pen.fillStyle = pen.strokeStyle = colors.get(period.kind) ?? "";
-      pen.globalAlpha = period.kind === "waiting" ? 0.5 : isJob(period) ? 0.25 : 0.15;
+      pen.globalAlpha = period.kind === "waiting" ? 0.5 : isBand ? 0.15 : 0.25;
       pen.fill();
       pen.globalAlpha = 0.5;
-      if (isJob(period)) pen.fillRect(x, y, Math.max(0, Math.min(width, nowX - x)), height);
-      const labelled = height >= LABEL_PX && width > 2 * LABEL_PX;
-      if (labelled || !isJob(period)) pen.clip();
-      if (!isJob(period)) hatch(pen, x, width, height, period.kind === "outage");
-      pen.globalAlpha = 1;
-      pen.fillStyle = colors.get("text") ?? "";
-      if (labelled)
-        pen.fillText(
-          period.kind === "outage" ? period.text : period.name,
-          (isJob(period) ? x : this.afterJobs(x, width)) + 4,
-          y + height / 2 + 1,
-        );
+      if (isBand) {
+        pen.clip();
+        hatch(pen, x, width, height, period.kind === "outage");
+      } else pen.fillRect(x, y, Math.max(0, Math.min(width, nowX - x)), height);
       pen.restore();
+    }
+  }
+
+  /**
+   * A job's label is in its bar, or else after it if its lane is free there. That of a band follows
+   * the jobs and the other labels in the band.
+   * @param {CanvasRenderingContext2D} pen
+   */
+  drawLabels(pen) {
+    Object.assign(pen, { font: "11px system-ui, sans-serif", textBaseline: "middle" });
+    /** @type {number[][]} */
+    const taken = [];
+    /** @param {Box} box @param {number} from @param {number} to Returns where the label ends, or 0. */
+    const write = ({ period, y, height }, from, to) => {
+      const room = to - from - 2 * PADDING_PX,
+        text = room > 0 && labelOf(period, (one) => pen.measureText(one).width <= room);
+      if (!text) return 0;
+      pen.fillText(text, from + PADDING_PX, y + height / 2 + 1);
+      return from + PADDING_PX + pen.measureText(text).width;
+    };
+    for (const box of this.boxes.filter((one) => !one.isBand)) {
+      const right = box.x + box.width,
+        end = write(box, box.x, right) || write(box, right, box.end);
+      taken.push([box.x, Math.max(right, end)]);
+    }
+    for (const box of this.boxes.filter((one) => one.isBand)) {
+      const right = box.x + box.width,
+        from = taken.reduce((at, [x, end]) => (x < right ? Math.max(at, end) : at), box.x);
+      taken.push([from, write(box, from, right)]);
     }
   }
 }

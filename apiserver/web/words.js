@@ -83,6 +83,11 @@ export function story(job) {
     .join("; ");
 }
 
+export const taskStates = (array) =>
+  Object.entries(array.states)
+    .map(([state, n]) => `${n.toLocaleString("en")} ${state.toLowerCase()}`)
+    .join(", ");
+
 // The indices that a row stands for: "2-4,7,9-15:2", or the job's own.
 export function* indicesOf(job) {
   if (!job.indices) {

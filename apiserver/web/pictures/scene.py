@@ -39,6 +39,7 @@ account add fluids --shares 2
 account add fluids --user dana
 license add ansys --total 4
 reservation create course --hosts node[4-5] --start +17m --duration 2h --users ann
+reservation create power --all-hosts --maintenance --start +30h --duration 8h
 drain node6 --reason 'replacing a fan'
 """
 SAMPLES = [f"{organ}_{n}" for organ in ("liver", "lung", "kidney", "heart") for n in range(1, 7)]

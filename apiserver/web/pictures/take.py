@@ -27,6 +27,7 @@ PAGES = {
     "failed-job": "job={mesh}",
     "array": "array={align}",
     "task": "job={align}",
+    "hosts": "view=hosts",
     "host": "view=host&host=gpu1",
     "pools": "view=pools",
     "usage": "view=usage&over=hour",
