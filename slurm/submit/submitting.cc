@@ -39,6 +39,7 @@
 #include "model/json/json.h"
 #include "model/types/host_names.h"
 #include "model/types/job_queues.h"
+#include "submission/native/submit_mistakes.h"
 #include "submission/slurm/limit_words.h"
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/words.h"
@@ -85,6 +86,15 @@ absl::StatusOr<std::set<JobId>> known_jobs(cli::Session& session,
   ASSIGN_OR_RETURN(const auto jobs, cli::resolve(session, refs, &missing));
   for (const cli::Resolved& job : jobs) known.insert(job.id);
   return known;
+}
+
+// Only on a terminal: Slurm accepts these values silently, and programs take messages for errors.
+void warn_of_doubtful_request(const Given& given, const JobSpec& job,
+                              std::vector<std::string>* warnings) {
+  if (::isatty(STDERR_FILENO) != 1 || given.has("quiet")) return;
+  for (const char* const option : {"input", "output", "error", "chdir"})
+    cli::warn_of_unexpanded_path(absl::StrCat("--", option), given.text(option), warnings);
+  cli::warn_of_past_begin(job.options->begin_ms, absl::ToUnixMillis(absl::Now()), warnings);
 }
 
 }  // namespace
@@ -360,6 +370,7 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   if (around.release.number() != Release().number())
     asked = submission_of(*given, around, std::move(program), &why);
   if (!asked.ok()) return say_refused(call, {}, asked.status(), why);
+  warn_of_doubtful_request(*given, asked->spec, &asked->warnings);
   for (const std::string& warning : asked->warnings) cli::complain("Warning: " + warning);
   JobSpec& job = asked->spec;
   absl::Status status = session.status();

@@ -72,6 +72,23 @@ void warn_of_replaced_lists(const std::string& name, int line, const SubmitOptio
   }
 }
 
+// For a script without #XCE lines. One that has both kinds is written for several schedulers.
+void warn_of_other_schedulers(const std::string& name, const std::string& bytes,
+                              std::vector<std::string>* warnings) {
+  constexpr char kUseSbatch[] = "submit the script with sbatch (package xce-slurm), or ";
+  const std::pair<const char*, const char*> marks[] = {
+      {"#PBS", kUseSbatch}, {"#BSUB", kUseSbatch}, {"#$", ""}};
+  for (const auto& [mark, advice] : marks) {
+    std::vector<int> lines;
+    for (const MarkedLine& marked : find_marks(bytes, mark)) {
+      if (marked.in_head && after_blanks(marked.rest).substr(0, 1) == "-")
+        lines.push_back(marked.line);
+    }
+    warn_of_lines(name, lines, absl::StrCat(mark, " lines are ignored; ", advice, "use #XCE lines"),
+                  warnings);
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes,
@@ -105,6 +122,7 @@ absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const s
                 "#SBATCH lines are ignored; submit the script with sbatch (package xce-slurm), or "
                 "use #XCE lines",
                 warnings);
+  if (directives.lines.empty()) warn_of_other_schedulers(name, bytes, warnings);
   return all;
 }
 

@@ -76,7 +76,7 @@ absl::Status read_changes(Session& session, const SubmitOptions& options, JobCon
   control->modify_mask = changes_of(options);
   Submission changed;
   RETURN_IF_ERROR(changed.set_options(options));
-  warn_of_bare_numbers(options);
+  warn_of_doubtful_values(options);
   RETURN_IF_ERROR(find_awaited(session, &changed));
   ASSIGN_OR_RETURN(control->modify, changed.spec());
   control->modify.body = nullptr;

@@ -15,8 +15,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "absl/time/clock.h"
 #include "common/base/status_macros.h"
 #include "submission/native/sample_sheet.h"
+#include "submission/native/submit_mistakes.h"
 #include "common/text/script.h"
 
 extern char** environ;  // POSIX
@@ -105,7 +107,10 @@ void warn_of_idle_options(const SubmitOptions& options) {
 
 }  // namespace
 
-void warn_of_bare_numbers(const SubmitOptions& options) {
+void warn_of_doubtful_values(const SubmitOptions& options) {
+  std::vector<std::string> warnings;
+  warn_of_submit_mistakes(options, absl::ToUnixMillis(absl::Now()), &warnings);
+  for (const std::string& warning : warnings) complain(warning);
   for (const std::string& time : options.texts("--time"))
     if (isatty(2) == 1 && time.find_first_not_of("0123456789") == time.npos)
       complain(absl::StrCat("--time ", time, " means seconds; write ", time, "m for minutes, or ",
@@ -141,7 +146,7 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
     job->set_what(std::move(script), {tail.words.begin() + 1, tail.words.end()});
   }
   RETURN_IF_ERROR(job->set_options(options));
-  warn_of_bare_numbers(options);
+  warn_of_doubtful_values(options);
   warn_of_idle_options(options);
   if (options.has("--sheet")) {
     ASSIGN_OR_RETURN(SampleSheet sheet, read_sheet(options.texts("--sheet").back()));

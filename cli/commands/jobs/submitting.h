@@ -31,9 +31,9 @@ struct SubmitCommand {
   }
 };
 
-// Warns of `--time 10` and `-n 4`, which mean something else in Slurm. Both are valid, and scripts
-// use them on purpose, so the warning appears only on a terminal.
-void warn_of_bare_numbers(const SubmitOptions& options);
+// Prints the warnings of submit_mistakes.h. On a terminal, also warns of `--time 10` and `-n 4`,
+// which mean something else in Slurm, but which scripts use on purpose.
+void warn_of_doubtful_values(const SubmitOptions& options);
 
 // Fills in the job from the command line, the script and this process's surroundings; these are
 // left out of what runs inside a job.

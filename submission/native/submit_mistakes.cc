@@ -1,0 +1,70 @@
+#include "submission/native/submit_mistakes.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "common/text/when.h"
+#include "common/text/words.h"
+
+namespace xce::cli {
+namespace {
+
+bool has_shell_variable(const std::string& path) {
+  for (size_t at = path.find('$'); at != std::string::npos; at = path.find('$', at + 1)) {
+    const char next = path[at + 1];
+    if (absl::ascii_isalpha(next) || next == '{' || next == '(') return true;
+  }
+  return false;
+}
+
+void warn_of_empty_dependency(const std::string& option, const std::string& list,
+                              std::vector<std::string>* warnings) {
+  const std::vector<std::string> items = absl::StrSplit(list, ',');
+  if (!absl::c_linear_search(items, "")) return;
+  warnings->push_back(
+      split_commas(list).empty()
+          ? absl::StrCat(option, " is empty, so it waits for no job; if that is intended, write ",
+                         option, " none")
+          : absl::StrCat(option, " has an empty item, so it may wait for too few jobs"));
+}
+
+}  // namespace
+
+void warn_of_unexpanded_path(const std::string& option, const std::string& path,
+                             std::vector<std::string>* warnings) {
+  const bool has_tilde = path == "~" || (path[0] == '~' && absl::StrContains(path, '/'));
+  if (!has_tilde && !has_shell_variable(path)) return;
+  warnings->push_back(absl::StrCat(option, " ", printable(path), ": ",
+                                   has_tilde ? "'~' is" : "variables are",
+                                   " not expanded here, so the name is used as written; ",
+                                   has_tilde ? "give the full path" : "give the value itself"));
+}
+
+void warn_of_past_begin(int64_t begin_ms, int64_t now_ms, std::vector<std::string>* warnings) {
+  constexpr int64_t kMinuteMs = 60'000;  // times are usually typed without seconds
+  if (begin_ms == 0 || now_ms - begin_ms < kMinuteMs) return;
+  warnings->push_back(absl::StrCat("the time in --begin was ", relative_time(now_ms, begin_ms),
+                                   ", so it does not delay the job"));
+}
+
+void warn_of_submit_mistakes(const SubmitOptions& options, int64_t now_ms,
+                             std::vector<std::string>* warnings) {
+  for (const char* option : {"--after", "--afterok", "--afternotok", "--afterany", "--aftercorr"}) {
+    for (const std::string& list : options.texts(option))
+      warn_of_empty_dependency(option, list, warnings);
+  }
+  for (const char* option : {"--hosts", "--features"}) {
+    if (absl::c_linear_search(options.texts(option), ""))
+      warnings->push_back(absl::StrCat(option, " is empty, so it allows any host"));
+  }
+  for (const char* option : {"--input", "--output", "--error", "--workdir"}) {
+    for (const std::string& path : options.texts(option))
+      warn_of_unexpanded_path(option, path, warnings);
+  }
+  for (const std::string& text : options.texts("--begin"))
+    warn_of_past_begin(parse_ahead(text, now_ms).value_or(0), now_ms, warnings);
+}
+
+}  // namespace xce::cli

@@ -1,0 +1,26 @@
+// Values in a submission that are valid, but probably not what was meant. No I/O.
+#ifndef XCE_SUBMISSION_NATIVE_SUBMIT_MISTAKES_H_
+#define XCE_SUBMISSION_NATIVE_SUBMIT_MISTAKES_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "submission/native/options.h"
+
+namespace xce::cli {
+
+// Warns of a "~" or a variable in a path, which only a shell would expand.
+void warn_of_unexpanded_path(const std::string& option, const std::string& path,
+                             std::vector<std::string>* warnings);
+
+// Warns of a start time before the current minute. 0 means that there is none.
+void warn_of_past_begin(int64_t begin_ms, int64_t now_ms, std::vector<std::string>* warnings);
+
+// Applies both, and warns of the empty values that an unset variable leaves behind.
+void warn_of_submit_mistakes(const SubmitOptions& options, int64_t now_ms,
+                             std::vector<std::string>* warnings);
+
+}  // namespace xce::cli
+
+#endif  // XCE_SUBMISSION_NATIVE_SUBMIT_MISTAKES_H_
