@@ -13,6 +13,7 @@
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
 #include "frontend/session/job_control.h"
+#include "frontend/session/series.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "model/fit/parts.h"
@@ -205,7 +206,9 @@ class Canceller {
       complain_of(target.text, refusal_words(error, Why::kNone));
       code_ = 1;
     };
-    cli::control_jobs(session_, {control_, "cancel", "", on_error}, chosen);
+    const cli::ControlOutcome outcome =
+        cli::control_jobs(session_, {control_, "cancel", "", on_error}, chosen);
+    if (!given_.has("quiet")) cli::report_ended_series(session_, outcome.accepted);
     return code_;
   }
 

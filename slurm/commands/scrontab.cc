@@ -9,17 +9,19 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
 #include "common/base/unique_fd.h"
 #include "common/text/script.h"
+#include "frontend/launch/tasks.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
+#include "frontend/text/crontab.h"
 #include "libxce/client/access.h"
 #include "model/types/job_queues.h"
 #include "slurm/commands.h"
-#include "slurm/commands/crontab.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
 #include "slurm/submit/submitting.h"
@@ -182,10 +184,25 @@ absl::Status edit_crontab(cli::Session& session, const std::string& user,
   return absl::OkStatus();
 }
 
+// Works for as long as the job's record is kept, also after all entries were cancelled.
+absl::Status print_crontab_of_job(cli::Session& session, const std::string& text) {
+  JobId id = 0;
+  if (!absl::SimpleAtoi(text, &id)) return absl::InvalidArgumentError("Invalid job id " + text);
+  ASSIGN_OR_RETURN(const Job job, cli::read_job(session, id));
+  const auto stored = stored_crontab(job.spec.body == nullptr ? "" : job.spec.body->script);
+  if (!stored) return absl::NotFoundError("job " + text + " has no crontab that you may read");
+  cli::print(stored->table);
+  return absl::OkStatus();
+}
+
 absl::Status serve_crontab(const Given& given) {
+  if (given.has("job") &&
+      (!given.words.empty() || given.has("remove") || given.has("edit") || given.has("user")))
+    return absl::InvalidArgumentError("--job cannot be combined with -e, -r, -u or FILE");
   if (given.words.size() + given.has("list") + given.has("remove") + given.has("edit") > 1)
     return absl::InvalidArgumentError("specify only one of -e, -l, -r or FILE");
   ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
+  if (given.has("job")) return print_crontab_of_job(*session, given.text("job"));
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
   const std::string me = client::caller_name(access);
   const std::string user = given.has("user") ? given.text("user") : me;
@@ -221,6 +238,8 @@ Command scrontab() {
       "scrontab",
       {
           {"edit", 'e', Option::kNo, kHonoured, "", "edit the crontab with $EDITOR"},
+          {"job", 0, Option::kNeeded, kHonoured, "",
+           "print the crontab that this job came from, even if the job was cancelled"},
           {"list", 'l', Option::kNo, kHonoured, "", "print the crontab"},
           {"remove", 'r', Option::kNo, kHonoured, "", "remove the crontab and cancel its jobs"},
           {"user", 'u', Option::kNeeded, kHonoured, "",

@@ -1,4 +1,6 @@
 // xce kill, hold, release, suspend, resume, requeue, modify: what is done to jobs.
+#include <unistd.h>
+
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -10,8 +12,10 @@
 #include "cli/commands/jobs/job_list.h"
 #include "cli/commands/jobs/submitting.h"
 #include "cli/suggestions.h"
+#include "frontend/launch/tasks.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
+#include "frontend/session/series.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
 #include "common/base/version.h"
@@ -31,6 +35,7 @@ struct ControlOptions {
   JobControl control;  // but for the jobs
   SubmitOptions changes;
   std::string op_key;
+  std::string calendar;  // a new schedule
   bool quiet = false, all_users = false, resubmit = false, restored = false;
 };
 
@@ -304,8 +309,23 @@ void report_changes(const Context& context, const Verb& verb, const ControlOptio
   for (const std::string& notice : outcome.notices) complain(notice);
 }
 
+absl::StatusOr<int> run_reschedule(const Context& context, const Verb& verb,
+                                   const ControlOptions& options) {
+  if (options.refs.size() != 1 || changes_of(options.changes) != 0 || !options.op_key.empty())
+    return absl::InvalidArgumentError("--calendar takes one job, and no other change or --op-key");
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  ASSIGN_OR_RETURN(const Resolved target, resolve_one(*session, options.refs[0]));
+  ASSIGN_OR_RETURN(const Job job, read_job(*session, target.id));
+  ASSIGN_OR_RETURN(const JobId copy, reschedule_series(*session, job, options.calendar));
+  report_changes(context, verb, options, {}, {}, {}, {{copy, target.text}});
+  if (!options.quiet && isatty(STDERR_FILENO) == 1)
+    complain(printable(absl::StrCat("calendar: ", job.spec.options->calendar, " -> ", options.calendar)));
+  return kOk;
+}
+
 absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
                                 const ControlOptions& options) {
+  if (!options.calendar.empty()) return run_reschedule(context, verb, options);
   JobControl control = options.control;
   if (options.refs.empty() && !selects(options))
     return absl::InvalidArgumentError(absl::StrCat("specify job IDs, or select jobs as in 'xce ",
@@ -350,6 +370,8 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   const absl::Status rerun =
       rerun_archived(*session, options, control, selection.archived, &copies);
   report_changes(context, verb, options, selection, outcome, ended, copies);
+  if (verb.action == JobAction::kKill && !options.quiet)
+    report_ended_series(*session, outcome.accepted);
   if (verb.action == JobAction::kRequeue && !options.quiet) {
     std::vector<JobId> requeued;
     for (const Resolved* target : outcome.accepted) requeued.push_back(target->id);
@@ -377,6 +399,16 @@ void add_signal_options(CLI::App* app, JobControl& control) {
       ->excludes(script);
 }
 
+void add_modify_options(CLI::App* app, ControlOptions* options) {
+  add_submit_options(app, &options->changes, kAllChanges<JobChange>);
+  const auto parse_schedule = [](const std::string& text) -> absl::StatusOr<std::string> {
+    RETURN_IF_ERROR(find_submit_option("--calendar")->check(text).status());
+    return parse_text(text);
+  };
+  add_parsed(app, "--calendar", &options->calendar, parse_schedule,
+             "new schedule of a recurring job; a copy with a new ID replaces the job", "TIMES");
+}
+
 void add_requeue_options(CLI::App* app, ControlOptions* options) {
   app->add_flag_callback(
       "--hold", [options] { options->control.action = JobAction::kRequeueHold; },
@@ -400,8 +432,7 @@ void register_control(Registry* registry) {
     add_job_refs(app, &options.refs, "jobs, arrays, or tasks (17[3])")
         ->required(verb.action == JobAction::kModify);
     options.control.action = verb.action;
-    if (verb.action == JobAction::kModify)
-      add_submit_options(app, &options.changes, kAllChanges<JobChange>);
+    if (verb.action == JobAction::kModify) add_modify_options(app, &options);
     app->add_flag("--quiet", options.quiet, "print nothing");
     app->add_option("--op-key", options.op_key,
                     "unique key that makes retries safe: for one hour, a repeated command with "

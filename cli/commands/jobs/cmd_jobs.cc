@@ -75,6 +75,12 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
   const bool usual = filter.states == 0 && !options.all && options.refs.empty() &&
                      options.causes.empty() && !searches(filter);
   const uint64_t rows = options.limit.value_or(context.json ? 0 : kTableRows);
+  if (options.recurring) {
+    JobList list(context, rows, series_columns(), series_row);
+    if (usual) filter.states = kAliveStates;
+    RETURN_IF_ERROR(list.add(*session, filter, options, false));
+    return list.finish();
+  }
   if (!context.json && options.refs.empty() && options.causes.empty()) {
     if (!options.steps) filter.steps = Steps::kNone;
     ASSIGN_OR_RETURN(const JobTable jobs, read_job_table(*session, filter, usual, rows));
@@ -474,6 +480,8 @@ void register_jobs(Registry* registry) {
   add_selection(jobs.app, &options, {});
   jobs.app->add_flag("-a,--all", options.all,
                      "include older finished jobs that are not archived yet; 'xce history' also lists archived ones");
+  jobs.app->add_flag("--recurring", options.recurring,
+                     "list the recurring jobs, with their schedules");
   jobs.app->add_flag("--steps", options.steps,
                      "also list job steps (always included in JSON output)");
 

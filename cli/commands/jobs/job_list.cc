@@ -85,9 +85,11 @@ absl::Status JobList::add(Session& session, const JobFilter& filter,
   for (JobFilter& one : filters) {
     if (more_) break;
     if (!selection.causes.empty() && one.states == 0) one.states = kUnsuccessfulStates;
-    if (limit_ != 0) one.limit = static_cast<uint32_t>(std::min(limit_ + 1, kPageRows));
+    if (limit_ != 0 && !selection.recurring)
+      one.limit = static_cast<uint32_t>(std::min(limit_ + 1, kPageRows));
     const auto each = [&](const Job& job) {
       if (!has_cause(job, selection.causes)) return true;
+      if (selection.recurring && job.spec.options->calendar.empty()) return true;
       const bool shown = history ? shown_.count(job.id) != 0 : !shown_.insert(job.id).second;
       return shown || add(job);
     };

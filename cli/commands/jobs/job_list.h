@@ -20,6 +20,7 @@ struct JobSelection {
   std::vector<JobRef> refs;
   JobFilter filter;               // newest first, without ids
   Causes causes;
+  bool recurring = false;         // only jobs with a schedule
   std::optional<uint64_t> limit;  // rows at most; 0: all
 };
 

@@ -138,6 +138,10 @@ std::vector<Column> job_columns() {
 
 std::vector<Cell> job_row(const Job& job, int64_t now_ms) {
   const int64_t ran = run_ms(job, now_ms);
+  std::string place = start_words(job, now_ms);
+  // A running job has only its hosts there, which programs read.
+  if (is_waiting(job.state) && !job.spec.options->calendar.empty())
+    place.insert(0, place.empty() ? "recurring" : "recurring; ");
   return {id_of(job),
           job.spec.name,
           job.spec.user,
@@ -146,7 +150,17 @@ std::vector<Cell> job_row(const Job& job, int64_t now_ms) {
           absl::StrCat(cpus_of(job)),
           ran < 0 ? std::string("-") : clock_duration(ran),
           relative_time(now_ms, job.submit_ms),
-          start_words(job, now_ms)};
+          place};
+}
+
+std::vector<Column> series_columns() {
+  return {{"ID"}, {"NAME", Align::kLeft, 24}, {"USER", Align::kLeft, 12, 1},
+          {"STATE"}, {"SCHEDULE"}};
+}
+
+std::vector<Cell> series_row(const Job& job) {
+  return {id_of(job), job.spec.name, job.spec.user, Cell(name_of(job.state), colour_of(job.state)),
+          job.spec.options->calendar};
 }
 
 absl::StatusOr<JobTable> read_job_table(Session& session, const JobFilter& filter, bool recent,

@@ -17,6 +17,9 @@ absl::StatusOr<bool> has_time_index(Session& session);
 
 std::vector<Column> job_columns();
 std::vector<Cell> job_row(const Job& job, int64_t now_ms);
+// The same for recurring jobs, with their schedules.
+std::vector<Column> series_columns();
+std::vector<Cell> series_row(const Job& job);
 
 struct JobTable {
   Table table{job_columns()};

@@ -1,4 +1,4 @@
-#include "slurm/commands/crontab.h"
+#include "frontend/text/crontab.h"
 
 #include <algorithm>
 #include <utility>

@@ -2,8 +2,8 @@
 //
 // Each entry is a recurring job. Its script ends with a copy of the whole table, so the cluster needs
 // no other place to store it.
-#ifndef XCE_SLURM_COMMANDS_CRONTAB_H_
-#define XCE_SLURM_COMMANDS_CRONTAB_H_
+#ifndef XCE_FRONTEND_TEXT_CRONTAB_H_
+#define XCE_FRONTEND_TEXT_CRONTAB_H_
 
 #include <cstddef>
 #include <optional>
@@ -39,4 +39,4 @@ std::string with_disabled_entries(const std::string& table, const std::set<size_
 
 }  // namespace xce::slurm
 
-#endif  // XCE_SLURM_COMMANDS_CRONTAB_H_
+#endif  // XCE_FRONTEND_TEXT_CRONTAB_H_

@@ -1,0 +1,105 @@
+#include "frontend/session/series.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
+#include "common/text/words.h"
+#include "frontend/launch/tasks.h"
+#include "frontend/session/caller.h"
+#include "frontend/session/terminal.h"
+#include "frontend/text/crontab.h"
+#include "libxce/client/access.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr size_t kIdsPerListing = 500;
+
+// The job must have been read in full.
+bool is_crontab_entry(const Job& job) {
+  return job.spec.body != nullptr && slurm::stored_crontab(job.spec.body->script).has_value();
+}
+
+void report_end_of_series(Session& session, const Job& job) {
+  std::string text =
+      absl::StrCat("job ", job.id, " (", printable(job.spec.name), ") was recurring on the schedule '",
+                   printable(job.spec.options->calendar), "'; its series has ended");
+  if (is_crontab_entry(read_job(session, job.id).value_or(Job())))
+    absl::StrAppend(&text, ", and 'scrontab --job ", job.id, "' prints its crontab");
+  complain(text);
+}
+
+absl::Status control_one_job(Session& session, JobId id, JobAction action,
+                             const std::string& what) {
+  JobControl control;
+  control.action = action;
+  control.ids = {id};
+  return session.write(what, control).status();
+}
+
+// Why a copy could not take the job's place, or "".
+std::string obstacle_to_copy(const Job& job, const std::string& caller) {
+  if (job.spec.options->calendar.empty()) return "it is not a recurring job";
+  if (is_ended(job.state)) return "it has ended; 'xce jobs --recurring' lists the next runs";
+  if (!is_waiting(job.state)) return "it is running; change the next run after this one has ended";
+  if (job.spec.user != caller) return "only its owner can do that";
+  if (job.admin_hold) return "it is held by an administrator";
+  if (is_crontab_entry(job)) return "it belongs to a crontab; use 'scrontab -e'";
+  return "";
+}
+
+}  // namespace
+
+void report_ended_series(Session& session, const std::vector<const Resolved*>& killed) {
+  std::vector<JobFilter> filters;
+  for (const Resolved* const job : killed) {
+    if (job->array) continue;
+    if (filters.empty() || filters.back().ids.size() == kIdsPerListing) filters.emplace_back();
+    filters.back().ids.push_back(job->id);
+  }
+  for (const JobFilter& filter : filters) {
+    const absl::Status read = session.all_jobs(filter, [&session](const Job& job) {
+      if (!job.spec.options->calendar.empty() && (job.ended_by != 0 || job.admin_kill))
+        report_end_of_series(session, job);
+      return true;
+    });
+    if (!read.ok()) return;  // the kill itself has succeeded
+  }
+}
+
+absl::StatusOr<JobId> reschedule_series(Session& session, const Job& job,
+                                        const std::string& calendar) {
+  const std::string what = absl::StrCat("cannot change the schedule of job ", job.id);
+  ASSIGN_OR_RETURN(const AccessInfo access, read_access(session));
+  if (const std::string why = obstacle_to_copy(job, client::caller_name(access)); !why.empty())
+    return absl::FailedPreconditionError(absl::StrCat(what, ": ", why));
+  JobSpec copy = job.spec;
+  copy.hold = job.user_hold;
+  copy.submit_key.clear();
+  copy.body_hash = 0;
+  JobOptions options = copy.options;
+  options.calendar = calendar;
+  options.admin_comment.clear();
+  copy.options = std::move(options);
+
+  // The controllers refuse this hold if the job has started meanwhile.
+  if (!job.user_hold) RETURN_IF_ERROR(control_one_job(session, job.id, JobAction::kHold, what));
+  Result made;
+  if (absl::Status status = session.write(what, copy, &made).status(); !status.ok()) {
+    if (absl::IsUnknown(status)) {
+      complain(absl::StrCat("job ", job.id, " stays held; see 'xce jobs --recurring' for a copy"));
+    } else if (!job.user_hold) {
+      const absl::Status released = control_one_job(session, job.id, JobAction::kRelease,
+                                                    absl::StrCat("job ", job.id, " stays held"));
+      if (!released.ok()) complain(std::string(released.message()));
+    }
+    return status;
+  }
+  RETURN_IF_ERROR(control_one_job(
+      session, job.id, JobAction::kKill,
+      absl::StrCat("job ", made.job, " has the new schedule, but cannot kill held job ", job.id)));
+  return made.job;
+}
+
+}  // namespace xce::cli
