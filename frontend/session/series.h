@@ -14,7 +14,7 @@ namespace xce::cli {
 void report_ended_series(Session& session, const std::vector<const Resolved*>& killed);
 
 // Replaces the waiting job of a series with a copy that has another schedule, and returns the
-// copy's ID. The two never run both. After a refusal, the series continues as before.
+// copy's ID. At most one of the two can run. After a refusal, the series continues as before.
 absl::StatusOr<JobId> reschedule_series(Session& session, const Job& job,
                                         const std::string& calendar);
 

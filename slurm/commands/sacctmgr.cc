@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -96,6 +97,7 @@ absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb&
   for (const std::string& line : roles.lines) absl::StrAppend(&text, "  ", line, "\n");
   if (!given.has("quiet")) cli::print(text);
   if (!agreed(given)) return 0;
+  const cli::SettingsReview review(session, given.has("quiet"));
   const bool remove = verb.change == AccountChange::kRemove;
   if (remove && is_delegated) RETURN_IF_ERROR(check_account_removals(session, records));
   if (!records.empty()) RETURN_IF_ERROR(write_admin_levels(session, roles, /*check_only=*/true));
@@ -104,6 +106,7 @@ absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb&
   for (const Policy& record : records)
     RETURN_IF_ERROR(write_record(session, record, remove, request.reset_usage));
   RETURN_IF_ERROR(write_admin_levels(session, roles, /*check_only=*/false));
+  review.report();
   return 0;
 }
 

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
+#include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/terminal.h"
@@ -92,8 +93,10 @@ int change_jobs(Session& session, const std::string& call, const JobControl& con
   const auto on_error = [&](const cli::Resolved&, const absl::Status& error) {
     code = report_write(call, control, error);
   };
+  const cli::JobReview review(session, jobs, /*quiet=*/control.modify_mask == 0);
   const cli::ControlOutcome outcome =
       cli::control_jobs(session, {control, "change", "", on_error}, jobs);
+  if (outcome.changed != 0) review.report();
   // Other actions' notices say that nothing had to be done, which Slurm does not report.
   if (control.action == JobAction::kModify)
     for (const std::string& notice : outcome.notices) cli::complain("warning: " + notice);
@@ -567,11 +570,13 @@ int put_queue(QueueAction action, const std::string& name, const Settings& setti
   const std::string call =
       action == QueueAction::kCreate ? "slurm_create_partition" : "slurm_update_partition";
   return with_cluster(call, [&](Session& session) {
+    const cli::SettingsReview review(session, /*quiet=*/false);
     int code = 0;
     const bool first = action == QueueAction::kCreate || queue.mask != 0;
     if (first) code = change(session, call, QueueControl{action, queue.queue, queue.mask});
     for (const QueueAction next : queue.actions)
       if (code == 0) code = change(session, call, QueueControl{next, queue.queue, 0});
+    if (code == 0) review.report();
     return code;
   });
 }
@@ -616,11 +621,13 @@ int create_reservation(const std::string& name, const Settings& settings) {
     made.name = name.empty() ? absl::StrCat("reservation-", now_ms) : name;
     made.start_ms = made.end_ms = now_ms;
     ASSIGN_OR_RETURN(made, with_settings(made, settings, now_ms));
+    const cli::SettingsReview review(session, /*quiet=*/false);
     absl::Status status = session.write("cannot create it", control).status();
     if (coded_text_of(status).is(code::kPrimaryTooOld, code::kFeatureNeedsRelease,
                                  code::kSchedulerTooOld))
       status = create_plain_reservation(session, control);
     if (status.ok()) cli::print("Reservation created: " + made.name + "\n");
+    if (status.ok()) review.report();
     return report_write(kCall, control, status);
   });
 }
@@ -630,6 +637,7 @@ int update_reservation(const std::string& name, const Settings& settings) {
   constexpr char kCall[] = "slurm_update";
   if (settings.empty()) return complain("No changes specified");
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
+    const cli::SettingsReview review(session, /*quiet=*/false);
     for (int tries_left = 50;; --tries_left) {
       ASSIGN_OR_RETURN(const int64_t now_ms, session.now_ms());
       ASSIGN_OR_RETURN(auto all, read_reservations(session, now_ms));
@@ -644,6 +652,7 @@ int update_reservation(const std::string& name, const Settings& settings) {
       const absl::Status status = session.write("cannot change it", control).status();
       if (tries_left > 0 && coded_text_of(status).is(code::kReservationChanged)) continue;
       if (status.ok()) cli::print("Reservation updated.\n");
+      if (status.ok()) review.report();
       return report_write(kCall, control, status);
     }
   });

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "cli/commands/config/sizes.h"
+#include "frontend/review/review.h"
 #include "common/base/status_macros.h"
 #include "common/text/no_limit.h"
 #include "common/text/words.h"
@@ -89,6 +90,7 @@ absl::StatusOr<int> run_change(const Context& context, const LimitOptions& optio
   const std::string& user = control.user;
   if (options.all) control.user = kAllUsers;
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
+  const SettingsReview review(*session, options.quiet);
   RETURN_IF_ERROR(session->write("cannot change limits", control).status());
   if (context.json) {
     print_json(Json{{"user", user}});
@@ -98,6 +100,7 @@ absl::StatusOr<int> run_change(const Context& context, const LimitOptions& optio
                                              : absl::StrCat("user ", printable(user));
     print(absl::StrCat(control.mask == 0 ? "Reset" : "Set", " the limits of ", whose, "\n"));
   }
+  review.report();
   return kOk;
 }
 

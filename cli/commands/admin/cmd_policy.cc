@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/settings/add_settings.h"
+#include "frontend/review/review.h"
 #include "frontend/session/terminal.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/inheritance.h"
@@ -149,7 +150,7 @@ constexpr Kind kKinds[] = {
      "  xce account add lab --user ann,bob --max-running 50\n"
      "  xce account show\n"
      "Once an account exists, users other than root must belong to an account to submit jobs.\n"
-     "Here a limit of 0 means no limit. In a file for 'xce config', it allows nothing.",
+     "A limit of 'zero' allows nothing. 0 means no limit, unlike in a file for 'xce config'.",
      []() -> std::vector<Column> {
        return {{"ACCOUNT", Align::kLeft, 30}, {"USER", Align::kLeft, 20},
                {"PARENT", Align::kLeft, 30},  {"SHARES", Align::kRight},
@@ -170,7 +171,7 @@ constexpr Kind kKinds[] = {
     {PolicyKind::kQos, "qos", "qos", "manage qualities of service: show, add, modify, remove",
      "  xce qos add urgent --priority 100 --max-running-per-user 2 --max-time 1h\n"
      "  xce account modify physics --qos normal,urgent\n"
-     "Here a limit of 0 means no limit. In a file for 'xce config', it allows nothing.",
+     "A limit of 'zero' allows nothing. 0 means no limit, unlike in a file for 'xce config'.",
      []() -> std::vector<Column> {
        return {
            {"QOS", Align::kLeft, 30}, {"PRIORITY", Align::kRight}, {"LIMITS"}, {"LIMITS PER USER"}};
@@ -257,15 +258,17 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
           absl::StrCat(key_of(policy), " may not use QOS ", printable(of.default_qos),
                        ", so it cannot be the default; add it with --qos"));
   }
-  return change_each(context, *session, users ? "users" : kind.list, names, options.quiet,
-                     [&](const std::string& name) -> Change {
-                       const std::string key = key_of(record(name));
-                       return {PolicyControl{verb == kRemove, there[key], /*complete=*/true,
-                                             options.reset_usage, /*with_preemption=*/true,
-                                             /*with_resource_limits=*/true},
-                               absl::StrCat(kVerbs[verb][0], " ", key),
-                               absl::StrCat(kVerbs[verb][1], " ", key)};
-                     });
+  const auto change = [&](const std::string& name) -> Change {
+    const std::string key = key_of(record(name));
+    return {PolicyControl{verb == kRemove, there[key], /*complete=*/true, options.reset_usage,
+                          /*with_preemption=*/true, /*with_resource_limits=*/true},
+            absl::StrCat(kVerbs[verb][0], " ", key), absl::StrCat(kVerbs[verb][1], " ", key)};
+  };
+  const SettingsReview review(*session, options.quiet);
+  ASSIGN_OR_RETURN(const int code, change_each(context, *session, users ? "users" : kind.list,
+                                               names, options.quiet, change));
+  review.report();
+  return code;
 }
 
 // Gives each user and account the QOS that its jobs may use.

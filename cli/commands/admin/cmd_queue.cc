@@ -4,6 +4,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/settings/add_settings.h"
+#include "frontend/review/review.h"
 #include "common/base/status_macros.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
@@ -38,12 +39,17 @@ constexpr Verb kVerbs[] = {
 // Makes the same change of each queue that the options name.
 absl::StatusOr<int> change_queues(const Context& context, const QueueOptions& options,
                                   const Verb& verb, QueueControl control) {
-  return change_each(context, "queues", options.names, options.quiet,
-                     [&](const std::string& name) -> Change {
-                       control.queue.name = name;
-                       return {control, absl::StrCat(verb.name, " queue ", name),
-                               absl::StrCat(verb.done, " queue ", name)};
-                     });
+  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  const auto change = [&](const std::string& name) -> Change {
+    control.queue.name = name;
+    return {control, absl::StrCat(verb.name, " queue ", name),
+            absl::StrCat(verb.done, " queue ", name)};
+  };
+  const SettingsReview review(*session, options.quiet);
+  ASSIGN_OR_RETURN(const int code,
+                   change_each(context, *session, "queues", options.names, options.quiet, change));
+  review.report();
+  return code;
 }
 
 absl::StatusOr<int> run_add(const Context& context, const QueueOptions& options) {

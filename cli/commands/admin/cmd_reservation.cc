@@ -8,6 +8,7 @@
 #include "cli/commands.h"
 #include "cli/commands/admin/maintenance_windows.h"
 #include "cli/commands/settings/add_settings.h"
+#include "frontend/review/review.h"
 #include "common/base/status_macros.h"
 #include "libxce/client/listed_reservations.h"
 #include "model/types/reservation.h"
@@ -66,6 +67,7 @@ absl::StatusOr<int> run_create(const Context& context, const ReservationOptions&
   reservation.start_ms = now_ms;
   RETURN_IF_ERROR(read_window(options, now_ms, &reservation));
   if (reservation.start_ms == now_ms) reservation.start_ms = 0;
+  const SettingsReview review(*session, options.quiet);
   RETURN_IF_ERROR(session
                       ->write("cannot create reservation " + name,
                               ReservationControl{ReservationAction::kCreate, reservation})
@@ -74,6 +76,7 @@ absl::StatusOr<int> run_create(const Context& context, const ReservationOptions&
     print_json(Json{{"reservations", std::vector<std::string>{name}}});
   else if (!options.quiet)
     print(absl::StrCat("Created reservation ", name, "\n"));
+  review.report();
   if (reservation.maintenance && !options.quiet) warn_of_jobs_in_maintenance(*session, name);
   return kOk;
 }
@@ -103,8 +106,10 @@ absl::StatusOr<int> run_modify_reservation(const Context& context,
   const auto change = [&](const std::string&) -> Change {
     return {control, "modify reservation " + name, "Modified reservation " + name};
   };
+  const SettingsReview review(*session, options.quiet);
   ASSIGN_OR_RETURN(const int code,
                    change_each(context, *session, "reservations", {name}, options.quiet, change));
+  review.report();
   if (!options.quiet) warn_of_jobs_in_maintenance(*session, name);
   return code;
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
+#include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "model/accounting/inheritance.h"
 #include "model/codes/cli.h"
@@ -172,6 +173,7 @@ absl::StatusOr<int> change_role(const Context& context, const RoleOptions& optio
   ASSIGN_OR_RETURN(const Op change,
                    of_account ? coordinator_change(*session, options.account, names, removes, title)
                               : site_role_change(access, list, names, removes, title));
+  const SettingsReview review(*session, /*quiet=*/false);
   RETURN_IF_ERROR(session->write("cannot change the roles", change).status());
   if (context.json) {
     print_json(Json{{"role", options.role}, {"account", options.account}, {"names", names}});
@@ -179,6 +181,7 @@ absl::StatusOr<int> change_role(const Context& context, const RoleOptions& optio
     print(absl::StrCat(removes ? "Removed " : "Added ", printable(absl::StrJoin(names, ", ")),
                        " as ", title, "\n"));
   }
+  review.report();
   return kOk;
 }
 
@@ -208,7 +211,9 @@ absl::StatusOr<int> run_privacy(const Context& context, const std::string& wante
     ConfigChange change;
     change.put.access = std::move(hidden);
     change.remove.access = std::move(shown);
+    const SettingsReview review(*session, /*quiet=*/false);
     RETURN_IF_ERROR(session->write("cannot change the private data", change).status());
+    review.report();
   }
   const std::vector<std::string>& data = policy.private_data;
   if (context.json) {

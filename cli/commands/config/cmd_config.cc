@@ -1,5 +1,7 @@
 // xce config export|diff|apply: the cluster's queues, accounts, QOS, licenses, limits,
 // reservations and pools as one file.
+#include <unistd.h>
+
 #include <algorithm>
 #include <sstream>
 #include <string>
@@ -11,9 +13,9 @@
 #include "cli/commands/admin/maintenance_windows.h"
 #include "cli/commands/config/config_file.h"
 #include "cli/commands/config/config_session.h"
-#include "cli/commands/config/likely_mistakes.h"
 #include "cli/commands/config/plan.h"
 #include "cli/commands/settings/setting_reference.h"
+#include "frontend/review/review.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "common/base/files.h"
 #include "common/base/json_parse.h"
@@ -49,9 +51,13 @@ absl::StatusOr<ConfigPlan> make_plan(Session& session, const ConfigFile& file,
   ASSIGN_OR_RETURN(ConfigPlan plan,
                    plan_config_change(cluster, file, options.prune, now_ms, options.prune_users));
   if (plan.differences.empty() || options.quiet) return plan;
-  ASSIGN_OR_RETURN(const std::vector<Host> hosts, read_possible_hosts(session));
-  for (std::string& note : likely_mistakes(file, plan.change.put, hosts))
-    plan.notes.push_back(std::move(note));
+  KnownSite site;
+  if (plan.change.put.pools.empty()) {  // the hosts of the file's new pools are not known yet
+    ASSIGN_OR_RETURN(site.hosts, read_possible_hosts(session));
+  }
+  if (isatty(STDERR_FILENO) == 1) use_local_names(&site);  // as in a SettingsReview
+  for (const LikelyMistake& mistake : likely_mistakes(plan.change.put, site))
+    plan.notes.push_back(absl::StrCat(file.where(mistake.record, mistake.key), ": ", mistake.text));
   for (std::string& note : jobs_in_maintenance(session, plan.change.put.reservations))
     plan.notes.push_back(std::move(note));
   return plan;

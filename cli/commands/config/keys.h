@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/commands/config/undefined_names.h"
+#include "frontend/review/undefined_names.h"
 #include "cli/commands/config/values.h"
 
 namespace xce::cli {

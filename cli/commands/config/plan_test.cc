@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_join.h"
-#include "cli/commands/config/likely_mistakes.h"
+#include "frontend/review/likely_mistakes.h"
 #include "model/configuration/generator_testutil.h"
 
 namespace xce::cli {
@@ -99,13 +99,20 @@ TEST(ConfigPlan, NotesLikelyMistakes) {
   host.attrs.gres.push_back({"gpu:a100", 4});
   const auto notes = [&host](const std::string& text) {
     const ConfigFile file = read_config_file("f", text).value();
-    return absl::StrJoin(likely_mistakes(file, file.configuration, {host}), "\n");
+    KnownSite site;
+    site.hosts = {host};
+    std::vector<std::string> lines;
+    for (const LikelyMistake& mistake : likely_mistakes(file.configuration, site))
+      lines.push_back(file.where(mistake.record, mistake.key) + ": " + mistake.text);
+    return absl::StrJoin(lines, "\n");
   };
   EXPECT_EQ(notes("[queues.a]\nhosts = 'g[1-2]'\nallow_users = ['ann']\n"
                   "[accounts.a]\nguaranteed_gpus = 4\nguaranteed_cpus = 8\n"),
             "");
   EXPECT_EQ(notes("[queues.a]\nhosts = 'gpu[1-2]'\n"),
             "f:2: none of the hosts gpu[1-2] is in the cluster or in a pool");
+  EXPECT_EQ(notes("[queues.a]\nhosts = 'g[1,2],gg3'\n"),
+            "f:2: none of the hosts gg3 is in the cluster or in a pool");
   EXPECT_EQ(notes("[accounts.a]\nguaranteed_gpus = 80\n"),
             "f:2: account a is guaranteed 80 GPUs, but the cluster has 4");
   for (const char* list : {"[accounts.a]\nusers", "[queues.a]\nallow_users"}) {

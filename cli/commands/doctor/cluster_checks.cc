@@ -151,6 +151,11 @@ void check_preemption(const ClusterFacts& cluster, Check check) {
   check.otherwise_ok("no QOS that preempts is open to every user");
 }
 
+void check_names(const ClusterFacts& cluster, Check check) {
+  for (const std::string& mistake : cluster.likely_mistakes)
+    check.warning(mistake, "correct the setting, unless it is intended; see 'xce config export'");
+}
+
 void check_isolation(const ClusterFacts& cluster, Check check) {
   if (hosts_where(cluster, [](const Host&) { return true; }).empty()) return;
   const std::string old =
@@ -213,6 +218,7 @@ std::vector<Finding> check_cluster(const ClusterFacts& cluster, const MachineFac
   check_hosts(cluster, {"hosts", &findings});
   check_pools(cluster, {"pools", &findings});
   check_preemption(cluster, {"preemption", &findings});
+  check_names(cluster, {"names", &findings});
   check_isolation(cluster, {"isolation", &findings});
   check_own_gpus(cluster, machine, {"gpus", &findings});
   return findings;

@@ -18,6 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands/pool/pool_text.h"
 #include "cli/commands/setup/machine_file.h"
+#include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "common/base/detached.h"
 #include "common/base/site_program.h"
@@ -228,6 +229,8 @@ absl::Status read_cluster(const cli::Connection& connection, ClusterFacts* facts
   ASSIGN_OR_RETURN(const int64_t now_ms, session->now_ms());
   for (const Pool& pool : facts->pools)
     facts->pools_at_limit[pool.name] = cli::spending_limit_words(pool, now_ms);
+  // Older controllers, and some certificates, do not allow these reads.
+  facts->likely_mistakes = cli::read_likely_mistakes(*session).value_or(std::vector<std::string>());
   return absl::OkStatus();
 }
 

@@ -17,6 +17,7 @@
 #include "cli/commands/import/slurm_import.h"
 #include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
+#include "frontend/review/review.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
@@ -129,6 +130,7 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
     change.put.slurm_release = import.release();
     changes.push_back({"the Slurm release", change});
   }
+  const SettingsReview review(*session, /*quiet=*/false);
   absl::Status last;
   size_t done = 0;
   for (SlurmImport::Change& change : changes) {
@@ -153,6 +155,7 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
   }
   if (!context.json) print(absl::StrCat("Imported ", count_words(done, "item", "items"), "\n"));
   if (!last.ok()) return last;
+  review.report();
   return kOk;
 }
 

@@ -13,6 +13,7 @@
 #include "cli/commands/jobs/submitting.h"
 #include "cli/suggestions.h"
 #include "frontend/launch/tasks.h"
+#include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/series.h"
@@ -319,7 +320,7 @@ absl::StatusOr<int> run_reschedule(const Context& context, const Verb& verb,
   ASSIGN_OR_RETURN(const JobId copy, reschedule_series(*session, job, options.calendar));
   report_changes(context, verb, options, {}, {}, {}, {{copy, target.text}});
   if (!options.quiet && isatty(STDERR_FILENO) == 1)
-    complain(printable(absl::StrCat("calendar: ", job.spec.options->calendar, " -> ", options.calendar)));
+    complain(printable(absl::StrCat("job ", copy, ": calendar ", job.spec.options->calendar, " -> ", options.calendar)));
   return kOk;
 }
 
@@ -360,6 +361,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   const auto on_error = [&](const Resolved& job, const absl::Status& error) {
     keep_failure(error, skips && !job.array && is_needless_change(error) ? &needless : &status);
   };
+  const JobReview review(*session, selection.found, options.quiet || control.modify_mask == 0);
   const ControlOutcome outcome =
       control_jobs(*session, {control, verb.name, options.op_key, on_error}, selection.found);
   if (!needless.ok() && status.ok() && (outcome.accepted.empty() || outcome.refused_in_part))
@@ -370,6 +372,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   const absl::Status rerun =
       rerun_archived(*session, options, control, selection.archived, &copies);
   report_changes(context, verb, options, selection, outcome, ended, copies);
+  if (outcome.changed != 0) review.report();
   if (verb.action == JobAction::kKill && !options.quiet)
     report_ended_series(*session, outcome.accepted);
   if (verb.action == JobAction::kRequeue && !options.quiet) {

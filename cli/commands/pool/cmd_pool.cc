@@ -11,6 +11,7 @@
 #include "cli/commands/pool/pool_options.h"
 #include "cli/commands/pool/pool_text.h"
 #include "cli/commands/settings/add_settings.h"
+#include "frontend/review/review.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/pools.h"
 #include "model/json/pools.h"
@@ -82,6 +83,7 @@ absl::StatusOr<int> store_pool(const Context& context, const PoolFlags& flags, c
   constexpr int kMaxAttempts = 100;  // an attempt fails only if another change has succeeded
   const std::string what = absl::StrCat("cannot ", verb, " pool ", printable(flags.name));
   ASSIGN_OR_RETURN(const auto session, open_for_config(context));
+  const SettingsReview review(*session, flags.quiet);
   for (int attempt = 1;; ++attempt) {
     const auto page = session->read<ConfigPage>(what, client::configuration);
     if (absl::IsPermissionDenied(page.status()))
@@ -105,6 +107,7 @@ absl::StatusOr<int> store_pool(const Context& context, const PoolFlags& flags, c
     print_json(Json{{"pools", std::vector{flags.name}}});
   else if (!flags.quiet)
     print(absl::StrCat(done, " pool ", flags.name, "\n"));
+  review.report();
   return kOk;
 }
 

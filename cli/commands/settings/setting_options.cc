@@ -55,13 +55,17 @@ absl::StatusOr<bool> parse_yes_no(const std::string& text) {
   return absl::InvalidArgumentError(absl::StrCat("'", printable(text), "' is not yes or no"));
 }
 
-// In a command, a limit of 0 means no limit.
+// In a command, a limit of 0 means no limit, and "zero" allows nothing.
 absl::Status read_quota(const RecordSetting& setting, const std::string& text) {
+  const QuotaLimit to = std::get<QuotaLimit>(setting.field);
+  if (text == "zero") {
+    set_quota_limit(to.quota, to.field, 0);
+    return absl::OkStatus();
+  }
   uint32_t limit = 0;
   RETURN_IF_ERROR(setting.type == SettingType::kTimeQuota
                       ? store(parse_duration_s(text), &limit)
                       : store(parse_number(text, 0, UINT32_MAX), &limit));
-  const QuotaLimit to = std::get<QuotaLimit>(setting.field);
   set_quota_limit(to.quota, to.field, limit == 0 ? std::nullopt : std::optional(limit));
   return absl::OkStatus();
 }
@@ -119,6 +123,27 @@ absl::Status read_checked_text(const RecordSetting& setting, const std::string& 
   if (setting.type == SettingType::kHostPattern) RETURN_IF_ERROR(HostNames::parse(text).status());
   *setting.value<std::string>() = text;
   return absl::OkStatus();
+}
+
+const RecordSetting* setting_of_option(const RecordSettings& settings, const std::string& name) {
+  for (const RecordSetting& setting : settings) {
+    if (setting.own_command == nullptr && option_name(setting) == name) return &setting;
+  }
+  return nullptr;
+}
+
+// "" if there is no doubt.
+std::string doubt_about(const RecordSetting& setting, const GivenOption& option) {
+  const std::string meant = syntax_of(setting.type).reset_word;
+  if (double value = 1; is_limit(setting.type) && absl::SimpleAtod(option.text, &value) && value == 0) {
+    const bool can_be_zero = std::holds_alternative<QuotaLimit>(setting.field);
+    return absl::StrCat(option.name, " ", option.text, " means no limit; write ",
+                        can_be_zero ? "'zero' to allow nothing, or " : "", "'", meant,
+                        "' to silence this warning");
+  }
+  if (meant.empty() || !split_commas(option.text).empty()) return "";
+  return absl::StrCat(option.name, " is empty, which means '", meant,
+                      "'; write that to silence this warning");
 }
 
 }  // namespace
@@ -213,16 +238,24 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
 absl::StatusOr<uint32_t> apply_options(const GivenOptions& given, const RecordSettings& settings) {
   uint32_t mask = 0;
   for (const GivenOption& option : given) {
-    const auto setting =
-        std::find_if(settings.begin(), settings.end(), [&option](const RecordSetting& one) {
-          return one.own_command == nullptr && option_name(one) == option.name;
-        });
-    if (setting == settings.end()) return absl::InvalidArgumentError("no option " + option.name);
+    const RecordSetting* const setting = setting_of_option(settings, option.name);
+    if (setting == nullptr) return absl::InvalidArgumentError("no option " + option.name);
     if (const absl::Status status = read_option(*setting, option.text); !status.ok())
       return absl::InvalidArgumentError(absl::StrCat(option.name, ": ", status.message()));
     mask |= setting->change;
   }
   return mask;
+}
+
+std::vector<std::string> doubtful_options(const GivenOptions& given,
+                                          const RecordSettings& settings) {
+  std::vector<std::string> warnings;
+  for (const GivenOption& option : given) {
+    const RecordSetting* const setting = setting_of_option(settings, option.name);
+    std::string doubt = setting == nullptr ? "" : doubt_about(*setting, option);
+    if (!doubt.empty()) warnings.push_back(std::move(doubt));
+  }
+  return warnings;
 }
 
 }  // namespace xce::cli

@@ -81,6 +81,67 @@ class MistakesTest(messages_test.ShellTest):
         self.assertIn(f"'scrontab --job {job}' prints its crontab", self.sh("scancel -n sync"))
         self.assertEqual(self.sh(f"scrontab --job {job}"), table)
 
+    def test_a_limit_of_0_says_that_it_is_none_and_zero_allows_nothing(self) -> None:
+        self.sh("xce account add lab --max-running 1")
+        self.addCleanup(self.sh, "xce account remove lab")
+        said = self.typed("xce account modify lab --max-running 0")
+        self.assertEqual(said.count("--max-running 0 means no limit; write 'zero'"), 1)
+        self.assertIn("account lab: max_running 1 -> unlimited\n", said)
+        self.assertIn("means no limit", self.sh("xce queue modify default --max-running 0"))
+        said = self.sh("xce account modify lab --max-running zero")
+        self.assertEqual(said, "Modified account lab\n")
+        self.assertIn("max_running = 0", self.sh("xce config export"))
+
+    def test_an_empty_list_says_that_it_allows_all(self) -> None:
+        self.sh("xce queue add closed --allow-groups root")
+        self.addCleanup(self.sh, "xce queue remove closed")
+        said = self.sh("xce queue modify closed --allow-groups ''")
+        self.assertIn("--allow-groups is empty, which means 'all'", said)
+        self.assertRegex(self.sh("xce queue show closed"), "For +everybody")
+
+    def test_each_front_end_notes_unknown_names_on_a_terminal(self) -> None:
+        self.sh("xce config export > clean.toml")
+        self.addCleanup(self.sh, "xce config apply --prune --quiet clean.toml")
+        (self.home / "typo.toml").write_text("[queues.f]\nallow_users = ['nousr']\n")
+        window = "--all-hosts --start 24h --duration 1h"
+        for command, note in {
+            "xce queue add a --hosts 'n[1-3]'": "queue a: none of the hosts n[1-3] is in",
+            "xce queue add b --allow-groups nogrp": "queue b: this machine has no group 'nogrp'",
+            "xce queue add c --deny-qos high": "deny_qos names qos high, which does not exist",
+            "xce account add lab && xce account add lab --user nousr": "no user 'nousr'",
+            f"xce reservation create r {window} --users nousr": "no user 'nousr'",
+            "xce limits set --user nousr jobs=1": "no user 'nousr'",
+            "xce config diff typo.toml": "typo.toml:2: this machine has no user 'nousr'",
+            "scontrol create PartitionName=d AllowGroups=nogrp": "no group 'nogrp'",
+            "sacctmgr -i add user nousr2 account=lab": "no user 'nousr2'",
+        }.items():
+            with self.subTest(command):
+                self.assertIn(note, self.typed(command))
+        self.assertNotIn("warning", self.typed("xce queue modify a --priority 1"))
+        self.assertEqual(self.sh("xce queue add e --hosts 'n[1-3]'"), "Added queue e\n")
+        self.assertIn("queue e: none of the hosts", self.sh("xce doctor || true"))
+        self.assertIn("no group 'nogrp'", self.typed("xce role add operator @nogrp"))
+        self.sh("xce role remove operator @nogrp")
+
+    def test_only_a_terminal_shows_old_and_new_values(self) -> None:
+        self.sh("xce queue add night --max-time 8h")
+        self.addCleanup(self.sh, "xce queue remove night")
+        job = self.submit("--hold --time 1h -- true")
+        for command, change in {
+            "xce queue modify night --max-time 2h": "queue night: max_time 8h -> 2h",
+            "scontrol update PartitionName=night MaxTime=60": "queue night: max_time 2h -> 1h",
+            "xce queue close night": "queue night: open yes -> no",
+            f"xce modify {job} --time 2h": f"job {job}: time_limit_s 1h -> 2h",
+            f"scontrol update JobId={job} Comment=x": f"job {job}: comment none -> x",
+        }.items():
+            with self.subTest(command):
+                said = self.typed(command)
+                self.assertIn(f"{change}\n", said)
+                self.assertEqual(said.count("->"), 1, said)
+        self.assertEqual(self.typed("xce queue modify night --quiet --priority 1"), "")
+        self.assertEqual(self.sh("xce queue modify night --priority 2"), "Modified queue night\n")
+        self.assertEqual(self.sh(f"xce modify {job} --time 3h"), f"Modified job {job}\n")
+
 
 if __name__ == "__main__":
     unittest.main()

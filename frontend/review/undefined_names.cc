@@ -1,4 +1,4 @@
-#include "cli/commands/config/undefined_names.h"
+#include "frontend/review/undefined_names.h"
 
 #include <algorithm>
 #include <set>

@@ -1,0 +1,158 @@
+#include "frontend/review/review.h"
+
+#include <grp.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
+#include "common/text/words.h"
+#include "frontend/review/changed_values.h"
+#include "frontend/session/caller.h"
+#include "frontend/session/terminal.h"
+#include "frontend/session/unstarted_hosts.h"
+
+namespace xce::cli {
+namespace {
+
+constexpr size_t kMaxReviewLines = 20;
+constexpr size_t kMaxReviewedJobs = 5;
+
+bool is_watched(bool quiet) { return !quiet && isatty(STDERR_FILENO) == 1; }
+
+// Only administrators may read the configuration as a whole.
+absl::StatusOr<Configuration> read_visible_settings(Session& session) {
+  constexpr char kWhat[] = "cannot read the settings";
+  ASSIGN_OR_RETURN(const AccessInfo access, read_access(session));
+  if (may_do_all(access, authz::Right::kConfiguration)) {
+    ASSIGN_OR_RETURN(ConfigPage page, session.read<ConfigPage>(kWhat, client::configuration));
+    return std::move(page.configuration);
+  }
+  Configuration all;
+  ASSIGN_OR_RETURN(all.queues, session.read<std::vector<Queue>>(kWhat, client::queues));
+  ASSIGN_OR_RETURN(all.reservations,
+                   session.read<std::vector<Reservation>>(kWhat, client::reservations));
+  ASSIGN_OR_RETURN(const auto policies, session.read<std::vector<Policy>>(kWhat, client::policies));
+  for (const Policy& policy : policies) {
+    if (policy.kind == PolicyKind::kAssociation) all.associations.push_back(policy.association);
+    if (policy.kind == PolicyKind::kQos) all.qos.push_back(policy.qos);
+    if (policy.kind == PolicyKind::kLicense) all.licenses.push_back(policy.license);
+  }
+  return all;
+}
+
+// The result points to `all`.
+absl::StatusOr<KnownSite> read_known_site(Session& session, const Configuration& all) {
+  KnownSite site;
+  ASSIGN_OR_RETURN(site.hosts, read_possible_hosts(session));
+  ASSIGN_OR_RETURN(const AccessInfo access, read_access(session));
+  if (!access.viewer.hides_accounts) site.records = &all;
+  use_local_names(&site);
+  return site;
+}
+
+std::vector<std::string> mistake_lines(const Configuration& records, const KnownSite& site) {
+  std::vector<std::string> lines;
+  for (const LikelyMistake& mistake : likely_mistakes(records, site))
+    lines.push_back(absl::StrCat(mistake.record, ": ", mistake.text));
+  return lines;
+}
+
+std::vector<std::string> first_lines(std::vector<std::string> lines, const char* what) {
+  if (lines.size() <= kMaxReviewLines) return lines;
+  const size_t more = lines.size() - kMaxReviewLines;
+  lines.resize(kMaxReviewLines);
+  lines.push_back(absl::StrCat("and ", more, " more ", what));
+  return lines;
+}
+
+std::optional<Job> first_listed_job(Session& session, JobFilter filter) {
+  std::optional<Job> first;
+  filter.limit = 1;
+  const absl::Status read = session.all_jobs(filter, [&first](const Job& job) {
+    first = job;
+    return false;
+  });
+  return read.ok() ? first : std::nullopt;
+}
+
+}  // namespace
+
+SettingsReview::SettingsReview(Session& session, bool quiet) : session_(session) {
+  if (!is_watched(quiet)) return;
+  if (auto settings = read_visible_settings(session); settings.ok()) before_ = *std::move(settings);
+}
+
+void SettingsReview::report() const {
+  if (!before_) return;
+  const absl::StatusOr<Configuration> after = read_visible_settings(session_);
+  if (!after.ok()) return;
+  const ChangedSettings changed = changed_settings(*before_, *after);
+  for (const std::string& line : first_lines(changed.lines, "changes")) complain(printable(line));
+  const absl::StatusOr<KnownSite> site = read_known_site(session_, *after);
+  if (!site.ok()) return;
+  const std::vector<std::string> earlier = mistake_lines(changed.before, *site);
+  const std::set<std::string> known(earlier.begin(), earlier.end());
+  std::vector<std::string> added;
+  for (std::string& line : mistake_lines(changed.after, *site)) {
+    if (known.count(line) == 0) added.push_back(std::move(line));
+  }
+  for (const std::string& line : first_lines(added, "likely mistakes"))
+    complain("warning: " + printable(line));
+}
+
+JobReview::JobReview(Session& session, const std::vector<Resolved>& targets, bool quiet)
+    : session_(session) {
+  if (!is_watched(quiet)) return;
+  const size_t count = std::min(targets.size(), kMaxReviewedJobs);
+  omitted_ = targets.size() - count;
+  for (size_t i = 0; i < count; ++i) {
+    JobFilter filter;
+    if (targets[i].array) {
+      filter.array_id = targets[i].id;
+      filter.states = kWaitingStates;
+    } else {
+      filter.ids = {targets[i].id};
+    }
+    std::optional<Job> job = first_listed_job(session, filter);
+    if (!job && targets[i].array) {
+      filter.states = kAliveStates;
+      job = first_listed_job(session, filter);
+    }
+    if (!job) continue;
+    if (!targets[i].array) job->id = targets[i].id;  // the record may begin with an earlier task
+    before_.emplace_back(targets[i].text, *std::move(job));
+  }
+}
+
+void JobReview::report() const {
+  for (const auto& [text, before] : before_) {
+    JobFilter filter;
+    filter.ids = {before.id};
+    const std::optional<Job> after = first_listed_job(session_, filter);
+    if (!after) return;
+    for (const std::string& line : changed_request(before.spec, after->spec))
+      complain(printable(absl::StrCat("job ", text, ": ", line)));
+  }
+  if (omitted_ != 0)
+    complain(absl::StrCat("the values of ", count_words(omitted_, "more job", "more jobs"),
+                          " are not shown"));
+}
+
+void use_local_names(KnownSite* site) {
+  // NOLINTBEGIN(concurrency-mt-unsafe): only the main thread looks names up
+  site->has_user = [](const std::string& name) { return getpwnam(name.c_str()) != nullptr; };
+  site->has_group = [](const std::string& name) { return getgrnam(name.c_str()) != nullptr; };
+  // NOLINTEND(concurrency-mt-unsafe)
+}
+
+absl::StatusOr<std::vector<std::string>> read_likely_mistakes(Session& session) {
+  ASSIGN_OR_RETURN(const Configuration all, read_visible_settings(session));
+  ASSIGN_OR_RETURN(const KnownSite site, read_known_site(session, all));
+  return first_lines(mistake_lines(all, site), "likely mistakes");
+}
+
+}  // namespace xce::cli

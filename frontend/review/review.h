@@ -1,0 +1,54 @@
+// Shows the old and new values of a command's changes, and their likely mistakes. Main thread.
+//
+// A review reads the cluster before and after the changes, so it shows what the controllers have
+// stored, whichever command made them. It does nothing unless standard error is a terminal: scripts
+// often name hosts and users before these exist. It is silent if a read fails.
+#ifndef XCE_FRONTEND_REVIEW_REVIEW_H_
+#define XCE_FRONTEND_REVIEW_REVIEW_H_
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/review/likely_mistakes.h"
+#include "frontend/session/session.h"
+
+namespace xce::cli {
+
+// Of queues, accounts, QOS, licenses, reservations, pools, limits and roles.
+class SettingsReview {
+ public:
+  // Call before the first change.
+  SettingsReview(Session& session, bool quiet);
+  void report() const;
+
+ private:
+  Session& session_;
+  std::optional<Configuration> before_;
+};
+
+// Of the requests of jobs. An array is represented by its first waiting task, or else its
+// first running one.
+class JobReview {
+ public:
+  // Call before the first change.
+  JobReview(Session& session, const std::vector<Resolved>& targets, bool quiet);
+  void report() const;
+
+ private:
+  Session& session_;
+  std::vector<std::pair<std::string, Job>> before_;  // each with its ID as typed
+  size_t omitted_ = 0;
+};
+
+// Lets `site` look names up in this machine's users and groups.
+void use_local_names(KnownSite* site);
+
+// A line for each likely mistake in the settings that the caller may see.
+absl::StatusOr<std::vector<std::string>> read_likely_mistakes(Session& session);
+
+}  // namespace xce::cli
+
+#endif  // XCE_FRONTEND_REVIEW_REVIEW_H_
