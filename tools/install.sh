@@ -84,7 +84,9 @@ ln -sfn "libxce.so.$version" "$root/lib/libxce.so.0"
 ln -sfn libxce.so.0 "$root/lib/libxce.so"
 for header in libxce/include/xce/*.h; do put 644 "$header" "include/xce/${header##*/}"; done
 install -d "$root/lib/pkgconfig"
-sed -e "s|@PREFIX@|${prefix%/}|" -e "s|@VERSION@|$version|" libxce/abi/xce.pc.in > "$root/lib/pkgconfig/xce.pc"
+# A tree may be moved, as the tarball is. /usr is not, and pkg-config omits its paths only if they are plain.
+if [ "${prefix%/}" = /usr ]; then pc_root=\${prefix}; else pc_root=\${pcfiledir}/../..; fi
+sed -e "s|@PREFIX@|${prefix%/}|" -e "s|@ROOT@|$pc_root|" -e "s|@VERSION@|$version|" libxce/abi/xce.pc.in > "$root/lib/pkgconfig/xce.pc"
 chmod 644 "$root/lib/pkgconfig/xce.pc"
 
 if [ $part = all ]; then

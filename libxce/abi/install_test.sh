@@ -26,3 +26,9 @@ for header in "$root$prefix"/include/xce/*.h; do
   printf '#include <xce/%s>\n' "$(basename "$header")" > "$TEST_TMPDIR/one.c"
   gcc -std=c11 -Wall -Wextra -Werror -fsyntax-only "-I$root$prefix/include" "$TEST_TMPDIR/one.c" || fail "$header"
 done
+# The tree also works after a move.
+moved=$TEST_TMPDIR/moved
+mv "$root$prefix" "$moved"
+unset PKG_CONFIG_SYSROOT_DIR
+read -ra flags < <(PKG_CONFIG_PATH=$moved/lib/pkgconfig pkg-config --cflags --libs xce)
+gcc libxce/examples/submit.c "${flags[@]}" -o "$TEST_TMPDIR/program" || fail "xce.pc does not follow its tree"
