@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/synonyms.h"
 #include "submission/native/other_words.h"
+#include "submission/native/pasted_dashes.h"
 
 namespace xce::cli {
 namespace {
@@ -183,6 +184,7 @@ std::string unknown_words(const std::vector<std::string>& extras, const Command*
   } else {
     what = absl::StrCat("'", name, "' does not accept the argument '", word, "'");
   }
+  if (const std::string dash = pasted_dash_advice(word); !dash.empty()) return what + dash;
   std::string hint = hint_for(word.substr(0, word.find('=')), known);
   for (const auto& [typed, meant] : kMisplacedCommands)
     if (absl::StrCat(name, " ", word) == typed) hint = absl::StrCat("'", meant, "'");

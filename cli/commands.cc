@@ -3,11 +3,14 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "common/base/status_macros.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/pools.h"
 #include "model/codes/reasons.h"
+#include "submission/native/pasted_dashes.h"
 
 namespace xce::cli {
 
@@ -44,10 +47,16 @@ absl::StatusOr<std::vector<std::string>> parse_names(const std::string& text) {
 }
 
 CLI::Option* add_job_refs(CLI::App* app, std::vector<JobRef>* refs, const char* help) {
-  const auto read = [refs](const std::vector<std::string>& texts) {
+  const auto advice = [app](const std::string& text) {
+    std::string dash = pasted_dash_advice(text);
+    const bool is_word = !text.empty() && !absl::ascii_isdigit(text[0]);
+    if (!dash.empty() || !is_word || app->get_option_no_throw("--mine") == nullptr) return dash;
+    return std::string("; select all your jobs with --mine, or some with --name NAME");
+  };
+  const auto read = [refs, advice](const std::vector<std::string>& texts) {
     for (const std::string& text : texts) {
       auto ref = parse_job_ref(text);
-      if (!ref.ok()) throw CLI::ValidationError("ID", std::string(ref.status().message()));
+      if (!ref.ok()) throw CLI::ValidationError("ID", absl::StrCat(ref.status().message(), advice(text)));
       refs->push_back(*std::move(ref));
     }
   };

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -144,6 +147,30 @@ void warn_of_unknown_names(Session& session, const JobFilter& filter) {
   const Viewer viewer = read_access(session).value_or(AccessInfo()).viewer;
   if (viewer.hides_jobs && filter.user != viewer.user)
     complain("other users' jobs are private on this cluster");
+}
+
+void suggest_resources(Session& session, const JobSpec& spec) {
+  std::set<std::string> asked;
+  for (const Gres& gres : spec.gres) asked.insert(gres.name);
+  for (const Gres& gres : spec.options->task_gres) asked.insert(gres.name);
+  if (asked.empty()) return;
+  std::set<std::string> offered;
+  for (const Host& host : read_possible_hosts(session).value_or(std::vector<Host>())) {
+    for (const Gres& gres : host.attrs.gres) offered.insert(gres.name);
+  }
+  const auto kind_of = [](const std::string& name) { return name.substr(0, name.find(':')); };
+  for (const std::string& name : asked) {
+    const std::string kind = absl::AsciiStrToLower(kind_of(name));
+    bool is_offered = false;
+    std::vector<std::string> similar;
+    for (const std::string& other : offered) {
+      is_offered = is_offered || name == other || name == kind_of(other);
+      if (!nearest(kind, {absl::AsciiStrToLower(kind_of(other))}).empty()) similar.push_back(other);
+    }
+    if (is_offered || similar.empty()) continue;
+    complain(printable(
+        absl::StrCat("no host has '", name, "', but there is ", absl::StrJoin(similar, ", "))));
+  }
 }
 
 }  // namespace xce::cli

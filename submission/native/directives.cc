@@ -11,6 +11,7 @@
 #include "common/base/status_macros.h"
 #include "common/text/script.h"
 #include "common/text/words.h"
+#include "submission/native/pasted_dashes.h"
 
 namespace xce::cli {
 namespace {
@@ -39,10 +40,11 @@ absl::StatusOr<SubmitOptions> options_of_line(const std::vector<std::string>& wo
     auto [name, value] = name_and_value(*word);
     const SubmitOption* const option = find_submit_option(name);
     if (option == nullptr) {
-      const std::string hint = nearest_submit_option(name);
+      const std::string dash = pasted_dash_advice(*word);
+      const std::string hint = dash.empty() ? nearest_submit_option(name) : "";
       return absl::InvalidArgumentError(
           absl::StrCat("unknown #XCE option ", printable(word->substr(0, 200)),
-                       hint.empty() ? "" : "; did you mean " + hint + "?"));
+                       hint.empty() ? dash : "; did you mean " + hint + "?"));
     }
     absl::StatusOr<std::string> text = absl::InvalidArgumentError("needs a value");
     if (option->is_flag()) {

@@ -19,6 +19,7 @@
 #include "cli/commands/jobs/waiting.h"
 #include "cli/commands/jobs/why_text.h"
 #include "cli/help.h"
+#include "cli/suggestions.h"
 #include "frontend/session/follower.h"
 #include "frontend/session/waiter.h"
 #include "common/base/status_macros.h"
@@ -105,6 +106,7 @@ absl::StatusOr<Submitted> submit(Session& session, Submission* job) {
   Result result;
   const auto rc = session.write("cannot submit", spec, &result);
   set_interrupt_note("");
+  if (rc.ok() && !result.message.empty()) suggest_resources(session, spec);
   // Whether libxce's own resending found it there is no business of a person's.
   if (rc.ok()) return Submitted{result.job, result.count, false};
   xce_error_t last{};

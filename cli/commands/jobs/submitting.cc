@@ -14,12 +14,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "common/base/status_macros.h"
+#include "submission/native/pasted_dashes.h"
 #include "submission/native/sample_sheet.h"
 #include "submission/native/submit_mistakes.h"
 #include "common/text/script.h"
+#include "common/text/words.h"
 
 extern char** environ;  // POSIX
 
@@ -37,17 +40,37 @@ std::string read_beyond(std::istream& in, size_t most) {
   return bytes;
 }
 
+// Whether a program's name is most likely a whole command line in quotes.
+bool is_shell_line(const std::string& word) {
+  const auto exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
+  const size_t blank = word.find_first_of(" \t\n");
+  const bool has_operator = word.find_first_of("|;&<>") != std::string::npos;
+  if ((blank == std::string::npos && !has_operator) || exists(word)) return false;
+  const std::string first = word.substr(0, blank);
+  return has_operator || first.find('/') == std::string::npos || exists(first);
+}
+
+std::string shell_advice(const std::string& line) {
+  return absl::StrCat("to have a shell run it, write -- sh -c '",
+                      printable(absl::StrReplaceAll(line, {{"'", "'\\''"}})), "'");
+}
+
+std::string missing_script_advice(const std::vector<std::string>& words) {
+  if (std::string dash = pasted_dash_advice(words[0]); !dash.empty()) return dash;
+  if (is_shell_line(words[0])) return "; check the name, or " + shell_advice(words[0]);
+  return "; check the name, or write '-- " + absl::StrJoin(words, " ") + "' to run a command";
+}
+
 absl::StatusOr<std::string> read_script(const std::vector<std::string>& words) {
   const std::string& path = words[0];
   if (path == "-") return read_beyond(std::cin, XCE_MAX_SCRIPT_BYTES);
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) {
+    const int error = errno;
     const std::string advice =
-        errno == ENOENT
-            ? "; check the name, or write '-- " + absl::StrJoin(words, " ") + "' to run a command"
-            : std::string("; check its permissions");
+        error == ENOENT ? missing_script_advice(words) : "; check its permissions";
     return absl::InvalidArgumentError(
-        absl::StrCat("cannot read the script ", path, ": ", std::strerror(errno), advice));
+        absl::StrCat("cannot read the script ", path, ": ", std::strerror(error), advice));
   }
   if (S_ISDIR(info.st_mode)) {
     return absl::InvalidArgumentError(absl::StrCat(path, " is a directory, not a script"));
@@ -129,6 +152,8 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
         "nothing to run; specify a script, or a command after --, as in 'xce submit -- hostname'");
   }
   if (tail.after_dashes) {
+    if (is_shell_line(tail.words[0]))
+      complain("the quoted command is taken as one program's name; " + shell_advice(tail.words[0]));
     job->set_what("", tail.words);
   } else {
     const std::string& path = tail.words[0];

@@ -142,6 +142,30 @@ class MistakesTest(messages_test.ShellTest):
         self.assertEqual(self.sh("xce queue modify night --priority 2"), "Modified queue night\n")
         self.assertEqual(self.sh(f"xce modify {job} --time 3h"), f"Modified job {job}\n")
 
+    def test_a_pasted_dash_is_named(self) -> None:
+        (self.home / "dash.sh").write_text("#!/bin/sh\n#XCE \u2013time 1h\n", encoding="utf-8")
+        for command in ("submit dash.sh", "submit \u2013time 1h x.sh", "modify 1 \u2014time 1h"):
+            said = self.sh(f"xce {command}", succeeds=False)
+            self.assertIn("typographic dash, so type --time instead", said)
+        self.assertIn("type -p instead", self.sh("xce queue add q \u2212p 1", succeeds=False))
+
+    def test_a_quoted_pipeline_suggests_a_shell(self) -> None:
+        for command in ("run -- 'echo a | wc'", "submit 'echo a | wc'"):
+            self.assertIn("sh -c 'echo a | wc'", self.sh(f"xce {command}", succeeds=False))
+        self.sh("ln -s /bin/true 'my tool'")
+        self.assertEqual(self.sh("xce run --quiet -- './my tool'"), "")
+
+    def test_a_word_instead_of_an_id_suggests_the_filters(self) -> None:
+        self.assertIn("all your jobs with --mine", self.sh("xce kill all", succeeds=False))
+        self.assertNotIn("--mine", self.sh("xce why all", succeeds=False))
+
+    def test_an_unknown_type_of_gpu_gets_the_known_ones(self) -> None:
+        self.sh("xce pool add p --provider /bin/true --cpus 1 --max 0 --hosts g1 --gres gpu:a100:1")
+        self.addCleanup(self.sh, "xce kill --name typo; xce pool remove p")
+        said = self.sh("xce submit --name typo --gpus A100:1 -- true")
+        self.assertIn("no host has 'gpu:A100', but there is gpu:a100", said)
+        self.assertNotIn("there is", self.sh("xce submit --name typo --gpus 1 -- true"))
+
 
 if __name__ == "__main__":
     unittest.main()
