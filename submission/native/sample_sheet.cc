@@ -1,7 +1,6 @@
 #include "submission/native/sample_sheet.h"
 
 #include <algorithm>
-#include <cmath>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -14,12 +13,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "common/base/status_macros.h"
 #include "model/types/array_spec.h"
 #include "submission/sheet/output_names.h"
 #include "submission/native/delimited_text.h"
+#include "submission/native/doubtful_rows.h"
 #include "submission/native/sheet_sections.h"
 #include "common/text/script.h"
 #include "common/text/words.h"
@@ -66,26 +65,6 @@ bool is_comment_among(const TextRecord& record, size_t width) {
   if (absl::StartsWith(record.cells[0], "#q2:")) return true;
   return is_comment(record) &&
          (record.written < width || (width > 1 && absl::StartsWith(record.cells[0], "# ")));
-}
-
-bool has_digit(const std::string& cell) {
-  return std::any_of(cell.begin(), cell.end(), absl::ascii_isdigit);
-}
-
-// Whether a cell is most likely of the same series as another: "SRR001" and "SRR002", or two paths.
-bool resembles(const std::string& cell, const std::string& other) {
-  const auto without_digits = [](std::string text) {
-    text.erase(std::remove_if(text.begin(), text.end(), absl::ascii_isdigit), text.end());
-    return text;
-  };
-  const auto extension = [](const std::string& text) {
-    return text.substr(std::min(text.rfind('.'), text.size()));
-  };
-  if (has_digit(cell) && has_digit(other) && without_digits(cell) == without_digits(other)) {
-    return true;
-  }
-  return (absl::StartsWith(cell, "/") && absl::StartsWith(other, "/")) ||
-         (extension(cell).size() > 1 && extension(cell) == extension(other));
 }
 
 // Whether a blank line follows the record, in a sheet that does not have one after every row.
@@ -230,58 +209,12 @@ absl::Status check_row(const TextRecord& row, const TextRecord& header) {
   return absl::OkStatus();
 }
 
-// Whether the first cell that is not empty is a word such as "Total:".
-bool has_total_label(const std::vector<std::string>& row) {
-  constexpr const char* kLabels[] = {"TOTAL", "TOTALS", "GRAND_TOTAL", "SUBTOTAL", "SUM",
-                                     "SUMME", "GESAMT", "TOTALE",      "TOTAAL",   "AVERAGE"};
-  const auto first =
-      std::find_if(row.begin(), row.end(), [](const std::string& cell) { return !cell.empty(); });
-  return first != row.end() &&
-         std::count(std::begin(kLabels), std::end(kLabels), variable_name(*first, 0)) != 0;
-}
-
-std::optional<double> number_in(const std::string& cell) {
-  double number = 0;
-  if (!absl::SimpleAtod(absl::StrReplaceAll(cell, {{",", "."}}), &number)) return std::nullopt;
-  return number;
-}
-
-// Whether the last row has no first cell, and each of its cells is the sum of those above it.
-bool ends_with_sums(const std::vector<std::vector<std::string>>& rows) {
-  const std::vector<std::string>& last = rows.back();
-  if (rows.size() < 3 || !last[0].empty()) return false;
-  for (size_t column = 1; column < last.size(); ++column) {
-    if (last[column].empty()) continue;
-    double sum = 0;
-    double number = 0;
-    for (const std::vector<std::string>& row : rows) {
-      sum += std::exchange(number, 0);
-      if (row[column].empty()) continue;
-      const std::optional<double> value = number_in(row[column]);
-      if (!value) return false;
-      number = *value;
-    }
-    if (std::abs(sum - number) > 1e-6 * std::abs(number)) return false;
-  }
-  return true;
-}
-
-// Whether the first row has no first cell, and only text in columns that continue with a number.
-bool begins_with_units(const std::vector<std::vector<std::string>>& rows) {
-  if (rows.size() < 2 || !rows[0][0].empty()) return false;
-  for (size_t column = 1; column < rows[0].size(); ++column) {
-    const std::string& cell = rows[0][column];
-    if (!cell.empty() && (number_in(cell) || !number_in(rows[1][column]))) return false;
-  }
-  return true;
-}
-
 // Warns if the header may be a row or a title.
 void warn_of_doubtful_header(const std::string& name, RecordIterator header, RecordIterator end,
                              const std::vector<std::string>& first_row,
                              std::vector<std::string>* warnings) {
   for (size_t column = 0; column < header->cells.size(); ++column) {
-    if (!resembles(header->cells[column], first_row[column])) continue;
+    if (!is_of_same_series(header->cells[column], first_row[column])) continue;
     return warn_of_lines(name, {header->line},
                          "this line is read as the header, but looks like a row; if so, add a line "
                          "of column names above it",
@@ -303,8 +236,9 @@ void warn_of_doubtful_header(const std::string& name, RecordIterator header, Rec
                          "line, remove this one",
                          warnings);
   }
-  if (first_row.size() == 1 &&
-      (is_set_apart(header, end) || absl::StartsWith(header->cells[0], "# "))) {
+  const std::string& first = header->cells[0];
+  if (absl::StrContains(first + " ", ": ") ||
+      (first_row.size() == 1 && (is_set_apart(header, end) || absl::StartsWith(first, "# ")))) {
     warn_of_lines(name, {header->line},
                   "this line is read as the header; if it is a title, remove it", warnings);
   }
@@ -317,7 +251,6 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
   const auto header = find_header(records);
   std::vector<int> skipped;
   std::vector<int> short_rows;
-  std::vector<int> totals;
   std::vector<int> marked;  // with #
   std::vector<int> lines;   // of the rows
   for (auto title = records.begin(); title != header; ++title) skipped.push_back(title->line);
@@ -333,7 +266,6 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
     if (row->written < header->cells.size()) short_rows.push_back(row->line);
     width = std::max(width, row->cells.size());
     if (is_comment(*row)) marked.push_back(row->line);
-    if (has_total_label(row->cells)) totals.push_back(row->line);
     lines.push_back(row->line);
     sheet.rows.push_back(row->cells);
   }
@@ -345,13 +277,7 @@ absl::StatusOr<SampleSheet> sheet_of_records(const std::string& name, const Text
   ASSIGN_OR_RETURN(sheet.columns, column_names(*header, width));
   for (std::vector<std::string>& row : sheet.rows) row.resize(width);
   warn_of_doubtful_header(name, header, records.end(), sheet.rows[0], warnings);
-  if (ends_with_sums(sheet.rows)) totals.push_back(lines.back());
-  if (begins_with_units(sheet.rows)) {
-    warn_of_lines(name, {lines[0]},
-                  "this row becomes a task, but looks like units; if so, remove it", warnings);
-  }
-  warn_of_lines(name, totals, "this row becomes a task, but looks like a total; if so, remove it",
-                warnings);
+  warn_of_doubtful_rows(name, sheet.rows, lines, warnings);
   warn_of_lines(name, skipped, "skipping a title or comment", warnings);
   warn_of_lines(name, marked,
                 "this row becomes a task, but begins with #; if it is a comment, remove it",
