@@ -1,5 +1,6 @@
 // xce ledger: an administrator's corrections of the usage ledger.
 #include <cmath>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
+#include "cli/commands/admin/job_refund.h"
 #include "libxce/client/corrections.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/ledger.h"
@@ -27,6 +29,7 @@ struct CorrectionOptions {
   LedgerCorrection correction;
   report::PeriodOptions period;
   std::vector<std::string> amounts;
+  std::optional<JobRef> job;  // to refund
 };
 
 // "cpu=-24" in hours, or "cpu=-90s".
@@ -58,6 +61,11 @@ std::string usage_changes_text(const std::vector<UsageChange>& changes) {
 
 absl::StatusOr<int> run_correction(const Context& context, const CorrectionOptions& options) {
   LedgerCorrection correction = options.correction;
+  if (!options.job &&
+      (options.amounts.empty() || correction.user.empty() || correction.queue.empty())) {
+    return absl::InvalidArgumentError(
+        "AMOUNT, --user and --queue are required without --job; see 'xce ledger correct --help'");
+  }
   for (const std::string& list : options.amounts) {
     for (const absl::string_view amount : absl::StrSplit(list, ',')) {
       ASSIGN_OR_RETURN(UsageChange change, parse_usage_change(amount));
@@ -67,6 +75,11 @@ absl::StatusOr<int> run_correction(const Context& context, const CorrectionOptio
   RETURN_IF_ERROR(
       client::set_correction_period(options.period, absl::ToUnixMillis(absl::Now()), &correction));
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  if (options.job) {
+    ASSIGN_OR_RETURN(correction, refund_of_job(*session, *options.job));
+    correction.reason = options.correction.reason;
+    if (!options.correction.key.empty()) correction.key = options.correction.key;
+  }
   Result result;  // the session prints its warnings
   ASSIGN_OR_RETURN(const int changed,
                    session->write("cannot correct the usage", correction, &result));
@@ -113,16 +126,16 @@ void register_correct(Registry* registry, CLI::App* group) {
       "correct",
       "credit or charge a user's usage, in reports, budgets and fair share (administrators only)",
       "  xce ledger correct -A lab -u ann -q default cpu=-24 billing=-24 --reason 'faulty host'\n"
+      "  xce ledger correct --job 17 --reason 'faulty host'\n"
       "Only the given resources change. Fair share counts billing. See docs/admin/reports.md.",
       run_correction, group);
   CLI::App* const app = command.app;
   LedgerCorrection& to = options.correction;
   app->add_option("AMOUNT", options.amounts,
-                  "RESOURCE=HOURS, or seconds such as cpu=-90s; a negative amount is a credit")
-      ->required();
+                  "RESOURCE=HOURS, or seconds such as cpu=-90s; a negative amount is a credit");
   add_ledger_text(app, "-A,--account", &to.account, "NAME", "the account (default: none)");
-  add_ledger_text(app, "-u,--user", &to.user, "NAME", "the user")->required();
-  add_ledger_text(app, "-q,--queue", &to.queue, "NAME", "the queue")->required();
+  add_ledger_text(app, "-u,--user", &to.user, "NAME", "the user");
+  add_ledger_text(app, "-q,--queue", &to.queue, "NAME", "the queue");
   add_ledger_text(app, "--qos", &to.qos, "NAME", "also correct the budgets of this QOS");
   add_ledger_text(app, "--reason", &to.reason, "TEXT", "why; every user can read it")->required();
   add_ledger_text(app, "--key", &to.key, "TEXT", "a repetition with the same key changes nothing");
@@ -131,6 +144,12 @@ void register_correct(Registry* registry, CLI::App* group) {
   add_ledger_text(app, "--year", &period.year, "YEAR", "a whole year, or the year of --month");
   add_ledger_text(app, "--since", &period.since, "TIME", "start of the period (default: none)");
   add_ledger_text(app, "--until", &period.until, "TIME", "end of the period (default: now)");
+  CLI::Option* const job = add_parsed(
+      app, "--job", &options.job, parse_job_ref,
+      "refund the run time of this finished job, task or array, at the current billing weights", "ID");
+  for (const char* const other : {"AMOUNT", "--account", "--user", "--queue", "--qos", "--month",
+                                  "--year", "--since", "--until"})
+    job->excludes(other);
 }
 
 }  // namespace

@@ -76,7 +76,8 @@ JobSpec copy_of(JobSpec spec, const JobControl& control) {
 }
 
 absl::StatusOr<JobId> resubmit_part(Session& session, const ArchivedPart& part,
-                                    const JobControl& control, const std::string& key) {
+                                    const JobControl& control, const std::string& key,
+                                    const NewScript* script) {
   const std::string what = "cannot resubmit job " + part.text();
   const JobOptions& options = part.first.spec.options;
   if (options.never_again || !options.calendar.empty() || options.launch == Launch::kHold) {
@@ -87,6 +88,7 @@ absl::StatusOr<JobId> resubmit_part(Session& session, const ArchivedPart& part,
   }
   ASSIGN_OR_RETURN(const Job whole, read_job(session, part.first.id));
   JobSpec spec = copy_of(whole.spec, control);
+  if (script != nullptr) RETURN_IF_ERROR(replace_script(*script, part.text(), &spec));
   if (whole.array_id != 0) spec.array = part.indices;
   spec.submit_key = key.empty() ? "" : absl::StrCat(key, "/", part.first.id);
   Result result;
@@ -142,9 +144,10 @@ std::string archived_words(const std::vector<Job>& archived) {
 }
 
 absl::Status resubmit(Session& session, const std::vector<Job>& archived, const JobControl& control,
-                      const std::string& key, std::vector<Resubmission>* made) {
+                      const std::string& key, std::vector<Resubmission>* made,
+                      const NewScript* script) {
   for (const ArchivedPart& part : archived_parts(archived)) {
-    ASSIGN_OR_RETURN(const JobId id, resubmit_part(session, part, control, key));
+    ASSIGN_OR_RETURN(const JobId id, resubmit_part(session, part, control, key, script));
     made->push_back({id, part.text()});
   }
   return absl::OkStatus();

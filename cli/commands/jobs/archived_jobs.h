@@ -1,4 +1,5 @@
-// Jobs that have been archived, which `xce requeue` can only submit again. Main thread.
+// Jobs that `xce requeue` can only submit again: those that have been archived, and those that get a
+// new script. Main thread.
 #ifndef XCE_CLI_COMMANDS_JOBS_ARCHIVED_JOBS_H_
 #define XCE_CLI_COMMANDS_JOBS_ARCHIVED_JOBS_H_
 
@@ -6,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cli/commands/jobs/changed_scripts.h"
 #include "frontend/session/session.h"
 
 namespace xce::cli {
@@ -22,9 +24,11 @@ struct Resubmission {
 };
 // Submits a copy of each job, and of the tasks of each array, without their dependencies. Applies
 // the changes of `control`, and holds the copies if its action is kRequeueHold. `key`, unless it is
-// empty, makes a repetition harmless. After an error, `made` has the copies so far.
+// empty, makes a repetition harmless. After an error, `made` has the copies so far. The copies
+// run `script`, unless it is null.
 absl::Status resubmit(Session& session, const std::vector<Job>& archived, const JobControl& control,
-                      const std::string& key, std::vector<Resubmission>* made);
+                      const std::string& key, std::vector<Resubmission>* made,
+                      const NewScript* script = nullptr);
 
 }  // namespace xce::cli
 

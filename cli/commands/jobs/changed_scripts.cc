@@ -4,14 +4,18 @@
 #include <xce/config.h>
 
 #include <algorithm>
+#include <filesystem>
+#include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/terminal.h"
 #include "common/base/files.h"
+#include "common/base/status_macros.h"
 #include "common/text/script.h"
 #include "common/text/words.h"
 
@@ -35,6 +39,16 @@ bool script_has_changed(const JobSpec& spec) {
   return *script != spec.body->script;
 }
 
+std::vector<std::string_view> option_lines_of(const std::string& script) {
+  std::vector<std::string_view> lines;
+  for (const char* const mark : {"#XCE", "#SBATCH", "#PBS", "#BSUB"}) {
+    for (const MarkedLine& marked : find_marks(script, mark)) {
+      if (marked.in_head) lines.push_back(marked.rest);
+    }
+  }
+  return lines;
+}
+
 }  // namespace
 
 void warn_of_changed_scripts(Session& session, const std::vector<JobId>& jobs) {
@@ -49,8 +63,35 @@ void warn_of_changed_scripts(Session& session, const std::vector<JobId>& jobs) {
     complain(absl::StrCat(printable(path), " has changed since job ",
                           job->array_id != 0 ? job->array_id : job->id,
                           " was submitted, but the job runs its old copy; to run the new script, "
-                          "kill the job and submit it again"));
+                          "kill the job and add --script ",
+                          printable(path)));
   }
+}
+
+absl::StatusOr<NewScript> read_new_script(const std::string& path) {
+  absl::StatusOr<std::string> text = read_whole_file(path, XCE_MAX_SCRIPT_BYTES);
+  if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
+  const std::string notice = convert_script(path, &*text, XCE_MAX_SCRIPT_BYTES);
+  if (!notice.empty()) complain(notice);
+  RETURN_IF_ERROR(check_script(path, *text, XCE_MAX_SCRIPT_BYTES));
+  std::error_code ignored;  // the path only serves to notice later edits
+  return NewScript{std::filesystem::absolute(path, ignored).string(), *std::move(text)};
+}
+
+absl::Status replace_script(const NewScript& script, const std::string& job, JobSpec* spec) {
+  if (spec->body == nullptr || spec->body->script.empty() || spec->step != nullptr)
+    return absl::FailedPreconditionError(
+        absl::StrCat("job ", job, " has no script that you can replace; submit a new job instead"));
+  if (option_lines_of(script.text) != option_lines_of(spec->body->script))
+    complain(absl::StrCat("the script's option lines have changed, but the copy keeps the options "
+                          "of job ", job, "; to apply them, use 'xce submit'"));
+  JobBody body = *spec->body;
+  body.script = script.text;
+  spec->body = std::make_shared<const JobBody>(std::move(body));
+  JobOptions options = spec->options;
+  options.command = script.path;
+  spec->options = std::move(options);
+  return absl::OkStatus();
 }
 
 }  // namespace xce::cli

@@ -24,6 +24,7 @@
 #include "model/codes/jobs.h"
 #include "model/codes/site.h"
 #include "model/types/gpu_fractions.h"
+#include "common/text/no_limit.h"
 #include "common/text/words.h"
 
 namespace xce::cli {
@@ -36,7 +37,9 @@ struct ControlOptions {
   JobControl control;  // but for the jobs
   SubmitOptions changes;
   std::string op_key;
-  std::string calendar;  // a new schedule
+  std::string calendar;                 // a new schedule
+  std::string script;                   // the path of a new one
+  std::optional<uint32_t> array_limit;  // 0: none
   bool quiet = false, all_users = false, resubmit = false, restored = false;
 };
 
@@ -294,7 +297,7 @@ void report_changes(const Context& context, const Verb& verb, const ControlOptio
   }
   if (options.quiet) return;
   std::string text;
-  if (selects(options) || !selection.archived.empty()) {
+  if (options.script.empty() && (selects(options) || !selection.archived.empty())) {
     text = absl::StrCat(verb.done, " ", count_words(outcome.changed, "job", "jobs"), "\n");
   } else {
     for (const Resolved* target : outcome.accepted)
@@ -312,7 +315,8 @@ void report_changes(const Context& context, const Verb& verb, const ControlOptio
 
 absl::StatusOr<int> run_reschedule(const Context& context, const Verb& verb,
                                    const ControlOptions& options) {
-  if (options.refs.size() != 1 || changes_of(options.changes) != 0 || !options.op_key.empty())
+  if (options.refs.size() != 1 || changes_of(options.changes) != 0 || options.array_limit ||
+      !options.op_key.empty())
     return absl::InvalidArgumentError("--calendar takes one job, and no other change or --op-key");
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const Resolved target, resolve_one(*session, options.refs[0]));
@@ -324,6 +328,27 @@ absl::StatusOr<int> run_reschedule(const Context& context, const Verb& verb,
   return kOk;
 }
 
+// A job's script never changes, so the jobs are submitted again.
+absl::StatusOr<int> run_new_script(const Context& context, Session& session, const Verb& verb,
+                                   const ControlOptions& options, const JobControl& control) {
+  ASSIGN_OR_RETURN(const NewScript script, read_new_script(options.script));
+  ASSIGN_OR_RETURN(const auto named, resolve_all(session, options.refs));
+  const JobFilter filter = for_caller(options.filter, context.connection);
+  ASSIGN_OR_RETURN(const auto records, records_of(session, named, filter, options.causes));
+  for (const Job& job : records) {
+    if (!is_ended(job.state))
+      return absl::FailedPreconditionError(absl::StrCat(
+          "job ", id_of(job), " is ", name_of(job.state),
+          ", but only finished jobs can get a new script; kill it, or select jobs with --state"));
+  }
+  if (records.empty() && !options.quiet) complain("no job matches");
+  std::vector<Resubmission> copies;
+  const absl::Status status = resubmit(session, records, control, options.op_key, &copies, &script);
+  report_changes(context, verb, options, {}, {}, {}, copies);
+  RETURN_IF_ERROR(status);
+  return kOk;
+}
+
 absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
                                 const ControlOptions& options) {
   if (!options.calendar.empty()) return run_reschedule(context, verb, options);
@@ -331,16 +356,22 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   if (options.refs.empty() && !selects(options))
     return absl::InvalidArgumentError(absl::StrCat("specify job IDs, or select jobs as in 'xce ",
                                                    verb.name, " --mine --state pending'"));
-  if (options.resubmit && options.refs.empty())
-    return absl::InvalidArgumentError("--resubmit requires the IDs of jobs or arrays");
+  if ((options.resubmit || !options.script.empty()) && options.refs.empty())
+    return absl::InvalidArgumentError(absl::StrCat(options.resubmit ? "--resubmit" : "--script",
+                                                   " requires the IDs of jobs or arrays"));
   if (control.signal_to != SignalTo::kAll && control.signal == 0)
     return absl::InvalidArgumentError("--script and --steps require --signal");
-  if (verb.action == JobAction::kModify && changes_of(options.changes) == 0)
+  if (verb.action == JobAction::kModify && changes_of(options.changes) == 0 && !options.array_limit)
     return absl::InvalidArgumentError("nothing to change; see 'xce modify --help'");
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   if (changes_of(options.changes) != 0) {
     RETURN_IF_ERROR(read_changes(*session, options.changes, &control));
   }
+  if (options.array_limit) {
+    control.modify.array_limit = *options.array_limit;
+    control.modify_mask |= bit_of(JobChange::array_limit);
+  }
+  if (!options.script.empty()) return run_new_script(context, *session, verb, options, control);
   ASSIGN_OR_RETURN(Selection selection, select(*session, context.connection, verb, options));
   if (selection.found.empty()) warn_of_unknown_names(*session, options.filter);
   if (verb.action == JobAction::kRequeue && control.modify_mask != 0) {
@@ -410,6 +441,12 @@ void add_modify_options(CLI::App* app, ControlOptions* options) {
   };
   add_parsed(app, "--calendar", &options->calendar, parse_schedule,
              "new schedule of a recurring job; a copy with a new ID replaces the job", "TIMES");
+  const auto parse_limit = [](const std::string& text) -> absl::StatusOr<uint32_t> {
+    if (means_no_limit(text)) return 0;
+    return number<uint32_t>(1, INT32_MAX)(text);
+  };
+  add_parsed(app, "--array-limit", &options->array_limit, parse_limit,
+             "maximum number of an array's tasks that run at a time, or 'unlimited'", "N");
 }
 
 void add_requeue_options(CLI::App* app, ControlOptions* options) {
@@ -419,6 +456,10 @@ void add_requeue_options(CLI::App* app, ControlOptions* options) {
   add_submit_options(app, &options->changes, kRequeueChanges);
   app->add_flag("--resubmit", options->resubmit,
                 "submit copies of jobs that are archived and cannot be requeued");
+  add_parsed(app, "--script", &options->script, parse_text,
+             "submit copies of finished jobs that run this script, with the same options, arguments "
+             "and environment",
+             "FILE");
   add_cause_option(app, &options->causes);
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands/admin/device_words.h"
 #include "cli/commands/jobs/array_report.h"
+#include "cli/commands/jobs/array_usage.h"
 #include "cli/commands/jobs/failure_advice.h"
 #include "cli/commands/jobs/job_attempts.h"
 #include "cli/commands/jobs/job_gpu_usage.h"
@@ -440,7 +441,14 @@ absl::StatusOr<int> show_array(const Context& context, Session& session, const J
   return kOk;
 }
 
-absl::StatusOr<int> run_job(const Context& context, const JobRef& ref) {
+struct ShownJob {
+  JobRef ref;
+  bool usage = false;
+};
+
+absl::StatusOr<int> run_job(const Context& context, const ShownJob& shown) {
+  const JobRef& ref = shown.ref;
+  if (shown.usage) return show_usage_of_tasks(context, ref);
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   uint64_t id = ref.id;
   if (ref.indices.has_value()) {
@@ -485,13 +493,15 @@ void register_jobs(Registry* registry) {
   jobs.app->add_flag("--steps", options.steps,
                      "also list job steps (always included in JSON output)");
 
-  auto [job, ref] = registry->add_with<JobRef>(
+  auto [job, shown] = registry->add_with<ShownJob>(
       "job", "show a job's details, including why it is pending or how it ended",
       "  xce job 17       a job, or the summary of an array\n"
       "  xce job 20[3]    a task of an array",
       run_job);
-  add_parsed(job.app, "ID", &ref, parse_job_ref, "a job, an array, or a task (17[3])", "")
+  add_parsed(job.app, "ID", &shown.ref, parse_job_ref, "a job, an array, or a task (17[3])", "")
       ->required();
+  job.app->add_flag("--usage", shown.usage,
+                    "show the peak memory, run time and CPU time over the tasks of an array");
 }
 
 }  // namespace xce::cli

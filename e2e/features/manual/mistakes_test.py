@@ -166,6 +166,55 @@ class MistakesTest(messages_test.ShellTest):
         self.assertIn("no host has 'gpu:A100', but there is gpu:a100", said)
         self.assertNotIn("there is", self.sh("xce submit --name typo --gpus 1 -- true"))
 
+    def test_usage_names_the_task_with_the_most_memory(self) -> None:
+        program = "import os, time; x = b'x' * (80 << 20) * (os.environ['N'] == '2'); time.sleep(1)"
+        (self.home / "use.sh").write_text(
+            f'#!/bin/sh\nN=$XCE_ARRAY_INDEX exec python3 -c "{program}"\n'
+        )
+        job = self.submit("--wait --array 1-3 --memory 200M use.sh")
+        self.assertRegex(self.sh(f"xce job {job} --usage"), rf"Peak memory .* {job}\[2\]\n")
+        memory = self.json_of(f"job {job} --usage")["peak_memory_kb"]
+        self.assertLess(memory["median"], 80 << 10)
+        self.assertGreaterEqual(memory["max"], 80 << 10)
+        held = self.submit("--hold --array 1-2 -- true")
+        self.assertEqual(self.sh(f"xce job {held} --usage"), "0 of 2 tasks measured\n")
+
+    def test_an_array_gets_a_new_limit(self) -> None:
+        job = self.submit("--hold --array 1-9%2 -- true")
+        self.assertIn("array_limit 2 -> 4", self.typed(f"xce modify {job} --array-limit 4"))
+        self.assertIn("at most 4 at once", self.sh(f"xce job {job}"))
+        self.sh(f"xce modify {job} --array-limit unlimited")
+        self.assertNotIn("at once", self.sh(f"xce job {job}"))
+
+    def test_failed_tasks_run_again_with_a_corrected_script(self) -> None:
+        script = self.home / "fix.sh"
+        script.write_text('#!/bin/sh\ntest "$XCE_ARRAY_INDEX" = 1\n')
+        job = self.submit("--array 1-2 --env A=b fix.sh arg")
+        self.sh(f"xce wait {job}", succeeds=False)
+        script.write_text('#!/bin/sh\necho "$XCE_ARRAY_INDEX $A $1"\n')
+        (copy,) = self.json_of(f"requeue {job} --state failed --script fix.sh")["resubmitted"]
+        self.assertEqual(copy["copy_of"], f"{job}[2]")
+        self.assertEqual(self.sh(f"xce wait --quiet {copy['id']}; xce logs {copy['id']}_2"), "2 b arg\n")
+        script.write_text("#!/bin/sh\n#XCE --cpus 2\n")
+        self.assertIn("keeps the options", self.sh(f"xce requeue {job}_1 --script fix.sh"))
+        for options, message in {"--hold": "only finished jobs", "--wait": "no script"}.items():
+            other = self.submit(f"{options} -- true")
+            self.assertIn(message, self.sh(f"xce requeue {other} --script fix.sh", succeeds=False))
+
+    def test_a_job_is_refunded_once(self) -> None:
+        self.sh("xce queue add paid --billing-weights cpu=3")
+        job = self.submit("--wait --queue paid -- sleep 2")
+        refund = f"xce ledger correct --job {job} --reason 'faulty host'"
+        self.assertIn("Corrected the usage", self.sh(refund))
+        self.assertEqual(self.sh(refund), "This correction has already been made\n")
+        (made,) = self.json_of("ledger corrections --queue paid")["corrections"]
+        self.assertLessEqual(made["seconds"]["cpu"], -2)
+        self.assertEqual(made["seconds"]["billing"], 3 * made["seconds"]["cpu"])
+        self.assertIn("--user", self.sh(f"{refund} --user ann", succeeds=False))
+        held = self.submit("--hold -- true")
+        said = self.sh(f"xce ledger correct --job {held} --reason x", succeeds=False)
+        self.assertIn("it has not ended", said)
+
 
 if __name__ == "__main__":
     unittest.main()
