@@ -10,17 +10,17 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/base/status_macros.h"
+#include "common/text/words.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "common/base/status_macros.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/jobs.h"
 #include "model/codes/pools.h"
 #include "model/codes/scheduler.h"
 #include "model/codes/site.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

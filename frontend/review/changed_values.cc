@@ -91,8 +91,9 @@ template <typename Record>
 ShownValues shown_values(Record record) {
   ShownValues values;
   for (const RecordSetting& setting : settings_of(&record)) {
-    values.emplace_back(setting.key, or_reset_word(std::visit(FieldText{setting.type}, setting.field),
-                                                   setting.type));
+    values.emplace_back(
+        setting.key,
+        or_reset_word(std::visit(FieldText{setting.type}, setting.field), setting.type));
   }
   return values;
 }

@@ -14,7 +14,7 @@ namespace xce::cli {
 // What settings are compared with. Whatever is left empty is not checked.
 struct KnownSite {
   std::vector<Host> hosts;  // including those that pools can start
-  std::function<bool(const std::string& name)> has_user, has_group;
+  std::function<bool(const std::string&name)> has_user, has_group;
   const Configuration* records = nullptr;  // all accounts, QOS and queues
 };
 

@@ -22,9 +22,9 @@ bool is_crontab_entry(const Job& job) {
 }
 
 void report_end_of_series(Session& session, const Job& job) {
-  std::string text =
-      absl::StrCat("job ", job.id, " (", printable(job.spec.name), ") was recurring on the schedule '",
-                   printable(job.spec.options->calendar), "'; its series has ended");
+  std::string text = absl::StrCat("job ", job.id, " (", printable(job.spec.name),
+                                  ") was recurring on the schedule '",
+                                  printable(job.spec.options->calendar), "'; its series has ended");
   if (is_crontab_entry(read_job(session, job.id).value_or(Job())))
     absl::StrAppend(&text, ", and 'scrontab --job ", job.id, "' prints its crontab");
   complain(text);

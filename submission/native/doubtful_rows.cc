@@ -66,10 +66,10 @@ bool is_path(const std::string& cell) {
 }
 
 bool is_total_word(const std::string& text) {
-  return is_one_of(text, {"total", "totals", "grand total", "subtotal", "sum", "summe", "gesamt",
-                          "insgesamt", "totale", "totaal", "suma", "somme", "average", 
-"\u03a3", "\u0418\u0442\u043e\u0433\u043e", "\u5408\u8a08",
-                          "\u5408\u8ba1", "\u603b\u8ba1"});
+  return is_one_of(
+      text, {"total", "totals", "grand total", "subtotal", "sum", "summe", "gesamt", "insgesamt",
+             "totale", "totaal", "suma", "somme", "average", "\u03a3",
+             "\u0418\u0442\u043e\u0433\u043e", "\u5408\u8a08", "\u5408\u8ba1", "\u603b\u8ba1"});
 }
 
 // "Total:" or "Total (12 samples)", but not "Total RNA".

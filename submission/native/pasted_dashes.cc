@@ -20,8 +20,9 @@ std::string pasted_dash_advice(const std::string& word) {
     name.remove_prefix(is_dash ? kDashBytes : 1);
   }
   if (!is_pasted) return "";
-  return absl::StrCat("; it begins with a typographic dash, so type ", name.size() == 1 ? "-" : "--",
-                      printable(name.substr(0, kMaxShownBytes)), " instead");
+  return absl::StrCat("; it begins with a typographic dash, so type ",
+                      name.size() == 1 ? "-" : "--", printable(name.substr(0, kMaxShownBytes)),
+                      " instead");
 }
 
 }  // namespace xce::cli

@@ -15,13 +15,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "common/base/status_macros.h"
+#include "common/text/script.h"
+#include "common/text/words.h"
 #include "model/types/array_spec.h"
-#include "submission/sheet/output_names.h"
 #include "submission/native/delimited_text.h"
 #include "submission/native/doubtful_rows.h"
 #include "submission/native/sheet_sections.h"
-#include "common/text/script.h"
-#include "common/text/words.h"
+#include "submission/sheet/output_names.h"
 
 namespace xce::cli {
 namespace {

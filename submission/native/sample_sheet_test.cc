@@ -174,23 +174,28 @@ TEST(SampleSheet, NamesTheLineOfEachRowThatIsNoSample) {
            {"id,n\ntext,mg\na,1\nb,2\n", "2: this row becomes a task, but looks like a header"},
            {"Project,Liver\nBy,Ann\norgan,reads\nx,x.fq\ny,y.fq\n",
             "3: this row becomes a task, but looks like a header"},
-           {"Project,Liver\n\nSample ID,organ\na,x\n", "3: this row becomes a task, but looks like"},
+           {"Project,Liver\n\nSample ID,organ\na,x\n",
+            "3: this row becomes a task, but looks like"},
            {"For March\nsample\nwt\nko\n", "2: this row becomes a task, but looks like a header"},
            {"Note: frozen, do not thaw\norgan,side\nx,y\n", "1: this line is read as the header"},
-           {"id,n\na,1\nb,2\nTotal (2 rows),\n", "4: this row becomes a task, but looks like a tot"},
-           {"id,n\na,1\nb,2\nTotal reads,3\n", "4: this row becomes a task, but looks like a total"},
+           {"id,n\na,1\nb,2\nTotal (2 rows),\n",
+            "4: this row becomes a task, but looks like a tot"},
+           {"id,n\na,1\nb,2\nTotal reads,3\n",
+            "4: this row becomes a task, but looks like a total"},
            {"id,n\na,1\nb,2\n-,3\n", "4: this row becomes a task, but looks like a total"},
            {"id,n\na,1\nb,2\n---,---\n", "4: this row becomes a task, but looks like a note"},
-           {"id,n\na,1\nb,2\nSource: LIMS,\n", "4: this row becomes a task, but looks like a note"}}) {
+           {"id,n\na,1\nb,2\nSource: LIMS,\n",
+            "4: this row becomes a task, but looks like a note"}}) {
     EXPECT_TRUE(absl::StrContains(sheet_text(bytes), "[s.csv:" + warning)) << sheet_text(bytes);
   }
 }
 
 TEST(SampleSheet, OddSamplesGetNoWarning) {
   for (const char* bytes :
-       {"id,dose\ncontrol,NA\na,1\nb,2\n", "id,dose\nS1,failed\nS2,1\nS3,2\n", "id,strand\na,-\nb,+\n",
-        "id,dose,day\ncontrol,vehicle,1\na,1,1\nb,2,2\n", "dose\nvehicle\n1\n2\n",
-        "id,note\nliver of mouse 1,\nliver of mouse 2,\n", "kind,n\nsample,1\ncontrol,2\n"}) {
+       {"id,dose\ncontrol,NA\na,1\nb,2\n", "id,dose\nS1,failed\nS2,1\nS3,2\n",
+        "id,strand\na,-\nb,+\n", "id,dose,day\ncontrol,vehicle,1\na,1,1\nb,2,2\n",
+        "dose\nvehicle\n1\n2\n", "id,note\nliver of mouse 1,\nliver of mouse 2,\n",
+        "kind,n\nsample,1\ncontrol,2\n"}) {
     EXPECT_FALSE(absl::StrContains(sheet_text(bytes), "[")) << sheet_text(bytes);
   }
 }

@@ -15,10 +15,10 @@
 #include "absl/time/clock.h"
 #include "cli/commands.h"
 #include "cli/commands/admin/job_refund.h"
+#include "common/text/words.h"
 #include "libxce/client/corrections.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/ledger.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -146,7 +146,8 @@ void register_correct(Registry* registry, CLI::App* group) {
   add_ledger_text(app, "--until", &period.until, "TIME", "end of the period (default: now)");
   CLI::Option* const job = add_parsed(
       app, "--job", &options.job, parse_job_ref,
-      "refund the run time of this finished job, task or array, at the current billing weights", "ID");
+      "refund the run time of this finished job, task or array, at the current billing weights",
+      "ID");
   for (const char* const other : {"AMOUNT", "--account", "--user", "--queue", "--qos", "--month",
                                   "--year", "--since", "--until"})
     job->excludes(other);

@@ -74,19 +74,22 @@ absl::StatusOr<LedgerCorrection> refund_of_job(Session& session, const JobRef& r
   std::vector<TimeUsed> used;
   for (const Job& job : jobs) {
     if (const std::string why = obstacle_to_refund(job, jobs[0]); !why.empty())
-      return absl::FailedPreconditionError(absl::StrCat("cannot refund job ", id_of(job), ": ", why));
+      return absl::FailedPreconditionError(
+          absl::StrCat("cannot refund job ", id_of(job), ": ", why));
     for (const LedgerRow& row : report::usage_of_attempts(job, weights, kWholeHistory, 0)) {
       for (const TimeUsed& more : row.used) report::add_seconds(more, &used);
     }
   }
   LedgerCorrection refund;
   for (const TimeUsed& one : used) {
-    if (one.seconds != 0) refund.changes.push_back({one.resource, -static_cast<int64_t>(one.seconds)});
+    if (one.seconds != 0)
+      refund.changes.push_back({one.resource, -static_cast<int64_t>(one.seconds)});
   }
   if (refund.changes.empty())
     return absl::FailedPreconditionError("job " + named[0].text + " has no run time to refund");
   if (spec.exclusive || spec.options->exclusive_racks)
-    complain("the refund covers what the job was allocated, but not the rest of its hosts or racks");
+    complain(
+        "the refund covers what the job was allocated, but not the rest of its hosts or racks");
   refund.account = spec.account.get();
   refund.user = spec.user;
   refund.queue = spec.queue;

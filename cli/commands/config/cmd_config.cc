@@ -15,12 +15,12 @@
 #include "cli/commands/config/config_session.h"
 #include "cli/commands/config/plan.h"
 #include "cli/commands/settings/setting_reference.h"
-#include "frontend/review/review.h"
-#include "frontend/session/unstarted_hosts.h"
 #include "common/base/files.h"
 #include "common/base/json_parse.h"
-#include "model/codes/coded_status.h"
 #include "common/text/words.h"
+#include "frontend/review/review.h"
+#include "frontend/session/unstarted_hosts.h"
+#include "model/codes/coded_status.h"
 
 namespace xce::cli {
 namespace {

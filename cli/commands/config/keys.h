@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "frontend/review/undefined_names.h"
 #include "cli/commands/config/values.h"
+#include "frontend/review/undefined_names.h"
 
 namespace xce::cli {
 

@@ -84,7 +84,7 @@ struct ClusterFacts {
   std::vector<Pool> pools;
   Properties pools_at_limit;  // by name: for how long its spending limit covers no further host
   std::vector<Policy> policies;
-  bool hides_accounts = false;  // the policies include only the caller's accounts
+  bool hides_accounts = false;               // the policies include only the caller's accounts
   std::vector<std::string> likely_mistakes;  // in the queues, accounts and other settings
 };
 

@@ -18,14 +18,14 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands/pool/pool_text.h"
 #include "cli/commands/setup/machine_file.h"
-#include "frontend/review/review.h"
-#include "frontend/session/caller.h"
 #include "common/base/detached.h"
 #include "common/base/site_program.h"
 #include "common/base/status_macros.h"
 #include "common/base/toml_file.h"
 #include "common/net/exchange.h"
 #include "common/net/pki.h"
+#include "frontend/review/review.h"
+#include "frontend/session/caller.h"
 #include "xce/config.h"
 
 namespace xce::doctor {

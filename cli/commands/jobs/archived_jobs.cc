@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/base/status_macros.h"
+#include "common/text/words.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/text/labels.h"
-#include "common/base/status_macros.h"
 #include "model/failures/failures.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

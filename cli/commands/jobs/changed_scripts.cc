@@ -12,12 +12,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "frontend/launch/tasks.h"
-#include "frontend/session/terminal.h"
 #include "common/base/files.h"
 #include "common/base/status_macros.h"
 #include "common/text/script.h"
 #include "common/text/words.h"
+#include "frontend/launch/tasks.h"
+#include "frontend/session/terminal.h"
 
 namespace xce::cli {
 namespace {
@@ -83,8 +83,10 @@ absl::Status replace_script(const NewScript& script, const std::string& job, Job
     return absl::FailedPreconditionError(
         absl::StrCat("job ", job, " has no script that you can replace; submit a new job instead"));
   if (option_lines_of(script.text) != option_lines_of(spec->body->script))
-    complain(absl::StrCat("the script's option lines have changed, but the copy keeps the options "
-                          "of job ", job, "; to apply them, use 'xce submit'"));
+    complain(
+        absl::StrCat("the script's option lines have changed, but the copy keeps the options "
+                     "of job ",
+                     job, "; to apply them, use 'xce submit'"));
   JobBody body = *spec->body;
   body.script = script.text;
   spec->body = std::make_shared<const JobBody>(std::move(body));

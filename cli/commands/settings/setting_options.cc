@@ -12,14 +12,14 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/pool/price.h"
-#include "model/accounting/budget.h"
 #include "common/base/status_macros.h"
-#include "model/types/host_names.h"
-#include "model/types/reservation.h"
-#include "model/settings/setting_syntax.h"
 #include "common/text/no_limit.h"
 #include "common/text/parse.h"
 #include "common/text/words.h"
+#include "model/accounting/budget.h"
+#include "model/settings/setting_syntax.h"
+#include "model/types/host_names.h"
+#include "model/types/reservation.h"
 
 namespace xce::cli {
 namespace {
@@ -135,7 +135,8 @@ const RecordSetting* setting_of_option(const RecordSettings& settings, const std
 // "" if there is no doubt.
 std::string doubt_about(const RecordSetting& setting, const GivenOption& option) {
   const std::string meant = syntax_of(setting.type).reset_word;
-  if (double value = 1; is_limit(setting.type) && absl::SimpleAtod(option.text, &value) && value == 0) {
+  if (double value = 1;
+      is_limit(setting.type) && absl::SimpleAtod(option.text, &value) && value == 0) {
     const bool can_be_zero = std::holds_alternative<QuotaLimit>(setting.field);
     return absl::StrCat(option.name, " ", option.text, " means no limit; write ",
                         can_be_zero ? "'zero' to allow nothing, or " : "", "'", meant,

@@ -34,7 +34,8 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text);
 absl::StatusOr<uint32_t> apply_options(const GivenOptions& given, const RecordSettings& settings);
 
 // A warning for each value that silently means its opposite: a limit of 0, or an empty list.
-std::vector<std::string> doubtful_options(const GivenOptions& given, const RecordSettings& settings);
+std::vector<std::string> doubtful_options(const GivenOptions& given,
+                                          const RecordSettings& settings);
 
 // Drops the spaces around each name, as in "ann, bob". Refuses a list that has nothing else.
 absl::StatusOr<std::vector<std::string>> trimmed_names(const std::vector<std::string>& names);

@@ -194,7 +194,9 @@ class MistakesTest(messages_test.ShellTest):
         script.write_text('#!/bin/sh\necho "$XCE_ARRAY_INDEX $A $1"\n')
         (copy,) = self.json_of(f"requeue {job} --state failed --script fix.sh")["resubmitted"]
         self.assertEqual(copy["copy_of"], f"{job}[2]")
-        self.assertEqual(self.sh(f"xce wait --quiet {copy['id']}; xce logs {copy['id']}_2"), "2 b arg\n")
+        self.assertEqual(
+            self.sh(f"xce wait --quiet {copy['id']}; xce logs {copy['id']}_2"), "2 b arg\n"
+        )
         script.write_text("#!/bin/sh\n#XCE --cpus 2\n")
         self.assertIn("keeps the options", self.sh(f"xce requeue {job}_1 --script fix.sh"))
         for options, message in {"--hold": "only finished jobs", "--wait": "no script"}.items():
