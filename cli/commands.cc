@@ -10,7 +10,6 @@
 #include "model/codes/coded_status.h"
 #include "model/codes/pools.h"
 #include "model/codes/reasons.h"
-#include "submission/native/pasted_dashes.h"
 
 namespace xce::cli {
 
@@ -47,11 +46,10 @@ absl::StatusOr<std::vector<std::string>> parse_names(const std::string& text) {
 }
 
 CLI::Option* add_job_refs(CLI::App* app, std::vector<JobRef>* refs, const char* help) {
-  const auto advice = [app](const std::string& text) {
-    std::string dash = pasted_dash_advice(text);
+  const auto advice = [app](const std::string& text) -> const char* {
     const bool is_word = !text.empty() && !absl::ascii_isdigit(text[0]);
-    if (!dash.empty() || !is_word || app->get_option_no_throw("--mine") == nullptr) return dash;
-    return std::string("; select all your jobs with --mine, or some with --name NAME");
+    if (!is_word || app->get_option_no_throw("--mine") == nullptr) return "";
+    return "; select all your jobs with --mine, or some with --name NAME";
   };
   const auto read = [refs, advice](const std::vector<std::string>& texts) {
     for (const std::string& text : texts) {

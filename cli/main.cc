@@ -20,6 +20,8 @@
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
 #include "common/text/parse.h"
+#include "common/text/words.h"
+#include "submission/native/pasted_dashes.h"
 
 namespace xce::cli {
 namespace {
@@ -277,6 +279,9 @@ int run_main(std::vector<std::string> args) {
     const Command* group = command_of(&registry, innermost_parsed(&app));
     const std::string unknown = unknown_words(app.remaining(true), group, &registry);
     if (!unknown.empty()) text = unknown;
+    for (const std::string& word : split.own)
+      if (const std::string dash = pasted_dash_advice(word); !dash.empty())
+        text = absl::StrCat("cannot use '", printable(word), "'", dash);
     return usage(text, own_codes_early(split));
   }
   const Command* command = parsed_command(&registry);
