@@ -167,7 +167,8 @@ class MistakesTest(messages_test.ShellTest):
         self.assertNotIn("there is", self.sh("xce submit --name typo --gpus 1 -- true"))
 
     def test_usage_names_the_task_with_the_most_memory(self) -> None:
-        program = "import os, time; x = b'x' * (80 << 20) * (os.environ['N'] == '2'); time.sleep(1)"
+        size = "80 << 20 if os.environ['N'] == '2' else 1"
+        program = f"import os, time; x = b'x' * ({size}); time.sleep(1)"
         (self.home / "use.sh").write_text(
             f'#!/bin/sh\nN=$XCE_ARRAY_INDEX exec python3 -c "{program}"\n'
         )
