@@ -14,8 +14,8 @@ size_t state::max_ended_jobs(ClusterVersion version) {
 }
 
 // A field that is new: the comment of a job.
-ClusterVersion wire::version_needed(const Op& op) {
-  const auto* const job = std::get_if<JobSpec>(&op);
+ClusterVersion wire::version_needed(const xce::Op& op) {
+  const auto* const job = std::get_if<xce::JobSpec>(&op);
   return job != nullptr && !job->comment.empty() ? own_version() : 0;
 }
 
