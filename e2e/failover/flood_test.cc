@@ -3,6 +3,7 @@
 #include <array>
 #include <atomic>
 #include <csignal>
+#include <functional>
 #include <numeric>
 #include <thread>
 
@@ -16,7 +17,8 @@ constexpr uint32_t kSetPriority = 1, kSetTimeLimit = 2;  // masks of xcecli_jobm
 // A held array in which each task has its own record, so that a change causes one event per task.
 class HeldArray {
  public:
-  HeldArray(Client* client, const std::string& work_dir, uint32_t tasks) : ctx_(client->ctx()) {
+  HeldArray(Client* client, const std::string& work_dir, uint32_t tasks)
+      : ctx_(client->ctx()), tasks_(tasks) {
     std::vector<uint32_t> indices(tasks);
     std::iota(indices.begin(), indices.end(), 0);
     const std::array<const char*, 1> args = {"true"};
@@ -33,13 +35,9 @@ class HeldArray {
     id_ = static_cast<uint64_t>(id);
     xce_job_spec_init(&spec);
     spec.priority = -1;
-    std::vector<uint64_t> some;
-    for (uint32_t task = 0; task < tasks; task += 2) {
-      some.push_back(id_ + task);
-      if (some.size() < kIdsPerRequest && task + 2 < tasks) continue;
-      EXPECT_GE(xcecli_jobmodify(ctx_, some.data(), some.size(), &spec, kSetPriority), 0);
-      some.clear();
-    }
+    in_requests(2, [&](const std::vector<uint64_t>& ids) {
+      return xcecli_jobmodify(ctx_, ids.data(), ids.size(), &spec, kSetPriority);
+    });
   }
 
   uint64_t id() const { return id_; }
@@ -47,15 +45,88 @@ class HeldArray {
     xce_job_spec_t fields;
     xce_job_spec_init(&fields);
     fields.time_limit_s = 300;
-    EXPECT_GE(xcecli_jobmodify(ctx_, &id_, 1, &fields, kSetTimeLimit | XCE_MODIFY_WHOLE_ARRAY), 0);
-    EXPECT_GE(xcecli_jobctrl(ctx_, &id_, 1, XCE_JOBCTRL_KILL, 0, /*whole_array=*/true), 0);
+    in_requests(1, [&](const std::vector<uint64_t>& ids) {
+      return xcecli_jobmodify(ctx_, ids.data(), ids.size(), &fields, kSetTimeLimit);
+    });
+    in_requests(1, [&](const std::vector<uint64_t>& ids) {
+      return xcecli_jobctrl(ctx_, ids.data(), ids.size(), XCE_JOBCTRL_KILL, 0, false);
+    });
   }
 
  private:
-  static constexpr size_t kIdsPerRequest = 1000;
+  // A controller answers no read during one entry. Short entries leave only the events as a cause
+  // of delays.
+  void in_requests(uint32_t stride,
+                   const std::function<int(const std::vector<uint64_t>&)>& request) const {
+    constexpr size_t kIdsPerRequest = 250;
+    std::vector<uint64_t> ids;
+    for (uint32_t task = 0; task < tasks_; task += stride) {
+      ids.push_back(id_ + task);
+      if (ids.size() < kIdsPerRequest && task + stride < tasks_) continue;
+      ASSERT_GE(request(ids), 0);
+      ids.clear();
+    }
+  }
+
   xcecli_ctx_t ctx_;
+  const uint32_t tasks_;
   uint64_t id_ = 0;
 };
+
+class EventStream {
+ public:
+  EventStream(const Http& http, const std::string& filter, const std::string& dir)
+      : file_(absl::StrCat(dir, "/events-", filter)) {
+    const std::string url = http.url("/api/v1/events?" + filter);
+    EXPECT_TRUE(curl_.start({"/usr/bin/curl", "-sN", url}, file_).ok());
+    EXPECT_TRUE(wait_until([this] { return has("stream of changes"); }, milliseconds(30000)));
+  }
+  bool has(const char* text) const { return absl::StrContains(read_file(file_), text); }
+
+ private:
+  const std::string file_;
+  Process curl_;
+};
+
+using Flood = ClusterTest;
+
+TEST_F(Flood, WithAnOpenEventStreamLeavesTheCircuitBreakerClosed) {
+  ClusterOptions options;
+  options.controllers = options.workers = 1;
+  options.apiserver = true;
+  ASSERT_NO_FATAL_FAILURE(start(options));
+  constexpr milliseconds kLimit{60000};
+  Client client(cluster_->masters(), kLimit.count());
+  constexpr uint32_t kTasks = 20'000;
+  const HeldArray array(&client, cluster_->dir(), kTasks);
+  const Http http(cluster_->api_address());
+  const auto status = [&] { return http.call("GET", "/api/v1/hosts").status; };
+  ASSERT_TRUE(wait_until([&] { return status() == 200; }, kLimit));
+
+  const EventStream hosts(http, "kind=host", cluster_->dir());
+  const EventStream last_task(http, absl::StrCat("id=", array.id() + kTasks - 1), cluster_->dir());
+
+  // A host's event follows the flood. It is repeated, because a gap may replace it.
+  std::atomic<bool> is_over{false};
+  std::thread changes([&] {
+    array.change_and_kill();
+    int drains = 0;
+    const auto drain_is_streamed = [&] {
+      const std::string reason = absl::StrCat("after the flood ", ++drains);
+      EXPECT_GE(xcecli_hostctrl(client.ctx(), XCE_HOST_DRAIN, "host1", reason.c_str()), 0);
+      return wait_until([&] { return hosts.has("after the flood"); }, milliseconds(1000));
+    };
+    EXPECT_TRUE(wait_until(drain_is_streamed, kLimit));
+    is_over = true;
+  });
+  int refused = 0;
+  while (!is_over) refused += status() == 200 ? 0 : 1;
+  changes.join();
+  EXPECT_EQ(refused, 0);
+  EXPECT_TRUE(
+      wait_until([&] { return last_task.has("KILLED") || last_task.has("event: gap"); }, kLimit));
+  EXPECT_FALSE(absl::StrContains(cluster_->log("apiserver"), "gave up"));
+}
 
 // Lets processes run for only 10 ms of every 100 ms, while it exists.
 class Throttle {
