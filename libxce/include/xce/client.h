@@ -112,13 +112,16 @@ XCE_API void xcecli_ctx_free(xcecli_ctx_t ctx);
 typedef int (*xcecli_reconnect_cb)(xcecli_ctx_t ctx, void* arg);
 /* Sets the rejoin hook, which gets `arg`. */
 XCE_API int xcecli_set_reconnect_handler(xcecli_ctx_t ctx, xcecli_reconnect_cb cb, void* arg);
-/* Runs on the context's thread as soon as the connection is lost, even if no call is in progress.
- * It must not block or use `ctx`. To reconnect, wake a thread that calls xcecli_hello. */
+/* Runs when the connection is lost, even if no call is in progress. It runs on the push handler's
+ * thread after the earlier events or a gap, or else on the context's thread. It must not block or
+ * use `ctx`. To reconnect, wake a thread that calls xcecli_hello. */
 typedef void (*xcecli_disconnect_cb)(xcecli_ctx_t ctx, void* arg);
 /* Sets the handler for lost connections, which gets `arg`. */
 XCE_API int xcecli_set_disconnect_handler(xcecli_ctx_t ctx, xcecli_disconnect_cb cb, void* arg);
-/* Receives each event, in order of revision, on the context's thread. It must not block or use
- * `ctx`. The event is valid until the handler returns. */
+/* Receives each event, in order of revision, on a thread of its own. It must not block or use
+ * `ctx`. The event is valid until the handler returns. Replies can overtake waiting events, except
+ * those to a worker, and to a join, subscribe or unsubscribe call. A handler that falls 10 s or
+ * 32 MiB behind (a scheduler's: 10 minutes or 96 MiB) gets XCE_EVENT_GAP instead of the backlog. */
 typedef void (*xcecli_push_cb)(xcecli_ctx_t ctx, const xce_event_t* event, void* arg);
 /* Sets the handler for events, which gets `arg`. A context with this handler also watches its idle
  * connection, and drops it within five seconds if the primary is silent. */
