@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/utf8.h"
 #include "model/fit/parts.h"
 #include "model/json/forms.h"
 #include "model/types/attempts.h"
@@ -236,17 +237,13 @@ std::string json_text(const Json& json, bool indented) {
   // JSON allows the control characters U+0080 to U+009F and the bidirectional overrides and isolates
   // as they are, but terminals obey them.
   std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    const int rune =  // of the three-byte sequences, only those from U+2000 to U+2FFF
-        text[i] == '\xe2' ? 0x2000 | (text[i + 1] & 0x3f) << 6 | (text[i + 2] & 0x3f) : 0;
-    if (text[i] == '\xc2' && static_cast<uint8_t>(text[i + 1]) < 0xa0) {
-      absl::StrAppend(&out, "\\u00", absl::Hex(static_cast<uint8_t>(text[++i])));
-    } else if ((rune >= 0x202a && rune <= 0x202e) || (rune >= 0x2066 && rune <= 0x2069)) {
-      absl::StrAppend(&out, "\\u", absl::Hex(rune));
-      i += 2;
-    } else {
-      out += text[i];
-    }
+  for (std::string_view rest = text; !rest.empty();) {
+    const auto [code_point, bytes] = utf8::decode(rest);  // dump() has replaced invalid bytes
+    if (bytes > 1 && (utf8::is_control(code_point) || utf8::is_bidi_override(code_point)))
+      absl::StrAppend(&out, "\\u", absl::Hex(code_point, absl::kZeroPad4));
+    else
+      out += rest.substr(0, bytes);
+    rest.remove_prefix(bytes);
   }
   return out;
 }

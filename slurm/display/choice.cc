@@ -30,8 +30,6 @@ constexpr State kStates[] = {
     {"SIGNALING", "SI"},  {"SPECIAL_EXIT", "SE"}, {"STAGE_OUT", "SO"},    {"STOPPED", "ST"},
 };
 
-constexpr uint32_t bit_of(JobState state) { return 1u << static_cast<int>(state); }
-
 // The states of the jobs that state_word() may show with this word.
 uint32_t states_shown_as(const std::string& word) {
   if (word == "PENDING") return kWaitingStates;

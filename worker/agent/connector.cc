@@ -20,10 +20,6 @@ namespace {
 constexpr int kFastHelloMs = 250;
 constexpr std::chrono::milliseconds kSilentLook{250};
 
-constexpr uint32_t bit_of(JobState state) { return 1u << static_cast<uint32_t>(state); }
-constexpr uint32_t kOnHosts =
-    bit_of(JobState::kStarting) | bit_of(JobState::kRunning) | bit_of(JobState::kSuspended);
-
 }  // namespace
 
 Connector::Connector(Options options, client::Link* link, SupervisorLoop* supervisor,
@@ -199,7 +195,7 @@ int Connector::take_state(Index) {
   const std::vector<Key> alive_here = supervisor_->alive();
   std::set<Key> listed;
   JobFilter filter;
-  filter.states = kOnHosts;
+  filter.states = kPlacedStates;
   filter.host = options_.host.name;
   filter.full = true;
   do {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/utf8.h"
 #include "model/wire/by_fields.h"
 #include "worker/shepherd/release_0_1.h"
 
@@ -47,7 +48,7 @@ absl::Status damaged(const std::string& path, const std::string& where) {
 CodedText sendable(const CodedText& message) {
   constexpr size_t kMaxBytes = 1024;
   const auto clean = [](const std::string& text) {
-    std::string kept = text.substr(0, kMaxBytes);
+    std::string kept = utf8::cut(text, kMaxBytes);
     std::replace(kept.begin(), kept.end(), '\0', '?');
     return kept;
   };

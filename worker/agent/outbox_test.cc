@@ -242,6 +242,15 @@ TEST_F(OutboxTest, WhatMustBeReportedOfAFullDiskHasRoomSetAside) {
   umount2(dir_.c_str(), MNT_DETACH);
 }
 
+TEST_F(OutboxTest, ALongMessageIsCutBetweenCharacters) {
+  auto outbox = open();
+  Report failure = report(NotifyKind::kFail, 1);
+  failure.message = std::string(1023, 'm') + "é";
+  outbox->add_report(failure);
+  ASSERT_TRUE(outbox->commit().ok());
+  EXPECT_EQ(outbox->pending(0, 1).at(0).message.text(), std::string(1023, 'm'));
+}
+
 TEST_F(OutboxTest, NumbersFollowAControllerThatKnowsMore) {
   auto outbox = open();  // this host's data directory was lost
   outbox->confirm(40);

@@ -18,7 +18,6 @@
 namespace xce::cli {
 namespace {
 
-constexpr uint32_t bit_of(JobState state) { return 1u << static_cast<int>(state); }
 // Running and completed tasks that are counted for one table, and beyond these for each array.
 constexpr size_t kCounted = 2000, kCountedOfEach = 100;
 constexpr size_t kStateColumn = 4;
