@@ -49,6 +49,21 @@ std::string obstacle_to_copy(const Job& job, const std::string& caller) {
   return "";
 }
 
+// The end of the replaced job would start or kill the jobs that wait for it. 0: there is none.
+absl::StatusOr<JobId> first_dependent_of(Session& session, JobId id) {
+  JobFilter filter;
+  filter.states = kWaitingStates;
+  JobId dependent = 0;
+  const absl::Status read = session.all_jobs(filter, [&](const Job& other) {
+    for (const Dependency& dependency : other.spec.dependencies) {
+      if (dependency.job == id) dependent = other.id;
+    }
+    return dependent == 0;
+  });
+  RETURN_IF_ERROR(read);
+  return dependent;
+}
+
 }  // namespace
 
 void report_ended_series(Session& session, const std::vector<const Resolved*>& killed) {
@@ -74,6 +89,11 @@ absl::StatusOr<JobId> reschedule_series(Session& session, const Job& job,
   ASSIGN_OR_RETURN(const AccessInfo access, read_access(session));
   if (const std::string why = obstacle_to_copy(job, client::caller_name(access)); !why.empty())
     return absl::FailedPreconditionError(absl::StrCat(what, ": ", why));
+  ASSIGN_OR_RETURN(const JobId dependent, first_dependent_of(session, job.id));
+  if (dependent != 0) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(what, ": job ", dependent, " depends on it; change that job first"));
+  }
   JobSpec copy = job.spec;
   copy.hold = job.user_hold;
   copy.submit_key.clear();

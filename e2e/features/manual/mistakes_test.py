@@ -67,6 +67,10 @@ class MistakesTest(messages_test.ShellTest):
             f"{job} --calendar '0 25 * * *'": "not a valid hour",
         }.items():
             self.assertIn(message, self.sh(f"xce modify {arguments}", succeeds=False))
+        waiting = self.submit(f"--afterok {job} -- true")
+        said = self.sh(f"xce modify {job} --calendar @daily", succeeds=False)
+        self.assertIn(f"job {waiting} depends on it", said)
+        self.sh(f"xce kill {waiting}")
         self.sh("xce queue close shut")
         self.assertIn("closed", self.sh(f"xce modify {job} --calendar @daily", succeeds=False))
         self.assertEqual(self.json_of(f"job {job}")["state"], "PENDING")
