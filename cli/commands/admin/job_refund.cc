@@ -1,6 +1,7 @@
 #include "cli/commands/admin/job_refund.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "common/base/status_macros.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
+#include "libxce/client/corrections.h"
 #include "model/report/job_usage.h"
 #include "model/report/report.h"
 #include "model/types/attempts.h"
@@ -46,6 +48,33 @@ absl::StatusOr<BillingWeights> weights_of_queue(Session& session, const std::str
       absl::StrCat("queue ", name, " and its billing weights are gone; give the amounts instead"));
 }
 
+std::string key_of_refund(bool is_array, JobId id) {
+  return absl::StrCat(is_array ? "array " : "job ", id);
+}
+
+// An array and its tasks have different keys, so the controllers would credit both.
+absl::Status check_no_overlapping_refund(Session& session, const Resolved& named,
+                                         const std::vector<Job>& jobs) {
+  if (jobs[0].array_id == 0) return absl::OkStatus();
+  std::set<std::string> keys;
+  for (const Job& job : jobs)
+    keys.insert(named.array ? key_of_refund(false, job.id) : key_of_refund(true, job.array_id));
+  client::CorrectionFilter filter;
+  filter.user = jobs[0].spec.user;
+  const auto read = [&filter](xcecli_ctx_t ctx, std::vector<LedgerCorrection>* out) {
+    return client::corrections(ctx, filter, out);
+  };
+  ASSIGN_OR_RETURN(const auto made,
+                   session.read<std::vector<LedgerCorrection>>("cannot list corrections", read));
+  for (const LedgerCorrection& earlier : made) {
+    if (keys.count(earlier.key) == 0) continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cannot refund job ", named.text, ": correction ", earlier.number, " has refunded ",
+        named.array ? "one of its tasks; refund the others separately" : "its whole array"));
+  }
+  return absl::OkStatus();
+}
+
 // The ledger keeps the boundaries of days for longer than those of hours.
 void set_days_of_runs(const std::vector<Job>& jobs, LedgerCorrection* refund) {
   constexpr int64_t kDayMs = 86'400'000;
@@ -69,6 +98,7 @@ absl::StatusOr<LedgerCorrection> refund_of_job(Session& session, const JobRef& r
   if (named.size() != 1) return absl::InvalidArgumentError("--job takes one job, task or array");
   ASSIGN_OR_RETURN(const auto jobs, records_of(session, named, JobFilter(), Causes()));
   if (jobs.empty()) return no_such_job(named[0].text);
+  RETURN_IF_ERROR(check_no_overlapping_refund(session, named[0], jobs));
   const JobSpec& spec = jobs[0].spec;
   ASSIGN_OR_RETURN(const BillingWeights weights, weights_of_queue(session, spec.queue));
   std::vector<TimeUsed> used;
@@ -94,7 +124,7 @@ absl::StatusOr<LedgerCorrection> refund_of_job(Session& session, const JobRef& r
   refund.user = spec.user;
   refund.queue = spec.queue;
   refund.qos = spec.options->qos;
-  refund.key = absl::StrCat(named[0].array ? "array " : "job ", named[0].id);
+  refund.key = key_of_refund(named[0].array, named[0].id);
   set_days_of_runs(jobs, &refund);
   return refund;
 }

@@ -208,6 +208,13 @@ class MistakesTest(messages_test.ShellTest):
             other = self.submit(f"{options} -- true")
             self.assertIn(message, self.sh(f"xce requeue {other} --script fix.sh", succeeds=False))
 
+    def test_a_task_is_not_refunded_again_with_its_array(self) -> None:
+        for first, second in (("", "_2"), ("_2", "")):
+            job = self.submit("--wait --array 1-2 -- sleep 2")
+            self.sh(f"xce ledger correct --job {job}{first} --reason x")
+            said = self.sh(f"xce ledger correct --job {job}{second} --reason x", succeeds=False)
+            self.assertIn("has refunded", said)
+
     def test_a_job_is_refunded_once(self) -> None:
         self.sh("xce queue add paid --billing-weights cpu=3")
         job = self.submit("--wait --queue paid -- sleep 2")
