@@ -69,7 +69,7 @@ absl::StatusOr<JobId> first_dependent_of(Session& session, JobId id) {
 void report_ended_series(Session& session, const std::vector<const Resolved*>& killed) {
   std::vector<JobFilter> filters;
   for (const Resolved* const job : killed) {
-    if (job->array) continue;
+    if (job->array || !job->may_recur) continue;
     if (filters.empty() || filters.back().ids.size() == kIdsPerListing) filters.emplace_back();
     filters.back().ids.push_back(job->id);
   }

@@ -339,7 +339,8 @@ namespace {
 
 Resolved resolved(const Job& job) {
   const bool array = job.array_id == job.id;
-  return {array ? absl::StrCat(job.id) : id_of(job), job.id, array, job.state, job.array_id};
+  const std::string text = array ? absl::StrCat(job.id) : id_of(job);
+  return {text, job.id, array, job.state, job.array_id, !job.spec.options->calendar.empty()};
 }
 
 // The id of an array's last task that is remembered; 0: there is none.

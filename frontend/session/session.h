@@ -140,6 +140,7 @@ struct Resolved {
   bool array = false;                   // the whole array
   JobState state = JobState::kPending;  // of a job
   JobId array_id = 0;                   // of an array or a task that resolve() has found
+  bool may_recur = true;                // false if it is known to have no schedule
 };
 
 // Finds what each reference names; `17[0-2]` gives three. What is not there goes to `missing`.

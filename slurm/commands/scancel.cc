@@ -90,9 +90,9 @@ absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::R
   if (of != nullptr && !of->array) filter.ids = {of->id};
   // Otherwise an array is cancelled with one request, unless the choice takes only a part of it.
   const bool by_task = started || !choice.states.empty() || choice.hosts || !filter.ids.empty();
-  const auto add_tasks = [to](JobId first, uint32_t count, JobState state) {
+  const auto add_tasks = [to](JobId first, uint32_t count, JobState state, bool recurs) {
     for (JobId id = first; id < first + count; ++id)
-      to->push_back({absl::StrCat(id), id, false, state});
+      to->push_back({absl::StrCat(id), id, false, state, /*array_id=*/0, recurs});
   };
   struct Tasks {
     JobId first;
@@ -111,7 +111,7 @@ absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::R
     if (row.array_id != 0 && !by_task)
       arrays[row.array_id].push_back({row.id, row.tasks, row.state});
     else
-      add_tasks(row.id, row.tasks, row.state);
+      add_tasks(row.id, row.tasks, row.state, !row.spec.options->calendar.empty());
     return true;
   }));
   for (const auto& [array, rows] : arrays) {
@@ -122,7 +122,7 @@ absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::R
     if (is_whole)
       to->push_back({absl::StrCat(array), array, true, rows.front().state});
     else
-      for (const Tasks& tasks : rows) add_tasks(tasks.first, tasks.count, tasks.state);
+      for (const Tasks& tasks : rows) add_tasks(tasks.first, tasks.count, tasks.state, false);
   }
   std::stable_sort(to->begin() + earlier, to->end(),
                    [](const Target& a, const Target& b) { return a.id < b.id; });
@@ -282,7 +282,8 @@ absl::StatusOr<Selection> select_jobs(cli::Session& session, const Given& given,
     if (chooses(given) || (job.array && signals))
       RETURN_IF_ERROR(list_jobs(session, choice, &job, signals, &targets, &chosen.parts));
     else
-      targets.push_back({words_of(job.text), job.id, job.array, job.state});
+      targets.push_back(
+          {words_of(job.text), job.id, job.array, job.state, /*array_id=*/0, job.may_recur});
   }
   ASSIGN_OR_RETURN(const int code_of_chosen, take_parts(session, signals_steps, &chosen, &targets));
   return Selection{std::move(targets), std::move(found.missing),

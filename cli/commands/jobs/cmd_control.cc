@@ -184,7 +184,7 @@ absl::StatusOr<Selection> select(Session& session, const Connection& connection,
     for (JobId id = record.id; record.stands_for(id); ++id)
       out.found.push_back(
           {record.tasks == 1 && !selects(options) ? id_of(record) : absl::StrCat(id), id, false,
-           record.state});
+           record.state, /*array_id=*/0, !record.spec.options->calendar.empty()});
   }
   return out;
 }
