@@ -147,6 +147,12 @@ bool is_usual_heading(const std::string& cell) {
                           "filename", "file name", "path", "unit", "units"});
 }
 
+// Such a row often comes first, with words where the other rows have numbers or paths.
+bool is_usual_control(const std::string& cell) {
+  return is_one_of(cell, {"control", "ctrl", "baseline", "default", "auto", "wt", "wild type",
+                          "wildtype", "untreated", "vehicle", "mock", "blank"});
+}
+
 // The first row that names the columns or their units.
 std::optional<size_t> row_of_labels(const SheetRows& rows) {
   std::vector<size_t> candidates;
@@ -162,7 +168,7 @@ std::optional<size_t> row_of_labels(const SheetRows& rows) {
   }
   absl::c_sort(candidates);
   for (const size_t row : candidates) {
-    if (differs_from_next(rows, row)) return row;
+    if (!is_usual_control(rows[row][0]) && differs_from_next(rows, row)) return row;
   }
   return std::nullopt;
 }

@@ -195,7 +195,8 @@ TEST(SampleSheet, OddSamplesGetNoWarning) {
        {"id,dose\ncontrol,NA\na,1\nb,2\n", "id,dose\nS1,failed\nS2,1\nS3,2\n",
         "id,strand\na,-\nb,+\n", "id,dose,day\ncontrol,vehicle,1\na,1,1\nb,2,2\n",
         "dose\nvehicle\n1\n2\n", "id,note\nliver of mouse 1,\nliver of mouse 2,\n",
-        "kind,n\nsample,1\ncontrol,2\n"}) {
+        "kind,n\nsample,1\ncontrol,2\n", "id,dose\nctrl,untreated\nS1,10\nS2,20\n",
+        "lr,opt\nauto,adam\n0.1,sgd\n0.2,sgd\n", "run,init\nbaseline,scratch\na,a.pt\nb,b.pt\n"}) {
     EXPECT_FALSE(absl::StrContains(sheet_text(bytes), "[")) << sheet_text(bytes);
   }
 }
