@@ -279,9 +279,11 @@ int run_main(std::vector<std::string> args) {
     const Command* group = command_of(&registry, innermost_parsed(&app));
     const std::string unknown = unknown_words(app.remaining(true), group, &registry);
     if (!unknown.empty()) text = unknown;
-    for (const std::string& word : split.own)
-      if (const std::string dash = pasted_dash_advice(word); !dash.empty())
-        text = absl::StrCat("cannot use '", printable(word), "'", dash);
+    for (const std::string& word : split.own) {
+      // The word may be a valid value, so the error itself stays.
+      if (const std::string dash = pasted_dash_advice(word); text.find(dash) == std::string::npos)
+        absl::StrAppend(&text, "; check '", printable(word), "'", dash);
+    }
     return usage(text, own_codes_early(split));
   }
   const Command* command = parsed_command(&registry);

@@ -152,6 +152,7 @@ class MistakesTest(messages_test.ShellTest):
             said = self.sh(f"xce {command}", succeeds=False)
             self.assertIn("typographic dash, so type --time instead", said)
         self.assertIn("type -p instead", self.sh("xce queue add q \u2212p 1", succeeds=False))
+        self.assertIn("'abc'", self.sh("xce submit --name \u2013x --cpus abc x", succeeds=False))
 
     def test_a_quoted_pipeline_suggests_a_shell(self) -> None:
         for command in ("run -- 'echo a | wc'", "submit 'echo a | wc'"):
