@@ -14,7 +14,7 @@ usage: tools/install.sh [--lib-only | --slurm | --slurm-compat] [--destdir DIR] 
                  that they never hide a real Slurm; who wants them puts it first on PATH
   --slurm-compat only links to those commands in PREFIX/bin, and their manual pages; refused where Slurm's own are
   --destdir DIR  put the whole tree under DIR, to make a package of it
-  --built DIR    where the built programs are (default bazel-bin; run ./dev build first)
+  --built DIR    where the built programs are (default bazel-bin; run ./dev build --config=release first)
 TEXT
 }
 fail() { printf 'install.sh: %s\n' "$*" >&2; exit 2; }
