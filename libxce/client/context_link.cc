@@ -47,14 +47,18 @@ class CMember : public Reflector::Member {
   }
   int join(Index* revision) override {
     Result joined;
+    is_subscribed_ = false;
     const int rc = link_.write(Join{static_cast<Role>(own_.role), {}, 0, 0}, &joined);
     *revision = joined_at_ = joined.revision;
     return rc;
   }
   int take_state(Index from) override {
-    if (from != 0) return xcecli_subscribe(ctx_, from);
-    event(joined_at_, Gap{joined_at_});
-    return 0;
+    // The events continue after a gap. Another subscription would repeat them.
+    if (is_subscribed_) return 0;
+    if (from == 0) event(joined_at_, Gap{joined_at_});
+    const int rc = from == 0 ? 0 : xcecli_subscribe(ctx_, from);
+    is_subscribed_ = rc >= 0;
+    return rc;
   }
   void in_step(Index revision) override {
     if (own_.in_step != nullptr) own_.in_step(arg_, revision);
@@ -78,6 +82,7 @@ class CMember : public Reflector::Member {
   ContextLink link_;
   Reflector reflector_;
   Index joined_at_ = 0;
+  bool is_subscribed_ = false;  // since the last join
 };
 
 }  // namespace

@@ -166,6 +166,17 @@ TEST(Reflect, AfterAFailoverPushesGoOnWhereTheyHadCome) {
   EXPECT_EQ(program.stop(), -ECANCELED);
 }
 
+TEST(Reflect, AsksForNoEventAgainAfterAGap) {
+  MockMaster master(serve);
+  Program program({master.port()});
+  program.start();
+  ASSERT_TRUE(eventually([&] { return program.in_step_ == 1; }));
+  master.push_gap(12);
+  ASSERT_TRUE(eventually([&] { return program.in_step_ == 2; }));
+  EXPECT_EQ(program.gaps_, 2);
+  EXPECT_EQ(master.count(Which::SUBSCRIBE), 0U);
+}
+
 // The connection is repaired by a call of another thread: the join comes after that call, and by
 // itself.
 TEST(Reflect, JoinsAfterACallThatReconnected) {

@@ -305,6 +305,14 @@ void MockMaster::push_removed(uint64_t revision, uint64_t job) {
   send_to_all(wire::flatten(out));
 }
 
+void MockMaster::push_gap(uint64_t revision) {
+  capnp::MallocMessageBuilder out;
+  auto push = out.initRoot<wire::ServerMessage>().initPush();
+  push.setRevision(revision);
+  push.initEvents(1)[0].setGap(revision);
+  send_to_all(wire::flatten(out));
+}
+
 void MockMaster::tell_members(std::vector<uint16_t> ports) {
   Answer answer;
   answer.members = std::move(ports);

@@ -85,6 +85,7 @@ class MockMaster {
   void thaw();
   // Sends a push "job removed" to every connection.
   void push_removed(uint64_t revision, uint64_t job);
+  void push_gap(uint64_t revision);
   // Answers the hello of every connection again: these are the controllers now.
   void tell_members(std::vector<uint16_t> ports);
 
