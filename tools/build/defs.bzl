@@ -47,7 +47,7 @@ def _copts(srcs, copts, deps, combine = True):
     if header and not (combine and is_combined(srcs)):  # units include it themselves
         gcc = gcc + ["-include", header]
 
-    # .bazelrc says which files the development build optimizes.
+    # The development build optimizes only the code of its precompiled header.
     clang = [copt for copt in copts if not copt.startswith("-O")] + _CLANG_WARNINGS + _clang_header(srcs, copts, deps).copts
     reported = REPORT_PRECOMPILED if header else []
     folded = FOLD_INLINES if header and copts == ["-O0"] else []
