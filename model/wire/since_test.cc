@@ -59,18 +59,18 @@ TEST(Since, WhatIsNewerCanBeLeftOut) {
 }
 
 TEST(Since, AHostIsKnownToOlderControllersWithoutItsFeatures) {
-  Join join;
+  xce::Join join;
   join.host.name = "n1";
   join.host.cpus = 8;
   join.host.features = {"small"};
-  const auto older = std::get<Join>(without_newer(join, 2));
+  const auto older = std::get<xce::Join>(without_newer(join, 2));
   EXPECT_EQ(older.host.name, "n1");
   EXPECT_EQ(older.host.cpus, 8u);
   EXPECT_TRUE(older.host.features.empty());
 }
 
 TEST(Since, NothingOfTheFirstReleaseIsNew) {
-  JobSpec job;
+  xce::JobSpec job;
   job.name = "job";
   job.cpus = 2;
   EXPECT_EQ(version_needed(job), 0);
