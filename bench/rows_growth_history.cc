@@ -10,8 +10,8 @@
 #include "absl/time/clock.h"
 #include "bench/growth_site.h"
 #include "bench/rows_growth.h"
-#include "controller/history/store.h"
 #include "common/base/status_macros.h"
+#include "controller/history/store.h"
 
 namespace xce::bench::growth {
 namespace {

@@ -10,12 +10,12 @@
 #include "absl/time/time.h"
 #include "bench/bench.h"
 #include "bench/year_of_usage.h"
+#include "common/base/status_macros.h"
 #include "controller/consensus/snapshots/backup_file.h"
 #include "controller/history/store.h"
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/snapshot.h"
 #include "e2e/framework/run.h"
-#include "common/base/status_macros.h"
 #include "nlohmann/json.hpp"
 
 namespace xce::bench {

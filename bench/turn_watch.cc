@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "e2e/framework/http.h"
 #include "common/base/status_macros.h"
+#include "e2e/framework/http.h"
 
 namespace xce::bench::growth {
 namespace {

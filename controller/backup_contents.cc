@@ -12,6 +12,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "common/base/status_macros.h"
+#include "common/base/unique_fd.h"
 #include "controller/consensus/snapshots/backup_file.h"
 #include "controller/consensus/snapshots/backup_salvage.h"
 #include "controller/history/export_file.h"
@@ -19,8 +21,6 @@
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/salvage.h"
 #include "controller/state/upgrade_0_1.h"
-#include "common/base/status_macros.h"
-#include "common/base/unique_fd.h"
 
 namespace xce {
 namespace {

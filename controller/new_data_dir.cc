@@ -16,11 +16,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "controller/consensus/log/data_dir.h"
-#include "controller/consensus/log/file_system.h"
 #include "common/base/data_dir.h"
 #include "common/base/status_macros.h"
 #include "common/base/unique_fd.h"
+#include "controller/consensus/log/data_dir.h"
+#include "controller/consensus/log/file_system.h"
 
 namespace xce {
 namespace {

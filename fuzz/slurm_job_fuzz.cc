@@ -1,6 +1,6 @@
 // The body of a submission to Slurm's REST API, up to the job that it makes.
-#include "fuzz/fuzz.h"
 #include "common/base/json_depth.h"
+#include "fuzz/fuzz.h"
 #include "slurm/rest/job_request.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/terminal.h"
 #include "slurm/command.h"
 
 namespace xce::slurm {

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "common/base/status_macros.h"
-#include "submission/layout/release_changes.h"
 #include "slurm/imitated_release.h"
+#include "submission/layout/release_changes.h"
 
 namespace xce::slurm {
 

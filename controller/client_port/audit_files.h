@@ -9,8 +9,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "controller/service/access/audit.h"
 #include "common/base/unique_fd.h"
+#include "controller/service/access/audit.h"
 
 namespace xce::service {
 

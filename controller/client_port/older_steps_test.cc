@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "common/net/frame.h"
 #include "controller/client_port/older_client.h"
 #include "controller/client_port/wire.h"
 #include "controller/push/hub.h"
-#include "common/net/frame.h"
 
 namespace xce::service {
 namespace {

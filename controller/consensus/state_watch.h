@@ -7,9 +7,9 @@
 #include <set>
 #include <string>
 
+#include "common/base/state_digest.h"
 #include "controller/consensus/core/digest_votes.h"
 #include "controller/consensus/raft.h"
-#include "common/base/state_digest.h"
 
 namespace xce::consensus {
 

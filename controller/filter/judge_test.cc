@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/site_program.h"
 #include "controller/filter/protocol.h"
 #include "controller/state/operations/commands/control.h"
 #include "controller/state/operations/jobs/recovery.h"
-#include "common/base/site_program.h"
 #include "model/json/json.h"
 #include "model/types/job_queues.h"
 

@@ -2,10 +2,10 @@
 
 #include <utility>
 
+#include "common/base/site_program.h"
 #include "controller/filter/judge.h"
 #include "controller/filter/protocol.h"
 #include "controller/state/state.h"
-#include "common/base/site_program.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

@@ -10,10 +10,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/base/status_macros.h"
 #include "controller/history/keys.h"
 #include "controller/history/release_0_1.h"
 #include "controller/history/table_scan.h"
-#include "common/base/status_macros.h"
 
 namespace xce::history {
 namespace {

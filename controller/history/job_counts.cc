@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "controller/history/keys.h"
 #include "common/base/status_macros.h"
+#include "controller/history/keys.h"
 
 namespace xce::history {
 namespace {

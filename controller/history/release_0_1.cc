@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "controller/history/keys.h"
 #include "common/base/crash_point.h"
 #include "common/base/status_macros.h"
+#include "controller/history/keys.h"
 #include "model/wire/codec.h"
 
 namespace xce::history {

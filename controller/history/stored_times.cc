@@ -5,8 +5,8 @@
 
 #include <memory>
 
-#include "controller/history/keys.h"
 #include "common/base/status_macros.h"
+#include "controller/history/keys.h"
 
 namespace xce::history {
 

@@ -10,9 +10,9 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/compat/rules.h"
-#include "common/base/status_macros.h"
 #include "model/schema/snapshot.capnp.h"
 
 namespace xce::service {

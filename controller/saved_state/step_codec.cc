@@ -5,8 +5,8 @@
 
 #include <utility>
 
-#include "model/types/size.h"
 #include "model/schema/snapshot.capnp.h"
+#include "model/types/size.h"
 #include "model/wire/by_fields.h"
 
 namespace xce::service {

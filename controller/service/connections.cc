@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/net/digest.h"
 #include "controller/service/access/caller_roles.h"
 #include "controller/service/access/host_credentials.h"
 #include "controller/state/compat/rules.h"
 #include "model/codes/service.h"
 #include "model/configuration/records.h"
-#include "common/net/digest.h"
 #include "spdlog/spdlog.h"
 
 namespace xce::service {

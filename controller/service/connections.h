@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/version.h"
 #include "controller/consensus/replica.h"
 #include "controller/push/hub.h"
 #include "controller/service/admin/local_node.h"
@@ -22,7 +23,6 @@
 #include "controller/service/request.h"
 #include "controller/service/time/timekeeper.h"
 #include "controller/state/state.h"
-#include "common/base/version.h"
 
 namespace xce::service {
 

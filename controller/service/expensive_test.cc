@@ -11,19 +11,19 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/calendar/calendar.h"
+#include "common/stream/layout.h"
 #include "controller/service/testing/bench.h"
 #include "controller/state/compat/rules.h"
-#include "common/calendar/calendar.h"
 #include "model/codes/jobs.h"
 #include "model/codes/racks.h"
 #include "model/codes/rights.h"
-#include "submission/layout/binding.h"
 #include "model/types/array_spec.h"
 #include "model/types/host_choice.h"
 #include "model/types/packed_step.h"
-#include "common/stream/layout.h"
 #include "model/wire/codec.h"
 #include "model/wire/testing/expensive_texts.h"
+#include "submission/layout/binding.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {

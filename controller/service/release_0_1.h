@@ -7,9 +7,9 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "common/net/digest.h"
 #include "controller/service/request.h"
 #include "controller/state/state.h"
-#include "common/net/digest.h"
 
 namespace xce::service {
 

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/check.h"
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/snapshot.h"
-#include "common/base/check.h"
 
 namespace xce::state {
 namespace {

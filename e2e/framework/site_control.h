@@ -16,8 +16,8 @@
 
 #include <string>
 
-#include "e2e/framework/cluster.h"
 #include "common/base/unique_fd.h"
+#include "e2e/framework/cluster.h"
 
 namespace xce::e2e {
 

@@ -10,10 +10,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "model/json/json.h"
 #include "common/net/exchange.h"
 #include "common/net/tls.h"
 #include "common/stream/socket.h"
+#include "model/json/json.h"
 
 namespace xce::cli {
 

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
+#include "common/text/words.h"
+#include "frontend/text/labels.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/rights.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

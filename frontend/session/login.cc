@@ -12,10 +12,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "frontend/session/authority_call.h"
 #include "common/base/files.h"
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
+#include "frontend/session/authority_call.h"
 
 namespace xce::cli {
 namespace {

@@ -44,7 +44,9 @@ def setUpModule() -> None:
     releases = list(history.COMMITS)
     for name in releases[releases.index("0.3") :]:
         headers = history.unpack(name, folder / name, "libxce/include") / "libxce/include"
-        RELEASES[name] = abi.Interface(headers, Path("e2e/releases/compat", name, "exports.txt").read_text())
+        RELEASES[name] = abi.Interface(
+            headers, Path("e2e/releases/compat", name, "exports.txt").read_text()
+        )
 
 
 def changes_after_edit(header: str, old: str, new: str) -> str:

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "common/base/version.h"
-#include "model/types/coded_text.h"
 #include "model/schema/client.capnp.h"
+#include "model/types/coded_text.h"
 
 namespace xce::client {
 

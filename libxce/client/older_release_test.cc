@@ -1,8 +1,8 @@
 #include <atomic>
 #include <string>
 
-#include "gtest/gtest.h"
 #include "common/base/version.h"
+#include "gtest/gtest.h"
 #include "libxce/client/implicit_fields.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/testing/client_fixture.h"

@@ -11,6 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/clock.h"
+#include "common/text/script.h"
 #include "model/codes/client.h"
 #include "model/codes/requests.h"
 #include "model/types/job_queues.h"
@@ -21,7 +22,6 @@
 #include "submission/slurm/script_options.h"
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/submit.h"
-#include "common/text/script.h"
 
 namespace xce::client {
 namespace {

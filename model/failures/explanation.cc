@@ -9,9 +9,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "common/text/words.h"
 #include "model/codes/code.h"
 #include "model/types/attempts.h"
-#include "common/text/words.h"
 
 namespace xce {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "model/types/attempts.h"
 #include "model/report/report.h"
+#include "model/types/attempts.h"
 
 namespace xce::report {
 namespace {

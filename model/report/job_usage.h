@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "model/accounting/budget.h"
+#include "model/report/period.h"
 #include "model/types/job.h"
 #include "model/types/ledger.h"
-#include "model/report/period.h"
 
 namespace xce::report {
 

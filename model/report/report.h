@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "model/types/coded_text.h"
-#include "model/types/ledger.h"
 #include "model/report/account_tree.h"
 #include "model/report/period.h"
+#include "model/types/coded_text.h"
+#include "model/types/ledger.h"
 
 namespace xce::report {
 

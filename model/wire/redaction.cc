@@ -13,8 +13,8 @@
 #include "absl/strings/ascii.h"
 #include "model/codes/worker.h"
 #include "model/container/container_options.h"
-#include "model/types/fields.h"
 #include "model/schema/client.capnp.h"
+#include "model/types/fields.h"
 
 namespace xce {
 namespace {

@@ -6,10 +6,10 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "submission/native/delimited_text.h"
 #include "scheduler/trace_sim/csv_traces.h"
 #include "scheduler/trace_sim/json_traces.h"
 #include "scheduler/trace_sim/swf.h"
+#include "submission/native/delimited_text.h"
 
 namespace xce::sched {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "model/access/roles.h"
 #include "common/base/status_macros.h"
+#include "model/access/roles.h"
 
 namespace xce::slurm {
 namespace {

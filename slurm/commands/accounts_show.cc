@@ -11,13 +11,13 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
-#include "submission/slurm/words.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/account_row.h"
 #include "slurm/display/budgets.h"
 #include "slurm/display/format.h"
 #include "slurm/display/rows.h"
 #include "slurm/display/show.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "absl/status/statusor.h"
 #include "model/types/host.h"
-#include "submission/slurm/options.h"
 #include "slurm/commands/accounts.h"
 #include "slurm/json/contents.h"
+#include "submission/slurm/options.h"
 
 namespace xce::slurm {
 

@@ -10,10 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "common/base/status_macros.h"
+#include "common/text/words.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
 #include "submission/slurm/when.h"
-#include "common/text/words.h"
 
 namespace xce::slurm {
 namespace {

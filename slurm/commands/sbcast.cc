@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/terminal.h"
 #include "model/fit/parts.h"
 #include "slurm/commands.h"
 #include "slurm/display/show.h"

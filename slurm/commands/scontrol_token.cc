@@ -6,10 +6,10 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
 #include "frontend/session/login.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/token_record.h"
-#include "common/base/status_macros.h"
 #include "slurm/display/show.h"
 
 namespace xce::slurm {

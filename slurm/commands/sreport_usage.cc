@@ -10,8 +10,8 @@
 #include "absl/strings/match.h"
 #include "common/base/status_macros.h"
 #include "libxce/client/usage_report.h"
-#include "model/types/host_names.h"
 #include "model/report/job_usage.h"
+#include "model/types/host_names.h"
 
 namespace xce::slurm {
 namespace {

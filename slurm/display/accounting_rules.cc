@@ -4,11 +4,11 @@
 #include <string_view>
 #include <utility>
 
-#include "submission/slurm/when.h"
-#include "submission/slurm/words.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/show.h"
+#include "submission/slurm/when.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {

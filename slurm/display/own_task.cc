@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/terminal.h"
 
 namespace xce::slurm {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "submission/slurm/own_id.h"
 #include "slurm/display/choice.h"
+#include "submission/slurm/own_id.h"
 
 namespace xce::slurm {
 

@@ -10,10 +10,10 @@
 
 #include "model/fit/host_need.h"
 #include "model/fit/parts.h"
-#include "submission/hetjob/step_parts.h"
 #include "model/types/attempt_numbers.h"
 #include "model/types/host_names.h"
 #include "model/types/packed_step.h"
+#include "submission/hetjob/step_parts.h"
 
 namespace xce::slurm {
 namespace {

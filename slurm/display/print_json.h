@@ -9,8 +9,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
-#include "submission/slurm/options.h"
 #include "slurm/json/contents.h"
+#include "submission/slurm/options.h"
 
 namespace xce::slurm {
 

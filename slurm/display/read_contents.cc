@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/time/clock.h"
-#include "frontend/session/unstarted_hosts.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "model/types/host_names.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/show.h"

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "submission/slurm/release.h"
 #include "slurm/json/contents.h"
 #include "slurm/json/table.h"
+#include "submission/slurm/release.h"
 
 namespace xce::slurm::json {
 

@@ -4,10 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "common/text/parse.h"
 #include "model/types/cpu_time.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
-#include "common/text/parse.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/newer_fields.h"

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "common/base/status_macros.h"
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/read_contents.h"
 #include "slurm/rest/handlers.h"

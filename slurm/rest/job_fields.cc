@@ -12,8 +12,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "common/base/status_macros.h"
-#include "submission/slurm/script_options.h"
 #include "common/text/parse.h"
+#include "submission/slurm/script_options.h"
 
 namespace xce::slurm::rest {
 namespace {

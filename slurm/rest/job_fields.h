@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "submission/slurm/options.h"
 #include "slurm/json/document.h"
+#include "submission/slurm/options.h"
 
 namespace xce::slurm::rest {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "submission/slurm/submit.h"
 #include "slurm/rest/job_fields.h"
+#include "submission/slurm/submit.h"
 
 namespace xce::slurm::rest {
 

@@ -3,17 +3,17 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/session/unstarted_hosts.h"
 #include "common/base/json_depth.h"
 #include "common/base/json_parse.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "model/types/job_queues.h"
-#include "submission/slurm/limit_words.h"
-#include "submission/slurm/sizes.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_request.h"
 #include "slurm/submit/stored_names.h"
 #include "slurm/submit/submitting.h"
+#include "submission/slurm/limit_words.h"
+#include "submission/slurm/sizes.h"
 
 namespace xce::slurm::rest {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "common/base/status_macros.h"
-#include "submission/hetjob/step_parts.h"
 #include "slurm/submit/steps.h"
+#include "submission/hetjob/step_parts.h"
 
 namespace xce::slurm {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "model/accounting/inheritance.h"
 #include "common/base/status_macros.h"
+#include "model/accounting/inheritance.h"
 
 namespace xce::slurm {
 namespace {

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "model/types/job.h"
 #include "submission/layout/release_changes.h"
 #include "submission/layout/task_counts.h"
-#include "model/types/job.h"
 
 namespace xce::layout {
 

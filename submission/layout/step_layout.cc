@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "submission/layout/job_layout.h"
 #include "model/types/host_choice.h"
 #include "model/types/host_names.h"
+#include "submission/layout/job_layout.h"
 
 namespace xce::layout {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "submission/layout/request.h"
 #include "model/types/job.h"
+#include "submission/layout/request.h"
 
 namespace xce::layout {
 

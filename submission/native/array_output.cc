@@ -9,9 +9,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/text/words.h"
 #include "submission/sheet/output_names.h"
 #include "submission/sheet/sheet_rows.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

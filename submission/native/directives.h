@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "submission/native/options.h"
 #include "common/text/script.h"
+#include "submission/native/options.h"
 
 namespace xce::cli {
 

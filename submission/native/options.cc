@@ -17,6 +17,11 @@
 #include "absl/time/time.h"
 #include "common/base/status_macros.h"
 #include "common/calendar/calendar.h"
+#include "common/text/gpu_fraction.h"
+#include "common/text/list_limits.h"
+#include "common/text/recovery_options.h"
+#include "common/text/variable_list.h"
+#include "common/text/when.h"
 #include "model/codes/parts.h"
 #include "model/container/container_options.h"
 #include "model/fit/parts.h"
@@ -26,11 +31,6 @@
 #include "model/types/job_queues.h"
 #include "submission/native/other_words.h"
 #include "submission/native/sample_sheet.h"
-#include "common/text/gpu_fraction.h"
-#include "common/text/list_limits.h"
-#include "common/text/recovery_options.h"
-#include "common/text/variable_list.h"
-#include "common/text/when.h"
 
 namespace xce::cli {
 namespace {

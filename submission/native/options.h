@@ -13,9 +13,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/text/parse.h"
 #include "model/types/job.h"
 #include "submission/sheet/sheet_rows.h"
-#include "common/text/parse.h"
 
 namespace xce::cli {
 

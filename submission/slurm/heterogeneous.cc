@@ -13,9 +13,9 @@
 #include "common/base/status_macros.h"
 #include "model/fit/host_need.h"
 #include "model/fit/parts.h"
+#include "model/types/host_choice.h"
 #include "submission/hetjob/variables.h"
 #include "submission/layout/request.h"
-#include "model/types/host_choice.h"
 #include "submission/slurm/part_options.h"
 
 namespace xce::slurm {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "submission/slurm/sizes.h"
 #include "common/text/parse.h"
+#include "submission/slurm/sizes.h"
 
 namespace xce::slurm {
 namespace {

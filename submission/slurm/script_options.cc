@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
+#include "common/text/script.h"
 #include "model/codes/parts.h"
 #include "model/fit/parts.h"
 #include "submission/slurm/directives.h"
-#include "common/text/script.h"
 
 namespace xce::slurm {
 namespace {

@@ -13,12 +13,12 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "common/base/status_macros.h"
-#include "submission/layout/binding.h"
-#include "submission/layout/newer_values.h"
-#include "model/types/host_choice.h"
-#include "model/types/host_names.h"
 #include "common/text/list_limits.h"
 #include "common/text/parse.h"
+#include "model/types/host_choice.h"
+#include "model/types/host_names.h"
+#include "submission/layout/binding.h"
+#include "submission/layout/newer_values.h"
 
 namespace xce::slurm {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "submission/layout/request.h"
 #include "model/types/host.h"
+#include "submission/layout/request.h"
 #include "submission/slurm/options.h"
 
 namespace xce::slurm {

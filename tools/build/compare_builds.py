@@ -36,7 +36,9 @@ def _build(*config: str) -> Path:
 def _hashes(program: Path, seeds: range) -> dict[int, str]:
     flags = ["--hashes", "--keep-going", "--no-shrink", f"--seed={seeds.start}"]
     command = [str(program), *flags, f"--seeds={len(seeds)}"]
-    return parse_hashes(subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False).stdout)
+    return parse_hashes(
+        subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False).stdout
+    )
 
 
 def main() -> int:

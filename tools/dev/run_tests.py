@@ -132,7 +132,9 @@ def main(arguments: Sequence[str]) -> int:
     labels = [p for p in request.patterns if not p.startswith("-") and not _WILDCARD.search(p)]
     try:
         found = _query(request.patterns)
-        tests, note = select(request, found, found if labels == request.patterns else _query(labels))
+        tests, note = select(
+            request, found, found if labels == request.patterns else _query(labels)
+        )
         for tier in {"system", "nightly"} & set(map(tier_of, tests.values())):
             subprocess.check_call(["tools/setup.sh", tier])
     except subprocess.CalledProcessError as error:

@@ -71,7 +71,9 @@ class Nightly(unittest.TestCase):
         expected |= {"test-releases", "release-diff", "test-kubernetes", "compare"}
         self.assertEqual({call.split()[0] for call in self.calls}, expected)
         every_tier = [call.split()[1] for call in self.calls if "cluster system nightly" in call]
-        self.assertCountEqual(every_tier, ["--config=release", "--config=asan", "--config=tsan"] * 2)
+        self.assertCountEqual(
+            every_tier, ["--config=release", "--config=asan", "--config=tsan"] * 2
+        )
         self.assertEqual(self.total, f"{len(self.calls) - 1} passed, 0 failed")
 
     def test_the_parts_that_need_root_are_named_to_other_users(self):

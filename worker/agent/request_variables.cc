@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "submission/layout/job_variables.h"
 #include "model/types/host_choice.h"
+#include "submission/layout/job_variables.h"
 
 namespace xce::worker {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "submission/layout/job_variables.h"
 #include "model/types/packed_step.h"
+#include "submission/layout/job_variables.h"
 #include "submission/sheet/sheet_rows.h"
 #include "worker/shepherd/host_addresses.h"
 

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "common/base/status_macros.h"
-#include "model/types/compatibility.h"
 #include "common/text/words.h"
+#include "model/types/compatibility.h"
 
 namespace xce::cli {
 namespace {

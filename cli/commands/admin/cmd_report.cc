@@ -8,14 +8,14 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "cli/commands.h"
+#include "common/text/words.h"
 #include "frontend/session/caller.h"
-#include "model/accounting/budget.h"
 #include "libxce/client/report_json.h"
 #include "libxce/client/usage_report.h"
+#include "model/accounting/budget.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
 #include "model/report/csv.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
-#include "libxce/client/access.h"
 #include "common/text/words.h"
+#include "libxce/client/access.h"
 
 namespace xce::cli {
 namespace {

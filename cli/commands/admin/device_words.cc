@@ -4,10 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/text/words.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "model/types/gpu_devices.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "model/types/host.h"
 #include "common/text/table.h"
+#include "model/types/host.h"
 
 namespace xce::cli {
 

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/text/words.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
 #include "model/types/host_names.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

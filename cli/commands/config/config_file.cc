@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/config/keys.h"
+#include "common/text/words.h"
 #include "model/access/roles.h"
 #include "model/configuration/records.h"
 #include "model/types/compatibility.h"
 #include "submission/slurm/release.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

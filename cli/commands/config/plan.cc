@@ -10,13 +10,13 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "model/accounting/inheritance.h"
 #include "common/base/status_macros.h"
+#include "common/text/words.h"
+#include "model/accounting/inheritance.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/records.h"
 #include "model/types/reservation.h"
 #include "model/types/size.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

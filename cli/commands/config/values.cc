@@ -18,12 +18,12 @@
 #include "absl/time/time.h"
 #include "cli/commands/config/sizes.h"
 #include "cli/commands/pool/price.h"
-#include "model/accounting/budget.h"
-#include "model/types/host_names.h"
-#include "model/types/reservation.h"
 #include "common/text/no_limit.h"
 #include "common/text/parse.h"
 #include "common/text/words.h"
+#include "model/accounting/budget.h"
+#include "model/types/host_names.h"
+#include "model/types/reservation.h"
 
 namespace xce::cli {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "common/base/toml_file.h"
-#include "model/types/command.h"
 #include "model/settings/settings.h"
+#include "model/types/command.h"
 
 namespace xce::cli {
 

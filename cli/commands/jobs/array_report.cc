@@ -13,10 +13,10 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands/jobs/failure_advice.h"
 #include "cli/commands/jobs/job_selection.h"
-#include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
-#include "model/json/array_description.h"
 #include "common/text/words.h"
+#include "frontend/session/terminal.h"
+#include "model/json/array_description.h"
 
 namespace xce::cli {
 namespace {

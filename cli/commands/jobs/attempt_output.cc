@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/text/labels.h"
-#include "model/types/attempts.h"
 #include "common/stream/open_mode.h"
 #include "common/text/words.h"
+#include "frontend/text/labels.h"
+#include "model/types/attempts.h"
 
 namespace xce::cli {
 namespace {

@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "model/failures/failures.h"
-#include "submission/sheet/sheet_rows.h"
-#include "submission/native/array_output.h"
 #include "common/text/table.h"
 #include "common/text/words.h"
+#include "model/failures/failures.h"
+#include "submission/native/array_output.h"
+#include "submission/sheet/sheet_rows.h"
 
 namespace xce::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/jobs/worker_output.h"
-#include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
+#include "common/text/words.h"
+#include "frontend/text/labels.h"
 #include "model/failures/failures.h"
 #include "model/types/job_output.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

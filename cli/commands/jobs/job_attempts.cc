@@ -8,12 +8,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
-#include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
+#include "common/text/words.h"
+#include "frontend/text/labels.h"
 #include "model/types/attempts.h"
 #include "model/types/host_names.h"
 #include "model/types/pauses.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "common/text/table.h"
 #include "frontend/session/session.h"
 #include "model/types/job.h"
-#include "common/text/table.h"
 
 namespace xce::cli {
 

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
-#include "model/types/gpu_series.h"
 #include "common/text/words.h"
+#include "model/types/gpu_series.h"
 
 namespace xce::cli {
 namespace {

@@ -12,8 +12,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/unique_fd.h"
-#include "model/types/job_output.h"
 #include "common/text/words.h"
+#include "model/types/job_output.h"
 
 namespace xce::cli {
 

@@ -8,8 +8,8 @@
 
 #include "model/fit/host_need.h"
 #include "model/fit/parts.h"
-#include "submission/hetjob/step_parts.h"
 #include "model/types/host_names.h"
+#include "submission/hetjob/step_parts.h"
 
 namespace xce::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "model/types/host_names.h"
 #include "common/text/words.h"
+#include "model/types/host_names.h"
 
 namespace xce::cli {
 namespace {

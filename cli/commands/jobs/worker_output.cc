@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "frontend/session/exit_code.h"
 #include "common/base/status_macros.h"
-#include "model/types/job_output.h"
 #include "common/text/words.h"
+#include "frontend/session/exit_code.h"
+#include "model/types/job_output.h"
 
 namespace xce::cli {
 

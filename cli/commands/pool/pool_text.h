@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "model/types/host.h"
 #include "common/text/table.h"
+#include "model/types/host.h"
 
 namespace xce::cli {
 

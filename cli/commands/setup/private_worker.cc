@@ -24,11 +24,11 @@
 #include "cli/commands/setup/daemons.h"
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/pool_host.h"
-#include "frontend/session/terminal.h"
 #include "common/base/data_dir.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
 #include "common/base/unique_fd.h"
+#include "frontend/session/terminal.h"
 #include "worker/exit_status.h"
 #include "worker/shepherd/process_tree.h"
 

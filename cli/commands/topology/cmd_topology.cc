@@ -13,10 +13,10 @@
 #include "cli/commands/topology/topology_file.h"
 #include "common/base/files.h"
 #include "common/base/status_macros.h"
+#include "common/text/words.h"
 #include "model/configuration/topology_check.h"
 #include "model/types/host_names.h"
 #include "model/types/rack_rules.h"
-#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <map>
 #include <set>
 
-#include "controller/consensus/core/members.h"
 #include "common/base/state_digest.h"
+#include "controller/consensus/core/members.h"
 
 namespace xce::consensus {
 

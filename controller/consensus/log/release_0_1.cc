@@ -4,8 +4,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "controller/consensus/log/apply_mark.h"
 #include "common/base/crash_point.h"
+#include "controller/consensus/log/apply_mark.h"
 
 namespace xce::consensus {
 namespace {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "controller/service/testing/fake_replica.h"
 #include "common/base/check.h"
+#include "controller/service/testing/fake_replica.h"
 #include "libxce/client/context_link.h"
 #include "model/codes/alarms.h"
 

@@ -3,8 +3,8 @@
 #ifndef XCE_CONTROLLER_SERVICE_WRITES_SCHEDULER_RELEASE_H_
 #define XCE_CONTROLLER_SERVICE_WRITES_SCHEDULER_RELEASE_H_
 
-#include "controller/state/state.h"
 #include "common/base/version.h"
+#include "controller/state/state.h"
 #include "model/types/command.h"
 #include "model/types/daemon_release.h"
 

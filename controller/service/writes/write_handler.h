@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/version.h"
 #include "controller/consensus/replica.h"
 #include "controller/service/admin/local_node.h"
 #include "controller/service/connections.h"
@@ -19,7 +20,6 @@
 #include "controller/service/time/timekeeper.h"
 #include "controller/service/writes/writes.h"
 #include "controller/state/state.h"
-#include "common/base/version.h"
 
 namespace xce::service {
 

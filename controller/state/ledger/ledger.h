@@ -12,10 +12,10 @@
 #include <tuple>
 #include <vector>
 
+#include "common/base/check.h"
 #include "controller/state/ledger/periods.h"
 #include "controller/state/ledger/series.h"
 #include "model/accounting/budget.h"
-#include "common/base/check.h"
 #include "model/types/ledger.h"
 
 namespace xce::state {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "controller/state/compat/rules.h"
 #include "common/base/check.h"
+#include "controller/state/compat/rules.h"
 #include "model/types/gpu_devices.h"
 #include "model/types/gpu_fractions.h"
 

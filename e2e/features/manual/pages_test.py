@@ -156,9 +156,7 @@ def cluster(env: dict[str, str], hosts: Sequence[str] = ()) -> Iterator[str]:
             sys.exit("xce up did not start")
         for host in hosts:
             stack.enter_context(worker(env, *shlex.split(host)))
-        ready = (
-            f"until [ $(xce hosts 2>&1 | grep -cw UP) = {len(hosts) or 1} ]; do sleep 0.1; done"
-        )
+        ready = f"until [ $(xce hosts 2>&1 | grep -cw UP) = {len(hosts) or 1} ]; do sleep 0.1; done"
         subprocess.run(["sh", "-c", ready], env=env, check=True, timeout=PAGE_TIMEOUT_S)
         try:
             yield address

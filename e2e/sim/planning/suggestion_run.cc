@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "e2e/sim/planning/site_cluster.h"
 #include "common/base/json_parse.h"
+#include "e2e/sim/planning/site_cluster.h"
 #include "model/json/json.h"
 #include "model/report/period.h"
 

@@ -6,12 +6,12 @@
 #include <utility>
 #include <vector>
 
+#include "common/calendar/calendar.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/tokens.h"
-#include "common/calendar/calendar.h"
 #include "model/codes/gpu_usage.h"
 #include "model/configuration/pool_spending.h"
 

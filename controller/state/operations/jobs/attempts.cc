@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/check.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/epilogs.h"
@@ -22,7 +23,6 @@
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/tables/roles.h"
-#include "common/base/check.h"
 #include "model/codes/devices.h"
 #include "model/codes/jobs.h"
 #include "model/codes/pools.h"

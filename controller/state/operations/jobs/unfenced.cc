@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "controller/state/operations/jobs/attempt_log.h"
 #include "common/base/hash.h"
+#include "controller/state/operations/jobs/attempt_log.h"
 
 namespace xce::state {
 namespace {

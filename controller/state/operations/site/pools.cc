@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/operations/site/host_charges.h"
 #include "common/base/hash.h"
+#include "controller/state/operations/site/host_charges.h"
 #include "model/codes/pools.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/pool_spending.h"

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
+#include "common/base/unique_fd.h"
 #include "controller/backup_contents.h"
 #include "controller/consensus/snapshots/backup_file.h"
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/restore.h"
-#include "common/base/status_macros.h"
-#include "common/base/unique_fd.h"
 #include "libxce/client/operations.h"
 
 namespace xce::sim::disasters {

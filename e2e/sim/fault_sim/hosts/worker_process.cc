@@ -4,9 +4,9 @@
 #include <thread>
 #include <utility>
 
+#include "common/base/version.h"
 #include "e2e/sim/fault_sim/hosts/job_run.h"
 #include "e2e/sim/fault_sim/hosts/simulated_job_host.h"
-#include "common/base/version.h"
 #include "worker/agent/connector.h"
 #include "worker/agent/outbox.h"
 #include "worker/agent/reporter.h"

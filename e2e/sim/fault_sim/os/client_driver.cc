@@ -6,8 +6,8 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
-#include "libxce/failover/loop.h"
 #include "common/net/frame.h"
+#include "libxce/failover/loop.h"
 #include "model/wire/codec.h"
 
 namespace xce::sim {

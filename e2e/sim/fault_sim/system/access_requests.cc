@@ -6,8 +6,8 @@
 #include "absl/strings/str_join.h"
 #include "e2e/sim/fault_sim/groups.h"
 #include "e2e/sim/fault_sim/system/requests.h"
-#include "model/accounting/quota.h"
 #include "libxce/client/access.h"
+#include "model/accounting/quota.h"
 
 namespace xce::sim {
 namespace {
