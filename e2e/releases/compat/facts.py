@@ -21,8 +21,9 @@ STABLE_KEYS = frozenset(
 MACHINE_OBJECTS = frozenset(["enforces"])
 # Keys that are null in some runs, depending on timing.
 SOMETIMES_NULL_KEYS = frozenset(["estimated_start_time", "last_contact_ms"])
-# Every cluster has another ID.
+# Every cluster has another ID, and every worker another tag.
 _CLUSTER_ID = re.compile(r"XCE_CLUSTER_ID=\d+")
+_WORKER_TAG = re.compile(r"XCE_WORKER_TAG=[0-9a-f]+")
 
 # One observation, described from the weakest fact (it exists) to the strongest (its value).
 Observation = tuple[str, ...]
@@ -98,6 +99,7 @@ def observe(line: str, exit_code: int, stdout: str, stderr: str) -> Iterator[Obs
             yield from _observe_json(json.loads(value))
     else:
         text = _CLUSTER_ID.sub("XCE_CLUSTER_ID=NUMBER", stdout)
+        text = _WORKER_TAG.sub("XCE_WORKER_TAG=HEX", text)
         yield from ((f"prints {said}",) for said in text.splitlines())
 
 
