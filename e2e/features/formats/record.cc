@@ -11,12 +11,15 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
 #include "e2e/framework/cluster.h"
 #include "e2e/framework/run.h"
 #include "e2e/features/formats/answers.h"
 #include "e2e/features/formats/conversation.h"
 #include "e2e/features/formats/schema.h"
 #include "common/base/version.h"
+#include "libxce/client/access.h"
+#include "libxce/client/audit.h"
 #include "libxce/client/operations.h"
 
 namespace xce::formats {
@@ -364,6 +367,30 @@ void site_operations(xcecli_ctx_t admin) {
   client::write(admin, PoolControl{0, {{InstanceAction::kDrain, "absent"}}});
 }
 
+// A token, a correction of the ledger, and the audit log.
+void access_operations(xcecli_ctx_t admin, xcecli_ctx_t api) {
+  TokenControl issue;
+  issue.action = TokenAction::kIssue;
+  issue.token.id = "0123456789abcdef";
+  issue.token.name = "ci";
+  issue.token.role = "user";
+  issue.token.issued_ms = absl::ToUnixMillis(absl::Now());
+  issue.token.expires_ms = kFarMs;
+  DO(client::write(admin, issue));
+  std::vector<ApiToken> tokens;
+  DO(client::tokens(admin, "*", &tokens));
+  AccessInfo access;
+  DO(client::access_info(admin, ApiToken(), &access));
+  LedgerCorrection correction;
+  correction.user = "alice";
+  correction.queue = "night";
+  correction.reason = "a test";
+  client::write(admin, correction);  // refused, because it has no amounts
+  DO(xcecli_act_for(api, "alice", 1000, 1000, false));
+  DO(client::report_denial(api, {"GET /api/v1/tokens", "not permitted"}));
+  DO(client::search_audit_log(admin, 1, "", 0, AuditQuery(), [](std::string_view) { return true; }));
+}
+
 // Accounts, a QOS and a license, and a held job that uses them and the other options.
 void policies_and_options(xcecli_ctx_t admin) {
   xce_policy_t policy = {};
@@ -424,6 +451,7 @@ Jobs converse(uint16_t port) {
   reads(admin, jobs);
   the_rest(admin, worker, jobs);
   site_operations(admin);
+  access_operations(admin, api);
   policies_and_options(admin);
   return jobs;
 }
