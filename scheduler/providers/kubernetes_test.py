@@ -1,4 +1,4 @@
-"""The provider against a small stand-in for the API server. e2e/platform/kubernetes/ uses the real one."""
+"""The provider against a stand-in for the API server. e2e/platform/kubernetes/ uses a real one."""
 
 import json
 import unittest

@@ -20,7 +20,7 @@ from requirements_check import named_tests
 _LATE = frozenset({"nightly", "platform"})
 _NOT_DEFAULT = _LATE | {"system"}
 _NOT_HERMETIC = frozenset({"git-history", "local", "no-sandbox", "requires-network"})
-_QUERY = "tests(//...) + kind(filegroup, //...) + kind(cc_library, attr(testonly, 1, //...))"
+_QUERY = "tests($all) + kind(filegroup, $all) + kind(cc_library, attr(testonly, 1, $all))"
 _FILTER = "--gtest_filter="
 # In Python, Go and the shell. GoogleTest's skips fail in tools/build/folder_test_main.cc.
 _SKIP = re.compile(
@@ -111,11 +111,18 @@ def check_skips(targets: list[Target]) -> Iterator[str]:
             yield f"{path} skips a test; let it fail, in a tier where it can run"
 
 
+def _every_package() -> str:
+    """Like //..., which would follow the links into the output of another Bazel server."""
+    folders = [path for path in sorted(Path().iterdir()) if path.is_dir() and not path.is_symlink()]
+    patterns = [f"//{path}/..." for path in folders if any(path.rglob("BUILD.bazel"))]
+    return " + ".join(["//:all", *patterns])
+
+
 def main() -> int:
     # With its own output base, the query does not wait for a running build.
     with tempfile.TemporaryDirectory() as base:
         bazel = ["bazel", "--batch", f"--output_base={base}", "query", "--noshow_progress"]
-        query = [*bazel, "--output=xml", _QUERY]
+        query = [*bazel, "--output=xml", f"let all = {_every_package()} in {_QUERY}"]
         targets = list(parse_targets(subprocess.check_output(query, text=True)))
     errors = [error for target in targets for error in check_tags(target)]
     errors += check_requirements(Path("e2e/requirements.md").read_text("utf-8"), targets)
