@@ -39,7 +39,8 @@ func TestMailWebhookAndCalendarOnceEachWhilePrimariesDie(t *testing.T) {
 		c.startScheduler(name, "--sendmail", sendmail, "--webhooks", "chat="+hook.URL)
 	}
 	c.startWorker()
-	c.eventually(20*time.Second, "all controllers have met", func() bool { return strings.Contains(c.xce("cluster", "status"), "Version    0.6") })
+	version := regexp.MustCompile(`\d+\.\d+`).FindString(c.xce("version"))
+	c.eventually(20*time.Second, "all controllers have met", func() bool { return strings.Contains(c.xce("cluster", "status"), "Version    "+version+"\n") })
 	submit := func(words ...string) string {
 		said := strings.Fields(c.xce(append([]string{"submit", "--quiet", "--workdir", c.dir, "--mail", "ann@example.org", "--webhook", "chat"}, words...)...))
 		return said[len(said)-1]
