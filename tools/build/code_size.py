@@ -26,6 +26,8 @@ def _object_sizes() -> dict[str, int]:
     actions = json.loads(_output("bazel", "aquery", "--output=jsonproto", query))["actions"]
     paths = {a["arguments"][a["arguments"].index("-o") + 1] for a in actions}
     paths = {path for path in paths if "/external/" not in path}  # Bazel's own tools
+    # The query also reports the nightly tier's second, instrumented compilation (counted.bzl).
+    paths = {path for path in paths if "-ST-" not in path}
     root = _output("bazel", "info", "execution_root").strip()
     rows = map(str.split, _output("size", *sorted(paths), cwd=root).splitlines()[1:])
     return {row[-1]: int(row[0]) for row in rows}
