@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "common/base/status_macros.h"
+#include "common/text/parse.h"
 #include "common/text/words.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
