@@ -1,6 +1,7 @@
 // Decides when the service may run. While a long entry is paused (consensus/applier.h), the state
-// is half changed, so requests, turns and ticks wait here. A burst of requests, such as a report
-// from every host, is handed over in several turns. Thread: the consensus thread.
+// is half changed, so requests, turns and ticks wait here. Only pings and repeated hellos are
+// answered, so that clients can tell a busy primary from a dead one. A burst of requests, such as a
+// report from every host, is handed over in several turns. Thread: the consensus thread.
 #ifndef XCE_CONTROLLER_SERVICE_PACER_H_
 #define XCE_CONTROLLER_SERVICE_PACER_H_
 
@@ -29,11 +30,13 @@ class Pacer {
 
  private:
   std::vector<Inbound> next_batch();
+  void answer_liveness_checks();
 
   Service* const service_;
   const consensus::Replica* const replica_;
   std::deque<std::vector<Inbound>> held_;
-  size_t passed_ = 0;  // of held_.front()
+  size_t passed_ = 0;    // of held_.front()
+  size_t unsifted_ = 0;  // the last batches of held_, which may contain liveness checks
   bool is_tick_due_ = false;
 };
 

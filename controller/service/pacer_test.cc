@@ -1,5 +1,6 @@
 #include "controller/service/pacer.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -39,6 +40,17 @@ class Pacing : public ::testing::Test {
     }
     pacer_.take(std::move(batch));
   }
+  void send(ConnId conn, OpCode ask, Role role = Role::kUser) {
+    Identity who = *who_;
+    who.role = role;
+    who.name = "w1";
+    Request request;
+    request.conn = conn;
+    request.ask = ask;
+    request.who = std::make_shared<const Identity>(std::move(who));
+    request.flow = std::make_shared<push::Flow>();
+    pacer_.take({std::move(request)});
+  }
   void keep(const std::vector<Outgoing>& outgoing) {
     for (const Outgoing& each : outgoing)
       if (const auto* answer = std::get_if<Answer>(&each)) answered_.push_back(answer->conn);
@@ -77,6 +89,42 @@ TEST_F(Pacing, RequestsAndTicksWaitForAPausedEntry) {
   pacer_.turn();
   EXPECT_EQ(answered_, (std::vector<ConnId>{1, 2, 3}));
   EXPECT_EQ(replica_.ticks, 1);
+}
+
+TEST_F(Pacing, APrimaryAnswersPingsAndRepeatedHellosDuringAPausedEntry) {
+  service_.role_changed(replica_.view);
+  send(1, OpCode::kHello, Role::kApiserver);
+  send(2, OpCode::kHello, Role::kWorker);
+  send(3, OpCode::kHello);
+  pacer_.turn();
+  answered_.clear();
+
+  send(1, OpCode::kHello, Role::kApiserver);  // just before the entry begins
+  replica_.is_paused = true;
+  send(3, OpCode::kClusterStatus);
+  send(2, OpCode::kNop, Role::kWorker);
+  send(2, OpCode::kHello, Role::kWorker);  // would renew leases
+  send(4, OpCode::kHello);                 // a new connection
+  pacer_.turn();
+  EXPECT_EQ(answered_, (std::vector<ConnId>{1, 2}));
+  send(3, OpCode::kNop);
+  pacer_.turn();
+  EXPECT_EQ(answered_, (std::vector<ConnId>{1, 2, 3}));
+
+  answered_.clear();
+  replica_.is_paused = false;
+  pacer_.turn();
+  EXPECT_THAT(answered_, ::testing::UnorderedElementsAre(3, 4));
+}
+
+TEST_F(Pacing, AStandbyAnswersNoPingDuringAPausedEntry) {
+  send(1, OpCode::kHello);
+  pacer_.turn();
+  answered_.clear();
+  replica_.is_paused = true;
+  send(1, OpCode::kNop);
+  pacer_.turn();
+  EXPECT_TRUE(answered_.empty());
 }
 
 TEST_F(Pacing, AnotherControllerConnectsDuringAPausedEntry) {

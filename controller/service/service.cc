@@ -87,6 +87,28 @@ void Service::take(std::vector<Inbound> batch) {
   }
 }
 
+// These answers hold only settings, which one step of an entry changes whole. A worker's hello
+// also renews leases, and a first hello must precede the connection's other requests.
+bool Service::answer_liveness_check(const Request& request) {
+  const bool is_hello = request.ask == OpCode::kHello && request.who->role != Role::kWorker;
+  if (!is_hello && request.ask != OpCode::kNop) return false;
+  if (!serving() || connections_.find(request.conn) == nullptr) return false;
+  if (request.who->role == Role::kScheduler) connections_.touch(request.conn, time_.now_ms());
+  if (is_hello) {
+    if (!request.groups_known) connections_.open(request);
+    reader_.answer(request);
+  } else {
+    replies_.succeed(request);
+  }
+  flush_replies();
+  return true;
+}
+
+void Service::flush_replies() {
+  if (std::vector<Outgoing> outgoing = replies_.take(); !outgoing.empty())
+    outlet_(std::move(outgoing));
+}
+
 void Service::enqueue(Request&& request) {
   if (request.ask == OpCode::kHello && !request.groups_known) {
     connections_.open(request);
@@ -466,8 +488,7 @@ bool Service::turn() {
   for (ConnId conn : out.too_slow)
     replies_.post(CloseConn{
         conn, false, "the client is reading events too slowly; it must reconnect and resync"});
-  if (std::vector<Outgoing> outgoing = replies_.take(); !outgoing.empty())
-    outlet_(std::move(outgoing));
+  flush_replies();
   return out.more || !nothing_to_serve();
 }
 

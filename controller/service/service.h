@@ -82,6 +82,9 @@ class Service {
   Alarms* alarms() { return &alarms_; }
 
   void take(std::vector<Inbound> batch);
+  // May be called while an entry is half applied. Answers a request that only asks whether this
+  // primary is alive, and returns false for any other.
+  bool answer_liveness_check(const Request& request);
   // Applies an entry of the log (of an empty or foreign kind: not at all). Aborts on an entry that
   // cannot be read. skip: see State::apply; one that cannot be read is left out.
   void apply(Index index, std::string_view entry, bool skip = false);
@@ -125,6 +128,7 @@ class Service {
   };
 
   void enqueue(Request&& request);
+  void flush_replies();
   bool nothing_to_serve() const;
   void serve_queue(uint64_t begin_us);
   // Checks permissions, and serves the requests that need no primary.
