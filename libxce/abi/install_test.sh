@@ -32,3 +32,8 @@ mv "$root$prefix" "$moved"
 unset PKG_CONFIG_SYSROOT_DIR
 read -ra flags < <(PKG_CONFIG_PATH=$moved/lib/pkgconfig pkg-config --cflags --libs xce)
 gcc libxce/examples/submit.c "${flags[@]}" -o "$TEST_TMPDIR/program" || fail "xce.pc does not follow its tree"
+# So does a copy of xce.pc in another folder.
+tools/install.sh --lib-only --built . "$TEST_TMPDIR/installed"
+install -D "$TEST_TMPDIR/installed/lib/pkgconfig/xce.pc" "$TEST_TMPDIR/other/lib/pkgconfig/xce.pc"
+read -ra flags < <(PKG_CONFIG_PATH=$TEST_TMPDIR/other/lib/pkgconfig pkg-config --cflags --libs xce)
+gcc libxce/examples/submit.c "${flags[@]}" -o "$TEST_TMPDIR/program" || fail "a copy of xce.pc does not find its tree"
