@@ -4,7 +4,9 @@
 set -euo pipefail
 fail() { printf 'install_test: %s\n' "$*" >&2; exit 1; }
 root=$TEST_TMPDIR/root prefix=/usr
-tools/install.sh --built . --destdir "$root" "$prefix"
+tools/install.sh --built . --destdir "$root" "$prefix" 2>&1 | tee "$TEST_TMPDIR/said"
+[ "$(grep -c 'development build' "$TEST_TMPDIR/said")" = "$(cli/xce --version | grep -c 'development build')" ] ||
+  fail "install.sh must warn of a development build, and of no other"
 units=$root$prefix/lib/systemd/system etc=$root$prefix/share/doc/xce/etc
 
 for unit in controller scheduler worker jobs apiserver backup; do

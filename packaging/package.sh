@@ -30,6 +30,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 version=$(cat VERSION)
+tools/warn_of_development_build.sh "$built"
 mkdir -p "$out"
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT

@@ -40,7 +40,7 @@ scratch=$(mktemp)
 trap 'rm -f "$scratch"' EXIT
 
 put() { # MODE FILE PLACE: refuses what has not been built
-  [ -f "$2" ] || fail "$2 is not there: run ./dev build first"
+  [ -f "$2" ] || fail "$2 is not there: run ./dev build --config=release first"
   install -D -m "$1" "$2" "$root/$3"
 }
 
@@ -127,5 +127,6 @@ if [ $part = all ]; then
   done
   [ ! -f examples/providers/local ] || put 755 examples/providers/local share/doc/xce/examples/providers/local
 fi
+[ $part != all ] || tools/warn_of_development_build.sh "$built"
 printf 'install.sh: installed under %s\n' "$root" >&2
 if [ -z "$destdir" ]; then printf 'install.sh: run ldconfig if %s/lib is a folder of the system\n' "${prefix%/}" >&2; fi

@@ -41,6 +41,7 @@ _SOURCES = (
     "packaging/systemd",
     "tools/build/own_network.sh",
     "tools/install.sh",
+    "tools/warn_of_development_build.sh",
     "worker/health/xce_gpu_health",
 )
 _PYTHON_PACKAGE = ("packaging/wheel.sh", "pyproject.toml", "python/pyproject.toml", "python/xce")
