@@ -22,7 +22,9 @@ update_file() { # FILE, the text on standard input. A build may be reading the f
 installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 apt_install() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -y -qq --no-install-recommends "$@" >/dev/null; }
 
-command -v dpkg-query >/dev/null || die "this is not a Debian system; XCE is built on Debian 12 (see README.md)"
+refuse_system() { die "XCE is built on Debian 12, and this is $(. /etc/os-release && echo "$PRETTY_NAME"). Nothing was changed.
+Build in a Debian 12 container, or install the portable packages: see docs/start/install.md"; }
+command -v dpkg-query >/dev/null || refuse_system
 
 # "setup.sh run" is for commands that only build and run XCE: it skips what only tests need.
 # "setup.sh system" and "setup.sh nightly" add what those tiers of tests need.
@@ -44,6 +46,10 @@ command -v npm >/dev/null || wanted+=(npm)
 [ "${1:-}" = run ] || command -v systemd-sysusers >/dev/null || wanted+=(systemd-standalone-sysusers)
 missing=()
 for p in "${wanted[@]}"; do installed "$p" || missing+=("$p"); done
+raft_pin=$root/third_party/raft/pin.sh
+if ((${#missing[@]})) || ! "$raft_pin" check 2>/dev/null; then
+  grep -qs '^12\b' /etc/debian_version || refuse_system # the names and versions below are Debian 12's
+fi
 if ((${#missing[@]})); then
   say "installing ${#missing[@]} Debian packages with apt-get (as root; a few minutes): ${missing[*]}"
   say "then, where missing: libraft and Go from Debian's backports, Go modules and npm packages"
@@ -103,7 +109,6 @@ backports() { # PACKAGE...: install from Debian's backports suite of this machin
 }
 
 from_backports=()
-raft_pin=$root/third_party/raft/pin.sh
 raft=$("$raft_pin" version)
 "$raft_pin" check 2>/dev/null || from_backports+=("libraft-dev=$raft*" "libraft0=$raft*")
 [ -n "$(find_go)" ] || from_backports+=(golang-1.23-go)
@@ -112,14 +117,12 @@ if ((${#from_backports[@]})); then say "installing from backports: ${from_backpo
 
 go_bin=$(find_go)
 [ -n "$go_bin" ] || die "no Go >= 1.23 found after installation"
-modcache=$(GOTOOLCHAIN=local "$go_bin/go" env GOMODCACHE)
+download_modules() { (cd "$1" && GOTOOLCHAIN=local GOFLAGS=-mod=mod "$go_bin/go" mod download); }
 while read -r module; do # the folder of each go.mod
   grep -q '^require' "$module/go.mod" || continue
-  stamp=$state/go-$(cat "$module/go.mod" "$module/go.sum" 2>/dev/null | sha256sum | cut -c1-16)
-  if [ ! -e "$stamp" ] || [ ! -d "$modcache" ]; then
+  if ! GOPROXY=off download_modules "$module" 2>/dev/null; then
     say "downloading Go modules of ${module#"$root/"}"
-    (cd "$module" && GOTOOLCHAIN=local GOFLAGS=-mod=mod "$go_bin/go" mod download) || die "go mod download failed in $module"
-    touch "$stamp"
+    download_modules "$module" || die "go mod download failed in $module"
   fi
 done < <(find "$root" -name 'bazel-*' -prune -o -name node_modules -prune -o -name go.mod -printf '%h\n' | sort)
 npm=$root/third_party/npm
