@@ -19,6 +19,9 @@ jobs:
       image: debian:12
       # The tests create namespaces and cgroups, and need an init that reaps orphans.
       options: --privileged --init
+    env:
+      HOME: /root # as in /etc/passwd, where Bazel looks it up, so that there is one cache folder
+      CCACHE_MAXSIZE: 1G
     steps:
       - name: Install what the checkout and the scripts need
         run: |
@@ -26,11 +29,11 @@ jobs:
           apt-get -qq install --no-install-recommends bzip2 ca-certificates curl git python3 zstd
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
 
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the linters and the compatibility tests read earlier releases
 
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: ~/.cache/xce
           key: xce-${{ github.event_name }}-${{ github.run_id }}
@@ -51,8 +54,13 @@ jobs:
       - if: github.event_name != 'push'
         run: .ci/soak --minutes 330
 
+      - name: Trim the cache to fit GitHub's limits
+        run: |
+          python3 tools/dev/trim_cache.py ~/.cache/xce/bazel $((5 << 30))
+          CCACHE_DIR=~/.cache/xce/ccache ccache --cleanup
+
       - if: failure() && github.event_name != 'push'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: soak-evidence
           path: soak-evidence

@@ -24,12 +24,18 @@ jobs:
           apt-get -qq install --no-install-recommends ca-certificates curl git python3
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
 
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
+
+      # Debian 12's Go no longer gets security fixes.
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
 
       # Without a cache, so that nothing from another run gets into a release.
       - run: packaging/release.sh "$GITHUB_REF_NAME" release
 
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: xce-${{ github.ref_name }}
           path: release
