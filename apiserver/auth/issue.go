@@ -69,12 +69,10 @@ func Issue(keyFile string, wanted TokenRequest, now time.Time) (string, error) {
 
 func signer(data []byte) (jwt.SigningMethod, any, error) {
 	if !bytes.Contains(data, []byte("-----BEGIN")) {
-		if _, err := parseKeys(data); err != nil {
-			return nil, nil, err
-		}
-		return jwt.SigningMethodHS256, data, nil
+		secret, err := secretOf(data)
+		return jwt.SigningMethodHS256, secret, err
 	}
-	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+	for block, rest := pem.Decode(bytes.TrimSpace(data)); block != nil; block, rest = pem.Decode(rest) {
 		var key any
 		var err error
 		switch block.Type {

@@ -13,6 +13,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/golang-jwt/jwt/v5"
 )
@@ -20,6 +22,7 @@ import (
 const (
 	minSecretBytes = 32
 	maxKeyFile     = 1 << 20
+	asciiSpace     = " \t\n\v\f\r"
 )
 
 // keySet is what a key file holds. Every key has exactly one kind of algorithm, so that a token cannot choose another for it.
@@ -56,7 +59,7 @@ func readKeyFile(path string) ([]byte, error) {
 	if err != nil && info.Size() > 0 {
 		return nil, err
 	}
-	data = bytes.TrimSpace(data[:n])
+	data = data[:n]
 	public := bytes.Contains(data, []byte("-----BEGIN")) && !bytes.Contains(data, []byte("PRIVATE KEY"))
 	if !public && info.Mode().Perm()&0o007 != 0 {
 		return nil, fmt.Errorf("key file %s is accessible to all users; run chmod 600 on it, "+
@@ -65,18 +68,41 @@ func readKeyFile(path string) ([]byte, error) {
 	return data, nil
 }
 
+// secretOf returns the secret with which to sign. That is the file without surrounding white space,
+// unless a binary key needs those bytes to be long enough.
+func secretOf(data []byte) ([]byte, error) {
+	secret := bytes.TrimSpace(data)
+	isText := utf8.Valid(data) && !bytes.ContainsFunc(data, func(c rune) bool {
+		return unicode.IsControl(c) && !unicode.IsSpace(c)
+	})
+	if len(secret) < minSecretBytes && !isText {
+		secret = data
+	}
+	if len(secret) < minSecretBytes {
+		return nil, fmt.Errorf("the secret is too short (%d bytes, minimum %d); generate "+
+			"one with 'openssl rand -base64 48'", len(secret), minSecretBytes)
+	}
+	return secret, nil
+}
+
 // parseKeys makes the set of a key file: public keys or certificates in PEM, one or several, or a secret of 32 bytes or more.
 func parseKeys(data []byte) (*keySet, error) {
 	set := &keySet{byMethod: map[string][]jwt.VerificationKey{}}
 	if !bytes.Contains(data, []byte("-----BEGIN")) {
-		if len(data) < minSecretBytes {
-			return nil, fmt.Errorf("the secret is too short (%d bytes, minimum %d); generate "+
-				"one with 'openssl rand -base64 48'", len(data), minSecretBytes)
+		secret, err := secretOf(data)
+		if err != nil {
+			return nil, err
 		}
-		set.add(data, "HS256")
+		set.add(secret, "HS256")
+		// Slurm's clients sign with the whole file, and 'xce login' without its ASCII white space.
+		for _, other := range [][]byte{data, bytes.Trim(data, asciiSpace)} {
+			if !bytes.Equal(other, secret) {
+				set.add(other, "HS256")
+			}
+		}
 		return set, nil
 	}
-	for rest := data; ; {
+	for rest := bytes.TrimSpace(data); ; {
 		var block *pem.Block
 		if block, rest = pem.Decode(rest); block == nil {
 			break

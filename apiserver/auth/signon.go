@@ -88,7 +88,7 @@ func NewSignOn(settings OIDC, tokens Options, log *zap.Logger) (http.Handler, er
 		if err != nil {
 			return nil, fmt.Errorf("auth.oidc.client_secret_file: %w", err)
 		}
-		s.secret = string(secret)
+		s.secret = string(bytes.TrimSpace(secret))
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /auth/offered", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
