@@ -166,7 +166,28 @@ func (a *admission) admit(documents ...claimSet) (string, model.Role, error) {
 	if err != nil {
 		return "", 0, err
 	}
-	return user, role, a.checkAccount(user, role)
+	if err := a.checkAccount(user, role); err != nil {
+		return "", 0, err
+	}
+	user, err = a.resolve(user)
+	return user, role, err
+}
+
+// resolve returns the account's own name, which workers require. A name service such as SSSD also
+// finds ann as Ann or ann@example.org.
+func (a *admission) resolve(name string) (string, error) {
+	account, err := a.findUser(name)
+	switch {
+	case err != nil || account.Name == name:
+		return name, nil
+	case a.mapped[account.Name] && !a.mapped[name]:
+		return "", errMappedElsewhere(account.Name)
+	}
+	return account.Name, nil
+}
+
+func errMappedElsewhere(user string) error {
+	return fmt.Errorf("auth.oidc.user_map gives the user name %s to someone else", user)
 }
 
 // isVerified accepts a verification only beside the address itself. Some providers send it as text.
@@ -192,7 +213,7 @@ func (a *admission) nameOf(claim string) (string, error) {
 				"(see auth.oidc.user_domains and auth.oidc.user_map)", quoted(claim))
 		}
 		if a.mapped[user] {
-			return "", fmt.Errorf("auth.oidc.user_map gives the user name %s to someone else", user)
+			return "", errMappedElsewhere(user)
 		}
 		allowed = unixName.MatchString(user)
 	}

@@ -17,6 +17,7 @@ func findTestUser(name string) (outside.User, error) {
 	if name == "slow" {
 		return outside.User{}, outside.ErrNoAnswer
 	}
+	name = strings.TrimSuffix(name, ".alias")
 	ids, ok := map[string][2]uint32{"ann": {1000, 100}, "bob": {1001, 100}, "kim": {1002, 100}, "toor": {0, 100},
 		"slurm": {999, 999}, "nobody": {65534, 65534}, "wheel": {1003, 0}}[name]
 	if !ok {
@@ -66,6 +67,18 @@ func TestWithoutMappingOrGroupsTheClaimIsTheName(t *testing.T) {
 		`"name": "ann"`:                            "no text in the claim",
 	})
 	expectOutcomes(t, "user_claim: email", map[string]string{`"email": "ann@example.org"`: "ann@example.org as user"})
+}
+
+func TestAnAliasSignsOnUnderTheNameOfItsAccount(t *testing.T) {
+	expectOutcomes(t, "admins: [bob.alias]", map[string]string{
+		`"preferred_username": "ann.alias"`:  "ann as user",
+		`"preferred_username": "bob.alias"`:  "bob as admin",
+		`"preferred_username": "toor.alias"`: "has UID 0",
+	})
+	expectOutcomes(t, "user_claim: sub, user_domains: [example.org], user_map: {b: bob, k: kim.alias}", map[string]string{
+		`"sub": "k"`:                     "kim as user",
+		`"sub": "bob.alias@example.org"`: "to someone else",
+	})
 }
 
 func TestOnlyAddressesInTheListedDomainsGetANameOfTheirOwn(t *testing.T) {
