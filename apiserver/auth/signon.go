@@ -29,6 +29,7 @@ const (
 	signedOnFor    = 12 * time.Hour
 
 	maxProviderBytes = 1 << 20 // of one answer, and so of the claims
+	maxReasonLength  = 1000    // of the provider's explanation, in characters
 )
 
 var scopeName = regexp.MustCompile(`^[!#-\[\]-~]+$`) // RFC 6749, section 3.3
@@ -165,15 +166,15 @@ func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.C
 	}
 	s.setCookie(w, "", -time.Second)
 	if refusal := r.FormValue("error"); refusal != "" {
-		return "", fmt.Errorf("the sign-on provider returned the error %q", refusal)
+		return "", s.failed(r, providerError(refusal, r.FormValue("error_description")))
 	}
 	granted, err := client.Exchange(r.Context(), r.FormValue("code"), oauth2.VerifierOption(cookie.Value))
 	if err != nil {
-		return "", err
+		return "", s.failed(r, err)
 	}
 	documents, err := s.claimsOf(r.Context(), granted, stateOf(cookie.Value))
 	if err != nil {
-		return "", err
+		return "", s.failed(r, err)
 	}
 	subject, _ := documents[0]["sub"].(string)
 	log := s.log.With(zap.String("subject", fmt.Sprintf("%.255s", subject)), zap.String("remote", r.RemoteAddr))
@@ -185,6 +186,20 @@ func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.C
 	log.Info("signed on", zap.String("user", user), zap.Stringer("role", role))
 	token, err := s.token(user, role)
 	return "/#token=" + token, err
+}
+
+func providerError(code, description string) error {
+	if description == "" {
+		return fmt.Errorf("the sign-on provider returned the error %s", quoted(code))
+	}
+	return fmt.Errorf("the sign-on provider returned the error %s: %.*q", quoted(code), maxReasonLength, description)
+}
+
+// failed logs and returns an error that occurred before the user was known.
+func (s *signOn) failed(r *http.Request, err error) error {
+	s.log.Warn("a sign-on failed", zap.String("remote", r.RemoteAddr),
+		zap.String("error", fmt.Sprintf("%.*s", 2*maxReasonLength, err)))
+	return err
 }
 
 // claimsOf returns the ID token's claims and, if some are missing there, the user info.

@@ -1,0 +1,87 @@
+package auth
+
+import (
+	"crypto/ed25519"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/golang-jwt/jwt/v5"
+	"github.com/stretchr/testify/require"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+)
+
+const testVerifier = "of the browser"
+
+// mockProvider signs ann on. A test changes its fields before that.
+type mockProvider struct {
+	otherKeys   []any
+	accessToken jwt.MapClaims
+	accessKey   ed25519.PrivateKey // nil: the provider's own
+}
+
+func (p mockProvider) serve(t *testing.T) (issuer string) {
+	public, private, err := ed25519.GenerateKey(nil)
+	require.NoError(t, err)
+	var answers map[string]any
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(answers[r.URL.Path])
+	}))
+	issuer = "http://" + server.Listener.Addr().String()
+	signed := func(key ed25519.PrivateKey, more jwt.MapClaims) string {
+		all := jwt.MapClaims{"iss": issuer, "sub": "s1", "exp": time.Now().Add(time.Hour).Unix()}
+		maps.Copy(all, more)
+		token, err := jwt.NewWithClaims(jwt.SigningMethodEdDSA, all).SignedString(key)
+		require.NoError(t, err)
+		return token
+	}
+	if p.accessKey == nil {
+		p.accessKey = private
+	}
+	ownKey := map[string]string{"kty": "OKP", "crv": "Ed25519", "x": new(jwt.Token).EncodeSegment(public)}
+	answers = map[string]any{
+		"/.well-known/openid-configuration": map[string]any{"issuer": issuer, "token_endpoint": issuer + "/token",
+			"jwks_uri": issuer + "/keys", "id_token_signing_alg_values_supported": []string{"EdDSA"}},
+		"/keys": map[string]any{"keys": append(p.otherKeys, ownKey)},
+		"/token": map[string]string{"access_token": signed(p.accessKey, p.accessToken),
+			"id_token": signed(private, jwt.MapClaims{"aud": "xce", "nonce": stateOf(testVerifier), "preferred_username": "ann"})},
+	}
+	server.Start()
+	t.Cleanup(server.Close)
+	return issuer
+}
+
+// callBack returns "USER as ROLE" or the page with the refusal, and the server's log.
+func (p mockProvider) callBack(t *testing.T, settings, query string) (string, *observer.ObservedLogs) {
+	verifier := newVerifier(t, Options{})
+	core, logs := observer.New(zap.InfoLevel)
+	settings = "issuer: '" + p.serve(t) + "', client_id: xce, public_url: 'http://localhost', " + settings
+	handler, err := NewSignOn(settingsOf(t, settings), verifier.options, zap.New(core))
+	require.NoError(t, err)
+	request := httptest.NewRequest("GET", "/auth/callback?state="+stateOf(testVerifier)+"&"+query, nil)
+	request.AddCookie(&http.Cookie{Name: signOnCookie, Value: testVerifier})
+	reply := httptest.NewRecorder()
+	handler.ServeHTTP(reply, request)
+	token, signedOn := strings.CutPrefix(reply.Header().Get("Location"), "/#token=")
+	if !signedOn {
+		return reply.Body.String(), logs
+	}
+	person, err := verifier.Verify(token)
+	require.NoError(t, err)
+	return person.User + " as " + person.Role.String(), logs
+}
+
+func TestTheProvidersReasonIsShownAndLogged(t *testing.T) {
+	page, logs := mockProvider{}.callBack(t, "", "error=access_denied&error_description=E105%0A"+strings.Repeat("x", 5000))
+	require.Equal(t, 1, logs.Len())
+	for _, text := range []any{page, logs.All()[0].ContextMap()["error"]} {
+		require.Contains(t, text, `"access_denied": "E105\nxxx`)
+		require.NotContains(t, text, strings.Repeat("x", maxReasonLength))
+	}
+}
