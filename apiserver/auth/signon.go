@@ -63,7 +63,7 @@ type signOn struct {
 	secret    string
 	admission *admission
 	log       *zap.Logger
-	provider  atomic.Pointer[oidc.Provider] // found at the first sign-on: the server starts while the provider is away
+	provider  atomic.Pointer[provider] // found at the first sign-on: the server starts while the provider is away
 }
 
 // NewSignOn serves /auth/. The error says which setting is wrong.
@@ -125,7 +125,7 @@ func (s *signOn) step(next func(http.ResponseWriter, *http.Request, *oauth2.Conf
 		ctx = context.WithValue(ctx, abortKey{}, abort)
 		w.Header().Set("Cache-Control", "no-store")
 		if s.provider.Load() == nil {
-			provider, err := oidc.NewProvider(ctx, s.Issuer)
+			provider, err := discover(ctx, s.OIDC)
 			if err != nil {
 				http.Error(w, fmt.Sprintf("The single sign-on provider is unavailable: %v. Run "+
 					"'xce login' to get a token instead.", err), http.StatusBadGateway)
@@ -206,7 +206,7 @@ func (s *signOn) failed(r *http.Request, err error) error {
 func (s *signOn) claimsOf(ctx context.Context, granted *oauth2.Token, nonce string) ([]claimSet, error) {
 	provider := s.provider.Load()
 	raw, _ := granted.Extra("id_token").(string)
-	id, err := provider.Verifier(&oidc.Config{ClientID: s.ClientID}).Verify(ctx, raw)
+	id, err := provider.idTokens.Verify(ctx, raw)
 	if err != nil {
 		return nil, err
 	}

@@ -85,3 +85,12 @@ func TestTheProvidersReasonIsShownAndLogged(t *testing.T) {
 		require.NotContains(t, text, strings.Repeat("x", maxReasonLength))
 	}
 }
+
+func TestAKeyOfAnUnknownTypeIsSkipped(t *testing.T) {
+	outcome, _ := mockProvider{otherKeys: []any{
+		map[string]string{"kty": "OKP", "crv": "Ed448", "x": "AAAA"},
+		map[string]string{"kty": "AKP"},
+		map[string]string{"kty": "RSA"},
+	}}.callBack(t, "", "code=c")
+	require.Equal(t, "ann as user", outcome)
+}

@@ -1,0 +1,58 @@
+package auth
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"slices"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"github.com/go-jose/go-jose/v4"
+)
+
+// provider is a discovered OpenID provider, with the verifiers of its tokens.
+type provider struct {
+	*oidc.Provider
+	idTokens *oidc.IDTokenVerifier
+}
+
+func discover(ctx context.Context, settings OIDC) (*provider, error) {
+	found, err := oidc.NewProvider(ctx, settings.Issuer)
+	if err != nil {
+		return nil, err
+	}
+	keys := oidc.ClientContext(context.Background(),
+		&http.Client{Timeout: providerWithin, Transport: keySetTransport{}})
+	return &provider{
+		Provider: found,
+		idTokens: found.VerifierContext(keys, &oidc.Config{ClientID: settings.ClientID}),
+	}, nil
+}
+
+// keySetTransport removes the keys that cannot be parsed from a key set, as RFC 7517 asks in
+// section 5. go-oidc 3.15 would refuse the whole set.
+type keySetTransport struct{}
+
+func (keySetTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := boundedTransport{}.RoundTrip(request)
+	if err != nil || response.StatusCode != http.StatusOK {
+		return response, err
+	}
+	var set struct {
+		Keys []json.RawMessage `json:"keys"`
+	}
+	if err := json.NewDecoder(response.Body).Decode(&set); err != nil {
+		return nil, err
+	}
+	set.Keys = slices.DeleteFunc(set.Keys, func(key json.RawMessage) bool {
+		return new(jose.JSONWebKey).UnmarshalJSON(key) != nil
+	})
+	body, err := json.Marshal(set)
+	if err != nil {
+		return nil, err
+	}
+	response.Body, response.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+	return response, nil
+}
