@@ -15,7 +15,7 @@ import (
 // provider is a discovered OpenID provider, with the verifiers of its tokens.
 type provider struct {
 	*oidc.Provider
-	idTokens *oidc.IDTokenVerifier
+	idTokens, accessTokens *oidc.IDTokenVerifier
 }
 
 func discover(ctx context.Context, settings OIDC) (*provider, error) {
@@ -28,7 +28,20 @@ func discover(ctx context.Context, settings OIDC) (*provider, error) {
 	return &provider{
 		Provider: found,
 		idTokens: found.VerifierContext(keys, &oidc.Config{ClientID: settings.ClientID}),
+		// Their audience is some API, and they come straight from the token endpoint.
+		accessTokens: found.VerifierContext(keys, &oidc.Config{SkipClientIDCheck: true}),
 	}, nil
+}
+
+// accessClaim returns a claim of an access token. It returns nil unless the provider has signed that
+// as a JWT for this subject, which it need not do.
+func (p *provider) accessClaim(ctx context.Context, token, subject, name string) any {
+	verified, err := p.accessTokens.Verify(ctx, token)
+	var claims claimSet
+	if err != nil || verified.Subject != subject || verified.Claims(&claims) != nil {
+		return nil
+	}
+	return claims.find(name)
 }
 
 // keySetTransport removes the keys that cannot be parsed from a key set, as RFC 7517 asks in

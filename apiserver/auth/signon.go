@@ -177,6 +177,11 @@ func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.C
 		return "", s.failed(r, err)
 	}
 	subject, _ := documents[0]["sub"].(string)
+	if name := s.admission.groupsClaim; name != "" && firstClaim(documents, name) == nil {
+		// By default, Keycloak puts roles only there.
+		groups := s.provider.Load().accessClaim(r.Context(), granted.AccessToken, subject, name)
+		documents = append(documents, claimSet{name: groups})
+	}
 	log := s.log.With(zap.String("subject", fmt.Sprintf("%.255s", subject)), zap.String("remote", r.RemoteAddr))
 	user, role, err := s.admission.admit(documents...)
 	if err != nil {

@@ -94,3 +94,20 @@ func TestAKeyOfAnUnknownTypeIsSkipped(t *testing.T) {
 	}}.callBack(t, "", "code=c")
 	require.Equal(t, "ann as user", outcome)
 }
+
+func TestGroupsMayComeFromTheUsersSignedAccessToken(t *testing.T) {
+	_, foreignKey, err := ed25519.GenerateKey(nil)
+	require.NoError(t, err)
+	roles := map[string]any{"roles": []string{"ops"}}
+	for _, each := range []struct {
+		provider mockProvider
+		want     string
+	}{
+		{mockProvider{accessToken: jwt.MapClaims{"realm_access": roles, "aud": "account", "preferred_username": "bob"}}, "ann as admin"},
+		{mockProvider{accessToken: jwt.MapClaims{"realm_access": roles, "sub": "s2"}}, "ann as user"},
+		{mockProvider{accessToken: jwt.MapClaims{"realm_access": roles}, accessKey: foreignKey}, "ann as user"},
+	} {
+		outcome, _ := each.provider.callBack(t, "groups_claim: realm_access.roles, admin_groups: [ops]", "code=c")
+		require.Equal(t, each.want, outcome)
+	}
+}
