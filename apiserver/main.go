@@ -210,7 +210,8 @@ func apiOptions(settings *config.Config, log *zap.Logger) (api.Options, error) {
 	options := api.Options{BodyBytes: settings.Limits.BodyBytes, Concurrent: settings.Limits.Concurrent, Waiting: settings.Limits.Waiting, WaitingEach: settings.Limits.WaitingEach,
 		Rate: settings.Limits.Rate, Burst: settings.Limits.Burst, Portals: settings.Auth.Portals,
 		AnswerWithin: settings.Backend.Timeout() + time.Minute}
-	tokens := auth.Options{KeyFile: settings.Auth.KeyFile, Issuer: settings.Auth.Issuer, Audience: settings.Auth.Audience}
+	tokens := auth.Options{KeyFile: settings.Auth.KeyFile, Issuer: settings.Auth.Issuer, Audience: settings.Auth.Audience,
+		SlurmTokens: settings.Auth.SlurmTokens}
 	if settings.Auth.OIDC.Issuer != "" {
 		var err error
 		if options.SignOn, err = auth.NewSignOn(settings.Auth.OIDC, tokens, log); err != nil {

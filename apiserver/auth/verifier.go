@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -21,6 +22,7 @@ const (
 	maxTokenBytes = 8 << 10
 	tokenIDBytes  = 8
 	tokenNameRule = "at most 64 ASCII letters, digits and ._-"
+	userNameRule  = "a user name of 1 to 63 characters, without spaces"
 )
 
 // The controllers have the same rule, in controller/state/operations/site/tokens.cc.
@@ -33,6 +35,20 @@ type Claims struct {
 	UID  *uint32 `json:"xce_uid,omitempty"`
 	GID  *uint32 `json:"xce_gid,omitempty"`
 	jwt.RegisteredClaims
+
+	// Slurm's names for the user. Another issuer's tokens may have other types here.
+	SlurmUser any `json:"sun,omitempty"`
+	Username  any `json:"username,omitempty"`
+}
+
+// slurmUser returns the user of a token in Slurm's form, which has no role, or "".
+func (c *Claims) slurmUser() string {
+	if c.Role != "" {
+		return ""
+	}
+	sun, _ := c.SlurmUser.(string)
+	username, _ := c.Username.(string)
+	return cmp.Or(sun, username)
 }
 
 // Options of a Verifier.
@@ -40,6 +56,8 @@ type Options struct {
 	KeyFile  string
 	Issuer   string // of tokens; "": any
 	Audience string // of tokens; "": any
+
+	SlurmTokens bool // accept tokens in Slurm's form, with the role user
 }
 
 // Verifier checks bearer tokens. Safe for all goroutines. The key file is read again when it has changed.
@@ -102,11 +120,36 @@ func (v *Verifier) Verify(token string) (*model.Person, error) {
 	if !tokenName.MatchString(claims.Name) {
 		return nil, errors.New("the token's xce_name must have " + tokenNameRule)
 	}
+	if name := claims.slurmUser(); name != "" {
+		if claims.Subject, err = v.accountOfSlurmUser(name); err != nil {
+			return nil, err
+		}
+		claims.Role = model.User.String()
+	}
 	person, err := v.person(claims)
 	if err == nil {
 		person.Token = describe(token, claims)
 	}
 	return person, err
+}
+
+// accountOfSlurmUser resolves an alias. Revocations are stored by the result, so it never guesses.
+func (v *Verifier) accountOfSlurmUser(name string) (string, error) {
+	if !v.options.SlurmTokens {
+		return "", errors.New("the token has no xce_role; an administrator can allow tokens in " +
+			"Slurm's form with auth.slurm_tokens")
+	}
+	if !goodName(name) {
+		return "", errors.New("the token's sun or username claim must be " + userNameRule)
+	}
+	account, err := v.users.Find(name)
+	switch {
+	case errors.Is(err, outside.ErrNoAnswer):
+		return "", err
+	case err != nil:
+		return "", fmt.Errorf("user %q does not exist on the API server's host", name)
+	}
+	return account.Name, nil
 }
 
 // describe leaves the signature out of the ID, because a token can have several valid ones.
@@ -150,8 +193,7 @@ func (v *Verifier) person(claims *Claims) (*model.Person, error) {
 		return nil, fmt.Errorf("the token's xce_role is %q; it must be viewer, user or admin", claims.Role)
 	}
 	if !goodName(person.User) {
-		return nil, errors.New("the token's sub claim must be a user name of 1 to 63 " +
-			"characters, without spaces")
+		return nil, errors.New("the token's sub claim must be " + userNameRule)
 	}
 	switch {
 	case claims.UID != nil && claims.GID != nil:

@@ -44,6 +44,8 @@ type Auth struct {
 	Audience string    `yaml:"audience"`
 	OIDC     auth.OIDC `yaml:"oidc"`
 	Portals  []string  `yaml:"portals"` // users who may act for others in Slurm's REST API
+
+	SlurmTokens bool `yaml:"slurm_tokens"` // accept tokens that have sun or username, but no xce_role
 }
 
 // Limits of requests.
@@ -95,8 +97,8 @@ Usage: xce_apiserver [flags]
   --config FILE          read settings from this YAML file, which can have these keys:
                          listen, log_level, exit_if_unreachable, data_dir, controller_metrics,
                          https: {cert, key}, auth: {key_file, issuer, audience, portals,
-                         oidc: {issuer, client_id, client_secret_file, public_url, scopes,
-                         user_claim, user_domains, user_map, min_uid, admins, groups_claim,
+                         slurm_tokens, oidc: {issuer, client_id, client_secret_file, public_url,
+                         scopes, user_claim, user_domains, user_map, min_uid, admins, groups_claim,
                          admin_groups, user_groups, viewer_groups}},
                          limits: {body_bytes, concurrent, waiting, waiting_each, rate, burst}, backend: {peers, address, port, name, timeout_ms,
                          max_calls, tls_ca, tls_cert, tls_key}
