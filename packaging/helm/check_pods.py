@@ -138,6 +138,13 @@ class ChartTest(unittest.TestCase):
         self.assertIn("memory: 1256Mi", self._manifest("worker", sizes, own))
         self.assertNotIn("xce-shm", self._manifest("pools", sizes, own))
 
+    def test_every_object_names_its_namespace(self) -> None:
+        """`kubectl apply` has only one default, and pools need a second namespace."""
+        done = render(f"--values={CHART.with_name('all_values.yaml')}")
+        for manifest in done.stdout.split("---\n")[1:]:
+            self.assertEqual(len(re.findall("(?m)^  namespace: ", manifest)), 1, manifest)
+        self.assertIn("\n  namespace: mark38\n", done.stdout)
+
     def test_all_users_of_the_image_are_refused(self) -> None:
         """They come from Debian's base system and from XCE's packages."""
         base = Path("/usr/share/base-passwd/passwd.master").read_text()

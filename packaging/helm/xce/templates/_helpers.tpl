@@ -7,9 +7,10 @@ app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
-{{/* The name and labels of a component's object. */}}
+{{/* The name, namespace and labels of a component's object. */}}
 {{- define "xce.metadata" -}}
 name: {{ (first .).Release.Name }}-{{ last . }}
+namespace: {{ quote (first .).Release.Namespace }}
 labels: {{- include "xce.selector" . | nindent 2 }}
 {{- end }}
 

@@ -35,6 +35,7 @@ kind: Job
 metadata:
   # A job cannot be changed, so new values make a new one.
   name: {{ .Release.Name }}-certificates-{{ sha256sum $job | trunc 8 }}
+  namespace: {{ quote .Release.Namespace }}
   labels: {{- include "xce.selector" (list . "certificates") | nindent 4 }}
 spec: {{- $job | nindent 2 }}
 ---

@@ -175,6 +175,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $.Release.Name }}-controller-{{ $id }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{- include "xce.selector" $component | nindent 4 }}
 spec:
   publishNotReadyAddresses: true

@@ -3,6 +3,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ .Release.Name }}-metrics
+  namespace: {{ quote .Release.Namespace }}
   {{- $labels := include "xce.selector" (list . "metrics") | fromYaml }}
   labels: {{ merge dict .Values.metrics.labels $labels | toJson }}
 spec:

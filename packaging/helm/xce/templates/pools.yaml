@@ -40,7 +40,7 @@ kind: ConfigMap
 metadata: {{- $metadata | nindent 2 }}
 data:
   pod.yaml: | {{- include "xce.poolPod" $ | nindent 4 }}
-{{- $metadata = printf "%s\nnamespace: %q" $metadata $namespace }}
+{{- $metadata = set (fromYaml $metadata) "namespace" $namespace | toYaml }}
 ---
 apiVersion: v1
 kind: ConfigMap
