@@ -11,6 +11,7 @@ controller:
   resources: {limits: {mark18: 1}}
   nodeSelector: {a: mark19}
   tolerations: [{key: mark20}]
+  podPatch: {spec: {priorityClassName: mark49}}
 apiServer:
   flags: [--mark21]
   configSecret: mark46
@@ -21,7 +22,12 @@ scheduler:
   resources: {limits: {mark25: 1}}
   nodeSelector: {a: mark26}
   tolerations: [{key: mark27}]
-login: {resources: {limits: {mark28: 1}}, nodeSelector: {a: mark29}, tolerations: [{key: mark30}]}
+  podPatch: {spec: {priorityClassName: mark50}}
+login:
+  resources: {limits: {mark28: 1}}
+  nodeSelector: {a: mark29}
+  tolerations: [{key: mark30}]
+  podPatch: {spec: {priorityClassName: mark51}}
 worker:
   memoryMiB: 2000000
   shmMiB: 2000000
@@ -35,6 +41,7 @@ worker:
   flags: [--mark35]
   nodeSelector: {a: mark36}
   tolerations: [{key: mark37}]
+  podPatch: {spec: {priorityClassName: mark52}}
 pools:
   namespace: mark38
   shmMiB: 2000000
@@ -44,5 +51,7 @@ pools:
   flags: [--mark40]
   nodeSelector: {a: mark41}
   tolerations: [{key: mark42}]
+  podPatch: {spec: {priorityClassName: mark53}}
+certificates: {podPatch: {metadata: {labels: {a: mark54}}}}
 metrics: {serviceMonitor: true, labels: {a: mark43}}
 kubernetes: {apiUrl: "https://mark44", clusterDomain: mark45}

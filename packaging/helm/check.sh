@@ -41,6 +41,10 @@ refuses "user of the image" --set-json 'users=[{"name":"backup","uid":1000}]'
 refuses "user of the image" --set-json 'users=[{"name":"ann","uid":65534}]'
 refuses pools.namespace --set pools.namespace=batch
 refuses worker.gpus --set worker.gpuType=h100
+refuses podPatch --set worker.podPatch.runtimeClassName=nvidia
+refuses "no container wroker" --set 'worker.podPatch.spec.containers[0].name=wroker'
+refuses "needs a name" --set 'worker.podPatch.spec.containers[0].tty=true'
+refuses "not supported" --set-json "login.podPatch={\"spec\":{\"\$patch\":\"replace\"}}"
 release=1st refuses "release's name"
 
 output=$(python3 -B packaging/helm/check_pods.py 2>&1) || fail "$output"

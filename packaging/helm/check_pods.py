@@ -11,6 +11,7 @@ import threading
 import unittest
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 CHART = Path(__file__).with_name("xce")
 REPLICAS = {"controller": 3, "scheduler": 2}
@@ -90,6 +91,41 @@ class ChartTest(unittest.TestCase):
         done = render(f"--show-only=templates/{template}.yaml", *options)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
+
+    def _pod(self, component: str, *options: str, **spec: object) -> Any:
+        """Returns a component's pod with this patch of its spec. A patched pod is in JSON."""
+        patch = f"--set-json={component}.podPatch={json.dumps({'spec': spec})}"
+        manifest = self._manifest(component, patch, "--set=pools.namespace=pools", *options)
+        pod = re.split(r"template:|pod\.yaml: \|", manifest)[1]
+        return json.JSONDecoder().raw_decode(pod.strip())[0]
+
+    def test_a_patch_changes_only_what_it_names(self) -> None:
+        """Lists with a key are merged by it, and other lists are replaced."""
+        expected = self._pod("controller")
+        proxy = {"name": "HTTPS_PROXY", "value": "http://proxy:3128"}
+        mount = {"name": "tmp", "mountPath": "/var/tmp"}
+        sidecar = {"name": "sidecar", "image": "other"}
+        patched = self._pod(
+            "controller",
+            priorityClassName="high",
+            affinity=None,
+            securityContext={"fsGroup": 0, "seccompProfile": {"$patch": "delete"}},
+            initContainers=[{"name": "permissions", "$patch": "delete"}],
+            containers=[
+                sidecar,
+                {"name": "api-server", "env": [proxy], "args": ["a"]},
+                {"name": "controller", "volumeMounts": [mount]},
+            ],
+        )
+        spec = expected["spec"]
+        spec["priorityClassName"] = "high"
+        spec["securityContext"]["fsGroup"] = 0
+        del spec["affinity"], spec["securityContext"]["seccompProfile"], spec["initContainers"][0]
+        spec["containers"][0]["volumeMounts"].append(mount)
+        spec["containers"][1]["env"].append(proxy)
+        spec["containers"][1]["args"] = ["a"]
+        spec["containers"].append(sidecar)
+        self.assertEqual(patched, expected)
 
     def test_an_upgrade_is_refused_if_it_would_stop_a_second_pod(self) -> None:
         """Kubernetes would begin with the last pod."""

@@ -1,4 +1,6 @@
 # docs/admin/kubernetes.md describes the chart, and docs/reference/settings.md the daemons' flags.
+#
+# A component's podPatch is merged into its pods' metadata and spec, after all other values.
 
 image:
   # Required: where you have pushed the image of "./dev package --image".
@@ -35,6 +37,7 @@ controller:
     requests: {cpu: 100m, memory: 256Mi}
   nodeSelector: {}
   tolerations: []
+  podPatch: {}
 
 apiServer:
   # Further flags of xce_apiserver.
@@ -58,12 +61,14 @@ scheduler:
     requests: {cpu: 100m, memory: 256Mi}
   nodeSelector: {}
   tolerations: []
+  podPatch: {}
 
 login:
   replicas: 1
   resources: {}
   nodeSelector: {}
   tolerations: []
+  podPatch: {}
 
 worker:
   replicas: 2
@@ -92,6 +97,7 @@ worker:
   flags: []
   nodeSelector: {}
   tolerations: []
+  podPatch: {}
 
 # For the pool provider "kubernetes".
 pools:
@@ -106,10 +112,13 @@ pools:
   flags: []
   nodeSelector: {}
   tolerations: []
+  podPatch: {}
 
 certificates:
   # A daily job renews them in the last third of this time.
   days: 365
+  # The job has the controllers' nodeSelector and tolerations, but not their patch.
+  podPatch: {}
 
 probes:
   periodSeconds: 10

@@ -1,34 +1,34 @@
-{{- define "xce.certificatesJob" -}}
-template:
-  metadata:
-    labels: {{- include "xce.selector" (list . "certificates") | nindent 6 }}
-  spec:
-    {{- include "xce.pod" (list . .Values.controller) | nindent 4 }}
-    serviceAccountName: {{ .Release.Name }}-certificates
-    restartPolicy: OnFailure
-    securityContext: {{- include "xce.daemonUser" . | nindent 6 }}
-    containers:
-      - name: certificates
-        {{- include "xce.image" . | nindent 8 }}
-        args:
-          - /usr/libexec/xce/pod/certificates.py
-          - {{ printf "--api-url=%s" .Values.kubernetes.apiUrl | quote }}
-          - --namespace={{ .Release.Namespace }}
-          - --prefix={{ .Release.Name }}
-          - --workers={{ int .Values.worker.replicas }}
-          - --days={{ int .Values.certificates.days }}
-          - --https-names
-          - localhost
-          - {{ .Release.Name }}-api
-          - {{ include "xce.apiName" . }}
-          - {{ include "xce.apiName" . }}.{{ .Values.kubernetes.clusterDomain }}
-          {{- include "xce.flags" .Values.apiServer.hostNames | indent 10 }}
-        securityContext: {{- include "xce.unprivileged" . | nindent 10 }}
-        volumeMounts: [{name: tmp, mountPath: /tmp}]
-    volumes: [{name: tmp, emptyDir: {medium: Memory}}]
+{{- define "xce.certificatesPod" -}}
+metadata:
+  labels: {{- include "xce.selector" (list . "certificates") | nindent 4 }}
+spec:
+  {{- include "xce.pod" (list . .Values.controller) | nindent 2 }}
+  serviceAccountName: {{ .Release.Name }}-certificates
+  restartPolicy: OnFailure
+  securityContext: {{- include "xce.daemonUser" . | nindent 4 }}
+  containers:
+    - name: certificates
+      {{- include "xce.image" . | nindent 6 }}
+      args:
+        - /usr/libexec/xce/pod/certificates.py
+        - {{ printf "--api-url=%s" .Values.kubernetes.apiUrl | quote }}
+        - --namespace={{ .Release.Namespace }}
+        - --prefix={{ .Release.Name }}
+        - --workers={{ int .Values.worker.replicas }}
+        - --days={{ int .Values.certificates.days }}
+        - --https-names
+        - localhost
+        - {{ .Release.Name }}-api
+        - {{ include "xce.apiName" . }}
+        - {{ include "xce.apiName" . }}.{{ .Values.kubernetes.clusterDomain }}
+        {{- include "xce.flags" .Values.apiServer.hostNames | indent 8 }}
+      securityContext: {{- include "xce.unprivileged" . | nindent 8 }}
+      volumeMounts: [{name: tmp, mountPath: /tmp}]
+  volumes: [{name: tmp, emptyDir: {medium: Memory}}]
 {{- end }}
 
-{{- $job := include "xce.certificatesJob" . }}
+{{- $pod := include "xce.patched" (list (include "xce.certificatesPod" .) .Values.certificates) }}
+{{- $job := print "template:" (nindent 2 $pod) }}
 # The secrets do not belong to the release, so they outlast it, as the controllers' volumes do.
 apiVersion: batch/v1
 kind: Job

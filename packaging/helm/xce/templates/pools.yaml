@@ -39,7 +39,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {{- $metadata | nindent 2 }}
 data:
-  pod.yaml: | {{- include "xce.poolPod" $ | nindent 4 }}
+  pod.yaml: | {{- include "xce.patched" (list (include "xce.poolPod" $) $.Values.pools) | nindent 4 }}
 {{- $metadata = set (fromYaml $metadata) "namespace" $namespace | toYaml }}
 ---
 apiVersion: v1
