@@ -181,6 +181,20 @@ class ChartTest(unittest.TestCase):
             self.assertEqual(len(re.findall("(?m)^  namespace: ", manifest)), 1, manifest)
         self.assertIn("\n  namespace: mark38\n", done.stdout)
 
+    def test_the_daemons_pass_a_quota_and_the_level_restricted(self) -> None:
+        """Only the container that prepares the volume needs root."""
+        for component in ("controller", "scheduler", "certificates"):
+            spec = self._pod(component)["spec"]
+            for container in spec["containers"] + spec.get("initContainers", []):
+                self.assertEqual(container["resources"]["requests"].keys(), {"cpu", "memory"})
+                context = spec["securityContext"] | container["securityContext"]
+                self.assertEqual(context["runAsNonRoot"], context["runAsUser"] != 0)
+                if container["name"] != "permissions":
+                    self.assertTrue(context["runAsNonRoot"])
+                    self.assertFalse(context["allowPrivilegeEscalation"])
+                    self.assertEqual(context["capabilities"], {"drop": ["ALL"]})
+                    self.assertEqual(context["seccompProfile"], {"type": "RuntimeDefault"})
+
     def test_all_users_of_the_image_are_refused(self) -> None:
         """They come from Debian's base system and from XCE's packages."""
         base = Path("/usr/share/base-passwd/passwd.master").read_text()

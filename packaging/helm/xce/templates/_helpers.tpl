@@ -61,6 +61,7 @@ tolerations: {{ toJson . }}
 
 {{/* The security context of a pod whose daemons run as the image's user "xce". */}}
 {{- define "xce.daemonUser" -}}
+runAsNonRoot: true
 runAsUser: 900
 runAsGroup: 900
 fsGroup: 900

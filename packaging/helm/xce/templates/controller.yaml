@@ -20,7 +20,9 @@ spec:
     - name: permissions
       {{- include "xce.image" . | nindent 6 }}
       args: [install, -d, -o, xce, -g, xce, -m, "2770", /var/lib/xce, /var/lib/xce/apiserver]
+      resources: {{ toJson .Values.controller.resources }}
       securityContext:
+        runAsNonRoot: false
         runAsUser: 0
         readOnlyRootFilesystem: true
         capabilities: {drop: [ALL], add: [CHOWN, FOWNER]}
@@ -122,6 +124,7 @@ spec:
       args: [/usr/libexec/xce/pod/tokens, $(ID)]
       env: {{- include "xce.controllerId" . | nindent 8 }}
       ports: [{name: tokens, containerPort: 9989}]
+      resources: {requests: {cpu: 10m, memory: 32Mi}}
       securityContext: {{- include "xce.unprivileged" . | nindent 8 }}
       volumeMounts:
         {{- include "xce.mounts" . | nindent 8 }}
