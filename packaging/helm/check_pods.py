@@ -195,6 +195,14 @@ class ChartTest(unittest.TestCase):
                     self.assertEqual(context["capabilities"], {"drop": ["ALL"]})
                     self.assertEqual(context["seccompProfile"], {"type": "RuntimeDefault"})
 
+    def test_controllers_prefer_separate_zones(self) -> None:
+        """One zone's outage must not take the majority."""
+        for required in ("true", "false"):
+            pod = self._pod("controller", f"--set=controller.requireSeparateNodes={required}")
+            rules = pod["spec"]["affinity"]["podAntiAffinity"]
+            preferred = rules["preferredDuringSchedulingIgnoredDuringExecution"]
+            self.assertIn("topology.kubernetes.io/zone", str(preferred))
+
     def test_all_users_of_the_image_are_refused(self) -> None:
         """They come from Debian's base system and from XCE's packages."""
         base = Path("/usr/share/base-passwd/passwd.master").read_text()

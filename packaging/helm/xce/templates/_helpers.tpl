@@ -76,17 +76,18 @@ readOnlyRootFilesystem: true
 capabilities: {drop: [ALL]}
 {{- end }}
 
-{{/* Takes a component's name, and whether its pods must be on different nodes. */}}
+{{/* Prefers separate nodes and zones. Takes a component's name, and whether nodes must differ. */}}
 {{- define "xce.spread" -}}
 {{- $selector := dict "matchLabels" (include "xce.selector" (initial .) | fromYaml) }}
-{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector -}}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector }}
+{{- $zone := dict "topologyKey" "topology.kubernetes.io/zone" "labelSelector" $selector -}}
 podAntiAffinity:
   {{- if last . }}
   requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
-  {{- else }}
+  {{- end }}
   preferredDuringSchedulingIgnoredDuringExecution:
     - {weight: 100, podAffinityTerm: {{ toJson $term }}}
-  {{- end }}
+    - {weight: 100, podAffinityTerm: {{ toJson $zone }}}
 {{- end }}
 
 {{- define "xce.probeTimes" -}}
