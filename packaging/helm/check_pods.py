@@ -203,6 +203,19 @@ class ChartTest(unittest.TestCase):
             preferred = rules["preferredDuringSchedulingIgnoredDuringExecution"]
             self.assertIn("topology.kubernetes.io/zone", str(preferred))
 
+    def test_other_tools_leave_busy_workers_alone(self) -> None:
+        """Cluster Autoscaler may evict a worker that stops in time, or if the site says so."""
+        key = "cluster-autoscaler.kubernetes.io/safe-to-evict"
+        for component in ("worker", "pools"):
+            for option, expected in (
+                (f"--set={component}.drainSeconds=421", "false"),
+                (f"--set={component}.drainSeconds=420", None),
+                (f"--set-json={component}.podAnnotations={json.dumps({key: 'true'})}", "true"),
+            ):
+                annotations = self._pod(component, option)["metadata"]["annotations"]
+                self.assertEqual(annotations.get(key), expected)
+        self.assertEqual(annotations["argocd.argoproj.io/sync-options"], "Prune=false")
+
     def test_all_users_of_the_image_are_refused(self) -> None:
         """They come from Debian's base system and from XCE's packages."""
         base = Path("/usr/share/base-passwd/passwd.master").read_text()

@@ -2,9 +2,10 @@
 {{- $pools := .Values.pools -}}
 metadata:
   labels: {{- include "xce.selector" (list . "pool") | nindent 4 }}
-  {{- with $pools.podAnnotations }}
-  annotations: {{ toJson . }}
-  {{- end }}
+  {{- /* By its label, Argo CD can take such a pod for a leftover of the release. */}}
+  {{- $argo := dict "argocd.argoproj.io/sync-options" "Prune=false" }}
+  {{- $_ := set $argo "argocd.argoproj.io/compare-options" "IgnoreExtraneous" }}
+  annotations: {{ include "xce.workerAnnotations" (list $pools $argo) }}
 spec:
   {{- include "xce.pod" (list . $pools) | nindent 2 }}
   subdomain: {{ .Release.Name }}-pool

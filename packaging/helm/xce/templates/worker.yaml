@@ -4,9 +4,7 @@
 {{- $shmMiB := ternary "0" (include "xce.shmMiB" $worker) (empty (include "xce.shmMount" .)) -}}
 metadata:
   labels: {{- include "xce.selector" $component | nindent 4 }}
-  {{- with $worker.podAnnotations }}
-  annotations: {{ toJson . }}
-  {{- end }}
+  annotations: {{ include "xce.workerAnnotations" (list $worker dict) }}
 spec:
   {{- include "xce.pod" (list . $worker) | nindent 2 }}
   automountServiceAccountToken: false
