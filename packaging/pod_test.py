@@ -92,12 +92,15 @@ class PodTest(unittest.TestCase):
         self._pod = subprocess.Popen([*container, init, "-", *command, "--cgroup=none"], env=env)
         self.addCleanup(self._stop)
 
+    def _init(self) -> str:
+        return Path(f"/proc/{self._pod.pid}/task/{self._pod.pid}/children").read_text().strip()
+
     def _stop(self) -> None:
         if self._pod.poll() is None:
-            init = Path(f"/proc/{self._pod.pid}/task/{self._pod.pid}/children").read_text()
-            subprocess.run(["kill", init.strip()], check=True)
+            subprocess.run(["kill", self._init()], check=True)
             self._pod.wait()
-        subprocess.run(["rm", "-rf", "/run/xce-stopping", *SHM.iterdir()], check=True)
+        left = ["/run/xce-stopping", "/run/xce-was-healthy", *SHM.iterdir()]
+        subprocess.run(["rm", "-rf", *map(str, left)], check=True)
 
     def _submit(self, user: str, script: str) -> int:
         return int(xce(f"submit --memory 50M -- sh -c {shlex.quote(script)}", user)["id"])
@@ -117,6 +120,20 @@ class PodTest(unittest.TestCase):
         self._start(HEALTH_CHECK=str(check))
         wait_for("the fault", lambda: "broken card" in str(xce("host show pod")))
         self.assertFalse(is_ready())
+
+    def test_stays_ready_after_a_later_fault(self) -> None:
+        """An unready pod would keep Kubernetes from evicting any other worker."""
+        check = WORK / "later-check"
+        check.write_text(f"#!/bin/sh\n! cat {WORK}/fault\n")
+        check.chmod(0o755)
+        self._start(HEALTH_CHECK=str(check))
+        wait_for("the pod to be ready", is_ready)
+        (WORK / "fault").write_text("worn card\n")
+        # The entry point restarts the worker, which then runs the check at once.
+        worker = Path("/var/lib/xce/worker/lock").read_text().strip()
+        subprocess.run(["nsenter", "--pid", "--target", self._init(), "kill", worker], check=True)
+        wait_for("the fault", lambda: "worn card" in str(xce("host show pod")))
+        self.assertTrue(is_ready())
 
     def test_deletes_shared_memory_after_the_last_job_of_its_user(self) -> None:
         """The files of other users stay."""
