@@ -33,7 +33,7 @@ ISOLATE = [
 SET_UP = f"""
 ip link set lo up
 hostname pod
-for folder in /run /var/lib; do mount -t tmpfs -o mode=755 tmpfs $folder; done
+for folder in /run /var/lib /var/cache/ldconfig; do mount -t tmpfs -o mode=755 tmpfs $folder; done
 mount -t tmpfs tmpfs {SHM}
 mkdir -m 1777 {WORK}
 cd /run
@@ -88,7 +88,7 @@ class PodTest(unittest.TestCase):
         env = os.environ | {"DRAIN_SECONDS": "0", "CLEAN_SHM": "true"} | variables
         # Like a container's, all its processes end with the entry point.
         container = "unshare --pid --fork --mount-proc bash -c".split()
-        init = '"$@" & trap "kill $!; wait $!" TERM; wait'
+        init = 'eval "$MOUNTS"; "$@" & trap "kill $!; wait $!" TERM; wait'
         self._pod = subprocess.Popen([*container, init, "-", *command, "--cgroup=none"], env=env)
         self.addCleanup(self._stop)
 
@@ -134,6 +134,28 @@ class PodTest(unittest.TestCase):
         subprocess.run(["nsenter", "--pid", "--target", self._init(), "kill", worker], check=True)
         wait_for("the fault", lambda: "worn card" in str(xce("host show pod")))
         self.assertTrue(is_ready())
+
+    def test_jobs_find_the_gpu_libraries_of_gke(self) -> None:
+        """A library of the C runtime stands in for libcuda."""
+        folder = "/usr/local/nvidia/lib64"
+        fill = f"mkdir -p {folder} && cp /usr/lib/*/libanl.so.1 {folder}"
+        self._start(MOUNTS=f"mount -t tmpfs -o mode=755 tmpfs /usr/local && {fill}")
+        wait_for("the pod to be ready", is_ready)
+        job = self._submit("ann", "LD_PRELOAD=libanl.so.1 cat /proc/self/maps >maps")
+        wait_for("the job to end", lambda: xce(f"job {job}")["state"] == "COMPLETED")
+        self.assertIn(folder, (WORK / "maps").read_text())
+
+    def test_a_pool_checks_its_gpus_unless_the_site_does(self) -> None:
+        """The provider passes the pool's shape as flags."""
+        for flags, checks in (
+            ("--gres=gpu:1", True),
+            ("--gres=fpga:1,gpu:1g.10gb:12,nic:1", True),
+            ("--gres=fpga:1,gpu:0", False),
+            ("--gres=gpu:1 --health-check=/bin/true", False),
+        ):
+            script = f". {POD}/common.sh; gpu_check_flag {flags}"
+            flag = subprocess.check_output(["bash", "-euc", script], text=True)
+            self.assertEqual("xce_gpu_health" in flag, checks, flags)
 
     def test_deletes_shared_memory_after_the_last_job_of_its_user(self) -> None:
         """The files of other users stay."""

@@ -216,6 +216,16 @@ class ChartTest(unittest.TestCase):
                 self.assertEqual(annotations.get(key), expected)
         self.assertEqual(annotations["argocd.argoproj.io/sync-options"], "Prune=false")
 
+    def test_workers_with_gpus_check_them(self) -> None:
+        """A pod cannot read Xid errors."""
+        for values, check in (
+            ("worker.gpus=0", ""),
+            ("worker.gpus=1", "/usr/libexec/xce/xce_gpu_health"),
+            ("worker.gpus=1,worker.healthCheck=/own", "/own"),
+        ):
+            manifest = self._manifest("worker", f"--set={values}")
+            self.assertIn(f'HEALTH_CHECK, value: "{check}"', manifest)
+
     def test_all_users_of_the_image_are_refused(self) -> None:
         """They come from Debian's base system and from XCE's packages."""
         base = Path("/usr/share/base-passwd/passwd.master").read_text()
