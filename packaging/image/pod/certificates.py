@@ -9,10 +9,12 @@ import argparse
 import base64
 import dataclasses
 import ipaddress
+import re
 import secrets
 import subprocess
 import sys
 import tempfile
+import time
 from http import HTTPStatus
 from pathlib import Path
 
@@ -86,6 +88,20 @@ class Store:
 def run(*command: object, stdin: bytes = b"") -> bytes:
     """Returns the output of a command, which must succeed."""
     return subprocess.check_output([str(word) for word in command], input=stdin)
+
+
+def without_expired(files: Files, now_s: float) -> Files:
+    """Drops the records of expired certificates, because a secret holds at most 1 MiB.
+
+    common/net/ledger.h describes the two files.
+    """
+    records = re.findall(rb"(?m)^issued (\d+) \S+ (\S+)$", files.get("ledger.txt", b""))
+    expired = {serial for expiry_s, serial in records if int(expiry_s) < now_s}
+    kept = dict(files)
+    for name in files.keys() & {"issued.txt", "ledger.txt"}:
+        lines = files[name].splitlines(keepends=True)
+        kept[name] = b"".join(line for line in lines if expired.isdisjoint(line.split()))
+    return kept
 
 
 class Authority:
@@ -170,7 +186,7 @@ def update(store: Store, options: argparse.Namespace, folder: Path) -> None:
                 f"the secret {root.name} is missing, or did not sign {secret.name}. Restore it, or "
                 "delete the other secrets of the release too and then restart all pods"
             )
-    authority = Authority(folder, root.files, options.days)
+    authority = Authority(folder, without_expired(root.files, time.time()), options.days)
     token_key = controller.files.get("token.key") or secrets.token_hex(32).encode()
     updates = [
         (
