@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "worker/shepherd/job_cgroup.h"
+#include "worker/shepherd/polled_limits.h"
 #include "worker/shepherd/shepherd_testutil.h"
 
 namespace xce::worker {
@@ -49,11 +50,11 @@ class PamSession : public ShepherdTest {
 };
 
 TEST_F(PamSession, ItsLimitsAndVariablesAreTheJobs) {
-  std::ofstream(data_ + "/limits") << "nobody - nofile 123\nnobody - nproc 9000\n";
+  std::ofstream(data_ + "/limits") << "nobody - nofile 123\nnobody - nproc unlimited\n";
   std::ofstream(data_ + "/variables") << "SITE=here\nPATH=/nowhere\nXCE_JOB_ID=1\n";
   configure("session required pam_limits.so conf=" + data_ + "/limits\n" +
             "session required pam_env.so conffile=/dev/null envfile=" + data_ + "/variables\n");
-  job("ulimit -n; sed -n 's/Max processes *//p' /proc/self/limits; echo $SITE $XCE_JOB_ID $PATH; "
+  job("ulimit -n; echo $(grep processes /proc/self/limits); echo $SITE $XCE_JOB_ID $PATH; "
       "id -u; umask; grep CapPrm /proc/self/status\n"
       "exit 7\n");
   spec_.job.spec.umask = kUmaskGiven | 027;
@@ -61,8 +62,9 @@ TEST_F(PamSession, ItsLimitsAndVariablesAreTheJobs) {
   const StatusExit exit = run();
   EXPECT_EQ(exit.outcome, "FAILED");
   EXPECT_EQ(exit.exit_code, 7) << exit.message;
+  const std::string threads = std::to_string(user_thread_limit(5000));
   EXPECT_EQ(output("xce-17.out"),
-            "123\n5000                 5000                 processes \nhere 17 "
+            "123\nMax processes " + threads + " " + threads + " processes\nhere 17 "
             "/usr/bin:/bin\n65534\n0027\nCapPrm:\t0000000000000000\n");
 }
 

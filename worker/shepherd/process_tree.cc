@@ -14,8 +14,12 @@
 #include <optional>
 #include <sstream>
 
+#include "worker/shepherd/private_files.h"
+
 namespace xce::worker {
 namespace {
+
+constexpr size_t kMaxPrivateFileBytes = size_t{64} << 20;
 
 struct Stat {
   pid_t parent = 0;
@@ -98,6 +102,17 @@ uint64_t known_peak_kb(const std::vector<pid_t>& pids, uint64_t now_kb) {
   return peak_kb;
 }
 
+std::string read_and_close(int fd, size_t limit) {
+  if (fd < 0) return "";
+  std::string text;
+  char buffer[4096];
+  for (ssize_t n; text.size() < limit &&
+                  (n = read(fd, buffer, std::min(sizeof buffer, limit - text.size()))) > 0;)
+    text.append(buffer, static_cast<size_t>(n));
+  close(fd);
+  return text;
+}
+
 }  // namespace
 
 std::vector<pid_t> all_pids() {
@@ -113,15 +128,11 @@ std::vector<pid_t> all_pids() {
 }
 
 std::string read_small_file(const std::string& path, size_t limit) {
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return "";
-  std::string text;
-  char buffer[4096];
-  for (ssize_t n; text.size() < limit &&
-                  (n = read(fd, buffer, std::min(sizeof buffer, limit - text.size()))) > 0;)
-    text.append(buffer, static_cast<size_t>(n));
-  close(fd);
-  return text;
+  return read_and_close(open(path.c_str(), O_RDONLY | O_CLOEXEC), limit);
+}
+
+std::string read_private_file(pid_t pid, const std::string& name) {
+  return read_and_close(open_private_file(pid, name), kMaxPrivateFileBytes);
 }
 
 std::vector<pid_t> descendants(pid_t root) {
@@ -177,18 +188,6 @@ TreeUsage usage_of(const std::vector<pid_t>& pids) {
   return usage;
 }
 
-uint64_t shared_memory_kb(const std::vector<pid_t>& pids) {
-  uint64_t sum = 0;
-  for (pid_t pid : pids) {
-    const std::string text = read_small_file("/proc/" + std::to_string(pid) + "/smaps_rollup");
-    const size_t at = text.find("\nPss:");
-    // A kernel or a process that does not tell: what is resident.
-    sum += at == std::string::npos ? usage_of({pid}).memory_kb
-                                   : std::strtoull(text.c_str() + at + 5, nullptr, 10);
-  }
-  return sum;
-}
-
 TaskPeak largest_task(const std::vector<pid_t>& step) {
   const auto launcher = std::find_if(step.begin(), step.end(), [](pid_t pid) {
     return read_small_file("/proc/" + std::to_string(pid) + "/comm") == "xce_step\n";
@@ -228,7 +227,7 @@ std::string usage_line(pid_t first_process, uint64_t earlier_cpu_ms) {
 }
 
 std::string environment_of_process(pid_t pid) {
-  return std::string(1, '\0') + read_small_file("/proc/" + std::to_string(pid) + "/environ");
+  return std::string(1, '\0') + read_private_file(pid, "environ");
 }
 
 std::string variable_in(const std::string& environment, const std::string& name) {

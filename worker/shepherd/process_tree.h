@@ -37,9 +37,6 @@ struct TreeUsage {
   uint32_t processes = 0;
 };
 TreeUsage usage_of(const std::vector<pid_t>& pids);
-// The same memory, each shared page counted once between those that share it; costs more to find
-// out.
-uint64_t shared_memory_kb(const std::vector<pid_t>& pids);
 
 // The variables with which a process was started, each after a NUL. Empty if they cannot be read.
 std::string environment_of_process(pid_t pid);
@@ -87,6 +84,8 @@ std::string boot_id();
 
 // The content of a small file, `limit` bytes at most; "" when it cannot be read.
 std::string read_small_file(const std::string& path, size_t limit = size_t{64} << 20);
+// The same for /proc/PID/NAME, if only the process's owner may read that (private_files.h).
+std::string read_private_file(pid_t pid, const std::string& name);
 
 }  // namespace xce::worker
 

@@ -32,6 +32,7 @@
 #include "worker/shepherd/job_files.h"
 #include "worker/shepherd/lease.h"
 #include "worker/shepherd/outcome.h"
+#include "worker/shepherd/polled_limits.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/start_job.h"
 #include "worker/shepherd/status_file.h"
@@ -311,10 +312,11 @@ Shepherd::Excess Shepherd::measure() {
   TreeUsage usage = usage_of(tree);
   const uint64_t limit_kb = spec_.job.spec.memory_mb * 1024;
   const bool looks_over = spec_.job.spec.memory_mb != 0 && usage.memory_kb > limit_kb;
-  if (looks_over) usage.memory_kb = std::min(usage.memory_kb, shared_memory_kb(tree));
+  if (looks_over) usage.memory_kb = std::min(usage.memory_kb, certain_memory_kb(tree));
   peak_memory_kb_ = std::max(peak_memory_kb_, usage.memory_kb);
   return {looks_over && usage.memory_kb > limit_kb,
-          spec_.max_processes != 0 && usage.processes > spec_.max_processes};
+          spec_.max_processes != 0 && !cgroup_->limits_processes() &&
+              count_threads(tree) > spec_.max_processes};
 }
 
 void Shepherd::sample_tasks() {

@@ -33,6 +33,7 @@
 #include "worker/shepherd/host_addresses.h"
 #include "worker/shepherd/mounts.h"
 #include "worker/shepherd/own_variables.h"
+#include "worker/shepherd/polled_limits.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/slurm_variables.h"
 #include "worker/shepherd/user_setup.h"
@@ -463,6 +464,7 @@ JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const J
   }
   const bool limit_processes =
       spec.run_as && spec.uid != 0 && spec.max_processes != 0 && !cgroup.limits_processes();
+  const rlim_t user_threads = limit_processes ? user_thread_limit(spec.max_processes) : 0;
   // A shepherd changes neither of these between two jobs.
   static const std::vector<int> signals = changed_signals();
   static const bool oom_protected = has_oom_protection();
@@ -476,7 +478,7 @@ JobStart::JobStart(const ShepherdSpec& spec, const std::string& job_dir, const J
   if (pid == 0) {
     if (entered) first.cgroup_procs.clear();
     if (setsid() < 0) child_fails(first.socket, kStageSession);
-    const rlimit limit{spec.max_processes, spec.max_processes};
+    const rlimit limit{user_threads, user_threads};
     if (limit_processes) setrlimit(RLIMIT_NPROC, &limit);
     if (!spec.pam_service.empty()) enter_session(first);
     become_job(std::move(first));
