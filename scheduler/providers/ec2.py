@@ -10,6 +10,7 @@ from typing import Any, ClassVar
 
 import ec2_api
 import ec2_watch
+from ec2_interfaces import interface_parameters
 from protocol import (
     Instance,
     NoAnswer,
@@ -165,6 +166,7 @@ class Ec2(SequentialProvider):
             raise Refusal(str(error)) from None
         for version in reply["LaunchTemplateVersions"]:
             self._interfaces = version["LaunchTemplateData"].get("NetworkInterfaces", [])
+        self._api.add_raw_parameters("RunInstances", interface_parameters(self._api.last_reply_xml))
 
     def _placed(self, instance: Instance) -> dict[str, Any]:
         """Returns the machine's parameters with its network. Interfaces must each name that."""

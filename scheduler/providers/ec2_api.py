@@ -75,6 +75,19 @@ class Api:
         except (self._errors.BotoCoreError, ValueError) as error:
             raise Refusal(f"cannot set up the AWS SDK: {error}") from None
         signal.signal(signal.SIGALRM, _interrupt)
+        self.last_reply_xml = b""
+        self._client.meta.events.register("after-call.ec2", self._keep_reply)
+
+    def add_raw_parameters(self, action: str, parameters: Mapping[str, str]) -> None:
+        """Adds these to each request, such as RunInstances, unless the SDK has set them."""
+
+        def add(params: dict[str, Any], **_: object) -> None:
+            params["body"] = {**parameters, **params["body"]}
+
+        self._client.meta.events.register(f"before-call.ec2.{action}", add)
+
+    def _keep_reply(self, http_response: Any, **_: object) -> None:
+        self.last_reply_xml = http_response.content
 
     def call(self, operation: str, **parameters: Any) -> Any:
         """Returns the reply to an idempotent request, which every attempt repeats unchanged.
