@@ -165,7 +165,10 @@ Json exit_json(const Job& job) {
           {"return_code", job.exit_code}};
 }
 
-Json tres_json(const std::vector<Tres>& all) {
+// This version of the document lists the memory after the CPUs, even if there is none.
+Json tres_json(std::vector<Tres> all) {
+  if (!all.empty() && (all.size() == 1 || all[1].type != "mem"))
+    all.insert(all.begin() + 1, tres_named("mem", 0));
   Json out = Json::array();
   for (const Tres& one : all)
     out.push_back({{"type", one.type},

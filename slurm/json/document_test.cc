@@ -47,6 +47,18 @@ TEST(JsonDocument, TextCannotControlATerminal) {
             std::string::npos);
 }
 
+TEST(JsonDocument, TheOldestFormOfAccountingListsTheMemoryOfAJobWithoutAny) {
+  const Facts facts;
+  Job job = running_job();
+  job.allocs = {{"n1", 2, 0}};
+  const JsonRequest document = JsonRequest::parse(account_json({{job, "", &facts}}));
+  for (const char* const list : {"requested", "allocated"}) {
+    const JsonRequest& resources = document.at("jobs").at(0).at("tres").at(list);
+    EXPECT_EQ(resources.at(1).dump(), R"({"count":0,"id":2,"name":null,"type":"mem"})");
+    EXPECT_EQ(resources.at(2).at("type"), "node");
+  }
+}
+
 // Every subject with at least one item.
 std::vector<Content> sample_contents(int version) {
   const Facts facts;
