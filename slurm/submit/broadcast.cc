@@ -19,8 +19,6 @@
 namespace xce::slurm {
 namespace {
 
-constexpr int64_t kMaxBroadcastBytes = int64_t{4} << 30;
-
 // Arguments: the destination, the source's file name, its size, its mode, and its modification time
 // or "". The destination appears complete or not at all.
 constexpr char kFindDestination[] = "to=$1; if [ -d \"$to\" ]; then to=$to/$2; fi; ";
@@ -73,10 +71,6 @@ absl::Status broadcast(cli::Session& session, const Broadcast& copy) {
   if (::stat(source.c_str(), &info) != 0 || ::access(source.c_str(), R_OK) != 0)
     return absl::NotFoundError(absl::StrCat("Can't open `", source, "`: ", std::strerror(errno)));
   if (!S_ISREG(info.st_mode)) return absl::InvalidArgumentError(source + " is not a regular file");
-  if (info.st_size > kMaxBroadcastBytes)
-    return absl::InvalidArgumentError(
-        absl::StrCat(source, " has ", info.st_size, " bytes, but the limit for a broadcast is ",
-                     kMaxBroadcastBytes >> 30, " GiB; use a shared file system for this file"));
   if (!has_size(source, info.st_size))
     return absl::InvalidArgumentError(absl::StrCat(
         source, " does not contain the ", info.st_size, " bytes that its size reports; ",

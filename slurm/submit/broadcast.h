@@ -23,7 +23,7 @@ struct Broadcast {
 };
 
 // On each host, the file appears complete or not at all. Aborted names the hosts that failed.
-// InvalidArgument: the file is larger than 4 GiB.
+// The file is streamed, so only the hosts' disks limit its size.
 absl::Status broadcast(cli::Session& session, const Broadcast& copy);
 
 }  // namespace xce::slurm

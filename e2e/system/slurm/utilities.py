@@ -91,8 +91,9 @@ def sbcast(folder: pathlib.Path) -> None:
     expect(folder, "cmp data 'a copy' && stat -c %a 'a copy'*", "750")
     expect(folder, "grep -c 'File exists' out", "3")
     expect(folder, f"sacct -nP -j {job} -o jobname,nnodes | grep -c 'sbcast|3'", "4")
-    too_large = f"truncate -s 5G sparse && sbcast -j {job} sparse copy"
-    expect_match(folder, too_large, "the limit for a broadcast is 4 GiB", code=1)
+    # A large file passes the checks of its source, and is refused only for its destination.
+    large = "truncate -s 5G sparse && salloc sbcast sparse data"
+    expect_match(folder, large, "data: File exists", code=1)
     expect_match(folder, f"sbcast -j {job} /proc/version copy", "is a special file", code=1)
 
 
