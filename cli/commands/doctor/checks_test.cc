@@ -102,6 +102,13 @@ TEST(Doctor, FindsWhatWillStopADaemon) {
   expect_finding("disk", kFail, "read-only", [](auto& m, auto&) { m.disks[0].read_only = true; });
 }
 
+TEST(Doctor, OnlyWarnsOfTheSettingsOfADaemonWithoutAUnit) {
+  expect_finding("next-start", kWarn, "xce-apiserver cannot start from xce.toml alone: no key",
+                 [](auto& m, auto&) {
+                   m.trials = {{"xce-apiserver", true, "", "no key"}};
+                 });
+}
+
 TEST(Doctor, FindsFailedAndOverdueBackups) {
   expect_finding("backups", kFail, "backup failed",
                  [](auto& m, auto&) { m.backups.service["ActiveState"] = "failed"; });

@@ -12,6 +12,11 @@ void check_next_start(const MachineFacts& machine, Check check) {
   for (const DaemonTrial& trial : machine.trials) {
     (trial.tried ? valid : untried).push_back(trial.unit);
     if (trial.error.empty()) continue;
+    if (machine.units.count(trial.unit) == 0) {  // its flags are unknown
+      check.warning(absl::StrCat(trial.unit, " cannot start from xce.toml alone: ", trial.error),
+                    "correct the setting, unless the daemon's command line provides it");
+      continue;
+    }
     check.problem(absl::StrCat(trial.unit, " may not start again: ", trial.error),
                   absl::StrCat("correct the setting, or the file that it names",
                                trial.user.empty() ? "" : ", which must be readable by ", trial.user,
