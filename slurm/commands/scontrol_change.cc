@@ -39,6 +39,7 @@
 #include "slurm/display/own_task.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/show.h"
+#include "slurm/imitated_release.h"
 #include "slurm/submit/job_update.h"
 #include "slurm/submit/stored_names.h"
 #include "slurm/submit/submitting.h"
@@ -293,6 +294,7 @@ int update_jobs(const std::string& ids, const Settings& settings) {
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
     RETURN_IF_ERROR(find_awaited(session, update->awaited(), update->spec()));
     RETURN_IF_ERROR(use_stored_names(session, update->spec()));
+    ASSIGN_OR_RETURN(const Release release, imitated_release(session));
     const auto update_one = [&](const cli::Resolved& target) {
       Job first;
       const absl::Status read = session.all_jobs(filter_of(target), [&](const Job& job) {
@@ -304,7 +306,7 @@ int update_jobs(const std::string& ids, const Settings& settings) {
         const absl::Status same = read_common_time_limit(session, target, &first.spec.time_limit_s);
         if (!same.ok()) return complain(std::string(same.message()));
       }
-      JobControl control = update->for_job(first);
+      JobControl control = update->for_job(first, release);
       constexpr uint32_t kSizes = bit_of(JobChange::nodes) | bit_of(JobChange::wanted_hosts) |
                                   bit_of(JobChange::cpus) | bit_of(JobChange::tasks);
       if (!target.array && has_hosts(first.state) && (control.modify_mask & kSizes) != 0)

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "model/types/job_queues.h"
+#include "submission/slurm/file_names.h"
 #include "submission/slurm/words.h"
 
 namespace xce::slurm {
@@ -65,7 +66,7 @@ absl::StatusOr<uint32_t> set_directly(const cli::Setting& setting, JobSpec* to) 
   }
   if (is("StdOut") || is("StdErr")) {
     if (value.empty()) return absl::InvalidArgumentError(setting.key + " needs a file name");
-    (is("StdOut") ? to->stdout_path : to->stderr_path) = script_pattern(value);
+    (is("StdOut") ? to->stdout_path : to->stderr_path) = value;  // see for_job
     return bit_of(is("StdOut") ? JobChange::stdout_path : JobChange::stderr_path);
   }
   if (is("WorkDir")) {
@@ -141,9 +142,11 @@ absl::StatusOr<JobUpdate> JobUpdate::of(const std::vector<cli::Setting>& setting
   return update;
 }
 
-JobControl JobUpdate::for_job(const Job& job) const {
+JobControl JobUpdate::for_job(const Job& job, const Release& release) const {
   JobControl control = control_;
   JobSpec& to = control.modify;
+  for (Rare<std::string>* const path : {&to.stdout_path, &to.stderr_path})
+    *path = script_pattern(escape_newer_patterns(path->get(), release));
   const auto will_have = [&](JobChange what, uint32_t given, uint32_t there) {
     return (control.modify_mask & bit_of(what)) != 0 ? given : there;
   };

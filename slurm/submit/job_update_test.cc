@@ -62,6 +62,15 @@ TEST(JobUpdate, ARelativeTimeLimitLeavesAnUnlimitedJobUnlimited) {
   }
 }
 
+TEST(JobUpdate, AFileNameHasOnlyThePatternsOfTheImitatedRelease) {
+  const JobUpdate update = update_of({"StdOut=top-5%reads.%j", "StdErr=%3b"});
+  const JobSpec plain = update.for_job({}, {22, 5}).modify;
+  EXPECT_EQ(plain.stdout_path.get(), "top-5%%reads.%j");
+  EXPECT_EQ(plain.stderr_path.get(), "%%3b");
+  EXPECT_EQ(update.for_job({}, {23, 11}).modify.stdout_path.get(), "top-5%reads.%j");
+  EXPECT_EQ(update_of({"StdOut=a\\%r"}).for_job({}).modify.stdout_path.get(), "a%%r");
+}
+
 TEST(JobUpdate, APriorityOfNoneHolds) {
   const JobUpdate update = update_of({"Priority=0"});
   EXPECT_TRUE(update.holds());
