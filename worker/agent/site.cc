@@ -32,6 +32,7 @@ namespace {
 constexpr char kNotDone[] = ".prolog";
 constexpr char kResultSuffix[] = ".result";
 constexpr char kBootField[] = "boot_id";
+constexpr char kSkippedPrologField[] = "skipped_prolog";
 constexpr int kOnlyGpusFailed = 3;  // exit code of a health check
 
 // Passes on the findings about GPUs, and returns why the whole host is unhealthy, or "".
@@ -45,12 +46,20 @@ std::string judge_health_check(const Site::Settings& settings, const ProgramEnd&
 }
 
 // Older workers read this as a plain spec.
-std::string encode_spec_with_boot(const ShepherdSpec& spec, const std::string& boot) {
+std::string encode_site_file(const ShepherdSpec& spec, const std::string& boot,
+                             bool skipped_prolog) {
   std::vector<Record> records;
   decode_records(encode_spec(spec), &records);
   if (records.empty()) return "";
   records.front().add(kBootField, boot);
+  if (skipped_prolog) records.front().add(kSkippedPrologField, "yes");
   return records.front().encode();
+}
+
+bool has_skipped_prolog(const std::string& bytes) {
+  std::vector<Record> records;
+  decode_records(bytes, &records);
+  return !records.empty() && !records.front().text(kSkippedPrologField).empty();
 }
 
 // False for the file of an older worker, which names no boot.
@@ -100,13 +109,14 @@ struct Site::State {
   // True: the job's epilog is due.
   bool ended(Key job, bool epilog, const std::string& failure);
   void tell_news();
-  void write_file(Key job) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
+  void write_file(Key job, bool skipped_prolog = false) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
   std::vector<std::string> environment(Key job, bool epilog);
 
   struct Known {
     ShepherdSpec spec;
     std::optional<SiteResult> result;
-    bool left = false;  // it is kept only for its epilog
+    bool skipped_prolog = false;  // the host has a prolog, but only the epilog is due
+    bool left = false;            // it is kept only for its epilog
   };
 
   const Settings settings;
@@ -148,7 +158,11 @@ void Site::State::tell_news() {
 bool Site::State::ended(Key job, bool epilog, const std::string& why) {
   absl::MutexLock lock(&mutex);
   if (gone) return false;
-  if (!why.empty()) {
+  if (!why.empty() && jobs[job].skipped_prolog) {
+    // An epilog that undoes the prolog's work fails here, although the host is healthy.
+    spdlog::warn("the epilog of job {} {}; the host is not drained, because no prolog had run",
+                 job.job, why);
+  } else if (!why.empty()) {
     prologs.add_failure({job, epilog, why});
   } else if (!epilog && std::rename((file(job) + kNotDone).c_str(), file(job).c_str()) != 0) {
     spdlog::warn("cannot write {}; the prolog will run again if the worker restarts", file(job));
@@ -163,10 +177,11 @@ bool Site::State::ended(Key job, bool epilog, const std::string& why) {
   return epilog_due;
 }
 
-void Site::State::write_file(Key job) {
+void Site::State::write_file(Key job, bool skipped_prolog) {
+  jobs[job].skipped_prolog = skipped_prolog;
   std::rename(file(job).c_str(), (file(job) + kNotDone).c_str());  // exists after a reboot
   std::ofstream out(file(job) + kNotDone, std::ios::binary);
-  out << encode_spec_with_boot(jobs[job].spec, boot);
+  out << encode_site_file(jobs[job].spec, boot, skipped_prolog);
   if (!out.flush())
     spdlog::warn("cannot write {}; if the worker crashes now, the job's epilog will not run",
                  file(job));
@@ -239,7 +254,8 @@ bool Site::begin_prolog(Key job) {
 
 void Site::owe_epilog(Key job) {
   absl::MutexLock lock(&state_->mutex);
-  if (state_->prologs.owe_epilog(job)) state_->write_file(job);
+  if (state_->prologs.owe_epilog(job))
+    state_->write_file(job, /*skipped_prolog=*/!state_->settings.prolog.empty());
 }
 
 void Site::note_result(Key job, const SiteResult& result) {
@@ -339,7 +355,8 @@ std::vector<Site::Left> Site::restore() {
     state_->prologs.restore(job,
                             mark == std::string::npos && !is_from_other_boot(bytes, state_->boot));
     state_->jobs[job] = {std::move(spec),
-                         decode_site_result(read_small_file(state_->file(job) + kResultSuffix))};
+                         decode_site_result(read_small_file(state_->file(job) + kResultSuffix)),
+                         has_skipped_prolog(bytes)};
   }
   return left;
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <fstream>
+#include <optional>
 
 #include "worker/agent/agent_testutil.h"
 
@@ -27,6 +28,26 @@ class SiteTest : public AgentTest {
     restart();
     // A join drops the launches that wait for their prologs, which then run again.
     ASSERT_TRUE(eventually([&] { return daemon_->connector.joined(); }));
+  }
+  // Whether a failing epilog is reported for a job whose prolog has not begun.
+  bool reports_lone_epilog(const std::string& prolog, bool restarts) {
+    const Site::Settings settings{prolog, program("epilog", "exit 1")};
+    const std::string dir = data_ + "/alone";
+    const Key job{17, 1};
+    ShepherdSpec spec;
+    spec.job.id = job.job;
+    spec.job.attempt = job.attempt;
+    mkdir(dir.c_str(), 0700);
+    std::optional<Site> site(std::in_place, settings, dir);
+    site->restore();
+    site->describe(job, spec);
+    site->owe_epilog(job);
+    if (restarts) {
+      EXPECT_EQ(site.emplace(settings, dir).restore().size(), 1U);
+    }
+    site->leave(job);
+    EXPECT_TRUE(eventually([&] { return !site->owes_epilog(job); }));
+    return !site->take_failures().empty();
   }
   std::string log() const { return read_small_file(data_ + "/log"); }
   bool log_becomes(const std::string& text) {
@@ -55,6 +76,13 @@ TEST_F(SiteTest, UnderOlderControllersAFailedPrologIsTheHostsFault) {
       << message(17);
   EXPECT_NE(told_fault(), "");
   EXPECT_TRUE(log_becomes("epilog\n")) << log();
+}
+
+TEST_F(SiteTest, AnEpilogMayFailIfTheHostsPrologHasNotRun) {
+  for (const bool restarts : {false, true}) {
+    EXPECT_FALSE(reports_lone_epilog(program("prolog", ""), restarts));
+    EXPECT_TRUE(reports_lone_epilog("", restarts));
+  }
 }
 
 TEST_F(SiteTest, APrologThatHangsIsEnded) {
