@@ -68,7 +68,9 @@ class GpuHealthTest(unittest.TestCase):
             (device / name).write_text(text)
         return device
 
-    def check(self, smi_output: str = "", smi_code: int = 0, smi_dir: str = "") -> tuple[int, str]:
+    def check(
+        self, smi_output: str = "", smi_code: int = 0, smi_dir: str = "", option: str = ""
+    ) -> tuple[int, str]:
         (self.root / "output").write_text(smi_output)
         smi = self.root / smi_dir / "nvidia-smi"
         smi.parent.mkdir(parents=True, exist_ok=True)
@@ -76,7 +78,7 @@ class GpuHealthTest(unittest.TestCase):
         smi.chmod(0o755)
         env = {"PATH": f"{self.root}:{self.programs}", "XCE_GPU_HEALTH_ROOT": str(self.root)}
         # The check can write no file, as if jobs had filled /tmp and /dev/shm.
-        command = ["sh", "-c", 'ulimit -f 0; exec "$0"', str(HERE / "xce_gpu_health")]
+        command = ["sh", "-c", f'ulimit -f 0; exec "$0" {option}', str(HERE / "xce_gpu_health")]
         done = subprocess.run(command, env=env, capture_output=True, text=True)
         self.assertEqual(done.stderr, "")
         return done.returncode, done.stdout.strip()
@@ -121,6 +123,15 @@ class GpuHealthTest(unittest.TestCase):
                 self.assertEqual(code, 3)
                 self.assertTrue(line.startswith("GPU 0000") and line.endswith(reason), line)
                 self.assertNotIn("warning", line.splitlines()[-1])
+
+    def test_whole_host_reports_the_faults_of_single_gpus_in_one_line_with_code_1(self) -> None:
+        self.add_device("0x10de", "0x030200", "nvidia")
+        self.assertEqual(self.check(A100, option="--whole-host")[0], 0)
+        self.assertEqual(
+            self.check(remapped("Yes", "Yes"), option="--whole-host"),
+            (1, "GPU 00000000:01:00.0: warning: row remapping is pending, and 1 more"),
+        )
+        self.assertEqual(self.check(A100, option="--whole 2>&1")[0], 2)
 
     def test_only_warns_if_running_programs_can_continue(self) -> None:
         self.add_device("0x10de", "0x030200", "nvidia")
