@@ -16,9 +16,20 @@ namespace {
 // No cluster uses numbers faster than this. A later restore therefore skips the numbers of an
 // earlier one, although it knows nothing about that one.
 constexpr uint64_t kMaxJobIdsPerMs = 100, kMaxIndexesPerMs = 100, kMaxEpochsPerMs = 1;
+// Most clusters stay far below this rate. It keeps the IDs within 31 bits for a backup of 13 days.
+constexpr uint64_t kUsualJobIdsPerMs = 1;
+constexpr int64_t kMinRatePeriodMs = 60'000;  // so that a moderate array is not a high rate
 // Keeps the numbers below 2^53, so that they stay exact in JSON, even with a wrong clock.
 constexpr int64_t kMaxAgeMs = int64_t{20} * 365 * 86'400'000;
 constexpr int64_t kMaxTimeMs = int64_t{1} << 42;
+
+// Whether the cluster exceeded the usual rate between the submission of this job and the backup.
+bool shows_fast_job_ids(const Job& job, const SavedTotals& backup) {
+  const uint64_t issued = backup.next_job - job.id;
+  const int64_t period_ms = std::max(backup.now_ms - job.submit_ms, kMinRatePeriodMs);
+  return issued < kRestoreJobIds &&  // otherwise an earlier restore has skipped them
+         issued > kUsualJobIdsPerMs * static_cast<uint64_t>(period_ms);
+}
 
 class Restorer final : public StateBuilder {
  public:
@@ -31,11 +42,9 @@ class Restorer final : public StateBuilder {
     totals.applied = how_.index;
     marks_attempts_ = rule::kAttempts.holds_at(from.version);
     restored_ms_ = std::max<int64_t>(how_.now_ms != 0 ? how_.now_ms : now_ms_, 1);
-    const auto age_ms =
-        static_cast<uint64_t>(std::min(std::abs(restored_ms_ - now_ms_), kMaxAgeMs));
-    totals.next_job += kRestoreJobIds + (how_.small_job_ids ? 0 : kMaxJobIdsPerMs * age_ms);
+    age_ms_ = static_cast<uint64_t>(std::min(std::abs(restored_ms_ - now_ms_), kMaxAgeMs));
     totals.session_floor = how_.index;
-    totals.scheduler.epoch += kRestoreEpochs + kMaxEpochsPerMs * age_ms;
+    totals.scheduler.epoch += kRestoreEpochs + kMaxEpochsPerMs * age_ms_;
     Lineage& lineage = totals.lineage;
     const uint64_t old_id = std::exchange(lineage.cluster_id, 0);  // its data directory has the new
     if (lineage.restored_ms == 0 && from.applied >= kRestoreIndexes)
@@ -44,12 +53,12 @@ class Restorer final : public StateBuilder {
     if (lineage.founder_id == 0) lineage.founder_id = lineage.former_ids.back();
     // A restore comes after its backup and after every earlier restore, whatever the clock says.
     lineage.restored_ms = std::max({restored_ms_, now_ms_, lineage.restored_ms + 1});
-    lineage.skipped_ids.insert(lineage.skipped_ids.end(), {from.next_job, totals.next_job});
     totals.scheduler.client = ClientId();
     totals_ = totals;
     StateBuilder::totals(totals);
   }
   void job(const Job& from, bool requeue_wanted) override {
+    has_fast_job_ids_ = has_fast_job_ids_ || shows_fast_job_ids(from, totals_);
     Job job = from;
     if (has_hosts(job.state)) {
       // One that was about to start may have started: no worker may take this for an order to.
@@ -95,14 +104,21 @@ class Restorer final : public StateBuilder {
     take_job(std::move(job), requeue_wanted && marks_attempts_);
   }
   void session(const SavedSession&) override {}
-  // Stores the totals again, with the steps that the restore has ended.
-  void update_totals() { StateBuilder::totals(totals_); }
+  // Stores the totals again, with the skipped job IDs and the steps that the restore has ended.
+  void update_totals() {
+    const uint64_t ids_per_ms = has_fast_job_ids_ ? kMaxJobIdsPerMs : kUsualJobIdsPerMs;
+    totals_.lineage.skipped_ids.push_back(totals_.next_job);
+    totals_.next_job += kRestoreJobIds + (how_.small_job_ids ? 0 : ids_per_ms * age_ms_);
+    totals_.lineage.skipped_ids.push_back(totals_.next_job);
+    StateBuilder::totals(totals_);
+  }
 
  private:
   const RestoreOptions& how_;
   SavedTotals totals_;
   int64_t now_ms_ = 0, restored_ms_ = 0;
-  bool has_hold_flags_ = false, marks_attempts_ = false;
+  uint64_t age_ms_ = 0;
+  bool has_hold_flags_ = false, marks_attempts_ = false, has_fast_job_ids_ = false;
 };
 
 }  // namespace

@@ -39,6 +39,11 @@ class RestoredAttempts : public ::testing::Test, public AttemptCluster {
     entry.clock_offset_ms = state.ledger().head().clock_offset_ms + step_ms;
     state.apply(++index, entry);
   }
+  void submit_largest_array() {
+    JobSpec array = a_job();
+    for (uint32_t task = 0; task < kMaxArrayTasks; ++task) array.array.push_back(task);
+    ASSERT_EQ(run(root(), array).status, 0);
+  }
   JobId start_with_retry() {
     Recovery recovery;
     recovery.retries = 1;
@@ -214,12 +219,27 @@ TEST_F(RestoredAttempts, AReportFromBeforeTheRestoreDoesNotEndANewAttempt) {
 }
 
 TEST_F(RestoredAttempts, ALaterRestoreOfOneBackupSkipsTheNumbersOfAnEarlierOne) {
+  submit_largest_array();
   const auto first = restored_after(kHourMs);
   const auto second = restored_after(kHourMs + 1000);
   EXPECT_GE(second->next_job(), first->next_job() + kMaxArrayTasks);
   EXPECT_GT(second->scheduler().epoch, first->scheduler().epoch);
   EXPECT_GT(second->applied(), first->applied());
   EXPECT_GT(second->lineage().restored_ms, first->lineage().restored_ms);
+}
+
+TEST_F(RestoredAttempts, AClusterWithAUsualRateOfJobIdsKeepsThemWithin31Bits) {
+  submit_largest_array();
+  pass(kHourMs);
+  run(alice(), a_job());
+  EXPECT_LE(restored_after(kHourMs * 24 * 13)->next_job(), uint64_t{INT32_MAX});
+  EXPECT_EQ(restored_after(kHourMs + 1000)->next_job(), restored_after(kHourMs)->next_job() + 1000);
+}
+
+TEST_F(RestoredAttempts, TheJobIdsThatARestoreHasSkippedAreNotAHighRate) {
+  run(alice(), a_job());
+  restore_after(1000);
+  EXPECT_EQ(restored_after(kHourMs + 1000)->next_job(), restored_after(kHourMs)->next_job() + 1000);
 }
 
 TEST_F(RestoredAttempts, SmallJobIdsFitInto31BitsHoweverOldTheBackupIs) {
