@@ -40,6 +40,16 @@ TEST(StepLayout, AStepOfAJobWithPartsUsesTheHostsThatHaveWhatItAsksFor) {
   }
 }
 
+TEST(StepLayout, AStepThatNamesACardGetsTheJobsPartitionsOfIt) {
+  Job job;
+  job.allocs = {{"n1", 8, 1000, {{"gpu:mi300x_cpx", 2}}}};
+  Request typed;
+  typed.gpus = std::vector{Gres{"gpu:mi300x", 1}};
+  const absl::StatusOr<StepLayout> layout = lay_out_step(typed, typed, job);
+  ASSERT_TRUE(layout.ok()) << layout.status();
+  EXPECT_EQ(layout->step.gpu_type, "mi300x_cpx");
+}
+
 TEST(StepLayout, TheJobsTasksPerGpuStillBindAStepWithItsOwnGpuCount) {
   Request typed;
   typed.min_nodes = typed.max_nodes = 1;

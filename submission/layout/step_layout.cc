@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
+#include "model/fit/partitioned_cards.h"
 #include "model/types/host_choice.h"
 #include "model/types/host_names.h"
 #include "submission/layout/job_layout.h"
@@ -102,9 +103,12 @@ class StepSettler {
       if (!r_.gpus_per_node) r_.gpus_per_node.emplace();
       r_.gpus_per_node->push_back(gres);
     }
+    fit::OfferedCards cards;
+    for (const Alloc& host : job_.allocs) cards.add(host.gres);
     std::set<std::string> kinds;
     for (const auto& option : {r_.gpus, r_.gpus_per_node, r_.gpus_per_task}) {
-      for (const Gres& gres : option.value_or(std::vector<Gres>())) kinds.insert(gres.name);
+      for (const Gres& gres : option.value_or(std::vector<Gres>()))
+        kinds.insert(cards.resource_for(gres.name));
     }
     kinds.erase("gpu");
     if (kinds.size() == 1) gpu_kind_ = *kinds.begin();

@@ -16,6 +16,7 @@
 #include "submission/layout/early_warning.h"
 #include "submission/layout/job_layout.h"
 #include "submission/layout/job_variables.h"
+#include "model/fit/partitioned_cards.h"
 #include "model/types/array_spec.h"
 #include "model/types/host_choice.h"
 #include "model/types/host_names.h"
@@ -423,8 +424,10 @@ uint32_t most_gpus(const layout::Request& request, const Draft& draft) {
   JobSpec spec;
   spec.options = draft.options;
   const auto choice = HostChoice::of(spec, Queue());
-  const std::string kind =
-      request.gpus && request.gpus->size() == 1 ? (*request.gpus)[0].name : "gpu";
+  fit::OfferedCards cards;
+  for (const Host& host : draft.around.hosts) cards.add(host.attrs.gres);
+  const std::string kind = cards.resource_for(
+      request.gpus && request.gpus->size() == 1 ? (*request.gpus)[0].name : "gpu");
   uint32_t most = 0;
   HostNames of_queue;
   for (const Queue& queue : draft.around.queues)

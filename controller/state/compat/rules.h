@@ -239,6 +239,8 @@ inline constexpr Rule kSingletonsAwaitSteps{kVersion06};
 
 // A stored text that is too long is cut between two UTF-8 characters, not at any byte.
 inline constexpr Rule kWholeCharacters{kVersion07};
+// A request for a type of card gets its partitions if no such card is whole (card_types.h).
+inline constexpr Rule kPartitionedCards{kVersion07};
 
 }  // namespace rule
 

@@ -15,6 +15,7 @@
 #include "controller/state/operations/jobs/after_end.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/card_types.h"
 #include "controller/state/operations/jobs/dependency_cycles.h"
 #include "controller/state/operations/jobs/enlargement.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
@@ -705,7 +706,11 @@ bool renews_retry_limit(const JobControl& control) {
 }
 
 Result control_jobs(ApplyContext& context, const Command& command, const JobControl& control) {
-  return controls::apply_control(context, command, control);
+  if (!(control.modify_mask & bit_of(JobChange::gres)))
+    return controls::apply_control(context, command, control);
+  JobControl settled = control;
+  settle_card_types(context.tables, settled.modify);
+  return controls::apply_control(context, command, settled);
 }
 
 }  // namespace xce::state

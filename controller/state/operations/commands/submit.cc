@@ -11,6 +11,7 @@
 #include "common/base/version.h"
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/after_end.h"
+#include "controller/state/operations/jobs/card_types.h"
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/gpu_fractions.h"
 #include "controller/state/operations/jobs/lost_steps.h"
@@ -219,6 +220,7 @@ Result add_jobs_0_1(ApplyContext& context, Job job, const std::vector<uint32_t>&
 // Checks a request without regard to its queue, and fills in what it implies.
 Result settle_request(const Tables& tables, JobSpec& spec) {
   settle_exclusive_racks(tables, spec);
+  settle_card_types(tables, spec);
   fit::count_hosts_of_parts(&spec);
   ClusterVersion workers_release = 0;
   return check_resources(tables, spec, &workers_release);
