@@ -26,9 +26,8 @@ void check_bounds(const JobSpec& spec) {
   if (spec.nodes > kMostHosts)
     throw BadRequest(code::kTooManyHostsRequested(kMostHosts, spec.nodes));
   for (const std::string* const text : {&options.wanted_hosts, &options.refused_hosts}) {
-    if (text->size() > kMostTextBytes ||
-        !is_cheap_to_search(HostNames::parse(*text).value_or(HostNames())))
-      throw BadRequest(code::kHostListTooComplex(text->substr(0, kShownBytes), kMaxHostSearchWork));
+    if (text->size() > kMostTextBytes)
+      throw BadRequest(code::kFieldTooLong("host list", kMostTextBytes));
   }
   const HostNames wanted = HostNames::parse(options.wanted_hosts).value_or(HostNames());
   if (wanted.expansion_work(kMostHosts + 1) > kMaxVisitsPerName * kMostHosts)

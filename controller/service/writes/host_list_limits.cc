@@ -28,18 +28,15 @@ class ListCheck {
 
   void operator()(const JobSpec& spec) {
     const std::string& wanted = spec.options->wanted_hosts;
-    check_expansion(wanted, check_search(wanted), state::kMaxNodes);
-    check_search(spec.options->refused_hosts);
+    check_expansion(wanted, parse(wanted, state::kMaxTextBytes), state::kMaxNodes);
   }
   void operator()(const JobControl& control) { (*this)(control.modify); }
-  void operator()(const QueueControl& control) { check_search(control.queue.hosts); }
   void operator()(const PolicyControl& control) {
     if (control.remove) return;
     if (control.policy.kind == PolicyKind::kPool) check_pools({control.policy.pool});
     if (control.policy.kind == PolicyKind::kTopology) check_racks(control.policy.topology);
   }
   void operator()(const ConfigChange& change) {
-    for (const Queue& queue : change.put.queues) check_search(queue.hosts);
     check_pools(change.put.pools);
     check_racks(change.put.topology);
   }
@@ -54,14 +51,6 @@ class ListCheck {
       on_progress_();
     }
     return HostNames::parse(text).value_or(HostNames());
-  }
-
-  // For a list that is compared with every host.
-  HostNames check_search(const std::string& text) {
-    HostNames names = parse(text, state::kMaxTextBytes);
-    if (is_cheap_to_search(names)) return names;
-    refusal_ = code::kHostListTooComplex(utf8::cut(text, kShownBytes), kMaxHostSearchWork);
-    return {};
   }
 
   // Returns the work of expanding a list that may have `most` names.

@@ -1,5 +1,6 @@
-// Refuses expensive host lists before they reach the log, where every controller would pay for them.
-// The state machine still accepts such lists, because older logs may contain them.
+// Refuses host lists that are expensive to expand before they reach the log, where every controller
+// would pay for them. The state machine still accepts such lists, because older logs may contain
+// them. A list that is expensive to search is accepted, and charged to the work budget.
 #ifndef XCE_CONTROLLER_SERVICE_WRITES_HOST_LIST_LIMITS_H_
 #define XCE_CONTROLLER_SERVICE_WRITES_HOST_LIST_LIMITS_H_
 
