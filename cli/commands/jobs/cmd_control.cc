@@ -17,6 +17,7 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/series.h"
+#include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
 #include "common/base/version.h"
@@ -80,6 +81,26 @@ constexpr uint32_t kRequeueChanges = bit_of(JobChange::memory_mb) |
                                      bit_of(JobChange::memory_per_cpu_mb) |
                                      bit_of(JobChange::time_limit_s) | bit_of(JobChange::cpus);
 
+// "none" clears the features or hosts, unless the cluster has a feature or host of that name.
+absl::Status clear_none(Session& session, JobSpec* change) {
+  constexpr char kNone[] = "none";
+  JobOptions rest = change->options;
+  if (rest.features != kNone && rest.wanted_hosts != kNone && rest.refused_hosts != kNone)
+    return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::vector<Host> hosts, read_possible_hosts(session));
+  bool is_feature = false, is_host = false;
+  for (const Host& host : hosts) {
+    is_host = is_host || host.attrs.name == kNone;
+    for (const std::string& feature : host.attrs.features)
+      is_feature = is_feature || feature == kNone;
+  }
+  if (!is_feature && rest.features == kNone) rest.features.clear();
+  for (std::string* const names : {&rest.wanted_hosts, &rest.refused_hosts})
+    if (!is_host && *names == kNone) names->clear();
+  change->options = std::move(rest);
+  return absl::OkStatus();
+}
+
 // What is to be changed, and into what.
 absl::Status read_changes(Session& session, const SubmitOptions& options, JobControl* control) {
   control->modify_mask = changes_of(options);
@@ -89,10 +110,7 @@ absl::Status read_changes(Session& session, const SubmitOptions& options, JobCon
   RETURN_IF_ERROR(find_awaited(session, &changed));
   ASSIGN_OR_RETURN(control->modify, changed.spec());
   control->modify.body = nullptr;
-  JobOptions rest = control->modify.options;
-  for (std::string* const text : {&rest.features, &rest.wanted_hosts, &rest.refused_hosts})
-    if (*text == "none") text->clear();
-  control->modify.options = std::move(rest);
+  RETURN_IF_ERROR(clear_none(session, &control->modify));
   if (control->modify.options->all_memory)
     return absl::InvalidArgumentError(
         "'--memory all' works only at submission; specify a size instead");

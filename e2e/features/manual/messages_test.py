@@ -161,6 +161,27 @@ class MessagesTest(ShellTest):
                 "keeps the GPUs of --gpus-per-task", self.sh(f"xce modify {job} {change}")
             )
 
+    def test_a_host_list_may_have_many_similar_patterns(self) -> None:
+        hosts = ",".join(f"n[1-9]-ib{number}" for number in range(300))
+        self.sh(f"xce queue add similar --hosts '{hosts}'; xce queue remove similar")
+        self.sh(f"xce submit --dry-run --not-hosts '{hosts}' -- true")
+        job = self.submit(f"--wait --not-hosts '{hosts}' -- true")
+        self.assertEqual(json.loads(self.sh(f"xce job {job} --json"))["refused_hosts"], hosts)
+
+    def test_none_selects_a_feature_or_host_of_that_name(self) -> None:
+        def after(change: str) -> list[str]:
+            self.sh(f"xce modify {job} {change}")
+            shown = json.loads(self.sh(f"xce job {job} --json"))
+            return [shown[key] for key in ("features", "wanted_hosts", "refused_hosts")]
+
+        job = self.submit("--hold -- date")
+        self.sh("xce pool add odd --provider /bin/false --cpus 1 --max 1 --features none,odd")
+        self.addCleanup(self.sh, "xce pool remove odd")
+        self.assertEqual(after("--features none --hosts none"), ["none", "", ""])
+        self.sh("xce pool modify odd --hosts none")
+        self.assertEqual(after("--features '' --hosts none"), ["", "none", ""])
+        self.assertEqual(after("--hosts '' --not-hosts none"), ["", "", "none"])
+
     def test_none_removes_features_and_hosts(self) -> None:
         options = "--features absent --hosts elsewhere --not-hosts other"
         job = self.submit(f"--hold {options} -- date 2> /dev/null")
