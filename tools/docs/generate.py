@@ -17,6 +17,7 @@ from pathlib import Path
 
 sys.path.extend(["packaging", "python"])
 import from_help
+import meanings
 import reference
 from testing import cluster
 
@@ -117,6 +118,7 @@ def sections() -> dict[str, str]:
         "flags": reference.settings(helps(*DAEMONS)),
         **reference.functions({f"xce/{h.name}": h.read_text() for h in headers}),
         "records": reference.record_settings(json.loads(keys)),
+        "meanings": meanings.tables(),
         "rights": reference.rights(json.loads(rights)),
         **{
             f"provider-{name}": reference.provider_settings(

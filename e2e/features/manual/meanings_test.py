@@ -2,7 +2,9 @@
 """What commands and REST mean under each value of the cluster's compatibility setting."""
 
 import json
+import tomllib
 import unittest
+from pathlib import Path
 
 import messages_test
 
@@ -18,6 +20,14 @@ class MeaningsTest(messages_test.ShellTest):
 
     def titles(self, command: str) -> str:
         return " ".join(self.sh(f"xce {command}").splitlines()[0].split())
+
+    def test_each_probe_of_the_documented_meanings(self) -> None:
+        listed = tomllib.loads(Path(__file__).with_name("meanings.toml").read_text("utf-8"))
+        for meaning in listed["meaning"]:
+            for release, expected in meaning.get("prints", {}).items():
+                with self.subTest(meaning["subject"], release=release):
+                    self.follow(release)
+                    self.assertEqual(self.sh(meaning["probe"]).strip(), expected)
 
     def test_an_indented_option_line_is_a_comment_unless_the_cluster_follows_0_5(self) -> None:
         (self.home / "good.sh").write_text("#!/bin/sh\n#XCE --name a\n  #XCE --name b\n")
