@@ -19,6 +19,9 @@ def observe_without_race(case: Case) -> tuple[Answer, str]:
     Slurm's srun sets the variables of each part in its own environment, while a thread for the
     previous part copies that environment. Usually the copy is made last. This way it always is.
     """
+    # A failure of chrt would look like a refusal by Slurm.
+    if subprocess.run(["chrt", "--fifo", "1", "true"], check=False).returncode != 0:
+        sys.exit("heterogeneous cases need real-time priority, which this cgroup or user lacks")
     cpu = min(os.sched_getaffinity(0))
     path = os.environ["PATH"]
     with tempfile.TemporaryDirectory(prefix="slurm-diff.") as folder:
