@@ -14,7 +14,7 @@ from generate import generate
 from observe import Answer, host_limits, observe
 
 RELEASE = "24.11"
-# Recorded cases in which XCE still differs from 24.11. "./dev slurm-diff" counts them as failures.
+# Recorded cases in which XCE still differs from 24.11. "./dev slurm-diff" calls them known gaps.
 DIFFERING_SEEDS = (3, 544, 691, 824, 1374, 200156, 200517)
 
 

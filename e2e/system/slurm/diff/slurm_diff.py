@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Runs generated cases on two releases of Slurm and on XCE, and shrinks those that differ."""
+"""Runs generated cases on two releases of Slurm and on XCE.
+
+A value must equal Slurm's, or that of XCE's last release. A case with any other value is shrunk.
+"""
 
 import argparse
 import collections
@@ -12,12 +15,17 @@ import queue
 import subprocess
 import sys
 import zlib
+from typing import NamedTuple
 
 import compare
 import recorded
 from case import Case
 from generate import generate
 from observe import Answer, host_limits
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[4]))
+from e2e.system.slurm.last_release import known_gaps, programs
+from e2e.system.slurm.last_release.known_gaps import Outcome, Values
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[3]
@@ -92,8 +100,8 @@ def real_slurm(release: str, count: int) -> System:
     return System(command, [*command, "--hook", str(HOOK)], count, "reference.py")
 
 
-def xce_site(release: str, count: int) -> System:
-    site = [str(ROOT / "bazel-bin/e2e/framework/site"), "--gpu-hosts", "2"]
+def xce_site(command: list[str], release: str, count: int) -> System:
+    site = [*command, "--gpu-hosts", "2"]
     imitate = ["sh", "-c", 'xce cluster slurm-release "$0" >/dev/null && exec "$@"', release]
     return System([*site, *imitate], [*site, "--hook", str(HOOK), *imitate], count, "observe.py")
 
@@ -149,40 +157,70 @@ class References:
             clusters.close()
 
 
-def shrink(case: Case, slurm: References, xce: System) -> Case:
-    """Removes parts of a case for as long as the answers still differ."""
-    for smaller in case.smaller():
-        with contextlib.suppress(SlurmDied):
-            if compare.differences(slurm.expected(smaller)[0], xce.ask(smaller)[0]):
-                return shrink(smaller, slurm, xce)
-    return case
+class Result(NamedTuple):
+    """What one seed showed."""
+
+    outcome: Outcome | None  # None: every value is the expected one
+    kinds: set[str]  # the documented differences, or the kind of failure
+    report: str = ""
 
 
-def check(seed: int, slurm: References, xce: System, shrinks: bool) -> tuple[str, set[str]]:
-    """Returns a report of the unexpected differences and their kind, or the documented ones."""
-    case = generate(seed)
-    try:
-        (expected, documented), got = slurm.expected(case), xce.ask(case)
-    except SlurmDied:
-        print(f"Slurm's controller died twice on seed {seed}: {case}", flush=True)
-        return "", {KILLS_SLURM}
-    if not compare.differences(expected, got[0]):
-        return "", documented
-    kinds = {ONLY_XCE_RUNS} if compare.runs_more(expected, got[0]) else set()
-    if shrinks and (smaller := shrink(case, slurm, xce)) != case:
-        case, expected, got = smaller, slurm.expected(smaller)[0], xce.ask(smaller)
-    lines = [f"seed {seed}: {case}"]
-    for key, (theirs, ours) in compare.differences(expected, got[0]).items():
-        old, new = (answer.get(key, "") for answer in slurm.ask(case))
-        lines.append(f"  {key}: expected {theirs!r}, XCE {ours!r} (22.05 {old!r}, 24.11 {new!r})")
-    printed = {f"Slurm {name}": slurm.observe(name, case)[1] for name in compare.RELEASES}
-    for name, messages in (printed | {"XCE": got[1]}).items():
-        lines += [
+class Comparison:
+    """Asks Slurm and this build, and the last release if those differ. Thread safe."""
+
+    def __init__(self, slurm: References, xce: System, last: System, shrinks: bool) -> None:
+        self._slurm, self._xce, self._last, self._shrinks = slurm, xce, last, shrinks
+
+    def _run(self, case: Case) -> tuple[Values, str]:
+        """Returns the values that differ from Slurm's, and this build's messages."""
+        expected, (got, messages) = self._slurm.expected(case)[0], self._xce.ask(case)
+        if not compare.differences(expected, got):
+            return {}, messages
+        return known_gaps.align(expected, got, self._last.ask(case)[0]), messages
+
+    def _shrink(self, case: Case, values: Values, messages: str) -> tuple[Case, Values, str]:
+        """Removes parts of a case for as long as it has a third value."""
+        for smaller in case.smaller():
+            with contextlib.suppress(SlurmDied):
+                found, printed = self._run(smaller)
+                if third := known_gaps.third_values(found):
+                    return self._shrink(smaller, third, printed)
+        return case, values, messages
+
+    def _printed(self, case: Case, ours: str) -> list[str]:
+        printed = {f"Slurm {name}": self._slurm.observe(name, case)[1] for name in compare.RELEASES}
+        return [
             f"  {name} printed: {line}"
+            for name, messages in (printed | {"XCE": ours}).items()
             for line in messages.splitlines()
             if "job allocation" not in line
         ]
-    return "\n".join(lines), kinds
+
+    def check(self, seed: int) -> Result:
+        case = generate(seed)
+        try:
+            documented, (first, messages) = self._slurm.expected(case)[1], self._run(case)
+        except SlurmDied:
+            report = f"Slurm's controller died twice on seed {seed}: {case}"
+            return Result(None, {KILLS_SLURM}, report)
+        if not first:
+            return Result(None, documented)
+        second = self._run(case)[0] if known_gaps.third_values(first) else {}
+        outcome, values = known_gaps.judge(first, second)
+        kinds, details = set(), []
+        if outcome is Outcome.FAILED:
+            expected = self._slurm.expected(case)[0]
+            if compare.runs_more(expected, {key: value.ours for key, value in values.items()}):
+                kinds = {ONLY_XCE_RUNS}
+            if self._shrinks:
+                case, values, messages = self._shrink(case, values, messages)
+            old, new = self._slurm.ask(case)
+            details = [
+                f"  {key} in Slurm: 22.05 {old.get(key, '')!r}, 24.11 {new.get(key, '')!r}"
+                for key in values
+            ] + self._printed(case, messages)
+        title = f"{known_gaps.label(outcome)} seed {seed}: {case}"
+        return Result(outcome, kinds, "\n".join([title, known_gaps.describe(values), *details]))
 
 
 def record(answers: list[tuple[Case, compare.Answers]], slurm: References) -> None:
@@ -227,6 +265,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument(
         "--no-shrink", action="store_true", help="report the cases as they were generated"
     )
+    programs.add_option(parser)
     parser.add_argument(
         "--record", action="store_true", help=f"only write Slurm's answers to {recorded.PATH.name}"
     )
@@ -234,6 +273,49 @@ def parse_arguments() -> argparse.Namespace:
     if not 1 <= arguments.seeds <= MAX_SEEDS or not 1 <= arguments.clusters <= 16:
         parser.error(f"--seeds must be 1 to {MAX_SEEDS}, and --clusters 1 to 16")
     return arguments
+
+
+def compare_seeds(
+    seeds: list[int],
+    slurm: References,
+    pool: concurrent.futures.Executor,
+    arguments: argparse.Namespace,
+) -> list[Result]:
+    """Prints each report as soon as it is known."""
+    sites = (
+        [str(ROOT / "bazel-bin/e2e/framework/site")],
+        programs.site(programs.find(arguments.old_bin)),
+    )
+    xce, last = (xce_site(site, arguments.slurm, arguments.clusters) for site in sites)
+    results = []
+    try:
+        for result in pool.map(Comparison(slurm, xce, last, not arguments.no_shrink).check, seeds):
+            results.append(result)
+            if result.report:
+                print(result.report, flush=True)
+    finally:
+        pool.shutdown(cancel_futures=True)
+        xce.close()
+        last.close()
+    return results
+
+
+def summarize(results: list[Result], release: str) -> int:
+    """Prints the counts, and returns the number of failures."""
+    kinds = collections.Counter(kind for result in results for kind in result.kinds)
+    if skipped := kinds.pop(KILLS_SLURM, 0):
+        print(f"{skipped} cases were {KILLS_SLURM}.")
+    if only_xce := kinds.pop(ONLY_XCE_RUNS, 0):
+        print(f"In {only_xce} of the failed cases, {ONLY_XCE_RUNS}.")
+    identical = sum(not result.outcome and not result.kinds for result in results)
+    print(f"{identical} cases are identical to {release}. Cases with documented differences:")
+    for rule, count in kinds.most_common():
+        print(f"{count:6} {rule}")
+    outcomes = [result.outcome for result in results if result.outcome]
+    print(f"Cases with other differences:\n{known_gaps.summary(outcomes)}")
+    failed = outcomes.count(Outcome.FAILED)
+    print(f"{len(results) - failed - skipped} passed, {failed} failed")
+    return failed
 
 
 def main() -> int:
@@ -244,42 +326,21 @@ def main() -> int:
     for release in compare.RELEASES:
         if subprocess.run([HERE / "fetch_slurm.sh", release], check=False).returncode:
             return 2
-    xce = xce_site(arguments.slurm, arguments.clusters)
     slurm = References(arguments.clusters, arguments.slurm)
     pool = concurrent.futures.ThreadPoolExecutor(arguments.clusters)
-    different = identical = 0
-    documented: collections.Counter[str] = collections.Counter()
     try:
         if arguments.record:
             cases = map(generate, sorted({*seeds, *recorded.REGRESSION_SEEDS}))
             record(list(pool.map(lambda case: (case, slurm.ask(case)), cases)), slurm)
             return 0
-        for report, rules in pool.map(
-            lambda seed: check(seed, slurm, xce, not arguments.no_shrink), seeds
-        ):
-            documented.update(rules)
-            identical += not report and not rules
-            if report:
-                different += 1
-                print(report, flush=True)
+        results = compare_seeds(seeds, slurm, pool, arguments)
     except OSError as error:
         print(f"slurm-diff: {error}", file=sys.stderr)
         return 2
     finally:
         pool.shutdown(cancel_futures=True)
         slurm.close()
-        xce.close()
-    if skipped := documented.pop(KILLS_SLURM, 0):
-        print(f"{skipped} cases were {KILLS_SLURM}.")
-    if only_xce := documented.pop(ONLY_XCE_RUNS, 0):
-        print(f"In {only_xce} of the failed cases, {ONLY_XCE_RUNS}.")
-    print(
-        f"{identical} cases are identical to {arguments.slurm}. Cases with documented differences:"
-    )
-    for rule, count in documented.most_common():
-        print(f"{count:6} {rule}")
-    print(f"{len(seeds) - different - skipped} passed, {different} failed")
-    return 1 if different else 0
+    return 1 if summarize(results, arguments.slurm) else 0
 
 
 if __name__ == "__main__":

@@ -20,9 +20,10 @@ SOURCES = ("ask.py", "clusters.py", "query.py", "scene.py", "../diff/real_slurm.
 Cluster = list[str]
 
 
-def xce(built: pathlib.Path) -> Cluster:
+def xce(built: pathlib.Path, own_site: Cluster | None = None) -> Cluster:
+    """`own_site` replaces the program e2e/framework/site of that folder."""
     imitate = 'xce cluster slurm-release "$0" >/dev/null && exec "$@"'
-    site = [str(built / "e2e/framework/site"), "sh", "-c", imitate, RELEASE]
+    site = [*(own_site or [str(built / "e2e/framework/site")]), "sh", "-c", imitate, RELEASE]
     server = (built / "apiserver/xce_apiserver").resolve()
     return [*site, "python3", "-B", str(HERE.parent / "with_api_server.py"), str(server)]
 

@@ -103,13 +103,18 @@ def _text(row: Row) -> str:
     return "".join(cell.text + (cell.after or " ") for cell in row)[:150]
 
 
+def _by_field(row: Row) -> dict[str, list[str]]:
+    values: dict[str, list[str]] = {}
+    for cell in row:
+        values.setdefault(cell.field, []).append(cell.text + cell.after)
+    return values
+
+
 def _in_rows(expected: Row, got: Row) -> list[Difference]:
     """Compares by field, so that one missing key of a record is one difference."""
-    values: dict[str, tuple[list[str], list[str]]] = {}
-    for side, row in enumerate((expected, got)):
-        for cell in row:
-            values.setdefault(cell.field, ([], []))[side].append(cell.text + cell.after)
-    found = [Difference(key, repr(a), repr(b)) for key, (a, b) in values.items() if a != b]
+    theirs, ours = _by_field(expected), _by_field(got)
+    pairs = {key: (theirs.get(key, []), ours.get(key, [])) for key in theirs | ours}
+    found = [Difference(key, repr(a), repr(b)) for key, (a, b) in pairs.items() if a != b]
     if expected != got and not found:
         return [Difference("order of fields", _text(expected), _text(got))]
     return found
@@ -143,3 +148,41 @@ def compare(query: Query, slurm: Answer, other: Answer, other_is_slurm: bool = F
     command = query.words[0] + " --json" * (query.form == "json" and query.words[0] != "GET")
     first = {one.kind: one._replace(kind=f"{command} {one.kind}") for one in reversed(found)}
     return Verdict(list(reversed(first.values())), documented)
+
+
+def _counterparts(anchor: list[Row], table: list[Row]) -> list[Row]:
+    """For each row of `anchor`, the one at its place, or the most similar if the numbers differ."""
+    if len(anchor) == len(table):
+        return table
+    cells = [set(row) for row in table]
+
+    def most_similar(row: Row) -> Row:
+        return table[max(range(len(table)), key=lambda i: len(cells[i].intersection(row)))]
+
+    return [most_similar(row) if table else [] for row in anchor]
+
+
+def _order(row: Row, other: Row) -> str:
+    """Says whether the fields that both rows have are in the same order."""
+    ours, theirs = _by_field(row), _by_field(other)
+    is_same = [key for key in ours if key in theirs] == [key for key in theirs if key in ours]
+    return "as in this build" if is_same else " ".join(ours)
+
+
+def aligned_values(query: Query, slurm: Answer, ours: Answer, last: Answer) -> list[dict[str, str]]:
+    """Returns every value of each of these answers, under names that follow our rows."""
+    tables = [
+        _normalized(query, slurm, set()),
+        *(_normalized(query, a, None) for a in (ours, last)),
+    ]
+    # Rows are paired without our values, which could otherwise choose a row that excuses them.
+    anchor = tables[2] if len(tables[2]) == len(tables[1]) else tables[0]
+    found = []
+    for answer, table in zip((slurm, ours, last), tables, strict=True):
+        values = {"exit code": str(answer.code), "errors": _errors(answer), "rows": str(len(table))}
+        pairs = zip(_counterparts(anchor, table), tables[1], strict=False)
+        for number, (row, our_row) in enumerate(pairs, 1):
+            values[f"row {number}, order of fields"] = _order(row, our_row)
+            values |= {f"row {number}, {key}": repr(texts) for key, texts in _by_field(row).items()}
+        found.append(values)
+    return found

@@ -137,5 +137,43 @@ class Rules(unittest.TestCase):
             self.assertEqual(Query.from_json(query.to_json()), query)
 
 
+class LastRelease(unittest.TestCase):
+    QUERY = table("squeue", "name", "state")
+
+    def outcome(self, slurm, last, got, again=None, query=QUERY, code=0):
+        def ask(cluster, asked):
+            ours = Answer(code, got if again is None else again, "", LATER)
+            return dict.fromkeys(asked, Answer(0, last, "", LATER) if cluster == ["last"] else ours)
+
+        answers = {query: Answer(0, slurm, "", SLURM)}, {query: Answer(code, got, "", LATER)}
+        with mock.patch("clusters.ask", ask):
+            return queries.judge(*answers, ["xce"], ["last"])[query][0].name
+
+    def test_each_value_may_be_slurms_or_the_last_releases(self):
+        slurm, last = "a|PD\nb|R\n", "a|CF\nb|CG\n"
+        self.assertEqual(self.outcome(slurm, last, last), "GAP")
+        self.assertEqual(self.outcome(slurm, last, "a|PD\nb|CG\n"), "GAP")
+
+    def test_a_gap_does_not_hide_a_planted_regression_in_its_column(self):
+        slurm, last, got = "a|PD\nb|R\n", "a|CF\nb|R\n", "a|CF\nb|PD\n"
+        self.assertEqual(self.outcome(slurm, last, got), "FAILED")
+        self.assertEqual(self.outcome(slurm, last, got, again=last), "RACE")
+
+    def test_a_missing_row_does_not_hide_a_planted_regression(self):
+        slurm, last = "a|PD\nb|R\nc|R\n", "b|CG\nc|R\n"
+        for got in (last, "b|R\nc|R\n", "a|PD\nb|CG\nc|R\n"):
+            self.assertEqual(self.outcome(slurm, last, got), "GAP", got)
+        for got in ("b|CG\nc|PD\n", "b|CG\n", ""):
+            self.assertEqual(self.outcome(slurm, last, got), "FAILED", got)
+
+    def test_a_new_refusal_or_order_fails(self):
+        self.assertEqual(self.outcome("", "", "", code=1), "FAILED")
+        self.assertEqual(self.outcome("a|R\nb|R\n", "a|R\nb|R\n", "b|R\na|R\n"), "FAILED")
+        records, slurm = Query(("scontrol",), form="records"), "A=1 B=2 C=3 D=4\n"
+        swapped = "A=1 C=3 B=2 D=4\n"
+        self.assertEqual(self.outcome(slurm, slurm, swapped, query=records), "FAILED")
+        self.assertEqual(self.outcome(slurm, swapped, swapped, query=records), "GAP")
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -2,10 +2,12 @@
 """Tests how answers are read and compared, without a cluster."""
 
 import unittest
+from unittest import mock
 
 import accepted
 import answer
 import report
+import timelines
 
 RUNS = {"squeue State a": "RUNNING", "process state a.batch": "runs"}
 
@@ -70,6 +72,36 @@ class AnswerTest(unittest.TestCase):
 
     def test_a_timeline_that_ends_early_differs(self) -> None:
         self.assertIn("skipped", report.describe([("first", RUNS)], []))
+
+
+class LastReleaseTest(unittest.TestCase):
+    SLURM = [("first", RUNS), ("second", RUNS | {"squeue Reason b": "Priority"})]
+    LAST = [("first", RUNS), ("second", RUNS | {"squeue Reason b": "Resources"})]
+
+    def outcome(self, got, again=None, last=LAST):
+        def play(cluster, _timelines):
+            return {7: last if cluster == ["last"] else again or got}
+
+        with mock.patch("clusters.play", play):
+            return timelines.judge({7: self.SLURM}, {7: got}, ["xce"], ["last"])[7][0].name
+
+    def test_the_last_releases_timeline_is_a_known_gap(self) -> None:
+        self.assertEqual(self.outcome(self.LAST), "GAP")
+        self.assertEqual(self.outcome([("first", {})], last=[("first", {})]), "GAP")
+
+    def test_a_planted_regression_fails_if_it_repeats(self) -> None:
+        for got in (
+            [self.LAST[0], ("second", RUNS | {"squeue Reason b": "Dependency"})],
+            [("first", RUNS | {"signal SIGHUP a.batch": "received"}), self.LAST[1]],
+            [("first", {})],
+            self.LAST[:1],
+        ):
+            self.assertEqual(self.outcome(got), "FAILED", got)
+            self.assertEqual(self.outcome(got, again=self.LAST), "RACE", got)
+
+    def test_an_event_that_the_last_release_did_not_reach_must_be_as_in_slurm(self) -> None:
+        got = [self.LAST[0], ("second", RUNS)]
+        self.assertEqual(self.outcome(got, last=[("first", {})]), "FAILED")
 
 
 if __name__ == "__main__":

@@ -23,3 +23,17 @@ def describe(expected: Timeline, got: Timeline) -> str:
 
 def kinds(expected: Timeline, got: Timeline) -> set[str]:
     return {answer.kind_of(key) for keys in answer.first_differences(expected, got) for key in keys}
+
+
+def aligned_values(expected: Timeline, got: Timeline, last: Timeline) -> list[dict[str, str]]:
+    """Returns each run's values where `got` first differs from `expected`, and its length."""
+    differing = answer.first_differences(expected, got)
+    return [
+        {"events played": str(len(run))}
+        | {
+            f"{key} after event {i + 1}": run[i][1].get(key, "") if i < len(run) else "(not played)"
+            for i, keys in enumerate(differing)
+            for key in keys
+        }
+        for run in (expected, got, last)
+    ]

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Plays generated events on Debian's Slurm and on XCE, and compares the answers after each."""
+"""Plays generated events on Debian's Slurm and on XCE, and compares the answers after each.
+
+A value must equal Slurm's, or that of XCE's last release.
+"""
 
 import argparse
 import collections
@@ -16,6 +19,10 @@ import replay
 import report
 from answer import Timeline
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[4]))
+from e2e.system.slurm.last_release import known_gaps, programs
+from e2e.system.slurm.last_release.known_gaps import Outcome, Values
+
 BUILT = clusters.HERE.parents[3] / "bazel-bin"
 # The files on which Slurm's answers depend.
 SOURCES = "answer.py event.sh events.py hook.sh job.py play.py queries.py ../diff/real_slurm.sh"
@@ -31,6 +38,7 @@ def parse_arguments() -> argparse.Namespace:
     add("--self-check", action="store_true", help="compare Slurm with a second run of Slurm")
     add("--fresh", action="store_true", help="replace Slurm's cached answers")
     add("--record", action="store_true", help="only record these timelines for replay.py")
+    programs.add_option(parser)
     arguments = parser.parse_args()
     if arguments.timelines < 1 or arguments.seed < 0 or not 1 <= arguments.at_once <= 100:
         parser.error("--timelines must be at least 1, --seed at least 0, and --at-once 1 to 100")
@@ -53,33 +61,66 @@ def reference(release: str, seeds: range, fresh: bool) -> dict[int, Timeline]:
     return {seed: json.loads(path.read_text()) for seed, path in paths.items()}
 
 
+def judge(
+    expected: dict[int, Timeline],
+    got: dict[int, Timeline],
+    xce: clusters.Cluster,
+    last: clusters.Cluster,
+) -> dict[int, tuple[Outcome, Values]]:
+    """Judges this build's timelines `got`, which differ from the expected ones."""
+
+    def play(cluster: clusters.Cluster, seeds: list[int]) -> dict[int, Timeline]:
+        return clusters.play(cluster, {seed: expected[seed] for seed in seeds}) if seeds else {}
+
+    def against_last(ours: dict[int, Timeline]) -> dict[int, Values]:
+        return {
+            seed: known_gaps.align(*report.aligned_values(expected[seed], ours[seed], theirs))
+            for seed, theirs in play(last, list(ours)).items()
+        }
+
+    first = against_last(got)
+    second = against_last(play(xce, [s for s in got if known_gaps.third_values(first[s])]))
+    return {seed: known_gaps.judge(first[seed], second.get(seed, {})) for seed in got}
+
+
 def main() -> int:
     arguments = parse_arguments()
     seeds = range(arguments.seed, arguments.seed + arguments.timelines)
     if arguments.record:
         replay.record(reference(arguments.slurm, seeds, arguments.fresh))
         return 0
-    cluster = clusters.xce(BUILT, arguments.slurm)
     if arguments.self_check:
-        cluster = clusters.slurm(arguments.slurm)
-    options = f"--slurm {arguments.slurm}" + " --self-check" * arguments.self_check
+        cluster, last = clusters.slurm(arguments.slurm), None
+    else:
+        folders = BUILT, programs.find(arguments.old_bin)
+        cluster, last = (clusters.xce(folder, arguments.slurm) for folder in folders)
     kinds = collections.defaultdict(list)
-    failed = corrected = 0
+    outcomes = []
+    corrected = 0
     for i in range(0, len(seeds), arguments.at_once):
         expected = reference(arguments.slurm, seeds[i : i + arguments.at_once], arguments.fresh)
         if not arguments.self_check:
             for seed, timeline in expected.items():
                 expected[seed] = accepted.expected(timeline)
                 corrected += expected[seed] != [tuple(pair) for pair in timeline]
-        for seed, got in clusters.play(cluster, expected).items():
-            if text := report.describe(expected[seed], got):
-                failed += 1
-                print(f"./dev slurm-diff --timelines 1 --seed {seed} {options}\n{text}", flush=True)
+        played = clusters.play(cluster, expected)
+        differing = {s: got for s, got in played.items() if report.describe(expected[s], got)}
+        judged = judge(expected, differing, cluster, last) if last else {}
+        for seed, got in differing.items():
+            outcome, values = judged.get(seed, (Outcome.FAILED, {}))
+            outcomes.append(outcome)
+            print(f"{known_gaps.label(outcome)} seed {seed}: differs from Slurm {arguments.slurm}")
+            print(report.describe(expected[seed], got), flush=True)
+            if third := known_gaps.third_values(values):
+                print(f"  Third values:\n{known_gaps.describe(third)}", flush=True)
             for kind in report.kinds(expected[seed], got):
                 kinds[kind].append(seed)
     for kind, found in sorted(kinds.items()):
         print(f"{len(found):6} differ in {kind}, first seed {found[0]}")
     print(f"{corrected:6} have a documented difference")
+    if last:
+        print(known_gaps.summary(outcomes))
+    failed = outcomes.count(Outcome.FAILED)
     print(f"{len(seeds) - failed} passed, {failed} failed")
     return 1 if failed else 0
 
