@@ -3,7 +3,7 @@
 
 import unittest
 
-from accepted_differences import FILE, Accepted, parse
+from accepted_differences import FILE, Accepted, Quote, parse
 
 ENTRY = """
 [[difference]]
@@ -13,6 +13,12 @@ where = 'keys_test: test_\\w+'
 what = 'no attribute'
 internal = "It calls a private function."
 """
+MANUAL = 'manual = { page = "docs/a.md", quote = "Lists are not supported" }\n'
+SLURM = 'slurm = { script = "sinfo", prints = "idle" }\n'
+
+
+def entry(reason: str, citation: str = "", check: str = "tests") -> str:
+    return ENTRY.replace("internal", reason).replace('"tests"', f'"{check}"') + citation
 
 
 class Reader(unittest.TestCase):
@@ -42,7 +48,8 @@ class Reader(unittest.TestCase):
         for old, new, message in [
             ("internal =", "because =", "needs the keys"),
             ("internal =", 'corrects = "x"\ninternal =', "needs the keys"),
-            ("internal =", "superseded =", "can be superseded"),
+            ("internal =", "superseded =", "needs the keys"),
+            ("internal =", "exception =", "needs the keys"),
             ("It calls a private function.", "", "empty"),
             ('"tests"', '"test"', "check must be"),
             ('["0.3", "0.4"]', '"0.4"', "must be a list"),
@@ -52,6 +59,35 @@ class Reader(unittest.TestCase):
         ]:
             with self.subTest(new=new), self.assertRaisesRegex(ValueError, message):
                 parse(ENTRY.replace(old, new))
+
+    def test_each_reason_has_its_citations(self) -> None:
+        for text in (entry("corrects", MANUAL), entry("corrects", SLURM), entry("adds", MANUAL)):
+            self.assertTrue(Accepted("tests", "0.4", parse(text)).unused()[0].citation)
+        for text, message in [
+            (entry("corrects"), "needs one citation"),
+            (entry("corrects", MANUAL + SLURM), "needs one citation"),
+            (entry("corrects", 'manual = "docs/a.md"'), "needs values"),
+            (entry("corrects", SLURM.replace("idle", "")), "needs values"),
+            (entry("corrects", MANUAL.replace("Lists are ", "")), "at least 4 words"),
+            (entry("corrects", MANUAL.replace(".md", ".cc")), "Markdown"),
+            (entry("adds"), "needs one citation"),
+            (entry("adds", SLURM), "needs one citation"),
+            (entry("adds", MANUAL, "scenarios"), "takes no citation"),
+            (entry("internal", MANUAL), "takes no citation"),
+        ]:
+            with self.subTest(text=text), self.assertRaisesRegex(ValueError, message):
+                parse(text)
+
+    def test_an_addition_does_not_excuse_a_planted_change_of_meaning(self) -> None:
+        accepted = Accepted("scenarios", "0.4", parse(entry("adds", check="scenarios")))
+        self.assertFalse(accepted.accepts("keys_test: test_a", "no attribute", lacked=False))
+        self.assertTrue(accepted.unused())
+        self.assertTrue(accepted.accepts("keys_test: test_a", "no attribute", lacked=True))
+
+    def test_a_quote_may_be_wrapped_but_not_reworded(self) -> None:
+        quote = Quote("docs/a.md", "Lists are not supported")
+        self.assertTrue(quote.is_in("- Lists are\n  not supported."))
+        self.assertFalse(quote.is_in("Lists are supported."))
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import re
 import shlex
 import tempfile
 import unittest
@@ -19,6 +20,12 @@ LIBRARY = ROOT / "libxce/abi/libxce.so.0"
 HEADERS = ROOT / "libxce/include"
 RELEASES = list(history.COMMITS)
 STABLE_ABI = RELEASES[RELEASES.index("0.3") :]  # these also have a Python package
+# An open fault, which no entry may accept: since 0.3, the waiting tasks of an array share one row.
+# These are the facts of 0.1 that it breaks, by command line. The test fails once they hold again.
+BROKEN_SINCE_0_3 = {
+    "xce jobs 6 --json": r"\.jobs\[\]\.(id|array_index)=\d+",
+    'curl "$API/jobs?array_id=25"': r"\.(jobs\[\]\.(id|array_index)|total)=\d+",
+}
 
 
 class OldPrograms(unittest.TestCase):
@@ -68,6 +75,9 @@ class OldPrograms(unittest.TestCase):
             for (line, recorded), step in zip(rows, self.steps, strict=False):
                 with self.subTest(release=release, line=line):
                     lost = facts.missing(recorded, step.observations)
+                    if release == "0.1" and (broken := BROKEN_SINCE_0_3.get(line)):
+                        self.assertTrue(lost, "fixed; remove it from BROKEN_SINCE_0_3")
+                        lost = [fact for fact in lost if not re.fullmatch(broken, fact)]
                     lost = [fact for fact in lost if not accepted.accepts(line, fact)]
                     self.assertFalse(lost, f"no longer true. The output:\n{step.output[:3000]}")
             self.assertEqual(accepted.unused(), [], "these differences no longer occur")

@@ -21,11 +21,8 @@ class Unavailable(Exception):
     """The source files or programs of a release cannot be had. The message says why."""
 
 
-def unpack(release: str, folder: Path, *paths: str, git_dir: Path = _GIT_DIR) -> Path:
-    """Writes these paths of a release's source tree, or all of it, into `folder`. Returns `folder`.
-
-    Raises Unavailable if the history lacks the release.
-    """
+def _git(release: str, git_dir: Path) -> list[str]:
+    """Returns the start of a Git command. Raises Unavailable if the history lacks the release."""
     commit, git = COMMITS[release], ["git", f"--git-dir={git_dir}"]
     if not git_dir.exists():
         raise Unavailable(
@@ -37,7 +34,25 @@ def unpack(release: str, folder: Path, *paths: str, git_dir: Path = _GIT_DIR) ->
             f"release {release} (commit {commit[:8]}) is not in this clone's history; "
             "run 'git fetch --unshallow'"
         )
-    archive = subprocess.check_output([*git, "archive", commit, *paths])
+    return git
+
+
+def read(release: str, path: str) -> str:
+    """Returns a text file of a release, or "" if it has no such file.
+
+    Raises Unavailable if the history lacks the release.
+    """
+    show = [*_git(release, _GIT_DIR), "show", f"{COMMITS[release]}:{path}"]
+    return subprocess.run(show, capture_output=True, encoding="utf-8", check=False).stdout
+
+
+def unpack(release: str, folder: Path, *paths: str, git_dir: Path = _GIT_DIR) -> Path:
+    """Writes these paths of a release's source tree, or all of it, into `folder`. Returns `folder`.
+
+    Raises Unavailable if the history lacks the release.
+    """
+    git = _git(release, git_dir)
+    archive = subprocess.check_output([*git, "archive", COMMITS[release], *paths])
     folder.mkdir(parents=True, exist_ok=True)
     extract = ["tar", "--extract", "--no-same-owner", "--file=-", f"--directory={folder}"]
     subprocess.run(extract, input=archive, check=True)

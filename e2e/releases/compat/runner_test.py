@@ -10,6 +10,7 @@ import unittest
 from pathlib import Path
 
 import accepted_differences
+import citations
 import history
 import own_tests
 import suites
@@ -129,6 +130,12 @@ class Releases(unittest.TestCase):
         self.assertEqual(found["e2e/recovery:demo_test"].command[0], "e2e/slurm/in_site.sh")
         self.assertTrue(found["python/testing:keys_test+old_package"].old_package)
         self.assertNotIn("e2e/recovery:torchrun_test", found)
+
+    def test_a_quote_must_be_in_that_page_of_that_release(self) -> None:
+        page, text = "docs/reference/slurm-options.md", "heterogeneous jobs are not supported"
+        self.assertEqual(citations.quote_fault("0.5", accepted_differences.Quote(page, text)), "")
+        for release, other in (("0.6", page), ("0.5", "README.md"), ("0.5", "missing.md")):
+            self.assertTrue(citations.quote_fault(release, accepted_differences.Quote(other, text)))
 
     def test_a_clone_without_the_release_says_how_to_fetch_it(self) -> None:
         subprocess.run(["git", "init", "--quiet", self.folder], check=True)

@@ -18,6 +18,9 @@ _MAPS = frozenset(
     """jobs hosts queues reservations processes files commands
     gres used_gres task_gres gres_indices licenses states exit_codes counts""".split()
 )
+_CHOICE = "choice among equal hosts"
+_EMPTY = ('""', '"(null)"', json.dumps('""'))  # the last is JSON within a line of text
+_UNKNOWN_CODES = (2, 3)  # of xce: an invalid option or value, or no such job, host or queue
 _DECISIVE = re.compile(r"failure|jobs\[[^]]*\](\.state|\.hosts\b.*)?")
 _PRINTED_MAX_NODES = re.compile(r"output(\[\d+\])?(\.jobs\[\d+\])?\.max_nodes")
 
@@ -31,6 +34,17 @@ class Difference:
     path: str  # such as jobs[3].state
     old: str
     new: str
+    was_unknown: bool = False  # the earlier release refused the step as invalid or unknown
+
+    @property
+    def lacked(self) -> bool:
+        """Whether this can be an addition. A refusal for rights or limits is none."""
+        return self.was_unknown or self.old in _EMPTY
+
+    @property
+    def is_choice(self) -> bool:
+        """No release promises which hosts a job gets, among those that meet its constraints."""
+        return self.path == _CHOICE
 
     @property
     def field(self) -> str:
@@ -115,7 +129,7 @@ def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -
     """Names a case that an accepted difference must distinguish by the jobs, not the command."""
     jobs = [_job_at(path, old) for path, _, _ in decisive]
     if all(".hosts" in path for path, _, _ in decisive) and _is_choice(old, new):
-        return "choice among equal hosts"
+        return _CHOICE
     if all(job.get("state") == "KILLED" and job.get("slurm_variables") for job in jobs):
         return "state of a killed Slurm job"
     if all(job.get("state") == "PENDING" and job.get("why") == "none" for job in jobs) and any(
@@ -142,6 +156,13 @@ def _mark_queue_limits(values: list[_Value], old: dict[str, Any]) -> list[_Value
     return [(f"{p} from the queue" if is_marked(p, a, b) else p, a, b) for p, a, b in values]
 
 
+def _was_unknown(step: Step, old: dict[str, Any]) -> bool:
+    line = step.line if isinstance(step, Command) else ""
+    if line.startswith("starts "):  # see tools/starts
+        return old.get("output") == ["refused"]
+    return line.startswith("xce ") and old.get("exit_code") in _UNKNOWN_CODES
+
+
 def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
     """Returns each difference once, at the step where it appears.
 
@@ -152,6 +173,7 @@ def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
     for index, (step, old_seen, new_seen) in enumerate(zip(scenario, old, new, strict=False)):
         values = [(path, _text(a), _text(b)) for path, a, b in _values(old_seen, new_seen, "")]
         values = _mark_queue_limits(values, old_seen)
+        unknown = _was_unknown(step, old_seen)
         own = [value for value in values if value[0].startswith(("output", "exit_code"))]
         if decisive := [value for value in values if _DECISIVE.fullmatch(value[0])]:
             failures = [value for value in decisive if value[0] == "failure"]
@@ -159,10 +181,10 @@ def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
             if case := _case_of(decisive, old_seen, new_seen):
                 decisive = [(case, *decisive[0][1:])]
             return found + [
-                Difference(index, step, *value) for value in failures or codes + decisive
+                Difference(index, step, *value, unknown) for value in failures or codes + decisive
             ]
         if any(value[0] == "exit_code" for value in own):  # the output follows from it
             values = [value for value in values if not value[0].startswith("output")]
-        found += [Difference(index, step, *value) for value in values if value not in earlier]
+        found += [Difference(index, step, *v, unknown) for v in values if v not in earlier]
         earlier.update(value for value in values if value not in own)
     return found

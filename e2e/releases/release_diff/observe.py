@@ -9,11 +9,11 @@ from typing import Any
 _MEASURED = """cpu_ms peak_memory_kb wall_ms lost_time_ms useful_share uptime_ms seconds
     user_cpu_ms system_cpu_ms peak_task_memory_kb CPULoad FreeMem BootTime cpu_load free_memory
     boot_time estimated_start_time TIME SUBMITTED RunTime SuspendTime SecsPreSuspend LastSchedEval
-    Elapsed"""
+    Elapsed load"""
 _UNIQUE = """modify_index revision request_id next_page_token cluster_id commit applied last_index
     match_index term sessions XCE_JOB_MARK SLURM_TASK_PID SLURM_SRUN_COMM_PORT"""
 _RELEASE = "version release Version slurmd_version"
-_PROSE = "reason detail title message notices errors"
+_PROSE = "reason explanation detail title message notices errors"
 _MASKED = frozenset(f"{_MEASURED} {_UNIQUE} {_RELEASE} {_PROSE}".split()) | {"WHERE OR WHY"}
 _TIME = re.compile(r"(20[0-8]\d-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:\.\d+)?Z?")
 _UNIX_TIME = re.compile(r"\b(?:1[7-9]|2\d)\d{8}\b")

@@ -15,7 +15,7 @@ from scenario import Command, Restart, Setting
 from shrink import shrink
 
 NOW_S = 1_800_000_000  # 2027-01-15 08:00 UTC
-THEMES = generate.themes_of("0.5")
+THEMES = generate.themes_of("0.6")
 SCENARIOS = [generate.generate(seed, THEMES) for seed in range(300)]
 
 
@@ -86,6 +86,10 @@ class ObserveTest(unittest.TestCase):
     def test_masks_measurements_but_keeps_their_keys(self) -> None:
         job = {"usage": {"cpu_ms": 3}, "why": "held", "submit_key": "mine"}
         self.assertEqual(observe.stable(job, NOW_S), job | {"usage": {"cpu_ms": "*"}})
+
+    def test_masks_a_hosts_load_but_not_its_allocated_memory(self) -> None:
+        host = {"used_memory_mb": 100, "load": {"used_memory_mb": 3646}}
+        self.assertEqual(observe.stable(host, NOW_S), host | {"load": "*"})
 
     def test_reads_cells_that_are_aligned_either_way_or_empty(self) -> None:
         text = "QUEUE  MAX TIME  NOTE\na b        1:00  x\nc                y z\n"
@@ -192,6 +196,22 @@ class CompareTest(unittest.TestCase):
         self.assertEqual(path(waiting, "exam"), "unexplained wait behind a job for a reservation")
         self.assertEqual(path(waiting), "jobs[].state")
         self.assertEqual(path(waiting | {"why": "resources"}, "exam"), "jobs[].state")
+
+    def test_only_an_empty_value_or_an_unknown_request_can_become_an_addition(self) -> None:
+        for line, old, expected in [
+            ("xce undrain 'n[1-2]'", {"exit_code": 3}, True),
+            ("xce submit --part", {"exit_code": 2}, True),
+            ("xce drain n1", {"exit_code": 4}, False),
+            ("xce submit --cpus 9", {"exit_code": 1}, False),
+            ("srun job now 3", {"exit_code": 3}, False),
+            ("starts top 'a = 1'", {"output": ["refused"]}, True),
+            ("starts top 'a = 1'", {"output": ["accepted"]}, False),
+            ("xce job 1", {"output": ""}, True),
+            ("xce job 1", {"output": "low"}, False),
+        ]:
+            new = {"exit_code": 0, "output": ["other"]}
+            [found] = differences([Command("ann", line)], [old], [new])
+            self.assertEqual(found.lacked, expected, (line, old))
 
     def test_a_run_that_stops_early_differs(self) -> None:
         old = [{"failure": None, "exit_code": 0}] * 2

@@ -28,7 +28,7 @@ from compare import Difference, Run, differences  # noqa: E402
 from scenario import Scenario  # noqa: E402
 from shrink import shrink  # noqa: E402
 
-_RELEASES = ("0.4", "0.5")
+_RELEASES = tuple(releases.COMMITS)[tuple(releases.COMMITS).index("0.4") :]
 _MODES = ("new", "upgraded")
 _MEANINGS_OF_05 = scenario.Setting("controller", 'initial_compatibility = "0.5"')
 _VALUE_CHARS = 300
@@ -77,7 +77,8 @@ class Comparison:
     def unaccepted(self, steps: Scenario, old: Run, mode: str) -> list[Difference]:
         """Plays the scenario, and compares it with the earlier release's run."""
         found = differences(steps, old, self.play(steps, mode))
-        return [d for d in found if not self.accepted.accepts(d.where, d.what)]
+        accepts = self.accepted.accepts
+        return [d for d in found if not (d.is_choice or accepts(d.where, d.what, d.lacked))]
 
     def check(self, steps: Scenario) -> "Result":
         """Plays the scenario in every mode."""
@@ -142,6 +143,8 @@ def _parse_arguments() -> argparse.Namespace:
         if arguments.replay:
             parser.error("--kept takes no --replay")
         arguments.replay = sorted((HERE / "kept" / arguments.old).glob("*.txt"))
+        if not arguments.replay:
+            parser.error(f"kept/{arguments.old} has no scenario")
     if arguments.replay and (arguments.theme or {arguments.seed, arguments.seeds} != {None}):
         parser.error("--replay and --kept take no --seed, --seeds or --theme")
     arguments.seeds = 20 if arguments.seeds is None else arguments.seeds

@@ -74,7 +74,7 @@ def _export(version: str, tree: Path) -> None:
     try:
         unpack(version, tree)
     except Unavailable as error:
-        raise Unavailable(f"{error}; or pass --old-bin {version}=DIR") from None
+        raise Unavailable(f"{error}; or pass its programs with --old-bin") from None
     # The API server embeds npm packages. Those of tools/setup.sh may be other versions.
     npm = tree / "third_party/npm"
     _run(npm, "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
