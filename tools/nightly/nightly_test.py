@@ -21,8 +21,7 @@ case "$*" in
 esac
 """
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
-ROOT_PARTS += ["releases", "release-diff", "slurm-queries", "slurm-schema", "kubernetes"]
-ROOT_PARTS += ["slurm-tools"]
+ROOT_PARTS += ["releases", "release-diff", "slurm-queries", "slurm-timelines", "kubernetes"]
 ROOT_PARTS += [f"{a}-{b}" for a in ("release", "asan", "tsan") for b in ("e2e", "unit")]
 
 
@@ -188,8 +187,16 @@ class Nightly(unittest.TestCase):
     def test_a_scenario_that_differs_is_repeated_alone(self):
         cases = "*0.5\\ --seeds*) echo 'FAILED seed 7: differs'; echo 1 passed, 1 failed; exit 1 ;;"
         self.assertEqual(self.soak("release-diff", cases), 1)
-        self.assertEqual([call.split()[2] for call in self.calls], ["0.4", "0.4", "0.5", "0.5"])
+        expected = ["0.4", "0.4", "0.5", "0.5", "0.6", "0.6", "--slurm"]
+        self.assertEqual([call.split()[2] for call in self.calls], expected)
         self.assertEqual(self.again, ["./dev release-diff --from 0.5 --seeds 1 --seed 7 --shrink"])
+
+    def test_a_regression_against_slurm_is_repeated_alone_but_a_known_gap_is_not(self):
+        lines = "known gap seed 5: a\\nrace seed 6: b\\nFAILED seed 7: c\\n2 passed, 1 failed\\n"
+        cases = f"*) printf '{lines}'; exit 1 ;;"
+        self.assertEqual(self.soak("slurm-diff slurm-queries slurm-timelines", cases), 1)
+        kinds = ("seeds", "queries", "timelines")
+        self.assertCountEqual(self.again, [f"./dev slurm-diff --{k} 1 --seed 7" for k in kinds])
 
     def test_a_seed_on_which_the_builds_differ_is_repeated_alone(self):
         cases = "*) echo 'FAILED seed 7: the builds differ'; echo 1 passed, 1 failed; exit 1 ;;"

@@ -8,14 +8,16 @@ from pathlib import Path
 
 _SIM_SEEDS_PER_DAY = 1_000_000
 _DIFF_SEEDS_PER_DAY = 100_000
+_TIMELINE_SEEDS_PER_DAY = 100
 _FIRST_LAYOUT_SEEDS = range(1_000_000, 5_000_000, 2000)  # with heterogeneous jobs and hooks
 _DIFF_SEEDS_PER_MINUTE = 20
 _QUERIES_PER_MINUTE = 500
+_TIMELINES_PER_MINUTE = 2
 _SITES_PER_MINUTE = 3000
 _SCENARIOS_PER_MINUTE = 5
 _MINUTES_PER_MUTANT = 2
 _UPGRADE_FROM = ("0.5", "0.6")
-_COMPARED_RELEASES = ("0.4", "0.5")
+_COMPARED_RELEASES = ("0.4", "0.5", "0.6")
 _BUILD_SEEDS_PER_MINUTE = 40
 _TIERS = "unit cluster system nightly"  # the tier platform has parts of its own
 _PYTHON_VERSIONS = ("3.9", "3.14")  # the oldest and the newest that the package supports
@@ -103,7 +105,7 @@ def _planning(settings: Settings, minutes: float) -> Stages:
 def _slurm_diff(settings: Settings, minutes: float) -> Stages:
     seed = _FIRST_LAYOUT_SEEDS[day_number(settings.date) % len(_FIRST_LAYOUT_SEEDS)]
     line = f"./dev slurm-diff --seeds {round(minutes * _DIFF_SEEDS_PER_MINUTE)} --seed {seed}"
-    each = (r"seed (\d+): .*", "./dev slurm-diff --seeds 1 --seed {}")
+    each = (r"FAILED seed (\d+): .*", "./dev slurm-diff --seeds 1 --seed {}")
     return [[Command("slurm-diff", line, each_failure=each)]]
 
 
@@ -111,8 +113,16 @@ def _slurm_queries(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _DIFF_SEEDS_PER_DAY
     run = "./dev slurm-diff --queries"
     line = f"{run} {max(1, round(minutes * _QUERIES_PER_MINUTE))} --seed {seed}"
-    each = (r"seed (\d+): .*", run + " 1 --seed {}")
+    each = (r"FAILED seed (\d+): .*", run + " 1 --seed {}")
     return [[Command("slurm-queries", line, each_failure=each)]]
+
+
+def _slurm_timelines(settings: Settings, minutes: float) -> Stages:
+    seed = day_number(settings.date) * _TIMELINE_SEEDS_PER_DAY
+    run = "./dev slurm-diff --timelines"
+    line = f"{run} {max(1, round(minutes * _TIMELINES_PER_MINUTE))} --seed {seed}"
+    each = (r"FAILED seed (\d+): .*", run + " 1 --seed {}")
+    return [[Command("slurm-timelines", line, each_failure=each)]]
 
 
 def _fuzz(settings: Settings, minutes: float) -> Stages:
@@ -193,26 +203,17 @@ def _release_diff(settings: Settings, minutes: float) -> Stages:
                 f"release-diff-{release}-{name}", f"{test} {flags}", each_failure=each
             )
             stages.append([command])
-    return stages
+    return [*stages, [Command("citations", "./dev compare citations --slurm")]]
 
 
 def _bench(_settings: Settings, _minutes: float) -> Stages:
-    return [[Command("bench", f"./dev bench --against {_UPGRADE_FROM[0]}")]]
+    return [[Command(f"bench-{old}", f"./dev bench --against {old}")] for old in _UPGRADE_FROM]
 
 
 def _fixed_seeds(_settings: Settings, _minutes: float) -> Stages:
     test = "./dev test --config=release --test_env=XCE_ALL_SEEDS=1"
     line = f"{test} //e2e/sim/fault_sim:simulation_test.nightly"
     return [[Command("fixed-seeds", line)]]
-
-
-def _slurm_schema(_settings: Settings, _minutes: float) -> Stages:
-    return [[Command("slurm-schema", "./dev test //e2e/system/slurm:rest_schema_test")]]
-
-
-def _slurm_tools(_settings: Settings, _minutes: float) -> Stages:
-    line = "./dev test //e2e/system/slurm:all_tools_test //e2e/external/frameworks:frameworks_test"
-    return [[Command("slurm-tools", line)]]
 
 
 def _portable(_settings: Settings, _minutes: float) -> Stages:
@@ -244,8 +245,8 @@ PARTS = [
     Part("planning", 2, 7, _planning),
     Part("upgrade", 20, 8, _upgrade),
     Part("releases", 50, 0, _releases, needs=("root",)),
-    Part("release-diff", 5, 20, _release_diff, needs=("root",)),
-    Part("bench", 8, 0, _bench),
+    Part("release-diff", 10, 20, _release_diff, needs=("root",)),
+    Part("bench", 16, 0, _bench),
     Part("builds", 15, 5, _builds),
     Part("release-e2e", 60, 0, _tests("release", "e2e", "//e2e/..."), needs=("root",)),
     Part("release-unit", 40, 0, _tests("release", "unit", "//... -//e2e/..."), needs=("root",)),
@@ -253,12 +254,11 @@ PARTS = [
     Part("asan-unit", 35, 0, _tests("asan", "unit", "//... -//e2e/..."), needs=("root",)),
     Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),
     Part("slurm-queries", 3, 4, _slurm_queries, needs=("root",)),
+    Part("slurm-timelines", 10, 12, _slurm_timelines, needs=("root",)),
     Part("fuzz", 15, 20, _fuzz),
     Part("tsan-e2e", 40, 0, _tests("tsan", "e2e", "//e2e/..."), needs=("root",)),
     Part("tsan-unit", 35, 0, _tests("tsan", "unit", "//... -//e2e/..."), needs=("root",)),
     Part("mutants", 3, 40, _mutants),
-    Part("slurm-schema", 4, 0, _slurm_schema, needs=("root",)),
-    Part("slurm-tools", 15, 0, _slurm_tools, needs=("root",)),
     Part("test-host", 60, 0, _test_host),
     Part("portable", 25, 0, _portable, needs=("root", "micromamba")),
     Part("debian-11", 30, 0, _test_debian(11), needs=("root", "micromamba")),
