@@ -82,6 +82,12 @@ def _complete_mock_ec2(tree: Path) -> None:
         mock.write("\nEc2._DescribeLaunchTemplateVersions = Ec2._forward\n")
 
 
+def _choose_whole_host(tree: Path) -> None:
+    """0.4's tests give the health check no arguments, so the option goes into its copy."""
+    script = tree / "worker/health/xce_gpu_health"
+    script.write_text(script.read_text().replace("\n", '\nset -- --whole-host "$@"\n', 1))
+
+
 def apply(release: str, tree: Path, source: Path, built: Path, *, old_package: bool) -> None:
     """Replaces the product in `tree` with today's, from the folders `source` and `built`.
 
@@ -94,6 +100,8 @@ def apply(release: str, tree: Path, source: Path, built: Path, *, old_package: b
         _copy(source / name, tree / name)
     if (tree / "libxce/abi/VERSION").exists():  # its place in 0.1
         _copy(source / "VERSION", tree / "libxce/abi/VERSION")
+    if release == "0.4":
+        _choose_whole_host(tree)
     if release == "0.5":
         _complete_mock_ec2(tree)
     if release in _OWN_MEANINGS:
