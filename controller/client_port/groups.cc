@@ -1,7 +1,6 @@
 #include "controller/client_port/groups.h"
 
 #include <grp.h>
-#include <pwd.h>
 #include <sys/types.h>
 
 #include <condition_variable>
@@ -11,11 +10,12 @@
 #include <utility>
 
 #include "common/base/detached.h"
+#include "common/base/user_database.h"
+#include "spdlog/spdlog.h"
 
 namespace xce::service {
 namespace {
 
-constexpr size_t kBufferBytes = 64 * 1024;
 constexpr int kMostGroups = 1000;
 constexpr uint64_t kKeptMs = 60'000;
 constexpr uint64_t kAgainMs = 2'000;  // after a question without an answer
@@ -24,21 +24,21 @@ constexpr size_t kMaxUsers = 10'000;
 }  // namespace
 
 std::optional<Groups> look_up_groups(const std::string& user) {
-  std::vector<char> buffer(kBufferBytes);
-  passwd entry;
-  passwd* found = nullptr;
-  if (getpwnam_r(user.c_str(), &entry, buffer.data(), buffer.size(), &found) != 0)
-    return std::nullopt;
-  if (found == nullptr) return Groups{};
+  const NameLookup<UnixUser> found = unix_user_named(user);
+  if (found.error != 0) return std::nullopt;
+  if (!found.entry) return Groups{};
   std::vector<gid_t> ids(kMostGroups);
   int n = kMostGroups;
-  if (getgrouplist(user.c_str(), entry.pw_gid, ids.data(), &n) < 0) n = kMostGroups;
+  if (getgrouplist(user.c_str(), found.entry->gid, ids.data(), &n) < 0) {
+    spdlog::warn("user {} is in {} groups; only the first {} count for roles and queues", user, n,
+                 kMostGroups);
+    n = kMostGroups;
+  }
   Groups names;
   for (int i = 0; i < n; ++i) {
-    group of;
-    group* known = nullptr;
-    if (getgrgid_r(ids[i], &of, buffer.data(), buffer.size(), &known) != 0) return std::nullopt;
-    if (known != nullptr) names.emplace_back(of.gr_name);
+    NameLookup<std::string> name = unix_group_name(ids[i]);
+    if (name.error != 0) return std::nullopt;
+    if (name.entry) names.push_back(*std::move(name.entry));
   }
   return names;
 }

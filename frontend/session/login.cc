@@ -1,9 +1,7 @@
 #include "frontend/session/login.h"
 
-#include <pwd.h>
 #include <unistd.h>
 
-#include <array>
 #include <cstdlib>
 #include <ctime>
 #include <filesystem>
@@ -14,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/files.h"
 #include "common/base/status_macros.h"
+#include "common/base/user_database.h"
 #include "common/text/parse.h"
 #include "frontend/session/authority_call.h"
 
@@ -36,14 +35,11 @@ std::string random_token_id() {
 }
 
 absl::StatusOr<net::CertIdentity> identity_of_user(const std::string& name) {
-  passwd entry{};
-  passwd* found = nullptr;
-  std::array<char, 16384> buffer{};
-  if (getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found) != 0 ||
-      found == nullptr) {
+  const auto found = unix_user_named(name).entry;
+  if (!found) {
     return absl::NotFoundError(absl::StrCat("user ", name, " does not exist on this machine"));
   }
-  return net::CertIdentity{Role::kUser, name, true, found->pw_uid, found->pw_gid};
+  return net::CertIdentity{Role::kUser, name, true, found->uid, found->gid};
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include "libxce/client/context.h"
 
-#include <pwd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/check.h"
 #include "common/base/detached.h"
+#include "common/base/user_database.h"
 #include "common/base/version.h"
 #include "libxce/failover/client_log.h"
 #include "libxce/client/older_release.h"
@@ -84,10 +84,8 @@ void copy_text(const std::string& from, char (&to)[N]) {
 std::optional<std::string> effective_user() {
   return call_within(std::chrono::seconds(5),
                      [uid = geteuid()]() -> std::optional<std::string> {
-                       passwd entry, *found = nullptr;
-                       char buffer[4096];
-                       const int error = getpwuid_r(uid, &entry, buffer, sizeof buffer, &found);
-                       if (found != nullptr) return found->pw_name;
+                       const auto [user, error] = unix_user_with_id(uid);
+                       if (user) return user->name;
                        if (error == 0 || error == ENOENT || error == ESRCH)
                          return absl::StrCat(uid);
                        return std::nullopt;

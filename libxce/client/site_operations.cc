@@ -1,14 +1,13 @@
 // The operations of operations.h on the whole site: its configuration, workload and usage.
-#include <pwd.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <string>
 #include <tuple>
 #include <utility>
 
+#include "common/base/user_database.h"
 #include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
@@ -157,11 +156,8 @@ int ledger(xcecli_ctx_t ctx, const LedgerQuery& query, LedgerPage* out) {
 
 std::string caller_name(const AccessInfo& access) {
   if (!access.viewer.user.empty()) return access.viewer.user;
-  passwd entry{};
-  passwd* found = nullptr;
-  std::array<char, 16384> buffer{};
-  getpwuid_r(getuid(), &entry, buffer.data(), buffer.size(), &found);
-  return found != nullptr ? found->pw_name : std::to_string(getuid());
+  const auto user = unix_user_with_id(getuid()).entry;
+  return user ? user->name : std::to_string(getuid());
 }
 
 int access_info(xcecli_ctx_t ctx, const ApiToken& token, AccessInfo* out) {

@@ -1,6 +1,5 @@
 #include "slurm/display/rows.h"
 
-#include <grp.h>
 #include <time.h>
 
 #include <algorithm>
@@ -15,6 +14,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "common/base/user_database.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/inheritance.h"
 #include "model/codes/code.h"
@@ -462,12 +462,9 @@ std::string group_name(uint32_t gid) {
     const std::lock_guard<std::mutex> lock(*mutex);
     if (const auto found = known->find(gid); found != known->end()) return found->second;
   }
-  std::vector<char> buffer(size_t{1} << 20);  // for the names of all members
-  group entry{};
-  group* found = nullptr;
-  ::getgrgid_r(gid, &entry, buffer.data(), buffer.size(), &found);
+  const std::string name = unix_group_name(gid).entry.value_or(absl::StrCat(gid));
   const std::lock_guard<std::mutex> lock(*mutex);
-  return (*known)[gid] = found != nullptr ? found->gr_name : absl::StrCat(gid);
+  return (*known)[gid] = name;
 }
 
 std::string group_text(const Job& job) { return group_name(job.spec.gid); }

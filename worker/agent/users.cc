@@ -1,7 +1,6 @@
 #include "worker/agent/users.h"
 
 #include <grp.h>
-#include <pwd.h>
 #include <sys/fsuid.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -17,6 +16,7 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
 #include "common/base/detached.h"
+#include "common/base/user_database.h"
 #include "worker/agent/clock.h"
 
 namespace xce::worker {
@@ -49,7 +49,9 @@ bool find_groups(const std::string& name, gid_t gid, std::vector<uint32_t>* out)
   return true;
 }
 
-absl::StatusOr<UserOnHost> from_entry(uint32_t uid, uint32_t gid, int error, const passwd* found) {
+absl::StatusOr<UserOnHost> from_entry(uint32_t uid, uint32_t gid,
+                                      const NameLookup<UnixUser>& lookup) {
+  const auto& [found, error] = lookup;
   const auto failed = [&](const char* what, int cause) {
     return absl::UnavailableError(
         absl::StrCat("this host's name service cannot look up the ", what, " of user ", uid, ": ",
@@ -57,18 +59,18 @@ absl::StatusOr<UserOnHost> from_entry(uint32_t uid, uint32_t gid, int error, con
   };
   // glibc reports an unknown user without an error. ENOENT means that the last source in
   // nsswitch.conf is unavailable.
-  if (found == nullptr && error != 0) return failed("name", error);
+  if (!found && error != 0) return failed("name", error);
   UserOnHost user;
   user.uid = uid;
   user.gid = gid;
-  if (found != nullptr) {
-    user.name = found->pw_name;
-    user.home = found->pw_dir;
-    user.shell = found->pw_shell;
-    if (!find_groups(user.name, found->pw_gid, &user.groups)) return failed("groups", errno);
+  if (found) {
+    user.name = found->name;
+    user.home = found->home;
+    user.shell = found->shell;
+    if (!find_groups(user.name, found->gid, &user.groups)) return failed("groups", errno);
     // A peer that vouches for a user cannot give him a group that this host does not.
     if (std::count(user.groups.begin(), user.groups.end(), gid) == 0)
-      user.gid = gid = found->pw_gid;
+      user.gid = gid = found->gid;
   }
   if (std::find(user.groups.begin(), user.groups.end(), gid) == user.groups.end())
     user.groups.push_back(gid);
@@ -78,20 +80,15 @@ absl::StatusOr<UserOnHost> from_entry(uint32_t uid, uint32_t gid, int error, con
 }  // namespace
 
 absl::StatusOr<UserOnHost> look_up_user(uint32_t uid, uint32_t gid) {
-  passwd entry{}, *found = nullptr;
-  std::vector<char> buffer(65536);
-  const int error = getpwuid_r(uid, &entry, buffer.data(), buffer.size(), &found);
-  return from_entry(uid, gid, error, found);
+  return from_entry(uid, gid, unix_user_with_id(uid));
 }
 
 absl::StatusOr<UserOnHost> look_up_user(const std::string& name) {
-  passwd entry{}, *found = nullptr;
-  std::vector<char> buffer(65536);
-  const int error = getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found);
-  if (found == nullptr)
+  const auto [found, error] = unix_user_named(name);
+  if (!found)
     return absl::NotFoundError(absl::StrCat("no such user on this host: ", name,
                                             error == 0 ? "" : absl::StrCat(": ", strerror(error))));
-  return from_entry(found->pw_uid, found->pw_gid, 0, found);
+  return from_entry(found->uid, found->gid, {found, 0});
 }
 
 struct UserDirectory::State {

@@ -3,7 +3,6 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
-#include <pwd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -22,6 +21,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/machine_file.h"
+#include "common/base/user_database.h"
 #include "frontend/session/terminal.h"
 #include "common/base/detached.h"
 #include "common/base/json_parse.h"
@@ -59,11 +59,10 @@ absl::StatusOr<Signed> signed_of(const absl::StatusOr<Json>& answer) {
 
 absl::StatusOr<std::string> chain_for(int fd, const std::string& line, const net::TlsFiles& own) {
   ASSIGN_OR_RETURN(const net::Applicant who, net::read_applicant(fd, line));
-  passwd entry, *found = nullptr;
-  char buffer[16384];
-  if (getpwuid_r(who.uid, &entry, buffer, sizeof buffer, &found) != 0 || found == nullptr)
+  const auto found = unix_user_with_id(who.uid).entry;
+  if (!found)
     return absl::NotFoundError(absl::StrCat("no user found with UID ", who.uid));
-  return net::pki_vouch(own, {Role::kUser, found->pw_name, true, who.uid, who.gid}, who.open_key,
+  return net::pki_vouch(own, {Role::kUser, found->name, true, who.uid, who.gid}, who.open_key,
                         net::kVouchedLifeS);
 }
 

@@ -15,6 +15,7 @@
 #include "cli/commands/setup/machine_file.h"
 #include "common/base/flag_values.h"
 #include "common/base/new_file.h"
+#include "common/base/user_database.h"
 #include "common/net/key_pair.h"
 #include "common/text/words.h"
 
@@ -55,14 +56,12 @@ absl::Status add_ids(const PkiOptions& options, net::CertIdentity* identity) {
   }
   int64_t uid = options.uid, gid = options.gid;
   if (uid < 0 || gid < 0) {
-    passwd entry, *found = nullptr;
-    char buffer[4096];
-    if (getpwnam_r(options.name.c_str(), &entry, buffer, sizeof buffer, &found) != 0 ||
-        found == nullptr)
+    const auto found = unix_user_named(options.name).entry;
+    if (!found)
       return absl::InvalidArgumentError(
           absl::StrCat("this machine has no user '", options.name, "'; specify --uid and --gid"));
-    if (uid < 0) uid = found->pw_uid;
-    if (gid < 0) gid = found->pw_gid;
+    if (uid < 0) uid = found->uid;
+    if (gid < 0) gid = found->gid;
   }
   identity->has_ids = true;
   identity->uid = static_cast<uint32_t>(uid);
