@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
+#include "common/text/words.h"
 
 namespace xce::cli {
 namespace {
@@ -40,7 +41,7 @@ constexpr uint64_t kMaxSeconds = std::numeric_limits<uint32_t>::max();
 
 absl::Status bad_duration(std::string_view text) {
   return absl::InvalidArgumentError(
-      absl::StrCat("'", view(text),
+      absl::StrCat("'", printable(text),
                    "' is not a valid duration; use seconds (90), M:S (1:30), H:M:S (1:00:00), "
                    "D-H:M:S (1-00:00:00) or units (10m, 2h)"));
 }
@@ -125,10 +126,10 @@ absl::StatusOr<uint32_t> parse_duration_s(std::string_view text) {
   }
   if (seconds == 0)
     return absl::InvalidArgumentError(
-        absl::StrCat("'", view(text), "' must be at least one second"));
+        absl::StrCat("'", printable(text), "' must be at least one second"));
   if (seconds > kMaxSeconds) {
     return absl::InvalidArgumentError(
-        absl::StrCat("'", view(text), "' exceeds the maximum of 136 years"));
+        absl::StrCat("'", printable(text), "' exceeds the maximum of 136 years"));
   }
   return static_cast<uint32_t>(seconds);
 }
@@ -162,7 +163,7 @@ absl::StatusOr<int64_t> parse_duration_ms(std::string_view text) {
 
 absl::StatusOr<uint64_t> parse_memory_mb(std::string_view text) {
   const absl::Status bad =
-      absl::InvalidArgumentError(absl::StrCat("'", view(text),
+      absl::InvalidArgumentError(absl::StrCat("'", printable(text),
                                               "' is not a valid memory size; use a number of MiB "
                                               "(512) or add a unit (300K, 512M, 2G, 1.5G, 1T)"));
   std::string word = lower(text);
@@ -202,24 +203,25 @@ absl::StatusOr<int64_t> parse_number(std::string_view text, int64_t min, int64_t
   }
   if (!ok) {
     return absl::InvalidArgumentError(
-        absl::StrCat("'", view(text), "' is not a whole number from ", min, " to ", max));
+        absl::StrCat("'", printable(text), "' is not a whole number from ", min, " to ", max));
   }
   return value;
 }
 
 absl::StatusOr<ArraySpec> parse_array(std::string_view text) {
   absl::StatusOr<ArraySpec> spec = parse_array_spec(text);
-  if (spec.ok() &&
-      std::adjacent_find(spec->indices.begin(), spec->indices.end()) != spec->indices.end()) {
+  if (!spec.ok())
+    return absl::InvalidArgumentError(printable(std::string(spec.status().message())));
+  if (std::adjacent_find(spec->indices.begin(), spec->indices.end()) != spec->indices.end()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("array '", view(text), "': an index is repeated"));
+        absl::StrCat("array '", printable(text), "': an index is repeated"));
   }
   return spec;
 }
 
 absl::StatusOr<JobRef> parse_job_ref(std::string_view text) {
   const absl::Status bad =
-      absl::InvalidArgumentError(absl::StrCat("'", view(text),
+      absl::InvalidArgumentError(absl::StrCat("'", printable(text),
                                               "' is not a valid job ID; use 17 for a job or an "
                                               "array, and 17[3] or 17_3 for an array task"));
   JobRef ref;
@@ -251,15 +253,16 @@ absl::StatusOr<NodeRange> parse_nodes(std::string_view text) {
   if (!read_digits(text.substr(0, dash), kMost, &least) ||
       !read_digits(text.substr(dash == text.npos ? 0 : dash + 1), kMost, &most) || least == 0 ||
       most < least)
-    return absl::InvalidArgumentError(absl::StrCat(
-        "'", view(text), "' is not a valid number of hosts; use a number (2) or a range (2-4)"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", printable(text),
+                     "' is not a valid number of hosts; use a number (2) or a range (2-4)"));
   return NodeRange{static_cast<uint32_t>(least), static_cast<uint32_t>(most)};
 }
 
 absl::StatusOr<std::vector<std::pair<std::string, uint32_t>>> parse_gres(std::string_view text,
                                                                          uint32_t min_count) {
   const absl::Status bad = absl::InvalidArgumentError(absl::StrCat(
-      "'", view(text),
+      "'", printable(text),
       "' is not a valid resource list; examples are gpu, gpu:2 and gpu:h100:2,disk:3"));
   std::vector<std::pair<std::string, uint32_t>> out;
   std::set<std::string> names;
@@ -289,7 +292,7 @@ absl::StatusOr<uint32_t> parse_signal(std::string_view text) {
   for (uint32_t signal = 1; signal < 32; ++signal)
     if (signal_name(signal) == word) return signal;
   return absl::InvalidArgumentError(
-      absl::StrCat("'", view(text),
+      absl::StrCat("'", printable(text),
                    "' is not a valid signal; use a number or a name such as TERM, KILL or USR1"));
 }
 
@@ -305,7 +308,7 @@ absl::StatusOr<Warning> parse_warning(std::string_view text) {
       parse_duration_s(at == std::string_view::npos ? std::string_view("60") : text.substr(at + 1));
   if (!signal.ok() || !before.ok()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("'", view(text),
+        absl::StrCat("'", printable(text),
                      "' is not a valid warning signal; for example, USR1@30 sends SIGUSR1 30 "
                      "seconds before the time limit"));
   }

@@ -136,6 +136,18 @@ TEST(Signal, NamesAndNumbers) {
   EXPECT_FALSE(parse_warning("USR1@").ok());
 }
 
+TEST(Errors, ShowNoControlCharacters) {
+  constexpr char kText[] = "\x1b[2J";
+  for (const absl::Status& status :
+       {parse_job_ref(kText).status(), parse_duration_s(kText).status(),
+        parse_memory_mb(kText).status(), parse_number(kText, 0, 9).status(),
+        parse_array(kText).status(), parse_nodes(kText).status(),
+        parse_gres("\x1b[2J=", 1).status(), parse_signal(kText).status(),
+        parse_warning(kText).status()}) {
+    EXPECT_NE(message(status).find("'?[2J"), std::string::npos) << status;
+  }
+}
+
 TEST(SplitWords, AsAShellWould) {
   EXPECT_EQ(*split_words("  --cpus 2\t--name 'a b' \r"), (Words{"--cpus", "2", "--name", "a b"}));
   EXPECT_EQ(*split_words("a\"b \\\" c\"d e\\ f"), (Words{"ab \" cd", "e f"}));
