@@ -16,6 +16,7 @@
 #include "controller/consensus/log/skipped_entries.h"
 #include "controller/daemon.h"
 #include "controller/disk_trial.h"
+#include "controller/new_data_dir.h"
 #include "controller/options.h"
 #include "controller/restore.h"
 #include "common/base/data_dir.h"
@@ -302,7 +303,8 @@ int main(int argc, char** argv) {
     return complain("--skip-entry cannot be combined with another recovery option");
   if (!verify_option->empty()) return verify_backup(backup_to_verify);
   if (sets_up) return set_up_data_dir(flags, restore);
-  if (const std::string unsafe = xce::make_data_dir(flags.data_dir, 0700); !unsafe.empty()) {
+  if (const std::string unsafe = xce::make_data_dir(flags.data_dir, xce::controller_data_dir());
+      !unsafe.empty()) {
     spdlog::error("{}", unsafe);
     return 1;
   }

@@ -52,7 +52,7 @@ absl::Status create_packaged_dir() {
   const passwd* const user = getpwnam(kPackagedUser);
   if (user == nullptr) return absl::OkStatus();
   const mode_t mask = umask(S_IWGRP | S_IWOTH);  // other daemons use the parent directory
-  const bool is_roots = make_data_dir(kPackagedDataDir, S_IRWXU).empty();
+  const bool is_roots = make_data_dir(kPackagedDataDir, controller_data_dir()).empty();
   umask(mask);
   std::vector<std::string> names;
   if (!is_roots || consensus::posix_file_system()->list(kPackagedDataDir, &names) < 0 ||
@@ -104,9 +104,21 @@ absl::StatusOr<std::string> move_aside(const std::string& path, std::vector<std:
 
 }  // namespace
 
+DataDirKind controller_data_dir() {
+  const std::string replaced = absl::StrCat(consensus::kReplacedPrefix, "*");
+  DataDirKind kind;
+  kind.title = "a controller's data directory";
+  kind.option = "--data-dir";
+  kind.marks = {{"identity", "log"}};
+  for (const char* name : {"identity", "log", "snapshots", "history", "applying", replaced.c_str()})
+    kind.marks.push_back({kLockName, name});
+  kind.unmarked = {kLockName, replaced};
+  return kind;
+}
+
 absl::StatusOr<std::string> make_empty_data_dir(const std::string& path, bool replace) {
   if (geteuid() == 0) RETURN_IF_ERROR(become_owner(path));
-  if (const std::string unsafe = make_data_dir(path, S_IRWXU); !unsafe.empty())
+  if (const std::string unsafe = make_data_dir(path, controller_data_dir()); !unsafe.empty())
     return absl::FailedPreconditionError(unsafe);
   std::vector<std::string> all, names;
   if (const int error = consensus::posix_file_system()->list(path, &all); error < 0)

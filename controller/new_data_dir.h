@@ -6,10 +6,14 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "common/base/data_dir.h"
 
 namespace xce {
 
 inline constexpr char kPackagedDataDir[] = "/var/lib/xce/controller";
+
+// For make_data_dir(). A controller creates the lock before anything else.
+DataDirKind controller_data_dir();
 
 // Creates the directory if it is missing, and fails unless it is empty.
 //

@@ -95,7 +95,8 @@ absl::Status choose_private_tmp(const Options& options, JobSettings* settings) {
                   "; use a --data-dir outside /tmp and /dev/shm");
   // The given directory may be a scratch file system that users write to, so it is left as it is.
   settings->private_tmp = absl::StrCat(options.private_tmp, "/xce-private.", options.name);
-  const std::string unsafe = make_data_dir(settings->private_tmp, 0700, "--private-tmp");
+  const std::string unsafe =
+      make_data_dir(settings->private_tmp, fixed_data_dir(0700, "--private-tmp"));
   return unsafe.empty() ? absl::OkStatus() : refuse(unsafe);
 }
 

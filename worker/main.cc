@@ -56,26 +56,11 @@ namespace {
 
 constexpr int kNameServicesS = 10;
 
-std::vector<std::string> entries_of(const std::string& dir) {
-  std::vector<std::string> names;
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(dir, error))
-    names.push_back(entry.path().filename().string());
-  return names;
-}
-
 // Holds DATA/lock for as long as this process lives. The lock goes with the process, however that
 // ends.
 bool lock_data_dir(const std::string& dir) {
-  if (const std::string unsafe = make_data_dir(dir, 0755); !unsafe.empty()) {
+  if (const std::string unsafe = make_data_dir(dir, worker_data_dir()); !unsafe.empty()) {
     spdlog::error("{}", unsafe);
-    return false;
-  }
-  if (const std::string foreign = foreign_entry(entries_of(dir)); !foreign.empty()) {
-    spdlog::error(
-        "{} is not a worker's data directory (it contains {}); use --data-dir to give the worker "
-        "its own directory",
-        dir, foreign);
     return false;
   }
   const std::string path = dir + "/lock";

@@ -81,16 +81,17 @@ uint64_t default_reserved_memory_mb(uint64_t total_mb) {
   return std::min(std::clamp<uint64_t>(total_mb / 20, 256, 4096), total_mb / 4);
 }
 
-std::string foreign_entry(const std::vector<std::string>& entries) {
-  const auto is_one_of = [](const std::string& name, std::initializer_list<const char*> names) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-  };
-  std::string foreign;
-  for (const std::string& entry : entries) {
-    if (is_one_of(entry, {"cluster_id", "jobs", "outbox", "worker_id", "data_dir_id"})) return "";
-    if (!is_one_of(entry, {"lock", "lost+found", "events", "spare", "lease", "xce.toml"})) foreign = entry;
-  }
-  return foreign;
+DataDirKind worker_data_dir() {
+  DataDirKind kind;
+  kind.title = "a worker's data directory";
+  kind.option = "--data-dir";
+  kind.mode = 0755;
+  kind.marks = {{"cluster_id"}, {"worker_id"}, {"data_dir_id"}};
+  // Other programs use these names too. A running worker renews its lease in an emptied directory.
+  for (const char* name : {"jobs", "outbox", "spare"})
+    for (const char* witness : {"lock", "lease"}) kind.marks.push_back({witness, name});
+  kind.unmarked = {"lock", "events", "lease", "xce.toml"};
+  return kind;
 }
 
 std::string find_shepherd() {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/base/data_dir.h"
 #include "model/types/host.h"
 
 namespace xce::worker {
@@ -76,9 +77,8 @@ uint32_t own_cpus();
 uint64_t own_memory_mb();
 // The memory that is kept for the system by default on a machine with `total_mb`.
 uint64_t default_reserved_memory_mb(uint64_t total_mb);
-// What shows that a directory with these entries was in other use before, or "": it is new or a
-// worker's.
-std::string foreign_entry(const std::vector<std::string>& entries);
+// For make_data_dir(). A worker creates the lock before anything else.
+DataDirKind worker_data_dir();
 // The xce_shepherd that came with this program, or "".
 std::string find_shepherd();
 

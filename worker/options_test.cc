@@ -87,11 +87,14 @@ TEST(Options, AHostsNameIsOneWord) {
 }
 
 TEST(Options, AForeignDirectoryIsKnownByItsEntries) {
-  EXPECT_EQ(foreign_entry({}), "");
-  EXPECT_EQ(foreign_entry({"lock", "lost+found"}), "");
-  EXPECT_EQ(foreign_entry({"spare", "lock", "outbox", "notes"}), "");
-  EXPECT_EQ(foreign_entry({"lock", "identity"}), "identity");
-  EXPECT_EQ(foreign_entry({"homework"}), "homework");
+  const DataDirKind kind = worker_data_dir();
+  EXPECT_EQ(foreign_entry(kind, {}), "");
+  EXPECT_EQ(foreign_entry(kind, {"lock", "lost+found"}), "");
+  EXPECT_EQ(foreign_entry(kind, {"spare", "lock", "outbox", "notes"}), "");
+  EXPECT_EQ(foreign_entry(kind, {"lock", "identity"}), "identity");
+  EXPECT_EQ(foreign_entry(kind, {"homework"}), "homework");
+  EXPECT_EQ(foreign_entry(kind, {"jobs"}), "jobs");
+  EXPECT_EQ(foreign_entry(kind, {"spare"}), "spare");
 }
 
 TEST(Options, HelpAndVersionExitWithZero) {

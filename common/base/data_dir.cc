@@ -4,10 +4,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 
 namespace xce {
@@ -60,9 +62,87 @@ bool is_shared_temporary(const struct stat& st) {
   return false;
 }
 
+bool is_among(const DataDirKind::Names& names, const std::string& entry) {
+  return std::any_of(names.begin(), names.end(), [&entry](const std::string& name) {
+    const size_t stem = name.size() - 1;
+    return name.back() == '*' ? entry.compare(0, stem, name, 0, stem) == 0 : entry == name;
+  });
+}
+
+// The longest leading part of an absolute path that exists.
+std::string existing_part(std::string path) {
+  struct stat st;
+  while (path.size() > 1 && lstat(path.c_str(), &st) != 0)
+    path.resize(std::max<size_t>(path.rfind('/'), 1));
+  return path;
+}
+
+// Why other users could change or replace this existing directory, or "".
+std::string check_way(const std::string& path, const std::string& option) {
+  char real[PATH_MAX];
+  if (realpath(path.c_str(), real) == nullptr) return strerror(errno);
+  std::string wrong = danger_on_the_way(path);  // a link may be another's
+  if (wrong.empty()) wrong = danger_on_the_way(real);
+  if (wrong.empty()) return "";
+  return wrong + "; use a " + option +
+         " that only you and root can write to, such as one in your home directory";
+}
+
+std::string create_missing(const std::string& path, const DataDirKind& kind) {
+  for (size_t slash = path.find('/', 1);; slash = path.find('/', slash + 1)) {
+    const std::string part = path.substr(0, slash);
+    if (mkdir(part.c_str(), slash == std::string::npos ? kind.mode : 0755) != 0 && errno != EEXIST)
+      return "cannot create " + part + ": " + strerror(errno) + "; use another " + kind.option;
+    if (slash == std::string::npos) return "";
+  }
+}
+
+// Checks the contents of an existing directory, and then restricts its mode.
+std::string adopt(const std::string& path, const DataDirKind& kind) {
+  struct stat st;
+  if (stat(path.c_str(), &st) != 0) return strerror(errno);
+  if (is_shared_temporary(st)) return "all users share it; use a directory inside it";
+  std::vector<std::string> entries;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
+       it.increment(error)) {
+    if (it->path().filename() != "lost+found") entries.push_back(it->path().filename());
+  }
+  if (error) return error.message() + "; use another " + kind.option;
+  if (const std::string foreign = foreign_entry(kind, entries); !foreign.empty())
+    return "it is not empty (it contains " + foreign + "), and is not " + kind.title + "; the " +
+           kind.option + " must be a directory of its own";
+  const auto is_written = [&kind](const std::string& name) { return is_among(kind.written, name); };
+  if (!kind.written.empty() && !std::all_of(entries.begin(), entries.end(), is_written)) return "";
+  if ((st.st_mode & 0077 & ~kind.mode) == 0 ||
+      chmod(path.c_str(), st.st_mode & (0700 | kind.mode)) == 0)
+    return "";
+  return "other users can read the directory, which will hold every user's scripts and "
+         "environments; fix this with chmod 700 " +
+         path;
+}
+
 }  // namespace
 
-std::string make_data_dir(const std::string& path, mode_t mode, const std::string& option) {
+DataDirKind fixed_data_dir(mode_t mode, const std::string& option) {
+  return {"", option, mode, {}, {"*"}, {}};
+}
+
+std::string foreign_entry(const DataDirKind& kind, const std::vector<std::string>& entries) {
+  const auto exists = [&entries](const std::string& name) {
+    return std::any_of(entries.begin(), entries.end(),
+                       [&name](const std::string& entry) { return is_among({name}, entry); });
+  };
+  for (const DataDirKind::Names& mark : kind.marks)
+    if (std::all_of(mark.begin(), mark.end(), exists)) return "";
+  for (const std::string& entry : entries) {
+    if (entry == "lost+found" || is_among(kind.unmarked, entry)) continue;
+    if (kind.written.empty() || is_among(kind.written, entry)) return entry;
+  }
+  return "";
+}
+
+std::string make_data_dir(const std::string& path, const DataDirKind& kind) {
   char cwd[PATH_MAX] = "";
   std::string full = path;
   if (full.empty() || full.front() != '/') {
@@ -71,29 +151,14 @@ std::string make_data_dir(const std::string& path, mode_t mode, const std::strin
     full = std::string(cwd) + "/" + path;
   }
   while (full.size() > 1 && full.back() == '/') full.pop_back();
-  const std::string refused = "cannot use the data directory " + path + ": ";
-  for (size_t slash = full.find('/', 1);; slash = full.find('/', slash + 1)) {
-    const std::string part = full.substr(0, slash);
-    if (mkdir(part.c_str(), slash == std::string::npos ? mode : 0755) != 0 && errno != EEXIST)
-      return refused + "cannot create " + part + ": " + strerror(errno) +
-             "; use another " + option;
-    if (slash == std::string::npos) break;
+  const std::string existing = existing_part(full);
+  std::string wrong = check_way(existing, kind.option);
+  if (wrong.empty() && existing != full) {
+    wrong = create_missing(full, kind);
+    if (wrong.empty()) wrong = check_way(full, kind.option);  // somebody may have been faster
   }
-  char real[PATH_MAX];
-  if (realpath(full.c_str(), real) == nullptr) return refused + strerror(errno);
-  std::string wrong = danger_on_the_way(full);  // a link may be another's
-  if (wrong.empty()) wrong = danger_on_the_way(real);
-  if (!wrong.empty())
-    return refused + wrong + "; use a " + option +
-           " that only you and root can write to, such as one in your home directory";
-  struct stat st;
-  if (stat(real, &st) != 0) return refused + strerror(errno);
-  if (is_shared_temporary(st)) return refused + "all users share it; use a directory inside it";
-  if ((st.st_mode & 0077 & ~mode) != 0 && chmod(real, st.st_mode & (0700 | mode)) != 0)
-    return refused +
-           "other users can read the directory, which will hold every user's scripts and " +
-           "environments; fix this with chmod 700 " + path;
-  return "";
+  if (wrong.empty()) wrong = adopt(full, kind);
+  return wrong.empty() ? "" : "cannot use the data directory " + path + ": " + wrong;
 }
 
 }  // namespace xce

@@ -81,7 +81,8 @@ std::string free_address(const std::string& host, uint16_t port) {
 
 // Takes the file that tells this user's `xce` about the cluster; it counts while it is locked.
 absl::StatusOr<int> take_note(const std::string& path) {
-  if (const std::string wrong = make_data_dir(path.substr(0, path.rfind('/')), 0755);
+  if (const std::string wrong =
+          make_data_dir(path.substr(0, path.rfind('/')), fixed_data_dir(0755, "--data-dir"));
       !wrong.empty())
     return absl::FailedPreconditionError(wrong);
   const int fd = open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -273,12 +274,24 @@ class Cluster {
   std::string web_, token_;
 };
 
+// Scripts keep their own files there too, such as a log. Each secret has a mode of its own.
+DataDirKind up_data_dir() {
+  DataDirKind kind;
+  kind.title = "a data directory of 'xce up'";
+  kind.option = "--data-dir";
+  kind.marks = {{"pki", "controller"}, {"pki", "worker"}, {"controller.port"}};
+  kind.unmarked = {"pki"};
+  kind.written = {"pki",       "controller",    "controller.port", "worker",     "token",
+                  "token.key", "web page.port", "samples.jsonl",   "hosts.json"};
+  return kind;
+}
+
 absl::StatusOr<int> run_up(const Context& context, const UpOptions& options) {
   const std::string note = up_file();
   if (note.empty())
     return absl::FailedPreconditionError("the HOME environment variable must be set");
   ASSIGN_OR_RETURN(const int fd, take_note(note));
-  if (const std::string wrong = make_data_dir(options.data_dir, 0700); !wrong.empty())
+  if (const std::string wrong = make_data_dir(options.data_dir, up_data_dir()); !wrong.empty())
     return absl::FailedPreconditionError(wrong);
   return Cluster(options, fd, context.connection.verbose).run();
 }

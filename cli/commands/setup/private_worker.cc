@@ -112,12 +112,19 @@ bool has_flag(const std::vector<std::string>& flags, const std::string& name) {
 
 // Returns its absolute path. Jobs that run as other users must reach their scripts below it.
 absl::StatusOr<std::string> make_directory(const std::string& dir, bool has_other_users) {
-  const mode_t mode = has_other_users ? 0711 : 0700;
-  if (const std::string unsafe = make_data_dir(dir, mode, "--run directory"); !unsafe.empty())
+  DataDirKind kind;
+  kind.title = "a directory of 'xce join --run'";
+  kind.option = "--run directory";
+  kind.mode = has_other_users ? 0711 : 0700;
+  kind.marks = {{"lock", "instance"}};
+  kind.unmarked = {"lock"};
+  kind.written = {"lock", "instance", "pki", "voucher", "worker"};
+  if (const std::string unsafe = make_data_dir(dir, kind); !unsafe.empty())
     return absl::FailedPreconditionError(unsafe);
   std::error_code error;
   const std::string path = fs::canonical(dir, error);
-  if (!error) fs::permissions(path, static_cast<fs::perms>(mode), error);
+  if (!error)
+    fs::permissions(path, static_cast<fs::perms>(kind.mode), fs::perm_options::add, error);
   if (!error) return path;
   return absl::FailedPreconditionError(StrCat("cannot use ", dir, ": ", error.message()));
 }
