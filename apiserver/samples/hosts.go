@@ -2,9 +2,6 @@ package samples
 
 import (
 	"encoding/json"
-	"errors"
-	"io/fs"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -36,8 +33,8 @@ type hostLog struct {
 
 func (l *hostLog) open(path string) error {
 	l.path = path
-	text, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	text, err := readOwn(path, hasHostChanges)
+	if err != nil {
 		return err
 	}
 	if json.Unmarshal(text, &l.changes) != nil {
@@ -77,10 +74,7 @@ func (l *hostLog) save() error {
 	}
 	text, err := json.Marshal(l.changes)
 	if err == nil {
-		err = os.WriteFile(l.path+".new", text, 0o644)
-	}
-	if err == nil {
-		err = os.Rename(l.path+".new", l.path)
+		err = replaceFile(l.path, text)
 	}
 	l.unsaved = err != nil
 	return err

@@ -2,13 +2,9 @@
 package samples
 
 import (
-	"bufio"
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -69,8 +65,8 @@ func Open(folder string) (*Store, error) {
 		return nil, err
 	}
 	s.path = filepath.Join(folder, "samples.jsonl")
-	text, err := os.ReadFile(s.path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	text, err := readOwn(s.path, hasSamples)
+	if err != nil {
 		return nil, err
 	}
 	for _, line := range bytes.Split(text, []byte("\n")) {
@@ -102,7 +98,7 @@ func (s *Store) append(one Sample) error {
 	if s.path == "" {
 		return nil
 	}
-	file, err := os.OpenFile(s.path, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o644)
+	file, err := os.OpenFile(s.path, os.O_APPEND|os.O_WRONLY|os.O_CREATE, fileMode)
 	if err != nil {
 		return err
 	}
@@ -118,19 +114,14 @@ func (s *Store) write() error {
 	if s.path == "" {
 		return nil
 	}
-	file, err := os.Create(s.path + ".new")
-	if err != nil {
-		return err
-	}
-	out := bufio.NewWriter(file)
-	lines := json.NewEncoder(out)
+	var text bytes.Buffer
+	lines := json.NewEncoder(&text)
 	for _, one := range s.samples {
-		err = cmp.Or(err, lines.Encode(one))
+		if err := lines.Encode(one); err != nil {
+			return err
+		}
 	}
-	if err = errors.Join(err, out.Flush(), file.Close()); err != nil {
-		return fmt.Errorf("%s: %w", file.Name(), err)
-	}
-	return os.Rename(file.Name(), s.path)
+	return replaceFile(s.path, text.Bytes())
 }
 
 // Since gives about that many samples at most of the time from then on; each is the mean of some when there are more.
