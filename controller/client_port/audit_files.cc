@@ -19,6 +19,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "controller/service/access/audit_match.h"
 #include "spdlog/spdlog.h"
@@ -86,11 +87,20 @@ AuditPosition last_position(int fd, uint64_t* end) {
   return {};
 }
 
-// Whether the file begins like an audit log. A crash can leave a shorter line, or zero bytes.
-bool begins_like_a_log(int fd) {
-  constexpr absl::string_view kStart = R"({"time":)";
-  char start[kStart.size()] = {};
-  return pread(fd, start, sizeof start - 1, 0) >= 0 && absl::StartsWith(kStart, start);
+// A crash can leave the first line unfinished, or zero bytes in its place.
+bool is_audit_log(int fd) {
+  constexpr absl::string_view kStart = R"({"time":")";
+  std::string head(std::min<uint64_t>(size_of(fd), kChunkBytes), '\0');
+  if (!head.empty() && pread(fd, head.data(), head.size(), 0) < 0) return false;
+  if (head.find('\n') == std::string::npos) {
+    head.resize(head.find_last_not_of('\0') + 1);
+    return absl::StartsWith(head, kStart) || absl::StartsWith(kStart, head);
+  }
+  for (const absl::string_view line : absl::StrSplit(head, '\n')) {
+    AuditPosition position;
+    if (absl::StartsWith(line, kStart) && position_of(std::string(line), &position)) return true;
+  }
+  return false;
 }
 
 // Its text sorts in the order in which the files are read.
@@ -119,10 +129,10 @@ std::string AuditFiles::Series::name(uint64_t age) const {
 absl::Status AuditFiles::Series::open() {
   UniqueFd opened(::open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   if (opened.get() < 0) return failure("write", path);
-  uint64_t end = 0;
-  const bool has_lines = last_position(opened.get(), &end).index != 0;
-  if (end != size_of(opened.get()) && !has_lines && !begins_like_a_log(opened.get()))
+  if (!is_audit_log(opened.get()))
     return absl::InvalidArgumentError(absl::StrCat(path, " exists and is not an audit log"));
+  uint64_t end = 0;
+  last_position(opened.get(), &end);
   if (end != size_of(opened.get()) && ftruncate(opened.get(), static_cast<off_t>(end)) != 0)
     return failure("truncate", path);
   fd = std::move(opened);

@@ -330,6 +330,9 @@ TEST_F(AuditFile, OnlyAnAuditLogLosesAnUnfinishedLine) {
   };
   EXPECT_EQ(size_after_opening("#!/bin/sh\nexit"), std::pair(false, uintmax_t{14}));
   EXPECT_EQ(size_after_opening(R"({"a": 1})"), std::pair(false, uintmax_t{8}));
+  EXPECT_EQ(size_after_opening("notes\n"), std::pair(false, uintmax_t{6}));
+  EXPECT_EQ(size_after_opening("{\"index\":7}\n"), std::pair(false, uintmax_t{12}));
+  EXPECT_EQ(size_after_opening(std::string(9, '\0') + "x"), std::pair(false, uintmax_t{10}));
   EXPECT_EQ(size_after_opening(R"({"ti)"), std::pair(true, uintmax_t{0}));
   EXPECT_EQ(size_after_opening(std::string(9, '\0')), std::pair(true, uintmax_t{0}));
 }
