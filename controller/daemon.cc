@@ -1,6 +1,7 @@
 #include "controller/daemon.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <cstring>
@@ -213,8 +214,12 @@ struct LoadedState : consensus::StateMachine::Restored {
 }  // namespace
 
 absl::Status Daemon::open(const std::string& data_dir) {
-  const absl::Status status = audit_.open();
-  return status.ok() ? history_.open(data_dir + "/history") : status;
+  const std::string history = data_dir + "/history";
+  // Only an audit log outside the directory can outlast the data that it is about.
+  const bool starts_over =
+      options_.audit.path.rfind(data_dir + "/", 0) != 0 && access(history.c_str(), F_OK) != 0;
+  const absl::Status status = audit_.open(starts_over);
+  return status.ok() ? history_.open(history) : status;
 }
 
 bool Daemon::save(const std::function<bool(std::string_view)>& write) const {

@@ -137,6 +137,7 @@ absl::Status AuditFiles::Series::open() {
     return failure("truncate", path);
   fd = std::move(opened);
   size = end;
+  is_rotated = false;
   return absl::OkStatus();
 }
 
@@ -158,7 +159,7 @@ void AuditFiles::Series::rotate(int files) {
   for (int age = files - 1; age > 0; --age) std::rename(name(age - 1).c_str(), name(age).c_str());
   ++generation;
   size = 0;  // or each further line would cause another rotation
-  open().IgnoreError();
+  is_rotated = !open().ok();
   sync_directory_of(path);
 }
 
@@ -176,6 +177,26 @@ absl::Status AuditFiles::open(AuditPosition* last) {
   // The next file may just have begun.
   if (last->index == 0) *last = last_position(open_to_read(main_.name(1)).get(), &end);
   return absl::OkStatus();
+}
+
+absl::StatusOr<bool> AuditFiles::reopen_if_moved() {
+  if (main_.is_rotated) {
+    main_.open().IgnoreError();
+    return false;
+  }
+  struct stat own = {}, named = {};
+  if (fstat(main_.fd.get(), &own) != 0 || !S_ISREG(own.st_mode)) return false;
+  const bool exists = stat(main_.path.c_str(), &named) == 0;
+  if (!exists && errno != ENOENT) return false;
+  if (exists && named.st_dev == own.st_dev && named.st_ino == own.st_ino &&
+      static_cast<uint64_t>(own.st_size) >= main_.size)
+    return false;
+  fdatasync(main_.fd.get());
+  if (absl::Status status = main_.open(); !status.ok()) return status;
+  sync_directory_of(main_.path);
+  main_.generation += files_ + 1;
+  deleted_ = UniqueFd();
+  return true;
 }
 
 bool AuditFiles::is_full(const Series& series, size_t more_bytes) const {
@@ -218,6 +239,7 @@ std::string AuditFiles::largest_user() const {
 
 absl::Status AuditFiles::keep_lines_of_others(int fd) {
   const std::string largest = largest_user();
+  kept_.fd = UniqueFd();  // another program may have moved it
   std::string lines;
   const auto add = [&](std::string_view line) {
     if (actor_of(line) != largest) lines += line;

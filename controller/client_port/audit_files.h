@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "common/base/unique_fd.h"
 #include "controller/service/access/audit.h"
 
@@ -21,6 +22,9 @@ class AuditFiles {
 
   // Removes a partly written line, and finds the position of the last one.
   absl::Status open(AuditPosition* last);
+  // Opens the path again if another program, such as logrotate, has moved or truncated the file.
+  // Returns whether it did. All cursors are then invalid.
+  absl::StatusOr<bool> reopen_if_moved();
   // Appends whole lines, all or none.
   absl::Status append(const std::string& lines);
   absl::Status sync();
@@ -36,6 +40,7 @@ class AuditFiles {
     uint64_t generation = 0;
     UniqueFd fd;
     uint64_t size = 0;
+    bool is_rotated = false;  // `fd` is the previous file, because no new one could be opened
 
     std::string name(uint64_t age) const;
     absl::Status open();

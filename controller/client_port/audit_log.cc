@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/time/clock.h"
 #include "controller/client_port/audit_files.h"
 #include "controller/service/access/audit_match.h"
 #include "controller/state/queries/changes.h"
@@ -15,6 +16,9 @@ namespace {
 constexpr std::chrono::milliseconds kGatherTime{5};
 constexpr size_t kShares = 16;  // one user may add this part of the queue while it is crowded
 constexpr int kMaxSearches = 8;
+constexpr Index kFoundingIndex = 1;  // this entry has no commands
+
+int64_t wall_time_ms() { return absl::ToUnixMillis(absl::Now()); }
 
 }  // namespace
 
@@ -30,10 +34,16 @@ AuditLog::~AuditLog() {
   if (thread_.joinable()) thread_.join();
 }
 
-absl::Status AuditLog::open() {
+absl::Status AuditLog::open(bool starts_over) {
   if (options_.path.empty()) return absl::OkStatus();
   files_ = std::make_unique<AuditFiles>(options_.path, options_.file_bytes, options_.files);
   if (absl::Status status = files_->open(&last_); !status.ok()) return status;
+  if (starts_over && last_.index > kFoundingIndex) {
+    last_ = {kFoundingIndex};
+    absl::Status status = files_->append(checkpoint_line(kFoundingIndex, wall_time_ms()));
+    if (status.ok()) status = files_->sync();
+    if (!status.ok()) return status;
+  }
   opened_at_ = last_.index;
   thread_ = std::thread([this] { run(); });
   return absl::OkStatus();
@@ -126,7 +136,9 @@ bool AuditLog::search(AuditQuery query, std::string after, std::function<void(Au
   ++searches_;
   const std::lock_guard<std::mutex> lock(mutex_);
   post(0, 0, [this, query = std::move(query), after = std::move(after), done = std::move(done)] {
-    AuditPage page = files_->search(query, after);
+    const absl::Status followed = follow_path();
+    AuditPage page = followed.ok() ? files_->search(query, after)
+                                   : AuditPage{"", "", std::string(followed.message())};
     if (missing_ != 0 && page.next_after.empty()) {  // the gap has no line in the file yet
       const std::string gap = gap_line(missing_, std::max(missing_, newest_), time_ms_);
       if (AuditMatcher(query).matches(gap)) page.lines += gap;
@@ -233,8 +245,20 @@ void AuditLog::fill_gap(Index to) {
   missing_ = 0;
 }
 
+// A new file begins with a gap, since searches may not reach the earlier one.
+absl::Status AuditLog::follow_path() {
+  const absl::StatusOr<bool> reopened = files_->reopen_if_moved();
+  if (!reopened.ok()) return reopened.status();
+  moved_ = moved_ || (*reopened && last_.index != 0);
+  if (!moved_) return absl::OkStatus();
+  absl::Status status = files_->append(moved_file_line(last_.index, wall_time_ms()));
+  moved_ = !status.ok();
+  return status;
+}
+
 bool AuditLog::append(const std::string& lines) {
-  const absl::Status status = files_->append(lines);
+  absl::Status status = follow_path();
+  if (status.ok()) status = files_->append(lines);
   if (!status.ok() && missing_ == 0)
     spdlog::error("{}; this does not affect the audit logs of other controllers",
                   std::string(status.message()));

@@ -46,8 +46,9 @@ class AuditLog final : public Auditor {
   AuditLog& operator=(const AuditLog&) = delete;
 
   // Finds out where the file ends, and starts the thread. Blocks. Unavailable: it cannot be
-  // written.
-  absl::Status open();
+  // written. `starts_over`: the controller's data is new, so any lines in the file are those of
+  // earlier data, whose log indexes say nothing about what has been written.
+  absl::Status open(bool starts_over = false);
 
   void applied(AuditEntry entry) override;
   void noted(const AuditNote& note) override;
@@ -75,6 +76,7 @@ class AuditLog final : public Auditor {
   void write(const AuditPosition& at, const std::string& lines);
   void write_note(Index index, const std::string& line);
   void fill_gap(Index to);
+  absl::Status follow_path();
   bool append(const std::string& lines);
 
   const AuditOptions options_;
@@ -106,6 +108,7 @@ class AuditLog final : public Auditor {
   Index missing_ = 0;                             // the first entry without its lines; 0: none
   Index newest_ = 0;                              // the last entry that should have lines
   int64_t time_ms_ = 0;                           // of the newest entry
+  bool moved_ = false;                            // the file was, and no line says so yet
 };
 
 }  // namespace xce::service

@@ -337,6 +337,50 @@ TEST_F(AuditFile, OnlyAnAuditLogLosesAnUnfinishedLine) {
   EXPECT_EQ(size_after_opening(std::string(9, '\0')), std::pair(true, uintmax_t{0}));
 }
 
+TEST_F(AuditFile, ContinuesWithAGapAfterAnotherProgramHasRotatedIt) {
+  AuditLog log(options_, [](const std::function<void()>& work) { work(); });
+  ASSERT_TRUE(log.open().ok());
+  const auto found = [&log] {
+    const auto page = std::make_shared<std::promise<AuditPage>>();
+    log.search({}, "", [page](AuditPage done) { page->set_value(std::move(done)); });
+    return page->get_future().get().lines;
+  };
+  const std::string& path = options_.path;
+  const std::function<void()> rotations[] = {
+      [&] { std::filesystem::rename(path, path + "-old"); },
+      [&] {
+        std::filesystem::rename(path, path + "-old");
+        std::ofstream(path).flush();
+      },
+      [&] { std::filesystem::resize_file(path, 0); }};
+  Index index = 1;
+  log.applied(submission(index));
+  for (const auto& rotate : rotations) {
+    found();
+    rotate();
+    log.applied(submission(++index));
+    const std::string lines = found();
+    EXPECT_HAS(lines, absl::StrCat("\"index\":", index - 1, R"(,"what":"gap")"));
+    EXPECT_HAS(lines, absl::StrCat("\"index\":", index, R"(,"command":0)"));
+  }
+  std::filesystem::remove(path);
+  EXPECT_HAS(found(), R"("index":4,"what":"gap")");
+}
+
+TEST_F(AuditFile, RecordsNewDataAfterTheLinesOfEarlierData) {
+  const auto run = [this](bool starts_over, Index first, Index last) {
+    AuditLog log(options_);
+    ASSERT_TRUE(log.open(starts_over).ok());
+    for (Index i = first; i <= last; ++i) log.applied(submission(i));
+  };
+  run(true, 90, 90);
+  run(true, 2, 1);
+  run(false, 2, 3);
+  run(false, 2, 4);
+  ASSERT_EQ(lines().size(), 5U);
+  EXPECT_HAS(lines()[2], R"("index":2,"command":0)");
+}
+
 TEST_F(AuditFile, AJumpOverASnapshotHasALineUnlessNothingIsMissing) {
   {
     AuditLog log(options_);

@@ -412,6 +412,16 @@ std::string gap_line(Index from, Index to, int64_t time_ms, const Identity& who,
   return line.finish();
 }
 
+std::string moved_file_line(Index to, int64_t time_ms) {
+  Line line = start_line(time_ms, to);
+  line.add("what", "gap");
+  line.add("first", 1);
+  line.add("why",
+           "another program has moved or truncated the audit log; earlier records may be only in "
+           "its copies");
+  return line.finish();
+}
+
 bool position_of(const std::string& line, AuditPosition* position) {
   const Json parsed = try_parse_json<Json>(line);
   if (!parsed.is_object() || !parsed.contains("index") || !parsed["index"].is_number_unsigned())

@@ -94,6 +94,8 @@ std::string checkpoint_line(Index index, int64_t time_ms);
 std::string gap_line(Index from, Index to, int64_t time_ms);
 // The same for `count` requests of one user or daemon.
 std::string gap_line(Index from, Index to, int64_t time_ms, const Identity& who, uint64_t count);
+// A gap: another program has taken away the file with the lines up to this entry.
+std::string moved_file_line(Index to, int64_t time_ms);
 
 // The position of a line; false: it is none of ours.
 bool position_of(const std::string& line, AuditPosition* position);
