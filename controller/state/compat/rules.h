@@ -241,6 +241,8 @@ inline constexpr Rule kSingletonsAwaitSteps{kVersion06};
 inline constexpr Rule kWholeCharacters{kVersion07};
 // A request for a type of card gets its partitions if no such card is whole (card_types.h).
 inline constexpr Rule kPartitionedCards{kVersion07};
+// Revoking all tokens of a list of users is refused, and not taken for one user's name.
+inline constexpr Rule kOneTokenUser{kVersion07};
 
 }  // namespace rule
 

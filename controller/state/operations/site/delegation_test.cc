@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/state/compat/rules.h"
 #include "controller/state/testing/billed_testutil.h"
 
 namespace xce::state {
@@ -221,6 +222,18 @@ TEST_F(Tokens, RevokingAUserCoversUnlistedOnesButNotLaterOnes) {
   EXPECT_EQ(of(unlisted), TokenState::kRevoked);
   EXPECT_EQ(of(same_second), TokenState::kValid);
   EXPECT_EQ(of(token("d4")), TokenState::kUnlisted);
+}
+
+TEST_F(Tokens, AreNotRevokedForAListOfUsers) {
+  ApiToken odd = token("a1");
+  for (const char* const users : {"ann,bob", "ann bob", "a*", "@staff"}) {
+    odd.user = users;
+    const bool refuses = rule::kOneTokenUser.holds_at(state.version());
+    EXPECT_EQ(act(TokenAction::kRevokeAll, odd, root()), refuses ? "token_user_is_list" : "");
+  }
+  odd.user = "CN=ann,O=lab";
+  ASSERT_EQ(act(TokenAction::kIssue, odd, root()), "");
+  EXPECT_EQ(act(TokenAction::kRevokeAll, odd, root()), "");
 }
 
 TEST_F(Tokens, NeitherListingAgainNorTheClockRevivesOne) {

@@ -134,9 +134,19 @@ Result revoke_token(Tables& tables, const ApiToken& wanted) {
       code::kTokenNotFound(wanted.user, cut_text(tables.version, wanted.id, kMaxTokenTextBytes)));
 }
 
+// Whether the text is a list, a pattern or a group. Another issuer may call a user anything, so a
+// listed token proves that it is a name.
+bool names_several_users(TokenTable& tokens, const std::string& text) {
+  const TokenRange listed = tokens_of(tokens, text);
+  return listed.first == listed.second &&
+         (text.find_first_of(",;*? \t\r\n") != std::string::npos || text[0] == authz::kGroupPrefix);
+}
+
 // This is never refused for lack of room: it adds at most one record for each user. In that record,
 // issued_ms is the steady time of the revocation, and expires_ms its first revoked_ms.
 Result revoke_all_tokens(Tables& tables, const std::string& user) {
+  if (tables.follows(rule::kOneTokenUser) && names_several_users(tables.tokens, user))
+    return refuse(code::kTokenUserIsList(user));
   ApiToken& all = tables.tokens[{user, ""}];
   all.user = user;
   all.issued_ms = tables.now_ms - tables.ledger.head().clock_offset_ms;
