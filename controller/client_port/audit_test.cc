@@ -245,6 +245,46 @@ TEST_F(AuditOfState, RecordsTokensAndTheirDenials) {
   EXPECT_HAS(line(by_ann(control)), R"("result":"refused")");
 }
 
+TEST_F(AuditOfState, FindsATokenUnderItsIdAndItsName) {
+  for (const char* const named : {"a1", "nightly", ""}) {
+    TokenControl control;
+    control.token.id = "a1";
+    control.token.user = absl::StrCat("user-", named);
+    control.token.name = "nightly";
+    control.token.expires_ms = 1800000000000;
+    EXPECT_TRUE(finds("token nightly", line(by_root(control))));
+    control.action = *named == 0 ? TokenAction::kRevokeAll : TokenAction::kRevoke;
+    control.token.id = named;
+    control.token.name.clear();
+    const std::string revoked = line(by_root(control));
+    EXPECT_TRUE(finds("token a1", revoked) && finds("token nightly", revoked)) << revoked;
+  }
+}
+
+TEST_F(AuditOfState, FindsAHeterogeneousJobUnderEachPart) {
+  JobSpec spec = secret_job();
+  JobOptions options;
+  options.heterogeneous = true;
+  options.parts.resize(2);
+  for (JobPart& part : options.parts) part.nodes = part.cpus = 1;
+  spec.options = std::move(options);
+  for (const Op& op : {Op(spec), Op(JobControl{{1}, JobAction::kKill})}) {
+    const std::string text = line(by_ann(op));
+    EXPECT_TRUE(finds("job 2", text) && !finds("job 3", text)) << text;
+  }
+}
+
+TEST_F(AuditOfState, MarksARefusalThatIsNoDenial) {
+  constexpr char kMark[] = R"("denied":false)";
+  line(by_ann(secret_job()));
+  line(by_ann(secret_job()));
+  line(by_root(secret_job()));
+  line(by_ann(JobControl{{1}, JobAction::kKill}));
+  EXPECT_HAS(line(by_ann(JobControl{{1, 2}, JobAction::kKill})), kMark);
+  EXPECT_FALSE(absl::StrContains(line(by_ann(JobControl{{1, 3}, JobAction::kKill})), kMark));
+  EXPECT_HAS(line(by_ann(JobControl{{1, 2}, JobAction::kKill})), kMark);
+}
+
 TEST(Audit, ASearchComparesWholeNames) {
   const std::string line = R"({"time":"2023-11-14T22:13:20.123Z","index":5,"user":"ann",)"
                            R"("what":"set policy","name":"account lab user bob","result":"done"})";

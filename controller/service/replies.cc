@@ -7,6 +7,7 @@
 #include "controller/service/writes/cluster_identity.h"
 #include "model/codes/access.h"
 #include "model/codes/service.h"
+#include "model/fit/parts.h"
 
 namespace xce::service {
 namespace {
@@ -103,7 +104,8 @@ void Replies::audit_script_read(const Request& request, const std::vector<Job>& 
   for (const Job& job : jobs) {
     if (job.spec.body == nullptr || !is_foreign(*request.who, job.spec.user)) continue;
     ids.push_back(job.id);
-    if (job.tasks > 1) objects.insert(absl::StrCat("job ", job.id, "-", job.id + job.tasks - 1));
+    const JobId last = job.id + job.tasks - 1 + fit::reserved_ids(job.spec);
+    if (last > job.id) objects.insert(absl::StrCat("job ", job.id, "-", last));
     if (objects.size() < kMaxOwnersNamed) objects.insert("user " + job.spec.user);
   }
   if (ids.empty()) return;

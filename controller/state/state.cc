@@ -134,8 +134,10 @@ Result operate(ApplyContext& context, const Command& command) {
 Result operate_and_note(ApplyContext& context, const Command& command, Applied* applied) {
   std::optional<CommandChanges> changes = note_old_values(context.tables, command);
   Result result = operate(context, command);
+  const bool denied_a_job = std::exchange(context.denied_a_job, false);
   if (!changes) return result;
   note_new_values(context.tables, command, result, &*changes);
+  changes->denied_a_job = denied_a_job;
   if (applied->changes == nullptr) applied->changes = std::make_shared<Changes>();
   applied->changes->of_command.emplace(applied->results.size(), *std::move(changes));
   return result;

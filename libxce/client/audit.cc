@@ -91,7 +91,9 @@ void AuditRecords::add_line(uint64_t controller, std::string_view line) {
     gaps_.push_back(std::move(record));
     return;
   }
-  if (only_denied_ && !record.contains("why")) return;
+  // Earlier releases do not mark the refusals that have other causes.
+  const bool is_denied = record.contains("why") && record.value("denied", Json(true)) != false;
+  if (only_denied_ && !is_denied) return;
   std::string& kept = lines_[{record["time"].get<std::string>(), number_in(record, "index"),
                               is_replicated ? number_in(record, "command") : next_local_++}];
   // During an upgrade, the newer controllers write more about the same command.

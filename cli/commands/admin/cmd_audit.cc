@@ -57,8 +57,8 @@ std::string audit_time(const Json& record) {
 // The keys that have no column, as "jobs=[17] signal=9".
 std::string audit_details(const Json& record) {
   static constexpr std::string_view kNotDetails[] = {
-      "time", "index", "command", "role",   "user", "uid",       "daemon",
-      "from", "what",  "result",  "values", "why",  "site_role", "more_values"};
+      "time", "index",  "command", "role", "user",      "uid",         "daemon", "from",
+      "what", "result", "values",  "why",  "site_role", "more_values", "denied"};
   std::vector<std::string> parts;
   for (auto it = record.begin(); it != record.end(); ++it) {
     if (std::count(std::begin(kNotDetails), std::end(kNotDetails), it.key()) != 0 || it->empty())
@@ -181,8 +181,7 @@ void register_audit(Registry* registry) {
   add_parsed(app, "--since", &query.since_ms, parse_audit_time,
              "only from this time on, such as 2h (ago), yesterday or 2026-11-30", "TIME");
   add_parsed(app, "--until", &query.until_ms, parse_audit_time, "only up to this time", "TIME");
-  app->add_flag("--denied", search.only_denied,
-                "only requests that were refused, in whole or part");
+  app->add_flag("--denied", search.only_denied, "only requests that were denied, in whole or part");
 }
 
 }  // namespace xce::cli

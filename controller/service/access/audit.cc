@@ -10,9 +10,9 @@
 #include "common/base/utf8.h"
 #include "controller/service/access/audit_match.h"
 #include "controller/service/access/audit_values.h"
-#include "model/codes/site.h"
+#include "controller/state/tables/denial.h"
 #include "model/configuration/records.h"
-#include "xce/errnox.h"
+#include "model/fit/parts.h"
 
 namespace xce::service {
 namespace {
@@ -138,6 +138,9 @@ struct Deed {
     if (result.status == 0) {
       line.add("job", result.job);
       if (result.count > 1) line.add("tasks", result.count);
+      if (fit::is_heterogeneous(spec))
+        objects.push_back(
+            absl::StrCat("job ", result.job, "-", result.job + fit::reserved_ids(spec)));
     }
     return !result.existing;
   }
@@ -312,6 +315,8 @@ void add_changes(const state::CommandChanges& changes, Line* line,
                  std::vector<std::string>* objects) {
   for (const auto& [first, last] : changes.arrays)
     objects->push_back(absl::StrCat("job ", first, "-", last));
+  for (const std::string& name : changes.other_names)
+    if (objects->empty() || objects->front() != name) objects->push_back(name);
   const AuditValues values = audit_values(changes);
   if (!values.items.empty()) line->add_json("values", absl::StrCat("[", values.items, "]"));
   if (values.left_out != 0) line->add("more_values", values.left_out);
@@ -327,7 +332,7 @@ Line start_line(int64_t time_ms, Index index) {
 }  // namespace
 
 bool is_denial(int status, const CodedText& message) {
-  return status == E_XCE_PERM || status == E_XCE_AUTH || message.is(code::kQosAccessDenied);
+  return state::is_denial(status, message);
 }
 
 bool is_routine(const Command& command) {
@@ -365,8 +370,11 @@ std::string audit_line(const AuditEntry& entry, size_t i) {
   if (changes != nullptr) add_changes(*changes, &line, &objects);
   if (!objects.empty()) line.add("objects", objects);
   line.add("result", result.status == 0 ? "done" : "refused");
-  if (result.status != 0 || (may_hide_denial && !result.message.empty()))
+  if (result.status != 0 || (may_hide_denial && !result.message.empty())) {
     line.add("why", result.message.text());
+    if (changes != nullptr && !changes->denied_a_job && !is_denial(result.status, result.message))
+      line.add_json("denied", "false");
+  }
   return line.finish();
 }
 

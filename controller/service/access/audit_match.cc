@@ -64,6 +64,7 @@ void add_named_objects(const Json& line, std::vector<std::string>* objects) {
   add("user ", "for");
   add("user ", "for_user");
   add("job ", "in_job");
+  add("token ", "token_name");
   const std::string of = text_of(line, "of");
   if (!of.empty()) {
     objects->push_back(of == "every user" ? "limits of each user"

@@ -8,6 +8,7 @@
 #include "controller/state/tables/roles.h"
 #include "controller/state/tables/tables.h"
 #include "model/configuration/records.h"
+#include "model/fit/parts.h"
 #include "model/types/size.h"
 
 namespace xce::state {
@@ -114,6 +115,7 @@ class OldValues {
   }
   void operator()(const JobControl& control) {
     if (control.action > JobAction::kRequeueHold) return;  // reports of daemons and of the job
+    for (const JobId id : control.ids) add_other_names(id);
     for (size_t i = 0; i < control.ids.size(); ++i) {
       if (is_full(kMaxJobsOrHosts)) {
         changes_.left_out += control.ids.size() - i;
@@ -123,6 +125,20 @@ class OldValues {
       const JobId id = control.ids[i];
       const Job* const job = control.whole_array ? tables_.jobs.find(id) : nullptr;
       if (!control.whole_array || !add_array(job != nullptr ? job->array_id : id)) add_job(id, 1);
+    }
+  }
+  void operator()(const TokenControl& control) {
+    const bool all = control.action == TokenAction::kRevokeAll;
+    if (!all && control.action != TokenAction::kRevoke) return;
+    const std::string& user = control.token.user.empty() ? command_.who.user : control.token.user;
+    for (auto it = tables_.tokens.upper_bound({user, ""});
+         it != tables_.tokens.end() && it->first.first == user; ++it) {
+      tables_.count_progress();
+      const ApiToken& token = it->second;
+      const bool is_named = token.id == control.token.id || token.name == control.token.id;
+      if (token.revoked_ms != 0 || !(all || is_named)) continue;
+      add_other_name("token " + token.id);
+      if (!token.name.empty()) add_other_name("token " + token.name);
     }
   }
   template <typename Other>
@@ -176,6 +192,21 @@ class OldValues {
     add(Kind::kJob, std::move(object), "", id);
   }
 
+  void add_other_name(const std::string& name) {
+    if (changes_.other_names.insert(name).second) changes_.bytes += name.size();
+  }
+
+  void add_other_names(JobId id) {
+    tables_.count_progress();
+    const Job* job = tables_.jobs.find(id);
+    if (job != nullptr && job->spec.step != nullptr) {
+      add_other_name(absl::StrCat("job ", job->spec.step->job));
+      job = tables_.jobs.find(job->spec.step->job);
+    }
+    if (job != nullptr && fit::is_heterogeneous(job->spec))
+      add_other_name(absl::StrCat("job ", job->id, "-", job->id + fit::reserved_ids(job->spec)));
+  }
+
   bool add_array(JobId array) {
     const IdSet& ids = tables_.jobs.of_array(array);
     if (ids.empty()) return false;
@@ -202,14 +233,16 @@ std::optional<CommandChanges> note_old_values(const Tables& tables, const Comman
   std::visit(old, command.op);
   CommandChanges changes = old.take();
   if (command.who.with_roles) changes.role = role_of(tables, command.who);
-  if (changes.records.empty() && changes.role == SiteRole::kUser) return std::nullopt;
+  if (changes.records.empty() && changes.other_names.empty() && changes.role == SiteRole::kUser)
+    return std::nullopt;
   return changes;
 }
 
 void note_new_values(const Tables& tables, const Command& command, const Result& result,
                      CommandChanges* changes) {
   if (result.status != 0) {
-    *changes = {changes->role, {}, 0, std::move(changes->arrays), 0};
+    *changes = {
+        changes->role, {}, 0, std::move(changes->arrays), 0, std::move(changes->other_names)};
     return;
   }
   for (RecordChange& change : changes->records)

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -64,6 +65,9 @@ struct CommandChanges {
   size_t left_out = 0;                          // further records, beyond the limits
   std::vector<std::pair<JobId, JobId>> arrays;  // first and last ID of each whole array
   size_t bytes = 0;                             // that the copies take, about
+  // Further names under which users know its objects: a step's job, a job's parts, a token's name.
+  std::set<std::string> other_names = {};
+  bool denied_a_job = false;  // the sender lacked a right for one of the jobs
 };
 
 struct Changes {

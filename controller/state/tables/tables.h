@@ -118,6 +118,7 @@ struct ApplyContext {
   std::map<std::string, uint64_t> outboxes;
   bool check_reboots = false;  // a waiting host may have its turn now: see reboots.h
   bool scheduler_changed = false, limits_changed = false;
+  bool denied_a_job = false;  // the current command lacked a right for one of its jobs
 
   void count_progress() const { tables.count_progress(); }
   void touch(Job& job) {

@@ -27,6 +27,7 @@
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/queues.h"
+#include "controller/state/tables/denial.h"
 #include "controller/state/tables/roles.h"
 #include "model/codes/access.h"
 #include "model/codes/bounded_work.h"
@@ -493,6 +494,7 @@ class Sum {
  public:
   void add(Verdict verdict, uint32_t tasks) {
     if (verdict.changed) result_.count += tasks;
+    denied_ = denied_ || is_denial(verdict.status, verdict.message);
     if (verdict.status == 0) {
       good_ = true;
     } else if (first_status_ == 0) {
@@ -509,6 +511,7 @@ class Sum {
     ++told_;
     return true;
   }
+  bool has_denial() const { return denied_; }
   Result result() {
     if (told_ > kMaxRefusalsTold)
       result_.message =
@@ -520,7 +523,7 @@ class Sum {
 
  private:
   Result result_;
-  bool good_ = false;
+  bool good_ = false, denied_ = false;
   int first_status_ = 0;
   Why first_why_ = Why::kNone;
   size_t told_ = 0;
@@ -666,6 +669,7 @@ Result apply_control(ApplyContext& context, const Command& command, const JobCon
     control_arrays(request, ids, sum);
   else
     control_tasks(request, ids, sum);
+  context.denied_a_job = sum.has_denial();
   return sum.result();
 }
 
