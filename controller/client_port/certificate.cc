@@ -1,5 +1,6 @@
 #include "controller/client_port/certificate.h"
 
+#include "controller/state/tables/identity.h"
 #include "model/codes/service.h"
 
 namespace xce::service {
@@ -19,7 +20,7 @@ CodedText apply_certificate(const net::CertIdentity& certificate, Identity* hell
   if (certificate.voucher != Role::kNone) {
     hello->name = certificate.voucher_name;
     if (certificate.uid == 0 || certificate.name == "root") {  // nobody's word makes root
-      hello->user = "nobody";
+      hello->user = certificate.voucher == Role::kWorker ? state::kRootOnWorker : "nobody";
       hello->uid = hello->gid = kNobodyId;
       return {};
     }

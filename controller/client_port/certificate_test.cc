@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "controller/state/tables/identity.h"
+
 namespace xce::service {
 namespace {
 
@@ -35,6 +37,20 @@ TEST(Certificate, AUserIsWhomTheCertificateNamesWithItsNumbers) {
   EXPECT_EQ(hello.user, "ann");
   EXPECT_EQ(hello.uid, 1234u);
   EXPECT_EQ(hello.gid, 100u);
+}
+
+TEST(Certificate, RootOnAWorkerIsNeitherRootNorTheUserNobody) {
+  const auto is_root_on_worker = [](Role voucher, const std::string& user, uint32_t uid) {
+    net::CertIdentity vouched{Role::kUser, user, true, uid, uid};
+    vouched.voucher = voucher;
+    Identity hello = claim(Role::kUser, "", user, uid);
+    EXPECT_EQ(apply_certificate(vouched, &hello), "");
+    EXPECT_EQ(hello.uid, kNobodyId);
+    return state::is_root_on_worker(hello);
+  };
+  EXPECT_TRUE(is_root_on_worker(Role::kWorker, "root", 0));
+  EXPECT_FALSE(is_root_on_worker(Role::kWorker, "nobody", kNobodyId));
+  EXPECT_FALSE(is_root_on_worker(Role::kController, "root", 0));
 }
 
 TEST(Certificate, AnotherUserHostOrRoleIsRefused) {

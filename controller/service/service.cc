@@ -202,7 +202,7 @@ void Service::take_request(Request request) {
       return;
     }
     Identity stranger = *request.who;  // sees what everybody sees
-    stranger.user = "somebody on " + stranger.name;
+    if (!state::is_root_on_worker(stranger)) stranger.user = "somebody on " + stranger.name;
     stranger.uid = stranger.gid = kNobodyId;
     request.who = std::make_shared<const Identity>(std::move(stranger));
   }

@@ -357,6 +357,22 @@ TEST(Privacy, HidesJobsFromListsAndRefusals) {
             1U);
 }
 
+TEST(Privacy, ShowsRootOnAWorkerThePublicFieldsOfAllJobs) {
+  RoleCluster cluster({"jobs"});
+  for (const char* user : {state::kRootOnWorker, "nobody"}) {
+    Identity who = RoleCluster::person(user);
+    who.uid = kNobodyId;
+    who.voucher = Role::kWorker;
+    who.name = "n1";
+    cluster.connect(user, who);
+  }
+  EXPECT_EQ(jobs_shown_to(&cluster, "nobody"), std::vector<JobId>{});
+  EXPECT_EQ(jobs_shown_to(&cluster, state::kRootOnWorker), (std::vector<JobId>{1, 2}));
+  const Answer job = cluster.call(state::kRootOnWorker, OpCode::kJobInfo, JobId{1});
+  EXPECT_EQ(std::get<JobPageBody>(job.body).jobs.at(0).spec.body, nullptr);
+  EXPECT_FALSE(may_kill(&cluster, state::kRootOnWorker));
+}
+
 TEST(Privacy, HidesOtherAccountsAndMembers) {
   RoleCluster cluster({"accounts"});
   const auto shown = [&cluster](const std::string& user) {

@@ -25,6 +25,13 @@ bool is_exempt(const Identity& who);
 // administrator.
 bool is_limited(const Identity& who);
 
+// The name of a caller who is root on a worker's machine, but has no certificate of their own.
+inline constexpr char kRootOnWorker[] = "root on a worker";
+// Such a caller changes nothing, but sees what the worker's key would show anyway.
+inline bool is_root_on_worker(const Identity& who) {
+  return who.voucher == Role::kWorker && who.user == kRootOnWorker;
+}
+
 // Whose share a request of this identity uses up: a user's name; of a daemon "worker:n1".
 std::string owner_of(const Identity& who);
 
