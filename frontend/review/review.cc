@@ -5,12 +5,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
 #include "frontend/review/changed_values.h"
+#include "frontend/review/kept_grants.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -69,6 +71,16 @@ std::vector<std::string> first_lines(std::vector<std::string> lines, const char*
   return lines;
 }
 
+std::map<std::string, Policy> accounts_by_key(const Configuration& all) {
+  std::map<std::string, Policy> accounts;
+  for (const Association& association : all.associations) {
+    Policy policy;
+    policy.association = association;
+    accounts.emplace(key_of(policy), policy);
+  }
+  return accounts;
+}
+
 std::optional<Job> first_listed_job(Session& session, JobFilter filter) {
   std::optional<Job> first;
   filter.limit = 1;
@@ -92,6 +104,8 @@ void SettingsReview::report() const {
   if (!after.ok()) return;
   const ChangedSettings changed = changed_settings(*before_, *after);
   for (const std::string& line : first_lines(changed.lines, "changes")) complain(printable(line));
+  for (const std::string& line : kept_grants(accounts_by_key(*before_), accounts_by_key(*after)))
+    complain("warning: " + printable(line));
   const absl::StatusOr<KnownSite> site = read_known_site(session_, *after);
   if (!site.ok()) return;
   const std::vector<std::string> earlier = mistake_lines(changed.before, *site);

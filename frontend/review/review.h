@@ -23,6 +23,7 @@ class SettingsReview {
   // Call before the first change.
   SettingsReview(Session& session, bool quiet);
   void report() const;
+  bool is_active() const { return before_.has_value(); }
 
  private:
   Session& session_;

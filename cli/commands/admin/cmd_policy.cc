@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/commands.h"
 #include "cli/commands/settings/add_settings.h"
+#include "frontend/review/kept_grants.h"
 #include "frontend/review/review.h"
 #include "frontend/session/terminal.h"
 #include "model/accounting/budget.h"
@@ -229,6 +230,7 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
                                        absl::StrCat("cannot list ", kind.list), client::policies));
   std::map<std::string, Policy> there;
   for (const Policy& policy : all) there[key_of(policy)] = policy;
+  const std::map<std::string, Policy> before = there;
 
   const bool users = !options.users.empty();
   std::vector<std::string> names = users ? options.users : std::vector{options.name};
@@ -268,6 +270,10 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
   ASSIGN_OR_RETURN(const int code, change_each(context, *session, users ? "users" : kind.list,
                                                names, options.quiet, change));
   review.report();
+  // Scripts get this warning too, because their change has not done all that it seems to.
+  if (verb == kModify && code == kOk && !review.is_active() && !options.quiet)
+    for (const std::string& line : kept_grants(before, there))
+      complain("warning: " + printable(line));
   return code;
 }
 
