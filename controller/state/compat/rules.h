@@ -243,6 +243,8 @@ inline constexpr Rule kWholeCharacters{kVersion07};
 inline constexpr Rule kPartitionedCards{kVersion07};
 // Revoking all tokens of a list of users is refused, and not taken for one user's name.
 inline constexpr Rule kOneTokenUser{kVersion07};
+// A coordinator cannot lift the restrictions of their own membership (own_membership.h).
+inline constexpr Rule kOwnMembership{kVersion07};
 
 }  // namespace rule
 

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/utf8.h"
+#include "controller/state/operations/site/own_membership.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"
 #include "model/accounting/inheritance.h"
@@ -239,6 +240,8 @@ Result check_delegation(const Tables& tables, const Identity& who, const PolicyC
       is_name_in_use(tables, wanted.account)) {
     return refuse(code::kAccountNameNeedsAdmin(wanted.account));
   }
+  if (!wanted.user.empty() && wanted.user == who.user && tables.follows(rule::kOwnMembership))
+    if (Result r = check_own_membership(tables, *top, wanted, control.remove); r.status) return r;
   if (control.remove) return {};
   if (wanted.is_default && !wanted.user.empty()) {
     const std::string old_default = policies.default_account(wanted.user);

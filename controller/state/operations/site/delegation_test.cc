@@ -87,6 +87,41 @@ TEST_F(Delegation, KeepsWhatAnAdministratorHasGiven) {
   EXPECT_EQ(put(cora, "wet", "", [](PolicyControl&, Association& of) { of.shares = 3; }), "");
 }
 
+TEST_F(Delegation, DoesNotLiftTheCoordinatorsOwnRestrictions) {
+  const std::string refusal =
+      rule::kOwnMembership.holds_at(state.version()) ? "own_membership_restricted" : "";
+  const Edit restricts = [](PolicyControl&, Association& of) {
+    of.quota.max_running = 2;
+    of.queues = {"short"};
+    of.qos = {"normal"};
+    of.max_gres = {{"gpu:h100", 1}};
+    of.budgets = {{"cpu", 60}};
+  };
+  const Edit lifts[] = {[](PolicyControl&, Association& of) { of.quota.max_running = 3; },
+                        [](PolicyControl&, Association& of) { of.quota.max_running = 0; },
+                        [](PolicyControl&, Association& of) { of.queues.emplace_back("long"); },
+                        [](PolicyControl&, Association& of) { of.queues.clear(); },
+                        [](PolicyControl&, Association& of) { of.qos.clear(); },
+                        [](PolicyControl&, Association& of) { of.max_gres.clear(); },
+                        [](PolicyControl&, Association& of) { of.budgets[0].minutes = 61; },
+                        removes};
+  for (const Edit& lift : lifts) {
+    for (const char* const user : {"cora", "dan"})
+      ASSERT_EQ(put(root(), "lab", user, restricts), "");
+    EXPECT_EQ(put(cora, "lab", "cora", lift), refusal);
+    EXPECT_EQ(put(cora, "lab", "dan", lift), "");
+  }
+  EXPECT_EQ(put(cora, "wet", "cora"), refusal);
+  EXPECT_EQ(
+      put(cora, "lab", "cora", [](PolicyControl&, Association& of) { of.quota.max_running = 1; }),
+      "");
+}
+
+TEST_F(Delegation, LetsAnUnrestrictedCoordinatorJoinAndLeave) {
+  for (const char* const account : {"lab", "wet"}) EXPECT_EQ(put(cora, account, "cora"), "");
+  EXPECT_EQ(put(cora, "lab", "cora", removes), "");
+}
+
 TEST_F(Delegation, StaysBelowTheAccount) {
   EXPECT_EQ(put(cora, "lab", ""), "account_not_coordinated");
   EXPECT_EQ(put(cora, "wet", "", below("other")), "account_not_coordinated");
