@@ -173,7 +173,7 @@ void answer_resource(const state::State& state, const std::string& name, Answer*
 // What comes behind the name `after`, as much as a page may hold. viewer: see restriction_of().
 template <typename Value>
 void answer_list(const std::map<std::string, Value>& all, const std::string& after, Answer* answer,
-                 [[maybe_unused]] const Viewer* viewer = nullptr) {
+                 [[maybe_unused]] const Viewer* viewer) {
   constexpr bool is_policy = std::is_same_v<Value, Policy>;
   const std::string* last = &after;
   std::vector<Value> page;
@@ -194,6 +194,16 @@ void answer_list(const std::map<std::string, Value>& all, const std::string& aft
   }
   answer->bytes = static_cast<int64_t>(bytes);
   answer->body = std::move(page);
+}
+
+// The same for records that no privacy setting hides. Limits are checked by their reader.
+template <typename Value>
+void answer_list(const std::map<std::string, Value>& all, const std::string& after,
+                 Answer* answer) {
+  static_assert(std::is_same_v<Value, Queue> || std::is_same_v<Value, Reservation> ||
+                    std::is_same_v<Value, LimitUse>,
+                "a list of these records needs the caller's viewer");
+  answer_list(all, after, answer, nullptr);
 }
 
 // Clients before 0.5 do not know `all_hosts`, so they get the names of the current hosts. Each such
@@ -234,11 +244,11 @@ void answer_users(const state::State& state, const std::string& after, const Vie
   std::map<std::string, User> users;
   if (viewer != nullptr) {
     if (const User* const own = state.user(viewer->user)) users.emplace(own->name, *own);
-    return answer_list(users, after, answer);
+    return answer_list(users, after, answer, viewer);
   }
   for (User& user : state.users(after, kMaxListRows + 1))
     users.emplace_hint(users.end(), user.name, std::move(user));
-  answer_list(users, after, answer);
+  answer_list(users, after, answer, viewer);
 }
 
 }  // namespace
