@@ -9,7 +9,6 @@
 #include <algorithm>
 #include <climits>
 #include <cstdlib>
-#include <fstream>
 #include <map>
 #include <random>
 #include <set>
@@ -25,6 +24,7 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
+#include "common/base/files.h"
 #include "common/base/resource_limits.h"
 #include "common/base/status_macros.h"
 #include "libxce/client/access.h"
@@ -246,15 +246,10 @@ void print_request(const Given& given, JobSpec job) {
 }  // namespace
 
 absl::StatusOr<std::string> read_file(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return absl::NotFoundError("Unable to open file " + path);
-  std::string text;
-  char piece[65536];
-  while (in && text.size() <= XCE_MAX_SCRIPT_BYTES) {
-    in.read(piece, sizeof piece);
-    text.append(piece, static_cast<size_t>(in.gcount()));
-  }
-  return text;
+  constexpr size_t kMaxFileBytes = size_t{16} << 20;  // scripts have a lower limit of their own
+  absl::StatusOr<std::string> text = read_whole_file(path, kMaxFileBytes);
+  if (text.ok() || absl::IsOutOfRange(text.status())) return text;
+  return absl::NotFoundError("Unable to open file " + path);
 }
 
 absl::StatusOr<Given> with_files(const Given& given) {

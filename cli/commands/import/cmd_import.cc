@@ -2,10 +2,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <set>
 #include <string>
 #include <vector>
@@ -18,6 +15,7 @@
 #include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
 #include "frontend/review/review.h"
+#include "common/base/files.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
@@ -34,19 +32,9 @@ struct ImportOptions {
 };
 
 absl::StatusOr<std::string> read_file(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  std::string text;
-  char piece[65536];
-  while (in && text.size() <= kMaxConfigBytes) {
-    in.read(piece, sizeof piece);
-    text.append(piece, static_cast<size_t>(in.gcount()));
-  }
-  if (text.size() > kMaxConfigBytes)
-    return absl::InvalidArgumentError(absl::StrCat(path, " is larger than 64 MiB"));
-  if (!in.eof())
-    return absl::InvalidArgumentError(
-        absl::StrCat("cannot read ", path, ": ", std::strerror(errno)));
-  if (text.find('\0') != text.npos)
+  absl::StatusOr<std::string> text = read_whole_file(path, kMaxConfigBytes);
+  if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
+  if (text->find('\0') != std::string::npos)
     return absl::InvalidArgumentError(absl::StrCat(path, " is not UTF-8 or ASCII text"));
   return text;
 }
