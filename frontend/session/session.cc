@@ -427,8 +427,17 @@ absl::Status no_such_job(const std::string& names) {
 absl::StatusOr<std::vector<Resolved>> resolve(Session& session, const std::vector<JobRef>& refs,
                                               std::vector<std::string>* missing) {
   std::vector<JobId> ids;
-  for (const JobRef& ref : refs)
-    if (!ref.indices.has_value()) ids.push_back(ref.id);
+  std::map<JobId, std::vector<uint32_t>> indices;  // by array
+  for (const JobRef& ref : refs) {
+    if (ref.indices.has_value())
+      indices[ref.id].insert(indices[ref.id].end(), ref.indices->begin(), ref.indices->end());
+    else
+      ids.push_back(ref.id);
+  }
+  std::map<JobId, std::map<uint32_t, Resolved>> tasks_by_array;
+  for (const auto& [array, wanted] : indices) {
+    ASSIGN_OR_RETURN(tasks_by_array[array], find_tasks(session, array, wanted));
+  }
   std::map<JobId, Resolved> known;
   for (size_t at = 0; at < ids.size(); at += kIdsPerPage) {
     JobFilter filter;
@@ -444,7 +453,7 @@ absl::StatusOr<std::vector<Resolved>> resolve(Session& session, const std::vecto
   std::vector<Resolved> out;
   for (const JobRef& ref : refs) {
     if (ref.indices.has_value()) {
-      ASSIGN_OR_RETURN(const auto tasks, find_tasks(session, ref.id, *ref.indices));
+      const auto& tasks = tasks_by_array.at(ref.id);
       for (const uint32_t index : *ref.indices) {
         const auto task = tasks.find(index);
         if (task == tasks.end())

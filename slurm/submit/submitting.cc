@@ -73,18 +73,22 @@ absl::Status check_same_indices(cli::Session& session, JobId array,
   return absl::OkStatus();
 }
 
-// The jobs of a long list that exist, with one request for each page instead of each job.
-absl::StatusOr<std::set<JobId>> known_jobs(cli::Session& session,
-                                           const std::vector<Awaited>& awaited) {
-  constexpr size_t kLongList = 100;
+// The jobs and tasks that exist, with one request for each page instead of each job.
+struct KnownJobs {
+  std::set<JobId> ids;
+  std::map<std::string, JobId> by_text;  // "17[3]"
+};
+absl::StatusOr<KnownJobs> known_jobs(cli::Session& session, const std::vector<Awaited>& awaited) {
   std::vector<cli::JobRef> refs;
   for (const Awaited& one : awaited)
-    if (one.kind != DependencyKind::kSingleton && !one.job.indices) refs.push_back(one.job);
-  std::set<JobId> known;
-  if (refs.size() < kLongList) return known;
+    if (one.kind != DependencyKind::kSingleton) refs.push_back(one.job);
   std::vector<std::string> missing;
   ASSIGN_OR_RETURN(const auto jobs, cli::resolve(session, refs, &missing));
-  for (const cli::Resolved& job : jobs) known.insert(job.id);
+  KnownJobs known;
+  for (const cli::Resolved& job : jobs) {
+    known.ids.insert(job.id);
+    known.by_text[job.text] = job.id;
+  }
   return known;
 }
 
@@ -103,30 +107,21 @@ absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awa
                           JobSpec* job) {
   std::vector<Dependency> found;
   bool all = true;
-  ASSIGN_OR_RETURN(const std::set<JobId> known, known_jobs(session, awaited));
+  ASSIGN_OR_RETURN(const KnownJobs known, known_jobs(session, awaited));
   for (const Awaited& one : awaited) {
     std::vector<JobId> ids;
     if (one.kind == DependencyKind::kSingleton) {
       ids = {0};
     } else if (one.job.indices) {
-      std::vector<std::string> missing;
-      ASSIGN_OR_RETURN(const auto tasks, cli::resolve(session, {one.job}, &missing));
-      for (const cli::Resolved& task : tasks) ids.push_back(task.id);
-    } else if (known.count(one.job.id) != 0) {
+      for (const uint32_t index : *one.job.indices) {
+        const auto task = known.by_text.find(cli::format_job_id(one.job.id, one.job.id, index));
+        if (task != known.by_text.end()) ids.push_back(task->second);
+      }
+    } else if (known.ids.count(one.job.id) != 0) {
       ids = {one.job.id};
     } else {
-      const auto page =
-          session.read<client::JobPage>("cannot look up a job listed in --dependency",
-                                        [&one](xcecli_ctx_t ctx, client::JobPage* out) {
-                                          return client::job(ctx, one.job.id, out);
-                                        });
-      if (!page.ok() && !absl::IsNotFound(page.status())) return page.status();
-      if (page.ok() && !page->jobs.empty()) {
-        ids = {one.job.id};
-      } else {
-        ASSIGN_OR_RETURN(const auto part, find_part(session, {one.job}));
-        if (part) ids = {part->job.id};
-      }
+      ASSIGN_OR_RETURN(const auto part, find_part(session, {one.job}));
+      if (part) ids = {part->job.id};
     }
     all = all && !ids.empty();
     if (one.kind == DependencyKind::kAfterCorr && !one.job.indices && !ids.empty())
