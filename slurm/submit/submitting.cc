@@ -123,6 +123,13 @@ absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awa
       ASSIGN_OR_RETURN(const auto part, find_part(session, {one.job}));
       if (part) ids = {part->job.id};
     }
+    // The outcome of an unknown job is unknown. Slurm takes other conditions on it as met.
+    const bool needs_outcome =
+        one.kind == DependencyKind::kAfterOk || one.kind == DependencyKind::kAfterNotOk;
+    if (needs_outcome && ids.size() < (one.job.indices ? one.job.indices->size() : 1))
+      return absl::InvalidArgumentError(
+          absl::StrCat("Job dependency problem: there is no ",
+                       one.job.indices ? "such task in array " : "job ", one.job.id));
     all = all && !ids.empty();
     if (one.kind == DependencyKind::kAfterCorr && !one.job.indices && !ids.empty())
       RETURN_IF_ERROR(check_same_indices(session, one.job.id, job->array));
@@ -364,7 +371,10 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   for (const std::string& warning : asked->warnings) cli::complain("Warning: " + warning);
   JobSpec& job = asked->spec;
   absl::Status status = session.status();
-  if (status.ok()) status = find_awaited(**session, asked->awaited, &job);
+  if (status.ok()) {
+    status = find_awaited(**session, asked->awaited, &job);
+    if (absl::IsInvalidArgument(status)) why = Why::kBadDependency;
+  }
   if (status.ok()) status = use_stored_names(**session, &job);
   if (!status.ok()) return say_refused(call, job, status, why);
   client::set_implicit((*session)->ctx(), client::kImplicitLimits, !given->has("propagate"));

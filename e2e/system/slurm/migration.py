@@ -29,9 +29,20 @@ def a_list_of_tasks_costs_few_requests(folder: pathlib.Path) -> None:
     expect(folder, f"squeue -h -j {array} -o %K", "300-399")
 
 
+def an_outcome_of_an_unknown_job_is_refused(folder: pathlib.Path) -> None:
+    array = submit(folder, "-H -a 1-2 --wrap true")
+    for wanted in ("afterok:424242", "afternotok:424242", f"afterok:{array}_1:{array}_9"):
+        refusal = "submission failed: Job dependency problem$"
+        expect_match(folder, f"sbatch -d {wanted} --wrap true", refusal, code=1)
+    job = submit(folder, f"-H -d afterany:424242,afterok:{array}_2 --wrap true")
+    update = f"scontrol update jobid={job} dependency=afterok:424242"
+    expect_match(folder, update, "Job dependency problem", code=1)
+
+
 ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
+    an_outcome_of_an_unknown_job_is_refused,
 ]
 
 if __name__ == "__main__":
