@@ -24,6 +24,9 @@ namespace {
 // Each part as if it were a job of its own.
 using PartRequests = std::vector<Submission>;
 
+// Enough for a job that is submitted from within one with the most parts.
+constexpr size_t kMaxVariablesOfPart = 4096;
+
 absl::Status check_options_of_part(const Given& part) {
   for (const char* const option : {"ntasks-per-socket", "spread-job"})
     if (part.has(option))
@@ -135,6 +138,19 @@ bool describes_request_of_part(const std::string& entry) {
         "SLURM_HINT=", "SLURM_THREADS_PER_CORE="})
     if (absl::StartsWith(entry, prefix)) return true;
   return false;
+}
+
+// Only the first part's environment is kept. The others need the variables that describe a request
+// or stand for an option.
+Surroundings surroundings_of_later_parts(Surroundings around) {
+  const auto is_unused = [](const std::string& entry) {
+    const std::string name = entry.substr(0, entry.find('='));
+    return !describes_request_of_part(entry) && !absl::StartsWith(name, "PYXIS_CONTAINER_") &&
+           !absl::StartsWith(name, "PYXIS_NO_CONTAINER_") && !absl::EndsWith(name, "_WAIT4SWITCH");
+  };
+  std::vector<std::string>& env = around.environment;
+  env.erase(std::remove_if(env.begin(), env.end(), is_unused), env.end());
+  return around;
 }
 
 // In Slurm's salloc, the plain variables have the tasks of all parts, if each part has a number,
@@ -252,11 +268,19 @@ absl::StatusOr<Submission> heterogeneous_submission_of(const Given& given,
   if (shares) RETURN_IF_ERROR(check_memory_of_parts(parts));
   if (shares && program.has_typed_parts) pass_options_to_first_part(&parts);
   ASSIGN_OR_RETURN(parts, complete_parts(parts, &warnings, /*passes_memory_per_cpu=*/!shares));
+  const Surroundings later = surroundings_of_later_parts(around);
+  if (later.environment.size() > kMaxVariablesOfPart)
+    return absl::InvalidArgumentError(
+        absl::StrCat("a heterogeneous job can have at most ", kMaxVariablesOfPart,
+                     " variables that describe its request, such as SLURM_GPUS"));
   PartRequests asked;
   for (const Given& part : parts) {
     RETURN_IF_ERROR(check_options_of_part(part));
-    ASSIGN_OR_RETURN(asked.emplace_back(), submission_of(part, around, program, refused));
-    if (!program.script.empty()) program.script = "#";  // only the first part's is kept
+    const Surroundings& own = asked.empty() ? around : later;
+    ASSIGN_OR_RETURN(asked.emplace_back(), submission_of(part, own, program, refused));
+    if (program.script.empty()) continue;
+    program.script = "#";  // only the first part's script and arguments are kept
+    program.args.clear();
   }
   ASSIGN_OR_RETURN(Submission job,
                    join_parts(asked, around, environment_with_parts(asked, parts, shares)));

@@ -124,5 +124,15 @@ TEST(HetGroups, AreNumbersAndRangesBelowTheLimit) {
     EXPECT_FALSE(parse_het_groups(text).ok()) << text;
 }
 
+TEST_F(HeterogeneousScript, OnlyAFewVariablesAreReadForEachPart) {
+  for (int i = 0; i < 5000; ++i) around.environment.push_back("V" + std::to_string(i) + "=1");
+  const auto job = submit({"-n1", "-n1"});
+  ASSERT_TRUE(job.ok()) << job.status();
+  const std::vector<std::string> env = job->spec.body->env.list();
+  EXPECT_THAT(env, testing::Contains("V4999=1"));
+  for (std::string& entry : around.environment) entry.insert(0, "SLURM_GPU_");
+  EXPECT_THAT(refusal({"-n1", "-n1"}), testing::HasSubstr("at most 4096 variables"));
+}
+
 }  // namespace
 }  // namespace xce::slurm
