@@ -52,7 +52,8 @@ absl::StatusOr<std::vector<std::string>> texts_in(const JsonRequest& list, const
   return texts;
 }
 
-absl::StatusOr<std::vector<std::string>> environment_in(const JsonRequest& value) {
+absl::StatusOr<std::vector<std::string>> environment_in(const JsonRequest& value,
+                                                        std::vector<json::Note>* warnings) {
   std::vector<std::string> entries;
   if (value.is_object()) {
     for (const auto& variable : value.items()) {
@@ -63,10 +64,17 @@ absl::StatusOr<std::vector<std::string>> environment_in(const JsonRequest& value
   } else {
     ASSIGN_OR_RETURN(entries, texts_in(value, "environment"));
   }
-  for (const std::string& entry : entries) {
-    if (!absl::StrContains(entry, '=') || entry[0] == '=') {
+  bool has_bare_name = false;
+  for (std::string& entry : entries) {
+    if (entry.empty() || entry[0] == '=') {
       return invalid_field("environment", "each entry must have the form NAME=VALUE");
     }
+    if (absl::StrContains(entry, '=')) continue;
+    entry += '=';
+    has_bare_name = true;
+  }
+  if (has_bare_name) {
+    warnings->push_back({"a variable without '=' gets an empty value", "#/job/environment/"});
   }
   return entries;
 }
@@ -111,13 +119,15 @@ absl::Status read_program(const JsonRequest& body, const JsonRequest& first, Job
   return absl::OkStatus();
 }
 
-absl::Status read_job_context(const JsonRequest& first, Surroundings* around) {
+absl::Status read_job_context(const JsonRequest& first, JobRequest* out) {
+  Surroundings* const around = &out->around;
   constexpr char kDirectory[] = "current_working_directory";
   ASSIGN_OR_RETURN(around->dir, scalar_text(member_of(first, kDirectory), kDirectory));
   if (!around->dir.empty() && around->dir[0] != '/') {
     return invalid_field(kDirectory, "expected an absolute path");
   }
-  ASSIGN_OR_RETURN(around->environment, environment_in(member_of(first, "environment")));
+  ASSIGN_OR_RETURN(around->environment,
+                   environment_in(member_of(first, "environment"), &out->warnings));
   ASSIGN_OR_RETURN(around->limits, limits_in(member_of(first, "rlimits")));
   return absl::OkStatus();
 }
@@ -150,7 +160,7 @@ absl::StatusOr<JobRequest> read_job_request(const JsonRequest& body, const Submi
   ASSIGN_OR_RETURN(const auto descriptions, descriptions_in(body));
   const JsonRequest& first = *descriptions[0];
   RETURN_IF_ERROR(read_program(body, first, &out));
-  RETURN_IF_ERROR(read_job_context(first, &out.around));
+  RETURN_IF_ERROR(read_job_context(first, &out));
   std::vector<Given> parts;
   for (const JsonRequest* description : descriptions) {
     const std::string place =

@@ -77,10 +77,16 @@ TEST(JobRequest, RefusalsNameTheField) {
        {R"("x11": ["BATCH_NODE"])", R"("reboot": true)", R"("user_id": "root")", R"("hold": "x")",
         R"("flags": ["TEST_NOW_ONLY"])", R"("tres_per_job": "license/a:1")", R"("name": {"a": 1})",
         R"("name": "a\u0000b")", R"("current_working_directory": "here")",
-        R"("environment": ["A"])"}) {
+        R"("environment": ["=A"])"}) {
     const std::string name = field.substr(1, field.find('"', 1) - 1);
     EXPECT_TRUE(absl::StartsWith(options_of(field), name + ": ")) << options_of(field);
   }
+}
+
+TEST(JobRequest, AVariableWithoutAValueIsEmpty) {
+  const JobRequest job = read_fields(R"("environment": ["A=1", "B", "C"])").value();
+  EXPECT_EQ(job.around.environment, (std::vector<std::string>{"A=1", "B=", "C="}));
+  EXPECT_EQ(job.warnings.size(), 1U);
 }
 
 TEST(JobRequest, WarnsOfWhatHasNoEffect) {
