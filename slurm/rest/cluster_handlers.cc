@@ -26,10 +26,10 @@ absl::StatusOr<json::Content> read_if_modified(Call& call, ReadContent read, con
   }
   ASSIGN_OR_RETURN(json::Content content, read_for(call, read));
   if (!content.items.empty() || call.argument.empty()) return content;
-  const std::string description = absl::StrCat("Unable to find ", kind, " ", call.argument);
+  // Slurm's status and text, by which clients recognize an unknown host.
   if (content.subject == json::Subject::kNodes)
-    return call.refuse(kOk, {0, "No error"}, description);  // as Slurm does
-  return call.reject(description);
+    return call.refuse(kOk, {0, "No error"}, "Failure to query node " + call.argument);
+  return call.reject(absl::StrCat("Unable to find ", kind, " ", call.argument));
 }
 
 absl::StatusOr<std::vector<Policy>> read_policies(Call& call) {

@@ -115,6 +115,10 @@ def cancelling_a_row_by_its_id_warns_about_its_other_tasks(folder: pathlib.Path)
         same(ask("DELETE", f"{API}job/{target}")[1]["warnings"], [])
 
 
+def an_unknown_host_has_slurms_error(_: pathlib.Path) -> None:
+    same(ask("GET", f"{API}node/gone")[1]["errors"][0]["description"], "Failure to query node gone")
+
+
 def a_repeated_cancellation_spares_the_next_run(folder: pathlib.Path) -> None:
     for query in ("", "?signal=KILL", "?signal=TERM&flags=FULL_JOB"):
         number = submit(folder, "--requeue --wrap 'sleep 600'")
@@ -203,6 +207,7 @@ ALL = (
     a_hidden_job_is_cancelled_like_an_unknown_one,
     cancelling_a_row_by_its_id_warns_about_its_other_tasks,
     a_repeated_cancellation_spares_the_next_run,
+    an_unknown_host_has_slurms_error,
     tokens_and_portals,
     commands_print_json,
     an_array_is_listed_as_in_slurm,
