@@ -26,7 +26,7 @@ constexpr char kCall[] = "slurm_load_partitions";
 
 struct Question {
   std::vector<std::string> queues;
-  std::vector<std::vector<std::string>> states;  // one of these; of each all
+  std::vector<std::vector<std::string>> states;  // one of these; of each all; "~" negates
   std::optional<HostNames> hosts;
   bool by_host = false, exact = false, reasons = false;
   bool header = true, date = false, up = false, down = false;
@@ -104,7 +104,10 @@ bool is_wanted(const Host& host, const Question& question, const Facts& facts) {
   if (question.hosts.has_value() && !question.hosts->contains(host.attrs.name)) return false;
   const auto in_all = [&](const std::vector<std::string>& states) {
     return std::all_of(states.begin(), states.end(), [&](const std::string& one) {
-      return is_in(host, one) || reserved_flags(host, facts).find(one) != std::string::npos;
+      const bool negated = one[0] == '~';
+      const std::string plain = one.substr(negated ? 1 : 0);
+      return negated != (is_in(host, plain) ||
+                         reserved_flags(host, facts).find(plain) != std::string::npos);
     });
   };
   const auto has_and = [](const std::vector<std::string>& states) { return states.size() > 1; };
@@ -156,11 +159,12 @@ int read_question(const Given& given, Question* question) {
     std::replace(states.begin(), states.end(), '&', ',');
     question->states.emplace_back();
     for (const std::string& word : cli::split_commas(states)) {
-      const auto* const found =
-          std::find_if(std::begin(kStates), std::end(kStates),
-                       [&](const State& one) { return same_name(one.asked, word); });
+      const std::string sign = word[0] == '~' ? "~" : "";
+      const auto* const found = std::find_if(
+          std::begin(kStates), std::end(kStates),
+          [&](const State& one) { return same_name(one.asked, word.substr(sign.size())); });
       if (found == std::end(kStates)) return complain("Bad state string: \"" + word + "\"");
-      question->states.back().emplace_back(found->shown);
+      question->states.back().push_back(sign + found->shown);
     }
   }
   if (!given.has("nodes")) return 0;

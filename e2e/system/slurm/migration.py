@@ -39,10 +39,19 @@ def an_outcome_of_an_unknown_job_is_refused(folder: pathlib.Path) -> None:
     expect_match(folder, update, "Job dependency problem", code=1)
 
 
+def a_state_of_hosts_can_be_negated(folder: pathlib.Path) -> None:
+    cases.sh("scontrol update nodename=n1 state=drain reason=fan", folder)
+    try:
+        expect(folder, "sinfo -h -p normal -t '~drain&~RESERVED' -o %N", "n[2-4]")
+    finally:
+        cases.sh("scontrol update nodename=n1 state=resume", folder)
+
+
 ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
     an_outcome_of_an_unknown_job_is_refused,
+    a_state_of_hosts_can_be_negated,
 ]
 
 if __name__ == "__main__":
