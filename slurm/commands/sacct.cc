@@ -23,6 +23,7 @@
 #include "model/types/attempts.h"
 #include "slurm/commands.h"
 #include "slurm/display/accounting_rules.h"
+#include "slurm/display/array_ids.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/newer_fields.h"
@@ -294,7 +295,20 @@ class Printer {
   absl::Status status_;
 };
 
-absl::Status show(cli::Session& session, const Question& question, Printer* printer) {
+// Only for named arrays: programs that collect the records of a period need IDs that never change.
+std::map<JobId, JobId> heirs_of_named_arrays(const Question& question,
+                                             const std::map<JobId, Job>& jobs) {
+  std::vector<Job> listed;
+  for (const auto& [id, job] : jobs) {
+    if (job.array_id == 0 || (id != job.array_id && is_ended(job.state))) continue;
+    Job accounted = as_accounted(job);
+    if (takes(question, accounted)) listed.push_back(std::move(accounted));
+  }
+  return find_array_heirs(listed, question.refs);
+}
+
+// `facts` are those of the printer.
+absl::Status show(cli::Session& session, const Question& question, Facts* facts, Printer* printer) {
   JobFilter filter = question.choice.filter();
   // Earlier attempts had their own hosts and states.
   if (question.attempts || question.selects_interrupted_runs()) {
@@ -305,6 +319,7 @@ absl::Status show(cli::Session& session, const Question& question, Printer* prin
   const auto keep = [&](const Job& job) { alive[job.id] = job; };
   if (!question.refs.empty()) {
     RETURN_IF_ERROR(read_jobs(session, filter, question.refs, false, keep));
+    facts->array_heirs = heirs_of_named_arrays(question, alive);
   } else {
     client::set_implicit(session.ctx(), client::kImplicitSubmitBound, true);  // only saves work
     filter.submitted_until_ms = question.window.until_ms + 1;
@@ -389,7 +404,7 @@ int run(const Given& given) {
   if (given.has("batch-script")) return show_body(**session, question, true);
   if (given.has("env-vars")) return show_body(**session, question, false);
   Printer printer(**session, question, std::move(form), *facts);
-  const absl::Status status = show(**session, question, &printer);
+  const absl::Status status = show(**session, question, &*facts, &printer);
   if (status.ok() && wants_json(given))
     return print_sacct_json(**session, given, printer.json_rows());
   return status.ok() ? 0 : complain(kCall, status);

@@ -4,6 +4,7 @@
 
 #include "common/base/status_macros.h"
 #include "frontend/text/labels.h"
+#include "slurm/display/array_ids.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/print_json.h"
 #include "slurm/display/read_contents.h"
@@ -40,7 +41,8 @@ absl::StatusOr<json::Content> read_jobs_or_steps(const ContentQuery& query, bool
     rows = rows_of(jobs, records, facts);
     clear_inherited_limits(&rows);
   } else {
-    reverse_single_array(*refs, &jobs);
+    facts.array_heirs = find_array_heirs(jobs, *refs);
+    order_named_array(*refs, facts, /*last_first=*/true, &jobs);
     ASSIGN_OR_RETURN(rows, read_job_rows(query.session, jobs, facts));
   }
   const auto is_unwanted = [&](const JobRow& row) {

@@ -23,6 +23,7 @@
 #include "model/accounting/budget.h"
 #include "model/types/array_spec.h"
 #include "model/types/host_names.h"
+#include "slurm/display/array_ids.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/records.h"
@@ -93,14 +94,18 @@ int show_jobs(const Request& request) {
     };
     jobs.erase(std::remove_if(jobs.begin(), jobs.end(), other), jobs.end());
   }
+  Facts facts = request.facts;
+  if (status.ok()) {
+    facts.array_heirs = find_array_heirs(jobs, *refs);
+    order_named_array(*refs, facts, /*last_first=*/facts.is_newer(), &jobs);
+  }
   if (status.ok() && !request.id.empty()) status = share_array_ids(request.session, &jobs);
   if (status.ok()) status = estimate_nodes(request.session, &jobs);
   if (!status.ok()) return complain("slurm_load_jobs", status);
   if (jobs.empty()) cli::print("No jobs in the system\n");
-  if (request.facts.is_newer()) reverse_single_array(*refs, &jobs);
   const auto steps = request.details ? read_steps(request.session, jobs, true) : std::vector<Job>();
   if (!steps.ok()) return complain("slurm_load_jobs", steps.status());
-  for (const JobRow& row : rows_of(jobs, *steps, request.facts))
+  for (const JobRow& row : rows_of(jobs, *steps, facts))
     if (row.step.empty()) cli::print(job_record(row, request.one_line, request.details));
   return 0;
 }

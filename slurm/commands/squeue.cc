@@ -20,6 +20,7 @@
 #include "frontend/text/labels.h"
 #include "slurm/commands.h"
 #include "slurm/commands/whole_array.h"
+#include "slurm/display/array_ids.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/newer_fields.h"
@@ -267,6 +268,9 @@ int show(cli::Session& session, const Given& given, const Question& question) {
     if (question.date && !question.json && facts->is_newer()) cli::print(date_line(facts->now_ms));
     return complain(kCall, jobs.status());
   }
+  if (!question.steps) facts->array_heirs = find_array_heirs(*jobs, question.refs);
+  if (question.json && !question.steps)
+    order_named_array(question.refs, *facts, !prints_old_json(session, given), &*jobs);
   std::vector<JobRow> rows;
   if (question.steps) {
     const auto records = read_steps(session, *jobs, false);
@@ -282,7 +286,6 @@ int show(cli::Session& session, const Given& given, const Question& question) {
         rows.push_back(std::move(row));
   } else if ((question.json && !prints_old_json(session, given)) ||
              absl::StrContains(absl::AsciiStrToLower(question.format), "derivedec")) {
-    if (question.json) reverse_single_array(question.refs, &*jobs);
     auto with_steps = read_job_rows(session, *jobs, *facts);
     if (!with_steps.ok()) return complain(kCall, with_steps.status());
     rows = *std::move(with_steps);

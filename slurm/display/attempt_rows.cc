@@ -13,6 +13,7 @@
 #include "model/types/gpu_series.h"
 #include "model/types/host_names.h"
 #include "model/types/pauses.h"
+#include "slurm/display/array_ids.h"
 #include "submission/slurm/words.h"
 
 namespace xce::slurm {
@@ -125,7 +126,7 @@ Usage total_usage(const Job& job, const Usage& steps) {
 }
 
 std::string efficiency_report(const Job& job, const std::vector<Job>& records, const Facts& facts) {
-  std::string out = absl::StrCat("Job ID: ", job.id, "\n");
+  std::string out = absl::StrCat("Job ID: ", shown_id({job, "", &facts}), "\n");
   if (job.array_id != 0)
     absl::StrAppend(&out, "Array Job ID: ", job.array_id, "_", job.array_index, "\n");
   absl::StrAppend(&out, "Cluster: ", facts.cluster, "\nUser/Group: ", job.spec.user, "/",

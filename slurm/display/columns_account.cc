@@ -12,6 +12,7 @@
 #include "model/types/gpu_series.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
+#include "slurm/display/array_ids.h"
 #include "submission/slurm/words.h"
 #include "common/text/parse.h"
 #include "slurm/display/job_times.h"
@@ -173,7 +174,7 @@ constexpr Field<JobRow> kFields[] = {
     field("Group", 9, JOB_TEXT(group_text(job))),
     field("JobID", -12, id_text),
     field("JobIDRaw", -12,
-          TEXT(absl::StrCat(place_of(job).job, row.step.empty() ? "" : ".", row.step))),
+          TEXT(absl::StrCat(shown_id(row), row.step.empty() ? "" : ".", row.step))),
     field("JobName", 10, TEXT(job.spec.name)),
     field("Layout", 9,
           STEP_TEXT(job.spec.step == nullptr ? "Unknown"

@@ -5,6 +5,7 @@
 #include "absl/strings/str_format.h"
 #include "model/codes/reasons.h"
 #include "model/types/job_queues.h"
+#include "slurm/display/array_ids.h"
 #include "submission/slurm/words.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/records.h"
@@ -85,7 +86,7 @@ std::string step_id_text(const JobRow& row) {
 constexpr Field<JobRow> kFields[] = {
     // which
     {"JobArrayID", 'i', "JOBID", 0, id_text},
-    {"JobID", 'A', "JOBID", 0, TEXT(absl::StrCat(job.id))},
+    {"JobID", 'A', "JOBID", 0, TEXT(absl::StrCat(shown_id(row)))},
     {"ArrayJobID", 'F', "ARRAY_JOB_ID", 0,
      TEXT(absl::StrCat(job.array_id == 0 ? job.id : job.array_id))},
     {"ArrayTaskID", 'K', "ARRAY_TASK_ID", 0, TEXT(job.array_id == 0 ? "N/A" : indices_text(row))},

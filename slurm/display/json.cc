@@ -13,6 +13,7 @@
 #include "model/types/cpu_time.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
+#include "slurm/display/array_ids.h"
 #include "submission/slurm/words.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/reservation_words.h"
@@ -61,7 +62,7 @@ Json job_json(const JobRow& row) {
   const JobOptions& options = job.spec.options.get();
   const Facts& facts = *row.facts;
   Json out = {
-      {"job_id", job.id},
+      {"job_id", shown_id(row)},
       {"name", job.spec.name},
       {"job_state", state_word(job)},
       {"state_reason", reason_word(job)},
@@ -211,7 +212,7 @@ Json ended_json(const JobRow& row) {
   times["limit"] = none_for((limit_s(job) + 59) / 60);
   const Json killer = job.ended_by == 0 ? Json(nullptr) : Json(std::to_string(job.ended_by - 1));
   return {
-      {"job_id", job.id},
+      {"job_id", shown_id(row)},
       {"name", job.spec.name},
       {"state", {{"current", state_word(job)}, {"reason", reason_word(job)}}},
       {"exit_code", exit_json(job)},
@@ -267,7 +268,7 @@ Json step_json(const JobRow& row) {
   };
   return {
       {"step",
-       {{"job_id", place_of(job).job},
+       {{"job_id", shown_id(row)},
         {"het", {{"component", nullptr}}},
         {"id", row.step},
         {"name", job.spec.name}}},

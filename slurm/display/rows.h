@@ -36,6 +36,7 @@ struct Facts {
   std::map<std::string, Reserved> reserved = {};  // by host; see read_reserved_hosts()
   Release release = {};
   bool expands_patterns = false;  // in the names of files
+  std::map<JobId, JobId> array_heirs = {};  // by array; see array_ids.h
 
   // Whether the output is that of Slurm 24.11 rather than 22.05.
   bool is_newer() const { return release.at_least(23, 11); }

@@ -269,11 +269,6 @@ bool is_meant(const JobRow& row, const std::vector<StepRef>& refs) {
          });
 }
 
-void reverse_single_array(const std::vector<StepRef>& refs, std::vector<Job>* jobs) {
-  if (refs.size() == 1 && !jobs->empty() && jobs->front().array_id != 0)
-    std::reverse(jobs->begin(), jobs->end());
-}
-
 absl::Status estimate_nodes(cli::Session& session, std::vector<Job>* jobs) {
   const auto may_need_more = [](const Job& job) {
     return is_waiting(job.state) && job.spec.options->tasks > job.spec.nodes &&

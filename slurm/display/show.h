@@ -69,10 +69,6 @@ bool is_meant(const JobRow& row, const std::vector<StepRef>& refs);
 bool names_job_of(const JobRow& row, const StepRef& ref);
 bool names_step_of(const JobRow& row, const StepRef& ref);
 
-// If one array is all that was named, Slurm starts with the record that has the array's ID,
-// which is that of its last tasks.
-void reverse_single_array(const std::vector<StepRef>& refs, std::vector<Job>* jobs);
-
 // Raises JobSpec::nodes of pending jobs to the least number of hosts that can hold their tasks.
 absl::Status estimate_nodes(cli::Session& session, std::vector<Job>* jobs);
 

@@ -8,6 +8,7 @@
 #include "model/types/cpu_time.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
+#include "slurm/display/array_ids.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/newer_fields.h"
@@ -124,9 +125,7 @@ std::string sacct_value(const char* name, const JobRow& row) {
 Optional cpu_frequency(const JobRow& row) { return only_if(row.step == "batch", 0); }
 
 // "17.batch"
-std::string step_name(const JobRow& row) {
-  return absl::StrCat(place_of(row.job).job, ".", row.step);
-}
+std::string step_name(const JobRow& row) { return absl::StrCat(shown_id(row), ".", row.step); }
 
 // ---- the controller's jobs ----------------------------------------------------------------------
 
@@ -263,8 +262,8 @@ const Table<JobRow>& job_table() {
       "job",
       {
           // identity
-          {"job_id", AS_INTEGER(row.job.id)},
-          {"step_id/job_id", AS_OPTIONAL(row.job.id), since(44)},
+          {"job_id", AS_INTEGER(shown_id(row))},
+          {"step_id/job_id", AS_OPTIONAL(shown_id(row)), since(44)},
           {"step_id/sluid step_id/step_id", kNoText, since(44)},
           {"step_id/step_het_component", kNotSet, since(44)},
           {"name", AS_TEXT(row.job.spec.name)},
@@ -591,7 +590,7 @@ const Table<AccountedJob>& accounted_job_table() {
   static const auto* const kTable = new Table<AccountedJob>(
       "accounted_job",
       {
-          {"job_id", AS_INTEGER(row.job.id)},
+          {"job_id", AS_INTEGER(shown_id(row))},
           {"name", AS_TEXT(row.job.spec.name)},
           {"array/job_id", AS_INTEGER(row.job.array_id)},
           {"array/task_id", AS_OPTIONAL(task_index(row.job))},

@@ -15,12 +15,13 @@ Cursor Cursor::of(const Request& request) {
   cursor.now_ms = request.now_ms;
   if (request.cursor.empty()) return cursor;
   std::istringstream(request.cursor) >> cursor.now_ms >> cursor.ref >> cursor.after >>
-      cursor.tasks_until >> cursor.has_items;
+      cursor.tasks_until >> cursor.heir >> cursor.heir_end >> cursor.has_items;
   return cursor;
 }
 
 std::string Cursor::text() const {
-  return absl::StrCat(now_ms, " ", ref, " ", after, " ", tasks_until, has_items ? " 1" : " 0");
+  return absl::StrCat(now_ms, " ", ref, " ", after, " ", tasks_until, " ", heir, " ", heir_end,
+                      has_items ? " 1" : " 0");
 }
 
 Call::Call(xcecli_ctx_t ctx, const Request& its_request, int version)

@@ -40,6 +40,8 @@ struct Cursor {
   size_t ref = 0;         // the position among the job IDs that the request names
   JobId after = 0;        // the last job that was read
   JobId tasks_until = 0;  // the last task of a record whose tasks are read one by one
+  JobId heir = 0;         // the first task of a record that was listed ahead of its turn
+  JobId heir_end = 0;     // the ID after its last task
   bool has_items = false;
 
   static Cursor of(const Request& request);

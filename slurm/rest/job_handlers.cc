@@ -7,6 +7,7 @@
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
 #include "slurm/display/accounting_rules.h"
+#include "slurm/display/array_ids.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/show.h"
@@ -39,9 +40,8 @@ void keep_named_rows(const std::vector<StepRef>& refs, std::vector<JobRow>* rows
   const auto is_other = [&refs](const JobRow& row) { return !is_meant(row, refs); };
   rows->erase(std::remove_if(rows->begin(), rows->end(), is_other), rows->end());
   if (refs.size() != 1) return;
-  std::stable_partition(rows->begin(), rows->end(), [&refs](const JobRow& row) {
-    return place_of(row.job).job == refs[0].job.id;
-  });
+  std::stable_partition(rows->begin(), rows->end(),
+                        [&refs](const JobRow& row) { return shown_id(row) == refs[0].job.id; });
 }
 
 bool found_nothing(const Call& call, const json::Content& content) {
@@ -149,10 +149,11 @@ void move_last_tasks_first(std::vector<Job>* page) {
 
 absl::StatusOr<json::Content> get_jobs(Call& call) {
   ASSIGN_OR_RETURN(const JobSelection selection, recent_or_named_jobs(call, call.argument));
-  ASSIGN_OR_RETURN(const Facts facts, job_facts(call));
-  ASSIGN_OR_RETURN(std::vector<Job> jobs, next_job_page(call, selection));
+  ASSIGN_OR_RETURN(Facts facts, job_facts(call));
+  ASSIGN_OR_RETURN(std::vector<Job> jobs, next_job_page_with_heir(call, selection));
   RETURN_IF_ERROR(estimate_nodes(call.session(), &jobs));
   join_arrays(&jobs);
+  facts.array_heirs = find_array_heirs(jobs, selection.refs);
   ASSIGN_OR_RETURN(std::vector<JobRow> rows, read_job_rows(call.session(), jobs, facts));
   keep_named_rows(selection.refs, &rows);
   json::Content content = json::jobs_content(rows, call.version());
@@ -174,10 +175,15 @@ absl::StatusOr<json::Content> get_job_states(Call& call) {
 
 absl::StatusOr<json::Content> get_accounted_jobs(Call& call) {
   ASSIGN_OR_RETURN(const AccountingQuery query, accounting_query(call));
-  ASSIGN_OR_RETURN(const Facts facts, job_facts(call));
-  ASSIGN_OR_RETURN(std::vector<Job> page, next_job_page(call, query.selection));
+  ASSIGN_OR_RETURN(Facts facts, job_facts(call));
+  // As in sacct, the IDs in the list of a period never change.
+  const bool names_jobs = !query.refs.empty();
+  ASSIGN_OR_RETURN(std::vector<Job> page, names_jobs
+                                              ? next_job_page_with_heir(call, query.selection)
+                                              : next_job_page(call, query.selection));
   if (call.argument.empty()) move_last_tasks_first(&page);
   const std::vector<Job> jobs = accounted_attempts(query, page);
+  if (names_jobs) facts.array_heirs = find_array_heirs(jobs, query.refs);
   std::vector<Job> records;
   if (query.steps) {
     ASSIGN_OR_RETURN(records, read_steps(call.session(), jobs, true));

@@ -150,4 +150,34 @@ absl::StatusOr<std::vector<Job>> next_job_page(Call& call, const JobSelection& s
   return std::move(page.jobs);
 }
 
+absl::StatusOr<std::vector<Job>> next_job_page_with_heir(Call& call,
+                                                         const JobSelection& selection) {
+  Cursor& at = call.cursor;
+  if (at.after == 0) at.heir = at.heir_end = 0;
+  ASSIGN_OR_RETURN(std::vector<Job> jobs, next_job_page(call, selection));
+  const auto was_listed = [&at](const Job& job) {
+    return job.id >= at.heir && job.id < at.heir_end;
+  };
+  jobs.erase(std::remove_if(jobs.begin(), jobs.end(), was_listed), jobs.end());
+  // Tasks have consecutive IDs, so only the last array can continue on the next page.
+  const JobId array = jobs.empty() || at.after == 0 ? 0 : jobs.back().array_id;
+  const auto is_finished_first = [array](const Job& job) {
+    return job.id == array && is_ended(job.state);
+  };
+  if (std::none_of(jobs.begin(), jobs.end(), is_finished_first)) return jobs;
+  JobFilter filter = selection.filter;
+  filter.array_id = array;
+  filter.states = kAliveStates;
+  filter.descending = true;
+  filter.limit = 1;
+  RETURN_IF_ERROR(call.session().all_jobs(filter, [&](const Job& last) {
+    if (last.id <= at.after) return false;
+    at.heir = last.id;
+    at.heir_end = last.id + last.tasks;
+    jobs.push_back(last);
+    return false;
+  }));
+  return jobs;
+}
+
 }  // namespace xce::slurm::rest

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Habits of a site that comes from Slurm: portals, long lists, and names in capitals."""
 
+import json
 import pathlib
 import sys
 
@@ -47,11 +48,33 @@ def a_state_of_hosts_can_be_negated(folder: pathlib.Path) -> None:
         cases.sh("scontrol update nodename=n1 state=resume", folder)
 
 
+def an_array_is_unfinished_until_its_last_task_ends(folder: pathlib.Path) -> None:
+    script = "--wrap '[ $SLURM_ARRAY_TASK_ID = 1 ] || exec sleep 300'"
+    array = submit(folder, f"-o /dev/null -a 1-4%1 {script}")
+    eventually(folder, f"squeue -h -j {array} -t R -o %K", "2")
+    for state in ("PENDING", "RUNNING"):
+        for command in (
+            f"squeue -h -t all -j {array} -o '%A %T'",
+            "squeue -h -t all -r -o '%A %T'",
+            f"sacct -nP --delimiter ' ' -j {array} -o jobidraw,state",
+        ):
+            expect(folder, f"{command} | grep '^{array} '", f"{array} {state}")
+        record = rf"\AJobId={array} .* JobState={state} "
+        expect_match(folder, f"scontrol -o show job {array}", record)
+        expect_match(folder, f"seff {array}", f"^State: {state}")
+        for form in ("--json", "--json=v0.0.42"):
+            first = json.loads(cases.sh(f"squeue -t all -j {array} {form}", folder))["jobs"][0]
+            assert first["job_id"] == int(array) and state in first["job_state"], first
+        cases.sh(f"scancel {array}_3 {array}_4", folder)
+    expect(folder, f"sacct -nPX -j {array}_1 -o jobidraw,state", f"{array}|COMPLETED")
+
+
 ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
     an_outcome_of_an_unknown_job_is_refused,
     a_state_of_hosts_can_be_negated,
+    an_array_is_unfinished_until_its_last_task_ends,
 ]
 
 if __name__ == "__main__":

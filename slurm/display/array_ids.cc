@@ -1,0 +1,58 @@
+#include "slurm/display/array_ids.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+namespace xce::slurm {
+
+std::map<JobId, JobId> find_array_heirs(const std::vector<Job>& jobs,
+                                        const std::vector<StepRef>& refs) {
+  std::set<JobId> named;
+  for (const StepRef& ref : refs) {
+    if (!ref.job.indices && ref.step.empty()) named.insert(ref.job.id);
+  }
+  std::map<JobId, bool> first_has_ended;         // earlier attempts come before the latest
+  std::map<JobId, std::pair<bool, JobId>> best;  // by array: the last waiting record, or the last
+  for (const Job& job : jobs) {
+    if (job.array_id == 0 || (!refs.empty() && named.count(job.array_id) == 0)) continue;
+    if (job.id == job.array_id) {
+      first_has_ended[job.id] = is_ended(job.state);
+    } else if (!is_ended(job.state) && named.count(job.id) == 0) {
+      best[job.array_id] = std::max(best[job.array_id], {is_waiting(job.state), job.id});
+    }
+  }
+  std::map<JobId, JobId> heirs;
+  for (const auto& [array, record] : best) {
+    if (first_has_ended[array]) heirs[array] = record.second;
+  }
+  return heirs;
+}
+
+JobId shown_id(const JobRow& row) {
+  const Place place = place_of(row.job);
+  if (place.array == 0 || row.facts == nullptr) return place.job;
+  const auto heir = row.facts->array_heirs.find(place.array);
+  if (heir == row.facts->array_heirs.end()) return place.job;
+  if (place.job == heir->second) return place.array;
+  // scontrol gives the array's ID to pending tasks too.
+  const bool is_first = place.job == place.array && !is_waiting(row.job.state);
+  return is_first ? heir->second : place.job;
+}
+
+void order_named_array(const std::vector<StepRef>& refs, const Facts& facts, bool last_first,
+                       std::vector<Job>* jobs) {
+  if (refs.size() != 1 || jobs->empty() || jobs->front().array_id == 0) return;
+  if (last_first) std::reverse(jobs->begin(), jobs->end());
+  const JobId array = jobs->front().array_id;
+  const auto heir = facts.array_heirs.find(array);
+  const bool has_heir = heir != facts.array_heirs.end();
+  if (!has_heir && !is_ended(jobs->front().state)) return;
+  const JobId id = has_heir ? heir->second : array;
+  const auto leader = std::find_if(jobs->begin(), jobs->end(), [id](const Job& job) {
+    return job.id == id && !is_ended(job.state);
+  });
+  if (leader != jobs->end()) std::rotate(jobs->begin(), leader, leader + 1);
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,32 @@
+// Which record of a list has the ID of an array. Clients take that record's state for the array's,
+// and in XCE the ID is that of the first task. So if a list has the finished first task beside
+// unfinished ones, one of those, the heir, is shown with the array's ID, and the first task with
+// the heir's. The list keeps its set of IDs, so passing them all to scancel does the same. PURE.
+#ifndef XCE_SLURM_DISPLAY_ARRAY_IDS_H_
+#define XCE_SLURM_DISPLAY_ARRAY_IDS_H_
+
+#include <map>
+#include <vector>
+
+#include "model/types/job.h"
+#include "slurm/display/choice.h"
+#include "slurm/display/rows.h"
+
+namespace xce::slurm {
+
+// Returns Facts::array_heirs for a list of the jobs that `refs` name, or of all if it is empty. A
+// task that is named keeps its ID.
+std::map<JobId, JobId> find_array_heirs(const std::vector<Job>& jobs,
+                                        const std::vector<StepRef>& refs);
+
+// The numeric ID of the row's job, or of the job of its step.
+JobId shown_id(const JobRow& row);
+
+// Orders the records if one array is all that was named. The list begins with an unfinished one if
+// there is any. `last_first` reverses the others, as Slurm 24.11 does.
+void order_named_array(const std::vector<StepRef>& refs, const Facts& facts, bool last_first,
+                       std::vector<Job>* jobs);
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_ARRAY_IDS_H_
