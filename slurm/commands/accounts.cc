@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/format.h"
+#include "submission/slurm/words.h"
 
 namespace xce::slurm {
 namespace {
@@ -196,8 +198,11 @@ std::vector<Policy> with_users(const std::vector<Policy>& chosen, const AccountT
 }
 
 absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const AccountTable& table) {
-  if (request.names.empty() && request.users.empty() && request.accounts.empty() &&
-      request.conditions.empty() && !request.admin_level)
+  const auto is_empty = [](const Setting& one) { return cli::split_commas(one.value).empty(); };
+  const auto is_nobody = [](const std::string& user) { return user.empty(); };
+  if (request.names.empty() && request.accounts.empty() && !request.admin_level &&
+      std::all_of(request.users.begin(), request.users.end(), is_nobody) &&
+      std::all_of(request.conditions.begin(), request.conditions.end(), is_empty))
     return absl::InvalidArgumentError(
         "specify which records to change, e.g. 'modify account lab' or 'delete user ann'");
   request.associations = false;
@@ -216,6 +221,23 @@ absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const Accou
     out.push_back(policy);
   }
   return out;
+}
+
+// Leaving out a selector would apply the change to more records.
+absl::Status check_selectors(const AccountRequest& request, AccountChange change, Words* warnings) {
+  if (!request.foreign_selector.empty())
+    return absl::InvalidArgumentError("Unknown condition: " + request.foreign_selector);
+  if (!request.empty_selector.empty())
+    return absl::InvalidArgumentError(request.empty_selector + " names nothing");
+  if (change != AccountChange::kModify && is_listed_in(request.users, ""))
+    return absl::InvalidArgumentError("'user=' names nothing");
+  if (change == AccountChange::kAdd && request.entity->kind == AccountEntity::kAccount &&
+      !request.users.empty())
+    return absl::InvalidArgumentError("to add users, use 'add user NAME account=ACCOUNT'");
+  if (change != AccountChange::kAdd && !is_one_of(request.clusters, kClusterName))
+    warnings->push_back(absl::StrCat("cluster=", absl::StrJoin(request.clusters, ","),
+                                     " is taken to mean this cluster, ", kClusterName));
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -267,11 +289,17 @@ absl::StatusOr<AccountRequest> AccountRequest::of(const Words& words) {
         "missing or unknown entity; specify user, account, association, coordinator, qos or "
         "cluster");
   const AccountEntity::Kind kind = request.entity->kind;
-  const auto add = [](const std::string& list, Words* to) {
-    for (std::string& name : cli::split_commas(list)) to->push_back(std::move(name));
-  };
+  const bool lists_users = kind == AccountEntity::kUser || kind == AccountEntity::kCoordinator;
   bool setting = false;  // after "set"
   for (size_t i = 1; i < words.size(); ++i) {
+    const auto add = [&](const std::string& list, Words* to) {
+      const Words names = cli::split_commas(list);
+      const bool is_foreign = to == &request.names ? kind == AccountEntity::kAssociation
+                                                   : kind == AccountEntity::kQos;
+      if (names.empty()) request.empty_selector = "'" + words[i] + "'";
+      if (is_foreign) request.foreign_selector = words[i];
+      to->insert(to->end(), names.begin(), names.end());
+    };
     const Setting one = cli::read_setting(words[i]);
     if (words[i].find('=') == std::string::npos) {
       if (cli::same_word(words[i], "set") || cli::same_word(words[i], "where"))
@@ -299,7 +327,8 @@ absl::StatusOr<AccountRequest> AccountRequest::of(const Words& words) {
       request.settings.push_back(one);
     } else if (has_key(one, "Names", 1)) {
       add(one.value, &request.names);
-    } else if (has_key(one, "Users", 1) && !one.value.empty()) {
+    } else if (has_key(one, "Users", 1) &&
+               (!one.value.empty() || lists_users || kind == AccountEntity::kQos)) {
       add(one.value, kind == AccountEntity::kUser ? &request.names : &request.users);
     } else if (has_key(one, "Users", 1)) {
       request.users.emplace_back();  // the accounts themselves
@@ -307,7 +336,9 @@ absl::StatusOr<AccountRequest> AccountRequest::of(const Words& words) {
       add(one.value, kind == AccountEntity::kAccount ? &request.names : &request.accounts);
     } else if (kind == AccountEntity::kQos && has_key(one, "QosLevel")) {
       add(one.value, &request.names);
-    } else if (!has_key(one, "Clusters")) {
+    } else if (has_key(one, "Clusters")) {
+      request.clusters = cli::split_commas(one.value);
+    } else {
       request.conditions.push_back(one);
     }
   }
@@ -316,7 +347,7 @@ absl::StatusOr<AccountRequest> AccountRequest::of(const Words& words) {
 
 absl::StatusOr<bool> AccountRequest::selects(const Policy& policy,
                                              const AccountTable& table) const {
-  if (!has_names(*this, policy)) return false;
+  if (!empty_selector.empty() || !has_names(*this, policy)) return false;
   bool meant = !admin_level || *admin_level == listed_role(access, policy.association.user);
   for (const Setting& condition : conditions) {
     ASSIGN_OR_RETURN(const Words values, values_for(condition, policy, table));
@@ -330,7 +361,10 @@ absl::StatusOr<bool> AccountRequest::selects(const Policy& policy,
 }
 
 absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, AccountChange change,
-                                            const std::vector<Policy>& all) {
+                                            const std::vector<Policy>& all, Words* warnings) {
+  Words unread;
+  if (warnings == nullptr) warnings = &unread;
+  RETURN_IF_ERROR(check_selectors(request, change, warnings));
   const AccountTable table(all);
   std::vector<Policy> records;
   if (request.entity->kind == AccountEntity::kCoordinator) return records;  // see changed_roles()

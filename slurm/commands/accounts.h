@@ -53,6 +53,10 @@ struct AccountRequest {
   std::vector<std::string> names, users, accounts;  // any of them, if there are some
   std::vector<cli::Setting> conditions;             // all others; `add` takes them as settings
   std::vector<cli::Setting> settings;               // those after "set"
+  // Words that cannot select as they are. A change refuses them.
+  std::string empty_selector;    // "name=", as from an unset variable; it selects nothing
+  std::string foreign_selector;  // "account=lab" for a QOS
+  std::vector<std::string> clusters;
   std::string format;
   bool associations = false;     // WithAssoc
   bool own_limits_only = false;  // WOPLimits
@@ -66,9 +70,11 @@ struct AccountRequest {
 
 enum class AccountChange { kAdd, kModify, kRemove };
 // The records as they are to be, in the order in which they can be written; of a removal those that
-// go. InvalidArgument: a setting is wrong, or too little is said.
+// go. InvalidArgument: a setting is wrong, or too little is said. `warnings` gets what the request
+// says and the records do not keep.
 absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, AccountChange change,
-                                            const std::vector<Policy>& all);
+                                            const std::vector<Policy>& all,
+                                            std::vector<std::string>* warnings = nullptr);
 
 }  // namespace xce::slurm
 

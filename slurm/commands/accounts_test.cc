@@ -1,5 +1,6 @@
 #include "slurm/commands/accounts.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <sstream>
@@ -8,6 +9,8 @@
 
 namespace xce::slurm {
 namespace {
+
+using testing::HasSubstr;
 
 Policy member(const char* account, const char* user, bool is_default = false) {
   Policy policy;
@@ -179,6 +182,31 @@ TEST(Accounts, TheUsersOfAnAccountGoFirst) {
   EXPECT_EQ(keys_of("account physics", AccountChange::kRemove),
             "account physics user ann\naccount physics user bob\naccount physics\n");
   EXPECT_NE(keys_of("account", AccountChange::kRemove), "") << "never all of them";
+}
+
+TEST(Accounts, AnEmptyOrForeignSelectorNeverWidensAChange) {
+  for (const char* text :
+       {"user name= account=lab", "user name=, account=lab", "user user=", "user ann account=",
+        "user partition=", "account user=", "assoc user= account=lab", "assoc name=x account=lab",
+        "qos account=lab", "qos user=ann", "qos high user=", "coordinator account=lab names="})
+    EXPECT_FALSE(changed(request_of(text), AccountChange::kRemove, all()).ok()) << text;
+  EXPECT_FALSE(changed(request_of("assoc user= set maxjobs=1"), AccountChange::kModify, all()).ok());
+  EXPECT_EQ(keys_of("assoc user= account=lab set maxjobs=1", AccountChange::kModify),
+            "account lab\n");
+  EXPECT_EQ(text_of("user name="), "");
+}
+
+std::string warnings_of(const std::string& text, AccountChange change,
+                        const std::vector<Policy>& records = all()) {
+  std::vector<std::string> warnings;
+  const auto done = changed(request_of(text), change, records, &warnings);
+  if (!done.ok()) return "refused: " + std::string(done.status().message());
+  return warnings.empty() ? "" : warnings[0];
+}
+
+TEST(Accounts, AChangeInAnotherClusterIsPointedOut) {
+  EXPECT_THAT(warnings_of("user ann cluster=old", AccountChange::kRemove), HasSubstr("cluster=old"));
+  EXPECT_EQ(warnings_of("user ann cluster=xce", AccountChange::kRemove), "");
 }
 
 }  // namespace

@@ -78,10 +78,16 @@ absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb&
                           const AccountRequest& request, const std::vector<Policy>& all,
                           const AccessInfo& access) {
   if (request.entity->kind == AccountEntity::kCluster) {
-    if (verb.change == AccountChange::kAdd) return 0;  // it is this one
+    if (verb.change == AccountChange::kAdd) {  // it is this one
+      if (!request.conditions.empty() || !request.settings.empty())
+        cli::complain("warning: a cluster's settings are not stored; set them on accounts");
+      return 0;
+    }
     return absl::InvalidArgumentError("the cluster cannot be modified or deleted with sacctmgr");
   }
-  ASSIGN_OR_RETURN(auto records, changed(request, verb.change, all));
+  std::vector<std::string> warnings;
+  ASSIGN_OR_RETURN(auto records, changed(request, verb.change, all, &warnings));
+  for (const std::string& warning : warnings) cli::complain("warning: " + warning);
   ASSIGN_OR_RETURN(const RoleChanges roles,
                    changed_roles(request, verb.change, all,
                                  cli::may_do_all(access, authz::Right::kConfiguration)));
@@ -162,6 +168,8 @@ absl::StatusOr<int> answer(const Given& given) {
   request.access = access.policy;
   if (verb != nullptr) return apply(*session, given, *verb, request, all, access);
   if (is("dump")) return dump_accounts(words, all, access);
+  if (!request.foreign_selector.empty())
+    cli::complain("warning: ignoring the unknown condition " + request.foreign_selector);
   const auto content = [&](int version) -> absl::StatusOr<json::Content> {
     if (!resources) return shown_content(request, given, all, version);
     ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(*session));
