@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
+#include "model/json/json.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/format.h"
 #include "submission/slurm/words.h"
@@ -102,8 +103,46 @@ absl::Status apply_settings(const std::vector<Setting>& settings, const AccountT
       absl::StrCat(key_of(*policy), " would not have access to its default QOS ", of.default_qos));
 }
 
-absl::StatusOr<std::vector<Policy>> added(const AccountRequest& request,
-                                          const AccountTable& table) {
+// What adding `wanted` with its `settings` changes in the record that is `there`, if anything.
+// Slurm has an association per partition, and XCE has one with a list of them.
+absl::StatusOr<std::optional<Policy>> added_again(const Policy& wanted,
+                                                  const std::vector<Setting>& settings,
+                                                  const AccountTable& table, Policy there,
+                                                  Words* warnings) {
+  const Association& asked = wanted.association;
+  Association& of = there.association;
+  Policy merged = there;
+  RETURN_IF_ERROR(apply_settings(settings, table, &merged));
+  merged.association.queues = of.queues;
+  merged.association.is_default = of.is_default;
+  const auto is_new = [&of](const std::string& queue) { return !is_listed_in(of.queues, queue); };
+  const bool has_new_partition =
+      asked.queues.empty() ? !of.queues.empty()
+                           : std::any_of(asked.queues.begin(), asked.queues.end(), is_new);
+  if (json_of(merged) != json_of(there)) {
+    if (has_new_partition)
+      return absl::InvalidArgumentError(
+          absl::StrCat(key_of(there),
+                       " has the same settings in all partitions; add the partition without "
+                       "settings, and change them with 'modify user'"));
+    warnings->push_back(key_of(there) + " exists and keeps its settings; use 'modify'");
+  }
+  if (!has_new_partition || of.queues.empty()) return std::optional<Policy>();
+  Policy limits = wanted;
+  limits.association.quota = of.quota;
+  limits.association.qos = of.qos;
+  limits.association.budgets = of.budgets;
+  if (json_of(limits) != json_of(wanted))
+    warnings->push_back(key_of(there) + " has the same limits and QOS in all partitions");
+  if (asked.queues.empty()) of.queues.clear();
+  for (const std::string& queue : asked.queues)
+    if (is_new(queue)) of.queues.push_back(queue);
+  of.is_default = of.is_default || asked.is_default;
+  return std::optional(std::move(there));
+}
+
+absl::StatusOr<std::vector<Policy>> added(const AccountRequest& request, const AccountTable& table,
+                                          Words* warnings) {
   const AccountEntity::Kind kind = request.entity->kind;
   std::vector<Setting> settings = request.conditions;
   settings.insert(settings.end(), request.settings.begin(), request.settings.end());
@@ -116,6 +155,11 @@ absl::StatusOr<std::vector<Policy>> added(const AccountRequest& request,
         "specify what to add, e.g. 'add account lab' or 'add user ann account=lab'");
   std::vector<Policy> out;
   for (const std::string& name : request.names) {
+    for (const Setting& setting : settings)
+      if (has_key(setting, "DefaultAccount", 8) && !is_listed_in(accounts, setting.value) &&
+          table.default_account(name) != setting.value)
+        warnings->push_back(absl::StrCat("DefaultAccount is ignored for ", name,
+                                         ", because it is not among the added accounts"));
     for (const std::string& account : kind == AccountEntity::kUser ? accounts : Words{name}) {
       Policy policy;
       policy.kind = kind == AccountEntity::kQos ? PolicyKind::kQos : PolicyKind::kAssociation;
@@ -126,14 +170,10 @@ absl::StatusOr<std::vector<Policy>> added(const AccountRequest& request,
         out.push_back(std::move(policy));
         continue;
       }
-      // Slurm has an association per partition, and XCE has one with a list of them.
-      Policy there = table.all().at(key_of(policy));
-      Words& queues = there.association.queues;
-      const size_t before = queues.size();
-      if (policy.association.queues.empty()) queues.clear();
-      for (const std::string& queue : policy.association.queues)
-        if (!is_one_of(queues, queue)) queues.push_back(queue);
-      if (queues.size() != before) out.push_back(std::move(there));
+      ASSIGN_OR_RETURN(
+          std::optional<Policy> more,
+          added_again(policy, settings, table, table.all().at(key_of(policy)), warnings));
+      if (more) out.push_back(*std::move(more));
     }
   }
   return out;
@@ -368,8 +408,8 @@ absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, Accou
   const AccountTable table(all);
   std::vector<Policy> records;
   if (request.entity->kind == AccountEntity::kCoordinator) return records;  // see changed_roles()
-  ASSIGN_OR_RETURN(
-      records, change == AccountChange::kAdd ? added(request, table) : selected(request, table));
+  ASSIGN_OR_RETURN(records, change == AccountChange::kAdd ? added(request, table, warnings)
+                                                          : selected(request, table));
   if (change == AccountChange::kRemove) {
     if (!request.settings.empty() || request.new_admin_level)
       return absl::InvalidArgumentError("delete does not accept a 'set' clause");

@@ -209,5 +209,20 @@ TEST(Accounts, AChangeInAnotherClusterIsPointedOut) {
   EXPECT_EQ(warnings_of("user ann cluster=xce", AccountChange::kRemove), "");
 }
 
+TEST(Accounts, SettingsOfAnotherPartitionAreNeverDropped) {
+  std::vector<Policy> stored = all();
+  stored[1].association.queues = {"cpu"};
+  stored[1].association.quota.max_running = 2;
+  const auto add = [&stored](const std::string& words) {
+    return warnings_of("user ann account=lab " + words, AccountChange::kAdd, stored);
+  };
+  EXPECT_THAT(add("partition=gpu maxjobs=1"), HasSubstr("refused: "));
+  EXPECT_THAT(add("maxjobs=1"), HasSubstr("refused: "));
+  EXPECT_EQ(add("partition=gpu maxjobs=2"), "");
+  EXPECT_THAT(add("partition=gpu"), HasSubstr("same limits"));
+  EXPECT_THAT(add("partition=cpu maxjobs=1"), HasSubstr("keeps its settings"));
+  EXPECT_THAT(add("defaultaccount=physics"), HasSubstr("DefaultAccount is ignored"));
+}
+
 }  // namespace
 }  // namespace xce::slurm
