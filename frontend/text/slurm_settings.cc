@@ -482,7 +482,7 @@ absl::Status read_qos_flags(Text value, Qos* /*to*/) {
   for (const std::string& flag : split_commas(value))
     if (!same_word(flag, "DenyOnLimit") && !same_word(flag, "NoDecay") && !is_none(flag))
       return absl::UnimplementedError("unsupported QOS flag " + flag);
-  return absl::OkStatus();  // XCE always behaves so
+  return absl::OkStatus();  // see qos_caveat()
 }
 
 absl::Status read_usage_factor(Text value, Qos* /*to*/) {

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
+#include "frontend/text/qos_caveat.h"
 #include "model/json/json.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/format.h"
@@ -417,6 +418,11 @@ absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, Accou
   } else if (change == AccountChange::kModify) {
     ASSIGN_OR_RETURN(records, modified(request, table, std::move(records)));
   }
+  if (request.entity->kind == AccountEntity::kQos)
+    for (const auto* const settings : {&request.conditions, &request.settings})
+      for (const Setting& setting : *settings)
+        if (std::string caveat = cli::qos_caveat(setting); !caveat.empty())
+          warnings->push_back(std::move(caveat));
   // Once a cluster has a QOS, jobs and accounts can only name those that it has.
   const std::string normal = absl::StrCat("qos ", kNormalQos);
   bool needs_normal = false;

@@ -190,7 +190,8 @@ TEST(Accounts, AnEmptyOrForeignSelectorNeverWidensAChange) {
         "user partition=", "account user=", "assoc user= account=lab", "assoc name=x account=lab",
         "qos account=lab", "qos user=ann", "qos high user=", "coordinator account=lab names="})
     EXPECT_FALSE(changed(request_of(text), AccountChange::kRemove, all()).ok()) << text;
-  EXPECT_FALSE(changed(request_of("assoc user= set maxjobs=1"), AccountChange::kModify, all()).ok());
+  EXPECT_FALSE(
+      changed(request_of("assoc user= set maxjobs=1"), AccountChange::kModify, all()).ok());
   EXPECT_EQ(keys_of("assoc user= account=lab set maxjobs=1", AccountChange::kModify),
             "account lab\n");
   EXPECT_EQ(text_of("user name="), "");
@@ -205,7 +206,8 @@ std::string warnings_of(const std::string& text, AccountChange change,
 }
 
 TEST(Accounts, AChangeInAnotherClusterIsPointedOut) {
-  EXPECT_THAT(warnings_of("user ann cluster=old", AccountChange::kRemove), HasSubstr("cluster=old"));
+  EXPECT_THAT(warnings_of("user ann cluster=old", AccountChange::kRemove),
+              HasSubstr("cluster=old"));
   EXPECT_EQ(warnings_of("user ann cluster=xce", AccountChange::kRemove), "");
 }
 
@@ -222,6 +224,14 @@ TEST(Accounts, SettingsOfAnotherPartitionAreNeverDropped) {
   EXPECT_THAT(add("partition=gpu"), HasSubstr("same limits"));
   EXPECT_THAT(add("partition=cpu maxjobs=1"), HasSubstr("keeps its settings"));
   EXPECT_THAT(add("defaultaccount=physics"), HasSubstr("DefaultAccount is ignored"));
+}
+
+TEST(Accounts, DenyOnLimitIsNotAcceptedSilently) {
+  EXPECT_THAT(warnings_of("qos small Flags=DenyOnLimit", AccountChange::kAdd),
+              HasSubstr("pending"));
+  EXPECT_THAT(warnings_of("qos high set flags=NoDecay,denyonlimit", AccountChange::kModify),
+              HasSubstr("pending"));
+  EXPECT_EQ(warnings_of("qos high set flags=NoDecay", AccountChange::kModify), "");
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/import/slurm_syntax.h"
+#include "frontend/text/qos_caveat.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/quota.h"
 
@@ -141,9 +142,12 @@ void AccountImport::take_qos(const std::string& name, const Settings& settings) 
   qos.min_run_s = min_run_s_;
   report_->add(ImportReport::kMade, "QOS " + name, "qos " + name);
   bool closed = false;
-  for (const Setting& setting : settings)
+  for (const Setting& setting : settings) {
     if (const absl::Status taken = take_setting(setting, &qos); !taken.ok())
       closed = report_->refused(setting, taken, "qos " + name) || closed;
+    if (const std::string caveat = qos_caveat(setting); !caveat.empty())
+      report_->add(ImportReport::kMissing, "QOS " + name, caveat);
+  }
   if (!preempts_by_qos_ && !qos.preempts.empty()) {
     report_->add(ImportReport::kByHand, "QOS " + name,
                  absl::StrCat("Preempt has no effect without PreemptType=preempt/qos; to use it, "
