@@ -6,11 +6,14 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
+#include "common/text/words.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/account_row.h"
 #include "slurm/display/budgets.h"
@@ -277,6 +280,17 @@ constexpr Field<ResourceRow> kResourceFields[] = {
     {"ID", 0, "ID", 6, [](const ResourceRow& row) { return absl::StrCat(row.id); }},
 };
 
+std::string dumped_value(const std::string& text) {
+  return cli::printable(
+      absl::StrReplaceAll(text, {{"'", "`"}, {"\n", " "}, {"\r", " "}, {"\t", " "}}));
+}
+
+// The format has no escapes. A reader ends a name at a quote before a colon, and strips blanks.
+bool can_dump_name(const std::string& name) {
+  return cli::printable(name) == name && !absl::StrContains(name, ':') &&
+         !absl::StrContains(name, "\xc2\xa0") && absl::StripAsciiWhitespace(name) == name;
+}
+
 // "User - 'ann':MaxJobs='5'", with those of the keys that have a value.
 std::string dump_line(const char* kind, const std::string& name, const AccountRow& row,
                       const std::string& keys) {
@@ -287,9 +301,7 @@ std::string dump_line(const char* kind, const std::string& name, const AccountRo
   for (const absl::string_view part : absl::StrSplit(all_keys, ' ')) {
     const std::string key(part);
     const std::string value = find_name(Fields<AccountRow>(kAccountFields), key, true)->text(row);
-    if (!value.empty())
-      absl::StrAppend(&line, ":", key, "='",
-                      absl::StrReplaceAll(value, {{"'", "`"}, {"\n", " "}, {"\r", " "}}), "'");
+    if (!value.empty()) absl::StrAppend(&line, ":", key, "='", dumped_value(value), "'");
   }
   return line + "\n";
 }
@@ -465,12 +477,13 @@ absl::StatusOr<json::Content> shown_resources_content(const std::vector<std::str
   return json::resources_content(resources, version);
 }
 
-std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access) {
+std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access,
+                   std::vector<std::string>* omitted) {
   const AccountTable table(all);
   Coordinations coordinations(table);
   std::string out;
   for (const Policy& holder : role_holders_without_account(access, table))
-    absl::StrAppend(&out, "# ", holder.association.user,
+    absl::StrAppend(&out, "# ", cli::printable(holder.association.user),
                     " has a role but no account, which only 'xce config export' saves\n");
   std::map<std::pair<size_t, std::string>, std::string> by_parent;  // parents before their children
   for (const auto& [key, policy] : table.all()) {
@@ -481,6 +494,10 @@ std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access) {
       out += dump_line("QOS", row.qos.name, row,
                        "Description Priority Preempt PreemptExemptTime MaxJobsPU "
                        "MaxSubmitJobsPerUser MaxTRESPerUser");
+      continue;
+    }
+    if (!can_dump_name(of.user)) {
+      omitted->push_back(cli::printable(key));
       continue;
     }
     const std::string keys = "Fairshare QOS DefaultQOS MaxJobs MaxSubmitJobs GuaranteedTRES";

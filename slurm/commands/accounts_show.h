@@ -29,8 +29,10 @@ absl::StatusOr<json::Content> shown_resources_content(const std::vector<std::str
                                                       const std::vector<Host>& hosts,
                                                       const std::vector<Policy>& all, int version);
 
-// All QOS, accounts and users, in the format that `xce import --accounts` reads.
-std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access);
+// All QOS, accounts and users, in the format that `xce import --accounts` reads. `omitted` gets the
+// users whose names that format cannot hold.
+std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access,
+                   std::vector<std::string>* omitted);
 
 }  // namespace xce::slurm
 

@@ -234,5 +234,17 @@ TEST(Accounts, DenyOnLimitIsNotAcceptedSilently) {
   EXPECT_EQ(warnings_of("qos high set flags=NoDecay", AccountChange::kModify), "");
 }
 
+TEST(Accounts, ANameInADumpCannotBecomeASetting) {
+  std::vector<Policy> stored = all();
+  for (const char* name : {"eve':AdminLevel='Operator", "x'\nUser - 'eve", "\x1b[2J", " eve",
+                           "eve\xc2\xa0", "o'brien"})
+    stored.push_back(member("lab", name));
+  std::vector<std::string> omitted;
+  const std::string text = dumped(stored, {}, &omitted);
+  EXPECT_EQ(omitted.size(), 5U);
+  EXPECT_THAT(text, HasSubstr("User - 'o'brien':"));
+  EXPECT_THAT(text, testing::Not(HasSubstr("eve")));
+}
+
 }  // namespace
 }  // namespace xce::slurm

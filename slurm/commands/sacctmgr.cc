@@ -132,7 +132,11 @@ absl::StatusOr<int> dump_accounts(const std::vector<std::string>& words,
   if (path.empty()) path = "./" + cluster + ".cfg";
   if (access.viewer.hides_accounts)
     cli::complain("warning: accounts are private on this cluster, so the dump has only yours");
-  if (std::ofstream(path, std::ios::binary) << dumped(all, access.policy) << std::flush) return 0;
+  std::vector<std::string> omitted;
+  const std::string text = dumped(all, access.policy, &omitted);
+  for (const std::string& key : omitted)
+    cli::complain("warning: a dump cannot hold the name in " + key + "; use 'xce config export'");
+  if (std::ofstream(path, std::ios::binary) << text << std::flush) return 0;
   return absl::InvalidArgumentError("cannot write " + path);
 }
 
