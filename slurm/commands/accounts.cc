@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
@@ -11,6 +12,7 @@
 #include "model/json/json.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/format.h"
+#include "slurm/stored_names.h"
 #include "submission/slurm/words.h"
 
 namespace xce::slurm {
@@ -384,6 +386,21 @@ absl::StatusOr<AccountRequest> AccountRequest::of(const Words& words) {
     }
   }
   return request;
+}
+
+void AccountRequest::use_stored_names(const std::vector<Policy>& all) {
+  const StoredNames stored(all);
+  stored.correct_accounts(&accounts);
+  stored.correct(&conditions);
+  stored.correct(&settings);
+  const bool is_qos = entity->kind == AccountEntity::kQos;
+  if (!is_qos && entity->kind != AccountEntity::kAccount) return;
+  const AccountTable table(all);
+  for (std::string& name : names) {
+    name = is_qos ? stored.qos(name) : stored.account(name);
+    if (!table.is_stored(is_qos ? "qos " + name : association_key(name)))
+      absl::AsciiStrToLower(&name);
+  }
 }
 
 absl::StatusOr<bool> AccountRequest::selects(const Policy& policy,

@@ -29,6 +29,7 @@
 #include "slurm/display/newer_fields.h"
 #include "slurm/display/print_json.h"
 #include "slurm/display/show.h"
+#include "slurm/stored_names.h"
 #include "submission/slurm/submit.h"
 #include "submission/slurm/when.h"
 #include "submission/slurm/words.h"
@@ -390,6 +391,8 @@ int run(const Given& given) {
   if (const int code = read_form(given, true, &form); code != 0) return code;
   const auto session = connect();
   if (!session.ok()) return complain(kCall, session.status());
+  if (const absl::Status read = use_stored_names(**session, &question.choice); !read.ok())
+    return complain(kCall, read);
   auto facts = read_facts(**session);
   if (!facts.ok()) return complain(kCall, facts.status());
   if (const absl::Status status = read_billing_weights(**session, &*facts); !status.ok())

@@ -170,6 +170,7 @@ absl::StatusOr<int> answer(const Given& given) {
                    session->read<std::vector<Policy>>("cannot list accounts", client::policies));
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
   request.access = access.policy;
+  if (request.entity != nullptr) request.use_stored_names(all);
   if (verb != nullptr) return apply(*session, given, *verb, request, all, access);
   if (is("dump")) return dump_accounts(words, all, access);
   if (!request.foreign_selector.empty())

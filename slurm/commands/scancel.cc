@@ -23,6 +23,7 @@
 #include "slurm/display/choice.h"
 #include "slurm/display/own_task.h"
 #include "slurm/display/show.h"
+#include "slurm/stored_names.h"
 #include "submission/slurm/words.h"
 
 namespace xce::slurm {
@@ -292,7 +293,7 @@ absl::StatusOr<Selection> select_jobs(cli::Session& session, const Given& given,
 
 absl::StatusOr<int> cancel(const Given& given) {
   ASSIGN_OR_RETURN(JobControl control, control_of(given));
-  ASSIGN_OR_RETURN(const Choice choice, choice_of(given));
+  ASSIGN_OR_RETURN(Choice choice, choice_of(given));
   std::vector<StepRef> named, batch_steps;
   std::vector<std::pair<StepRef, uint32_t>> steps;
   for (const std::string& word : given.words) {
@@ -313,6 +314,7 @@ absl::StatusOr<int> cancel(const Given& given) {
     return absl::InvalidArgumentError("No job identification provided");
 
   ASSIGN_OR_RETURN(const auto session, connect(cli::kPeopleDeadlineMs));
+  RETURN_IF_ERROR(use_stored_names(*session, &choice));
   // Each kind of argument has its own recipients. All are looked up before anything is cancelled.
   JobControl to_scripts = control, to_steps = control;
   to_scripts.signal_to = SignalTo::kScript;

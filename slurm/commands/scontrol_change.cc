@@ -40,8 +40,8 @@
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
+#include "slurm/stored_names.h"
 #include "slurm/submit/job_update.h"
-#include "slurm/submit/stored_names.h"
 #include "slurm/submit/submitting.h"
 #include "submission/slurm/when.h"
 #include "submission/slurm/words.h"
@@ -562,20 +562,27 @@ int update_hosts(const std::string& list, const Settings& settings) {
 
 // ---- queues
 
-int put_queue(QueueAction action, const std::string& name, const Settings& settings) {
+int put_queue(QueueAction action, const std::string& name, Settings settings) {
   cli::QueueSettings queue;
-  queue.queue.name = name;
-  if (action == QueueAction::kCreate) queue.queue.hosts = cli::kNoHosts;
-  for (const Setting& setting : settings)
-    if (const absl::Status taken = take_setting(setting, &queue); !taken.ok())
-      return unsupported(setting, std::string(taken.message()));
+  const auto take_settings = [&] {
+    queue = {};
+    queue.queue.name = name;
+    if (action == QueueAction::kCreate) queue.queue.hosts = cli::kNoHosts;
+    for (const Setting& setting : settings)
+      if (const absl::Status taken = take_setting(setting, &queue); !taken.ok())
+        return unsupported(setting, std::string(taken.message()));
+    return 0;
+  };
+  if (const int code = take_settings(); code != 0) return code;  // which needs no cluster
   const std::string call =
       action == QueueAction::kCreate ? "slurm_create_partition" : "slurm_update_partition";
-  return with_cluster(call, [&](Session& session) {
+  return with_cluster(call, [&](Session& session) -> absl::StatusOr<int> {
+    RETURN_IF_ERROR(use_stored_names(session, &settings));
     const cli::SettingsReview review(session, /*quiet=*/false);
-    int code = 0;
+    int code = take_settings();
     const bool first = action == QueueAction::kCreate || queue.mask != 0;
-    if (first) code = change(session, call, QueueControl{action, queue.queue, queue.mask});
+    if (code == 0 && first)
+      code = change(session, call, QueueControl{action, queue.queue, queue.mask});
     for (const QueueAction next : queue.actions)
       if (code == 0) code = change(session, call, QueueControl{next, queue.queue, 0});
     if (code == 0) review.report();
@@ -622,7 +629,9 @@ int create_reservation(const std::string& name, const Settings& settings) {
     Reservation& made = control.reservation;
     made.name = name.empty() ? absl::StrCat("reservation-", now_ms) : name;
     made.start_ms = made.end_ms = now_ms;
-    ASSIGN_OR_RETURN(made, with_settings(made, settings, now_ms));
+    Settings spelled = settings;
+    RETURN_IF_ERROR(use_stored_names(session, &spelled));
+    ASSIGN_OR_RETURN(made, with_settings(made, spelled, now_ms));
     const cli::SettingsReview review(session, /*quiet=*/false);
     absl::Status status = session.write("cannot create it", control).status();
     if (coded_text_of(status).is(code::kPrimaryTooOld, code::kFeatureNeedsRelease,
@@ -640,6 +649,8 @@ int update_reservation(const std::string& name, const Settings& settings) {
   if (settings.empty()) return complain("No changes specified");
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
     const cli::SettingsReview review(session, /*quiet=*/false);
+    Settings spelled = settings;
+    RETURN_IF_ERROR(use_stored_names(session, &spelled));
     for (int tries_left = 50;; --tries_left) {
       ASSIGN_OR_RETURN(const int64_t now_ms, session.now_ms());
       ASSIGN_OR_RETURN(auto all, read_reservations(session, now_ms));
@@ -647,7 +658,7 @@ int update_reservation(const std::string& name, const Settings& settings) {
       control.reservation.name = name;
       for (Reservation& old : all) {
         if (old.name != name) continue;
-        ASSIGN_OR_RETURN(control.reservation, with_settings(old, settings, now_ms));
+        ASSIGN_OR_RETURN(control.reservation, with_settings(old, spelled, now_ms));
         if (old.all_hosts) old.hosts.clear();
         control.mask = reservation_changes(old, control.reservation);
       }

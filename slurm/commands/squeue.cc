@@ -28,6 +28,7 @@
 #include "slurm/display/print_listing.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
+#include "slurm/stored_names.h"
 
 namespace xce::slurm {
 namespace {
@@ -314,6 +315,8 @@ int run(const Given& given) {
       complain("Invalid user: " + user);
   const auto session = connect();
   if (!session.ok()) return complain(kCall, session.status());
+  if (const absl::Status read = use_stored_names(**session, &question.choice); !read.ok())
+    return complain(kCall, read);
   if (question.only_states && imitated_release(**session).value_or(Release()).at_least(23, 11))
     read_look(given, /*is_newer=*/true, &question);
   if (question.choice.hosts) {

@@ -14,6 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
+#include "slurm/stored_names.h"
 #include "submission/slurm/when.h"
 #include "slurm/commands.h"
 #include "slurm/commands/sreport_usage.h"
@@ -256,6 +257,11 @@ int run(const Given& given) {
   if (!facts.ok()) return complain(kCall, facts.status());
   Question question;
   if (const int code = read_question(given, facts->now_ms, &question); code != 0) return code;
+  if (!question.accounts.empty()) {
+    const auto names = StoredNames::read(**session);
+    if (!names.ok()) return complain(kCall, names.status());
+    names->correct_accounts(&question.accounts);
+  }
   question.users_in_subaccounts = !facts->is_newer();
   const bool tres = given.has("tres");
   if (const std::string error = resources_error(question); !error.empty()) return complain(error);

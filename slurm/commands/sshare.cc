@@ -21,6 +21,7 @@
 #include "slurm/display/share_tree.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
+#include "slurm/stored_names.h"
 
 namespace xce::slurm {
 namespace {
@@ -130,7 +131,8 @@ int run(const Given& given) {
   for (const Policy& policy : *policies) associations[key_of(policy)] = policy.association;
   // Of the users only the one who asks, unless others are named.
   std::vector<std::string> users = users_of(given);
-  const std::vector<std::string> accounts = cli::split_commas(given.text("accounts"));
+  std::vector<std::string> accounts = cli::split_commas(given.text("accounts"));
+  StoredNames(*policies).correct_accounts(&accounts);
   if (users.empty() && !given.has("all") && (accounts.empty() || facts.is_newer()))
     users = {client::caller_name(cli::read_access(**session).value_or(AccessInfo()))};
   const auto has = [](const std::vector<std::string>& list, const std::string& value) {

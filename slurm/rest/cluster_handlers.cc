@@ -54,6 +54,7 @@ absl::StatusOr<json::Content> read_accounts(Call& call, const char* entity,
   ASSIGN_OR_RETURN(const auto policies, read_policies(call));
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(call.session()));
   request.access = access.policy;
+  request.use_stored_names(policies);
   ASSIGN_OR_RETURN(json::Content content, shown_content(request, {}, policies, call.version()));
   if (content.items.empty()) call.warn("The query found nothing");
   return content;

@@ -13,6 +13,7 @@
 #include "slurm/display/show.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_pages.h"
+#include "slurm/stored_names.h"
 
 namespace xce::slurm::rest {
 namespace {
@@ -92,6 +93,7 @@ absl::StatusOr<AccountingQuery> accounting_query(Call& call) {
   choice.accounts = cli::split_commas(call.parameter("account"));
   choice.queues = cli::split_commas(call.parameter("partition"));
   choice.qos = cli::split_commas(call.parameter("qos"));
+  RETURN_IF_ERROR(use_stored_names(call.session(), &choice));
   choice.reservations = cli::split_commas(call.parameter("reservation"));
   if (const std::string names = call.parameter("node"); !names.empty()) {
     auto hosts = HostNames::parse(names);

@@ -10,7 +10,7 @@
 #include "model/types/job_queues.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_request.h"
-#include "slurm/submit/stored_names.h"
+#include "slurm/stored_names.h"
 #include "slurm/submit/submitting.h"
 #include "submission/slurm/limit_words.h"
 #include "submission/slurm/sizes.h"

@@ -39,6 +39,7 @@
 #include "model/json/json.h"
 #include "model/types/host_names.h"
 #include "model/types/job_queues.h"
+#include "slurm/stored_names.h"
 #include "submission/native/submit_mistakes.h"
 #include "submission/slurm/limit_words.h"
 #include "submission/slurm/sizes.h"
@@ -47,7 +48,6 @@
 #include "slurm/display/host_rows.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
-#include "slurm/submit/stored_names.h"
 
 extern char** environ;  // POSIX
 

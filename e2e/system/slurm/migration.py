@@ -69,12 +69,30 @@ def an_array_is_unfinished_until_its_last_task_ends(folder: pathlib.Path) -> Non
     expect(folder, f"sacct -nPX -j {array}_1 -o jobidraw,state", f"{array}|COMPLETED")
 
 
+def accounts_and_qos_may_be_typed_in_capitals(folder: pathlib.Path) -> None:
+    cases.sh(
+        "sacctmgr -iQ add qos FAST; sacctmgr -iQ add account GEO101 parent=LAB;"
+        "sacctmgr -iQ add user root account=Geo101 qos=Fast defaultqos=FAST;"
+        "scontrol create partitionname=geo nodes=n1 allowaccounts=GEO101 allowqos=FAST",
+        folder,
+    )
+    members = "sacctmgr -nP show assoc account=GEO101 user=root format=account,qos"
+    expect(folder, members, "geo101|fast")
+    job = submit(folder, "-H -A GEO101 -q FAST -p geo --wrap true")
+    expect(folder, "squeue -h -A GEO101 -q Fast -o %i", job)
+    expect(folder, f"sacct -nPX -j {job} -A GEO101 -q FAST -o jobid", job)
+    eventually(folder, "sshare -nP -U -A GEO101 -o user", "root")
+    cases.sh("scancel -A GEO101", folder)
+    expect(folder, f"squeue -h -j {job}", "")
+
+
 ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
     an_outcome_of_an_unknown_job_is_refused,
     a_state_of_hosts_can_be_negated,
     an_array_is_unfinished_until_its_last_task_ends,
+    accounts_and_qos_may_be_typed_in_capitals,
 ]
 
 if __name__ == "__main__":
