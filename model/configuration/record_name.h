@@ -1,4 +1,4 @@
-// The rule for the names of queues, reservations, accounts and QOS. PURE.
+// The rules for the names of queues, reservations, accounts, QOS and licenses. PURE.
 #ifndef XCE_MODEL_CONFIGURATION_RECORD_NAME_H_
 #define XCE_MODEL_CONFIGURATION_RECORD_NAME_H_
 
@@ -14,6 +14,17 @@ inline bool is_good_name(const std::string& name) {
          std::all_of(name.begin(), name.end(), [](unsigned char c) {
            return absl::ascii_isalnum(c) || c == '-' || c == '_' || c == '.';
          });
+}
+
+// "matlab", "matlab@server".
+inline bool is_qualified_name(const std::string& name) {
+  const size_t at = name.find('@');
+  return is_good_name(name.substr(0, at)) &&
+         (at == std::string::npos || is_good_name(name.substr(at + 1)));
+}
+
+inline bool is_account_name(const std::string& name) {
+  return name.size() <= 64 && is_qualified_name(name);
 }
 
 }  // namespace xce

@@ -66,12 +66,15 @@ void report_bad_names(const std::vector<SlurmImport::Change>& changes, ImportRep
   std::set<std::string> named;
   for (const SlurmImport::Change& change : changes) {
     std::string name;
+    bool is_account = false;
     if (const auto* const control = std::get_if<QueueControl>(&change.op)) {
       name = control->queue.name;
     } else if (const auto* const put = std::get_if<PolicyControl>(&change.op)) {
       name = put->policy.qos.name + put->policy.association.account;  // it is at most one of them
+      is_account = put->policy.qos.name.empty();
     }
-    if (!name.empty() && !is_good_name(name) && named.insert(name).second)
+    const bool is_valid = is_account ? is_account_name(name) : is_good_name(name);
+    if (!name.empty() && !is_valid && named.insert(name).second)
       report->add(kMissing, change.name,
                   "--apply fails for this name; use 1 to 64 letters, digits, '-', '_' or '.'");
   }

@@ -237,6 +237,9 @@ inline constexpr Rule kRemovedWorkers{kVersion06};
 // A singleton waits for the remaining steps of an ended job of its name.
 inline constexpr Rule kSingletonsAwaitSteps{kVersion06};
 
+// The name of an account may have one '@' inside it, as in "abc@gpu".
+inline constexpr Rule kQualifiedAccounts{kVersion07};
+
 // A stored text that is too long is cut between two UTF-8 characters, not at any byte.
 inline constexpr Rule kWholeCharacters{kVersion07};
 // A request for a type of card gets its partitions if no such card is whole (card_types.h).

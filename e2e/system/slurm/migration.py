@@ -86,6 +86,16 @@ def accounts_and_qos_may_be_typed_in_capitals(folder: pathlib.Path) -> None:
     expect(folder, f"squeue -h -j {job}", "")
 
 
+def an_account_may_have_an_at_sign(folder: pathlib.Path) -> None:
+    cases.sh("sacctmgr -iQ add account abc@gpu; sacctmgr -iQ add user root account=abc@gpu", folder)
+    job = submit(folder, "-W -A abc@gpu --wrap true")
+    expect(folder, "sacct -nPX -A abc@gpu -o jobid", job)
+    cases.sh("xce config export > site.toml; xce config apply site.toml", folder)
+    cases.sh("sacctmgr dump file=dump; xce import /dev/null --accounts dump --apply", folder)
+    for name in ("@gpu", "abc@", "a@b@c"):
+        expect_match(folder, f"sacctmgr -iQ add account {name}", "invalid name", code=1)
+
+
 ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
@@ -93,6 +103,7 @@ ALL = [
     a_state_of_hosts_can_be_negated,
     an_array_is_unfinished_until_its_last_task_ends,
     accounts_and_qos_may_be_typed_in_capitals,
+    an_account_may_have_an_at_sign,
 ]
 
 if __name__ == "__main__":

@@ -30,14 +30,9 @@ namespace {
 constexpr size_t kMaxQosOfOne = 100;
 constexpr size_t kMaxDescriptionBytes = 1024;
 
-bool is_license_name(const std::string& name) {  // "matlab", "matlab@server"
-  const size_t at = name.find('@');
-  return is_good_name(name.substr(0, at)) &&
-         (at == std::string::npos || is_good_name(name.substr(at + 1)));
-}
-
-Result check_account(const PolicyTable& policies, const Association& of) {
-  if (!is_good_name(of.account)) return refuse(code::kInvalidAccountName());
+Result check_account(const Tables& tables, const PolicyTable& policies, const Association& of) {
+  const auto is_valid = tables.follows(rule::kQualifiedAccounts) ? is_account_name : is_good_name;
+  if (!is_valid(of.account)) return refuse(code::kInvalidAccountName());
   if (of.user.size() > 256) return refuse(code::kAccountUserNameTooLong());
   if (!of.user.empty() && policies.account(of.account) == nullptr)
     return refuse(code::kAccountNotFound(of.account));
@@ -225,12 +220,13 @@ Result check_policy(const Tables& tables, const PolicyTable& policies, const Pol
                 policy.qos.description.size()}) > kMaxDescriptionBytes)
     return refuse(code::kPolicyDescriptionTooLong(kMaxDescriptionBytes));
   switch (policy.kind) {
-    case PolicyKind::kAssociation: return check_account(policies, policy.association);
+    case PolicyKind::kAssociation: return check_account(tables, policies, policy.association);
     case PolicyKind::kQos:
       if (!is_good_name(policy.qos.name)) return refuse(code::kInvalidQosName());
       return check_qos_preemption(policies, policy.qos, closes_cycle);
     case PolicyKind::kLicense:
-      return is_license_name(policy.license.name) ? Result() : refuse(code::kInvalidLicenseName());
+      if (!is_qualified_name(policy.license.name)) return refuse(code::kInvalidLicenseName());
+      return {};
     case PolicyKind::kTopology:
     case PolicyKind::kPool: {
       const CodedText why =
