@@ -35,6 +35,12 @@ struct ImportReport {
     rows.push_back({fate, where, slurm, std::move(xce)});
   }
 
+  // For a difference that can end jobs. Its row comes first, and it is repeated as a warning.
+  void add_harmful(Fate fate, const std::string& slurm, const std::string& xce) {
+    rows.insert(rows.begin(), {fate, where, slurm, xce});
+    warnings.push_back(xce);
+  }
+
   // Reports a setting of `holder` ("queue short") that could not be applied. Returns true if the
   // holder must be closed to jobs, because it would otherwise allow more than it does in Slurm.
   bool refused(const Setting& setting, const absl::Status& status, const std::string& holder) {

@@ -61,6 +61,8 @@ std::string PriorityImport::value_of(const char* key) const {
 
 void PriorityImport::finish() {
   by_qos_ = same_word(value_of("PreemptType"), "preempt/qos");
+  by_queue_ = same_word(value_of("PreemptType"), "preempt/partition_prio") &&
+              same_word(value_of("PreemptMode"), "REQUEUE");
   const bool weighted = !same_word(value_of("PriorityType"), "priority/basic");
   // Whatever an earlier import has set, and Slurm no longer has, is removed.
   for (const auto& [slurm, xce] : kWeights) report_->scheduler_settings[xce] = "";
@@ -89,6 +91,10 @@ void PriorityImport::convert_priority(const Setting& setting) {
       (!absl::SimpleAtoi(value_of("PriorityWeightFairshare"), &fair_share) || fair_share == 0))
     return report_->add(ImportReport::kNoEffect, text,
                         "fair share has no weight, and the usage of budgets never decays");
+  uint32_t age = 0;
+  if (same_word(setting.key, "PriorityMaxAge") &&
+      (!absl::SimpleAtoi(value_of("PriorityWeightAge"), &age) || age == 0))
+    return report_->add(ImportReport::kNoEffect, text, "age has no weight");
   const absl::StatusOr<Setting> xce = scheduler_setting_for(setting);
   if (!xce.ok())
     return report_->add(ImportReport::kMissing, text, std::string(xce.status().message()));
@@ -124,6 +130,8 @@ void PriorityImport::convert_preemption(const Setting& setting) {
   if (same_word(key, "PreemptMode") && !same_word(value, "REQUEUE"))
     return add(ImportReport::kMissing, "preempted jobs are always requeued");
   if (by_qos_) return add(ImportReport::kMade, "each QOS preempts those in its Preempt list");
+  if (by_queue_)
+    return add(ImportReport::kMade, "each queue without its own PreemptMode is preemptible");
   add(ImportReport::kByHand,
       "for each queue without its own PreemptMode: xce queue modify NAME --preemptible yes");
 }

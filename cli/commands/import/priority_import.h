@@ -21,6 +21,7 @@ class PriorityImport {
 
   // The following are valid after finish().
   bool preempts_by_qos() const { return by_qos_; }
+  bool preempts_by_queue() const { return by_queue_; }  // those without a PreemptMode of their own
   bool weighs_queues() const { return weighs_queues_; }
   uint32_t min_run_s() const { return min_run_s_; }  // PreemptExemptTime
 
@@ -36,7 +37,7 @@ class PriorityImport {
 
   ImportReport* const report_;
   std::vector<Line> lines_;
-  bool by_qos_ = false, weighs_queues_ = false;
+  bool by_qos_ = false, by_queue_ = false, weighs_queues_ = false;
   uint32_t min_run_s_ = 0;
 };
 

@@ -11,10 +11,12 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "cli/commands/import/slurm_defaults.h"
 #include "cli/commands/import/slurm_syntax.h"
 #include "cli/commands/import/unconverted.h"
 #include "frontend/text/saved_queue.h"
 #include "common/base/status_macros.h"
+#include "frontend/text/slurm_keys.h"
 #include "model/configuration/record_name.h"
 #include "common/text/parse.h"
 
@@ -30,6 +32,7 @@ constexpr int kMaxIncludeDepth = 16;
 constexpr size_t kMaxConfigFiles = 1000;
 constexpr char kFirstQueue[] = "default";  // of a new cluster
 constexpr char kSavedQueueKey[] = "XceQueue";  // replaces kSavedQueueComment
+constexpr char kByDefault[] = "Slurm's default";  // the place of a setting that the file omits
 constexpr auto kMade = ImportReport::kMade, kByHand = ImportReport::kByHand,
                kMissing = ImportReport::kMissing, kNoEffect = ImportReport::kNoEffect;
 
@@ -86,7 +89,9 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
   directory_ = files.conf.substr(0, files.conf.rfind('/') + 1);
   RETURN_IF_ERROR(read_conf(files.conf, read_file, 0,
                             [this](Settings line) { take_conf_line(std::move(line)); }));
+  if (has_slurm_partitions()) take_omitted_settings();
   priorities_.finish();
+  if (priorities_.preempts_by_queue()) cluster_defaults_.push_back({"PreemptMode", "REQUEUE"});
   accounts_.set_preemption(priorities_.preempts_by_qos(), priorities_.min_run_s());
   if (priorities_.weighs_queues()) cluster_defaults_.push_back({"PriorityJobFactor", "1"});
   if (!files.gres.empty())
@@ -108,6 +113,7 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
     report_.where = partition.where;
     take_partition(partition.own, partition.defaults);
   }
+  if (has_slurm_partitions()) report_memory_limits();
   power_.finish([this](const std::string& list) { return without_node_sets(list); });
   report_.where = files.conf;
   report_bad_names(changes({}, {}), &report_);
@@ -117,6 +123,36 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
                                          : "the built-in queue 'default' can use every host; to "
                                            "close it, run: xce queue close default");
   return absl::OkStatus();
+}
+
+// A file without partitions is a fragment, and one from `scontrol write config` describes XCE.
+// Slurm's defaults apply to neither.
+bool SlurmImport::has_slurm_partitions() const {
+  return std::any_of(partitions_.begin(), partitions_.end(), [this](const Partition& partition) {
+    return saved_queues_.count(partition.own[0].value) == 0;
+  });
+}
+
+void SlurmImport::take_omitted_settings() {
+  report_.where = kByDefault;
+  for (const Setting& setting : omitted_cluster_settings(globals_, release_)) take_global(setting);
+}
+
+void SlurmImport::report_memory_limits() {
+  report_.where = kByDefault;
+  if (!may_enforce_memory(globals_))
+    report_.add_harmful(kByHand, "no task/cgroup or OverMemoryKill",
+                        "XCE kills a job that exceeds its memory, which this Slurm does not; to "
+                        "keep that, start the workers with: xcecd --no-limit-memory");
+  std::vector<std::string> names;
+  for (const auto& [name, settings] : queues_)
+    if (settings.queue.default_memory_per_cpu_mb == 0) names.push_back(name);
+  if (names.empty()) return;
+  report_.add_harmful(
+      kByHand, "no DefMemPerCPU",
+      absl::StrCat("in ", absl::StrJoin(names, ", "),
+                   ", a job without --mem gets a memory limit: its CPUs' share of the host's "
+                   "memory; for no limit, start the workers with: xcecd --memory-per-cpu-mb 0"));
 }
 
 absl::Status SlurmImport::read_conf(const std::string& path, const ReadFile& read_file, int depth,
@@ -194,6 +230,11 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   settings.insert(settings.end(), own.begin() + 1, own.end());
   const auto saved = saved_queues_.find(name);
   const bool from_slurm = saved == saved_queues_.end();
+  if (from_slurm) {
+    for (const Setting& setting : slurm_partition_defaults())
+      take_setting(setting, &queue).IgnoreError();
+    queue.mask = 0;  // a queue that exists keeps the values that its line does not name
+  }
   bool closed = false;
   for (auto it = settings.begin(); it != settings.end(); ++it) {
     Setting setting = *it;
@@ -202,6 +243,11 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
         (same_word(setting.key, "RootOnly") && same_word(setting.value, "NO")))
       continue;
     if (power_.take_of_partition(name, setting)) continue;
+    if (const SlurmKeys* const row = find_slurm_key("PartitionName", setting.key);
+        row != nullptr && row->effect != SlurmKeys::kConverted && row->is_neutral(setting.value)) {
+      report_unconverted("PartitionName", setting, &report_);
+      continue;
+    }
     if (same_word(setting.key, "Nodes")) setting.value = without_node_sets(setting.value);
     if (from_slurm && names_accounts_or_qos(setting.key)) absl::AsciiStrToLower(&setting.value);
     absl::Status taken = take_setting(setting, &queue);
@@ -239,7 +285,7 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
     queue.mask |= bit_of(QueueChange::min_run_s);
   }
   queue.queue.requeue = requeue_;
-  if (requeue_) queue.mask |= bit_of(QueueChange::requeue);
+  queue.mask |= bit_of(QueueChange::requeue);
   if (!from_slurm) closed = complete_saved_queue(saved->second, &queue) || closed;
   if (!closed) return;
   queue.actions.erase(std::remove(queue.actions.begin(), queue.actions.end(), QueueAction::kOpen),
@@ -296,6 +342,7 @@ void SlurmImport::take_nodes(Settings settings) {
 
 void SlurmImport::take_global(const Setting& setting) {
   const std::string& key = setting.key;
+  globals_.push_back(setting);
   if (same_word(key, "ClusterName")) cluster_name_ = absl::AsciiStrToLower(setting.value);
   if (same_word(key, "MaxMemPerCPU") || same_word(key, "MaxMemPerNode"))
     cluster_defaults_.push_back(setting);  // each queue refuses it
@@ -313,7 +360,7 @@ void SlurmImport::take_global(const Setting& setting) {
                        has_topology_plugin_ ? "see the row of the topology" : "XCE needs no racks");
   }
   if (same_word(key, "JobRequeue")) {
-    requeue_ = setting.value == "1";
+    requeue_ = setting.value != "0";
     return report_.add(kMade, text_of(setting), "applied to all queues");
   }
   take_queue_default(setting);

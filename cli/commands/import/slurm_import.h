@@ -75,6 +75,9 @@ class SlurmImport {
   bool complete_saved_queue(const Settings& comment, QueueSettings* queue);
   void take_nodes(Settings settings);
   void take_global(const Setting& setting);
+  bool has_slurm_partitions() const;
+  void take_omitted_settings();
+  void report_memory_limits();
   bool take_several_programs(const Setting& setting);
   void take_kill_wait(const Setting& setting);
   void take_queue_default(const Setting& setting);
@@ -90,6 +93,7 @@ class SlurmImport {
   std::string directory_, cluster_name_;  // for the paths of Include lines
   size_t files_read_ = 0;
   Settings partition_defaults_, node_defaults_;  // of lines with the name DEFAULT
+  Settings globals_;                             // the cluster's settings that have been taken
   Settings cluster_defaults_;                    // of all partitions
   struct Partition {
     std::string where;

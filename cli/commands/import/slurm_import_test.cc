@@ -3,7 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <set>
 #include <variant>
+
+#include "frontend/text/saved_queue.h"
 
 namespace xce::cli {
 namespace {
@@ -19,15 +22,16 @@ constexpr char kConf[] =
     "NodeName=DEFAULT CPUs=16 RealMemory=64000\n"
     "NodeName=n[1-3] Feature=small\n"
     "NodeName=n4 Gres=gpu:2,fpga:1\n"
-    "PartitionName=DEFAULT Nodes=ALL OverSubscribe=NO\n"
+    "PartitionName=DEFAULT Nodes=ALL OverSubscribe=FORCE\n"
     "PartitionName=normal Default=YES \\\n"
     "  MaxTime=1-00:00:00 DefaultTime=60\n"
     "PartitionName=short Nodes=n[1-2] MaxTime=10 DefMemPerCPU=100 State=DRAIN AllowGroups=staff\n";
 
-std::string text_of(const SlurmImport& import, ImportReport::Fate fate) {
+std::string text_of(const SlurmImport& import, ImportReport::Fate fate, bool of_defaults = false) {
   std::string out;
   for (const ImportReport::Row& row : import.report().rows)
-    if (row.fate == fate) out += row.where + " " + row.slurm + " -> " + row.xce + "\n";
+    if (row.fate == fate && (row.where == "Slurm's default") == of_defaults)
+      out += row.where + " " + row.slurm + " -> " + row.xce + "\n";
   return out;
 }
 
@@ -75,7 +79,8 @@ TEST(SlurmImport, PriorityWeightsBecomeSettingsOfTheScheduler) {
       "PartitionName=a Nodes=ALL\nPartitionName=b Nodes=ALL PriorityJobFactor=20\n";
   SlurmImport import, basic;
   ASSERT_TRUE(read(&import, {{"slurm.conf", weights}}).ok());
-  const std::string steps = text_of(import, ImportReport::kByHand);
+  const std::string steps =
+      text_of(import, ImportReport::kByHand) + text_of(import, ImportReport::kByHand, true);
   for (const char* setting :
        {"priority_weight_age = 1000 ", "priority_weight_fair_share = 5000 ",
         "priority_weight_queue = 10 ", "priority_max_age_s = 172800 ",
@@ -137,6 +142,72 @@ TEST(SlurmImport, PartitionsBecomeQueues) {
   EXPECT_EQ(changes.size(), 6u);
 }
 
+TEST(SlurmImport, AFileMeansTheSameWithItsDefaultsWrittenOut) {
+  const std::string conf =
+      "PriorityWeightAge=9 PriorityWeightFairshare=9\nPartitionName=p Nodes=n1";
+  const std::string written_out =  // from Slurm 24.11's scontrol
+      " AllowGroups=ALL AllowAccounts=ALL AllowQos=ALL AllocNodes=ALL Default=NO QoS=N/A "
+      "DefaultTime=NONE ExclusiveUser=NO ExclusiveTopo=NO GraceTime=0 Hidden=NO MaxNodes=UNLIMITED "
+      "MaxTime=UNLIMITED MinNodes=0 LLN=NO MaxCPUsPerNode=UNLIMITED PriorityJobFactor=1 "
+      "PriorityTier=1 RootOnly=NO ReqResv=NO OverSubscribe=NO OverTimeLimit=NONE PreemptMode=OFF "
+      "DefMemPerNode=UNLIMITED MaxMemPerNode=UNLIMITED\n"
+      "AccountingStorageEnforce=none DefMemPerNode=UNLIMITED DisableRootJobs=NO "
+      "EnforcePartLimits=NO FirstJobId=1 InactiveLimit=0 JobFileAppend=0 JobRequeue=1 "
+      "KillOnBadExit=0 KillWait=30 MaxArraySize=1001 MaxBatchRequeue=5 MaxJobCount=10000 "
+      "MaxStepCount=40000 MaxTasksPerNode=512 OverTimeLimit=0 PreemptMode=OFF PreemptExemptTime=0 "
+      "PriorityDecayHalfLife=7-0 PriorityFavorSmall=NO PriorityMaxAge=7-0 "
+      "PriorityType=priority/multifactor PrivateData=none ReturnToService=0 "
+      "SelectType=select/cons_tres SelectTypeParameters=CR_Core_Memory SlurmdTimeout=300 "
+      "WaitTime=0";
+  SlurmImport plain, full;
+  ASSERT_TRUE(read(&plain, {{"slurm.conf", conf}}).ok());
+  ASSERT_TRUE(read(&full, {{"slurm.conf", conf + written_out}}).ok());
+  const Queue queue = op_of<QueueControl>(plain.changes({}, {}), 0).queue;
+  EXPECT_EQ(saved_queue_lines(queue, true),
+            saved_queue_lines(op_of<QueueControl>(full.changes({}, {}), 0).queue, true));
+  EXPECT_TRUE(queue.requeue);
+  EXPECT_EQ(queue.grace_s, 30U);
+  EXPECT_EQ(plain.report().scheduler_settings, full.report().scheduler_settings);
+  const auto differences = [](const SlurmImport& import) {
+    std::set<std::string> rows;
+    for (const ImportReport::Row& row : import.report().rows)
+      if (row.fate == ImportReport::kByHand || row.fate == ImportReport::kMissing)
+        rows.insert(row.slurm + " -> " + row.xce);
+    return rows;
+  };
+  EXPECT_EQ(differences(plain), differences(full));
+}
+
+TEST(SlurmImport, TheDefaultsAreThoseOfTheSitesRelease) {
+  SlurmImport import;
+  import.take_release("the test", "22.05", "22.05");
+  ASSERT_TRUE(read(&import, {{"slurm.conf", "PriorityWeightAge=9\nPartitionName=p"}}).ok());
+  EXPECT_EQ(import.report().scheduler_settings.at("priority_weight_age"), "");
+  EXPECT_NE(text_of(import, ImportReport::kMissing, true).find("select/linear"), std::string::npos);
+}
+
+TEST(SlurmImport, NamesNewMemoryLimitsFirst) {
+  SlurmImport loose, strict;
+  ASSERT_TRUE(
+      read(&loose, {{"slurm.conf", "PartitionName=a\nPartitionName=b DefMemPerCPU=9"}}).ok());
+  EXPECT_EQ(loose.report().rows.at(0).xce.find("in a, a job without --mem"), 0U);
+  EXPECT_EQ(loose.report().warnings.size(), 2U);
+  ASSERT_TRUE(
+      read(&strict, {{"slurm.conf", "DefMemPerCPU=9 TaskPlugin=task/cgroup\nPartitionName=a"}})
+          .ok());
+  EXPECT_TRUE(strict.report().warnings.empty());
+}
+
+TEST(SlurmImport, PartitionsInheritTheClustersPreemptMode) {
+  SlurmImport import;
+  ASSERT_TRUE(read(&import, {{"slurm.conf",
+                              "PreemptType=preempt/partition_prio PreemptMode=REQUEUE\n"
+                              "PartitionName=a\nPartitionName=b PreemptMode=OFF"}})
+                  .ok());
+  EXPECT_TRUE(op_of<QueueControl>(import.changes({}, {}), 0).queue.preemptible);
+  EXPECT_FALSE(op_of<QueueControl>(import.changes({}, {}), 1).queue.preemptible);
+}
+
 TEST(SlurmImport, KeepsTheSitesGpuTypes) {
   SlurmImport import;
   ASSERT_TRUE(
@@ -167,7 +238,7 @@ TEST(SlurmImport, WhatHasNoCounterpartIsTold) {
       "gres.conf:2 Name=fpga Count=1 -> xcecd --gres fpga:1\n");
   const std::string missing = text_of(import, ImportReport::kMissing);
   EXPECT_NE(missing.find("NewIn2031=yes"), std::string::npos);
-  EXPECT_NE(missing.find("OverSubscribe=NO"), std::string::npos);
+  EXPECT_NE(missing.find("OverSubscribe=FORCE"), std::string::npos);
   EXPECT_EQ(missing.find("SlurmctldHost"), std::string::npos) << "about Slurm itself";
 }
 

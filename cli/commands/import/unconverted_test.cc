@@ -135,8 +135,14 @@ TEST(SlurmImport, AHalfLifeAloneDoesNotTurnFairShareOn) {
 
 TEST(SlurmImport, OnlyOldReleasesExcludeSubAccounts) {
   const std::string conf = "PartitionName=a Nodes=ALL Default=YES AllowAccounts=lab";
-  EXPECT_THAT(import_of(conf, "22.05")->report().rows.at(2).xce, HasSubstr("sub-accounts"));
-  EXPECT_THAT(import_of(conf, "24.11")->report().rows.at(2).xce, Not(HasSubstr("sub-accounts")));
+  const auto advice = [&conf](const std::string& release) {
+    std::string text;
+    const auto import = import_of(conf, release);
+    for (const ImportReport::Row& row : import->report().rows) text += row.xce;
+    return text;
+  };
+  EXPECT_THAT(advice("22.05"), HasSubstr("sub-accounts"));
+  EXPECT_THAT(advice("24.11"), Not(HasSubstr("sub-accounts")));
 }
 
 }  // namespace

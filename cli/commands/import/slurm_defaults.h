@@ -1,0 +1,25 @@
+// What Slurm assumes for the settings that slurm.conf omits, as `scontrol show config` and
+// `scontrol show partition` print it. Defaults that XCE shares are left out. PURE.
+#ifndef XCE_CLI_COMMANDS_IMPORT_SLURM_DEFAULTS_H_
+#define XCE_CLI_COMMANDS_IMPORT_SLURM_DEFAULTS_H_
+
+#include <string>
+#include <vector>
+
+#include "frontend/text/slurm_settings.h"
+
+namespace xce::cli {
+
+// The defaults of the cluster's keys that `given` lacks. An empty `release` means the newest.
+std::vector<Setting> omitted_cluster_settings(const std::vector<Setting>& given,
+                                              const std::string& release);
+
+std::vector<Setting> slurm_partition_defaults();
+
+// Whether Slurm can kill a job that uses more memory than it has requested. With cgroups, that also
+// depends on cgroup.conf.
+bool may_enforce_memory(const std::vector<Setting>& given);
+
+}  // namespace xce::cli
+
+#endif  // XCE_CLI_COMMANDS_IMPORT_SLURM_DEFAULTS_H_
