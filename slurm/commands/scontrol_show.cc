@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <fstream>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,7 @@
 #include "model/types/array_spec.h"
 #include "model/types/host_names.h"
 #include "slurm/display/array_ids.h"
+#include "slurm/display/host_rows.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/records.h"
@@ -243,6 +245,34 @@ int show_topology(const Request& request) {
 
 using ConfigLines = std::vector<std::pair<std::string, std::string>>;
 
+// The resources that the records of hosts and jobs can name.
+std::string tracked_resources(const std::vector<Host>& hosts) {
+  std::set<std::string> names = {"gres/gpu"};
+  for (const Host& host : hosts)
+    for (const Gres& gres : host.attrs.gres)
+      names.insert({"gres/" + gres.name, "gres/" + gres.name.substr(0, gres.name.find(':'))});
+  return "cpu,mem,node,billing," + absl::StrJoin(names, ",");
+}
+
+// The value that all queues have, or else 0.
+template <typename Value>
+Value common_value(const std::vector<Queue>& queues, Value Queue::*field) {
+  const auto differs = [&](const Queue& queue) { return queue.*field != queues.front().*field; };
+  const bool is_common = !queues.empty() && std::none_of(queues.begin(), queues.end(), differs);
+  return is_common ? queues.front().*field : Value();
+}
+
+absl::StatusOr<uint64_t> read_max_job_count(cli::Session& session) {
+  const auto read = [](xcecli_ctx_t ctx, std::vector<LimitUse>* to) {
+    return client::limits(ctx, "", to);
+  };
+  ASSIGN_OR_RETURN(const auto uses,
+                   session.read<std::vector<LimitUse>>("cannot list limits", read));
+  for (const LimitUse& use : uses)
+    if (use.user == "*" && use.limits.jobs != 0) return use.limits.jobs;
+  return UINT32_MAX;
+}
+
 // The Slurm settings that come closest to XCE's behavior.
 absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& facts) {
   ASSIGN_OR_RETURN(const auto conf,
@@ -257,21 +287,29 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   const bool accounts = access.viewer.hides_accounts ||
                         (!policies.empty() && policies.front().kind == PolicyKind::kAssociation);
   line("AccountingStorageEnforce", accounts ? "associations,limits,qos,safe" : "none");
-  line("AccountingStorageTRES", "cpu,mem,node,billing,gres/gpu");
+  ASSIGN_OR_RETURN(const Cluster cluster, read_cluster(session));
+  const std::vector<Queue>& queues = cluster.queues;
+  line("AccountingStorageTRES", tracked_resources(cluster.hosts));
   line("AccountingStorageType", "accounting_storage/slurmdbd");
   line("AcctGatherProfileType", "acct_gather_profile/none");
   line("ClusterName", facts.cluster);
+  if (const uint32_t mb = common_value(queues, &Queue::default_memory_per_cpu_mb); mb != 0)
+    line("DefMemPerCPU", absl::StrCat(mb));
   line("EnforcePartLimits", "ANY");
-  line("GresTypes", "gpu");
+  std::set<std::string> kinds = kinds_of_gres(cluster.hosts);
+  kinds.insert("gpu");
+  line("GresTypes", absl::StrJoin(kinds, ","));
   line("InactiveLimit", "0 sec");
-  line("JobRequeue", "1");
-  line("KillWait", "5 sec");
+  line("JobRequeue", common_value(queues, &Queue::requeue) ? "1" : "0");
+  line("KillOnBadExit", common_value(queues, &Queue::kill_on_bad_exit) ? "1" : "0");
+  const uint32_t grace_s = common_value(queues, &Queue::grace_s);
+  line("KillWait", absl::StrCat(grace_s == 0 ? 5 : grace_s, " sec"));
   line("MaxArraySize", absl::StrCat(kMaxArrayTasks + 1));
+  ASSIGN_OR_RETURN(const uint64_t max_jobs, read_max_job_count(session));
+  line("MaxJobCount", absl::StrCat(max_jobs));
   line("MaxTasksPerNode", "512");  // safe on any host; the worker's --max-processes is the limit
   line("MinJobAge", "3600 sec");
   line("OverTimeLimit", "0 min");
-  ASSIGN_OR_RETURN(const auto queues,
-                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
   const bool by_qos = std::any_of(policies.begin(), policies.end(),
                                   [](const Policy& one) { return !one.qos.preempts.empty(); });
   const bool by_queue =
@@ -296,7 +334,7 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   line("SLURM_VERSION", version_text(release));
   line("TmpFS", "/tmp");
   line("TopologyPlugin", topology_plugin(policies));
-  line("WaitTime", "0 sec");
+  line("WaitTime", absl::StrCat(common_value(queues, &Queue::wait_time_s), " sec"));
   return lines;
 }
 
@@ -329,11 +367,9 @@ absl::StatusOr<std::string> config_file(cli::Session& session, const Facts& fact
   ASSIGN_OR_RETURN(const ConfigLines lines, read_config(session, facts));
   ASSIGN_OR_RETURN(const Cluster cluster, read_cluster(session));
   std::string text = "# A description of the cluster. XCE's daemons do not read this file.\n";
-  const bool requeue = std::all_of(cluster.queues.begin(), cluster.queues.end(),
-                                   [](const Queue& queue) { return queue.requeue; });
+  const bool requeue = common_value(cluster.queues, &Queue::requeue);
   for (const auto& [name, value] : lines) {
-    std::string plain = value.substr(0, value.find_first_of(" ("));  // "5 sec", "root(0)"
-    if (name == "JobRequeue") plain = requeue ? "1" : "0";
+    const std::string plain = value.substr(0, value.find_first_of(" ("));  // "5 sec", "root(0)"
     if (name == "SLURM_VERSION") continue;
     absl::StrAppend(&text, plain.empty() ? "#" : "", name.substr(0, name.find('[')), "=", plain,
                     "\n");

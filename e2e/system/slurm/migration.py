@@ -96,6 +96,16 @@ def an_account_may_have_an_at_sign(folder: pathlib.Path) -> None:
         expect_match(folder, f"sacctmgr -iQ add account {name}", "invalid name", code=1)
 
 
+def the_configuration_follows_the_settings(folder: pathlib.Path) -> None:
+    config = "scontrol show config"
+    expect_match(folder, config, r"^JobRequeue += 0$")
+    cases.sh("xce limits set --all jobs=123456", folder)
+    expect_match(folder, config, r"^MaxJobCount += 123456$")
+    for queue in cases.sh("sinfo -h -o %R", folder).split():
+        cases.sh(f"scontrol update partitionname={queue} gracetime=7", folder)
+    expect_match(folder, config, r"^KillWait += 7 sec$")
+
+
 ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
@@ -104,6 +114,7 @@ ALL = [
     an_array_is_unfinished_until_its_last_task_ends,
     accounts_and_qos_may_be_typed_in_capitals,
     an_account_may_have_an_at_sign,
+    the_configuration_follows_the_settings,
 ]
 
 if __name__ == "__main__":
