@@ -113,11 +113,12 @@ int run(const Given& given) {
 
   const auto session = connect();
   if (!session.ok()) return complain("slurm_associations_get_shares", session.status());
-  const auto shares = read_shares(**session);
+  auto shares = read_shares(**session);
   if (!shares.ok()) return complain("slurm_associations_get_shares", shares.status());
   const auto policies =
       (*session)->read<std::vector<Policy>>("cannot list accounts", client::policies);
   if (!policies.ok()) return complain("slurm_associations_get_shares", policies.status());
+  fill_in_usage(*policies, &*shares);
   const auto release = imitated_release(**session);
   if (!release.ok()) return complain("slurm_associations_get_shares", release.status());
   cli::warn_of_private_usage(**session);

@@ -1,7 +1,11 @@
 #include "slurm/display/share_tree.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
+
+#include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
 
 namespace xce::slurm {
 namespace {
@@ -22,6 +26,26 @@ std::string share_tree_parent(const Json& row) {
   if (!is_user && account == kShareTreeRoot) return "";
   const std::string parent = is_user ? account : row.value("parent", std::string());
   return parent.empty() ? kShareTreeRoot : parent;
+}
+
+void fill_in_usage(const std::vector<Policy>& policies, std::vector<Json>* shares) {
+  const auto has_usage = [](const Json& row) { return row.value("used_cpu_s", 0.0) > 0; };
+  if (std::any_of(shares->begin(), shares->end(), has_usage)) return;
+  std::map<std::string, double> seconds;
+  double all = 0;
+  for (const Policy& policy : policies) {
+    if (policy.kind != PolicyKind::kAssociation) continue;
+    const Association& of = policy.association;
+    const auto used = static_cast<double>(used_seconds(of.used, "billing"));
+    seconds[association_key(of.account, of.user)] = used;
+    if (of.user.empty() && of.parent.empty()) all += used;
+  }
+  for (Json& row : *shares) {
+    const double used = seconds[association_key(row.value("account", std::string()),
+                                                row.value("user", std::string()))];
+    row["used_cpu_s"] = used;
+    row["used"] = fraction_of(used, all);
+  }
 }
 
 std::vector<Json> share_tree(const std::vector<Json>& shares) {

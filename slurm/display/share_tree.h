@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "model/json/json.h"
+#include "model/types/policy.h"
 
 namespace xce::slurm {
 
@@ -15,6 +16,10 @@ inline constexpr char kShareTreeRoot[] = "root";
 // and each account is followed by its users and then its sub-accounts, by name. "share" and "used"
 // become fractions of the parent's, and "cluster_used" keeps the fraction of all usage.
 std::vector<Json> share_tree(const std::vector<Json>& shares);
+
+// The scheduler tracks no usage while fair share is off. Such rows get the billed seconds of their
+// accounts and users instead, which do not decay.
+void fill_in_usage(const std::vector<Policy>& policies, std::vector<Json>* shares);
 
 // The account above a row of that tree; "": the row is the root.
 std::string share_tree_parent(const Json& row);

@@ -106,6 +106,12 @@ def the_configuration_follows_the_settings(folder: pathlib.Path) -> None:
     expect_match(folder, config, r"^KillWait += 7 sec$")
 
 
+def sshare_has_usage_without_fair_share(folder: pathlib.Path) -> None:
+    cases.sh("sacctmgr -iQ add account used; sacctmgr -iQ add user root account=used", folder)
+    submit(folder, "-W -A used -c 4 --wrap 'sleep 2'")
+    eventually(folder, "sshare -nP -A used -o rawusage | grep -c '^[1-9]'", "2")
+
+
 ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
@@ -115,6 +121,7 @@ ALL = [
     accounts_and_qos_may_be_typed_in_capitals,
     an_account_may_have_an_at_sign,
     the_configuration_follows_the_settings,
+    sshare_has_usage_without_fair_share,
 ]
 
 if __name__ == "__main__":
