@@ -39,29 +39,10 @@ std::string lineage_of(const AccountChain& chain) {
 
 // inherited: include the limits and QOS that come from the accounts above.
 AccountRow row_of(const Policy& policy, const AccountTable& table, bool inherited) {
-  AccountRow row;
-  row.of = policy.association;
-  row.qos = policy.qos;
-  if (policy.kind == PolicyKind::kQos) {
-    row.group = row.each = policy.qos.all;
-    for (const QuotaField field : {&Quota::max_running, &Quota::max_submitted, &Quota::max_pending})
-      set_quota_limit(&row.each, field, quota_limit(policy.qos.each_user, field));
-    row.budgets = policy.qos.budgets;
-    return row;
-  }
+  if (policy.kind == PolicyKind::kQos) return limits_row(policy, {});
   const Association& of = policy.association;
   const AccountChain chain = inherited ? table.chain(of) : AccountChain{&of};
-  row.group = of.quota;
-  row.each = user_quota(chain);
-  if (of.user.empty()) {  // limits per job can also be set for a whole account
-    for (const QuotaField field : {&Quota::max_nodes, &Quota::max_time_s, &Quota::max_job_cpus,
-                                   &Quota::max_job_gpus, &Quota::max_job_memory_mb})
-      if (const auto limit = quota_limit(of.quota, field)) set_quota_limit(&row.each, field, limit);
-  } else {  // a user's numbers of jobs are shown once, as Max limits
-    for (const QuotaField field : {&Quota::max_running, &Quota::max_submitted, &Quota::max_pending})
-      set_quota_limit(&row.group, field, std::nullopt);
-  }
-  row.budgets = of.budgets;
+  AccountRow row = limits_row(policy, chain);
   row.default_account = table.default_account(of.user);
   if (inherited || !of.qos.empty()) row.qos_list = absl::StrJoin(table.usable_qos(chain), ",");
   const bool chosen = std::any_of(chain.begin(), chain.end(), [](const Association* link) {

@@ -21,9 +21,9 @@
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/saved_queue.h"
-#include "model/accounting/budget.h"
 #include "model/types/array_spec.h"
 #include "model/types/host_names.h"
+#include "slurm/commands/assoc_mgr.h"
 #include "slurm/display/array_ids.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/job_times.h"
@@ -385,53 +385,8 @@ absl::StatusOr<std::string> config_file(cli::Session& session, const Facts& fact
   return text;
 }
 
-// Each budget with the minutes used, as in "cpu=6000(12),mem=N(1200)".
-std::string budgets_and_use(const Policy& policy) {
-  std::vector<std::string> parts;
-  for (const std::string name : Resources::kNames) {
-    std::string limit = "N";
-    for (const TimeBudget& budget : budgets_of(policy))
-      if (budget.resource == name) limit = absl::StrCat(budget.minutes);
-    parts.push_back(
-        absl::StrCat(name, "=", limit, "(", used_seconds(used_of(policy), name) / 60, ")"));
-  }
-  const std::string wall = parts[Resources::kWall].substr(parts[Resources::kWall].find('='));
-  parts.erase(parts.begin() + Resources::kWall);
-  return absl::StrCat("GrpTRESMins=", absl::StrJoin(parts, ","), " GrpWall", wall);
-}
-
-// "assoc_mgr [users=LIST] [accounts=LIST] [qos=LIST] [flags=assoc,qos]": only the budgets.
-int show_budgets(const Request& request) {
-  std::map<std::string, std::vector<std::string>> wanted;
-  for (const std::string& word : request.words) {
-    const std::string key = word.substr(0, word.find('='));
-    const char* known = nullptr;
-    for (const char* const name : {"users", "accounts", "qos", "flags"})
-      if (key.size() < word.size() && begins_with(name, key)) known = name;
-    if (known == nullptr) return complain("invalid condition: " + word);
-    wanted[known] = cli::split_commas(word.substr(key.size() + 1));
-  }
-  const auto wants = [&wanted](const char* key, const std::string& value) {
-    const std::vector<std::string>& list = wanted[key];
-    return list.empty() || std::count(list.begin(), list.end(), value) != 0;
-  };
-  const auto all =
-      request.session.read<std::vector<Policy>>("cannot list accounts", client::policies);
-  if (!all.ok()) return complain("slurm_load_assoc_mgr_info", all.status());
-  for (const Policy& policy : *all) {
-    const Association& of = policy.association;
-    std::string head;
-    if (policy.kind == PolicyKind::kAssociation && wants("flags", "assoc") &&
-        wants("accounts", of.account) && wants("users", of.user))
-      head = absl::StrCat("ClusterName=", request.facts.cluster, " Account=", of.account,
-                          " UserName=", cli::printable(of.user));
-    if (policy.kind == PolicyKind::kQos && wants("flags", "qos") && wants("qos", policy.qos.name))
-      head = "QOS=" + policy.qos.name;
-    if (!head.empty())
-      cli::print(
-          absl::StrCat(head, request.one_line ? " " : "\n    ", budgets_and_use(policy), "\n"));
-  }
-  return 0;
+int show_limits(const Request& request) {
+  return show_assoc_mgr(request.session, request.words, request.one_line);
 }
 
 // Adds the names of one pattern in Slurm's order: the last range changes fastest, then the first,
@@ -524,7 +479,7 @@ constexpr Entity kEntities[] = {
     {"stepid", show_steps},
     {"configuration", show_config},
     {"aliases", nullptr, "XCE does not support host aliases"},
-    {"assoc_mgr", show_budgets},
+    {"assoc_mgr", show_limits},
     {"bbstat", nullptr, "XCE does not support burst buffers"},
     {"burstbuffer", nullptr, "XCE does not support burst buffers"},
     {"daemons", nullptr, "not supported; use 'xce cluster status'"},

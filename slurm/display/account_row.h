@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
 #include "model/accounting/quota.h"
 #include "model/types/policy.h"
 
@@ -29,6 +31,32 @@ struct AccountRow {
   std::string admin_level = "None";
   std::vector<Coordination> coordinators;
 };
+
+// A row with only the record and its limits. `chain` is that of an association.
+inline AccountRow limits_row(const Policy& policy, const AccountChain& chain) {
+  AccountRow row;
+  row.of = policy.association;
+  row.qos = policy.qos;
+  row.budgets = budgets_of(policy);
+  if (policy.kind == PolicyKind::kQos) {
+    row.group = row.each = policy.qos.all;
+    for (const QuotaField field : {&Quota::max_running, &Quota::max_submitted, &Quota::max_pending})
+      set_quota_limit(&row.each, field, quota_limit(policy.qos.each_user, field));
+    return row;
+  }
+  const Association& of = policy.association;
+  row.group = of.quota;
+  row.each = user_quota(chain);
+  if (of.user.empty()) {  // limits per job can also be set for a whole account
+    for (const QuotaField field : {&Quota::max_nodes, &Quota::max_time_s, &Quota::max_job_cpus,
+                                   &Quota::max_job_gpus, &Quota::max_job_memory_mb})
+      if (const auto limit = quota_limit(of.quota, field)) set_quota_limit(&row.each, field, limit);
+  } else {  // a user's numbers of jobs are shown once, as Max limits
+    for (const QuotaField field : {&Quota::max_running, &Quota::max_submitted, &Quota::max_pending})
+      set_quota_limit(&row.group, field, std::nullopt);
+  }
+  return row;
+}
 
 // Slurm has no limit on pending jobs, so that one is shown as the limit on submitted jobs.
 inline std::optional<uint32_t> shown_limit(const Quota& quota, QuotaField field) {

@@ -112,6 +112,19 @@ def sshare_has_usage_without_fair_share(folder: pathlib.Path) -> None:
     eventually(folder, "sshare -nP -A used -o rawusage | grep -c '^[1-9]'", "2")
 
 
+def limits_are_listed_with_their_use(folder: pathlib.Path) -> None:
+    cases.sh(
+        "sacctmgr -iQ add account capped GrpTRES=cpu=60 MaxJobs=3 MaxWall=10;"
+        "sacctmgr -iQ add user root account=capped",
+        folder,
+    )
+    job = submit(folder, "-A capped -c 2 -t 5 --wrap 'exec sleep 300'")
+    eventually(folder, f"squeue -h -j {job} -o %T", "RUNNING")
+    show = "scontrol -o show assoc_mgr users=root account=capped flags=Assoc"
+    expect_match(folder, show, r" UserName= .* GrpTRES=cpu=60\(2\),")
+    expect_match(folder, show, r" UserName=root .* MaxWallPJ=10 .* MaxJobs=3\(1\) ")
+
+
 ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
@@ -122,6 +135,7 @@ ALL = [
     an_account_may_have_an_at_sign,
     the_configuration_follows_the_settings,
     sshare_has_usage_without_fair_share,
+    limits_are_listed_with_their_use,
 ]
 
 if __name__ == "__main__":
