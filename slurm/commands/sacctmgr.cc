@@ -10,6 +10,8 @@
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "common/base/status_macros.h"
+#include "slurm/commands/host_events.h"
+#include "slurm/display/show.h"
 #include "submission/slurm/words.h"
 #include "slurm/commands.h"
 #include "slurm/commands/account_roles.h"
@@ -140,6 +142,18 @@ absl::StatusOr<int> dump_accounts(const std::vector<std::string>& words,
   return absl::InvalidArgumentError("cannot write " + path);
 }
 
+absl::StatusOr<int> show_events(const std::vector<std::string>& words, const Given& given) {
+  if (wants_json(given)) return absl::InvalidArgumentError("--json does not apply to events");
+  ASSIGN_OR_RETURN(const auto session, connect());
+  ASSIGN_OR_RETURN(const Facts facts, read_facts(*session));
+  ASSIGN_OR_RETURN(const auto hosts,
+                   session->read<std::vector<Host>>("cannot list hosts", client::hosts));
+  ASSIGN_OR_RETURN(const std::string text, shown_events(words, given, hosts, facts));
+  cli::complain("warning: XCE keeps no past events, so only the open ones are listed");
+  cli::print(text);
+  return 0;
+}
+
 // Gives the exit code.
 absl::StatusOr<int> answer(const Given& given) {
   const std::string what = given.words.empty() ? "" : given.words[0];
@@ -160,6 +174,9 @@ absl::StatusOr<int> answer(const Given& given) {
   if (wants_json(given) && !is("show") && !is("list"))
     return absl::InvalidArgumentError("--json applies only to show and list");
   const std::vector<std::string> words(given.words.begin() + 1, given.words.end());
+  if ((is("show") || is("list")) && !words.empty() && words[0].size() > 1 &&
+      begins_with("events", words[0]))
+    return show_events({words.begin() + 1, words.end()}, given);
   const bool resources = verb == nullptr && !words.empty() && same_name(words[0], "tres");
   AccountRequest request;
   if (!resources && !is("dump")) {

@@ -40,10 +40,13 @@ def an_outcome_of_an_unknown_job_is_refused(folder: pathlib.Path) -> None:
     expect_match(folder, update, "Job dependency problem", code=1)
 
 
-def a_state_of_hosts_can_be_negated(folder: pathlib.Path) -> None:
+def a_drained_host_is_selected_and_has_an_event(folder: pathlib.Path) -> None:
     cases.sh("scontrol update nodename=n1 state=drain reason=fan", folder)
     try:
         expect(folder, "sinfo -h -p normal -t '~drain&~RESERVED' -o %N", "n[2-4]")
+        events = "sacctmgr -nP show events start=now-1days format=nodename,state,reason 2>/dev/null"
+        expect(folder, events, "n1|DRAIN|fan")
+        expect(folder, f"{events} nodes=n2", "")
     finally:
         cases.sh("scontrol update nodename=n1 state=resume", folder)
 
@@ -129,7 +132,7 @@ ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
     an_outcome_of_an_unknown_job_is_refused,
-    a_state_of_hosts_can_be_negated,
+    a_drained_host_is_selected_and_has_an_event,
     an_array_is_unfinished_until_its_last_task_ends,
     accounts_and_qos_may_be_typed_in_capitals,
     an_account_may_have_an_at_sign,
