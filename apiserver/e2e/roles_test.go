@@ -132,8 +132,8 @@ var trials = []trial{
 var publicReads = map[string]string{
 	"": "access accounts cluster cluster/samples corrections events history hosts jobs licenses limits " +
 		"plan pools qos queues report reservations tokens topology users whoami /livez /readyz /metrics",
-	slurmAPI: "ping diag licenses jobs jobs/state nodes partitions reservations",
-	slurmDB:  "jobs accounts associations clusters qos tres users",
+	slurmAPI: "ping diag licenses shares jobs jobs/state nodes partitions reservations",
+	slurmDB:  "ping jobs accounts associations clusters qos tres users",
 }
 
 func (s *site) try(one trial, user string) (int, string) {

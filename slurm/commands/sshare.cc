@@ -12,16 +12,15 @@
 #include "absl/strings/str_join.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
-#include "model/accounting/inheritance.h"
 #include "common/base/status_macros.h"
 #include "libxce/client/access.h"
 #include "slurm/commands.h"
 #include "slurm/display/budgets.h"
 #include "slurm/display/print_json.h"
+#include "slurm/display/read_shares.h"
 #include "slurm/display/share_tree.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
-#include "slurm/stored_names.h"
 
 namespace xce::slurm {
 namespace {
@@ -80,21 +79,6 @@ constexpr Field<ShareRow> kFields[] = {
 };
 #undef TEXT
 
-absl::StatusOr<std::vector<Json>> read_shares(cli::Session& session) {
-  std::vector<Json> shares;
-  for (std::string question = "shares";;) {
-    ASSIGN_OR_RETURN(const Json page, ask_scheduler(session, question));
-    for (const Json& share : page.value("shares", Json::array())) shares.push_back(share);
-    if (!page.contains("next")) {
-      if (page.value("more", false))
-        cli::complain(absl::StrCat("warning: the scheduler sent only the first ", shares.size(),
-                                   " rows; upgrade the schedulers to see all"));
-      return shares;
-    }
-    question = "shares after " + page.value("next", std::string());
-  }
-}
-
 int run(const Given& given) {
   if (given.has("helpformat")) return cli::print(names_of(Fields<ShareRow>(kFields))), 0;
   if (!given.words.empty()) return complain("Unrecognized option: " + given.words[0]);
@@ -113,53 +97,38 @@ int run(const Given& given) {
 
   const auto session = connect();
   if (!session.ok()) return complain("slurm_associations_get_shares", session.status());
-  auto shares = read_shares(**session);
-  if (!shares.ok()) return complain("slurm_associations_get_shares", shares.status());
-  const auto policies =
-      (*session)->read<std::vector<Policy>>("cannot list accounts", client::policies);
-  if (!policies.ok()) return complain("slurm_associations_get_shares", policies.status());
-  fill_in_usage(*policies, &*shares);
   const auto release = imitated_release(**session);
   if (!release.ok()) return complain("slurm_associations_get_shares", release.status());
-  cli::warn_of_private_usage(**session);
   Facts facts;
   facts.release = *release;
   for (Column<ShareRow>& column : columns) {
     const std::string_view name = column.field == nullptr ? "" : column.field->name;
     column.asked.numbers = facts.is_newer() && name != "Account" && name != "User";
   }
-  std::map<std::string, Association> associations;
-  for (const Policy& policy : *policies) associations[key_of(policy)] = policy.association;
   // Of the users only the one who asks, unless others are named.
   std::vector<std::string> users = users_of(given);
-  std::vector<std::string> accounts = cli::split_commas(given.text("accounts"));
-  StoredNames(*policies).correct_accounts(&accounts);
+  const std::vector<std::string> accounts = cli::split_commas(given.text("accounts"));
   if (users.empty() && !given.has("all") && (accounts.empty() || facts.is_newer()))
     users = {client::caller_name(cli::read_access(**session).value_or(AccessInfo()))};
-  const auto has = [](const std::vector<std::string>& list, const std::string& value) {
-    return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
-  };
+  const auto shares = read_shares(**session, accounts, users);
+  if (!shares.ok()) return complain("slurm_associations_get_shares", shares.status());
+  if (!shares->warning.empty()) cli::complain("warning: " + shares->warning);
+  cli::warn_of_private_usage(**session);
+  if (wants_json(given))  // Slurm's JSON has the accounts even with --Users
+    return print_json(**session, given, "sshare", [&shares](int version) {
+      return json::shares_content(shares->rows, version);
+    });
   std::map<std::string, size_t> depths;  // of the accounts that are shown
   std::vector<ShareRow> rows;
-  for (const Json& share : share_tree(*shares)) {
-    ShareRow row{share, 0, share.value("account", std::string()),
-                 share.value("user", std::string())};
-    row.of = associations[association_key(row.account, row.user)];
+  for (const json::Share& one : shares->rows) {
+    if (one.user.empty() && given.has("Users")) continue;
+    ShareRow row{one.share, 0, one.account, one.user, one.of};
     if (facts.is_newer()) row.places = 20;  // the column rounds them
-    const bool wanted =  // Slurm's JSON has the accounts even with --Users
-        row.user.empty() ? !given.has("Users") || wants_json(given) : has(users, row.user);
-    if (!wanted || !has(accounts, row.account)) continue;
-    const auto above = depths.find(share_tree_parent(share));
+    const auto above = depths.find(share_tree_parent(one.share));
     if (above != depths.end()) row.depth = above->second + 1;
     if (row.user.empty()) depths[row.account] = row.depth;
     rows.push_back(std::move(row));
   }
-  if (wants_json(given))
-    return print_json(**session, given, "sshare", [&rows](int version) {
-      std::vector<json::Share> all;
-      for (const ShareRow& row : rows) all.push_back({row.share, row.account, row.user, row.of});
-      return json::shares_content(all, version);
-    });
   cli::print(render(columns, rows, look));
   return 0;
 }

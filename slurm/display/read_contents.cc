@@ -22,6 +22,15 @@ absl::StatusOr<std::vector<Queue>> read_all_queues(cli::Session& session) {
   return session.read<std::vector<Queue>>("cannot list queues", client::queues);
 }
 
+absl::StatusOr<json::Content> ping_controllers(const ContentQuery& query,
+                                               decltype(json::pings_content)* content_of) {
+  const absl::Time start = absl::Now();
+  ASSIGN_OR_RETURN(const auto cluster, query.session.read<ClusterStatus>("cannot list controllers",
+                                                                         client::cluster_status));
+  if (cluster.leader_id == 0) return absl::UnavailableError("there is no primary controller");
+  return content_of(cluster, absl::ToInt64Microseconds(absl::Now() - start), query.version);
+}
+
 }  // namespace
 
 absl::StatusOr<json::Content> read_nodes_content(const ContentQuery& query) {
@@ -67,12 +76,11 @@ absl::StatusOr<json::Content> read_licenses_content(const ContentQuery& query) {
 }
 
 absl::StatusOr<json::Content> read_pings_content(const ContentQuery& query) {
-  const absl::Time start = absl::Now();
-  ASSIGN_OR_RETURN(const auto cluster, query.session.read<ClusterStatus>("cannot list controllers",
-                                                                         client::cluster_status));
-  if (cluster.leader_id == 0) return absl::UnavailableError("there is no primary controller");
-  return json::pings_content(cluster, absl::ToInt64Microseconds(absl::Now() - start),
-                             query.version);
+  return ping_controllers(query, json::pings_content);
+}
+
+absl::StatusOr<json::Content> read_accounting_pings_content(const ContentQuery& query) {
+  return ping_controllers(query, json::accounting_pings_content);
 }
 
 absl::StatusOr<json::Content> read_statistics_content(const ContentQuery& query) {

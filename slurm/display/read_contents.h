@@ -27,6 +27,7 @@ absl::StatusOr<json::Content> read_reservations_content(const ContentQuery& quer
 absl::StatusOr<json::Content> read_licenses_content(const ContentQuery& query);
 // Unavailable: there is no primary.
 absl::StatusOr<json::Content> read_pings_content(const ContentQuery& query);
+absl::StatusOr<json::Content> read_accounting_pings_content(const ContentQuery& query);
 absl::StatusOr<json::Content> read_statistics_content(const ContentQuery& query);
 
 absl::StatusOr<json::Statistics> read_statistics(cli::Session& session, int64_t now_ms);

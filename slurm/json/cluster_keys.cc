@@ -31,6 +31,28 @@ const Table<Ping>& ping_table() {
   return *kTable;
 }
 
+const Table<Ping>& accounting_ping_table() {
+  static const auto* const kTable =
+      new Table<Ping>("accounting_ping", {{"hostname", AS_TEXT(row.host)},
+                                          {"latency", AS_INTEGER(row.latency_us)},
+                                          {"responding", AS_BOOLEAN(row.responding)},
+                                          {"primary", AS_BOOLEAN(row.rank == 0)}});
+  return *kTable;
+}
+
+std::vector<Ping> pings_of(const ClusterStatus& cluster, int64_t latency_us) {
+  std::vector<Ping> pings;
+  size_t backups = 0;
+  for (const NodeStatus& node : cluster.nodes) {
+    if (node.id == cluster.leader_id) {
+      pings.insert(pings.begin(), {node.host, 0, true, latency_us});
+    } else {
+      pings.push_back({node.host, ++backups, node.connected || node.id == cluster.node_id, 0});
+    }
+  }
+  return pings;
+}
+
 // XCE has no agents, no accounting daemon and no separate backfill pass.
 const Table<Statistics>& statistics_table() {
   static const auto* const kTable = new Table<Statistics>(
@@ -96,6 +118,7 @@ const Table<License>& license_table() {
 const TableBase* cluster_table_of(Subject subject) {
   switch (subject) {
     case Subject::kPings: return &ping_table();
+    case Subject::kAccountingPings: return &accounting_ping_table();
     case Subject::kStatistics: return &statistics_table();
     case Subject::kLicenses: return &license_table();
     default: return nullptr;
@@ -103,16 +126,12 @@ const TableBase* cluster_table_of(Subject subject) {
 }
 
 Content pings_content(const ClusterStatus& cluster, int64_t latency_us, int version) {
-  std::vector<Ping> pings;
-  size_t backups = 0;
-  for (const NodeStatus& node : cluster.nodes) {
-    if (node.id == cluster.leader_id) {
-      pings.insert(pings.begin(), {node.host, 0, true, latency_us});
-    } else {
-      pings.push_back({node.host, ++backups, node.connected || node.id == cluster.node_id, 0});
-    }
-  }
-  return {Subject::kPings, ping_table().items(pings, version)};
+  return {Subject::kPings, ping_table().items(pings_of(cluster, latency_us), version)};
+}
+
+Content accounting_pings_content(const ClusterStatus& cluster, int64_t latency_us, int version) {
+  return {Subject::kAccountingPings,
+          accounting_ping_table().items(pings_of(cluster, latency_us), version)};
 }
 
 Content statistics_content(const Statistics& statistics, int version) {

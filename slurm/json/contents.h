@@ -30,6 +30,7 @@ enum class Subject {
   kReservations,
   kLicenses,
   kPings,
+  kAccountingPings,
   kStatistics,
   kShares,
   kAccounts,
@@ -83,6 +84,8 @@ Content reservations_content(const std::vector<Reservation>& reservations,
 Content licenses_content(const std::vector<License>& licenses, int version);
 // Lists the primary first.
 Content pings_content(const ClusterStatus& cluster, int64_t latency_us, int version);
+// The same controllers, which also keep the accounting records.
+Content accounting_pings_content(const ClusterStatus& cluster, int64_t latency_us, int version);
 
 // What sdiag shows. The counters start at `since_ms`.
 struct Statistics {

@@ -89,7 +89,8 @@ DocumentKeys content_keys(Subject subject) {
     case Subject::kPartitions: return {{"partitions", list}, updated};
     case Subject::kReservations: return {{"reservations", list}, updated};
     case Subject::kLicenses: return {{"licenses", list}, updated};
-    case Subject::kPings: return {{"pings", list}};
+    case Subject::kPings:
+    case Subject::kAccountingPings: return {{"pings", list}};
     case Subject::kStatistics:
       return {{"statistics",
                XCE_JSON_VALUE(kObject, items_table(subject),
@@ -121,6 +122,7 @@ const Table<Document>& document_table(Subject subject) {
         {Subject::kReservations, "reservations_response"},
         {Subject::kLicenses, "licenses_response"},
         {Subject::kPings, "pings_response"},
+        {Subject::kAccountingPings, "accounting_pings_response"},
         {Subject::kStatistics, "statistics_response"},
         {Subject::kShares, "shares_response"},
         {Subject::kAccounts, "accounts_response"},

@@ -4,10 +4,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
+#include "common/text/parse.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/read_contents.h"
+#include "slurm/display/read_shares.h"
 #include "slurm/rest/handlers.h"
 
 namespace xce::slurm::rest {
@@ -63,6 +65,18 @@ absl::StatusOr<json::Content> read_accounts(Call& call, const char* entity,
 }  // namespace
 
 absl::StatusOr<json::Content> get_ping(Call& call) { return read_for(call, read_pings_content); }
+
+absl::StatusOr<json::Content> get_accounting_ping(Call& call) {
+  return read_for(call, read_accounting_pings_content);
+}
+
+absl::StatusOr<json::Content> get_shares(Call& call) {
+  ASSIGN_OR_RETURN(const ShareList shares,
+                   read_shares(call.session(), cli::split_commas(call.parameter("accounts")),
+                               cli::split_commas(call.parameter("users"))));
+  if (!shares.warning.empty()) call.warn(shares.warning);
+  return json::shares_content(shares.rows, call.version());
+}
 
 absl::StatusOr<json::Content> get_diag(Call& call) {
   return read_for(call, read_statistics_content);

@@ -9,6 +9,8 @@ namespace xce::slurm::rest {
 
 // cluster_handlers.cc
 absl::StatusOr<json::Content> get_ping(Call& call);
+absl::StatusOr<json::Content> get_accounting_ping(Call& call);
+absl::StatusOr<json::Content> get_shares(Call& call);
 absl::StatusOr<json::Content> get_diag(Call& call);
 absl::StatusOr<json::Content> get_licenses(Call& call);
 absl::StatusOr<json::Content> get_nodes(Call& call);

@@ -28,6 +28,8 @@ constexpr Route kRoutes[] = {
     {"GET", "slurm", "diag", "get_diag", "Get the scheduler's statistics", Subject::kStatistics,
      get_diag},
     {"GET", "slurm", "licenses", "get_licenses", "List licenses", Subject::kLicenses, get_licenses},
+    {"GET", "slurm", "shares", "get_shares", "List the shares and usage of accounts and users",
+     Subject::kShares, get_shares, "accounts,users"},
     {"GET", "slurm", "jobs", "get_jobs", "List unfinished and recently finished jobs",
      Subject::kJobs, get_jobs, kListParameters},
     {"GET", "slurm", "jobs/state", "get_jobs_state", "List the states of jobs", Subject::kJobStates,
@@ -50,6 +52,8 @@ constexpr Route kRoutes[] = {
      Subject::kReservations, get_reservations, "update_time"},
     {"GET", "slurm", "reservation/{reservation_name}", "get_reservation", "Get a reservation",
      Subject::kReservations, get_reservations, "update_time"},
+    {"GET", "slurmdb", "ping", "get_ping", "List the controllers, which keep the records",
+     Subject::kAccountingPings, get_accounting_ping},
     {"GET", "slurmdb", "jobs", "get_jobs", "List the jobs of a period, with their steps",
      Subject::kAccountedJobs, get_accounted_jobs,
      "account,cluster,disable_truncate_usage_time,disable_wait_for_result,end_time,job_name,node,"

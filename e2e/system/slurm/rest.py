@@ -115,6 +115,14 @@ def cancelling_a_row_by_its_id_warns_about_its_other_tasks(folder: pathlib.Path)
         same(ask("DELETE", f"{API}job/{target}")[1]["warnings"], [])
 
 
+def shares_and_the_accounting_ping(_: pathlib.Path) -> None:
+    shares = ask("GET", f"{API}shares?accounts=LAB&users=root")[1]["shares"]["shares"]
+    same([one["name"] for one in shares], ["lab", "root"])
+    first = ask("GET", "/slurmdb/v0.0.42/ping")[1]["pings"][0]
+    same(sorted(first), ["hostname", "latency", "primary", "responding"])
+    same(first["responding"], True)
+
+
 def an_unknown_host_has_slurms_error(_: pathlib.Path) -> None:
     same(ask("GET", f"{API}node/gone")[1]["errors"][0]["description"], "Failure to query node gone")
 
@@ -218,6 +226,7 @@ ALL = (
     cancelling_a_row_by_its_id_warns_about_its_other_tasks,
     a_repeated_cancellation_spares_the_next_run,
     an_unknown_host_has_slurms_error,
+    shares_and_the_accounting_ping,
     tokens_and_portals,
     commands_print_json,
     an_array_is_listed_as_in_slurm,

@@ -41,8 +41,8 @@ LISTS = {
 }
 # The operations that XCE lacks. Any other GET in Slurm's descriptions must be served.
 NOT_SERVED = re.compile(
-    r"/slurm/[^/]+/(conf|job/.*/requeue|reconfigure|resources/.*|shares)"
-    r"|/slurmdb/[^/]+/(association|cluster/.*|conf|config|diag|instances?|ping|wckeys?(/.*)?)"
+    r"/slurm/[^/]+/(conf|job/.*/requeue|reconfigure|resources/.*)"
+    r"|/slurmdb/[^/]+/(association|cluster/.*|conf|config|diag|instances?|wckeys?(/.*)?)"
 )
 # Parameters that only add to an answer may be ignored with a warning, but filters may not.
 ONLY_ADDS = re.compile(

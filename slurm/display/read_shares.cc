@@ -1,0 +1,58 @@
+#include "slurm/display/read_shares.h"
+
+#include <map>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
+#include "model/accounting/inheritance.h"
+#include "slurm/display/share_tree.h"
+#include "slurm/display/show.h"
+#include "slurm/stored_names.h"
+
+namespace xce::slurm {
+namespace {
+
+absl::StatusOr<std::vector<Json>> ask_for_shares(cli::Session& session, std::string* warning) {
+  std::vector<Json> shares;
+  for (std::string question = "shares";;) {
+    ASSIGN_OR_RETURN(const Json page, ask_scheduler(session, question));
+    for (const Json& share : page.value("shares", Json::array())) shares.push_back(share);
+    if (!page.contains("next")) {
+      if (page.value("more", false)) {
+        *warning = absl::StrCat("the scheduler sent only the first ", shares.size(),
+                                " rows; upgrade the schedulers to see all");
+      }
+      return shares;
+    }
+    question = "shares after " + page.value("next", std::string());
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<ShareList> read_shares(cli::Session& session, std::vector<std::string> accounts,
+                                      const std::vector<std::string>& users) {
+  ShareList list;
+  ASSIGN_OR_RETURN(std::vector<Json> shares, ask_for_shares(session, &list.warning));
+  ASSIGN_OR_RETURN(const auto policies,
+                   session.read<std::vector<Policy>>("cannot list accounts", client::policies));
+  fill_in_usage(policies, &shares);
+  StoredNames(policies).correct_accounts(&accounts);
+  std::map<std::string, Association> associations;
+  for (const Policy& policy : policies) associations[key_of(policy)] = policy.association;
+  const auto selects = [](const std::vector<std::string>& names, const std::string& name) {
+    return names.empty() || absl::c_linear_search(names, name);
+  };
+  for (Json& share : share_tree(shares)) {
+    const std::string account = share.value("account", std::string());
+    const std::string user = share.value("user", std::string());
+    if (!selects(accounts, account) || (!user.empty() && !selects(users, user))) continue;
+    list.rows.push_back(
+        {std::move(share), account, user, associations[association_key(account, user)]});
+  }
+  return list;
+}
+
+}  // namespace xce::slurm

@@ -1,0 +1,25 @@
+// Reads the tree of shares, for sshare and Slurm's REST API. I/O; the session's thread.
+#ifndef XCE_SLURM_DISPLAY_READ_SHARES_H_
+#define XCE_SLURM_DISPLAY_READ_SHARES_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "frontend/session/session.h"
+#include "slurm/json/contents.h"
+
+namespace xce::slurm {
+
+struct ShareList {
+  std::vector<json::Share> rows;  // in the order of share_tree()
+  std::string warning;            // "": the list is complete
+};
+
+// The rows of these accounts, with those of these users. An empty list selects all.
+absl::StatusOr<ShareList> read_shares(cli::Session& session, std::vector<std::string> accounts,
+                                      const std::vector<std::string>& users);
+
+}  // namespace xce::slurm
+
+#endif  // XCE_SLURM_DISPLAY_READ_SHARES_H_
