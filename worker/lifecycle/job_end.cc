@@ -42,9 +42,13 @@ void decide(const ShepherdSpec& spec, const Course& course, const EndEvidence& e
   } else if (course.killed ||
              (course.user_signal != 0 && exit->exit_signal == course.user_signal)) {
     exit->outcome = "KILLED";
-  } else if (const CodedText full = evidence.full_disk(); !full.empty()) {
-    exit->outcome = "FAILED";
-    explain(Why::kExitCode, full, exit);
+  } else if (const std::string file = evidence.output_on_full_disk(); !file.empty()) {
+    // Someone else may have filled it, and the job may have had nothing to write.
+    exit->outcome = exit->exit_code == 0 ? "COMPLETED" : "FAILED";
+    if (exit->exit_code == 0)
+      exit->message = code::kOutputMayBeIncomplete(file);
+    else
+      explain(Why::kExitCode, code::kOutputDiskFull(file), exit);
   } else {
     exit->outcome = exit->exit_code == 0 ? "COMPLETED" : "FAILED";
     if (exit->exit_signal != 0) {

@@ -37,8 +37,8 @@ class EndEvidence {
   virtual bool killed_for_memory() const { return false; }
   virtual bool host_ran_out_of_memory() const { return false; }
   virtual bool refused_a_process() const { return false; }
-  // An error message if the file system of the job's output is full, or else empty.
-  virtual CodedText full_disk() const { return {}; }
+  // An output file of the job whose file system is full, or else empty.
+  virtual std::string output_on_full_disk() const { return {}; }
 };
 
 // Fills in the outcome, exit code, signal, reason and message.

@@ -6,31 +6,29 @@
 #include <chrono>
 
 #include "common/base/detached.h"
-#include "model/codes/worker.h"
 
 namespace xce::worker {
 namespace {
 
-// "" or, when the file system of that output file is full, "cannot write FILE: No space left on
-// device". `root`: for a writer who may use what is reserved for root.
-CodedText full_disk_message(const std::string& file, bool root) {
+// `root`: for a writer who may use what is reserved for root.
+bool is_on_full_disk(const std::string& file, bool root) {
   struct statvfs fs;
-  if (file.empty() || statvfs(file.c_str(), &fs) != 0) return {};
-  if (fs.f_blocks == 0 || (root ? fs.f_bfree : fs.f_bavail) > 0)
-    return {};  // devices such as /dev/null have no blocks at all
-  return code::kOutputDiskFull(file);
+  if (file.empty() || statvfs(file.c_str(), &fs) != 0) return false;
+  // Devices such as /dev/null have no blocks at all.
+  return fs.f_blocks != 0 && (root ? fs.f_bfree : fs.f_bavail) == 0;
 }
 
 // A file server that is away does not keep the job from its end.
-CodedText full_disk(const ShepherdSpec& spec, const std::string& out, const std::string& err) {
+std::string file_on_full_disk(const ShepherdSpec& spec, const std::string& out,
+                              const std::string& err) {
   if (out == "/dev/null" && err == out) return {};
   const bool root = spec.run_as ? spec.uid == 0 : geteuid() == 0;
   return call_within(std::chrono::seconds(1),
-                     [out, err, root] {
-                       const CodedText full = full_disk_message(out, root);
-                       return full.empty() && err != out ? full_disk_message(err, root) : full;
+                     [out, err, root]() -> std::string {
+                       if (is_on_full_disk(out, root)) return out;
+                       return err != out && is_on_full_disk(err, root) ? err : "";
                      })
-      .value_or(CodedText());
+      .value_or("");
 }
 
 class LocalEvidence final : public EndEvidence {
@@ -41,7 +39,7 @@ class LocalEvidence final : public EndEvidence {
   bool killed_for_memory() const override { return cgroup_.killed_for_memory(); }
   bool host_ran_out_of_memory() const override { return cgroup_.host_ran_out_of_memory(); }
   bool refused_a_process() const override { return cgroup_.refused_a_process(); }
-  CodedText full_disk() const override { return worker::full_disk(spec_, out_, err_); }
+  std::string output_on_full_disk() const override { return file_on_full_disk(spec_, out_, err_); }
 
  private:
   const ShepherdSpec& spec_;

@@ -27,10 +27,11 @@ extern "C" int statvfs(const char* path, struct statvfs* out) {
 namespace xce::worker {
 namespace {
 
-StatusExit told(const std::string& file) {
+StatusExit told(const std::string& file, int32_t exit_code = 0) {
   const ShepherdSpec spec;
   Course course;
   course.opened = true;
+  course.end.code = exit_code;
   const JobCgroup none({}, "", "", {});
   StatusExit exit;
   tell_outcome(spec, course, none, file, file, &exit);
@@ -38,10 +39,15 @@ StatusExit told(const std::string& file) {
 }
 
 TEST(Outcome, AFullDiskIsNamed) {
-  EXPECT_EQ(told("/here/out").outcome, "FAILED");
-  EXPECT_NE(told("/here/out").message.text().find("No space left"), std::string::npos);
-  EXPECT_TRUE(told("/here/out").message.is(code::kOutputDiskFull));
-  EXPECT_EQ(argument_of(told("/here/out").message, "file"), "/here/out");
+  EXPECT_EQ(told("/here/out", 1).outcome, "FAILED");
+  EXPECT_NE(told("/here/out", 1).message.text().find("No space left"), std::string::npos);
+  EXPECT_TRUE(told("/here/out", 1).message.is(code::kOutputDiskFull));
+  EXPECT_EQ(argument_of(told("/here/out", 1).message, "file"), "/here/out");
+}
+
+TEST(Outcome, AFullDiskDoesNotFailAScriptThatHasSucceeded) {
+  EXPECT_EQ(told("/here/out").outcome, "COMPLETED");
+  EXPECT_TRUE(told("/here/out").message.is(code::kOutputMayBeIncomplete));
 }
 
 TEST(Outcome, AFileServerThatIsAwayDoesNotKeepAJobFromItsEnd) {
