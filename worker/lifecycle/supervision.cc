@@ -1,6 +1,7 @@
 #include "worker/lifecycle/supervision.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -142,6 +143,7 @@ bool Supervision::is_launching(Key key) const {
 // ---- what the controllers say -------------------------------------------------------------------
 
 void Supervision::on(const Observed& input) {
+  if (std::optional<Job> job = dropped_.take_if_restored(input.job)) on(Observed{*std::move(job)});
   site_jobs_.observe(input.job, lifecycle_);
   step(input);
   const Key key{input.job.id, input.job.attempt};
@@ -176,6 +178,7 @@ void Supervision::on(const ClusterFound& input) {
 }
 
 void Supervision::on(const JoinAnswered& input) {
+  dropped_.add(deferred_, /*has_lease=*/clocks_->boot_ms() < lease().until_ms);
   const bool is_new_cluster = std::exchange(cluster_changed_, false);
   if (!is_new_cluster && (input.revision < revision_ || input.applied < journal_->confirmed())) {
     daemon_->log(
@@ -200,6 +203,7 @@ void Supervision::on(const JoinAnswered& input) {
 
 void Supervision::on(const Reconciled& /*input*/) {
   reconciling_ = out_of_contact_ = false;
+  dropped_.clear();
   site_jobs_.reconciled();
   site_reports_.reconciled();
 }

@@ -22,6 +22,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "worker/lifecycle/clocks.h"
+#include "worker/lifecycle/dropped_launches.h"
 #include "worker/lifecycle/gpu_meter.h"
 #include "worker/lifecycle/host_health.h"
 #include "worker/lifecycle/job_host.h"
@@ -186,6 +187,7 @@ class Supervision {
   SiteJobs site_jobs_;
   SiteReports site_reports_;
   GpuMeter gpu_meter_;
+  DroppedLaunches dropped_;
 
   std::map<Key, Track> tracks_;
   std::vector<Launch> deferred_;
