@@ -119,7 +119,8 @@ class StuckPrograms {
 
 ProgramEnd run_to_end(std::vector<std::string> args, bool is_filter, const std::string& input,
                       std::vector<std::string> env, std::chrono::milliseconds limit,
-                      const std::atomic<bool>* stop) {
+                      const std::atomic<bool>* stop,
+                      const std::function<void(int pid)>& on_start = nullptr) {
   ProgramEnd end;
   const std::string path = args[0];
   // vfork waits for the exec, so that must be of a local file: `path` may be on a server that hangs.
@@ -144,6 +145,7 @@ ProgramEnd run_to_end(std::vector<std::string> args, bool is_filter, const std::
   const int fork_error = errno;
   close(in);
   close(output[1]);
+  if (pid > 0 && on_start) on_start(pid);
   const Clock::time_point until = Clock::now() + limit;
   int status = 0;
   bool killed = false, stuck = false;
@@ -180,8 +182,9 @@ ProgramEnd run_to_end(std::vector<std::string> args, bool is_filter, const std::
 }  // namespace
 
 ProgramEnd run_site_program(const std::string& path, std::vector<std::string> env,
-                            std::chrono::milliseconds limit, const std::atomic<bool>* stop) {
-  return run_site_command({path}, "", std::move(env), limit, stop);
+                            std::chrono::milliseconds limit, const std::atomic<bool>* stop,
+                            const std::function<void(int pid)>& on_start) {
+  return run_to_end({path}, /*is_filter=*/false, "", std::move(env), limit, stop, on_start);
 }
 
 ProgramEnd run_site_command(std::vector<std::string> args, const std::string& input,

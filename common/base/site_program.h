@@ -6,6 +6,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -19,10 +20,12 @@ struct ProgramEnd {
 
 // Runs the program `path` with the environment `env` (KEY=VALUE) in a session of its own and waits
 // for its end; for a thread that may wait (run_detached in detached.h). It is killed with its
-// session's processes when `limit` has passed or `stop` is set, and alone when this thread ends.
+// process group when `limit` has passed or `stop` is set, and alone when this thread ends.
+// `on_start` gets its process ID.
 ProgramEnd run_site_program(const std::string& path, std::vector<std::string> env,
                             std::chrono::milliseconds limit,
-                            const std::atomic<bool>* stop = nullptr);
+                            const std::atomic<bool>* stop = nullptr,
+                            const std::function<void(int pid)>& on_start = nullptr);
 // The same with arguments, the path first, and standard input.
 ProgramEnd run_site_command(std::vector<std::string> args, const std::string& input,
                             std::vector<std::string> env, std::chrono::milliseconds limit,

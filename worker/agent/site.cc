@@ -21,6 +21,7 @@
 #include "common/base/detached.h"
 #include "common/base/site_program.h"
 #include "worker/agent/clock.h"
+#include "worker/agent/site_runs.h"
 #include "worker/agent/site_variables.h"
 #include "worker/lifecycle/prologs.h"
 #include "worker/shepherd/process_tree.h"
@@ -122,6 +123,7 @@ struct Site::State {
   const Settings settings;
   const std::string dir;
   const std::string boot = settings.boot_id.empty() ? boot_id() : settings.boot_id;
+  SiteRuns runs{dir + "_runs", boot};
   std::atomic<bool> gone{false};  // the object is
   absl::Mutex news_mutex;         // held while the handler runs
   std::function<void()> on_news ABSL_GUARDED_BY(news_mutex);
@@ -206,7 +208,7 @@ void Site::run(const std::shared_ptr<State>& state, Key job, bool epilog) {
       const std::chrono::milliseconds limit(settings.limit_ms);
       const std::vector<std::string> env = state->environment(job, is_epilog);
       return state->ended(job, is_epilog,
-                          run_site_program(program, env, limit, &state->gone).failure);
+                          state->runs.run(program, env, limit, &state->gone).failure);
     };
     if (run_one(epilog)) {
       state->tell_news();
@@ -305,6 +307,8 @@ std::vector<SiteFailure> Site::take_failures() {
 }
 
 std::string Site::fault() {
+  if (const pid_t pid = state_->runs.survivor(); pid != 0)
+    return absl::StrCat("process ", pid, " of an interrupted prolog or epilog cannot be killed");
   const int64_t now_ms = monotonic_ms();
   absl::MutexLock lock(&state_->mutex);
   const bool due = !state_->settings.health_check.empty() && now_ms >= state_->next_check_ms;
@@ -331,6 +335,7 @@ std::string Site::fault() {
 }
 
 std::vector<Site::Left> Site::restore() {
+  state_->runs.kill_interrupted();
   std::vector<Left> left;
   mkdir(state_->dir.c_str(), 0700);
   absl::MutexLock lock(&state_->mutex);

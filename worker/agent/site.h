@@ -4,8 +4,8 @@
 //
 // A job has a file in DATA/site from the beginning of its prolog to the end of its epilog, called
 // 17.2.prolog until that has ended well. So a worker that starts anew knows what is owed; what was
-// running then runs again, and so does a prolog from before a reboot. 17.2.result has the job's
-// result for the epilog.
+// running then is killed (site_runs.h) and runs again, and so does a prolog from before a reboot.
+// 17.2.result has the job's result for the epilog.
 // Thread safe.
 #ifndef XCE_WORKER_AGENT_SITE_H_
 #define XCE_WORKER_AGENT_SITE_H_
@@ -60,7 +60,7 @@ class Site {
   // See Prologs.
   bool owes_epilog(Key job);
   std::vector<SiteFailure> take_failures();
-  // Why the health check has failed, or "". To be called now and then: it also begins the check.
+  // Why the host is unhealthy, or "". To be called now and then: it also begins the health check.
   std::string fault();
 
   // Before all else: jobs that an earlier process prepared this host for, and has not left.

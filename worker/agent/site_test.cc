@@ -93,6 +93,53 @@ TEST_F(SiteTest, APrologThatHangsIsEnded) {
   EXPECT_NE(message(17).find("timed out"), std::string::npos) << message(17);
 }
 
+// One child leaves the session, and the other drops the environment and the process group.
+constexpr char kStartChildren[] =
+    "setsid sleep 1000 & a=$!; env -i timeout 1000 sleep 1000 & echo $a $! > new; mv new children";
+
+bool any_runs(const std::string& file) {
+  std::ifstream in(file);
+  for (pid_t pid = 0; in >> pid;)
+    if (start_ticks(pid) != 0) return true;
+  return false;
+}
+
+TEST_F(SiteTest, APrologThatIsKilledLeavesNoProcess) {
+  start_with(std::string(kStartChildren) + "; kill -9 $$", "");
+  daemon_->link.dispatch(17, 1, {"true"}, data_);
+  ASSERT_TRUE(reaches(17, JobState::kPending));
+  ASSERT_NE(read_small_file(data_ + "/children"), "");
+  EXPECT_FALSE(any_runs(data_ + "/children"));
+}
+
+TEST_F(SiteTest, ARestartedWorkerFirstKillsTheProcessesOfAnInterruptedEpilog) {
+  start_with("", std::string("[ -e children ] && exit; ") + kStartChildren + "; wait");
+  daemon_->link.dispatch(17, 1, {"true"}, data_);
+  ASSERT_TRUE(eventually([&] { return any_runs(data_ + "/children"); }));
+  restart();
+  EXPECT_FALSE(any_runs(data_ + "/children"));
+}
+
+TEST_F(SiteTest, AJobInItsPrologContinuesAfterARestore) {
+  start_with("echo prolog >> log; while [ ! -e go ]; do sleep 0.01; done", "");
+  daemon_->link.dispatch(17, 1, {"sh", "-c", "echo job >> log"}, data_);
+  ASSERT_TRUE(log_becomes("prolog\n"));
+  with_cluster([&] {
+    cluster_.cluster_id = 78;
+    cluster_.name_owner = 5;
+    Job& job = cluster_.jobs[17];
+    job.state = JobState::kRunning;
+    job.modify_index = cluster_.index += 1000;
+    AttemptLog attempts = job.attempts;
+    attempts.restored_ms = 1;
+    job.attempts = std::move(attempts);
+  });
+  daemon_->link.reconnect(true);
+  ASSERT_TRUE(eventually([&] { return joins() >= 2 && daemon_->connector.joined(); }));
+  touch("go");
+  EXPECT_TRUE(reaches(17, JobState::kCompleted)) << message(17);
+}
+
 TEST_F(SiteTest, AJobThatIsKilledDuringItsPrologDoesNotStart) {
   start_with("echo prolog >> log; while [ ! -e go ]; do sleep 0.01; done", "echo epilog >> log");
   daemon_->link.dispatch(17, 1, {"sh", "-c", "echo job >> log"}, data_);
