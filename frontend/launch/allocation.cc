@@ -155,14 +155,15 @@ absl::StatusOr<int> Allocation::run(const std::vector<std::string>& command, boo
     _exit(error == ENOENT ? 127 : 126);
   }
   int status = 0;
+  bool has_ended = false, lacks_record = false;
   while (waitpid(pid, &status, WNOHANG) == 0) {
     stream::Turn turn;
     join(&turn);
     turn.add(records->fd(), POLLIN, [&] {
-      for (const Job& job : records->take())
-        if ((is_ended(job.state) || is_completing(job)) && !std::exchange(*revoked, true))
-          kill(pid, end_signal != 0 ? end_signal : SIGHUP);
-      holder_->ended = *revoked;
+      for (const Job& job : records->take()) {
+        lacks_record = is_missing(job);
+        has_ended = has_ended || (!lacks_record && (is_ended(job.state) || is_completing(job)));
+      }
     });
     turn.add(signals.fd(), POLLIN, [&] {
       // The terminal sends Ctrl-C and Ctrl-\ to the command by itself.
@@ -170,6 +171,10 @@ absl::StatusOr<int> Allocation::run(const std::vector<std::string>& command, boo
         if (number != SIGCHLD && number != SIGINT && number != SIGQUIT) kill(pid, number);
     });
     turn.run();
+    if ((has_ended || (lacks_record && !holder_->hub->connected(0))) &&
+        !std::exchange(*revoked, true))
+      kill(pid, end_signal != 0 ? end_signal : SIGHUP);
+    holder_->ended = *revoked;
   }
   // An interactive shell has had the terminal.
   signal(SIGTTOU, SIG_IGN);

@@ -6,10 +6,12 @@
 
 #include <algorithm>
 #include <numeric>
+#include <set>
 #include <utility>
 
 #include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
+#include "model/codes/restores.h"
 
 namespace xce::cli {
 namespace {
@@ -19,7 +21,17 @@ constexpr int kLookMs = 5000;      // between two looks at records that cannot a
 constexpr int kPauseMs = 100;
 constexpr size_t kIdsPerPage = 500;
 
+Job missing_record(JobId id) {
+  Job job;
+  job.id = id;
+  job.state = JobState::kLost;
+  job.reason = code::kRecordIsMissing();
+  return job;
+}
+
 }  // namespace
+
+bool is_missing(const Job& record) { return record.reason.is(code::kRecordIsMissing); }
 
 TaskRecords::TaskRecords(Session& session, JobId first, uint32_t count)
     : session_(session), ids_(count), fd_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
@@ -86,12 +98,16 @@ absl::Status TaskRecords::read(const std::vector<JobId>& ids) {
     const size_t end = std::min(ids.size(), at + kIdsPerPage);
     filter.ids.assign(ids.begin() + static_cast<std::ptrdiff_t>(at),
                       ids.begin() + static_cast<std::ptrdiff_t>(end));
+    std::set<JobId> missing(filter.ids.begin(), filter.ids.end());
     RETURN_IF_ERROR(
-        session_.follow_all_jobs(filter, steady_ms() + kPatienceMs, [this](const Job& job) {
+        session_.follow_all_jobs(filter, steady_ms() + kPatienceMs, [&](const Job& job) {
+          missing.erase(job.id);
           std::lock_guard<std::mutex> lock(mutex_);
           news_.push_back(job);
           return true;
         }));
+    const std::lock_guard<std::mutex> lock(mutex_);
+    for (const JobId id : missing) news_.push_back(missing_record(id));
   }
   (void)eventfd_write(fd_, 1);
   return absl::OkStatus();

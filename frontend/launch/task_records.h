@@ -16,6 +16,10 @@
 
 namespace xce::cli {
 
+// Whether TaskRecords has made up this record, because the controllers have none. They may only have
+// started without their data, so processes that are still connected are the better evidence.
+bool is_missing(const Job& record);
+
 class TaskRecords {
  public:
   // Watches these jobs of consecutive ids. Until this goes, nothing else may use the session.
@@ -26,7 +30,7 @@ class TaskRecords {
   TaskRecords& operator=(const TaskRecords&) = delete;
 
   int fd() const { return fd_; }  // readable when take() has something
-  // The jobs that have changed, as they are now; at first all.
+  // The jobs that have changed, as they are now; at first all. A missing one is LOST.
   std::vector<Job> take();
   // Has the controllers kill them all, soon.
   void kill();

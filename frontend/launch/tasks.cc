@@ -486,6 +486,8 @@ void TaskRunner::take_records() {
   for (Job& job : records_->take()) {
     if (job.id < first_ || job.id - first_ >= hosts_.size()) continue;
     Host& host = hosts_[job.id - first_];
+    if (host.record && is_missing(job)) continue;
+    if (host.record && is_missing(*host.record) && host.left != 0) host.record.reset();
     const StopCause stop = job.attempts->stop;
     if (stop == StopCause::kPreempted || stop == StopCause::kHung) job_interrupted_ = true;
     if (job.spec.step)
@@ -514,6 +516,7 @@ void TaskRunner::look_at_hosts(stream::Turn* turn) {
   for (uint32_t place = 0; place < hosts_.size(); ++place) {
     Host& host = hosts_[place];
     if (!host.record || host.left == 0) continue;
+    if (is_missing(*host.record) && hub_->connected(place)) continue;
     const int64_t give_up_ms = host.record_ms + kLastWordsMs;
     if (hub_->connected(place) && stream::steady_ms() < give_up_ms) {
       turn->until(give_up_ms);

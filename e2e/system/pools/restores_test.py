@@ -354,6 +354,18 @@ class RestoreTest(DisasterCase):
         self.assertEqual(self.cluster.job(held)["state"], "HELD")
         self.assertEqual(self.cluster.job(recurring)["state"], "PENDING")
 
+    def test_srun_fails_if_the_backup_lacks_its_step(self) -> None:
+        step = "srun sh -c 'echo step >> steps; until [ -e over ]; do sleep 0.1; done'"
+        script = f"until [ -e go ]; do sleep 0.1; done; {step} & {step} & wait"
+        job_id = self.cluster.sbatch(script, "--ntasks=1")
+        self.reach(job_id, "RUNNING")
+        self.back_up()
+        self.go()
+        self.await_lines("steps", 1)
+        wait_for("both steps exist", lambda: len(self.cluster.job(job_id)["steps"]) == 2)
+        self.cluster.restore("backup")
+        self.reach(job_id, "COMPLETED")
+
     def test_a_worker_that_the_backup_lacks_joins(self) -> None:
         self.back_up()
         self.cluster.start_worker("w2")
