@@ -26,10 +26,10 @@ bool is_denial(int status) {
 
 MembershipFile local_membership_file(const std::string& path) {
   const auto read = [path] {
-    std::string line;
+    std::string text;
     std::ifstream in(path);
-    std::getline(in, line);
-    return line;
+    std::getline(in, text, '\0');
+    return text;
   };
   return {path, read, [path](const std::string& text) { return write_new_file(path, text, 0644); }};
 }
@@ -44,8 +44,11 @@ ClusterGuard::ClusterGuard(MembershipFile file, const HostAttrs& host, client::L
       id_at_start_(own_.cluster_id),
       saved_(id_at_start_ != 0 ? format_membership(own_) : "") {}
 
+// The controllers count reports by the host's name.
 Membership ClusterGuard::read_file() const {
-  return file_.read ? parse_membership(file_.read()) : Membership();
+  Membership stored = file_.read ? parse_membership(file_.read()) : Membership();
+  if (!stored.host.empty() && stored.host != host_) stored.reports = 0;
+  return stored;
 }
 
 void ClusterGuard::inherit(uint64_t cluster_id) {
@@ -199,6 +202,9 @@ void ClusterGuard::joined() {
   } else if (own_.cluster_id == found_.cluster_id) {
     own_.index = found_.index;
     own_.reports = found_.reports;
+    // The host was removed, so its count begins again. After a crash, the stored count would make
+    // the controllers look outdated.
+    if (own_.reports < parse_membership(saved_).reports) save();
   }
 }
 
@@ -214,6 +220,7 @@ void ClusterGuard::refused_as_newer() {
 
 void ClusterGuard::save() {
   if (!file_.write || own_.cluster_id == 0 || keeps_out()) return;
+  own_.host = host_;
   const std::string text = format_membership(own_);
   if (text == saved_) return;
   if (const absl::Status written = file_.write(text); written.ok())

@@ -66,5 +66,44 @@ TEST_F(ClusterGuardTest, DoesNotMistakeTheCurrentStateForTheCopyThatRefusedTheJo
   EXPECT_FALSE(guard_.keeps_out());
 }
 
+// Each call is one life of a worker, which ends with a crash unless it saves.
+class StoredMembershipTest : public ::testing::Test {
+ protected:
+  bool joins(const std::string& name, uint64_t reports, bool saves = false) {
+    HostAttrs host;
+    host.name = name;
+    const auto write = [this](const std::string& text) {
+      file_ = text;
+      return absl::OkStatus();
+    };
+    ClusterGuard guard({"cluster_id", [this] { return file_; }, write}, host, &link_);
+    xce_hello_t answer = {};
+    answer.cluster_id = cluster_.cluster_id;
+    answer.applied = ++cluster_.index;
+    answer.outbox_applied = reports;
+    EXPECT_EQ(guard.check(answer, [] { return false; }), 0);
+    if (guard.keeps_out()) return false;
+    guard.joined();
+    if (saves) guard.save();
+    return true;
+  }
+
+  std::string file_;
+  FakeCluster cluster_;
+  FakeLink link_{&cluster_, "w1"};
+};
+
+TEST_F(StoredMembershipTest, TheCountOfReportsBelongsToTheHostsName) {
+  ASSERT_TRUE(joins("old", 16, /*saves=*/true));
+  EXPECT_FALSE(joins("old", 2));
+  EXPECT_TRUE(joins("new", 2));
+}
+
+TEST_F(StoredMembershipTest, TheCountOfARemovedHostDoesNotOutlastACrash) {
+  ASSERT_TRUE(joins("w1", 16, /*saves=*/true));
+  ASSERT_TRUE(joins("w1", 0));
+  EXPECT_TRUE(joins("w1", 2));
+}
+
 }  // namespace
 }  // namespace xce::worker

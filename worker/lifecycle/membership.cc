@@ -1,6 +1,7 @@
 #include "worker/lifecycle/membership.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -15,12 +16,13 @@ std::string format_membership(const Membership& membership) {
                                   membership.reports, " ", membership.founder_id, " ",
                                   membership.restored_ms, " ", membership.local_restored_ms);
   for (const uint64_t id : membership.left_ids) absl::StrAppend(&text, " ", id);
+  if (!membership.host.empty()) absl::StrAppend(&text, "\n", membership.host);
   return text + "\n";
 }
 
 Membership parse_membership(const std::string& text) {
-  const std::vector<std::string> fields =
-      absl::StrSplit(text, absl::ByAnyChar(" \n"), absl::SkipEmpty());
+  const std::pair<std::string, std::string> lines = absl::StrSplit(text, '\n');
+  const std::vector<std::string> fields = absl::StrSplit(lines.first, ' ', absl::SkipEmpty());
   const auto field = [&fields](size_t index) {
     uint64_t number = 0;
     return index < fields.size() && absl::SimpleAtoi(fields[index], &number) ? number : 0;
@@ -29,6 +31,7 @@ Membership parse_membership(const std::string& text) {
   membership.restored_ms = static_cast<int64_t>(field(4));
   membership.local_restored_ms = static_cast<int64_t>(field(5));
   for (size_t i = 6; i < fields.size(); ++i) membership.left_ids.push_back(field(i));
+  membership.host = lines.second;
   return membership;
 }
 

@@ -22,9 +22,11 @@ struct Membership {
   int64_t restored_ms = 0;  // when it was last restored; 0: never, or not known
   int64_t local_restored_ms = 0;        // the same, by the worker's clock
   std::vector<uint64_t> left_ids = {};  // the last clusters that the worker has left, oldest first
+  std::string host = {};                // the name to which `reports` belongs; "": not known
 };
 
-// The contents of the worker's file `cluster_id`. Missing numbers read as 0.
+// The contents of the worker's file `cluster_id`. Missing numbers read as 0. The host's name is on
+// a second line.
 std::string format_membership(const Membership& membership);
 Membership parse_membership(const std::string& text);
 

@@ -134,6 +134,8 @@ TEST(Doctor, FindsControllerFaults) {
                  [](auto& m, auto&) { m.units["xce-scheduler"]["ProtectHome"] = "yes"; });
   expect_finding("certificates", kWarn, "xce pki renew",
                  [](auto& m, auto&) { m.due_certificates = {"worker.crt"}; });
+  expect_finding("certificates", kFail, "is for old",
+                 [](auto& m, auto&) { m.worker_certificate_name = "old"; });
   expect_finding("clock", kWarn, "chrony", [](auto& m, auto&) { m.clock_synchronized = false; });
 }
 

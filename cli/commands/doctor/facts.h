@@ -51,6 +51,7 @@ struct MachineFacts {
   Properties settings;
   bool has_controller_key = false;
   bool has_authority_key = false;
+  std::string worker_certificate_name;        // "": there is no such certificate
   std::vector<std::string> due_certificates;  // paths; two thirds of their life are over
   std::vector<Listener> listeners;            // TCP
   // `systemctl show` of each XCE unit that is installed, by name: "xce-worker". Empty without

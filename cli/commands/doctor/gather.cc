@@ -251,6 +251,9 @@ absl::StatusOr<MachineFacts> gather_machine() {
         net::pki_is_due(path).value_or(false))
       facts.due_certificates.push_back(path);
   }
+  if (const auto path = facts.settings.find("worker.tls_cert"); path != facts.settings.end())
+    facts.worker_certificate_name =
+        net::pki_identity_of(path->second).value_or(net::CertIdentity()).name;
   read_listeners("/proc/net/tcp", AF_INET, &facts.listeners);
   read_listeners("/proc/net/tcp6", AF_INET6, &facts.listeners);
   facts.fstab = text_or_empty("/etc/fstab");

@@ -134,6 +134,16 @@ void check_certificates(const MachineFacts& machine, Check check) {
     check.warning(path + " has expired or is due for renewal",
                   "run 'xce pki renew', and check that xce-certificates is running");
   }
+  const std::string& certified = machine.worker_certificate_name;
+  const auto own_name = machine.settings.find("worker.name");
+  const std::string name =
+      own_name != machine.settings.end() ? own_name->second : machine.host_name;
+  if (!certified.empty() && certified != name) {
+    check.problem(
+        StrCat("the worker is named ", name, ", but its certificate is for ", certified),
+        StrCat("set name = \"", certified,
+               "\" under [worker] in /etc/xce/xce.toml, or run 'xce join --again worker.xce'"));
+  }
   check.otherwise_ok("no certificate is due for renewal");
 }
 

@@ -16,8 +16,10 @@ namespace xce::service {
 namespace {
 
 constexpr char kForeignWorkerRemedy[] =
-    "stop these controllers, then start them with their current data or restore a backup. To give "
-    "up the worker's jobs instead, remove the file cluster_id in its data directory";
+    "if these controllers have lost data, stop them, then start them with their current data or "
+    "restore a backup. Otherwise, or to give up the worker's jobs, remove the file cluster_id in "
+    "its "
+    "data directory";
 
 std::string foreign_worker_key(ConnId conn) { return absl::StrCat("foreign-worker/", conn); }
 
