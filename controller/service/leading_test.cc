@@ -157,6 +157,105 @@ TEST_F(Leading, ARestartedLeaderContinuesTheTimeOfItsLog) {
   EXPECT_EQ(service_.agreed_time_ms(), kLogMs);
 }
 
+// A new primary, a scheduler and a pending job. No worker has joined this primary yet.
+class NewPrimary : public Leading {
+ protected:
+  static constexpr ConnId kScheduler = 1, kWorker = 2;
+
+  NewPrimary() {
+    is(NodeRole::kLeader, 1);
+    hello(kScheduler, Role::kScheduler, "s");
+    write(kScheduler, Role::kScheduler, "s", OpCode::kJoin, Join{Role::kScheduler});
+    JobSpec spec;
+    spec.user = "ann";
+    spec.work_dir = "/";
+    spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}, {}});
+    Entry entry;
+    entry.commands.emplace_back().op = spec;
+    entry.commands.back().who = *who(Role::kUser, "ann");
+    commit(entry);
+  }
+  void write(ConnId conn, Role role, const std::string& name, OpCode ask, Op op) {
+    Request request;
+    request.conn = conn;
+    request.seq = request.op_seq = ++seq_;
+    request.client = {1, conn};
+    request.ask = ask;
+    request.who = who(role, name);
+    request.what = std::move(op);
+    service_.take({request});
+    settle();
+  }
+  void settle() {
+    for (int turn = 0; turn < 4; ++turn) {
+      service_.turn();
+      for (const auto& job : std::exchange(later_, {})) job();
+    }
+  }
+  void join(const std::string& name, const std::function<void(Join&)>& change = nullptr) {
+    Join join{Role::kWorker};
+    join.host.cpus = 1;
+    join.host.worker_id = 5;
+    if (change) change(join);
+    hello(kWorker, Role::kWorker, name);
+    write(kWorker, Role::kWorker, name, OpCode::kJoin, join);
+  }
+  void dispatch(const std::string& host) {
+    Dispatches dispatches{state_.scheduler().epoch, {}, {}};
+    Dispatch& item = dispatches.items.emplace_back();
+    item.job = item.attempt = 1;
+    item.allocs = {{host, 1, 0, {}}};
+    write(kScheduler, Role::kScheduler, "s", OpCode::kJobDispatch, dispatches);
+  }
+  JobState job_state() const { return state_.job(1)->state; }
+  bool is_answered() { return answers(kScheduler).back().seq == seq_; }
+
+  uint64_t seq_ = 100;
+};
+
+TEST_F(NewPrimary, StartsAJobAsSoonAsItsWorkerHasJoined) {
+  ASSERT_NE(state_.job(1), nullptr);
+  dispatch("n1");
+  EXPECT_EQ(job_state(), JobState::kPending);
+  join("n1");
+  EXPECT_EQ(job_state(), JobState::kStarting);
+}
+
+TEST_F(NewPrimary, StartsNoJobOnAHostThatDoesNotReturn) {
+  ASSERT_NE(state_.job(1), nullptr);
+  dispatch("n1");
+  EXPECT_FALSE(is_answered());
+  pass(5);
+  EXPECT_TRUE(is_answered());
+  ASSERT_EQ(state_.hosts().at("n1").state, HostState::kUp);
+  EXPECT_EQ(job_state(), JobState::kPending);
+}
+
+TEST_F(NewPrimary, ShowsAWorkerWithANewerStateAsUnreachableButNeverGivesItUp) {
+  join("n1");
+  ASSERT_NE(state_.hosts().at("n1").lease_ms, 0U);
+  is(NodeRole::kFollower, 2);
+  is(NodeRole::kLeader, 1);
+  for (int second = 0; second < 60; ++second) {
+    join("n1", [this](Join& refused) {
+      refused.cluster_id = service_.telemetry().cluster.cluster_id;
+      refused.seen_index = ~Index{0};
+    });
+    pass(1);
+  }
+  EXPECT_EQ(state_.hosts().at("n1").state, HostState::kUnreachable);
+}
+
+TEST_F(NewPrimary, RaisesAnAlarmWhileAReinstalledWorkerIsRefused) {
+  const auto alarms = [this] { return service_.telemetry().cluster.alarms; };
+  join("n1");
+  join("n1", [](Join& reinstalled) { reinstalled.host.worker_id = 6; });
+  ASSERT_EQ(alarms().size(), 1U);
+  EXPECT_NE(alarms()[0].message.text().find("xce host remove n1"), std::string::npos);
+  join("n1");
+  EXPECT_TRUE(alarms().empty());
+}
+
 TEST_F(Leading, ANewPrimaryOfASmallClusterAnnouncesNothing) {
   is(NodeRole::kFollower, 2);
   hello(1, Role::kWorker, "n1");

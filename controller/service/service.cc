@@ -43,6 +43,8 @@ bool is_for_reader(OpCode ask) {
          ask == OpCode::kSchedAdmin;
 }
 
+std::string refused_worker_key(ConnId conn) { return absl::StrCat("refused-worker/", conn); }
+
 }  // namespace
 
 Service::Service(ServiceOptions options, Clock clock, state::State* state, Replica* replica,
@@ -61,7 +63,9 @@ Service::Service(ServiceOptions options, Clock clock, state::State* state, Repli
       reach_(&options_, state, replica, &node_),
       scheduler_(&options_, state, &connections_, &hub_),
       writer_(&options_, state, replica, &time_, &node_, &replies_, &connections_, &hosts_,
-              [this](ConnId conn) { joined(conn); }),
+              [this](ConnId conn, const CodedText& refusal) {
+                refusal.empty() ? joined(conn) : join_refused(conn, refusal);
+              }),
       reads_(replica, &node_, &replies_,
              [this](Request request) {
                const Sender sender = sender_of(*request.who);
@@ -130,6 +134,21 @@ void Service::joined(ConnId conn) {
   const Identity& who = *connection->who;
   if (who.role == Role::kWorker) hosts_.on_joined(who.name, time_.now_ms());
   if (who.role == Role::kScheduler) scheduler_.mark_present(time_.now_ms());
+  alarms_.clear(refused_worker_key(conn));
+}
+
+void Service::join_refused(ConnId conn, const CodedText& why) {
+  const ConnectionInfo* const connection = connections_.find(conn);
+  if (connection == nullptr || connection->who->role != Role::kWorker) return;
+  alarms_.raise(refused_worker_key(conn), code::kWorkerIsRefused(connection->who->name, why.text()),
+                "fix that cause, and the worker joins automatically");
+}
+
+void Service::serve_again(std::vector<Request> requests) {
+  for (Request& request : requests) {
+    const Sender sender = sender_of(*request.who);
+    queue_.add(sender, {std::move(request), false});
+  }
 }
 
 void Service::closed(ConnId conn) {
@@ -138,6 +157,7 @@ void Service::closed(ConnId conn) {
   daemons_.on_closed(conn);
   backups_.on_closed(conn);
   forget_foreign_worker(conn, &alarms_);
+  alarms_.clear(refused_worker_key(conn));
   check_alarms_.on_closed(conn);
   // Its process has died, or its connection broke: a standby scheduler takes over. Should it come
   // back meanwhile, there are two who take turns, which costs nothing.
@@ -278,11 +298,11 @@ void Service::serve(Request request) {
     return;
   }
   if (!is_write(request.ask)) return reads_.add(std::move(request));
+  if (!dispatch_gate_.pass(&request, now_ms)) return;
   CodedText why = check_write(request);
   if (why.empty()) return writer_.add(std::move(request));
-  // Its host is alive, and outdated controllers must neither fence it nor restart its jobs.
   if (request.ask == OpCode::kJoin && why.is(code::kWorkerKnowsNewerState))
-    hosts_.on_joined(request.who->name, now_ms);
+    hosts_.on_refused(request.who->name, now_ms);
   replies_.fail(request, std::move(why));
 }
 
@@ -441,6 +461,7 @@ void Service::role_changed(const RoleInfo& role) {
     spdlog::info("this node is the primary in term {}; the log is applied up to entry {}",
                  role.term, state_->applied());
     hosts_.restart(now_ms);
+    dispatch_gate_.restart(now_ms);
     term_joins_.restart(state_->applied());
     writer_.restart_ticks(now_ms);
     scheduler_.mark_present(now_ms);
@@ -471,6 +492,7 @@ void Service::failed(std::string why) {
 void Service::refuse_queued() {
   writer_.refuse_queued();
   reads_.refuse_queued();
+  serve_again(dispatch_gate_.take_all());
   hub_.end_all();
 }
 
@@ -478,6 +500,7 @@ void Service::refuse_queued() {
 
 bool Service::turn() {
   const uint64_t begin_us = time_.now_us();
+  serve_again(dispatch_gate_.take_due(begin_us / 1000));
   serve_queue(begin_us);
   writer_.propose(begin_us / 1000);
   reads_.start_barrier(begin_us, reconnect_spread_ms(options_, state_->hosts().size()));

@@ -45,6 +45,7 @@
 #include "controller/service/request.h"
 #include "controller/service/time/timekeeper.h"
 #include "controller/service/writes/fair_queue.h"
+#include "controller/service/writes/dispatch_gate.h"
 #include "controller/service/writes/stop_guard.h"
 #include "controller/service/writes/term_joins.h"
 #include "controller/service/writes/write_handler.h"
@@ -111,7 +112,8 @@ class Service {
   void tick();
   // Nothing that a client waits for is under way.
   bool idle() const {
-    return writer_.queue().idle() && reads_.idle() && queue_.empty() && reader_.idle();
+    return writer_.queue().idle() && reads_.idle() && queue_.empty() && reader_.idle() &&
+           dispatch_gate_.idle();
   }
   bool serving() const { return node_.serving(); }
   // What there is to tell about this node now; all but `stopping` and `inbox` is filled.
@@ -142,6 +144,8 @@ class Service {
   void hello(Request request);
   bool may_operate(const Request& request);
   void joined(ConnId conn);
+  void join_refused(ConnId conn, const CodedText& why);
+  void serve_again(std::vector<Request> requests);
   void closed(ConnId conn);
   // Refuses queued reads and writes, and ends all subscriptions.
   void refuse_queued();
@@ -172,6 +176,7 @@ class Service {
   Connections connections_;
   HostMonitor hosts_;
   StopGuard stop_guard_{&hosts_, &hub_, &alarms_};
+  DispatchGate dispatch_gate_{state_, &hosts_};
   TermJoins term_joins_;
   ReachMonitor reach_;
   SchedulerMonitor scheduler_;

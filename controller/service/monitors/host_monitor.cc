@@ -39,6 +39,17 @@ void HostMonitor::on_request(const Request& request, uint64_t now_ms) {
     liveness_.heard(request.who->name, now_ms);
 }
 
+void HostMonitor::on_refused(const std::string& host, uint64_t now_ms) {
+  joined_.erase(host);
+  if (state_->hosts().count(host) != 0) liveness_.refused(host, now_ms);
+}
+
+bool HostMonitor::has_yet_to_join(const std::string& host) const {
+  if (joined_.count(host) != 0) return false;
+  const auto found = state_->hosts().find(host);
+  return found != state_->hosts().end() && found->second.state < HostState::kUnreachable;
+}
+
 // The worker of a lost or removed host must join again, even if its connection is still open.
 void HostMonitor::on_events(absl::Span<const Event> events, uint64_t now_ms) {
   if (!node_->serving()) return;
@@ -50,6 +61,7 @@ void HostMonitor::on_events(absl::Span<const Event> events, uint64_t now_ms) {
         removed != nullptr || (host != nullptr && host->state >= HostState::kUnreachable);
     if (!gone) continue;
     const std::string& name = removed != nullptr ? removed->name : host->attrs.name;
+    if (removed != nullptr) joined_.erase(name);
     const ConnId conn = hub_->worker_of(name);
     if (host != nullptr && !host->is_changing_power())
       spdlog::warn("host {} is considered lost{}", name,

@@ -9,6 +9,7 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -38,8 +39,9 @@ class HostMonitor {
         attempts_(options, state, &liveness_),
         idle_gpus_(state) {}
 
-  // This node has become the primary: every host counts as seen now.
+  // This node has become the primary: the silence of every host counts from now.
   void restart(uint64_t now_ms) {
+    joined_.clear();
     liveness_.restart(now_ms);
     attempts_.restart();
     idle_gpus_.restart();
@@ -48,7 +50,15 @@ class HostMonitor {
   // A silent one is disconnected, and must join again if it returns.
   bool admit(const Request& join, uint64_t now_ms);
   // A worker's join was applied.
-  void on_joined(const std::string& host, uint64_t now_ms) { liveness_.heard(host, now_ms); }
+  void on_joined(const std::string& host, uint64_t now_ms) {
+    joined_.insert(host);
+    liveness_.heard(host, now_ms);
+  }
+  // A worker does not join because it has seen a newer state. Its host becomes unreachable, but is
+  // alive, so outdated controllers must neither fence it nor restart its jobs.
+  void on_refused(const std::string& host, uint64_t now_ms);
+  // Whether the host counts as reachable only because an earlier primary has seen it.
+  bool has_yet_to_join(const std::string& host) const;
   // The primary is serving a request of a worker.
   void on_request(const Request& request, uint64_t now_ms);
   // The primary has applied this entry.
@@ -82,6 +92,7 @@ class HostMonitor {
   const LocalNode* const node_;
   Connections* const connections_;
   push::Hub* const hub_;
+  std::set<std::string> joined_;  // this primary
   Liveness liveness_;
   AttemptMonitor attempts_;
   IdleGpuMonitor idle_gpus_;

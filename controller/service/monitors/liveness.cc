@@ -8,10 +8,16 @@ void Liveness::restart(uint64_t now_ms) {
   since_ms_ = looked_ms_ = now_ms;
   heard_ms_.clear();
   named_ms_.clear();
+  refused_ms_.clear();
   gone_ms_.clear();
 }
 
 uint64_t Liveness::last_heard(const std::string& host) const {
+  const auto refused = refused_ms_.find(host);
+  return std::max(last_heartbeat(host), refused == refused_ms_.end() ? 0 : refused->second);
+}
+
+uint64_t Liveness::last_heartbeat(const std::string& host) const {
   const auto heard = heard_ms_.find(host);
   return std::max(since_ms_, heard == heard_ms_.end() ? 0 : heard->second);
 }
@@ -48,7 +54,7 @@ std::vector<std::string> Liveness::lost(const std::map<std::string, Host>& hosts
   for (const auto& [name, host] : hosts) {
     if (host.state != HostState::kUp && host.state != HostState::kDrained) continue;
     if (host.reboot->issued()) continue;
-    if (now_ms - last_heard(name) < grace_ms_ + 2 * spread_ms_) continue;
+    if (now_ms - last_heartbeat(name) < grace_ms_ + 2 * spread_ms_) continue;
     if (now_ms < arriving_until_ms_ && !heard_ms_.contains(name)) continue;
     uint64_t& named = named_ms_[name];
     if (named != 0 && now_ms - named < grace_ms_) continue;

@@ -31,6 +31,8 @@ class Liveness {
   void restart(uint64_t now_ms);
   // A request of that host's worker came.
   void heard(std::string_view host, uint64_t now_ms);
+  // Its worker is running, but does not join. The host is lost, but never gone.
+  void refused(const std::string& host, uint64_t now_ms) { refused_ms_[host] = now_ms; }
   // Hosts to give up: up or drained, silent for the grace time, and not named in the last grace
   // time. When the previous call is long ago, this process was stopped and heard nobody: then
   // everything counts anew.
@@ -46,7 +48,7 @@ class Liveness {
 
   // When counting began.
   uint64_t since_ms() const { return since_ms_; }
-  // The time of the host's last request, or since_ms() if there was none.
+  // The time of the host's last request, even a refused join, or since_ms() if there was none.
   uint64_t last_heard(const std::string& host) const;
   // Whether a request of the host came at or after that time.
   bool heard_since(const std::string& host, uint64_t time_ms) const {
@@ -55,13 +57,15 @@ class Liveness {
   }
 
  private:
+  uint64_t last_heartbeat(const std::string& host) const;
+
   const uint64_t grace_ms_;
   uint64_t spread_ms_ = 0;
   uint64_t since_ms_ = 0;
   uint64_t looked_ms_ = 0;
   uint64_t arriving_until_ms_ = 0;  // shortly after a host was last heard for the first time
   absl::btree_map<std::string, uint64_t, std::less<>> heard_ms_;
-  std::map<std::string, uint64_t, std::less<>> named_ms_;
+  std::map<std::string, uint64_t, std::less<>> named_ms_, refused_ms_;
   std::map<std::string, uint64_t, std::less<>> gone_ms_;  // when gone() last named them
 };
 

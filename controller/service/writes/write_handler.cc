@@ -301,6 +301,7 @@ bool WriteHandler::prepare_join(const Request& request, Join* join) {
     return false;
   }
   if (!hosts_->admit(request, time_->now_ms())) {
+    on_joined_(request.conn, code::kWorkerAlreadyRunning(name));
     replies_->fail(request, code::kWorkerAlreadyRunning(name));
     return false;
   }
@@ -443,7 +444,8 @@ void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
     case Writes::Fate::kResult:
       reply.index = fate.index;
       fill_result(waiter.ask, *fate.result, &reply);
-      if (waiter.ask == OpCode::kJoin && reply.status == 0) on_joined_(waiter.conn);
+      if (waiter.ask == OpCode::kJoin && (reply.status == 0 || !reply.message.empty()))
+        on_joined_(waiter.conn, reply.status == 0 ? CodedText() : reply.message);
       if (is_one_way(waiter.ask)) {
         replies_->count(reply);
         return;

@@ -25,8 +25,8 @@ namespace xce::service {
 
 class WriteHandler {
  public:
-  // Called when a daemon's join has been applied, before it is answered.
-  using OnJoined = std::function<void(ConnId)>;
+  // Called when a daemon's join has been applied or refused, before it is answered.
+  using OnJoined = std::function<void(ConnId, const CodedText& refusal)>;
 
   WriteHandler(const ServiceOptions* options, const state::State* state,
                consensus::Replica* replica, const Timekeeper* time, const LocalNode* node,

@@ -97,7 +97,7 @@ class ForeignClusterTest(DisasterCase):
         self.await_alarm("worker_knows_newer_state")
         self.assertTrue(self.is_alive())
         wait_for("the silent host is missed", lambda: self.cluster.host_states()["w2"] != "UP")
-        self.assertEqual(self.cluster.host_states()["w1"], "UP", "or it would be fenced")
+        wait_for("w1 is not up", lambda: self.cluster.host_states()["w1"] == "UNREACHABLE")
 
         self.replace_disk("newest")
         self.go()
