@@ -12,8 +12,8 @@
 namespace xce::net {
 namespace {
 
-constexpr uint64_t kFreshMs = 60'000;
-constexpr uint64_t kRetryMs = 1000;  // after a look-up that found nothing
+// Callers ask only when they dial, which usually follows a failed or lost connection.
+constexpr uint64_t kFreshMs = 1000;
 
 }  // namespace
 
@@ -61,8 +61,7 @@ Addresses Names::known(const std::string& host, uint16_t port) {
   const Key key{host, port};
   Name& name = names_[key];
   const uint64_t age_ms = uv_now(loop_) - name.asked_ms;
-  const uint64_t kept_ms = name.addresses.empty() ? kRetryMs : kFreshMs;
-  if (!name.asking && (name.asked_ms == 0 || age_ms >= kept_ms)) ask(key, &name);
+  if (!name.asking && (name.asked_ms == 0 || age_ms >= kFreshMs)) ask(key, &name);
   return name.addresses;
 }
 

@@ -29,7 +29,7 @@ class Names {
   explicit Names(uv_loop_t* loop, LookUp look_up = &ask_system);
   ~Names();  // before the loop's last turn
 
-  // What is known of a name or a numeric address. Begins a look-up when the answer is a minute old
+  // What is known of a name or a numeric address. Begins a look-up when the answer is a second old
   // or missing.
   Addresses known(const std::string& host, uint16_t port);
   // Calls `done` from a later turn of the loop, when the look-up under way has ended. False: none

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <cstring>
 #include <list>
 #include <mutex>
 
@@ -37,6 +38,14 @@ Addresses never_answer(const std::string&, uint16_t) {
 }
 
 Addresses find_nothing(const std::string&, uint16_t) { return {}; }
+
+// Each answer has another address.
+Addresses keep_moving(const std::string&, uint16_t port) {
+  const std::lock_guard<std::mutex> lock(server->mutex);
+  sockaddr_storage address;
+  numeric_address("192.0.2." + std::to_string(++server->asked), port, &address);
+  return {address};
+}
 
 class NamesTest : public testing::Test {
  protected:
@@ -78,6 +87,25 @@ TEST_F(NamesTest, OneLookUpServesAllWhoWaitForAName) {
   EXPECT_EQ(1, server->asked);
   EXPECT_EQ(1u, names.known("head", 9990).size());
   EXPECT_FALSE(names.wait("head", 9990, [] {})) << "the answer is there";
+}
+
+TEST_F(NamesTest, ACallerThatKeepsDialingSoonGetsTheNewAddress) {
+  Names names(&loop_, &keep_moving);
+  bool answered = false;
+  names.known("head", 9990);
+  ASSERT_TRUE(names.wait("head", 9990, [&] { answered = true; }));
+  run_until(&answered);
+  const sockaddr_storage first = names.known("head", 9990).at(0);
+  const uint64_t lease_end_ms = uv_now(&loop_) + 30'000;
+  bool moved = false;
+  while (!moved && uv_now(&loop_) < lease_end_ms) {
+    usleep(10'000);
+    uv_run(&loop_, UV_RUN_NOWAIT);
+    answered = false;
+    if (names.wait("head", 9990, [&] { answered = true; })) run_until(&answered);
+    moved = std::memcmp(&first, names.known("head", 9990).data(), sizeof first) != 0;
+  }
+  EXPECT_TRUE(moved);
 }
 
 TEST_F(NamesTest, ADeadNameServerHoldsUpNeitherNumbersNorTheEnd) {

@@ -88,20 +88,12 @@ void Connection::open() {
   connect_next();
 }
 
-// After all known addresses have failed: those that the look-up under way will bring.
+// Only a name without addresses is waited for, so that a slow name server cannot delay a failover.
+// Otherwise the next connection uses the result.
 bool Connection::look_up_again() {
-  return names_->wait(peer_.host, peer_.port, [weak = weak_from_this()] {
+  return addresses_.empty() && names_->wait(peer_.host, peer_.port, [weak = weak_from_this()] {
     const auto self = weak.lock();
-    if (self == nullptr || self->events_ == nullptr) return;
-    const size_t tried = self->addresses_.size();
-    for (const sockaddr_storage& found : self->names_->known(self->peer_.host, self->peer_.port)) {
-      const auto same = [&](const sockaddr_storage& old) {
-        return std::memcmp(&old, &found, sizeof found) == 0;
-      };
-      const auto end = self->addresses_.begin() + static_cast<std::ptrdiff_t>(tried);
-      if (std::none_of(self->addresses_.begin(), end, same)) self->addresses_.push_back(found);
-    }
-    self->connect_next();
+    if (self != nullptr && self->events_ != nullptr) self->open();
   });
 }
 
