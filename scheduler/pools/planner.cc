@@ -36,6 +36,7 @@ class PoolPlan {
       saves_ = must_save(pool_, hosts.size(), now_ms_);
       if (std::optional<InstanceChange> end = exhaustion_of(view_, pool_, hosts, now_ms_))
         changes_.push_back(*std::move(end));
+      has_only_reserve_ = has_only_reserve(pool_, hosts.size(), now_ms_);
     }
     for (const Host* const host : hosts) examine(*host);
     drain_excess();
@@ -71,6 +72,12 @@ class PoolPlan {
   }
   bool is_claimed(const Host& host) const { return demand_.claimed.count(host.attrs.name) != 0; }
 
+  // The jobs of a draining host that is unreachable end only when the provider has stopped it.
+  bool gives_up_jobs_of(const Host& host) const {
+    return host.state >= HostState::kUnreachable &&
+           (has_only_reserve_ || has_timed_out(host.unreachable_ms));
+  }
+
   // The minimum or the spares would keep such a host for ever, in the place of one that fits.
   bool is_too_small_for_waiting_jobs(const Host& host) const {
     return view_.ready().size() != 0 && host.state == HostState::kUp && !is_claimed(host) &&
@@ -94,7 +101,7 @@ class PoolPlan {
     const bool idle = is_idle(host);
     if (instance.stopping()) return;
     if (instance.draining()) {
-      if (idle) change(InstanceAction::kStop, host, {});
+      if (idle || gives_up_jobs_of(host)) change(InstanceAction::kStop, host, {});
       if (!idle && instance.noticed) ++wanted_spares_;
     } else if (instance.starting() && has_timed_out(instance.requested_ms)) {
       change(InstanceAction::kStopFailed, host,
@@ -222,6 +229,7 @@ class PoolPlan {
   std::vector<const Host*> spares_;  // those of them that no job uses or is about to use
   std::vector<const Host*> idle_owned_;
   std::set<const Host*> changed_;
+  bool has_only_reserve_ = false;
   bool saves_ = false;      // see must_save()
   bool backs_off_ = false;  // once these changes are applied
   size_t wanted_spares_ = pool_.spares;

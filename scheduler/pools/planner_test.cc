@@ -339,6 +339,30 @@ TEST_F(PlannerTest, StartsWhatItsLimitCoversAndGivesUpAllBeforeTheMoneyRunsOut) 
   EXPECT_EQ(exhausted_with_grace_s, 0U);
 }
 
+TEST_F(PlannerTest, StopsADrainingSilentHostWithJobsAtTheLimitOrAfterTheJoinTimeout) {
+  Pool& limited = pool("a", 1, 3'600'000'000);
+  limited.monthly_limit_micros = 1'500'000'000;
+  job(1, 4);
+  EXPECT_EQ(plan(), "start a-1");
+  join_all();
+  EXPECT_EQ(round().size(), 1U);
+  const auto drain_and_silence = [this](Host& host, Instance& instance) {
+    host.running_jobs = 1;
+    host.state = HostState::kUnreachable;
+    host.unreachable_ms = now_ms;
+    instance.phase = InstancePhase::kDraining;
+  };
+  edit("a-1", drain_and_silence);
+  EXPECT_EQ(plan(), "");
+  now_ms += 600'000;
+  EXPECT_EQ(plan(), "stop a-1");
+  edit("a-1", drain_and_silence);
+  EXPECT_EQ(plan(), "");
+  limited.status.counted_ms = now_ms;
+  limited.status.month_cost_micros = 1'400'000'000;
+  EXPECT_EQ(plan(), "stop a-1");
+}
+
 TEST_F(PlannerTest, StopsIdleHostsFirstAndReservesAGracePeriodOnlyForItsOwnHost) {
   Pool& limited = pool("a", 3, 3'600'000'000);
   limited.monthly_limit_micros = 3'000'000'000;

@@ -30,6 +30,10 @@ bool must_save(const Pool& pool, size_t hosts, int64_t now_ms) {
   return allowance_to_run(pool, now_ms, pool.join_timeout_s * 3 / 4).hosts < hosts;
 }
 
+bool has_only_reserve(const Pool& pool, size_t hosts, int64_t now_ms) {
+  return allowance_to_run(pool, now_ms, 0).hosts < hosts;
+}
+
 std::optional<InstanceChange> exhaustion_of(const View& view, const Pool& pool,
                                             const std::vector<const Host*>& hosts, int64_t now_ms) {
   bool has_jobs = false, takes_jobs = false;

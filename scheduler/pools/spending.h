@@ -16,6 +16,8 @@ namespace xce::sched {
 
 // Whether idle hosts must go, so that the busy ones can run for longer. `pool` has its defaults.
 bool must_save(const Pool& pool, size_t hosts, int64_t now_ms);
+// Whether the remaining money covers no more than stopping its hosts.
+bool has_only_reserve(const Pool& pool, size_t hosts, int64_t now_ms);
 
 // The change that stops or kills the jobs on these hosts, which are all of the pool, if it is due.
 std::optional<InstanceChange> exhaustion_of(const View& view, const Pool& pool,

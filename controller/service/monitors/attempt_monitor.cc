@@ -89,7 +89,8 @@ void AttemptMonitor::scan(uint64_t now_ms, int64_t time_ms, uint64_t write_stall
     it = over ? outages_.erase(it) : std::next(it);
   }
   for (const auto& [name, host] : state_->hosts())
-    if ((host.state >= HostState::kUnreachable && !host.is_changing_power()) ||
+    if ((host.state >= HostState::kUnreachable &&
+         (!host.is_changing_power() || host.running_jobs != 0)) ||
         short_leases_.count(name) != 0)
       scan_host(host);
   take_fenced();

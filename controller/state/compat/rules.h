@@ -248,6 +248,8 @@ inline constexpr Rule kPartitionedCards{kVersion07};
 inline constexpr Rule kOneTokenUser{kVersion07};
 // A coordinator cannot lift the restrictions of their own membership (own_membership.h).
 inline constexpr Rule kOwnMembership{kVersion07};
+// A pool can stop a draining host that is unreachable, although it has jobs.
+inline constexpr Rule kStopSilentHosts{kVersion07};
 
 }  // namespace rule
 

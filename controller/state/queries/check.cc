@@ -120,7 +120,9 @@ void check_pools(const Tables& tables, Faults& faults) {
       --spare_meters;
     }
     faults.unless(tables.policies.pool(instance.pool) != nullptr, "host ", name, " has no pool");
-    faults.unless(!host.is_changing_power() ||
+    const bool is_silent = instance.stopping() && host.state >= HostState::kUnreachable &&
+                           tables.follows(rule::kStopSilentHosts);
+    faults.unless(!host.is_changing_power() || is_silent ||
                       (host.state == HostState::kGone && host.running_jobs == 0),
                   "host ", name, " is in use while it is ", name_of(instance.phase));
   }

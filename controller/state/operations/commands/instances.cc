@@ -203,6 +203,14 @@ Result adopt_host(ApplyContext& context, Host& host, InstanceChange change) {
   return {};
 }
 
+// The jobs of an unreachable host cannot report their ends. They stay on record until the provider
+// confirms the stop, or the host is given up.
+bool may_stop(const ApplyContext& context, const Host& host) {
+  return jobs_there(context, host.attrs.name) == 0 ||
+         (host.instance_of_pool->draining() && host.state >= HostState::kUnreachable &&
+          context.tables.follows(rule::kStopSilentHosts));
+}
+
 // The scheduler's changes to an instance whose key has been checked.
 Result advance_instance(ApplyContext& context, Host& host, const InstanceChange& change) {
   const Instance instance = host.instance_of_pool;
@@ -221,7 +229,7 @@ Result advance_instance(ApplyContext& context, Host& host, const InstanceChange&
     case InstanceAction::kStop:
     case InstanceAction::kStopFailed:
       if (instance.stopping()) return {};
-      if (jobs_there(context, change.host) != 0) return outdated();
+      if (!may_stop(context, host)) return outdated();
       if (change.reason.is(code::kPoolHostDidNotJoin) && !instance.starting() &&
           context.tables.follows(rule::kPoolProgress))
         return outdated();
@@ -387,7 +395,9 @@ void join_instance(ApplyContext& context, Host& host, const Join& join) {
 }
 
 void begin_stop(ApplyContext& context, Host& host, const CodedText& reason) {
-  host.state = HostState::kGone;
+  // Otherwise it becomes GONE when its leases have expired, like any unreachable host.
+  if (!context.tables.follows(rule::kStopSilentHosts) || jobs_there(context, host.attrs.name) == 0)
+    host.state = HostState::kGone;
   host.reboot.clear();
   edit_instance(context, host, [&](Instance& instance) {
     instance.phase = InstancePhase::kStopping;

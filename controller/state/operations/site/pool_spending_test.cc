@@ -214,6 +214,23 @@ TEST_F(PoolSpendingTest, StopsJobsWithTheirGracePeriodAndThenKillsThem) {
   EXPECT_EQ(pool().status.exhausted_ms, (time_ms / kOneDayMs + 1) * kOneDayMs);
 }
 
+TEST(SilentPoolHost, IsStoppedWithItsJobsWhichEndWhenTheProviderConfirmsThat) {
+  for (const ClusterVersion version : {kVersion06, kVersion07}) {
+    PoolCluster cluster(version);
+    cluster.bring_up("p-1");
+    const JobId id = cluster.start(PoolCluster::job_with(true), {"p-1"});
+    ASSERT_EQ(cluster.ask(root(), InstanceAction::kDrain, "p-1"), "");
+    EXPECT_EQ(cluster.step(InstanceAction::kStop, "p-1"), "STALE");
+    cluster.silence("p-1");
+    EXPECT_EQ(cluster.step(InstanceAction::kStop, "p-1"), version == kVersion06 ? "STALE" : "ok");
+    if (version == kVersion06) continue;
+    EXPECT_EQ(cluster.job(id).state, JobState::kRunning);
+    EXPECT_EQ(cluster.join("p-1", cluster.instance("p-1").key), "pool_host_is_stopping");
+    ASSERT_EQ(cluster.step(InstanceAction::kGone, "p-1"), "ok");
+    EXPECT_EQ(cluster.job(id).state, JobState::kPending);
+  }
+}
+
 TEST_F(PoolSpendingTest, AProgramThatDoesNotKnowTheLimitsKeepsThem) {
   limit_to(1000);
   ASSERT_EQ(put(pool()), "");

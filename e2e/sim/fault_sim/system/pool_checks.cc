@@ -250,9 +250,11 @@ void PoolChecks::check_stop(const sched::ProviderCall& call, const std::string& 
   if (instance.key_prefix != key_prefix_of(call.pool))
     return scene_.findings.broken(Rule::kForeignInstance, "pool ", call.pool.name, " stops ", key);
   if (!instance.has_machine) return;
-  if (const auto work = scene_.state.work_on(instance.host); !work.empty())
-    scene_.findings.broken(Rule::kBusyHost, instance.host, " is stopped under job ", work[0]->id);
   const Host* const record = record_of_key(scene_, key);
+  // A drained host is stopped with its jobs if they can no longer report their ends.
+  const bool is_given_up = record != nullptr && record->drained && record->unreachable_ms != 0;
+  if (const auto work = scene_.state.work_on(instance.host); !work.empty() && !is_given_up)
+    scene_.findings.broken(Rule::kBusyHost, instance.host, " is stopped under job ", work[0]->id);
   if (record != nullptr && !record->instance_of_pool->stopping())
     scene_.findings.broken(Rule::kBusyHost, instance.host, " is stopped while it can get jobs");
 }

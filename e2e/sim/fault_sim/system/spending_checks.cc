@@ -102,6 +102,7 @@ void SpendingChecks::pass(Account& account, uint64_t ms) {
       was_calm(account, kLongestReserve) &&
       std::max(account.changed, scene_.history.stop_delayed) + kLongestReserve < scene_.world.now())
     scene_.findings.broken(Rule::kPoolSpending, "pool ", pool.name, " spends past its limit");
+  if (limit != 0 && is_same_day_ && account.spent > limit) check_silent_hosts(account);
   if (!was_calm(account, kRecoveryTime)) {
     // A new scheduler gives each host its join timeout again.
     account.unused_ms = 0;
@@ -116,6 +117,17 @@ void SpendingChecks::pass(Account& account, uint64_t ms) {
     scene_.findings.broken(Rule::kPoolSpending, "pool ", pool.name, " has kept unused hosts for ",
                            account.unused_ms, " ms, but its starts and jobs explain only ",
                            account.permitted_ms);
+}
+
+// The pool is past its limit.
+void SpendingChecks::check_silent_hosts(const Account& account) {
+  if (!was_calm(Account(), kLongestReserve) ||
+      account.changed + kLongestReserve >= scene_.world.now())
+    return;
+  for (const auto& [name, host] : account.hosts)
+    if (host.state >= HostState::kUnreachable && !host.is_changing_power() &&
+        scene_.state.now_ms() - host.unreachable_ms > static_cast<int64_t>(kLongestReserve / kMs))
+      scene_.findings.broken(Rule::kPoolSpending, "the silent host ", name, " is not stopped");
 }
 
 void SpendingChecks::accepted(const InstanceChange& change) {

@@ -33,6 +33,7 @@ class SpendingChecks {
 
   bool was_calm(const Account& account, uint64_t duration) const;
   void pass(Account& account, uint64_t ms);
+  void check_silent_hosts(const Account& account);
   void accepted(const InstanceChange& change);
   void check_start(Account& account, const InstanceChange& change);
   void check_stop(const Account& account, const InstanceChange& change);
