@@ -309,6 +309,29 @@ TEST_F(AgentTest, AWorkerThatRunsFollowsItsControllersIntoARestoredCluster) {
   EXPECT_TRUE(eventually([&] { return joins() == 3; }));
 }
 
+TEST_F(AgentTest, AJobThatOvertakesTheAnswerToAJoinWaitsForTheJobsThatARestoreHasDropped) {
+  const auto exists = [this](const char* name) { return access((data_ + name).c_str(), F_OK) == 0; };
+  daemon_->link.dispatch(
+      17, 1,
+      {"sh", "-c", "trap 'touch stopped' TERM; touch began; until [ -e go ]; do sleep 0.01; done"},
+      data_);
+  ASSERT_TRUE(eventually([&] { return exists("/began"); }));
+  ASSERT_TRUE(reaches(17, JobState::kRunning));
+  with_cluster([&] {
+    cluster_.cluster_id = 78;
+    cluster_.name_owner = 5;
+    cluster_.index += 1000;
+    cluster_.jobs.clear();
+    cluster_.behind_join = [this] { daemon_->link.dispatch(18, 1, {"true"}, data_); };
+  });
+  daemon_->link.reconnect(true);
+  ASSERT_TRUE(eventually([&] { return exists("/stopped"); }));
+  EXPECT_FALSE(exists("/jobs/18.1"));
+  EXPECT_EQ(state(18), JobState::kStarting);
+  touch("go");
+  EXPECT_TRUE(reaches(18, JobState::kCompleted));
+}
+
 TEST_F(AgentTest, AForeignClusterIsNotJoined) {
   ASSERT_TRUE(eventually([&] { return joins() == 1; }));
   daemon_.reset();
