@@ -226,6 +226,30 @@ TEST_F(MembershipTest, ANodeWithTheLogOfOtherFoundersIsNotTakenIn) {
   EXPECT_EQ(cluster_->node(2).entries().back(), last);
 }
 
+TEST_F(MembershipTest, EmptyFoundersElectNoPrimaryBesideASurvivor) {
+  start(3);
+  const std::string last = propose_some(3);
+  ASSERT_TRUE(cluster_->wait_until_equal());
+  ASSERT_TRUE(cluster_->run_until([&] { return cluster_->all_connected(); }));
+  for (const NodeId id : {2, 3}) cluster_->node(id).kill();
+  const std::string second = cluster_->options(2).data_dir, kept = second + ".kept";
+  std::filesystem::rename(second, kept);
+  cluster_->lose_disk(3);
+  for (const NodeId id : {2, 3}) ASSERT_TRUE(cluster_->start(id).ok());
+  cluster_->run_for(1500);
+  EXPECT_FALSE(cluster_->node(2).leads() || cluster_->node(3).leads());
+
+  cluster_->node(2).kill();
+  std::filesystem::remove_all(second);
+  std::filesystem::rename(kept, second);
+  ASSERT_TRUE(cluster_->start(2).ok());
+  ASSERT_NE(cluster_->wait_for_leader(), nullptr);
+  ASSERT_TRUE(cluster_->change(TestCluster::replace(3)).ok());
+  EXPECT_TRUE(all_agree({1, 2, 3}));
+  EXPECT_TRUE(cluster_->wait_until_equal());
+  EXPECT_EQ(cluster_->node(3).entries().back(), last);
+}
+
 // It must not refuse the only one that can tell it who belongs to the cluster now.
 TEST_F(MembershipTest, AMemberThatWasAwayTakesAPrimaryThatJoinedMeanwhile) {
   start(3);

@@ -14,6 +14,9 @@ namespace {
 constexpr uint64_t kDoubtfulMs = 500;  // for one that refuses us to think better of it
 constexpr size_t kMaxContacts = 16;
 
+// Before 0.6, only applied entries show that a log has had a primary.
+bool has_had_primary(const Hello& hello) { return hello.was_led || hello.skips.applied > 1; }
+
 }  // namespace
 
 void PeerRegistry::open(DataDir* dir, std::map<NodeId, InstanceId> founders) {
@@ -98,6 +101,7 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   if (hello.node == raft_->options().self)
     return {absl::StrCat("node id ", hello.node, " is already used by this controller")};
   if (configurations.members().all.empty()) return check_newcomer(hello, dialled);
+  if (std::string why = refusal_beside_survivor(hello); !why.empty()) return {std::move(why)};
   // One that has still to join is of no cluster.
   if (hello.cluster != dir_->cluster() && hello.cluster != 0)
     return {absl::StrCat("the peer belongs to cluster ", absl::Hex(hello.cluster, absl::kZeroPad16),
@@ -119,8 +123,7 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   const bool looked_at = candidate_ && member == &candidate_->member && candidate_->probing;
   // Founders that lost their disks together have a log with the same indexes and terms as this one,
   // so Raft would take their entries for this cluster's.
-  // Before 0.6, only applied entries show that a log has had a primary.
-  const bool was_led = hello.was_led || hello.skips.applied > 1;
+  const bool was_led = has_had_primary(hello);
   if (looked_at && was_led && !is_on_record(hello, configurations.members().find(hello.node)))
     return {absl::StrCat("the data directory of controller ", hello.node,
                          " has a log that may be another cluster's. Stop that controller, run "
@@ -147,6 +150,23 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
                                   hello.node, " at ", address_text(member->host, member->port));
   greeting.retry = true;
   return greeting;
+}
+
+// Founders write their members in term 1.
+bool PeerRegistry::is_empty_founder() const {
+  return !raft_->configurations().members().all.empty() && raft_->log().memory().last_term() <= 1;
+}
+
+// Without each other's votes, empty founders cannot elect a primary.
+std::string PeerRegistry::refusal_beside_survivor(const Hello& hello) {
+  if (!is_empty_founder() || has_had_primary(hello)) return "";
+  if (hello.serving) survivors_.erase(hello.node);  // it has been emptied too
+  if (survivors_.empty()) return "";
+  return absl::StrCat("controllers with empty data directories do not found a new cluster, because "
+                      "controller ",
+                      *survivors_.begin(),
+                      " has the data of an earlier one. Start them with their old directories, or "
+                      "restore a backup");
 }
 
 // While this node knows no members: it waits to be taken in. It learns from those that it was told
@@ -220,6 +240,9 @@ void PeerRegistry::on_refused(NodeId peer, const Hello& hello, const std::string
     candidate_->until_ms = std::min(candidate_->until_ms, raft_->now_ms() + kDoubtfulMs);
     return;
   }
+  if (hello.node == peer && has_had_primary(hello) && !hello.retry && is_empty_founder() &&
+      survivors_.insert(peer).second)
+    reconnect();  // so that other empty founders are checked again
   if (hello.node != peer || hello.refused.empty() || why != hello.refused) return;
   if (raft_->configurations().members().all.empty()) {
     if (hello.cluster != dir_->cluster() || waits_to_join_) return;

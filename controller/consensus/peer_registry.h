@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -65,6 +66,8 @@ class PeerRegistry {
   const Member* known(NodeId id) const;
   // Whether the sender is a member, with the data directory that this node knows.
   bool is_on_record(const Hello& hello, const Member* member) const;
+  bool is_empty_founder() const;
+  std::string refusal_beside_survivor(const Hello& hello);
   Greeting check_newcomer(const Hello& hello, bool dialled);
   Greeting make_contact(const Hello& hello, bool dialled);
   void remember_founder(NodeId id, const InstanceId& instance);
@@ -76,6 +79,7 @@ class PeerRegistry {
   std::map<NodeId, Member> contacts_;       // whom to dial until they are members as we know them
   std::map<NodeId, InstanceId> instances_;  // of founders, as first reached
   std::map<NodeId, uint64_t> histories_;
+  std::set<NodeId> survivors_;  // have a cluster's log, and have refused this empty founder
   std::optional<Candidate> candidate_;
   // A node that joins reads of its past: until it has once applied all that its primary has, and is
   // a voter there, it does not believe that it was removed.
