@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <thread>
 #include <utility>
@@ -21,6 +22,7 @@ namespace {
 
 constexpr int kConnectMs = 250;  // to a controller; then the next one is asked
 constexpr int kAnswerMs = 5000;  // the voucher asks the user database
+constexpr int kJobPatienceMs = 300'000;
 constexpr std::chrono::milliseconds kPause(50);
 
 // A function of libmunge, or null: sites without munge need not install it.
@@ -66,7 +68,9 @@ absl::StatusOr<Vouched> ask_vouchers(const std::string& vouchers, const std::str
   const std::vector<std::string> addresses = absl::StrSplit(vouchers, ',', absl::SkipEmpty());
   std::string failures;
   // A voucher that is busy, or is being started again, is waited for.
-  const Deadline until = deadline_in(kAnswerMs);
+  // A job must survive its maintenance, so it also waits for one that is stopped.
+  const bool is_job = std::getenv("XCE_JOB_ID") != nullptr;
+  const Deadline until = deadline_in(is_job ? kJobPatienceMs : kAnswerMs);
   for (bool again = true; again && deadline_in(0) < until;) {
     if (!std::exchange(failures, "").empty()) std::this_thread::sleep_for(kPause);
     again = false;
@@ -76,7 +80,8 @@ absl::StatusOr<Vouched> ask_vouchers(const std::string& vouchers, const std::str
       const absl::StatusOr<std::string> chain = ask(address, local ? request : munged);
       if (chain.ok()) return Vouched{*chain, local};
       absl::StrAppend(&failures, "; ", address, ": ", chain.status().message());
-      again = again || absl::IsAborted(chain.status());
+      again = again || absl::IsAborted(chain.status()) ||
+              (is_job && local && access(address.c_str(), F_OK) != 0 && errno == ENOENT);
     }
   }
   return absl::UnavailableError(

@@ -145,6 +145,16 @@ def try_people(site):
     site.refuses("login_hosts", "ann", "node2", "xce login")
     site.until("node2", "ann", "node2", "xce hosts")
     site.do("ann", "node1", f"xce run --hosts node2 -- xce kill {held}")  # a job has its user's rights
+    # A job's command outlasts a stop of the certificate service.
+    script = "touch began; until [ -e go ]; do sleep 0.1; done; touch asking; xce hosts && touch answered"
+    site.do("bob", "node1", f"xce submit --hosts node1 -- sh -c '{script}'")
+    site.until("began", "bob", "node1", "ls")
+    site.do("root", "node1", "kill -9 $(cat /run/xce-certificates); rm -r /run/xce /run/xce-certificates")
+    site.do("bob", "node1", "touch go")
+    site.until("asking", "bob", "node1", "ls")
+    site.refuses("can authenticate you", "bob", "node1", "xce jobs")
+    site.do("root", "node1", "systemctl restart xce-certificates")
+    site.until("answered", "bob", "node1", "ls")
     # Nobody depends on the machine of the authority.
     site.do("root", "ctl1", "kill -9 $(cat /run/xce-controller /run/xce-certificates)")
     site.do("bob", "node1", "xce login >token && xce run -- true")
