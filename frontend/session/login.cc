@@ -92,13 +92,16 @@ absl::StatusOr<std::string> own_token(const Masters& masters, const Tls& tls,
     return absl::FailedPreconditionError(
         "a cluster without TLS cannot authenticate you; create a token with 'xce_apiserver token'");
   }
-  absl::StatusOr<std::string> token;
+  // A refusal may come from one controller's incomplete setup, so the others are asked too.
+  absl::Status failure = absl::UnavailableError("no controller is configured");
   for (const std::string& master : split_commas(masters.text)) {
-    token = log_in(authority_beside(master), {tls.ca, tls.cert, tls.key}, (life_s + 3599) / 3600,
-                   life_s % 3600 == 0 ? 0 : life_s);
-    if (!absl::IsUnavailable(token.status())) break;
+    absl::StatusOr<std::string> token =
+        log_in(authority_beside(master), {tls.ca, tls.cert, tls.key}, (life_s + 3599) / 3600,
+               life_s % 3600 == 0 ? 0 : life_s);
+    if (token.ok()) return token;
+    if (absl::IsUnavailable(failure)) failure = token.status();
   }
-  return token;
+  return failure;
 }
 
 absl::StatusOr<std::string> token_for_user(const Masters& masters, const Tls& tls,

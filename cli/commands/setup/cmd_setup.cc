@@ -2,9 +2,13 @@
 #include <algorithm>
 #include <ctime>
 #include <filesystem>
+#include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "cli/commands.h"
 #include "cli/commands/setup/machine_file.h"
 #include "common/base/flag_values.h"
@@ -38,6 +42,56 @@ absl::StatusOr<MachineFile> workers_file(const std::string& authority, const std
   file.add(kSettings,
            absl::StrCat(common_lines(masters, address), "\n[worker]\n", tls_lines(kPki, "worker")));
   file.add_token(address, token);
+  return file;
+}
+
+absl::Status add_certificate(const std::string& authority, Role role, const std::string& name,
+                             const std::string& file_name, const std::string& owner,
+                             MachineFile* file) {
+  ASSIGN_OR_RETURN(const net::KeyPair key, net::pki_new_key());
+  const net::CertIdentity identity{role, name, role == Role::kUser, 0, 0};
+  ASSIGN_OR_RETURN(const std::string certificate, net::pki_certify(authority, identity, key.open));
+  file->add_certificate(file_name, certificate, key.secret, owner);
+  return absl::OkStatus();
+}
+
+struct ControllerMachine {
+  std::string id, host;
+  std::string masters, authority_address, peers, login_hosts;  // as in the settings
+  std::string web_secret;
+  bool joins = false;  // a cluster that exists
+};
+
+// Everything for the services of a controller's machine, except the authority itself.
+absl::StatusOr<MachineFile> controller_file(const std::string& authority,
+                                            const ControllerMachine& machine) {
+  const std::string& host = machine.host;
+  MachineFile file;
+  file.start({"xce-controller", "xce-scheduler", "xce-apiserver", "xce-certificates"});
+  ASSIGN_OR_RETURN(const std::string ca, read_setup_file(authority + "/ca.crt"));
+  file.add(kPki + "/ca.crt", ca);
+  RETURN_IF_ERROR(add_certificate(authority, Role::kController, machine.id, "controller",
+                                  "xce-controller", &file));
+  RETURN_IF_ERROR(
+      add_certificate(authority, Role::kScheduler, host, "scheduler", "xce-scheduler", &file));
+  RETURN_IF_ERROR(
+      add_certificate(authority, Role::kApiserver, host, "apiserver", "xce-apiserver", &file));
+  RETURN_IF_ERROR(add_certificate(authority, Role::kUser, "root", "root", "root", &file));
+  file.add("/root/.config/xce/config.toml", tls_lines(kPki, "root"));
+  file.add(kSettings,
+           absl::StrCat(common_lines(machine.masters, machine.authority_address),
+                        "\n[controller]\nid = ", machine.id, machine.joins ? "\njoin = true" : "",
+                        "\npeers = \"", machine.peers, "\"\nlogin_hosts = \"", machine.login_hosts,
+                        "\"\nmetrics_listen = \"127.0.0.1:9991\"\n", tls_lines(kPki, "controller"),
+                        "\n[scheduler]\nname = \"", host, "\"\n", tls_lines(kPki, "scheduler")));
+  file.add("/etc/xce/apiserver.yaml",
+           absl::StrCat("# A non-loopback address requires HTTPS; see docs/admin/api-server.md\n"
+                        "listen: 127.0.0.1:9980\ncontroller_metrics: 127.0.0.1:9991\n"
+                        "auth:\n  key_file: ",
+                        kPki, "/token.key\nbackend:\n  peers: [\"", machine.masters,
+                        "\"]\n  name: ", host, "\n  tls_ca: ", kPki, "/ca.crt\n  tls_cert: ", kPki,
+                        "/apiserver.crt\n  tls_key: ", kPki, "/apiserver.key\n"));
+  file.add(kPki + "/token.key", machine.web_secret, "xce-apiserver", 0600);
   return file;
 }
 
@@ -82,44 +136,15 @@ class Setup {
   }
 
  private:
-  absl::Status certify(Role role, const std::string& name, const std::string& file_name,
-                       const std::string& owner, MachineFile* file) {
-    ASSIGN_OR_RETURN(const net::KeyPair key, net::pki_new_key());
-    const net::CertIdentity identity{role, name, role == Role::kUser, 0, 0};
-    ASSIGN_OR_RETURN(const std::string certificate,
-                     net::pki_certify(authority_, identity, key.open));
-    file->add_certificate(file_name, certificate, key.secret, owner);
-    return absl::OkStatus();
-  }
-
   absl::Status write_controller(size_t i) {
-    MachineFile file;
-    file.start({"xce-controller", "xce-scheduler", "xce-apiserver", "xce-certificates"});
-    ASSIGN_OR_RETURN(const std::string ca, read_setup_file(authority_ + "/ca.crt"));
-    file.add(kPki + "/ca.crt", ca);
-    const std::string id = absl::StrCat(i + 1), &host = hosts_[i];
-    RETURN_IF_ERROR(certify(Role::kController, id, "controller", "xce-controller", &file));
-    RETURN_IF_ERROR(certify(Role::kScheduler, host, "scheduler", "xce-scheduler", &file));
-    RETURN_IF_ERROR(certify(Role::kApiserver, host, "apiserver", "xce-apiserver", &file));
-    RETURN_IF_ERROR(certify(Role::kUser, "root", "root", "root", &file));
-    file.add("/root/.config/xce/config.toml", tls_lines(kPki, "root"));
     std::vector<std::string> peers;
     for (const std::string& address : addresses_)
       peers.push_back(absl::StrCat(peers.size() + 1, "=", address));
-    file.add(
-        kSettings,
-        absl::StrCat(common_lines(masters_, address_), "\n[controller]\nid = ", id, "\npeers = \"",
-                     absl::StrJoin(peers, ","), "\"\nlogin_hosts = \"", login_hosts_,
-                     "\"\nmetrics_listen = \"127.0.0.1:9991\"\n", tls_lines(kPki, "controller"),
-                     "\n[scheduler]\nname = \"", host, "\"\n", tls_lines(kPki, "scheduler")));
-    file.add("/etc/xce/apiserver.yaml",
-             absl::StrCat("# A non-loopback address requires HTTPS; see docs/admin/api-server.md\n"
-                          "listen: 127.0.0.1:9980\ncontroller_metrics: 127.0.0.1:9991\n"
-                          "auth:\n  key_file: ",
-                          kPki, "/token.key\nbackend:\n  peers: [\"", masters_, "\"]\n  name: ",
-                          host, "\n  tls_ca: ", kPki, "/ca.crt\n  tls_cert: ", kPki,
-                          "/apiserver.crt\n  tls_key: ", kPki, "/apiserver.key\n"));
-    file.add(kPki + "/token.key", web_secret_, "xce-apiserver", 0600);
+    const std::string& host = hosts_[i];
+    ASSIGN_OR_RETURN(MachineFile file,
+                     controller_file(authority_, {absl::StrCat(i + 1), host, masters_, address_,
+                                                  absl::StrJoin(peers, ","), login_hosts_,
+                                                  web_secret_}));
     for (const char* part : {"/ca.crt", "/ca.key", "/issued.txt", "/ledger.txt"}) {
       if (i != 0) break;
       ASSIGN_OR_RETURN(const std::string text, read_setup_file(authority_ + part));
@@ -184,6 +209,51 @@ absl::StatusOr<int> run_token(const Context& context, const TokenOptions& option
   return kOk;
 }
 
+// The new machine's entry, and up to three other controllers through which it finds the cluster.
+absl::StatusOr<std::string> peers_for(const ControllerMachine& machine) {
+  ASSIGN_OR_RETURN(const std::string own,
+                   find_text("controller.peers", "1=ctl1:9990", {kSettings}));
+  std::vector<std::string> peers = {
+      absl::StrCat(machine.id, "=", machine.host, ":", XCE_DEFAULT_PORT)};
+  for (const std::string& peer : split_commas(own))
+    if (!absl::StartsWith(peer, machine.id + "=") && peers.size() < MAX_HA_CANDIDATES)
+      peers.push_back(peer);
+  if (peers.size() == 1)
+    return absl::FailedPreconditionError(
+        absl::StrCat(kSettings, " names no other controller in 'peers'; run this on another one"));
+  return absl::StrJoin(peers, ",");
+}
+
+absl::StatusOr<int> run_controller(const Context& context, const std::string& member) {
+  ControllerMachine machine;
+  machine.joins = true;
+  const std::pair<std::string, std::string> parts = absl::StrSplit(member, absl::MaxSplits('=', 1));
+  uint32_t id = 0;
+  if (!absl::SimpleAtoi(parts.first, &id) || id == 0 || !net::valid_cert_name(parts.second))
+    return absl::InvalidArgumentError(absl::StrCat(
+        "'", member, "' is not a controller's ID and host name, such as 2=ctl2"));
+  machine.id = absl::StrCat(id);
+  machine.host = parts.second;
+  RETURN_IF_ERROR(make_token(kAuthority, 0).status());  // says where to run this command
+  ASSIGN_OR_RETURN(const Masters masters, find_masters("", {kSettings}));
+  machine.masters = masters.text;
+  ASSIGN_OR_RETURN(machine.authority_address, find_text("authority", "ctl1:9989", {kSettings}));
+  ASSIGN_OR_RETURN(machine.login_hosts,
+                   find_text("controller.login_hosts", "login[1-2]", {kSettings}));
+  ASSIGN_OR_RETURN(machine.peers, peers_for(machine));
+  ASSIGN_OR_RETURN(machine.web_secret, read_setup_file(kPki + "/token.key"));
+  ASSIGN_OR_RETURN(const MachineFile file, controller_file(kAuthority, machine));
+  const std::string path = machine.host + ".xce";
+  RETURN_IF_ERROR(write_new_file(path, file.json().dump(1) + "\n", 0600));
+  if (context.json)
+    print_json(Json{{"file", path}});
+  else
+    print(absl::StrCat("Copy ", path, " to ", machine.host, ", and run 'xce join ", path,
+                       "' there as root. Then delete it: anyone who has it can control the "
+                       "cluster.\n"));
+  return kOk;
+}
+
 }  // namespace
 
 void register_setup(Registry* registry) {
@@ -219,6 +289,15 @@ void register_token(Registry* registry, CLI::App* pki) {
   token.app->add_option("--hours", options.hours, "number of hours until the join file expires")
       ->check(in_range(int64_t{1}, int64_t{24 * 365}))
       ->capture_default_str();
+
+  auto [controller, member] = registry->add_with<std::string>(
+      "controller", "create the join file for a new or rebuilt controller's machine",
+      "  xce pki controller 2=ctl2    on the first controller; then 'xce join ctl2.xce' on ctl2\n"
+      "The file has the certificates and settings of all services. See docs/admin/controllers.md\n"
+      "for the full procedure.",
+      run_controller, pki);
+  controller.app->add_option("CONTROLLER", member, "its ID and its machine's host name, as ID=HOST")
+      ->required();
 }
 
 }  // namespace xce::cli

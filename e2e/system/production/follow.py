@@ -231,9 +231,25 @@ def try_new_authority(site):
     site.until("ok       controllers", "root", "ctl3", "xce doctor")
 
 
+def commands_of(path):
+    with open(path, encoding="utf-8") as page:
+        return [match.groups() for line in page if (match := LINE.fullmatch(line.strip()))]
+
+
+def try_rebuild(site):
+    """ctl3 loses all its files, and gets its services back as controllers.md says."""
+    site.do("root", "ctl3", "kill -9 $(cat /run/xce-{controller,scheduler,apiserver,certificates}); "
+                            "rm -r /etc/xce /var/lib/xce /root/.config/xce /run/xce-*")
+    for user, name, command in commands_of("docs/admin/controllers.md"):
+        site.do(user or "root", name, command)
+    site.until("ok       controllers", "root", "ctl3", "xce doctor")
+    site.do("root", "ctl3", "xce drain node2 && xce undrain node2")
+    site.until('"ann"', "ann", "ctl3", 'curl -sSf -H "Authorization: Bearer $(xce login)" localhost:9980/api/v1/whoami')
+    site.do("root", "ctl3", "kill -0 $(cat /run/xce-scheduler)")
+
+
 def main():
-    with open(sys.argv[1], encoding="utf-8") as page:
-        lines = [match.groups() for line in page if (match := LINE.fullmatch(line.strip()))]
+    lines = commands_of(sys.argv[1])
     assert len(lines) > 10, "the page has lost its commands"
     site = Site(sorted({name for _, name, _ in lines}))
     said = ""
@@ -241,6 +257,7 @@ def main():
         said = site.do(user or "root", name, command)
     assert {"node1", "node2"} & set(said.split()), f"the job ran on {said}"
     try_people(site)
+    try_rebuild(site)
     try_login_limit(site)
     try_munge(site)
 
