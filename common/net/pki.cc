@@ -251,6 +251,13 @@ absl::StatusOr<bool> pki_is_due(const std::string& certificate) {
   return 3 * (left_days * kDayS + left_s) < all_days * kDayS + all_s;
 }
 
+bool pki_has_expired(const std::string& certificate) {
+  const Certificate cert(read_pem<X509>(certificate, PEM_read_X509), X509_free);
+  const bool expired = cert != nullptr && X509_cmp_current_time(X509_get0_notAfter(cert.get())) < 0;
+  ERR_clear_error();
+  return expired;
+}
+
 std::string pki_secret(const std::string& dir, const std::string& text) {
   std::ifstream in(dir + "/ca.key");
   return hmac_sha256(std::string(std::istreambuf_iterator<char>(in), {}), text);

@@ -58,6 +58,8 @@ bool pki_has_issued(const std::string& dir, const CertIdentity& identity,
 absl::StatusOr<CertIdentity> pki_identity_of(const std::string& certificate);
 // Whether two thirds of the life of this certificate, a file, are over. InvalidArgument: it is none.
 absl::StatusOr<bool> pki_is_due(const std::string& certificate);
+// Whether the file has a certificate that has expired.
+bool pki_has_expired(const std::string& certificate);
 // 32 bytes that only who has ca.key can know, another one for each text. "": it cannot be read.
 std::string pki_secret(const std::string& dir, const std::string& text);
 

@@ -57,6 +57,20 @@ absl::Status check_replaceable(const RenewalSettings& settings, const net::TlsFi
       "', then copy the new certificate and key over these files, keeping their owners"));
 }
 
+// An expired certificate proves nothing either, so its machine must join again.
+absl::Status check_not_expired(const RenewalSettings& settings, const std::string& certificate) {
+  if (has_authority(settings) || !net::pki_has_expired(certificate)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const net::CertIdentity identity, net::pki_identity_of(certificate));
+  const std::string commands =
+      identity.role == Role::kWorker
+          ? absl::StrCat("'xce pki revoke ", settings.authority_dir, " --role worker --name ",
+                         identity.name, "' and 'xce pki token'")
+          : "'xce pki controller ID=HOST'";
+  return absl::FailedPreconditionError(absl::StrCat(
+      certificate, " has expired, so it cannot be renewed. On the first controller, run ", commands,
+      ", then copy the join file here and run 'xce join --again FILE'"));
+}
+
 absl::Status install_trust(const std::string& path, const net::Trust& trust, bool even_if_equal) {
   if (trust.trusted.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::string own, read_setup_file(path));
@@ -95,6 +109,7 @@ absl::StatusOr<bool> renew_one(const RenewalSettings& settings, const std::strin
   const absl::Status repaired = net::repair_key_pair({files.cert, files.key});
   RETURN_IF_ERROR(absl::IsDataLoss(repaired) ? check_replaceable(settings, files, repaired)
                                              : repaired);
+  RETURN_IF_ERROR(check_not_expired(settings, files.cert));
   ASSIGN_OR_RETURN(const bool due, net::pki_is_due(files.cert));
   const FileOwner owner{key_file.st_uid, key_file.st_gid};
   // On other machines, a revoked certificate is refused when it connects.

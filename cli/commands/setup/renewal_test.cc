@@ -80,6 +80,19 @@ TEST_F(RenewalTest, AJoinCanBeRepeatedWhereverItStops) {
   EXPECT_TRUE(finished);
 }
 
+TEST_F(RenewalTest, AnExpiredCertificateNamesTheCommandsThatReplaceIt) {
+  ASSERT_EQ(join(), absl::OkStatus());
+  const net::KeyPair key = net::pki_parse_key(contents(worker_.key)).value();
+  const auto expired = net::pki_certify(ca_, {Role::kWorker, "host1"}, key.open, /*days=*/-1);
+  ASSERT_EQ(expired.status(), absl::OkStatus());
+  ASSERT_EQ(write_new_file(worker_.cert, *expired, 0644), absl::OkStatus());
+  const absl::Status refusal = renew_certificates(settings_, /*all=*/false).status();
+  EXPECT_TRUE(absl::StrContains(refusal.message(), "xce join --again")) << refusal;
+  ASSERT_TRUE(net::pki_revoke(ca_, {Role::kWorker, "host1"}).ok());
+  ASSERT_EQ(join(), absl::OkStatus());
+  EXPECT_EQ(renew_certificates(settings_, /*all=*/true).value_or(0), 1);
+}
+
 TEST_F(RenewalTest, JoiningAnotherClusterDropsTheOldRevocationList) {
   const std::string old_ca = root_ + "/old-authority";
   ASSERT_TRUE(net::pki_init(old_ca).ok());
