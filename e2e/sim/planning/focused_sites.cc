@@ -64,7 +64,6 @@ class FocusedSiteMaker {
   }
 
   Site with_spreading() {
-    site_.has_equal_hosts = true;
     add_hosts(pick({3, 4}));
     for (HostAttrs& host : site_.hosts) {
       host.cpus = 4;

@@ -55,7 +55,6 @@ struct Site {
   bool reverses_hosts = false;     // the scheduler learns of them against the order of their names
   bool has_dry_runs = false;       // before the submissions
   bool follows_suggestions = false;  // see suggestion_run.h
-  bool has_equal_hosts = false;      // what a job counts depends only on its number of hosts
 };
 
 Site generate_site(uint64_t seed);

@@ -120,23 +120,12 @@ bool awaits_its_hosts(const Situation& now, const Waiter& job, World world) {
 }  // namespace
 
 bool must_start(const Situation& now, const Waiter& job) {
-  // The scheduler does not search all sets of hosts for one that the limits cover.
-  const bool hosts_matter = job.may_be_limited && !now.site.has_equal_hosts;
   if (!has_licenses(now.world, job)) return false;
   const auto is_allowed = [&](const Placement& placement) {
     return now.rules.broken_limit(now.world, job, placement, -10).empty() &&
            !now.may_be_kept_from(job) && !may_delay_an_earlier_job(now, job, placement);
   };
-  if (hosts_matter && job.spec().options->tasks != 0) {
-    if (!job.spec().options->spread) return false;
-    const std::vector<Placement> all = placements(now.world, job);
-    return !all.empty() && std::all_of(all.begin(), all.end(), is_allowed);
-  }
-  for (const Placement& placement : placements(now.world, job)) {
-    if (hosts_matter && placement.size() > 1) break;
-    if (is_allowed(placement)) return true;
-  }
-  return false;
+  return absl::c_any_of(placements(now.world, job), is_allowed);
 }
 
 void check_nothing_can_start(const Situation& now, Findings* findings) {

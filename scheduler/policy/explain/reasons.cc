@@ -515,6 +515,10 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
   const Permits is_unreserved = unreserved_between(now_ms, until_ms);
   if (s.free >= key.nodes || shape != nullptr)
     likely = select_now(view.hosts(), key, where, now_ms, is_unreserved, looks);
+  if (std::vector<Share> best = likely; limit_on(view, key, &best)) {
+    best = select_now(view.hosts(), key, under_limits(view, key, where, looks), now_ms, is_unreserved, looks);
+    if (!best.empty()) likely = std::move(best);
+  }
   const bool busy = likely.empty();
   if (!busy && refusal.job != 0) return {Why::kPriority, code::kWaitingBehindJob(refusal.job)};
   if (busy && refusal.rule == Refusal::kMinRunTime) {

@@ -76,6 +76,11 @@ bool HostSlot::excludes_repeatedly(const Owner& job) const {
   });
 }
 
+bool HostSlot::has_mixed_gpus() const {
+  return std::count_if(total.gres.begin(), total.gres.end(),
+                       [](const Gres& gres) { return is_gpu(gres.name); }) > 1;
+}
+
 bool HostSlot::runs_jobs() const {
   return std::any_of(holds.begin(), holds.end(), [](const auto& each) { return !each.second.fence; });
 }
@@ -121,6 +126,18 @@ Where Where::packed() const {
   Where packing = *this;
   packing.is_packed_ = true;
   return packing;
+}
+
+Where Where::with_allowance(std::shared_ptr<const Allowance> allowance) const {
+  Where limited = *this;
+  limited.allowance_ = std::move(allowance);
+  return limited;
+}
+
+Where Where::with_gpu_type(const std::string* type) const {
+  Where typed = *this;
+  typed.gpu_type_ = type;
+  return typed;
 }
 
 Where Where::with_most_hosts(uint32_t count) const {
@@ -175,6 +192,7 @@ Where HostPool::where(const Demand& asks, const Judged* job, const Judged* queue
   if (racks_.any_host_located() || asks.racks.any()) where.network_ = racks_.network();
   if (gpu_jobs_seen_ && !shared_gpu_mix_) shared_gpu_mix_ = std::make_shared<GpuMix>(gpu_mix_);
   where.gpu_mix_ = shared_gpu_mix_;
+  if (!mixed_gpu_types_.empty()) where.mixed_gpu_types_ = &mixed_gpu_types_;
   return where;
 }
 
@@ -342,8 +360,12 @@ void HostPool::put(const Host& host, uint32_t seen) {
   slot.modify_index = host.modify_index;
   slot.total = Amounts::of(host.attrs);
   slot.hardware = host.attrs.hardware;
-  for (size_t i = 0; is_other_kind && i < slot.total.gres.size(); ++i)
-    if (is_gpu(slot.total.gres[i].name)) gpu_types_.insert(slot.total.gres[i].name);
+  for (size_t i = 0; is_other_kind && i < slot.total.gres.size(); ++i) {
+    const std::string& name = slot.total.gres[i].name;
+    if (!is_gpu(name)) continue;
+    gpu_types_.insert(name);
+    if (name != "gpu" && slot.has_mixed_gpus()) mixed_gpu_types_.insert(name);
+  }
   const auto chosen_by = [](const HostAttrs& a) {
     return std::tie(a.features, a.tmp_mb, a.cpus, a.sockets, a.cores, a.threads, a.version,
                     a.memory_mb, a.gres, a.lacks_container_runtime);

@@ -70,6 +70,7 @@ struct HostSlot {
   bool idle() const { return holds.empty(); }
   bool runs_jobs() const;  // unlike idle(), this ignores fences
   bool has_gpus() const { return gpu_state != 0; }
+  bool has_mixed_gpus() const;  // of several types
   // Whether the need fits what is free now, exclusiveness included.
   bool fits_now(const Need& need) const { return has_room(need, free, total, idle()); }
   // Whether it would if no job ran here.
@@ -80,6 +81,22 @@ struct HostSlot {
   bool admits(const HostReservation& reservation, const Owner& job) const;
   // Whether a repeating reservation is in the job's way.
   bool excludes_repeatedly(const Owner& job) const;
+};
+
+// A host that a job gets, and how many of its tasks run there.
+struct Share {
+  const HostSlot* host = nullptr;
+  uint32_t tasks = 1;
+  uint32_t part = 0;
+  const std::string* gpu_type = nullptr;  // that was chosen for a job that accepts any
+};
+
+// What is left of a job's limits and budgets.
+struct Allowance {
+  std::function<bool(const std::vector<Share>&)> covers;
+  // The sum of the fractions that the share takes of each remainder.
+  std::function<double(const Share&)> load_of;
+  size_t* looks = nullptr;  // receives the work of searches; may be null
 };
 
 // On which hosts a job may run at all: by its own terms, and by its queue's hosts. It also has
@@ -108,6 +125,14 @@ class Where {
   // Whether a job that asks to spread its tasks must fill its hosts instead.
   bool is_packed() const { return is_packed_; }
   Where packed() const;
+  // Null: the job's limits do not depend on the choice among these hosts.
+  const Allowance* allowance() const { return allowance_.get(); }
+  Where with_allowance(std::shared_ptr<const Allowance> allowance) const;
+  // The types that share a host with another type. Null: there are none.
+  const std::set<std::string>* mixed_gpu_types() const { return mixed_gpu_types_; }
+  // The one of them to which the job is restricted, or null.
+  const std::string* gpu_type() const { return gpu_type_; }
+  Where with_gpu_type(const std::string* type) const;
 
   // The same, but only on the hosts for which `filter` is true.
   Where only(std::function<bool(const HostSlot&)> filter) const;
@@ -153,6 +178,9 @@ class Where {
   std::shared_ptr<const PartFilter> part_filter_;
   std::shared_ptr<const std::vector<std::vector<bool>>> ways_;
   const std::vector<bool>* way_ = nullptr;  // in ways_; null: any
+  std::shared_ptr<const Allowance> allowance_;
+  const std::set<std::string>* mixed_gpu_types_ = nullptr;  // the pool's
+  const std::string* gpu_type_ = nullptr;
   uint32_t most_hosts_ = 0;
   bool is_packed_ = false;
 };
@@ -160,15 +188,10 @@ class Where {
 // What the job's rack options and the block sizes require of that many hosts at that time.
 RackRules rack_rules(const Demand& asks, uint32_t hosts, int64_t time_ms, const Network& network);
 
-// A host that a job gets, and how many of its tasks run there.
-struct Share {
-  const HostSlot* host = nullptr;
-  uint32_t tasks = 1;
-  uint32_t part = 0;
-};
-
 inline Need Demand::of(const Share& share) const {
-  return parts() == 0 ? of(share.tasks) : part(share.part).need;
+  Need all = parts() == 0 ? of(share.tasks) : part(share.part).need;
+  if (share.gpu_type != nullptr) set_gpu_type(*share.gpu_type, &all.gres);
+  return all;
 }
 
 class HostPool : public HostInventory {
@@ -274,6 +297,7 @@ class HostPool : public HostInventory {
   std::map<uint32_t, RackHosts> in_rack_;
   GpuMix gpu_mix_;
   std::set<std::string> gpu_types_;  // that any host has had
+  std::set<std::string> mixed_gpu_types_;  // those of them that have shared a host
   bool gpu_jobs_seen_ = false;
   mutable std::shared_ptr<const GpuMix> shared_gpu_mix_;  // a copy; null: it is out of date
   HostSlot licenses_;

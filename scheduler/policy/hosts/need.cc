@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "model/fit/parts.h"
+#include "model/types/gpu_fractions.h"
 #include "model/types/host_names.h"
 
 namespace xce::sched {
@@ -92,6 +93,20 @@ bool share_a_resource(const Need& a, const Need& b) {
          a.gres.end();
 }
 
+bool accepts_any_gpu(const fit::HostNeed& need) {
+  bool any = false;
+  for (const Gres& gres : need.gres) {
+    if (gres.name != "gpu" && is_gpu(gres.name)) return false;
+    any = any || gres.name == "gpu";
+  }
+  return any;
+}
+
+void set_gpu_type(const std::string& type, std::vector<Gres>* gres) {
+  for (Gres& each : *gres)
+    if (each.name == "gpu") each.name = type;
+}
+
 Demand demand_of(const JobSpec& spec, std::optional<Shape>* shape) {
   const JobOptions& more = spec.options.get();
   Demand out;
@@ -127,6 +142,16 @@ Need Demand::of(uint32_t tasks) const {
   Need all = need;
   if (const Shape* const each = shape()) fit::add_tasks(*each, tasks, &all);
   return all;
+}
+
+Demand Demand::with_gpu_type(const std::string& type) const {
+  Demand typed = *this;
+  set_gpu_type(type, &typed.need.gres);
+  if (shape() == nullptr) return typed;
+  auto own = std::make_shared<Terms>(*terms);
+  set_gpu_type(type, &own->shape->gres);
+  typed.terms = std::move(own);
+  return typed;
 }
 
 Need Demand::vacancy() const {

@@ -38,6 +38,11 @@ struct Need : fit::HostNeed {
 // Whether both list a generic resource or a license of the same name.
 bool share_a_resource(const Need& a, const Need& b);
 
+// Whether it asks for GPUs, and accepts any type for all of them.
+bool accepts_any_gpu(const fit::HostNeed& need);
+// Restricts such a request to one type.
+void set_gpu_type(const std::string& type, std::vector<Gres>* gres);
+
 // Tasks that hosts may have unequal numbers of.
 struct Shape : fit::TaskNeed {
   uint32_t nodes = 1, max_nodes = 1;  // hosts
@@ -145,6 +150,8 @@ struct Demand {
   Demand in_equal_shares(uint32_t tasks, uint32_t hosts) const {
     return {of(tasks), hosts, nullptr, racks};
   }
+  // The same job, if accepts_any_gpu(need), with GPUs of one type.
+  Demand with_gpu_type(const std::string& type) const;
   // What each host of its racks must offer, if it has them to itself.
   Need vacancy() const;
   // How many of its tasks a host has room for, as has_room. Without a shape: need.tasks or 0.

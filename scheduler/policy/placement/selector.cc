@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <iterator>
+#include <string>
 #include <utility>
 
 #include "scheduler/policy/hosts/host_profile.h"
+#include "scheduler/policy/placement/covered.h"
 #include "scheduler/policy/placement/in_racks.h"
 #include "scheduler/policy/placement/packing.h"
 #include "scheduler/policy/placement/parts.h"
@@ -35,7 +37,7 @@ class Search {
     const Offers taken = asks_.shape() == nullptr ? take_equal(asks_) : take_shaped();
     selection.hosts.reserve(taken.size());
     for (const Offer& offer : taken) {
-      selection.hosts.push_back({offer.host, offer.tasks});
+      selection.hosts.push_back({offer.host, offer.tasks, 0, where_.gpu_type()});
       selection.cost = std::max(selection.cost, offer.cost);
     }
     for (size_t i = 0; !vacant_.empty() && i < taken.size(); ++i) {
@@ -215,6 +217,34 @@ Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, 
   return offers;
 }
 
+Selection select_by_cost(const Demand& asks, const Where& where, const Supply& supply) {
+  if (asks.parts() != 0) return select_parts(asks, where, supply);
+  Selection best;
+  where.each_way([&](const Where& way) {
+    if (!best.hosts.empty() && best.cost == 0) return;
+    Selection found = Search(asks, way, supply).run();
+    if (!found.hosts.empty() && (best.hosts.empty() || found.cost < best.cost))
+      best = std::move(found);
+  });
+  return best;
+}
+
+bool is_within_allowance(const Where& where, const Selection& found) {
+  return !found.hosts.empty() &&
+         (where.allowance() == nullptr || where.allowance()->covers(found.hosts));
+}
+
+// A host with several types of GPU gives a job the first ones, unless the job names a type.
+Selection select_by_gpu_type(const Demand& asks, const Where& where, const Supply& supply) {
+  if (where.mixed_gpu_types() == nullptr || asks.parts() != 0 || !accepts_any_gpu(asks.need))
+    return {};
+  for (const std::string& type : *where.mixed_gpu_types()) {
+    Selection found = select_hosts(asks.with_gpu_type(type), where.with_gpu_type(&type), supply);
+    if (is_within_allowance(where, found)) return found;
+  }
+  return {};
+}
+
 }  // namespace
 
 Supply each_host(const HostPool& pool, int64_t time_ms,
@@ -234,15 +264,13 @@ Supply each_host(const HostPool& pool, int64_t time_ms,
 }
 
 Selection select_hosts(const Demand& asks, const Where& where, const Supply& supply) {
-  if (asks.parts() != 0) return select_parts(asks, where, supply);
-  Selection best;
-  where.each_way([&](const Where& way) {
-    if (!best.hosts.empty() && best.cost == 0) return;
-    Selection found = Search(asks, way, supply).run();
-    if (!found.hosts.empty() && (best.hosts.empty() || found.cost < best.cost))
-      best = std::move(found);
-  });
-  return best;
+  if (where.allowance() == nullptr) return select_by_cost(asks, where, supply);
+  const Where unlimited = where.with_allowance(nullptr);
+  Selection best = select_by_cost(asks, unlimited, supply);
+  if (best.hosts.empty() || is_within_allowance(where, best)) return best;
+  Selection covered = select_covered(asks, unlimited, supply, *where.allowance());
+  if (covered.hosts.empty()) covered = select_by_gpu_type(asks, where, supply);
+  return covered.hosts.empty() ? best : covered;
 }
 
 Permits unreserved_between(int64_t from_ms, int64_t until_ms) {
@@ -338,7 +366,7 @@ std::vector<Share> select_fewer(const Demand& asks, const Where& where, int64_t 
   Supply supply{offers, now_ms};
   supply.all_idle = true;
   supply.most_hosts = std::max(count, 1U);
-  return select_hosts(asks, where, supply).hosts;
+  return select_hosts(asks, where.with_gpu_type(hosts.front().gpu_type), supply).hosts;
 }
 
 }  // namespace xce::sched

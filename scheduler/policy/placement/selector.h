@@ -40,6 +40,8 @@ struct Selection {
   std::vector<const HostSlot*> vacated;
 };
 
+// Prefers any hosts that Where::allowance() covers. If it finds none, it returns the best hosts
+// regardless, so that the caller can name the limit.
 Selection select_hosts(const Demand& asks, const Where& where, const Supply& supply);
 
 // ---- the usual supplies

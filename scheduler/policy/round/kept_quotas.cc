@@ -42,8 +42,9 @@ void KeptQuotas::add(const Candidate& job, const Limit& limit) {
   if (!std::all_of(limits.begin(), limits.end(), std::mem_fn(&Limit::passes_with_time))) return;
   looks_left_ -= std::min(looks_left_, view_.hosts().hosts().size());
   // A job that waits for a reservation to end could not use its part until then.
+  const Where where = under_limits(view_, key, view_.where(key), nullptr, nothing_runs);
   const std::vector<Share> hosts =
-      select_if_unreserved(view_.hosts(), key, view_.where(key), now_ms_, view_.duration_ms(key));
+      select_if_unreserved(view_.hosts(), key, where, now_ms_, view_.duration_ms(key));
   if (hosts.empty()) return;
   JobUse use = use_on(view_, key, hosts);
   if (limit_for(view_, key, use, nothing_runs)) return;

@@ -10,6 +10,7 @@
 #include "model/accounting/quota.h"
 #include "model/types/gpu_fractions.h"
 #include "scheduler/policy/placement/selector.h"
+#include "scheduler/policy/round/allowance.h"
 #include "scheduler/policy/view/part_queues.h"
 
 namespace xce::sched {
@@ -17,8 +18,6 @@ namespace {
 
 // Receives a limit that is exceeded, and returns whether to go on.
 using Report = std::function<bool(Limit)>;
-
-constexpr size_t kLooksOfLimits = 16;
 
 Why why_of(const Holder& holder) {
   switch (holder.kind) {
@@ -217,6 +216,45 @@ Limit limit_for(const View& view, const ClassKey& key, const JobUse& job, const 
   return found;
 }
 
+double load_on_limits(const View& view, const ClassKey& key, const JobUse& job,
+                      const UseOfHolder& used) {
+  double load = 0;
+  const auto add = [&load](uint64_t own, uint64_t others, uint64_t most) {
+    load += static_cast<double>(own) / static_cast<double>(most > others ? most - others : 1);
+  };
+  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
+    Use scratch;
+    const Use& use = used ? used(holder, &scratch) : view.running().of(holder);
+    if (quota.max_nodes != 0) add(1, 0, quota.max_nodes);
+    for (const auto& [field, of, resource] : kChecks) {
+      const std::optional<uint32_t> most = quota_limit(quota, field);
+      if (!most || of == Limit::kJobs) continue;
+      if (of == Limit::kRunningHosts && is_exact(quota, field)) {
+        const size_t hosts = use.jobs_by_host.size();
+        add(use.distinct_hosts_with(job) - hosts, hosts, *most);
+      } else {
+        add(counted_ppm(quota, field, resource, job),
+            of == Limit::kJobSize ? 0 : counted_ppm(quota, field, resource, use), in_ppm(*most));
+      }
+    }
+    for (const Gres& limit : view.rules().gres_limits(holder))
+      add(job.ppm_of(limit.name), use.ppm_of(limit.name), in_ppm(limit.count));
+    const SiteRules::Budgets of = view.budgets(holder);
+    for (size_t i = 0; of && i < of.budgets->size(); ++i) {
+      const TimeBudget& budget = (*of.budgets)[i];
+      if (const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource))
+        add(job.rates.during(*kind, key.budgeted_s()),
+            saturating_add(used_seconds(*of.used, budget.resource), use.reserved_s[*kind]),
+            saturating_multiply(budget.minutes, 60));
+    }
+  });
+  return load;
+}
+
+uint32_t limited_place_of(const View& view, const ClassKey& key, const HostSlot& host) {
+  return view.rules().counts_hosts() ? host.number : key.racks.exclusive ? host.rack : 0;
+}
+
 Limit limit_of(const View& view, const ClassKey& key) {
   Limit found;
   check_class(view, key, keep_first(&found));
@@ -297,16 +335,24 @@ bool limits_an_amount(const View& view, const ClassKey& key) {
   return limits;
 }
 
-Where within_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks) {
-  const bool by_host = view.rules().counts_hosts();
+// Whether the type of the job's GPUs can still be chosen on a host that has several.
+bool chooses_gpu_type(const ClassKey& key, const Where& where) {
+  return where.mixed_gpu_types() != nullptr && key.parts() == 0 && accepts_any_gpu(key.need);
+}
+
+Where within_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks,
+                    const UseOfHolder& used = {}) {
+  const bool by_type = chooses_gpu_type(key, where);
   const auto verdicts =
       std::make_shared<std::map<std::tuple<uint32_t, uint32_t, uint32_t>, bool>>();
-  const auto is_within = [&view, &key, looks, by_host, verdicts](const HostSlot& host,
-                                                                 uint32_t part) {
-    if (!host.could_fit(key.need)) return true;  // the selector knows that
-    const uint32_t place = by_host ? host.number : key.racks.exclusive ? host.rack : 0;
-    const auto [verdict, is_new] = verdicts->try_emplace({host.kind, place, part});
-    if (is_new) verdict->second = !limit_for(view, key, use_on(view, key, {{&host, 1, part}}));
+  const auto is_within = [&view, &key, looks, used, by_type, verdicts](const HostSlot& host,
+                                                                       uint32_t part) {
+    // The selector decides these.
+    if (!host.could_fit(key.need) || (by_type && host.has_mixed_gpus())) return true;
+    const auto [verdict, is_new] =
+        verdicts->try_emplace({host.kind, limited_place_of(view, key, host), part});
+    if (is_new)
+      verdict->second = !limit_for(view, key, use_on(view, key, {{&host, 1, part}}), used);
     if (is_new && looks != nullptr) *looks += kLooksOfLimits;
     return verdict->second;
   };
@@ -369,7 +415,8 @@ std::optional<Where> spread_on_free_hosts(const View& view, const ClassKey& key,
   if (!spreads_under_limits(view, key)) return std::nullopt;
   const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
   const Permits is_unreserved = unreserved_between(now_ms, until_ms);
-  const auto select = [&](const Where& some, const std::vector<Share>& /*among*/) {
+  const auto select = [&](const Where& all, const std::vector<Share>& /*among*/) {
+    const Where some = all.with_allowance(nullptr);  // which would spread the job less widely
     return select_now(view.hosts(), key, some, now_ms, is_unreserved, looks);
   };
   if (are_covered(view, key, select(where, {}))) return std::nullopt;
@@ -377,16 +424,27 @@ std::optional<Where> spread_on_free_hosts(const View& view, const ClassKey& key,
   return narrow_spread(view, key, widest, select);
 }
 
+Where under_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks,
+                   const UseOfHolder& used) {
+  const bool by_host = limits_depend_on_hosts(view, key);
+  Where some = by_host ? within_limits(view, key, where, looks, used) : where;
+  const bool has_choices = key.shape() != nullptr
+                               ? limits_an_amount(view, key)
+                               : by_host && (key.nodes > 1 || chooses_gpu_type(key, where));
+  return has_choices ? some.with_allowance(allowance_of(view, key, used, looks)) : some;
+}
+
 Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
-  return without_excessive_hosts(
-      view, key, with_covered_spread(view, key, view.where(key, looks), looks), looks);
+  return under_limits(view, key, with_covered_spread(view, key, view.where(key, looks), looks),
+                      looks);
 }
 
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
   const bool may_need_more_hosts = key.shape() != nullptr && is_under_limits(view, key);
   if (!may_need_more_hosts && !limits_depend_on_hosts(view, key)) return {};
-  std::vector<Share> hosts =
-      select_if_idle(view.hosts(), key, within_limits(view, key, where, nullptr));
+  const Where limited = within_limits(view, key, where, nullptr)
+                            .with_allowance(allowance_of(view, key, {}, nullptr));
+  std::vector<Share> hosts = select_if_idle(view.hosts(), key, limited);
   if (hosts.empty()) hosts = select_if_idle(view.hosts(), key, where);
   return limit_on(view, key, &hosts);
 }

@@ -45,12 +45,20 @@ struct Limit {
   }
 };
 
+// What checking a job's limits costs, in looks at a host.
+inline constexpr size_t kLooksOfLimits = 16;
+
 // Returns what a holder uses. It may fill `scratch`, and return that.
 using UseOfHolder = std::function<const Use&(const Holder& holder, Use* scratch)>;
 
 // The first limit on amounts that the job would exceed. Without `used`, the running jobs count.
 Limit limit_for(const View& view, const ClassKey& key, const JobUse& job,
                 const UseOfHolder& used = {});
+// The sum of the fractions that the job takes of what is left of each of those limits.
+double load_on_limits(const View& view, const ClassKey& key, const JobUse& job,
+                      const UseOfHolder& used);
+// Hosts of one kind count the same against the job's limits if this is the same, too.
+uint32_t limited_place_of(const View& view, const ClassKey& key, const HostSlot& host);
 // Judges by the least that a job of this class gets.
 Limit limit_of(const View& view, const ClassKey& key);
 // The same, but it returns every limit.
@@ -73,9 +81,12 @@ Where with_covered_spread(const View& view, const ClassKey& key, const Where& wh
 // with `where`, returns what to use instead. Promises must not use it, as they include busy hosts.
 std::optional<Where> spread_on_free_hosts(const View& view, const ClassKey& key, const Where& where,
                                           size_t* looks);
-// The hosts that the job's terms and its queue allow, without those on which one share of the job
-// alone would exceed a limit. The work is added to `looks`, which may be null. The key and `looks`
+// Leaves out the hosts on which one share of the job alone would exceed a limit, and lets the selector
+// know the limits for the others. The work is added to `looks`, which may be null. The key and `looks`
 // must outlive the result.
+Where under_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks,
+                   const UseOfHolder& used = {});
+// The same for the hosts that the job's terms and its queue allow.
 Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks);
 // The limit that the job would exceed on the hosts of an idle cluster, if it depends on the hosts.
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where);

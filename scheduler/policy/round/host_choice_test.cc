@@ -1,0 +1,66 @@
+// The choice of hosts and victims by limits, prices, queues and guarantees.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/policy/scenario_testutil.h"
+
+namespace xce::sched {
+namespace {
+
+using HostChoiceTest = Scenario;
+
+TEST_F(HostChoiceTest, TasksAvoidTheGpuTypeThatALimitDoesNotCover) {
+  s.host("a1", 8, 1000, {{"gpu:h100", 4}});
+  s.host("b1", 8, 1000, {{"gpu:l40", 4}});
+  account("a", [](Association& a) { a.max_gres = {{"gpu:h100", 2}}; });
+  for (const auto& [tasks, hosts] : {std::pair(4, "b1:4"), {6, "b1:4 a1:2"}, {7, ""}}) {
+    const JobId id = submit({1, kHour, "default", "a"}, [tasks = tasks](JobOptions& o) {
+      o.tasks = tasks;
+      o.task_gres = {{"gpu", 1}};
+    });
+    settle();
+    EXPECT_EQ(s.tasks_of(id), hosts);
+    s.end(id);
+  }
+}
+
+TEST_F(HostChoiceTest, AWideJobFindsTheFewHostsThatItsLimitCovers) {
+  for (int i = 0; i < 100; ++i)
+    s.host(absl::StrCat("n", 100 + i), 8, 1000, {{i < 92 ? "gpu:h100" : "gpu:l40", 1}});
+  account("a", [](Association& a) { a.max_gres = {{"gpu:h100", 2}}; });
+  Job& job = submit({1, kHour, "default", "a", {{"gpu", 1}}});
+  job.spec.nodes = 10;
+  settle();
+  EXPECT_TRUE(runs(job.id));
+}
+
+TEST_F(HostChoiceTest, AJobGetsTheCardsOfAHostThatItsLimitCovers) {
+  s.host("n1", 8, 1000, {{"gpu:a100", 2}, {"gpu:t4", 2}});
+  account("a", [](Association& a) { a.max_gres = {{"gpu:a100", 0}}; });
+  const JobId id = run({1, kHour, "default", "a", {{"gpu", 1}}});
+  EXPECT_EQ(s.jobs[id].allocs.at(0).gres.at(0).name, "gpu:t4");
+}
+
+TEST_F(HostChoiceTest, AnOverdueJobKeepsItsLimitAlthoughOneGpuTypeIsForbidden) {
+  s.host("a1", 8, 1000, {{"gpu:h100", 4}});
+  s.host("b1", 8, 1000, {{"gpu:l40", 4}});
+  account("a", [](Association& a) {
+    a.quota.max_gpus = 4;
+    a.max_gres = {{"gpu:h100", 0}};
+  });
+  OrderSettings order;
+  order.overdue_after_s = 2;
+  s.view.set_order(order);
+  const JobId first = run({1, kHour, "default", "a", {{"gpu", 1}}});
+  const JobId large = submit({1, kHour, "default", "a", {{"gpu", 4}}}).id;
+  s.now_ms += 4000;
+  submit({1, 9 * kHour, "default", "a", {{"gpu", 1}}});
+  settle();
+  s.end(first);
+  settle();
+  EXPECT_TRUE(runs(large));
+}
+
+}  // namespace
+}  // namespace xce::sched
