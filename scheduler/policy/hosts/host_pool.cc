@@ -25,7 +25,12 @@ Racks::Member as_member(const HostSlot& host) {
 }
 
 HostPool::Listed as_listed(const HostSlot& host) {
-  return {host.free.cpus, host.idle() ? host.rack : 0, host.gpu_state, host.name, &host};
+  return {host.free.cpus, host.idle() ? host.rack : 0, host.gpu_state, host.price_micros, host.name, &host};
+}
+
+bool has_any_of(const std::set<std::string>& types, const HostSlot& host) {
+  return std::any_of(host.total.gres.begin(), host.total.gres.end(),
+                     [&types](const Gres& gres) { return types.count(gres.name) != 0; });
 }
 
 bool has_free_gpus(const Amounts& free) {
@@ -316,6 +321,8 @@ HostSlot& HostPool::slot_of(const std::string& name) {
     if (!free_numbers_.empty()) free_numbers_.pop_back();
     ++changes_;
     slot.kept = reservations_of(name);
+    if (const auto price = prices_micros_.find(name); price != prices_micros_.end())
+      slot.price_micros = price->second;
     relist(&slot);
     enter_rack(&slot);
   }
@@ -360,6 +367,7 @@ void HostPool::put(const Host& host, uint32_t seen) {
   slot.modify_index = host.modify_index;
   slot.total = Amounts::of(host.attrs);
   slot.hardware = host.attrs.hardware;
+  slot.has_guaranteed_gpus = has_any_of(guaranteed_gpu_types_, slot);
   for (size_t i = 0; is_other_kind && i < slot.total.gres.size(); ++i) {
     const std::string& name = slot.total.gres[i].name;
     if (!is_gpu(name)) continue;
@@ -387,6 +395,26 @@ void HostPool::remove(const std::string& name) {
   it->second.modify_index = 0;
   relist(&it->second);
   erase_if_unused(&it->second);
+}
+
+void HostPool::set_price(const std::vector<std::string>& names, uint64_t price_micros) {
+  for (const std::string& name : names) {
+    if (price_micros == 0)
+      prices_micros_.erase(name);
+    else
+      prices_micros_[name] = price_micros;
+    const auto slot = hosts_.find(name);
+    if (slot == hosts_.end()) continue;
+    unlist(slot->second);
+    slot->second.price_micros = price_micros;
+    relist(&slot->second);
+  }
+}
+
+void HostPool::set_guaranteed_gpu_types(std::set<std::string> types) {
+  if (types == guaranteed_gpu_types_) return;
+  guaranteed_gpu_types_ = std::move(types);
+  for (auto& [name, slot] : hosts_) slot.has_guaranteed_gpus = has_any_of(guaranteed_gpu_types_, slot);
 }
 
 void HostPool::remove_unseen(uint32_t seen) {

@@ -58,6 +58,8 @@ struct HostSlot {
   uint32_t kind = 0;  // equal for hosts with the same total; see HostPool::total_of()
   // Of a host that a pool could start: the pool's place in the order of prices, from 1. Otherwise 0.
   uint32_t price_rank = 0;
+  uint64_t price_micros = 0;         // per hour, of the pool that has its name
+  bool has_guaranteed_gpus = false;  // of a type of which some account has a guarantee
   Amounts free;
   std::map<JobId, Hold> holds;
   Rare<Hardware> hardware;
@@ -201,9 +203,10 @@ class HostPool : public HostInventory {
     uint32_t free_cpus = 0;
     uint32_t idle_in_rack = 0;  // the rack of an idle host; else 0
     uint64_t gpu_state = 0;
+    uint64_t price_micros = 0;
     std::string_view name = {};  // the slot's
     const HostSlot* slot = nullptr;
-    auto kind() const { return std::tie(free_cpus, gpu_state, idle_in_rack); }
+    auto kind() const { return std::tie(free_cpus, gpu_state, idle_in_rack, price_micros); }
     friend bool operator<(const Listed& a, const Listed& b) {
       return a.kind() != b.kind() ? a.kind() < b.kind() : a.name < b.name;
     }
@@ -217,6 +220,9 @@ class HostPool : public HostInventory {
   // Forgets the record. Holds of jobs stay until the jobs end.
   void remove(const std::string& name);
   void set_price_rank(const std::string& name, uint32_t rank) { hosts_.at(name).price_rank = rank; }
+  // The hosts need not exist.
+  void set_price(const std::vector<std::string>& names, uint64_t price_micros);
+  void set_guaranteed_gpu_types(std::set<std::string> types);
   // Removes hosts that were not seen in this retake.
   void remove_unseen(uint32_t seen);
   void hold(JobId job, Hold hold);  // on hold.alloc.host; "": licences
@@ -298,6 +304,8 @@ class HostPool : public HostInventory {
   GpuMix gpu_mix_;
   std::set<std::string> gpu_types_;  // that any host has had
   std::set<std::string> mixed_gpu_types_;  // those of them that have shared a host
+  std::set<std::string> guaranteed_gpu_types_;
+  std::map<std::string, uint64_t> prices_micros_;  // by host; none is 0
   bool gpu_jobs_seen_ = false;
   mutable std::shared_ptr<const GpuMix> shared_gpu_mix_;  // a copy; null: it is out of date
   HostSlot licenses_;

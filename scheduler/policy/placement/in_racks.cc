@@ -41,9 +41,9 @@ class RackSearch {
   }
 
  private:
-  using Price = std::pair<int64_t, bool>;
+  using Price = std::pair<int64_t, Burden>;
   static Price price(const Offer& offer) {
-    return offer.wanted ? Price() : Price(offer.cost, offer.needless_gpus);
+    return offer.wanted ? Price() : Price(offer.cost, burden_of(offer));
   }
 
   uint32_t place_of(const Offer& offer) const { return network_.places[offer.host->rack]; }

@@ -28,9 +28,15 @@ struct Offer {
   uint32_t free_in_rack = 0;  // hosts; only for a job of one host
 };
 
+// What using the host costs others: the site's money, and GPUs that other jobs need more.
+using Burden = std::tuple<uint64_t, bool, bool>;
+inline Burden burden_of(const Offer& offer) {
+  return {offer.host->price_micros, offer.needless_gpus, offer.host->has_guaranteed_gpus};
+}
+
 // The order of preference. The smaller value goes first.
 inline auto price_of(const Offer& offer) {
-  return std::tuple(!offer.wanted, offer.cost, offer.needless_gpus);
+  return std::tuple(!offer.wanted, offer.cost, burden_of(offer));
 }
 inline auto fit_of(const Offer& offer) {
   return std::tie(offer.gpu_loss, offer.free_gpus, offer.slack, offer.free_in_rack,

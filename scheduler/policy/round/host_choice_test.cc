@@ -62,5 +62,38 @@ TEST_F(HostChoiceTest, AnOverdueJobKeepsItsLimitAlthoughOneGpuTypeIsForbidden) {
   EXPECT_TRUE(runs(large));
 }
 
+TEST_F(HostChoiceTest, AJobTakesTheCheapestHostThatIsUp) {
+  const auto set_price = [this](const std::string& name, uint64_t price_micros) {
+    Pool pool;
+    pool.name = name;
+    pool.max_hosts = 1;
+    pool.price_micros = price_micros;
+    Policy policy;
+    policy.kind = PolicyKind::kPool;
+    policy.pool = std::move(pool);
+    s.put(policy);
+  };
+  set_price("cloud", 30);
+  s.host("cloud-1", 4);
+  s.host("rented-1", 8);
+  s.host("own", 16);
+  set_price("rented", 1);
+  EXPECT_EQ(s.host_of(run({1})), "own");
+  run({15});
+  EXPECT_EQ(s.host_of(run({1})), "rented-1");
+  set_price("rented", 31);
+  EXPECT_EQ(s.host_of(run({1})), "cloud-1");
+}
+
+TEST_F(HostChoiceTest, JobsLeaveAGuaranteedGpuTypeFreeIfTheyCan) {
+  s.host("n1", 8, 1000, {{"gpu:h100", 4}});
+  s.host("n2", 8, 1000, {{"gpu:l40", 4}});
+  account("a", [](Association& a) { a.guaranteed_gres = {{"gpu:h100", 4}}; });
+  account("b", [](Association& b) { b.guaranteed_gpus = 4; });
+  EXPECT_EQ(s.host_of(run({1})), "n2");
+  EXPECT_EQ(s.host_of(run({1, kDay, "default", "b", {{"gpu", 4}}})), "n2");
+  run({1, kHour, "default", "a", {{"gpu:h100", 1}}});
+}
+
 }  // namespace
 }  // namespace xce::sched

@@ -80,6 +80,9 @@ void SiteRules::put_policy(const Policy& policy) {
   const Pool& old_pool = known.policy.pool;
   const bool same_hosts = !old_pool.empty() && old_pool.hosts == policy.pool->hosts &&
                           old_pool.max_hosts == policy.pool->max_hosts;
+  const uint64_t old_price_micros = old_pool.price_micros;
+  gpu_types_changed_ = gpu_types_changed_ || known.policy.association.guaranteed_gres !=
+                                                 policy.association.guaranteed_gres;
   recount_ = recount_ || counting_of(known.policy) != counting_of(policy);
   counts_hosts_ = counts_hosts_ || std::get<0>(counting_of(policy)) != 0;
   known.policy = policy;
@@ -103,9 +106,14 @@ void SiteRules::put_policy(const Policy& policy) {
       break;
     case PolicyKind::kLicense: licenses_changed_ = true; break;
     case PolicyKind::kTopology: hosts_.set_block_sizes(policy.topology->block_sizes); break;
-    case PolicyKind::kPool:
-      if (!same_hosts) pool_hosts_[policy.pool->name] = host_names_of(policy.pool);
+    case PolicyKind::kPool: {
+      if (same_hosts && old_price_micros == policy.pool->price_micros) break;
+      std::vector<std::string>& names = pool_hosts_[policy.pool->name];
+      hosts_.set_price(names, 0);
+      names = host_names_of(policy.pool);
+      hosts_.set_price(names, policy.pool->price_micros);
       break;
+    }
   }
 }
 
@@ -122,7 +130,7 @@ void SiteRules::remove_policy(const Policy& policy, Index revision) {
           {names_.known(policy.association.user), names_.known(policy.association.account)});
       if (!policy.association.user.empty()) break;
       guaranteed_.erase(names_.known(policy.association.account));
-      recount_ = true;
+      recount_ = gpu_types_changed_ = true;
       break;
     case PolicyKind::kQos:
       qos_.erase(names_.known(policy.qos.name));
@@ -130,7 +138,10 @@ void SiteRules::remove_policy(const Policy& policy, Index revision) {
       break;
     case PolicyKind::kLicense: licenses_changed_ = true; break;
     case PolicyKind::kTopology: hosts_.set_block_sizes({}); break;
-    case PolicyKind::kPool: pool_hosts_.erase(policy.pool->name); break;
+    case PolicyKind::kPool:
+      hosts_.set_price(pool_hosts_[policy.pool->name], 0);
+      pool_hosts_.erase(policy.pool->name);
+      break;
   }
 }
 
@@ -270,7 +281,15 @@ void SiteRules::end_retake() {
   retaking_ = false;
 }
 
+void SiteRules::find_guaranteed_gpu_types() {
+  std::set<std::string> types;
+  for (const NameId account : guaranteed_)
+    for (const Gres& type : accounts_.find({0, account})->guaranteed_gres) types.insert(type.name);
+  hosts_.set_guaranteed_gpu_types(std::move(types));
+}
+
 bool SiteRules::settle() {
+  if (std::exchange(gpu_types_changed_, false)) find_guaranteed_gpu_types();
   if (std::exchange(licenses_changed_, false)) count_licenses();
   if (recount_) refresh_reserved_accounts();
   return std::exchange(recount_, false);

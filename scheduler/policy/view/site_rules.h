@@ -127,6 +127,7 @@ class SiteRules {
   void replace_reservation(const Reservation& record, std::shared_ptr<HostReservation>* kept);
   void refresh_reserved_accounts();  // after the account tree has changed
   void count_licenses();
+  void find_guaranteed_gpu_types();
   struct Preempting {
     std::set<NameId> victims;
     Precedence precedence;
@@ -145,6 +146,7 @@ class SiteRules {
   mutable std::map<NameId, Preempting> preempting_;
   mutable bool qos_changed_ = false;
   bool licenses_changed_ = false;
+  bool gpu_types_changed_ = false;  // that are guaranteed
   bool counts_hosts_ = false;
   std::set<NameId> guaranteed_;  // accounts
   Accounts accounts_;
