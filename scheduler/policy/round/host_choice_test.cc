@@ -95,5 +95,46 @@ TEST_F(HostChoiceTest, JobsLeaveAGuaranteedGpuTypeFreeIfTheyCan) {
   run({1, kHour, "default", "a", {{"gpu:h100", 1}}});
 }
 
+TEST_F(HostChoiceTest, TasksUseAllFreeRoomBeforeVictims) {
+  for (int i = 0; i < 4; ++i) {
+    s.host(absl::StrCat("n", i), 18);
+    for (int j = 0; j < 9; ++j) run({1, kDay, "low"}, absl::StrCat("n", i));
+  }
+  const JobId id = submit({1}, [](JobOptions& o) { o.tasks = 37; });
+  release_victims();
+  EXPECT_TRUE(runs(id));
+  EXPECT_EQ(victims.size(), 1U);
+}
+
+TEST_F(HostChoiceTest, TheLowestQueueGivesWayWhicheverHostItHas) {
+  s.host("n1", 4);
+  s.host("n2", 4);
+  s.queue("mid").priority = -5;
+  s.queue("mid").preemptible = true;
+  s.tell_queues();
+  const JobId lowest = run({4, kDay, "low"});
+  s.now_ms += 3'600'000;
+  run({4, kDay, "mid"});
+  submit({4});
+  release_victims();
+  EXPECT_THAT(victims, testing::ElementsAre(lowest));
+}
+
+TEST_F(HostChoiceTest, GuaranteedJobsPreemptOnTheSameHost) {
+  for (const char* const name : {"n1", "n2"}) s.host(name, 8, 1000, {{"gpu", 4}});
+  for (const char* const name : {"a", "b"})
+    account(name, [](Association& a) { a.guaranteed_gpus = 4; });
+  s.account("guest");
+  for (int i = 0; i < 8; ++i) {
+    run({1, kDay, "default", "guest", {{"gpu", 1}}}, absl::StrCat("n", i % 2 + 1));
+    s.now_ms += 1000;
+  }
+  submit_array({1, kDay, "default", "a", {{"gpu", 1}}}, 2);
+  release_victims();
+  const JobId large = submit({1, kHour, "default", "b", {{"gpu", 4}}}).id;
+  release_victims();
+  EXPECT_TRUE(runs(large));
+}
+
 }  // namespace
 }  // namespace xce::sched

@@ -1,12 +1,18 @@
 #include "scheduler/policy/round/victim_search.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
+#include <string_view>
+#include <tuple>
 
 namespace xce::sched {
 namespace {
 
 constexpr size_t kMostTriesPerHost = 32, kMostTries = 256;
 constexpr size_t kMostVictimsToSpare = 16;
+// What a restart costs besides the lost work: one billing unit for a minute.
+constexpr double kRestartWork = 60'000;
 
 }  // namespace
 
@@ -47,8 +53,8 @@ Loss VictimSearch::loss_of(const JobRecord& victim) const {
                            : view.usage().units(victim.key.queue, victim.footprint());
   // A victim on several hosts makes room on several, so each bears a part of the loss.
   const size_t hosts = std::max<size_t>(std::min<size_t>(job_.key->nodes, victim.allocs.size()), 1);
-  const double work =
-      static_cast<double>(unsaved_ms) * std::max(units, 1.0) / static_cast<double>(hosts);
+  const double work = (static_cast<double>(unsaved_ms) * std::max(units, 1.0) + kRestartWork) /
+                      static_cast<double>(hosts);
   return {queue == nullptr ? 0 : queue->priority, unsaved_ms,
           static_cast<int64_t>(std::clamp(work, 1.0, kMostWork))};
 }
@@ -108,6 +114,32 @@ std::optional<Victims> VictimSearch::on_host(const Room& room, const Need& need,
   return without_protected(spared, /*of_one_host=*/true, attempt);
 }
 
+// From the highest bits to the lowest:
+// - The highest queue of a victim, which could otherwise preempt a lower one in turn.
+// - Whether a job that a guarantee will protect gets a host that could still be emptied. Scattered
+//   over many hosts, such jobs would block the large jobs of other guarantees.
+// - The lost work per task.
+int64_t VictimSearch::cost_of(const HostSlot& host, const Victims& victims, uint32_t tasks) {
+  constexpr int64_t kScatters = int64_t{1} << 52, kQueue = 2 * kScatters, kMostRank = 1000;
+  if (victims.jobs.empty()) return 0;
+  int32_t priority = INT32_MIN;
+  for (const JobRecord* const job : victims.jobs)
+    priority = std::max(priority, loss_of(*job).queue_priority);
+  const auto [rank, is_new] = queue_ranks_.try_emplace(priority);
+  if (is_new) {
+    for (const auto& [id, record] : context_.view.queues())
+      rank->second += record.queue.priority < priority ? 1 : 0;
+  }
+  const auto stays = [this](const auto& entry) {
+    const Hold& hold = entry.second;
+    return hold.job != nullptr && !is_gone_by(hold, time_ms_) && !may_preempt(*hold.job);
+  };
+  const bool scatters = job_.claim.account != 0 && context_.claims.on(host).empty() &&
+                        std::none_of(host.holds.begin(), host.holds.end(), stays);
+  return std::min(rank->second, kMostRank) * kQueue + (scatters ? kScatters : 0) +
+         std::min((victims.lost_work + tasks - 1) / tasks, kScatters - 1);
+}
+
 Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
                              const Permits& permits) {
   const bool gives_way = std::any_of(host.holds.begin(), host.holds.end(), [&](const auto& entry) {
@@ -122,7 +154,7 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
   if (shape == nullptr) {
     const std::optional<Victims> found = on_host(room, asks.need, spared);
     if (!found || !permits(host, asks.need)) return {};
-    return {&host, asks.need.tasks, 0, found->lost_work};
+    return {&host, asks.need.tasks, 0, cost_of(host, *found, 1)};
   }
   // The price is the loss per task, if the host takes as many as the job can give it.
   const uint32_t tasks = largest(room.tasks(asks, losses(spared)), [&](uint32_t count) {
@@ -131,8 +163,8 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
   if (tasks == 0) return {};
   const uint32_t most = shape->tasks >= shape->nodes ? shape->tasks - shape->nodes + 1 : 1;
   const uint32_t likely = std::min(tasks, most);
-  const int64_t lost_work = on_host(room, asks.of(likely), spared).value_or(Victims()).lost_work;
-  return {&host, tasks, host.free.cpus, (lost_work + likely - 1) / likely};
+  const Victims victims = on_host(room, asks.of(likely), spared).value_or(Victims());
+  return {&host, tasks, host.free.cpus, cost_of(host, victims, likely)};
 }
 
 std::optional<Victims> VictimSearch::on_hosts(const Where& where, const Permits& permits,
@@ -161,21 +193,60 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const Permits&
   return found;
 }
 
+std::optional<Victims> VictimSearch::with_only(const Where& where, const Permits& permits,
+                                               std::set<JobId> victims) {
+  Spared others;
+  others.all = true;
+  others.except = std::move(victims);
+  return on_hosts(where, permits, others);
+}
+
+// Uses all free room, and the shortest sufficient part of the victims, host by host.
+Victims VictimSearch::with_fewest(const Where& where, const Permits& permits, Victims found) {
+  std::map<std::string_view, size_t> ranks;
+  for (const Share& share : found.hosts.hosts) ranks.emplace(share.host->name, ranks.size());
+  std::vector<std::tuple<int32_t, size_t, int64_t, JobId>> order;
+  for (const JobRecord* const job : found.jobs) {
+    size_t first = ranks.size();
+    for (const Alloc& alloc : job->held())
+      if (const auto rank = ranks.find(alloc.host); rank != ranks.end())
+        first = std::min(first, rank->second);
+    const Loss loss = loss_of(*job);
+    order.emplace_back(loss.queue_priority, first, loss.work, job->id);
+  }
+  std::sort(order.begin(), order.end());
+  const auto can_spare = [&](uint32_t count) {
+    std::set<JobId> victims;
+    for (size_t i = 0; i + count < order.size(); ++i) victims.insert(std::get<3>(order[i]));
+    std::optional<Victims> fewer = with_only(where, permits, std::move(victims));
+    if (!fewer) return false;
+    found = *std::move(fewer);
+    return true;
+  };
+  // The last call that succeeds spares the most.
+  if (can_spare(1))
+    largest(static_cast<uint32_t>(order.size()) - 2,
+            [&](uint32_t more) { return can_spare(1 + more); });
+  return found;
+}
+
 // Each host has only victims that it needs, but a victim may also make room on other hosts, and
 // other hosts may need none.
 Victims VictimSearch::without_needless(const Where& where, const Permits& permits, Victims found) {
   const auto is_wide = [](const JobRecord* job) { return job->footprint().size() > 1; };
   const bool prefers_racks = where.network() != nullptr && found.hosts.hosts.size() > 1;
-  if (found.jobs.size() < 2 || found.jobs.size() > kMostVictimsToSpare ||
+  if (found.jobs.size() < 2 ||
       (job_.key->has_equal_shares() && !prefers_racks && !where.binds_racks(*job_.key) &&
        std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
     return found;
+  if (found.jobs.size() > kMostVictimsToSpare) found = with_fewest(where, permits, std::move(found));
+  if (found.jobs.size() > kMostVictimsToSpare) return found;
   for (const JobRecord* const needless : std::vector(found.jobs)) {
-    Spared others;
-    others.all = true;
-    for (const JobRecord* const job : found.jobs) others.except.insert(job->id);
-    if (others.except.erase(needless->id) == 0) continue;
-    if (std::optional<Victims> fewer = on_hosts(where, permits, others)) found = *std::move(fewer);
+    std::set<JobId> others;
+    for (const JobRecord* const job : found.jobs) others.insert(job->id);
+    if (others.erase(needless->id) == 0) continue;
+    if (std::optional<Victims> fewer = with_only(where, permits, std::move(others)))
+      found = *std::move(fewer);
   }
   return found;
 }

@@ -62,9 +62,13 @@ class VictimSearch {
   Loss loss_of(const JobRecord& victim) const;
   Room::LossOf losses(const Spared& spared);
   std::optional<Victims> on_host(const Room& room, const Need& need, const Spared& spared);
+  int64_t cost_of(const HostSlot& host, const Victims& victims, uint32_t tasks);
   Offer offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
                  const Permits& permits);
   std::optional<Victims> on_hosts(const Where& where, const Permits& permits, const Spared& spared);
+  std::optional<Victims> with_only(const Where& where, const Permits& permits,
+                                   std::set<JobId> victims);
+  Victims with_fewest(const Where& where, const Permits& permits, Victims found);
   Victims without_needless(const Where& where, const Permits& permits, Victims found);
 
   const Context context_;
@@ -75,6 +79,7 @@ class VictimSearch {
   // Whether the job has a right to jobs of a queue, QOS and account, with and without GPUs.
   std::map<std::tuple<NameId, NameId, NameId, bool>, bool> rights_;
   std::set<int64_t> protected_until_ms_;
+  std::map<int32_t, int64_t> queue_ranks_;  // by priority: the number of queues below it
 };
 
 }  // namespace xce::sched
