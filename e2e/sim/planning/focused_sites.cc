@@ -3,6 +3,7 @@
 #include <initializer_list>
 #include <memory>
 #include <random>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -99,6 +100,47 @@ class FocusedSiteMaker {
     return std::move(site_);
   }
 
+  // Two teams share the guarantee of their department, and borrow the rest of the cluster.
+  Site with_siblings() {
+    add_hosts(pick({1, 2}));
+    site_.queues.emplace_back().name = "mid";
+    const uint32_t each = pick({2, 3});
+    for (const std::string name : {"dept", "a", "b"}) {
+      add_account(name.c_str());
+      Association& account = site_.policies[site_.policies.size() - 2].association;
+      account.parent = name == "dept" ? "" : "dept";
+      account.guaranteed_cpus = name == "dept" ? 2 * each : each;
+    }
+    add_account("guest");
+    for (int64_t tick = 0; tick < 7; ++tick) {
+      JobSpec& spec = add_job(tick, pick({50, 120}));
+      spec.account = tick < 4 ? "a" : one_in(4) ? "guest" : "b";
+      spec.cpus = pick({1, 1, 2, each});
+    }
+    return std::move(site_);
+  }
+
+  // The limits cover some sets of hosts, but not others.
+  Site with_limits_on_unequal_hosts() {
+    add_hosts(pick({4, 5}));
+    for (HostAttrs& host : site_.hosts) host.gres = {{one_in(2) ? "gpu:a" : "gpu:b", 2}};
+    site_.queues.emplace_back().name = "mid";
+    Quota& quota = add_account("a");
+    quota.max_cpus = pick({0, 8, 12, 16});
+    quota.max_hosts = pick({0, 0, 3});
+    site_.policies.front().association.max_gres = {{"gpu:a", pick({1, 2, 3})}};
+    add_account("b");
+    for (int64_t tick = 0; tick < 6; ++tick) {
+      JobSpec& spec = add_job(tick, pick({20, 50}));
+      spec.account = one_in(4) ? "b" : "a";
+      spec.nodes = pick({1, 2, 2, 3});
+      spec.cpus = pick({1, 4});
+      spec.exclusive = one_in(3);
+      spec.gres = std::vector<Gres>{{"gpu", pick({1, 2})}};
+    }
+    return std::move(site_);
+  }
+
  private:
   uint32_t pick(std::initializer_list<uint32_t> values) {
     return values.begin()[random_() % values.size()];
@@ -177,6 +219,8 @@ std::vector<Site> sites_of(uint64_t seed) {
   if (seed % 4 == 1) sites.push_back(FocusedSiteMaker(seed).with_suggestions());
   if (seed % 4 == 2) sites.push_back(FocusedSiteMaker(seed).with_spreading());
   if (seed % 4 == 3) sites.push_back(FocusedSiteMaker(seed).with_spreading_on_unequal_hosts());
+  if (seed % 8 == 5) sites.push_back(FocusedSiteMaker(seed).with_siblings());
+  if (seed % 8 == 6) sites.push_back(FocusedSiteMaker(seed).with_limits_on_unequal_hosts());
   return sites;
 }
 

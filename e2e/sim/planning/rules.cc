@@ -300,11 +300,14 @@ bool Rules::protects_any(const World& world, const Request& job, uint64_t job_pp
         if (other != victim && is_in(*other, *account) &&
             guaranteed_resource(*other, *account) == guaranteed_resource(*victim, *account))
           ppm -= size_ppm(world, *other, other->placement);
+      const Association* const claim = claim_of(world, job, job_ppm);
+      const std::vector<const Association*> upwards = accounts_of(job);
+      const bool has_lower_claim = absl::c_find(upwards, claim) < absl::c_find(upwards, account);
       const bool takes_their_place =
           is_in(job, *account) &&
           guaranteed_resource(job, *account) == guaranteed_resource(*victim, *account) &&
-          ppm - size_ppm(world, *victim, victim->placement) + job_ppm <=
-              guarantee_ppm(*victim, *account);
+          (has_lower_claim || ppm - size_ppm(world, *victim, victim->placement) + job_ppm <=
+                                  guarantee_ppm(*victim, *account));
       if (ppm <= guarantee_ppm(*victim, *account) && !takes_their_place) return true;
     }
   }

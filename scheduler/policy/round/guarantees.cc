@@ -115,10 +115,21 @@ std::vector<const JobRecord*> Guarantees::protected_among(
     const bool replaces_them =
         is_within(by.account, guarantee.account) &&
         guarantee_for(view_.rules(), guarantee.account, by).resource == guarantee.resource &&
-        saturating_add(is_part ? 0 : left_ppm, view_.usage().sizes().waiting_ppm(by)) <= all_ppm;
+        (saturating_add(is_part ? 0 : left_ppm, view_.usage().sizes().waiting_ppm(by)) <= all_ppm ||
+         is_covered_below(by, guarantee.account));
     if (!replaces_them) return std::move(jobs);
   }
   return {};
+}
+
+bool Guarantees::is_covered_below(const ClassKey& key, NameId ancestor) const {
+  for (const Claim& claim : guarantors_of(key.account)) {
+    if (claim.account == ancestor) break;
+    if (view_.usage().sizes().waiting_ppm(key) <=
+        room_ppm(guarantee_for(view_.rules(), claim.account, key)))
+      return true;
+  }
+  return false;
 }
 
 bool Guarantees::is_within(NameId account, NameId ancestor) const {

@@ -50,8 +50,9 @@ class Guarantees {
 
   // Of these running jobs, some that count against one guarantee and that `by` must not preempt
   // together. Empty if it may preempt all. A job of the same account may take their place, but only
-  // if it is then within the guarantee: as a borrower it could lose that place to another account,
-  // which its victims could preempt in turn. With `is_part`, it may have further victims.
+  // if it is then within that guarantee or one below it: as a borrower it could lose that place to
+  // another account, which its victims could preempt in turn. With `is_part`, it may have further
+  // victims.
   std::vector<const JobRecord*> protected_among(const std::vector<const JobRecord*>& victims,
                                                 const ClassKey& by, bool is_part) const;
   // `ancestor` must have a guarantee.
@@ -61,6 +62,8 @@ class Guarantees {
   // The accounts with a guarantee, from this one upwards.
   const std::vector<Claim>& guarantors_of(NameId account) const;
   uint64_t room_ppm(const Guarantee& guarantee) const;
+  // Whether the guarantee of a sub-account of `ancestor` covers the waiting job.
+  bool is_covered_below(const ClassKey& key, NameId ancestor) const;
 
   const View& view_;
   mutable LookupMap<NameId, std::vector<Claim>> guarantors_;

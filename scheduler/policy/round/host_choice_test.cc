@@ -136,5 +136,21 @@ TEST_F(HostChoiceTest, GuaranteedJobsPreemptOnTheSameHost) {
   EXPECT_TRUE(runs(large));
 }
 
+TEST_F(HostChoiceTest, ATeamGetsItsPartOfTheDepartmentsGuaranteeBesideIdleGpus) {
+  s.host("n1", 16, 1000, {{"gpu", 8}});
+  account("dept", [](Association& dept) { dept.guaranteed_gpus = 6; });
+  for (const char* const name : {"a", "b"}) {
+    account(name, [](Association& team) {
+      team.parent = "dept";
+      team.guaranteed_gpus = 3;
+    });
+  }
+  for (int i = 0; i < 6; ++i) run({1, kDay, "default", "a", {{"gpu", 1}}});
+  const JobId id = submit({1, kHour, "default", "b", {{"gpu", 3}}}).id;
+  release_victims();
+  EXPECT_TRUE(runs(id));
+  EXPECT_EQ(victims.size(), 1U);
+}
+
 }  // namespace
 }  // namespace xce::sched
