@@ -39,6 +39,7 @@ class SiteMaker {
     site_.starts_one_by_one = one_in(2);
     site_.is_predictable = uses_whole_limits_ && !uses_pool_;
     if (is_varied_) vary();
+    site_.has_tight_bounds = one_in(4);
     return std::move(site_);
   }
 

@@ -51,6 +51,7 @@ struct Site {
   SiteOrder order;
   int64_t restart_ms = 0;          // of the scheduler; 0: never
   bool starts_one_by_one = false;  // a round starts one job, so that each start can be checked
+  bool has_tight_bounds = false;   // a round searches victims for about two jobs
   bool is_predictable = false;     // all jobs use their time limits, and there is no pool
   bool reverses_hosts = false;     // the scheduler learns of them against the order of their names
   bool has_dry_runs = false;       // before the submissions

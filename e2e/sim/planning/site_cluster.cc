@@ -41,6 +41,7 @@ SiteCluster::SiteCluster(const Site* site, std::string* trace, Findings* finding
                                         sched::Backfill::kShortest, sched::Backfill::kConservative};
   limits_.backfill = kModes[site_.order.backfill];
   if (site_.starts_one_by_one) limits_.max_dispatches = 1;
+  if (site_.has_tight_bounds) limits_.max_offers = limits_.max_evictors = 2;
   Entry first;
   first.time_ms = now_ms_;
   first.version = own_version();
@@ -286,7 +287,7 @@ void SiteCluster::obey_stops() {
 bool SiteCluster::run_pool() {
   if (!view_->rules().has_pools()) return false;
   sched::PlanOptions options;
-  options.round = limits_;
+  options.round = estimate_limits().round;
   const auto send = [this](const InstanceChange& change) {
     if (trace_ != nullptr)
       absl::StrAppend(trace_, name_of(change.action), " ", change.host, " for ", change.for_job,
@@ -343,6 +344,7 @@ std::vector<LineEntry> SiteCluster::line() {
 sched::EstimateLimits SiteCluster::estimate_limits() const {
   sched::EstimateLimits limits;
   limits.round = limits_;
+  limits.round.max_offers = sched::RoundLimits().max_offers;  // which must change no decision
   limits.tick_ms = kTickMs;
   return limits;
 }

@@ -18,6 +18,7 @@ namespace xce::planning {
 namespace {
 
 constexpr int kMostRounds = 200;       // within one tick
+constexpr int kMostRoundsOfSweep = 30;  // with tight bounds
 constexpr int64_t kQuietMs = 400'000;  // without a running job, after which a run ends
 constexpr int64_t kLongestRunMs = 86'400'000;
 
@@ -67,7 +68,8 @@ class SiteRun {
   }
 
   bool settle() {
-    for (int rounds = 0; rounds < kMostRounds; ++rounds) {
+    const int most_rounds = kMostRounds * (site_.has_tight_bounds ? kMostRoundsOfSweep : 1);
+    for (int rounds = 0; rounds < most_rounds; ++rounds) {
       std::vector<LineEntry> line = cluster_.line();
       const sched::RoundResult round = cluster_.run_round();
       if (!round.evictions.empty())
@@ -86,7 +88,7 @@ class SiteRun {
         cluster_.evict(round.evictions);
       }
       take_findings();
-      const bool decided = round.more || !round.dispatches.empty() || !round.evictions.empty();
+      const bool decided = round.more || round.is_unfinished || !round.dispatches.empty() || !round.evictions.empty();
       if (!cluster_.run_pool() && !decided) return true;
     }
     return false;

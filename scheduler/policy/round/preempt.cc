@@ -9,6 +9,10 @@
 namespace xce::sched {
 namespace {
 
+// After that, a job's search tries no further combinations or times. It does not depend on the work
+// for other jobs, which would otherwise change the result.
+constexpr size_t kMostOffersPerJob = 8'000;
+
 // When the jobs in the way have left, if the victims are asked to at `time_ms`.
 int64_t vacated_ms(const Preemption& way) {
   int64_t time_ms = way.time_ms;
@@ -39,17 +43,26 @@ bool is_permitted(const ClassKey& key, const Selection& hosts, const Where& wher
 
 }  // namespace
 
-std::optional<Preemption> RoomMaker::confirm(const Candidate& job, const Where& where,
-                                             Selection hosts) {
-  Preemption way{std::move(hosts), {}, now_ms_};
-  way.start_ms = vacated_ms(way);
+bool RoomMaker::holds(const Candidate& job, const Where& where, const Preemption& way) {
   const auto select = [&](const Where& allowed, const Permits& permits) {
     const auto has_room = [&](const HostSlot& host, const Need& need) {
-      return Room(host, schedule_.claims(), job.id, now_ms_).fits(need) && permits(host, need);
+      Room room(host, schedule_.claims(), job.id, way.time_ms);
+      for (const JobRecord* const victim : way.victims) room.remove(victim->id);
+      return room.fits(need) && permits(host, need);
     };
     return is_permitted(*job.key, way.hosts, allowed, has_room) ? way.hosts : Selection();
   };
-  if (schedule_.fit(job, where, {select, now_ms_, way.start_ms}).refusal) return std::nullopt;
+  return !schedule_.fit(job, where, {select, way.time_ms, way.start_ms}).refusal;
+}
+
+size_t RoomMaker::offers_left() const {
+  return kMostOffersPerJob - std::min(kMostOffersPerJob, offers_ - offers_of_others_);
+}
+
+std::optional<Preemption> RoomMaker::confirm(const Candidate& job, const Where& where,
+                                             Preemption way) {
+  way.start_ms = vacated_ms(way);
+  if (!holds(job, where, way)) return std::nullopt;
   return way;
 }
 
@@ -63,16 +76,13 @@ std::optional<Preemption> RoomMaker::attempt(const Candidate& job, const Where& 
       return may;
     };
     VictimSearch victims({view_, rights_, guarantees_, schedule_.claims()}, job, time_ms,
-                         limits_.max_offers - std::min(limits_.max_offers, offers_));
+                         offers_left());
     std::optional<Victims> found = victims.run(allowed, noting);
     offers_ += victims.offers();
     obstacles->protected_until_ms.merge(victims.take_protected_until_ms());
     if (!found) return Selection();
     way.victims = std::move(found->jobs);
     return std::move(found->hosts);
-  };
-  const auto recheck = [&](const Where& allowed, const Permits& permits) {
-    return is_permitted(*job.key, way.hosts, allowed, permits) ? way.hosts : Selection();
   };
   // The job starts only after the grace periods of its victims, which are not known beforehand.
   constexpr int kMostSearches = 3;
@@ -82,9 +92,7 @@ std::optional<Preemption> RoomMaker::attempt(const Candidate& job, const Where& 
     if (fit.refusal) break;
     way.hosts = std::move(fit.selection);
     const int64_t assumed_ms = std::exchange(way.start_ms, vacated_ms(way));
-    if (way.start_ms <= assumed_ms ||
-        !schedule_.fit(job, where, {recheck, time_ms, way.start_ms}).refusal)
-      return way;
+    if (way.start_ms <= assumed_ms || holds(job, where, way)) return way;
   }
   return std::nullopt;
 }
@@ -99,7 +107,7 @@ std::optional<Preemption> RoomMaker::propose_later(const Candidate& job, const W
   const std::vector<int64_t> times(times_ms.begin(), times_ms.end());
   Obstacles ignored;
   std::optional<Preemption> best = attempt(job, where, last_ms, &ignored);
-  for (size_t low = 0, high = times.size() - 1; best && low < high && !is_exhausted();) {
+  for (size_t low = 0, high = times.size() - 1; best && low < high && offers_left() != 0;) {
     const size_t middle = low + (high - low) / 2;
     if (std::optional<Preemption> earlier = attempt(job, where, times[middle], &ignored)) {
       best = std::move(earlier);
@@ -117,6 +125,7 @@ std::optional<Preemption> RoomMaker::propose(const Candidate& job, const Where& 
   Failures& failures =
       failures_[{key.account, job.claim.account, key.qos, view_.precedence(key.queue, 0)}];
   if (failures.covers(key)) return std::nullopt;
+  offers_of_others_ = offers_;
   Obstacles obstacles;
   if (std::optional<Preemption> way = attempt(job, where, now_ms_, &obstacles)) return way;
   const bool lacks_room = obstacles.refusal == Refusal::kHosts;

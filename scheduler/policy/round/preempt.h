@@ -27,19 +27,17 @@ class RoomMaker {
  public:
   // All must outlive it.
   RoomMaker(const View& view, const PreemptionRights& rights, const Guarantees& guarantees,
-            Schedule* schedule, int64_t now_ms, const RoundLimits& limits)
+            Schedule* schedule, int64_t now_ms)
       : view_(view),
         rights_(rights),
         guarantees_(guarantees),
         schedule_(*schedule),
-        now_ms_(now_ms),
-        limits_(limits) {}
+        now_ms_(now_ms) {}
 
   // The earliest way to start the job. `held_back` becomes true if an earlier job is in its way.
   std::optional<Preemption> propose(const Candidate& job, const Where& where, bool* held_back);
-  // The same without further victims, on these hosts.
-  std::optional<Preemption> confirm(const Candidate& job, const Where& where, Selection hosts);
-  bool is_exhausted() const { return offers_ >= limits_.max_offers; }
+  // Checks a way that was found in an earlier round, and sets its start.
+  std::optional<Preemption> confirm(const Candidate& job, const Where& where, Preemption way);
   size_t offers() const { return offers_; }
 
  private:
@@ -49,6 +47,9 @@ class RoomMaker {
     std::set<int64_t> protected_until_ms;  // the ends of the minimum run times of possible victims
   };
 
+  // Whether the schedule lets the job start in this way.
+  bool holds(const Candidate& job, const Where& where, const Preemption& way);
+  size_t offers_left() const;  // for the current job
   std::optional<Preemption> attempt(const Candidate& job, const Where& where, int64_t time_ms,
                                     Obstacles* obstacles);
   std::optional<Preemption> propose_later(const Candidate& job, const Where& where,
@@ -59,10 +60,9 @@ class RoomMaker {
   const Guarantees& guarantees_;
   Schedule& schedule_;
   const int64_t now_ms_;
-  const RoundLimits& limits_;
   // What has found no way with the same rights: by the account, its claim, the QOS and the queue.
   std::map<std::tuple<NameId, NameId, NameId, Precedence>, Failures> failures_;
-  size_t offers_ = 0;
+  size_t offers_ = 0, offers_of_others_ = 0;
 };
 
 }  // namespace xce::sched

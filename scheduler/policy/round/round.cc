@@ -11,6 +11,7 @@
 #include "scheduler/policy/round/expedite.h"
 #include "scheduler/policy/round/preempt.h"
 #include "scheduler/policy/round/schedule.h"
+#include "scheduler/policy/round/search_turns.h"
 #include "scheduler/policy/round/user_budgets.h"
 
 namespace xce::sched {
@@ -36,7 +37,8 @@ class Round {
         guarantees_(walk_.ranking().guarantees()),
         rights_(*view, guarantees_),
         schedule_(*view, now_ms, limits),
-        room_maker_(*view, rights_, guarantees_, &schedule_, now_ms, limits),
+        room_maker_(*view, rights_, guarantees_, &schedule_, now_ms),
+        searches_(view, &room_maker_, limits, /*is_real=*/!keeps_bookings()),
         budgets_(view->ready(), limits) {}
 
   RoundResult run() {
@@ -69,6 +71,8 @@ class Round {
       if (outcome == Outcome::kWaits && !budgets_.charge(cls->key->user, looks)) walk_.drop_user();
     }
     result_.held_back = result_.held_back || schedule_.has_closed();
+    result_.is_unfinished =
+        searches_.finish(!result_.dispatches.empty() || !result_.evictions.empty(), result_.more);
     result_.work = schedule_.looks() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
                    kLooksOfOffer * room_maker_.offers();
     return std::move(result_);
@@ -78,14 +82,14 @@ class Round {
   enum class Outcome : uint8_t { kStarted, kDeferred, kWaits };
 
   bool may_preempt() const {
-    return limits_.preempt && rights_.any() && !room_maker_.is_exhausted() &&
-           preemptors_ < limits_.max_evictors && !no_more_rights_;
+    return limits_.preempt && rights_.any() && preemptors_ < limits_.max_evictors && !no_more_rights_;
   }
+  bool may_search() const { return may_preempt() && !searches_.is_exhausted(); }
 
   bool goes_on() const {
     if (is_stopped_) return false;
     if (each_ != nullptr || !unserved_.empty()) return true;
-    return !schedule_.is_closed() && (has_free_cpus(view_) || may_preempt());
+    return !schedule_.is_closed() && (has_free_cpus(view_) || may_search());
   }
 
   // The view's classes and records change during a round, so such a job gets a key of its own.
@@ -165,7 +169,7 @@ class Round {
     const bool is_allowed = all && !schedule_.check_limits(job);
     // Once the victims have left, their hosts may look best for an earlier job's promise.
     job.turn = kBeforeAll;
-    if (is_allowed) way = room_maker_.confirm(job, schedule_.where_of(job), std::move(hosts));
+    if (is_allowed) way = room_maker_.confirm(job, schedule_.where_of(job), {std::move(hosts), {}, now_ms_});
     if (!way) return drop_booking(job.id);
     if (each_ != nullptr || !(limits_.starts_preemptors || is_free(job, way->hosts)))
       return claim(job, *way);
@@ -239,7 +243,7 @@ class Round {
       follows = schedule_.promise(job, where) || follows;
       if (!is_booked) schedule_.keep_limits(job, {});
     }
-    if (follows) walk_.follow();
+    if (follows && (!room || ++claims_of_[job.key] < limits_.max_claims)) walk_.follow();
     return waits(cls, clearer_of(room, refusal));
   }
 
@@ -325,10 +329,11 @@ class Round {
     }
     limit_claim(&job);
     if (!rights_.can_preempt(job)) return {};
-    const std::optional<Preemption> way = room_maker_.propose(job, where, &result_.held_back);
+    const std::optional<Preemption> way = searches_.find(job, where, &result_.held_back);
     if (!way) return {};
+    const bool preempts = !way->victims.empty() && way->time_ms <= now_ms_;
     if (way->time_ms > now_ms_ || each_ != nullptr) {
-      ++preemptors_;
+      preemptors_ += preempts ? 1 : 0;
       claim(job, *way);
       return claimed_.at(job.id);
     }
@@ -347,10 +352,10 @@ class Round {
         Booking& booking = view_.bookings()[job.id] = booking_of(*job.key, way->hosts);
         booking.due_ms = job.room_due_ms = way->start_ms;
       }
-      ++preemptors_;
+      preemptors_ += preempts ? 1 : 0;
       claim(job, {way->hosts, {}, way->time_ms, way->start_ms});
     }
-    result_.more = result_.more || (!way->victims.empty() && !may_preempt());
+    result_.more = result_.more || (preempts && !may_search());
     return {Refusal::kRoomIsMade};
   }
 
@@ -405,12 +410,14 @@ class Round {
   const PreemptionRights rights_;
   Schedule schedule_;
   RoomMaker room_maker_;
+  SearchTurns searches_;
   UserBudgets budgets_;
   std::deque<ClassKey> keys_;
   std::vector<Candidate> unserved_;   // the jobs of the view's bookings
   std::map<JobId, Refusal> claimed_;  // the jobs that have room in this round
   std::set<NameId> full_queues_;
-  size_t preemptors_ = 0;             // that have got theirs in it
+  std::map<const ClassKey*, size_t> claims_of_;
+  size_t preemptors_ = 0;             // for which it has preempted jobs
   bool no_more_rights_ = false, is_stopped_ = false;
   RoundResult result_;
 };

@@ -22,6 +22,7 @@ struct RoundResult {
   std::vector<Dispatch> dispatches;  // already started in the view
   std::vector<Eviction> evictions;   // already noted in the view
   bool more = false;                 // a budget is used up: ask again at once
+  bool is_unfinished = false;        // some jobs get their search for victims in later rounds
   bool held_back = false;            // a job waits only for an earlier one
   size_t backfilled = 0;             // dispatches that passed a job which waits for hosts
   size_t tries = 0;                  // kinds of jobs looked at

@@ -23,8 +23,10 @@ struct RoundLimits {
   // In a trial, a job starts as soon as room is made for it.
   bool starts_preemptors = false;
   int64_t eviction_ms = 40'000;  // until the controllers must have confirmed an eviction
-  size_t max_evictors = 64;      // waiting jobs for which room is made in one round,
-  size_t max_offers = 8'000;     // in as many looks at a host as cost some 30 ms
+  size_t max_evictors = 64;      // jobs for which one round preempts; the next follows at once
+  size_t max_claims = 1024;      // jobs of one class that have room set aside at the same time
+  // Hosts with possible victims that one round looks at, which costs some 30 ms (search_turns.h).
+  size_t max_offers = 8'000;
 };
 
 }  // namespace xce::sched

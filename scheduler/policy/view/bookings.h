@@ -1,5 +1,5 @@
-// The hosts that waiting jobs are about to get. They are all that a round remembers of earlier
-// ones. A new scheduler has none, and the room then goes to the jobs in their order. PURE.
+// The hosts that waiting jobs are about to get. A new scheduler has none, and the room then goes to
+// the jobs in their order. PURE.
 #ifndef XCE_SCHEDULER_POLICY_VIEW_BOOKINGS_H_
 #define XCE_SCHEDULER_POLICY_VIEW_BOOKINGS_H_
 

@@ -25,6 +25,7 @@
 #include "scheduler/policy/view/job_table.h"
 #include "scheduler/policy/view/names.h"
 #include "scheduler/policy/view/order_settings.h"
+#include "scheduler/policy/view/past_searches.h"
 #include "scheduler/policy/view/pool_hosts.h"
 #include "scheduler/policy/view/site_rules.h"
 #include "scheduler/policy/view/usage.h"
@@ -102,6 +103,7 @@ class View {
   // The hosts for which jobs have been preempted, and those that pools add their hosts to.
   Bookings& bookings() { return bookings_; }
   Bookings& pool_bookings() { return pool_bookings_; }
+  PastSearches& past_searches() { return past_searches_; }
   // The time of the rounds. An end whose time is not known is taken to be then.
   void set_now(int64_t now_ms);
   // Jobs whose retry time has come are ready again, and unconfirmed evictions are given up.
@@ -195,6 +197,7 @@ class View {
   JobTable jobs_{&names_, &rules_, &hosts_, &usage_};
   std::map<JobId, uint32_t> starting_hosts_;
   Bookings bookings_, pool_bookings_;
+  PastSearches past_searches_;
   size_t next_worded_ = 0;
   std::set<JobId> keeping_;  // see hold_kept()
   uint32_t seen_ = 1;        // the number of the retake
