@@ -105,6 +105,14 @@ const HostReservation* HostSlot::excludes(const Need& need, int64_t from_ms,
   return nullptr;
 }
 
+bool HostSlot::excludes_if_idle(const Need& need, int64_t from_ms, int64_t until_ms) const {
+  return std::any_of(kept.begin(), kept.end(), [&](const auto& each) {
+    const uint64_t cpus = each->record.cpus;
+    return each->times.overlaps(from_ms, until_ms) && !admits(*each, need.owner) &&
+           (cpus == 0 || need.exclusive || cpus + need.cpus > total.cpus);
+  });
+}
+
 RackRules rack_rules(const Demand& asks, uint32_t hosts, int64_t time_ms, const Network& network) {
   const RackOptions& racks = asks.racks;
   JobOptions options;

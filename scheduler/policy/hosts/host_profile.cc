@@ -130,6 +130,9 @@ int64_t HostProfile::earliest(const Need& need, int64_t from_ms, int64_t duratio
       if (too_long || start_ms - steps_.front().from_ms > kHorizonMs) return kNever;
     }
     from_ms = kept->times.next(start_ms).end_ms;  // after start_ms, as it overlaps
+    // The end of a job can free CPUs beside the reserved ones.
+    if (const size_t next = index_at(start_ms) + 1; kept->record.cpus != 0 && next < steps_.size())
+      from_ms = std::min(from_ms, steps_[next].from_ms);
   }
 }
 

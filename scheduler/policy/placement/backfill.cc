@@ -56,6 +56,27 @@ Plan::Slot first_planned(const HostPool& pool, const Demand& asks, const Where& 
   return slot;
 }
 
+// Names the types of GPU that a job for any type gets if it starts now.
+Need with_chosen_gpus(const HostSlot& host, Need need) {
+  if (accepts_any_gpu(need) && host.has_mixed_gpus() && host.fits_now(need) &&
+      host.free.fraction_ppm_for(need) == 0)
+    need.gres = normal_gres(host.free.choose(need));
+  return need;
+}
+
+// Parts of cards are not returned.
+void give_back(const Alloc& alloc, Amounts* amounts) {
+  amounts->cpus += alloc.cpus;
+  amounts->memory_mb += alloc.memory_mb;
+  for (const Gres& held : alloc.gres)
+    for (Gres& gres : amounts->gres)
+      if (gres.name == held.name && held.fraction_ppm == 0) gres.count += held.count;
+}
+
+bool is_among(const std::vector<const JobRecord*>& jobs, const Hold& hold) {
+  return std::find(jobs.begin(), jobs.end(), hold.job) != jobs.end();
+}
+
 }  // namespace
 
 bool Promise::make(const HostPool& pool, JobId job, const Demand& asks, const Where& where,
@@ -76,44 +97,79 @@ bool Promise::make(const HostPool& pool, JobId job, const Demand& asks, const Wh
       Plan::Slot other = Plan(pool, now_ms).find_hosts(asks, where, duration_ms, free_ms);
       if (other.starts_ms != kNever) found = std::move(other);
     }
-    set_aside(licenses, *some, found.starts_ms);
   }
-  job_ = job;
-  starts_ms_ = found.starts_ms == kNever ? 0 : found.starts_ms;
-  for (const Share& share : found.hosts)
-    set_aside(HostProfile(*share.host, now_ms), asks.of(share), found.starts_ms);
-  for (const HostSlot* host : found.vacated) spare_[host] = Amounts();
-  unreserved_ms_ = sched::unreserved_ms({found.hosts, 0, found.vacated}, asks, now_ms, duration_ms);
-  hosts_ = std::move(found.hosts);
+  make(pool, job, asks, {std::move(found.hosts), 0, std::move(found.vacated)}, {}, now_ms,
+       found.starts_ms, duration_ms);
   return true;
 }
 
+void Promise::make(const HostPool& pool, JobId job, const Demand& asks, Selection hosts,
+                   std::vector<const JobRecord*> victims, int64_t now_ms, int64_t time_ms,
+                   int64_t duration_ms) {
+  job_ = job;
+  now_ms_ = now_ms;
+  starts_ms_ = time_ms == kNever ? 0 : time_ms;
+  victims_ = std::move(victims);
+  if (const Need* some = asks.licenses()) set_aside(pool.licenses(), *some, duration_ms);
+  for (const Share& share : hosts.hosts) set_aside(*share.host, asks.of(share), duration_ms);
+  for (const HostSlot* host : hosts.vacated) spare_[host] = {{}, {}, true};
+  unreserved_ms_ = sched::unreserved_ms(hosts, asks, now_ms, duration_ms);
+  hosts_ = std::move(hosts.hosts);
+}
+
+bool Promise::stays(const Hold& hold) const {
+  return (hold.ends_ms == 0 || std::max(hold.ends_ms, now_ms_ + 1) > starts_ms_) &&
+         (hold.alloc.host.empty() || !is_among(victims_, hold));  // preemption frees no licenses
+}
+
 // What it has beyond the need at that time is for anybody.
-void Promise::set_aside(const HostProfile& profile, const Need& need, int64_t starts_ms) {
-  Amounts spare;
-  if (!need.exclusive && starts_ms != kNever) {
-    spare = profile.free_at(starts_ms);
-    spare.take(need);
+void Promise::set_aside(const HostSlot& host, const Need& need, int64_t duration_ms) {
+  Spare& spare = spare_[&host];
+  spare.is_closed = need.exclusive || starts_ms_ == 0;
+  if (spare.is_closed) return;
+  spare.amounts = host.total;
+  spare.unreserved = {host, need.owner, starts_ms_, later(starts_ms_, duration_ms)};
+  for (const auto& [id, hold] : host.holds) {
+    if (!stays(hold)) continue;
+    spare.amounts.take(hold.alloc);
+    spare.unreserved.take(hold.owner, hold.alloc.cpus);
   }
-  spare_[&profile.host()] = std::move(spare);
+  spare.amounts.take(need);
+  spare.unreserved.take(need.owner, need.cpus);
 }
 
 bool Promise::ends_in_time(int64_t ends_ms) const {
   return ends_ms != 0 && ends_ms <= std::max(starts_ms_, unreserved_ms_);
 }
 
-bool Promise::permits(const HostSlot& host, const Need& need, int64_t ends_ms) const {
+bool Promise::permits(const HostSlot& host, const Need& need, int64_t ends_ms,
+                      const std::vector<const JobRecord*>& victims) const {
   auto it = spare_.find(&host);
   if (it == spare_.end()) return true;
   if (ends_in_time(ends_ms)) return true;
-  return !need.exclusive && !need.all_memory && it->second.fits(need, host.free.card_for(need));
+  if (it->second.is_closed || need.exclusive || need.all_memory) return false;
+  const auto has_room = [&](const Spare& spare) {
+    return spare.amounts.fits(need, host.free.card_for(need)) &&
+           (need.gres.empty() || !host.has_mixed_gpus() ||
+            spare.amounts.fits(with_chosen_gpus(host, need))) &&
+           spare.unreserved.has_room(need.owner, need.cpus);
+  };
+  if (victims.empty()) return has_room(it->second);
+  Spare more = it->second;
+  for (const auto& [id, hold] : host.holds) {
+    if (!is_among(victims, hold) || !stays(hold)) continue;
+    give_back(hold.alloc, &more.amounts);
+    more.unreserved.take(hold.owner, -int64_t{hold.alloc.cpus});
+  }
+  return has_room(more);
 }
 
 void Promise::use(const HostSlot& host, const Need& need, int64_t ends_ms) {
   auto it = spare_.find(&host);
   if (it == spare_.end()) return;
   if (ends_in_time(ends_ms)) return;
-  it->second.take(need, host.free.card_for(need));
+  it->second.amounts.take(with_chosen_gpus(host, need), host.free.card_for(need));
+  it->second.unreserved.take(need.owner, need.cpus);
 }
 
 }  // namespace xce::sched

@@ -6,9 +6,12 @@
 
 #include <cstdint>
 #include <unordered_map>  // pure: never iterated
+#include <vector>
 
 #include "scheduler/policy/hosts/host_pool.h"
 #include "scheduler/policy/hosts/host_profile.h"
+#include "scheduler/policy/hosts/unreserved_cpus.h"
+#include "scheduler/policy/placement/selector.h"
 
 namespace xce::sched {
 
@@ -29,6 +32,10 @@ class Promise {
   // given back.
   bool make(const HostPool& pool, JobId job, const Demand& asks, const Where& where, int64_t now_ms,
             int64_t duration_ms);
+  // Makes one for hosts that the job gets by preempting `victims` at time_ms.
+  void make(const HostPool& pool, JobId job, const Demand& asks, Selection hosts,
+            std::vector<const JobRecord*> victims, int64_t now_ms, int64_t time_ms,
+            int64_t duration_ms);
   bool made() const { return job_ != 0; }
   JobId job() const { return job_; }
   // When the job can start at the latest; 0: unknown.
@@ -38,21 +45,31 @@ class Promise {
   const std::vector<Share>& hosts() const { return hosts_; }
   // Whether this host is set aside. Where::only() can keep a further promise off such hosts.
   bool holds(const HostSlot& host) const { return spare_.count(&host) != 0; }
-  // Whether a job may start on this host now, ending at ends_ms (0: unknown).
-  bool permits(const HostSlot& host, const Need& need, int64_t ends_ms) const;
+  // Whether a job may start on this host now, in place of its victims, ending at ends_ms (0: unknown).
+  bool permits(const HostSlot& host, const Need& need, int64_t ends_ms,
+               const std::vector<const JobRecord*>& victims = {}) const;
   // The permitted job does start there.
   void use(const HostSlot& host, const Need& need, int64_t ends_ms);
 
  private:
+  struct Spare {  // what a host has beyond the job's need at its start
+    Amounts amounts;
+    UnreservedCpus unreserved;
+    bool is_closed = false;  // also if further jobs leave
+  };
+
   bool ends_in_time(int64_t ends_ms) const;
-  void set_aside(const HostProfile& profile, const Need& need, int64_t starts_ms);
+  bool stays(const Hold& hold) const;  // until after the job's start
+  void set_aside(const HostSlot& host, const Need& need, int64_t duration_ms);
 
   JobId job_ = 0;
+  int64_t now_ms_ = 0;
   int64_t starts_ms_ = 0;
   int64_t unreserved_ms_ = 0;
   std::vector<Share> hosts_;
-  // A host set aside, or licences -> what it has beyond the job's need at its start.
-  std::unordered_map<const HostSlot*, Amounts> spare_;  // pure: never iterated
+  std::vector<const JobRecord*> victims_;
+  // The hosts that are set aside, and the licenses.
+  std::unordered_map<const HostSlot*, Spare> spare_;  // pure: never iterated
 };
 
 }  // namespace xce::sched

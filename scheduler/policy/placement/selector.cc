@@ -303,12 +303,20 @@ std::vector<Share> select_now(const HostPool& pool, const Demand& asks, const Wh
 Selection select_free(const HostPool& pool, const Demand& asks, const Where& where, int64_t now_ms,
                       const Permits& permits, size_t* looks) {
   size_t looked = 0;
+  bool has_other_cards = false;  // of which another type may be permitted
+  const auto noting = [&](const HostSlot& host, const Need& need) {
+    const bool may = !permits || permits(host, need);
+    has_other_cards = has_other_cards || (!may && host.has_mixed_gpus());
+    return may;
+  };
+  const Permits asked = where.mixed_gpu_types() != nullptr ? Permits(noting) : Permits();
   const auto offers = [&](const Demand& part, const Where& way, size_t best) {
-    return offers_now(pool, part, way, best, permits, &looked);
+    return offers_now(pool, part, way, best, asked ? asked : permits, &looked);
   };
   Supply supply{std::cref(offers), now_ms};
   supply.equal_first = true;
   Selection selection = select_hosts(asks, where, supply);
+  if (selection.hosts.empty() && has_other_cards) selection = select_by_gpu_type(asks, where, supply);
   if (looks != nullptr) *looks += looked;
   return selection;
 }

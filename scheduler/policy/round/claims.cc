@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "scheduler/policy/hosts/unreserved_cpus.h"
+
 namespace xce::sched {
 namespace {
 
@@ -13,6 +15,16 @@ bool is_bound_by(const RoomClaim& claim, const Candidate& job, int64_t ends_ms) 
   return claim.job != job.id && claim.turn <= job.turn && (ends_ms == 0 || ends_ms > claim.from_ms);
 }
 
+// Whether the need would take CPUs that the claim needs because others are reserved.
+bool takes_unreserved_cpus(const HostSlot& host, const Need& need, const RoomClaim& claim,
+                           const std::vector<const RoomClaim*>& all,
+                           const std::vector<const Hold*>& staying) {
+  UnreservedCpus left(host, claim.need.owner, claim.from_ms, claim.until_ms);
+  for (const Hold* const hold : staying) left.take(hold->owner, hold->alloc.cpus);
+  for (const RoomClaim* const each : all) left.take(each->need.owner, each->need.cpus);
+  return !left.has_room(need.owner, need.cpus);
+}
+
 }  // namespace
 
 bool is_gone_by(const Hold& hold, int64_t time_ms) {
@@ -20,10 +32,10 @@ bool is_gone_by(const Hold& hold, int64_t time_ms) {
          ((hold.ends_ms != 0 && hold.ends_ms <= time_ms) || is_leaving(*hold.job));
 }
 
-void Claims::add(const Candidate& job, const Selection& hosts, int64_t from_ms,
+void Claims::add(const Candidate& job, const Selection& hosts, int64_t from_ms, int64_t until_ms,
                  const std::vector<const JobRecord*>& victims) {
   const auto claim = [&](const HostSlot& host, Need need) {
-    RoomClaim one{job.id, job.turn, std::move(need), from_ms, job.room_due_ms};
+    RoomClaim one{job.id, job.turn, std::move(need), from_ms, job.room_due_ms, until_ms};
     for (const JobRecord* const victim : victims)
       if (host.holds.count(victim->id) != 0) one.victims.push_back(victim->id);
     claims_[host.number].push_back(std::move(one));
@@ -58,6 +70,7 @@ const std::vector<RoomClaim>& Claims::on(const HostSlot& host) const {
 JobId Claims::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms,
                          const Candidate& job) const {
   std::vector<const RoomClaim*> binding;
+  std::vector<const Hold*> staying;  // only beside reservations
   int64_t from_ms = kNever, due_ms = kNever;
   for (const RoomClaim& claim : on(host)) {
     if (!is_bound_by(claim, job, ends_ms)) continue;
@@ -75,12 +88,15 @@ JobId Claims::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms
     // A job that is asked to stop after the victims cannot make up for room that is taken now.
     const bool leaves_in_time = is_gone_by(entry.second, std::max(from_ms, now_ms_)) &&
                                 (entry.second.ends_ms <= due_ms || entry.second.job->in_epilog);
-    if (!leaves_in_time && std::none_of(binding.begin(), binding.end(), preempts_it))
-      free.take(entry.second.alloc);
+    if (leaves_in_time || std::any_of(binding.begin(), binding.end(), preempts_it)) continue;
+    free.take(entry.second.alloc);
+    if (!host.kept.empty()) staying.push_back(&entry.second);
   }
   free.take(HostPool::alloc_of(need, host));
   for (const RoomClaim* const claim : binding) {
     if (!has_room(claim->need, free, host.total, false)) return claim->job;
+    if (!host.kept.empty() && takes_unreserved_cpus(host, need, *claim, binding, staying))
+      return claim->job;
     free.take(claim->need);
   }
   return 0;

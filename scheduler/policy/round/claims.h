@@ -4,6 +4,7 @@
 #define XCE_SCHEDULER_POLICY_ROUND_CLAIMS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -19,8 +20,20 @@ struct RoomClaim {
   Need need;
   int64_t from_ms = 0;
   int64_t due_ms = 0;          // see Candidate::room_due_ms
+  int64_t until_ms = 0;        // when the job's time limit will end
   std::vector<JobId> victims;  // on this host, and not yet asked to stop
 };
+
+struct Preemption {
+  Selection hosts;
+  std::vector<const JobRecord*> victims;  // none: the room is already being freed
+  int64_t time_ms = 0;                    // from which all victims may be preempted
+  int64_t start_ms = 0;                   // by which they have left
+};
+
+// Like Permits, for a job that takes the place of its victims.
+using RoomPermits =
+    std::function<bool(const HostSlot&, const Need&, const std::vector<const JobRecord*>& victims)>;
 
 // Whether the hold ends by that time without a further preemption.
 bool is_gone_by(const Hold& hold, int64_t time_ms);
@@ -29,7 +42,7 @@ class Claims {
  public:
   explicit Claims(int64_t now_ms) : now_ms_(now_ms) {}
 
-  void add(const Candidate& job, const Selection& hosts, int64_t from_ms,
+  void add(const Candidate& job, const Selection& hosts, int64_t from_ms, int64_t until_ms,
            const std::vector<const JobRecord*>& victims);
   // The job is about to get a host in this rack, which may still be booting.
   void add_rack(const Candidate& job, const std::string& location, int64_t from_ms);

@@ -44,11 +44,12 @@ bool is_permitted(const ClassKey& key, const Selection& hosts, const Where& wher
 }  // namespace
 
 bool RoomMaker::holds(const Candidate& job, const Where& where, const Preemption& way) {
-  const auto select = [&](const Where& allowed, const Permits& permits) {
+  const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
+  const auto select = [&](const Where& allowed, const RoomPermits& permits) {
     const auto has_room = [&](const HostSlot& host, const Need& need) {
-      Room room(host, schedule_.claims(), job.id, way.time_ms);
+      Room room(host, schedule_.claims(), job.id, way.time_ms, until_ms);
       for (const JobRecord* const victim : way.victims) room.remove(victim->id);
-      return room.fits(need) && permits(host, need);
+      return room.fits(need) && permits(host, need, way.victims);
     };
     return is_permitted(*job.key, way.hosts, allowed, has_room) ? way.hosts : Selection();
   };
@@ -69,14 +70,15 @@ std::optional<Preemption> RoomMaker::confirm(const Candidate& job, const Where& 
 std::optional<Preemption> RoomMaker::attempt(const Candidate& job, const Where& where,
                                              int64_t time_ms, Obstacles* obstacles) {
   Preemption way{{}, {}, time_ms, time_ms};
-  const auto search = [&](const Where& allowed, const Permits& permits) {
-    const auto noting = [&](const HostSlot& host, const Need& need) {
-      const bool may = permits(host, need);
+  const auto search = [&](const Where& allowed, const RoomPermits& permits) {
+    const auto noting = [&](const HostSlot& host, const Need& need,
+                            const std::vector<const JobRecord*>& victims) {
+      const bool may = permits(host, need, victims);
       obstacles->has_refused_host = obstacles->has_refused_host || !may;
       return may;
     };
     VictimSearch victims({view_, rights_, guarantees_, schedule_.claims()}, job, time_ms,
-                         offers_left());
+                         later(way.start_ms, view_.duration_ms(*job.key)), offers_left());
     std::optional<Victims> found = victims.run(allowed, noting);
     offers_ += victims.offers();
     obstacles->protected_until_ms.merge(victims.take_protected_until_ms());

@@ -16,13 +16,6 @@
 
 namespace xce::sched {
 
-struct Preemption {
-  Selection hosts;
-  std::vector<const JobRecord*> victims;  // none: the room is already being freed
-  int64_t time_ms = 0;   // from which all victims may be preempted
-  int64_t start_ms = 0;  // by which they have left
-};
-
 class RoomMaker {
  public:
   // All must outlive it.

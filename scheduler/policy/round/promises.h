@@ -44,7 +44,8 @@ class Promises {
   // Whether the job cannot run without hosts on which an earlier job is first.
   bool is_behind(const ClassKey& key, const Where& where);
   // The earlier job that a start now would delay if it ends at ends_ms (0: unknown), or 0.
-  JobId blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms, Turn turn) const;
+  JobId blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms, Turn turn,
+                   const std::vector<const JobRecord*>& victims = {}) const;
   JobId blocker_of_licenses(const Candidate& job, int64_t ends_ms) const;  // the job must have some
   // The permitted job does start.
   void use(const ClassKey& key, const std::vector<Share>& hosts, int64_t ends_ms);

@@ -4,9 +4,12 @@
 #include <tuple>
 #include <utility>
 
+#include "scheduler/policy/hosts/unreserved_cpus.h"
+
 namespace xce::sched {
 
-Room::Room(const HostSlot& host, const Claims& claims, JobId id, int64_t time_ms) : host_(&host) {
+Room::Room(const HostSlot& host, const Claims& claims, JobId id, int64_t time_ms, int64_t until_ms)
+    : host_(&host), time_ms_(time_ms), until_ms_(until_ms) {
   holds_.reserve(host.holds.size());
   for (const auto& [holder, hold] : host.holds)
     if (holder != id && !is_gone_by(hold, time_ms)) holds_.push_back({holder, &hold});
@@ -84,13 +87,18 @@ void Room::remove(JobId id) {
 bool Room::fits(const Need& need, const std::set<JobId>& victims) const {
   if (claimed_whole_ || (need.exclusive && !claims_.empty())) return false;
   Amounts free = host_->total;
+  UnreservedCpus unreserved(*host_, need.owner, time_ms_, until_ms_);
   for (const Held& held : holds_) {
     if (victims.count(held.id) > 0) continue;
     if (need.exclusive || held.hold->exclusive) return false;
     free.take(held.hold->alloc);
+    unreserved.take(held.hold->owner, held.hold->alloc.cpus);
   }
-  for (const Need* const claim : claims_) free.take(*claim);
-  return has_room(need, free, host_->total, true);
+  for (const Need* const claim : claims_) {
+    free.take(*claim);
+    unreserved.take(claim->owner, claim->cpus);
+  }
+  return has_room(need, free, host_->total, true) && unreserved.has_room(need.owner, need.cpus);
 }
 
 }  // namespace xce::sched

@@ -29,8 +29,8 @@ class Room {
     int64_t lost_work = 0;
   };
 
-  // For the job `id`, whose own holds and claims do not count.
-  Room(const HostSlot& host, const Claims& claims, JobId id, int64_t time_ms);
+  // For the job `id`, whose own holds and claims do not count. Its time limit ends at until_ms.
+  Room(const HostSlot& host, const Claims& claims, JobId id, int64_t time_ms, int64_t until_ms);
 
   // What it takes to make room for the need, or nothing if there is no way.
   std::optional<Eviction> make_room(const Need& need, const LossOf& loss_of) const;
@@ -54,6 +54,7 @@ class Room {
   bool fits(const Need& need, const std::set<JobId>& victims) const;
 
   const HostSlot* host_;
+  int64_t time_ms_, until_ms_;
   std::vector<Held> holds_;  // except those of jobs on their way out
   std::vector<const Need*> claims_;
   bool claimed_whole_ = false;

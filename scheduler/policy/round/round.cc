@@ -194,9 +194,10 @@ class Round {
   // Whether the job can start there now, without delaying one whose room is due earlier.
   bool is_free(const Candidate& job, const Selection& hosts) const {
     const int64_t ends_ms = view_.latest_end_ms(*job.key, now_ms_);
+    const int64_t until_ms = later(now_ms_, view_.duration_ms(*job.key));
     const auto has_room = [&](const Share& share) {
       const Need need = job.key->of(share);
-      return share.host->fits_now(need) &&
+      return share.host->fits_now(need) && share.host->excludes(need, now_ms_, until_ms) == nullptr &&
              schedule_.claims().blocker_on(*share.host, need, ends_ms, job) == 0;
     };
     return std::all_of(hosts.vacated.begin(), hosts.vacated.end(), std::mem_fn(&HostSlot::idle)) &&

@@ -39,8 +39,9 @@ Refusal Schedule::check_licenses(const Candidate& job, int64_t ends_ms) {
 }
 
 JobId Schedule::blocker_on(const Candidate& job, const Source& source, const HostSlot& host,
-                           const Need& need, int64_t ends_ms) const {
-  if (const JobId id = promises_.blocker_on(host, need, ends_ms, job.turn); id != 0) return id;
+                           const Need& need, int64_t ends_ms,
+                           const std::vector<const JobRecord*>& victims) const {
+  if (const JobId id = promises_.blocker_on(host, need, ends_ms, job.turn, victims); id != 0) return id;
   if (job.key->racks.exclusive) {
     const std::string& rack = view_.hosts().racks().location_of(host.rack);
     if (const JobId id = claims_.blocker_of_rack(rack, ends_ms, job); id != 0) return id;
@@ -80,10 +81,14 @@ Fit Schedule::fit_anywhere(const Candidate& job, const Where& where, const Sourc
   if (Refusal refusal = check_licenses(job, ends_ms)) return {{}, std::move(refusal)};
   const int64_t until_ms = later(source.start_ms, view_.duration_ms(key));
   JobId blocker = 0;
-  const auto permits = [&](const HostSlot& host, const Need& need) {
-    if (!host.kept.empty() && host.excludes(need, now_ms_, until_ms) != nullptr) return false;
+  const auto permits = [&](const HostSlot& host, const Need& need,
+                           const std::vector<const JobRecord*>& victims) {
+    // Only the source knows which jobs will have left (room.h).
+    if (!host.kept.empty() && (source.taken_ms ? host.excludes_if_idle(need, now_ms_, until_ms)
+                                               : host.excludes(need, now_ms_, until_ms) != nullptr))
+      return false;
     if (!settle_promises()) return false;
-    const JobId id = blocker_on(job, source, host, need, ends_ms);
+    const JobId id = blocker_on(job, source, host, need, ends_ms, victims);
     if (blocker == 0) blocker = id;
     return id == 0;
   };
@@ -103,12 +108,12 @@ Fit Schedule::fit_anywhere(const Candidate& job, const Where& where, const Sourc
 
 Fit Schedule::fit_now(const Candidate& job, const Where& where) {
   const ClassKey& key = *job.key;
-  const auto select = [&](const Where& allowed, const Permits& permits) {
+  const auto select = [&](const Where& allowed, const RoomPermits& permits) {
     if (failures_.covers(key)) return Selection();
     // There may be room, but not for this job.
     bool is_refused = allowed.is_filtered() || allowed.most_hosts() != 0;
     const auto noting = [&](const HostSlot& host, const Need& need) {
-      const bool may = permits(host, need);
+      const bool may = permits(host, need, {});
       is_refused = is_refused || !may;
       return may;
     };
@@ -147,7 +152,7 @@ void Schedule::start(const Candidate& job, const Selection& hosts) {
 
 void Schedule::claim(const Candidate& job, const Selection& hosts, int64_t from_ms,
                      int64_t start_ms, const std::vector<const JobRecord*>& victims) {
-  claims_.add(job, hosts, from_ms, victims);
+  claims_.add(job, hosts, from_ms, later(start_ms, view_.duration_ms(*job.key)), victims);
   promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
   promises_.book_licenses(job);
   kept_quotas_.book(job, use_on(view_, *job.key, hosts.hosts));
@@ -165,7 +170,7 @@ void Schedule::claim_with_pool(const Candidate& job, const Booking& booking) {
         std::max(from_ms, earliest_on(*share.host, key.of(share), now_ms_, view_.duration_ms(key)));
   }
   if (from_ms == kNever) from_ms = now_ms_;
-  claims_.add(job, hosts, from_ms, {});
+  claims_.add(job, hosts, from_ms, later(from_ms, view_.duration_ms(key)), {});
   for (const auto& [name, tasks] : booking.hosts)
     if (const Host* const host = view_.pool_hosts().find(name))
       claims_.add_rack(job, host->location, from_ms);

@@ -30,7 +30,7 @@ struct Fit {
 // Where a job is to get its room.
 struct Source {
   // Picks hosts of `where` for which `permits` is true.
-  std::function<Selection(const Where& where, const Permits& permits)> select;
+  std::function<Selection(const Where& where, const RoomPermits& permits)> select;
   // Empty: the room is free. Otherwise running jobs are asked to leave it at that time.
   std::optional<int64_t> taken_ms;
   int64_t start_ms = 0;  // at the latest
@@ -88,7 +88,8 @@ class Schedule {
   void close_for(const Candidate& job, const Where& where);
   Refusal check_licenses(const Candidate& job, int64_t ends_ms);
   JobId blocker_on(const Candidate& job, const Source& source, const HostSlot& host,
-                   const Need& need, int64_t ends_ms) const;
+                   const Need& need, int64_t ends_ms,
+                   const std::vector<const JobRecord*>& victims = {}) const;
 
   const View& view_;
   const int64_t now_ms_;

@@ -141,7 +141,7 @@ int64_t VictimSearch::cost_of(const HostSlot& host, const Victims& victims, uint
 }
 
 Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
-                             const Permits& permits) {
+                             const RoomPermits& permits) {
   const bool gives_way = std::any_of(host.holds.begin(), host.holds.end(), [&](const auto& entry) {
     const Hold& hold = entry.second;
     return entry.first == job_.id || is_gone_by(hold, time_ms_) ||
@@ -149,16 +149,17 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
   });
   if (!gives_way && !host.fits_now(asks.need)) return {};
   offers_ += gives_way ? 1 : 0;
-  const Room room(host, context_.claims, job_.id, time_ms_);
+  const Room room(host, context_.claims, job_.id, time_ms_, until_ms_);
   const Shape* const shape = asks.shape();
   if (shape == nullptr) {
     const std::optional<Victims> found = on_host(room, asks.need, spared);
-    if (!found || !permits(host, asks.need)) return {};
+    if (!found || !permits(host, asks.need, found->jobs)) return {};
     return {&host, asks.need.tasks, 0, cost_of(host, *found, 1)};
   }
   // The price is the loss per task, if the host takes as many as the job can give it.
   const uint32_t tasks = largest(room.tasks(asks, losses(spared)), [&](uint32_t count) {
-    return on_host(room, asks.of(count), spared) && permits(host, asks.of(count));
+    const std::optional<Victims> found = on_host(room, asks.of(count), spared);
+    return found && permits(host, asks.of(count), found->jobs);
   });
   if (tasks == 0) return {};
   const uint32_t most = shape->tasks >= shape->nodes ? shape->tasks - shape->nodes + 1 : 1;
@@ -167,7 +168,7 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
   return {&host, tasks, host.free.cpus, cost_of(host, victims, likely)};
 }
 
-std::optional<Victims> VictimSearch::on_hosts(const Where& where, const Permits& permits,
+std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPermits& permits,
                                               const Spared& spared) {
   const ClassKey& key = *job_.key;
   Supply supply =
@@ -177,11 +178,12 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const Permits&
   supply.most_hosts = 1;
   Victims found{select_hosts(key, where, supply)};
   const auto make_room = [&](const HostSlot& host, const Need& need) {
-    Room room(host, context_.claims, job_.id, time_ms_);
+    Room room(host, context_.claims, job_.id, time_ms_, until_ms_);
     for (const JobRecord* const job : found.jobs) room.remove(job->id);
     const std::optional<Victims> more = on_host(room, need, spared);
     if (more) found.jobs.insert(found.jobs.end(), more->jobs.begin(), more->jobs.end());
-    return more.has_value();
+    // Fewer tasks than were offered may have other victims.
+    return more && (key.shape() == nullptr || permits(host, need, found.jobs));
   };
   for (const HostSlot* const host : found.hosts.vacated)
     if (!make_room(*host, key.vacancy())) return std::nullopt;
@@ -193,7 +195,7 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const Permits&
   return found;
 }
 
-std::optional<Victims> VictimSearch::with_only(const Where& where, const Permits& permits,
+std::optional<Victims> VictimSearch::with_only(const Where& where, const RoomPermits& permits,
                                                std::set<JobId> victims) {
   Spared others;
   others.all = true;
@@ -202,7 +204,7 @@ std::optional<Victims> VictimSearch::with_only(const Where& where, const Permits
 }
 
 // Uses all free room, and the shortest sufficient part of the victims, host by host.
-Victims VictimSearch::with_fewest(const Where& where, const Permits& permits, Victims found) {
+Victims VictimSearch::with_fewest(const Where& where, const RoomPermits& permits, Victims found) {
   std::map<std::string_view, size_t> ranks;
   for (const Share& share : found.hosts.hosts) ranks.emplace(share.host->name, ranks.size());
   std::vector<std::tuple<int32_t, size_t, int64_t, JobId>> order;
@@ -232,7 +234,7 @@ Victims VictimSearch::with_fewest(const Where& where, const Permits& permits, Vi
 
 // Each host has only victims that it needs, but a victim may also make room on other hosts, and
 // other hosts may need none.
-Victims VictimSearch::without_needless(const Where& where, const Permits& permits, Victims found) {
+Victims VictimSearch::without_needless(const Where& where, const RoomPermits& permits, Victims found) {
   const auto is_wide = [](const JobRecord* job) { return job->footprint().size() > 1; };
   const bool prefers_racks = where.network() != nullptr && found.hosts.hosts.size() > 1;
   if (found.jobs.size() < 2 ||
@@ -251,7 +253,7 @@ Victims VictimSearch::without_needless(const Where& where, const Permits& permit
   return found;
 }
 
-std::optional<Victims> VictimSearch::run(const Where& where, const Permits& permits) {
+std::optional<Victims> VictimSearch::run(const Where& where, const RoomPermits& permits) {
   // Fewer victims can leave more of a guarantee in use, so protection is judged last.
   const auto attempt = [&](const Spared& spared) {
     std::optional<Victims> found = on_hosts(where, permits, spared);

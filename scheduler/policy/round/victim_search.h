@@ -34,11 +34,12 @@ class VictimSearch {
     const Claims& claims;
   };
 
-  // After `most_offers` it tries no further combinations.
-  VictimSearch(const Context& context, const Candidate& job, int64_t time_ms, size_t most_offers)
-      : context_(context), job_(job), time_ms_(time_ms), most_offers_(most_offers) {}
+  // The job's time limit ends at until_ms. After `most_offers` it tries no further combinations.
+  VictimSearch(const Context& context, const Candidate& job, int64_t time_ms, int64_t until_ms,
+               size_t most_offers)
+      : context_(context), job_(job), time_ms_(time_ms), until_ms_(until_ms), most_offers_(most_offers) {}
 
-  std::optional<Victims> run(const Where& where, const Permits& permits);
+  std::optional<Victims> run(const Where& where, const RoomPermits& permits);
   size_t offers() const { return offers_; }  // of hosts with possible victims
   // When the minimum run times end that have kept it from a victim.
   std::set<int64_t> take_protected_until_ms() { return std::move(protected_until_ms_); }
@@ -64,16 +65,16 @@ class VictimSearch {
   std::optional<Victims> on_host(const Room& room, const Need& need, const Spared& spared);
   int64_t cost_of(const HostSlot& host, const Victims& victims, uint32_t tasks);
   Offer offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
-                 const Permits& permits);
-  std::optional<Victims> on_hosts(const Where& where, const Permits& permits, const Spared& spared);
-  std::optional<Victims> with_only(const Where& where, const Permits& permits,
+                 const RoomPermits& permits);
+  std::optional<Victims> on_hosts(const Where& where, const RoomPermits& permits, const Spared& spared);
+  std::optional<Victims> with_only(const Where& where, const RoomPermits& permits,
                                    std::set<JobId> victims);
-  Victims with_fewest(const Where& where, const Permits& permits, Victims found);
-  Victims without_needless(const Where& where, const Permits& permits, Victims found);
+  Victims with_fewest(const Where& where, const RoomPermits& permits, Victims found);
+  Victims without_needless(const Where& where, const RoomPermits& permits, Victims found);
 
   const Context context_;
   const Candidate& job_;
-  const int64_t time_ms_;
+  const int64_t time_ms_, until_ms_;
   const size_t most_offers_;
   size_t offers_ = 0;
   // Whether the job has a right to jobs of a queue, QOS and account, with and without GPUs.

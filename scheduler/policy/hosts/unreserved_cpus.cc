@@ -1,0 +1,28 @@
+#include "scheduler/policy/hosts/unreserved_cpus.h"
+
+#include <algorithm>
+
+namespace xce::sched {
+
+UnreservedCpus::UnreservedCpus(const HostSlot& host, const Owner& job, int64_t from_ms,
+                               int64_t until_ms)
+    : host_(&host) {
+  for (const auto& kept : host.kept) {
+    if (kept->record.cpus != 0 && kept->times.overlaps(from_ms, until_ms) &&
+        !host.admits(*kept, job))
+      left_.emplace_back(kept.get(), int64_t{host.total.cpus} - kept->record.cpus);
+  }
+}
+
+void UnreservedCpus::take(const Owner& job, int64_t cpus) {
+  for (auto& [kept, left] : left_)
+    if (!host_->admits(*kept, job)) left -= cpus;
+}
+
+bool UnreservedCpus::has_room(const Owner& job, uint32_t cpus) const {
+  return std::all_of(left_.begin(), left_.end(), [&](const auto& each) {
+    return cpus <= each.second || host_->admits(*each.first, job);
+  });
+}
+
+}  // namespace xce::sched

@@ -1,0 +1,76 @@
+// What a promise keeps for its job: cards, limits, CPUs beside a reservation, and victims.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "absl/strings/str_cat.h"
+#include "scheduler/policy/scenario_testutil.h"
+
+namespace xce::sched {
+namespace {
+
+class PromisesTest : public Scenario {
+ protected:
+  void reserve_cpus(uint32_t cpus) {
+    Reservation reservation;
+    reservation.name = "r";
+    reservation.hosts = {"n1"};
+    reservation.cpus = cpus;
+    reservation.users = {"bob"};
+    reservation.start_ms = s.now_ms;
+    reservation.end_ms = s.now_ms + int64_t{30} * kDay * 1000;
+    s.view.put_reservation(reservation);
+  }
+  // Whether `waiting` starts when `running` has ended.
+  bool starts_after(JobId running, JobId waiting) {
+    settle();
+    s.end(running);
+    release_victims();
+    return runs(waiting);
+  }
+};
+
+TEST_F(PromisesTest, ALaterJobTakesTheCardsThatAreNotPromised) {
+  s.host("n1", 8, 1000, {{"gpu:a100", 2}, {"gpu:t4", 2}});
+  const JobId brief = run({1, kMinute, "default", "", {{"gpu:a100", 1}}});
+  const JobId first = submit({1, kHour, "default", "", {{"gpu:a100", 2}}}).id;
+  run({1, kDay, "default", "", {{"gpu", 1}}});
+  EXPECT_TRUE(starts_after(brief, first));
+}
+
+TEST_F(PromisesTest, ReservedCpusAreNotSpare) {
+  for (const auto& [running_cpus, cpus] : {std::pair(4U, 6U), {4U, 4U}}) {
+    s.host("n1", 8);
+    reserve_cpus(2);
+    const JobId brief = run({running_cpus, kMinute});
+    const JobId first = submit({cpus}).id;
+    const JobId other = submit({2, kDay}).id;
+    EXPECT_TRUE(starts_after(brief, first));
+    EXPECT_EQ(runs(other), cpus == 4);
+    for (const JobId id : {first, other}) s.end(id);
+  }
+}
+
+TEST_F(PromisesTest, ReservedCpusDoNotStopPreemption) {
+  s.host("n1", 8);
+  reserve_cpus(2);
+  run({6, kDay, "low"});
+  const JobId id = submit({2}).id;
+  settle();
+  EXPECT_FALSE(runs(id));  // on the reserved CPUs
+  release_victims();
+  EXPECT_TRUE(runs(id));
+}
+
+TEST_F(PromisesTest, AJobMayReplaceAVictimOnAPromisedHost) {
+  s.host("n1", 8, 1000, {{"gpu", 1}});
+  const JobId with_gpu = run({2, 4 * kHour, "default", "", {{"gpu", 1}}});
+  run({6, kDay, "low"});
+  const JobId first = submit({2, 4 * kHour, "default", "", {{"gpu", 1}}}).id;
+  const JobId second = submit({4, 8 * kHour}).id;
+  release_victims();
+  EXPECT_TRUE(runs(second));
+  EXPECT_TRUE(starts_after(with_gpu, first));
+}
+
+}  // namespace
+}  // namespace xce::sched
