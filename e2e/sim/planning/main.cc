@@ -30,6 +30,7 @@ int check_sites(uint64_t first, uint64_t count, bool traces) {
           std::cout << "seed " << seed << ": " << finding.kind << ": " << finding.details
                     << std::endl;
       has_failed = has_failed || !result.findings.empty();
+      for (const auto& [reason, count] : result.exemptions) total.exemptions[reason] += count;
       total.starts += result.starts;
       total.preemptions += result.preemptions;
       total.estimates += result.estimates;
@@ -37,6 +38,8 @@ int check_sites(uint64_t first, uint64_t count, bool traces) {
     }
     failed += has_failed ? 1 : 0;
   }
+  for (const auto& [reason, count] : total.exemptions)
+    std::cout << count << " checks left out: " << reason << "\n";
   for (const auto& [kind, sites] : sites_by_kind) std::cout << sites << " sites: " << kind << "\n";
   std::cout << total.starts << " starts, " << total.preemptions << " preemptions, "
             << total.suggestions << " suggestions and " << total.estimates

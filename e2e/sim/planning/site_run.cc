@@ -50,7 +50,7 @@ class SiteRun {
   }
 
  private:
-  Situation situation() { return {cluster_.state(), site_, cluster_.line()}; }
+  Situation situation() { return {cluster_.state(), site_, cluster_.line(), &result_.exemptions}; }
 
   void take_findings() {
     for (Finding& finding : std::exchange(found_, {})) {
@@ -82,7 +82,7 @@ class SiteRun {
       if (sent < round.dispatches.size()) {
         cluster_.withdraw(round, sent);
       } else if (!round.evictions.empty()) {
-        preemptions_.on_evictions({cluster_.state(), site_, line}, round.evictions,
+        preemptions_.on_evictions({cluster_.state(), site_, line, &result_.exemptions}, round.evictions,
                                   round.dispatches);
         result_.preemptions += round.evictions.size();
         cluster_.evict(round.evictions);
@@ -109,7 +109,7 @@ class SiteRun {
   }
 
   bool start(const std::vector<LineEntry>& line, const Dispatch& dispatch, bool is_first) {
-    const Situation now(cluster_.state(), site_, line);
+    const Situation now(cluster_.state(), site_, line, &result_.exemptions);
     const Job* const job = now.state.job(dispatch.job);
     const std::string& queue = dispatch.queue.empty() ? job->spec.queue : dispatch.queue;
     Tenant started{{job, &now.state.queues().at(queue), dispatch.job}, dispatch.allocs};

@@ -12,6 +12,7 @@ namespace xce::planning {
 
 struct SiteResult {
   Findings findings;  // the first of each kind
+  Exemptions exemptions;
   uint64_t starts = 0, preemptions = 0, estimates = 0, suggestions = 0;
 };
 

@@ -8,8 +8,8 @@
 namespace xce::planning {
 
 Situation::Situation(const state::State& state, const Site& site,
-                     const std::vector<LineEntry>& entries)
-    : state(state), site(site), rules(&state.policies()) {
+                     const std::vector<LineEntry>& entries, Exemptions* exemptions)
+    : state(state), site(site), rules(&state.policies()), exemptions_(exemptions) {
   world.time_ms = state.now_ms();
   world.queues = &state.queues();
   for (const auto& [name, reservation] : state.reservations())
@@ -17,6 +17,11 @@ Situation::Situation(const state::State& state, const Site& site,
   read_jobs();
   read_hosts();
   set_line(entries);
+}
+
+bool Situation::exempts(const char* reason, bool applies) const {
+  if (applies && exemptions_ != nullptr) ++(*exemptions_)[reason];
+  return applies;
 }
 
 void Situation::set_line(const std::vector<LineEntry>& entries) {
@@ -160,7 +165,7 @@ const Waiter* Situation::first_for_hosts(int64_t* horizon_ms) const {
   for (const Waiter& job : line) {
     if (!job.competes()) continue;
     if (job.reserved_until_ms == world.time_ms)
-      return job.may_be_limited || may_be_kept_from(job) ? nullptr : &job;
+      return exempts("the first job may wait for a limit", job.may_be_limited || may_be_kept_from(job)) ? nullptr : &job;
     if (site.order.backfill == SiteOrder::kNone) return nullptr;
     *horizon_ms = std::min(*horizon_ms, job.reserved_until_ms);
   }

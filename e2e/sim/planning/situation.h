@@ -25,6 +25,9 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
+// How often a check was left out, by the reason.
+using Exemptions = std::map<std::string, uint64_t>;
+
 struct Waiter : Request {
   LineEntry entry;
   // On an idle cluster with all hosts of its pool, at any time: the hosts that it could block.
@@ -40,7 +43,11 @@ struct Waiter : Request {
 // Valid until the state changes.
 class Situation {
  public:
-  Situation(const state::State& state, const Site& site, const std::vector<LineEntry>& line);
+  Situation(const state::State& state, const Site& site, const std::vector<LineEntry>& line,
+            Exemptions* exemptions = nullptr);
+
+  // Returns `applies`, and counts it.
+  bool exempts(const char* reason, bool applies) const;
 
   // Call it after a change of `world.tenants`.
   void set_line(const std::vector<LineEntry>& entries);
@@ -76,6 +83,8 @@ class Situation {
   void read_jobs();
   Waiter waiter_of(const LineEntry& entry) const;
   int64_t overdue_after_ms() const;
+
+  Exemptions* const exemptions_;
 };
 
 }  // namespace xce::planning

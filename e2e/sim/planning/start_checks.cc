@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
+#include <string>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -20,6 +22,19 @@ int64_t backfill_until_ms(const Situation& now, const Waiter& job) {
                                                                          : start_ms;
 }
 
+// Whether a limit that they share would refuse `other` on some hosts once the job runs.
+bool may_use_up_a_limit(const Situation& now, const Waiter& job, const Placement& placement,
+                        const Waiter& other) {
+  if (!now.rules.share_a_limit(other, job)) return false;
+  World after = now.with_pool;
+  after.tenants.push_back({job, placement});
+  return absl::c_any_of(placements(after.without_tenants().without_reservations(), other),
+                        [&](const Placement& hosts) {
+                          return !now.rules.broken_limit(after, other, hosts, -10).empty();
+                        }) ||
+         !other.spec().options->reservation.empty();
+}
+
 bool may_delay_an_earlier_job(const Situation& now, const Waiter& job, const Placement& placement) {
   const std::vector<Blocked> blocked = blocked_by(now.world, job.spec(), placement);
   const int64_t end_ms = plus(now.world.time_ms, job.longest_ms());
@@ -30,7 +45,7 @@ bool may_delay_an_earlier_job(const Situation& now, const Waiter& job, const Pla
     const bool overlaps = absl::c_any_of(blocked, [&](const Blocked& part) {
       return other.usable_hosts.count(part.host->name) != 0;
     });
-    if (overlaps && (end_ms == kNoTime || end_ms > backfill_until_ms(now, other))) return true;
+    if ((overlaps || may_use_up_a_limit(now, job, placement, other)) && (end_ms == kNoTime || end_ms > backfill_until_ms(now, other))) return true;
   }
   return false;
 }
@@ -117,19 +132,63 @@ bool awaits_its_hosts(const Situation& now, const Waiter& job, World world) {
   return booting && has_licenses(world, job) && !placements(world, job).empty();
 }
 
+// The first time at which the job has hosts, if it preempts what its queue and QOS let it.
+int64_t earliest_preemption_ms(const Situation& now, const World& world, const Waiter& job) {
+  const auto is_victim = [&](const Tenant& other) { return now.rules.may_preempt(job, nullptr, other); };
+  const auto preemptible_ms = [&](const Tenant& other) {
+    const bool starts_now = other.job->state == JobState::kPending;
+    return now.rules.preemptible_ms(other) + (starts_now ? world.time_ms - other.job->start_ms : 0);
+  };
+  std::set<int64_t> times = {world.time_ms};
+  for (const Tenant& other : world.tenants) {
+    times.insert(other.end_ms);
+    if (is_victim(other)) times.insert(std::max(world.time_ms, preemptible_ms(other)));
+  }
+  times.erase(kNoTime);
+  for (const int64_t time_ms : times) {
+    World left = world.at(time_ms);
+    left.tenants.erase(std::remove_if(left.tenants.begin(), left.tenants.end(),
+                                      [&](const Tenant& other) {
+                                        return is_victim(other) && preemptible_ms(other) <= time_ms;
+                                      }),
+                       left.tenants.end());
+    if (!placements(left, job).empty()) return time_ms;
+  }
+  return kNoTime;
+}
+
+bool is_within_limits(const Situation& now, const World& world, const Waiter& job) {
+  return absl::c_any_of(placements(world, job), [&](const Placement& placement) {
+    return now.rules.broken_limit(world, job, placement, 10).empty();
+  });
+}
+
+void check_passing_a_preemptor(const Situation& now, const Waiter& first, const World& after,
+                               const std::string& who, Findings* findings) {
+  const bool has_guarantees = now.rules.has_guarantee(first) ||
+      absl::c_any_of(after.tenants, [&](const Tenant& other) { return now.rules.has_guarantee(other); });
+  if (now.exempts("a guarantee decides whom the first job preempts", has_guarantees) ||
+      now.exempts("the first job preempts beside a reservation", !now.world.reservations.empty()) ||
+      now.exempts("the first job waits for licenses before it preempts", !has_licenses(now.world, first)))
+    return;
+  if (earliest_preemption_ms(now, after, first) > earliest_preemption_ms(now, now.world, first))
+    findings->push_back({"delays the first job's preemption", who});
+}
+
 }  // namespace
 
 bool must_start(const Situation& now, const Waiter& job) {
   if (!has_licenses(now.world, job)) return false;
   const auto is_allowed = [&](const Placement& placement) {
     return now.rules.broken_limit(now.world, job, placement, -10).empty() &&
-           !now.may_be_kept_from(job) && !may_delay_an_earlier_job(now, job, placement);
+           !now.exempts("limits or licenses may be kept for an earlier job", now.may_be_kept_from(job)) &&
+           !now.exempts("a start may delay an earlier job", may_delay_an_earlier_job(now, job, placement));
   };
   return absl::c_any_of(placements(now.world, job), is_allowed);
 }
 
 void check_nothing_can_start(const Situation& now, Findings* findings) {
-  if (now.has_leaving_jobs()) return;
+  if (now.exempts("victims are stopping", now.has_leaving_jobs())) return;
   for (const Waiter& job : now.line)
     if (must_start(now, job))
       return findings->push_back(
@@ -155,7 +214,9 @@ void check_limits(const Situation& now, const Tenant& started, Findings* finding
 void check_passing(const Situation& now, const Tenant& started, Findings* findings) {
   int64_t horizon_ms = 0;
   const Waiter* const first = now.first_for_hosts(&horizon_ms);
-  if (first == nullptr || first->job == started.job || now.has_leaving_jobs()) return;
+  if (first == nullptr || first->job == started.job ||
+      now.exempts("victims are stopping", now.has_leaving_jobs()))
+    return;
   for (const Waiter* job = now.line.data(); job != first; ++job)
     if (job->job == started.job) return;
   std::string who = absl::StrCat("job ", started.id, " passes job ", first->id, " in the line");
@@ -168,15 +229,19 @@ void check_passing(const Situation& now, const Tenant& started, Findings* findin
       !awaits_its_hosts(now, *first, after))
     return findings->push_back({"hosts of a pool are taken from their job", who});
   const int64_t promised_ms = earliest_start_ms(now.world, *first);
-  if (promised_ms == kNoTime) return;
-  if (horizon_ms != kNoTime && plus(promised_ms, first->longest_ms()) > horizon_ms) return;
+  if (now.exempts("the time of the promise is not known", promised_ms == kNoTime) ||
+      now.exempts("an earlier job waits for a reservation to end",
+                  horizon_ms != kNoTime && plus(promised_ms, first->longest_ms()) > horizon_ms))
+    return;
   if (promised_ms == now.world.time_ms) return findings->push_back({"passes a job that fits", who});
-  if (now.might_preempt(*first)) return;
+  if (now.might_preempt(*first)) return check_passing_a_preemptor(now, *first, after, who, findings);
   if (now.site.order.backfill == SiteOrder::kNone) return findings->push_back({"backfills", who});
   if (earliest_start_ms(after, *first) > promised_ms) {
     findings->push_back(
         {horizon_ms == kNoTime ? "delays the first job" : "delays a job behind a distant promise",
          who});
+  } else if (!is_within_limits(now, after.at(promised_ms), *first)) {
+    findings->push_back({"uses up the first job's limit", who});
   }
 }
 

@@ -12,12 +12,14 @@
 
 #include "scheduler/policy/placement/plan.h"
 #include "scheduler/policy/round/candidate.h"
+#include "scheduler/policy/round/promised_limits.h"
 
 namespace xce::sched {
 
 class ConservativePlan {
  public:
-  ConservativePlan(const View& view, int64_t now_ms) : view_(view), now_ms_(now_ms) {}
+  ConservativePlan(const View& view, int64_t now_ms, PromisedLimits* limits)
+      : view_(view), now_ms_(now_ms), limits_(*limits) {}
 
   // Gives the waiting job its place, and adds the work to `looks`. False: its time is not known.
   bool add(const Candidate& job, const Where& where, size_t* looks);
@@ -36,6 +38,7 @@ class ConservativePlan {
 
   const View& view_;
   const int64_t now_ms_;
+  PromisedLimits& limits_;
   std::optional<Plan> plan_;  // once a job waits
   size_t size_ = 0;
   std::map<uint32_t, std::pair<int64_t, JobId>> first_on_;  // with its start, by HostSlot::number

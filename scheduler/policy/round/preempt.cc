@@ -121,6 +121,23 @@ std::optional<Preemption> RoomMaker::propose_later(const Candidate& job, const W
   return best;
 }
 
+std::optional<Preemption> RoomMaker::propose_after_ends(const Candidate& job, const Where& where,
+                                                        int64_t before_ms) {
+  int64_t last_ms = 0;
+  bool has_victims = false;
+  for (const auto& [name, host] : view_.hosts().hosts()) {
+    if (!host.usable() || !(job.key->racks.exclusive || where.allows(host))) continue;
+    for (const auto& [id, hold] : host.holds) {
+      if (hold.ends_ms < before_ms) last_ms = std::max(last_ms, hold.ends_ms);
+      has_victims = has_victims || (hold.job != nullptr && rights_.right_of(job, hold.job->key) !=
+                                                               PreemptionRights::kNone);
+    }
+  }
+  if (!has_victims || last_ms <= now_ms_) return std::nullopt;
+  offers_of_others_ = offers_;
+  return propose_later(job, where, {last_ms});
+}
+
 std::optional<Preemption> RoomMaker::propose(const Candidate& job, const Where& where,
                                              bool* held_back) {
   const ClassKey& key = *job.key;

@@ -62,12 +62,17 @@ void Promises::make(const Waiting& waiting) {
     return is_open(taken, host) &&
            blocker_on(host, key.need, view_.latest_end_ms(key, now_ms_), job.turn) == 0;
   };
+  const Where where = promises_.empty() ? waiting.where : waiting.where.only(open);
   Made made{job};
   Promise& promise = made.promise;
-  if (!promise.make(view_.hosts(), job.id, key,
-                    promises_.empty() ? waiting.where : waiting.where.only(open), now_ms_,
-                    view_.duration_ms(key)))
-    return keep_licenses(job, waiting.where);
+  const bool is_possible =
+      promise.make(view_.hosts(), job.id, key, where, now_ms_, view_.duration_ms(key));
+  if (is_possible &&
+      make_with_victims(waiting, where, promise.starts_ms() != 0 ? promise.starts_ms() : kNever) &&
+      !view_.rules().has_guarantees())
+    return;
+  if (waiting.only_with_victims) return;
+  if (!is_possible) return keep_licenses(job, waiting.where);
   const int64_t ends_ms =
       view_.latest_end_ms(key, std::max(promise.starts_ms(), promise.unreserved_ms()));
   for (const Share& share : promise.hosts())
@@ -75,7 +80,24 @@ void Promises::make(const Waiting& waiting) {
   made.is_distant = promise.unreserved_ms() > now_ms_;
   made.has_licenses = key.licenses() != nullptr && promise.starts_ms() != 0;
   if (promise.starts_ms() == 0) keep_licenses(job, waiting.where);
+  if (promise.starts_ms() != 0 && !made.is_distant)
+    limits_.add(job, {promise.hosts()}, promise.starts_ms());
   take_hosts(waiting.where, &promises_.emplace_back(std::move(made)));
+}
+
+bool Promises::make_with_victims(const Waiting& waiting, const Where& where, int64_t before_ms) {
+  const Candidate& job = waiting.job;
+  size_t looks = 0;
+  std::optional<Preemption> way = find_later_room_(job, where, before_ms, &looks);
+  spend(looks);
+  if (!way || way->victims.empty()) return false;
+  limits_.add(job, way->hosts, way->time_ms);
+  Made made{job};
+  made.promise.make(view_.hosts(), job.id, *job.key, std::move(way->hosts), std::move(way->victims),
+                    now_ms_, way->time_ms, view_.duration_ms(*job.key));
+  made.has_licenses = job.key->licenses() != nullptr;
+  take_hosts(waiting.where, &promises_.emplace_back(std::move(made)));
+  return true;
 }
 
 void Promises::take_hosts(const Where& where, Made* made) {

@@ -72,5 +72,35 @@ TEST_F(PromisesTest, AJobMayReplaceAVictimOnAPromisedHost) {
   EXPECT_TRUE(starts_after(with_gpu, first));
 }
 
+class BackfillModesTest : public PromisesTest, public testing::WithParamInterface<Backfill> {
+ protected:
+  BackfillModesTest() { limits.backfill = GetParam(); }
+};
+INSTANTIATE_TEST_SUITE_P(Promises, BackfillModesTest,
+                         testing::Values(Backfill::kShortest, Backfill::kConservative));
+
+TEST_P(BackfillModesTest, APromiseCountsOnPreemption) {
+  s.host("n1", 8);
+  run({2, kDay, "low"});
+  const JobId brief = run({2, kMinute});
+  const JobId first = submit({8}).id;
+  submit({2, 4 * kHour});
+  s.end(run({2, kMinute}));
+  EXPECT_TRUE(starts_after(brief, first));
+}
+
+TEST_P(BackfillModesTest, APromiseIncludesItsPartOfALimit) {
+  s.host("n1", 8);
+  s.host("n2", 3);
+  account("a", [](Association& a) { a.quota.max_cpus = 9; });
+  const JobId brief = run({4, kMinute});
+  const JobId first = submit({8, kHour, "default", "a"}).id;
+  run({1, kDay, "default", "a"});
+  const JobId excess = submit({1, kDay, "default", "a"}).id;
+  s.end(run({1, kMinute, "default", "a"}));
+  EXPECT_FALSE(runs(excess));
+  EXPECT_TRUE(starts_after(brief, first));
+}
+
 }  // namespace
 }  // namespace xce::sched

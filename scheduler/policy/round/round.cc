@@ -36,7 +36,10 @@ class Round {
         walk_(*view, now_ms),
         guarantees_(walk_.ranking().guarantees()),
         rights_(*view, guarantees_),
-        schedule_(*view, now_ms, limits),
+        schedule_(*view, now_ms, limits,
+                  [this](const Candidate& job, const Where& where, int64_t before_ms, size_t* looks) {
+                    return find_later_room(job, where, before_ms, looks);
+                  }),
         room_maker_(*view, rights_, guarantees_, &schedule_, now_ms),
         searches_(view, &room_maker_, limits, /*is_real=*/!keeps_bookings()),
         budgets_(view->ready(), limits) {}
@@ -74,7 +77,7 @@ class Round {
     result_.is_unfinished =
         searches_.finish(!result_.dispatches.empty() || !result_.evictions.empty(), result_.more);
     result_.work = schedule_.looks() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
-                   kLooksOfOffer * room_maker_.offers();
+                   kLooksOfOffer * (room_maker_.offers() + offers_of_promises_);
     return std::move(result_);
   }
 
@@ -360,6 +363,21 @@ class Round {
     return {Refusal::kRoomIsMade};
   }
 
+  // For a promise, which can be made in the middle of another job's search.
+  std::optional<Preemption> find_later_room(Candidate job, const Where& where, int64_t before_ms,
+                                            size_t* looks) {
+    if (!limits_.preempt || limits_.backfill == Backfill::kNone || !rights_.any() ||
+        claimed_.count(job.id) != 0)
+      return std::nullopt;
+    limit_claim(&job);
+    if (!rights_.can_preempt(job)) return std::nullopt;
+    RoomMaker room_maker(view_, rights_, guarantees_, &schedule_, now_ms_);
+    std::optional<Preemption> way = room_maker.propose_after_ends(job, where, before_ms);
+    *looks += view_.hosts().hosts().size() + kLooksOfOffer * room_maker.offers();
+    offers_of_promises_ += room_maker.offers();
+    return way;
+  }
+
   void evict(const Candidate& job, const std::vector<const JobRecord*>& victims) {
     for (const JobRecord* const victim : victims) {
       const CodedText reason = rights_.reason(job, rights_.right_of(job, victim->key));
@@ -419,6 +437,7 @@ class Round {
   std::set<NameId> full_queues_;
   std::map<const ClassKey*, size_t> claims_of_;
   size_t preemptors_ = 0;             // for which it has preempted jobs
+  size_t offers_of_promises_ = 0;
   bool no_more_rights_ = false, is_stopped_ = false;
   RoundResult result_;
 };

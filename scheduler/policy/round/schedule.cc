@@ -7,12 +7,14 @@
 
 namespace xce::sched {
 
-Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits)
+Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits,
+                   FindLaterRoom find_later_room)
     : view_(view),
       now_ms_(now_ms),
       limits_(limits),
-      promises_(view, now_ms, limits.max_promise_looks),
-      plan_(view, now_ms),
+      promised_limits_(view, now_ms, &looks_),
+      promises_(view, now_ms, limits.max_promise_looks, &promised_limits_, std::move(find_later_room)),
+      plan_(view, now_ms, &promised_limits_),
       claims_(now_ms),
       kept_quotas_(view, now_ms, limits.max_promise_looks) {}
 
@@ -98,6 +100,8 @@ Fit Schedule::fit_anywhere(const Candidate& job, const Where& where, const Sourc
   if (Limit limit = limit_on(view_, key, &found.hosts))
     return {{}, {Refusal::kLimit, 0, std::move(limit)}};
   if (Refusal refusal = kept_quotas_.refusal_of(job, found.hosts)) return {{}, std::move(refusal)};
+  if (Refusal refusal = promised_limits_.refusal_of(job, found.hosts, ends_ms))
+    return {{}, std::move(refusal)};
   // Without backfill, later jobs may still make room for themselves while an earlier one does.
   blocker =
       closed_by_ != 0 || source.taken_ms || job.turn == kBeforeAll ? closed_by_ : first_claim_;
@@ -145,6 +149,7 @@ Refusal Schedule::with_true_keeper(const Candidate& job, const Where& where, Ref
 void Schedule::start(const Candidate& job, const Selection& hosts) {
   claims_.remove(job.id);
   promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
+  promised_limits_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
   plan_.use(*job.key, hosts, view_.duration_ms(*job.key));
   if (first_claim_ == job.id) first_claim_ = 0;
   if (closed_by_ == job.id) closed_by_ = 0;
@@ -154,6 +159,7 @@ void Schedule::claim(const Candidate& job, const Selection& hosts, int64_t from_
                      int64_t start_ms, const std::vector<const JobRecord*>& victims) {
   claims_.add(job, hosts, from_ms, later(start_ms, view_.duration_ms(*job.key)), victims);
   promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
+  promised_limits_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
   promises_.book_licenses(job);
   kept_quotas_.book(job, use_on(view_, *job.key, hosts.hosts));
   if (limits_.backfill == Backfill::kNone && first_claim_ == 0) first_claim_ = job.id;
@@ -198,6 +204,7 @@ bool Schedule::promise(const Candidate& job, const Where& where) {
   }
   if (plan_.size() >= limits_.max_reservations || limit_if_idle(view_, *job.key, where))
     return false;
+  if (plan_.size() == 0) promises_.add_preemptor(job, where);
   if (plan_.add(job, where, &looks_)) return true;
   promises_.keep_licenses(job, where);
   return false;

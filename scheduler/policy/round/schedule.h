@@ -39,7 +39,7 @@ struct Source {
 class Schedule {
  public:
   // All must outlive it.
-  Schedule(const View& view, int64_t now_ms, const RoundLimits& limits);
+  Schedule(const View& view, int64_t now_ms, const RoundLimits& limits, FindLaterRoom find_later_room);
 
   // The rules that do not depend on hosts. fit() takes a job that has passed them.
   Refusal check_limits(const Candidate& job) const;
@@ -94,6 +94,8 @@ class Schedule {
   const View& view_;
   const int64_t now_ms_;
   const RoundLimits& limits_;
+  size_t looks_ = 0;
+  PromisedLimits promised_limits_;
   Promises promises_;
   ConservativePlan plan_;
   Claims claims_;
@@ -101,7 +103,6 @@ class Schedule {
   Failures failures_;
   // No host below this price rank has room for the class. Room only shrinks during a round.
   std::map<const ClassKey*, uint32_t> lowest_ranks_;
-  size_t looks_ = 0;
   bool out_of_looks_ = false;  // so it is not known which job a start would delay
   // Without backfill: the first job that waits for hosts, and the first for which room is made.
   JobId closed_by_ = 0, first_claim_ = 0;
