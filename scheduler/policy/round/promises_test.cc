@@ -102,5 +102,22 @@ TEST_P(BackfillModesTest, APromiseIncludesItsPartOfALimit) {
   EXPECT_TRUE(starts_after(brief, first));
 }
 
+TEST_F(PromisesTest, AMemberLeavesTheHostsOfAReservationToAJobThatWaitsForIt) {
+  for (const char* const name : {"n1", "n2", "n3"}) s.host(name, 4);
+  Reservation reservation;
+  reservation.name = "course";
+  reservation.hosts = {"n1", "n2"};
+  reservation.users = {"ann"};
+  reservation.start_ms = s.now_ms + 60'000;
+  reservation.end_ms = reservation.start_ms + 7'200'000;
+  s.view.put_reservation(reservation);
+  const JobId named = submit({4}, [](JobOptions& o) { o.reservation = "course"; });
+  s.jobs[named].spec.nodes = 2;
+  EXPECT_EQ(s.host_of(run({4, kDay})), "n3");
+  s.now_ms += 60'000;
+  settle();
+  EXPECT_TRUE(runs(named));
+}
+
 }  // namespace
 }  // namespace xce::sched

@@ -270,11 +270,26 @@ class Round {
     return std::any_of(booking->second.hosts.begin(), booking->second.hosts.end(), is_to_come);
   }
 
+  // The users of a reservation leave its hosts to the jobs that wait for it, if they can.
+  Fit fit_beside_reservations(const Candidate& job, const Where& where) {
+    const int64_t until_ms = later(now_ms_, view_.duration_ms(*job.key));
+    std::set<const HostReservation*> avoided;
+    for (const HostReservation* const kept : awaited_reservations_)
+      if (kept->times.overlaps(now_ms_, until_ms) && is_reservation_member(*kept, job.key->need.owner))
+        avoided.insert(kept);
+    if (avoided.empty()) return schedule_.fit_now(job, where);
+    Fit fit = schedule_.fit_now(job, where.only([&avoided](const HostSlot& host) {
+      return std::none_of(host.kept.begin(), host.kept.end(),
+                          [&](const auto& kept) { return avoided.count(kept.get()) != 0; });
+    }));
+    return fit.refusal ? schedule_.fit_now(job, where) : fit;
+  }
+
   // A job stays with the hosts that a pool has started for it. It replaces one that it has lost with
   // a host that is up, if it can.
   Fit fit_now(const Candidate& job, const Where& where) {
     const auto booking = view_.pool_bookings().find(job.id);
-    if (booking == view_.pool_bookings().end()) return schedule_.fit_now(job, where);
+    if (booking == view_.pool_bookings().end()) return fit_beside_reservations(job, where);
     std::set<std::string> names(booking->second.vacated.begin(), booking->second.vacated.end());
     for (const auto& [name, tasks] : booking->second.hosts) names.insert(name);
     const auto is_booked = [&names](const HostSlot& host) { return names.count(host.name) != 0; };
@@ -290,6 +305,8 @@ class Round {
   Outcome waits_for_limit(const JobClass& cls, const Candidate& job, const Refusal& refusal) {
     const Limit& limit = refusal.limit;
     if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
+    if (const HostReservation* const named = view_.reservation(*job.key); named && limit.why == Why::kReservation)
+      awaited_reservations_.insert(named);
     const bool of_queue = limit.holder.kind == Holder::kQueue && limit.holder.user == 0;
     // Only the first job of a full queue keeps limits, also while the others get their reasons.
     if (!walk_.is_deferred() && full_queues_.count(job.key->queue) == 0)
@@ -435,6 +452,7 @@ class Round {
   std::vector<Candidate> unserved_;   // the jobs of the view's bookings
   std::map<JobId, Refusal> claimed_;  // the jobs that have room in this round
   std::set<NameId> full_queues_;
+  std::set<const HostReservation*> awaited_reservations_;  // whose start a job waits for
   std::map<const ClassKey*, size_t> claims_of_;
   size_t preemptors_ = 0;             // for which it has preempted jobs
   size_t offers_of_promises_ = 0;
