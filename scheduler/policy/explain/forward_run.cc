@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <utility>
 
 #include "scheduler/policy/round/expedite.h"
 #include "scheduler/policy/round/rights.h"
@@ -217,7 +218,10 @@ void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& 
     work_ += round.work + kLooksOfRound;
     for (const Dispatch& dispatch : round.dispatches) {
       quiet_steps_ = 0;
-      if (!each(confirm_start(dispatch.job)) || horizon_.last_jobs.count(dispatch.job) != 0) return;
+      PlannedStart start = confirm_start(dispatch.job);
+      // Nobody knows when the hosts join that a pool is starting for the job.
+      const bool is_known = now_ms_ == first_ms_ || view_.starting_hosts(dispatch.job) == 0;
+      if ((is_known && !each(std::move(start))) || horizon_.last_jobs.count(dispatch.job) != 0) return;
     }
     for (const Eviction& eviction : round.evictions) confirm_eviction(eviction.job);
     if (round.more || !round.dispatches.empty() || !round.evictions.empty()) continue;

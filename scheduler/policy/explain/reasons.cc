@@ -17,6 +17,7 @@
 #include "model/types/gpu_fractions.h"
 #include "scheduler/policy/explain/limit_reason.h"
 #include "scheduler/policy/explain/pool_reason.h"
+#include "scheduler/policy/explain/queue_choice.h"
 #include "scheduler/policy/explain/rack_reason.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/round.h"
@@ -184,13 +185,14 @@ CodedText impossible_words(const Survey& s, const Need& need) {
 CodedText busy_words(const Survey& s, const Demand& asks) {
   const Need& need = asks.need;
   const uint32_t nodes = asks.nodes;
+  const char* const remark = need.exclusive ? "; the job needs idle hosts" : "";
   if (asks.shape() != nullptr && asks.shape()->tasks > 1) {
-    return code::kWaitingForTaskResources(asks.shape()->tasks, need_words(need), s.free_tasks,
-                                          s.free, plural_suffix(s.free));
+    return with_remark(code::kWaitingForTaskResources(asks.shape()->tasks, need_words(need), s.free_tasks,
+                                                      s.free, plural_suffix(s.free)), remark);
   }
   if (nodes > 1) {
-    return code::kWaitingForFreeHosts(nodes, need_words(need), s.free, plural_suffix(s.free),
-                                      is_or_are(s.free));
+    return with_remark(code::kWaitingForFreeHosts(nodes, need_words(need), s.free, plural_suffix(s.free),
+                                                  is_or_are(s.free)), remark);
   }
   if (need.exclusive) return code::kWaitingForIdleHost();
   if (need.cpus > s.largest_free.cpus)
@@ -341,6 +343,10 @@ class Pass {
     const size_t first_worded = std::exchange(view_.next_worded(), 0);
     size_t place = 0;
     judge_waiting(&view_, now_ms_, round, [&](const JobClass& cls, JobId id, const Refusal& refusal) {
+      // Such a job gets no promise, but goes first again when its wait is over.
+      may_be_passed_ = may_be_passed_ || refusal.rule == Refusal::kLicenses ||
+                       refusal.rule == Refusal::kKeptLicenses || refusal.rule == Refusal::kKeptLimit ||
+                       (refusal.rule == Refusal::kLimit && refusal.limit.passes_with_time());
       if (cls.key->other_queue) return true;
       // One kind of job must not use up the room of all others.
       const size_t most = std::min({limits_.max_jobs - jobs_, std::max<size_t>(limits_.max_jobs / 4, 1),
@@ -400,7 +406,7 @@ class Pass {
     if (is_first) {
       has_first_in_line_ = true;
       Reason first = reason;
-      if (refusal.rule == Refusal::kHosts)
+      if (refusal.rule == Refusal::kHosts && !may_be_passed_)
         first.words = with_remark(first.words, latest_start_words(view_, key, now_ms_));
       first = with_starting_hosts(view_, head, first);
       if (!offer(head, first, is_about_pools(first))) return false;
@@ -421,6 +427,7 @@ class Pass {
   const ReasonLimits& limits_;
   std::map<NameId, QueueFront> fronts_;
   bool has_first_in_line_ = false;
+  bool may_be_passed_ = false;  // by an earlier job that waits for something other than hosts
   size_t jobs_ = 0, looks_ = 0;
   std::vector<PendReason> items_;
 };
@@ -572,7 +579,7 @@ void mention_other_queue(const View& view, const ClassKey& key, size_t* looks, R
   ClassKey moved = key;
   size_t tried = 0;
   for (const auto& [id, record] : view.queues()) {
-    if (id == key.queue || !record.queue.open) continue;
+    if (id == key.queue || !queue_admits(view, record.queue, key)) continue;
     if (++tried > kMostQueues) return;
     moved.queue = moved.need.owner.queue = id;
     if (looks != nullptr) *looks += view.hosts().hosts().size();
@@ -604,6 +611,16 @@ Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& ref
     if (key.terms->container) mention_missing_runtime(view.hosts(), &reason);
   }
   return view.rules().has_pools() ? with_pools(view, key, reason, looks) : reason;
+}
+
+Reason explain_unreserved_hosts(const View& view, const ClassKey& key) {
+  const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
+  const Where where = view.where(key).only(
+      [&](const HostSlot& host) { return !host.excludes_if_idle(key.need, now_ms, until_ms); });
+  if (key.parts() != 0 || select_if_idle(view.hosts(), key, where).empty() ||
+      !select_now(view.hosts(), key, where, now_ms).empty())
+    return {};
+  return {Why::kResources, busy_words(survey(view.hosts(), key, where, now_ms, until_ms), key)};
 }
 
 std::string latest_start_words(const View& view, const ClassKey& key, int64_t now_ms) {

@@ -8,8 +8,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "model/accounting/queue_access.h"
 #include "model/types/gpu_fractions.h"
+#include "scheduler/policy/explain/queue_choice.h"
+#include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {
 namespace {
@@ -26,10 +27,19 @@ struct Amount {
     return absl::StrCat(steps);
   };
   uint32_t least_steps = 1;
+  bool is_time = false;
 };
 
 std::string minutes_text(uint32_t minutes) {
   return minutes % 60 == 0 ? absl::StrCat(minutes / 60, "h") : absl::StrCat(minutes, "m");
+}
+
+// A gap before a promise or a reservation shrinks while the user reads the advice.
+uint32_t lasting_minutes(uint32_t gap_minutes) {
+  constexpr uint32_t kMinutesToAct = 5;
+  const uint32_t minutes = gap_minutes - std::min(kMinutesToAct, gap_minutes / 2);
+  const uint32_t unit = minutes >= 6 * 60 ? 60 : minutes >= 30 ? 5 : 1;
+  return minutes / unit * unit;
 }
 
 void limit_gpus(ClassKey* key, uint32_t most) {
@@ -65,7 +75,7 @@ std::vector<Amount> amounts_of(const View& view, const JobRecord& job, uint32_t 
   std::vector<Amount> amounts = {
       {"--time", limit_s == 0 ? kUnlimitedMinutes : (limit_s - 1) / 60 + 1,
        [](ClassKey* changed, uint32_t minutes) { changed->time_limit_s = minutes * 60; },
-       minutes_text, (std::max(wording.least_time_s, 1U) - 1) / 60 + 1}};
+       minutes_text, (std::max(wording.least_time_s, 1U) - 1) / 60 + 1, true}};
   // Several options together decide the size of these jobs.
   if (!key.has_equal_shares() || key.need.tasks != 1 || key.racks.segment != 0) return amounts;
   if (!wording.has_task_count && !wording.has_max_nodes &&
@@ -113,17 +123,26 @@ void set_in_all_queues(const Amount& amount, uint32_t steps, uint32_t per_cpu_mb
 std::optional<Suggestion> largest_that_helps(Forecast* forecast, JobId id, const Amount& amount,
                                              uint32_t per_cpu_mb, int64_t start_ms) {
   std::optional<Suggestion> best;
+  int64_t before_ms = start_ms;
   const auto helps = [&](uint32_t steps) {
     if (forecast->is_exhausted()) return false;
     const auto change = [&](JobRecord* job) { set_in_all_queues(amount, steps, per_cpu_mb, job); };
-    const std::optional<PlannedStart> start = forecast->start_of(id, change, start_ms);
+    const std::optional<PlannedStart> start = forecast->start_of(id, change, before_ms);
     if (start) best = {amount.option, amount.text(steps), start->start_ms};
     return start.has_value();
   };
   // The last call that succeeds has the largest value.
   const uint32_t least = amount.least_steps;
-  if (amount.steps > least && helps(least))
-    largest(amount.steps - least - 1, [&](uint32_t more) { return helps(least + more); });
+  if (amount.steps <= least || !helps(least) || !best) return best;
+  // A larger value must bring at least half of what the smallest one gains.
+  if (start_ms != kNever) before_ms = best->start_ms + (start_ms - best->start_ms + 1) / 2;
+  const uint32_t most =
+      least + largest(amount.steps - least - 1, [&](uint32_t more) { return helps(least + more); });
+  if (!amount.is_time) return best;
+  ClassKey longer = forecast->view().find(id)->key;
+  amount.set(&longer, most + 1);
+  const uint32_t lasting = std::max(lasting_minutes(most), least);
+  if (lasting != most && !limit_of(forecast->view(), longer)) helps(lasting);
   return best;
 }
 
@@ -141,20 +160,7 @@ bool is_full_for(const View& view, const Queue& queue, NameId id, NameId user) {
 bool is_another_choice(const View& view, const Queue& queue, NameId id, const JobRecord& job) {
   bool is_own = job.key.spans_queues();  // such a job cannot be moved
   job.each_key([&](const ClassKey& key) { is_own = is_own || key.queue == id; });
-  const ClassKey& key = job.key;
-  const std::string& user = view.name(key.user);
-  const bool stays_unlimited =
-      key.time_limit_s == 0 && key.default_time != fit::DefaultTime::kAlways;
-  if (queue.max_time_s != 0 && (stays_unlimited || key.time_limit_s > queue.max_time_s))
-    return false;
-  // Only the controllers know the user's groups.
-  const bool admits_user = (queue.allowed_users.empty() && queue.allowed_groups.empty()) ||
-                           absl::c_linear_search(queue.allowed_users, user);
-  if (is_own || !admits_user || !queue.open || is_full_for(view, queue, id, key.user)) return false;
-  return user == "root" ||
-         queue_refusal(queue, view.rules().accounts().chain({key.user, key.account}), user,
-                       view.name(key.account), view.name(key.qos))
-             .empty();
+  return !is_own && queue_admits(view, queue, job.key) && !is_full_for(view, queue, id, job.key.user);
 }
 
 }  // namespace

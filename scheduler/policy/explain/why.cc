@@ -52,7 +52,10 @@ std::vector<Reason> obstacles_of(Forecast* forecast, const JobRecord& job) {
   std::map<NameId, Refusal> refusals = refusals_of(forecast, job);
   job.each_key([&](const ClassKey& key) {
     const Refusal& first = refusals[key.queue];
-    add(explain_refusal(view, key, first));
+    Reason reason = explain_refusal(view, key, first);
+    if (reason.why == Why::kReservation && first.rule >= Refusal::kHosts)
+      add(explain_unreserved_hosts(view, key));
+    add(std::move(reason));
     for (Limit& limit : limits_of(view, key))
       add(explain_refusal(view, key, {Refusal::kLimit, 0, std::move(limit)}));
     if (key.licenses() != nullptr && !view.hosts().licenses().fits_now(*key.licenses()))

@@ -46,7 +46,7 @@ class WhyTest : public testing::Test {
   EstimateLimits limits;
 };
 
-TEST_F(WhyTest, SuggestsTheLongestTimeLimitThatBackfills) {
+TEST_F(WhyTest, SuggestsATimeLimitThatStillBackfillsFiveMinutesLater) {
   s.job(3).spec.time_limit_s = 4 * 3600;
   const Explanation answer = why(3);
   EXPECT_EQ(answer.position, 2U);
@@ -54,7 +54,7 @@ TEST_F(WhyTest, SuggestsTheLongestTimeLimitThatBackfills) {
   EXPECT_EQ(answer.start->start_ms, s.now_ms + 7'200'000);
   EXPECT_THAT(answer.start->hosts, ElementsAre("h1"));
   EXPECT_THAT(codes_of(answer), ElementsAre("waiting_behind_job"));
-  EXPECT_THAT(changes_of(answer), ElementsAre("--time 1h in 0"));
+  EXPECT_THAT(changes_of(answer), ElementsAre("--time 55m in 0"));
   EXPECT_TRUE(answer.is_complete);
 }
 
