@@ -67,7 +67,8 @@ class Scenario : public testing::Test {
       const RoundResult round = run_round(&s.view, s.now_ms, limits);
       for (const Dispatch& dispatch : round.dispatches) s.accept(dispatch);
       for (const Eviction& eviction : round.evictions) victims.push_back(eviction.job);
-      goes_on = round.more || round.is_unfinished || !round.dispatches.empty() || !round.evictions.empty();
+      goes_on = round.more || round.is_unfinished || !round.dispatches.empty() ||
+                !round.evictions.empty();
     }
   }
   // Settles, and requeues victims until there are no more.

@@ -42,7 +42,9 @@ int64_t room_time_ms(const Situation& now, const Waiter& job, const Victims& can
       return fits(others);
     });
   };
-  if (now.exempts("too many possible victims", candidates.size() > kMostCandidates) || !fits(candidates)) return kNoTime;
+  if (now.exempts("too many possible victims", candidates.size() > kMostCandidates) ||
+      !fits(candidates))
+    return kNoTime;
   const uint64_t most_ppm = Rules::most_size_ppm(now.with_pool, job);
   int64_t best_ms = kNoTime;
   for (uint32_t chosen = 0; chosen < 1U << candidates.size(); ++chosen) {
@@ -147,8 +149,9 @@ void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Evic
     // The round's starts can have come before or after the preemption.
     if (victims.size() == 1 && was_protected_ && is_protected(now, *job, own))
       findings_.push_back({"preempts protected jobs", absl::StrCat("job ", id)});
-    const bool is_first = is_in_order(*job) && job == first && id == first->id && horizon_ms == kNoTime &&
-        !now.has_leaving_jobs() && job->spec().options->queues.empty();
+    const bool is_first = is_in_order(*job) && job == first && id == first->id &&
+                          horizon_ms == kNoTime && !now.has_leaving_jobs() &&
+                          job->spec().options->queues.empty();
     if (!now.exempts("a later job's victims may be needed for earlier jobs", !is_first))
       check_need(now, *job, own);
     preemptors_.insert(id);

@@ -17,9 +17,9 @@
 namespace xce::planning {
 namespace {
 
-constexpr int kMostRounds = 200;       // within one tick
+constexpr int kMostRounds = 200;        // within one tick
 constexpr int kMostRoundsOfSweep = 30;  // with tight bounds
-constexpr int64_t kQuietMs = 400'000;  // without a running job, after which a run ends
+constexpr int64_t kQuietMs = 400'000;   // without a running job, after which a run ends
 constexpr int64_t kLongestRunMs = 86'400'000;
 
 class SiteRun {
@@ -82,13 +82,14 @@ class SiteRun {
       if (sent < round.dispatches.size()) {
         cluster_.withdraw(round, sent);
       } else if (!round.evictions.empty()) {
-        preemptions_.on_evictions({cluster_.state(), site_, line, &result_.exemptions}, round.evictions,
-                                  round.dispatches);
+        preemptions_.on_evictions({cluster_.state(), site_, line, &result_.exemptions},
+                                  round.evictions, round.dispatches);
         result_.preemptions += round.evictions.size();
         cluster_.evict(round.evictions);
       }
       take_findings();
-      const bool decided = round.more || round.is_unfinished || !round.dispatches.empty() || !round.evictions.empty();
+      const bool decided = round.more || round.is_unfinished || !round.dispatches.empty() ||
+                           !round.evictions.empty();
       if (!cluster_.run_pool() && !decided) return true;
     }
     return false;

@@ -165,7 +165,10 @@ const Waiter* Situation::first_for_hosts(int64_t* horizon_ms) const {
   for (const Waiter& job : line) {
     if (!job.competes()) continue;
     if (job.reserved_until_ms == world.time_ms)
-      return exempts("the first job may wait for a limit", job.may_be_limited || may_be_kept_from(job)) ? nullptr : &job;
+      return exempts("the first job may wait for a limit",
+                     job.may_be_limited || may_be_kept_from(job))
+                 ? nullptr
+                 : &job;
     if (site.order.backfill == SiteOrder::kNone) return nullptr;
     *horizon_ms = std::min(*horizon_ms, job.reserved_until_ms);
   }

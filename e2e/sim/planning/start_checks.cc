@@ -45,7 +45,9 @@ bool may_delay_an_earlier_job(const Situation& now, const Waiter& job, const Pla
     const bool overlaps = absl::c_any_of(blocked, [&](const Blocked& part) {
       return other.usable_hosts.count(part.host->name) != 0;
     });
-    if ((overlaps || may_use_up_a_limit(now, job, placement, other)) && (end_ms == kNoTime || end_ms > backfill_until_ms(now, other))) return true;
+    if ((overlaps || may_use_up_a_limit(now, job, placement, other)) &&
+        (end_ms == kNoTime || end_ms > backfill_until_ms(now, other)))
+      return true;
   }
   return false;
 }
@@ -134,7 +136,9 @@ bool awaits_its_hosts(const Situation& now, const Waiter& job, World world) {
 
 // The first time at which the job has hosts, if it preempts what its queue and QOS let it.
 int64_t earliest_preemption_ms(const Situation& now, const World& world, const Waiter& job) {
-  const auto is_victim = [&](const Tenant& other) { return now.rules.may_preempt(job, nullptr, other); };
+  const auto is_victim = [&](const Tenant& other) {
+    return now.rules.may_preempt(job, nullptr, other);
+  };
   const auto preemptible_ms = [&](const Tenant& other) {
     const bool starts_now = other.job->state == JobState::kPending;
     return now.rules.preemptible_ms(other) + (starts_now ? world.time_ms - other.job->start_ms : 0);
@@ -165,11 +169,14 @@ bool is_within_limits(const Situation& now, const World& world, const Waiter& jo
 
 void check_passing_a_preemptor(const Situation& now, const Waiter& first, const World& after,
                                const std::string& who, Findings* findings) {
-  const bool has_guarantees = now.rules.has_guarantee(first) ||
-      absl::c_any_of(after.tenants, [&](const Tenant& other) { return now.rules.has_guarantee(other); });
+  const bool has_guarantees =
+      now.rules.has_guarantee(first) || absl::c_any_of(after.tenants, [&](const Tenant& other) {
+        return now.rules.has_guarantee(other);
+      });
   if (now.exempts("a guarantee decides whom the first job preempts", has_guarantees) ||
       now.exempts("the first job preempts beside a reservation", !now.world.reservations.empty()) ||
-      now.exempts("the first job waits for licenses before it preempts", !has_licenses(now.world, first)))
+      now.exempts("the first job waits for licenses before it preempts",
+                  !has_licenses(now.world, first)))
     return;
   if (earliest_preemption_ms(now, after, first) > earliest_preemption_ms(now, now.world, first))
     findings->push_back({"delays the first job's preemption", who});
@@ -181,8 +188,10 @@ bool must_start(const Situation& now, const Waiter& job) {
   if (!has_licenses(now.world, job)) return false;
   const auto is_allowed = [&](const Placement& placement) {
     return now.rules.broken_limit(now.world, job, placement, -10).empty() &&
-           !now.exempts("limits or licenses may be kept for an earlier job", now.may_be_kept_from(job)) &&
-           !now.exempts("a start may delay an earlier job", may_delay_an_earlier_job(now, job, placement));
+           !now.exempts("limits or licenses may be kept for an earlier job",
+                        now.may_be_kept_from(job)) &&
+           !now.exempts("a start may delay an earlier job",
+                        may_delay_an_earlier_job(now, job, placement));
   };
   return absl::c_any_of(placements(now.world, job), is_allowed);
 }
@@ -234,7 +243,8 @@ void check_passing(const Situation& now, const Tenant& started, Findings* findin
                   horizon_ms != kNoTime && plus(promised_ms, first->longest_ms()) > horizon_ms))
     return;
   if (promised_ms == now.world.time_ms) return findings->push_back({"passes a job that fits", who});
-  if (now.might_preempt(*first)) return check_passing_a_preemptor(now, *first, after, who, findings);
+  if (now.might_preempt(*first))
+    return check_passing_a_preemptor(now, *first, after, who, findings);
   if (now.site.order.backfill == SiteOrder::kNone) return findings->push_back({"backfills", who});
   if (earliest_start_ms(after, *first) > promised_ms) {
     findings->push_back(

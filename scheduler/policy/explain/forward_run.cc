@@ -221,7 +221,8 @@ void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& 
       PlannedStart start = confirm_start(dispatch.job);
       // Nobody knows when the hosts join that a pool is starting for the job.
       const bool is_known = now_ms_ == first_ms_ || view_.starting_hosts(dispatch.job) == 0;
-      if ((is_known && !each(std::move(start))) || horizon_.last_jobs.count(dispatch.job) != 0) return;
+      if ((is_known && !each(std::move(start))) || horizon_.last_jobs.count(dispatch.job) != 0)
+        return;
     }
     for (const Eviction& eviction : round.evictions) confirm_eviction(eviction.job);
     if (round.more || !round.dispatches.empty() || !round.evictions.empty()) continue;

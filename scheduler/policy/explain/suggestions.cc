@@ -160,7 +160,8 @@ bool is_full_for(const View& view, const Queue& queue, NameId id, NameId user) {
 bool is_another_choice(const View& view, const Queue& queue, NameId id, const JobRecord& job) {
   bool is_own = job.key.spans_queues();  // such a job cannot be moved
   job.each_key([&](const ClassKey& key) { is_own = is_own || key.queue == id; });
-  return !is_own && queue_admits(view, queue, job.key) && !is_full_for(view, queue, id, job.key.user);
+  return !is_own && queue_admits(view, queue, job.key) &&
+         !is_full_for(view, queue, id, job.key.user);
 }
 
 }  // namespace

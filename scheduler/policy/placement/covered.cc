@@ -25,9 +25,8 @@ class CoveredSearch {
     if (asks.parts() == 0) add_offers(asks, where, 0);
     for (uint32_t part = 0; part < asks.parts(); ++part)
       add_offers(asks.part(part), where.of_part(part), part);
-    std::sort(options_.begin(), options_.end(), [](const Option& a, const Option& b) {
-      return a.order() < b.order();
-    });
+    std::sort(options_.begin(), options_.end(),
+              [](const Option& a, const Option& b) { return a.order() < b.order(); });
     for (size_t i = 0; i < options_.size(); ++i)
       places_[{options_[i].offer.host->number, options_[i].part}] = i;
   }
@@ -68,7 +67,8 @@ class CoveredSearch {
 
   Units first_units(uint32_t count) const {
     Units units;
-    for (const Option& option : options_) count -= units.emplace_back(std::min(option.units, count));
+    for (const Option& option : options_)
+      count -= units.emplace_back(std::min(option.units, count));
     return units;
   }
 
@@ -99,8 +99,9 @@ class CoveredSearch {
     uint64_t sum = 0;
     for (const Option& option : options_) sum += option.units;
     const auto all = static_cast<uint32_t>(std::min<uint64_t>(sum, UINT32_MAX - 1));
-    const uint32_t least =
-        1 + largest(all, [this](uint32_t count) { return select(first_units(count)).hosts.empty(); });
+    const uint32_t least = 1 + largest(all, [this](uint32_t count) {
+                             return select(first_units(count)).hosts.empty();
+                           });
     Selection best;
     const auto is_covered = [&](uint32_t more) {
       Selection found = select(first_units(least + more));

@@ -235,7 +235,8 @@ Selection select_by_cost(const Demand& asks, const Where& where, const Supply& s
   where.each_way([&](const Where& way) {
     if (!best.hosts.empty() && best.cost == 0 && cost_and_price(best).second == 0) return;
     Selection found = Search(asks, way, supply).run();
-    if (!found.hosts.empty() && (best.hosts.empty() || cost_and_price(found) < cost_and_price(best)))
+    if (!found.hosts.empty() &&
+        (best.hosts.empty() || cost_and_price(found) < cost_and_price(best)))
       best = std::move(found);
   });
   return best;
@@ -316,7 +317,8 @@ Selection select_free(const HostPool& pool, const Demand& asks, const Where& whe
   Supply supply{std::cref(offers), now_ms};
   supply.equal_first = true;
   Selection selection = select_hosts(asks, where, supply);
-  if (selection.hosts.empty() && has_other_cards) selection = select_by_gpu_type(asks, where, supply);
+  if (selection.hosts.empty() && has_other_cards)
+    selection = select_by_gpu_type(asks, where, supply);
   if (looks != nullptr) *looks += looked;
   return selection;
 }

@@ -91,7 +91,8 @@ Refusal PromisedLimits::refusal_of(const Candidate& job, const std::vector<Share
 
 void PromisedLimits::use(const ClassKey& key, const std::vector<Share>& hosts, int64_t ends_ms) {
   for (const size_t place : met_by(key, ends_ms))
-    if (promised_[place].is_counted) add_use(key, use_on(view_, key, hosts), &promised_[place].used);
+    if (promised_[place].is_counted)
+      add_use(key, use_on(view_, key, hosts), &promised_[place].used);
 }
 
 }  // namespace xce::sched

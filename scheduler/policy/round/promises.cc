@@ -157,11 +157,12 @@ bool Promises::is_behind(const ClassKey& key, const Where& where) {
   return true;
 }
 
-JobId Promises::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms,
-                           Turn turn, const std::vector<const JobRecord*>& victims) const {
+JobId Promises::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms, Turn turn,
+                           const std::vector<const JobRecord*>& victims) const {
   if (promises_.empty()) return 0;
   for (const Made* const made : promised_[host.number])
-    if (made->job.turn < turn && !made->promise.permits(host, need, ends_ms, victims)) return made->job.id;
+    if (made->job.turn < turn && !made->promise.permits(host, need, ends_ms, victims))
+      return made->job.id;
   return 0;
 }
 

@@ -442,8 +442,8 @@ Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
 Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
   const bool may_need_more_hosts = key.shape() != nullptr && is_under_limits(view, key);
   if (!may_need_more_hosts && !limits_depend_on_hosts(view, key)) return {};
-  const Where limited = within_limits(view, key, where, nullptr)
-                            .with_allowance(allowance_of(view, key, {}, nullptr));
+  const Where limited =
+      within_limits(view, key, where, nullptr).with_allowance(allowance_of(view, key, {}, nullptr));
   std::vector<Share> hosts = select_if_idle(view.hosts(), key, limited);
   if (hosts.empty()) hosts = select_if_idle(view.hosts(), key, where);
   return limit_on(view, key, &hosts);

@@ -13,7 +13,8 @@ Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits,
       now_ms_(now_ms),
       limits_(limits),
       promised_limits_(view, now_ms, &looks_),
-      promises_(view, now_ms, limits.max_promise_looks, &promised_limits_, std::move(find_later_room)),
+      promises_(view, now_ms, limits.max_promise_looks, &promised_limits_,
+                std::move(find_later_room)),
       plan_(view, now_ms, &promised_limits_),
       claims_(now_ms),
       kept_quotas_(view, now_ms, limits.max_promise_looks) {}
@@ -43,7 +44,8 @@ Refusal Schedule::check_licenses(const Candidate& job, int64_t ends_ms) {
 JobId Schedule::blocker_on(const Candidate& job, const Source& source, const HostSlot& host,
                            const Need& need, int64_t ends_ms,
                            const std::vector<const JobRecord*>& victims) const {
-  if (const JobId id = promises_.blocker_on(host, need, ends_ms, job.turn, victims); id != 0) return id;
+  if (const JobId id = promises_.blocker_on(host, need, ends_ms, job.turn, victims); id != 0)
+    return id;
   if (job.key->racks.exclusive) {
     const std::string& rack = view_.hosts().racks().location_of(host.rack);
     if (const JobId id = claims_.blocker_of_rack(rack, ends_ms, job); id != 0) return id;

@@ -39,7 +39,8 @@ struct Source {
 class Schedule {
  public:
   // All must outlive it.
-  Schedule(const View& view, int64_t now_ms, const RoundLimits& limits, FindLaterRoom find_later_room);
+  Schedule(const View& view, int64_t now_ms, const RoundLimits& limits,
+           FindLaterRoom find_later_room);
 
   // The rules that do not depend on hosts. fit() takes a job that has passed them.
   Refusal check_limits(const Candidate& job) const;

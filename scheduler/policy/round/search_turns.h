@@ -32,7 +32,8 @@ class SearchTurns {
   bool finish(bool has_decisions, bool is_cut_short);
 
  private:
-  std::optional<Preemption> recall(const Candidate& job, const Where& where, const PastSearch& past);
+  std::optional<Preemption> recall(const Candidate& job, const Where& where,
+                                   const PastSearch& past);
   void remember(const Candidate& job, const std::optional<Preemption>& way);
 
   const View& view_;

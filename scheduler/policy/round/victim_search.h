@@ -37,7 +37,11 @@ class VictimSearch {
   // The job's time limit ends at until_ms. After `most_offers` it tries no further combinations.
   VictimSearch(const Context& context, const Candidate& job, int64_t time_ms, int64_t until_ms,
                size_t most_offers)
-      : context_(context), job_(job), time_ms_(time_ms), until_ms_(until_ms), most_offers_(most_offers) {}
+      : context_(context),
+        job_(job),
+        time_ms_(time_ms),
+        until_ms_(until_ms),
+        most_offers_(most_offers) {}
 
   std::optional<Victims> run(const Where& where, const RoomPermits& permits);
   size_t offers() const { return offers_; }  // of hosts with possible victims
@@ -66,7 +70,8 @@ class VictimSearch {
   int64_t cost_of(const HostSlot& host, const Victims& victims, uint32_t tasks);
   Offer offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
                  const RoomPermits& permits);
-  std::optional<Victims> on_hosts(const Where& where, const RoomPermits& permits, const Spared& spared);
+  std::optional<Victims> on_hosts(const Where& where, const RoomPermits& permits,
+                                  const Spared& spared);
   std::optional<Victims> with_only(const Where& where, const RoomPermits& permits,
                                    std::set<JobId> victims);
   Victims with_fewest(const Where& where, const RoomPermits& permits, Victims found);
