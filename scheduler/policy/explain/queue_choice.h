@@ -6,7 +6,8 @@
 
 namespace xce::sched {
 
-// Whether the queue is sure to admit the user, the account, the QOS and the time limit of such a job.
+// Whether the queue is sure to admit the user, the account, the QOS and the time limit of such a
+// job.
 bool queue_admits(const View& view, const Queue& queue, const ClassKey& key);
 
 }  // namespace xce::sched

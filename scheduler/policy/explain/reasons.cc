@@ -187,12 +187,14 @@ CodedText busy_words(const Survey& s, const Demand& asks) {
   const uint32_t nodes = asks.nodes;
   const char* const remark = need.exclusive ? "; the job needs idle hosts" : "";
   if (asks.shape() != nullptr && asks.shape()->tasks > 1) {
-    return with_remark(code::kWaitingForTaskResources(asks.shape()->tasks, need_words(need), s.free_tasks,
-                                                      s.free, plural_suffix(s.free)), remark);
+    return with_remark(code::kWaitingForTaskResources(asks.shape()->tasks, need_words(need),
+                                                      s.free_tasks, s.free, plural_suffix(s.free)),
+                       remark);
   }
   if (nodes > 1) {
-    return with_remark(code::kWaitingForFreeHosts(nodes, need_words(need), s.free, plural_suffix(s.free),
-                                                  is_or_are(s.free)), remark);
+    return with_remark(code::kWaitingForFreeHosts(nodes, need_words(need), s.free,
+                                                  plural_suffix(s.free), is_or_are(s.free)),
+                       remark);
   }
   if (need.exclusive) return code::kWaitingForIdleHost();
   if (need.cpus > s.largest_free.cpus)
@@ -343,10 +345,8 @@ class Pass {
     const size_t first_worded = std::exchange(view_.next_worded(), 0);
     size_t place = 0;
     judge_waiting(&view_, now_ms_, round, [&](const JobClass& cls, JobId id, const Refusal& refusal) {
-      // Such a job gets no promise, but goes first again when its wait is over.
       may_be_passed_ = may_be_passed_ || refusal.rule == Refusal::kLicenses ||
-                       refusal.rule == Refusal::kKeptLicenses || refusal.rule == Refusal::kKeptLimit ||
-                       (refusal.rule == Refusal::kLimit && refusal.limit.passes_with_time());
+                       refusal.rule == Refusal::kKeptLicenses;
       if (cls.key->other_queue) return true;
       // One kind of job must not use up the room of all others.
       const size_t most = std::min({limits_.max_jobs - jobs_, std::max<size_t>(limits_.max_jobs / 4, 1),
@@ -427,7 +427,7 @@ class Pass {
   const ReasonLimits& limits_;
   std::map<NameId, QueueFront> fronts_;
   bool has_first_in_line_ = false;
-  bool may_be_passed_ = false;  // by an earlier job that waits for something other than hosts
+  bool may_be_passed_ = false;  // by an earlier job that waits for licenses
   size_t jobs_ = 0, looks_ = 0;
   std::vector<PendReason> items_;
 };
@@ -523,7 +523,8 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
   if (s.free >= key.nodes || shape != nullptr)
     likely = select_now(view.hosts(), key, where, now_ms, is_unreserved, looks);
   if (std::vector<Share> best = likely; limit_on(view, key, &best)) {
-    best = select_now(view.hosts(), key, under_limits(view, key, where, looks), now_ms, is_unreserved, looks);
+    const Where limited = under_limits(view, key, where, looks);
+    best = select_now(view.hosts(), key, limited, now_ms, is_unreserved, looks);
     if (!best.empty()) likely = std::move(best);
   }
   const bool busy = likely.empty();

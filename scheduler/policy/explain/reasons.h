@@ -42,7 +42,8 @@ struct ReasonLimits {
 // that are said to refuse them have room. looks: see View::where.
 Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& refusal,
                        size_t* looks = nullptr);
-// For a job that a reservation keeps off free hosts: what it waits for on the others, if they suit it.
+// For a job that a reservation keeps off free hosts: what it waits for on the others, if they suit
+// it.
 Reason explain_unreserved_hosts(const View& view, const ClassKey& key);
 // For the first job in line: when it starts at the latest, as "; next in line, starts by 10:32 UTC
 // at the latest", or "" when jobs without a time limit are in its way.

@@ -8,6 +8,7 @@
 #include "common/base/hash.h"
 #include "model/types/gpu_fractions.h"
 #include "scheduler/policy/hosts/linked_gpus.h"
+#include "scheduler/policy/hosts/unreserved_cpus.h"
 
 namespace xce::sched {
 namespace {
@@ -25,7 +26,8 @@ Racks::Member as_member(const HostSlot& host) {
 }
 
 HostPool::Listed as_listed(const HostSlot& host) {
-  return {host.free.cpus, host.idle() ? host.rack : 0, host.gpu_state, host.price_micros, host.name, &host};
+  return {host.free.cpus, host.idle() ? host.rack : 0, host.gpu_state, host.price_micros,
+          host.name, &host};
 }
 
 bool has_any_of(const std::set<std::string>& types, const HostSlot& host) {
@@ -103,6 +105,13 @@ const HostReservation* HostSlot::excludes(const Need& need, int64_t from_ms,
     if (cpus > total.cpus) return each.get();
   }
   return nullptr;
+}
+
+bool HostSlot::excludes_now(const Need& need, int64_t now_ms, int64_t until_ms) const {
+  if (excludes_if_idle(need, now_ms, until_ms)) return true;
+  UnreservedCpus left(*this, need.owner, now_ms, until_ms);
+  for (const auto& [job, hold] : holds) left.take(hold.owner, hold.alloc.cpus);
+  return !left.has_room(need.owner, need.cpus);
 }
 
 bool HostSlot::excludes_if_idle(const Need& need, int64_t from_ms, int64_t until_ms) const {
@@ -422,7 +431,8 @@ void HostPool::set_price(const std::vector<std::string>& names, uint64_t price_m
 void HostPool::set_guaranteed_gpu_types(std::set<std::string> types) {
   if (types == guaranteed_gpu_types_) return;
   guaranteed_gpu_types_ = std::move(types);
-  for (auto& [name, slot] : hosts_) slot.has_guaranteed_gpus = has_any_of(guaranteed_gpu_types_, slot);
+  for (auto& [name, slot] : hosts_)
+    slot.has_guaranteed_gpus = has_any_of(guaranteed_gpu_types_, slot);
 }
 
 void HostPool::remove_unseen(uint32_t seen) {

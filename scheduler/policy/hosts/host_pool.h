@@ -80,6 +80,8 @@ struct HostSlot {
   // What keeps this job from running here from from_ms until until_ms (INT64_MAX: for ever) because
   // it is for others, or null.
   const HostReservation* excludes(const Need& need, int64_t from_ms, int64_t until_ms) const;
+  // The same for a start at this moment, when jobs that are due to end still have their CPUs.
+  bool excludes_now(const Need& need, int64_t now_ms, int64_t until_ms) const;
   // The same if no job ran here.
   bool excludes_if_idle(const Need& need, int64_t from_ms, int64_t until_ms) const;
   bool admits(const HostReservation& reservation, const Owner& job) const;

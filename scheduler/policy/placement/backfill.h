@@ -45,7 +45,8 @@ class Promise {
   const std::vector<Share>& hosts() const { return hosts_; }
   // Whether this host is set aside. Where::only() can keep a further promise off such hosts.
   bool holds(const HostSlot& host) const { return spare_.count(&host) != 0; }
-  // Whether a job may start on this host now, in place of its victims, ending at ends_ms (0: unknown).
+  // Whether a job may start on this host now, in place of its victims, ending at ends_ms (0:
+  // unknown).
   bool permits(const HostSlot& host, const Need& need, int64_t ends_ms,
                const std::vector<const JobRecord*>& victims = {}) const;
   // The permitted job does start there.

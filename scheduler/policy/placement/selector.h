@@ -2,8 +2,8 @@
 //
 // The caller describes what each host offers: now, at a later time, if it were idle, or after
 // evictions. The selector applies the job's shape and rack rules. It prefers, in this order: the
-// lowest cost, the lowest burden (offer.h), the tightest racks (rack_choice.h), the smallest loss for
-// future GPU jobs (hosts/gpu_mix.h), and the fullest hosts.
+// lowest cost, the lowest burden (offer.h), the tightest racks (rack_choice.h), the smallest loss
+// for future GPU jobs (hosts/gpu_mix.h), and the fullest hosts.
 //
 // Starts, promises, plans, preemption, expedited restarts, estimates and reasons all use it, so
 // they agree about where a job fits.

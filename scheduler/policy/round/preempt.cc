@@ -121,21 +121,24 @@ std::optional<Preemption> RoomMaker::propose_later(const Candidate& job, const W
   return best;
 }
 
-std::optional<Preemption> RoomMaker::propose_after_ends(const Candidate& job, const Where& where,
-                                                        int64_t before_ms) {
-  int64_t last_ms = 0;
-  bool has_victims = false;
+std::optional<Preemption> RoomMaker::propose_before(const Candidate& job, const Where& where,
+                                                    int64_t before_ms) {
+  int64_t last_ms = now_ms_;
+  std::set<int64_t> times_ms;
   for (const auto& [name, host] : view_.hosts().hosts()) {
     if (!host.usable() || !(job.key->racks.exclusive || where.allows(host))) continue;
     for (const auto& [id, hold] : host.holds) {
       if (hold.ends_ms < before_ms) last_ms = std::max(last_ms, hold.ends_ms);
-      has_victims = has_victims || (hold.job != nullptr && rights_.right_of(job, hold.job->key) !=
-                                                               PreemptionRights::kNone);
+      if (hold.job == nullptr || rights_.right_of(job, hold.job->key) == PreemptionRights::kNone)
+        continue;
+      const int64_t time_ms = std::max(now_ms_, preemptible_ms(view_, *hold.job));
+      if (time_ms < before_ms) times_ms.insert(time_ms);
     }
   }
-  if (!has_victims || last_ms <= now_ms_) return std::nullopt;
+  if (times_ms.empty()) return std::nullopt;
+  times_ms.insert(last_ms);
   offers_of_others_ = offers_;
-  return propose_later(job, where, {last_ms});
+  return propose_later(job, where, std::move(times_ms));
 }
 
 std::optional<Preemption> RoomMaker::propose(const Candidate& job, const Where& where,

@@ -29,9 +29,9 @@ class RoomMaker {
 
   // The earliest way to start the job. `held_back` becomes true if an earlier job is in its way.
   std::optional<Preemption> propose(const Candidate& job, const Where& where, bool* held_back);
-  // The earliest way after now and before that time, if running jobs use their time limits.
-  std::optional<Preemption> propose_after_ends(const Candidate& job, const Where& where,
-                                               int64_t before_ms);
+  // The earliest way before that time, if running jobs use their time limits.
+  std::optional<Preemption> propose_before(const Candidate& job, const Where& where,
+                                           int64_t before_ms);
   // Checks a way that was found in an earlier round, and sets its start.
   std::optional<Preemption> confirm(const Candidate& job, const Where& where, Preemption way);
   size_t offers() const { return offers_; }

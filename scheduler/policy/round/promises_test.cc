@@ -97,7 +97,8 @@ TEST_P(BackfillModesTest, APromiseIncludesItsPartOfALimit) {
   const JobId first = submit({8, kHour, "default", "a"}).id;
   run({1, kDay, "default", "a"});
   const JobId excess = submit({1, kDay, "default", "a"}).id;
-  s.end(run({1, kMinute, "default", "a"}));
+  submit({1, kMinute, "default", "a"});
+  settle();
   EXPECT_FALSE(runs(excess));
   EXPECT_TRUE(starts_after(brief, first));
 }

@@ -81,9 +81,9 @@ Where with_covered_spread(const View& view, const ClassKey& key, const Where& wh
 // with `where`, returns what to use instead. Promises must not use it, as they include busy hosts.
 std::optional<Where> spread_on_free_hosts(const View& view, const ClassKey& key, const Where& where,
                                           size_t* looks);
-// Leaves out the hosts on which one share of the job alone would exceed a limit, and lets the selector
-// know the limits for the others. The work is added to `looks`, which may be null. The key and `looks`
-// must outlive the result.
+// Leaves out the hosts on which one share of the job alone would exceed a limit, and lets the
+// selector know the limits for the others. The work is added to `looks`, which may be null. The key
+// and `looks` must outlive the result.
 Where under_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks,
                    const UseOfHolder& used = {});
 // The same for the hosts that the job's terms and its queue allow.

@@ -37,7 +37,8 @@ class Round {
         guarantees_(walk_.ranking().guarantees()),
         rights_(*view, guarantees_),
         schedule_(*view, now_ms, limits,
-                  [this](const Candidate& job, const Where& where, int64_t before_ms, size_t* looks) {
+                  [this](const Candidate& job, const Where& where, int64_t before_ms,
+                         size_t* looks) {
                     return find_later_room(job, where, before_ms, looks);
                   }),
         room_maker_(*view, rights_, guarantees_, &schedule_, now_ms),
@@ -85,7 +86,8 @@ class Round {
   enum class Outcome : uint8_t { kStarted, kDeferred, kWaits };
 
   bool may_preempt() const {
-    return limits_.preempt && rights_.any() && preemptors_ < limits_.max_evictors && !no_more_rights_;
+    return limits_.preempt && rights_.any() && preemptors_ < limits_.max_evictors &&
+           !no_more_rights_;
   }
   bool may_search() const { return may_preempt() && !searches_.is_exhausted(); }
 
@@ -172,7 +174,8 @@ class Round {
     const bool is_allowed = all && !schedule_.check_limits(job);
     // Once the victims have left, their hosts may look best for an earlier job's promise.
     job.turn = kBeforeAll;
-    if (is_allowed) way = room_maker_.confirm(job, schedule_.where_of(job), {std::move(hosts), {}, now_ms_});
+    if (is_allowed)
+      way = room_maker_.confirm(job, schedule_.where_of(job), {std::move(hosts), {}, now_ms_});
     if (!way) return drop_booking(job.id);
     if (each_ != nullptr || !(limits_.starts_preemptors || is_free(job, way->hosts)))
       return claim(job, *way);
@@ -200,7 +203,7 @@ class Round {
     const int64_t until_ms = later(now_ms_, view_.duration_ms(*job.key));
     const auto has_room = [&](const Share& share) {
       const Need need = job.key->of(share);
-      return share.host->fits_now(need) && share.host->excludes(need, now_ms_, until_ms) == nullptr &&
+      return share.host->fits_now(need) && !share.host->excludes_now(need, now_ms_, until_ms) &&
              schedule_.claims().blocker_on(*share.host, need, ends_ms, job) == 0;
     };
     return std::all_of(hosts.vacated.begin(), hosts.vacated.end(), std::mem_fn(&HostSlot::idle)) &&
@@ -275,7 +278,8 @@ class Round {
     const int64_t until_ms = later(now_ms_, view_.duration_ms(*job.key));
     std::set<const HostReservation*> avoided;
     for (const HostReservation* const kept : awaited_reservations_)
-      if (kept->times.overlaps(now_ms_, until_ms) && is_reservation_member(*kept, job.key->need.owner))
+      if (kept->times.overlaps(now_ms_, until_ms) &&
+          is_reservation_member(*kept, job.key->need.owner))
         avoided.insert(kept);
     if (avoided.empty()) return schedule_.fit_now(job, where);
     Fit fit = schedule_.fit_now(job, where.only([&avoided](const HostSlot& host) {
@@ -305,8 +309,8 @@ class Round {
   Outcome waits_for_limit(const JobClass& cls, const Candidate& job, const Refusal& refusal) {
     const Limit& limit = refusal.limit;
     if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
-    if (const HostReservation* const named = view_.reservation(*job.key); named && limit.why == Why::kReservation)
-      awaited_reservations_.insert(named);
+    const HostReservation* const named = view_.reservation(*job.key);
+    if (named != nullptr && limit.why == Why::kReservation) awaited_reservations_.insert(named);
     const bool of_queue = limit.holder.kind == Holder::kQueue && limit.holder.user == 0;
     // Only the first job of a full queue keeps limits, also while the others get their reasons.
     if (!walk_.is_deferred() && full_queues_.count(job.key->queue) == 0)
@@ -389,7 +393,7 @@ class Round {
     limit_claim(&job);
     if (!rights_.can_preempt(job)) return std::nullopt;
     RoomMaker room_maker(view_, rights_, guarantees_, &schedule_, now_ms_);
-    std::optional<Preemption> way = room_maker.propose_after_ends(job, where, before_ms);
+    std::optional<Preemption> way = room_maker.propose_before(job, where, before_ms);
     *looks += view_.hosts().hosts().size() + kLooksOfOffer * room_maker.offers();
     offers_of_promises_ += room_maker.offers();
     return way;

@@ -1,7 +1,7 @@
 // Shares the work of searching for victims among the waiting jobs, over several rounds. PURE.
 //
-// A *sweep* gives every job one search. Usually it takes one round, which then remembers nothing. If
-// RoundLimits::max_offers ends it early, the next round resumes it: half of the work goes to the
+// A *sweep* gives every job one search. Usually it takes one round, which then remembers nothing.
+// If RoundLimits::max_offers ends it early, the next round resumes it: half of the work goes to the
 // first jobs again, and the rest to those that have not had their search. The other jobs keep the
 // room that was found for them, as long as it still fits.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_SEARCH_TURNS_H_
