@@ -145,18 +145,6 @@ class PodTest(unittest.TestCase):
         wait_for("the job to end", lambda: xce(f"job {job}")["state"] == "COMPLETED")
         self.assertIn(folder, (WORK / "maps").read_text())
 
-    def test_a_pool_checks_its_gpus_unless_the_site_does(self) -> None:
-        """The provider passes the pool's shape as flags."""
-        for flags, checks in (
-            ("--gres=gpu:1", True),
-            ("--gres=fpga:1,gpu:1g.10gb:12,nic:1", True),
-            ("--gres=fpga:1,gpu:0", False),
-            ("--gres=gpu:1 --health-check=/bin/true", False),
-        ):
-            script = f". {POD}/common.sh; gpu_check_flag {flags}"
-            flag = subprocess.check_output(["bash", "-euc", script], text=True)
-            self.assertEqual("xce_gpu_health" in flag, checks, flags)
-
     def test_deletes_shared_memory_after_the_last_job_of_its_user(self) -> None:
         """The files of other users stay."""
         self._start()

@@ -203,26 +203,21 @@ class ChartTest(unittest.TestCase):
             preferred = rules["preferredDuringSchedulingIgnoredDuringExecution"]
             self.assertIn("topology.kubernetes.io/zone", str(preferred))
 
-    def test_other_tools_leave_busy_workers_alone(self) -> None:
-        """Cluster Autoscaler may evict a worker that stops in time, or if the site says so."""
+    def test_annotations_tell_other_tools_to_leave_workers_alone(self) -> None:
+        """Whether an autoscaler may evict a worker is the site's decision."""
         key = "cluster-autoscaler.kubernetes.io/safe-to-evict"
         for component in ("worker", "pools"):
             for option, expected in (
-                (f"--set={component}.drainSeconds=421", "false"),
-                (f"--set={component}.drainSeconds=420", None),
-                (f"--set-json={component}.podAnnotations={json.dumps({key: 'true'})}", "true"),
+                (f"--set={component}.drainSeconds=3600", None),
+                (f"--set-json={component}.podAnnotations={json.dumps({key: 'false'})}", "false"),
             ):
                 annotations = self._pod(component, option)["metadata"]["annotations"]
                 self.assertEqual(annotations.get(key), expected)
         self.assertEqual(annotations["argocd.argoproj.io/sync-options"], "Prune=false")
 
-    def test_workers_with_gpus_check_them(self) -> None:
-        """A pod cannot read Xid errors."""
-        for values, check in (
-            ("worker.gpus=0", ""),
-            ("worker.gpus=1", "/usr/libexec/xce/xce_gpu_health"),
-            ("worker.gpus=1,worker.healthCheck=/own", "/own"),
-        ):
+    def test_workers_run_only_the_sites_health_check(self) -> None:
+        """An upgrade must not turn on a check, which can stop jobs."""
+        for values, check in (("worker.gpus=1", ""), ("worker.healthCheck=/own", "/own")):
             manifest = self._manifest("worker", f"--set={values}")
             self.assertIn(f'HEALTH_CHECK, value: "{check}"', manifest)
 

@@ -89,8 +89,8 @@ worker:
   drainSeconds: 3600
   # How many workers may be evicted at the same time.
   maxUnavailable: 1
-  # Path of a health check. Default: with GPUs, xce_gpu_health. The chart needs --health-check for
-  # draining.
+  # Path of a health check. With GPUs, use /usr/libexec/xce/xce_gpu_health. The chart needs
+  # --health-check for draining.
   healthCheck: ""
   # For example, karpenter.sh/do-not-disrupt: "true" keeps that autoscaler from evicting a worker.
   podAnnotations: {}

@@ -46,17 +46,6 @@ shm_flags() {
   printf '%s\n' {--prolog,--epilog}"=${0%/*}/clean_shm"
 }
 
-# gpu_check_flag FLAG...: prints the flag with which a worker that has GPUs checks them, unless the
-# site may have its own check. A pod cannot read the kernel's log, where Xid errors appear.
-gpu_check_flag() {
-  local flag has_gpus=
-  for flag; do
-    [[ ! $flag =~ ^--(health-check|config)(=|$) ]] || return 0
-    [[ ! $flag =~ ^--gres=(.*,)?gpu(:[^:,]+)?:[1-9][0-9]*(,|$) ]] || has_gpus=yes
-  done
-  [ -z "$has_gpus" ] || echo --health-check=/usr/libexec/xce/xce_gpu_health
-}
-
 # GKE mounts NVIDIA's libraries where the linker does not look. Its cache, unlike LD_LIBRARY_PATH,
 # also serves jobs, which have their submitters' variables.
 register_gpu_libraries() {

@@ -183,16 +183,9 @@ searches:
 {{ add (int .) 180 }}
 {{- end }}
 
-{{/*
-A worker's annotations. Takes the values of the workers or of the pools, and further defaults.
-Cluster Autoscaler kills an evicted pod after ten minutes, which may be before its jobs get SIGTERM.
-*/}}
+{{/* A worker's annotations. Takes the values of the workers or of the pools, and the defaults. */}}
 {{- define "xce.workerAnnotations" -}}
-{{- $annotations := last . }}
-{{- if gt (include "xce.graceSeconds" (first .).drainSeconds | int) 600 }}
-{{- $_ := set $annotations "cluster-autoscaler.kubernetes.io/safe-to-evict" "false" }}
-{{- end }}
-{{- mergeOverwrite $annotations ((first .).podAnnotations | default dict) | toJson }}
+{{- mergeOverwrite (last .) ((first .).podAnnotations | default dict) | toJson }}
 {{- end }}
 
 {{/* The data of the ConfigMap of users, in the format of libnss-extrausers. */}}

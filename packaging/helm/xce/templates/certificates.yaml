@@ -22,7 +22,7 @@ spec:
         - {{ include "xce.apiName" . }}
         - {{ include "xce.apiName" . }}.{{ .Values.kubernetes.clusterDomain }}
         {{- include "xce.flags" .Values.apiServer.hostNames | indent 8 }}
-      resources: {requests: {cpu: 10m, memory: 128Mi}}
+      resources: {{ toJson .Values.controller.resources }}
       securityContext: {{- include "xce.unprivileged" . | nindent 8 }}
       volumeMounts: [{name: tmp, mountPath: /tmp}]
   volumes: [{name: tmp, emptyDir: {medium: Memory}}]

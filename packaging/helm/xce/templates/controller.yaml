@@ -124,7 +124,7 @@ spec:
       args: [/usr/libexec/xce/pod/tokens, $(ID)]
       env: {{- include "xce.controllerId" . | nindent 8 }}
       ports: [{name: tokens, containerPort: 9989}]
-      resources: {requests: {cpu: 10m, memory: 32Mi}}
+      resources: {{ toJson .Values.controller.resources }}
       securityContext: {{- include "xce.unprivileged" . | nindent 8 }}
       volumeMounts:
         {{- include "xce.mounts" . | nindent 8 }}

@@ -1,7 +1,6 @@
 {{- define "xce.workerPod" -}}
 {{- $component := list . "worker" }}
 {{- $worker := .Values.worker }}
-{{- $gpuCheck := ternary "" "/usr/libexec/xce/xce_gpu_health" (empty $worker.gpus) }}
 {{- $shmMiB := ternary "0" (include "xce.shmMiB" $worker) (empty (include "xce.shmMount" .)) -}}
 metadata:
   labels: {{- include "xce.selector" $component | nindent 4 }}
@@ -22,7 +21,7 @@ spec:
         {{- include "xce.flags" $worker.flags | indent 8 }}
       env:
         - {name: DRAIN_SECONDS, value: "{{ int $worker.drainSeconds }}"}
-        - {name: HEALTH_CHECK, value: {{ $worker.healthCheck | default $gpuCheck | quote }}}
+        - {name: HEALTH_CHECK, value: {{ quote $worker.healthCheck }}}
         - {name: CLEAN_SHM, value: "{{ not (empty (include "xce.shmMount" .)) }}"}
       readinessProbe:
         exec: {command: [/usr/libexec/xce/pod/worker_ready]}
