@@ -177,8 +177,7 @@ func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.C
 		return "", s.failed(r, err)
 	}
 	subject, _ := documents[0]["sub"].(string)
-	if name := s.admission.groupsClaim; name != "" && firstClaim(documents, name) == nil {
-		// By default, Keycloak puts roles only there.
+	if name := s.admission.groupsClaim; isKeycloakRoles(name) && firstClaim(documents, name) == nil {
 		groups := s.provider.Load().accessClaim(r.Context(), granted.AccessToken, subject, name)
 		documents = append(documents, claimSet{name: groups})
 	}
@@ -191,6 +190,12 @@ func (s *signOn) finish(w http.ResponseWriter, r *http.Request, client *oauth2.C
 	log.Info("signed on", zap.String("user", user), zap.Stringer("role", role))
 	token, err := s.token(user, role)
 	return "/#token=" + token, err
+}
+
+// By default, Keycloak puts these claims only into the access token. Any other claim there may
+// describe the user's rights in another API.
+func isKeycloakRoles(claim string) bool {
+	return strings.HasPrefix(claim, "realm_access.") || strings.HasPrefix(claim, "resource_access.")
 }
 
 func providerError(code, description string) error {

@@ -111,3 +111,9 @@ func TestGroupsMayComeFromTheUsersSignedAccessToken(t *testing.T) {
 		require.Equal(t, each.want, outcome)
 	}
 }
+
+func TestAnotherAPIsRolesInTheAccessTokenGiveNoRights(t *testing.T) {
+	provider := mockProvider{accessToken: jwt.MapClaims{"roles": []string{"ops"}, "aud": "other"}}
+	outcome, _ := provider.callBack(t, "groups_claim: roles, admin_groups: [ops]", "code=c")
+	require.Equal(t, "ann as user", outcome)
+}
