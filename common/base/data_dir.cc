@@ -12,6 +12,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "common/base/user_database.h"
+
 namespace xce {
 namespace {
 
@@ -97,6 +99,14 @@ std::string create_missing(const std::string& path, const DataDirKind& kind) {
   }
 }
 
+// A group with the user's own name has no other members.
+bool others_can_write(const struct stat& st) {
+  if ((st.st_mode & S_IWOTH) != 0) return true;
+  if ((st.st_mode & S_IWGRP) == 0) return false;
+  const auto user = unix_user_with_id(geteuid()).entry;
+  return !user || unix_group_name(st.st_gid).entry != user->name;
+}
+
 // Checks the contents of an existing directory, and then restricts its mode.
 std::string adopt(const std::string& path, const DataDirKind& kind) {
   struct stat st;
@@ -113,7 +123,10 @@ std::string adopt(const std::string& path, const DataDirKind& kind) {
     return "it is not empty (it contains " + foreign + "), and is not " + kind.title + "; the " +
            kind.option + " must be a directory of its own";
   const auto is_written = [&kind](const std::string& name) { return is_among(kind.written, name); };
-  if (!kind.written.empty() && !std::all_of(entries.begin(), entries.end(), is_written)) return "";
+  if (!kind.written.empty() && !std::all_of(entries.begin(), entries.end(), is_written)) {
+    if (!others_can_write(st)) return "";
+    return "it has other files, and other users can write to it; use a directory inside it";
+  }
   if ((st.st_mode & 0077 & ~kind.mode) == 0 ||
       chmod(path.c_str(), st.st_mode & (0700 | kind.mode)) == 0)
     return "";

@@ -99,6 +99,8 @@ TEST_F(DataDirTest, SharesADirectoryWithoutChangingItsMode) {
   std::ofstream(dir_ + "/lock").put('x');
   EXPECT_EQ(make_data_dir(dir_, kind), "");
   EXPECT_EQ(mode_of(dir_), 0755u);
+  chmod(dir_.c_str(), 01777);
+  EXPECT_THAT(make_data_dir(dir_, kind), HasSubstr("other users can write to it"));
 }
 
 }  // namespace

@@ -300,14 +300,14 @@ absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsF
   return ntohs(bound.sin6_port);
 }
 
-absl::Status serve_voucher(const std::string& path, const net::TlsFiles& own) {
+absl::Status serve_voucher(const std::string& path, const net::TlsFiles& own, mode_t mode) {
   sockaddr_un local{AF_UNIX};
   path.copy(local.sun_path, sizeof local.sun_path - 1);
   mkdir(path.substr(0, path.rfind('/')).c_str(), 0755);
   unlink(path.c_str());
   const int listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
   if (listener < 0 || bind(listener, reinterpret_cast<sockaddr*>(&local), sizeof local) != 0 ||
-      chmod(path.c_str(), 0666) != 0 || listen(listener, SOMAXCONN) != 0)
+      chmod(path.c_str(), mode) != 0 || listen(listener, SOMAXCONN) != 0)
     return absl::UnavailableError(
         absl::StrCat("cannot listen at ", path, ": ", std::strerror(errno)));
   return serve_each(listener, [own](int fd) {

@@ -20,6 +20,8 @@
 #ifndef XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 #define XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 
+#include <sys/types.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -71,7 +73,7 @@ absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsF
                                          uint16_t port, const PeopleOptions& people = {});
 // Vouches likewise for each process that connects to the local socket `path`. own: of a controller
 // or worker.
-absl::Status serve_voucher(const std::string& path, const net::TlsFiles& own);
+absl::Status serve_voucher(const std::string& path, const net::TlsFiles& own, mode_t mode = 0666);
 
 }  // namespace xce::cli
 

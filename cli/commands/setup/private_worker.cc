@@ -228,8 +228,11 @@ absl::Status run_private_worker(const net::HostCredential& credential, const std
   RETURN_IF_ERROR(write_new_file(private_settings_path(dir),
                                  private_worker_settings(credential, dir + "/pki", voucher), 0644));
   drop_inherited_settings();
-  if (!credential.ca.empty())
-    RETURN_IF_ERROR(serve_voucher(voucher, worker_files_in(dir + "/pki")));
+  if (!credential.ca.empty()) {
+    // A directory with other files keeps its mode, so it may not protect the socket.
+    const mode_t mode = has_other_users ? 0666 : 0600;
+    RETURN_IF_ERROR(serve_voucher(voucher, worker_files_in(dir + "/pki"), mode));
+  }
   prctl(PR_SET_CHILD_SUBREAPER, 1);  // jobs outlive the worker, but not this process
   absl::Status status = supervise(&daemons, argv, credential.host);
   daemons.stop();
