@@ -94,9 +94,8 @@ Viewer viewer_of(const Tables& tables, const Identity& who) {
   Viewer viewer;
   viewer.user = who.user;
   viewer.role = is_privileged(who) ? SiteRole::kAdministrator : who.site_role;
-  const bool hides = who.role == Role::kUser && !has_right(who, authz::Right::kSeeHidden) &&
-                     !is_root_on_worker(who);
-  viewer.hides_jobs = hides && is_private(tables, authz::kPrivateJobs);
+  const bool hides = who.role == Role::kUser && !has_right(who, authz::Right::kSeeHidden);
+  viewer.hides_jobs = hides && !is_root_on_worker(who) && is_private(tables, authz::kPrivateJobs);
   viewer.hides_usage = hides && is_private(tables, authz::kPrivateUsage);
   viewer.hides_accounts = hides && is_private(tables, authz::kPrivateAccounts);
 
