@@ -98,6 +98,7 @@ bool Service::answer_liveness_check(const Request& request) {
   if (!is_hello && request.ask != OpCode::kNop) return false;
   if (!serving() || connections_.find(request.conn) == nullptr) return false;
   if (request.who->role == Role::kScheduler) connections_.touch(request.conn, time_.now_ms());
+  std::vector<Outgoing> waiting = replies_.take();  // for the end of the entry
   if (is_hello) {
     if (!request.groups_known) connections_.open(request);
     reader_.answer(request);
@@ -105,6 +106,7 @@ bool Service::answer_liveness_check(const Request& request) {
     replies_.succeed(request);
   }
   flush_replies();
+  for (Outgoing& each : waiting) replies_.post(std::move(each));
   return true;
 }
 

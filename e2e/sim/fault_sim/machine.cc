@@ -419,7 +419,14 @@ void Machine::filter(service::Request request) {
 
 void Machine::to_clients(std::vector<service::Outgoing> outgoing) {
   if (dying() || !up()) return;
-  check_state_is_whole("answers clients");
+  const auto answers_liveness_check = [](const service::Outgoing& each) {
+    const auto* const answer = std::get_if<service::Answer>(&each);
+    if (answer == nullptr) return false;
+    const auto* const hello = std::get_if<HelloReply>(&answer->body);
+    return answer->ask == service::OpCode::kNop || (hello != nullptr && hello->lease_ms == 0);
+  };
+  if (!std::all_of(outgoing.begin(), outgoing.end(), answers_liveness_check))
+    check_state_is_whole("answers clients");
   for (service::Outgoing& each : outgoing) {
     if (auto* answer = std::get_if<service::Answer>(&each)) {
       const auto client = process_->clients.find(answer->conn);
