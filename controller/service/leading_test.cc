@@ -160,7 +160,7 @@ TEST_F(Leading, ARestartedLeaderContinuesTheTimeOfItsLog) {
 // A new primary, a scheduler and a pending job. No worker has joined this primary yet.
 class NewPrimary : public Leading {
  protected:
-  static constexpr ConnId kScheduler = 1, kWorker = 2;
+  static constexpr ConnId kScheduler = 1, kWorker = 2, kApiServer = 3, kOtherWorker = 4;
 
   NewPrimary() {
     is(NodeRole::kLeader, 1);
@@ -170,10 +170,9 @@ class NewPrimary : public Leading {
     spec.user = "ann";
     spec.work_dir = "/";
     spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}, {}});
-    Entry entry;
-    entry.commands.emplace_back().op = spec;
-    entry.commands.back().who = *who(Role::kUser, "ann");
-    commit(entry);
+    hello(kApiServer, Role::kApiserver, "a");
+    write(kApiServer, Role::kApiserver, "a", OpCode::kJobSubmit, spec);
+    EXPECT_EQ(answers(kApiServer).back().status, 0) << answers(kApiServer).back().message;
   }
   void write(ConnId conn, Role role, const std::string& name, OpCode ask, Op op) {
     Request request;
@@ -244,6 +243,17 @@ TEST_F(NewPrimary, ShowsAWorkerWithANewerStateAsUnreachableButNeverGivesItUp) {
     pass(1);
   }
   EXPECT_EQ(state_.hosts().at("n1").state, HostState::kUnreachable);
+}
+
+TEST_F(NewPrimary, ARefusedNamesakeDoesNotKeepJobsFromAHost) {
+  join("n1");
+  Join refused{Role::kWorker};
+  refused.cluster_id = service_.telemetry().cluster.cluster_id;
+  refused.seen_index = ~Index{0};
+  hello(kOtherWorker, Role::kWorker, "n1");
+  write(kOtherWorker, Role::kWorker, "n1", OpCode::kJoin, refused);
+  dispatch("n1");
+  EXPECT_EQ(job_state(), JobState::kStarting);
 }
 
 TEST_F(NewPrimary, RaisesAnAlarmWhileAReinstalledWorkerIsRefused) {

@@ -463,7 +463,7 @@ void Service::role_changed(const RoleInfo& role) {
     spdlog::info("this node is the primary in term {}; the log is applied up to entry {}",
                  role.term, state_->applied());
     hosts_.restart(now_ms);
-    dispatch_gate_.restart(now_ms);
+    dispatch_gate_.restart(now_ms, reconnect_spread_ms(options_, state_->hosts().size()));
     term_joins_.restart(state_->applied());
     writer_.restart_ticks(now_ms);
     scheduler_.mark_present(now_ms);

@@ -40,6 +40,7 @@ void HostMonitor::on_request(const Request& request, uint64_t now_ms) {
 }
 
 void HostMonitor::on_refused(const std::string& host, uint64_t now_ms) {
+  if (hub_->worker_of(host) != 0) return;  // another worker of that name has joined
   joined_.erase(host);
   if (state_->hosts().count(host) != 0) liveness_.refused(host, now_ms);
 }

@@ -14,9 +14,9 @@ constexpr size_t kMaxWaitingDispatches = 16;  // a scheduler sends one at a time
 
 }  // namespace
 
-// The spread of a large cluster is left out, because all other decisions wait meanwhile.
-void DispatchGate::restart(uint64_t now_ms) {
-  search_end_ms_ = now_ms + static_cast<uint64_t>(client::worker_search_ms(0));
+// A wait ends as soon as its hosts have joined, so only a dead host costs all of this time.
+void DispatchGate::restart(uint64_t now_ms, uint32_t spread_ms) {
+  search_end_ms_ = now_ms + static_cast<uint64_t>(client::worker_search_ms(spread_ms));
 }
 
 // The repetition of a decision that was applied must still succeed.

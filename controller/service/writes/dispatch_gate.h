@@ -21,8 +21,8 @@ class DispatchGate {
   DispatchGate(const state::State* state, const HostMonitor* hosts)
       : state_(state), hosts_(hosts) {}
 
-  // This node has become the primary.
-  void restart(uint64_t now_ms);
+  // This node has become the primary. Workers spread their joins over `spread_ms`.
+  void restart(uint64_t now_ms, uint32_t spread_ms);
   // False: the gate has taken the write. Otherwise it may have voided some of its decisions.
   bool pass(Request* write, uint64_t now_ms);
   // The writes that need to wait no longer. Serve them again.
