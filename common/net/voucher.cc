@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cerrno>
 #include <cstdlib>
 #include <thread>
 #include <utility>
@@ -48,12 +47,21 @@ bool unpack(absl::string_view line, const char* word, std::string* out) {
   return absl::ConsumePrefix(&line, word) && absl::Base64Unescape(line, out);
 }
 
-// Aborted: asking again may help.
-absl::StatusOr<std::string> ask(const std::string& address, const std::string& line) {
+// Whether this is a job's process on a host that has its own certificate service. Prologs and
+// epilogs have a time limit, after which their host is drained.
+bool is_job_on_certified_host() {
+  return std::getenv("XCE_JOB_ID") != nullptr && std::getenv("XCE_SITE_RUN") == nullptr &&
+         access("/etc/xce/pki/worker.crt", F_OK) == 0;
+}
+
+// Aborted: asking again may help. `will_return`: so it may if nothing is at that address.
+absl::StatusOr<std::string> ask(const std::string& address, const std::string& line,
+                                bool will_return) {
   const absl::StatusOr<int> fd = dial(address, deadline_in(kConnectMs));
   if (!fd.ok())
-    return access(address.c_str(), W_OK) == 0 ? absl::AbortedError(fd.status().message())
-                                              : fd.status();
+    return will_return || access(address.c_str(), W_OK) == 0
+               ? absl::AbortedError(fd.status().message())
+               : fd.status();
   const std::string answer = send_line(*fd, line) ? receive_line(*fd, deadline_in(kAnswerMs)) : "";
   close(*fd);
   if (std::string chain; unpack(answer, "chain ", &chain)) return chain;
@@ -68,20 +76,19 @@ absl::StatusOr<Vouched> ask_vouchers(const std::string& vouchers, const std::str
   const std::vector<std::string> addresses = absl::StrSplit(vouchers, ',', absl::SkipEmpty());
   std::string failures;
   // A voucher that is busy, or is being started again, is waited for.
-  // A job must survive its maintenance, so it also waits for one that is stopped.
-  const bool is_job = std::getenv("XCE_JOB_ID") != nullptr;
-  const Deadline until = deadline_in(is_job ? kJobPatienceMs : kAnswerMs);
+  // A job must survive its maintenance, so without munge it also waits for one that is stopped.
+  const bool waits = munged.empty() && is_job_on_certified_host();
+  const Deadline until = deadline_in(waits ? kJobPatienceMs : kAnswerMs);
   for (bool again = true; again && deadline_in(0) < until;) {
     if (!std::exchange(failures, "").empty()) std::this_thread::sleep_for(kPause);
     again = false;
     for (const std::string& address : addresses) {
       const bool local = address[0] == '/';
       if (!local && munged.empty()) continue;
-      const absl::StatusOr<std::string> chain = ask(address, local ? request : munged);
+      const absl::StatusOr<std::string> chain = ask(address, local ? request : munged, waits);
       if (chain.ok()) return Vouched{*chain, local};
       absl::StrAppend(&failures, "; ", address, ": ", chain.status().message());
-      again = again || absl::IsAborted(chain.status()) ||
-              (is_job && local && access(address.c_str(), F_OK) != 0 && errno == ENOENT);
+      again = again || absl::IsAborted(chain.status());
     }
   }
   return absl::UnavailableError(
