@@ -2,6 +2,7 @@
 
 #include <sys/eventfd.h>
 #include <unistd.h>
+#include <xce/client.h>
 #include <xce/config.h>
 
 #include <algorithm>
@@ -20,6 +21,7 @@ constexpr int kPatienceMs = 2000;  // for one question; then a request to stop i
 constexpr int kLookMs = 5000;      // between two looks at records that cannot all be watched
 constexpr int kPauseMs = 100;
 constexpr size_t kIdsPerPage = 500;
+constexpr Index kRestoredLogStart = Index{1} << 40;  // no other log reaches it
 
 Job missing_record(JobId id) {
   Job job;
@@ -92,6 +94,16 @@ void TaskRecords::kill_all() {
   if (!killed.ok()) complain(std::string(killed.status().message()));
 }
 
+// Empty or outdated controllers lack the records too, but only until their data returns.
+absl::StatusOr<bool> TaskRecords::was_restored() {
+  xce_hello_t hello{};
+  xcecli_set_deadline(session_.ctx(), kPatienceMs);
+  const int rc = xcecli_hello(session_.ctx(), &hello);
+  xcecli_set_deadline(session_.ctx(), 0);
+  if (rc < 0) return absl::UnavailableError("no controller has answered");
+  return hello.applied >= std::max(seen_index_, kRestoredLogStart);
+}
+
 absl::Status TaskRecords::read(const std::vector<JobId>& ids) {
   for (size_t at = 0; at < ids.size(); at += kIdsPerPage) {
     JobFilter filter;
@@ -102,10 +114,14 @@ absl::Status TaskRecords::read(const std::vector<JobId>& ids) {
     RETURN_IF_ERROR(
         session_.follow_all_jobs(filter, steady_ms() + kPatienceMs, [&](const Job& job) {
           missing.erase(job.id);
+          seen_index_ = std::max(seen_index_, job.modify_index);
           std::lock_guard<std::mutex> lock(mutex_);
           news_.push_back(job);
           return true;
         }));
+    if (missing.empty()) continue;
+    ASSIGN_OR_RETURN(const bool restored, was_restored());
+    if (!restored) continue;
     const std::lock_guard<std::mutex> lock(mutex_);
     for (const JobId id : missing) news_.push_back(missing_record(id));
   }

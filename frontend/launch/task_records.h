@@ -16,8 +16,8 @@
 
 namespace xce::cli {
 
-// Whether TaskRecords has made up this record, because the controllers have none. They may only have
-// started without their data, so processes that are still connected are the better evidence.
+// Whether TaskRecords has made up this record, because a restored cluster has none. Processes that
+// are still connected will report their own ends.
 bool is_missing(const Job& record);
 
 class TaskRecords {
@@ -41,10 +41,12 @@ class TaskRecords {
   TaskRecords(Session& session, JobId first, uint32_t count);
   void run();
   absl::Status read(const std::vector<JobId>& ids);
+  absl::StatusOr<bool> was_restored();
   void kill_all();
 
   Session& session_;
   std::vector<JobId> ids_, watched_;  // watched_: the first of them
+  Index seen_index_ = 0;              // of the newest record that the thread has read
   const int fd_;
   std::mutex mutex_;  // guards the four below
   std::vector<Job> news_;

@@ -86,6 +86,19 @@ class ForeignClusterTest(DisasterCase):
         self.go()
         self.reach(job_id, "COMPLETED")
 
+    def test_a_waiting_step_survives_an_empty_controller(self) -> None:
+        step = "srun sh -c 'echo step >> steps; until [ -e go ]; do sleep 0.1; done'"
+        job_id = self.cluster.sbatch(f"{step} & {step} & wait", "--ntasks=1")
+        self.await_lines("steps", 1)
+        wait_for("both steps exist", lambda: len(self.cluster.job(job_id)["steps"]) == 2)
+        self.copy_disk("current")
+        self.replace_disk()
+        self.await_alarm("worker_of_other_cluster")
+        self.replace_disk("current")
+        self.go()
+        self.reach(job_id, "COMPLETED")
+        self.assertEqual(self.cluster.lines("steps"), ["step", "step"])
+
     def test_a_job_survives_an_outdated_disk_until_the_current_one_returns(self) -> None:
         self.cluster.start_worker("w2")
         self.copy_disk("outdated")
@@ -355,7 +368,8 @@ class RestoreTest(DisasterCase):
         self.assertEqual(self.cluster.job(recurring)["state"], "PENDING")
 
     def test_srun_fails_if_the_backup_lacks_its_step(self) -> None:
-        step = "srun sh -c 'echo step >> steps; until [ -e over ]; do sleep 0.1; done'"
+        task = "echo step >> steps; until [ -e over ]; do sleep 0.1; done"
+        step = f"(srun sh -c '{task}' || echo failed >> failures)"
         script = f"until [ -e go ]; do sleep 0.1; done; {step} & {step} & wait"
         job_id = self.cluster.sbatch(script, "--ntasks=1")
         self.reach(job_id, "RUNNING")
@@ -365,6 +379,7 @@ class RestoreTest(DisasterCase):
         wait_for("both steps exist", lambda: len(self.cluster.job(job_id)["steps"]) == 2)
         self.cluster.restore("backup")
         self.reach(job_id, "COMPLETED")
+        self.assertEqual(self.cluster.lines("failures"), ["failed", "failed"])
 
     def test_a_worker_that_the_backup_lacks_joins(self) -> None:
         self.back_up()
