@@ -68,7 +68,9 @@ absl::Status check_not_expired(const RenewalSettings& settings, const std::strin
           : "'xce pki controller ID=HOST'";
   return absl::FailedPreconditionError(absl::StrCat(
       certificate, " has expired, so it cannot be renewed. On the first controller, run ", commands,
-      ", then copy the join file here and run 'xce join --again FILE'"));
+      ", then copy the join file here and run 'xce join --again FILE'. That replaces this "
+      "machine's settings in /etc/xce, so save your changes first, put them back afterwards, and "
+      "restart the services"));
 }
 
 absl::Status install_trust(const std::string& path, const net::Trust& trust, bool even_if_equal) {
