@@ -4,7 +4,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <random>
@@ -27,6 +29,15 @@ std::string new_run_mark() {
   return absl::StrCat(random(), "-", random(), "-", random());
 }
 
+// The number that follows `label` in a file, or 0.
+uint64_t number_after(const std::string& path, const std::string& label) {
+  const std::string text = read_small_file(path);
+  const size_t at = text.find(label);
+  return at == std::string::npos ? 0 : std::strtoull(text.c_str() + at + label.size(), nullptr, 10);
+}
+
+uint64_t forks_since_boot() { return number_after("/proc/stat", "\nprocesses "); }
+
 }  // namespace
 
 ProgramEnd SiteRuns::run(const std::string& program, std::vector<std::string> env,
@@ -38,44 +49,65 @@ ProgramEnd SiteRuns::run(const std::string& program, std::vector<std::string> en
   ProgramEnd end = run_site_program(program, std::move(env), limit, stop, [&](int pid) {
     run.session = pid;
     run.start_ticks = start_ticks(pid);
+    run.forks = forks_since_boot();
     write_file(run);
   });
-  if (end.exit_code < 0)
-    kill_all(run);
-  else
+  if (end.exit_code < 0) {
+    run.forks = forks_since_boot();
+    kill_all(run, std::chrono::steady_clock::now() + kDyingTime);
+  } else {
     unlink(file_of(run).c_str());
+  }
   return end;
 }
 
 // No sync is needed, because no process outlasts a power cut.
 void SiteRuns::write_file(const Run& run) const {
   std::ofstream out(file_of(run));
-  if (run.session != 0) out << run.session << " " << run.start_ticks << " " << boot_id_ << "\n";
+  if (run.session != 0)
+    out << run.session << " " << run.start_ticks << " " << run.forks << " " << boot_id_ << "\n";
   if (!out.flush())
     spdlog::warn("cannot write {}; processes of a prolog or epilog may outlast a restart",
                  file_of(run));
 }
 
 void SiteRuns::kill_interrupted() {
+  const auto until = std::chrono::steady_clock::now() + kDyingTime;
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(dir_, error)) {
     Run run{entry.path().filename().string()};
     std::ifstream in(entry.path());
     std::string boot;
-    in >> run.session >> run.start_ticks >> std::ws;
+    in >> run.session >> run.start_ticks >> run.forks >> std::ws;
     if (!std::getline(in, boot) || boot != boot_id_) run.session = 0;
-    kill_all(run);
+    kill_all(run, until);
   }
+}
+
+bool SiteRuns::is_marked(const Run& run, pid_t pid) {
+  return variable_in(environment_of_process(pid), kRunVariable) == run.mark;
+}
+
+// A session without its leader may be a later one, unless process IDs cannot have wrapped around.
+std::vector<pid_t> SiteRuns::session_of(const Run& run) {
+  if (run.session <= 1) return {};
+  std::vector<pid_t> members = session_members(run.session);
+  const uint64_t ticks = start_ticks(run.session);
+  const auto has_mark = [&run](pid_t pid) { return is_marked(run, pid); };
+  const bool is_same =
+      ticks != 0
+          ? ticks == run.start_ticks
+          : forks_since_boot() - run.forks < number_after("/proc/sys/kernel/pid_max", "") / 2 ||
+                std::any_of(members.begin(), members.end(), has_mark);
+  if (!is_same) members.clear();
+  return members;
 }
 
 std::vector<pid_t> SiteRuns::processes_of(const Run& run) {
   std::set<pid_t> roots;
-  // Another process can have the leader's ID only once the session is empty.
-  if (const uint64_t ticks = start_ticks(run.session);
-      run.session > 1 && (ticks == 0 || ticks == run.start_ticks))
-    for (const pid_t pid : session_members(run.session)) roots.insert(pid);
+  for (const pid_t pid : session_of(run)) roots.insert(pid);
   for (const pid_t pid : all_pids())
-    if (variable_in(environment_of_process(pid), kRunVariable) == run.mark) roots.insert(pid);
+    if (is_marked(run, pid)) roots.insert(pid);
   roots.erase(getpid());  // a prolog may have restarted the worker
   std::set<pid_t> all = roots;
   for (const pid_t root : roots)
@@ -94,8 +126,7 @@ pid_t SiteRuns::kill_once(const Run& run) const {
   return 0;
 }
 
-void SiteRuns::kill_all(const Run& run) {
-  const auto until = std::chrono::steady_clock::now() + kDyingTime;
+void SiteRuns::kill_all(const Run& run, std::chrono::steady_clock::time_point until) {
   while (kill_once(run) != 0) {
     if (std::chrono::steady_clock::now() >= until) {
       const absl::MutexLock lock(&mutex_);

@@ -41,14 +41,17 @@ class SiteRuns {
     std::string mark;
     pid_t session = 0;  // 0: not known
     uint64_t start_ticks = 0;
+    uint64_t forks = 0;  // on this machine, until a moment when the session was this run's
   };
 
+  static bool is_marked(const Run& run, pid_t pid);
+  static std::vector<pid_t> session_of(const Run& run);
   static std::vector<pid_t> processes_of(const Run& run);
   std::string file_of(const Run& run) const { return dir_ + "/" + run.mark; }
   void write_file(const Run& run) const;
   // Signals the run's processes, and returns one of them. 0: there are none, and its file is gone.
   pid_t kill_once(const Run& run) const;
-  void kill_all(const Run& run);
+  void kill_all(const Run& run, std::chrono::steady_clock::time_point until);
 
   const std::string dir_, boot_id_;
   absl::Mutex mutex_;
