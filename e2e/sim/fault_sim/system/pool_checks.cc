@@ -252,7 +252,12 @@ void PoolChecks::check_stop(const sched::ProviderCall& call, const std::string& 
   if (!instance.has_machine) return;
   const Host* const record = record_of_key(scene_, key);
   // A drained host is stopped with its jobs if they can no longer report their ends.
-  const bool is_given_up = record != nullptr && record->drained && record->unreachable_ms != 0;
+  const bool is_given_up =
+      record != nullptr && record->drained && record->unreachable_ms != 0 &&
+      (call.pool.daily_limit_micros != 0 ||
+       record->instance_of_pool->reason.is(code::kPoolLimitReached) ||
+       scene_.troubles.any(Trouble::kClock, "", 0) ||
+       scene_.state.now_ms() - record->unreachable_ms >= int64_t{call.pool.join_timeout_s} * 1000);
   if (const auto work = scene_.state.work_on(instance.host); !work.empty() && !is_given_up)
     scene_.findings.broken(Rule::kBusyHost, instance.host, " is stopped under job ", work[0]->id);
   if (record != nullptr && !record->instance_of_pool->stopping())
