@@ -94,11 +94,10 @@ std::vector<pid_t> SiteRuns::session_of(const Run& run) {
   std::vector<pid_t> members = session_members(run.session);
   const uint64_t ticks = start_ticks(run.session);
   const auto has_mark = [&run](pid_t pid) { return is_marked(run, pid); };
-  const bool is_same =
-      ticks != 0
-          ? ticks == run.start_ticks
-          : forks_since_boot() - run.forks < number_after("/proc/sys/kernel/pid_max", "") / 2 ||
-                std::any_of(members.begin(), members.end(), has_mark);
+  const bool is_same = ticks != 0 ? ticks == run.start_ticks
+                                  : forks_since_boot() - run.forks <
+                                            number_after("/proc/sys/kernel/pid_max", "") / 2 ||
+                                        std::any_of(members.begin(), members.end(), has_mark);
   if (!is_same) members.clear();
   return members;
 }
