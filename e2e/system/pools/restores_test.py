@@ -90,7 +90,7 @@ class ForeignClusterTest(DisasterCase):
         step = "srun sh -c 'echo step >> steps; until [ -e go ]; do sleep 0.1; done'"
         job_id = self.cluster.sbatch(f"{step} & {step} & wait", "--ntasks=1")
         self.await_lines("steps", 1)
-        wait_for("both steps exist", lambda: len(self.cluster.job(job_id)["steps"]) == 2)
+        wait_for("both steps exist", lambda: self.cluster.job(job_id)["steps"] == 2)
         self.copy_disk("current")
         self.replace_disk()
         self.await_alarm("worker_of_other_cluster")
@@ -376,7 +376,7 @@ class RestoreTest(DisasterCase):
         self.back_up()
         self.go()
         self.await_lines("steps", 1)
-        wait_for("both steps exist", lambda: len(self.cluster.job(job_id)["steps"]) == 2)
+        wait_for("both steps exist", lambda: self.cluster.job(job_id)["steps"] == 2)
         self.cluster.restore("backup")
         self.reach(job_id, "COMPLETED")
         self.assertEqual(self.cluster.lines("failures"), ["failed", "failed"])
