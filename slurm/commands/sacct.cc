@@ -296,7 +296,6 @@ class Printer {
   absl::Status status_;
 };
 
-// Only for named arrays: programs that collect the records of a period need IDs that never change.
 std::map<JobId, JobId> heirs_of_named_arrays(const Question& question,
                                              const std::map<JobId, Job>& jobs) {
   std::vector<Job> listed;

@@ -270,6 +270,7 @@ int show(cli::Session& session, const Given& given, const Question& question) {
     return complain(kCall, jobs.status());
   }
   if (!question.steps) facts->array_heirs = find_array_heirs(*jobs, question.refs);
+  facts->has_unique_ids = !question.json;  // columns are sorted, so the heir may not come first
   if (question.json && !question.steps)
     order_named_array(question.refs, *facts, !prints_old_json(session, given), &*jobs);
   std::vector<JobRow> rows;

@@ -15,7 +15,7 @@ std::map<JobId, JobId> find_array_heirs(const std::vector<Job>& jobs,
   std::map<JobId, bool> first_has_ended;         // earlier attempts come before the latest
   std::map<JobId, std::pair<bool, JobId>> best;  // by array: the last waiting record, or the last
   for (const Job& job : jobs) {
-    if (job.array_id == 0 || (!refs.empty() && named.count(job.array_id) == 0)) continue;
+    if (job.array_id == 0 || named.count(job.array_id) == 0) continue;
     if (job.id == job.array_id) {
       first_has_ended[job.id] = is_ended(job.state);
     } else if (!is_ended(job.state) && named.count(job.id) == 0) {
@@ -35,9 +35,7 @@ JobId shown_id(const JobRow& row) {
   const auto heir = row.facts->array_heirs.find(place.array);
   if (heir == row.facts->array_heirs.end()) return place.job;
   if (place.job == heir->second) return place.array;
-  // scontrol gives the array's ID to pending tasks too.
-  const bool is_first = place.job == place.array && !is_waiting(row.job.state);
-  return is_first ? heir->second : place.job;
+  return place.job == place.array && row.facts->has_unique_ids ? heir->second : place.job;
 }
 
 void order_named_array(const std::vector<StepRef>& refs, const Facts& facts, bool last_first,

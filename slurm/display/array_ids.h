@@ -1,7 +1,7 @@
-// Which record of a list has the ID of an array. Clients take that record's state for the array's,
-// and in XCE the ID is that of the first task. So if a list has the finished first task beside
-// unfinished ones, one of those, the heir, is shown with the array's ID, and the first task with
-// the heir's. The list keeps its set of IDs, so passing them all to scancel does the same. PURE.
+// Which record of a list has the ID of an array. Clients that ask for an array take that record's
+// state for the array's, and in XCE the ID is that of the first task. So if the answer has the
+// finished first task beside unfinished ones, one of those, the heir, is shown with that ID too.
+// Only where IDs must be unique (Facts::has_unique_ids) does the first task get the heir's. PURE.
 #ifndef XCE_SLURM_DISPLAY_ARRAY_IDS_H_
 #define XCE_SLURM_DISPLAY_ARRAY_IDS_H_
 
@@ -14,8 +14,8 @@
 
 namespace xce::slurm {
 
-// Returns Facts::array_heirs for a list of the jobs that `refs` name, or of all if it is empty. A
-// task that is named keeps its ID.
+// Returns Facts::array_heirs for a list of the jobs that `refs` name. Only an array that is named
+// as a whole gets an heir, and a task that is named keeps its ID.
 std::map<JobId, JobId> find_array_heirs(const std::vector<Job>& jobs,
                                         const std::vector<StepRef>& refs);
 

@@ -37,6 +37,7 @@ struct Facts {
   Release release = {};
   bool expands_patterns = false;  // in the names of files
   std::map<JobId, JobId> array_heirs = {};  // by array; see array_ids.h
+  bool has_unique_ids = false;              // the same
 
   // Whether the output is that of Slurm 24.11 rather than 22.05.
   bool is_newer() const { return release.at_least(23, 11); }

@@ -156,6 +156,7 @@ absl::StatusOr<json::Content> get_jobs(Call& call) {
   RETURN_IF_ERROR(estimate_nodes(call.session(), &jobs));
   join_arrays(&jobs);
   facts.array_heirs = find_array_heirs(jobs, selection.refs);
+  order_named_array(selection.refs, facts, /*last_first=*/false, &jobs);
   ASSIGN_OR_RETURN(std::vector<JobRow> rows, read_job_rows(call.session(), jobs, facts));
   keep_named_rows(selection.refs, &rows);
   json::Content content = json::jobs_content(rows, call.version());
@@ -178,14 +179,10 @@ absl::StatusOr<json::Content> get_job_states(Call& call) {
 absl::StatusOr<json::Content> get_accounted_jobs(Call& call) {
   ASSIGN_OR_RETURN(const AccountingQuery query, accounting_query(call));
   ASSIGN_OR_RETURN(Facts facts, job_facts(call));
-  // As in sacct, the IDs in the list of a period never change.
-  const bool names_jobs = !query.refs.empty();
-  ASSIGN_OR_RETURN(std::vector<Job> page, names_jobs
-                                              ? next_job_page_with_heir(call, query.selection)
-                                              : next_job_page(call, query.selection));
+  ASSIGN_OR_RETURN(std::vector<Job> page, next_job_page_with_heir(call, query.selection));
   if (call.argument.empty()) move_last_tasks_first(&page);
   const std::vector<Job> jobs = accounted_attempts(query, page);
-  if (names_jobs) facts.array_heirs = find_array_heirs(jobs, query.refs);
+  facts.array_heirs = find_array_heirs(jobs, query.refs);
   std::vector<Job> records;
   if (query.steps) {
     ASSIGN_OR_RETURN(records, read_steps(call.session(), jobs, true));

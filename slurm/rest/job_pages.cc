@@ -152,6 +152,7 @@ absl::StatusOr<std::vector<Job>> next_job_page(Call& call, const JobSelection& s
 
 absl::StatusOr<std::vector<Job>> next_job_page_with_heir(Call& call,
                                                          const JobSelection& selection) {
+  if (selection.refs.empty()) return next_job_page(call, selection);
   Cursor& at = call.cursor;
   if (at.after == 0) at.heir = at.heir_end = 0;
   ASSIGN_OR_RETURN(std::vector<Job> jobs, next_job_page(call, selection));

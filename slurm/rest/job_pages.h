@@ -25,8 +25,8 @@ absl::StatusOr<std::vector<StepRef>> parse_job_ids(Call& call, const std::string
 // Returns the page at Call::cursor, which may be empty. Advances the cursor, and sets
 // Call::has_more.
 absl::StatusOr<std::vector<Job>> next_job_page(Call& call, const JobSelection& selection);
-// The same, but a page with the finished first task of an array also has an unfinished record of
-// that array, if there is any (array_ids.h). The later pages omit that record.
+// The same, but a page with the finished first task of a named array also has an unfinished record
+// of that array, if there is any (array_ids.h). The later pages omit that record.
 absl::StatusOr<std::vector<Job>> next_job_page_with_heir(Call& call, const JobSelection& selection);
 
 }  // namespace xce::slurm::rest

@@ -56,12 +56,13 @@ def an_array_is_unfinished_until_its_last_task_ends(folder: pathlib.Path) -> Non
     array = submit(folder, f"-o /dev/null -a 1-4%1 {script}")
     eventually(folder, f"squeue -h -j {array} -t R -o %K", "2")
     for state in ("PENDING", "RUNNING"):
-        for command in (
-            f"squeue -h -t all -j {array} -o '%A %T'",
-            "squeue -h -t all -r -o '%A %T'",
-            f"sacct -nP --delimiter ' ' -j {array} -o jobidraw,state",
-        ):
-            expect(folder, f"{command} | grep '^{array} '", f"{array} {state}")
+        for options in ("", "-r"):
+            listed = f"squeue -h -t all -j {array} {options} -o '%A %T'"
+            expect(folder, f"{listed} | grep '^{array} '", f"{array} {state}")
+        accounted = f"sacct -nP -j {array} -o jobidraw,state | grep '^{array}|'"
+        expect(folder, accounted, f"{array}|COMPLETED\n{array}|{state}")
+        # In a list of all jobs, each task has its own ID.
+        expect(folder, f"squeue -h -t all -o '%A %K' | grep '^{array} '", f"{array} 1")
         record = rf"\AJobId={array} .* JobState={state} "
         expect_match(folder, f"scontrol -o show job {array}", record)
         expect_match(folder, f"seff {array}", f"^State: {state}")

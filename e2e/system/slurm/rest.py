@@ -197,11 +197,10 @@ def an_array_is_listed_as_in_slurm(folder: pathlib.Path) -> None:
 def a_long_array_is_unfinished_on_its_first_page(folder: pathlib.Path) -> None:
     array = int(submit(folder, "-H -a 0-599 --wrap true"))
     cases.sh(f"scancel {array}_[0-598:2]; scancel {array}_[1-299:2]", folder)
-    for path in (f"job/{array}", "jobs"):
-        jobs = ask("GET", API + path)[1]["jobs"]
-        same([job["job_state"] for job in jobs if job["job_id"] == array], [["PENDING"]])
-        same(len({job["job_id"] for job in jobs}), len(jobs))
-    same(ask("GET", f"{API}job/{array}")[1]["jobs"][0]["job_id"], array)
+    jobs = ask("GET", f"{API}job/{array}")[1]["jobs"]
+    same([job["job_id"] for job in jobs[:2]], [array, array])
+    same([job["job_state"] for job in jobs[:2]], [["PENDING"], ["CANCELLED"]])
+    same(len({job["job_id"] for job in jobs[1:]}), len(jobs) - 1)
 
 
 def a_task_that_is_named_twice_is_listed_once(folder: pathlib.Path) -> None:
