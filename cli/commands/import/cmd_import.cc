@@ -99,7 +99,7 @@ void add_to_own_coordinators(const std::vector<Policy>& stored, PolicyControl* c
   of.coordinators.assign(names.begin(), names.end());
 }
 
-absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
+absl::StatusOr<int> apply(const Context& context, SlurmImport& import) {
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   std::set<std::string> queues, policies;
   ASSIGN_OR_RETURN(const auto all_queues,
@@ -110,6 +110,7 @@ absl::StatusOr<int> apply(const Context& context, const SlurmImport& import) {
   for (const Policy& policy : all_policies) policies.insert(key_of(policy));
   ASSIGN_OR_RETURN(const auto hosts,
                    session->read<std::vector<Host>>("cannot list hosts", client::hosts));
+  import.keep_default_tier(all_queues);
   std::vector<SlurmImport::Change> changes = import.changes(queues, policies);
   const std::string stored = session->slurm_release();
   if (!import.release().empty() &&

@@ -89,6 +89,8 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
   directory_ = files.conf.substr(0, files.conf.rfind('/') + 1);
   RETURN_IF_ERROR(read_conf(files.conf, read_file, 0,
                             [this](Settings line) { take_conf_line(std::move(line)); }));
+  names_kill_wait_ = !value_of(globals_, "KillWait").empty();
+  names_requeue_ = !value_of(globals_, "JobRequeue").empty();
   if (has_slurm_partitions()) take_omitted_settings();
   priorities_.finish();
   if (priorities_.preempts_by_queue()) cluster_defaults_.push_back({"PreemptMode", "REQUEUE"});
@@ -271,7 +273,7 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   if (from_slurm && !queue.queue.allowed_qos.empty()) queue.queue.denied_qos.clear();
   if (from_slurm && kill_wait_s_ > queue.queue.grace_s) {
     queue.queue.grace_s = kill_wait_s_;
-    queue.mask |= bit_of(QueueChange::grace_s);
+    if (names_kill_wait_) queue.mask |= bit_of(QueueChange::grace_s);
   }
   if (from_slurm && queue.queue.allow_sub_accounts && release_ < "23.02")
     report_.add(kByHand, "AllowAccounts=" + absl::StrJoin(queue.queue.allowed_accounts, ","),
@@ -285,7 +287,7 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
     queue.mask |= bit_of(QueueChange::min_run_s);
   }
   queue.queue.requeue = requeue_;
-  queue.mask |= bit_of(QueueChange::requeue);
+  if (names_requeue_) queue.mask |= bit_of(QueueChange::requeue);
   if (!from_slurm) closed = complete_saved_queue(saved->second, &queue) || closed;
   if (!closed) return;
   queue.actions.erase(std::remove(queue.actions.begin(), queue.actions.end(), QueueAction::kOpen),
@@ -300,6 +302,18 @@ bool SlurmImport::complete_saved_queue(const Settings& comment, QueueSettings* q
     if (const absl::Status taken = take_saved_setting(setting, &queue->queue); !taken.ok())
       closed = report_.refused(setting, taken, "queue " + queue->queue.name) || closed;
   return closed;
+}
+
+void SlurmImport::keep_default_tier(const std::vector<Queue>& stored) {
+  const auto has_default_tier = [](const QueueSettings& settings) {
+    return (settings.mask & bit_of(QueueChange::priority)) == 0;
+  };
+  const bool is_zero = std::any_of(stored.begin(), stored.end(), [&](const Queue& queue) {
+    const auto imported = queues_.find(queue.name);
+    return queue.priority == 0 && imported != queues_.end() && has_default_tier(imported->second);
+  });
+  for (auto& [name, settings] : queues_)
+    if (is_zero && has_default_tier(settings)) settings.queue.priority = 0;
 }
 
 bool SlurmImport::replaces_default_queue() const {

@@ -53,6 +53,10 @@ class SlurmImport {
   // Adds the topology that was read from that file, or the reason why there is none.
   void take_topology(const std::string& path, const absl::StatusOr<ImportedTopology>& imported);
 
+  // Partitions without a PriorityTier are equal. If the cluster has one of them with priority 0, as
+  // imports before 0.7 made them, the new ones get that too.
+  void keep_default_tier(const std::vector<Queue>& stored);
+
   struct Change {
     std::string name;  // "queue normal"
     Op op;
@@ -105,6 +109,7 @@ class SlurmImport {
   std::multimap<std::string, std::string> nodes_by_feature_;
   std::map<std::string, QueueSettings> queues_;
   bool requeue_ = false;
+  bool names_requeue_ = false, names_kill_wait_ = false;  // the file does, and not only a default
   uint32_t kill_wait_s_ = 0;
   std::set<std::string> site_programs_;  // "prolog" and "epilog", once they have appeared
   std::string release_;

@@ -178,6 +178,17 @@ TEST(SlurmImport, AFileMeansTheSameWithItsDefaultsWrittenOut) {
   EXPECT_EQ(differences(plain), differences(full));
 }
 
+TEST(SlurmImport, DefaultsChangeNoQueueThatExistsAndOutrankNone) {
+  SlurmImport import;
+  ASSERT_TRUE(read(&import, {{"slurm.conf", "PartitionName=a\nPartitionName=b"}}).ok());
+  Queue old;
+  old.name = "a";
+  import.keep_default_tier({old});
+  const auto changes = import.changes({"a"}, {});
+  EXPECT_EQ(op_of<QueueControl>(changes, 0).mask, bit_of(QueueChange::hosts));
+  EXPECT_EQ(op_of<QueueControl>(changes, 1).queue.priority, 0);
+}
+
 TEST(SlurmImport, TheDefaultsAreThoseOfTheSitesRelease) {
   SlurmImport import;
   import.take_release("the test", "22.05", "22.05");
