@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
@@ -393,14 +392,8 @@ void AccountRequest::use_stored_names(const std::vector<Policy>& all) {
   stored.correct_accounts(&accounts);
   stored.correct(&conditions);
   stored.correct(&settings);
-  const bool is_qos = entity->kind == AccountEntity::kQos;
-  if (!is_qos && entity->kind != AccountEntity::kAccount) return;
-  const AccountTable table(all);
-  for (std::string& name : names) {
-    name = is_qos ? stored.qos(name) : stored.account(name);
-    if (!table.is_stored(is_qos ? "qos " + name : association_key(name)))
-      absl::AsciiStrToLower(&name);
-  }
+  if (entity->kind == AccountEntity::kQos) stored.correct_qos(&names);
+  if (entity->kind == AccountEntity::kAccount) stored.correct_accounts(&names);
 }
 
 absl::StatusOr<bool> AccountRequest::selects(const Policy& policy,

@@ -46,8 +46,7 @@ struct AccountRequest {
   // "user ann where account=lab set maxjobs=5 format=account,qos".
   static absl::StatusOr<AccountRequest> of(const std::vector<std::string>& words);
 
-  // Spells the names of accounts and QOS as the cluster stores them, or else in lower case as Slurm
-  // would store them.
+  // Spells the names of accounts and QOS as the cluster stores them.
   void use_stored_names(const std::vector<Policy>& all);
 
   // Whether the record meets the conditions. InvalidArgument: one of them is unknown.

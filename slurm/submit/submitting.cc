@@ -238,6 +238,21 @@ int say_refused(const std::string& call, const JobSpec& job, const absl::Status&
   return complain(absl::StrCat(call, ": ", words_for_refused(job, status, why, session)));
 }
 
+// A name in lower case is looked up only now, because few clusters store it with capitals. Returns
+// whether the job has changed.
+bool respell_refused_names(cli::Session& session, Why why, JobSpec* job) {
+  if (why != Why::kBadAccount && why != Why::kBadQos) return false;
+  const absl::StatusOr<StoredNames> names = StoredNames::read(session);
+  if (!names.ok()) return false;
+  const std::string account = names->account(job->account);
+  JobOptions options = job->options;
+  options.qos = names->qos(options.qos);
+  if (account == job->account.get() && options.qos == job->options->qos) return false;
+  job->account = account;
+  job->options = std::move(options);
+  return true;
+}
+
 // With -vv, prints the request that the options have become, without the script and variables.
 void print_request(const Given& given, JobSpec job) {
   if (given.texts("verbose").size() < 2) return;
@@ -398,6 +413,7 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
         !absl::IsCancelled(status) && !absl::IsAborted(status) && !absl::IsUnknown(status);
     why = refused ? last_refusal() : Why::kNone;
     if (why == Why::kNone) break;
+    if (respell_refused_names(**session, why, &job)) tries.push_back(tries[i]);
   }
   return say_refused(call, job, status, why, session->get());
 }

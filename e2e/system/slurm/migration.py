@@ -77,16 +77,16 @@ def accounts_and_qos_may_be_typed_in_capitals(folder: pathlib.Path) -> None:
     cases.sh(
         "sacctmgr -iQ add qos FAST; sacctmgr -iQ add account GEO101 parent=LAB;"
         "sacctmgr -iQ add user root account=Geo101 qos=Fast defaultqos=FAST;"
-        "scontrol create partitionname=geo nodes=n1 allowaccounts=GEO101 allowqos=FAST",
+        "scontrol create partitionname=geo nodes=n1 allowaccounts=geo101 allowqos=Fast",
         folder,
     )
-    members = "sacctmgr -nP show assoc account=GEO101 user=root format=account,qos"
-    expect(folder, members, "geo101|fast")
-    job = submit(folder, "-H -A GEO101 -q FAST -p geo --wrap true")
-    expect(folder, "squeue -h -A GEO101 -q Fast -o %i", job)
+    members = "sacctmgr -nP show assoc account=geo101 user=root format=account,qos"
+    expect(folder, members, "GEO101|FAST")
+    job = submit(folder, "-H -A geo101 -q fast -p geo --wrap true")
+    expect(folder, "squeue -h -A geo101 -q Fast -o %i", job)
     expect(folder, f"sacct -nPX -j {job} -A GEO101 -q FAST -o jobid", job)
-    eventually(folder, "sshare -nP -U -A GEO101 -o user", "root")
-    cases.sh("scancel -A GEO101", folder)
+    eventually(folder, "sshare -nP -U -A Geo101 -o user", "root")
+    cases.sh("scancel -A Geo101", folder)
     expect(folder, f"squeue -h -j {job}", "")
 
 
