@@ -121,7 +121,12 @@ absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awa
       ids = {one.job.id};
     } else {
       ASSIGN_OR_RETURN(const auto part, find_part(session, {one.job}));
-      if (part) ids = {part->job.id};
+      if (part) {
+        ids = {part->job.id};
+      } else {  // only the controllers know whether a hidden job exists
+        ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(session));
+        if (access.viewer.hides_jobs) ids = {one.job.id};
+      }
     }
     // The outcome of an unknown job is unknown. Slurm takes other conditions on it as met.
     const bool needs_outcome =

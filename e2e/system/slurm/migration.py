@@ -129,6 +129,19 @@ def limits_are_listed_with_their_use(folder: pathlib.Path) -> None:
     expect_match(folder, show, r" UserName=root .* MaxWallPJ=10 .* MaxJobs=3\(1\) ")
 
 
+def a_job_may_wait_for_a_hidden_one(folder: pathlib.Path) -> None:
+    folder.chmod(0o777)
+    hidden = submit(folder, "-H --wrap true")
+    cases.sh("xce cluster privacy jobs", folder)
+    try:
+        for kind in ("afterok", "afterany"):
+            sbatch = f"{NOBODY} sbatch --parsable -d {kind}:{hidden} --wrap true"
+            job = cases.sh(sbatch, folder).strip()
+            eventually(folder, f"squeue -h -j {job} -o %r", "Dependency")
+    finally:
+        cases.sh("xce cluster privacy none", folder)
+
+
 ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
@@ -140,6 +153,7 @@ ALL = [
     the_configuration_follows_the_settings,
     sshare_has_usage_without_fair_share,
     limits_are_listed_with_their_use,
+    a_job_may_wait_for_a_hidden_one,
 ]
 
 if __name__ == "__main__":
