@@ -201,6 +201,7 @@ def a_long_array_is_unfinished_on_its_first_page(folder: pathlib.Path) -> None:
     same([job["job_id"] for job in jobs[:2]], [array, array])
     same([job["job_state"] for job in jobs[:2]], [["PENDING"], ["CANCELLED"]])
     same(len({job["job_id"] for job in jobs[1:]}), len(jobs) - 1)
+    cases.sh(f"scancel {array}", folder)
 
 
 def a_task_that_is_named_twice_is_listed_once(folder: pathlib.Path) -> None:
