@@ -2,16 +2,34 @@
 
 #include <utility>
 
+#include "scheduler/policy/placement/plan.h"
+
 namespace xce::sched {
 
-void PromisedLimits::add(const Candidate& job, const Selection& hosts) {
+// A job that takes as many hosts as its limits cover can start with the fewest.
+std::vector<Share> PromisedLimits::fewest_of(const ClassKey& key, const Where& where,
+                                             const std::vector<Share>& hosts) const {
+  const Shape* const shape = key.shape();
+  std::vector<Share> fewest;
+  if (shape != nullptr && shape->tasks == 0) {
+    fewest = select_fewer(key, view_.where(key), now_ms_, hosts, 1);
+  } else if (shape != nullptr && shape->spread) {
+    const Plan plan(view_.hosts(), now_ms_);
+    fewest = plan.find_hosts(key, where.packed(), view_.duration_ms(key), now_ms_).hosts;
+  }
+  return fewest.empty() ? hosts : fewest;
+}
+
+void PromisedLimits::add(const Candidate& job, const Where& where, const Selection& hosts) {
   const ClassKey& key = *job.key;
   if (unreserved_ms(hosts, key, now_ms_, view_.duration_ms(key)) != now_ms_) return;
   std::shared_ptr<const Promised> promised;
   view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
     if (!is_limited(view_, holder, quota) || first_of_.count(holder) != 0) return;
-    if (!promised)
-      promised = std::make_shared<const Promised>(Promised{job, use_on(view_, key, hosts.hosts)});
+    if (!promised) {
+      promised = std::make_shared<const Promised>(
+          Promised{job, use_on(view_, key, fewest_of(key, where, hosts.hosts))});
+    }
     first_of_.emplace(holder, promised);
   });
 }

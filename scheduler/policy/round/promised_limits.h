@@ -21,7 +21,7 @@ class PromisedLimits {
   PromisedLimits(const View& view, int64_t now_ms) : view_(view), now_ms_(now_ms) {}
 
   // Only the first such job of each limit counts, and none that waits for a reservation to end.
-  void add(const Candidate& job, const Selection& hosts);
+  void add(const Candidate& job, const Where& where, const Selection& hosts);
   // Whether a job that gets these hosts would leave too little of a limit to an earlier one.
   Refusal refusal_of(const Candidate& job, const std::vector<Share>& hosts) const;
 
@@ -30,6 +30,9 @@ class PromisedLimits {
     Candidate job;
     JobUse use;
   };
+
+  std::vector<Share> fewest_of(const ClassKey& key, const Where& where,
+                               const std::vector<Share>& hosts) const;
 
   const View& view_;
   const int64_t now_ms_;
