@@ -45,10 +45,9 @@ bool may_delay_an_earlier_job(const Situation& now, const Waiter& job, const Pla
     const bool overlaps = absl::c_any_of(blocked, [&](const Blocked& part) {
       return other.usable_hosts.count(part.host->name) != 0;
     });
-    if (overlaps && (end_ms == kNoTime || end_ms > backfill_until_ms(now, other))) return true;
-    if (other.reserved_until_ms == now.world.time_ms &&
-        may_use_up_a_limit(now, job, placement, other))
-      return true;
+    const bool competes = overlaps || (other.reserved_until_ms == now.world.time_ms &&
+                                       may_use_up_a_limit(now, job, placement, other));
+    if (competes && (end_ms == kNoTime || end_ms > backfill_until_ms(now, other))) return true;
   }
   return false;
 }

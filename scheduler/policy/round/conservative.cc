@@ -33,7 +33,7 @@ bool ConservativePlan::add(const Candidate& job, const Where& where, size_t* loo
   }
   plan_->reserve(slot, key, duration_ms);
   note(job.id, slot);
-  limits_.add(job, where, {slot.hosts, 0, slot.vacated});
+  limits_.add(job, where, {slot.hosts, 0, slot.vacated}, slot.starts_ms);
   if (key.licenses() != nullptr) with_licenses_.push_back(job);
   return true;
 }

@@ -20,43 +20,103 @@ std::vector<Share> PromisedLimits::fewest_of(const ClassKey& key, const Where& w
   return fewest.empty() ? hosts : fewest;
 }
 
-void PromisedLimits::add(const Candidate& job, const Where& where, const Selection& hosts) {
+void PromisedLimits::add(const Candidate& job, const Where& where, const Selection& hosts,
+                         int64_t starts_ms) {
   const ClassKey& key = *job.key;
   if (unreserved_ms(hosts, key, now_ms_, view_.duration_ms(key)) != now_ms_) return;
-  std::shared_ptr<const Promised> promised;
+  Promised promised{job, {}, starts_ms};
   view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    if (!is_limited(view_, holder, quota) || first_of_.count(holder) != 0) return;
-    if (!promised) {
-      promised = std::make_shared<const Promised>(
-          Promised{job, use_on(view_, key, fewest_of(key, where, hosts.hosts))});
-    }
-    first_of_.emplace(holder, promised);
+    if (is_limited(view_, holder, quota) && first_of_.emplace(holder, promised_.size()).second)
+      promised.used.try_emplace(holder);
+  });
+  if (promised.used.empty()) return;
+  promised.use = use_on(view_, key, fewest_of(key, where, hosts.hosts));
+  promised_.push_back(std::move(promised));
+}
+
+std::set<size_t> PromisedLimits::met_by(const ClassKey& key, int64_t ends_ms) const {
+  std::set<size_t> places;
+  if (promised_.empty()) return places;
+  view_.each_holder(key, [&](const Holder& holder, const Quota& /*quota*/) {
+    const auto first = first_of_.find(holder);
+    if (first != first_of_.end() && (ends_ms == 0 || ends_ms > promised_[first->second].starts_ms))
+      places.insert(first->second);
+  });
+  return places;
+}
+
+void PromisedLimits::add_use(const ClassKey& key, const JobUse& use,
+                             std::map<Holder, Use>* sums) const {
+  view_.each_holder(key, [&](const Holder& holder, const Quota& /*quota*/) {
+    if (const auto sum = sums->find(holder); sum != sums->end()) sum->second.add(use, true);
   });
 }
 
-Refusal PromisedLimits::refusal_of(const Candidate& job, const std::vector<Share>& hosts) const {
-  Refusal refusal;
-  if (first_of_.empty()) return refusal;
-  view_.each_holder(*job.key, [&](const Holder& shared, const Quota& /*quota*/) {
-    const auto first = first_of_.find(shared);
-    if (refusal || first == first_of_.end()) return;
-    const Candidate& other = first->second->job;
-    const JobUse& use = first->second->use;
+Limit PromisedLimits::limit_beside(const Promised& promised,
+                                   const std::map<Holder, Use>& sums) const {
+  const auto used = [&sums](const Holder& holder, Use* nothing) -> const Use& {
+    const auto sum = sums.find(holder);
+    return sum != sums.end() ? sum->second : *nothing;
+  };
+  return limit_for(view_, *promised.job.key, promised.use, used);
+}
+
+void PromisedLimits::count_staying_jobs(Promised* promised) {
+  promised->is_counted = true;
+  for (const auto& [name, host] : view_.hosts().hosts()) {
+    looks_ += host.holds.size();
+    for (const auto& [id, hold] : host.holds) {
+      const JobRecord* const job = hold.job;
+      if (job == nullptr || (hold.ends_ms != 0 && hold.ends_ms <= promised->starts_ms) ||
+          job->held().empty() || job->held().front().host != name)
+        continue;
+      bool counts = false;
+      view_.each_holder(job->key, [&](const Holder& holder, const Quota& /*quota*/) {
+        counts = counts || promised->used.count(holder) != 0;
+      });
+      if (counts) add_use(job->key, view_.usage().use_of(job->key, job->held()), &promised->used);
+    }
+  }
+}
+
+Refusal PromisedLimits::refusal_of(const Candidate& job, const std::vector<Share>& hosts,
+                                   int64_t ends_ms) {
+  for (const size_t place : met_by(*job.key, ends_ms)) {
+    Promised& promised = promised_[place];
     // It may have started in another queue.
-    if (other.id == job.id || other.turn >= job.turn ||
-        view_.find(other.id)->place != Place::kReady)
-      return;
-    const auto with_job = [&](const Holder& holder, Use* scratch) -> const Use& {
-      if (holder < shared || shared < holder) return view_.running().of(holder);
-      *scratch = view_.running().of(holder);
-      scratch->add(use_on(view_, *job.key, hosts), true);
-      return *scratch;
+    if (promised.job.id == job.id || promised.job.turn >= job.turn ||
+        view_.find(promised.job.id)->place != Place::kReady)
+      continue;
+    const JobUse use = use_on(view_, *job.key, hosts);
+    const auto limit_with_job = [&](std::map<Holder, Use> sums) {
+      add_use(*job.key, use, &sums);
+      return limit_beside(promised, sums);
     };
-    Limit limit = limit_for(view_, *other.key, use, with_job);
-    if (limit && !limit_for(view_, *other.key, use))
-      refusal = {Refusal::kKeptLimit, other.id, std::move(limit)};
-  });
-  return refusal;
+    if (!promised.is_counted) {
+      std::map<Holder, Use> running;
+      for (const auto& [holder, unknown] : promised.used)
+        running.emplace(holder, view_.running().of(holder));
+      if (!limit_with_job(std::move(running))) continue;
+      count_staying_jobs(&promised);
+    }
+    if (limit_beside(promised, promised.used)) continue;  // with or without this job
+    if (Limit limit = limit_with_job(promised.used))
+      return {Refusal::kKeptLimit, promised.job.id, std::move(limit)};
+  }
+  return {};
+}
+
+void PromisedLimits::use(const ClassKey& key, const std::vector<Share>& hosts, int64_t ends_ms) {
+  for (const size_t place : met_by(key, ends_ms))
+    if (promised_[place].is_counted)
+      add_use(key, use_on(view_, key, hosts), &promised_[place].used);
+}
+
+void PromisedLimits::claim(const ClassKey& key, const std::vector<Share>& hosts, int64_t ends_ms) {
+  // A later count would miss the job, which holds no host yet.
+  for (const size_t place : met_by(key, ends_ms))
+    if (!promised_[place].is_counted) count_staying_jobs(&promised_[place]);
+  use(key, hosts, ends_ms);
 }
 
 }  // namespace xce::sched

@@ -80,7 +80,8 @@ void Promises::make(const Waiting& waiting) {
   made.is_distant = promise.unreserved_ms() > now_ms_;
   made.has_licenses = key.licenses() != nullptr && promise.starts_ms() != 0;
   if (promise.starts_ms() == 0) keep_licenses(job, waiting.where);
-  if (!made.is_distant) limits_.add(job, where, {promise.hosts()});
+  if (promise.starts_ms() != 0 && !made.is_distant)
+    limits_.add(job, where, {promise.hosts()}, promise.starts_ms());
   take_hosts(waiting.where, &promises_.emplace_back(std::move(made)));
 }
 
@@ -90,7 +91,7 @@ bool Promises::make_with_victims(const Waiting& waiting, const Where& where, int
   std::optional<Preemption> way = find_later_room_(job, where, before_ms, &looks);
   spend(looks);
   if (!way || way->victims.empty()) return false;
-  limits_.add(job, where, way->hosts);
+  limits_.add(job, where, way->hosts, way->time_ms);
   Made made{job};
   made.promise.make(view_.hosts(), job.id, *job.key, std::move(way->hosts), std::move(way->victims),
                     now_ms_, way->time_ms, view_.duration_ms(*job.key));

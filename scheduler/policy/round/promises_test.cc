@@ -97,8 +97,7 @@ TEST_P(BackfillModesTest, APromiseIncludesItsPartOfALimit) {
   const JobId first = submit({8, kHour, "default", "a"}).id;
   run({1, kDay, "default", "a"});
   const JobId excess = submit({1, kDay, "default", "a"}).id;
-  submit({1, kMinute, "default", "a"});
-  settle();
+  s.end(run({1, kMinute, "default", "a"}));
   EXPECT_FALSE(runs(excess));
   EXPECT_TRUE(starts_after(brief, first));
 }
@@ -118,6 +117,31 @@ TEST_F(PromisesTest, AMemberLeavesTheHostsOfAReservationToAJobThatWaitsForIt) {
   s.now_ms += 60'000;
   settle();
   EXPECT_TRUE(runs(named));
+}
+
+TEST_P(BackfillModesTest, JobsThatLeaveALimitFreeAtThePromisedTimeBackfill) {
+  s.host("n1", 8);
+  s.host("n2", 4);
+  account("a", [](Association& a) { a.quota.max_cpus = 12; });
+  const JobId before = run({4, kHour, "default", "a"}, "n1");
+  const JobId first = submit({8, kHour, "default", "a"}).id;
+  run({4, kDay, "default", "a"});
+  EXPECT_TRUE(starts_after(before, first));
+}
+
+TEST_F(PromisesTest, PreemptorsTogetherLeaveAPromisedLimitFree) {
+  s.host("n1", 8);
+  for (const char* const name : {"n2", "n3"}) {
+    s.host(name, 2);
+    run({2, kDay, "low"}, name);
+  }
+  account("a", [](Association& a) { a.quota.max_cpus = 10; });
+  const JobId before = run({8});
+  const JobId first = submit({8, kHour, "default", "a"}).id;
+  submit_array({2, kDay, "default", "a"}, 2);
+  release_victims();
+  EXPECT_EQ(victims.size(), 1U);
+  EXPECT_TRUE(starts_after(before, first));
 }
 
 }  // namespace

@@ -12,7 +12,7 @@ Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits,
     : view_(view),
       now_ms_(now_ms),
       limits_(limits),
-      promised_limits_(view, now_ms),
+      promised_limits_(view, now_ms, &looks_),
       promises_(view, now_ms, limits.max_promise_looks, &promised_limits_,
                 std::move(find_later_room)),
       plan_(view, now_ms, &promised_limits_),
@@ -102,7 +102,7 @@ Fit Schedule::fit_anywhere(const Candidate& job, const Where& where, const Sourc
   if (Limit limit = limit_on(view_, key, &found.hosts))
     return {{}, {Refusal::kLimit, 0, std::move(limit)}};
   if (Refusal refusal = kept_quotas_.refusal_of(job, found.hosts)) return {{}, std::move(refusal)};
-  if (Refusal refusal = promised_limits_.refusal_of(job, found.hosts))
+  if (Refusal refusal = promised_limits_.refusal_of(job, found.hosts, ends_ms))
     return {{}, std::move(refusal)};
   // Without backfill, later jobs may still make room for themselves while an earlier one does.
   blocker =
@@ -151,6 +151,7 @@ Refusal Schedule::with_true_keeper(const Candidate& job, const Where& where, Ref
 void Schedule::start(const Candidate& job, const Selection& hosts) {
   claims_.remove(job.id);
   promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
+  promised_limits_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
   plan_.use(*job.key, hosts, view_.duration_ms(*job.key));
   if (first_claim_ == job.id) first_claim_ = 0;
   if (closed_by_ == job.id) closed_by_ = 0;
@@ -160,6 +161,7 @@ void Schedule::claim(const Candidate& job, const Selection& hosts, int64_t from_
                      int64_t start_ms, const std::vector<const JobRecord*>& victims) {
   claims_.add(job, hosts, from_ms, later(start_ms, view_.duration_ms(*job.key)), victims);
   promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
+  promised_limits_.claim(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
   promises_.book_licenses(job);
   kept_quotas_.book(job, use_on(view_, *job.key, hosts.hosts));
   if (limits_.backfill == Backfill::kNone && first_claim_ == 0) first_claim_ = job.id;

@@ -95,6 +95,7 @@ class Schedule {
   const View& view_;
   const int64_t now_ms_;
   const RoundLimits& limits_;
+  size_t looks_ = 0;
   PromisedLimits promised_limits_;
   Promises promises_;
   ConservativePlan plan_;
@@ -103,7 +104,6 @@ class Schedule {
   Failures failures_;
   // No host below this price rank has room for the class. Room only shrinks during a round.
   std::map<const ClassKey*, uint32_t> lowest_ranks_;
-  size_t looks_ = 0;
   bool out_of_looks_ = false;  // so it is not known which job a start would delay
   // Without backfill: the first job that waits for hosts, and the first for which room is made.
   JobId closed_by_ = 0, first_claim_ = 0;
