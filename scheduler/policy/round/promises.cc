@@ -87,9 +87,10 @@ void Promises::make(const Waiting& waiting) {
 
 bool Promises::make_with_victims(const Waiting& waiting, const Where& where, int64_t before_ms) {
   const Candidate& job = waiting.job;
+  if (victim_looks_left_ == 0) return false;
   size_t looks = 0;
   std::optional<Preemption> way = find_later_room_(job, where, before_ms, &looks);
-  spend(looks);
+  victim_looks_left_ -= std::min(looks, victim_looks_left_);
   if (!way || way->victims.empty()) return false;
   limits_.add(job, where, way->hosts, way->time_ms);
   Made made{job};

@@ -36,12 +36,14 @@ using FindLaterRoom = std::function<std::optional<Preemption>(
 
 class Promises {
  public:
-  // Promises after the first are made until they have cost max_looks looks at hosts.
+  // Promises after the first are made until they have cost max_looks looks at hosts. Searches
+  // for victims get as many of their own. After that, promises count on no victims.
   Promises(const View& view, int64_t now_ms, size_t max_looks, PromisedLimits* limits,
            FindLaterRoom find_later_room)
       : view_(view),
         now_ms_(now_ms),
         looks_left_(max_looks),
+        victim_looks_left_(max_looks),
         limits_(*limits),
         find_later_room_(std::move(find_later_room)) {}
 
@@ -97,6 +99,7 @@ class Promises {
   const View& view_;
   const int64_t now_ms_;
   size_t looks_left_;
+  size_t victim_looks_left_;
   PromisedLimits& limits_;
   const FindLaterRoom find_later_room_;
   std::vector<Waiting> waiting_;

@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <string>
+
 #include "absl/strings/str_cat.h"
 #include "scheduler/policy/scenario_testutil.h"
 
@@ -142,6 +144,25 @@ TEST_F(PromisesTest, PreemptorsTogetherLeaveAPromisedLimitFree) {
   release_victims();
   EXPECT_EQ(victims.size(), 1U);
   EXPECT_TRUE(starts_after(before, first));
+}
+
+TEST_F(PromisesTest, ASearchForVictimsDoesNotCostAnotherQueueItsPromise) {
+  limits.max_promise_looks = 150;
+  for (int i = 0; i < 10; ++i) {
+    const std::string name = absl::StrCat("a", i);
+    s.host(name, 4);
+    run({2, kDay, "low"}, name);
+    run({2}, name);
+  }
+  s.host("b1", 8);
+  s.queue("a").hosts = "a[0-9]";
+  s.queue("b").hosts = "b1";
+  s.tell_queues();
+  const JobId before = run({4, kHour, "b"});
+  submit({4, kHour, "a"});
+  const JobId large = submit({8, kHour, "b"}).id;
+  submit({4, kDay, "b"});
+  EXPECT_TRUE(starts_after(before, large));
 }
 
 }  // namespace
