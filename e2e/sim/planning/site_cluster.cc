@@ -287,7 +287,8 @@ void SiteCluster::obey_stops() {
 bool SiteCluster::run_pool() {
   if (!view_->rules().has_pools()) return false;
   sched::PlanOptions options;
-  options.round = estimate_limits().round;
+  options.round = limits_;
+  options.round.max_offers = sched::RoundLimits().max_offers;  // a trial resumes no search
   const auto send = [this](const InstanceChange& change) {
     if (trace_ != nullptr)
       absl::StrAppend(trace_, name_of(change.action), " ", change.host, " for ", change.for_job,
@@ -344,7 +345,6 @@ std::vector<LineEntry> SiteCluster::line() {
 sched::EstimateLimits SiteCluster::estimate_limits() const {
   sched::EstimateLimits limits;
   limits.round = limits_;
-  limits.round.max_offers = sched::RoundLimits().max_offers;  // which must change no decision
   limits.tick_ms = kTickMs;
   return limits;
 }

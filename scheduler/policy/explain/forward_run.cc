@@ -225,7 +225,8 @@ void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& 
         return;
     }
     for (const Eviction& eviction : round.evictions) confirm_eviction(eviction.job);
-    if (round.more || !round.dispatches.empty() || !round.evictions.empty()) continue;
+    if (round.more || round.is_unfinished || !round.dispatches.empty() || !round.evictions.empty())
+      continue;
     if (quiet_steps_ != 0) reordering_work += round.work;
     if (++quiet_steps_ > kMostQuietSteps && ends_.empty()) return;
     int64_t next_ms = std::min(next_end_ms(round.work), next_timer_ms());

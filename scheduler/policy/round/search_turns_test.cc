@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "scheduler/policy/explain/why.h"
 #include "scheduler/policy/scenario_testutil.h"
 
 namespace xce::sched {
@@ -53,6 +54,22 @@ TEST_F(SearchTurnsTest, ABacklogOfFutileSearchesOnlyDelaysAPreemption) {
   release_victims();
   EXPECT_TRUE(runs(id));
   EXPECT_EQ(victims.size(), 1U);
+}
+
+TEST_F(SearchTurnsTest, AnEstimateCountsOnASearchOfALaterRound) {
+  account("a", [](Association& a) { a.budgets = {{"gres/gpu", 1'000'000}}; });
+  s.host("n1", 4, 1000, {{"gpu", 1}});
+  run({1, 10 * kHour, "default", "a", {{"gpu", 1}}});
+  run({3, kDay, "low"});
+  for (uint32_t i = 0; i < 20; ++i) submit({1, kHour + i, "default", "a", {{"gpu", 1}}});
+  const JobId id = submit({2, 10 * kMinute}).id;
+  limits.preempt = false;
+  settle();
+  EstimateLimits bounds;
+  bounds.round.max_offers = 2;
+  Forecast forecast(gather_outlook(s.view, s.now_ms, bounds), bounds);
+  const auto start = explain_job(&forecast, id).start;
+  EXPECT_LT(start ? start->start_ms : kNever, s.now_ms + 60'000);
 }
 
 }  // namespace
