@@ -345,8 +345,7 @@ class Pass {
     const size_t first_worded = std::exchange(view_.next_worded(), 0);
     size_t place = 0;
     judge_waiting(&view_, now_ms_, round, [&](const JobClass& cls, JobId id, const Refusal& refusal) {
-      may_be_passed_ = may_be_passed_ || refusal.rule == Refusal::kLicenses ||
-                       refusal.rule == Refusal::kKeptLicenses;
+      may_be_passed_ = may_be_passed_ || (!has_first_in_line_ && goes_first(*cls.key, refusal));
       if (cls.key->other_queue) return true;
       // One kind of job must not use up the room of all others.
       const size_t most = std::min({limits_.max_jobs - jobs_, std::max<size_t>(limits_.max_jobs / 4, 1),
@@ -382,6 +381,14 @@ class Pass {
   }
 
  private:
+  // Whether the job waits for licenses, or for the hosts that its limits cover.
+  bool goes_first(const ClassKey& key, const Refusal& refusal) {
+    if (refusal.rule == Refusal::kLicenses || refusal.rule == Refusal::kKeptLicenses) return true;
+    if (refusal.rule != Refusal::kLimit || limit_of(view_, key)) return false;
+    looks_ += view_.hosts().hosts().size();
+    return !limit_if_idle(view_, key, view_.where(key));
+  }
+
   void pass_over(const JobRecord& job) {
     fronts_[job.key.queue].reason_of(job, {job.why, {}});
     has_first_in_line_ = has_first_in_line_ || job.why == Why::kResources;
@@ -427,7 +434,7 @@ class Pass {
   const ReasonLimits& limits_;
   std::map<NameId, QueueFront> fronts_;
   bool has_first_in_line_ = false;
-  bool may_be_passed_ = false;  // by an earlier job that waits for licenses
+  bool may_be_passed_ = false;  // by an earlier job, see goes_first()
   size_t jobs_ = 0, looks_ = 0;
   std::vector<PendReason> items_;
 };

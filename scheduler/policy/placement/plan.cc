@@ -68,7 +68,9 @@ Plan::Slot Plan::find_hosts(const Demand& asks, const Where& where, int64_t dura
                    &free};
     };
     Selection found = select_hosts(asks, where, supply(time_ms, offer));
-    if (found.hosts.empty()) return Slot();
+    if (found.hosts.empty() ||
+        (where.allowance() != nullptr && !where.allowance()->covers(found.hosts)))
+      return Slot();
     return Slot{time_ms, std::move(found.hosts), std::move(found.vacated)};
   };
   if (Slot slot = hosts_at(from_ms); slot.starts_ms != kNever) return slot;

@@ -152,5 +152,39 @@ TEST_F(HostChoiceTest, ATeamGetsItsPartOfTheDepartmentsGuaranteeBesideIdleGpus) 
   EXPECT_EQ(victims.size(), 1U);
 }
 
+// The account's limit does not cover the four idle GPUs, and other jobs use the other host.
+class BusyCoveredHostTest : public Scenario {
+ protected:
+  BusyCoveredHostTest() {
+    s.host("a1", 8, 1000, {{"gpu:h100", 4}});
+    s.host("b1", 8, 1000, {{"gpu:l40", 4}});
+    account("a", [](Association& a) { a.max_gres = {{"gpu:h100", 1}}; });
+  }
+  JobId submit_tasks() {
+    return submit({1, kHour, "default", "a"}, [](JobOptions& o) {
+      o.tasks = 4;
+      o.task_gres = {{"gpu", 1}};
+    });
+  }
+};
+
+TEST_F(BusyCoveredHostTest, TheJobIsPromisedTheHostThatItsLimitCovers) {
+  const JobId before = run({1, kHour, "default", "", {{"gpu:l40", 2}}});
+  const JobId id = submit_tasks();
+  submit({1, kDay, "default", "", {{"gpu:l40", 2}}});
+  settle();
+  s.end(before);
+  settle();
+  EXPECT_TRUE(runs(id));
+}
+
+TEST_F(BusyCoveredHostTest, TheJobPreemptsOnTheHostThatItsLimitCovers) {
+  for (int i = 0; i < 4; ++i) run({1, kDay, "low", "", {{"gpu:l40", 1}}});
+  const JobId id = submit_tasks();
+  release_victims();
+  EXPECT_TRUE(runs(id));
+  EXPECT_EQ(victims.size(), 3U);
+}
+
 }  // namespace
 }  // namespace xce::sched

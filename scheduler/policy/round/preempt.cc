@@ -155,7 +155,8 @@ std::optional<Preemption> RoomMaker::propose(const Candidate& job, const Where& 
   if (!obstacles.protected_until_ms.empty())
     return propose_later(job, where, std::move(obstacles.protected_until_ms));
   // An equal job of another user may be allowed more hosts.
-  if (lacks_room && !obstacles.has_refused_host && !where.is_filtered() && where.most_hosts() == 0)
+  if (lacks_room && !obstacles.has_refused_host && !where.is_filtered() &&
+      where.most_hosts() == 0 && where.allowance() == nullptr)
     failures.note(key, where);
   return std::nullopt;
 }

@@ -233,7 +233,8 @@ class Round {
       if (!walk_.is_deferred()) walk_.follow();
       return waits(cls, clearer_of(claimed->second, refusal));
     }
-    if (refusal.rule == Refusal::kLimit || refusal.rule == Refusal::kKeptLimit)
+    if (refusal.rule == Refusal::kKeptLimit ||
+        (refusal.rule == Refusal::kLimit && !is_covered_elsewhere(job, where)))
       return waits_for_limit(cls, job, refusal);
     if (walk_.is_deferred()) return waits(cls, refusal);
     const size_t starts = result_.dispatches.size();
@@ -252,6 +253,13 @@ class Round {
     }
     if (follows && (!room || ++claims_of_[job.key] < limits_.max_claims)) walk_.follow();
     return waits(cls, clearer_of(room, refusal));
+  }
+
+  // Whether the job's limits cover other hosts than the free ones. It then waits for those.
+  bool is_covered_elsewhere(const Candidate& job, const Where& where) {
+    if (where.allowance() == nullptr) return false;
+    schedule_.looks() += view_.hosts().hosts().size();
+    return !limit_if_idle(view_, *job.key, where);
   }
 
   // If free hosts are kept for another job, that says more than when this one could preempt.

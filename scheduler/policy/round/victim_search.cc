@@ -177,6 +177,9 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPerm
       });
   supply.most_hosts = 1;
   Victims found{select_hosts(key, where, supply)};
+  if (found.hosts.hosts.empty() ||
+      (where.allowance() != nullptr && !where.allowance()->covers(found.hosts.hosts)))
+    return std::nullopt;
   const auto make_room = [&](const HostSlot& host, const Need& need) {
     Room room(host, context_.claims, job_.id, time_ms_, until_ms_);
     for (const JobRecord* const job : found.jobs) room.remove(job->id);
@@ -189,7 +192,6 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPerm
     if (!make_room(*host, key.vacancy())) return std::nullopt;
   for (const Share& share : found.hosts.hosts)
     if (!make_room(*share.host, key.of(share))) return std::nullopt;
-  if (found.hosts.hosts.empty()) return std::nullopt;
   std::sort(found.jobs.begin(), found.jobs.end(),
             [](const JobRecord* a, const JobRecord* b) { return a->id < b->id; });
   return found;
