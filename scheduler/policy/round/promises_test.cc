@@ -165,5 +165,14 @@ TEST_F(PromisesTest, ASearchForVictimsDoesNotCostAnotherQueueItsPromise) {
   EXPECT_TRUE(starts_after(before, large));
 }
 
+TEST_P(BackfillModesTest, APromiseCountsOnAVictimThatWouldEndBeforeTheJob) {
+  s.host("n1", 8);
+  run({2, kDay, "low"});
+  const JobId brief = run({2, kMinute});
+  const JobId first = submit({8, 2 * kDay}).id;
+  submit({2, 4 * kHour});
+  EXPECT_TRUE(starts_after(brief, first));
+}
+
 }  // namespace
 }  // namespace xce::sched

@@ -206,7 +206,10 @@ bool Schedule::promise(const Candidate& job, const Where& where) {
   }
   if (plan_.size() >= limits_.max_reservations || limit_if_idle(view_, *job.key, where))
     return false;
-  if (plan_.size() == 0) promises_.add_preemptor(job, where);
+  if (plan_.size() == 0) {
+    promises_.add_preemptor(job, where);
+    settle_promises();  // before the job's own place in the plan can be in its way
+  }
   if (plan_.add(job, where, &looks_)) return true;
   promises_.keep_licenses(job, where);
   return false;
