@@ -42,6 +42,17 @@ TEST_F(HostChoiceTest, AJobGetsTheCardsOfAHostThatItsLimitCovers) {
   EXPECT_EQ(s.jobs[id].allocs.at(0).gres.at(0).name, "gpu:t4");
 }
 
+TEST_F(HostChoiceTest, AJobKeepsTheRoomThatIsMadeOnTheCardsThatItsLimitCovers) {
+  s.host("n1", 8, 1000, {{"gpu:a100", 1}, {"gpu:t4", 1}});
+  account("a", [](Association& a) { a.max_gres = {{"gpu:a100", 0}}; });
+  run({1, kDay, "low", "", {{"gpu:t4", 1}}});
+  const JobId id = submit({1, kHour, "default", "a", {{"gpu", 1}}}).id;
+  settle();
+  EXPECT_EQ(s.view.bookings().count(id), 1U);
+  release_victims();
+  EXPECT_TRUE(runs(id));
+}
+
 TEST_F(HostChoiceTest, AnOverdueJobKeepsItsLimitAlthoughOneGpuTypeIsForbidden) {
   s.host("a1", 8, 1000, {{"gpu:h100", 4}});
   s.host("b1", 8, 1000, {{"gpu:l40", 4}});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "scheduler/policy/round/victim_search.h"
@@ -63,8 +64,16 @@ size_t RoomMaker::offers_left() const {
 std::optional<Preemption> RoomMaker::confirm(const Candidate& job, const Where& where,
                                              Preemption way) {
   way.start_ms = vacated_ms(way);
-  if (!holds(job, where, way)) return std::nullopt;
-  return way;
+  if (holds(job, where, way)) return way;
+  // A booking does not say which type of GPU was chosen for the job.
+  if (where.mixed_gpu_types() == nullptr || job.key->parts() != 0 ||
+      !accepts_any_gpu(job.key->need))
+    return std::nullopt;
+  for (const std::string& type : *where.mixed_gpu_types()) {
+    for (Share& share : way.hosts.hosts) share.gpu_type = &type;
+    if (holds(job, where, way)) return way;
+  }
+  return std::nullopt;
 }
 
 std::optional<Preemption> RoomMaker::attempt(const Candidate& job, const Where& where,
