@@ -33,11 +33,13 @@ class CoveredSearch {
 
   Selection run() const {
     const auto is_like_first = [this](const Option& option) {
-      return option.load == options_[0].load && option.units == options_[0].units;
+      return option.load == options_[0].load && option.units == options_[0].units &&
+             option.resources == options_[0].resources;
     };
     if (std::all_of(options_.begin(), options_.end(), is_like_first) && !asks_.racks.exclusive)
       return {};
     Selection found = take_lightest();
+    if (found.hosts.empty() && asks_.has_equal_shares()) found = take_of_each_type();
     return found.hosts.empty() ? withhold_shares() : found;
   }
 
@@ -45,8 +47,9 @@ class CoveredSearch {
   struct Option {
     Offer offer;
     uint32_t part = 0;
-    uint32_t units = 1;  // tasks, or 1 if the share is fixed
-    double load = 0;     // per unit
+    uint32_t units = 1;     // tasks, or 1 if the share is fixed
+    double load = 0;        // per unit
+    std::string resources;  // the names of the host's generic resources
 
     std::tuple<bool, double, int64_t, int64_t, const std::string&, uint32_t> order() const {
       return {!offer.wanted, load, offer.cost, -int64_t{units}, offer.host->name, part};
@@ -61,7 +64,9 @@ class CoveredSearch {
       offer.wanted = shape != nullptr && where.wants(*offer.host);
       const uint32_t units = shape != nullptr ? offer.tasks : 1;
       const double load = allowance_.load_of({offer.host, offer.tasks, part, where.gpu_type()});
-      options_.push_back({offer, part, units, load / units});
+      std::string resources;
+      for (const Gres& gres : offer.host->total.gres) resources.append(gres.name).push_back(',');
+      options_.push_back({offer, part, units, load / units, std::move(resources)});
     }
   }
 
@@ -112,6 +117,34 @@ class CoveredSearch {
     // More offers leave more to the selector's preferences. The last success has the most.
     if (least <= all && is_covered(0)) largest(all - least, is_covered);
     return best;
+  }
+
+  // Types of GPU can have limits of their own, so that the job needs some hosts of each.
+  Selection take_of_each_type() const {
+    std::map<std::string, std::vector<size_t>> by_type;
+    for (size_t i = 0; i < options_.size(); ++i) by_type[options_[i].resources].push_back(i);
+    if (by_type.size() < 2) return {};
+    Units units(options_.size());
+    std::vector<Share> taken;
+    for (const auto& type : by_type) {
+      const std::vector<size_t>& places = type.second;
+      const auto with_first = [&](uint32_t count) {
+        std::vector<Share> hosts = taken;
+        for (size_t i = 0; i < count; ++i) {
+          const Offer& offer = options_[places[i]].offer;
+          hosts.push_back({offer.host, offer.tasks, 0, where_.gpu_type()});
+        }
+        if (allowance_.looks != nullptr) *allowance_.looks += hosts.size();
+        return hosts;
+      };
+      const auto most = static_cast<uint32_t>(std::min(places.size(), asks_.nodes - taken.size()));
+      const uint32_t covered =
+          largest(most, [&](uint32_t count) { return allowance_.covers(with_first(count)); });
+      taken = with_first(covered);
+      for (size_t i = 0; i < covered; ++i) units[places[i]] = 1;
+    }
+    Selection found = select(units);
+    return !found.hosts.empty() && allowance_.covers(found.hosts) ? found : Selection();
   }
 
   // Any covered selection gives less to one of the hosts of an uncovered one.

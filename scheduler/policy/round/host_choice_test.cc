@@ -35,6 +35,19 @@ TEST_F(HostChoiceTest, AWideJobFindsTheFewHostsThatItsLimitCovers) {
   EXPECT_TRUE(runs(job.id));
 }
 
+TEST_F(HostChoiceTest, AJobCombinesGpuTypesThatHaveALimitEach) {
+  for (int i = 0; i < 100; ++i)
+    s.host(absl::StrCat("n", 100 + i), 8, 1000, {{i < 50 ? "gpu:a100" : "gpu:h100", 4}});
+  for (const uint32_t most : {4U, 5U}) {
+    account("a", [most](Association& a) { a.max_gres = {{"gpu:a100", 4}, {"gpu:h100", most}}; });
+    Job& job = submit({1, kHour, "default", "a", {{"gpu", 4}}});
+    job.spec.nodes = 2;
+    settle();
+    EXPECT_TRUE(runs(job.id));
+    s.end(job.id);
+  }
+}
+
 TEST_F(HostChoiceTest, AJobGetsTheCardsOfAHostThatItsLimitCovers) {
   s.host("n1", 8, 1000, {{"gpu:a100", 2}, {"gpu:t4", 2}});
   account("a", [](Association& a) { a.max_gres = {{"gpu:a100", 0}}; });
