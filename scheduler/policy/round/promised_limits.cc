@@ -63,6 +63,10 @@ Limit PromisedLimits::limit_beside(const Promised& promised,
 
 void PromisedLimits::count_staying_jobs(Promised* promised) {
   promised->is_counted = true;
+  for (auto& [holder, sum] : promised->used) {
+    for (const Claimed& claimed : claimed_[holder])
+      if (claimed.ends_ms == 0 || claimed.ends_ms > promised->starts_ms) sum.add(claimed.use, true);
+  }
   for (const auto& [name, host] : view_.hosts().hosts()) {
     looks_ += host.holds.size();
     for (const auto& [id, hold] : host.holds) {
@@ -94,9 +98,12 @@ Refusal PromisedLimits::refusal_of(const Candidate& job, const std::vector<Share
     };
     if (!promised.is_counted) {
       std::map<Holder, Use> running;
-      for (const auto& [holder, unknown] : promised.used)
+      bool has_claims = false;
+      for (const auto& [holder, unknown] : promised.used) {
         running.emplace(holder, view_.running().of(holder));
-      if (!limit_with_job(std::move(running))) continue;
+        has_claims = has_claims || !claimed_[holder].empty();
+      }
+      if (!has_claims && !limit_with_job(std::move(running))) continue;
       count_staying_jobs(&promised);
     }
     if (limit_beside(promised, promised.used)) continue;  // with or without this job
@@ -113,9 +120,10 @@ void PromisedLimits::use(const ClassKey& key, const std::vector<Share>& hosts, i
 }
 
 void PromisedLimits::claim(const ClassKey& key, const std::vector<Share>& hosts, int64_t ends_ms) {
-  // A later count would miss the job, which holds no host yet.
-  for (const size_t place : met_by(key, ends_ms))
-    if (!promised_[place].is_counted) count_staying_jobs(&promised_[place]);
+  view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
+    if (is_limited(view_, holder, quota))
+      claimed_[holder].push_back({use_on(view_, key, hosts), ends_ms});
+  });
   use(key, hosts, ends_ms);
 }
 

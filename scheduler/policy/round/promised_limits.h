@@ -39,6 +39,10 @@ class PromisedLimits {
     std::map<Holder, Use> used;
     bool is_counted = false;
   };
+  struct Claimed {
+    JobUse use;
+    int64_t ends_ms = 0;
+  };
 
   std::vector<Share> fewest_of(const ClassKey& key, const Where& where,
                                const std::vector<Share>& hosts) const;
@@ -54,6 +58,7 @@ class PromisedLimits {
   size_t& looks_;
   std::vector<Promised> promised_;
   std::map<Holder, size_t> first_of_;  // in promised_
+  std::map<Holder, std::vector<Claimed>> claimed_;
 };
 
 }  // namespace xce::sched

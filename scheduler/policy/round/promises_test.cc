@@ -99,7 +99,7 @@ TEST_P(BackfillModesTest, APromiseIncludesItsPartOfALimit) {
   const JobId first = submit({8, kHour, "default", "a"}).id;
   run({1, kDay, "default", "a"});
   const JobId excess = submit({1, kDay, "default", "a"}).id;
-  s.end(run({1, kMinute, "default", "a"}));
+  settle();
   EXPECT_FALSE(runs(excess));
   EXPECT_TRUE(starts_after(brief, first));
 }
@@ -119,6 +119,15 @@ TEST_F(PromisesTest, AMemberLeavesTheHostsOfAReservationToAJobThatWaitsForIt) {
   s.now_ms += 60'000;
   settle();
   EXPECT_TRUE(runs(named));
+}
+
+TEST_P(BackfillModesTest, AShortJobBackfillsUnderALimitThatIsPromisedWhole) {
+  s.host("n1", 8);
+  account("a", [](Association& a) { a.quota.max_cpus = 8; });
+  const JobId before = run({4, kDay});
+  const JobId first = submit({8, kHour, "default", "a"}).id;
+  s.end(run({1, kMinute, "default", "a"}));
+  EXPECT_TRUE(starts_after(before, first));
 }
 
 TEST_P(BackfillModesTest, JobsThatLeaveALimitFreeAtThePromisedTimeBackfill) {
