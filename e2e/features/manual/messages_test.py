@@ -165,7 +165,7 @@ class MessagesTest(ShellTest):
         hosts = ",".join(f"n[1-9]-ib{number}" for number in range(300))
         self.sh(f"xce queue add similar --hosts '{hosts}'; xce queue remove similar")
         self.sh(f"xce submit --dry-run --not-hosts '{hosts}' -- true")
-        job = self.submit(f"--wait --not-hosts '{hosts}' -- true")
+        job = self.submit(f"--wait --name similar --not-hosts '{hosts}' -- true")
         self.assertEqual(json.loads(self.sh(f"xce job {job} --json"))["refused_hosts"], hosts)
 
     def test_none_selects_a_feature_or_host_of_that_name(self) -> None:
