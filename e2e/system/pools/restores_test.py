@@ -166,6 +166,7 @@ class ForeignClusterTest(DisasterCase):
         self.xce("drain", "w1")
         pool = LocalPool(self.cluster, "p", 1, idle=10)
         self.reach(self.submit("true"), "COMPLETED")
+        pool.modify("--join-timeout=10s")  # the refused worker's host may first become unreachable
         self.check_that_a_new_scheduler_spares_the_busy_host(pool)
 
     def test_data_from_before_a_restore_stops_no_busy_host(self) -> None:
