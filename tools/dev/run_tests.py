@@ -1,7 +1,8 @@
 """./dev test [TIER...] [TARGET...] [BAZEL OPTION...]: selects tests by tier, and runs them.
 
-Tiers: unit and cluster (the default), system, nightly, platform. A pattern such as //worker/...
+Tiers: unit and cluster (the default), system and nightly. A pattern such as //worker/...
 selects the tests of the chosen tiers. A test that is named by its label runs in any case.
+With a nightly test, the default is the release build, because its bounds are for optimized code.
 """
 
 import os
@@ -86,6 +87,12 @@ def select(request: Request, found: Tests, named: Tests) -> tuple[Tests, str]:
     return chosen, "; ".join(lines)
 
 
+def needs_release_build(request: Request, tests: Tests) -> bool:
+    """Returns whether a nightly test is selected, and no build is."""
+    is_chosen = any(option.startswith("--config") for option in request.options)
+    return not is_chosen and any(tier_of(tags) == "nightly" for tags in tests.values())
+
+
 def _query(patterns: Sequence[str]) -> Tests:
     if not patterns:
         return {}
@@ -129,6 +136,10 @@ def _run(request: Request, tests: Tests, events: Path) -> int:
 def main(arguments: Sequence[str]) -> int:
     """Returns 0 if at least one test ran, and none failed."""
     request = parse(arguments)
+    if "platform" in request.tiers:
+        print("the tier platform runs as suites: ./dev test host, kubernetes and arm64")
+        print("0 passed, 1 failed")
+        return 2
     labels = [p for p in request.patterns if not p.startswith("-") and not _WILDCARD.search(p)]
     try:
         found = _query(request.patterns)
@@ -140,6 +151,9 @@ def main(arguments: Sequence[str]) -> int:
     except subprocess.CalledProcessError as error:
         print(f"no test ran, because {error.cmd[0]} failed: see above\n0 passed, 1 failed")
         return error.returncode
+    if needs_release_build(request, tests) and not os.environ.get("XCE_DEVELOPMENT_BUILD"):
+        print("the nightly tier uses the release build, unless XCE_DEVELOPMENT_BUILD is set")
+        request.options.append("--config=release")
     with tempfile.TemporaryDirectory() as scratch:
         events = Path(scratch, "events")
         events.touch()

@@ -1,9 +1,11 @@
 #!/usr/bin/python3 -B
 """Which tests ./dev test selects, and what it says about the others."""
 
+import contextlib
+import io
 import unittest
 
-from run_tests import Request, parse, select
+from run_tests import Request, main, needs_release_build, parse, select
 
 FOUND = {
     "//:unit": set(),
@@ -37,6 +39,16 @@ class SelectionTest(unittest.TestCase):
             tests, note = selected(line)
             self.assertEqual(tests, ["//:unit"])
             self.assertIn("cannot run with a sanitizer: 1", note)
+
+    def test_a_nightly_test_gets_the_release_build_unless_another_is_chosen(self):
+        self.assertTrue(needs_release_build(parse(["-k"]), FOUND))
+        self.assertFalse(needs_release_build(parse(["--config", "asan"]), FOUND))
+        self.assertFalse(needs_release_build(parse([]), {"//:root": FOUND["//:root"]}))
+
+    def test_the_platform_tier_is_refused_with_its_commands(self):
+        with contextlib.redirect_stdout(io.StringIO()) as said:
+            self.assertEqual(main(["unit", "platform"]), 2)
+        self.assertIn("./dev test host", said.getvalue())
 
     def test_options_and_their_values_are_not_targets(self):
         self.assertEqual(
