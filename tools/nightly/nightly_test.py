@@ -2,6 +2,7 @@
 """Runs .ci/soak in a tree whose ./dev and soak program are stand-ins."""
 
 import contextlib
+import datetime
 import re
 import shutil
 import subprocess
@@ -92,6 +93,14 @@ class Nightly(unittest.TestCase):
         for day in (1, 2):
             self.soak(f"sim fixed-seeds --minutes 30 --list --date 2027-03-0{day}")
             self.assertLess(self.output.index("XCE_ALL_SEEDS"), self.output.index("./dev sim"))
+
+    def test_the_release_build_runs_every_tier_on_every_night(self):
+        for day in range(1, len(PARTS) + 1):
+            date = datetime.date(2027, 3, 1) + datetime.timedelta(days=day)
+            self.soak(f"--minutes 330 --list --date {date}")
+            first = re.findall(r"^  \./dev (.*)", self.output, re.MULTILINE)[:4]
+            self.assertEqual(sum("release --nocache_test_results" in line for line in first), 2)
+            self.assertEqual(sum(line.startswith("compare builds") for line in first), 1)
 
     def test_a_small_budget_rotates_and_names_what_it_skips(self):
         parts = [part.name for part in PARTS if part.name not in ROOT_PARTS]

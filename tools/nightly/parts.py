@@ -247,9 +247,12 @@ PARTS = [
     Part("releases", 50, 0, _releases, needs=("root",)),
     Part("release-diff", 10, 20, _release_diff, needs=("root",)),
     Part("bench", 16, 0, _bench),
-    Part("builds", 15, 5, _builds),
-    Part("release-e2e", 60, 0, _tests("release", "e2e", "//e2e/..."), needs=("root",)),
-    Part("release-unit", 40, 0, _tests("release", "unit", "//... -//e2e/..."), needs=("root",)),
+    Part("builds", 15, 5, _builds, leads=True),
+    # Only these two run the nightly tier on the build that is released.
+    Part("release-e2e", 60, 0, _tests("release", "e2e", "//e2e/..."), ("root",), leads=True),
+    Part(
+        "release-unit", 40, 0, _tests("release", "unit", "//... -//e2e/..."), ("root",), leads=True
+    ),
     Part("asan-e2e", 45, 0, _tests("asan", "e2e", "//e2e/..."), needs=("root",)),
     Part("asan-unit", 35, 0, _tests("asan", "unit", "//... -//e2e/..."), needs=("root",)),
     Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),
