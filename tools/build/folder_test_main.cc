@@ -1,6 +1,6 @@
-// The main function of every GoogleTest binary. A skipped test makes it fail. Targets that share a
-// binary (xce_folder_test_binary in defs.bzl) list their own files in XCE_TEST_FILES, separated by
-// spaces, and run only the tests of those.
+// The main function of every GoogleTest binary. A skipped test makes it fail, and so does a target
+// whose filter matches no test. Targets that share a binary (xce_folder_test_binary in defs.bzl)
+// list their own files in XCE_TEST_FILES, separated by spaces, and run only the tests of those.
 #include <cstdio>
 #include <cstdlib>
 #include <set>
@@ -38,6 +38,14 @@ bool exclude_other_targets(const std::string& own_files) {
   return !own.empty();
 }
 
+// Only the first shard is sure to get a test. Bazel's --test_filter goes to all selected targets,
+// and need not match in each.
+bool must_run_a_test() {
+  const char* const shard = std::getenv("GTEST_SHARD_INDEX");
+  return (shard == nullptr || std::string(shard) == "0") &&
+         std::getenv("TESTBRIDGE_TEST_ONLY") == nullptr;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -48,6 +56,10 @@ int main(int argc, char** argv) {
     return 1;
   }
   const int code = RUN_ALL_TESTS();
+  if (testing::UnitTest::GetInstance()->test_to_run_count() == 0 && must_run_a_test()) {
+    std::fprintf(stderr, "FAILED: the filter matches no test\n");
+    return 1;
+  }
   if (testing::UnitTest::GetInstance()->skipped_test_count() == 0) return code;
   std::fprintf(stderr, "FAILED: a selected test could not run; see tools/build/tiers.bzl\n");
   return 1;

@@ -21,3 +21,9 @@ if XCE_TEST_FILES=$folder/none.cc "$folder/folder_tests"; then
   echo "a target without tests passed"
   exit 1
 fi
+if "$folder/folder_tests" --gtest_filter=Renamed.Case; then
+  echo "a filter that matches no test passed"
+  exit 1
+fi
+TESTBRIDGE_TEST_ONLY=Other.Target "$folder/folder_tests"
+GTEST_TOTAL_SHARDS=2 GTEST_SHARD_INDEX=1 "$folder/folder_tests" --gtest_filter='*First'
