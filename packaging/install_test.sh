@@ -1,6 +1,6 @@
 #!/bin/bash
-# What tools/install.sh installs fits together: each unit starts a program that is there, systemd accepts the units (where it
-# is), and the examples of settings have only settings that the programs know.
+# What tools/install.sh installs fits together: each unit starts a program that is there,
+# and the examples of settings have only settings that the programs know.
 set -euo pipefail
 fail() { printf 'install_test: %s\n' "$*" >&2; exit 1; }
 root=$TEST_TMPDIR/root prefix=/usr
@@ -17,12 +17,6 @@ for unit in controller scheduler worker jobs apiserver backup; do
 done
 grep -qx 'KillMode=process' "$units/xce-worker.service" || fail "stopping the worker would stop its jobs"
 grep -qx 'Delegate=yes' "$units/xce-jobs.service" || fail "the worker may make no control groups"
-if command -v systemd-analyze > /dev/null; then
-  # It looks for the programs where they are to be, not under the root.
-  sed -i -E "s#^Exec(Start|Stop)=#&$root#" "$units"/*.service
-  said=$(systemd-analyze verify --man=no "$units"/*.{service,timer} 2>&1) || fail "$said"
-  [ -z "$said" ] || fail "$said"
-fi
 
 # With these settings each program still says its version; with one that it does not know it says so.
 for daemon in xce_controller xce_scheduler xcecd; do

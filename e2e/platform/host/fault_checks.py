@@ -69,7 +69,8 @@ def journal(host: Host) -> None:
 
 
 def hardened_units(host: Host) -> None:
-    """The daemons are sandboxed, and the controller can still write a snapshot."""
+    """systemd accepts the units, the daemons are sandboxed, and snapshots can still be written."""
+    expect(host.sh("systemd-analyze verify --man=no /lib/systemd/system/xce-* 2>&1"), "")
     for daemon in ("xce-controller", "xce-apiserver", "xce-certificates"):
         host.sh(f"systemd-analyze security --threshold=30 {daemon} | tail -n 1; exit $PIPESTATUS")
     host.sh("rm -rf backup; xce cluster backup backup")
