@@ -34,18 +34,23 @@ uint64_t scale() {
   return text == nullptr ? 20000 : std::strtoull(text, nullptr, 10);
 }
 
-TEST(Scale, AWaitingJobTakesAKilobyteAtMostAndARestartSeconds) {
+TEST(Memory, AWaitingJobTakesAKilobyteAtMost) {
+  const uint64_t jobs = scale();
+  state::State state;
+  const double before = heap_bytes();
+  testing::submit_many(&state, 0, jobs);
+  const double each = (heap_bytes() - before) / static_cast<double>(jobs);
+  std::printf("%llu waiting jobs: %.0f bytes each\n", static_cast<unsigned long long>(jobs), each);
+  EXPECT_LE(each, 1024);
+}
+
+TEST(Scale, ARestartTakesSeconds) {
   const uint64_t jobs = scale();
   std::string bytes;
   std::string fingerprint;
   {
     state::State state;
-    const double before = heap_bytes();
     testing::submit_many(&state, 0, jobs);
-    const double each = (heap_bytes() - before) / static_cast<double>(jobs);
-    std::printf("%llu waiting jobs: %.0f bytes each\n", static_cast<unsigned long long>(jobs),
-                each);
-    EXPECT_LE(each, 1024);
     const auto begin = Clock::now();
     ASSERT_TRUE(save_state(state, [&](std::string_view more) {
       bytes.append(more);
@@ -71,7 +76,7 @@ TEST(Scale, AWaitingJobTakesAKilobyteAtMostAndARestartSeconds) {
   EXPECT_EQ((*loaded)->fingerprint(), fingerprint);
 }
 
-TEST(Scale, TheWaitingTasksOfAnArrayTakeAsMuchAsOneJob) {
+TEST(Memory, TheWaitingTasksOfAnArrayTakeAsMuchAsOneJob) {
   Entry entry;
   entry.time_ms = 1000000;
   entry.commands.emplace_back();

@@ -1,6 +1,7 @@
 // What a round, its reasons and the estimates cost with many jobs and hosts, in easy and in
 // hard workloads. By hand:
-//   bazel run -c opt //scheduler/policy:policy_bench -- [jobs] [hosts] [--racks] [workload...]
+//   bazel run --config=release //scheduler/policy:policy_bench -- [jobs] [hosts] [--racks]
+//       [workload...]
 // --racks puts the hosts into racks of 18, which the workloads with GPUs always have.
 // The view is locked during the first four; the pipeline works on beside the last.
 #include <algorithm>
