@@ -3,6 +3,7 @@
 
 import datetime
 import os
+import pwd
 import unittest
 from unittest import mock
 
@@ -59,7 +60,10 @@ class ClientTest(ClusterTest):
         self.assertEqual(self.client.dry_run(["true"]).hosts, ("n1",))
 
     def test_finds_jobs_by_part_of_the_name_by_account_and_by_date(self):
-        self.cluster.xce("account", "add", "lab")
+        user = pwd.getpwuid(os.geteuid()).pw_name
+        for account in ("usual", "lab"):  # the first becomes the user's default
+            self.cluster.xce("account", "add", account)
+            self.cluster.xce("account", "add", account, "--user", user)
         self.addCleanup(self.cluster.end_jobs)
         self.client.submit(["true"], name="Llama-base", hold=True)
         job = self.client.job(
