@@ -1,7 +1,7 @@
 """The tiers of tests. A test's folder sets its tier, unless the test has the attribute `tier`.
 
   unit      may use the sandbox and loopback, as any user
-  cluster   the same, for simulators and real daemons
+  cluster   the same, for simulators and real daemons; inside the sandbox, the user is root
   system    may also use root, the Git history, and the programs that tools/setup.sh installs
   nightly   may also download, run for long, or need the release build
   platform  may also start virtual machines and emulators
@@ -39,7 +39,9 @@ def tier_tags(tier = None):
     tier = tier or (of_folder[0] if of_folder else "unit")
     if tier not in _TIERS:
         fail("unknown tier '%s'; the tiers are %s" % (tier, ", ".join(_TIERS)))
-    return [] if tier == "unit" else [tier]
+
+    # Scenarios administer their clusters, so they are root of the sandbox whoever starts them.
+    return {"unit": [], "cluster": [tier, "requires-fakeroot"]}.get(tier, [tier])
 
 def xce_sh_test(name, tier = None, tags = [], **kwargs):
     """An sh_test in its tier."""
