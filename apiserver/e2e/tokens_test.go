@@ -3,6 +3,7 @@ package e2e
 import (
 	"crypto/sha256"
 	"fmt"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -51,6 +52,16 @@ func TestARevokedTokenLosesItsRequestsStreamsAndLongPolls(t *testing.T) {
 	require.Less(t, time.Since(began), 10*time.Second)
 	s.refuses(ci)
 	s.await(ann, "GET jobs", 200, "")
+}
+
+func TestOnlyTheControllersDecideWhetherATokensUserIsAList(t *testing.T) {
+	s := newSite(t)
+	const name = "CN=ann,O=lab"
+	s.await(s.tokens["root"], "DELETE tokens?user="+url.QueryEscape(name), 400, "token_user_is_list")
+	token := s.issue(name, "viewer")
+	s.await(token, "GET tokens", 200, tokenID(token))
+	require.Contains(t, s.xce("token", "revoke", "--all", "--user", name), "(1 listed)")
+	s.await(token, "GET jobs", 401, "revoked")
 }
 
 func TestRevokingAllTokensCoversUnlistedOnesAndOutlivesThePrimary(t *testing.T) {

@@ -4,7 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands.h"
 #include "common/text/words.h"
@@ -79,8 +78,7 @@ absl::StatusOr<int> run_token_revoke(const Context& context, const ApiTokenOptio
 
 // To the controllers, "*" is every user in a list, but an ordinary name in a revocation.
 absl::StatusOr<std::string> parse_token_user(const std::string& text) {
-  if (text == "*" || absl::StrContains(text, ','))
-    return absl::InvalidArgumentError("must be the name of one user");
+  if (text == "*") return absl::InvalidArgumentError("must be the name of one user");
   return parse_text(text);
 }
 
