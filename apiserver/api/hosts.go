@@ -40,7 +40,7 @@ type nameInput struct {
 type hostActionInput struct {
 	Once
 	Name   string `path:"name" maxLength:"255"`
-	Action string `path:"action" enum:"drain,resume,reboot,cancel_reboot"`
+	Action string `path:"action" enum:"drain,resume,reboot,cancel_reboot,fenced"`
 	Reason string `query:"reason" maxLength:"1024" doc:"reason for the drain or reboot, shown to users"`
 }
 
@@ -61,9 +61,10 @@ func (s *Server) registerHosts(api huma.API) {
 			return poll(ctx, s, &in.Conditional, aboutHosts, named(s, ctx, "workerlist", "host", in.Name, func(host *model.Host) string { return host.Name }))
 		})
 	drain := op("control-host", http.MethodPost, "/api/v1/hosts/{name}/{action}", "Drain or reboot a host, or return it to service", administers(model.RightHosts), http.StatusOK)
-	drain.Description = "A drained host finishes its jobs and gets no new ones."
+	drain.Description = "A drained host finishes its jobs and gets no new ones. `fenced` confirms that an unreachable host is powered off, so that its jobs end or restart elsewhere."
 	changes(s, api, drain, func(in *hostActionInput) write {
-		return write{"hostctrl", object{"action": in.Action, "name": in.Name, "reason": in.Reason}, said{Name: in.Name, Action: in.Action}, in.Action == "reboot"}
+		twice := in.Action == "reboot" || in.Action == "fenced" // a repetition could fence a later outage
+		return write{"hostctrl", object{"action": in.Action, "name": in.Name, "reason": in.Reason}, said{Name: in.Name, Action: in.Action}, twice}
 	})
 	s.registerReboots(api)
 	changes(s, api, op("remove-host", http.MethodDelete, "/api/v1/hosts/{name}", "Remove a host", administers(model.RightHosts), http.StatusOK),

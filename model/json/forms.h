@@ -78,6 +78,7 @@ inline const char* name_of(QueueAction value) { return schema_name(value); }
 inline const char* name_of(RebootPhase value) { return schema_name(value); }
 inline const char* name_of(AfterReboot value) { return schema_name(value); }
 inline const char* name_of(HostAction value) {
+  if (value == HostAction::kFenced) return "fenced";
   if (value == HostAction::kReboot) return "reboot";
   if (value == HostAction::kCancelReboot) return "cancel_reboot";
   return pick_name({"drain", "resume", "remove", "remove_lost"}, value);
@@ -259,7 +260,7 @@ struct JsonForm<T, std::enable_if_t<std::is_enum_v<T>>> {
     std::vector<T> all;
     for (int i = 0; *name_of(static_cast<T>(i)) != '?'; ++i) all.push_back(static_cast<T>(i));
     if constexpr (std::is_same_v<T, HostAction>)
-      for (const T value : {T::kReboot, T::kCancelReboot}) all.push_back(value);
+      for (const T value : {T::kFenced, T::kReboot, T::kCancelReboot}) all.push_back(value);
     return all;
   }
   static std::vector<std::string> words() {

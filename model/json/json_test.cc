@@ -507,6 +507,8 @@ TEST(Request, FiltersAndChanges) {
   EXPECT_EQ(host.action, HostAction::kRemoveLost);
   EXPECT_EQ(read_json<HostControl>(parse_request(R"({"action": "cancel_reboot"})")).action,
             HostAction::kCancelReboot);
+  EXPECT_EQ(read_json<HostControl>(parse_request(R"({"action": "fenced"})")).action,
+            HostAction::kFenced);
   EXPECT_THROW(read_json<HostControl>(parse_request(R"({"action": "give_up"})")), BadRequest);
   const auto member = read_json<MemberControl>(parse_request(R"({"action": "transfer", "id": 2})"));
   EXPECT_EQ(member.node_id, 2u);
