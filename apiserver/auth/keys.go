@@ -22,7 +22,6 @@ import (
 const (
 	minSecretBytes = 32
 	maxKeyFile     = 1 << 20
-	asciiSpace     = " \t\n\v\f\r"
 )
 
 // keySet is what a key file holds. Every key has exactly one kind of algorithm, so that a token cannot choose another for it.
@@ -69,7 +68,8 @@ func readKeyFile(path string) ([]byte, error) {
 }
 
 // secretOf returns the secret with which to sign. That is the file without surrounding white space,
-// unless a binary key needs those bytes to be long enough.
+// unless a binary key needs those bytes to be long enough. 'xce login' has the same rule, and both
+// are tested with secrets.txt.
 func secretOf(data []byte) ([]byte, error) {
 	secret := bytes.TrimSpace(data)
 	isText := utf8.Valid(data) && !bytes.ContainsFunc(data, func(c rune) bool {
@@ -94,11 +94,8 @@ func parseKeys(data []byte) (*keySet, error) {
 			return nil, err
 		}
 		set.add(secret, "HS256")
-		// Slurm's clients sign with the whole file, and 'xce login' without its ASCII white space.
-		for _, other := range [][]byte{data, bytes.Trim(data, asciiSpace)} {
-			if !bytes.Equal(other, secret) {
-				set.add(other, "HS256")
-			}
+		if !bytes.Equal(data, secret) {
+			set.add(data, "HS256") // Slurm's clients sign with the whole file
 		}
 		return set, nil
 	}

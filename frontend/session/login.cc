@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/files.h"
@@ -15,6 +14,7 @@
 #include "common/base/user_database.h"
 #include "common/text/parse.h"
 #include "frontend/session/authority_call.h"
+#include "frontend/session/token_key.h"
 
 namespace xce::cli {
 namespace {
@@ -57,9 +57,7 @@ std::string web_token(const std::string& secret, const net::CertIdentity& user, 
                     {"exp", now_s + life_s}};
   const std::string text = absl::StrCat(absl::WebSafeBase64Escape(R"({"alg":"HS256","typ":"JWT"})"),
                                         ".", absl::WebSafeBase64Escape(json_text(claims)));
-  return text + "." +
-         absl::WebSafeBase64Escape(
-             net::hmac_sha256(std::string(absl::StripAsciiWhitespace(secret)), text));
+  return text + "." + absl::WebSafeBase64Escape(net::hmac_sha256(signing_secret(secret), text));
 }
 
 absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFiles& files,
