@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <iostream>
-#include <map>
 #include <utility>
 #include <vector>
 
@@ -19,7 +18,7 @@
 #include "model/fit/parts.h"
 #include "model/types/host_names.h"
 #include "slurm/commands.h"
-#include "slurm/commands/whole_array.h"
+#include "slurm/commands/chosen_jobs.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/own_task.h"
 #include "slurm/display/show.h"
@@ -77,57 +76,6 @@ bool chooses(const Given& given) {
   for (const char* option : kFilters)
     if (!cli::split_commas(given.text(option)).empty()) return true;
   return given.has("me");
-}
-
-// Adds the jobs that are meant. of: among these; null: among all. started: those that wait are not.
-// The first part of a heterogeneous job stands for all. Other parts that are meant go to `later`.
-absl::Status list_jobs(cli::Session& session, const Choice& choice, const cli::Resolved* of,
-                       bool started, Targets* to, std::vector<NamedPart>* later) {
-  JobFilter filter = choice.filter();
-  filter.states &= kAliveStates;
-  if (filter.states == 0) filter.states = kAliveStates;
-  filter.steps = Steps::kNone;
-  if (of != nullptr && of->array) filter.array_id = of->id;
-  if (of != nullptr && !of->array) filter.ids = {of->id};
-  // Otherwise an array is cancelled with one request, unless the choice takes only a part of it.
-  const bool by_task = started || !choice.states.empty() || choice.hosts || !filter.ids.empty();
-  const auto add_tasks = [to](JobId first, uint32_t count, JobState state, bool recurs) {
-    for (JobId id = first; id < first + count; ++id)
-      to->push_back({absl::StrCat(id), id, false, state, /*array_id=*/0, recurs});
-  };
-  struct Tasks {
-    JobId first;
-    uint32_t count;
-    JobState state;
-  };
-  std::map<JobId, std::vector<Tasks>> arrays;
-  const auto earlier = static_cast<std::ptrdiff_t>(to->size());
-  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& row) {
-    if (!choice.takes(row) || (started && is_waiting(row.state))) return true;
-    if (const auto parts = fit::views_of_parts(row); !parts.empty() && !choice.takes(parts[0])) {
-      for (uint32_t number = 1; number < parts.size(); ++number)
-        if (choice.takes(parts[number])) later->push_back({row, number});
-      return true;
-    }
-    if (row.array_id != 0 && !by_task)
-      arrays[row.array_id].push_back({row.id, row.tasks, row.state});
-    else
-      add_tasks(row.id, row.tasks, row.state, !row.spec.options->calendar.empty());
-    return true;
-  }));
-  for (const auto& [array, rows] : arrays) {
-    bool is_whole = true;
-    if (can_split_arrays(choice)) {
-      ASSIGN_OR_RETURN(is_whole, takes_all_tasks(session, choice, array));
-    }
-    if (is_whole)
-      to->push_back({absl::StrCat(array), array, true, rows.front().state});
-    else
-      for (const Tasks& tasks : rows) add_tasks(tasks.first, tasks.count, tasks.state, false);
-  }
-  std::stable_sort(to->begin() + earlier, to->end(),
-                   [](const Target& a, const Target& b) { return a.id < b.id; });
-  return absl::OkStatus();
 }
 
 // Adds the records of a step, one a host.
@@ -278,10 +226,10 @@ absl::StatusOr<Selection> select_jobs(cli::Session& session, const Given& given,
   ASSIGN_OR_RETURN(const int code_of_parts, take_parts(session, signals_steps, &found, &targets));
   NamedJobs chosen;
   if (given.words.empty())
-    RETURN_IF_ERROR(list_jobs(session, choice, nullptr, signals, &targets, &chosen.parts));
+    RETURN_IF_ERROR(list_chosen_jobs(session, choice, nullptr, signals, &targets, &chosen.parts));
   for (const cli::Resolved& job : found.jobs) {
     if (chooses(given) || (job.array && signals))
-      RETURN_IF_ERROR(list_jobs(session, choice, &job, signals, &targets, &chosen.parts));
+      RETURN_IF_ERROR(list_chosen_jobs(session, choice, &job, signals, &targets, &chosen.parts));
     else
       targets.push_back(
           {words_of(job.text), job.id, job.array, job.state, /*array_id=*/0, job.may_recur});

@@ -30,6 +30,7 @@
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
 #include "slurm/command.h"
+#include "slurm/commands/host_update.h"
 #include "slurm/commands/reservation_settings.h"
 #include "slurm/commands/scontrol_reboot.h"
 #include "slurm/commands/scontrol_show.h"
@@ -43,6 +44,7 @@
 #include "slurm/stored_names.h"
 #include "slurm/submit/job_update.h"
 #include "slurm/submit/submitting.h"
+#include "slurm/submit/update_controls.h"
 #include "submission/slurm/when.h"
 #include "submission/slurm/words.h"
 
@@ -135,34 +137,6 @@ absl::StatusOr<int> each_job(Session& session, const Words& lists,
   for (const NamedPart& part : named.parts)  // the first one stands for its job
     code = std::max(code, part.number == 0 ? each(part.whole()) : refuse_for_part(part));
   return code;
-}
-
-JobFilter filter_of(const cli::Resolved& job) {
-  JobFilter filter;
-  filter.steps = Steps::kNone;
-  if (job.array)
-    filter.array_id = job.id;
-  else
-    filter.ids = {job.id};
-  return filter;
-}
-
-// One request gives all tasks the same limit, so a relative change needs them to have the same.
-// Leaves `limit_s` as it is if all tasks have finished.
-absl::Status read_common_time_limit(Session& session, const cli::Resolved& array,
-                                    uint32_t* limit_s) {
-  JobFilter filter = filter_of(array);
-  filter.states = kAliveStates;
-  bool is_first = true, differ = false;
-  RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& task) {
-    differ = !std::exchange(is_first, false) && task.spec.time_limit_s != *limit_s;
-    *limit_s = task.spec.time_limit_s;
-    return !differ;
-  }));
-  if (!differ) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "the tasks of array ", array.id,
-      " have different time limits; give an absolute TimeLimit, or name single tasks"));
 }
 
 // Until its hosts have suspended the job, or let it go on.
@@ -292,31 +266,17 @@ int update_jobs(const std::string& ids, const Settings& settings) {
     return unsupported(cli::read_setting(std::string(update.status().message())));
   if (!update.ok()) return complain(kCall, update.status());
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
-    RETURN_IF_ERROR(find_awaited(session, update->awaited(), update->spec()));
-    RETURN_IF_ERROR(use_stored_names(session, update->spec()));
+    RETURN_IF_ERROR(resolve_names(session, &*update));
     ASSIGN_OR_RETURN(const Release release, imitated_release(session));
     const auto update_one = [&](const cli::Resolved& target) {
-      Job first;
-      const absl::Status read = session.all_jobs(filter_of(target), [&](const Job& job) {
-        first = job;
-        return false;
-      });
-      if (!read.ok()) return complain(kCall, read);
-      if (target.array && update->has_relative_time()) {
-        const absl::Status same = read_common_time_limit(session, target, &first.spec.time_limit_s);
-        if (!same.ok()) return complain(std::string(same.message()));
-      }
-      JobControl control = update->for_job(first, release);
-      constexpr uint32_t kSizes = bit_of(JobChange::nodes) | bit_of(JobChange::wanted_hosts) |
-                                  bit_of(JobChange::cpus) | bit_of(JobChange::tasks);
-      if (!target.array && has_hosts(first.state) && (control.modify_mask & kSizes) != 0)
-        return complain("resizing a running job is not supported; cancel it and submit it again");
-      const int code =
-          control.modify_mask == 0 ? 0 : change_jobs(session, kCall, control, {target});
-      if (!update->holds()) return code;
-      control.action = JobAction::kHold;
-      control.modify_mask = 0;
-      return std::max(code, change_jobs(session, kCall, control, {target}));
+      const auto controls = controls_for_update(session, *update, release, target);
+      if (absl::IsFailedPrecondition(controls.status()))
+        return complain(std::string(controls.status().message()));
+      if (!controls.ok()) return complain(kCall, controls.status());
+      int code = 0;
+      for (const JobControl& control : *controls)
+        code = std::max(code, change_jobs(session, kCall, control, {target}));
+      return code;
     };
     const bool throttles = (update->for_job({}).modify_mask & bit_of(JobChange::array_limit)) != 0;
     return each_job(session, {ids}, update_one, throttles);
@@ -432,89 +392,43 @@ int write_script(const Words& words) {
 
 // ---- hosts
 
-// Requeues the jobs on a host that may be requeued, and cancels the others. Returns the exit code.
-int clear_host(Session& session, const std::string& call, const std::string& host) {
-  JobFilter filter;
-  filter.host = host;
-  filter.states = kPlacedStates;
-  filter.steps = Steps::kNone;
-  int code = 0;
-  for (const bool requeue : {true, false}) {
-    JobControl control;
-    control.action = requeue ? JobAction::kRequeue : JobAction::kKill;
-    code = std::max(code, control_all(session, call, filter, control, [requeue](const Job& job) {
-                      return job.spec.requeue == requeue;
-                    }));
+// `every`: the host was selected by ALL. Returns the exit code.
+int update_host(Session& session, const std::string& call, const HostUpdate& update,
+                const std::string& name, const Host* known, bool every) {
+  const auto write = update.for_host(name, known);
+  if (!write.ok()) return complain(std::string(write.status().message()));
+  const std::optional<Op>& op = *write;
+  if (!op.has_value()) {
+    if (every || update.action != HostUpdate::Action::kResume) return 0;
+    return complain(call, absl::InvalidArgumentError("Invalid node state specified"));
   }
+  int code = change(session, call, *op);
+  if (code != 0 || !update.stops_jobs) return code;
+  const auto evictions = evictions_from(session, name);
+  if (!evictions.ok()) return complain(call, evictions.status());
+  for (const Eviction& eviction : *evictions)
+    code = std::max(code, change_jobs(session, call, eviction.control, eviction.jobs));
   return code;
 }
 
-// State=POWER_DOWN and its variants. `force`: the host's jobs do not finish. Returns the exit code.
-int power_down(Session& session, const std::string& call, const Host& host,
-               const std::string& reason, bool force) {
-  const std::string& name = host.attrs.name;
-  if (host.instance_of_pool.empty())
-    return complain("cannot power down " + name +
-                    ", because it is in no pool; see 'xce pool adopt'");
-  if (host.instance_of_pool->stopping()) return 0;
-  InstanceChange drain{InstanceAction::kDrain, name};
-  drain.reason = reason;
-  const int code = change(session, call, PoolControl{0, {drain}});
-  return code == 0 && force ? clear_host(session, call, name) : code;
-}
-
 int update_hosts(const std::string& list, const Settings& settings) {
-  HostControl control;
-  bool given = false, down = false, undrain = false, powers_down = false, has_address = false;
-  for (const Setting& setting : settings) {
-    const auto state = [&](std::initializer_list<const char*> words) {
-      return cli::same_word(setting.key, "State") &&
-             std::any_of(words.begin(), words.end(),
-                         [&](const char* word) { return cli::same_word(word, setting.value); });
-    };
-    if (cli::same_word(setting.key, "Reason")) {
-      control.reason = setting.value;
-    } else if (cli::same_word(setting.key, "NodeAddr") ||
-               cli::same_word(setting.key, "NodeHostName")) {
-      has_address = true;
-    } else if (state({"DRAIN", "FAIL"})) {
-      given = true;
-    } else if (state({"RESUME", "UNDRAIN", "IDLE"})) {
-      given = true;
-      undrain = state({"UNDRAIN"});
-      control.action = HostAction::kResume;
-    } else if (state({"CANCEL_REBOOT"}) && settings.size() == 1) {
-      return scontrol_cancel_reboot({list});
-    } else if (state({"DOWN"})) {
-      given = down = true;
-    } else if (state({"POWER_DOWN", "POWER_DOWN_ASAP", "POWER_DOWN_FORCE"})) {
-      given = powers_down = true;
-      down = state({"POWER_DOWN_FORCE"});
-    } else if (state({"POWER_UP"})) {
-      return unsupported(setting,
-                         "a pool starts hosts for jobs; to keep some running, use 'xce pool modify "
-                         "POOL --min N'");
-    } else {
-      return unsupported(
-          setting, "to change a host's resources or features, restart its xcecd with new options");
-    }
-  }
+  HostUpdate update;
+  for (const Setting& setting : settings)
+    if (const absl::Status taken = update.take(setting, settings.size() == 1); !taken.ok())
+      return unsupported(setting, std::string(taken.message()));
+  if (update.action == HostUpdate::Action::kCancelReboot) return scontrol_cancel_reboot({list});
   const auto hosts = HostNames::parse(list);
   if (!hosts.ok() || hosts->empty()) return complain("Invalid node name specified: " + list);
-  if (has_address) {
-    cli::write_all(2,
-                   "scontrol: warning: NodeAddr and NodeHostName have no effect, because workers "
-                   "connect to the controllers\n");
-    if (!given && control.reason.empty()) return 0;
+  if (update.has_address) {
+    cli::write_all(2, absl::StrCat("scontrol: warning: ", kAddressHasNoEffect, "\n"));
+    if (update.is_empty()) return 0;
   }
-  if (!given && control.reason.empty())
-    return complain("specify State=DRAIN, State=DOWN, State=RESUME or Reason");
-  const bool resumes = control.action == HostAction::kResume;
-  if (!resumes && !powers_down && control.reason.empty()) {
-    cli::write_all(2,
-                   "You must specify a reason when DOWNING or DRAINING a node. Request denied\n");
+  if (update.is_empty()) return complain("specify State=DRAIN, State=DOWN, State=RESUME or Reason");
+  if (update.lacks_reason()) {
+    cli::write_all(2, absl::StrCat(kReasonIsRequired, "\n"));
     return 1;
   }
+  const bool powers_down = update.action == HostUpdate::Action::kPowerDown;
   constexpr char kCall[] = "slurm_update";
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
     ASSIGN_OR_RETURN(const auto all, cli::read_possible_hosts(session));
@@ -530,32 +444,8 @@ int update_hosts(const std::string& list, const Settings& settings) {
     if (names.size() > kMaxHostsPerRequest)
       return complain(absl::StrCat("too many nodes; the limit is ", kMaxHostsPerRequest));
     int code = 0;
-    for (const std::string& host : names) {
-      const Host* const known = by_name[host];  // the controller refuses unknown names
-      control.name = host;
-      if (powers_down) {
-        code = std::max(code, known == nullptr
-                                  ? complain("Invalid node name specified: " + host)
-                                  : power_down(session, kCall, *known, control.reason, down));
-        continue;
-      }
-      int own = 0;  // this host's exit code
-      if (known != nullptr && cli::is_unstarted(*known)) {
-        own = complain(absl::StrCat(host, " is powered off and has no state to change; to keep it "
-                                    "off, remove it from the host names of pool ",
-                                    known->instance_of_pool->pool));
-      } else if (known != nullptr && resumes && known->state == HostState::kUp &&
-          (undrain || known->reboot.empty())) {
-        if (!undrain && !every)
-          own = complain(kCall, absl::InvalidArgumentError("Invalid node state specified"));
-      } else if (known != nullptr && !given && !known->drained) {
-        own = complain("only a drained host has a reason; add State=DRAIN to drain " + host);
-      } else {
-        own = change(session, kCall, control);
-      }
-      if (down && own == 0) own = clear_host(session, kCall, host);
-      code = std::max(code, own);
-    }
+    for (const std::string& host : names)
+      code = std::max(code, update_host(session, kCall, update, host, by_name[host], every));
     return code;
   });
 }
