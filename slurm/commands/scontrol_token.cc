@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
@@ -30,6 +31,11 @@ absl::StatusOr<std::string> requested_token(const std::vector<std::string>& word
     }
     if (is_user) {
       user = value;
+    } else if (absl::EqualsIgnoreCase(value, "infinite") ||
+               absl::EqualsIgnoreCase(value, "unlimited")) {
+      life_s = kMaxLifeS;
+      cli::complain(absl::StrCat("warning: every token expires, so this asks for ",
+                                 cli::kMaxLoginHours / 24, " days"));
     } else if (!absl::SimpleAtoi(value, &life_s) || life_s == 0 || life_s > kMaxLifeS) {
       return absl::InvalidArgumentError(absl::StrCat("Invalid numeric value \"", value,
                                                      "\" for lifespan; expected 1 to ", kMaxLifeS));

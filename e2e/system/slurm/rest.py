@@ -154,7 +154,9 @@ def tokens_and_portals(folder: pathlib.Path) -> None:
     same(ask("GET", API + "jobs", token=own + "x")[0], 511)
     nobody = "setpriv --reuid 65534 --regid 65534 --clear-groups"
     expect_match(folder, f"{nobody} scontrol token username=root", "only root", code=1)
-    expect_match(folder, "scontrol token lifespan=infinite", "expected 1 to", code=1)
+    expect_match(folder, "scontrol token lifespan=forever", "expected 1 to", code=1)
+    expect_match(folder, "scontrol token lifespan=infinite", "warning: .* 365 days")
+    same(ask("GET", API + "ping", token=token("lifespan=infinite 2>/dev/null"))[0], 200)
 
 
 def commands_print_json(folder: pathlib.Path) -> None:
