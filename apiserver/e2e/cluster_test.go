@@ -127,13 +127,14 @@ func (c *cluster) startScheduler(name string, flags ...string) *exec.Cmd {
 	return scheduler
 }
 
-func (c *cluster) startWorker(flags ...string) {
+func (c *cluster) startWorker(flags ...string) *exec.Cmd {
 	flags = append(flags, "--peers", c.masters, "--name", "host1", "--data-dir", filepath.Join(c.dir, "worker"))
 	if os.Geteuid() == 0 {
 		flags = append(flags, "--jobs-as-root")
 	}
 	worker := c.start("worker", "worker/xcecd", flags...)
 	c.t.Cleanup(func() { kill(worker) })
+	return worker
 }
 
 func (c *cluster) startAPI() {

@@ -10,7 +10,7 @@ import (
 
 func TestOnlyAnUnreachableHostCanBeFenced(t *testing.T) {
 	c := newCluster(t)
-	c.startWorker()
+	worker := c.startWorker()
 	var hosts []any
 	c.eventually(time.Minute, "the worker has joined", func() bool {
 		_, answer, _ := c.do("GET", "/api/v1/hosts?state=UP", "", "")
@@ -21,7 +21,7 @@ func TestOnlyAnUnreachableHostCanBeFenced(t *testing.T) {
 	_, refusal, _ := c.do("POST", path+"/fenced", "", "")
 	require.Equal(t, "cannot_fence_reachable_host", refusal["reason_code"], refusal)
 
-	kill(c.worker)
+	kill(worker)
 	c.eventually(time.Minute, "the host is unreachable", func() bool {
 		_, host, _ := c.do("GET", path, "", "")
 		return host["state"] == "UNREACHABLE"

@@ -57,7 +57,7 @@ func TestARevokedTokenLosesItsRequestsStreamsAndLongPolls(t *testing.T) {
 func TestOnlyTheControllersDecideWhetherATokensUserIsAList(t *testing.T) {
 	s := newSite(t)
 	const name = "CN=ann,O=lab"
-	s.await(s.tokens["root"], "DELETE tokens?user="+url.QueryEscape(name), 400, "token_user_is_list")
+	s.await(s.token, "DELETE tokens?user="+url.QueryEscape(name), 400, "token_user_is_list")
 	token := s.issue(name, "viewer")
 	s.await(token, "GET tokens", 200, tokenID(token))
 	require.Contains(t, s.xce("token", "revoke", "--all", "--user", name), "(1 listed)")
