@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
+	"path"
 	"strings"
 	"time"
 
@@ -51,6 +53,11 @@ func (s *Server) registerSlurm(mux *http.ServeMux) {
 
 func isSlurmPath(path string) bool {
 	return strings.HasPrefix(path, "/slurm/") || strings.HasPrefix(path, "/slurmdb/") || strings.HasPrefix(path+"/", "/openapi/")
+}
+
+// isSlurmOperation compares the end of the path. Like slurm/rest, it ignores extra slashes.
+func isSlurmOperation(r *http.Request, method, name string) bool {
+	return r.Method == method && strings.HasSuffix(path.Clean(r.URL.Path), "/"+name)
 }
 
 func (s *Server) serveSlurm(w http.ResponseWriter, r *http.Request) {
@@ -123,6 +130,10 @@ func (s *Server) slurmParameters(r *http.Request, inURL url.Values) (url.Values,
 		return nil, refusal
 	}
 	inBody, err := slurmBodyParameters(r.Header.Get("Content-Type"), body)
+	// An empty list counts as unset, except where that would cancel more jobs.
+	if !isSlurmOperation(r, http.MethodDelete, "jobs") {
+		maps.DeleteFunc(inBody, func(_ string, values []string) bool { return len(values) == 0 })
+	}
 	switch {
 	case err != nil:
 		return nil, &slurmRefusal{http.StatusBadRequest, "invalid parameters in the request body: " + err.Error()}
@@ -134,12 +145,12 @@ func (s *Server) slurmParameters(r *http.Request, inURL url.Values) (url.Values,
 	return inBody, nil
 }
 
-// readSlurmWrite checks that the caller may change jobs, and adds the key.
+// readSlurmWrite checks that the caller's token may make changes, and adds the key.
 func (s *Server) readSlurmWrite(r *http.Request, request *model.SlurmRequest) *slurmRefusal {
 	if p := s.lacks(r.Context(), changing); p != nil {
 		return &slurmRefusal{p.Status, p.Detail}
 	}
-	if r.Method == http.MethodPost {
+	if isSlurmOperation(r, http.MethodPost, "job/submit") {
 		if _, err := ownerOf(r.Context(), ""); err != nil {
 			p := problemOf(r.Context(), err, true)
 			return &slurmRefusal{p.Status, p.Detail}

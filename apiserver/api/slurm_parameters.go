@@ -41,7 +41,9 @@ func slurmJSONParameters(body []byte) (url.Values, error) {
 	parameters := url.Values{}
 	for name, member := range members {
 		items, isList := member.([]any)
-		if !isList && member != nil {
+		if isList {
+			parameters[name] = nil // even if it is empty
+		} else if member != nil {
 			items = []any{member}
 		}
 		for _, item := range items {

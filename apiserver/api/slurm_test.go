@@ -97,6 +97,19 @@ func TestAPortalActsAsAnOrdinaryUserAndOnlyInSlurmsAPI(t *testing.T) {
 	require.Contains(t, s.do("GET", "/api/v1/whoami", "", headers...).Body.String(), `"web"`)
 }
 
+func TestOnlyASubmissionNeedsTheCallersUID(t *testing.T) {
+	for path, status := range map[string]int{"job/1": 200, "node/n1": 200, "job/submit/": 403, "job%2F%2Fsubmit": 403} {
+		s, _ := withSlurm(t, slurmPart("{}", ""))
+		require.Equal(t, status, s.do("POST", "/slurm/v0.0.42/"+path, "{}", bearer("no-ids")...).Code, path)
+	}
+}
+
+func TestAnEmptyListOfJobsToCancelIsNotDropped(t *testing.T) {
+	s, f := withSlurm(t, slurmPart("{}", ""))
+	s.do("DELETE", "/slurm/v0.0.42/jobs/", `{"jobs": [], "qos": null, "user_name": "ann"}`, bearer("user")...)
+	require.Equal(t, map[string]string{"jobs": "", "user_name": "ann"}, f.requests[0].Query)
+}
+
 func TestSlurmParametersInABodyAreUsedOrRefused(t *testing.T) {
 	const form, object = "application/x-www-form-urlencoded", "application/json"
 	type values = map[string]string

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "common/base/status_macros.h"
 #include "model/fit/parts.h"
 #include "slurm/commands/whole_array.h"
@@ -59,6 +60,10 @@ absl::Status list_chosen_jobs(cli::Session& session, const Choice& choice, const
   std::stable_sort(to->begin() + earlier, to->end(),
                    [](const cli::Resolved& a, const cli::Resolved& b) { return a.id < b.id; });
   return absl::OkStatus();
+}
+
+std::string slurm_id(const std::string& job) {
+  return absl::StrReplaceAll(job, {{"[", "_"}, {"]", ""}});
 }
 
 }  // namespace xce::slurm

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -21,6 +22,9 @@ namespace xce::slurm {
 absl::Status list_chosen_jobs(cli::Session& session, const Choice& choice, const cli::Resolved* of,
                               bool started, std::vector<cli::Resolved>* to,
                               std::vector<NamedPart>* later, size_t limit = SIZE_MAX);
+
+// "17_3" for XCE's "17[3]".
+std::string slurm_id(const std::string& job);
 
 }  // namespace xce::slurm
 

@@ -8,7 +8,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
 #include "frontend/session/job_control.h"
@@ -119,11 +118,6 @@ absl::StatusOr<int> take_parts(cli::Session& session, bool signals_steps, NamedJ
   return code;
 }
 
-// "17_3", which is "17[3]" elsewhere in XCE.
-std::string words_of(const std::string& job) {
-  return absl::StrReplaceAll(job, {{"[", "_"}, {"]", ""}});
-}
-
 class Canceller {
  public:
   Canceller(cli::Session& session, const Given& given, JobControl control)
@@ -132,7 +126,7 @@ class Canceller {
   // Gives the exit code.
   int run(const Selection& selection) {
     code_ = selection.code;
-    for (const std::string& job : selection.missing) unknown(words_of(job));
+    for (const std::string& job : selection.missing) unknown(slurm_id(job));
     Targets chosen;
     for (const Target& target : selection.targets) {
       const bool over = is_ended(target.state) && !target.array;
@@ -232,7 +226,7 @@ absl::StatusOr<Selection> select_jobs(cli::Session& session, const Given& given,
       RETURN_IF_ERROR(list_chosen_jobs(session, choice, &job, signals, &targets, &chosen.parts));
     else
       targets.push_back(
-          {words_of(job.text), job.id, job.array, job.state, /*array_id=*/0, job.may_recur});
+          {slurm_id(job.text), job.id, job.array, job.state, /*array_id=*/0, job.may_recur});
   }
   ASSIGN_OR_RETURN(const int code_of_chosen, take_parts(session, signals_steps, &chosen, &targets));
   return Selection{std::move(targets), std::move(found.missing),

@@ -23,6 +23,8 @@ enum class Subject {
   kSteps,
   kAccountedJobs,
   kCancellation,
+  kCancellations,
+  kJobUpdate,
   kSubmission,
   kNodes,
   kNodeGroups,

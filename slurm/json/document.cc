@@ -75,6 +75,9 @@ DocumentKeys content_keys(Subject subject) {
     case Subject::kAccountedJobs: return {{"jobs", list}};
     case Subject::kSteps: return {{"steps", list}, updated};
     case Subject::kCancellation: return {{"status", list, since(42)}};
+    case Subject::kCancellations: return {{"status", list}};
+    case Subject::kJobUpdate:
+      return {{"results", kEmptyList}, {"job_id job_submit_user_msg step_id", kNoText, until(41)}};
     case Subject::kSubmission:
       return {{"job_id", AS_INTEGER(row.submitted)},
               {"step_id", Shape{Kind::kText, R"("batch")"}},
@@ -115,6 +118,8 @@ const Table<Document>& document_table(Subject subject) {
         {Subject::kSteps, "steps_response"},
         {Subject::kAccountedJobs, "accounted_jobs_response"},
         {Subject::kCancellation, "cancellation_response"},
+        {Subject::kCancellations, "cancellations_response"},
+        {Subject::kJobUpdate, "job_update_response"},
         {Subject::kSubmission, "submission_response"},
         {Subject::kNodes, "nodes_response"},
         {Subject::kNodeGroups, "node_groups_response"},

@@ -679,7 +679,8 @@ const TableBase* job_table_of(Subject subject) {
     case Subject::kJobStates: return &job_state_table();
     case Subject::kSteps: return &step_table();
     case Subject::kAccountedJobs: return &accounted_job_table();
-    case Subject::kCancellation: return &uncancelled_table();
+    case Subject::kCancellation:
+    case Subject::kCancellations: return &uncancelled_table();
     default: return nullptr;
   }
 }

@@ -73,6 +73,8 @@ class Call {
   std::string operation;  // "slurm_get_jobs"
   Cursor cursor;
   bool has_more = false;  // set by a handler whose list continues at `cursor`
+  bool has_written = false;  // a part of the request has been applied
+  Why why = Why::kNone;      // of the last write that was refused
   int status = kOk;
   json::Document document;
 

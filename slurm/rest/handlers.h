@@ -28,9 +28,15 @@ absl::StatusOr<json::Content> get_jobs(Call& call);
 absl::StatusOr<json::Content> get_job_states(Call& call);
 absl::StatusOr<json::Content> get_accounted_jobs(Call& call);
 
-// submit_handler.cc and cancel_handler.cc. Both are safe to repeat with the same Request::key.
+// The writes, which are safe to repeat with the same Request::key.
+// submit_handler.cc
 absl::StatusOr<json::Content> submit_job(Call& call);
+// cancel_handler.cc
 absl::StatusOr<json::Content> cancel_job(Call& call);
+absl::StatusOr<json::Content> cancel_jobs(Call& call);
+// update_handlers.cc
+absl::StatusOr<json::Content> update_job(Call& call);
+absl::StatusOr<json::Content> update_node(Call& call);
 
 }  // namespace xce::slurm::rest
 

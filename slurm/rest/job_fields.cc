@@ -18,7 +18,6 @@
 namespace xce::slurm::rest {
 namespace {
 
-constexpr size_t kMaxFieldBytes = size_t{64} << 10;
 constexpr size_t kMaxFieldWarnings = 1000;
 
 enum class Form {
@@ -397,23 +396,6 @@ bool asks_for_nothing(const JsonRequest& value) {
   return value.is_null() || value == false || value == 0 || value == "";
 }
 
-absl::StatusOr<std::string> list_text(const JsonRequest& value, const char* field) {
-  if (!value.is_array()) return scalar_text(value, field);
-  std::vector<std::string> words;
-  for (const JsonRequest& item : value) {
-    ASSIGN_OR_RETURN(words.emplace_back(), scalar_text(item, field));
-  }
-  return absl::StrJoin(words, ",");
-}
-
-absl::StatusOr<std::string> switch_text(const JsonRequest& value, const char* field) {
-  ASSIGN_OR_RETURN(std::string text, scalar_text(value, field));
-  if (text.empty()) return text;
-  bool on = false;
-  if (!absl::SimpleAtob(text, &on)) return invalid_field(field, "expected true or false");
-  return on ? "true" : "false";
-}
-
 // Returns "" if the field is not set.
 absl::StatusOr<std::string> field_text(const JobField& field, const JsonRequest& value) {
   switch (field.form) {
@@ -499,6 +481,23 @@ absl::StatusOr<std::string> scalar_text(const JsonRequest& value, const char* fi
   std::string text = value.is_string() ? value.get<std::string>() : value.dump();
   if (absl::StrContains(text, '\0')) return invalid_field(field, "contains a null character");
   return text;
+}
+
+absl::StatusOr<std::string> list_text(const JsonRequest& value, const char* field) {
+  if (!value.is_array()) return scalar_text(value, field);
+  std::vector<std::string> words;
+  for (const JsonRequest& item : value) {
+    ASSIGN_OR_RETURN(words.emplace_back(), scalar_text(item, field));
+  }
+  return absl::StrJoin(words, ",");
+}
+
+absl::StatusOr<std::string> switch_text(const JsonRequest& value, const char* field) {
+  ASSIGN_OR_RETURN(std::string text, scalar_text(value, field));
+  if (text.empty()) return text;
+  bool on = false;
+  if (!absl::SimpleAtob(text, &on)) return invalid_field(field, "expected true or false");
+  return on ? "true" : "false";
 }
 
 absl::StatusOr<std::string> amount_text(const JsonRequest& value, const char* field) {

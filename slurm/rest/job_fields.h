@@ -4,6 +4,7 @@
 #ifndef XCE_SLURM_REST_JOB_FIELDS_H_
 #define XCE_SLURM_REST_JOB_FIELDS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -38,6 +39,11 @@ absl::StatusOr<std::string> scalar_text(const JsonRequest& value, const char* fi
 // The same, but also reads {"set": true, "number": 5}. "": it is not set.
 absl::StatusOr<std::string> amount_text(const JsonRequest& value, const char* field);
 inline constexpr char kUnlimitedAmount[] = "UNLIMITED";
+// As scalar_text(), but also reads a list, and puts commas between its items.
+absl::StatusOr<std::string> list_text(const JsonRequest& value, const char* field);
+// "true", "false", or "" if it is not set.
+absl::StatusOr<std::string> switch_text(const JsonRequest& value, const char* field);
+inline constexpr size_t kMaxFieldBytes = size_t{64} << 10;
 
 absl::Status invalid_field(const char* field, absl::string_view why);
 // Fails once a request has too many warnings.

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/base/json_parse.h"
-#include "slurm/rest/job_request.h"
 #include "slurm/rest/routes.h"
 
 namespace xce::slurm::rest {
@@ -51,8 +50,8 @@ JsonRequest operation_json(const Route& route, int version, JsonRequest* named) 
   operation["summary"] = route.summary;
   operation["tags"].push_back(route.service);
   operation["parameters"] = parameters_json(route);
-  if (route.subject == json::Subject::kSubmission) {
-    operation["requestBody"]["content"]["application/json"]["schema"] = job_request_schema(named);
+  if (route.body_schema != nullptr) {
+    operation["requestBody"]["content"]["application/json"]["schema"] = route.body_schema(named);
   }
   for (const char* status : {"200", "default"}) {
     JsonRequest& response = operation["responses"][status];

@@ -11,7 +11,10 @@
 #include "model/codes/coded_status.h"
 #include "model/codes/site.h"
 #include "slurm/rest/handlers.h"
+#include "slurm/rest/job_request.h"
 #include "slurm/rest/openapi.h"
+#include "slurm/rest/update_fields.h"
+#include "slurm/rest/writes.h"
 
 namespace xce::slurm::rest {
 namespace {
@@ -35,15 +38,24 @@ constexpr Route kRoutes[] = {
     {"GET", "slurm", "jobs/state", "get_jobs_state", "List the states of jobs", Subject::kJobStates,
      get_job_states, "job_id"},
     {"POST", "slurm", "job/submit", "post_job_submit", "Submit a job", Subject::kSubmission,
-     submit_job},
+     submit_job, "", "", /*is_strict=*/false, job_request_schema},
     {"GET", "slurm", "job/{job_id}", "get_job", "Get a job, or all tasks of an array",
      Subject::kJobs, get_jobs, kListParameters},
     {"DELETE", "slurm", "job/{job_id}", "delete_job", "Cancel or signal a job",
      Subject::kCancellation, cancel_job, "signal,flags"},
+    {"POST", "slurm", "job/{job_id}", "post_job", "Change, hold or release a job",
+     Subject::kJobUpdate, update_job, "", "", /*is_strict=*/true, job_update_schema},
+    {"DELETE", "slurm", "jobs", "delete_jobs", "Cancel or signal the jobs that filters select",
+     Subject::kCancellations, cancel_jobs,
+     "account,flags,job_name,job_state,jobs,nodes,partition,qos,reservation,signal,user_id,"
+     "user_name",
+     "", /*is_strict=*/true},
     {"GET", "slurm", "nodes", "get_nodes", "List hosts", Subject::kNodes, get_nodes,
      kListParameters},
     {"GET", "slurm", "node/{node_name}", "get_node", "Get a host", Subject::kNodes, get_nodes,
      kListParameters},
+    {"POST", "slurm", "node/{node_name}", "post_node", "Change a host's state", Subject::kNothing,
+     update_node, "", "", /*is_strict=*/true, node_update_schema},
     {"GET", "slurm", "partitions", "get_partitions", "List queues", Subject::kPartitions,
      get_partitions, kListParameters},
     {"GET", "slurm", "partition/{partition_name}", "get_partition", "Get a queue",
@@ -113,9 +125,9 @@ absl::Status check_parameters(const Route& route, Call& call) {
   }
   for (const auto& [name, value] : call.request.query) {
     if (is_among(route.parameters, name)) continue;
-    if (!is_among(route.unsupported, name)) {
+    if (!route.is_strict && !is_among(route.unsupported, name)) {
       call.warn(absl::StrCat("Ignoring unknown field \"", name, "\""), "#/" + name + "/");
-    } else if (value != "false") {
+    } else if (route.is_strict || value != "false") {
       return call.reject(absl::StrCat("the parameter ", name, " is not supported"));
     }
   }
@@ -213,7 +225,7 @@ absl::StatusOr<Answer> answer(xcecli_ctx_t ctx, const Request& request) {
   absl::StatusOr<json::Content> content = run_route(*route, call);
   if (content.ok()) return success_answer(*std::move(content), call);
   const absl::Status& failure = content.status();
-  if (absl::IsUnavailable(failure) || absl::IsUnknown(failure)) return failure;
+  if (is_outage(failure)) return call.has_written ? absl::UnknownError(failure.message()) : failure;
   return failure_answer(*route, failure, call);
 }
 

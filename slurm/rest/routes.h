@@ -22,6 +22,9 @@ struct Route {
   // Query parameters, separated by commas. Any other gives a warning.
   const char* parameters = "";
   const char* unsupported = "";  // they would change the answer, so they are refused
+  // Unknown parameters are refused too, because one may have been meant to narrow a change.
+  bool is_strict = false;
+  JsonRequest (*body_schema)(JsonRequest* named) = nullptr;
 };
 absl::Span<const Route> routes();
 

@@ -3,13 +3,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "common/base/json_depth.h"
-#include "common/base/json_parse.h"
 #include "common/base/status_macros.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "model/types/job_queues.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_request.h"
+#include "slurm/rest/writes.h"
 #include "slurm/stored_names.h"
 #include "slurm/submit/submitting.h"
 #include "submission/slurm/limit_words.h"
@@ -18,31 +17,6 @@
 namespace xce::slurm::rest {
 namespace {
 
-constexpr int kMaxBodyDepth = 8;
-
-int error_number_of(Why why) {
-  switch (why) {
-    case Why::kBadQueue: return 2000;
-    case Why::kBadNodes: return 2006;
-    case Why::kNoHost:
-    case Why::kBadResources: return 2014;
-    case Why::kBadHost: return 2018;
-    case Why::kBadFeature: return 2029;
-    case Why::kBadDependency: return 2038;
-    case Why::kBadAccount: return 2045;
-    case Why::kQueueLimit:
-    case Why::kAccountLimit:
-    case Why::kQosLimit: return 2050;
-    case Why::kDeadline:
-    case Why::kBadTime: return 2051;
-    case Why::kBadReservation: return 2053;
-    case Why::kBadQos: return 2066;
-    case Why::kQueueStopped: return 2070;
-    case Why::kBadArray: return 2081;
-    default: return -1;
-  }
-}
-
 // Slurm 24.11 answers 500 to a job that its controller refuses, and 26.05 answers 422.
 absl::Status refuse_job(Call& call, json::Error error, absl::string_view cause) {
   return call.refuse(call.version() <= 42 ? kInternalError : kUnprocessable, std::move(error),
@@ -50,7 +24,7 @@ absl::Status refuse_job(Call& call, json::Error error, absl::string_view cause) 
 }
 
 absl::Status refuse_job(Call& call, const absl::Status& refusal, Why why) {
-  return refuse_job(call, {error_number_of(why), refusal_words(refusal, why)}, refusal.message());
+  return refuse_job(call, error_of_refusal(refusal, why), refusal.message());
 }
 
 absl::StatusOr<JobRequest> checked_request(Call& call, const JsonRequest& body) {
@@ -154,14 +128,7 @@ absl::Status refuse_unless_repeated(Call& call, const absl::Status& refusal,
 }  // namespace
 
 absl::StatusOr<json::Content> submit_job(Call& call) {
-  const std::string_view text = call.request.body;
-  const JsonRequest body =
-      is_json_deeper_than(text, kMaxBodyDepth) ? JsonRequest() : try_parse_json<JsonRequest>(text);
-  if (!body.is_object()) {
-    return call.refuse(
-        kBadRequest, {9001, "Failure during parsing"},
-        absl::StrCat("the body must be a JSON object with at most ", kMaxBodyDepth, " levels"));
-  }
+  ASSIGN_OR_RETURN(const JsonRequest body, json_body(call));
   ASSIGN_OR_RETURN(JobRequest job, checked_request(call, body));
   absl::StatusOr<JobSpec> spec = spec_of_request(call, std::move(job));
   RETURN_IF_ERROR(spec.ok() ? send_job(call, *std::move(spec), body)

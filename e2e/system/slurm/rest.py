@@ -142,6 +142,91 @@ def a_repeated_cancellation_spares_the_next_run(folder: pathlib.Path) -> None:
         same(ask("DELETE", f"{API}job/{number}")[1]["status"], [])
 
 
+def error_numbers(answer: tuple[int, Any]) -> tuple[int, list[int]]:
+    return answer[0], [error["error_number"] for error in answer[1]["errors"]]
+
+
+def a_job_is_updated_once(folder: pathlib.Path) -> None:
+    number = submit(folder, "--begin now+1day --comment old --wrap true")
+    path, shown = f"{API}job/{number}", f"squeue -h -j {number} -o '%j %l %P %k %r'"
+    change = {"name": "new", "time_limit": 7, "partition": "short", "comment": "", "hold": True}
+    same(error_numbers(ask("POST", path, change, key="update")), (200, []))
+    expect_match(folder, shown, r"^new 7:00 short \(null\) JobHeld")
+    cases.sh(f"scontrol update job {number} name=later; scontrol release {number}", folder)
+    same(error_numbers(ask("POST", path, change, key="update")), (200, []))
+    same(ask("POST", path, {"name": "other"}, key="update")[0], 422)
+    same(error_numbers(ask("POST", path, {"name": "x", "partition": "none"})), (422, [2000]))
+    same(error_numbers(ask("POST", path, {"dependency": "afterok:999999"})), (422, [2038]))
+    same(ask("POST", path, {"name": "x"}, token=token("username=nobody"))[0] in (403, 404), True)
+    eventually(folder, shown, "later 7:00 short (null) BeginTime")
+    same(error_numbers(ask("POST", API + "job/999999", {"name": "x"})), (404, [2017]))
+    cases.sh(f"scontrol hold {number}", folder)
+    same(error_numbers(ask("POST", path, {"begin_time": 0, "hold": False})), (200, []))
+    await_state(folder, number, "COMPLETED")
+    same(ask("POST", path, {"name": "x"})[0], 422)
+
+
+def an_update_of_a_task_spares_its_array(folder: pathlib.Path) -> None:
+    array = submit(folder, "-H -a 0-2 --wrap true")
+    for target, name in ((array, "all"), (f"{array}_0", "one")):
+        same(error_numbers(ask("POST", f"{API}job/{target}", {"name": name})), (200, []))
+    expect(folder, f"squeue -h -r -j {array} -o %K:%j | sort | xargs", "0:one 1:all 2:all")
+
+
+def jobs_are_cancelled_by_filters(folder: pathlib.Path) -> None:
+    def refusals(body: dict[str, Any], **headers: str) -> list[tuple[str, int]]:
+        status, answer = ask("DELETE", "/slurm/v0.0.40/jobs", body, **headers)
+        same((status, answer["errors"]), (200, []))
+        return [(one["step_id"], one["error"]["code"]) for one in answer["status"]]
+
+    plain, comma, array, other = (
+        submit(folder, f"-H {options} --wrap true")
+        for options in ("-J fa", "-J fa,fb", "-J fa -a 0-4999", "-J fb")
+    )
+    left = f"squeue -h -j {plain},{comma},{array},{other} -o %j | sort | xargs"
+    for body in ({"jobs": []}, {"wckey": "a"}, {"job_state": ["PENDING"]}):  # the last has too many
+        same(ask("DELETE", API + "jobs", body | {"job_name": "fa"})[0], 422)
+    stranger = refusals({"jobs": [plain]}, token=token("username=nobody"))
+    same(stranger in ([(plain, 2002)], [(plain, 2017)]), True)  # another case hides jobs
+    same(refusals({"jobs": [plain, array], "signal": "USR1"}), [(array, 2020), (plain, 2020)])
+    same(refusals({"job_name": "fa,fb"}), [])
+    expect(folder, left, "fa fa fb")
+    same(refusals({"job_name": "fa", "jobs": [array, other], "account": "LAB", "user_id": 0}), [])
+    expect(folder, left, "fa fb")
+    body = {"jobs": [plain, other, "999999_1"]}
+    same(refusals(body, key="several"), [("999999_1", 2017)])
+    cases.sh(f"scontrol requeuehold {plain}", folder)
+    same(refusals(body, key="several"), [("999999_1", 2017)])
+    expect(folder, left, "fa")
+
+
+def a_host_is_drained_downed_and_resumed(folder: pathlib.Path) -> None:
+    path, shown = API + "node/n3", "sinfo -h -n n3 -p normal -o '%T %E'"
+    drain = {"state": ["DRAIN"], "reason": "fan"}
+    same(ask("POST", path, drain, token=token("username=nobody"))[0], 403)
+    same(error_numbers(ask("POST", API + "node/n[3-4]", drain)), (404, [2018]))
+    kept, lost = (
+        submit(folder, f"-w n3 {option} --wrap 'sleep 600'")
+        for option in ("--requeue", "--no-requeue")
+    )
+    for number in (kept, lost):
+        await_state(folder, number, "RUNNING")
+    same(error_numbers(ask("POST", path, drain)), (200, []))
+    expect(folder, shown, "draining fan")
+    down = {"state": ["DOWN"], "reason": "fire"}
+    same(error_numbers(ask("POST", path, down, key="down")), (200, []))
+    await_state(folder, lost, "CANCELLED")
+    await_state(folder, kept, "PENDING")
+    for _ in range(2):
+        same(error_numbers(ask("POST", path, {"state": ["RESUME"]})), (200, []))
+    later = submit(folder, "-w n3 --wrap 'sleep 600'")
+    await_state(folder, later, "RUNNING")
+    same(error_numbers(ask("POST", path, down, key="down")), (200, []))
+    expect(folder, f"squeue -h -j {later} -o %T", "RUNNING")
+    expect(folder, shown, "mixed none")
+    cases.sh(f"scancel {kept} {later}", folder)
+
+
 def tokens_and_portals(folder: pathlib.Path) -> None:
     cases.sh("sacctmgr -i add user nobody account=lab", folder)
     own = token("username=nobody lifespan=60")
@@ -227,6 +312,9 @@ ALL = (
     a_hidden_job_is_cancelled_like_an_unknown_one,
     cancelling_a_row_by_its_id_warns_about_its_other_tasks,
     a_repeated_cancellation_spares_the_next_run,
+    a_job_is_updated_once,
+    an_update_of_a_task_spares_its_array,
+    jobs_are_cancelled_by_filters,
     an_unknown_host_has_slurms_error,
     shares_and_the_accounting_ping,
     tokens_and_portals,
@@ -235,6 +323,7 @@ ALL = (
     a_long_array_is_unfinished_on_its_first_page,
     a_task_that_is_named_twice_is_listed_once,
 )
+ALONE = (a_host_is_drained_downed_and_resumed,)  # it would stop the jobs of other cases
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["--install"]:
@@ -242,4 +331,7 @@ if __name__ == "__main__":
         sys.exit(0)
     chosen = (typed_client,) if sys.argv[1:] == ["--client"] else ALL
     with serving("apiserver/xce_apiserver"):
-        sys.exit(cases.run([(case.__name__, case) for case in chosen], at_once=3))
+        code = cases.run([(case.__name__, case) for case in chosen], at_once=3)
+        if chosen is ALL:
+            code = cases.run([(case.__name__, case) for case in ALONE], at_once=1) or code
+        sys.exit(code)

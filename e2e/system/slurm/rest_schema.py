@@ -107,6 +107,11 @@ def answers(version: int, folder: pathlib.Path) -> Iterator[tuple[str, str, Any]
         yield "get", operation, json.loads(cases.sh(f"{command} --json={name}", folder))
     made = ask("POST", f"/slurm/{name}/job/submit", {"job": job(folder, "true", hold=True)})[1]
     yield "post", "slurm/job/submit", made
+    changed = ask("POST", f"/slurm/{name}/job/{made['job_id']}", {"comment": "a"})[1]
+    yield "post", "slurm/job/{job_id}", changed
+    changed = ask("POST", f"/slurm/{name}/node/n3", {"reason": "fan"})[1]
+    yield "post", "slurm/node/{node_name}", changed
+    yield "delete", "slurm/jobs", ask("DELETE", f"/slurm/{name}/jobs", {"jobs": ["999999"]})[1]
     for method, number in (("delete", made["job_id"]), ("delete", 999999), ("get", 999999)):
         document = ask(method.upper(), f"/slurm/{name}/job/{number}")[1]
         yield method, "slurm/job/{job_id}", document
