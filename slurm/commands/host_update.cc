@@ -91,13 +91,13 @@ absl::StatusOr<std::optional<Op>> HostUpdate::for_host(const std::string& name,
   return std::optional<Op>(control);
 }
 
-absl::StatusOr<std::vector<Eviction>> evictions_from(cli::Session& session,
+absl::StatusOr<std::vector<HostEviction>> evictions_from(cli::Session& session,
                                                      const std::string& host) {
   JobFilter filter;
   filter.host = host;
   filter.states = kPlacedStates;
   filter.steps = Steps::kNone;
-  std::vector<Eviction> evictions(2);
+  std::vector<HostEviction> evictions(2);
   evictions[0].control.action = JobAction::kRequeue;
   evictions[1].control.action = JobAction::kKill;
   RETURN_IF_ERROR(session.all_jobs(filter, [&evictions](const Job& job) {

@@ -42,12 +42,12 @@ struct HostUpdate {
   bool has_address = false;
 };
 
-struct Eviction {
+struct HostEviction {
   JobControl control;  // without its jobs
   std::vector<cli::Resolved> jobs;
 };
 // The controls that requeue the jobs on a host, or cancel those that may not be requeued. I/O.
-absl::StatusOr<std::vector<Eviction>> evictions_from(cli::Session& session,
+absl::StatusOr<std::vector<HostEviction>> evictions_from(cli::Session& session,
                                                      const std::string& host);
 
 }  // namespace xce::slurm

@@ -406,7 +406,7 @@ int update_host(Session& session, const std::string& call, const HostUpdate& upd
   if (code != 0 || !update.stops_jobs) return code;
   const auto evictions = evictions_from(session, name);
   if (!evictions.ok()) return complain(call, evictions.status());
-  for (const Eviction& eviction : *evictions)
+  for (const HostEviction& eviction : *evictions)
     code = std::max(code, change_jobs(session, call, eviction.control, eviction.jobs));
   return code;
 }

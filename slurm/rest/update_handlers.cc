@@ -73,13 +73,13 @@ absl::StatusOr<std::optional<Host>> named_host(Call& call) {
 }
 
 absl::Status evict_jobs(Call& call) {
-  ASSIGN_OR_RETURN(const std::vector<Eviction> evictions,
+  ASSIGN_OR_RETURN(const std::vector<HostEviction> evictions,
                    evictions_from(call.session(), call.argument));
   // The drain may have been a repetition, on a host that is in service again.
   ASSIGN_OR_RETURN(const std::optional<Host> host, named_host(call));
   if (!host.has_value() || !host->drained) return absl::OkStatus();
   absl::Status failure;
-  for (const Eviction& eviction : evictions) {
+  for (const HostEviction& eviction : evictions) {
     absl::Status sent =
         send_control(call, eviction.control, "stop", eviction.jobs, {"#evict", true}).status();
     if (is_outage(sent)) return sent;
