@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "frontend/session/unstarted_hosts.h"
+#include "frontend/text/labels.h"
 
 namespace xce::slurm {
 namespace {
@@ -92,7 +92,7 @@ absl::StatusOr<std::optional<Op>> HostUpdate::for_host(const std::string& name,
 }
 
 absl::StatusOr<std::vector<HostEviction>> evictions_from(cli::Session& session,
-                                                     const std::string& host) {
+                                                         const std::string& host) {
   JobFilter filter;
   filter.host = host;
   filter.states = kPlacedStates;

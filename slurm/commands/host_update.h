@@ -48,7 +48,7 @@ struct HostEviction {
 };
 // The controls that requeue the jobs on a host, or cancel those that may not be requeued. I/O.
 absl::StatusOr<std::vector<HostEviction>> evictions_from(cli::Session& session,
-                                                     const std::string& host);
+                                                         const std::string& host);
 
 }  // namespace xce::slurm
 

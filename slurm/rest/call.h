@@ -72,7 +72,7 @@ class Call {
   std::string argument;   // the part of the path that names a job or another item
   std::string operation;  // "slurm_get_jobs"
   Cursor cursor;
-  bool has_more = false;  // set by a handler whose list continues at `cursor`
+  bool has_more = false;     // set by a handler whose list continues at `cursor`
   bool has_written = false;  // a part of the request has been applied
   Why why = Why::kNone;      // of the last write that was refused
   int status = kOk;

@@ -137,7 +137,8 @@ absl::StatusOr<std::optional<Choice>> cancellation_filters(Call& call) {
     choice.users = std::move(uids);
   }
   auto states = parse_states(call.parameter("job_state"));
-  if (!states.ok()) return call.reject(absl::StrCat("unknown job_state ", states.status().message()));
+  if (!states.ok())
+    return call.reject(absl::StrCat("unknown job_state ", states.status().message()));
   choice.states = *std::move(states);
   if (!hosts.empty()) {
     auto names = HostNames::parse(call.parameter("nodes"));
@@ -234,9 +235,10 @@ absl::StatusOr<json::Content> cancel_jobs(Call& call) {
     const absl::StatusOr<json::Error> done =
         cancel_found(call, asked, {job}, /*key_is_per_job=*/true);
     if (is_outage(done.status())) return done.status();
-    json::Error error = done.ok()                                ? *done
-                        : absl::IsPermissionDenied(done.status()) ? access_denied()
-                                                                  : error_of_refusal(done.status(), call.why);
+    json::Error error = done.ok() ? *done
+                        : absl::IsPermissionDenied(done.status())
+                            ? access_denied()
+                            : error_of_refusal(done.status(), call.why);
     if (error.number == 0 && !asked.verbose) continue;
     if (error.number == 0) error.text = "No error";
     listed.push_back({slurm_id(job.text), job.id, std::move(error)});

@@ -61,16 +61,24 @@ TEST(Routes, RefusesMistakesBeforeAskingTheCluster) {
 TEST(Routes, ASelectorThatIsNotUnderstoodCancelsNothing) {
   Request request = request_for("DELETE", "/slurm/v0.0.40/jobs/");
   EXPECT_EQ(document_for(request, kUnprocessable).at("status"), JsonRequest::array());
-  for (const auto& [name, value] : {std::pair("wckey", "false"), {"name", "a"}, {"jobs", ""}, {"jobs", "7.0"},
-                                    {"jobs", "x"}, {"account", ","}, {"job_state", "SLEEPY"},
-                                    {"nodes", "n["}, {"user_id", "7"}, {"flags", "OUT_OF_MEMORY"}}) {
+  for (const auto& [name, value] : {std::pair("wckey", "false"),
+                                    {"name", "a"},
+                                    {"jobs", ""},
+                                    {"jobs", "7.0"},
+                                    {"jobs", "x"},
+                                    {"account", ","},
+                                    {"job_state", "SLEEPY"},
+                                    {"nodes", "n["},
+                                    {"user_id", "7"},
+                                    {"flags", "OUT_OF_MEMORY"}}) {
     request.query = {{"user_name", "ann"}, {name, value}};
     document_for(request, kUnprocessable);
   }
 }
 
 TEST(Routes, AnUpdateNamesOneJob) {
-  for (const char* path : {"/slurm/v0.0.41/job/7,8", "/slurm/v0.0.42/job/7_[1-2]", "/slurm/v0.0.42/job/7.0"}) {
+  for (const char* path :
+       {"/slurm/v0.0.41/job/7,8", "/slurm/v0.0.42/job/7_[1-2]", "/slurm/v0.0.42/job/7.0"}) {
     Request request = request_for("POST", path);
     request.body = R"({"name": "a"})";
     EXPECT_EQ(document_for(request, kUnprocessable).at("results"), JsonRequest::array());

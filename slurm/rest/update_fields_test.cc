@@ -31,7 +31,8 @@ TEST(UpdateFields, EveryFieldOfAJobHasAnEffectOrAWarning) {
   for (const auto& field : schema.at("properties").items()) {
     const std::string& name = field.key();
     if (name == "job_id" || name == "maximum_nodes") continue;  // they need another field
-    const auto asked = job_update_of('"' + name + "\":" + examples.value(name, JsonRequest("2")).dump());
+    const auto asked =
+        job_update_of('"' + name + "\":" + examples.value(name, JsonRequest("2")).dump());
     ASSERT_TRUE(asked.ok()) << name << ": " << asked.status();
     EXPECT_TRUE(asked->update.for_job({}).modify_mask != 0 || asked->holds ||
                 !asked->warnings.empty())
@@ -47,21 +48,23 @@ TEST(UpdateFields, OnlyTheFieldsThatAreSetChange) {
   EXPECT_EQ(control.modify.time_limit_s, 540U);
   EXPECT_EQ(control_of_fields(R"("begin_time": 1800000000)").modify.options->begin_ms,
             int64_t{1800000000} * 1000);
-  EXPECT_EQ(control_of_fields(R"("minimum_nodes": 2, "maximum_nodes": 3)").modify.options->max_nodes, 3U);
+  EXPECT_EQ(
+      control_of_fields(R"("minimum_nodes": 2, "maximum_nodes": 3)").modify.options->max_nodes, 3U);
   EXPECT_TRUE(job_update_of(R"("priority": {"infinite": true})").value().releases);
 }
 
 TEST(UpdateFields, AJobsFieldThatCannotBeHonoredIsRefused) {
-  for (const auto& [fields, start] : {std::pair(R"("name": "a", "array_task_id": 0)", "array_task_id:"),
-                                      {R"("name": "a", "job_id": 18)", "job_id:"},
-                                      {R"("job": {"name": "a"})", "job:"},
-                                      {R"("script": "x")", "script:"},
-                                      {R"("time_limit": "+5")", "time_limit:"},
-                                      {R"("begin_time": "now+60")", "begin_time:"},
-                                      {R"("nice": 1, "priority": 5)", "nice:"},
-                                      {R"("hold": false, "priority": 0)", "hold:"},
-                                      {R"("maximum_nodes": 2)", "maximum_nodes:"},
-                                      {R"("name": null)", "specify"}}) {
+  for (const auto& [fields, start] :
+       {std::pair(R"("name": "a", "array_task_id": 0)", "array_task_id:"),
+        {R"("name": "a", "job_id": 18)", "job_id:"},
+        {R"("job": {"name": "a"})", "job:"},
+        {R"("script": "x")", "script:"},
+        {R"("time_limit": "+5")", "time_limit:"},
+        {R"("begin_time": "now+60")", "begin_time:"},
+        {R"("nice": 1, "priority": 5)", "nice:"},
+        {R"("hold": false, "priority": 0)", "hold:"},
+        {R"("maximum_nodes": 2)", "maximum_nodes:"},
+        {R"("name": null)", "specify"}}) {
     const absl::Status status = job_update_of(fields).status();
     EXPECT_TRUE(absl::StartsWith(status.message(), start)) << fields << ": " << status;
   }
@@ -73,9 +76,9 @@ TEST(UpdateFields, AHostsFieldsAreStoredRefusedOrWarnedAbout) {
   EXPECT_EQ(node_update_of(R"("address": ["a"])").value().warnings.size(), 1U);
   EXPECT_EQ(node_update_of(R"("state": "RESUME", "reason": "a")").value().warnings.size(), 1U);
   for (const char* fields :
-       {"", R"("state": ["DRAIN"])", R"("state": [], "reason": "a")", R"("state": ["IDLE", "DRAIN"])",
-        R"("state": "POWER_UP")", R"("state": "RESUME", "name": ["n2"])",
-        R"("state": "RESUME", "weight": 0)"}) {
+       {"", R"("state": ["DRAIN"])", R"("state": [], "reason": "a")",
+        R"("state": ["IDLE", "DRAIN"])", R"("state": "POWER_UP")",
+        R"("state": "RESUME", "name": ["n2"])", R"("state": "RESUME", "weight": 0)"}) {
     EXPECT_FALSE(node_update_of(fields).ok()) << fields;
   }
 }

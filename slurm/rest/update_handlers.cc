@@ -24,9 +24,9 @@ namespace {
 
 // Makes it status 422 if the failure is about what was requested.
 absl::Status refuse_update(Call& call, const absl::Status& failure) {
-  const bool is_about_request =
-      absl::IsInvalidArgument(failure) || absl::IsFailedPrecondition(failure) ||
-      absl::IsNotFound(failure) || (absl::IsResourceExhausted(failure) && is_final_refusal(failure));
+  const bool is_about_request = absl::IsInvalidArgument(failure) ||
+                                absl::IsFailedPrecondition(failure) || absl::IsNotFound(failure) ||
+                                (absl::IsResourceExhausted(failure) && is_final_refusal(failure));
   if (call.has_written && !is_outage(failure)) call.warn("a part of the request was applied");
   if (!is_about_request || coded_text_of(failure).is(code::kOperationIdReused)) return failure;
   return call.refuse(kUnprocessable, error_of_refusal(failure, call.why),

@@ -13,7 +13,7 @@ namespace {
 
 // One request gives all tasks the same limit, so a relative change needs them to have the same.
 // Leaves `limit_s` as it is if all tasks have finished.
-absl::Status read_common_time_limit(Session& session, const cli::Resolved& array,
+absl::Status read_common_time_limit(cli::Session& session, const cli::Resolved& array,
                                     uint32_t* limit_s) {
   JobFilter filter = filter_of(array);
   filter.states = kAliveStates;
