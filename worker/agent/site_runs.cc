@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "worker/shepherd/proc_field.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {
@@ -29,14 +30,13 @@ std::string new_run_mark() {
   return absl::StrCat(random(), "-", random(), "-", random());
 }
 
-// The number that follows `label` in a file, or 0.
-uint64_t number_after(const std::string& path, const std::string& label) {
-  const std::string text = read_small_file(path);
-  const size_t at = text.find(label);
-  return at == std::string::npos ? 0 : std::strtoull(text.c_str() + at + label.size(), nullptr, 10);
+uint64_t forks_since_boot() {
+  return proc_field(read_small_file("/proc/stat"), "processes ").value_or(0);
 }
 
-uint64_t forks_since_boot() { return number_after("/proc/stat", "\nprocesses "); }
+uint64_t highest_pid() {
+  return proc_field(read_small_file("/proc/sys/kernel/pid_max"), "").value_or(0);
+}
 
 }  // namespace
 
@@ -95,8 +95,7 @@ std::vector<pid_t> SiteRuns::session_of(const Run& run) {
   const uint64_t ticks = start_ticks(run.session);
   const auto has_mark = [&run](pid_t pid) { return is_marked(run, pid); };
   const bool is_same = ticks != 0 ? ticks == run.start_ticks
-                                  : forks_since_boot() - run.forks <
-                                            number_after("/proc/sys/kernel/pid_max", "") / 2 ||
+                                  : forks_since_boot() - run.forks < highest_pid() / 2 ||
                                         std::any_of(members.begin(), members.end(), has_mark);
   if (!is_same) members.clear();
   return members;

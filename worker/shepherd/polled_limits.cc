@@ -3,21 +3,14 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 
+#include "worker/shepherd/proc_field.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {
 namespace {
-
-// The number in the line "NAME: NUMBER", unless that is the first line.
-std::optional<uint64_t> proc_field(const std::string& text, const std::string& name) {
-  const size_t at = text.find("\n" + name + ":");
-  if (at == std::string::npos) return std::nullopt;
-  return std::strtoull(text.c_str() + at + name.size() + 2, nullptr, 10);
-}
 
 std::string read_proc_file(pid_t pid, const std::string& name) {
   return read_small_file("/proc/" + std::to_string(pid) + "/" + name);
@@ -31,15 +24,15 @@ struct MemorySample {
 MemorySample sample_memory(pid_t pid) {
   const std::string status = read_proc_file(pid, "status");
   // After vfork or posix_spawn, both processes report the same address space in full.
-  const auto parent = static_cast<pid_t>(proc_field(status, "PPid").value_or(0));
+  const auto parent = static_cast<pid_t>(proc_field(status, "PPid:").value_or(0));
   if (read_proc_file(pid, "statm") == read_proc_file(parent, "statm")) return {};
 
-  const uint64_t anonymous_kb = proc_field(status, "RssAnon").value_or(0);
+  const uint64_t anonymous_kb = proc_field(status, "RssAnon:").value_or(0);
   const std::string rollup = read_private_file(pid, "smaps_rollup");
-  const uint64_t pss_kb = proc_field(rollup, "Pss").value_or(0);
+  const uint64_t pss_kb = proc_field(rollup, "Pss:").value_or(0);
   // Linux before 5.3 lacks Pss_File, which cannot exceed RssFile.
   const uint64_t files_kb =
-      proc_field(rollup, "Pss_File").value_or(proc_field(status, "RssFile").value_or(0));
+      proc_field(rollup, "Pss_File:").value_or(proc_field(status, "RssFile:").value_or(0));
   return {pss_kb - std::min(pss_kb, files_kb), anonymous_kb};
 }
 
@@ -64,7 +57,7 @@ uint64_t count_threads(const std::vector<pid_t>& pids) {
   uint64_t threads = 0;
   // A process that got a new parent during the listing can appear twice.
   for (const pid_t pid : std::set<pid_t>(pids.begin(), pids.end()))
-    threads += proc_field(read_proc_file(pid, "status"), "Threads").value_or(0);
+    threads += proc_field(read_proc_file(pid, "status"), "Threads:").value_or(0);
   return threads;
 }
 

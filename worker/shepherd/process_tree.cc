@@ -15,6 +15,7 @@
 #include <sstream>
 
 #include "worker/shepherd/private_files.h"
+#include "worker/shepherd/proc_field.h"
 
 namespace xce::worker {
 namespace {
@@ -95,9 +96,7 @@ uint64_t known_peak_kb(const std::vector<pid_t>& pids, uint64_t now_kb) {
   uint64_t peak_kb = now_kb;
   for (const pid_t pid : pids) {
     const std::string about = read_small_file("/proc/" + std::to_string(pid) + "/status");
-    const size_t at = about.find("\nVmHWM:");
-    if (at != std::string::npos)
-      peak_kb = std::max<uint64_t>(peak_kb, std::strtoull(about.c_str() + at + 7, nullptr, 10));
+    peak_kb = std::max(peak_kb, proc_field(about, "VmHWM:").value_or(0));
   }
   return peak_kb;
 }
