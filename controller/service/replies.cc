@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "controller/service/redirect.h"
 #include "controller/service/writes/cluster_identity.h"
+#include "controller/state/tables/denial.h"
 #include "model/codes/access.h"
 #include "model/codes/service.h"
 #include "model/fit/parts.h"
@@ -59,7 +60,7 @@ void Replies::fail(const Request& request, CodedText refusal) {
 }
 
 void Replies::send(const Request& request, Answer answer) {
-  if (is_denial(answer.status, answer.message))
+  if (state::is_denial(answer.status, answer.message))
     audit(request, answer.message.empty() ? "denied" : answer.message.text());
   if (const auto* const page = std::get_if<JobPageBody>(&answer.body); page && page->full)
     audit_script_read(request, page->jobs);

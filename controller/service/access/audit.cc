@@ -331,10 +331,6 @@ Line start_line(int64_t time_ms, Index index) {
 
 }  // namespace
 
-bool is_denial(int status, const CodedText& message) {
-  return state::is_denial(status, message);
-}
-
 bool is_routine(const Command& command) {
   const Op& op = command.op;
   return std::holds_alternative<Dispatches>(op) || std::holds_alternative<PendReasons>(op) ||
@@ -356,7 +352,7 @@ std::string audit_line(const AuditEntry& entry, size_t i) {
       control != nullptr &&
       (control->ids.size() > 1 || (control->whole_array && command.who.with_roles));
   if (is_routine(command) ||
-      (result.status != 0 && !may_hide_denial && !is_denial(result.status, result.message)))
+      (result.status != 0 && !may_hide_denial && !state::is_denial(result.status, result.message)))
     return "";
   if (std::find(entry.repeated.begin(), entry.repeated.end(), i) != entry.repeated.end()) return "";
   Line line = start_line(entry.entry.time_ms, entry.index);
@@ -372,7 +368,7 @@ std::string audit_line(const AuditEntry& entry, size_t i) {
   line.add("result", result.status == 0 ? "done" : "refused");
   if (result.status != 0 || (may_hide_denial && !result.message.empty())) {
     line.add("why", result.message.text());
-    if (changes != nullptr && !changes->denied_a_job && !is_denial(result.status, result.message))
+    if (changes != nullptr && !changes->denied_a_job && !state::is_denial(result.status, result.message))
       line.add_json("denied", "false");
   }
   return line.finish();

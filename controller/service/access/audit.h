@@ -76,9 +76,6 @@ struct AuditPosition {
   }
 };
 
-// Whether a refusal means that the sender may not do that.
-bool is_denial(int status, const CodedText& message);
-
 // Whether it is one of the routine commands of daemons.
 bool is_routine(const Command& command);
 // False: the entry has only the routine commands of daemons, which never get a line.
