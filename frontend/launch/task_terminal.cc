@@ -7,6 +7,8 @@
 #include <atomic>
 #include <cerrno>
 
+#include "common/stream/stop_mark.h"
+
 namespace xce::cli {
 namespace {
 
@@ -17,8 +19,12 @@ std::atomic<int> own_mark{0};  // see Shepherd::signal_beside_steps()
 void on_signal(int number, siginfo_t* info, void* /*context*/) {
   const int error = errno;
   const int mark = own_mark.load();
-  const bool marked = mark != 0 && info->si_code == SI_QUEUE && info->si_value.sival_int == mark;
-  const auto byte = static_cast<uint8_t>(marked ? number | TaskSignals::kStepsGetIt : number);
+  if (mark != 0 && info->si_code == SI_QUEUE) {
+    const int value = info->si_value.sival_int;
+    if (number == SIGTERM && value == stream::kStopMark) number |= TaskSignals::kStops;
+    if (value == mark) number |= TaskSignals::kStepsGetIt;
+  }
+  const auto byte = static_cast<uint8_t>(number);
   const ssize_t ignored = write(told_fd.load(), &byte, 1);
   (void)ignored;
   errno = error;

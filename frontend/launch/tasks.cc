@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "common/stream/stop_mark.h"
 #include "frontend/launch/step_limits.h"
 #include "frontend/launch/task_hub.h"
 #include "frontend/launch/task_layout.h"
@@ -142,6 +143,7 @@ class TaskRunner {
   void report_tasks() const;
   void look_at_clock();
   void signal_all(int number);
+  void stop_all();
   void end_all();
   bool over() const;
   void await_stop_of_script(const Job& job, TaskSignals* signals);
@@ -541,10 +543,14 @@ void TaskRunner::signal_all(int number) {
   hub_->send_all(stream::encode({Message::kSignal, 0, static_cast<uint32_t>(number), ""}));
 }
 
+void TaskRunner::stop_all() {
+  hub_->send_all(stream::encode({Message::kSignal, stream::kStopRank, SIGTERM, ""}));
+}
+
 void TaskRunner::end_all() {
   if (std::exchange(ending_, true)) return;
   kill_at_ms_ = stream::steady_ms() + kKillWaitMs;
-  signal_all(SIGTERM);
+  stop_all();
   signal_all(SIGCONT);
 }
 
@@ -593,7 +599,7 @@ void TaskRunner::look_at_clock() {
 }
 
 void TaskRunner::take_signal(int taken) {
-  const int number = taken & ~TaskSignals::kStepsGetIt;
+  const int number = TaskSignals::without_marks(taken);
   if (number == SIGTERM) got_sigterm_ = true;
   if (number == SIGINT && only_reports_interrupt()) return;
   if (number == SIGWINCH) {
@@ -609,6 +615,7 @@ void TaskRunner::take_signal(int taken) {
   for (uint32_t place = 0; place < hosts_.size(); ++place)
     any_runs = any_runs || hub_->ever_connected(place);
   if (again) run_.notice("forcing job termination");
+  if (taken == (SIGTERM | TaskSignals::kStops)) stop_all();
   if (again || number == taken) signal_all(again ? SIGKILL : number);
   if (!again && any_runs) return;
   if (number != SIGUSR1 && number != SIGUSR2) {  // also of a step that still waits
@@ -649,7 +656,7 @@ void TaskRunner::await_stop_of_script(const Job& job, TaskSignals* signals) {
     stream::Turn turn;
     turn.add(signals->fd(), POLLIN, [&] {
       for (const int number : signals->take())
-        got_sigterm_ = got_sigterm_ || (number & ~TaskSignals::kStepsGetIt) == SIGTERM;
+        got_sigterm_ = got_sigterm_ || TaskSignals::without_marks(number) == SIGTERM;
     });
     turn.until(until_ms);
     turn.run();

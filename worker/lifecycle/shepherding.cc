@@ -425,10 +425,7 @@ void Shepherding::terminate() {
   kill_at_ = now_ms() + grace_ms;
   announce();
   if (gets_slurm_signals()) signal_all(kSigCont);
-  if (with_steps_)
-    job_->signal_beside_steps(kSigTerm);
-  else
-    signal_all(kSigTerm);
+  job_->signal_stop(with_steps_);
   if (!gets_slurm_signals()) signal_all(kSigCont);  // a stopped process would not notice
 }
 

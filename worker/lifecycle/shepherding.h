@@ -65,6 +65,11 @@ class ShepherdedJob {
   // The same for a signal that the job's steps get from their own shepherds. It is marked, so that
   // srun does not forward it to them.
   virtual void signal_beside_steps(uint32_t signal) { signal_all(signal, false); }
+  // Sends the SIGTERM of a stop, except to tasks that already got it through srun.
+  virtual void signal_stop(bool with_steps) {
+    if (with_steps) return signal_beside_steps(kSigTerm);
+    signal_all(kSigTerm, false);
+  }
   virtual void signal_script(uint32_t signal) = 0;
   virtual void kill_cgroup() = 0;
   // Whether some limit must be enforced by calling measure(), for lack of a cgroup.

@@ -20,6 +20,7 @@
 
 #include "common/base/crc32c.h"
 #include "common/base/unique_fd.h"
+#include "common/stream/stop_mark.h"
 #include "model/codes/worker.h"
 #include "worker/lifecycle/shepherding.h"
 #include "worker/shepherd/carryover.h"
@@ -37,6 +38,7 @@
 #include "worker/shepherd/start_job.h"
 #include "worker/shepherd/status_file.h"
 #include "worker/shepherd/stop_notice.h"
+#include "worker/shepherd/stop_signal.h"
 #include "worker/shepherd/survivors.h"
 #include "worker/shepherd/system_clocks.h"
 
@@ -98,6 +100,7 @@ class Shepherd final : private ShepherdedJob {
   void signal_beside_steps(uint32_t signal) override {
     signal_tree(signal, /*spare_session=*/false, static_cast<int>(spec_.job.id));
   }
+  void signal_stop(bool with_steps) override;
   void signal_script(uint32_t signal) override;
   void kill_cgroup() override { cgroup_->kill_all(); }
   bool needs_polling() const override;
@@ -119,7 +122,8 @@ class Shepherd final : private ShepherdedJob {
   CodedText enter_cgroup();
   bool is_of_job(pid_t pid) const;
   bool closes_session(pid_t pid) const;
-  void signal_tree(uint32_t number, bool spare_session, int mark);
+  pid_t first_process() const { return under_session_ != 0 ? under_session_ : pid_; }
+  void signal_tree(uint32_t number, bool spare_session, int mark, bool spare_tasks = false);
 
   const std::string data_dir_, dir_name_, job_dir_;
   StatusFile status_;
@@ -132,6 +136,7 @@ class Shepherd final : private ShepherdedJob {
   std::optional<LeaseReader> lease_;  // of a job with a lease
   pid_t guard_ = 0;  // this process's parent, of a job with a lease
   UniqueFd control_, signal_fd_;
+  StopClaim stop_claim_;
 
   pid_t pid_ = 0;
   pid_t under_session_ = 0;  // the job's first process, where pid_ holds a PAM session
@@ -274,7 +279,7 @@ bool Shepherd::closes_session(pid_t pid) const {
 // Every process of the job gets the signal once. The tree may grow meanwhile, so it is read again
 // to kill, stop or continue the job. After any other signal, a new process may be a command of that
 // signal's handler, and must not get it.
-void Shepherd::signal_tree(uint32_t number, bool spare_session, int mark) {
+void Shepherd::signal_tree(uint32_t number, bool spare_session, int mark, bool spare_tasks) {
   const int signal = static_cast<int>(number);
   std::vector<pid_t> signalled;
   const int rounds = signal == SIGKILL || signal == SIGSTOP || signal == SIGCONT ? 10 : 1;
@@ -287,6 +292,7 @@ void Shepherd::signal_tree(uint32_t number, bool spare_session, int mark) {
     for (pid_t pid : tree) {
       if (std::find(signalled.begin(), signalled.end(), pid) != signalled.end()) continue;
       if (signal == SIGKILL && spare_session && closes_session(pid)) continue;
+      if (spare_tasks && is_in_task_group(pid, first_process())) continue;
       if (runs_in_container(spec_) && runtime_must_not_get(pid, signal)) continue;
       const auto is_it = [&] { return is_of_job(pid); };
       signal_process(pid, signal, is_it, mark);
@@ -297,8 +303,15 @@ void Shepherd::signal_tree(uint32_t number, bool spare_session, int mark) {
   }
 }
 
+void Shepherd::signal_stop(bool with_steps) {
+  const bool has_tasks = spec_.job.spec.options->launch == Launch::kTasks && !first_ended_;
+  const bool spare_tasks = has_tasks && !stop_claim_.take(first_process());
+  const int mark = with_steps ? static_cast<int>(spec_.job.id) : stream::kStopMark;
+  signal_tree(kSigTerm, /*spare_session=*/false, mark, spare_tasks);
+}
+
 void Shepherd::signal_script(uint32_t signal) {
-  const pid_t script = under_session_ != 0 ? under_session_ : pid_;
+  const pid_t script = first_process();
   signal_process(script, static_cast<int>(signal), [&] { return is_of_job(script); });
 }
 

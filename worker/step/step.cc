@@ -9,6 +9,7 @@
 #include <cstring>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,7 +19,9 @@
 #include "model/types/exit_severity.h"
 #include "common/stream/labels.h"
 #include "common/stream/messages.h"
+#include "common/stream/stop_mark.h"
 #include "common/stream/turn.h"
+#include "worker/shepherd/stop_signal.h"
 #include "worker/step/pmi.h"
 #include "worker/step/pmi2.h"
 #include "worker/step/pmix.h"
@@ -65,6 +68,7 @@ class Step {
   void tell_ends();
   void obey(const Message& message);
   void signal_all(int number);
+  void stop_tasks();
   void listen_to_pmi(Task* task, uint32_t rank);
   void send_replies(const Pmi2::Replies& replies);
   void finish_pmi2_abort();
@@ -88,6 +92,7 @@ class Step {
   int worst_ = 0;    // status
   int worst_severity_ = 0;
   bool sent_sigkill_ = false;
+  StopClaim stop_claim_;
   stream::Labels labels_;
   Pmi pmi_;
   Pmi2 pmi2_;
@@ -199,6 +204,16 @@ void Step::signal_all(int number) {
   for (const Task& task : tasks_) task.signal(number);
 }
 
+// Only with an uplink, because each task then has a process group.
+void Step::stop_tasks() {
+  if (pmix_) pmix_->release_aborting_tasks();
+  if (!stop_claim_.take(getpid())) return;
+  std::set<pid_t> running;
+  for (const Task& task : tasks_)
+    if (!task.has_ended()) running.insert(task.pid());
+  stop_task_groups(running);
+}
+
 void Step::obey(const Message& message) {
   switch (message.kind) {
     case Message::kInput: {
@@ -207,7 +222,9 @@ void Step::obey(const Message& message) {
         if (message.rank == stream::kAllTasks || message.rank == ranks_[i]) tasks_[i].give(input);
       return;
     }
-    case Message::kSignal: return signal_all(static_cast<int>(message.value));
+    case Message::kSignal:
+      if (message.rank == stream::kStopRank) return stop_tasks();
+      return signal_all(static_cast<int>(message.value));
     case Message::kSize: return tasks_[0].resize(message.value, message.rank);
     case Message::kGathered:
       parts_ += message.bytes;
@@ -316,7 +333,7 @@ int Step::run() {
     if (uplink_ && !left_ && uplink_->gone(steady_ms())) {
       left_ = true;
       kill_at_ms_ = steady_ms() + kKillWaitMs;
-      signal_all(SIGTERM);
+      stop_tasks();
       signal_all(SIGCONT);
     }
     if (steady_ms() < kill_at_ms_) continue;

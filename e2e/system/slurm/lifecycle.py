@@ -142,6 +142,33 @@ def stopped_step_gets_sigterm_once(folder: pathlib.Path) -> None:
 
 
 @case
+def step_that_is_stopped_in_two_ways_gets_sigterm_once(folder: pathlib.Path) -> None:
+    # Task 0 notes each TERM, until the end of its grace period. Another task fails at the first.
+    (folder / "task.py").write_text(
+        "import os, signal\n"
+        "signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})\n"
+        "print('up', flush=True)\n"
+        "while signal.sigwaitinfo({signal.SIGTERM}) and os.environ['SLURM_PROCID'] == '0':\n"
+        "    open(os.environ['SLURM_JOB_ID'] + '.terms', 'a').write('term\\n')\n"
+        "raise SystemExit(1)\n"
+    )
+    jobs = []
+    for step, started, command in (
+        ("srun", "up", "modify --time 1s"),
+        ("srun --overlap srun --overlap", "up", "kill"),
+        ("srun --overcommit -n 2 -K", "up\nup", "kill"),
+    ):
+        job = checks.submit(folder, f"-o %j --wrap 'exec {step} {sys.executable} task.py'")
+        checks.eventually(folder, f"cat {job}", started)
+        checks.await_state(folder, job, "RUNNING")
+        cases.sh(f"xce {command} {job}", folder)
+        jobs.append(job)
+    for job in jobs:
+        checks.eventually(folder, f"squeue -h -t running,completing -j {job}", "")
+        checks.expect(folder, f"cat {job}.terms", "term")
+
+
+@case
 def connected_job_warns_that_it_never_restarts(folder: pathlib.Path) -> None:
     checks.expect_match(folder, "echo | xce run --retries 1 -- true 2>&1", "never restarts", 121)
     checks.expect_match(folder, "xce run --tasks 2 --requeue -- true 2>&1", "never restarts")
