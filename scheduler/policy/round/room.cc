@@ -84,6 +84,13 @@ void Room::remove(JobId id) {
                holds_.end());
 }
 
+std::vector<Gres> Room::choose(const Need& need) const {
+  Amounts free = host_->total;
+  for (const Held& held : holds_) free.take(held.hold->alloc);
+  for (const Need* const claim : claims_) free.take(*claim);
+  return free.choose(need);
+}
+
 bool Room::fits(const Need& need, const std::set<JobId>& victims) const {
   if (claimed_whole_ || (need.exclusive && !claims_.empty())) return false;
   Amounts free = host_->total;

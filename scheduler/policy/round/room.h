@@ -39,6 +39,8 @@ class Room {
   // The job is evicted.
   void remove(JobId id);
   bool fits(const Need& need) const { return fits(need, {}); }
+  // The generic resources that a need gets from this room.
+  std::vector<Gres> choose(const Need& need) const;
 
  private:
   struct Held {

@@ -3,8 +3,13 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <string>
 #include <string_view>
 #include <tuple>
+#include <utility>
+#include <vector>
+
+#include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {
 namespace {
@@ -168,15 +173,15 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
   return {&host, tasks, host.free.cpus, cost_of(host, victims, likely)};
 }
 
-std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPermits& permits,
-                                              const Spared& spared) {
+std::optional<Victims> VictimSearch::for_demand(const Demand& demand, const Where& where,
+                                                const RoomPermits& permits, const Spared& spared) {
   const ClassKey& key = *job_.key;
   Supply supply =
       each_host(context_.view.hosts(), time_ms_, [&](const HostSlot& host, const Demand& asks) {
         return offer_of(host, asks, spared, permits);
       });
   supply.most_hosts = 1;
-  Victims found{select_hosts(key, where, supply)};
+  Victims found{select_hosts(demand, where, supply)};
   if (found.hosts.hosts.empty() ||
       (where.allowance() != nullptr && !where.allowance()->covers(found.hosts.hosts)))
     return std::nullopt;
@@ -195,6 +200,39 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPerm
   std::sort(found.jobs.begin(), found.jobs.end(),
             [](const JobRecord* a, const JobRecord* b) { return a->id < b->id; });
   return found;
+}
+
+// The selector judges a full host by its first types of GPU, but the victims may hold other ones.
+bool VictimSearch::frees_uncovered_gpus(const Victims& found) const {
+  const ClassKey& key = *job_.key;
+  std::vector<Alloc> allocs;
+  bool differs = false;
+  for (const Share& share : found.hosts.hosts) {
+    const Need need = key.of(share);
+    Alloc& alloc = allocs.emplace_back(HostPool::likely_alloc_of(need, *share.host));
+    if (!share.host->has_mixed_gpus() || need.exclusive || !accepts_any_gpu(need)) continue;
+    Room room(*share.host, context_.claims, job_.id, time_ms_, until_ms_);
+    for (const JobRecord* const job : found.jobs) room.remove(job->id);
+    std::vector<Gres> freed = room.choose(need);
+    differs = differs || normal_gres(freed) != normal_gres(alloc.gres);
+    alloc.gres = std::move(freed);
+  }
+  return differs && limit_for(context_.view, key, context_.view.usage().use_of(key, allocs));
+}
+
+std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPermits& permits,
+                                              const Spared& spared) {
+  const ClassKey& key = *job_.key;
+  std::optional<Victims> found = for_demand(key, where, permits, spared);
+  if (!found || where.allowance() == nullptr || where.mixed_gpu_types() == nullptr ||
+      !frees_uncovered_gpus(*found))
+    return found;
+  if (key.parts() != 0) return std::nullopt;
+  for (const std::string& type : *where.mixed_gpu_types()) {
+    found = for_demand(key.with_gpu_type(type), where.with_gpu_type(&type), permits, spared);
+    if (found) return found;
+  }
+  return std::nullopt;
 }
 
 std::optional<Victims> VictimSearch::with_only(const Where& where, const RoomPermits& permits,

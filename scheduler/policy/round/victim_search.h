@@ -70,6 +70,9 @@ class VictimSearch {
   int64_t cost_of(const HostSlot& host, const Victims& victims, uint32_t tasks);
   Offer offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
                  const RoomPermits& permits);
+  std::optional<Victims> for_demand(const Demand& demand, const Where& where,
+                                    const RoomPermits& permits, const Spared& spared);
+  bool frees_uncovered_gpus(const Victims& found) const;
   std::optional<Victims> on_hosts(const Where& where, const RoomPermits& permits,
                                   const Spared& spared);
   std::optional<Victims> with_only(const Where& where, const RoomPermits& permits,
