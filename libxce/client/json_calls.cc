@@ -310,6 +310,8 @@ int submit(JsonCall* call) {
   call->answer = json_of(made, array || (spec.step != nullptr && made.count > 1));
   for (const std::string& warning : warnings)
     add_notice(code::kSampleSheetWarning(warning), &call->answer);
+  for (const std::string& mistake : likely_mistakes_in(spec))
+    add_notice(code::kLikelyMistake(mistake), &call->answer);
   add_notice(result.message, &call->answer);
   return 0;
 }

@@ -19,6 +19,7 @@
 #include "submission/native/directives.h"
 #include "submission/native/options.h"
 #include "submission/native/sample_sheet.h"
+#include "submission/native/submit_mistakes.h"
 #include "submission/slurm/script_options.h"
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/submit.h"
@@ -182,6 +183,10 @@ JobSpec job_of_sbatch_script(const std::string& name, const std::string& script,
   auto asked = value_or_refuse(slurm::submission_of(given, around, {"job", script}, &why));
   warnings->insert(warnings->end(), asked.warnings.begin(), asked.warnings.end());
   JobSpec spec = std::move(asked.spec);
+  for (const char* option : {"input", "output", "error", "chdir"}) {
+    cli::warn_of_unexpanded_path(absl::StrCat("--", option), given.text(option), warnings);
+  }
+  cli::warn_of_past_begin(spec.options->begin_ms, around.now_ms, warnings);
   set_queues(asked.queues, &spec);
   for (const slurm::Awaited& one : asked.awaited) {
     add_whole_job(one.kind, one.job, one.delay_s, &spec);
@@ -249,6 +254,7 @@ Json parse_submission(const JsonRequest& request) {
   }
   Json fields = fields_of(is_sbatch ? job_of_sbatch_script(name, script, options, &warnings)
                                     : job_of_options(options));
+  if (!is_sbatch) cli::warn_of_submit_mistakes(options, absl::ToUnixMillis(absl::Now()), &warnings);
   if (!text.is_null()) fields["script"] = script;
   Json answer = {{"fields", nullptr},
                  {"warnings", warnings},
@@ -267,6 +273,12 @@ JobSpec read_job_to_submit(JsonRequest request, std::vector<std::string>* warnin
   }
   cli::warn_of_shared_output(spec, warnings);
   return spec;
+}
+
+std::vector<std::string> likely_mistakes_in(const JobSpec& spec) {
+  Warnings warnings;
+  cli::warn_of_field_mistakes(spec, absl::ToUnixMillis(absl::Now()), &warnings);
+  return warnings;
 }
 
 }  // namespace xce::client

@@ -17,6 +17,9 @@ Json parse_submission(const JsonRequest& request);
 // The request of the operation jobsub: read_submission(), with a sample sheet. Throws BadRequest.
 JobSpec read_job_to_submit(JsonRequest request, std::vector<std::string>* warnings);
 
+// Warnings about the values of such a job that are valid, but probably not what was meant.
+std::vector<std::string> likely_mistakes_in(const JobSpec& spec);
+
 }  // namespace xce::client
 
 #endif  // XCE_LIBXCE_CLIENT_PARSE_SUBMISSION_H_

@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 namespace xce::client {
 namespace {
@@ -82,6 +83,34 @@ TEST(ParseSubmission, WarnsThatLimitsAreNotPropagated) {
   };
   EXPECT_TRUE(absl::StrContains(warnings("ALL"), "--propagate has no effect"));
   EXPECT_EQ(warnings("NONE"), "[]");
+}
+
+TEST(ParseSubmission, WarnsOfLikelyMistakesInOptionsAndLines) {
+  const auto script = [](const char* line) {
+    return JsonRequest{{"script", absl::StrCat("#!/bin/sh\n", line, "\n")}};
+  };
+  for (const auto& [request, warning] : std::vector<std::pair<JsonRequest, std::string>>{
+           {{{"options", {{"afterok", ""}}}}, "--afterok is empty"},
+           {script("#XCE -o ~/log"), "--output ~/log: '~' is not expanded"},
+           {script("#SBATCH -e $HOME/log"), "--error $HOME/log: variables are not expanded"},
+           {script("#SBATCH --begin=2020-01-01"), "the time in --begin was"}}) {
+    const Json warnings = parse_submission(request)["warnings"];
+    EXPECT_EQ(warnings.size(), 1U) << request;
+    EXPECT_TRUE(absl::StrContains(warnings.dump(), warning)) << warnings;
+  }
+}
+
+TEST(ParseSubmission, NamesTheKeysOfLikelyMistakesInAJob) {
+  const auto mistakes = [](const char* key, const char* value) {
+    return absl::StrJoin(likely_mistakes_in(read_submission({{"command", {"true"}}, {key, value}})),
+                         "\n");
+  };
+  for (const char* key : {"stdin_path", "stdout_path", "stderr_path", "work_dir"}) {
+    EXPECT_TRUE(absl::StartsWith(mistakes(key, "/home/~/a"), key)) << key;
+    EXPECT_EQ(mistakes(key, "/home/a~"), "") << key;
+  }
+  EXPECT_TRUE(absl::StrContains(mistakes("begin_time", "2020-01-01T00:00:00Z"), "begin_time was"));
+  EXPECT_EQ(mistakes("begin_time", "2100-01-01T00:00:00Z"), "");
 }
 
 TEST(ParseSubmission, RefusesWhatItCannotHonor) {

@@ -32,6 +32,14 @@ class ClientTest(ClusterTest):
         self.assertIn("looks like a row", logs.output[0])
         self.assertIn("all tasks write to the same file", logs.output[1])
 
+    def test_a_likely_mistake_gets_one_warning(self):
+        self.addCleanup(self.cluster.end_jobs)
+        with self.assertLogs("xce", "WARNING") as logs:
+            for _ in range(2):
+                self.client.submit(["true"], work_dir="~/data", hold=True)
+        self.assertEqual(len(logs.output), 1)
+        self.assertRegex(logs.output[0], "work_dir .*~/data: '~' is not expanded")
+
     def test_settings_in_the_form_of_options_are_explained(self):
         with self.assertRaisesRegex(TypeError, "gres takes a dictionary"):
             self.client.submit(["true"], gres="gpu:1", gpus=None)

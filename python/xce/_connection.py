@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import functools
 import math
 import time
 from collections.abc import Iterator, Sequence
@@ -25,11 +26,19 @@ def is_transient(error: Error) -> bool:
     return error.retriable or error.name == "E_XCE_OUTCOME_UNKNOWN"
 
 
-def _log_sheet_warnings(answer: dict[str, Any]) -> None:
-    """Reports doubtful rows of a sample sheet, and tasks that would share an output file."""
+@functools.lru_cache(maxsize=100)
+def _warn_once(text: str) -> None:
+    """An executor submits many jobs with the same settings."""
+    log.warning("xce: %s", text)
+
+
+def _log_warnings(answer: dict[str, Any]) -> None:
+    """Reports doubtful values and rows of a sheet, and tasks that would share an output file."""
     for text, coded in zip(answer.get("notices") or [], answer.get("notice_codes") or []):
         if coded.get("reason_code") == "sample_sheet_warning":
             log.warning("xce: %s", text)
+        elif coded.get("reason_code") == "likely_mistake":
+            _warn_once(text)
 
 
 def connect() -> Connection:
@@ -83,7 +92,7 @@ class Connection:
             try:
                 answer = self._context.call(operation, request, deadline_s)
                 if operation == "jobsub":
-                    _log_sheet_warnings(answer)
+                    _log_warnings(answer)
                 return answer
             except Error as error:
                 maybe_applied = error.outcome_unknown = maybe_applied or error.outcome_unknown

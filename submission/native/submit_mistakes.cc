@@ -34,7 +34,9 @@ void warn_of_empty_dependency(const std::string& option, const std::string& list
 
 void warn_of_unexpanded_path(const std::string& option, const std::string& path,
                              std::vector<std::string>* warnings) {
-  const bool has_tilde = path == "~" || (path[0] == '~' && absl::StrContains(path, '/'));
+  // Python makes "~/data" absolute, as "/current/~/data".
+  const bool has_tilde = (path[0] == '~' && absl::StrContains(path, '/')) ||
+                         absl::StrContains(absl::StrCat("/", path, "/"), "/~/");
   if (!has_tilde && !has_shell_variable(path)) return;
   warnings->push_back(absl::StrCat(option, " ", printable(path), ": ",
                                    has_tilde ? "'~' is" : "variables are",
@@ -42,10 +44,11 @@ void warn_of_unexpanded_path(const std::string& option, const std::string& path,
                                    has_tilde ? "give the full path" : "give the value itself"));
 }
 
-void warn_of_past_begin(int64_t begin_ms, int64_t now_ms, std::vector<std::string>* warnings) {
+void warn_of_past_begin(int64_t begin_ms, int64_t now_ms, std::vector<std::string>* warnings,
+                        const char* option) {
   constexpr int64_t kMinuteMs = 60'000;  // times are usually typed without seconds
   if (begin_ms == 0 || now_ms - begin_ms < kMinuteMs) return;
-  warnings->push_back(absl::StrCat("the time in --begin was ", relative_time(now_ms, begin_ms),
+  warnings->push_back(absl::StrCat("the time in ", option, " was ", relative_time(now_ms, begin_ms),
                                    ", so it does not delay the job"));
 }
 
@@ -65,6 +68,15 @@ void warn_of_submit_mistakes(const SubmitOptions& options, int64_t now_ms,
   }
   for (const std::string& text : options.texts("--begin"))
     warn_of_past_begin(parse_ahead(text, now_ms).value_or(0), now_ms, warnings);
+}
+
+void warn_of_field_mistakes(const JobSpec& spec, int64_t now_ms,
+                            std::vector<std::string>* warnings) {
+  warn_of_unexpanded_path("stdin_path", spec.stdin_path, warnings);
+  warn_of_unexpanded_path("stdout_path", spec.stdout_path, warnings);
+  warn_of_unexpanded_path("stderr_path", spec.stderr_path, warnings);
+  warn_of_unexpanded_path("work_dir", spec.work_dir, warnings);
+  warn_of_past_begin(spec.options->begin_ms, now_ms, warnings, "begin_time");
 }
 
 }  // namespace xce::cli

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "model/types/job.h"
 #include "submission/native/options.h"
 
 namespace xce::cli {
@@ -15,11 +16,17 @@ void warn_of_unexpanded_path(const std::string& option, const std::string& path,
                              std::vector<std::string>* warnings);
 
 // Warns of a start time before the current minute. 0 means that there is none.
-void warn_of_past_begin(int64_t begin_ms, int64_t now_ms, std::vector<std::string>* warnings);
+void warn_of_past_begin(int64_t begin_ms, int64_t now_ms, std::vector<std::string>* warnings,
+                        const char* option = "--begin");
 
 // Applies both, and warns of the empty values that an unset variable leaves behind.
 void warn_of_submit_mistakes(const SubmitOptions& options, int64_t now_ms,
                              std::vector<std::string>* warnings);
+
+// Applies both to a job that was given as JSON, and names its keys. An empty value is no mistake
+// there, because it is the default.
+void warn_of_field_mistakes(const JobSpec& spec, int64_t now_ms,
+                            std::vector<std::string>* warnings);
 
 }  // namespace xce::cli
 
