@@ -12,6 +12,7 @@
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/after_end.h"
 #include "controller/state/operations/jobs/card_types.h"
+#include "controller/state/operations/jobs/doubtful_requests.h"
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/gpu_fractions.h"
 #include "controller/state/operations/jobs/lost_steps.h"
@@ -338,6 +339,7 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   if (admitted.status) return admitted;
   CodedText warning = tables.follows(rule::kFitWarnings) ? fit_warning(tables, spec) : CodedText();
   if (warning.empty()) warning = admitted.message;
+  if (warning.empty()) warning = doubtful_request_warning(tables, spec);
   Result added = add_jobs(context, command.who, std::move(record));
   if (added.status == 0 && !warning.empty()) added.message = warning;
   return added;
