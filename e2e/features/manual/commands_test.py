@@ -5,6 +5,7 @@ import re
 import shlex
 import subprocess
 import sys
+import tomllib
 import unittest
 from collections.abc import Iterator
 from pathlib import Path
@@ -83,6 +84,22 @@ class ManualTest(unittest.TestCase):
             if (problem := problem_with(arguments))
         ]
         self.assertEqual("\n".join(problems), "")
+
+    def test_the_daemons_have_the_settings_of_the_examples(self) -> None:
+        reference = Path("docs/reference/settings.md").read_text()
+        flags = dict(re.findall(r"^## (\w+)\n(.*?)(?=^## |\Z)", reference, re.M | re.S))
+        daemons = {"controller": "xce_controller", "scheduler": "xce_scheduler", "worker": "xcecd"}
+        used = [
+            (page, daemon, key.replace("_", "-"))
+            for page in sorted(Path("docs").rglob("*.md"))
+            for language, block in BLOCK.findall(page.read_text())
+            if language == "toml"
+            for table, daemon in daemons.items()
+            for key in tomllib.loads(block).get(table, {})
+        ]
+        self.assertGreater(len(used), 20)
+        for page, daemon, flag in used:
+            self.assertTrue(re.search(rf"`--{flag}[ ,`]", flags[daemon]), f"{page}: {flag}")
 
     def test_wrong_mentions_are_found(self) -> None:
         page = (

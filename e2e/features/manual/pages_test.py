@@ -10,7 +10,8 @@ that follows the line "<!-- numbers vary -->". --update writes the actual output
 
 The cluster's only host is this machine, which the page calls node1. A page that needs more hosts,
 or a fixed size, lists them instead, each in a line such as "<!-- host: n1 --cpus 4 -->" with flags
-of xcecd. The Slurm commands are on the PATH, and pkg-config finds libxce.
+of xcecd, whose process ID is then in ~/.xce/n1.pid. The Slurm commands are on the PATH, and
+pkg-config finds libxce.
 
 Between the blocks, "<!-- run: COMMAND -->" runs a command that readers need not see, and
 "<!-- until: COMMAND -->" repeats one until it succeeds, to wait for a state.
@@ -136,6 +137,7 @@ def worker(env: dict[str, str], name: str, *flags: str) -> Iterator[None]:
     ]
     with subprocess.Popen(command, env=env, stdin=subprocess.DEVNULL) as process:
         try:
+            (data / f"{name}.pid").write_text(str(process.pid))
             yield
         finally:
             process.terminate()

@@ -23,7 +23,7 @@ def install(text: str) -> None:
 
 
 def example(folder: pathlib.Path) -> None:
-    install(re.findall(r"```python\n(.*?)```", PAGE.read_text(), re.S)[0])
+    install(re.findall(r"```python.*?\n(.*?)```", PAGE.read_text(), re.S)[0])
     expect_match(folder, "sbatch -H -t 5 -J brief --wrap true", "^sbatch: moved to queue short$")
     expect(folder, "squeue -h -n brief -o %P", "short")
     expect_match(folder, "xce submit --hold --time 5m -- true", "^xce: moved to queue short$")
