@@ -368,7 +368,8 @@ std::string audit_line(const AuditEntry& entry, size_t i) {
   line.add("result", result.status == 0 ? "done" : "refused");
   if (result.status != 0 || (may_hide_denial && !result.message.empty())) {
     line.add("why", result.message.text());
-    if (changes != nullptr && !changes->denied_a_job && !state::is_denial(result.status, result.message))
+    if (changes != nullptr && !changes->denied_a_job &&
+        !state::is_denial(result.status, result.message))
       line.add_json("denied", "false");
   }
   return line.finish();
