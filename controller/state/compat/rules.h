@@ -250,6 +250,8 @@ inline constexpr Rule kOneTokenUser{kVersion07};
 inline constexpr Rule kOwnMembership{kVersion07};
 // A pool can stop a draining host that is unreachable, although it has jobs.
 inline constexpr Rule kStopSilentHosts{kVersion07};
+// A submission gets the warnings of doubtful_requests.h.
+inline constexpr Rule kDoubtfulRequests{kVersion07};
 
 }  // namespace rule
 

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "controller/state/compat/rules.h"
 #include "controller/state/operations/jobs/host_search.h"
 #include "controller/state/operations/jobs/job_shape.h"
 #include "controller/state/operations/site/possible_hosts.h"

@@ -3,18 +3,11 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_DOUBTFUL_REQUESTS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_DOUBTFUL_REQUESTS_H_
 
-#include "controller/state/compat/rules.h"
 #include "controller/state/tables/tables.h"
 #include "model/types/coded_text.h"
 #include "model/types/job.h"
 
 namespace xce::state {
-namespace rule {
-
-// A submission gets the warnings of doubtful_request_warning().
-inline constexpr Rule kDoubtfulRequests{kVersion07};
-
-}  // namespace rule
 
 // Warns if the hosts that a job names break its rack rules, or if its shards would give it no GPU.
 // Otherwise empty.
