@@ -53,6 +53,8 @@ async function read() {
     show(byId("job-details"));
     byId("output-part").hidden = true;
     state.page = page;
+    state.leader = null; // only the cluster's page reads it
+    showAge();
   }
   byId("one").hidden = !job && !array && !Object.hasOwn(VIEWS, view);
   byId("cluster").hidden = !byId("one").hidden;

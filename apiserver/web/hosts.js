@@ -1,7 +1,15 @@
 // The page of all hosts: a table that can be searched and sorted.
 import { allHosts } from "./cluster.js";
 import { make } from "./dom.js";
-import { countHosts, isAway, isInService, powerOf, reasonsOf, statesOf } from "./host_status.js";
+import {
+  countHosts,
+  isAway,
+  isInService,
+  powerOf,
+  reasonsOf,
+  statesOf,
+  wrongWith,
+} from "./host_status.js";
 import { hostLinks, level, showIn } from "./parts.js";
 import { racksOf } from "./racks.js";
 import { remember, sortedTable } from "./sorting.js";
@@ -55,7 +63,7 @@ function stateCell(host) {
 /** @type {Column[]} */
 const COLUMNS = [
   { name: "Host", cell: (host) => hostLinks([host.name]), key: (host) => host.name },
-  { name: "State", cell: stateCell, key: statesOf },
+  { name: "State", cell: stateCell, key: (host) => wrongWith(host) || statesOf(host) },
   { name: "Rack", cell: (host) => host.location, key: (host) => host.location ?? "" },
   { name: "Jobs", cell: (host) => host.running_jobs, key: (host) => host.running_jobs },
   {

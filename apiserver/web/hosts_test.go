@@ -57,6 +57,22 @@ func TestTheTableOfHostsIsSearchedAndSorted(t *testing.T) {
 	require.Regexp(t, `^node250 \| node249 .* node51$`, p.text(names))
 }
 
+func TestAHostWithAFailedGPUIsSortedBeforeTheHealthyOnes(t *testing.T) {
+	cluster := newMock(6, 0)
+	cluster.hosts[5]["hardware"] = object{"gpus": []any{object{"number": 0, "fault": "Xid 79"}}}
+	p := browse(t, cluster, "?view=hosts&order=state", 1400, 900)
+	p.shows("#job table", "Xid 79")
+	require.Equal(t, "node05 | node06 | node04 | node01 | node02 | node03", p.text("#job td:first-child"))
+}
+
+func TestOnlyThePageThatReadsThePrimaryNamesIt(t *testing.T) {
+	p := browse(t, newMock(6, 0), "", 1400, 900)
+	p.shows("#age", "is primary")
+	p.click("nav a[href='?view=hosts']")
+	p.shows("#job h2", "Hosts")
+	require.NotContains(t, p.text("#age"), "is primary")
+}
+
 func TestMaintenanceOfTheNextWeekHasABanner(t *testing.T) {
 	cluster := newMock(6, 0)
 	window := func(name string, fromHours, toHours time.Duration, settings object) object {
