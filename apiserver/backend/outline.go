@@ -27,10 +27,11 @@ func outlineOf(from *C.xce_event_t) (outline model.Event, ok bool) {
 	outline.Revision = uint64(from.revision)
 	if job := from.job; job != nil {
 		outline.Job = &model.Job{
-			ID:      uint64(job.id),
-			ArrayID: uint64(job.array_id),
-			Tasks:   uint32(job.tasks),
-			User:    C.GoString(job.spec.user),
+			ID:          uint64(job.id),
+			ArrayID:     uint64(job.array_id),
+			Tasks:       uint32(job.tasks),
+			User:        C.GoString(job.spec.user),
+			ModifyIndex: uint64(job.modify_index),
 		}
 	} else if from.kind == C.XCE_EVENT_JOB_REMOVED {
 		outline.ID, outline.Tasks = uint64(from.id), uint32(from.tasks)

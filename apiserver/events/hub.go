@@ -20,6 +20,7 @@ type Hub struct {
 	mu          sync.Mutex
 	ring        []model.Event // ascending
 	whole       uint64        // the lowest revision from which on no event is missing in ring
+	forgotten   uint64        // the highest Index of an event that was skipped or has left ring
 	subscribers map[*Subscription]struct{}
 	published   uint64
 	gaps        uint64
@@ -68,7 +69,8 @@ func (h *Hub) Skips(outline *model.Event, now time.Time) bool {
 	h.unread++
 	skips := h.unread > kept
 	if skips {
-		h.ring = h.ring[:0]
+		h.forget(len(h.ring))
+		h.forgotten = max(h.forgotten, outline.Index())
 		h.keep(model.Event{Kind: "gap", Revision: outline.Revision})
 	}
 	return skips
@@ -92,7 +94,7 @@ func (h *Hub) Publish(event model.Event) {
 func (h *Hub) keep(event model.Event) {
 	h.published++
 	if n := len(h.ring); n > 0 && event.Revision < h.ring[n-1].Revision {
-		h.ring = nil
+		h.ring, h.forgotten = nil, 0
 	}
 	if len(h.ring) == 0 || event.Kind == "gap" {
 		h.whole = event.Revision
@@ -100,8 +102,16 @@ func (h *Hub) keep(event model.Event) {
 	h.ring = append(h.ring, event)
 	if len(h.ring) > kept {
 		h.whole = max(h.whole, h.ring[kept/4-1].Revision+1)
-		h.ring = append([]model.Event(nil), h.ring[kept/4:]...)
+		h.forget(kept / 4)
 	}
+}
+
+// forget drops the n oldest events. It runs under the lock.
+func (h *Hub) forget(n int) {
+	for i := range n {
+		h.forgotten = max(h.forgotten, h.ring[i].Index())
+	}
+	h.ring = append([]model.Event(nil), h.ring[n:]...)
 }
 
 // Subscribe starts a stream of the events from now on; with after > 0 first those kept whose revision is not lower, because several share
@@ -138,8 +148,8 @@ func (h *Hub) CatchUp(revision uint64, within time.Duration) {
 func (h *Hub) Watch(index uint64, wants Wants) *Subscription {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s := h.subscribe(watchBehind, wants, func(event *model.Event) bool { return event.Revision > index })
-	if !h.closed && (len(h.ring) == 0 || index+1 < h.whole) {
+	s := h.subscribe(watchBehind, wants, func(event *model.Event) bool { return event.Index() > index })
+	if !h.closed && (len(h.ring) == 0 || index+1 < h.whole || index < h.forgotten) {
 		s.offer(model.Event{Kind: "gap", Revision: index})
 	}
 	return s

@@ -204,3 +204,27 @@ func TestEventsThatASlowSubscriberWouldMissAreNotEncoded(t *testing.T) {
 	require.Equal(t, "gap", second(revisions(slow))[behind])
 	require.Equal(t, 1, flood(hub, "job", 1), "it has caught up")
 }
+
+func TestAWatchSeesEveryChangeOfALargeEntry(t *testing.T) {
+	first := func(hub *Hub) string {
+		_, kinds := revisions(hub.Watch(7, nil))
+		require.NotEmpty(t, kinds)
+		return kinds[0]
+	}
+	early := model.Event{Kind: "job", Revision: 7, Job: &model.Job{ModifyIndex: 8}}
+	hub := &Hub{}
+	hub.Publish(early)
+	require.Equal(t, "job", first(hub))
+	for range kept {
+		hub.Publish(model.Event{Kind: "host", Revision: 7})
+	}
+	require.Equal(t, "gap", first(hub), "the event has left the hub")
+
+	hub = &Hub{}
+	for range kept + 1 {
+		hub.Skips(&early, time.Unix(1, 0))
+	}
+	require.Equal(t, "gap", first(hub), "the event was skipped")
+	_, kinds := revisions(hub.Watch(8, nil))
+	require.Empty(t, kinds)
+}

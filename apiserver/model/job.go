@@ -51,6 +51,15 @@ type Event struct {
 	Private  json.RawMessage `json:"-"`               // the same with the job's private fields; nil: it has none
 }
 
+// Index is the log entry that made the change, as far as the event shows. While the events of one entry
+// are still coming, their Revision is that of the entry before.
+func (e *Event) Index() uint64 {
+	if e.Job == nil {
+		return e.Revision
+	}
+	return max(e.Revision, e.Job.ModifyIndex)
+}
+
 // Concerns says whether the event tells of the job of this id.
 func (e *Event) Concerns(id uint64) bool {
 	if e.Kind == "job_removed" {
