@@ -72,12 +72,22 @@ absl::StatusOr<std::optional<Host>> named_host(Call& call) {
   return std::optional<Host>();
 }
 
-absl::Status evict_jobs(Call& call) {
+// A repeated write changes nothing, so the host may since have been resumed, or drained by another
+// request that lets its jobs finish.
+bool is_drained_by(const HostUpdate& update, const Host& before, const Host& after) {
+  if (update.action == HostUpdate::Action::kPowerDown) {
+    return !after.instance_of_pool.empty() && after.instance_of_pool->draining();
+  }
+  return after.drained &&
+         (after.drained_ms != before.drained_ms || after.drain_reason != before.drain_reason ||
+          after.drain_reason == update.reason);
+}
+
+absl::Status evict_jobs(Call& call, const HostUpdate& update, const Host& before) {
   ASSIGN_OR_RETURN(const std::vector<HostEviction> evictions,
                    evictions_from(call.session(), call.argument));
-  // The drain may have been a repetition, on a host that is in service again.
   ASSIGN_OR_RETURN(const std::optional<Host> host, named_host(call));
-  if (!host.has_value() || !host->drained) return absl::OkStatus();
+  if (!host.has_value() || !is_drained_by(update, before, *host)) return absl::OkStatus();
   absl::Status failure;
   for (const HostEviction& eviction : evictions) {
     absl::Status sent =
@@ -95,7 +105,7 @@ absl::Status send_host_update(Call& call, const HostUpdate& update, const Host& 
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(send_write(call, "cannot change " + call.argument, *write));
-  return update.stops_jobs ? evict_jobs(call) : absl::OkStatus();
+  return update.stops_jobs ? evict_jobs(call, update, host) : absl::OkStatus();
 }
 
 }  // namespace

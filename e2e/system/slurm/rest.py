@@ -225,6 +225,11 @@ def a_host_is_drained_downed_and_resumed(folder: pathlib.Path) -> None:
     same(error_numbers(ask("POST", path, down, key="down")), (200, []))
     expect(folder, f"squeue -h -j {later} -o %T", "RUNNING")
     expect(folder, shown, "mixed none")
+    same(error_numbers(ask("POST", path, drain)), (200, []))
+    same(error_numbers(ask("POST", path, down, key="down")), (200, []))
+    expect(folder, f"squeue -h -j {later} -o %T", "RUNNING")
+    expect(folder, shown, "draining fan")
+    same(error_numbers(ask("POST", path, {"state": ["RESUME"]})), (200, []))
     cases.sh(f"scancel {kept} {later}", folder)
 
 
