@@ -130,7 +130,7 @@ func (s *Server) slurmParameters(r *http.Request, inURL url.Values) (url.Values,
 		return nil, refusal
 	}
 	inBody, err := slurmBodyParameters(r.Header.Get("Content-Type"), body)
-	// An empty list counts as unset, except where that would cancel more jobs.
+	// Null and an empty list count as unset, except where that would cancel more jobs.
 	if !isSlurmOperation(r, http.MethodDelete, "jobs") {
 		maps.DeleteFunc(inBody, func(_ string, values []string) bool { return len(values) == 0 })
 	}

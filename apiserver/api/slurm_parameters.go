@@ -41,9 +41,8 @@ func slurmJSONParameters(body []byte) (url.Values, error) {
 	parameters := url.Values{}
 	for name, member := range members {
 		items, isList := member.([]any)
-		if isList {
-			parameters[name] = nil // even if it is empty
-		} else if member != nil {
+		parameters[name] = nil // even if it is null or an empty list
+		if !isList && member != nil {
 			items = []any{member}
 		}
 		for _, item := range items {

@@ -104,10 +104,10 @@ func TestOnlyASubmissionNeedsTheCallersUID(t *testing.T) {
 	}
 }
 
-func TestAnEmptyListOfJobsToCancelIsNotDropped(t *testing.T) {
+func TestAnEmptyFilterOfJobsToCancelIsNotDropped(t *testing.T) {
 	s, f := withSlurm(t, slurmPart("{}", ""))
 	s.do("DELETE", "/slurm/v0.0.42/jobs/", `{"jobs": [], "qos": null, "user_name": "ann"}`, bearer("user")...)
-	require.Equal(t, map[string]string{"jobs": "", "user_name": "ann"}, f.requests[0].Query)
+	require.Equal(t, map[string]string{"jobs": "", "qos": "", "user_name": "ann"}, f.requests[0].Query)
 }
 
 func TestSlurmParametersInABodyAreUsedOrRefused(t *testing.T) {
