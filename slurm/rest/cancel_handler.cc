@@ -18,6 +18,7 @@
 #include "slurm/rest/job_pages.h"
 #include "slurm/rest/writes.h"
 #include "slurm/stored_names.h"
+#include "submission/slurm/limit_words.h"
 
 namespace xce::slurm::rest {
 namespace {
@@ -192,6 +193,11 @@ absl::StatusOr<std::vector<cli::Resolved>> selected_jobs(Call& call, const Cance
   return jobs;
 }
 
+bool may_succeed_later(const absl::Status& failure) {
+  return is_outage(failure) || absl::IsCancelled(failure) ||
+         (absl::IsResourceExhausted(failure) && !is_final_refusal(failure));
+}
+
 // Each job takes a write of its own, and the end of one must not start another. So waiting jobs
 // come first, and each before the older jobs on which it can depend.
 void sort_for_cancelling(std::vector<cli::Resolved>* jobs) {
@@ -234,7 +240,7 @@ absl::StatusOr<json::Content> cancel_jobs(Call& call) {
   for (const cli::Resolved& job : jobs) {
     const absl::StatusOr<json::Error> done =
         cancel_found(call, asked, {job}, /*key_is_per_job=*/true);
-    if (is_outage(done.status())) return done.status();
+    if (!done.ok() && may_succeed_later(done.status())) return done.status();
     json::Error error = done.ok() ? *done
                         : absl::IsPermissionDenied(done.status())
                             ? access_denied()
