@@ -78,6 +78,12 @@ constexpr UpdateField kNodeUpdateFields[] = {
 // The fields that are set. An empty text or list is a value, which clears the setting.
 using UpdateTexts = std::map<std::string, std::string>;
 
+// Slurm's form of an optional number without a value: {"set": false}.
+bool is_marked_unset(const JsonRequest& value) {
+  return value.is_object() && value.contains("set") &&
+         switch_text(value.at("set"), "set").value_or("") == "false";
+}
+
 absl::StatusOr<UpdateTexts> update_texts(const JsonRequest& body,
                                          absl::Span<const UpdateField> fields) {
   UpdateTexts texts;
@@ -97,7 +103,11 @@ absl::StatusOr<UpdateTexts> update_texts(const JsonRequest& body,
     if (text.size() > kMaxFieldBytes) {
       return invalid_field(field->name, absl::StrCat("the limit is ", kMaxFieldBytes, " bytes"));
     }
-    if (is_text || !text.empty()) texts[field->name] = std::move(text);
+    if (is_text || !text.empty()) {
+      texts[field->name] = std::move(text);
+    } else if (!is_marked_unset(member.value())) {
+      return invalid_field(field->name, "the value is missing");
+    }
   }
   return texts;
 }

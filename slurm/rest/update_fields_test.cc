@@ -64,6 +64,8 @@ TEST(UpdateFields, AJobsFieldThatCannotBeHonoredIsRefused) {
         {R"("nice": 1, "priority": 5)", "nice:"},
         {R"("hold": false, "priority": 0)", "hold:"},
         {R"("maximum_nodes": 2)", "maximum_nodes:"},
+        {R"("name": "a", "time_limit": {"set": true})", "time_limit:"},
+        {R"("name": "a", "hold": "")", "hold:"},
         {R"("name": null)", "specify"}}) {
     const absl::Status status = job_update_of(fields).status();
     EXPECT_TRUE(absl::StartsWith(status.message(), start)) << fields << ": " << status;
