@@ -76,6 +76,21 @@ TEST_F(HostChoiceTest, AJobDoesNotPreemptForACardThatItsLimitDoesNotCover) {
   EXPECT_THAT(victims, testing::IsEmpty());
 }
 
+TEST_F(HostChoiceTest, AJobPreemptsElsewhereIfAMixedHostFreesOnlyAnUncoveredCard) {
+  s.host("n1", 8, 1000, {{"gpu:a100", 1}, {"gpu:t4", 1}});
+  s.host("n2", 8, 1000, {{"gpu:h100", 1}});
+  account("a", [](Association& a) { a.max_gres = {{"gpu:t4", 0}}; });
+  run({1, kDay, "default", "", {{"gpu:a100", 1}}});
+  const JobId older = run({1, kDay, "low", "", {{"gpu:h100", 1}}});
+  s.now_ms += 3'600'000;
+  run({1, kDay, "low", "", {{"gpu:t4", 1}}});
+  const JobId id = submit({1, kHour, "default", "a", {{"gpu", 1}}}).id;
+  settle();
+  ASSERT_THAT(victims, testing::ElementsAre(older));
+  release_victims();
+  EXPECT_TRUE(runs(id));
+}
+
 TEST_F(HostChoiceTest, AJobPreemptsTheCheapestVictimWhoseCardItsLimitCovers) {
   s.host("n1", 8, 1000, {{"gpu:a100", 1}, {"gpu:t4", 1}});
   account("a", [](Association& a) { a.max_gres = {{"gpu:t4", 0}}; });

@@ -227,12 +227,14 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPerm
   if (!found || where.allowance() == nullptr || where.mixed_gpu_types() == nullptr ||
       !frees_uncovered_gpus(*found))
     return found;
-  if (key.parts() != 0) return std::nullopt;
-  for (const std::string& type : *where.mixed_gpu_types()) {
-    found = for_demand(key.with_gpu_type(type), where.with_gpu_type(&type), permits, spared);
-    if (found) return found;
+  if (key.parts() == 0) {
+    for (const std::string& type : *where.mixed_gpu_types()) {
+      found = for_demand(key.with_gpu_type(type), where.with_gpu_type(&type), permits, spared);
+      if (found) return found;
+    }
   }
-  return std::nullopt;
+  const auto has_one_type = [](const HostSlot& host) { return !host.has_mixed_gpus(); };
+  return for_demand(key, where.only(has_one_type), permits, spared);
 }
 
 std::optional<Victims> VictimSearch::with_only(const Where& where, const RoomPermits& permits,
