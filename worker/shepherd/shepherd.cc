@@ -292,7 +292,7 @@ void Shepherd::signal_tree(uint32_t number, bool spare_session, int mark, bool s
     for (pid_t pid : tree) {
       if (std::find(signalled.begin(), signalled.end(), pid) != signalled.end()) continue;
       if (signal == SIGKILL && spare_session && closes_session(pid)) continue;
-      if (spare_tasks && is_in_task_group(pid, first_process())) continue;
+      if (spare_tasks && is_stopped_by_step(pid, first_process())) continue;
       if (runs_in_container(spec_) && runtime_must_not_get(pid, signal)) continue;
       const auto is_it = [&] { return is_of_job(pid); };
       signal_process(pid, signal, is_it, mark);

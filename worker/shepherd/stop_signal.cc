@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,9 +45,13 @@ void stop_task_groups(const std::set<pid_t>& tasks) {
   }
 }
 
-bool is_in_task_group(pid_t pid, pid_t step) {
-  const std::string leader = read_small_file("/proc/" + std::to_string(getpgid(pid)) + "/status");
-  return proc_field(leader, "PPid:") == static_cast<uint64_t>(step);
+bool is_stopped_by_step(pid_t pid, pid_t step) {
+  const auto status = [](pid_t of, const char* label) {
+    return proc_field(read_small_file("/proc/" + std::to_string(of) + "/status"), label);
+  };
+  if (status(getpgid(pid), "PPid:") != static_cast<uint64_t>(step)) return false;
+  const std::optional<uint64_t> sender = status(step, "Uid:");
+  return sender == 0U || sender == status(pid, "Uid:");
 }
 
 }  // namespace xce::worker

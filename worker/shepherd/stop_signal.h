@@ -27,8 +27,9 @@ class StopClaim {
 // Sends the signal to the process groups of these tasks, with the mark of a stop.
 void stop_task_groups(const std::set<pid_t>& tasks);
 
-// Whether the process is in the group of a task of `step`.
-bool is_in_task_group(pid_t pid, pid_t step);
+// Whether stop_task_groups() in `step` reaches the process: it is in the group of a task, and has
+// not become another user, whom `step` may not signal.
+bool is_stopped_by_step(pid_t pid, pid_t step);
 
 }  // namespace xce::worker
 

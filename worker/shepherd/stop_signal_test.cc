@@ -47,8 +47,8 @@ pid_t start_in_group(pid_t group) {
 TEST(StopSignal, ReachesATasksGroupWithItsMark) {
   const pid_t task = start_in_group(0);
   const pid_t member = start_in_group(task);
-  EXPECT_TRUE(is_in_task_group(member, getpid()));
-  EXPECT_FALSE(is_in_task_group(getpid(), getpid()));
+  EXPECT_TRUE(is_stopped_by_step(member, getpid()));
+  EXPECT_FALSE(is_stopped_by_step(getpid(), getpid()));
   stop_task_groups({task});
   for (const pid_t pid : {task, member}) {
     int status = -1;

@@ -55,6 +55,11 @@ int severity_of(int status, bool slurm, bool sent_sigkill) {
   return exit_severity(code_of(status), number);
 }
 
+bool is_pending(int signal) {
+  sigset_t pending;
+  return sigpending(&pending) == 0 && sigismember(&pending, signal) == 1;
+}
+
 class Step {
  public:
   explicit Step(const Plan& plan);
@@ -134,6 +139,8 @@ void Step::start() {
       if (error != 0) wrong = std::string("cannot start a process: ") + std::strerror(error);
     }
     if (!wrong.empty()) tasks_[i].ended(1 << 8);  // exit code 1
+    // The shepherd has signalled the processes that existed then, and srun will not repeat it.
+    if (wrong.empty() && is_pending(SIGTERM)) tasks_[i].signal(SIGTERM);
   }
   if (!wrong.empty())
     take(ranks_[0], 2, "xce_step: host " + plan_.hosts[plan_.place] + ": " + wrong + "\n");
