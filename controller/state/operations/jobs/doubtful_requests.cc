@@ -64,9 +64,11 @@ CodedText shard_warning(const Tables& tables, const JobSpec& spec, const HostCho
   const uint32_t shards = shards_in(need.gres);
   if (shards == 0 || fit::gpus_in(need.gres) != 0 || need.whole_host) return {};
   HostSearch search(tables, choice, spec);
+  const bool uses_only_named = !choice.wanted().empty() && most_hosts(spec) == 1;
   CodedText warning;
   each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
     if (!search.allows(host) || search.room_on(host) == 0) return Look::kUnsuitable;
+    if (uses_only_named && !choice.wanted().contains(host.name)) return Look::kUnsuitable;
     const uint32_t per_gpu = shards_per_gpu(host.gres);
     if (per_gpu == 0 || shards <= per_gpu) return Look::kSuitable;
     warning = code::kShardsExceedGpu(shards, host.name, per_gpu);

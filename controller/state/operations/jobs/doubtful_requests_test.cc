@@ -78,6 +78,17 @@ TEST(DoubtfulRequests, MoreShardsThanAGpuHasGetAWarning) {
   EXPECT_EQ(c.with_shards(5), "shards_exceed_gpu");
 }
 
+TEST(DoubtfulRequests, OnlyTheNamedHostCountsForShards) {
+  DoubtingCluster c;
+  Join join{Role::kWorker, c.host("n2").attrs, 1, 30000};
+  join.host.gres = {{"gpu", 1}, {"shard", 8}};
+  c.run(a_daemon(Role::kWorker, "n2"), join);
+  c.options.wanted_hosts = "n2";
+  EXPECT_EQ(c.with_shards(5), "");
+  c.options.wanted_hosts = "n1";
+  EXPECT_EQ(c.with_shards(5), "shards_exceed_gpu");
+}
+
 TEST(DoubtfulRequests, GetNoWarningBesideControllersOf06) {
   DoubtingCluster c(kVersion06);
   EXPECT_EQ(c.with_shards(5), "");
