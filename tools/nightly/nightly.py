@@ -1,12 +1,16 @@
-"""Runs the long-running checks within a time budget, with seeds from the date.
+"""Runs the long checks, with seeds from the date. The last line is "N passed, N failed".
 
-If the budget is too small for all parts, the searches are shortened, and the parts that still do
-not fit are skipped. Each day has another order. The last line is "N passed, N failed".
+Without arguments, it runs the HA soak (--job ha), which takes an hour after the build. A job fails
+if one of its parts cannot run. Options without a job or a part apply to all parts.
+
+If the budget is too small, the searches are shortened, and the parts that still do not fit are
+skipped. Each day has another order.
 """
 
 import argparse
 import collections
 import datetime
+import json
 import math
 import os
 import re
@@ -19,7 +23,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import process
-from parts import PARTS, Command, Part, Settings, day_number
+from builds import cold_minutes
+from jobs import HA_SOAK, JOBS
+from parts import EVERYTHING, NAMES, Command, Part, Settings, day_number, select
 
 _VARIABLES = """variables:
   XCE_SOAK_BUDGET    the default of --minutes
@@ -30,9 +36,10 @@ _VARIABLES = """variables:
   XCE_SOAK_EVIDENCE  folder for the logs and failing inputs (default: soak-evidence)
   XCE_SOAK_HOST      "no" leaves out the virtual machines: test-host, debian-* and kubernetes
 """
+_DEFAULT_BUDGET_MINUTES = 420
 _MAX_BUDGET_MINUTES = 7 * 24 * 60
 _SHORTEST_SHARE = 0.25  # of a search's usual time
-_HUNG_FACTOR, _HUNG_EXTRA_MINUTES = 3, 60  # beyond a part's estimate; a first build takes an hour
+_HUNG_FACTOR, _HUNG_EXTRA_MINUTES = 3, 60  # beyond the estimates of a part and its builds
 _COUNTS = re.compile(r"(\d+) passed, (\d+) failed")
 _KEPT_FOLDER = re.compile(r"(?:soak|upgrade): logs, .* are kept in (.+)")
 _LINES_SHOWN = 30
@@ -156,7 +163,8 @@ class Run:
             self.report.skipped.append(f"{part.name}: {why}")
             return
         self._started = True
-        hung_at = time.monotonic() + (estimate * _HUNG_FACTOR + _HUNG_EXTRA_MINUTES) * 60
+        limit = estimate * _HUNG_FACTOR + cold_minutes(part.builds) + _HUNG_EXTRA_MINUTES
+        hung_at = time.monotonic() + limit * 60
         for stage in part.stages(self._settings, flexible_minutes):
             if not self._stage(part, stage, hung_at):
                 return
@@ -181,48 +189,82 @@ class Run:
         return proceed
 
 
-def _parse_arguments() -> tuple[argparse.Namespace, Settings]:
-    names = [part.name for part in PARTS]
+def _describe_jobs() -> str:
+    lines = ["jobs, with their minutes on two cores from empty caches:"]
+    for name, job in JOBS.items():
+        lines.append(f"  {name:15}{job.schedule:8}{job.minutes:4g}  {' '.join(job.part_names)}")
+    return "\n".join(lines)
+
+
+def _make_parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog=".ci/soak",
         description=__doc__,
-        epilog=_VARIABLES,
+        epilog=f"{_describe_jobs()}\n\n{_VARIABLES}",
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    parser.add_argument("parts", nargs="*", metavar="PART", help=f"only these: {', '.join(names)}")
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"only these: {', '.join(NAMES)}")
+    parser.add_argument("--job", choices=list(JOBS), metavar="JOB", help="run this job's parts")
     parser.add_argument(
         "--minutes",
-        default=os.environ.get("XCE_SOAK_BUDGET") or "420",
-        help="the time budget (default: 420)",
+        help=f"the time budget (default: {_DEFAULT_BUDGET_MINUTES}; none for a job or for 'all')",
     )
     parser.add_argument(
         "--date",
         type=datetime.date.fromisoformat,
-        default=datetime.datetime.now(datetime.UTC).date(),
         metavar="YYYY-MM-DD",
         help="use the seeds and the order of this day (default: today, in UTC)",
     )
     parser.add_argument("--list", action="store_true", help="only print the commands, in order")
-    arguments = parser.parse_args()
-    for name in set(arguments.parts) - set(names):
-        parser.error(f"there is no part '{name}'; the parts are: {', '.join(names)}")
-    try:
-        arguments.minutes = _number(arguments.minutes, "the budget", 0.01, _MAX_BUDGET_MINUTES)
-        return arguments, _read_settings(arguments.date)
-    except ValueError as error:
-        parser.error(str(error))
+    parser.add_argument(
+        "--print-jobs",
+        choices=("nightly", "weekly", EVERYTHING),
+        help="only print the names of these jobs, as JSON",
+    )
+    return parser
+
+
+def _check_combination(arguments: argparse.Namespace) -> None:
+    """Raises ValueError if one argument would be ignored."""
+    if arguments.job and arguments.parts:
+        raise ValueError("give either --job or parts")
+    given = [value for value in vars(arguments).values() if value not in (None, False, [])]
+    if arguments.print_jobs and len(given) > 1:
+        raise ValueError("--print-jobs takes no other arguments")
+
+
+def _read_budget(arguments: argparse.Namespace) -> float:
+    """Returns minutes. Raises ValueError for an invalid budget."""
+    text = arguments.minutes
+    if text is None:
+        text = os.environ.get("XCE_SOAK_BUDGET") or None
+    if text is not None:
+        return _number(text, "the budget", 0.01, _MAX_BUDGET_MINUTES)
+    is_unlimited = arguments.job or EVERYTHING in arguments.parts
+    return _MAX_BUDGET_MINUTES if is_unlimited else _DEFAULT_BUDGET_MINUTES
 
 
 def main() -> int:
     """Returns 0 if something passed and nothing failed."""
-    arguments, settings = _parse_arguments()
+    parser = _make_parser()
+    arguments = parser.parse_args(sys.argv[1:] or ["--job", HA_SOAK])
+    try:
+        _check_combination(arguments)
+        if schedule := arguments.print_jobs:
+            names = [name for name, job in JOBS.items() if schedule in (job.schedule, EVERYTHING)]
+            print(json.dumps(names))
+            return 0
+        job = JOBS.get(arguments.job)
+        selected = job.parts if job else select(arguments.parts or [EVERYTHING])
+        budget = _read_budget(arguments)
+        settings = _read_settings(arguments.date or datetime.datetime.now(datetime.UTC).date())
+    except ValueError as error:
+        parser.error(str(error))
     evidence = settings.evidence.absolute()
-    run = Run(settings, arguments.minutes, evidence)
+    run = Run(settings, budget, evidence)
     report = run.report
     parts = []
-    for part in PARTS:
-        if arguments.parts and part.name not in arguments.parts:
-            continue
+    for part in selected:
         boots = part.name.startswith(("test-host", "debian-", "kubernetes"))
         if boots and os.environ.get("XCE_SOAK_HOST") == "no":
             report.skipped.append(f"{part.name}: XCE_SOAK_HOST is no")
@@ -230,7 +272,7 @@ def main() -> int:
             report.skipped.append(f"{part.name}: it needs {need}")
         else:
             parts.append(part)
-    plan = _plan(parts, settings, arguments.minutes)
+    plan = _plan(parts, settings, budget)
     if arguments.list:
         for part, minutes in plan:
             print(f"{part.name}, about {part.fixed_minutes + minutes:g} minutes:")
@@ -245,6 +287,8 @@ def main() -> int:
         _say(f"skipped {line}")
     if arguments.list:
         return 0
+    if job:  # no other job runs what this one skipped
+        report.failed += len(report.skipped)
     for line in report.again:
         _say(f"repeat a failure with: {line}")
     _say(f"the logs are in {evidence}")

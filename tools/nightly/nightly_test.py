@@ -1,8 +1,8 @@
 #!/usr/bin/python3 -B
-"""Runs .ci/soak in a tree whose ./dev and soak program are stand-ins."""
+"""Runs .ci/soak in a tree whose ./dev and programs are stand-ins."""
 
 import contextlib
-import datetime
+import json
 import re
 import shutil
 import subprocess
@@ -12,6 +12,8 @@ import unittest
 from pathlib import Path
 
 import process
+import yaml
+from jobs import JOBS
 from parts import PARTS
 
 ROOT = Path(__file__).absolute().parents[2]
@@ -22,8 +24,15 @@ case "$*" in
 esac
 """
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
-ROOT_PARTS += ["releases", "release-diff", "slurm-queries", "slurm-timelines", "kubernetes"]
+ROOT_PARTS += ["releases", "citations", "slurm-queries", "slurm-timelines", "kubernetes"]
+ROOT_PARTS += [f"release-diff-{release}" for release in ("0.4", "0.5", "0.6")]
 ROOT_PARTS += [f"{a}-{b}" for a in ("release", "asan", "tsan") for b in ("e2e", "unit")]
+PLATFORMS = ["test-host", "portable", "debian-11", "debian-13", "kubernetes", "arm64"]
+NAMES_IN_0_6 = """soak soak-hosts sim fixed-seeds planning upgrade releases release-diff bench
+  asan-e2e asan-unit slurm-diff slurm-queries fuzz tsan-e2e tsan-unit mutants slurm-schema
+  slurm-tools test-host portable debian-11 debian-13 kubernetes mpi python arm64"""
+CHECKER = "bazel-bin/e2e/failover/checker/linearizability_test"
+WORKFLOW = yaml.load((ROOT / ".github/workflows/ci.yml").read_text(), yaml.BaseLoader)
 
 
 class Nightly(unittest.TestCase):
@@ -42,15 +51,20 @@ class Nightly(unittest.TestCase):
         path.write_text(text)
         path.chmod(0o755)
 
-    def soak(self, arguments="", cases="", uid=0, **variables):
-        """Returns the exit code. Sets `output`, `total`, `again` and `calls`."""
+    def soak(self, arguments, cases="", uid=0, **variables):
+        return self.shell(f".ci/soak --date 2027-01-31 {arguments}", cases, uid, **variables)
+
+    def shell(self, line, cases="", uid=0, **variables):
+        """Returns the exit code. Sets `output`, `total`, `again`, `calls` and `listed`."""
         for name in ("dev", "bazel-bin/e2e/soak/soak"):
             self.script(name, STAND_IN.format(cases=cases))
+        self.script(CHECKER, '#!/bin/sh\nexec ./dev history "$XCE_CHECK_SEED"\n')
         (self.root / "calls").write_text("")
         self.script("bin/sitecustomize.py", f"import os; os.geteuid = lambda: {uid}")
         variables["PYTHONPATH"] = str(self.root / "bin")
         done = subprocess.run(
-            [self.root / ".ci/soak", "--date", "2027-01-31", *arguments.split()],
+            ["/bin/bash", "-ec", line],
+            cwd=self.root,
             env={"PATH": f"{self.root}/bin:/usr/bin:/bin", **variables},
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -58,15 +72,93 @@ class Nightly(unittest.TestCase):
             check=False,
         )
         self.output = done.stdout
-        self.total = done.stdout.splitlines()[-1]
+        self.total = done.stdout.rstrip().rpartition("\n")[2]
         self.again = re.findall("^soak: repeat a failure with: (.*)", done.stdout, re.MULTILINE)
         self.calls = (self.root / "calls").read_text().splitlines()
+        self.listed = re.findall(r"^(\S+), about \S+ minutes:$", done.stdout, re.MULTILINE)
         return done.returncode
+
+    def parts_of_workflow(self, cron):
+        """Runs the workflow's steps for this trigger, and returns the parts of all its jobs."""
+        plan, soak = WORKFLOW["jobs"]["plan"], WORKFLOW["jobs"]["soak"]
+        steps = {step.get("id"): step for step in plan["steps"] + soak["steps"]}
+        self.assertEqual(steps["select"]["env"], {"CRON": "${{ github.event.schedule }}"})
+        self.assertEqual(plan["outputs"], {"jobs": "${{ steps.select.outputs.jobs }}"})
+        matrix = {"job": "${{ fromJSON(needs.plan.outputs.jobs) }}"}
+        self.assertEqual(soak["strategy"], {"fail-fast": "false", "matrix": matrix})
+        self.assertEqual(steps["run"]["env"], {"JOB": "${{ matrix.job }}"})
+        self.assertNotIn("if", steps["run"] | soak)
+        self.script("outputs", "")
+        code = self.shell(steps["select"]["run"], CRON=cron, GITHUB_OUTPUT="outputs")
+        self.assertEqual(code, 0, self.output)
+        parts = []
+        for job in json.loads((self.root / "outputs").read_text().removeprefix("jobs=")):
+            self.assertEqual(self.shell(f"{steps['run']['run']} --list", JOB=job), 0, self.output)
+            parts += self.listed
+        return parts
+
+    def test_the_workflow_runs_the_platforms_weekly_and_each_other_part_nightly(self):
+        nightly, weekly = (entry["cron"] for entry in WORKFLOW["on"]["schedule"])
+        self.assertRegex(nightly, r"^\d+ \d+ \* \* \*$")
+        self.assertRegex(weekly, r"^\d+ \d+ \* \* \d$")
+        others = [part.name for part in PARTS if part.name not in PLATFORMS]
+        self.assertLessEqual({"release-e2e", "release-unit", "builds"}, set(others))
+        self.assertCountEqual(self.parts_of_workflow(nightly), others)
+        self.assertCountEqual(self.parts_of_workflow(weekly), PLATFORMS)
+
+    def test_a_manual_start_of_the_workflow_runs_each_part_once(self):
+        self.assertCountEqual(self.parts_of_workflow(""), [part.name for part in PARTS])
+
+    def test_each_job_is_planned_within_two_hours_from_empty_caches(self):
+        for name, job in JOBS.items():
+            running = sum(part.fixed_minutes + part.flexible_minutes for part in job.parts)
+            self.assertGreater(job.minutes, running, name)
+            self.assertLessEqual(job.minutes, 120, name)
+
+    def test_no_arguments_run_the_ha_soak(self):
+        self.assertEqual(self.shell(".ci/soak"), 0, self.output)
+        kinds = {call.split()[0] for call in self.calls}
+        self.assertEqual(kinds, {"build", "--minutes", "soak", "history", "sim"})
+        self.assertRegex("\n".join(self.calls), r"(?m)^--minutes 10 --seed \d+ --tls$")
+        self.assertRegex("\n".join(self.calls), r"(?m)^soak --hosts --minutes 10 ")
+
+    def test_the_ha_soak_takes_an_hour(self):
+        self.soak("--job ha --list")
+        self.assertEqual(sum(map(int, re.findall(r"about (\d+) minutes", self.output))), 60)
+
+    def test_a_job_fails_if_it_skips_a_part(self):
+        self.assertEqual(self.soak("--job ha", uid=1000), 1)
+        self.assertIn("skipped soak-hosts: it needs root", self.output)
+        self.assertRegex(self.total, r"^[1-9]\d* passed, 1 failed$")
+        self.assertEqual(self.soak("--job older-releases --minutes 1"), 1)
+        self.assertEqual(self.total, "2 passed, 1 failed")
+
+    def test_options_alone_apply_to_all_parts(self):
+        for arguments in ("--list", "--minutes 120 --list"):
+            self.shell(f".ci/soak {arguments}")
+            self.assertCountEqual(self.listed, [part.name for part in PARTS])
+
+    def test_all_runs_every_part_at_its_full_length(self):
+        self.soak("--minutes 10000 --list")
+        unlimited = self.output
+        self.assertEqual(self.soak("all --list"), 0)
+        self.assertEqual(self.output, unlimited)
+
+    def test_the_names_of_release_0_6_still_select_parts(self):
+        self.assertEqual(self.soak(f"{' '.join(NAMES_IN_0_6.split())} --list"), 0, self.output)
+        self.assertEqual(set(NAMES_IN_0_6.split()) - set(self.listed), {"release-diff"})
+        self.assertIn("release-diff-0.4", self.listed)
+
+    def test_each_history_has_its_own_seed_and_is_repeated_alone(self):
+        self.assertEqual(self.soak("linearizability", "*2027013101) exit 1 ;;"), 1)
+        self.assertEqual(self.calls[1:], [f"history {2027013100 + i}" for i in range(18)])
+        [again] = self.again
+        self.assertIn("--test_env=XCE_CHECK_SEED=2027013101 //e2e/failover/checker:", again)
 
     def test_a_large_budget_runs_every_part(self):
         self.assertEqual(self.soak("--minutes 1000"), 0, self.output)
         expected = {"build", "--minutes", "sim", "test", "fuzz", "mutants", "test-host"}
-        expected |= {"test-upgrade", "test-python", "bench", "planning"}
+        expected |= {"test-upgrade", "test-python", "bench", "planning", "history"}
         expected |= {"soak", "slurm-diff", "test-portable", "test-mpi", "test-arm64"}
         expected |= {"test-releases", "release-diff", "test-kubernetes", "compare"}
         self.assertEqual({call.split()[0] for call in self.calls}, expected)
@@ -74,7 +166,7 @@ class Nightly(unittest.TestCase):
         self.assertCountEqual(
             every_tier, ["--config=release", "--config=asan", "--config=tsan"] * 2
         )
-        self.assertEqual(self.total, f"{len(self.calls) - 1} passed, 0 failed")
+        self.assertEqual(self.total, f"{len(self.calls) - 2} passed, 0 failed")
 
     def test_the_parts_that_need_root_are_named_to_other_users(self):
         self.assertEqual(self.soak("--minutes 1000", uid=1000), 0, self.output)
@@ -93,14 +185,6 @@ class Nightly(unittest.TestCase):
         for day in (1, 2):
             self.soak(f"sim fixed-seeds --minutes 30 --list --date 2027-03-0{day}")
             self.assertLess(self.output.index("XCE_ALL_SEEDS"), self.output.index("./dev sim"))
-
-    def test_the_release_build_runs_every_tier_on_every_night(self):
-        for day in range(1, len(PARTS) + 1):
-            date = datetime.date(2027, 3, 1) + datetime.timedelta(days=day)
-            self.soak(f"--minutes 330 --list --date {date}")
-            first = re.findall(r"^  \./dev (.*)", self.output, re.MULTILINE)[:4]
-            self.assertEqual(sum("release --nocache_test_results" in line for line in first), 2)
-            self.assertEqual(sum(line.startswith("compare builds") for line in first), 1)
 
     def test_a_small_budget_rotates_and_names_what_it_skips(self):
         parts = [part.name for part in PARTS if part.name not in ROOT_PARTS]
@@ -197,7 +281,7 @@ class Nightly(unittest.TestCase):
         cases = "*0.5\\ --seeds*) echo 'FAILED seed 7: differs'; echo 1 passed, 1 failed; exit 1 ;;"
         self.assertEqual(self.soak("release-diff", cases), 1)
         expected = ["0.4", "0.4", "0.5", "0.5", "0.6", "0.6", "--slurm"]
-        self.assertEqual([call.split()[2] for call in self.calls], expected)
+        self.assertCountEqual([call.split()[2] for call in self.calls], expected)
         self.assertEqual(self.again, ["./dev release-diff --from 0.5 --seeds 1 --seed 7 --shrink"])
 
     def test_a_regression_against_slurm_is_repeated_alone_but_a_known_gap_is_not(self):
@@ -215,6 +299,9 @@ class Nightly(unittest.TestCase):
     def test_invalid_settings_are_refused(self):
         for arguments, variables, cause in [
             ("nonsense", {}, "no part 'nonsense'"),
+            ("--job nonsense", {}, "invalid choice: 'nonsense'"),
+            ("--job ha sim", {}, "either --job or parts"),
+            ("--print-jobs weekly", {}, "takes no other arguments"),  # there is also --date
             ("--minutes nan", {}, "the budget must be"),
             ("", {"XCE_SOAK_TLS": "maybe"}, "XCE_SOAK_TLS must be"),
             ("", {"XCE_SOAK_CLUSTERS": "0"}, "XCE_SOAK_CLUSTERS must be"),

@@ -1,8 +1,8 @@
-"""The parts of the nightly run, and the commands of each. Pure."""
+"""The parts of .ci/soak, and the commands of each. Pure."""
 
 import datetime
 import shlex
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -20,8 +20,14 @@ _UPGRADE_FROM = ("0.5", "0.6")
 _COMPARED_RELEASES = ("0.4", "0.5", "0.6")
 _BUILD_SEEDS_PER_MINUTE = 40
 _TIERS = "unit cluster system nightly"  # the tier platform has parts of its own
+_TARGETS = {"e2e": "//e2e/...", "unit": "//... -//e2e/..."}
+_ROOT = ("root",)
+_ROOT_AND_MAMBA = ("root", "micromamba")
 _PYTHON_VERSIONS = ("3.9", "3.14")  # the oldest and the newest that the package supports
 _UPGRADE_SEEDS_PER_DAY = 100
+_HISTORY_SEEDS_PER_DAY = 100  # XCE_CHECK_SEED must fit into 31 bits
+_HISTORY_SECONDS = 30  # a history has at most 12,000 calls, so more seeds find more than more time
+_HISTORIES_PER_MINUTE = 1.5
 
 
 @dataclass(frozen=True)
@@ -61,9 +67,10 @@ class Part:
     """One kind of check. Times are estimates for two cores."""
 
     name: str
-    fixed_minutes: float  # for building, and for work that cannot be shortened
+    fixed_minutes: float  # for work that cannot be shortened, with warm caches
     flexible_minutes: float  # for searching; shortened if the budget is small
     stages: Callable[[Settings, float], Stages]  # takes the flexible minutes
+    builds: tuple[str, ...]  # see builds.py
     needs: tuple[str, ...] = ()  # "root", or a program
     leads: bool = False  # runs first on every day, unless it needs most of the time
 
@@ -87,6 +94,22 @@ def _soak(settings: Settings, minutes: float) -> Stages:
 def _soak_hosts(settings: Settings, minutes: float) -> Stages:
     line = f"./dev soak --hosts --minutes {minutes:g} --seed {settings.soak_seed}"
     return [[Command("soak-hosts", line)]]
+
+
+def _linearizability(settings: Settings, minutes: float) -> Stages:
+    folder, program = "e2e/failover/checker", "linearizability_test"
+    build = f"./dev build --config=release //{folder}:{program}"
+    stages = [[Command("linearizability-build", build, prepares=True)]]
+    keep = f"TEST_UNDECLARED_OUTPUTS_DIR={shlex.quote(str(settings.evidence))}"
+    first = day_number(settings.date) * _HISTORY_SEEDS_PER_DAY
+    for seed in range(first, first + max(1, round(minutes * _HISTORIES_PER_MINUTE))):
+        variables = (f"XCE_CHECK_SECONDS={_HISTORY_SECONDS}", f"XCE_CHECK_SEED={seed}")
+        run = f"{' '.join(variables)} bazel-bin/{folder}/{program}"
+        line = f"env ABORT_ON_FAILED_XCE_CHECK=1 {keep} {run}"
+        flags = " ".join(f"--test_env={variable}" for variable in variables)
+        again = f"./dev test --config=release {flags} //{folder}:{program}"
+        stages.append([Command(f"linearizability-{seed}", line, again=again)])
+    return stages
 
 
 def _sim(settings: Settings, minutes: float) -> Stages:
@@ -145,11 +168,12 @@ def _mutants(settings: Settings, minutes: float) -> Stages:
     return [[Command("mutants", f"./dev mutants {' '.join(names)}", each_failure=each)]]
 
 
-def _tests(config: str, name: str, targets: str) -> Callable[[Settings, float], Stages]:
-    test = f"./dev test --config={config}"
-    line = f"{test} --nocache_test_results {_TIERS} -- {targets}"
-    each = (r"(//\S+): [A-Z][A-Z_ ]+", test + " {}")
-    return lambda _settings, _minutes: [[Command(f"{config}-{name}", line, each_failure=each)]]
+def _tests(config: str, half: str, minutes: float, *more_builds: str) -> Part:
+    name, test = f"{config}-{half}", f"./dev test --config={config}"
+    line = f"{test} --nocache_test_results {_TIERS} -- {_TARGETS[half]}"
+    command = Command(name, line, each_failure=(r"(//\S+): [A-Z][A-Z_ ]+", test + " {}"))
+    builds = (config, f"{name}-tests", *more_builds)
+    return Part(name, minutes, 0, lambda _settings, _minutes: [[command]], builds, _ROOT)
 
 
 def _builds(settings: Settings, minutes: float) -> Stages:
@@ -188,22 +212,20 @@ def _upgrade(settings: Settings, minutes: float) -> Stages:
     return stages
 
 
-def _release_diff(settings: Settings, minutes: float) -> Stages:
-    seeds = max(1, round(minutes * _SCENARIOS_PER_MINUTE / len(_COMPARED_RELEASES)))
-    runs = {
-        "kept": "--kept",
-        "seeds": f"--seeds {seeds} --seed {day_number(settings.date) * _DIFF_SEEDS_PER_DAY}",
-    }
-    stages = []
-    for release in _COMPARED_RELEASES:
-        test = f"./dev release-diff --from {release}"
-        each = (r"FAILED seed (\d+): .*", test + " --seeds 1 --seed {} --shrink")
-        for name, flags in runs.items():
-            command = Command(
-                f"release-diff-{release}-{name}", f"{test} {flags}", each_failure=each
-            )
-            stages.append([command])
-    return [*stages, [Command("citations", "./dev compare citations --slurm")]]
+def _release_diff(release: str) -> Part:
+    test = f"./dev release-diff --from {release}"
+    each = (r"FAILED seed (\d+): .*", test + " --seeds 1 --seed {} --shrink")
+    name = f"release-diff-{release}"
+
+    def stages(settings: Settings, minutes: float) -> Stages:
+        seed = day_number(settings.date) * _DIFF_SEEDS_PER_DAY
+        search = f"{test} --seeds {max(1, round(minutes * _SCENARIOS_PER_MINUTE))} --seed {seed}"
+        return [
+            [Command(f"{name}-kept", f"{test} --kept", each_failure=each)],
+            [Command(f"{name}-seeds", search, each_failure=each)],
+        ]
+
+    return Part(name, 3, 7, stages, ("release", release), _ROOT)
 
 
 def _bench(_settings: Settings, _minutes: float) -> Stages:
@@ -233,41 +255,71 @@ def _releases(_settings: Settings, _minutes: float) -> Stages:
     return [[Command("releases", "./dev test-releases", each_failure=each)]]
 
 
-def _command(name: str) -> Callable[[Settings, float], Stages]:
-    return lambda _settings, _minutes: [[Command(name, f"./dev {name}")]]
+def _command(name: str, arguments: str) -> Callable[[Settings, float], Stages]:
+    return lambda _settings, _minutes: [[Command(name, f"./dev {arguments}")]]
 
 
+_SIMULATOR = ("release", "release-simulator")
+_BOTH_SIMULATORS = (*_SIMULATOR, "development", "development-simulator")
+_SLURM = ("development", _COMPARED_RELEASES[-1])  # a seed that differs runs on the last release
+_RELEASE_DIFFS = [_release_diff(release) for release in _COMPARED_RELEASES]
+
+# Each of these belongs to one job of jobs.py.
 PARTS = [
-    Part("soak", 2, 10, _soak),
-    Part("soak-hosts", 2, 10, _soak_hosts, needs=("root",)),
-    Part("sim", 2, 20, _sim),
-    Part("fixed-seeds", 10, 0, _fixed_seeds, leads=True),  # the tiers run only some of them
-    Part("planning", 2, 7, _planning),
-    Part("upgrade", 20, 8, _upgrade),
-    Part("releases", 50, 0, _releases, needs=("root",)),
-    Part("release-diff", 10, 20, _release_diff, needs=("root",)),
-    Part("bench", 16, 0, _bench),
-    Part("builds", 15, 5, _builds, leads=True),
+    Part("soak", 2, 10, _soak, ("release",)),
+    Part("soak-hosts", 2, 10, _soak_hosts, ("release",), _ROOT),
+    Part("linearizability", 2, 12, _linearizability, ("release",)),
+    Part("sim", 2, 20, _sim, _SIMULATOR),
+    Part("fixed-seeds", 10, 0, _fixed_seeds, _SIMULATOR, leads=True),  # the tiers run only some
+    Part("planning", 2, 7, _planning, _SIMULATOR),
+    Part("upgrade", 20, 8, _upgrade, ("release", *_UPGRADE_FROM)),
+    Part("releases", 50, 0, _releases, ("development",), _ROOT),
+    *_RELEASE_DIFFS,
+    Part("citations", 1, 0, _command("citations", "compare citations --slurm"), (), _ROOT),
+    Part("bench", 16, 0, _bench, ("release", *_UPGRADE_FROM)),
+    Part("builds", 15, 5, _builds, _BOTH_SIMULATORS),
     # Only these two run the nightly tier on the build that is released.
-    Part("release-e2e", 60, 0, _tests("release", "e2e", "//e2e/..."), ("root",), leads=True),
-    Part(
-        "release-unit", 40, 0, _tests("release", "unit", "//... -//e2e/..."), ("root",), leads=True
-    ),
-    Part("asan-e2e", 45, 0, _tests("asan", "e2e", "//e2e/..."), needs=("root",)),
-    Part("asan-unit", 35, 0, _tests("asan", "unit", "//... -//e2e/..."), needs=("root",)),
-    Part("slurm-diff", 3, 15, _slurm_diff, needs=("root",)),
-    Part("slurm-queries", 3, 4, _slurm_queries, needs=("root",)),
-    Part("slurm-timelines", 10, 12, _slurm_timelines, needs=("root",)),
-    Part("fuzz", 15, 20, _fuzz),
-    Part("tsan-e2e", 40, 0, _tests("tsan", "e2e", "//e2e/..."), needs=("root",)),
-    Part("tsan-unit", 35, 0, _tests("tsan", "unit", "//... -//e2e/..."), needs=("root",)),
-    Part("mutants", 3, 40, _mutants),
-    Part("test-host", 60, 0, _test_host),
-    Part("portable", 25, 0, _portable, needs=("root", "micromamba")),
-    Part("debian-11", 30, 0, _test_debian(11), needs=("root", "micromamba")),
-    Part("debian-13", 30, 0, _test_debian(13), needs=("root", "micromamba")),
-    Part("kubernetes", 75, 0, _test_kubernetes, needs=("root", "micromamba")),
-    Part("mpi", 10, 0, _command("test-mpi"), needs=("root", "micromamba")),
-    Part("python", 15, 0, _test_python, needs=("micromamba",)),
-    Part("arm64", 35, 0, _command("test-arm64"), needs=("root",)),
+    _tests("release", "e2e", 60, "release-simulator"),
+    _tests("release", "unit", 40),
+    _tests("asan", "e2e", 45),
+    _tests("asan", "unit", 35),
+    Part("slurm-diff", 3, 15, _slurm_diff, _SLURM, _ROOT),
+    Part("slurm-queries", 3, 4, _slurm_queries, _SLURM, _ROOT),
+    Part("slurm-timelines", 10, 12, _slurm_timelines, _SLURM, _ROOT),
+    Part("fuzz", 15, 20, _fuzz, ("fuzzers", "development")),
+    _tests("tsan", "e2e", 40),
+    _tests("tsan", "unit", 35),
+    Part("mutants", 3, 40, _mutants, (*_SIMULATOR, "release-e2e-tests", "release-unit-tests")),
+    Part("test-host", 60, 0, _test_host, ("release", "0.3", "machine-image")),
+    Part("portable", 25, 0, _portable, ("portable",), _ROOT_AND_MAMBA),
+    Part("debian-11", 30, 0, _test_debian(11), ("portable", "machine-image"), _ROOT_AND_MAMBA),
+    Part("debian-13", 30, 0, _test_debian(13), ("portable", "machine-image"), _ROOT_AND_MAMBA),
+    Part("kubernetes", 75, 0, _test_kubernetes, ("release", "machine-image"), _ROOT_AND_MAMBA),
+    Part("mpi", 10, 0, _command("test-mpi", "test-mpi"), ("release",), _ROOT_AND_MAMBA),
+    Part("python", 15, 0, _test_python, ("development",), ("micromamba",)),
+    Part("arm64", 35, 0, _command("test-arm64", "test-arm64"), ("arm64", "development"), _ROOT),
 ]
+
+_SCHEMA_TEST = "test //e2e/system/slurm:rest_schema_test"
+_TOOL_TESTS = "test //e2e/system/slurm:all_tools_test //e2e/external/frameworks:frameworks_test"
+# These run only by name, because release-e2e includes their tests.
+_EXCERPTS = [
+    Part("slurm-schema", 4, 0, _command("slurm-schema", _SCHEMA_TEST), ("release",), _ROOT),
+    Part("slurm-tools", 15, 0, _command("slurm-tools", _TOOL_TESTS), ("release",), _ROOT),
+]
+EVERYTHING = "all"
+_GROUPS = {
+    "release-diff": [*(part.name for part in _RELEASE_DIFFS), "citations"],
+    EVERYTHING: [part.name for part in PARTS],
+}
+NAMES = [*(part.name for part in PARTS + _EXCERPTS), *_GROUPS]
+
+
+def select(names: Iterable[str]) -> list[Part]:
+    """Returns the parts that these names stand for, each once. Raises ValueError for others."""
+    wanted: set[str] = set()
+    for name in names:
+        if name not in NAMES:
+            raise ValueError(f"there is no part '{name}'; the parts are: {', '.join(NAMES)}")
+        wanted.update(_GROUPS.get(name, [name]))
+    return [part for part in PARTS + _EXCERPTS if part.name in wanted]
