@@ -31,6 +31,7 @@ command -v dpkg-query >/dev/null || refuse_system
 skip=''
 [ "${1:-}" != run ] || skip='/^# For tests/,$d'
 mapfile -t wanted < <(sed -e "$skip" -e 's/#.*//' "$root/tools/packages.txt" | tr -d ' ' | grep -v '^$')
+[ "${1:-}" != system ] || wanted+=(spin)
 [ "${1:-}" != nightly ] || wanted+=(default-jre-headless maven python3-torch)
 [ "${1:-}" != host ] || wanted+=(qemu-system-x86 qemu-utils e2fsprogs)
 [ "${1:-}" != image ] || wanted+=(umoci)
