@@ -41,6 +41,11 @@ class Up : public ClusterTest {
   }
   std::string said() const { return read_file(home_ + "/log"); }
   Finished xce(const std::vector<std::string>& args) { return run("cli/xce", args, env_); }
+  // The controller's reaper ends only after the controller, for which `up` waits.
+  static void expect_no_processes() {
+    wait_until([] { return living_descendants().empty(); }, kSoon);
+    EXPECT_THAT(living_descendants(), ::testing::IsEmpty());
+  }
   // The process of `up` that runs this program, or 0.
   static pid_t process(const std::string& program) {
     for (const std::string& line : living_descendants())
@@ -60,7 +65,7 @@ TEST_F(Up, RunsAJobAndGoesOnWhereItWas) {
   EXPECT_EQ(hello.out, "hello\n");
   up_.signal(SIGINT);
   EXPECT_EQ(up_.wait(kSoon), 0);
-  EXPECT_THAT(living_descendants(), ::testing::IsEmpty());
+  expect_no_processes();
   up();
   const Finished job = xce({"job", "1"});
   EXPECT_THAT(job.out, HasSubstr("COMPLETED")) << job.err;
@@ -98,7 +103,7 @@ TEST_F(Up, DownStopsItAndCommandsThenSuggestUp) {
   EXPECT_EQ(xce({"version"}).out, xce({"--version"}).out);
   EXPECT_THAT(xce({"down"}).out, HasSubstr("Stopped"));
   EXPECT_EQ(up_.wait(kSoon), 0);
-  EXPECT_THAT(living_descendants(), ::testing::IsEmpty());
+  expect_no_processes();
   EXPECT_THAT(xce({"jobs"}).err, HasSubstr("start one with 'xce up'"));
 }
 
