@@ -250,6 +250,33 @@ TEST_F(MembershipTest, EmptyFoundersElectNoPrimaryBesideASurvivor) {
   EXPECT_EQ(cluster_->node(3).entries().back(), last);
 }
 
+TEST_F(MembershipTest, AnEmptyFounderAcceptsAPeerThatReturnsWithItsOldDirectory) {
+  start(3);
+  const std::string last = propose_some(3);
+  ASSERT_TRUE(cluster_->wait_until_equal());
+  for (const NodeId id : {1, 2, 3}) cluster_->node(id).kill();
+  const std::string second = cluster_->options(2).data_dir, kept = second + ".kept";
+  std::filesystem::rename(second, kept);
+  cluster_->lose_disk(3);
+  // Node 3 meets the empty node 2, which ends before they can elect a primary.
+  for (const NodeId id : {2, 3}) ASSERT_TRUE(cluster_->start(id).ok());
+  ASSERT_TRUE(cluster_->run_until([&] { return cluster_->node(3).peers().at(1).connected; }));
+  cluster_->node(2).kill();
+
+  std::filesystem::remove_all(second);
+  std::filesystem::rename(kept, second);
+  for (const NodeId id : {1, 2}) ASSERT_TRUE(cluster_->start(id).ok());
+  ASSERT_TRUE(cluster_->run_until([&] {
+    if (TestNode* const leader = cluster_->leader(); leader != nullptr && leader->id() != 2)
+      leader->consensus->transfer(2, [](const absl::Status&) {});
+    return cluster_->node(2).leads();
+  }));
+  const absl::Status replaced = cluster_->change(TestCluster::replace(3));
+  ASSERT_TRUE(replaced.ok()) << replaced;
+  EXPECT_TRUE(cluster_->wait_until_equal());
+  EXPECT_EQ(cluster_->node(3).entries().back(), last);
+}
+
 // It must not refuse the only one that can tell it who belongs to the cluster now.
 TEST_F(MembershipTest, AMemberThatWasAwayTakesAPrimaryThatJoinedMeanwhile) {
   start(3);

@@ -128,6 +128,10 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
     return {absl::StrCat("the data directory of controller ", hello.node,
                          " has a log that may be another cluster's. Stop that controller, run "
                          "`xce_controller --prepare-join --replace-data` there, and start it")};
+  // Founders that a survivor has refused had no primary, so an empty directory that this one has
+  // met holds nothing. The peer may return with its old one.
+  if (was_led && is_empty_founder() && !survivors_.empty() && !is_on_record(hello, member))
+    instances_.erase(hello.node);
   if (looked_at && dialled) candidate_->member.tag = hello.instance.lo;
   if (member->tag != 0 || (!looked_at && instances_.count(hello.node) != 0)) {
     if (is_on_record(hello, member)) return {};
