@@ -254,6 +254,7 @@ TEST_F(MembershipTest, AnEmptyFounderAcceptsAPeerThatReturnsWithItsOldDirectory)
   start(3);
   const std::string last = propose_some(3);
   ASSERT_TRUE(cluster_->wait_until_equal());
+  ASSERT_TRUE(cluster_->run_until([&] { return cluster_->all_connected(); }));
   for (const NodeId id : {1, 2, 3}) cluster_->node(id).kill();
   const std::string second = cluster_->options(2).data_dir, kept = second + ".kept";
   std::filesystem::rename(second, kept);
@@ -275,6 +276,23 @@ TEST_F(MembershipTest, AnEmptyFounderAcceptsAPeerThatReturnsWithItsOldDirectory)
   ASSERT_TRUE(replaced.ok()) << replaced;
   EXPECT_TRUE(cluster_->wait_until_equal());
   EXPECT_EQ(cluster_->node(3).entries().back(), last);
+}
+
+// Nobody has refused node 3, so the directory that it met may hold acknowledged writes.
+TEST_F(MembershipTest, AFounderThatWasAwayRefusesAPeerWithAnotherLog) {
+  cluster_ = std::make_unique<TestCluster>(3);
+  cluster_->use_proxies();
+  const auto has_link = [&] { return cluster_->node(3).peers().at(1).connected; };
+  for (const NodeId id : {2, 3}) ASSERT_TRUE(cluster_->start(id).ok());
+  ASSERT_TRUE(cluster_->run_until(has_link));
+  cluster_->node(2).kill();
+  cluster_->with_links_of(3, [](TestProxy& link) { link.cut(); });
+  cluster_->lose_disk(2);
+  for (const NodeId id : {1, 2}) ASSERT_TRUE(cluster_->start(id).ok());
+  ASSERT_NE(cluster_->wait_for_leader(), nullptr);
+  cluster_->node(1).kill();
+  cluster_->with_links_of(3, [](TestProxy& link) { link.heal(); });
+  EXPECT_FALSE(cluster_->run_until(has_link, 4000));
 }
 
 // It must not refuse the only one that can tell it who belongs to the cluster now.

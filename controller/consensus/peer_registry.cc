@@ -130,7 +130,7 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
                          "`xce_controller --prepare-join --replace-data` there, and start it")};
   // Founders that a survivor has refused had no primary, so an empty directory that this one has
   // met holds nothing. The peer may return with its old one.
-  if (was_led && is_empty_founder() && !survivors_.empty() && !is_on_record(hello, member))
+  if (was_led && is_empty_founder() && is_refused_by_survivor_ && !is_on_record(hello, member))
     instances_.erase(hello.node);
   if (looked_at && dialled) candidate_->member.tag = hello.instance.lo;
   if (member->tag != 0 || (!looked_at && instances_.count(hello.node) != 0)) {
@@ -244,9 +244,12 @@ void PeerRegistry::on_refused(NodeId peer, const Hello& hello, const std::string
     candidate_->until_ms = std::min(candidate_->until_ms, raft_->now_ms() + kDoubtfulMs);
     return;
   }
-  if (hello.node == peer && has_had_primary(hello) && !hello.retry && is_empty_founder() &&
-      survivors_.insert(peer).second)
-    reconnect();  // so that other empty founders are checked again
+  if (hello.node == peer && has_had_primary(hello) && !hello.retry && is_empty_founder()) {
+    // Otherwise, only this node has refused the connection.
+    if (!hello.refused.empty() && hello.cluster == dir_->cluster()) is_refused_by_survivor_ = true;
+    // So that other empty founders are checked again.
+    if (survivors_.insert(peer).second) reconnect();
+  }
   if (hello.node != peer || hello.refused.empty() || why != hello.refused) return;
   if (raft_->configurations().members().all.empty()) {
     if (hello.cluster != dir_->cluster() || waits_to_join_) return;

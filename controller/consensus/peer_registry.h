@@ -79,7 +79,8 @@ class PeerRegistry {
   std::map<NodeId, Member> contacts_;       // whom to dial until they are members as we know them
   std::map<NodeId, InstanceId> instances_;  // of founders, as first reached
   std::map<NodeId, uint64_t> histories_;
-  std::set<NodeId> survivors_;  // have a cluster's log, and have refused this empty founder
+  std::set<NodeId> survivors_;  // have a cluster's log, and no link to this empty founder
+  bool is_refused_by_survivor_ = false;
   std::optional<Candidate> candidate_;
   // A node that joins reads of its past: until it has once applied all that its primary has, and is
   // a voter there, it does not believe that it was removed.
