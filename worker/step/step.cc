@@ -140,7 +140,7 @@ void Step::start() {
     }
     if (!wrong.empty()) tasks_[i].ended(1 << 8);  // exit code 1
     // The shepherd has signalled the processes that existed then, and srun will not repeat it.
-    if (wrong.empty() && is_pending(SIGTERM)) tasks_[i].signal(SIGTERM);
+    if (wrong.empty() && is_pending(SIGTERM)) kill(tasks_[i].pid(), SIGTERM);
   }
   if (!wrong.empty())
     take(ranks_[0], 2, "xce_step: host " + plan_.hosts[plan_.place] + ": " + wrong + "\n");
