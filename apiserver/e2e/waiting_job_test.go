@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -10,6 +11,8 @@ const exclusiveJob = `{"command": ["sleep", "600"], "exclusive": true, "time_lim
 // submit returns the ID of a new job, which is killed at the end of the test.
 func (c *cluster) submit(job string) any {
 	c.t.Helper()
+	// The default is /tmp, where another user's run may have left an output file of the same name.
+	job = strings.Replace(job, "{", fmt.Sprintf(`{"work_dir": %q, `, c.dir), 1)
 	id := c.expect(201, "POST", "jobs", job)["id"]
 	c.t.Cleanup(func() {
 		c.xce("kill", fmt.Sprint(id))
