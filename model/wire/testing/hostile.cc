@@ -56,7 +56,8 @@ void Hostile::know_job(uint64_t id) {
 void Hostile::fill(Op::Builder op, size_t bytes) {
   constexpr uint64_t kOdd[] = {2, 8, 30};
   constexpr size_t kShares[] = {1, 7, 150, 6000};
-  filler_.speak(&words_, kOdd[upto(std::size(kOdd))], bytes / kShares[upto(std::size(kShares))]);
+  const uint64_t odd = kOdd[upto(std::size(kOdd))];
+  filler_.speak(&words_, odd, bytes / kShares[upto(std::size(kShares))]);
   const capnp::DynamicStruct::Builder to = op;
   switch (upto(4)) {
     case 0: filler_.fill(to, "jobSubmit"); break;
