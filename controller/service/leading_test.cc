@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -58,6 +59,7 @@ class Leading : public ::testing::Test {
     Request request;
     request.conn = conn;
     request.seq = kHelloSeq;
+    request.client = {1, conn};
     request.ask = OpCode::kHello;
     request.who = who(role, name);
     request.flow = std::make_shared<push::Flow>();
@@ -228,6 +230,119 @@ TEST_F(NewPrimary, StartsNoJobOnAHostThatDoesNotReturn) {
   EXPECT_TRUE(is_answered());
   ASSERT_EQ(state_.hosts().at("n1").state, HostState::kUp);
   EXPECT_EQ(job_state(), JobState::kPending);
+}
+
+// A client may find a new primary before the daemon that it has a query for.
+class DaemonQuery : public NewPrimary {
+ protected:
+  static constexpr ConnId kStandby = 5;
+
+  DaemonQuery() {
+    join("n1");
+    dispatch("n1");
+  }
+  void fail_over() {
+    is(NodeRole::kFollower, 2);
+    settle();
+    is(NodeRole::kLeader, 1);
+  }
+  void ask(OpCode what) {
+    Request request;
+    request.conn = kApiServer;
+    request.seq = asked_ = ++seq_;
+    request.ask = what;
+    Identity ann = *who(Role::kApiserver, "a");
+    ann.user = "ann";
+    request.who = std::make_shared<const Identity>(ann);
+    if (what == OpCode::kJobLog)
+      request.what = OutputRequest{1};
+    else
+      request.what = std::string("status");
+    service_.take({request});
+    settle();
+  }
+  void join_scheduler(ConnId conn) {
+    hello(conn, Role::kScheduler, "s");
+    write(conn, Role::kScheduler, "s", OpCode::kJoin, Join{Role::kScheduler});
+    settle();
+  }
+  // Answers the first query that the service has forwarded.
+  void answer_as(ConnId conn, Role role, const std::string& name) {
+    Request request;
+    request.conn = conn;
+    request.ask = OpCode::kJobLogData;
+    request.who = who(role, name);
+    OutputChunk chunk;
+    chunk.query_id = options_.first_query_id;
+    request.what = chunk;
+    service_.take({request});
+    settle();
+  }
+  void close(ConnId conn) { service_.take({Closed{conn}}); }
+  std::optional<int> status() {
+    const Answer last = answers(kApiServer).back();
+    return last.seq == asked_ ? std::optional<int>(last.status) : std::nullopt;
+  }
+
+  uint64_t asked_ = 0;
+};
+
+TEST_F(DaemonQuery, WaitsForTheSchedulerAfterAFailover) {
+  fail_over();
+  ask(OpCode::kSchedAdmin);
+  EXPECT_EQ(status(), std::nullopt);
+  join_scheduler(kScheduler);
+  answer_as(kScheduler, Role::kScheduler, "s");
+  EXPECT_EQ(status(), 0);
+}
+
+TEST_F(DaemonQuery, WaitsForAWorkerAfterAFailover) {
+  fail_over();
+  ask(OpCode::kJobLog);
+  EXPECT_EQ(status(), std::nullopt);
+  join("n1");
+  settle();
+  answer_as(kWorker, Role::kWorker, "n1");
+  EXPECT_EQ(status(), 0);
+}
+
+TEST_F(DaemonQuery, WaitsForAStandbyScheduler) {
+  join_scheduler(kStandby);
+  join_scheduler(kScheduler);
+  close(kScheduler);
+  ask(OpCode::kSchedAdmin);
+  EXPECT_EQ(status(), std::nullopt);
+  join_scheduler(kStandby);
+  answer_as(kStandby, Role::kScheduler, "s");
+  EXPECT_EQ(status(), 0);
+}
+
+TEST_F(DaemonQuery, FailsIfTheDaemonDoesNotReturn) {
+  for (const OpCode what : {OpCode::kSchedAdmin, OpCode::kJobLog}) {
+    fail_over();
+    ask(what);
+    pass(4);
+    EXPECT_EQ(status(), std::nullopt);
+    pass(2);
+    EXPECT_EQ(status(), E_XCE_BUSY);
+  }
+}
+
+TEST_F(DaemonQuery, FailsAtOnceIfTheOnlySchedulerHasLeftThisPrimary) {
+  fail_over();
+  join_scheduler(kScheduler);
+  close(kScheduler);
+  ask(OpCode::kSchedAdmin);
+  EXPECT_EQ(status(), E_XCE_BUSY);
+}
+
+TEST_F(DaemonQuery, IsRedirectedIfThePrimaryChangesAgain) {
+  add_controller(2);
+  fail_over();
+  ask(OpCode::kSchedAdmin);
+  is(NodeRole::kFollower, 2);
+  settle();
+  EXPECT_EQ(status(), E_XCE_REDIRECT);
 }
 
 TEST_F(NewPrimary, ShowsAWorkerWithANewerStateAsUnreachableButNeverGivesItUp) {

@@ -71,7 +71,7 @@ Service::Service(ServiceOptions options, Clock clock, state::State* state, Repli
                const Sender sender = sender_of(*request.who);
                queue_.add(sender, {std::move(request), true});
              }),
-      daemons_(&options_, &time_, &node_, &connections_, &hub_, &replies_),
+      daemons_(&options_, &time_, &node_, &connections_, &hub_, &replies_, &query_gate_),
       reader_(state, archive, &connections_, &daemons_, &replies_, &time_),
       admin_(replica, &node_, &replies_),
       backups_(replica, &node_, &connections_, &replies_),
@@ -136,6 +136,7 @@ void Service::joined(ConnId conn) {
   const Identity& who = *connection->who;
   if (who.role == Role::kWorker) hosts_.on_joined(who.name, time_.now_ms());
   if (who.role == Role::kScheduler) scheduler_.mark_present(time_.now_ms());
+  if (connections_.is_active_scheduler(conn)) query_gate_.on_scheduler_joined();
   alarms_.clear(refused_worker_key(conn));
 }
 
@@ -163,7 +164,9 @@ void Service::closed(ConnId conn) {
   check_alarms_.on_closed(conn);
   // Its process has died, or its connection broke: a standby scheduler takes over. Should it come
   // back meanwhile, there are two who take turns, which costs nothing.
-  if (was_active && serving()) scheduler_.mark_gone();
+  if (!was_active || !serving()) return;
+  scheduler_.mark_gone();
+  if (!hub_.schedulers().empty()) query_gate_.expect_scheduler(time_.now_ms());
 }
 
 // Reads are answered no faster than their answers leave: a few hundred lists would fill the memory.
@@ -467,6 +470,8 @@ void Service::role_changed(const RoleInfo& role) {
     term_joins_.restart(state_->applied());
     writer_.restart_ticks(now_ms);
     scheduler_.mark_present(now_ms);
+    query_gate_.expect_workers(now_ms);
+    if (state_->scheduler().epoch != 0) query_gate_.expect_scheduler(now_ms);
     reach_.on_became_primary(now_ms);
     connections_.plan_announcements(now_ms, reconnect_spread_ms(options_, state_->hosts().size()));
   }
@@ -495,6 +500,7 @@ void Service::refuse_queued() {
   writer_.refuse_queued();
   reads_.refuse_queued();
   serve_again(dispatch_gate_.take_all());
+  serve_again(query_gate_.take_all());
   hub_.end_all();
 }
 
@@ -503,6 +509,7 @@ void Service::refuse_queued() {
 bool Service::turn() {
   const uint64_t begin_us = time_.now_us();
   serve_again(dispatch_gate_.take_due(begin_us / 1000));
+  serve_again(query_gate_.take_due(begin_us / 1000));
   serve_queue(begin_us);
   writer_.propose(begin_us / 1000);
   reads_.start_barrier(begin_us, reconnect_spread_ms(options_, state_->hosts().size()));

@@ -39,6 +39,7 @@
 #include "controller/service/monitors/scheduler_monitor.h"
 #include "controller/service/options.h"
 #include "controller/service/reads/daemon_queries.h"
+#include "controller/service/reads/query_gate.h"
 #include "controller/service/reads/read_handler.h"
 #include "controller/service/reads/read_queue.h"
 #include "controller/service/replies.h"
@@ -182,6 +183,7 @@ class Service {
   SchedulerMonitor scheduler_;
   WriteHandler writer_;
   ReadQueue reads_;
+  QueryGate query_gate_{&hosts_, options_.answer_ms};
   DaemonQueries daemons_;
   ReadHandler reader_;
   ClusterAdmin admin_;

@@ -1,6 +1,7 @@
 #include "controller/service/reads/daemon_queries.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -46,6 +47,7 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
       absl::StrCat(file.empty() ? "the job's output file" : file, " on host ", host);
   const ConnId worker = node_->serving() ? hub_->worker_of(host) : 0;
   if (worker == 0) {
+    if (gate_->hold(request, host, time_->now_ms())) return;
     replies_->fail(request, file.empty() ? code::kOutputWorkerOfflineFileUnknown(host)
                                          : code::kOutputWorkerOffline(host, file));
     return;
@@ -70,6 +72,7 @@ void DaemonQueries::ask_scheduler(const Request& request, const state::State& st
   }
   const ConnId scheduler = connections_->active_scheduler();
   if (scheduler == 0) {
+    if (gate_->hold(request, std::nullopt, time_->now_ms())) return;
     replies_->fail(request, code::kNoSchedulerConnected());
     return;
   }

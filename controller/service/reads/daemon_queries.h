@@ -9,6 +9,7 @@
 #include "controller/service/admin/local_node.h"
 #include "controller/service/connections.h"
 #include "controller/service/options.h"
+#include "controller/service/reads/query_gate.h"
 #include "controller/service/reads/questions.h"
 #include "controller/service/replies.h"
 #include "controller/service/request.h"
@@ -20,7 +21,7 @@ namespace xce::service {
 class DaemonQueries {
  public:
   DaemonQueries(const ServiceOptions* options, const Timekeeper* time, const LocalNode* node,
-                const Connections* connections, push::Hub* hub, Replies* replies)
+                const Connections* connections, push::Hub* hub, Replies* replies, QueryGate* gate)
       : answer_ms_(options->answer_ms),
         has_submit_filter_(options->submit_filter != nullptr),
         time_(time),
@@ -28,6 +29,7 @@ class DaemonQueries {
         connections_(connections),
         hub_(hub),
         replies_(replies),
+        gate_(gate),
         questions_(options->first_query_id) {}
 
   // Forwards a jobLog request to the worker of the job's first host.
@@ -52,6 +54,7 @@ class DaemonQueries {
   const Connections* const connections_;
   push::Hub* const hub_;
   Replies* const replies_;
+  QueryGate* const gate_;
   Questions questions_;
 };
 
