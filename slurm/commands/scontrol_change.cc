@@ -266,8 +266,10 @@ int update_jobs(const std::string& ids, const Settings& settings) {
     return unsupported(cli::read_setting(std::string(update.status().message())));
   if (!update.ok()) return complain(kCall, update.status());
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
-    RETURN_IF_ERROR(resolve_names(session, &*update));
     ASSIGN_OR_RETURN(const Release release, imitated_release(session));
+    std::vector<std::string> doubts;
+    RETURN_IF_ERROR(resolve_names(session, release, &*update, &doubts));
+    warn_on_terminal(doubts);
     const auto update_one = [&](const cli::Resolved& target) {
       const auto controls = controls_for_update(session, *update, release, target);
       if (absl::IsFailedPrecondition(controls.status()))

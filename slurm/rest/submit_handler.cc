@@ -57,11 +57,12 @@ absl::StatusOr<JobSpec> spec_of_request(Call& call, JobRequest job) {
   auto asked = submission_of(job.given, job.around, std::move(job.program), &why);
   if (!asked.ok() && why == Why::kNone) return call.reject(std::string(asked.status().message()));
   if (!asked.ok()) return refuse_job(call, asked.status(), why);
-  for (const std::string& warning : asked->warnings) call.warn(warning);
   JobSpec spec = std::move(asked->spec);
   set_queues(asked->queues, &spec);
   settle_script_files(&spec);
-  const absl::Status found = find_awaited(call.session(), asked->awaited, &spec);
+  const absl::Status found =
+      find_awaited(call.session(), asked->awaited, call.release(), &spec, &asked->warnings);
+  for (const std::string& warning : asked->warnings) call.warn(warning);
   if (absl::IsInvalidArgument(found)) return refuse_job(call, found, Why::kBadDependency);
   RETURN_IF_ERROR(found);
   RETURN_IF_ERROR(use_stored_names(call.session(), &spec));

@@ -47,10 +47,13 @@ absl::StatusOr<cli::Resolved> job_to_update(Call& call) {
 }
 
 absl::Status send_job_update(Call& call, JobUpdateRequest asked, const cli::Resolved& job) {
-  if (absl::Status found = resolve_names(call.session(), &asked.update); !found.ok()) {
+  std::vector<std::string> doubts;
+  if (absl::Status found = resolve_names(call.session(), call.release(), &asked.update, &doubts);
+      !found.ok()) {
     call.why = Why::kBadDependency;
     return found;
   }
+  for (const std::string& doubt : doubts) call.warn(doubt);
   ASSIGN_OR_RETURN(std::vector<JobControl> controls,
                    controls_for_update(call.session(), asked.update, call.release(), job));
   if (asked.holds || asked.releases) {

@@ -92,19 +92,23 @@ absl::StatusOr<KnownJobs> known_jobs(cli::Session& session, const std::vector<Aw
   return known;
 }
 
-// Only on a terminal: Slurm accepts these values silently, and programs take messages for errors.
-void warn_of_doubtful_request(const Given& given, const JobSpec& job,
-                              std::vector<std::string>* warnings) {
-  if (::isatty(STDERR_FILENO) != 1 || given.has("quiet")) return;
+std::vector<std::string> doubts_about(const Given& given, const JobSpec& job) {
+  std::vector<std::string> doubts;
   for (const char* const option : {"input", "output", "error", "chdir"})
-    cli::warn_of_unexpanded_path(absl::StrCat("--", option), given.text(option), warnings);
-  cli::warn_of_past_begin(job.options->begin_ms, absl::ToUnixMillis(absl::Now()), warnings);
+    cli::warn_of_unexpanded_path(absl::StrCat("--", option), given.text(option), &doubts);
+  cli::warn_of_past_begin(job.options->begin_ms, absl::ToUnixMillis(absl::Now()), &doubts);
+  return doubts;
 }
 
 }  // namespace
 
+void warn_on_terminal(const std::vector<std::string>& doubts) {
+  if (::isatty(STDERR_FILENO) != 1) return;
+  for (const std::string& doubt : doubts) cli::complain("Warning: " + doubt);
+}
+
 absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited,
-                          JobSpec* job) {
+                          const Release& release, JobSpec* job, std::vector<std::string>* doubts) {
   std::vector<Dependency> found;
   bool all = true;
   ASSIGN_OR_RETURN(const KnownJobs known, known_jobs(session, awaited));
@@ -128,13 +132,15 @@ absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awa
         if (access.viewer.hides_jobs) ids = {one.job.id};
       }
     }
-    // The outcome of an unknown job is unknown. Slurm takes other conditions on it as met.
     const bool needs_outcome =
         one.kind == DependencyKind::kAfterOk || one.kind == DependencyKind::kAfterNotOk;
-    if (needs_outcome && ids.size() < (one.job.indices ? one.job.indices->size() : 1))
-      return absl::InvalidArgumentError(
-          absl::StrCat("Job dependency problem: there is no ",
-                       one.job.indices ? "such task in array " : "job ", one.job.id));
+    if (needs_outcome && ids.size() < (one.job.indices ? one.job.indices->size() : 1)) {
+      const std::string problem = absl::StrCat(
+          "there is no ", one.job.indices ? "such task in array " : "job ", one.job.id);
+      if (release.at_least(23, 11))
+        return absl::InvalidArgumentError("Job dependency problem: " + problem);
+      doubts->push_back(problem + ", so the dependency on it counts as met");
+    }
     all = all && !ids.empty();
     if (one.kind == DependencyKind::kAfterCorr && !one.job.indices && !ids.empty())
       RETURN_IF_ERROR(check_same_indices(session, one.job.id, job->array));
@@ -387,14 +393,15 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   if (around.release.number() != Release().number())
     asked = submission_of(*given, around, std::move(program), &why);
   if (!asked.ok()) return say_refused(call, {}, asked.status(), why);
-  warn_of_doubtful_request(*given, asked->spec, &asked->warnings);
   for (const std::string& warning : asked->warnings) cli::complain("Warning: " + warning);
   JobSpec& job = asked->spec;
+  std::vector<std::string> doubts = doubts_about(*given, job);
   absl::Status status = session.status();
   if (status.ok()) {
-    status = find_awaited(**session, asked->awaited, &job);
+    status = find_awaited(**session, asked->awaited, around.release, &job, &doubts);
     if (absl::IsInvalidArgument(status)) why = Why::kBadDependency;
   }
+  if (!given->has("quiet")) warn_on_terminal(doubts);
   if (status.ok()) status = use_stored_names(**session, &job);
   if (!status.ok()) return say_refused(call, job, status, why);
   client::set_implicit((*session)->ctx(), client::kImplicitLimits, !given->has("propagate"));

@@ -5,12 +5,14 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/session.h"
 #include "submission/slurm/options.h"
+#include "submission/slurm/release.h"
 #include "submission/slurm/submit.h"
 
 namespace xce::slurm {
@@ -32,8 +34,13 @@ absl::StatusOr<std::string> read_file(const std::string& path);
 // --export-file.
 absl::StatusOr<Given> with_files(const Given& given);
 
-// The jobs that one waits for become its dependencies. One that never was counts as ended.
-absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited, JobSpec* job);
+// The jobs that one waits for become its dependencies. A condition on an unknown job counts as met.
+// For afterok and afternotok, that adds to `doubts`, or from release 23.11 is InvalidArgument.
+absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited,
+                          const Release& release, JobSpec* job, std::vector<std::string>* doubts);
+
+// Only on a terminal: Slurm accepts these values silently, and programs take messages for errors.
+void warn_on_terminal(const std::vector<std::string>& doubts);
 
 // Makes the job that the options ask for, finds the jobs that it waits for, and calls `go` with it
 // for each of its queues until one takes it. Says what is wrong. Gives the exit code: that of `go`,

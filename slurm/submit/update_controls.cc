@@ -41,8 +41,9 @@ JobFilter filter_of(const cli::Resolved& job) {
   return filter;
 }
 
-absl::Status resolve_names(cli::Session& session, JobUpdate* update) {
-  RETURN_IF_ERROR(find_awaited(session, update->awaited(), update->spec()));
+absl::Status resolve_names(cli::Session& session, const Release& release, JobUpdate* update,
+                           std::vector<std::string>* doubts) {
+  RETURN_IF_ERROR(find_awaited(session, update->awaited(), release, update->spec(), doubts));
   return use_stored_names(session, update->spec());
 }
 

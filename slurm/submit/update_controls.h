@@ -3,6 +3,7 @@
 #ifndef XCE_SLURM_SUBMIT_UPDATE_CONTROLS_H_
 #define XCE_SLURM_SUBMIT_UPDATE_CONTROLS_H_
 
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -16,8 +17,9 @@ namespace xce::slurm {
 JobFilter filter_of(const cli::Resolved& job);
 
 // Looks up the jobs, the account and the QOS that the update names. Call it once, before
-// controls_for_update().
-absl::Status resolve_names(cli::Session& session, JobUpdate* update);
+// controls_for_update(). `doubts`: see find_awaited().
+absl::Status resolve_names(cli::Session& session, const Release& release, JobUpdate* update,
+                           std::vector<std::string>* doubts);
 
 // In the order in which to send them, and without their jobs. FailedPrecondition: the update cannot
 // apply to this target.
