@@ -2,19 +2,17 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
+#include "libxce/client/change_checks.h"
 #include "model/codes/cli.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/jobs.h"
@@ -150,27 +148,7 @@ void warn_of_unknown_names(Session& session, const JobFilter& filter) {
 }
 
 void suggest_resources(Session& session, const JobSpec& spec) {
-  std::set<std::string> asked;
-  for (const Gres& gres : spec.gres) asked.insert(gres.name);
-  for (const Gres& gres : spec.options->task_gres) asked.insert(gres.name);
-  if (asked.empty()) return;
-  std::set<std::string> offered;
-  for (const Host& host : read_possible_hosts(session).value_or(std::vector<Host>())) {
-    for (const Gres& gres : host.attrs.gres) offered.insert(gres.name);
-  }
-  const auto kind_of = [](const std::string& name) { return name.substr(0, name.find(':')); };
-  for (const std::string& name : asked) {
-    const std::string kind = absl::AsciiStrToLower(kind_of(name));
-    bool is_offered = false;
-    std::vector<std::string> similar;
-    for (const std::string& other : offered) {
-      is_offered = is_offered || name == other || name == kind_of(other);
-      if (!nearest(kind, {absl::AsciiStrToLower(kind_of(other))}).empty()) similar.push_back(other);
-    }
-    if (is_offered || similar.empty()) continue;
-    complain(printable(
-        absl::StrCat("no host has '", name, "', but there is ", absl::StrJoin(similar, ", "))));
-  }
+  for (const std::string& hint : client::resource_hints(session.ctx(), spec)) complain(hint);
 }
 
 }  // namespace xce::cli

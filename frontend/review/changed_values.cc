@@ -13,6 +13,7 @@
 #include "frontend/text/labels.h"
 #include "model/configuration/records.h"
 #include "model/settings/setting_syntax.h"
+#include "model/types/compatibility.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
 
@@ -117,6 +118,18 @@ ShownValues shown_values(const AccessPolicy& policy) {
           {"private_data", text(policy.private_data)}};
 }
 
+std::string or_none(const std::string& text) { return or_reset_word(text, SettingType::kText); }
+
+ShownValues shown_values(const Host& host) {
+  return {{"drained", host.drained ? "yes" : "no"}, {"reason", or_none(host.drain_reason)}};
+}
+
+ShownValues cluster_values(const Configuration& all) {
+  return {{"compatibility", name_of(all.compatibility)},
+          {"slurm_release", all.slurm_release.empty() ? "default" : all.slurm_release},
+          {"block_sizes", or_none(absl::StrJoin(all.topology->block_sizes, ","))}};
+}
+
 // The type of setting that is written like this field of a job.
 SettingType type_of_job_field(JobChange field) {
   switch (field) {
@@ -167,6 +180,19 @@ void compare_records(const std::vector<Record>& before, const std::vector<Record
   }
 }
 
+void compare_racks(const Topology& before, const Topology& after, std::vector<std::string>* lines) {
+  std::map<std::string, std::string> old_hosts, new_hosts;  // by location
+  for (const Rack& rack : before.racks) {
+    old_hosts[rack.location] = rack.hosts;
+    new_hosts[rack.location] = "";
+  }
+  for (const Rack& rack : after.racks) new_hosts[rack.location] = rack.hosts;
+  for (const auto& [location, hosts] : new_hosts) {
+    add_differences(absl::StrCat("rack ", location, ": "),
+                    {{"hosts", or_none(old_hosts[location])}}, {{"hosts", or_none(hosts)}}, lines);
+  }
+}
+
 }  // namespace
 
 ChangedSettings changed_settings(const Configuration& before, const Configuration& after) {
@@ -178,7 +204,24 @@ ChangedSettings changed_settings(const Configuration& before, const Configuratio
     add_differences("access: ", shown_values(before.access.get()), shown_values(after.access.get()),
                     &changed.lines);
   }
+  add_differences("cluster: ", cluster_values(before), cluster_values(after), &changed.lines);
+  if (!before.topology.empty())
+    compare_racks(before.topology.get(), after.topology.get(), &changed.lines);
   return changed;
+}
+
+std::vector<std::string> changed_hosts(const std::vector<Host>& before,
+                                       const std::vector<Host>& after) {
+  std::map<std::string, const Host*> earlier;
+  for (const Host& host : before) earlier[host.attrs.name] = &host;
+  std::vector<std::string> lines;
+  for (const Host& host : after) {
+    const Host* const old = earlier[host.attrs.name];
+    if (old == nullptr) continue;
+    add_differences(absl::StrCat("host ", host.attrs.name, ": "), shown_values(*old),
+                    shown_values(host), &lines);
+  }
+  return lines;
 }
 
 std::vector<std::string> changed_request(const JobSpec& before, const JobSpec& after) {

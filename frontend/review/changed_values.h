@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "model/types/command.h"
+#include "model/types/host.h"
 
 namespace xce::cli {
 
@@ -14,6 +15,10 @@ struct ChangedSettings {
   Configuration before, after;     // only the records that are new or differ
 };
 ChangedSettings changed_settings(const Configuration& before, const Configuration& after);
+
+// "host n1: drained no -> yes" for the hosts that are in both lists.
+std::vector<std::string> changed_hosts(const std::vector<Host>& before,
+                                       const std::vector<Host>& after);
 
 // "time_limit_s 1h -> 2h" for each field that a change of a job can set.
 std::vector<std::string> changed_request(const JobSpec& before, const JobSpec& after);

@@ -1,7 +1,5 @@
 #include "frontend/review/review.h"
 
-#include <grp.h>
-#include <pwd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +14,7 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
+#include "libxce/client/local_names.h"
 
 namespace xce::cli {
 namespace {
@@ -42,6 +41,7 @@ absl::StatusOr<Configuration> read_visible_settings(Session& session) {
     if (policy.kind == PolicyKind::kAssociation) all.associations.push_back(policy.association);
     if (policy.kind == PolicyKind::kQos) all.qos.push_back(policy.qos);
     if (policy.kind == PolicyKind::kLicense) all.licenses.push_back(policy.license);
+    if (policy.kind == PolicyKind::kTopology) all.topology = policy.topology;
   }
   return all;
 }
@@ -91,6 +91,16 @@ std::optional<Job> first_listed_job(Session& session, JobFilter filter) {
   return read.ok() ? first : std::nullopt;
 }
 
+absl::StatusOr<std::vector<Host>> read_named_hosts(Session& session,
+                                                   const std::set<std::string>& names) {
+  ASSIGN_OR_RETURN(auto all, session.read<std::vector<Host>>("cannot list hosts", client::hosts));
+  std::vector<Host> named;
+  for (Host& host : all) {
+    if (names.count(host.attrs.name) != 0) named.push_back(std::move(host));
+  }
+  return named;
+}
+
 }  // namespace
 
 SettingsReview::SettingsReview(Session& session, bool quiet) : session_(session) {
@@ -116,6 +126,21 @@ void SettingsReview::report() const {
   }
   for (const std::string& line : first_lines(added, "likely mistakes"))
     complain("warning: " + printable(line));
+}
+
+HostReview::HostReview(Session& session, const std::vector<std::string>& names)
+    : session_(session) {
+  if (!is_watched(/*quiet=*/false)) return;
+  names_.insert(names.begin(), names.end());
+  if (auto hosts = read_named_hosts(session, names_); hosts.ok()) before_ = *std::move(hosts);
+}
+
+void HostReview::report() const {
+  if (before_.empty()) return;
+  const absl::StatusOr<std::vector<Host>> after = read_named_hosts(session_, names_);
+  if (!after.ok()) return;
+  for (const std::string& line : first_lines(changed_hosts(before_, *after), "changes"))
+    complain(printable(line));
 }
 
 JobReview::JobReview(Session& session, const std::vector<Resolved>& targets, bool quiet)
@@ -157,10 +182,8 @@ void JobReview::report() const {
 }
 
 void use_local_names(KnownSite* site) {
-  // NOLINTBEGIN(concurrency-mt-unsafe): only the main thread looks names up
-  site->has_user = [](const std::string& name) { return getpwnam(name.c_str()) != nullptr; };
-  site->has_group = [](const std::string& name) { return getgrnam(name.c_str()) != nullptr; };
-  // NOLINTEND(concurrency-mt-unsafe)
+  site->has_user = client::may_be_local_user;
+  site->has_group = client::may_be_local_group;
 }
 
 absl::StatusOr<std::vector<std::string>> read_likely_mistakes(Session& session) {

@@ -7,17 +7,19 @@
 #define XCE_FRONTEND_REVIEW_REVIEW_H_
 
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "frontend/review/likely_mistakes.h"
 #include "frontend/session/session.h"
+#include "model/review/likely_mistakes.h"
 
 namespace xce::cli {
 
-// Of queues, accounts, QOS, licenses, reservations, pools, limits and roles.
+// Of queues, accounts, QOS, licenses, reservations, pools, limits, roles, the topology and the
+// settings of the cluster.
 class SettingsReview {
  public:
   // Call before the first change.
@@ -28,6 +30,19 @@ class SettingsReview {
  private:
   Session& session_;
   std::optional<Configuration> before_;
+};
+
+// Of whether hosts are drained, and why.
+class HostReview {
+ public:
+  // Call before the first change.
+  HostReview(Session& session, const std::vector<std::string>& names);
+  void report() const;
+
+ private:
+  Session& session_;
+  std::set<std::string> names_;
+  std::vector<Host> before_;
 };
 
 // Of the requests of jobs. An array is represented by its first waiting task, or else its

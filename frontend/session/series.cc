@@ -4,17 +4,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/text/words.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/crontab.h"
 #include "libxce/client/access.h"
+#include "libxce/client/change_checks.h"
 
 namespace xce::cli {
 namespace {
-
-constexpr size_t kIdsPerListing = 500;
 
 // The job must have been read in full.
 bool is_crontab_entry(const Job& job) {
@@ -22,9 +20,7 @@ bool is_crontab_entry(const Job& job) {
 }
 
 void report_end_of_series(Session& session, const Job& job) {
-  std::string text = absl::StrCat("job ", job.id, " (", printable(job.spec.name),
-                                  ") was recurring on the schedule '",
-                                  printable(job.spec.options->calendar), "'; its series has ended");
+  std::string text = client::end_of_series_text(job);
   if (is_crontab_entry(read_job(session, job.id).value_or(Job())))
     absl::StrAppend(&text, ", and 'scrontab --job ", job.id, "' prints its crontab");
   complain(text);
@@ -66,21 +62,18 @@ absl::StatusOr<JobId> first_dependent_of(Session& session, JobId id) {
 
 }  // namespace
 
+std::vector<JobId> possibly_recurring(const std::vector<const Resolved*>& jobs) {
+  std::vector<JobId> ids;
+  for (const Resolved* const job : jobs) {
+    if (!job->array && job->may_recur) ids.push_back(job->id);
+  }
+  return ids;
+}
+
 void report_ended_series(Session& session, const std::vector<const Resolved*>& killed) {
-  std::vector<JobFilter> filters;
-  for (const Resolved* const job : killed) {
-    if (job->array || !job->may_recur) continue;
-    if (filters.empty() || filters.back().ids.size() == kIdsPerListing) filters.emplace_back();
-    filters.back().ids.push_back(job->id);
-  }
-  for (const JobFilter& filter : filters) {
-    const absl::Status read = session.all_jobs(filter, [&session](const Job& job) {
-      if (!job.spec.options->calendar.empty() && (job.ended_by != 0 || job.admin_kill))
-        report_end_of_series(session, job);
-      return true;
-    });
-    if (!read.ok()) return;  // the kill itself has succeeded
-  }
+  for (const Job& job :
+       client::ended_series(session.ctx(), possibly_recurring(killed), /*budget_ms=*/0))
+    report_end_of_series(session, job);
 }
 
 absl::StatusOr<JobId> reschedule_series(Session& session, const Job& job,

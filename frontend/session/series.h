@@ -10,6 +10,9 @@
 
 namespace xce::cli {
 
+// The IDs of those jobs that are not known to have no schedule.
+std::vector<JobId> possibly_recurring(const std::vector<const Resolved*>& jobs);
+
 // Call after a kill, with the jobs that accepted it. Prints a line for each series that has ended.
 void report_ended_series(Session& session, const std::vector<const Resolved*>& killed);
 

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "model/accounting/quota.h"
+#include "model/review/no_hosts.h"
 #include "model/types/command.h"
 #include "model/types/host.h"
 #include "model/types/policy.h"
@@ -29,9 +30,6 @@ absl::StatusOr<uint32_t> parse_slurm_time(const std::string& text);
 
 // "None", "Operator" or "Administrator", which may be abbreviated.
 absl::StatusOr<SiteRole> parse_admin_level(const std::string& text);
-
-// The host list of a partition without nodes. An empty list would mean all hosts.
-inline constexpr char kNoHosts[] = "no-hosts";
 
 // A partition.
 struct QueueSettings {

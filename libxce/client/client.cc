@@ -89,6 +89,11 @@ int xcecli_ctx::run(Operation* op) {
   return rc;
 }
 
+int xcecli_ctx::thread_deadline_ms() const {
+  const auto mine = thread_options().find(uid());
+  return mine == thread_options().end() ? 0 : mine->second.deadline_ms;
+}
+
 extern "C" {
 
 const char* xce_version(void) { return xce::kRelease; }

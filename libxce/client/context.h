@@ -191,6 +191,7 @@ void set_last_failure(const CodedText& failure);
 struct xcecli_ctx final : public xce::client::Context {
   using Context::Context;
   int run(xce::client::Operation* op);
+  int thread_deadline_ms() const;  // as set by xcecli_set_deadline()
 };
 
 #endif  // XCE_LIBXCE_CLIENT_CONTEXT_H_

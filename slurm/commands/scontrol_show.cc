@@ -21,6 +21,7 @@
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/saved_queue.h"
+#include "model/review/pool_hosts.h"
 #include "model/types/array_spec.h"
 #include "model/types/host_names.h"
 #include "slurm/commands/assoc_mgr.h"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "frontend/session/unstarted_hosts.h"
 #include "model/codes/pools.h"
+#include "model/review/pool_hosts.h"
 #include "submission/slurm/words.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/json.h"

@@ -14,6 +14,7 @@
 #include "common/base/status_macros.h"
 #include "common/base/trail.h"
 #include "common/text/words.h"
+#include "frontend/review/review.h"
 
 namespace xce::cli {
 namespace {
@@ -148,7 +149,9 @@ absl::StatusOr<int> control_hosts(const Context& context, HostAction action,
   }
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   const bool returns = action == HostAction::kRemove && may_join_again(*session, names.front());
+  const HostReview review(*session, names);
   RETURN_IF_ERROR(change_each(context, *session, "hosts", names, false, change).status());
+  review.report();
   if (returns) {
     complain(absl::StrCat("warning: if the worker of ", names.front(),
                           " is still running, the host joins again; in that case, drain it, stop "

@@ -6,6 +6,7 @@
 #include "cli/commands.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
+#include "frontend/review/review.h"
 #include "model/types/compatibility.h"
 
 namespace xce::cli {
@@ -21,7 +22,9 @@ absl::StatusOr<int> run_compatibility(const Context& context, const std::string&
     ConfigChange change;
     change.put.compatibility = *value;
     const auto write = [&change](xcecli_ctx_t ctx) { return client::write(ctx, change); };
+    const SettingsReview review(*session, /*quiet=*/false);
     RETURN_IF_ERROR(session->call("cannot change the compatibility", write).status());
+    review.report();
   } else {
     ASSIGN_OR_RETURN(value, session->read<Compatibility>("cannot read the compatibility",
                                                          client::compatibility));

@@ -5,6 +5,7 @@
 #include "cli/commands.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
+#include "frontend/review/review.h"
 #include "submission/slurm/release.h"
 
 namespace xce::cli {
@@ -16,7 +17,9 @@ absl::StatusOr<int> run_slurm_release(const Context& context, const std::string&
   if (!wanted.empty()) {
     ConfigChange change;
     change.put.slurm_release = wanted;
+    const SettingsReview review(*session, /*quiet=*/false);
     RETURN_IF_ERROR(session->write("cannot change the Slurm release", change).status());
+    review.report();
   }
   std::string release = wanted.empty() ? session->slurm_release() : wanted;
   if (release.empty()) release = slurm::release_name({});

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "frontend/review/undefined_names.h"
+#include "model/review/undefined_names.h"
 #include "model/types/command.h"
 
 namespace xce::cli {

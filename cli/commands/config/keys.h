@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/commands/config/values.h"
-#include "frontend/review/undefined_names.h"
+#include "model/review/undefined_names.h"
 
 namespace xce::cli {
 

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/strings/str_join.h"
-#include "frontend/review/likely_mistakes.h"
 #include "model/configuration/generator_testutil.h"
+#include "model/review/likely_mistakes.h"
 
 namespace xce::cli {
 namespace {

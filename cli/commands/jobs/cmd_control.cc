@@ -422,6 +422,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
       rerun_archived(*session, options, control, selection.archived, &copies);
   report_changes(context, verb, options, selection, outcome, ended, copies);
   if (outcome.changed != 0) review.report();
+  if (outcome.changed != 0 && !options.quiet) suggest_resources(*session, control.modify);
   if (verb.action == JobAction::kKill && !options.quiet)
     report_ended_series(*session, outcome.accepted);
   if (verb.action == JobAction::kRequeue && !options.quiet) {

@@ -180,6 +180,7 @@ absl::StatusOr<int> run_dry(const Context& context, const SubmitCommand& command
     print(dry_run_text(spec));
     if (outlook.ok()) print(why_text(*outlook, "", absl::ToUnixMillis(absl::Now())));
   }
+  if (outlook.ok()) suggest_resources(**session, spec);
   if (!outlook.ok()) complain("cannot tell when it would start: " + why);
   return kOk;
 }

@@ -17,6 +17,7 @@
 #include "common/text/parse.h"
 #include "common/text/words.h"
 #include "model/accounting/budget.h"
+#include "model/review/doubtful_values.h"
 #include "model/settings/setting_syntax.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
@@ -132,21 +133,6 @@ const RecordSetting* setting_of_option(const RecordSettings& settings, const std
   return nullptr;
 }
 
-// "" if there is no doubt.
-std::string doubt_about(const RecordSetting& setting, const GivenOption& option) {
-  const std::string meant = syntax_of(setting.type).reset_word;
-  if (double value = 1;
-      is_limit(setting.type) && absl::SimpleAtod(option.text, &value) && value == 0) {
-    const bool can_be_zero = std::holds_alternative<QuotaLimit>(setting.field);
-    return absl::StrCat(option.name, " ", option.text, " means no limit; write ",
-                        can_be_zero ? "'zero' to allow nothing, or " : "", "'", meant,
-                        "' to silence this warning");
-  }
-  if (meant.empty() || !split_commas(option.text).empty()) return "";
-  return absl::StrCat(option.name, " is empty, which means '", meant,
-                      "'; write that to silence this warning");
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> trimmed_names(const std::vector<std::string>& names) {
@@ -253,7 +239,8 @@ std::vector<std::string> doubtful_options(const GivenOptions& given,
   std::vector<std::string> warnings;
   for (const GivenOption& option : given) {
     const RecordSetting* const setting = setting_of_option(settings, option.name);
-    std::string doubt = setting == nullptr ? "" : doubt_about(*setting, option);
+    std::string doubt =
+        setting == nullptr ? "" : doubt_about_value(setting->type, option.name, option.text);
     if (!doubt.empty()) warnings.push_back(std::move(doubt));
   }
   return warnings;

@@ -14,6 +14,7 @@
 #include "common/base/files.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
+#include "frontend/review/review.h"
 #include "model/configuration/topology_check.h"
 #include "model/types/host_names.h"
 #include "model/types/rack_rules.h"
@@ -93,10 +94,11 @@ absl::Status store(Session& session, Topology topology) {
   policy.kind = PolicyKind::kTopology;
   policy.topology = std::move(topology);
   const bool remove = policy.topology.empty();
-  return session
-      .write(remove ? "cannot clear the topology" : "cannot import the topology",
-             PolicyControl{remove, std::move(policy)})
-      .status();
+  const char* const what = remove ? "cannot clear the topology" : "cannot import the topology";
+  const SettingsReview review(session, /*quiet=*/false);
+  RETURN_IF_ERROR(session.write(what, PolicyControl{remove, std::move(policy)}).status());
+  review.report();
+  return absl::OkStatus();
 }
 
 struct TopologyImportOptions {

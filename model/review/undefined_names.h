@@ -1,7 +1,7 @@
 // The accounts, QOS and queues that access rules name. The controllers allow such a name to have no
 // record, but in a file that is usually a typing error. No I/O.
-#ifndef XCE_FRONTEND_REVIEW_UNDEFINED_NAMES_H_
-#define XCE_FRONTEND_REVIEW_UNDEFINED_NAMES_H_
+#ifndef XCE_MODEL_REVIEW_UNDEFINED_NAMES_H_
+#define XCE_MODEL_REVIEW_UNDEFINED_NAMES_H_
 
 #include <string>
 #include <vector>
@@ -37,4 +37,4 @@ UndefinedNames undefined_names(const Configuration& configuration);
 
 }  // namespace xce::cli
 
-#endif  // XCE_FRONTEND_REVIEW_UNDEFINED_NAMES_H_
+#endif  // XCE_MODEL_REVIEW_UNDEFINED_NAMES_H_

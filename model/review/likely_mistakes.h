@@ -1,6 +1,6 @@
 // Settings that are valid, but probably not what was meant. No I/O.
-#ifndef XCE_FRONTEND_REVIEW_LIKELY_MISTAKES_H_
-#define XCE_FRONTEND_REVIEW_LIKELY_MISTAKES_H_
+#ifndef XCE_MODEL_REVIEW_LIKELY_MISTAKES_H_
+#define XCE_MODEL_REVIEW_LIKELY_MISTAKES_H_
 
 #include <functional>
 #include <string>
@@ -15,6 +15,7 @@ namespace xce::cli {
 struct KnownSite {
   std::vector<Host> hosts;  // including those that pools can start
   std::function<bool(const std::string&name)> has_user, has_group;
+  const char* machine = "this machine";    // on which those two look names up
   const Configuration* records = nullptr;  // all accounts, QOS and queues
 };
 
@@ -28,4 +29,4 @@ std::vector<LikelyMistake> likely_mistakes(const Configuration& changed, const K
 
 }  // namespace xce::cli
 
-#endif  // XCE_FRONTEND_REVIEW_LIKELY_MISTAKES_H_
+#endif  // XCE_MODEL_REVIEW_LIKELY_MISTAKES_H_

@@ -1,4 +1,4 @@
-#include "frontend/review/likely_mistakes.h"
+#include "model/review/likely_mistakes.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -8,9 +8,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "frontend/review/undefined_names.h"
-#include "frontend/text/slurm_settings.h"
 #include "model/configuration/records.h"
+#include "model/review/no_hosts.h"
+#include "model/review/undefined_names.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/host_names.h"
 
@@ -110,7 +110,7 @@ class MistakeFinder {
     if (absl::StrContains(name, ',')) {
       note(record, key, "'", name, "' is one name; put each name in its own quotes");
     } else if (exists && !exists(name)) {
-      note(record, key, "this machine has no ", kind, " '", name, "'");
+      note(record, key, site_.machine, " has no ", kind, " '", name, "'");
     }
   }
   void check_user(const std::string& record, const char* key, const std::string& name) {

@@ -1,4 +1,4 @@
-#include "frontend/review/undefined_names.h"
+#include "model/review/undefined_names.h"
 
 #include <algorithm>
 #include <set>
