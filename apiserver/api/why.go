@@ -20,6 +20,9 @@ type Outlook struct {
 	Obstacles   []Obstacle   `json:"obstacles" doc:"each rule that is in its way"`
 	Suggestions []Suggestion `json:"suggestions" doc:"for each option, the smallest change that would start it sooner"`
 	AllTried    bool         `json:"all_changes_tried" doc:"false if there was no time to try every option"`
+
+	Notices     []string     `json:"notices,omitempty" doc:"of a dry run: messages to show to the user, such as likely mistakes"`
+	NoticeCodes []noticeCode `json:"notice_codes,omitempty" doc:"the code of each notice, in the same order"`
 }
 
 // Obstacle is one rule that keeps a job waiting.

@@ -5,13 +5,16 @@
 #include <cstdlib>
 #include <cstring>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "common/calendar/time_text.h"
 #include "libxce/client/access.h"
+#include "libxce/client/change_checks.h"
 #include "libxce/client/corrections.h"
+#include "libxce/client/json_mistakes.h"
 #include "libxce/client/listed_reservations.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
@@ -284,6 +287,18 @@ void add_notice(const CodedText& notice, Json* answer) {
   (*answer)["notice_codes"].push_back(std::move(coded));
 }
 
+void add_mistakes(const std::vector<std::string>& mistakes, Json* answer) {
+  for (const std::string& mistake : mistakes) add_notice(code::kLikelyMistake(mistake), answer);
+}
+
+// `sheet_warnings` are those of read_job_to_submit().
+void add_job_warnings(const JobSpec& spec, const std::vector<std::string>& sheet_warnings,
+                      Json* answer) {
+  for (const std::string& warning : sheet_warnings)
+    add_notice(code::kSampleSheetWarning(warning), answer);
+  add_mistakes(likely_mistakes_in(spec), answer);
+}
+
 int submit(JsonCall* call) {
   std::vector<std::string> warnings;
   JobSpec spec = read_job_to_submit(call->request, &warnings);
@@ -308,18 +323,21 @@ int submit(JsonCall* call) {
   const bool array = !spec.array.empty();
   if (array) made.count = static_cast<uint32_t>(spec.array.size());
   call->answer = json_of(made, array || (spec.step != nullptr && made.count > 1));
-  for (const std::string& warning : warnings)
-    add_notice(code::kSampleSheetWarning(warning), &call->answer);
-  for (const std::string& mistake : likely_mistakes_in(spec))
-    add_notice(code::kLikelyMistake(mistake), &call->answer);
+  add_job_warnings(spec, warnings, &call->answer);
   add_notice(result.message, &call->answer);
+  // The controllers warn of a job that no host can run, so other submissions need no read.
+  if (!result.message.empty()) add_mistakes(resource_hints(call->ctx, spec), &call->answer);
   return 0;
 }
 
 int dry_run(JsonCall* call) {
   std::vector<std::string> warnings;
   const JobSpec spec = read_job_to_submit(call->request, &warnings);
-  return call->ctx == nullptr ? 0 : explain_submission(call->ctx, spec, &call->answer);
+  if (call->ctx == nullptr) return 0;
+  if (const int rc = explain_submission(call->ctx, spec, &call->answer); rc < 0) return rc;
+  add_job_warnings(spec, warnings, &call->answer);
+  add_mistakes(resource_hints(call->ctx, spec), &call->answer);
+  return 0;
 }
 
 int change(JsonCall* call, const Op& op) {
@@ -330,6 +348,8 @@ int change(JsonCall* call, const Op& op) {
   call->answer["changed"] = rc;
   // A control succeeds if any of its jobs accepts it. The message describes the others.
   add_notice(result.message, &call->answer);
+  if (rc != 0 || !std::holds_alternative<JobControl>(op))
+    add_mistakes(warnings_about_write(call->ctx, call->request, op), &call->answer);
   return rc;
 }
 

@@ -234,5 +234,16 @@ TEST(JsonCalls, APartlyRefusedControlHasANotice) {
   EXPECT_TRUE(codes[0].contains("reason_arguments"));
 }
 
+TEST(JsonCalls, AKillSucceedsIfItsCheckIsRefused) {
+  MockMaster primary(
+      [](const Seen& seen) { return seen.which == Which::JOB_LIST ? status(E_XCE_PERM) : serve(seen); });
+  Client client({primary.port()});
+  ASSERT_EQ(xcecli_start(client), 0) << error().message;
+  EXPECT_EQ(ask(client, "jobctrl", {{"ids", {42, 43}}, {"action", "kill"}}).dump(),
+            R"({"changed":1})");
+  EXPECT_EQ(primary.count(Which::JOB_LIST), 1U);
+  EXPECT_GE(error().status, 0) << "the last error is that of the write";
+}
+
 }  // namespace
 }  // namespace xce::client

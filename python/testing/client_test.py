@@ -41,6 +41,15 @@ class ClientTest(ClusterTest):
         self.assertEqual(len(logs.output), 1)
         self.assertRegex(logs.output[0], "work_dir .*~/data: '~' is not expanded")
 
+    def test_a_dry_run_and_the_end_of_a_series_get_warnings(self):
+        job = self.client.submit(["true"], calendar="@yearly")
+        with self.assertLogs("xce", "WARNING") as logs:
+            self.client.dry_run(["true"], work_dir="~/tried")
+            self.client.cancel(job)
+        self.assertRegex(
+            "".join(logs.output), f"~/tried: '~' is not.*job {job} .* series has ended"
+        )
+
     def test_settings_in_the_form_of_options_are_explained(self):
         with self.assertRaisesRegex(TypeError, "gres takes a dictionary"):
             self.client.submit(["true"], gres="gpu:1", gpus=None)

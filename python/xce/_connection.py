@@ -33,7 +33,7 @@ def _warn_once(text: str) -> None:
 
 
 def _log_warnings(answer: dict[str, Any]) -> None:
-    """Reports doubtful values and rows of a sheet, and tasks that would share an output file."""
+    """Reports doubtful values and rows of a sheet, shared output files and ended series."""
     for text, coded in zip(answer.get("notices") or [], answer.get("notice_codes") or []):
         if coded.get("reason_code") == "sample_sheet_warning":
             log.warning("xce: %s", text)
@@ -91,7 +91,7 @@ class Connection:
             deadline_s = min(ATTEMPT_S, patience_s) + request.get("wait_ms", 0) / 1000
             try:
                 answer = self._context.call(operation, request, deadline_s)
-                if operation == "jobsub":
+                if operation in ("jobsub", "dryrun", "jobctrl"):
                     _log_warnings(answer)
                 return answer
             except Error as error:

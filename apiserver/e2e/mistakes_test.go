@@ -1,0 +1,59 @@
+package e2e
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestEachKindOfChangeNamesItsLikelyMistakes(t *testing.T) {
+	c, _, waiting := clusterWithWaitingJob(t)
+	c.xce("pool", "add", "p", "--provider", "/bin/true", "--cpus", "1", "--max", "0", "--hosts", "g1", "--gres", "gpu:a100:1")
+	c.eventually(time.Minute, "a scheduler answers", func() bool {
+		status, _, _ := c.do("POST", "/api/v1/submissions/dry-run", exclusiveJob, "")
+		return status == 200
+	})
+	job := fmt.Sprint("jobs/", waiting)
+	series := c.submit(`{"command": ["true"], "name": "nightly", "calendar": "@yearly"}`)
+	const typo, hint = `"gres": {"gpu:A100": 1}`, "but there is gpu:a100"
+	const window = `"hosts": ["host1"], "start_time": "2100-01-01T00:00:00Z", "end_time": "2100-01-02T00:00:00Z"`
+	for _, one := range []struct{ method, path, body, notice string }{
+		{"POST", "jobs", `{"command": ["true"], ` + typo + `}`, hint},
+		{"POST", "submissions/dry-run", `{"command": ["true"], ` + typo + `}`, hint},
+		{"POST", "submissions/dry-run", `{"command": ["true"], "stdout_path": "~/o"}`, "stdout_path ~/o: '~' is not"},
+		{"PATCH", job, `{` + typo + `}`, hint},
+		{"PATCH", job, `{"begin_time": "2020-01-01T00:00:00Z"}`, "the time in begin_time was"},
+		{"PATCH", job, `{"priority": 1}`, ""},
+		{"POST", job + "/kill", "", ""},
+		{"POST", fmt.Sprint("jobs/", series, "/kill"), "", "(nightly) was recurring on the schedule '@yearly'"},
+		{"POST", "queues", `{"name": "q", "hosts": "host1,g1,n[1-3]"}`, "queue q: none of the hosts n[1-3] is in"},
+		{"PATCH", "queues/q", `{"allowed_groups": ["root", "nogrp"]}`, "machine has no group 'nogrp'"},
+		{"PATCH", "queues/q", `{"allowed_groups": []}`, "allowed_groups is empty, which means 'all'"},
+		{"PATCH", "queues/q", `{"denied_qos": ["high"]}`, "names qos high, which does not exist"},
+		{"PATCH", "queues/q", `{"max_running": 0}`, "max_running 0 means no limit"},
+		{"PATCH", "queues/q", `{"max_running": "unlimited", "allowed_users": ["root"]}`, ""},
+		{"PUT", "accounts/lab", `{"quota": {"max_running": 0}}`, "quota.max_running 0 means no limit"},
+		{"PUT", "accounts/lab", `{"quota": {"max_running": 0, "zero_limits": 1}}`, ""},
+		{"PUT", "accounts/lab/users/nousr", `{"queues": ["q"]}`, "has no user 'nousr'"},
+		{"DELETE", "accounts/lab/users/nousr", "", ""},
+		{"PUT", "qos/low", `{"each_user": {"max_cpus": 0}}`, "each_user.max_cpus 0 means no limit"},
+		{"POST", "reservations", `{"name": "r", "users": ["nousr"], ` + window + `}`, "has no user 'nousr'"},
+		{"PATCH", "limits?user=nousr", `{"jobs": 1}`, "has no user 'nousr'"},
+		{"PATCH", "limits?user=root", `{"jobs": 0}`, "jobs 0 means no limit"},
+		{"DELETE", "limits?user=nousr", "", ""},
+		{"PATCH", "access", `{"add": {"operators": ["@nogrp"]}}`, "has no group 'nogrp'"},
+	} {
+		t.Run(one.method+" "+one.path, func(t *testing.T) {
+			status, answer, _ := c.do(one.method, "/api/v1/"+one.path, one.body, "")
+			require.Less(t, status, 300, answer)
+			if one.notice == "" {
+				require.NotContains(t, answer, "notices")
+				return
+			}
+			require.Contains(t, fmt.Sprint(answer["notices"]), one.notice)
+			require.Contains(t, fmt.Sprint(answer["notice_codes"]), "likely_mistake")
+		})
+	}
+}
