@@ -28,9 +28,15 @@ function keep() {
 // Sends a request, and then those in its `rest`, until one of them fails.
 async function sendInOrder(change, at) {
   const request = change.requests[at];
-  let answer = await insist(change, request, at);
+  const sendOne = async (one, key) => {
+    const answer = await insist(change, one, key);
+    if (answer?.notices)
+      change.notices = [...new Set([...(change.notices ?? []), ...answer.notices])];
+    return answer;
+  };
+  let answer = await sendOne(request, at);
   for (const [i, next] of (request.rest ?? []).entries())
-    if (answer) answer = await insist(change, next, `${at}-${i}`);
+    if (answer) answer = await sendOne(next, `${at}-${i}`);
   return answer;
 }
 
@@ -73,7 +79,6 @@ async function send(change) {
       while (next < change.requests.length && !change.stopped) {
         const at = next++;
         answer = await sendInOrder(change, at);
-        change.notices = answer?.notices;
         ended.add(at);
         const before = change.done;
         while (ended.delete(change.done)) change.done++; // all up to here have their answers

@@ -147,6 +147,18 @@ func TestNoChangeIsLostOrDoneTwice(t *testing.T) {
 	p.shows("#jobs", "late")
 }
 
+func TestANoticeAboutOneOfManyJobsStays(t *testing.T) {
+	p := browse(t, newMock(6, 30), "?user=eve&state=waiting", 1280, 900)
+	p.shows("#jobs", "many0")
+	p.click("#jobs input")
+	p.do(chromedp.Evaluate("[...document.querySelectorAll('#choice button')].find((one) => one.innerText === 'Select all matching').click()", nil))
+	p.shows("#choice", "31 rows selected")
+	p.do(chromedp.Evaluate("[...document.querySelectorAll('#choice button')].find((one) => one.innerText === 'Kill').click()", nil))
+	p.click("#proposal-do")
+	p.shows("#changes", "done")
+	require.Contains(t, p.text("#changes"), "its series has ended")
+}
+
 func TestSubmitSaysWhatItMakesAndMakesItOnce(t *testing.T) {
 	cluster := newMock(6, 0)
 	cluster.lose = 3

@@ -343,6 +343,9 @@ func (m *mock) change(path string, body map[string]any) any {
 		switch parts[2] {
 		case "kill":
 			r.State, r.End, r.Reason = "KILLED", ptr(time.Now().UTC()), "killed by ann"
+			if r.Name == "many15" {
+				return map[string]any{"id": id, "action": "kill", "notices": []string{"its series has ended"}}
+			}
 		case "hold":
 			r.State, r.Reason = "HELD", "held by ann"
 		case "release":

@@ -86,7 +86,11 @@ export async function dryRun(body) {
   const verdict = time
     ? `It would start ${when}${hosts ? `, on ${hosts}` : ""}.`
     : "It would wait, with no estimated start.";
-  return [make("p", {}, make("b", {}, verdict), " Nothing was submitted."), answer(why)];
+  return [
+    make("p", {}, make("b", {}, verdict), " Nothing was submitted."),
+    why.notices?.map((/** @type {string} */ text) => make("p", { class: "problem" }, text)),
+    answer(why),
+  ];
 }
 
 /** Returns two parts of the job's page. @param {Resource} job */

@@ -42,13 +42,14 @@ func TestAPendingJobShowsWhatIsInItsWayAndWhatWouldStartItSooner(t *testing.T) {
 func TestADryRunSaysWhenAJobWouldStartAndSubmitsNothing(t *testing.T) {
 	cluster, _ := withOutlook()
 	cluster.more["submissions/dry-run"] = cluster.more["jobs/525/why"]
+	cluster.more["jobs/525/why"].(object)["notices"] = []string{"a likely mistake"}
 	p := browse(t, cluster, "", 1280, 900)
 	p.shows("#jobs", "sweep")
 	p.click("#submit")
 	p.fill("gpus", "2")
 	p.click("#try")
 	p.shows("#dry-run", "It would start in about ")
-	require.Regexp(t, `(?s)on node02, node03\. Nothing was submitted.*Number 731.*license <b>x</b>.*--time 2h`, p.text("#dry-run"))
+	require.Regexp(t, `(?s)on node02, node03\. Nothing was submitted.*a likely mistake.*Number 731.*license <b>x</b>.*--time 2h`, p.text("#dry-run"))
 	p.inEveryLook("dry-run")
 	cluster.with(func() {
 		require.Equal(t, object{"gpu": 2.0}, cluster.body["gres"])
