@@ -11,11 +11,14 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
+#include "frontend/session/series.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
@@ -26,6 +29,8 @@
 #include "model/codes/reasons.h"
 #include "model/codes/service.h"
 #include "model/codes/site.h"
+#include "model/review/doubtful_values.h"
+#include "model/settings/settings.h"
 #include "model/types/compatibility.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
@@ -45,6 +50,7 @@
 #include "slurm/submit/job_update.h"
 #include "slurm/submit/submitting.h"
 #include "slurm/submit/update_controls.h"
+#include "submission/native/submit_mistakes.h"
 #include "submission/slurm/when.h"
 #include "submission/slurm/words.h"
 
@@ -100,6 +106,8 @@ int change_jobs(Session& session, const std::string& call, const JobControl& con
   const cli::ControlOutcome outcome =
       cli::control_jobs(session, {control, "change", "", on_error}, jobs);
   if (outcome.changed != 0) review.report();
+  if (control.action == JobAction::kKill && isatty(STDERR_FILENO) == 1)
+    cli::report_ended_series(session, outcome.accepted);
   // Other actions' notices say that nothing had to be done, which Slurm does not report.
   if (control.action == JobAction::kModify)
     for (const std::string& notice : outcome.notices) cli::complain("warning: " + notice);
@@ -269,7 +277,10 @@ int update_jobs(const std::string& ids, const Settings& settings) {
     ASSIGN_OR_RETURN(const Release release, imitated_release(session));
     std::vector<std::string> doubts;
     RETURN_IF_ERROR(resolve_names(session, release, &*update, &doubts));
+    cli::warn_of_field_mistakes(*update->spec(), absl::ToUnixMillis(absl::Now()), &doubts,
+                                {"StdIn", "StdOut", "StdErr", "WorkDir", "StartTime"});
     warn_on_terminal(doubts);
+    suggest_resources_on_terminal(session, *update->spec());
     const auto update_one = [&](const cli::Resolved& target) {
       const auto controls = controls_for_update(session, *update, release, target);
       if (absl::IsFailedPrecondition(controls.status()))
@@ -445,14 +456,31 @@ int update_hosts(const std::string& list, const Settings& settings) {
         names.push_back(host.attrs.name);
     if (names.size() > kMaxHostsPerRequest)
       return complain(absl::StrCat("too many nodes; the limit is ", kMaxHostsPerRequest));
+    const cli::HostReview review(session, names);
     int code = 0;
     for (const std::string& host : names)
       code = std::max(code, update_host(session, kCall, update, host, by_name[host], every));
+    review.report();
     return code;
   });
 }
 
 // ---- queues
+
+// About the empty lists that lift a restriction. A limit of 0 is refused.
+Words doubts_about_partition(const Settings& settings) {
+  Queue queue;
+  Words doubts;
+  for (const RecordSetting& known : settings_of(&queue)) {
+    if (known.type != SettingType::kAllowedNames) continue;
+    for (const Setting& given : settings) {
+      if (!begins_with(known.slurm_keys, given.key)) continue;
+      std::string doubt = cli::doubt_about_value(known.type, known.slurm_keys, given.value);
+      if (!doubt.empty()) doubts.push_back(std::move(doubt));
+    }
+  }
+  return doubts;
+}
 
 int put_queue(QueueAction action, const std::string& name, Settings settings) {
   cli::QueueSettings queue;
@@ -477,8 +505,10 @@ int put_queue(QueueAction action, const std::string& name, Settings settings) {
       code = change(session, call, QueueControl{action, queue.queue, queue.mask});
     for (const QueueAction next : queue.actions)
       if (code == 0) code = change(session, call, QueueControl{next, queue.queue, 0});
-    if (code == 0) review.report();
-    return code;
+    if (code != 0) return code;
+    review.report();
+    warn_on_terminal(doubts_about_partition(settings));
+    return 0;
   });
 }
 int create_queue(const std::string& name, const Settings& settings) {

@@ -58,6 +58,7 @@ absl::StatusOr<JobSpec> spec_of_request(Call& call, JobRequest job) {
   if (!asked.ok() && why == Why::kNone) return call.reject(std::string(asked.status().message()));
   if (!asked.ok()) return refuse_job(call, asked.status(), why);
   JobSpec spec = std::move(asked->spec);
+  warn_of_job_fields(call, spec);
   set_queues(asked->queues, &spec);
   settle_script_files(&spec);
   const absl::Status found =
@@ -89,6 +90,7 @@ absl::Status send_job(Call& call, JobSpec spec, const JsonRequest& body) {
           .status();
   call.document.submitted = result.job;
   call.document.message = result.message.text();
+  if (status.ok() && !result.message.empty()) warn_of_job_resources(call, spec);
   if (status.ok() || absl::IsUnavailable(status) || absl::IsUnknown(status)) return status;
   xce_error_t last{};
   xcecli_last_error(&last);
@@ -105,6 +107,7 @@ absl::Status send_job(Call& call, JobSpec spec, const JsonRequest& body) {
   const bool is_over_limit = absl::IsResourceExhausted(status) && is_final_refusal(status);
   const bool is_about_job = why != Why::kNone || is_over_limit || absl::IsNotFound(status) ||
                             absl::IsFailedPrecondition(status) || absl::IsInvalidArgument(status);
+  if (why == Why::kNoHost || why == Why::kBadResources) warn_of_job_resources(call, spec);
   return is_about_job ? refuse_job(call, status, why) : status;
 }
 

@@ -54,6 +54,8 @@ absl::Status send_job_update(Call& call, JobUpdateRequest asked, const cli::Reso
     return found;
   }
   for (const std::string& doubt : doubts) call.warn(doubt);
+  warn_of_job_fields(call, *asked.update.spec());
+  warn_of_job_resources(call, *asked.update.spec());
   ASSIGN_OR_RETURN(std::vector<JobControl> controls,
                    controls_for_update(call.session(), asked.update, call.release(), job));
   if (asked.holds || asked.releases) {

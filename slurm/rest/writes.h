@@ -33,12 +33,17 @@ struct WriteKey {
   bool is_per_job = false;
 };
 
-// Returns how many jobs were changed, or one of the errors. Notices become warnings. Sets
-// Call::why after a refusal. `verb` is for messages: "cancel".
+// Returns how many jobs were changed, or one of the errors. Notices and ended series become
+// warnings. Sets Call::why after a refusal. `verb` is for messages: "cancel".
 absl::StatusOr<int> send_control(Call& call, const JobControl& control, const char* verb,
                                  const std::vector<cli::Resolved>& targets, const WriteKey& key);
 // The same for the first write of a request, if it is about something else than jobs.
 absl::Status send_write(Call& call, const std::string& what, const Op& op);
+
+// Warns of the likely mistakes in the fields of a job, or of a change of one. It reads nothing.
+void warn_of_job_fields(Call& call, const JobSpec& spec);
+// Warns of its misspelled generic resources. It reads all hosts if there are such resources.
+void warn_of_job_resources(Call& call, const JobSpec& spec);
 
 // Whether the server repeats a request after this failure.
 inline bool is_outage(const absl::Status& failure) {

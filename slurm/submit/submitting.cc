@@ -28,6 +28,7 @@
 #include "common/base/resource_limits.h"
 #include "common/base/status_macros.h"
 #include "libxce/client/access.h"
+#include "libxce/client/change_checks.h"
 #include "libxce/client/implicit_fields.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
@@ -105,6 +106,10 @@ std::vector<std::string> doubts_about(const Given& given, const JobSpec& job) {
 void warn_on_terminal(const std::vector<std::string>& doubts) {
   if (::isatty(STDERR_FILENO) != 1) return;
   for (const std::string& doubt : doubts) cli::complain("Warning: " + doubt);
+}
+
+void suggest_resources_on_terminal(cli::Session& session, const JobSpec& spec) {
+  if (::isatty(STDERR_FILENO) == 1) warn_on_terminal(client::resource_hints(session.ctx(), spec));
 }
 
 absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited,
@@ -402,6 +407,7 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
     if (absl::IsInvalidArgument(status)) why = Why::kBadDependency;
   }
   if (!given->has("quiet")) warn_on_terminal(doubts);
+  if (!given->has("quiet") && status.ok()) suggest_resources_on_terminal(**session, job);
   if (status.ok()) status = use_stored_names(**session, &job);
   if (!status.ok()) return say_refused(call, job, status, why);
   client::set_implicit((*session)->ctx(), client::kImplicitLimits, !given->has("propagate"));

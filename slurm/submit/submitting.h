@@ -41,6 +41,8 @@ absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awa
 
 // Only on a terminal: Slurm accepts these values silently, and programs take messages for errors.
 void warn_on_terminal(const std::vector<std::string>& doubts);
+// The same for the misspelled generic resources of a job, or of a change of one.
+void suggest_resources_on_terminal(cli::Session& session, const JobSpec& spec);
 
 // Makes the job that the options ask for, finds the jobs that it waits for, and calls `go` with it
 // for each of its queues until one takes it. Says what is wrong. Gives the exit code: that of `go`,

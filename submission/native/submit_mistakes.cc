@@ -70,13 +70,13 @@ void warn_of_submit_mistakes(const SubmitOptions& options, int64_t now_ms,
     warn_of_past_begin(parse_ahead(text, now_ms).value_or(0), now_ms, warnings);
 }
 
-void warn_of_field_mistakes(const JobSpec& spec, int64_t now_ms,
-                            std::vector<std::string>* warnings) {
-  warn_of_unexpanded_path("stdin_path", spec.stdin_path, warnings);
-  warn_of_unexpanded_path("stdout_path", spec.stdout_path, warnings);
-  warn_of_unexpanded_path("stderr_path", spec.stderr_path, warnings);
-  warn_of_unexpanded_path("work_dir", spec.work_dir, warnings);
-  warn_of_past_begin(spec.options->begin_ms, now_ms, warnings, "begin_time");
+void warn_of_field_mistakes(const JobSpec& spec, int64_t now_ms, std::vector<std::string>* warnings,
+                            const CheckedFieldNames& names) {
+  warn_of_unexpanded_path(names.input, spec.stdin_path, warnings);
+  warn_of_unexpanded_path(names.output, spec.stdout_path, warnings);
+  warn_of_unexpanded_path(names.error, spec.stderr_path, warnings);
+  warn_of_unexpanded_path(names.directory, spec.work_dir, warnings);
+  warn_of_past_begin(spec.options->begin_ms, now_ms, warnings, names.begin);
 }
 
 }  // namespace xce::cli

@@ -23,10 +23,19 @@ void warn_of_past_begin(int64_t begin_ms, int64_t now_ms, std::vector<std::strin
 void warn_of_submit_mistakes(const SubmitOptions& options, int64_t now_ms,
                              std::vector<std::string>* warnings);
 
-// Applies both to a job that was given as JSON, and names its keys. An empty value is no mistake
-// there, because it is the default.
-void warn_of_field_mistakes(const JobSpec& spec, int64_t now_ms,
-                            std::vector<std::string>* warnings);
+// What a front end calls the fields that are checked. The defaults are XCE's keys in JSON.
+struct CheckedFieldNames {
+  const char* input = "stdin_path";
+  const char* output = "stdout_path";
+  const char* error = "stderr_path";
+  const char* directory = "work_dir";
+  const char* begin = "begin_time";
+};
+
+// Applies both to the fields of a job, or of a change of one. An empty value is no mistake there,
+// because it is the default.
+void warn_of_field_mistakes(const JobSpec& spec, int64_t now_ms, std::vector<std::string>* warnings,
+                            const CheckedFieldNames& names = {});
 
 }  // namespace xce::cli
 

@@ -36,6 +36,20 @@ class MistakesTest(messages_test.ShellTest):
         self.assertRegex(self.typed(command), "'~' is not expanded.*\n.*--begin was")
         self.assertRegex(self.sh(command), r"^Submitted batch job \d+\n$")
 
+    def test_scontrol_warns_of_mistakes_only_on_a_terminal(self) -> None:
+        job = self.submit("--hold -- true")
+        self.sh("xce queue add shared")
+        self.addCleanup(self.sh, "xce queue remove shared")
+        for change, warning in {
+            f"JobId={job} StdOut='~/o'": "StdOut ~/o: '~' is not expanded",
+            f"JobId={job} StartTime=2020-01-01": "the time in StartTime was",
+            "PartitionName=shared AllowGroups=": "AllowGroups is empty, which means 'all'",
+        }.items():
+            with self.subTest(change):
+                self.assertIn(warning, self.typed(f"scontrol update {change}"))
+                self.assertEqual(self.sh(f"scontrol update {change}"), "")
+        self.assertEqual(self.typed("scontrol update PartitionName=shared AllowGroups=all"), "")
+
     def test_a_kill_names_each_series_that_it_ends(self) -> None:
         for command in ("xce kill --mine --name nightly", "scancel -n nightly"):
             job = self.submit("--name nightly --calendar @yearly -- true")
@@ -146,6 +160,22 @@ class MistakesTest(messages_test.ShellTest):
         self.assertEqual(self.sh("xce queue modify night --priority 2"), "Modified queue night\n")
         self.assertEqual(self.sh(f"xce modify {job} --time 3h"), f"Modified job {job}\n")
 
+    def test_a_terminal_shows_the_old_values_of_hosts_and_the_cluster(self) -> None:
+        host = self.json_of("hosts")["hosts"][0]["name"]
+        self.addCleanup(self.sh, f"xce undrain {host}; xce cluster compatibility 0.4")
+        self.sh("echo 'SwitchName=r1 Nodes=n[1-2]' | xce topology import -")
+        release = self.sh("xce cluster slurm-release").strip()
+        for command, change in {
+            f"xce drain {host} --reason fan": f"host {host}: drained no -> yes",
+            f"scontrol update NodeName={host} Reason=disk": f"host {host}: reason fan -> disk",
+            "xce cluster compatibility 0.5": "cluster: compatibility 0.4 -> 0.5",
+            f"xce cluster slurm-release {release}": f"slurm_release default -> {release}",
+            "xce topology clear": "rack r1: hosts n[1-2] -> none",
+        }.items():
+            with self.subTest(command):
+                self.assertIn(f"{change}\n", self.typed(command))
+        self.assertNotIn("->", self.sh(f"xce undrain {host}"))
+
     def test_a_pasted_dash_is_named(self) -> None:
         (self.home / "dash.sh").write_text("#!/bin/sh\n#XCE \u2013time 1h\n", encoding="utf-8")
         for command in ("submit dash.sh", "submit \u2013time 1h x.sh", "modify 1 \u2014time 1h"):
@@ -170,6 +200,15 @@ class MistakesTest(messages_test.ShellTest):
         said = self.sh("xce submit --name typo --gpus A100:1 -- true")
         self.assertIn("no host has 'gpu:A100', but there is gpu:a100", said)
         self.assertNotIn("there is", self.sh("xce submit --name typo --gpus 1 -- true"))
+        hint, job = "but there is gpu:a100", self.submit("--hold -- true")
+        self.assertIn(hint, self.sh(f"xce modify {job} --gpus A100:1"))
+        self.assertIn(hint, self.sh("xce submit --dry-run --gpus A100:1 -- true"))
+        for command in (
+            f"scontrol update JobId={job} Gres=gpu:A100:1",
+            "sbatch -H -J typo --gres gpu:A100:1 --wrap true",
+        ):
+            self.assertIn(hint, self.typed(f"{command} || true"))
+            self.assertNotIn(hint, self.sh(f"{command} || true"))
 
     def test_usage_names_the_task_with_the_most_memory(self) -> None:
         size = "80 << 20 if os.environ['N'] == '2' else 1"

@@ -168,6 +168,30 @@ def a_job_is_updated_once(folder: pathlib.Path) -> None:
     same(ask("POST", path, {"name": "x"})[0], 422)
 
 
+def likely_mistakes_get_warnings(folder: pathlib.Path) -> None:
+    def named(answer: Any) -> list[bool]:
+        texts = [one["description"] for one in answer["warnings"]]
+        return [any(key in text for text in texts) for key in ("standard_output ~/o", "begin_time")]
+
+    fields = {"standard_output": "~/o", "begin_time": 1_600_000_000}
+    made = ask("POST", API + "job/submit", {"job": job(folder, "true", hold=True, **fields)})[1]
+    same(named(made), [True, True])
+    path = f"{API}job/{made['job_id']}"
+    same(named(ask("POST", path, fields)[1]), [True, True])
+    same(ask("POST", path, {"name": "x"})[1]["warnings"], [])
+    same(ask("DELETE", path)[1]["warnings"], [])
+
+
+def a_cancellation_names_its_series(folder: pathlib.Path) -> None:
+    def is_named() -> bool:
+        command = "xce submit --quiet --name yearly --calendar @yearly -- true"
+        number = cases.sh(command, folder).strip()
+        warnings = ask("DELETE", API + "jobs", {"job_name": "yearly"})[1]["warnings"]
+        return any(f"job {number} (yearly) was recurring" in one["description"] for one in warnings)
+
+    cases.wait_for("the series is named, which a failover can prevent", is_named)
+
+
 def an_update_of_a_task_spares_its_array(folder: pathlib.Path) -> None:
     array = submit(folder, "-H -a 0-2 --wrap true")
     for target, name in ((array, "all"), (f"{array}_0", "one")):
@@ -320,6 +344,8 @@ ALL = (
     cancelling_a_row_by_its_id_warns_about_its_other_tasks,
     a_repeated_cancellation_spares_the_next_run,
     a_job_is_updated_once,
+    likely_mistakes_get_warnings,
+    a_cancellation_names_its_series,
     an_update_of_a_task_spares_its_array,
     jobs_are_cancelled_by_filters,
     an_unknown_host_has_slurms_error,
