@@ -218,7 +218,7 @@ class FakePort : public client::Link {
     return calls_;
   }
   std::vector<JobId> dispatched() {  // that were accepted, in order
-    Lock lock(mutex_);
+    Lock lock(dispatch_mutex_);
     return dispatched_;
   }
   std::vector<OutputChunk> answers() {  // to administrators
@@ -363,6 +363,7 @@ class FakePort : public client::Link {
     if (items.size() > most_items_) return -EMSGSIZE;
     item_status->assign(items.size(), 0);
     for (size_t i = 0; i < items.size(); ++i) {
+      Lock dispatching(dispatch_mutex_);
       Job job;
       {
         Lock lock(mutex_);
@@ -542,6 +543,7 @@ class FakePort : public client::Link {
   }
 
   std::mutex mutex_;
+  std::mutex dispatch_mutex_;  // a job is in dispatched_ only once its record has changed
   std::condition_variable changed_;
   std::map<std::string, Host> hosts_;
   std::map<JobId, Job> jobs_;
