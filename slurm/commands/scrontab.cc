@@ -20,8 +20,10 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/crontab.h"
 #include "libxce/client/access.h"
+#include "libxce/client/operations.h"
 #include "model/types/job_queues.h"
 #include "slurm/commands.h"
+#include "slurm/commands/saved_crontab.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
 #include "slurm/submit/submitting.h"
@@ -69,6 +71,19 @@ absl::StatusOr<InstalledCrontab> read_crontab(cli::Session& session, const std::
   }
   if (!lines.empty()) installed.table = with_disabled_entries(installed.table, lines);
   return installed;
+}
+
+absl::StatusOr<uint64_t> read_cluster_id(cli::Session& session) {
+  ASSIGN_OR_RETURN(const ClusterConf conf,
+                   session.read<ClusterConf>("cannot read the crontab", client::cluster_conf));
+  return conf.cluster_id;
+}
+
+// The crontab works without its copy, so a failure is only a warning.
+void keep_copy(uint64_t cluster_id, const std::string& table) {
+  if (const absl::Status saved = save_crontab(cluster_id, table); !saved.ok()) {
+    warn_on_terminal({absl::StrCat("cannot update your copy of the crontab: ", saved.message())});
+  }
 }
 
 // The command's first word after any assignments, which may hold secrets: job names are public.
@@ -143,6 +158,7 @@ absl::Status install_crontab(cli::Session& session, const std::string& user, std
     return absl::PermissionDeniedError(
         absl::StrCat("job ", old.held_by_admin,
                      " from the current crontab is held by an administrator; ask for its release"));
+  ASSIGN_OR_RETURN(const uint64_t cluster_id, read_cluster_id(session));
   std::vector<JobId> made;
   for (const CronEntry& entry : entries) {
     const absl::StatusOr<JobSpec> job = cron_job(session, entry, table);
@@ -155,6 +171,7 @@ absl::Status install_crontab(cli::Session& session, const std::string& user, std
     return absl::InvalidArgumentError(absl::StrCat("line ", entry.line, ": ", id.status().message(),
                                                    "; the crontab has not been changed"));
   }
+  keep_copy(cluster_id, table);
   // An old entry may have run meanwhile, and have a new job.
   ASSIGN_OR_RETURN(const InstalledCrontab both, read_crontab(session, user));
   std::vector<JobId> replaced;
@@ -211,8 +228,16 @@ absl::Status serve_crontab(const Given& given) {
                      !(given.has("list") || given.has("remove"))))
     return absl::PermissionDeniedError(
         "-u requires root or another administrator, and must be combined with -l or -r");
-  ASSIGN_OR_RETURN(const InstalledCrontab installed, read_crontab(*session, user));
-  if (given.has("remove")) return end_series(*session, installed.jobs);
+  ASSIGN_OR_RETURN(InstalledCrontab installed, read_crontab(*session, user));
+  ASSIGN_OR_RETURN(const uint64_t cluster_id, read_cluster_id(*session));
+  if (given.has("remove")) {
+    RETURN_IF_ERROR(end_series(*session, installed.jobs));
+    return user == me ? save_crontab(cluster_id, "") : absl::OkStatus();
+  }
+  if (user == me && installed.jobs.empty()) {
+    ASSIGN_OR_RETURN(const std::string saved, read_saved_crontab(cluster_id));
+    if (!saved.empty()) installed.table = with_disabled_entries(saved, {});
+  }
   if (given.has("list")) {
     cli::print(installed.table);
     return installed.table.empty() ? absl::NotFoundError("no crontab for " + user)

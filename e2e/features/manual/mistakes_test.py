@@ -84,6 +84,12 @@ class MistakesTest(messages_test.ShellTest):
         self.assertIn("use 'scrontab -e'", refusal)
         self.assertIn(f"'scrontab --job {job}' prints its crontab", self.sh("scancel -n sync"))
         self.assertEqual(self.sh(f"scrontab --job {job}"), table)
+        disabled = "# mine\n#DISABLED: #SCRON -J sync\n#DISABLED: @yearly ./sync-archive\n"
+        self.assertEqual(self.sh("scrontab -l"), disabled)
+        self.sh("EDITOR='sed -i s/#DISABLED:.//' scrontab -e")
+        self.assertEqual(len(self.json_of("jobs --recurring --name sync")["jobs"]), 1)
+        self.sh("scancel -n sync; scrontab -r")
+        self.assertIn("no crontab", self.sh("scrontab -l", succeeds=False))
 
     def test_a_limit_of_0_says_that_it_is_none_and_zero_allows_nothing(self) -> None:
         self.sh("xce account add lab --max-running 1")
