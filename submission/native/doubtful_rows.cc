@@ -72,17 +72,14 @@ bool is_total_word(const std::string& text) {
              "\u0418\u0442\u043e\u0433\u043e", "\u5408\u8a08", "\u5408\u8ba1", "\u603b\u8ba1"});
 }
 
-// "Total:" or "Total (12 samples)", but not "Total RNA".
-bool has_total_label(const SheetRow& row) {
-  const auto first = std::find_if_not(row.begin(), row.end(), is_filler);
-  return first != row.end() && is_total_word(first->substr(0, first->find_first_of("(:", 1)));
-}
-
 // Whether the last row has sums of the cells above, after no name or one such as "Total reads".
 bool ends_with_sums(const SheetRows& rows) {
   const SheetRow& last = rows.back();
   if (rows.size() < 3) return false;
-  if (!is_filler(last[0]) && !absl::c_any_of(words_of_cell(last[0]), is_total_word)) return false;
+  const auto means_all = [](const std::string& word) {
+    return is_total_word(word) || is_one_of(word, {"all", "overall", "combined", "together"});
+  };
+  if (!is_filler(last[0]) && !absl::c_any_of(words_of_cell(last[0]), means_all)) return false;
   bool has_sum = false;
   for (size_t column = 1; column < last.size(); ++column) {
     if (is_filler(last[column])) continue;
@@ -185,6 +182,11 @@ bool begins_with_units(const SheetRows& rows) {
 }
 
 }  // namespace
+
+bool has_total_label(const std::vector<std::string>& row) {
+  const auto first = std::find_if_not(row.begin(), row.end(), is_filler);
+  return first != row.end() && is_total_word(first->substr(0, first->find_first_of("(:", 1)));
+}
 
 bool is_of_same_series(const std::string& cell, const std::string& other) {
   const auto without_digits = [](std::string text) {

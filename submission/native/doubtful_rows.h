@@ -8,6 +8,9 @@
 
 namespace xce::cli {
 
+// Whether the row begins with "Total:" or "Total (12 samples)", for example, but not "Total RNA".
+bool has_total_label(const std::vector<std::string>& row);
+
 // Whether two cells are most likely of one series: "SRR001" and "SRR002", or two paths.
 bool is_of_same_series(const std::string& cell, const std::string& other);
 

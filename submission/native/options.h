@@ -107,7 +107,11 @@ class Submission {
     body_ = {std::move(script), std::move(args), body_.env};
   }
   // One task per row. The caller reads the file that --sheet names.
-  void set_sheet(SampleSheet sheet) { sheet_ = std::move(sheet); }
+  void set_sheet(SampleSheet sheet, int header_line) {
+    sheet_ = std::move(sheet);
+    sheet_header_line_ = header_line;
+  }
+  int sheet_header_line() const { return sheet_header_line_; }
   // The absolute path of the script's file, so that later changes to that file can be noticed.
   void set_script_path(const std::string& path);
   void set_default_name(const std::string& name);
@@ -135,6 +139,7 @@ class Submission {
   JobSpec spec_;  // but for its body
   JobBody body_;
   std::optional<SampleSheet> sheet_;
+  int sheet_header_line_ = 0;
   std::vector<DependencyRef> dependency_refs_;
 };
 

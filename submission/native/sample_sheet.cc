@@ -237,8 +237,8 @@ void warn_of_doubtful_header(const std::string& name, RecordIterator header, Rec
                          warnings);
   }
   const std::string& first = header->cells[0];
-  if (absl::StrContains(first + " ", ": ") ||
-      (first_row.size() == 1 && (is_set_apart(header, end) || absl::StartsWith(first, "# ")))) {
+  if (absl::StrContains(first + " ", ": ") || is_set_apart(header, end) ||
+      (first_row.size() == 1 && absl::StartsWith(first, "# "))) {
     warn_of_lines(name, {header->line},
                   "this line is read as the header; if it is a title, remove it", warnings);
   }
@@ -309,7 +309,8 @@ std::string with_exact_columns(const std::string& pattern, const std::vector<std
 }  // namespace
 
 absl::StatusOr<SampleSheet> read_sample_sheet(const std::string& name, std::string_view bytes,
-                                              std::vector<std::string>* warnings) {
+                                              std::vector<std::string>* warnings,
+                                              int* header_line) {
   if (bytes.size() > kMaxSheetBytes) {
     return absl::InvalidArgumentError(
         absl::StrCat(name, " is too large: a sample sheet is limited to ", kMaxSheetBytes >> 20,
@@ -329,6 +330,7 @@ absl::StatusOr<SampleSheet> read_sample_sheet(const std::string& name, std::stri
   if (!sheet.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(name, ":", sheet.status().message()));
   }
+  if (header_line != nullptr) *header_line = find_header(*records)->line;
   return sheet;
 }
 

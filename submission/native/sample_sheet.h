@@ -19,9 +19,10 @@ inline constexpr size_t kMaxSheetColumns = 256;
 inline constexpr size_t kMaxCellBytes = size_t{64} << 10;
 
 // `name` is what messages call the sheet. Guesses that the user should check are appended to
-// `warnings`. InvalidArgument names the line and the cause.
+// `warnings`. InvalidArgument names the line and the cause. `header_line` may be null.
 absl::StatusOr<SampleSheet> read_sample_sheet(const std::string& name, std::string_view bytes,
-                                              std::vector<std::string>* warnings);
+                                              std::vector<std::string>* warnings,
+                                              int* header_line = nullptr);
 
 // Makes `spec`, which must have a body, an array with one task per row. Array indices that it
 // already has select rows, counted from 1. InvalidArgument if one of those has no row, or if the

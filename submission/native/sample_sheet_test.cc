@@ -182,6 +182,8 @@ TEST(SampleSheet, NamesTheLineOfEachRowThatIsNoSample) {
             "4: this row becomes a task, but looks like a tot"},
            {"id,n\na,1\nb,2\nTotal reads,3\n",
             "4: this row becomes a task, but looks like a total"},
+           {"id,n\na,1\nb,2\nAll,3\n", "4: this row becomes a task, but looks like a total"},
+           {"Project,Alpha\n\nstrain,medium\nx,agar\n", "1: this line is read as the header"},
            {"id,n\na,1\nb,2\n-,3\n", "4: this row becomes a task, but looks like a total"},
            {"id,n\na,1\nb,2\n---,---\n", "4: this row becomes a task, but looks like a note"},
            {"id,n\na,1\nb,2\nSource: LIMS,\n",

@@ -197,7 +197,8 @@ absl::StatusOr<int> run_submit(const Context& context, const SubmitCommand& comm
   const bool array = !checked.array.empty();
   report(context, command, array, submitted);
   if (const auto& columns = checked.options->sheet_columns; !columns.empty() && !command.quiet)
-    complain("each task gets " + absl::StrJoin(columns, ", "));
+    complain(absl::StrCat("each task gets ", absl::StrJoin(columns, ", "), " (header on line ",
+                          job.sheet_header_line(), ")"));
   if (!command.wait) return kOk;
   Resolved target{absl::StrCat(submitted.job), submitted.job, array, JobState::kPending};
   ASSIGN_OR_RETURN(const Waited waited,

@@ -83,7 +83,7 @@ absl::StatusOr<std::string> read_script(const std::vector<std::string>& words) {
   return read_beyond(in, XCE_MAX_SCRIPT_BYTES);
 }
 
-absl::StatusOr<SampleSheet> read_sheet(const std::string& path) {
+absl::Status read_sheet(const std::string& path, Submission* job) {
   std::ifstream file;
   if (path != "-") file.open(path, std::ios::binary);
   std::istream& in = path == "-" ? std::cin : file;
@@ -93,10 +93,12 @@ absl::StatusOr<SampleSheet> read_sheet(const std::string& path) {
         absl::StrCat("cannot read the sample sheet ", path, ": ", std::strerror(errno)));
   }
   std::vector<std::string> warnings;
-  ASSIGN_OR_RETURN(SampleSheet sheet,
-                   read_sample_sheet(path == "-" ? "standard input" : path, bytes, &warnings));
+  int header_line = 0;
+  ASSIGN_OR_RETURN(SampleSheet sheet, read_sample_sheet(path == "-" ? "standard input" : path, bytes,
+                                                        &warnings, &header_line));
   for (const std::string& warning : warnings) complain(warning);
-  return sheet;
+  job->set_sheet(std::move(sheet), header_line);
+  return absl::OkStatus();
 }
 
 // Asks the cluster only if the answer matters for this script.
@@ -173,10 +175,7 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
   RETURN_IF_ERROR(job->set_options(options));
   warn_of_doubtful_values(options);
   warn_of_idle_options(options);
-  if (options.has("--sheet")) {
-    ASSIGN_OR_RETURN(SampleSheet sheet, read_sheet(options.texts("--sheet").back()));
-    job->set_sheet(std::move(sheet));
-  }
+  if (options.has("--sheet")) RETURN_IF_ERROR(read_sheet(options.texts("--sheet").back(), job));
   job->set_default_name(tail.words[0] == "-" ? "stdin" : tail.words[0]);
   RETURN_IF_ERROR(job->set_environment(options, inside_a_job ? nullptr : environ));
   const mode_t mask = umask(022);  // there is no other way to ask
