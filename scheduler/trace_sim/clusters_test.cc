@@ -150,6 +150,17 @@ TEST(Formats, AReplayedJobKeepsItsRackToItself) {
   EXPECT_DOUBLE_EQ(simulate(trace, options).max_wait_s, 60);
 }
 
+TEST(Formats, WarnsOfTotalsAndOfSeparatorsOfThousands) {
+  const auto warnings = [](const std::string& text) { return parse_trace(text, "t")->warnings; };
+  const std::string header = "job_id,submission_time,duration,num_gpu\n";
+  EXPECT_THAT(warnings(header + "a,1,1.200,3\n"), testing::IsEmpty());
+  EXPECT_THAT(warnings(header + "a,1,2,1.200\nTotal,1,2,3\n"),
+              testing::ElementsAre(HasSubstr("t:3: this row becomes a job, but looks like a total"),
+                                   HasSubstr("t:2: a number such as 1.200")));
+  EXPECT_THAT(warnings("submission_time;duration;num_gpu\n1;0.200;3\n1;1.200;3\n"),
+              testing::ElementsAre(HasSubstr("t:3: a number such as 1.200")));
+}
+
 TEST(Formats, ErrorsNameThePlaceAndTheCause) {
   EXPECT_THAT(refusal_of("submission_time,duration,num_gpu\n1,2,3\n1,x,3\n"),
               HasSubstr("t line 3: duration is not a number"));

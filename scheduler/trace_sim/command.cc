@@ -39,8 +39,10 @@ auto read_file(const std::string& path, const Parse& parse) -> decltype(parse(""
   return parse(text, path);
 }
 
+void say(const std::string& words) { fprintf(stderr, "xce_scheduler: %s\n", words.c_str()); }
+
 int fail(const std::string& words) {
-  fprintf(stderr, "xce_scheduler: %s\n", words.c_str());
+  say(words);
   return 1;
 }
 
@@ -105,6 +107,7 @@ absl::StatusOr<std::string> replay_output(const SimFlags& flags, const Trace& tr
 absl::StatusOr<std::string> sim_output(const SimFlags& flags) {
   const absl::StatusOr<Trace> trace = read_file(flags.trace, parse_trace);
   if (!trace.ok()) return trace.status();
+  for (const std::string& warning : trace->warnings) say(warning);
   absl::StatusOr<std::vector<TraceHost>> hosts = given_hosts(flags, *trace);
   if (!hosts.ok()) return hosts.status();
   for (const TraceHost& host : *hosts) {

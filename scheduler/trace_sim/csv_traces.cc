@@ -10,8 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "common/text/script.h"
 #include "model/types/host_choice.h"
 #include "submission/native/delimited_text.h"
+#include "submission/native/doubtful_rows.h"
 
 namespace xce::sched {
 namespace {
@@ -23,8 +25,8 @@ class CsvRows {
  public:
   CsvRows(std::string_view text, std::string file) : file_(std::move(file)) {
     const size_t delimiter = text.find_first_of(",;\t");
-    auto records =
-        cli::split_records(text, delimiter == std::string_view::npos ? ',' : text[delimiter]);
+    if (delimiter != std::string_view::npos) delimiter_ = text[delimiter];
+    auto records = cli::split_records(text, delimiter_);
     if (!records.ok()) {
       status_ = absl::InvalidArgumentError(absl::StrCat(file_, ": ", records.status().message()));
     } else if (!records->empty()) {
@@ -41,6 +43,7 @@ class CsvRows {
     if (cells.size() > columns_.size()) {
       fail(absl::StrCat(cells.size(), " cells found, but the header has ", columns_.size()));
     }
+    if (cli::has_total_label(cells)) totals_.push_back(records_[at_].line);
     cells.resize(columns_.size());
     return true;
   }
@@ -57,6 +60,7 @@ class CsvRows {
     if (!has(column)) {
       fail(absl::StrCat("the header has no column ", column));
     } else if (absl::SimpleAtod(text(column), &value) && value >= 0 && value <= most) {
+      if (delimiter_ == ';') check_thousands(column);  // semicolons go with decimal commas
       return static_cast<int64_t>(value);
     } else {
       fail(absl::StrCat(column, " is not a number from 0 to ", static_cast<int64_t>(most), ": '",
@@ -65,6 +69,7 @@ class CsvRows {
     return 0;
   }
   uint32_t count(const char* column, double most = kMaxCount) {
+    check_thousands(column);
     return static_cast<uint32_t>(number(column, most));
   }
 
@@ -73,8 +78,24 @@ class CsvRows {
         absl::InvalidArgumentError(absl::StrCat(file_, " line ", records_[at_].line, ": ", cause)));
   }
   const absl::Status& status() const { return status_; }
+  void add_warnings(std::vector<std::string>* warnings) const {
+    cli::warn_of_lines(file_, totals_, "this row becomes a job, but looks like a total", warnings);
+    cli::warn_of_lines(file_, with_thousands_,
+                       "a number such as 1.200 is read as 1; remove any separator of thousands",
+                       warnings);
+  }
 
  private:
+  // Notes a number such as "1.200", but not "0.125".
+  void check_thousands(const char* column) {
+    const std::string cell = text(column);
+    const size_t point = cell.find('.');
+    const int line = records_[at_].line;
+    if (point >= 1 && point <= 3 && cell.size() == point + 4 && cell[0] != '0' &&
+        (with_thousands_.empty() || with_thousands_.back() != line)) {
+      with_thousands_.push_back(line);
+    }
+  }
   size_t position(const char* column) const {
     return std::find(columns_.begin(), columns_.end(), column) - columns_.begin();
   }
@@ -82,6 +103,8 @@ class CsvRows {
   const std::string file_;
   std::vector<cli::TextRecord> records_;  // the header first
   size_t at_ = 0;
+  char delimiter_ = ',';
+  std::vector<int> totals_, with_thousands_;  // lines
   std::vector<std::string> columns_;
   absl::Status status_;
 };
@@ -146,6 +169,7 @@ absl::StatusOr<Trace> parse_csv_jobs(std::string_view text, const std::string& f
   }
   if (!rows.status().ok()) return rows.status();
   trace.no_estimate = trace.jobs.size();
+  rows.add_warnings(&trace.warnings);
   return trace;
 }
 

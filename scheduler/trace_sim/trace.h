@@ -39,6 +39,7 @@ struct Trace {
   size_t partial = 0;          // lines left out that describe a part of a job (status 2, 3 or 4)
   size_t no_estimate = 0;      // jobs whose run time is taken as the estimate
   size_t raised = 0;           // jobs that ran longer than asked for: their run time is taken
+  std::vector<std::string> warnings;  // of lines that were probably misread
 };
 
 struct TraceHost {
