@@ -155,10 +155,14 @@ TEST(Formats, WarnsOfTotalsAndOfSeparatorsOfThousands) {
   const std::string header = "job_id,submission_time,duration,num_gpu\n";
   EXPECT_THAT(warnings(header + "a,1,1.200,3\n"), testing::IsEmpty());
   EXPECT_THAT(warnings(header + "a,1,2,1.200\nTotal,1,2,3\n"),
-              testing::ElementsAre(HasSubstr("t:3: this row becomes a job, but looks like a total"),
+              testing::ElementsAre(HasSubstr("t:3: this row looks like a total"),
                                    HasSubstr("t:2: a number such as 1.200")));
   EXPECT_THAT(warnings("submission_time;duration;num_gpu\n1;0.200;3\n1;1.200;3\n"),
               testing::ElementsAre(HasSubstr("t:3: a number such as 1.200")));
+  std::vector<std::string> of_hosts;
+  EXPECT_TRUE(
+      parse_trace_hosts("sn;cpu_milli;memory_mib;gpu\na;8000;262.144;0\n", "h", &of_hosts).ok());
+  EXPECT_THAT(of_hosts, testing::ElementsAre(HasSubstr("h:2: a number such as 1.200")));
 }
 
 TEST(Formats, ErrorsNameThePlaceAndTheCause) {

@@ -47,7 +47,14 @@ int fail(const std::string& words) {
 }
 
 absl::StatusOr<std::vector<TraceHost>> given_hosts(const SimFlags& flags, const Trace& trace) {
-  if (!flags.hosts_file.empty()) return read_file(flags.hosts_file, parse_trace_hosts);
+  if (!flags.hosts_file.empty()) {
+    std::vector<std::string> warnings;
+    auto hosts = read_file(flags.hosts_file, [&](std::string_view text, const std::string& path) {
+      return parse_trace_hosts(text, path, &warnings);
+    });
+    for (const std::string& warning : warnings) say(warning);
+    return hosts;
+  }
   if (flags.hosts.empty()) {
     const uint32_t cpus = flags.cpus > 0 ? flags.cpus : trace.cpus;
     if (cpus != 0) return equal_hosts(1, cpus, flags.gpus);

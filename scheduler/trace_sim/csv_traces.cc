@@ -79,7 +79,7 @@ class CsvRows {
   }
   const absl::Status& status() const { return status_; }
   void add_warnings(std::vector<std::string>* warnings) const {
-    cli::warn_of_lines(file_, totals_, "this row becomes a job, but looks like a total", warnings);
+    cli::warn_of_lines(file_, totals_, "this row looks like a total; if so, remove it", warnings);
     cli::warn_of_lines(file_, with_thousands_,
                        "a number such as 1.200 is read as 1; remove any separator of thousands",
                        warnings);
@@ -174,7 +174,8 @@ absl::StatusOr<Trace> parse_csv_jobs(std::string_view text, const std::string& f
 }
 
 absl::StatusOr<std::vector<TraceHost>> parse_csv_hosts(std::string_view text,
-                                                       const std::string& file) {
+                                                       const std::string& file,
+                                                       std::vector<std::string>* warnings) {
   CsvRows rows(text, file);
   std::vector<TraceHost> hosts;
   while (rows.next()) {
@@ -191,6 +192,7 @@ absl::StatusOr<std::vector<TraceHost>> parse_csv_hosts(std::string_view text,
     }
   }
   if (!rows.status().ok()) return rows.status();
+  if (warnings != nullptr) rows.add_warnings(warnings);
   return hosts;
 }
 

@@ -17,7 +17,8 @@ namespace xce::sched {
 
 absl::StatusOr<Trace> parse_csv_jobs(std::string_view text, const std::string& file);
 absl::StatusOr<std::vector<TraceHost>> parse_csv_hosts(std::string_view text,
-                                                       const std::string& file);
+                                                       const std::string& file,
+                                                       std::vector<std::string>* warnings);
 
 }  // namespace xce::sched
 

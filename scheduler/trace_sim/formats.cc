@@ -60,12 +60,14 @@ absl::StatusOr<Trace> parse_trace(std::string_view bytes, const std::string& fil
 }
 
 absl::StatusOr<std::vector<TraceHost>> parse_trace_hosts(std::string_view bytes,
-                                                         const std::string& file) {
+                                                         const std::string& file,
+                                                         std::vector<std::string>* warnings) {
   if (absl::Status status = check_uncompressed_file(bytes, file); !status.ok()) return status;
   const std::string text = decoded(bytes);
   const Format format = format_of(text);
-  absl::StatusOr<std::vector<TraceHost>> hosts =
-      format == Format::kJson ? parse_json_hosts(text, file) : parse_csv_hosts(text, file);
+  absl::StatusOr<std::vector<TraceHost>> hosts = format == Format::kJson
+                                                     ? parse_json_hosts(text, file)
+                                                     : parse_csv_hosts(text, file, warnings);
   if (!hosts.ok()) return hosts;
   if (hosts->empty() || hosts->size() > kMaxSimulatedHosts) {
     return bad_file(file, absl::StrCat("expected from 1 to ", kMaxSimulatedHosts, " hosts"));

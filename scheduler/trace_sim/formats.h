@@ -13,9 +13,9 @@ namespace xce::sched {
 
 // The result has at least one job. Errors name the file.
 absl::StatusOr<Trace> parse_trace(std::string_view bytes, const std::string& file);
-// The result has from 1 to kMaxSimulatedHosts hosts, with distinct names.
-absl::StatusOr<std::vector<TraceHost>> parse_trace_hosts(std::string_view bytes,
-                                                         const std::string& file);
+// The result has from 1 to kMaxSimulatedHosts hosts, with distinct names. `warnings` may be null.
+absl::StatusOr<std::vector<TraceHost>> parse_trace_hosts(
+    std::string_view bytes, const std::string& file, std::vector<std::string>* warnings = nullptr);
 
 }  // namespace xce::sched
 

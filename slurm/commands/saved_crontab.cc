@@ -20,7 +20,8 @@ namespace {
 std::optional<std::string> own_home() {
   const char* const home = std::getenv("HOME");
   struct stat info {};
-  if (home == nullptr || ::stat(home, &info) != 0 || info.st_uid != ::geteuid()) {
+  if (home == nullptr || ::stat(home, &info) != 0 || !S_ISDIR(info.st_mode) ||
+      info.st_uid != ::geteuid()) {
     return std::nullopt;
   }
   return home;
@@ -41,14 +42,16 @@ absl::StatusOr<std::string> read_saved_crontab(uint64_t cluster_id) {
 }
 
 absl::Status save_crontab(uint64_t cluster_id, const std::string& table) {
-  const std::optional<std::string> home = own_home();
-  if (!home) {
-    return table.empty() ? absl::OkStatus()
-                         : absl::FailedPreconditionError("HOME is not a directory that you own");
+  if (const auto saved = read_saved_crontab(cluster_id); saved.ok() && *saved == table) {
+    return absl::OkStatus();
   }
+  const std::optional<std::string> home = own_home();
+  if (!home) return absl::FailedPreconditionError("HOME is not a directory that you own");
   const std::string path = saved_crontab_path(*home, cluster_id);
-  if (!table.empty()) return write_new_file(path, table, 0600);
-  if (::unlink(path.c_str()) == 0 || errno == ENOENT) return absl::OkStatus();
+  const absl::Status written = table.empty() ? absl::OkStatus() : write_new_file(path, table, 0600);
+  if (!table.empty() && written.ok()) return written;
+  // After a failed write, the outdated copy must not pass for the crontab.
+  if (::unlink(path.c_str()) == 0 || errno == ENOENT || !written.ok()) return written;
   return absl::FailedPreconditionError(
       absl::StrCat("cannot remove ", path, ": ", std::strerror(errno)));
 }

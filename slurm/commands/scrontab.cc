@@ -73,17 +73,29 @@ absl::StatusOr<InstalledCrontab> read_crontab(cli::Session& session, const std::
   return installed;
 }
 
-absl::StatusOr<uint64_t> read_cluster_id(cli::Session& session) {
-  ASSIGN_OR_RETURN(const ClusterConf conf,
-                   session.read<ClusterConf>("cannot read the crontab", client::cluster_conf));
-  return conf.cluster_id;
+// The cluster's ID from before any restore.
+absl::StatusOr<uint64_t> read_lasting_id(cli::Session& session) {
+  ASSIGN_OR_RETURN(const auto status,
+                   session.read<ClusterStatus>("cannot ask the cluster", client::cluster_status));
+  return status.founder_id != 0 ? status.founder_id : status.cluster_id;
 }
 
-// The crontab works without its copy, so a failure is only a warning.
-void keep_copy(uint64_t cluster_id, const std::string& table) {
-  if (const absl::Status saved = save_crontab(cluster_id, table); !saved.ok()) {
-    warn_on_terminal({absl::StrCat("cannot update your copy of the crontab: ", saved.message())});
-  }
+// Brings the caller's copy up to date. The crontab works without it, so a failure is only a warning.
+void keep_copy(cli::Session& session, const std::string& table) {
+  const absl::StatusOr<uint64_t> cluster = read_lasting_id(session);
+  const absl::Status saved = cluster.ok() ? save_crontab(*cluster, table) : cluster.status();
+  if (saved.ok()) return;
+  warn_on_terminal({absl::StrCat("cannot update your copy of the crontab: ", saved.message())});
+}
+
+// The caller's crontab after all its entries have been cancelled, or "".
+std::string table_from_copy(cli::Session& session) {
+  const absl::StatusOr<uint64_t> cluster = read_lasting_id(session);
+  const absl::StatusOr<std::string> saved =
+      cluster.ok() ? read_saved_crontab(*cluster) : cluster.status();
+  if (saved.ok()) return saved->empty() ? "" : with_disabled_entries(*saved, {});
+  cli::complain(absl::StrCat("cannot read your copy of the crontab: ", saved.status().message()));
+  return "";
 }
 
 // The command's first word after any assignments, which may hold secrets: job names are public.
@@ -158,7 +170,6 @@ absl::Status install_crontab(cli::Session& session, const std::string& user, std
     return absl::PermissionDeniedError(
         absl::StrCat("job ", old.held_by_admin,
                      " from the current crontab is held by an administrator; ask for its release"));
-  ASSIGN_OR_RETURN(const uint64_t cluster_id, read_cluster_id(session));
   std::vector<JobId> made;
   for (const CronEntry& entry : entries) {
     const absl::StatusOr<JobSpec> job = cron_job(session, entry, table);
@@ -171,7 +182,7 @@ absl::Status install_crontab(cli::Session& session, const std::string& user, std
     return absl::InvalidArgumentError(absl::StrCat("line ", entry.line, ": ", id.status().message(),
                                                    "; the crontab has not been changed"));
   }
-  keep_copy(cluster_id, table);
+  keep_copy(session, table);
   // An old entry may have run meanwhile, and have a new job.
   ASSIGN_OR_RETURN(const InstalledCrontab both, read_crontab(session, user));
   std::vector<JobId> replaced;
@@ -229,22 +240,25 @@ absl::Status serve_crontab(const Given& given) {
     return absl::PermissionDeniedError(
         "-u requires root or another administrator, and must be combined with -l or -r");
   ASSIGN_OR_RETURN(InstalledCrontab installed, read_crontab(*session, user));
-  ASSIGN_OR_RETURN(const uint64_t cluster_id, read_cluster_id(*session));
   if (given.has("remove")) {
     RETURN_IF_ERROR(end_series(*session, installed.jobs));
-    return user == me ? save_crontab(cluster_id, "") : absl::OkStatus();
+    if (user == me) keep_copy(*session, "");
+    return absl::OkStatus();
   }
-  if (user == me && installed.jobs.empty()) {
-    ASSIGN_OR_RETURN(const std::string saved, read_saved_crontab(cluster_id));
-    if (!saved.empty()) installed.table = with_disabled_entries(saved, {});
+  const bool edits = given.has("edit") || (given.words.empty() && ::isatty(0) == 1);
+  if (user == me && (edits || given.has("list"))) {
+    if (installed.jobs.empty()) {
+      installed.table = table_from_copy(*session);
+    } else {
+      keep_copy(*session, installed.table);  // it may come from another machine or release
+    }
   }
   if (given.has("list")) {
     cli::print(installed.table);
     return installed.table.empty() ? absl::NotFoundError("no crontab for " + user)
                                    : absl::OkStatus();
   }
-  if (given.has("edit") || (given.words.empty() && ::isatty(0) == 1))
-    return edit_crontab(*session, user, installed.table);
+  if (edits) return edit_crontab(*session, user, installed.table);
   const bool input = given.words.empty() || given.words[0] == "-";
   ASSIGN_OR_RETURN(std::string table, read_file(input ? "/dev/stdin" : given.words[0]));
   return install_crontab(*session, user, std::move(table));
