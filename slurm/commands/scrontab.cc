@@ -80,7 +80,7 @@ absl::StatusOr<uint64_t> read_lasting_id(cli::Session& session) {
   return status.founder_id != 0 ? status.founder_id : status.cluster_id;
 }
 
-// Brings the caller's copy up to date. The crontab works without it, so a failure is only a warning.
+// Updates the caller's copy. The crontab works without it, so a failure is only a warning.
 void keep_copy(cli::Session& session, const std::string& table) {
   const absl::StatusOr<uint64_t> cluster = read_lasting_id(session);
   const absl::Status saved = cluster.ok() ? save_crontab(*cluster, table) : cluster.status();

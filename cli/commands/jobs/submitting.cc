@@ -94,8 +94,8 @@ absl::Status read_sheet(const std::string& path, Submission* job) {
   }
   std::vector<std::string> warnings;
   int header_line = 0;
-  ASSIGN_OR_RETURN(SampleSheet sheet, read_sample_sheet(path == "-" ? "standard input" : path, bytes,
-                                                        &warnings, &header_line));
+  const std::string name = path == "-" ? "standard input" : path;
+  ASSIGN_OR_RETURN(SampleSheet sheet, read_sample_sheet(name, bytes, &warnings, &header_line));
   for (const std::string& warning : warnings) complain(warning);
   job->set_sheet(std::move(sheet), header_line);
   return absl::OkStatus();
