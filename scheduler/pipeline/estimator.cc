@@ -49,10 +49,6 @@ void Estimator::run() {
 }
 
 void Estimator::estimate(uint64_t epoch) {
-  const uint64_t generation = link_->generation();
-  if (epoch != told_epoch_ || generation != told_generation_) told_.clear();
-  told_epoch_ = epoch;
-  told_generation_ = generation;
   const int64_t now_ms = now_ms_();
   size_t waiting = 0;
   {
@@ -74,6 +70,11 @@ void Estimator::estimate(uint64_t epoch) {
 }
 
 void Estimator::tell(uint64_t epoch, const std::vector<Estimate>& starts, int64_t now_ms) {
+  // A new connection may lead to a primary without the estimates, or to one that still has them.
+  const uint64_t generation = link_->generation();
+  const bool repeats_all = epoch != told_epoch_ || generation != told_generation_;
+  told_epoch_ = epoch;
+  told_generation_ = generation;
   std::vector<Estimate> items;
   std::unordered_map<JobId, int64_t> known;
   known.reserve(starts.size());
@@ -83,7 +84,7 @@ void Estimator::tell(uint64_t epoch, const std::vector<Estimate>& starts, int64_
     const auto slack_ms = std::max(
         options_.ignore_ms,
         static_cast<int64_t>(options_.ignore_share * static_cast<double>(start.start_ms - now_ms)));
-    if (!fresh && std::abs(it->second - start.start_ms) <= slack_ms) {
+    if (!fresh && !repeats_all && std::abs(it->second - start.start_ms) <= slack_ms) {
       known[start.job] = it->second;
     } else {
       known[start.job] = start.start_ms;

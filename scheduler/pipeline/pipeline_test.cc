@@ -567,6 +567,25 @@ TEST_F(PipelineTest, TellsWhenWaitingJobsMayStart) {
   ASSERT_TRUE(until([&] { return port.estimated()[3] == 0; }));
 }
 
+TEST_F(PipelineTest, WithdrawsAnEstimateThatWasToldOverAnEarlierConnection) {
+  options.estimator.every_ms = 200;
+  port.add_host("h1", 1);
+  for (JobId id = 1; id <= 3; ++id) {
+    Job job;
+    job.id = id;
+    job.spec.user = "ann";
+    job.spec.time_limit_s = 100;
+    port.put_silently(job);
+  }
+  start();
+  ASSERT_TRUE(until([&] { return port.estimated().count(3) == 1; }));
+  Job held = port.get(3);
+  held.state = JobState::kHeld;
+  port.put_silently(held);
+  port.reconnect();
+  EXPECT_TRUE(until([&] { return port.estimated()[3] == 0; }));
+}
+
 // What ended before this scheduler came counts for fair share all the same.
 TEST_F(PipelineTest, FairShareRemembersWhatAnotherSchedulerStarted) {
   options.fair_share_half_life_ms = 3'600'000;
