@@ -163,7 +163,8 @@ def cluster(env: dict[str, str], hosts: Sequence[str] = ()) -> Iterator[str]:
         try:
             yield address
         finally:
-            subprocess.run(["sh", "-c", END_JOBS], env=env, check=False, capture_output=True)
+            end_jobs = ["timeout", str(PAGE_TIMEOUT_S), "sh", "-c", END_JOBS]
+            subprocess.run(end_jobs, env=env, check=False, capture_output=True)
 
 
 def run(text: str, built: pathlib.Path) -> list[tuple[str, str]]:
