@@ -39,13 +39,22 @@ auto read_file(const std::string& path, const Parse& parse) -> decltype(parse(""
   return parse(text, path);
 }
 
+void say(const std::string& words) { fprintf(stderr, "xce_scheduler: %s\n", words.c_str()); }
+
 int fail(const std::string& words) {
-  fprintf(stderr, "xce_scheduler: %s\n", words.c_str());
+  say(words);
   return 1;
 }
 
 absl::StatusOr<std::vector<TraceHost>> given_hosts(const SimFlags& flags, const Trace& trace) {
-  if (!flags.hosts_file.empty()) return read_file(flags.hosts_file, parse_trace_hosts);
+  if (!flags.hosts_file.empty()) {
+    std::vector<std::string> warnings;
+    auto hosts = read_file(flags.hosts_file, [&](std::string_view text, const std::string& path) {
+      return parse_trace_hosts(text, path, &warnings);
+    });
+    for (const std::string& warning : warnings) say(warning);
+    return hosts;
+  }
   if (flags.hosts.empty()) {
     const uint32_t cpus = flags.cpus > 0 ? flags.cpus : trace.cpus;
     if (cpus != 0) return equal_hosts(1, cpus, flags.gpus);
@@ -105,6 +114,7 @@ absl::StatusOr<std::string> replay_output(const SimFlags& flags, const Trace& tr
 absl::StatusOr<std::string> sim_output(const SimFlags& flags) {
   const absl::StatusOr<Trace> trace = read_file(flags.trace, parse_trace);
   if (!trace.ok()) return trace.status();
+  for (const std::string& warning : trace->warnings) say(warning);
   absl::StatusOr<std::vector<TraceHost>> hosts = given_hosts(flags, *trace);
   if (!hosts.ok()) return hosts.status();
   for (const TraceHost& host : *hosts) {

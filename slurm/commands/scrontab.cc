@@ -20,8 +20,10 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/crontab.h"
 #include "libxce/client/access.h"
+#include "libxce/client/operations.h"
 #include "model/types/job_queues.h"
 #include "slurm/commands.h"
+#include "slurm/commands/saved_crontab.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
 #include "slurm/submit/submitting.h"
@@ -69,6 +71,31 @@ absl::StatusOr<InstalledCrontab> read_crontab(cli::Session& session, const std::
   }
   if (!lines.empty()) installed.table = with_disabled_entries(installed.table, lines);
   return installed;
+}
+
+// The cluster's ID from before any restore.
+absl::StatusOr<uint64_t> read_lasting_id(cli::Session& session) {
+  ASSIGN_OR_RETURN(const auto status,
+                   session.read<ClusterStatus>("cannot ask the cluster", client::cluster_status));
+  return status.founder_id != 0 ? status.founder_id : status.cluster_id;
+}
+
+// Updates the caller's copy. The crontab works without it, so a failure is only a warning.
+void keep_copy(cli::Session& session, const std::string& table) {
+  const absl::StatusOr<uint64_t> cluster = read_lasting_id(session);
+  const absl::Status saved = cluster.ok() ? save_crontab(*cluster, table) : cluster.status();
+  if (saved.ok()) return;
+  warn_on_terminal({absl::StrCat("cannot update your copy of the crontab: ", saved.message())});
+}
+
+// The caller's crontab after all its entries have been cancelled, or "".
+std::string table_from_copy(cli::Session& session) {
+  const absl::StatusOr<uint64_t> cluster = read_lasting_id(session);
+  const absl::StatusOr<std::string> saved =
+      cluster.ok() ? read_saved_crontab(*cluster) : cluster.status();
+  if (saved.ok()) return saved->empty() ? "" : with_disabled_entries(*saved, {});
+  cli::complain(absl::StrCat("cannot read your copy of the crontab: ", saved.status().message()));
+  return "";
 }
 
 // The command's first word after any assignments, which may hold secrets: job names are public.
@@ -155,6 +182,7 @@ absl::Status install_crontab(cli::Session& session, const std::string& user, std
     return absl::InvalidArgumentError(absl::StrCat("line ", entry.line, ": ", id.status().message(),
                                                    "; the crontab has not been changed"));
   }
+  keep_copy(session, table);
   // An old entry may have run meanwhile, and have a new job.
   ASSIGN_OR_RETURN(const InstalledCrontab both, read_crontab(session, user));
   std::vector<JobId> replaced;
@@ -211,15 +239,26 @@ absl::Status serve_crontab(const Given& given) {
                      !(given.has("list") || given.has("remove"))))
     return absl::PermissionDeniedError(
         "-u requires root or another administrator, and must be combined with -l or -r");
-  ASSIGN_OR_RETURN(const InstalledCrontab installed, read_crontab(*session, user));
-  if (given.has("remove")) return end_series(*session, installed.jobs);
+  ASSIGN_OR_RETURN(InstalledCrontab installed, read_crontab(*session, user));
+  if (given.has("remove")) {
+    RETURN_IF_ERROR(end_series(*session, installed.jobs));
+    if (user == me) keep_copy(*session, "");
+    return absl::OkStatus();
+  }
+  const bool edits = given.has("edit") || (given.words.empty() && ::isatty(0) == 1);
+  if (user == me && (edits || given.has("list"))) {
+    if (installed.jobs.empty()) {
+      installed.table = table_from_copy(*session);
+    } else {
+      keep_copy(*session, installed.table);  // it may come from another machine or release
+    }
+  }
   if (given.has("list")) {
     cli::print(installed.table);
     return installed.table.empty() ? absl::NotFoundError("no crontab for " + user)
                                    : absl::OkStatus();
   }
-  if (given.has("edit") || (given.words.empty() && ::isatty(0) == 1))
-    return edit_crontab(*session, user, installed.table);
+  if (edits) return edit_crontab(*session, user, installed.table);
   const bool input = given.words.empty() || given.words[0] == "-";
   ASSIGN_OR_RETURN(std::string table, read_file(input ? "/dev/stdin" : given.words[0]));
   return install_crontab(*session, user, std::move(table));
