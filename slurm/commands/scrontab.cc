@@ -27,6 +27,7 @@
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
 #include "slurm/submit/submitting.h"
+#include "submission/native/submit_mistakes.h"
 
 namespace xce::slurm {
 namespace {
@@ -137,6 +138,11 @@ absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
   for (const std::string& warning : asked.warnings)
     cli::complain(absl::StrCat("warning: line ", entry.line, ": ", warning));
   JobSpec& job = asked.spec;
+  std::vector<std::string> doubts;
+  cli::warn_of_field_mistakes(job, /*now_ms=*/0, &doubts,
+                              {"--input", "--output", "--error", "--chdir", "--begin"});
+  warn_on_terminal(doubts);
+  suggest_resources_on_terminal(session, job);
   set_queues(asked.queues, &job);
   if (job.stdout_path.empty()) job.stdout_path = std::string("slurm-%j.out");
   for (Rare<std::string>* path : {&job.stdin_path, &job.stdout_path, &job.stderr_path})

@@ -102,6 +102,8 @@ class MistakesTest(messages_test.ShellTest):
         self.assertEqual(self.sh("scrontab -l"), disabled)
         self.sh("EDITOR='sed -i s/#DISABLED:.//' scrontab -e")
         self.assertEqual(len(self.json_of("jobs --recurring --name sync")["jobs"]), 1)
+        (self.home / "table").write_text("#SCRON -J sync -o ~/log\n@yearly true\n")
+        self.assertRegex(self.typed("scrontab table"), "Warning: .*--output")
         self.sh("scancel -n sync; scrontab -r")
         self.assertIn("no crontab", self.sh("scrontab -l", succeeds=False))
 
