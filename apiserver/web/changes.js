@@ -8,7 +8,8 @@ const STORE = "xce-changes",
   AT_ONCE = 8,
   PAUSE_MS = 500,
   MOST_PAUSE_MS = 5000,
-  REFUSED_SHOWN = 5;
+  REFUSED_SHOWN = 5,
+  NOTICES_SHOWN = 20;
 const work = { changes: [], sending: false, after: () => {} };
 const newKey = () =>
   [...crypto.getRandomValues(new Uint8Array(16))]
@@ -31,7 +32,7 @@ async function sendInOrder(change, at) {
   const sendOne = async (one, key) => {
     const answer = await insist(change, one, key);
     if (answer?.notices)
-      change.notices = [...new Set([...(change.notices ?? []), ...answer.notices])];
+      change.notices = [...new Set([...(change.notices ?? []), ...answer.notices])].slice(0, NOTICES_SHOWN + 1);
     return answer;
   };
   let answer = await sendOne(request, at);
@@ -137,7 +138,7 @@ function showWork() {
               : "sent",
           !over && change.waits && ` – ${change.waits}; retrying until there is a response`,
         ),
-        change.notices?.map((notice) => make("small", {}, notice)),
+        change.notices?.map((notice, i) => make("small", {}, i < NOTICES_SHOWN ? notice : "... and more")),
         change.refused.length > 0 &&
           make(
             "small",

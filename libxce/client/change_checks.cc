@@ -14,6 +14,8 @@
 #include "libxce/client/context.h"
 #include "libxce/client/local_names.h"
 #include "libxce/client/operations.h"
+#include "model/codes/site.h"
+#include "model/configuration/pool_rules.h"
 #include "model/review/likely_mistakes.h"
 #include "model/review/pool_hosts.h"
 #include "model/review/similar_resources.h"
@@ -25,13 +27,17 @@ namespace {
 constexpr size_t kIdsPerListing = 500;
 constexpr int kMaxNameLookups = 16;  // at a time; each that hangs keeps a thread
 
-// Includes those that pools can start. Empty if a read fails.
-std::vector<Host> possible_hosts(xcecli_ctx_t ctx, CheckBudget* budget) {
-  std::vector<Host> joined;
-  std::vector<Policy> all_policies;
-  if (!budget->allows_read() || hosts(ctx, &joined) < 0) return {};
-  if (!budget->allows_read() || policies(ctx, &all_policies) < 0) return {};
-  return cli::with_unstarted_hosts(std::move(joined), all_policies);
+struct HostsAndPolicies {
+  std::vector<Host> hosts;
+  std::vector<Policy> policies;  // among them the pools, which can start further hosts
+};
+
+// Empty if a read fails.
+HostsAndPolicies read_hosts(xcecli_ctx_t ctx, CheckBudget* budget) {
+  HostsAndPolicies found;
+  if (!budget->allows_read() || hosts(ctx, &found.hosts) < 0) return {};
+  if (!budget->allows_read() || policies(ctx, &found.policies) < 0) return {};
+  return found;
 }
 
 bool depends_on_hosts(const Configuration& changed) {
@@ -73,13 +79,25 @@ bool may_exist(bool (*look_up)(const std::string&), const std::string& name,
 std::vector<std::string> resource_hints(xcecli_ctx_t ctx, const JobSpec& spec) {
   if (spec.gres.empty() && spec.options->task_gres.empty()) return {};
   CheckBudget budget(ctx, kCheckBudgetMs);
-  return cli::similar_resources(spec, possible_hosts(ctx, &budget));
+  HostsAndPolicies found = read_hosts(ctx, &budget);
+  for (const Policy& policy : found.policies) {
+    if (policy.kind == PolicyKind::kPool)
+      found.hosts.emplace_back().attrs = shape_of(policy.pool, "");
+  }
+  return cli::similar_resources(spec, found.hosts);
+}
+
+bool may_lack_resources(const CodedText& notice) {
+  return !notice.empty() && !notice.is(code::kFilterMessage);
 }
 
 std::vector<std::string> setting_mistakes(xcecli_ctx_t ctx, const Configuration& changed) {
   CheckBudget budget(ctx, kCheckBudgetMs);
   cli::KnownSite site;
-  if (depends_on_hosts(changed)) site.hosts = possible_hosts(ctx, &budget);
+  if (depends_on_hosts(changed)) {
+    HostsAndPolicies found = read_hosts(ctx, &budget);
+    site.hosts = cli::with_unstarted_hosts(std::move(found.hosts), found.policies);
+  }
   Configuration all;
   if (!cli::undefined_uses(changed).empty() && read_named_records(ctx, &budget, &all))
     site.records = &all;

@@ -325,8 +325,7 @@ int submit(JsonCall* call) {
   call->answer = json_of(made, array || (spec.step != nullptr && made.count > 1));
   add_job_warnings(spec, warnings, &call->answer);
   add_notice(result.message, &call->answer);
-  // The controllers warn of a job that no host can run, so other submissions need no read.
-  if (!result.message.empty()) add_mistakes(resource_hints(call->ctx, spec), &call->answer);
+  if (may_lack_resources(result.message)) add_mistakes(resource_hints(call->ctx, spec), &call->answer);
   return 0;
 }
 

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "frontend/session/unstarted_hosts.h"
+#include "libxce/client/change_checks.h"
 #include "model/types/job_queues.h"
 #include "slurm/rest/handlers.h"
 #include "slurm/rest/job_request.h"
@@ -90,7 +91,7 @@ absl::Status send_job(Call& call, JobSpec spec, const JsonRequest& body) {
           .status();
   call.document.submitted = result.job;
   call.document.message = result.message.text();
-  if (status.ok() && !result.message.empty()) warn_of_job_resources(call, spec);
+  if (status.ok() && client::may_lack_resources(result.message)) warn_of_job_resources(call, spec);
   if (status.ok() || absl::IsUnavailable(status) || absl::IsUnknown(status)) return status;
   xce_error_t last{};
   xcecli_last_error(&last);

@@ -407,7 +407,6 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
     if (absl::IsInvalidArgument(status)) why = Why::kBadDependency;
   }
   if (!given->has("quiet")) warn_on_terminal(doubts);
-  if (!given->has("quiet") && status.ok()) suggest_resources_on_terminal(**session, job);
   if (status.ok()) status = use_stored_names(**session, &job);
   if (!status.ok()) return say_refused(call, job, status, why);
   client::set_implicit((*session)->ctx(), client::kImplicitLimits, !given->has("propagate"));
@@ -433,6 +432,7 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
     if (why == Why::kNone) break;
     if (respell_refused_names(**session, why, &job)) tries.push_back(tries[i]);
   }
+  if (why != Why::kNone) suggest_resources_on_terminal(**session, job);
   return say_refused(call, job, status, why, session->get());
 }
 

@@ -23,6 +23,7 @@
 #include "frontend/session/follower.h"
 #include "frontend/session/waiter.h"
 #include "common/base/status_macros.h"
+#include "libxce/client/change_checks.h"
 #include "libxce/client/why_json.h"
 #include "model/codes/access.h"
 #include "model/codes/coded_status.h"
@@ -106,7 +107,7 @@ absl::StatusOr<Submitted> submit(Session& session, Submission* job) {
   Result result;
   const auto rc = session.write("cannot submit", spec, &result);
   set_interrupt_note("");
-  if (rc.ok() && !result.message.empty()) suggest_resources(session, spec);
+  if (rc.ok() && client::may_lack_resources(result.message)) suggest_resources(session, spec);
   // Whether libxce's own resending found it there is no business of a person's.
   if (rc.ok()) return Submitted{result.job, result.count, false};
   xce_error_t last{};
