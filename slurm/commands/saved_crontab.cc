@@ -48,7 +48,7 @@ absl::Status save_crontab(uint64_t cluster_id, const std::string& table) {
   const std::optional<std::string> home = own_home();
   if (!home) return absl::FailedPreconditionError("HOME is not a directory that you own");
   const std::string path = saved_crontab_path(*home, cluster_id);
-  const absl::Status written = table.empty() ? absl::OkStatus() : write_new_file(path, table, 0600);
+  absl::Status written = table.empty() ? absl::OkStatus() : write_new_file(path, table, 0600);
   if (!table.empty() && written.ok()) return written;
   // After a failed write, the outdated copy must not pass for the crontab.
   if (::unlink(path.c_str()) == 0 || errno == ENOENT || !written.ok()) return written;
