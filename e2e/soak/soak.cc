@@ -43,8 +43,6 @@ struct Settings {
 constexpr milliseconds kPrimaryLimit{30000}, kSettleLimit{180000};
 constexpr milliseconds kCatchUpLimit{30000}, kSampleEvery{1000};
 constexpr double kPhaseS = 7;  // of the hostile user's work, and of his rest
-// With more processes a processor that want to run, waits tell of the machine, not of the cluster.
-constexpr double kBusy = 4;
 
 // A controller keeps up to 64 MiB of what ended last (kMaxEndedBytes in
 // controller/state/tables/bounds.h), and the hostile user sees to it that it does.
@@ -269,10 +267,8 @@ void Soak::check_waits() {
   const std::string longer = phases_.wrong();
   if (longer.empty()) return;
   double load = 0;
-  if (getloadavg(&load, 1) == 1 && load > kBusy * std::thread::hardware_concurrency())
-    printf("  not judged: the machine is busy with other things, its load is %.0f\n", load);
-  else
-    wrong("others wait for the hostile user: " + longer);
+  if (getloadavg(&load, 1) == 1) printf("  the machine's load is %.0f\n", load);
+  wrong("others wait for the hostile user: " + longer);
 }
 
 void Soak::check_stream(const std::map<uint64_t, JobRow>& jobs) {

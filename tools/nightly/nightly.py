@@ -270,6 +270,7 @@ def main() -> int:
             report.skipped.append(f"{part.name}: XCE_SOAK_HOST is no")
         elif need := _missing(part):
             report.skipped.append(f"{part.name}: it needs {need}")
+            report.failed += bool(arguments.parts)  # a part that was asked for must run
         else:
             parts.append(part)
     plan = _plan(parts, settings, budget)

@@ -173,6 +173,11 @@ class Nightly(unittest.TestCase):
         for part in ROOT_PARTS:
             self.assertIn(f"skipped {part}: it needs root", self.output)
 
+    def test_a_named_part_fails_if_it_cannot_run(self):
+        self.assertEqual(self.soak("sim soak-hosts", uid=1000), 1, self.output)
+        self.assertRegex(self.total, r"^[1-9]\d* passed, 1 failed$")
+        self.assertEqual(self.soak("all", uid=1000), 1, self.output)
+
     def test_each_day_has_other_seeds_and_mutants(self):
         self.soak("sim soak mutants --minutes 10 --list")
         today = set(re.findall("^  (.*(?:--seed|mutants).*)", self.output, re.MULTILINE))
