@@ -188,7 +188,8 @@ TEST_P(Kept, ClientsAreAnsweredAsBefore) {
         EXPECT_NO_THROW(wire::read_push(event, before.push().getRevision()));
       continue;
     }
-    const auto now = client->reply(before.reply().getSeq());
+    // No daemon answers a query here, so its reply is the controller's timeout.
+    const auto now = client->reply(before.reply().getSeq(), static_cast<int>(kLimit.count()));
     ASSERT_NE(now, nullptr) << "no answer to message " << answered;
     EXPECT_EQ(now->reply().getStatus(), before.reply().getStatus())
         << now->reply().getMessage().cStr();
