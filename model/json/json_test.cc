@@ -80,7 +80,8 @@ TEST(Json, HasEveryFieldOfAPoolAndAnInstance) {
 
 TEST(Json, HasEveryFieldOfTheSchema) {
   expect_every_field<wire::Job>(  // of one job
-      {"indices", "version", "compatibility", "slurmRules", "behindOthers"}, job_with);
+      {"indices", "version", "compatibility", "slurmRules", "behindOthers", "keptMeanings"},
+      job_with);
   expect_every_field<wire::JobSpec>({"bodyHash"},
                                     [](auto from) { return json_of(wire::read_spec(from)); });
   expect_every_field<wire::Host>({"instance", "outboxApplied", "unfenced", "completing"},

@@ -671,6 +671,8 @@ struct JobOptions $model $hasEmpty $outOfLine {
       $description("pass the command to the container image's entry point");
   # set when the private image and name are removed from a copy of the job, as for the scheduler
   hidesContainer @68 :Bool $since("0.6") $public $anyDaemon $json("hidden");
+  # `tasks` was given beside tasksPerHost, so it does not follow a change of the number of hosts
+  tasksGiven @69 :Bool $since("0.7") $public $anyDaemon $json("hidden");
 }
 
 struct JobPart $model {
@@ -870,6 +872,13 @@ struct Job $model $outOfLine {
   compatibility @39 :Compatibility $since("0.6") $public $json("hidden");
   slurmRules @40 :Bool $since("0.6") $public $json("hidden");  # it follows Slurm where that differs from 0.4
   behindOthers @41 :Bool $since("0.6") $public $json("hidden");  # with Why.resources: Slurm's reason is Priority
+  # the bits of KeptMeaning (model/types/base_release.h)
+  keptMeanings @42 :UInt32 $since("0.7") $public $cxxType("uint8_t") $json("hidden");
+}
+
+# The release whose meanings a cluster has. A later release adds no value.
+enum BaseRelease $model {
+  unset @0; release04 @1 $cxxName("k04"); release05 @2 $cxxName("k05"); release06 @3 $cxxName("k06");
 }
 
 # Which release's meaning applies where 0.4 and 0.5 disagree.
@@ -1485,6 +1494,8 @@ struct Configuration $model $outOfLine {
   slurmRelease @9 :Text $since("0.6") $anyDaemon $description("see Cluster; empty: unchanged");
   # in a change: the entries to add to its lists, or to remove from them
   access @10 :AccessPolicy $since("0.6") $anyDaemon $rare $json("none");
+  # unset: unchanged. It also sets `compatibility`, unless that is given. It cannot be removed
+  baseRelease @11 :BaseRelease $since("0.7") $anyDaemon $description("see Cluster; empty: unchanged");
 }
 struct ConfigPage $model {
   configuration @0 :Configuration;
@@ -1792,6 +1803,8 @@ struct HelloReply $model {
   compatibility @10 :Compatibility $since("0.6");  # the cluster's; the answer is sent again when it changes
   earlierCompatibility @11 :Compatibility $since("0.6");  # of the jobs and reservations that have none
   slurmRelease @12 :Text $since("0.6");  # the cluster's; the answer is sent again when it changes
+  baseRelease @13 :BaseRelease $since("0.7");  # likewise
+  earlierBaseRelease @14 :BaseRelease $since("0.7");  # of the jobs that have no compatibility
 }
 struct BackupPart $model {  # of the bytes of a backup; the answer to `backup` has none
   id @0 :UInt64;  # for the next backupRead, on the same connection
@@ -1858,6 +1871,7 @@ struct ClusterStatus $model $outOfLine {
   restoredMs @24 :Int64 $since("0.6") $json("hidden");  # when it was last restored from a backup; 0: never
   alarms @22 :List(Alarm) $since("0.6") $description("conditions that need an administrator");
   compatibility @25 :Compatibility $since("0.6") $description("release whose meanings apply where 0.4 and 0.5 differ");
+  baseRelease @27 :BaseRelease $since("0.7") $description("release whose meanings the cluster has");
   slurmRelease @26 :Text $since("0.6") $description("release that the Slurm commands imitate, such as 24.11; empty: 22.05");
   # the cluster's, "0.2": see docs/internals/storage.md
   version @21 :Text $description("cluster version; every controller must run this release or a newer one");

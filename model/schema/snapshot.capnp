@@ -53,6 +53,8 @@ struct SavedTotals {
   earlierCompatibility @18 :Client.Compatibility $Client.since("0.6");
   formerIds @19 :List(UInt64) $Client.since("0.6");  # controller/state/tables/lineage.h
   slurmRelease @20 :Text $Client.since("0.6");
+  baseRelease @21 :Client.BaseRelease $Client.since("0.7");  # with the next one: controller/state/compat/meanings.h
+  earlierBaseRelease @22 :Client.BaseRelease $Client.since("0.7");
 }
 
 struct SavedHost { host @0 :Client.Host; shrunk @1 :Bool; holder @2 :UInt64; }

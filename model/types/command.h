@@ -240,6 +240,7 @@ struct Entry {
   int64_t clock_offset_ms = 0, serving_since_ms = 0;
   uint64_t cluster_id = 0;  // the cluster's ID from this entry on; 0: unchanged
   Compatibility initial_compatibility = Compatibility::kUnset;  // see log.capnp
+  BaseRelease initial_base_release = BaseRelease::kUnset;
 };
 
 // What a command came to. Replicated, and kept for replays.

@@ -34,6 +34,15 @@ const char* name_of(Compatibility value) {
   }
   return "?";
 }
+const char* name_of(BaseRelease value) {
+  switch (value) {
+    case BaseRelease::kUnset: return "";
+    case BaseRelease::k04: return "0.4";
+    case BaseRelease::k05: return "0.5";
+    case BaseRelease::k06: return "0.6";
+  }
+  return "?";
+}
 const char* name_of(Role role) { return schema_name(role); }
 const char* name_of(DependencyKind kind) { return pick(kDependencyNames, kind); }
 const char* name_of(StopCause cause) { return schema_name(cause); }

@@ -251,6 +251,7 @@ std::string encode_entry(const xce::Entry& entry) {
   root.setServingSinceMs(entry.serving_since_ms);
   root.setClusterId(entry.cluster_id);
   root.setInitialCompatibility(static_cast<Compatibility>(entry.initial_compatibility));
+  root.setInitialBaseRelease(static_cast<BaseRelease>(entry.initial_base_release));
   auto commands = root.initCommands(entry.commands.size());
   for (size_t i = 0; i < entry.commands.size(); ++i) {
     const xce::Command& from = entry.commands[i];
@@ -274,6 +275,7 @@ xce::Entry decode_entry(std::string_view bytes) {
     entry.serving_since_ms = root.getServingSinceMs();
     entry.cluster_id = root.getClusterId();
     read_value(root.getInitialCompatibility(), &entry.initial_compatibility, "compatibility");
+    read_value(root.getInitialBaseRelease(), &entry.initial_base_release, "base release");
     entry.commands.reserve(bounded(root.getCommands(), kMostItems<xce::JobSpec>, "commands"));
     for (auto from : root.getCommands()) {
       xce::Command& to = entry.commands.emplace_back();  // in place: commands are large

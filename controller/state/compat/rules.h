@@ -237,6 +237,10 @@ inline constexpr Rule kRemovedWorkers{kVersion06};
 // A singleton waits for the remaining steps of an ended job of its name.
 inline constexpr Rule kSingletonsAwaitSteps{kVersion06};
 
+// The cluster has a base release, and each job records what it keeps of it (meanings.h).
+inline constexpr Rule kBaseRelease{kVersion07};
+// A job records whether its number of tasks was given, and then keeps it on other hosts.
+inline constexpr Rule kGivenTasks{kVersion07};
 // The name of an account may have one '@' inside it, as in "abc@gpu".
 inline constexpr Rule kQualifiedAccounts{kVersion07};
 
