@@ -524,6 +524,10 @@ struct AttemptLog $model $hasEmpty $outOfLine {
   # the lost hosts that were taken out of Job.allocs, and their positions in the allocation as it was placed, ascending
   droppedAllocs @40 :List(Alloc) $since("0.6") $public $rare $json("hidden");
   droppedPlaces @41 :List(UInt32) $since("0.6") $public $rare $json("hidden");
+  # when the script's shepherd began to stop it; 0: it has not reported that. No outcome depends on the value
+  stoppingMs @42 :Int64 $since("0.7") $public $json("hidden");
+  # the length of a preemption's notice, in which only the steps have had SIGTERM; 0: there is none, or it is over
+  noticeS @43 :UInt32 $since("0.7") $public $json("hidden");
 }
 
 # What few jobs ask for.
@@ -874,6 +878,8 @@ struct Job $model $outOfLine {
   behindOthers @41 :Bool $since("0.6") $public $json("hidden");  # with Why.resources: Slurm's reason is Priority
   # the bits of KeptMeaning (model/types/base_release.h)
   keptMeanings @42 :UInt32 $since("0.7") $public $cxxType("uint8_t") $json("hidden");
+  # the script's shepherd decides whether the current attempt was stopped (e2e/sim/verdict/README.md)
+  byVerdict @43 :Bool $since("0.7") $public $json("hidden");
 }
 
 # The release whose meanings a cluster has. A later release adds no value.
@@ -1202,6 +1208,8 @@ struct Queue $model $outOfLine {
       $description("whether srun stops all tasks when one fails, unless it has --kill-on-bad-exit=0");
   waitTimeS @34 :UInt32 $since("0.6") $anyDaemon $json("none")
       $description("default of srun --wait: stop the other tasks this long after the first has ended");
+  preemptNoticeS @35 :UInt32 $since("0.7") $anyDaemon $json("none")
+      $description("time between SIGTERM for a preempted job's steps and the stop of its script");
 }
 
 struct User $model {
@@ -1700,7 +1708,10 @@ struct MemberCtrl $model $cxxName("MemberControl") {
 }
 
 enum SiteEvent $model { none @0; prologFailed @1; epilogFailed @2; epilogEnded @3; gpuUsage @4; }
-enum NotifyKind $model { start @0; finish @1; fail @2; stop @3; chkpt @4; resumed @5; }
+enum NotifyKind $model {
+  start @0; finish @1; fail @2; stop @3; chkpt @4; resumed @5;
+  stopping @6 $since("0.7");  # the script's shepherd found it running, and has begun to stop it. Only with Job.byVerdict
+}
 struct Notify $model {
   host @0 :Text;
   instance @1 :UInt64;
@@ -1729,6 +1740,10 @@ struct Report $model {
   beforeStop @19 :Bool $since("0.6");  # a script exited before an order to stop it, or any of its steps, reached this host
   outputStart @13 :OutputStart $since("0.5") $rare;  # of start
   gpuUsage @17 :GpuUsage $since("0.5") $rare;  # of the site event gpuUsage
+  # Of stopping:
+  stopCause @20 :StopCause $since("0.7");
+  stopHost @21 :Text $since("0.7");  # the host at fault, with hostLost
+  inNotice @22 :Bool $since("0.7");  # the script may run until AttemptLog.noticeS has passed. Another report follows then
 }
 
 struct BackupRead $model $cxxName("BackupPosition") {

@@ -89,7 +89,8 @@ struct Join {
   F(min_run_s)                 \
   F(priority_factor)           \
   F(kill_on_bad_exit)          \
-  F(wait_time_s)
+  F(wait_time_s)               \
+  F(preempt_notice_s)
 #define XCE_RESERVATION_CHANGES(F) \
   F(hosts)                         \
   F(cpus)                          \

@@ -209,6 +209,7 @@ class FakeLink : public client::Link {
       case NotifyKind::kStop: job.state = JobState::kSuspended; break;
       case NotifyKind::kFinish:
       case NotifyKind::kFail: job.state = report.outcome; break;
+      case NotifyKind::kStopping:
       case NotifyKind::kChkpt: break;
     }
     return true;

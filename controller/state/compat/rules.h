@@ -72,6 +72,7 @@ inline constexpr Rule kJobChangesOf03{kSlurmVersion}, kJobChangesOf04{kVersion04
 inline constexpr Rule kQueueChangesOf03{kSlurmVersion}, kQueueChangesOf04{kVersion04};
 inline constexpr Rule kQueueChangesOf05{kVersion05};
 inline constexpr Rule kQueueChangesOf06{kVersion06};
+inline constexpr Rule kQueueChangesOf07{kVersion07};
 
 // attempts.h and lost_hosts.h.
 inline constexpr Rule kAttempts{kVersion04};
@@ -256,6 +257,8 @@ inline constexpr Rule kOwnMembership{kVersion07};
 inline constexpr Rule kStopSilentHosts{kVersion07};
 // A submission gets the warnings of doubtful_requests.h.
 inline constexpr Rule kDoubtfulRequests{kVersion07};
+// The script's shepherd decides whether an attempt was stopped (stopping.h).
+inline constexpr Rule kVerdicts{kVersion07};
 
 }  // namespace rule
 

@@ -275,6 +275,7 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
       context.touch(job);
       return start_steps(context, job);
     }
+    case NotifyKind::kStopping: return;
     case NotifyKind::kChkpt: job.usage = report.usage; return context.touch(job);
   }
 }

@@ -25,6 +25,7 @@ uint32_t known_changes(const Tables& tables) {
   if (!tables.follows(rule::kQueueChangesOf04)) return (bit_of(QueueChange::allowed_qos) << 1) - 1;
   if (!tables.follows(rule::kQueueChangesOf05)) return (bit_of(QueueChange::grace_s) << 1) - 1;
   if (!tables.follows(rule::kQueueChangesOf06)) return bit_of(QueueChange::kill_on_bad_exit) - 1;
+  if (!tables.follows(rule::kQueueChangesOf07)) return (bit_of(QueueChange::wait_time_s) << 1) - 1;
   return kAllChanges<QueueChange>;
 }
 
