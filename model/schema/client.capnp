@@ -128,6 +128,8 @@ struct Op {
     tokenList @49 :Text $since("0.6");              # a read, in pages: of this user; "": of the caller; "*": of all
     auditRead @50 :AuditQuery $since("0.6");        # in pages; any controller answers with `text`: lines of its own log
     auditDenial @51 :AuditDenial $since("0.6");     # of an apiserver, on behalf of the person whom it denied
+    certificateCtrl @52 :CertificateCtrl $since("0.7");  # a write; answers `affected`: the records that changed
+    certificateList @53 :Void $since("0.7");             # a read, in pages, by serial number
   }
 }
 
@@ -223,6 +225,7 @@ struct Join $model {
   seenIndex @13 :UInt64 $since("0.6");  # with clusterId: so does that cluster if its log is shorter
   instanceKey @10 :Text $since("0.5");  # set by the primary: the Instance.key in the worker's certificate; empty: none
   hostKey @11 :Text $since("0.5");  # set by the primary: see Instance
+  term @14 :UInt64 $since("0.7");  # of a worker or scheduler, set by the primary: its Raft term
 }
 
 struct HostAttrs $model $outOfLine {
@@ -1008,6 +1011,7 @@ struct Host $model $outOfLine {
   load @26 :HostLoad $since("0.6") $rare $json("none")
       $description("what the whole machine is using, measured by its worker every few seconds; null in events, and "
                    "if the worker is unreachable or does not report it");
+  joinedTerm @27 :UInt64 $since("0.7") $json("hidden");  # Join.term of its worker's last join
 }
 
 # Hosts that a provider starts and stops: docs/internals/pools.md.
@@ -1562,6 +1566,21 @@ struct TokenCtrl $model $cxxName("TokenControl") {
   token @1 :ApiToken;  # an empty user is the caller
 }
 
+# A certificate of the cluster's authority. The authority's directory has the same records (common/net/ledger.h).
+struct CertificateRecord $model {
+  serial @0 :Text;     # in upper-case hexadecimal
+  role @1 :Role;       # none: only the revocation is known, as of a replaced authority
+  name @2 :Text;
+  keyDigest @3 :Text;  # empty: unknown
+  renews @4 :Text;     # the serial number of the certificate with which its holder asked for it; empty: none
+  expiresS @5 :Int64;  # seconds since the epoch; 0: unknown
+  revokedS @6 :Int64;  # 0: it is not revoked
+}
+# Adds records and revocations. Nothing takes a revocation back.
+struct CertificateCtrl $model $cxxName("CertificateControl") {
+  records @0 :List(CertificateRecord);
+}
+
 struct AuditQuery $model {
   user @0 :Text;  # who acted; "": anybody
   object @1 :Text;  # such as "job 17" or "account lab"; "": any
@@ -1674,6 +1693,7 @@ struct Dispatches $model {
   epoch @0 :UInt64;
   items @1 :List(Dispatch);
   evictions @2 :List(Eviction);  # before the items
+  term @3 :UInt64 $since("0.7");  # set by the primary: a job starts only on hosts with this Host.joinedTerm; 0: on any
 }
 # hopeless: a dependency can never be met, so the job is ended (KILLED) with that reason.
 struct PendReason $model {
@@ -1800,6 +1820,7 @@ struct Body {
     ledger @22 :LedgerPage $since("0.5");
     access @23 :AccessInfo $since("0.6");
     tokens @24 :List(ApiToken) $since("0.6");
+    certificates @25 :List(CertificateRecord) $since("0.7");
   }
 }
 
@@ -1837,6 +1858,7 @@ struct Joined $model {
   epoch @1 :UInt64;
   active @2 :Bool;
   outboxApplied @3 :UInt64;
+  term @4 :UInt64 $since("0.7");  # the Dispatches.term that this primary sets
 }
 struct Submitted $model {
   jobId @0 :UInt64 $cxxName("job");

@@ -28,6 +28,7 @@ struct StateRecord {
     access @18 :Client.AccessPolicy $Client.since("0.6");
     tokens @19 :List(Client.ApiToken) $Client.since("0.6");  # controller/state/tables/token_table.h
     removedWorkers @20 :List(SavedRemovedWorker) $Client.since("0.6");
+    certificates @21 :List(Client.CertificateRecord) $Client.since("0.7");
   }
 }
 

@@ -39,6 +39,14 @@ struct TokenControl {
   XCE_MEMBERS(TokenControl);
 };
 
+struct CertificateRecord {
+  XCE_MEMBERS(CertificateRecord);
+};
+
+struct CertificateControl {
+  XCE_MEMBERS(CertificateControl);
+};
+
 struct AuditQuery {
   XCE_MEMBERS(AuditQuery);
 };

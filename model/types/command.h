@@ -30,6 +30,7 @@ struct Identity {  // established by the connection, never by the request
   std::string instance_key = {}, host_key = {};  // of a pool's host, or a user it vouches for
   bool with_roles = false;  // the user has a role, and the way in which they authenticated counts
   SiteRole site_role = SiteRole::kUser;  // follows from `with_roles`, the groups and the state
+  std::string serial = {};  // of the authority's certificate behind this identity; not in the log
 };
 // As the log has them. But `gid`, `voucher` and the keys, which the service needs alone.
 #define XCE_IDENTITY_FIELDS(F) \
@@ -205,7 +206,7 @@ struct HostLost {
 using Op = std::variant<std::monostate, Join, JobSpec, JobControl, QueueControl, HostControl,
                         Dispatches, PendReasons, Notify, UpdateResvals, Tick, HostLost,
                         ReservationControl, LimitControl, PolicyControl, ConfigChange, PoolControl,
-                        LedgerCorrection, TokenControl>;
+                        LedgerCorrection, TokenControl, CertificateControl>;
 
 struct Command {
   ClientId client;
@@ -258,6 +259,7 @@ struct Result {
   std::vector<int32_t> item_status;  // of dispatches
   uint64_t op_hash = 0;              // of the command; sessions.cc sets it
   Why why = Why::kNone;              // of a refusal
+  uint64_t term = 0;                 // Joined::term; only in clients, so it is not listed below
 };
 #define XCE_RESULT_FIELDS(F)       \
   F(status, Status)                \

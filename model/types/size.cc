@@ -56,6 +56,7 @@ constexpr size_t kFields05 = std::is_same_v<T, JobOptions> ? 60
                              : std::is_same_v<T, Step>     ? 16
                              : std::is_same_v<T, JobPart>  ? 5
                              : std::is_same_v<T, HostAttrs> ? 21
+                             : std::is_same_v<T, Host>     ? 26  // as in 0.6
                              : std::is_same_v<T, AttemptLog> ? 37  // with the two about restores
                                                            : SIZE_MAX;
 

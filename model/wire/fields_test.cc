@@ -99,6 +99,7 @@ TEST(Fields, OfEachWriteAreListed) {
   expect_listed<xce::PoolControl, PoolCtrl>({"items"});  // too deep for Filler: see below
   expect_listed<xce::LedgerCorrection, LedgerCorrection>();
   expect_listed<xce::TokenControl, TokenCtrl>();
+  expect_listed<xce::CertificateControl, CertificateCtrl>();
   expect_listed<xce::UsageChange, UsageChange>();
   expect_listed<xce::InstanceChange, InstanceChange>();
   expect_listed<xce::PendReasons, PendReasons>();
