@@ -90,7 +90,7 @@ void register_topology(Registry* registry);      // topology show import clear
 void register_pools(Registry* registry);         // pools, pool add modify ...
 void register_cluster(Registry* registry);       // hosts drain undrain host cluster
 void register_members(Registry* registry, CLI::App* cluster);  // add remove replace backup
-void register_compatibility(Registry* registry, CLI::App* cluster);
+void register_base_release(Registry* registry, CLI::App* cluster);
 void register_slurm_release(Registry* registry, CLI::App* cluster);
 void register_pki(Registry* registry);                         // pki init, pki issue
 void register_up(Registry* registry);                          // up

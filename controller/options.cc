@@ -11,9 +11,11 @@
 #include "absl/status/status.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/status_macros.h"
 #include "controller/fence_program.h"
 #include "common/base/host_port.h"
 #include "common/base/loopback.h"
+#include "model/meanings/base_release.h"
 #include "model/types/compatibility.h"
 #include "xce/cluster.h"
 #include "xce/config.h"
@@ -232,6 +234,19 @@ absl::Status set_recovery(const Flags& flags, service::ServiceOptions* out) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<BaseSetting> initial_base_of(const Flags& flags) {
+  const std::string &base = flags.initial_base_release, &part = flags.initial_compatibility;
+  if (!base.empty() && !part.empty())
+    return InvalidArgumentError("give only one of --initial-base-release and --initial-compatibility");
+  if (const auto setting = base_setting_named(base)) return *setting;
+  if (const auto value = compatibility_named(part)) return BaseSetting{BaseRelease::kUnset, *value};
+  if (!base.empty())
+    return InvalidArgumentError(StrCat("--initial-base-release ", base, " must be ", kBaseSettings));
+  if (!part.empty())
+    return InvalidArgumentError(StrCat("--initial-compatibility ", part, " must be 0.4 or 0.5"));
+  return BaseSetting();
+}
+
 }  // namespace
 
 absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
@@ -258,11 +273,7 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
   if (flags.history_max_mb != 0 && (flags.history_max_mb < 64 || flags.history_max_mb > 1 << 30))
     return InvalidArgumentError(StrCat("--history-max-mb ", flags.history_max_mb,
                                        " must be 0 (no limit) or between 64 and ", 1 << 30));
-  if (const auto value = compatibility_named(flags.initial_compatibility))
-    out.service.initial_compatibility = *value;
-  else if (!flags.initial_compatibility.empty())
-    return InvalidArgumentError(
-        StrCat("--initial-compatibility ", flags.initial_compatibility, " must be 0.4 or 0.5"));
+  ASSIGN_OR_RETURN(out.service.initial_base, initial_base_of(flags));
   if (flags.data_dir.empty()) return InvalidArgumentError("--data-dir is empty");
   out.consensus.data_dir = flags.data_dir;
   out.consensus.heartbeat_ms = flags.heartbeat_ms;

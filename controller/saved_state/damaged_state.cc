@@ -54,6 +54,8 @@ struct ClusterNames {
   uint64_t cluster_id = 0, founder_id = 0;
   wire::Compatibility compatibility = wire::Compatibility::UNSET;
   wire::Compatibility earlier_compatibility = wire::Compatibility::UNSET;
+  wire::BaseRelease base_release = wire::BaseRelease::UNSET;
+  wire::BaseRelease earlier_base_release = wire::BaseRelease::UNSET;
   std::string slurm_release;
 };
 
@@ -85,6 +87,11 @@ RecordKind kind_of_record(std::string_view record) {
     kind.names.earlier_compatibility = totals.getEarlierCompatibility();
     if (totals.getSlurmRelease().size() == 5)
       kind.names.slurm_release = totals.getSlurmRelease().cStr();
+    const auto [older, newer] =
+        std::minmax({totals.getBaseRelease(), totals.getEarlierBaseRelease()});
+    if (older == wire::BaseRelease::UNSET || newer > wire::BaseRelease::RELEASE06) return;
+    kind.names.base_release = totals.getBaseRelease();
+    kind.names.earlier_base_release = totals.getEarlierBaseRelease();
   });
   return kind;
 }
@@ -190,6 +197,8 @@ class CounterSurvey final : public state::StateBuilder {
       totals.setFounderId(names.founder_id);
       totals.setCompatibility(names.compatibility);
       totals.setEarlierCompatibility(names.earlier_compatibility);
+      totals.setBaseRelease(names.base_release);
+      totals.setEarlierBaseRelease(names.earlier_base_release);
       if (!names.slurm_release.empty()) totals.setSlurmRelease(names.slurm_release);
       totals.setApplied(counters_.applied);
       totals.setNowMs(counters_.now_ms);

@@ -77,6 +77,8 @@ class Encoder final : public state::StateSink {
       to.setRestoredMs(from.lineage.restored_ms);
       to.setCompatibility(static_cast<wire::Compatibility>(from.meanings.current));
       to.setEarlierCompatibility(static_cast<wire::Compatibility>(from.meanings.earlier));
+      to.setBaseRelease(static_cast<wire::BaseRelease>(from.meanings.base));
+      to.setEarlierBaseRelease(static_cast<wire::BaseRelease>(from.meanings.earlier_base));
       if (!from.slurm_release.empty()) to.setSlurmRelease(from.slurm_release);
       if (const std::vector<JobId>& skipped = from.lineage.skipped_ids; !skipped.empty())
         to.setSkippedIds(kj::arrayPtr(skipped.data(), skipped.size()));
@@ -484,6 +486,8 @@ class Decoder {
     for (const uint64_t id : from.getFormerIds()) totals.lineage.former_ids.push_back(id);
     wire::read_value(from.getCompatibility(), &totals.meanings.current, "compatibility");
     wire::read_value(from.getEarlierCompatibility(), &totals.meanings.earlier, "compatibility");
+    wire::read_value(from.getBaseRelease(), &totals.meanings.base, "base release");
+    wire::read_value(from.getEarlierBaseRelease(), &totals.meanings.earlier_base, "base release");
     totals.slurm_release = string_of(from.getSlurmRelease());
     totals.ledger = read_ledger_head(from.getLedger());
     to_.totals(totals);

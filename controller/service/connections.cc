@@ -297,6 +297,8 @@ HelloReply Connections::hello_body(const Request& request) const {
   body.members = members();
   body.compatibility = state_->meanings().current;
   body.earlier_compatibility = state_->meanings().earlier;
+  body.base_release = state_->meanings().base;
+  body.earlier_base_release = state_->meanings().earlier_base;
   body.slurm_release = state_->slurm_release();
   const ConnectionInfo* const connection = find(request.conn);
   body.joined = connection != nullptr && connection->joined && hub_->subscribed(request.conn) &&
@@ -316,8 +318,7 @@ HelloReply Connections::hello_body(const Request& request) const {
 void Connections::announce_members() {
   std::vector<HostPort> current = members();
   const state::Meanings meanings = state_->meanings();
-  if (current == announced_members_ && meanings.current == announced_meanings_.current &&
-      meanings.earlier == announced_meanings_.earlier &&
+  if (current == announced_members_ && meanings == announced_meanings_ &&
       state_->slurm_release() == announced_slurm_release_)
     return;
   announced_slurm_release_ = state_->slurm_release();

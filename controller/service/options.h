@@ -11,6 +11,7 @@
 #include "controller/push/hub.h"
 #include "controller/service/monitors/fencer.h"
 #include "controller/service/request.h"
+#include "model/meanings/base_release.h"
 #include "model/types/host_names.h"
 
 namespace xce::service {
@@ -30,7 +31,7 @@ struct ServiceOptions {
   uint32_t drain_after = 3;        // see Host::drain_after
   std::shared_ptr<Fencer> fencer;  // null: none
 
-  Compatibility initial_compatibility = Compatibility::kUnset;  // see Entry
+  BaseSetting initial_base;  // see Entry::initial_compatibility
 
   uint64_t answer_ms = 5000;  // time for a daemon to answer a query
   // How long the active scheduler may be absent before standby schedulers are notified. If it

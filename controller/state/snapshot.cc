@@ -92,6 +92,8 @@ void StateBuilder::totals(const SavedTotals& totals) {
   tables.lineage = totals.lineage;
   // Totals that were salvaged may lack the setting.
   if (tables.follows(rule::kCompatibility)) tables.meanings = totals.meanings.at(totals.version);
+  if (!tables.follows(rule::kBaseRelease))
+    tables.meanings.base = tables.meanings.earlier_base = BaseRelease::kUnset;
   tables.slurm_release = totals.slurm_release;
   tables.ledger.restore(totals.ledger);
   tables.jobs.restore_counts(totals.next_job, totals.finished);

@@ -337,7 +337,12 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   if (begins(rule::kLedger)) begin_ledger(context);
   if (begins(rule::kPoolSpending)) meter_all_hosts(tables, context.now_ms);
   if (begins(rule::kCompatibility))
-    tables.meanings = first_meanings(tables.version, entry.initial_compatibility);
+    tables.meanings.begin_compatibility(tables.version, entry.initial_compatibility);
+  if (begins(rule::kBaseRelease)) {
+    const bool is_first_choice = begins(rule::kCompatibility);  // a cluster of 0.6 has made it
+    tables.meanings.begin_base(tables.version,
+                               is_first_choice ? entry.initial_base_release : BaseRelease::kUnset);
+  }
   tables.ledger.compact(ledger_time(tables.now_ms));
   applied.departed = depart(context);
   if (with_events) applied.events = events_of(context);
@@ -463,6 +468,9 @@ State::Stats State::stats() const {
 const State::Scheduler& State::scheduler() const { return impl_->tables.scheduler; }
 const Lineage& State::lineage() const { return impl_->tables.lineage; }
 Meanings State::meanings() const { return impl_->tables.meanings.at(version()); }
+bool State::keeps(const Job& job, KeptMeaning meaning) const {
+  return impl_->tables.keeps(job, meaning);
+}
 const std::string& State::slurm_release() const { return impl_->tables.slurm_release; }
 int64_t State::now_ms() const { return impl_->tables.now_ms; }
 Index State::applied() const { return impl_->tables.applied; }

@@ -52,6 +52,7 @@
 #include "controller/state/tables/token_table.h"
 #include "common/base/state_digest.h"
 #include "common/base/version.h"
+#include "model/meanings/kept_meanings.h"
 #include "model/types/command.h"
 #include "model/types/event.h"
 #include "model/types/reply.h"
@@ -165,7 +166,8 @@ class State {
   using Scheduler = ActiveScheduler;
   const Scheduler& scheduler() const;
   const Lineage& lineage() const;
-  Meanings meanings() const;  // neither value is unset
+  Meanings meanings() const;  // no value is unset
+  bool keeps(const Job& job, KeptMeaning meaning) const;  // see Tables::keeps()
   const std::string& slurm_release() const;  // empty if it is not set
 
   // The cluster's time, since the epoch: that of the newest entry. Where that would go back by no

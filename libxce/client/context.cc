@@ -461,14 +461,17 @@ std::string Context::current_master() {
   return look([](const Engine& engine) { return engine.primary(); });
 }
 
-Compatibility Context::compatibility() {
+BaseSetting Context::base_setting() {
   return look([](const Engine& engine) {
-    return engine.primary_connection() != 0 ? engine.compatibility() : Compatibility::kUnset;
+    if (engine.primary_connection() == 0) return BaseSetting();
+    return BaseSetting{engine.base_release(), engine.compatibility()};
   });
 }
 
-Compatibility Context::earlier_compatibility() {
-  return look([](const Engine& engine) { return engine.earlier_compatibility(); });
+BaseSetting Context::earlier_base_setting() {
+  return look([](const Engine& engine) {
+    return BaseSetting{engine.earlier_base_release(), engine.earlier_compatibility()};
+  });
 }
 
 std::string Context::slurm_release() {

@@ -22,6 +22,7 @@
 #include "common/base/version.h"
 #include "libxce/client/implicit_fields.h"
 #include "libxce/failover/loop.h"
+#include "model/meanings/base_release.h"
 #include "model/types/coded_text.h"
 #include "model/types/host.h"
 #include "common/net/digest.h"
@@ -109,9 +110,9 @@ class Context {
   uint64_t generation();
   int more_patience_ms();
   std::string current_master();
-  Compatibility compatibility();  // unset without a connection to the primary
-  Compatibility earlier_compatibility();  // see HelloReply
-  std::string slurm_release();            // likewise
+  BaseSetting base_setting();          // unset without a connection to the primary
+  BaseSetting earlier_base_setting();  // see HelloReply
+  std::string slurm_release();         // likewise
   std::string stats_json();
   const uint64_t* client_id() const { return client_id_; }
   const char* name() const { return config_.name; }

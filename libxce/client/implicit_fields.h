@@ -18,10 +18,12 @@ enum ImplicitField : uint32_t {
   kImplicitStepShare = 1U << 5,    // Step::gpus, gpu_type and memory_mb
   kImplicitSubmitBound = 1U << 6,  // JobFilter::submitted_until_ms
   kImplicitLending = 1U << 7,      // JobControl::lend_cpus
+  kImplicitGivenTasks = 1U << 8,   // tasks_given
 };
 
-inline constexpr uint32_t kImplicitByDefault =
-    kImplicitLimits | kImplicitLayout | kImplicitOutputDirs | kImplicitComplete | kImplicitLending;
+inline constexpr uint32_t kImplicitByDefault = kImplicitLimits | kImplicitLayout |
+                                               kImplicitOutputDirs | kImplicitComplete |
+                                               kImplicitLending | kImplicitGivenTasks;
 
 // Sets whether the context's later requests may lose `field`. Threads: any.
 void set_implicit(xcecli_ctx_t ctx, ImplicitField field, bool implicit);

@@ -34,6 +34,8 @@ bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion versi
     drop(kImplicitComplete, op.getPolicyCtrl(),
          {"complete", "withPreemption", "withResourceLimits"});
   if (op.isJobCtrl()) drop(kImplicitLending, op.getJobCtrl(), {"lendCpus"});
+  if (op.isJobCtrl() && op.getJobCtrl().hasModify() && op.getJobCtrl().getModify().hasOptions())
+    drop(kImplicitGivenTasks, op.getJobCtrl().getModify().getOptions(), {"tasksGiven"});
   if (op.isJobList()) drop(kImplicitSubmitBound, op.getJobList(), {"submittedUntilMs"});
   if (op.isJobHist()) drop(kImplicitSubmitBound, op.getJobHist(), {"submittedUntilMs"});
   if (!op.isJobSubmit()) return dropped;
@@ -46,6 +48,7 @@ bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion versi
   if (!job.hasOptions()) return dropped;
   auto options = job.getOptions();
   drop(kImplicitOutputDirs, options, {"createOutputDirs", "alwaysTruncate"});
+  drop(kImplicitGivenTasks, options, {"tasksGiven"});
   if (options.getSlurm()) drop(kImplicitLayout, options, {"fillHosts", "wholeHosts"});
   if (options.getSlurm() || job.hasStep()) drop(kImplicitLimits, options, {"resourceLimits"});
   return dropped;

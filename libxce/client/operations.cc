@@ -15,6 +15,7 @@
 #include "model/codes/client.h"
 #include "model/codes/old_texts.h"
 #include "model/codes/steps.h"
+#include "model/meanings/kept_meanings.h"
 #include "model/types/compatibility.h"
 #include "model/wire/by_fields.h"
 
@@ -112,15 +113,17 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Resul
 }
 
 void add_compatibility(xcecli_ctx_t ctx, Job* job) {
-  if (job != nullptr && job->compatibility == Compatibility::kUnset)
-    job->compatibility = ctx->earlier_compatibility();
+  if (job == nullptr || job->compatibility != Compatibility::kUnset) return;
+  const BaseSetting earlier = ctx->earlier_base_setting();
+  job->compatibility = earlier.compatibility;
+  job->kept_meanings = meanings_of_earlier_job(earlier.release);
 }
 
 // Only for schedulers. Other clients may send the record back, which an older cluster would refuse.
 void add_compatibility(xcecli_ctx_t ctx, Reservation* reservation) {
   if (reservation != nullptr && reservation->compatibility == Compatibility::kUnset &&
       ctx->role() == HostRole_scheduler)
-    reservation->compatibility = ctx->earlier_compatibility();
+    reservation->compatibility = ctx->earlier_base_setting().compatibility;
 }
 
 int take_page(xcecli_ctx_t ctx, Reply reply, JobPage* out) {
@@ -278,19 +281,28 @@ int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out) {
 int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out) {
   const int rc = ask_any(
       ctx, [](OpBuilder to) { to.setClusterStatus(); }, into(out, XCE_TAKE(Cluster)));
-  if (rc >= 0 && out->compatibility == Compatibility::kUnset)
-    out->compatibility = compatibility_at(version_of(out->version + ".0"));
+  if (rc < 0) return rc;
+  const ClusterVersion version = version_of(out->version + ".0");
+  if (out->compatibility == Compatibility::kUnset) out->compatibility = compatibility_at(version);
+  if (out->base_release == BaseRelease::kUnset) out->base_release = base_release_at(version);
   return rc;
 }
 
-int compatibility(xcecli_ctx_t ctx, Compatibility* out) {
+int base_setting(xcecli_ctx_t ctx, BaseSetting* out) {
   if (ctx == nullptr) return -EINVAL;
+  *out = ctx->base_setting();
+  if (out->compatibility != Compatibility::kUnset) return 0;
   ClusterStatus status;
-  status.compatibility = ctx->compatibility();
-  if (status.compatibility == Compatibility::kUnset)
-    if (const int rc = cluster_status(ctx, &status); rc < 0) return rc;
-  *out = status.compatibility;
+  if (const int rc = cluster_status(ctx, &status); rc < 0) return rc;
+  *out = {status.base_release, status.compatibility};
   return 0;
+}
+
+int compatibility(xcecli_ctx_t ctx, Compatibility* out) {
+  BaseSetting setting;
+  const int rc = base_setting(ctx, &setting);
+  if (rc >= 0) *out = setting.compatibility;
+  return rc;
 }
 
 std::string slurm_release(xcecli_ctx_t ctx) { return ctx == nullptr ? "" : ctx->slurm_release(); }

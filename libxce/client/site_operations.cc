@@ -83,6 +83,7 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
       changed = changed || (whole.digest != 0 && whole.digest != page.digest);
       whole.digest = page.digest;
       whole.configuration.compatibility = page.configuration.compatibility;
+      whole.configuration.base_release = page.configuration.base_release;
       whole.configuration.slurm_release = page.configuration.slurm_release;
       if (!page.configuration.access.empty())
         whole.configuration.access = page.configuration.access;

@@ -317,6 +317,8 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
 void Engine::learn_compatibility(const ReplyHeader& hello) {
   compatibility_ = hello.compatibility;
   earlier_compatibility_ = hello.earlier_compatibility;
+  base_release_ = hello.base_release;
+  earlier_base_release_ = hello.earlier_base_release;
   slurm_release_ = hello.slurm_release;
 }
 

@@ -98,8 +98,10 @@ struct ReplyHeader {
   uint64_t node = 0;      // of hello: the controller's id
   std::string release = {};  // of hello: the controller's; "": it names none
   bool is_older = false;     // that release, than this client's
-  Compatibility compatibility = Compatibility::kUnset;  // of hello, with the next one
+  Compatibility compatibility = Compatibility::kUnset;  // of hello, with the next three
   Compatibility earlier_compatibility = Compatibility::kUnset;
+  BaseRelease base_release = BaseRelease::kUnset;
+  BaseRelease earlier_base_release = BaseRelease::kUnset;
   std::string slurm_release = {};  // of hello
 };
 
@@ -192,6 +194,8 @@ class Engine {
   // As the last primary reported them in its HelloReply; unset before the first connection.
   Compatibility compatibility() const { return compatibility_; }
   Compatibility earlier_compatibility() const { return earlier_compatibility_; }
+  BaseRelease base_release() const { return base_release_; }
+  BaseRelease earlier_base_release() const { return earlier_base_release_; }
   const std::string& slurm_release() const { return slurm_release_; }
   // Before it hands in a reply on a spare, the driver checks that it would still accept that
   // controller's certificate. If not, it closes the connection and calls closed().
@@ -312,6 +316,8 @@ class Engine {
   const std::vector<Address> candidates_;
   Compatibility compatibility_ = Compatibility::kUnset;
   Compatibility earlier_compatibility_ = Compatibility::kUnset;
+  BaseRelease base_release_ = BaseRelease::kUnset;
+  BaseRelease earlier_base_release_ = BaseRelease::kUnset;
   std::string slurm_release_;
   const FailoverConfig config_;
   const std::function<double()> random_;

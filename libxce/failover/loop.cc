@@ -10,6 +10,7 @@
 #include "common/base/version.h"
 #include "libxce/failover/client_log.h"
 #include "model/codes/old_texts.h"
+#include "model/meanings/base_release.h"
 #include "model/types/compatibility.h"
 #include "model/wire/codec.h"
 
@@ -27,6 +28,10 @@ CodedText refusal_of(wire::Reply::Reader from) {
 
 Compatibility known(wire::Compatibility value) {
   return value == wire::Compatibility::RELEASE04 ? Compatibility::k04 : Compatibility::k05;
+}
+
+BaseRelease known(wire::BaseRelease value) {
+  return static_cast<BaseRelease>(std::min(value, wire::BaseRelease::RELEASE06));
 }
 
 }  // namespace
@@ -52,10 +57,15 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
       reply.release = hello.getVersion().cStr();
       reply.is_older = version < own_version();
       reply.compatibility = reply.earlier_compatibility = compatibility_at(version);
+      reply.base_release = reply.earlier_base_release = base_release_at(version);
     }
     if (hello.getCompatibility() != wire::Compatibility::UNSET) {
       reply.compatibility = known(hello.getCompatibility());
       reply.earlier_compatibility = known(hello.getEarlierCompatibility());
+    }
+    if (hello.getBaseRelease() != wire::BaseRelease::UNSET) {
+      reply.base_release = known(hello.getBaseRelease());
+      reply.earlier_base_release = known(hello.getEarlierBaseRelease());
     }
     reply.slurm_release = hello.getSlurmRelease().cStr();
     for (const auto node : hello.getMembers())

@@ -8,8 +8,9 @@
 
 namespace xce {
 
-// The key for the job's Compatibility, which only a controller adds.
+// The keys for Job::compatibility and Job::kept_meanings, which only a controller adds.
 inline constexpr const char* kTrialCompatibility = "compatibility";
+inline constexpr const char* kTrialKeptMeanings = "kept_meanings";
 
 // Without the job's script and environment. An array is represented by its first task.
 inline Json trial_job_json(JobSpec spec) {

@@ -42,7 +42,8 @@ class Executor(concurrent.futures.Executor):
     With `max_workers`, the calls of `submit` share up to that many jobs, whose interpreters stay
     warm, and a map runs up to that many jobs at once.
 
-    Jobs run your own modules as they were at submission, unless `snapshot` is False.
+    Jobs run your own modules as they were at submission, unless `snapshot` is False. That is the
+    default if the cluster's base release is 0.4.
 
     Raises Error within seconds if there is no cluster.
     """
@@ -53,7 +54,7 @@ class Executor(concurrent.futures.Executor):
         *,
         key: str | None = None,
         folder: str | os.PathLike[str] | None = None,
-        snapshot: bool = True,
+        snapshot: bool | None = None,
         **settings: Any,
     ) -> None:
         if key is not None and not (isinstance(key, str) and key):
@@ -176,19 +177,21 @@ class Executor(concurrent.futures.Executor):
         exc_tb: TracebackType | None,
     ) -> None:
         tracker = self._session.tracker
-        if isinstance(exc_val, KeyboardInterrupt):
+        stops = self._session.workspace.keyed or tracker.stops_on_interrupt
+        if isinstance(exc_val, KeyboardInterrupt) and stops:
             tracker.interrupt()
         elif exc_type is not None and (ids := tracker.unfinished_ids()):
             log.warning(
                 "xce: waiting for %s before raising %s; press Ctrl-C to %s",
                 _interrupts.name_jobs(ids),
                 exc_type.__name__,
-                "stop waiting" if self._session.workspace.keyed else "kill the jobs",
+                "kill the jobs" if stops and not self._session.workspace.keyed else "stop waiting",
             )
         try:
             self.shutdown()
         except KeyboardInterrupt:
-            tracker.interrupt()
+            if stops:
+                tracker.interrupt()
             raise
 
     def _start_map(

@@ -4,7 +4,7 @@ Calls match if they have the same function, arguments and context: the settings 
 what runs, such as the directory. Much of the environment differs from one run to the next, so the
 context has only the variables that the call mentions by name, or that the program passes as `env`.
 _candidates.py decides whether those that the program has set in `os.environ` must match. With the
-cluster's compatibility setting "0.5", they always must.
+cluster's base release 0.5, they always must.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from xce._batch import Batch
 from xce._candidates import Candidates, Parameters, agree
 from xce._connection import Connection
 from xce._errors import Error, log
+from xce._meanings import Meanings
 from xce._workspace import Workspace
 
 _CONTEXT = (
@@ -49,10 +50,10 @@ _parameters: dict[tuple[Path, str], Parameters] = collections.defaultdict(Parame
 class Keys:
     """Thread-safe. A batch's name is a digest and a number, which counts identical calls."""
 
-    def __init__(self, workspace: Workspace, connection: Connection) -> None:
+    def __init__(self, workspace: Workspace, connection: Connection, meanings: Meanings) -> None:
         self._workspace = workspace
         self._connection = connection
-        self._as_in_0_5 = _compatibility(connection) == "0.5"
+        self._every_variable_counts = meanings.every_variable_counts
         self._first_env = _settings.environment()
         self._set_by_script = _set_by_script(self._first_env)
         self._lock = threading.Lock()
@@ -76,7 +77,9 @@ class Keys:
         code, found = _fingerprint.with_names(work, env.keys(), inputs.add)
         mentioned = found.mentioned.union(re.findall(r"\w+", " ".join(request.get("command", ()))))
         significant = self._significant(env, mentioned)
-        inherited = isinstance(request["env"], _settings.Inherited) and not self._as_in_0_5
+        inherited = (
+            isinstance(request["env"], _settings.Inherited) and not self._every_variable_counts
+        )
         required = {k: v for k, v in significant.items() if not inherited or k in mentioned}
         variables = {k: v for k, v in significant.items() if k not in required}
         context = {name: request[name] for name in _CONTEXT if name in request}
@@ -213,12 +216,6 @@ class Keys:
                     if error.name != "E_XCE_NOENT":
                         raise
         return self._old_jobs[name]
-
-
-def _compatibility(connection: Connection) -> str:
-    """Returns the cluster's setting, or its version if libxce is too old to report that."""
-    status = connection.call("clusterstatus")
-    return str(status.get("compatibility") or status.get("version"))
 
 
 def _set_by_script(env: Mapping[str, str]) -> dict[str, str]:

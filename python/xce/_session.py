@@ -14,6 +14,7 @@ from xce._errors import Error
 from xce._future import Job
 from xce._inline import Inline
 from xce._keys import Keys
+from xce._meanings import Meanings
 from xce._tasks import CallTask, ChunkTask, CommandTask, Submission
 from xce._tracker import Tracker
 
@@ -25,21 +26,22 @@ class Session:
         self,
         folder: str | PathLike[str] | None,
         key: str | None,
-        snapshot: bool,
+        snapshot: bool | None,
         max_workers: int | None,
     ) -> None:
         self.connection = connect()
         try:
-            cluster_id = self.connection.call("clusterstatus")["cluster_id"]
+            status = self.connection.call("clusterstatus")
+            meanings, cluster_id = Meanings.of(status), status["cluster_id"]
             self.workspace = _workspace.Workspace(_workspace.private_root(folder), cluster_id, key)
             self.workspace.sweep(self.connection)
-            self._keys = None if key is None else Keys(self.workspace, self.connection)
+            self._keys = None if key is None else Keys(self.workspace, self.connection, meanings)
         except BaseException:
             self.connection.close()
             raise
-        self._snapshot = snapshot
+        self._snapshot = meanings.takes_snapshots if snapshot is None else snapshot
         self._inline = Inline(self.connection)
-        self.tracker = Tracker(self.connection, self._on_close)
+        self.tracker = Tracker(self.connection, self._on_close, meanings.stops_on_interrupt)
         self.pool: _pool.Pool | None = None
         if max_workers is not None:
             self.pool = _pool.Pool(max_workers, self.connection, self.workspace, self.tracker)

@@ -47,6 +47,10 @@ Job read_trial_job(const View& view, const std::string& text) {
     if (*named == name_of(Compatibility::k04)) job.compatibility = Compatibility::k04;
     question.erase(named);
   }
+  if (const auto kept = question.find(kTrialKeptMeanings); kept != question.end()) {
+    if (kept->is_number_unsigned()) job.kept_meanings = kept->get<uint8_t>();
+    question.erase(kept);
+  }
   JobSpec& spec = job.spec = read_submission(question);
   fit::count_hosts_of_parts(&spec);
   check_bounds(spec);

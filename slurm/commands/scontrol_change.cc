@@ -29,9 +29,9 @@
 #include "model/codes/reasons.h"
 #include "model/codes/service.h"
 #include "model/codes/site.h"
+#include "model/meanings/kept_meanings.h"
 #include "model/review/doubtful_values.h"
 #include "model/settings/settings.h"
-#include "model/types/compatibility.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
 #include "slurm/command.h"
@@ -601,7 +601,7 @@ int delete_reservation(const std::string& name, const Settings&) {
     bool used = false;
     RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
       used = !name.empty() && job.spec.options->reservation == name &&
-             job.desired != Desired::kKill && follows_slurm(job);
+             job.desired != Desired::kKill && !keeps(job, KeptMeaning::kPlainSuspension);
       return !used;
     }));
     if (used) return complain("Requested reservation is in use");

@@ -152,8 +152,13 @@ JobControl JobUpdate::for_job(const Job& job, const Release& release) const {
   };
   // Tasks that --ntasks-per-node implied follow the number of hosts.
   const uint64_t per_host = job.spec.options->tasks_per_host;
-  if (per_host != 0 && job.spec.options->tasks == per_host * job.spec.nodes &&
-      (control.modify_mask & (kNodes | bit_of(JobChange::tasks))) == kNodes) {
+  if (per_host != 0 && (control.modify_mask & bit_of(JobChange::tasks)) != 0) {
+    JobOptions options = to.options;
+    options.tasks_given = true;
+    to.options = std::move(options);
+  } else if (per_host != 0 && !job.spec.options->tasks_given &&
+             job.spec.options->tasks == per_host * job.spec.nodes &&
+             (control.modify_mask & kNodes) == kNodes) {
     JobOptions options = to.options;
     options.tasks = static_cast<uint32_t>(std::min<uint64_t>(per_host * to.nodes, UINT32_MAX));
     to.options = std::move(options);

@@ -53,6 +53,7 @@ class JobSettler {
                          total() != 0 && r_.tasks % total() == 0;
     if (r_.follows(change::kMinCpusFollowsTasks)) RETURN_IF_ERROR(lower_min_cpus(has_task_count));
     fill_hosts_and_tasks(spec, options);
+    options->tasks_given = has_task_count && options->tasks_per_host != 0;
     fill_resources(spec, options);
     return out_;
   }

@@ -3,8 +3,10 @@
 #define XCE_SUBMISSION_SLURM_FILE_NAMES_H_
 
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "model/meanings/file_patterns.h"
 #include "submission/slurm/release.h"
 
 namespace xce::slurm {
@@ -13,13 +15,7 @@ namespace xce::slurm {
 // release. Call it before script_pattern(), which escapes all of a name that has a backslash.
 inline std::string escape_newer_patterns(std::string name, const Release& release) {
   if (release.at_least(23, 11) || name.find('\\') != name.npos) return name;
-  for (size_t at = name.find('%'); at != name.npos;) {
-    const size_t letter = name.find_first_not_of("0123456789", at + 1);
-    if (letter == name.npos) break;
-    if (name[letter] == 'b' || name[letter] == 'r') name.insert(at, "%");
-    at = name.find('%', letter + 1);
-  }
-  return name;
+  return escape_slurm_patterns(std::move(name));
 }
 
 // Replaces %x in a file name. A name with a backslash has no patterns.

@@ -207,7 +207,7 @@ void clear_sizes(JobSpec* spec, JobOptions* options) {
   spec->gres.clear();
   options->tasks = options->tasks_per_host = options->max_nodes = 0;
   options->min_cpus = options->memory_per_cpu_mb = 0;
-  options->spread = options->fill_hosts = false;
+  options->spread = options->fill_hosts = options->tasks_given = false;
   options->task_gres.clear();
   options->features.clear();
   options->wanted_hosts.clear();

@@ -7,7 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "model/codes/worker.h"
-#include "model/types/compatibility.h"
+#include "model/meanings/kept_meanings.h"
 
 namespace xce::worker {
 namespace {
@@ -393,7 +393,8 @@ void Shepherding::pass_on(uint32_t signal, SignalTo to) {
 }
 
 bool Shepherding::gets_slurm_signals() const {
-  return spec_.job.spec.options->slurm && follows_slurm(spec_.job) && !is_ssh_step(spec_.job);
+  return spec_.job.spec.options->slurm && !keeps(spec_.job, KeptMeaning::kPlainSuspension) &&
+         !is_ssh_step(spec_.job);
 }
 
 void Shepherding::set_suspended(bool suspended) {

@@ -407,7 +407,7 @@ void register_cluster(Registry* registry) {
   add_parsed(transfer.app, "--to", &to, number<uint64_t>(1, INT64_MAX),
              "ID of the controller to make primary (default: chosen automatically)", "ID");
   register_members(registry, cluster.app);
-  register_compatibility(registry, cluster.app);
+  register_base_release(registry, cluster.app);
   register_slurm_release(registry, cluster.app);
   register_roles(registry, cluster.app);
 }

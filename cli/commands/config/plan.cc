@@ -15,6 +15,7 @@
 #include "model/accounting/inheritance.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/records.h"
+#include "model/meanings/base_release.h"
 #include "model/types/reservation.h"
 #include "model/types/size.h"
 
@@ -251,8 +252,16 @@ class ConfigPlanner {
           {ConfigDifference::kChange, key, "", keys_with(now), keys_with(wanted)});
       return true;
     };
-    if (differs("compatibility", name_of(current_.compatibility), name_of(wanted_.compatibility)))
-      plan_.change.put.compatibility = wanted_.compatibility;
+    BaseSetting now{current_.base_release, current_.compatibility};
+    if (now.release == BaseRelease::kUnset && now.compatibility != Compatibility::kUnset)
+      now.release = BaseRelease::k06;  // a cluster of 0.6
+    const BaseSetting wanted{wanted_.base_release, wanted_.compatibility};
+    if (wanted.release != BaseRelease::kUnset
+            ? differs("base_release", text_of(now), text_of(wanted))
+            : differs("compatibility", name_of(now.compatibility), name_of(wanted.compatibility))) {
+      if (wanted.release != now.release) plan_.change.put.base_release = wanted.release;
+      plan_.change.put.compatibility = wanted.compatibility;
+    }
     if (differs("slurm_release", current_.slurm_release, wanted_.slurm_release))
       plan_.change.put.slurm_release = wanted_.slurm_release;
   }

@@ -52,7 +52,8 @@ struct FieldsOf {
     fields["administrators"] = settings.access.administrators;
     fields["operators"] = settings.access.operators;
     fields["private_data"] = settings.access.private_data;
-    fields["compatibility"] = name_of(settings.compatibility);
+    fields["base_release"] = name_of(settings.base.release);
+    fields["compatibility"] = name_of(settings.base.compatibility);
     fields["slurm_release"] = settings.slurm_release;
     fields["default_queue"] = settings.default_queue;
   }

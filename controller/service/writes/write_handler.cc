@@ -10,6 +10,7 @@
 #include "controller/service/writes/dependency_limits.h"
 #include "controller/service/writes/filter_request.h"
 #include "controller/service/writes/host_list_limits.h"
+#include "controller/service/writes/older_file_names.h"
 #include "controller/service/writes/scheduler_release.h"
 #include "controller/service/writes/work.h"
 #include "controller/state/compat/rules.h"
@@ -19,6 +20,7 @@
 #include "model/codes/ledger.h"
 #include "model/codes/service.h"
 #include "model/configuration/pool_records.h"
+#include "model/meanings/base_release.h"
 #include "model/types/compatibility.h"
 #include "model/types/job_queues.h"
 #include "model/types/reservation.h"
@@ -147,6 +149,8 @@ void WriteHandler::add(Request request) {
       report.time_ms = time_->steady().corrected_ms(report.time_ms, time_ms, now_ms);
   }
   if (auto* spec = std::get_if<JobSpec>(&command.op)) set_owner(*request.who, spec);
+  if (request.release != 0 && request.release < state::kVersion06)
+    escape_older_file_names(&command.op);
   if (state_->version() < state::kVersion04) {
     // There are no newer fields that an older client could have dropped.
     if (auto* control = std::get_if<PolicyControl>(&command.op)) control->complete = false;
@@ -335,7 +339,7 @@ void WriteHandler::add_own(Op op) {
 }
 
 void WriteHandler::propose(uint64_t now_ms) {
-  writes_.set_initial_compatibility(options_->initial_compatibility);
+  writes_.set_initial_base(options_->initial_base);
   if (!writes_.idle()) writes_.set_cluster_id(cluster_id_to_propose(*state_, *replica_));
   writes_.set_clock(time_->steady().offset_ms(), time_->steady().serving_since_ms());
   writes_.propose(now_ms, time_->time_ms(), common_version_);
@@ -416,7 +420,13 @@ bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
   DaemonRelease needed = joins ? scheduler_release_for_site(*state_) : scheduler_release_for_op(op);
   // An older scheduler has only the meanings of its own release.
   if (const auto* const change = std::get_if<ConfigChange>(&op)) {
-    const Compatibility wanted = change->put.compatibility;
+    const BaseRelease base = change->put.base_release;
+    Compatibility wanted = change->put.compatibility;
+    if (base != BaseRelease::kUnset && wanted == Compatibility::kUnset)
+      wanted = own_compatibility(base);
+    if (base != BaseRelease::kUnset && base != state_->meanings().base &&
+        base != base_release_at(oldest->release))
+      needed = newer_of(needed, {state::kVersion07, "this base release"});
     if (wanted != Compatibility::kUnset && wanted != state_->meanings().current &&
         wanted != compatibility_at(oldest->release))
       needed = newer_of(needed, {state::kVersion06, "this compatibility setting"});

@@ -16,6 +16,7 @@
 #include "controller/service/writes/fair_queue.h"
 #include "common/base/histogram.h"
 #include "common/base/version.h"
+#include "model/meanings/base_release.h"
 #include "model/types/command.h"
 
 namespace xce::service {
@@ -58,8 +59,8 @@ class Writes {
   }
   // The Entry::cluster_id of the following proposals.
   void set_cluster_id(uint64_t id) { cluster_id_ = id; }
-  // Likewise Entry::initial_compatibility.
-  void set_initial_compatibility(Compatibility value) { initial_compatibility_ = value; }
+  // Likewise Entry::initial_base_release and initial_compatibility.
+  void set_initial_base(BaseSetting value) { initial_base_ = value; }
   // Takes back what was added and not proposed: each waiter gets kNotApplied.
   void refuse_added();
   // Nothing is added or under way.
@@ -100,7 +101,7 @@ class Writes {
   int64_t wall_ms_ = 0, clock_offset_ms_ = 0, serving_since_ms_ = 0;
   ClusterVersion version_ = 0;
   uint64_t cluster_id_ = 0;
-  Compatibility initial_compatibility_ = Compatibility::kUnset;
+  BaseSetting initial_base_;
   Histogram commands_{{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 4096}};
 };
 

@@ -35,7 +35,8 @@ const Record* find_in(const std::map<std::string, Record>& records, const std::s
 }
 
 ClusterSettings cluster_settings(const Tables& tables) {
-  ClusterSettings settings{tables.access, tables.meanings.current, tables.slurm_release, ""};
+  ClusterSettings settings{
+      tables.access, {tables.meanings.base, tables.meanings.current}, tables.slurm_release, ""};
   for (const auto& [name, queue] : tables.queues) {
     if (queue.is_default) settings.default_queue = name;
   }

@@ -14,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "model/meanings/base_release.h"
 #include "model/types/command.h"
 
 namespace xce::state {
@@ -23,7 +24,7 @@ struct Tables;
 // The settings that are in no other record.
 struct ClusterSettings {
   AccessPolicy access;
-  Compatibility compatibility = Compatibility::kUnset;
+  BaseSetting base;
   std::string slurm_release, default_queue;
 };
 struct UserSettings {

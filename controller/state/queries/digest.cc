@@ -73,6 +73,8 @@ class Sample {
               tables.limits.all(), tables.scheduler.epoch, tables.scheduler.client,
               tables.scheduler.name);
     hash_.all(tables.meanings.current, tables.meanings.earlier);
+    if (tables.follows(rule::kBaseRelease))
+      hash_.all(tables.meanings.base, tables.meanings.earlier_base);
     if (!tables.slurm_release.empty()) hash_.all(tables.slurm_release);
     if (!tables.access.empty()) hash_.all(tables.access);
     if (!tables.tokens.empty()) hash_.all(tables.tokens.size());

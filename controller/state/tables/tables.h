@@ -34,6 +34,7 @@
 #include "controller/state/tables/token_table.h"
 #include "controller/state/tables/unfenced_index.h"
 #include "controller/state/tables/work_budget.h"
+#include "model/meanings/kept_meanings.h"
 
 namespace xce::state {
 
@@ -89,6 +90,17 @@ struct Tables {
     return (is_set ? record.compatibility : meanings.at(version).earlier) == Compatibility::k04;
   }
   bool follows_slurm(const Job& job) const { return !follows_04(job) || job.slurm_rules; }
+  // Likewise for those in model/meanings/kept_meanings.h that are bits of Job::kept_meanings.
+  bool keeps(const Job& job, KeptMeaning meaning) const {
+    const uint8_t kept = job.compatibility != Compatibility::kUnset
+                             ? job.kept_meanings
+                             : meanings_of_earlier_job(meanings.at(version).earlier_base);
+    return (kept & mask_of(meaning)) != 0;
+  }
+  // Whether new jobs and limits count footprints (model/accounting/footprint.h).
+  bool counts_footprints() const {
+    return follows(rule::kFootprints) && meanings.at(version).base == BaseRelease::k06;
+  }
   // Makes the rules of release 0.1 apply (release_0_1.h), while the tables are still empty.
   void use_rules_of_0_1() {
     version = kVersion01;

@@ -42,6 +42,8 @@ std::string State::fingerprint() const {
   digest.all(tables.version, tables.applied, tables.now_ms, tables.served_ms, tables.jobs.next_id(),
              tables.jobs.finished(), tables.jobs.all().size());
   digest.all(tables.meanings.current, tables.meanings.earlier);
+  if (tables.meanings.base != BaseRelease::kUnset)
+    digest.all(tables.meanings.base, tables.meanings.earlier_base);
   if (!tables.slurm_release.empty()) digest.all(tables.slurm_release);
   if (!tables.access.empty()) digest.add(tables.access);
   for (const auto& [key, token] : tables.tokens) digest.add(token);

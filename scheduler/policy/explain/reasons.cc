@@ -311,7 +311,7 @@ class Pass {
     items_.push_back(
         PendReason{id, reason.words, hopeless && ends, reason.why, alone ? job->tasks : 0});
     if (items_.back().hopeless) items_.back().job_version = job->version + 1;
-    if (reason.lacks_resources && job->follows_04) {
+    if (reason.lacks_resources && job->waits_for_resources) {
       items_.back().why = Why::kResources;
       items_.back().behind_others = true;
     }

@@ -177,7 +177,7 @@ void Ranking::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
   if (!view_.usage().fair_share().on()) return;
   const Member who{key.user, key.account};
   const std::vector<Alloc> footprint = footprint_of(allocs, key.exclusivity(), view_.hosts());
-  tree_.charge(who, kChargeAtStartS * view_.usage().units(key.queue, footprint));
+  tree_.charge(who, kChargeAtStartS * view_.usage().units(key, allocs, footprint));
   if (!ranks_.empty()) ranks_ = decltype(ranks_)();  // clear() would visit every bucket again
   if (sums_) sums_->rank_again(who);
 }

@@ -55,7 +55,7 @@ Loss VictimSearch::loss_of(const JobRecord& victim) const {
   const int64_t unsaved_ms = std::max<int64_t>(time_ms_ - saved_ms, 0) + 1;
   const double units = victim.charged_units != 0
                            ? victim.charged_units
-                           : view.usage().units(victim.key.queue, victim.footprint());
+                           : view.usage().units(victim.key, victim.held(), victim.footprint());
   // A victim on several hosts makes room on several, so each bears a part of the loss.
   const size_t hosts = std::max<size_t>(std::min<size_t>(job_.key->nodes, victim.allocs.size()), 1);
   const double work = (static_cast<double>(unsaved_ms) * std::max(units, 1.0) + kRestartWork) /

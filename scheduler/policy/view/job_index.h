@@ -44,6 +44,7 @@ struct ClassKey : Demand {
   fit::DefaultTime default_time = fit::DefaultTime::kNever;
   bool admin_time_limit = false;  // AttemptLog::admin_time_limit, or the rules of 0.4
   bool outlasts_reservation = false;  // it is not stopped when its reservation ends
+  bool pays_for_allocation = false;   // KeptMeaning::kPaysForAllocation
   bool other_queue = false;       // the jobs also wait in their own queue, in another class
   Requeued requeued;
   // If age counts: the second at which the jobs became eligible, unless that was their submission.

@@ -333,7 +333,7 @@ const BillingWeights& SiteRules::billing_weights(NameId queue) const {
   return it == queues_.end() ? *kCpus : it->second.weights;
 }
 
-Resources SiteRules::least_resources(const ClassKey& key) const {
+Resources SiteRules::least_resources(const ClassKey& key, bool exact) const {
   const Shape* const shape = key.shape();
   const uint64_t nodes = std::max(key.nodes, 1U);
   const uint64_t more_tasks = shape != nullptr && shape->tasks > nodes ? shape->tasks - nodes : 0;
@@ -343,7 +343,9 @@ Resources SiteRules::least_resources(const ClassKey& key) const {
   });
   const auto gpus = static_cast<uint32_t>(std::min<uint64_t>(key.gpus(), UINT32_MAX));
   const Gres cards{"gpu", gpus, {}, fraction_ppm_in(key.need.gres)};
-  return billing_weights(key.queue).exactly(key.cpus(), memory_mb, nodes, {cards});
+  const BillingWeights& weights = billing_weights(key.queue);
+  return exact ? weights.exactly(key.cpus(), memory_mb, nodes, {cards})
+               : weights.of(key.cpus(), memory_mb, nodes, {cards});
 }
 
 const std::vector<Gres>& SiteRules::gres_limits(const Holder& holder) const {

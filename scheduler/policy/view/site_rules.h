@@ -88,8 +88,8 @@ class SiteRules {
   }
   const Qos* qos(NameId id) const;  // null: none, or not known
   const BillingWeights& billing_weights(NameId queue) const;
-  // The least that a job of this class gets, with fractions as BillingWeights::exactly() has them.
-  Resources least_resources(const ClassKey& key) const;
+  // The least that a job of this class gets, with fractions as in BillingWeights::exactly() or of().
+  Resources least_resources(const ClassKey& key, bool exact) const;
   // The holder's limits on generic resources.
   const std::vector<Gres>& gres_limits(const Holder& holder) const;
   bool counts_hosts() const { return counts_hosts_; }  // some limit may count distinct hosts

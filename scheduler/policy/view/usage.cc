@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/check.h"
+#include "model/meanings/kept_meanings.h"
 #include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
@@ -63,10 +64,22 @@ void Usage::charge_past(const Job& job, FairShare* to) {
   const int64_t from_ms = charged_since_ms(job);
   if (job.spec.step || from_ms <= 0 || job.end_ms <= from_ms) return;
   const Member who{names_.intern(job.spec.user), names_.known(job.spec.account)};
-  const double units = this->units(names_.known(job.spec.queue),
-                                   footprint_of(job.allocs, exclusivity_of(job.spec), hosts_));
+  ClassKey key;
+  key.queue = names_.known(job.spec.queue);
+  key.racks.exclusive = job.spec.options->exclusive_racks;
+  key.pays_for_allocation = keeps(job, KeptMeaning::kPaysForAllocation);
+  const double units =
+      this->units(key, job.allocs, footprint_of(job.allocs, exclusivity_of(job.spec), hosts_));
   to->start(who, units, from_ms);
   to->end(who, units, job.end_ms);
+}
+
+Resources Usage::paid_rates(const ClassKey& key, const std::vector<Alloc>& allocs,
+                            const std::vector<Alloc>& footprint) const {
+  const BillingWeights& weights = rules_.billing_weights(key.queue);
+  if (!key.pays_for_allocation) return weights.exactly(footprint);
+  const bool pays_for_more = paid_exclusivity(key.exclusivity(), true) != Exclusivity::kNone;
+  return weights.of(pays_for_more ? footprint : allocs);
 }
 
 JobUse Usage::use_of(const ClassKey& key, const std::vector<Alloc>& allocs,
@@ -88,6 +101,7 @@ JobUse Usage::use_of(const ClassKey& key, const std::vector<Alloc>& allocs,
       use.gres_ppm[gres.name] += uint64_t{gres.count} * held_ppm(gres);
     if (rules_.counts_hosts()) use.host_names.push_back(alloc.host);
   }
+  if (key.pays_for_allocation) use.rates = paid_rates(key, allocs, footprint);
   reserve_time(key, held_s, &use);
   return use;
 }
@@ -99,7 +113,7 @@ JobUse Usage::use_of(const ClassKey& key, const std::vector<Alloc>& allocs) cons
 
 JobUse Usage::least_use(const ClassKey& key) const {
   JobUse use;
-  use.rates = rules_.least_resources(key);
+  use.rates = rules_.least_resources(key, /*exact=*/true);
   use.jobs = 1;
   use.cpus = use.rates[Resources::kCpu];
   use.gpu_ppm = use.rates.ppm(Resources::kGpu);
@@ -117,6 +131,7 @@ JobUse Usage::least_use(const ClassKey& key) const {
       use.gres_ppm[gres->name] += ppm;
     }
   });
+  if (key.pays_for_allocation) use.rates = rules_.least_resources(key, /*exact=*/false);
   reserve_time(key, 0, &use);
   return use;
 }
@@ -200,7 +215,7 @@ void Usage::update_charge(JobRecord* record, const Job& job, int64_t now_ms) {
 
 void Usage::charge(JobRecord* record, int64_t from_ms) {
   if (!fair_share_.on() || record->step) return;
-  const double units = this->units(record->key.queue, record->footprint());
+  const double units = this->units(record->key, record->held(), record->footprint());
   if (units == record->charged_units) return;
   uncharge(record, from_ms);
   record->charged_units = units;
@@ -250,12 +265,13 @@ double Usage::units(NameId queue, const Resources& rates) const {
                           UINT32_MAX);
 }
 
-double Usage::units(NameId queue, const std::vector<Alloc>& footprint) const {
-  return units(queue, rules_.billing_weights(queue).exactly(footprint));
+double Usage::units(const ClassKey& key, const std::vector<Alloc>& allocs,
+                    const std::vector<Alloc>& footprint) const {
+  return units(key.queue, paid_rates(key, allocs, footprint));
 }
 
 double Usage::units(const ClassKey& key) const {
-  return units(key.queue, rules_.least_resources(key));
+  return units(key.queue, rules_.least_resources(key, /*exact=*/!key.pays_for_allocation));
 }
 
 void Usage::reprice(JobRecords* records, int64_t now_ms) {

@@ -19,6 +19,7 @@
 #include "controller/state/operations/jobs/dependency_cycles.h"
 #include "controller/state/operations/jobs/enlargement.h"
 #include "controller/state/operations/jobs/failed_tasks.h"
+#include "controller/state/operations/jobs/given_tasks.h"
 #include "controller/state/operations/jobs/lost_hosts.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/reasons.h"
@@ -249,9 +250,9 @@ void note_who_set_time_limit(const Request& request, Job& job) {
 }
 
 // The job's request after the change, without the values that the change makes obsolete.
-JobSpec changed_spec(const Request& request, const JobSpec& before) {
+JobSpec changed_spec(const Request& request, const Job& job) {
   const uint32_t mask = request.control.modify_mask;
-  JobSpec spec = with_changes(before, request.control.modify, mask);
+  JobSpec spec = with_changes(job.spec, request.control.modify, mask);
   if (spec.step != nullptr && (mask & kTimeLimit) && request.follows(rule::kOwnStepLimits)) {
     auto step = std::make_shared<Step>(*spec.step);
     step->own_time_limit_s = spec.time_limit_s;
@@ -260,13 +261,7 @@ JobSpec changed_spec(const Request& request, const JobSpec& before) {
   if (!request.follows(rule::kTasksFollowNodes)) return spec;
   if ((mask & (kMemory | kMemoryPerCpu)) == kMemoryPerCpu && spec.options->memory_per_cpu_mb != 0)
     spec.memory_mb = 0;
-  const uint64_t implied_tasks = uint64_t{before.options->tasks_per_host} * before.nodes;
-  if (spec.nodes != before.nodes && !(mask & bit_of(JobChange::tasks)) &&
-      before.options->tasks == implied_tasks) {
-    JobOptions options = spec.options;
-    options.tasks = 0;  // admission derives them again
-    spec.options = std::move(options);
-  }
+  settle_changed_tasks(request.context.tables, job, request.control, spec);
   return spec;
 }
 
@@ -318,7 +313,7 @@ Verdict modify(const Request& request, const Tasks& of) {
   const uint32_t mask = request.control.modify_mask;
   Verdict verdict = check_modify(request, of);
   if (verdict.status) return verdict;
-  JobSpec spec = changed_spec(request, of.job.spec);
+  JobSpec spec = changed_spec(request, of.job);
   if (mask & bit_of(JobChange::begin_ms)) wait_for_calendar(request.context.now_ms, spec);
   if (request.follows(rule::kJobChangesOf03) && (mask & ~kWhileRunning)) {
     if (++*request.checked > kMaxChecked)
@@ -378,7 +373,7 @@ Verdict requeue_with_changes(const Request& request, const Tasks& of) {
   waiting.state = JobState::kPending;
   if (Verdict no = check_modify(request, {waiting, of.first, of.count}); no.status) return no;
   Job modified = of.job;
-  modified.spec = changed_spec(request, of.job.spec);
+  modified.spec = changed_spec(request, of.job);
   if (Result r = check_change(request.context.tables, modified.spec, &request.workers_release);
       r.status)
     return refused(r);

@@ -14,6 +14,7 @@
 #include "controller/state/operations/jobs/card_types.h"
 #include "controller/state/operations/jobs/doubtful_requests.h"
 #include "controller/state/operations/jobs/fitting.h"
+#include "controller/state/operations/jobs/given_tasks.h"
 #include "controller/state/operations/jobs/gpu_fractions.h"
 #include "controller/state/operations/jobs/lost_steps.h"
 #include "controller/state/operations/jobs/racks.h"
@@ -236,6 +237,7 @@ Result admit_new_job(const Tables& tables, const Identity& who, JobSpec& spec) {
   if (!tables.follows(rule::kUserLimits) && tables.jobs.waiting() + tasks > kMaxWaitingJobs01)
     return refuse(code::kTooManyWaitingJobs(kMaxWaitingJobs01));
   if (Result r = check_dependencies(tables, spec); r.status) return r;
+  note_given_tasks(tables, spec);
   return admit(tables, {Route::kSubmit, who, tasks}, spec);
 }
 
@@ -247,6 +249,7 @@ void complete_job(const Tables& tables, int64_t now_ms, Job& job) {
   wait_for_calendar(now_ms, spec);
   job.compatibility = tables.meanings.current;
   job.slurm_rules = job.compatibility == Compatibility::k04 && spec.options->slurm;
+  job.kept_meanings = meanings_to_keep(tables.meanings.base, follows_slurm(job));
 }
 
 // job: nothing but its spec is set.

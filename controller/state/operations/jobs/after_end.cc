@@ -66,10 +66,12 @@ void add_next(ApplyContext& context, const Job& ended) {
   job.spec.submit_key.clear();
   job.spec.hold = false;
   if (job.spec.priority > 0 && context.tables.follows(rule::kRequeueIsNewWork) &&
+      !context.tables.keeps(ended, KeptMeaning::kSeriesPriority) &&
       !owner_may_raise_priority(context.tables, job.spec))
     job.spec.priority = 0;
   job.compatibility = ended.compatibility;
   job.slurm_rules = ended.slurm_rules;
+  job.kept_meanings = ended.kept_meanings;
   wait_for_calendar(context.now_ms, job.spec);
   job.submit_ms = context.now_ms;
   if (context.tables.follows(rule::kHoldFlags))

@@ -392,7 +392,11 @@ void finish_attempt(ApplyContext& context, Job& job) {
     drop_met_dependencies(context.tables.jobs, job);
   if (restart.retry) prepare_retry(context, job, end.why);
   if (restart.retry) avoid_failed_hosts(context, job);
-  if (requested) lose_place(context.tables, job, !automatic && end.why != Why::kLaunch);
+  if (requested) {
+    const bool on_request = !automatic && end.why != Why::kLaunch;
+    lose_place(context.tables, job,
+               on_request && !context.tables.keeps(job, KeptMeaning::kPlaceOnRequeue));
+  }
   const bool repeats = restart.retry || end.why == Why::kHung;
   admit_or_hold(context, job, repeats && !requested ? Route::kRepeat : Route::kRestart);
 }

@@ -339,6 +339,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   job.submit_ms = job.eligible_ms = context.now_ms;
   job.compatibility = owner.compatibility;
   job.slurm_rules = owner.slurm_rules;
+  job.kept_meanings = owner.kept_meanings;
   job.spec = spec;
   if (context.tables.follows(rule::kStepRecords))
     job.spec.step = std::make_shared<const Step>(packed(*spec.step));

@@ -260,7 +260,7 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
   }
   const Resources billed = BillingWeights::parse(queue.billing_weights)
                                .value_or(BillingWeights())
-                               .of(spec, tables.follows(rule::kFootprints));
+                               .of(spec, tables.counts_footprints());
   for (const QuotaHolder& holder : holders)
     if (Result r = check_bounded(holder, billed, spec); r.status) return r;
   return {};

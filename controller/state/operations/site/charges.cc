@@ -110,9 +110,10 @@ bool is_metered(const Tables& tables, const Job& job) {
 }
 
 void start_meter(Tables& tables, const Job& job, int64_t from_ms) {
-  tables.ledger.start(job.id, ledger_key_of(tables, job.spec), billing_weights_of(tables, job.spec),
-                      billed_allocs(tables, job, job.allocs), ledger_time(from_ms),
-                      tables.follows(rule::kFootprints));
+  tables.ledger.start(
+      job.id, ledger_key_of(tables, job.spec), billing_weights_of(tables, job.spec),
+      billed_allocs(tables, job, job.allocs), ledger_time(from_ms),
+      tables.follows(rule::kFootprints) && !tables.keeps(job, KeptMeaning::kPaysForAllocation));
 }
 
 void meter_attempt(Tables& tables, const Job& job, int64_t from_ms) {

@@ -90,7 +90,8 @@ Result change_config(ApplyContext& context, const Command& command, const Config
     return refuse(code::kConfigChangeDenied());
   if (change.base_digest != 0 && change.base_digest != config_digest(context.tables))
     return refuse(code::kConfigChanged());
-  if (change.remove.compatibility != Compatibility::kUnset)
+  if (change.remove.compatibility != Compatibility::kUnset ||
+      change.remove.base_release != BaseRelease::kUnset)
     return refuse(code::kCompatibilityNotRemovable());
   const std::string& slurm_release = change.put.slurm_release;
   if (!slurm_release.empty() && !has_form_of_slurm_release(slurm_release))
@@ -102,6 +103,11 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   if (result.status != 0 || change.check_only) return result;
   context.tables.access = std::move(access);
   ++context.tables.access_changes;
+  if (change.put.base_release != BaseRelease::kUnset &&
+      context.tables.follows(rule::kBaseRelease)) {
+    context.tables.meanings.base = change.put.base_release;
+    context.tables.meanings.current = own_compatibility(change.put.base_release);
+  }
   if (change.put.compatibility != Compatibility::kUnset &&
       context.tables.follows(rule::kCompatibility))
     context.tables.meanings.current = change.put.compatibility;

@@ -49,7 +49,9 @@ class StoredHosts : public HostInventory {
 std::vector<Alloc> billed_allocs(const Tables& tables, const Job& job,
                                  const std::vector<Alloc>& allocs) {
   if (!tables.follows(rule::kFootprints)) return allocs;
-  std::vector<Alloc> billed = footprint_of(allocs, exclusivity_of(job.spec), StoredHosts(tables));
+  const Exclusivity paid = paid_exclusivity(exclusivity_of(job.spec),
+                                            tables.keeps(job, KeptMeaning::kPaysForAllocation));
+  std::vector<Alloc> billed = footprint_of(allocs, paid, StoredHosts(tables));
   if (billed.size() == allocs.size()) return billed;
   std::set<std::string_view> lost;
   for (const Alloc& alloc : job.attempts->dropped_allocs) lost.insert(alloc.host);

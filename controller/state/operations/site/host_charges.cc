@@ -67,6 +67,10 @@ void repair_host_meters(Tables& tables) {
 void charge_planned_share(ApplyContext& context, const Instance& instance) {
   const Pool* const stored = context.tables.policies.pool(instance.pool);
   if (!instance.unused() || instance.started_ms == 0 || stored == nullptr) return;
+  const Job* const owner = context.tables.jobs.find(instance.owner_job);  // unless it is archived
+  if (owner != nullptr ? context.tables.keeps(*owner, KeptMeaning::kFreeBoot)
+                       : !context.tables.counts_footprints())
+    return;
   // An outage can keep a host for longer, which is not the job's fault.
   const Pool pool = with_defaults(*stored);
   const int64_t longest_ms = (int64_t{pool.join_timeout_s} + pool.idle_s) * 1000;

@@ -76,7 +76,7 @@ void keep_resource_limits(const Policy& old, Policy* policy) {
 void settle_counting(const Tables& tables, const Policy* old, Policy* policy) {
   static const auto* const kNone = new Policy;
   const Policy& before = old != nullptr ? *old : *kNone;
-  const bool exact = tables.follows(rule::kFootprints);
+  const bool exact = tables.counts_footprints();
   settle_counting(before.association.quota, exact, &policy->association.quota);
   settle_counting(before.association.user_defaults, exact, &policy->association.user_defaults);
   settle_counting(before.qos.all, exact, &policy->qos.all);

@@ -279,12 +279,15 @@ AdminRequest apply_configuration(Caller& caller) {
   if (caller.scene.setup.has(Feature::kRacks))
     change.put.topology = make_topology(caller.scene.setup, caller.random.next());
   change.check_only = caller.random.one_in(5);
-  change.put.compatibility = static_cast<Compatibility>(caller.random.below(3));
+  const uint64_t meanings = caller.random.below(12);
+  change.put.compatibility = static_cast<Compatibility>(meanings % 3);
+  change.put.base_release = static_cast<BaseRelease>(meanings / 3);
   if (change.put.compatibility != Compatibility::kUnset)
     change.put.slurm_release = change.put.queues[0].max_running % 2 == 0 ? "24.11" : "22.05";
   return {change,
           absl::StrCat(change.check_only ? "check" : "apply", " a configuration with queue ",
                        now.name, " at max-running=", change.put.queues[0].max_running,
+                       ", base-release=", name_of(change.put.base_release),
                        " and compatibility=", name_of(change.put.compatibility))};
 }
 

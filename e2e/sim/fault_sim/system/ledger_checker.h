@@ -44,7 +44,7 @@ class LedgerChecker {
     std::string first_host;
     std::set<std::string> placed_on;  // including the hosts that it has lost
     bool was_unreachable = false;     // its first host
-    bool open = false, paused = false, counts_fractions = false;
+    bool open = false, paused = false, counts_footprint = false;
   };
 
   void pass(uint64_t seconds);

@@ -174,7 +174,7 @@ std::string Setup::describe() const {
       filter ? " submit-filter" : "", prolog ? " prolog" : "",
       prolog && prolog_at_placement ? "-at-placement" : "", diskless ? " fixed-worker-ids" : "",
       has(Feature::kAccounts) ? " accounts" : "", has(Feature::kRacks) ? " racks" : "",
-      starts_as_05 ? " compatibility=0.5" : "", has_roles ? " roles" : "", about_pools);
+      starts_as_05 ? " base-release=0.5" : "", has_roles ? " roles" : "", about_pools);
 }
 
 Plan make_plan(Random random, Extra extra) {
