@@ -317,6 +317,17 @@ TEST_F(OlderPeersTest, TheCompatibilitySettingChangesOnlyToWhatTheSchedulersFoll
   EXPECT_THAT(message_, HasSubstr("does not support this compatibility setting"));
 }
 
+TEST_F(OlderPeersTest, TheBaseReleaseChangesOnlyToWhatTheSchedulersFollow) {
+  set_controllers(kRelease);
+  const auto of_06 = connect(Role::kScheduler, "0.6.0");
+  ConfigChange change;
+  change.put.base_release = BaseRelease::k06;
+  EXPECT_EQ(write(change), 0) << message_;
+  change.put.base_release = BaseRelease::k05;
+  EXPECT_EQ(write(change), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("does not support this base release"));
+}
+
 TEST(SchedulerRelease, Is05ForPreemptionRightsSeveralQueuesRacksAndLongLists) {
   PolicyControl account;
   account.with_preemption = true;

@@ -12,7 +12,6 @@
 #include "common/text/words.h"
 #include "frontend/text/labels.h"
 #include "model/configuration/records.h"
-#include "model/meanings/base_release.h"
 #include "model/settings/setting_syntax.h"
 #include "model/types/compatibility.h"
 #include "model/types/host_names.h"
@@ -126,7 +125,7 @@ ShownValues shown_values(const Host& host) {
 }
 
 ShownValues cluster_values(const Configuration& all) {
-  return {{"base_release", text_of({all.base_release, all.compatibility})},
+  return {{"base_release", name_of(all.base_release)},
           {"compatibility", name_of(all.compatibility)},
           {"slurm_release", all.slurm_release.empty() ? "default" : all.slurm_release},
           {"block_sizes", or_none(absl::StrJoin(all.topology->block_sizes, ","))}};

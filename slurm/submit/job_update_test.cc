@@ -37,6 +37,21 @@ TEST(JobUpdate, ProcessorsAreSharedByTheTasks) {
   EXPECT_EQ(update_of({"NumCPUs=8", "NumNodes=2"}).for_job(job).modify.cpus, 4u);
 }
 
+TEST(JobUpdate, OnlyImpliedTasksFollowTheNodes) {
+  for (const bool given : {false, true}) {
+    Job job;
+    JobOptions options;
+    options.tasks = 4;
+    options.tasks_per_host = 2;
+    options.tasks_given = given;
+    job.spec.options = options;
+    job.spec.nodes = 2;
+    const JobControl control = update_of({"NumNodes=3"}).for_job(job);
+    EXPECT_EQ((control.modify_mask & bit_of(JobChange::tasks)) == 0, given);
+    EXPECT_TRUE(update_of({"NumTasks=4"}).for_job(job).modify.options->tasks_given);
+  }
+}
+
 TEST(JobUpdate, TimeLimitsGrowAndShrink) {
   Job job;
   job.spec.time_limit_s = 600;

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Checks that each meaning of the compatibility setting has a probe, or a test that exists.
+"""Checks that each meaning of the base release has a probe, or a test that exists.
 
 generate.py uses this module for the tables. Run it in the root of the repository.
 """
@@ -11,7 +11,11 @@ from pathlib import Path
 from typing import Any
 
 LIST = Path("e2e/features/manual/meanings.toml")
-VALUES = ("0.4", "0.5")
+# The titles of the columns, by the keys of `means`.
+TITLES = {
+    ("0.4", "0.5", "0.6"): ("`0.4`", "`0.5`", "`0.6`"),
+    ("0.4", "0.5"): ("`0.4`, `0.6`", "`0.5`, `0.6+0.5`"),
+}
 
 
 def read() -> list[dict[str, Any]]:
@@ -22,15 +26,16 @@ def tables() -> str:
     """Returns a heading and a table for each group."""
     groups: dict[str, list[str]] = {}
     for meaning in read():
-        cells = (meaning["subject"], *(meaning["means"][value] for value in VALUES))
-        groups.setdefault(meaning["group"], []).append(f"| {' | '.join(cells)} |\n")
-    header = f"| | `{'` | `'.join(VALUES)}` |\n{'|---' * (1 + len(VALUES))}|\n"
-    return "\n".join(f"### {group}\n\n{header}{''.join(rows)}" for group, rows in groups.items())
+        titles = TITLES[tuple(meaning["means"])]
+        header = f"### {meaning['group']}\n\n| | {' | '.join(titles)} |\n"
+        rows = groups.setdefault(header, [f"{'|---' * (1 + len(titles))}|\n"])
+        rows.append(f"| {' | '.join((meaning['subject'], *meaning['means'].values()))} |\n")
+    return "\n".join(header + "".join(rows) for header, rows in groups.items())
 
 
 def is_checked(meaning: dict[str, Any]) -> bool:
     if "probe" in meaning:
-        return len({meaning["prints"][value] for value in VALUES}) == len(VALUES)
+        return len({meaning["prints"][value] for value in meaning["means"]}) > 1
     file, _, name = meaning.get("test", "").partition(": ")
     path = Path(file)
     return path.is_file() and bool(

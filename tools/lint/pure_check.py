@@ -13,6 +13,7 @@ import sys
 
 # Globs from the workspace root. Tests may do as they please.
 PURE = [
+    "model/meanings/**/*",
     "model/types/**/*",
     "libxce/failover/address*",
     "libxce/failover/engine*",

@@ -57,6 +57,20 @@ TEST(ConfigPlan, ChangesTheCompatibilityOnlyIfTheFileHasIt) {
             "f:1: compatibility: expected \"0.4\" or \"0.5\", in quotes");
 }
 
+TEST(ConfigPlan, ChangesTheBaseReleaseOnlyIfTheFileHasIt) {
+  Configuration cluster = cluster_with("");
+  cluster.base_release = BaseRelease::k05;
+  cluster.compatibility = Compatibility::k05;
+  const std::string exported = write_config_file(cluster).value();
+  EXPECT_EQ(read_config_file("f", exported)->configuration.base_release, BaseRelease::k05);
+  for (const std::string& same : {exported, std::string("compatibility = '0.5'")})
+    EXPECT_EQ(plan_for(cluster, same), "");
+  EXPECT_EQ(plan_for(cluster, "base_release = '0.6+0.5'"),
+            "-base_release = \"0.5\"\n+base_release = \"0.6+0.5\"\n");
+  EXPECT_FALSE(read_config_file("f", "base_release = '0.7'").ok());
+  EXPECT_FALSE(read_config_file("f", "compatibility = '0.5'\nbase_release = '0.6'").ok());
+}
+
 TEST(ConfigPlan, ChangesTheSlurmReleaseOnlyIfTheFileHasIt) {
   Configuration cluster = cluster_with("");
   EXPECT_EQ(plan_for(cluster, "slurm_release = '24.11'"), "+slurm_release = \"24.11\"\n");

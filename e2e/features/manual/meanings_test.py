@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What commands and REST mean under each value of the cluster's compatibility setting."""
+"""What commands and REST mean under each value of the cluster's base release."""
 
 import json
 import tomllib
@@ -16,10 +16,23 @@ class MeaningsTest(messages_test.ShellTest):
         self.follow("0.4")
 
     def follow(self, release: str) -> None:
-        self.sh(f"xce cluster compatibility {release}")
+        self.sh(f"xce cluster base-release {release}")
 
     def titles(self, command: str) -> str:
         return " ".join(self.sh(f"xce {command}").splitlines()[0].split())
+
+    def test_the_compatibility_is_a_part_of_the_base_release(self) -> None:
+        for change, base, compatibility in (
+            ("base-release 0.6", "0.6", "0.4"),
+            ("compatibility 0.5", "0.6+0.5", "0.5"),
+            ("base-release 0.5", "0.5", "0.5"),
+            ("compatibility 0.5", "0.5", "0.5"),
+            ("base-release 0.6+0.5", "0.6+0.5", "0.5"),
+        ):
+            self.sh(f"xce cluster {change}")
+            shown = self.sh("xce cluster base-release; xce cluster compatibility")
+            self.assertEqual(shown.split(), [base, compatibility], change)
+        self.assertIn("expected 0.4, 0.5 or 0.6", self.sh("xce cluster base-release 0.7", succeeds=False))
 
     def test_each_probe_of_the_documented_meanings(self) -> None:
         listed = tomllib.loads(Path(__file__).with_name("meanings.toml").read_text("utf-8"))

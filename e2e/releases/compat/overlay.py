@@ -45,8 +45,8 @@ _SOURCES = (
     "worker/health/xce_gpu_health",
 )
 _PYTHON_PACKAGE = ("packaging/wheel.sh", "pyproject.toml", "python/pyproject.toml", "python/xce")
-# The releases whose meanings are not the default, and need the cluster's compatibility setting.
-_OWN_MEANINGS = ("0.5",)
+# The releases whose meanings are not the default, and need the cluster's base release.
+_OWN_MEANINGS = ("0.4", "0.5")
 _MOCK_EC2 = "scheduler/providers/testing/mock_ec2.py"
 
 
@@ -65,11 +65,11 @@ def _copy(source: Path, target: Path) -> None:
         shutil.copy(source, _make_room(target))
 
 
-def _set_initial_compatibility(tree: Path, release: str) -> None:
+def _set_base_release(tree: Path, release: str) -> None:
     """Wraps the controller in a script, because the tests choose its flags and environment."""
     wrapper, controller = tree / _CONTROLLER, tree / "wrapped" / _CONTROLLER
     _copy(wrapper, controller)  # some tests run it as a user who cannot reach the build
-    command = shlex.join(["env", f"XCE_INITIAL_COMPATIBILITY={release}", str(controller)])
+    command = shlex.join(["env", f"XCE_INITIAL_BASE_RELEASE={release}", str(controller)])
     _make_room(wrapper).write_text(f'#!/bin/sh\nexec {command} "$@"\n')
     wrapper.chmod(0o755)
     # `xce up` looks for the controller near its own file, so it must not be a link.
@@ -105,4 +105,4 @@ def apply(release: str, tree: Path, source: Path, built: Path, *, old_package: b
     if release == "0.5":
         _complete_mock_ec2(tree)
     if release in _OWN_MEANINGS:
-        _set_initial_compatibility(tree, release)
+        _set_base_release(tree, release)

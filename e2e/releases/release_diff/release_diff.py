@@ -30,7 +30,6 @@ from shrink import shrink  # noqa: E402
 
 _RELEASES = tuple(releases.COMMITS)[tuple(releases.COMMITS).index("0.4") :]
 _MODES = ("new", "upgraded")
-_MEANINGS_OF_05 = scenario.Setting("controller", 'initial_compatibility = "0.5"')
 _VALUE_CHARS = 300
 
 
@@ -43,6 +42,14 @@ class Build:
     package: Path
 
 
+def _founding(old: str, new: str) -> Scenario:
+    """Gives a new cluster the earlier release's meanings. An upgraded one must keep them itself."""
+    if old not in ("0.4", "0.5") or new in ("0.4", "0.5"):
+        return []
+    key = "initial_compatibility" if new == "0.6" else "initial_base_release"
+    return [scenario.Setting("controller", f'{key} = "{old}"')]
+
+
 class Comparison:
     """Plays scenarios on two builds. Thread-safe."""
 
@@ -50,9 +57,7 @@ class Comparison:
         self.accepted = Accepted("scenarios", old.version)
         self._builds = {"old": (old, old), "new": (new, new), "upgraded": (old, new)}
         self._verbose = verbose
-        # An upgraded cluster must choose these meanings automatically.
-        is_needed = old.version == "0.5" != new.version
-        self._founding: Scenario = [_MEANINGS_OF_05] if is_needed else []
+        self._founding = _founding(old.version, new.version)
         self._confirmed: set[str] = set()  # kinds of difference
 
     def play(self, steps: Scenario, mode: str) -> Run:

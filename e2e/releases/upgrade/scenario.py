@@ -30,7 +30,7 @@ class Upgrade:
         self._cluster = Cluster(folder)
         self._load = Load(self._cluster)
         self._probes: list[Probe] = []
-        self._meanings = ""  # the compatibility setting before the upgrade
+        self._meanings = ""  # the base release before the upgrade
         self._began = time.monotonic()
 
     def run(self, parts: list[str]) -> None:
@@ -64,15 +64,16 @@ class Upgrade:
             lambda: self._cluster.status()["version"] == release.version,
         )
 
-    def _compatibility(self) -> str:
-        """A release without this setting has its own meanings."""
-        return str(self._cluster.status().get("compatibility", self._old.version))
+    def _base_release(self) -> str:
+        """A release without these settings has its own meanings."""
+        status, own = self._cluster.status(), self._old.version
+        return "+".join(status.get(key, own) for key in ("base_release", "compatibility"))
 
     def _upgrade(self, parts: list[str]) -> None:
         cluster, load = self._cluster, self._load
         cluster.start(self._old)
         self._wait_for_version(self._old)
-        self._meanings = self._compatibility()
+        self._meanings = self._base_release()
         long_job = load.start()
         usage.begin(cluster)
         self._stage("before the upgrade")
@@ -103,7 +104,7 @@ class Upgrade:
 
     def _stage(self, name: str) -> list[Probe]:
         """Tries the new features and the whole load on the present mix of releases."""
-        if (shown := self._compatibility()) != self._meanings:
+        if (shown := self._base_release()) != self._meanings:
             self._check(f"the meanings stay those of {self._old.version} {name}", [shown])
         host = (self._still_old(WORKERS) or WORKERS)[0]
         probes = submit_probes(self._cluster, self._new, name, host)

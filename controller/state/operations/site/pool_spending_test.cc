@@ -87,6 +87,20 @@ TEST_F(PoolSpendingTest, AJobPaysForItsShareDuringTheBootAndForTheHostUntilItIsR
   EXPECT_EQ(used("alice", kPoolCostResource), 29U);  // 8 s at 3.6 per hour, rounded up
 }
 
+TEST_F(PoolSpendingTest, AJobWithTheMeaningsOf05DoesNotPayForTheBoot) {
+  upgrade_to(since(kVersion07));
+  ConfigChange change;
+  change.put.base_release = BaseRelease::k05;
+  ASSERT_EQ(run(root(), change).status, 0);
+  const JobId id = bring_up_for(job_with(false));
+  change.put.base_release = BaseRelease::k06;
+  ASSERT_EQ(run(root(), change).status, 0);
+  pass_s(5);
+  start_again(id, {"p-1"});
+  EXPECT_EQ(used("alice", "cpu"), 0U);
+  EXPECT_EQ(used("alice", kPoolHostsResource), 5U);
+}
+
 TEST_F(PoolSpendingTest, AHostPassesToTheJobThatTakesItsOwnersPlace) {
   const JobId first = bring_up_for(job_with(false));
   start_again(first, {"p-1"});
