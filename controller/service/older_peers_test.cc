@@ -328,6 +328,23 @@ TEST_F(OlderPeersTest, TheBaseReleaseChangesOnlyToWhatTheSchedulersFollow) {
   EXPECT_THAT(message_, HasSubstr("does not support this base release"));
 }
 
+TEST_F(OlderPeersTest, TheNewerPatternsInTheFileNamesOfAnOlderSbatchAreEscaped) {
+  JobSpec spec = waiting_for(0);
+  JobOptions options;
+  options.slurm = true;
+  spec.options = options;
+  spec.stdout_path = std::string("5%reads-%j");
+  for (const auto& [release, stored] :
+       {std::pair{"0.5.0", "5%%reads-%j"}, std::pair{"0.6.0", "5%reads-%j"}}) {
+    const auto client = connect(Role::kUser, release);
+    const JobId id = send(*client, 1, spec)->reply().getBody().getSubmitted().getJob();
+    const auto shown =
+        client->call([id](wire::Request::Builder request) { request.initOp().setJobInfo(id); });
+    EXPECT_STREQ(shown->reply().getBody().getJobs().getJobs()[0].getSpec().getStdoutPath().cStr(),
+                 stored);
+  }
+}
+
 TEST(SchedulerRelease, Is05ForPreemptionRightsSeveralQueuesRacksAndLongLists) {
   PolicyControl account;
   account.with_preemption = true;

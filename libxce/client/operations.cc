@@ -1,5 +1,6 @@
 #include "libxce/client/operations.h"
 
+#include <string_view>
 #include <capnp/message.h>
 
 #include <chrono>
@@ -12,6 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/client/ops.h"
+#include "libxce/client/task_rows.h"
 #include "model/codes/client.h"
 #include "model/codes/old_texts.h"
 #include "model/codes/steps.h"
@@ -140,6 +142,17 @@ int take_page(xcecli_ctx_t ctx, Reply reply, JobPage* out) {
   return 0;
 }
 
+// A page of a list of jobs, with the rows that the program's environment asks for.
+int read_rows(xcecli_ctx_t ctx, const ReadRecords& records, const JobFilter& filter, JobPage* out) {
+  const char* const rows = std::getenv("XCE_ARRAY_ROWS");
+  if (rows == nullptr || *rows == '\0' || ctx == nullptr || ctx->role() == HostRole_worker ||
+      ctx->role() == HostRole_scheduler)
+    return records(filter, out);
+  if (std::string_view(rows) != "tasks")
+    return refuse(-EINVAL, code::kInvalidJsonValue("XCE_ARRAY_ROWS", "must be tasks, or empty"));
+  return read_task_rows(records, filter, out);
+}
+
 // Puts what an answer holds into *out.
 template <typename T, typename Take>
 Accept into(T* out, Take take) {
@@ -217,15 +230,21 @@ int write(xcecli_ctx_t ctx, const Op& op, Result* result) {
 }
 
 int jobs(xcecli_ctx_t ctx, const JobFilter& filter, JobPage* out, bool stale_ok) {
-  return read(
-      ctx, [&](OpBuilder to) { wire::write_fields(filter, to.initJobList()); },
-      [&](Reply reply) { return take_page(ctx, reply, out); }, stale_ok);
+  const ReadRecords records = [ctx, stale_ok](const JobFilter& asked, JobPage* page) {
+    return read(
+        ctx, [&](OpBuilder to) { wire::write_fields(asked, to.initJobList()); },
+        [&](Reply reply) { return take_page(ctx, reply, page); }, stale_ok);
+  };
+  return read_rows(ctx, records, filter, out);
 }
 
 int history(xcecli_ctx_t ctx, const JobFilter& filter, JobPage* out, bool stale_ok) {
-  return read(
-      ctx, [&](OpBuilder to) { wire::write_fields(filter, to.initJobHist()); },
-      [&](Reply reply) { return take_page(ctx, reply, out); }, stale_ok);
+  const ReadRecords records = [ctx, stale_ok](const JobFilter& asked, JobPage* page) {
+    return read(
+        ctx, [&](OpBuilder to) { wire::write_fields(asked, to.initJobHist()); },
+        [&](Reply reply) { return take_page(ctx, reply, page); }, stale_ok);
+  };
+  return read_rows(ctx, records, filter, out);
 }
 
 int job(xcecli_ctx_t ctx, JobId id, JobPage* out) {

@@ -32,7 +32,9 @@ class MeaningsTest(messages_test.ShellTest):
             self.sh(f"xce cluster {change}")
             shown = self.sh("xce cluster base-release; xce cluster compatibility")
             self.assertEqual(shown.split(), [base, compatibility], change)
-        self.assertIn("expected 0.4, 0.5 or 0.6", self.sh("xce cluster base-release 0.7", succeeds=False))
+        self.assertIn(
+            "expected 0.4, 0.5 or 0.6", self.sh("xce cluster base-release 0.7", succeeds=False)
+        )
 
     def test_each_probe_of_the_documented_meanings(self) -> None:
         listed = tomllib.loads(Path(__file__).with_name("meanings.toml").read_text("utf-8"))

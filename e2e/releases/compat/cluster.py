@@ -62,10 +62,11 @@ def _link_programs(built: Path, folder: Path) -> None:
 
 
 @contextlib.contextmanager
-def running(built: Path, directory: Path) -> Iterator[Cluster]:
+def running(built: Path, directory: Path, **variables: str) -> Iterator[Cluster]:
     """Runs the programs under `built` (laid out like bazel-bin) in the empty `directory`.
 
     The examples of all releases are copied to examples/ there; the oldest copy of a file wins.
+    All programs get the environment `variables`.
     """
     built = built.absolute()
     _link_programs(built, directory / "bin")
@@ -73,7 +74,7 @@ def running(built: Path, directory: Path) -> Iterator[Cluster]:
     for release in reversed(history.COMMITS):
         history.unpack(release, directory, "examples")
     env = {"PATH": f"{directory}/bin:/usr/bin:/bin", "HOME": str(directory), "LANG": "C.UTF-8"}
-    launcher = Launcher(directory, built, env)
+    launcher = Launcher(directory, built, env | variables)
     launcher.config = None  # release 0.1 has no such flag
     launcher.env["XCE_MASTERS"] = launcher.masters
     cluster = Cluster(directory, launcher.env)

@@ -3,7 +3,6 @@
 
 import contextlib
 import json
-import re
 import shlex
 import tempfile
 import unittest
@@ -20,12 +19,8 @@ LIBRARY = ROOT / "libxce/abi/libxce.so.0"
 HEADERS = ROOT / "libxce/include"
 RELEASES = list(history.COMMITS)
 STABLE_ABI = RELEASES[RELEASES.index("0.3") :]  # these also have a Python package
-# An open fault, which no entry may accept: since 0.3, the waiting tasks of an array share one row.
-# These are the facts of 0.1 that it breaks, by command line. The test fails once they hold again.
-BROKEN_SINCE_0_3 = {
-    "xce jobs 6 --json": r"\.jobs\[\]\.(id|array_index)=\d+",
-    'curl "$API/jobs?array_id=25"': r"\.(jobs\[\]\.(id|array_index)|total)=\d+",
-}
+# The options that the upgrade page gives a release's programs. They need a cluster of their own.
+OWN_OPTIONS = {"0.1": {"XCE_ARRAY_ROWS": "tasks"}}
 
 
 class OldPrograms(unittest.TestCase):
@@ -42,6 +37,13 @@ class OldPrograms(unittest.TestCase):
         cls.trees = {release: history.unpack(release, directory / release) for release in RELEASES}
         # First, because its job ids are those of a new cluster.
         cls.steps = list(session.run(cls.cluster, RELEASES[-1]))
+
+    def steps_for(self, release: str) -> list[session.Step]:
+        if release not in OWN_OPTIONS:
+            return self.steps
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        with cluster.running(ROOT, directory, **OWN_OPTIONS[release]) as own:
+            return list(session.run(own, release))
 
     def succeed(self, line: str) -> str:
         done = self.cluster.shell(f"export LD_LIBRARY_PATH={LIBRARY.parent}; {line}")
@@ -71,13 +73,11 @@ class OldPrograms(unittest.TestCase):
             release = recording.parent.name
             accepted = Accepted("recording", release)
             rows = json.loads(recording.read_text())
-            self.assertEqual([row[0] for row in rows], [s.line for s in self.steps[: len(rows)]])
-            for (line, recorded), step in zip(rows, self.steps, strict=False):
+            steps = self.steps_for(release)
+            self.assertEqual([row[0] for row in rows], [s.line for s in steps[: len(rows)]])
+            for (line, recorded), step in zip(rows, steps, strict=False):
                 with self.subTest(release=release, line=line):
                     lost = facts.missing(recorded, step.observations)
-                    if release == "0.1" and (broken := BROKEN_SINCE_0_3.get(line)):
-                        self.assertTrue(lost, "fixed; remove it from BROKEN_SINCE_0_3")
-                        lost = [fact for fact in lost if not re.fullmatch(broken, fact)]
                     lost = [fact for fact in lost if not accepted.accepts(line, fact)]
                     self.assertFalse(lost, f"no longer true. The output:\n{step.output[:3000]}")
             self.assertEqual(accepted.unused(), [], "these differences no longer occur")
