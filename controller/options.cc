@@ -237,11 +237,13 @@ absl::Status set_recovery(const Flags& flags, service::ServiceOptions* out) {
 absl::StatusOr<BaseSetting> initial_base_of(const Flags& flags) {
   const std::string &base = flags.initial_base_release, &part = flags.initial_compatibility;
   if (!base.empty() && !part.empty())
-    return InvalidArgumentError("give only one of --initial-base-release and --initial-compatibility");
+    return InvalidArgumentError(
+        "give only one of --initial-base-release and --initial-compatibility");
   if (const auto setting = base_setting_named(base)) return *setting;
   if (const auto value = compatibility_named(part)) return BaseSetting{BaseRelease::kUnset, *value};
   if (!base.empty())
-    return InvalidArgumentError(StrCat("--initial-base-release ", base, " must be ", kBaseSettings));
+    return InvalidArgumentError(
+        StrCat("--initial-base-release ", base, " must be ", kBaseSettings));
   if (!part.empty())
     return InvalidArgumentError(StrCat("--initial-compatibility ", part, " must be 0.4 or 0.5"));
   return BaseSetting();

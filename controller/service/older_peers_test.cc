@@ -337,7 +337,7 @@ TEST_F(OlderPeersTest, TheNewerPatternsInTheFileNamesOfAnOlderSbatchAreEscaped) 
   for (const auto& [release, stored] :
        {std::pair{"0.5.0", "5%%reads-%j"}, std::pair{"0.6.0", "5%reads-%j"}}) {
     const auto client = connect(Role::kUser, release);
-    const JobId id = send(*client, 1, spec)->reply().getBody().getSubmitted().getJob();
+    const JobId id = send(*client, 1, spec)->reply().getBody().getSubmitted().getJobId();
     const auto shown =
         client->call([id](wire::Request::Builder request) { request.initOp().setJobInfo(id); });
     EXPECT_STREQ(shown->reply().getBody().getJobs().getJobs()[0].getSpec().getStdoutPath().cStr(),

@@ -220,8 +220,8 @@ TEST(EveryFieldOfAJob, IsInItsJson) {
   const Json plain = json_of(plain_job(), true);
   // The array became tasks. The others are for the daemons and for Slurm's commands.
   expect_of_each("JSON",
-                 {"spec.array", "spec.bodyHash", "version", "compatibility", "slurmRules", "keptMeanings",
-                  "behindOthers"},
+                 {"spec.array", "spec.bodyHash", "version", "compatibility", "slurmRules",
+                  "behindOthers", "keptMeanings"},
                  [&](const Job& job) { return json_of(job, true) != plain; });
 }
 

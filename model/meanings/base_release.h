@@ -1,5 +1,5 @@
-// The base release chooses a meaning wherever releases conflict. Its part that 0.6 already stored is
-// the compatibility (model/types/compatibility.h), which can differ from the base release's own. PURE.
+// The base release chooses a meaning wherever releases conflict. Release 0.6 stored a part of it as
+// the compatibility (model/types/compatibility.h), which can be set separately. PURE.
 #ifndef XCE_MODEL_MEANINGS_BASE_RELEASE_H_
 #define XCE_MODEL_MEANINGS_BASE_RELEASE_H_
 

@@ -275,7 +275,8 @@ void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec, GpuNames name
   // CUDA gives no numbers to MIG instances, and counts the other cards of their host differently.
   const auto is_mig = [](const Gpu& gpu) { return gpu.present() && gpu.is_mig_instance(); };
   spec->gpus_by_number =
-      (names == GpuNames::kAuto ? keeps(spec->job, KeptMeaning::kGpuNumbers) : names == GpuNames::kNumbers) &&
+      (names == GpuNames::kAuto ? keeps(spec->job, KeptMeaning::kGpuNumbers)
+                                : names == GpuNames::kNumbers) &&
       std::none_of(host.begin(), host.end(), is_mig);
   spec->amd_gpus = !host.empty() && host.back().amd;
   std::vector<std::string>& all = spec->host_gpu_devices;

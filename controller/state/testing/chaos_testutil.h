@@ -37,7 +37,8 @@ class Chaos {
       ConfigChange change;
       change.put.compatibility = one_in(3) ? Compatibility::k05 : Compatibility::k04;
       change.put.slurm_release = change.put.compatibility == Compatibility::k05 ? "24.11" : "";
-      if (state.version() >= kVersion07) change.put.base_release = static_cast<BaseRelease>(upto(4));
+      if (state.version() >= kVersion07)
+        change.put.base_release = static_cast<BaseRelease>(upto(4));
       command.who = root();
       command.op = change;
       return command;

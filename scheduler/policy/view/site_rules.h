@@ -88,7 +88,7 @@ class SiteRules {
   }
   const Qos* qos(NameId id) const;  // null: none, or not known
   const BillingWeights& billing_weights(NameId queue) const;
-  // The least that a job of this class gets, with fractions as in BillingWeights::exactly() or of().
+  // The least that a job of this class gets. `exact`: see BillingWeights::exactly().
   Resources least_resources(const ClassKey& key, bool exact) const;
   // The holder's limits on generic resources.
   const std::vector<Gres>& gres_limits(const Holder& holder) const;
