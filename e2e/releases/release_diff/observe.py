@@ -17,6 +17,7 @@ _PROSE = "reason explanation detail title message notices errors"
 _MASKED = frozenset(f"{_MEASURED} {_UNIQUE} {_RELEASE} {_PROSE}".split()) | {"WHERE OR WHY"}
 _TIME = re.compile(r"(20[0-8]\d-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:\.\d+)?Z?")
 _UNIX_TIME = re.compile(r"\b(?:1[7-9]|2\d)\d{8}\b")
+_TIME_OF_DAY = re.compile(r"(\d\d):(\d\d) UTC")  # in the arguments of a reason
 _RANDOM_KEY = re.compile(r"\bxce-[0-9a-f]{32}-\d+|\bslurm(-\d+){4}|\b[0-9a-f]{16,32}\b")
 _PYTHON_RUNNER = "#!/usr/bin/python3"  # the script of a Python job is the package's own code
 _CELL = re.compile(r"\S+(?: \S+)*")
@@ -32,6 +33,9 @@ def _relative(text: str, now_s: float) -> str:
     def of_date(match: re.Match[str]) -> str:
         return hours(datetime.datetime.fromisoformat(f"{match[1]}T{match[2]}+00:00").timestamp())
 
+    if match := _TIME_OF_DAY.fullmatch(text):
+        ahead_s = int(match[1]) * 3600 + int(match[2]) * 60 - now_s
+        return f"now+{round(ahead_s / 3600) % 24}h"
     return _UNIX_TIME.sub(lambda match: hours(int(match[0])), _TIME.sub(of_date, text))
 
 
