@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
+#include "frontend/session/own_script.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
@@ -147,7 +148,9 @@ absl::Status Follower::look(Session& session) {
     now = job;
     return false;
   }));
+  if (!now && seen_) stop_job_of_missing_step(session, *seen_);
   if (!now) return forgotten(session, absl::StrCat("job ", job_.id));
+  if (is_ended(now->state)) await_verdict_after(session, *now);
   seen_ = std::move(now);
   look_again_ = all_read_ = false;
   const Job& job = *seen_;

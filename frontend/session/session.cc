@@ -17,7 +17,8 @@
 #include "absl/strings/str_split.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
-#include "frontend/session/lost_step_pause.h"
+#include "frontend/session/own_script.h"
+#include "frontend/session/stops_0_6.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/labels.h"
@@ -271,8 +272,13 @@ absl::StatusOr<int> Session::write(const std::string& what, const Op& op, Result
   if (done.ok() && result != nullptr && !result->message.empty())
     for (const absl::string_view line : absl::StrSplit(result->message.text(), '\n'))
       complain(printable(std::string(line)));
-  if (!done.ok() && coded_text_of(done.status()).is(code::kStepJobBeingKilled))
-    sleep_ms(kLostStepPauseMs);
+  const auto* const spec = std::get_if<JobSpec>(&op);
+  if (done.ok() || spec == nullptr || spec->step == nullptr) return done;
+  auto script = OwnScript::of(spec->step->job);
+  const CodedText refusal = coded_text_of(done.status());
+  if (script && refusal.is(code::kStepAwaitsVerdict)) script->await_verdict(*this);
+  if (script && refusal.is(code::kStepJobBeingKilled))
+    pause_after_refused_step(*this, spec->step->job);
   return done;
 }
 
@@ -299,8 +305,10 @@ absl::Status Session::pages(ReadPage read_page, JobFilter filter,
                          ? follow("cannot watch the job's state", *until_steady_ms, read)
                          : call("cannot list jobs", read))
                         .status());
-    for (const Job& job : page.jobs)
+    for (Job& job : page.jobs) {
+      add_own_stop(&job);
       if (!each(job)) return absl::OkStatus();
+    }
     filter.after_id = page.next_after_id;
   } while (filter.after_id != 0);
   return absl::OkStatus();

@@ -133,7 +133,7 @@ void Outbox::note_report(const Report& report) {
     return;
   }
   auto it = launches_.find(key);
-  if (it == launches_.end()) return;
+  if (it == launches_.end() || report.kind == NotifyKind::kStopping) return;
   it->second.start_reported = true;
   if (report.kind == NotifyKind::kStop) it->second.suspend_reported = true;
   if (report.kind == NotifyKind::kResumed) it->second.suspend_reported = false;

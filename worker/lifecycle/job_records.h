@@ -172,9 +172,24 @@ struct StatusChange {  // suspended or resumed
   int64_t time_ms = 0;
 };
 
+// The verdict that a script was still running when its stop began. After one in a notice, a second
+// one marks the end of the notice.
+struct StatusStopping {
+  int64_t time_ms = 0;
+  uint32_t cause = 0;  // a StopCause
+  std::string host;    // at fault
+  bool in_notice = false;
+};
+#define XCE_STATUS_STOPPING_FIELDS(F) \
+  F(time_ms)                          \
+  F(cause)                            \
+  F(host)                             \
+  F(in_notice)
+
 struct Status {
   std::optional<StatusStarted> started;
   std::vector<StatusChange> changes;
+  std::vector<StatusStopping> stops;
   std::optional<StatusExit> exit;
 };
 

@@ -11,6 +11,8 @@
 #include "model/codes/worker.h"
 #include "model/types/packed_step.h"
 #include "model/types/pauses.h"
+#include "model/types/verdicts.h"
+#include "worker/lifecycle/before_stop_0_6.h"
 
 namespace xce::worker {
 namespace {
@@ -45,16 +47,6 @@ const Alloc* part_on(const std::string& host, const Job& job) {
   const auto it = std::find_if(job.allocs.begin(), job.allocs.end(),
                                [&host](const Alloc& alloc) { return alloc.host == host; });
   return it == job.allocs.end() ? nullptr : &*it;
-}
-
-// Whether an order to stop may have reached a job's script or one of its remaining steps. After a
-// restart, the worker does not know what it has ordered until it sees the controllers' records.
-bool may_have_been_stopped(const std::map<Key, LocalJob>& jobs, Key job) {
-  return std::any_of(jobs.begin(), jobs.end(), [job](const auto& item) {
-    const auto& [key, local] = item;
-    return (key == job || local.part_of == job) && local.phase != Phase::kEnded &&
-           (local.wanted == Desired::kKill || local.modify_index == 0);
-  });
 }
 
 }  // namespace
@@ -164,13 +156,15 @@ void Lifecycle::take_in(const Job& job, LocalJob* local) {
   local->own_grace = job.spec.recovery->grace_s != 0;
   local->cause = job.attempts->stop;
   // In other cases, the controllers stop the steps only after the script, so srun must pass the
-  // SIGTERM on. See stop_attempt() and control_steps().
+  // SIGTERM on. See stop_steps_with_script().
   local->stops_with_steps = !job.spec.step && local->cause != StopCause::kNone &&
                             (local->own_grace || job.reason.is(code::kBeingKilledByUser));
   local->fault = {job.attempts->lost_host, job.reason.is(code::kBeingKilledGpuFailed)};
   local->wanted = job.desired;
   local->wanted_signal = job.kill_signal;
+  local->wanted_notice_s = job.attempts->notice_s;
   local->wanted_limit_s = job.spec.time_limit_s;
+  if (job.spec.step != nullptr) local->own_limit = has_own_time_limit(job.spec);
   local->wanted_stops = {finished_pauses_s(job), is_paused(job)};
   lenders_.erase({job.id, job.attempt});
   if (!job.attempts->lent_cpus.empty()) lenders_.insert({job.id, job.attempt});
@@ -320,12 +314,14 @@ void Lifecycle::align(Key key, LocalJob* local, Actions* out) {
   // start.
   const bool started = local->phase == Phase::kRunning || local->phase == Phase::kSuspended;
   if (!started && (local->phase != Phase::kLaunching || local->wanted != Desired::kKill)) return;
-  if (local->wanted == local->ordered &&
+  const bool notice_ends = local->ordered_notice_s != 0 && local->wanted_notice_s == 0 &&
+                           local->wanted == Desired::kKill;
+  if (local->wanted == local->ordered && !notice_ends &&
       (local->wanted != Desired::kKill || local->wanted_signal == local->ordered_signal)) {
     return;
   }
   // An order to end is final: a later "run" cannot take it back. SIGKILL ends its grace period.
-  const bool ending = local->ordered == Desired::kKill && local->ordered_signal == 0;
+  const bool ending = local->ordered == Desired::kKill && local->ordered_signal == 0 && !notice_ends;
   if (ending && (local->wanted != Desired::kKill || local->wanted_signal != kSignalKill)) return;
   Order order;
   order.key = key;
@@ -336,6 +332,7 @@ void Lifecycle::align(Key key, LocalJob* local, Actions* out) {
       order.cause = local->cause;
       order.fault = local->fault;
       order.with_steps = local->stops_with_steps;
+      order.notice_s = local->ordered_notice_s = local->wanted_notice_s;
       break;
     case Desired::kSuspend: order.control = Control::kSuspend; break;
     case Desired::kRun: order.control = Control::kResume; break;
@@ -362,6 +359,7 @@ void Lifecycle::align_limit(Key key, LocalJob* local, Actions* out) {
   order.control = Control::kLimit;
   order.time_limit_s = local->wanted_limit_s;
   order.stops = local->wanted_stops;
+  order.own_limit = local->own_limit;
   order.restore_id = local->restore_id;
   out->push_back(order);
 }
@@ -445,6 +443,17 @@ void Lifecycle::on(const Resumed& event, int64_t, Actions* out) {
   it->second.phase = Phase::kRunning;
   Report report = report_of(event.key, NotifyKind::kResumed, event.time_ms);
   report.outcome = JobState::kRunning;
+  out->push_back(Send{report});
+}
+
+// The number of an orphan may belong to another attempt.
+void Lifecycle::on(const Stopping& event, int64_t, Actions* out) {
+  const LocalJob* const local = find(event.key);
+  if (local == nullptr || local->phase == Phase::kEnded || local->orphan) return;
+  Report report = report_of(event.key, NotifyKind::kStopping, event.verdict.time_ms);
+  report.stop_cause = static_cast<StopCause>(event.verdict.cause);
+  report.stop_host = event.verdict.host;
+  report.in_notice = event.verdict.in_notice;
   out->push_back(Send{report});
 }
 

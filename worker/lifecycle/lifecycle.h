@@ -86,6 +86,10 @@ struct Resumed {
   Key key;
   int64_t time_ms = 0;
 };
+struct Stopping {  // a restarted worker repeats it
+  Key key;
+  StatusStopping verdict;
+};
 struct Exited {  // the shepherd's last word
   Key key;
   int64_t time_ms = 0;
@@ -116,8 +120,8 @@ struct FinalConfirmed {      // the controller has applied the last report of th
   Key key;
 };
 
-using Event = std::variant<Observed, Disowned, Found, Started, Suspended, Resumed, Exited, Vanished,
-                           GivenBack, NotLaunched, FinalConfirmed, ControllersReset>;
+using Event = std::variant<Observed, Disowned, Found, Started, Suspended, Resumed, Stopping, Exited,
+                           Vanished, GivenBack, NotLaunched, FinalConfirmed, ControllersReset>;
 
 // ---- actions ----
 
@@ -151,6 +155,8 @@ struct Order {  // to the job's shepherd
   bool abandoned = false;  // the controllers may start another attempt: no grace period
   bool with_steps = false;  // the job's steps get an order of their own
   uint64_t restore_id = 0;  // of kSignal: numbers count again after each restore
+  uint32_t notice_s = 0;    // of kKill: see AttemptLog::notice_s
+  std::optional<bool> own_limit = {};  // of a step's kLimit: see has_own_time_limit()
 };
 struct Remove {  // the job's directory is of no more use
   Key key;
@@ -175,7 +181,9 @@ struct LocalJob {
   uint32_t wanted_signal = 0;
   Desired ordered = Desired::kRun;  // what the shepherd was last told
   uint32_t ordered_signal = 0;
+  uint32_t wanted_notice_s = 0, ordered_notice_s = 0;
   ClockStops wanted_stops, ordered_stops;
+  std::optional<bool> own_limit;  // see Order
   uint32_t wanted_limit_s = 0;
   std::optional<uint32_t> ordered_limit_s;    // nullopt: what its shepherd has is not known here
   uint32_t signals = 0, ordered_signals = 0;  // so many were sent to it; the last one:
@@ -227,6 +235,7 @@ class Lifecycle {
   void on(const Started& event, int64_t now_ms, Actions* out);
   void on(const Suspended& event, int64_t now_ms, Actions* out);
   void on(const Resumed& event, int64_t now_ms, Actions* out);
+  void on(const Stopping& event, int64_t now_ms, Actions* out);
   void on(const Exited& event, int64_t now_ms, Actions* out);
   void on(const Vanished& event, int64_t now_ms, Actions* out);
   void on(const GivenBack& event, int64_t now_ms, Actions* out);

@@ -23,7 +23,8 @@ std::string encode_order(const Order& order) {
   switch (order.control) {
     case Control::kKill:
       // The details are lines of their own, which shepherds of earlier releases ignore.
-      return absl::StrCat(order.with_steps ? "with-steps\n" : "", "cause ",
+      return absl::StrCat(order.notice_s == 0 ? "" : absl::StrCat("notice ", order.notice_s, "\n"),
+                          order.with_steps ? "with-steps\n" : "", "cause ",
                           static_cast<int>(order.cause), " ", order.abandoned ? 1 : 0, " ",
                           order.fault.host, order.fault.only_gpu ? "\nonly-gpu" : "", "\nkill ",
                           order.signal, "\n");
@@ -32,7 +33,9 @@ std::string encode_order(const Order& order) {
                           order.restore_id == 0 ? "" : absl::StrCat(" ", order.restore_id), "\n");
     case Control::kSuspend: return "suspend\n";
     case Control::kResume: return "resume\n";
-    case Control::kLimit: return encode_limit(order.time_limit_s, order.stops, order.restore_id);
+    case Control::kLimit:
+      return (order.own_limit ? absl::StrCat("own-limit ", *order.own_limit ? 1 : 0, "\n") : "") +
+             encode_limit(order.time_limit_s, order.stops, order.restore_id);
   }
   return "";
 }

@@ -8,7 +8,7 @@
 
 namespace xce::worker {
 
-// One or two lines, each with its newline.
+// One or more lines, each with its newline.
 std::string encode_order(const Order& order);
 
 }  // namespace xce::worker

@@ -8,6 +8,8 @@
 #include "absl/strings/str_split.h"
 #include "model/codes/worker.h"
 #include "model/meanings/kept_meanings.h"
+#include "model/types/compatibility.h"
+#include "model/types/verdicts.h"
 
 namespace xce::worker {
 namespace {
@@ -51,6 +53,7 @@ void record_end(ShepherdedJob* job, const Status& records) {
 Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* clocks)
     : spec_(std::move(spec)), job_(job), clocks_(clocks), start_ms_(now_ms()) {
   lease_.epoch = spec_.lease_epoch;
+  own_limit_ = spec_.job.spec.step != nullptr && has_own_time_limit(spec_.job.spec);
   set_limit(spec_.job.spec.time_limit_s);
   if (job_->needs_polling()) measure_at_ = start_ms_ + kLookMs;
   if (spec_.step_tasks() > 1) sample_at_ = start_ms_ + kLookMs;
@@ -66,6 +69,7 @@ bool Shepherding::run(bool reusable) {
     reap();
     if (!done()) keep_leases();
     if (wakeup.orders) read_orders();
+    if (wakeup.request) take_request(*wakeup.request);
     look_at_start();
     on_time();
   }
@@ -73,8 +77,9 @@ bool Shepherding::run(bool reusable) {
 }
 
 int64_t Shepherding::timeout_ms() const {
-  const int64_t deadline_ms = std::min({warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_,
-                                        measure_at_, sample_at_, lease_look_at_, stop_at_});
+  const int64_t deadline_ms =
+      std::min({warn_at_, limit_at_, kill_at_, sweep_at_, give_up_at_, measure_at_, sample_at_,
+                lease_look_at_, stop_at_, notice_ends_at_});
   return deadline_ms == kNever ? -1 : std::clamp<int64_t>(deadline_ms - now_ms(), 0, kMaxWaitMs);
 }
 
@@ -82,14 +87,24 @@ int64_t Shepherding::timeout_ms() const {
 void Shepherding::take_signals(const ShepherdedJob::Wakeup& wakeup) {
   if (wakeup.hangup && spec_.short_lease_ms() != 0) set_paused(true);
   if (!wakeup.terminate) return;
+  const bool was_running = !terminating_ && !first_ended_;
+  // Whoever has signalled this process may have signalled the script too, so a failure is lost.
+  if (!poll_script() && course_.end.code == 0 && verdict_ == Verdict::kNone) return;
   if (wakeup.guard_died) course_.lost = code::kGuardKilled();
-  if (course_.lost.empty() && !terminating_ && !first_ended_) {
-    course_.lost = code::kShepherdTerminated();
+  if (course_.lost.empty() && was_running) course_.lost = code::kShepherdTerminated();
+  stop_for_host(spec_.host);
+}
+
+void Shepherding::take_request(const stream::StopRequest& request) {
+  if (poll_script() && !terminating_) {
+    if (request.kind == stream::StopKind::kTimeLimit) stop_at_time_limit();
+    if (request.kind == stream::StopKind::kHostLost) {
+      course_.lost = code::kStoppedWithStep(request.host);
+      stop_for_host(request.host);
+    }
   }
-  cause_ = StopCause::kHostLost;
-  fault_ = {spec_.host};
-  abandon();
-  kill_job(0);
+  const bool undecided = verdict_ == Verdict::kNone && !first_ended_ && !terminating_;
+  job_->answer(undecided ? stream::StopKind::kNone : stop_kind());
 }
 
 // ---- start and end ------------------------------------------------------------------------------
@@ -138,9 +153,16 @@ void Shepherding::reap() {
     if (ended_before_kill()) course_.killed = false;
   }
   if (!first_ended_) return;
-  limit_at_ = warn_at_ = kNever;
+  limit_at_ = warn_at_ = notice_ends_at_ = kNever;
   // What the job left running ends with it. After a kill, it may use the rest of the grace period.
   if (!done() && kill_at_ == kNever && sweep_at_ == kNever) start_sweep();
+}
+
+// Returns whether the first process still runs. Every stop begins with this, so that a script that
+// has exited keeps its result, however long ago that was.
+bool Shepherding::poll_script() {
+  if (!first_ended_) reap();
+  return !first_ended_;
 }
 
 // Whether a step's tasks had already ended when SIGKILL was sent. This is common, because a script
@@ -176,6 +198,7 @@ void Shepherding::on_time() {
     stop_at_ = kNever;
     if (!terminating_) signal_all(kSigStop);
   }
+  if (now >= notice_ends_at_ && poll_script()) terminate();
   if (now_ms() >= kill_at_) start_sweep();
   if (now >= sweep_at_) {
     sweep_at_ = now + kSweepMs;
@@ -197,11 +220,7 @@ void Shepherding::keep_limits(int64_t now_ms) {
   }
   if (now_ms >= limit_at_) {
     limit_at_ = warn_at_ = kNever;
-    if (!terminating_ && !first_ended_) {
-      course_.timed_out = true;
-      cause_ = StopCause::kTimeLimit;
-      terminate();
-    }
+    if (poll_script() && !terminating_) stop_at_time_limit();
   }
   if (terminating_ || first_ended_) measure_at_ = kNever;
   if (now_ms < measure_at_) return;
@@ -259,9 +278,10 @@ void Shepherding::blame_lease() {
 void Shepherding::keep_leases() {
   if (!spec_.leased() || abandoned_) return;
   if (lease_ran_out()) {
+    const bool runs = poll_script();
     blame_lease();
     abandon();
-    if (!terminating_) terminate();
+    if (runs && !terminating_) terminate();
     return;
   }
   int64_t wait_ms = std::min(kLookMs, lease_.until_ms - clocks_->boot_ms());
@@ -318,6 +338,10 @@ void Shepherding::obey(const std::string& order) {
   const uint32_t argument = number_at(words, 1);
   if (verb == "with-steps") {
     with_steps_ = true;
+  } else if (verb == "notice") {
+    notice_s_ = argument;
+  } else if (verb == "own-limit") {
+    own_limit_ = argument != 0;
   } else if (verb == "only-gpu") {
     fault_.only_gpu = true;
   } else if (verb == "cause") {
@@ -353,10 +377,13 @@ void Shepherding::obey(const std::string& order) {
 }
 
 void Shepherding::kill_job(uint32_t signal) {
-  if (first_ended_) return;
-  if (signal == kSigKill) {
+  const uint32_t notice_s = std::exchange(notice_s_, 0);
+  if (!poll_script()) {
+    if (signal == kSigKill && !done()) start_sweep();
+  } else if (signal == kSigKill) {
     course_.killed = course_.killed || !course_.timed_out;
     if (!terminating_) killed_outright_ = true;
+    give_verdict(/*in_notice=*/false);
     start_sweep();
     if (cause_ != StopCause::kNone) announce();
   } else if (signal != 0) {
@@ -364,7 +391,7 @@ void Shepherding::kill_job(uint32_t signal) {
     signal_all(signal);
   } else if (!terminating_) {
     course_.killed = !course_.timed_out;
-    terminate();
+    notice_s != 0 && started_ && !suspended_ ? give_notice(notice_s) : terminate();
   }
 }
 
@@ -408,12 +435,61 @@ void Shepherding::set_suspended(bool suspended) {
   publish(records);
 }
 
+// ---- stops --------------------------------------------------------------------------------------
+
+// What the stop of this step means for its job, or what the stop of this script means for srun.
+stream::StopKind Shepherding::stop_kind() const {
+  const JobSpec& spec = spec_.job.spec;
+  if (verdict_ == Verdict::kNone) return stream::StopKind::kOther;
+  if (cause_ == StopCause::kHostLost && (spec.step == nullptr || !spec.recovery->no_kill))
+    return stream::StopKind::kHostLost;
+  return course_.timed_out && !own_limit_ ? stream::StopKind::kTimeLimit : stream::StopKind::kOther;
+}
+
+// To be called after poll_script(), and before the first signal of a stop. It does not wait for the
+// disk, because only this process can record the end, and without that record the attempt is lost.
+void Shepherding::give_verdict(bool in_notice) {
+  if (verdict_ == Verdict::kStopping) return;
+  verdict_ = in_notice ? Verdict::kInNotice : Verdict::kStopping;
+  if (spec_.job.spec.step != nullptr) return job_->mark_tasks(stop_kind());
+  if (!spec_.job.by_verdict) return;
+  Status records;
+  records.stops = {{clocks_->wall_ms(), static_cast<uint32_t>(cause_), fault_.host, in_notice}};
+  job_->publish_in_background(records);
+}
+
+// The controllers signal the steps once they have this verdict.
+void Shepherding::give_notice(uint32_t notice_s) {
+  if (verdict_ != Verdict::kNone) return;  // a restarted worker repeats the order
+  notice_ends_at_ = now_ms() + int64_t{notice_s} * 1000;
+  give_verdict(/*in_notice=*/true);
+  signal_part(kSigTerm, SignalTo::kSteps);
+}
+
+// A job that has had a notice of preemption stays preempted.
+void Shepherding::stop_at_time_limit() {
+  if (verdict_ == Verdict::kNone) {
+    course_.timed_out = true;
+    cause_ = StopCause::kTimeLimit;
+  }
+  terminate();
+}
+
+void Shepherding::stop_for_host(const std::string& host) {
+  cause_ = StopCause::kHostLost;
+  fault_ = {host};
+  abandon();
+  kill_job(0);
+}
+
 void Shepherding::announce() {
   if (std::exchange(announced_, true) || spec_.job.spec.step != nullptr || first_ended_) return;
   job_->announce_stop(spec_, cause_, fault_);
 }
 
 void Shepherding::terminate() {
+  notice_ends_at_ = kNever;
+  give_verdict(/*in_notice=*/false);
   const int64_t grace_ms = grace_left_ms();
   // Slurm does not wake a suspended job to end it, because other jobs may have its CPUs.
   const bool stays_stopped =
@@ -432,7 +508,7 @@ void Shepherding::terminate() {
 
 void Shepherding::start_sweep() {
   terminating_ = true;
-  kill_at_ = kNever;
+  kill_at_ = notice_ends_at_ = kNever;
   job_->kill_cgroup();
   signal_all(kSigKill);
   if (sweep_at_ != kNever) return;

@@ -1,6 +1,6 @@
 // The decisions of a job's shepherd, from the fork of the job's first process to the record of its
 // end: when the job may start, which signals it gets for orders, limits and leases, and what is
-// written to its status file.
+// written to its status file. It gives the verdict on every stop (e2e/sim/verdict/README.md).
 //
 // PURE: the job's processes and files are behind ShepherdedJob. Not thread safe.
 #ifndef XCE_WORKER_LIFECYCLE_SHEPHERDING_H_
@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 
+#include "common/stream/stop_kind.h"
 #include "worker/lifecycle/clocks.h"
 #include "worker/lifecycle/job_end.h"
 #include "worker/lifecycle/job_records.h"
@@ -27,6 +28,7 @@ class ShepherdedJob {
     bool terminate = false;   // the shepherd got SIGTERM or SIGINT
     bool guard_died = false;  // with terminate
     bool orders = false;      // read_orders() has some
+    std::optional<stream::StopRequest> request = {};  // from a command in the job; needs answer()
   };
   struct Reaped {
     std::optional<ProcessEnd> first;  // the first process has ended since the last call
@@ -53,6 +55,9 @@ class ShepherdedJob {
   // The bytes that have arrived, which may end within a line. Does not wait.
   virtual std::string read_orders() = 0;
   virtual std::optional<Lease> read_lease() = 0;
+  virtual void answer(stream::StopKind verdict) = 0;
+  // Tells a step's xce_step why its tasks are about to be signalled.
+  virtual void mark_tasks(stream::StopKind kind) = 0;
 
   virtual Start look_at_start() = 0;
   virtual void allow_start() = 0;
@@ -109,13 +114,16 @@ class Shepherding {
 
  private:
   static constexpr int64_t kNever = INT64_MAX;
+  enum class Verdict : uint8_t { kNone, kInNotice, kStopping };
 
   int64_t now_ms() const { return clocks_->monotonic_ms(); }
   bool done() const { return first_ended_ && none_left_; }
   bool gets_slurm_signals() const;
   int64_t timeout_ms() const;
   void take_signals(const ShepherdedJob::Wakeup& wakeup);
+  void take_request(const stream::StopRequest& request);
   void reap();
+  bool poll_script();
   bool ended_before_kill() const;
   void look_at_start();
   void record_start();
@@ -139,6 +147,11 @@ class Shepherding {
   void set_suspended(bool suspended);
   void set_limit(uint32_t seconds);
   uint32_t limit_for(uint32_t ordered_s, uint64_t restore_id);
+  stream::StopKind stop_kind() const;
+  void give_verdict(bool in_notice);
+  void give_notice(uint32_t notice_s);
+  void stop_at_time_limit();
+  void stop_for_host(const std::string& host);
   void announce();
   void terminate();    // SIGTERM, and SIGKILL after the grace period
   void start_sweep();  // SIGKILL, repeatedly until no process is left
@@ -154,7 +167,7 @@ class Shepherding {
   Status last_records_;  // has the start, if that was seen together with the end
   int64_t warn_at_ = kNever, limit_at_ = kNever, kill_at_ = kNever, sweep_at_ = kNever;
   int64_t give_up_at_ = kNever, measure_at_ = kNever, lease_look_at_ = kNever;
-  int64_t sample_at_ = kNever;
+  int64_t sample_at_ = kNever, notice_ends_at_ = kNever;
   int64_t stop_at_ = kNever;                      // SIGSTOP follows SIGTSTP
   uint32_t clock_stopped_s_ = 0;                  // see ClockStops
   int64_t own_stops_ms_ = 0, stopped_at_ms_ = 0;  // the same, as this shepherd has measured it
@@ -171,6 +184,9 @@ class Shepherding {
   bool paused_ = false;              // its short lease has expired: nothing may continue it
   bool abandoned_ = false;   // another attempt may start soon, which shortens the grace period
   bool with_steps_ = false;  // the job's steps have their own order to stop
+  bool own_limit_ = false;   // this is a step, and its time limit is not its job's
+  uint32_t notice_s_ = 0;    // of the next order to kill
+  Verdict verdict_ = Verdict::kNone;
   StopCause cause_ = StopCause::kNone;
   HostFault fault_;
 };

@@ -506,6 +506,8 @@ void Supervision::look_at(Key key, bool dead) {
     else
       step(Resumed{key, change.time_ms});
   }
+  for (; track.stops < status.stops.size(); ++track.stops)
+    step(Stopping{key, status.stops[track.stops]});
   track.exited = status.exit || dead;
   if (status.exit)
     exited(key, *status.exit, status.started.has_value());

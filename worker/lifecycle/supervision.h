@@ -118,7 +118,7 @@ class Supervision {
     int32_t shepherd = 0;  // until it is watched
     bool asked = true;     // false: certainly no shepherd has been requested
     bool started = false, exited = false;
-    size_t changes = 0;
+    size_t changes = 0, stops = 0;
   };
 
   void on(const StatusWritten& event);

@@ -78,6 +78,13 @@ std::string encode_exit(AttemptName name, const StatusExit& from) {
   return r.encode();
 }
 
+std::string encode_stopping(AttemptName name, const StatusStopping& from) {
+  Record r = record_of(name);
+  r.add("kind", "stopping");
+  XCE_STATUS_STOPPING_FIELDS(XCE_ADD)
+  return r.encode();
+}
+
 std::string encode_change(AttemptName name, const StatusChange& change) {
   Record r = record_of(name);
   r.add("kind", change.suspended ? "suspended" : "resumed");
@@ -98,6 +105,9 @@ Status decode_status(AttemptName name, std::string_view bytes) {
       XCE_STATUS_STARTED_FIELDS(XCE_GET)
     } else if (kind == "suspended" || kind == "resumed") {
       status.changes.push_back({kind == "suspended", r.number("time_ms")});
+    } else if (kind == "stopping") {
+      StatusStopping& to = status.stops.emplace_back();
+      XCE_STATUS_STOPPING_FIELDS(XCE_GET)
     } else if (kind == "exit") {
       StatusExit& to = status.exit.emplace();
       XCE_STATUS_EXIT_FIELDS(XCE_GET)

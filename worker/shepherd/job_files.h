@@ -6,8 +6,10 @@
 //   control   a FIFO: orders from the worker, one a line ("kill 0", "suspend", "resume",
 //             "limit 60"; "kill 10 3 1": signal 10, the third that was sent, to the script alone;
 //             "cause 4 1 n2" before a kill: its StopCause, 1 if the attempt has been abandoned, and
-//             the lost host; then "only-gpu" if just a GPU of that host has failed)
-//   status    records by the shepherd, append-only: started, suspended, resumed, exit.
+//             the lost host; then "only-gpu" if just a GPU of that host has failed;
+//             "notice 25" before a kill: SIGTERM follows after 25 s; "own-limit 1": a step's time
+//             limit is not its job's)
+//   status    records by the shepherd, append-only: started, suspended, resumed, stopping, exit.
 //             It exists exactly when the attempt was launched, and its shepherd holds a lock
 //             (flock) on it for as long as it lives.
 //
@@ -48,6 +50,7 @@ struct AttemptName {
 };
 std::string encode_started(AttemptName name, const StatusStarted& started);
 std::string encode_exit(AttemptName name, const StatusExit& exit);
+std::string encode_stopping(AttemptName name, const StatusStopping& from);
 std::string encode_change(AttemptName name, const StatusChange& change);
 Status decode_status(AttemptName name, std::string_view bytes);
 

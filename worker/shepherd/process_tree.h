@@ -16,7 +16,8 @@ namespace xce::worker {
 std::vector<pid_t> all_pids();
 
 // Every living descendant of `root`, itself not included. A subreaper thus finds daemonized
-// grandchildren as well.
+// grandchildren as well. Parents precede their children, so that a script or xce_step that is
+// killed in this order cannot react to the end of its children.
 std::vector<pid_t> descendants(pid_t root);
 
 // Whether the process `pid` is a living descendant of `root`.

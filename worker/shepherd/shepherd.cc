@@ -21,6 +21,7 @@
 #include "common/base/crc32c.h"
 #include "common/base/unique_fd.h"
 #include "common/stream/stop_mark.h"
+#include "common/stream/stop_socket.h"
 #include "model/codes/worker.h"
 #include "worker/lifecycle/shepherding.h"
 #include "worker/shepherd/carryover.h"
@@ -88,6 +89,8 @@ class Shepherd final : private ShepherdedJob {
   Wakeup wait(int64_t timeout_ms) override;
   std::string read_orders() override;
   std::optional<Lease> read_lease() override { return lease_->read(); }
+  void answer(stream::StopKind verdict) override { requests_.send({verdict, ""}); }
+  void mark_tasks(stream::StopKind kind) override;
   Start look_at_start() override;
   void allow_start() override { start_->allow(); }
   bool opened_files() const override { return start_->opened(); }
@@ -136,6 +139,7 @@ class Shepherd final : private ShepherdedJob {
   std::optional<LeaseReader> lease_;  // of a job with a lease
   pid_t guard_ = 0;  // this process's parent, of a job with a lease
   UniqueFd control_, signal_fd_;
+  stream::StopSocket requests_;
   StopClaim stop_claim_;
 
   pid_t pid_ = 0;
@@ -160,6 +164,9 @@ bool Shepherd::run(bool reusable) {
   // Read and write, so that it never reads as closed while no worker runs.
   control_.reset(open((job_dir_ + "/" + kControlFifo).c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (const CodedText fault = enter_cgroup(); !fault.empty()) return fail({fault, 0, true});
+  if (spec_.job.by_verdict && spec_.job.spec.options->launch == Launch::kProgram)
+    requests_ = stream::StopSocket::listen({spec_.cluster_id, spec_.job.id, spec_.job.attempt},
+                                           spec_.run_as ? spec_.uid : getuid());
   earlier_cpu_ms_ = own_cpu_ms();
   Shepherding shepherding(spec_, this, &clocks_);
   // A kill that has already arrived must prevent the start.
@@ -196,6 +203,7 @@ void Shepherd::watch_signals() {
   sigset_t set;
   sigemptyset(&set);
   for (int sig : {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGPIPE}) sigaddset(&set, sig);
+  sigaddset(&set, kMarkSignal);  // so that xce_step has it blocked from its fork on
   sigprocmask(SIG_SETMASK, &set, nullptr);
   signal(SIGCHLD, SIG_DFL);
   signal_fd_.reset(signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK));
@@ -203,9 +211,13 @@ void Shepherd::watch_signals() {
 
 Shepherd::Wakeup Shepherd::wait(int64_t timeout_ms) {
   // A negative descriptor is passed over.
-  pollfd fds[3] = {{signal_fd_.get(), POLLIN, 0}, {control_.get(), POLLIN, 0}, start_->events()};
-  poll(fds, 3, static_cast<int>(timeout_ms));
+  pollfd fds[4] = {{signal_fd_.get(), POLLIN, 0},
+                   {control_.get(), POLLIN, 0},
+                   {requests_.fd(), POLLIN, 0},
+                   start_->events()};
+  poll(fds, 4, static_cast<int>(timeout_ms));
   Wakeup wakeup;
+  if (fds[2].revents != 0) wakeup.request = requests_.receive();
   wakeup.orders = fds[1].revents != 0;
   signalfd_siginfo info;
   while (fds[0].revents != 0 && read(signal_fd_.get(), &info, sizeof info) == sizeof info) {
@@ -310,6 +322,12 @@ void Shepherd::signal_stop(bool with_steps) {
   signal_tree(kSigTerm, /*spare_session=*/false, mark, spare_tasks);
 }
 
+void Shepherd::mark_tasks(stream::StopKind kind) {
+  if (spec_.job.spec.options->launch != Launch::kTasks) return;
+  const pid_t step = first_process();
+  signal_process(step, kMarkSignal, [&] { return is_of_job(step); }, static_cast<int>(kind));
+}
+
 void Shepherd::signal_script(uint32_t signal) {
   const pid_t script = first_process();
   signal_process(script, static_cast<int>(signal), [&] { return is_of_job(script); });
@@ -394,6 +412,7 @@ void Shepherd::describe_exit(const ShepherdSpec& spec, const Course& course, Sta
 std::string Shepherd::encoded(const Status& records) const {
   std::string bytes = records.started ? encode_started(name_, *records.started) : "";
   for (const StatusChange& change : records.changes) bytes += encode_change(name_, change);
+  for (const StatusStopping& stop : records.stops) bytes += encode_stopping(name_, stop);
   if (records.exit) bytes += encode_exit(name_, *records.exit);
   return bytes;
 }

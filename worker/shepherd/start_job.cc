@@ -36,6 +36,7 @@
 #include "worker/shepherd/polled_limits.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/slurm_variables.h"
+#include "worker/shepherd/stop_signal.h"
 #include "worker/shepherd/user_setup.h"
 
 namespace xce::worker {
@@ -248,9 +249,10 @@ void follow(const FirstProcess& p) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != p.parent) _exit(127);
   for (const int sig : p.signals_to_reset) signal(sig, SIG_DFL);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
+  sigset_t blocked;
+  sigemptyset(&blocked);
+  if (p.spec.job.spec.options->launch == Launch::kTasks) sigaddset(&blocked, kMarkSignal);
+  sigprocmask(SIG_SETMASK, &blocked, nullptr);
 }
 
 // Goes on as xce_pam_session, still as root and outside the job's control groups. None of the

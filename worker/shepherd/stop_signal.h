@@ -7,11 +7,16 @@
 
 #include <sys/types.h>
 
+#include <csignal>
 #include <set>
 
 #include "common/base/unique_fd.h"
 
 namespace xce::worker {
+
+// A step's shepherd sends this to xce_step before it stops the tasks, with a stream::StopKind as
+// the sigqueue(3) value. It is harmless to a process that does not expect it.
+inline constexpr int kMarkSignal = SIGURG;
 
 // A claim lasts until the object is destroyed. Not thread-safe.
 class StopClaim {

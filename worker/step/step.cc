@@ -19,6 +19,7 @@
 #include "model/types/exit_severity.h"
 #include "common/stream/labels.h"
 #include "common/stream/messages.h"
+#include "common/stream/stop_kind.h"
 #include "common/stream/stop_mark.h"
 #include "common/stream/turn.h"
 #include "worker/shepherd/stop_signal.h"
@@ -69,6 +70,7 @@ class Step {
   void start();
   void wait_for(Task* task, uint32_t rank, Turn* turn);
   void take(uint32_t rank, uint32_t stream, std::string_view bytes);
+  void read_signals();
   void reap();
   void tell_ends();
   void obey(const Message& message);
@@ -98,6 +100,7 @@ class Step {
   int worst_severity_ = 0;
   bool sent_sigkill_ = false;
   StopClaim stop_claim_;
+  stream::StopKind mark_ = stream::StopKind::kNone;  // from the shepherd
   stream::Labels labels_;
   Pmi pmi_;
   Pmi2 pmi2_;
@@ -126,6 +129,7 @@ void Step::start() {
   sigfillset(&all);
   sigemptyset(&child);
   sigaddset(&child, SIGCHLD);
+  sigaddset(&child, kMarkSignal);
   // Signals are for the tasks. They come to all processes of the job, this one included.
   sigprocmask(SIG_SETMASK, &all, nullptr);
   signal(SIGCHLD, SIG_DFL);
@@ -168,13 +172,25 @@ void Step::wait_for(Task* task, uint32_t rank, Turn* turn) {
   turn->add(task->pmi_fd(), POLLIN, [this, task, rank] { listen_to_pmi(task, rank); });
 }
 
-void Step::reap() {
+void Step::read_signals() {
   signalfd_siginfo info;
-  while (read(signal_fd_, &info, sizeof info) == sizeof info) continue;
+  while (read(signal_fd_, &info, sizeof info) == sizeof info)
+    if (info.ssi_signo == kMarkSignal && info.ssi_code == SI_QUEUE)
+      mark_ = std::max(mark_, stream::stop_kind_of(static_cast<uint32_t>(info.ssi_int)));
+}
+
+// The mark precedes the signal that ends a task, so it is read after the task has been reaped.
+void Step::reap() {
+  read_signals();
   int status = 0;
-  for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
-    for (Task& task : tasks_)
-      if (task.pid() == pid) task.ended(status);
+  for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+    read_signals();
+    for (Task& task : tasks_) {
+      if (task.pid() != pid) continue;
+      task.ended(status);
+      task.mark = static_cast<char>(mark_);
+    }
+  }
 }
 
 // A task has ended when what it wrote was taken. What it left running may write on.
@@ -200,8 +216,8 @@ void Step::tell_ends() {
       worst_ = task.status();
     }
     if (uplink_)
-      uplink_->link().send(
-          stream::encode({Message::kEnded, ranks_[i], static_cast<uint32_t>(task.status()), ""}));
+      uplink_->link().send(stream::encode(
+          {Message::kEnded, ranks_[i], static_cast<uint32_t>(task.status()), {task.mark}}));
   }
 }
 

@@ -1,5 +1,5 @@
 /*
- * The protocol that the daemons use: controller/state/operations/jobs/lost_steps.h. A script that
+ * The protocol that the daemons use: controller/state/operations/jobs/lost_steps_0_6.h. A script that
  * exits with 0 counts as stopped if its exit is dated after the loss of a step to the stop.
  *
  * Only the distance between those two times matters, so the model chooses it when the second event

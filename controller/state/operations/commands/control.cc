@@ -40,6 +40,7 @@
 #include "model/fit/parts.h"
 #include "model/types/job_queues.h"
 #include "model/types/size.h"
+#include "model/types/verdicts.h"
 
 namespace xce::state {
 namespace controls {
@@ -394,7 +395,7 @@ void control_steps(const Request& request, const Job& job) {
       case JobAction::kKill:
         if (is_event(request)
                 ? request.control.signal_to != SignalTo::kScript && has_hosts(step.job.state)
-                : request.control.signal == 0)
+                : request.control.signal == 0 && !lacks_verdict(job))
           kill(request, step);
         break;
       case JobAction::kSuspend: orders(request).suspend(request, step); break;

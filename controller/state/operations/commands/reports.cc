@@ -19,6 +19,7 @@
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/operations/jobs/verdicts.h"
 #include "controller/state/operations/site/charges.h"
 #include "model/codes/jobs.h"
 #include "model/codes/pools.h"
@@ -176,6 +177,7 @@ void end_reported(ApplyContext& context, Job& job, ScriptEnd end) {
   job.why = end.why;
   add_step_usage(context, job);
   note_step_failure(context, job);
+  if (end.outcome == JobState::kTimeout) stop_at_inherited_limit(context, job);
 }
 
 // Whether a failed prolog on any but the job's first host stops it.
@@ -275,7 +277,8 @@ void apply_report(ApplyContext& context, const std::string& host, const Report& 
       context.touch(job);
       return start_steps(context, job);
     }
-    case NotifyKind::kStopping: return;
+    case NotifyKind::kStopping:
+      return record_verdict(context, job, report, time_of(context, report, job.start_ms));
     case NotifyKind::kChkpt: job.usage = report.usage; return context.touch(job);
   }
 }

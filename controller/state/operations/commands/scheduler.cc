@@ -155,9 +155,10 @@ void evict(ApplyContext& context, const Eviction& eviction) {
     return;
   if (runs->desired == Desired::kKill) return;
   if (!may_preempt(context.tables, *runs, eviction.for_job, context.now_ms + kSlackMs)) return;
-  preempt_attempt(
-      context, context.tables.jobs.at(eviction.job),
-      bounded_reason(context.tables, reason_for_owner(context.tables, eviction.reason)));
+  const auto queue = context.tables.queues.find(runs->spec.queue);
+  preempt_attempt(context, context.tables.jobs.at(eviction.job),
+                  bounded_reason(context.tables, reason_for_owner(context.tables, eviction.reason)),
+                  queue == context.tables.queues.end() ? 0 : queue->second.preempt_notice_s);
 }
 
 // No job is stopped for one whose parts' queues would then refuse its start. Returns the status of

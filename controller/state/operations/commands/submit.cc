@@ -16,7 +16,7 @@
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/given_tasks.h"
 #include "controller/state/operations/jobs/gpu_fractions.h"
-#include "controller/state/operations/jobs/lost_steps.h"
+#include "controller/state/operations/jobs/lost_steps_0_6.h"
 #include "controller/state/operations/jobs/racks.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/operations/jobs/steps.h"

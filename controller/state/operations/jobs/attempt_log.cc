@@ -16,6 +16,9 @@ Job* running_owner(Tables& tables, const Job& step) {
 
 void begin_attempt(ApplyContext& context, Job& job) {
   if (!job.attempts->avoided.empty()) context.tables.jobs.set_avoided(job, {});
+  const HostAttrs& first = context.tables.hosts.find(job.allocs.front().host)->attrs;
+  job.by_verdict = context.tables.follows(rule::kVerdicts) &&
+                   rule::kVerdicts.holds_at(version_of(first.version));
   if (!is_expedited(job.spec)) return;
   uint32_t lease_ms = 0;
   for (const Alloc& alloc : job.allocs) {
@@ -47,10 +50,11 @@ void inherit_attempt(const Job& job, Job& step) {
 }
 
 void clear_attempt(Job& job) {
+  job.by_verdict = false;
   if (job.attempts.empty()) return;
   edit_attempts(job, [](AttemptLog& log) {
-    log.progress_ms = log.outcome_ms = 0;
-    log.lease_ms = 0;
+    log.progress_ms = log.outcome_ms = log.stopping_ms = 0;
+    log.lease_ms = log.notice_s = 0;
     log.restored_ms = 0;
     log.restored_signals = 0;
     log.paused_at_ms = log.resumed_at_ms = log.lent_at_ms = 0;

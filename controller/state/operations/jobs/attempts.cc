@@ -15,7 +15,7 @@
 #include "controller/state/operations/jobs/gpu_faults.h"
 #include "controller/state/operations/jobs/gpu_usage.h"
 #include "controller/state/operations/jobs/holds.h"
-#include "controller/state/operations/jobs/lost_steps.h"
+#include "controller/state/operations/jobs/lost_steps_0_6.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/notices.h"
 #include "controller/state/operations/jobs/outages.h"
@@ -87,7 +87,9 @@ bool ended_before_stop(const Tables& tables, const Job& job, JobState outcome) {
   const StopCause stop = job.attempts->stop;
   // A lost host makes scripts fail, so only a success is certainly the script's own.
   if (stop == StopCause::kHostLost) return outcome == JobState::kCompleted;
+  if (stop == StopCause::kTimeLimit) return job.by_verdict && outcome == JobState::kCompleted;
   if (stop != StopCause::kPreempted && stop != StopCause::kHung) return false;
+  if (job.attempts->stopping_ms != 0) return outcome == JobState::kTimeout;
   return outcome == JobState::kCompleted || outcome == JobState::kTimeout ||
          (outcome == JobState::kFailed && !stop_reached_a_step(tables.jobs, job));
 }
@@ -161,13 +163,16 @@ ScriptEnd verdict_on(const Job& job) {
 }
 
 // Listings show the stored result during the epilogs, so this cannot wait for verdict_on().
-void note_reservation_end(const Job& job, ScriptEnd* end) {
-  if (job.attempts->stop != StopCause::kTimeLimit || job.spec.options->reservation.empty() ||
+void note_time_limit(const Job& job, ScriptEnd* end) {
+  const std::string& reservation = job.spec.options->reservation;
+  if (job.attempts->stop != StopCause::kTimeLimit || (reservation.empty() && !job.by_verdict) ||
       end->outcome == JobState::kCompleted || end->outcome == JobState::kTimeout)
     return;
   end->outcome = JobState::kTimeout;
   end->why = Why::kTimeLimit;
-  end->reason = code::kStoppedAtReservationEnd(job.spec.options->reservation);
+  end->reason = reservation.empty() || job.reason.is(code::kBeingKilledTimeLimit)
+                    ? code::kEndedAtTimeLimit(job.spec.time_limit_s)
+                    : code::kStoppedAtReservationEnd(reservation);
 }
 
 void coarsen_gpu_usage(size_t intervals, Attempt* attempt) {
@@ -293,10 +298,11 @@ void end_script(ApplyContext& context, Job& job, ScriptEnd end) {
   const bool unconfirmed =
       stop == StopCause::kNone && (may_blame_gpu || may_hide_lost_host(job, end));
   const bool timed_out = stop == StopCause::kNone && end.outcome == JobState::kTimeout;
-  note_reservation_end(job, &end);
+  note_time_limit(job, &end);
   edit_attempts(job, [&](AttemptLog& log) {
     log.stop = timed_out ? StopCause::kTimeLimit : stop;
     log.unconfirmed = unconfirmed;
+    log.notice_s = 0;
     log.outcome = end.outcome;
     const bool step_ran_out = log.outcome_why == Why::kMemory && end.outcome == JobState::kFailed;
     log.outcome_why = step_ran_out ? Why::kMemory : end.why;

@@ -15,7 +15,7 @@
 #include "controller/state/operations/jobs/epilogs.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lent_cpus.h"
-#include "controller/state/operations/jobs/lost_steps.h"
+#include "controller/state/operations/jobs/lost_steps_0_6.h"
 #include "controller/state/operations/jobs/moves.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/unfenced.h"

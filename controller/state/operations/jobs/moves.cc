@@ -9,7 +9,7 @@
 #include "controller/state/operations/jobs/gpu_identities.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lent_cpus.h"
-#include "controller/state/operations/jobs/lost_steps.h"
+#include "controller/state/operations/jobs/lost_steps_0_6.h"
 #include "controller/state/operations/jobs/pausing.h"
 #include "controller/state/operations/jobs/racks.h"
 #include "controller/state/operations/jobs/recovery.h"

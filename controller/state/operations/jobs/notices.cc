@@ -40,14 +40,17 @@ void warn_job(ApplyContext& context, Job& job) {
   const SignalTo to = job.spec.options->warn_to;
   if (to != SignalTo::kSteps || job.spec.options->launch == Launch::kTasks)
     send_warning(context, job, job.spec.warn_signal, to);
-  if (to == SignalTo::kScript) return;
-  const IdSet steps = context.tables.jobs.steps_of(job.id);
-  for (const JobId id : steps)
-    if (Job& step = context.tables.jobs.at(id); has_hosts(step.state))
-      send_warning(context, step, job.spec.warn_signal, SignalTo::kAll);
+  if (to != SignalTo::kScript) warn_steps(context, job, job.spec.warn_signal);
 }
 
 }  // namespace
+
+void warn_steps(ApplyContext& context, const Job& job, uint32_t signal) {
+  const IdSet steps = context.tables.jobs.steps_of(job.id);
+  for (const JobId id : steps)
+    if (Job& step = context.tables.jobs.at(id); has_hosts(step.state))
+      send_warning(context, step, signal, SignalTo::kAll);
+}
 
 void give_notice(ApplyContext& context, Host& host, const std::string& notice) {
   if (has_notice(host)) return;
@@ -86,10 +89,7 @@ void clear_host(ApplyContext& context, const Host& host, const CodedText& reason
         stop_attempt(context, job, StopCause::kCancelled);
       }
     }
-    if (!at_once || job.kill_signal == kSigkill) continue;
-    job.kill_signal = kSigkill;
-    context.touch(job);
-    stop_steps(context, job);
+    if (at_once) kill_attempt(context, job);
   }
 }
 

@@ -8,6 +8,9 @@
 
 namespace xce::state {
 
+// Sends a signal to the job's running steps.
+void warn_steps(ApplyContext& context, const Job& job, uint32_t signal);
+
 // Drains the host. A job with a warning signal gets that signal and keeps running. Any other job
 // that may restart is preempted. A repeated notice changes nothing.
 void give_notice(ApplyContext& context, Host& host, const std::string& notice);

@@ -120,8 +120,9 @@ void set_retry_memory_limit(uint64_t limit_mb, JobSpec* spec) {
   spec->recovery = std::move(recovery);
 }
 
+// Up to 0.6, Slurm's GraceTime set the grace period, so jobs may still ask for that much.
 uint32_t max_grace_s(const Queue& queue) {
-  return queue.grace_s != 0 ? queue.grace_s : kDefaultMaxGraceS;
+  return std::max(queue.grace_s != 0 ? queue.grace_s : kDefaultMaxGraceS, queue.preempt_notice_s);
 }
 
 // A job runs for its grace period beyond its time limit, and delays a preemption by it.

@@ -24,6 +24,7 @@
 #include "model/fit/parts.h"
 #include "model/types/packed_step.h"
 #include "model/types/pauses.h"
+#include "model/types/verdicts.h"
 #include "submission/sheet/sheet_rows.h"
 
 namespace xce::state {
@@ -31,6 +32,17 @@ namespace {
 
 constexpr char kAllHosts[] = "*";
 constexpr size_t kMaxWaitingLooks = 100;  // at steps that wait, whenever one has ended
+
+bool takes_steps(const Job& job) {
+  return job.desired == Desired::kRun || job.attempts->notice_s != 0;
+}
+
+// Why a running job takes no steps. `attempt` is not 0 if the request comes from inside the job.
+CodedText refusal_of_steps(const Job& job, uint32_t attempt) {
+  if (job.desired != Desired::kKill) return code::kStepJobBeingSuspended(job.id);
+  return attempt != 0 && awaits_verdict(job) ? code::kStepAwaitsVerdict(job.id)
+                                             : code::kStepJobBeingKilled(job.id);
+}
 
 // Where the step is to run, as places among the job's hosts. *foreign: a host that is none of them.
 std::vector<size_t> places_of(const Step& step, const Job& job, std::string* foreign) {
@@ -302,8 +314,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
   if (job->state == JobState::kStarting) return refuse(code::kStepJobStarting(id));
   if (job->state != JobState::kRunning)
     return refuse(code::kStepJobNotRunning(id, name_of(job->state)));
-  if (job->desired == Desired::kKill) return refuse(code::kStepJobBeingKilled(id));
-  if (job->desired != Desired::kRun) return refuse(code::kStepJobBeingSuspended(id));
+  if (!takes_steps(*job)) return refuse(refusal_of_steps(*job, attempt));
   std::string foreign;
   const std::vector<size_t> places = places_of(*spec.step, *job, &foreign);
   const std::vector<std::string>& named = spec.step->hosts;
@@ -380,7 +391,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
 void start_steps(ApplyContext& context, const Job& job) {
   JobTable& jobs = context.tables.jobs;
   const IdSet& all = jobs.waiting_steps_of(job.id);
-  if (all.empty() || job.state != JobState::kRunning || job.desired != Desired::kRun) return;
+  if (all.empty() || job.state != JobState::kRunning || !takes_steps(job)) return;
   StepRoom room(job);
   for (const JobId id : jobs.sharing_steps_of(job.id)) {
     context.count_progress();

@@ -13,14 +13,20 @@ inline constexpr uint8_t kSigkill = 9;
 
 // Why the job's attempt is being stopped, also if an older release gave the order.
 StopCause stop_cause(const Tables& tables, const Job& job);
-// Orders the steps of a job to stop, with the job's signal and cause.
+// Orders the steps of a job to stop, with the job's signal and cause. It does nothing while the job
+// awaits its verdict (verdicts.h).
 void stop_steps(ApplyContext& context, const Job& job);
+// The same if the steps are stopped together with the script. Otherwise they end after it.
+void stop_steps_with_script(ApplyContext& context, const Job& job);
 
 // Records why a job or step with `desired` kKill is stopped. A cancel replaces any other cause.
-// If the job has a grace period, this also stops its steps.
-void stop_attempt(ApplyContext& context, Job& job, StopCause cause);
+// It replaces any earlier notice (AttemptLog::notice_s) with this one.
+void stop_attempt(ApplyContext& context, Job& job, StopCause cause, uint32_t notice_s = 0);
 // Stops a running job, with its grace period, so that it waits again.
-void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason);
+void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason,
+                     uint32_t notice_s = 0);
+// Sends SIGKILL to a job that is being stopped, and to its steps.
+void kill_attempt(ApplyContext& context, Job& job);
 // The attempt has lost a host: everything that still runs is killed at once.
 void fail_attempt(ApplyContext& context, Job& job, const std::string& host);
 

@@ -51,6 +51,7 @@ Result check(const Queue& queue) {
   if (queue.max_time_s && queue.default_time_s > queue.max_time_s)
     return refuse(code::kDefaultTimeOverMaximum(queue.default_time_s, queue.max_time_s));
   if (queue.grace_s > kMaxGraceS) return refuse(code::kQueueGraceTooLong(kMaxGraceS));
+  if (queue.preempt_notice_s > kMaxGraceS) return refuse(code::kQueueNoticeTooLong(kMaxGraceS));
   if (queue.min_run_s > kMaxMinRunS) return refuse(code::kMinRunTimeTooLong(kMaxMinRunS));
   if (queue.priority_factor > kMaxPriorityFactor)
     return refuse(code::kPriorityFactorTooLarge(kMaxPriorityFactor));

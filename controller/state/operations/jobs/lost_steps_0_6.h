@@ -1,6 +1,7 @@
-// Steps that an order to stop their job has ended or refused. PURE.
-#ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_STEPS_H_
-#define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_STEPS_H_
+// For attempts without Job::by_verdict, which old logs and old workers have: timestamps decide
+// whether a script ended before an order to stop it had ended or refused a step. PURE.
+#ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_STEPS_0_6_H_
+#define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_STEPS_0_6_H_
 
 #include <cstdint>
 
@@ -25,4 +26,4 @@ bool ended_after_lost_step(const JobTable& jobs, const Job& job, int64_t end_ms,
 
 }  // namespace xce::state
 
-#endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_STEPS_H_
+#endif  // XCE_CONTROLLER_STATE_OPERATIONS_JOBS_LOST_STEPS_0_6_H_

@@ -1,4 +1,4 @@
-#include "controller/state/operations/jobs/lost_steps.h"
+#include "controller/state/operations/jobs/lost_steps_0_6.h"
 
 #include <algorithm>
 
@@ -12,8 +12,9 @@ namespace {
 constexpr int64_t kClockMarginMs = 100;
 
 bool is_needed_by_script(const Tables& tables, const JobSpec& step, const Job& owner) {
-  return tables.follows(rule::kLostSteps) && step.options->launch != Launch::kHold &&
-         owner.spec.options->launch == Launch::kProgram && !script_has_ended(owner);
+  return tables.follows(rule::kLostSteps) && !owner.by_verdict &&
+         step.options->launch != Launch::kHold && owner.spec.options->launch == Launch::kProgram &&
+         !script_has_ended(owner);
 }
 
 bool has_loss_by(const Job& record, int64_t time_ms) {
