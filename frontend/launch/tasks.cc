@@ -24,9 +24,9 @@
 #include "frontend/launch/task_layout.h"
 #include "frontend/launch/task_output.h"
 #include "frontend/launch/task_records.h"
+#include "frontend/launch/task_stops.h"
 #include "frontend/launch/task_terminal.h"
 #include "frontend/session/exit_code.h"
-#include "frontend/session/lost_step_pause.h"
 #include "frontend/session/settings.h"
 #include "frontend/session/terminal.h"
 #include "common/base/status_macros.h"
@@ -47,7 +47,6 @@ constexpr int64_t kKillWaitMs = 5000;  // from TERM to KILL
 constexpr int64_t kLastWordsMs = 5000;
 constexpr int64_t kGoodbyeMs = 2000;  // for the hosts' processes, after their last task
 constexpr int64_t kLookMs = 1000;     // whether this process is in the foreground again
-constexpr int64_t kStopOrderMs = 60'000;  // for the order to stop the job to reach this host
 constexpr size_t kMostGathered = size_t{64} << 20;
 
 absl::StatusOr<Ports> step_ports() {
@@ -111,7 +110,8 @@ class TaskRunner {
     uint32_t left = 0;          // tasks that have not ended
     std::optional<Job> record;  // when that has ended
     int64_t record_ms = 0;
-    bool placed = false;  // the controllers have started it there
+    bool placed = false;   // the controllers have started it there
+    bool stopped = false;  // it has stopped its tasks for a cause that stops the job
   };
   struct Input {
     int fd = -1;
@@ -130,6 +130,7 @@ class TaskRunner {
   void give(uint32_t rank, const std::string& bytes);
 
   void hear(uint32_t host, const stream::Message& message);
+  void take_mark(uint32_t place, const std::string& bytes);
   void gather(uint32_t host, const stream::Message& message);
   void gather_group(uint32_t host, const stream::Message& message);
   bool end_if_too_much_gathered();
@@ -146,7 +147,6 @@ class TaskRunner {
   void stop_all();
   void end_all();
   bool over() const;
-  void await_stop_of_script(const Job& job, TaskSignals* signals);
 
   Session& session_;
   const TaskRun& run_;
@@ -154,6 +154,7 @@ class TaskRunner {
   std::unique_ptr<TaskHub> hub_;
   std::unique_ptr<TaskRecords> records_;
   std::unique_ptr<TaskOutput> output_;
+  std::optional<TaskStops> stops_;
   std::optional<stream::Layout> layout_;
   std::vector<Host> hosts_;
   std::vector<Input> inputs_;
@@ -169,9 +170,6 @@ class TaskRunner {
   int code_ = 0, interrupts_ = 0;
   int abort_code_ = 0;  // of the first MPI_Abort; it overrides the codes of the tasks that it kills
   bool ending_ = false, output_failed_ = false, failure_noted_ = false;
-  bool job_interrupted_ = false;  // the controllers stop the step in order to restart its job
-  bool job_may_stop_ = false;     // only the job's record says whether it is being stopped
-  bool got_sigterm_ = false, has_grace_ = false;
   uint32_t attempt_ = 0;  // of the job
   absl::Status status_;
   std::vector<std::string> parts_;  // for the next meeting of all tasks, by host
@@ -232,12 +230,14 @@ absl::StatusOr<JobSpec> TaskRunner::spec_of(const TaskPlaces& places) const {
 // Waits while a host of the step is unreachable. If the host returns, a short outage must not have
 // failed the script. If it does not, the controllers end the attempt as lost. Also waits while the
 // job is STARTING, because its script runs before the controllers have the report of its start.
+// A script waits without a timeout, or it could complete without the step.
 absl::StatusOr<JobId> TaskRunner::request_step(const JobSpec& spec) {
   constexpr int64_t kHostWaitMs = 60'000;  // longer than the default lease
   constexpr int kFirstRetryMs = 10, kLastRetryMs = 500;
   const int64_t wait_ms =
       run_.start_within_s != 0 ? int64_t{run_.start_within_s} * 1000 : kHostWaitMs;
-  const int64_t until_ms = stream::steady_ms() + wait_ms;
+  const bool is_patient = run_.start_within_s == 0 && stops_->is_in_script();
+  const int64_t until_ms = is_patient ? INT64_MAX : stream::steady_ms() + wait_ms;
   bool noticed = false;
   for (int retry_ms = kFirstRetryMs;; retry_ms = std::min(2 * retry_ms, kLastRetryMs)) {
     Result result;
@@ -407,6 +407,7 @@ void TaskRunner::hear(uint32_t host, const Message& message) {
     case Message::kOutput:
       return output_->take(message.rank, message.value == 2 ? 2 : 1, message.bytes);
     case Message::kEnded:
+      take_mark(layout_->host_of(message.rank), message.bytes);
       if (WIFSIGNALED(status))
         return ended(message.rank, 128 + WTERMSIG(status), WTERMSIG(status), "");
       return ended(message.rank, WEXITSTATUS(status), 0, "");
@@ -418,6 +419,18 @@ void TaskRunner::hear(uint32_t host, const Message& message) {
     case Message::kGroupPart: return gather_group(host, message);
     default: return;  // of a newer version
   }
+}
+
+// A returning host stops a step that was cancelled meanwhile as if it had lost that step.
+void TaskRunner::take_mark(uint32_t place, const std::string& bytes) {
+  Host& host = hosts_[place];
+  auto kind = stream::stop_kind_of(bytes.empty() ? 0 : static_cast<uint8_t>(bytes.front()));
+  if (host.record && host.record->state == JobState::kKilled) {
+    kind = std::min(kind, stream::StopKind::kOther);
+    stops_->note_missing_ends(*host.record, /*was_linked=*/true, host.name);
+  }
+  host.stopped = host.stopped || stream::stops_job(kind);
+  stops_->note_mark(kind, host.name);
 }
 
 // What the tasks of one host tell the others. When all hosts have spoken, all hear it.
@@ -454,8 +467,9 @@ void TaskRunner::ended(uint32_t rank, int code, uint32_t signal, const std::stri
   if (ended_[rank]) return;
   ended_[rank] = true;
   const std::optional<Job>& record = hosts_[layout_->host_of(rank)].record;
-  if (words.empty() || record->state == JobState::kFailed) note_failure(rank, code, signal);
   Host& host = hosts_[layout_->host_of(rank)];
+  if (words.empty() ? !host.stopped : record->state == JobState::kFailed)
+    note_failure(rank, code, signal);
   --host.left;
   if (--left_ == 0) {
     ended_ms_ = stream::steady_ms();
@@ -490,13 +504,9 @@ void TaskRunner::take_records() {
     Host& host = hosts_[job.id - first_];
     if (host.record && is_missing(job)) continue;
     if (host.record && is_missing(*host.record) && host.left != 0) host.record.reset();
-    const StopCause stop = job.attempts->stop;
-    if (stop == StopCause::kPreempted || stop == StopCause::kHung) job_interrupted_ = true;
+    stops_->note_record(job);
     if (job.spec.step)
       step_name_ = StrCat("StepId=", job.spec.step->job, ".", job.spec.step->number);
-    if (stop != StopCause::kNone || job.why == Why::kHostLost || job.why == Why::kLaunch ||
-        job.reason.is(code::kStepJobEndedFirst))
-      job_may_stop_ = true;
     if (!job.allocs.empty() && !std::exchange(host.placed, true)) {
       host.name = job.allocs[0].host;  // a movable step may start elsewhere
       const std::vector<uint32_t>& ranks = layout_->ranks(job.id - first_);
@@ -525,6 +535,7 @@ void TaskRunner::look_at_hosts(stream::Turn* turn) {
       continue;
     }
     const Job& job = *host.record;
+    stops_->note_missing_ends(job, hub_->ever_connected(place), host.name);
     const int code = exit_code_of_job(job.state, job.exit_code, job.exit_signal);
     for (const uint32_t rank : layout_->ranks(place))
       ended(rank, std::max(code, 1), job.exit_signal,
@@ -600,7 +611,7 @@ void TaskRunner::look_at_clock() {
 
 void TaskRunner::take_signal(int taken) {
   const int number = TaskSignals::without_marks(taken);
-  if (number == SIGTERM) got_sigterm_ = true;
+  stops_->note_signal(taken);
   if (number == SIGINT && only_reports_interrupt()) return;
   if (number == SIGWINCH) {
     const TerminalSize size = terminal_size();
@@ -627,46 +638,22 @@ void TaskRunner::take_signal(int taken) {
 bool TaskRunner::over() const {
   if (left_ != 0 || !output_->empty()) return false;
   // Until the controllers have recorded the end, the job's next step would avoid these hosts.
-  // With a grace period, the records also say whether the whole job is being stopped.
   const bool awaits_records =
-      run_.allocation == nullptr && (has_grace_ || (run_.job && run_.job->allocs.size() > 1));
+      run_.allocation == nullptr &&
+      (stops_->needs_records() || (run_.job && run_.job->allocs.size() > 1));
   bool busy = false;
-  for (uint32_t place = 0; place < hosts_.size(); ++place)
-    busy = busy || hub_->connected(place) || (awaits_records && !hosts_[place].record);
+  for (uint32_t place = 0; place < hosts_.size(); ++place) {
+    const Host& host = hosts_[place];
+    if (host.stopped && !host.record && stops_->relies_on_controllers()) return false;
+    busy = busy || hub_->connected(place) || (awaits_records && !host.record);
+  }
   return !busy || stream::steady_ms() >= ended_ms_ + kGoodbyeMs;
-}
-
-// The order to stop a job can reach its steps before its script. The script must not go on as if
-// the step had done its work.
-void TaskRunner::await_stop_of_script(const Job& job, TaskSignals* signals) {
-  const char* const own_job = std::getenv("XCE_JOB_ID");
-  if (job.spec.options->launch != Launch::kProgram || own_job == nullptr ||
-      own_job != StrCat(job.id))
-    return;
-  int64_t wait_ms = kStopOrderMs;
-  if (!job_interrupted_) {
-    if (!job_may_stop_ || got_sigterm_) return;
-    const absl::StatusOr<Job> now = read_job(session_, job.id);
-    if (!now.ok() || now->desired != Desired::kKill) return;
-    const bool prolog_failed = now->attempts->outcome_why == Why::kLaunch;
-    if (!prolog_failed && now->attempts->stop != StopCause::kHostLost) wait_ms = kLostStepPauseMs;
-  }
-  const int64_t until_ms = stream::steady_ms() + wait_ms;
-  while (!got_sigterm_ && stream::steady_ms() < until_ms) {
-    stream::Turn turn;
-    turn.add(signals->fd(), POLLIN, [&] {
-      for (const int number : signals->take())
-        got_sigterm_ = got_sigterm_ || TaskSignals::without_marks(number) == SIGTERM;
-    });
-    turn.until(until_ms);
-    turn.run();
-  }
 }
 
 absl::StatusOr<int> TaskRunner::run() {
   ASSIGN_OR_RETURN(const Job job, find_job());
   attempt_ = job.attempt;
-  has_grace_ = job.spec.recovery->grace_s != 0;
+  stops_.emplace(job);
   RETURN_IF_ERROR(submit(job));
   TaskSignals signals({SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGWINCH}, job.id);
   std::optional<RawTerminal> terminal;
@@ -686,7 +673,8 @@ absl::StatusOr<int> TaskRunner::run() {
       for (const int number : signals.take()) take_signal(number);
     });
     turn.until(std::min(kill_at_ms_, give_up_ms_));
-    if (left_ == 0 && output_->empty()) turn.until(ended_ms_ + kGoodbyeMs);
+    if (const int64_t now_ms = stream::steady_ms(); left_ == 0 && output_->empty())
+      turn.until(now_ms < ended_ms_ + kGoodbyeMs ? ended_ms_ + kGoodbyeMs : now_ms + kLookMs);
     turn.run();
     look_at_output();
     hub_->hold(output_->full());
@@ -696,9 +684,9 @@ absl::StatusOr<int> TaskRunner::run() {
   }
   terminal.reset();
   for (const TaskEnd& end : untold_) tell_(end);
-  await_stop_of_script(job, &signals);
+  const int code = stops_->finish(session_, &signals, abort_code_ != 0 ? abort_code_ : code_);
   if (!status_.ok()) return status_;
-  return abort_code_ != 0 ? abort_code_ : code_;
+  return code;
 }
 
 }  // namespace

@@ -74,6 +74,14 @@ void await_verdict_after(Session& session, const Job& record) {
   if (auto script = OwnScript::of(record.spec.step->job)) script->await_verdict(session);
 }
 
+void stop_job_of_missing_step(Session& session, const Job& last_seen) {
+  const JobSpec& spec = last_seen.spec;
+  if (spec.step == nullptr || !has_hosts(last_seen.state) || spec.recovery->no_kill) return;
+  auto script = OwnScript::of(spec.step->job);
+  if (script && script->request_stop({StopKind::kHostLost, last_seen.allocs.front().host}))
+    script->await_verdict(session);
+}
+
 void add_own_stop(Job* job) {
   if (!lacks_verdict(*job) || job->desired == Desired::kKill) return;
   auto script = OwnScript::of(job->id);

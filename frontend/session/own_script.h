@@ -42,6 +42,10 @@ class OwnScript {
 // To be called before a command reports the end of `record`, which may be any job or step.
 void await_verdict_after(Session& session, const Job& record);
 
+// The same if a restore has removed the record, which `last_seen` was. Its host then stops a step
+// that had started, and the controllers do not know of it.
+void stop_job_of_missing_step(Session& session, const Job& last_seen);
+
 // If `job` is this process's own, adds a stop that its shepherd has begun without an order, and of
 // which the controllers do not know yet. A signal handler thus always finds the cause.
 void add_own_stop(Job* job);

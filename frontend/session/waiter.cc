@@ -5,6 +5,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "frontend/session/own_script.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/text/labels.h"
@@ -83,6 +84,7 @@ absl::Status Waiter::tell_tasks(const Resolved& target) {
   filter.array_id = target.id;
   bool known = false;
   RETURN_IF_ERROR(session_.follow_all_jobs(filter, until_, [&](const Job& job) {
+    await_verdict_after(session_, job);
     each_(ended_job(job));
     return known = true;
   }));
@@ -121,6 +123,7 @@ absl::Status Waiter::look_at_some(const JobId* ids, size_t n) {
   RETURN_IF_ERROR(session_.follow_all_jobs(filter, until_, [&](const Job& job) {
     missing.erase(job.id);
     if (is_ended(job.state)) {
+      await_verdict_after(session_, job);
       each_(ended_job(job));
       jobs_.erase(job.id);
     } else {

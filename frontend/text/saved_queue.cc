@@ -50,6 +50,7 @@ std::string comment_line(Queue queue, bool job_requeue) {
   for (const RecordSetting& setting : settings_of(&queue))
     if (*setting.saved_key != '\0' && setting.type != SettingType::kYesNo)
       line += saved_setting(setting.saved_key, saved_count(*setting.value<uint32_t>()));
+  if (queue.grace_s == 0 && queue.preempt_notice_s != 0) line += " GraceSeconds=0";
   if (queue.requeue != job_requeue) line += saved_setting("Requeue", saved_flag(queue.requeue));
   if (queue.kill_on_bad_exit) line += saved_setting("KillOnBadExit", saved_flag(true));
   return line + "\n";
@@ -64,7 +65,7 @@ std::string partition_line(const Queue& queue) {
       saved_names("DenyAccounts", queue.denied_accounts),
       saved_names("AllowQos", queue.allowed_qos, "ALL"), saved_names("DenyQos", queue.denied_qos),
       " Default=", saved_flag(queue.is_default), saved_setting("QoS", queue.limits_qos),
-      saved_setting("DefaultTime", saved_time(queue.default_time_s)), " GraceTime=", queue.grace_s,
+      saved_setting("DefaultTime", saved_time(queue.default_time_s)), " GraceTime=", queue.preempt_notice_s,
       " MaxNodes=", queue.max_nodes == 0 ? "UNLIMITED" : saved_count(queue.max_nodes),
       " MaxTime=", queue.max_time_s == 0 ? "UNLIMITED" : saved_time(queue.max_time_s),
       saved_setting("Nodes", queue.hosts.empty() ? "ALL" : queue.hosts),

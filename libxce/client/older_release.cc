@@ -15,9 +15,11 @@ namespace {
 void drop_newer_queue_settings(wire::Op::Builder op, ClusterVersion version) {
   constexpr uint32_t kSettingsOf04 = (bit_of(QueueChange::grace_s) << 1) - 1;
   constexpr uint32_t kSettingsOf05 = (bit_of(QueueChange::priority_factor) << 1) - 1;
-  if (!op.isQueueCtrl() || version >= version_of("0.6.0")) return;
-  const uint32_t known = op.getQueueCtrl().getMask() &
-                         (version >= version_of("0.5.0") ? kSettingsOf05 : kSettingsOf04);
+  constexpr uint32_t kSettingsOf06 = (bit_of(QueueChange::wait_time_s) << 1) - 1;
+  if (!op.isQueueCtrl() || version >= version_of("0.7.0")) return;
+  uint32_t known = op.getQueueCtrl().getMask() & kSettingsOf06;
+  if (version < version_of("0.6.0")) known &= kSettingsOf05;
+  if (version < version_of("0.5.0")) known &= kSettingsOf04;
   if (known != 0) op.getQueueCtrl().setMask(known);
 }
 

@@ -16,6 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
 #include "frontend/session/caller.h"
+#include "frontend/session/own_script.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "libxce/client/access.h"
@@ -216,7 +217,8 @@ class Printer {
       : session_(session), question_(question), form_(std::move(form)), facts_(facts) {}
 
   void add(Job job) {
-    job = as_accounted(std::move(job));
+    const bool is_own = job.desired == Desired::kKill && cli::OwnScript::of(job.id);
+    job = as_accounted(with_cause_of_stop(std::move(job), facts_.now_ms, is_own));
     if (question_.is_unrecorded_task(job)) return;
     if (question_.each_task && job.tasks > 1) return add_tasks(job);
     const size_t listed = jobs_.size();

@@ -548,7 +548,7 @@ int scontrol_completing() {
   JobFilter filter;
   filter.states = kAliveStates;
   const absl::Status read = read_jobs(**session, filter, {}, false, [](const Job& job) {
-    if (has_hosts(job.state) && job.desired == Desired::kKill)
+    if (has_hosts(job.state) && job.desired == Desired::kKill && job.attempts->notice_s == 0)
       cli::print(absl::StrCat("JobId=", job.id, " Nodes(COMPLETING)=", hosts_text(job), "\n"));
   });
   return read.ok() ? 0 : complain("slurm_load_jobs", read);

@@ -147,7 +147,7 @@ constexpr Field<JobRow> kFields[] = {
          absl::StrCat(((job.start_ms != 0 ? job.start_ms : facts.now_ms) - job.submit_ms) / 1000))},
     {"Deadline", 0, "DEADLINE", 0, TEXT(time_text(facts, job.spec.options->deadline_ms, "N/A"))},
     {"DelayBoot", 0, "DELAY_BOOT", 0, TEXT("0:00")},
-    {"PreemptTime", 0, "PREEMPT_TIME", 0, kNone},
+    {"PreemptTime", 0, "PREEMPT_TIME", 0, TEXT(time_text(facts, preempt_time_ms(job), "N/A"))},
     {"ResizeTime", 0, "RESIZE_TIME", 0, kNone},
     {"Wait4Switch", 0, "WAIT4SWITCH", 0,
      TEXT(short_duration(facts, job.spec.options->max_racks_wait_s))},

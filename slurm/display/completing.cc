@@ -22,6 +22,21 @@ bool has_final_result(const Job& job) {
 
 }  // namespace
 
+Job with_cause_of_stop(Job job, int64_t now_ms, bool is_own) {
+  const AttemptLog& log = job.attempts;
+  if (!has_hosts(job.state) || job.spec.step != nullptr || log.stop == StopCause::kNone ||
+      log.notice_s != 0 || is_completing(job) || log.outcome == JobState::kCompleted)
+    return job;
+  const bool is_final = log.stop == StopCause::kCancelled || log.stop == StopCause::kTimeLimit ||
+                        job.spec.options->never_again;
+  if (!is_final && !is_own) return job;
+  job.state = log.stop == StopCause::kHostLost ? JobState::kLost : JobState::kKilled;
+  if (log.stop == StopCause::kTimeLimit || log.stop == StopCause::kHung)
+    job.state = JobState::kTimeout;
+  job.end_ms = std::max(job.start_ms, log.stopping_ms != 0 ? log.stopping_ms : now_ms);
+  return job;
+}
+
 Job as_accounted(Job job) {
   if (has_final_result(job)) {
     job.state = job.attempts->outcome;

@@ -14,6 +14,9 @@ namespace xce::slurm {
 
 // The job or earlier attempt as sacct shows it. It starts at its placement, as its charge does.
 Job as_accounted(Job job);
+// Call before that. A job that is being stopped gets the state of its cause, as in Slurm. If it may
+// restart, only its own commands see that state, because workflow managers would take it for final.
+Job with_cause_of_stop(Job job, int64_t now_ms, bool is_own);
 
 // The waiting tasks whose array is at its limit only because of an epilog. It omits those that
 // were requeued behind other waiting tasks.

@@ -32,6 +32,7 @@ constexpr char kJob[] =
     "   AccrueTime={Accruing}\n"
     "   StartTime={Start} EndTime={End} Deadline={Deadline}\n"
     "?   CronJob={Cron}\n"
+    "?   PreemptTime={PreemptedAt}\n"
     "   SuspendTime={PausedAt} SecsPreSuspend={RanBefore} LastSchedEval={Evaluated} "
     "Scheduler=Main\n"
     "   Partition={Partition} AllocNode:Sid=(null):0\n"
@@ -172,6 +173,7 @@ std::string job_value(const JobRow& row, std::string_view name) {
   if (name == "WorstStep") return column(account_fields(), "DerivedExitCode", row);
   if (name == "RunTime") return long_duration(facts, elapsed_s(job, facts.now_ms));
   if (name == "PausedAt") return time_text(facts, suspend_time_ms(job), "None");
+  if (name == "PreemptedAt") return time_text(facts, preempt_time_ms(job), "");
   if (name == "RanBefore") return absl::StrCat(ran_before_suspension_s(job));
   if (name == "Limit") return limit_s(job) == 0 ? "UNLIMITED" : long_duration(facts, limit_s(job));
   if (name == "Why") {  // no value has a blank
@@ -254,7 +256,7 @@ std::string queue_value(const HostRow& row, std::string_view name) {
   if (name == "LimitsQos") return queue.limits_qos.empty() ? "N/A" : queue.limits_qos;
   if (name == "Topo") return facts.is_newer() ? " ExclusiveTopo=NO" : "";
   if (name == "Socket") return facts.is_newer() ? " MaxCPUsPerSocket=UNLIMITED" : "";
-  if (name == "Grace") return absl::StrCat(queue.grace_s);
+  if (name == "Grace") return absl::StrCat(queue.preempt_notice_s);
   if (name == "Weights") return queue.billing_weights;
   const auto if_set = [&facts](uint32_t s) { return s == 0 ? "" : long_duration(facts, s); };
   if (name == "MinRun") return if_set(queue.min_run_s);

@@ -388,6 +388,10 @@ int64_t elapsed_s(const Job& job, int64_t now_ms) {
   return std::max<int64_t>(end / 1000 - job.start_ms / 1000 - paused_s(job, now_ms), 0);
 }
 
+int64_t preempt_time_ms(const Job& job) {
+  return job.attempts->stop == StopCause::kPreempted ? job.attempts->stopping_ms : 0;
+}
+
 int64_t suspend_time_ms(const Job& job) {
   return is_paused(job) ? job.attempts->paused_at_ms : job.attempts->resumed_at_ms;
 }

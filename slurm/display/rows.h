@@ -95,6 +95,8 @@ std::string hosts_text(const Facts& facts, const Job& job);
 int64_t elapsed_s(const Job& job, int64_t now_ms);
 // When an administrator last suspended or resumed the job; 0: never.
 int64_t suspend_time_ms(const Job& job);
+// When a preempted job's notice or stop began, or else 0.
+int64_t preempt_time_ms(const Job& job);
 int64_t ran_before_suspension_s(const Job& job);
 uint32_t limit_s(const Job& job);         // of its time; 0: none
 int64_t expected_end_ms(const Job& job);  // 0: not known

@@ -201,7 +201,7 @@ const Table<HostRow>& partition_table() {
            AS_OPTIONAL(only_if(row.queue->default_memory_per_cpu_mb == 0, 0))},
           {"maximums/time", AS_OPTIONAL(infinite_if_zero(minutes_of(row.queue->max_time_s)))},
           {"maximums/nodes", AS_OPTIONAL(infinite_if_zero(row.queue->max_nodes))},
-          {"grace_time", AS_INTEGER(row.queue->grace_s)},
+          {"grace_time", AS_INTEGER(row.queue->preempt_notice_s)},
           {"priority/job_factor", AS_INTEGER(column_number(row, "PriorityJobFactor"))},
           {"priority/tier", AS_INTEGER(column_number(row, "PriorityTier"))},
           {"preempt_mode", AS_FLAG(row.queue->preemptible ? "REQUEUE" : "DISABLED"), since(45)},

@@ -305,6 +305,7 @@ const Table<JobRow>& job_table() {
            AS_OPTIONAL(std::max(row.job.submit_ms, row.job.start_ms) / 1000)},
           {"start_time", AS_OPTIONAL(start_or_end_time_ms(row.job) / 1000)},
           {"end_time", AS_OPTIONAL(planned_end_time_ms(row.job) / 1000)},
+          {"preempt_time", AS_OPTIONAL(preempt_time_ms(row.job) / 1000)},
           {"suspend_time", AS_OPTIONAL(suspend_time_ms(row.job) / 1000)},
           {"pre_sus_time", AS_OPTIONAL(ran_before_suspension_s(row.job))},
           {"deadline", AS_OPTIONAL(row.job.spec.options->deadline_ms / 1000)},
@@ -380,8 +381,7 @@ const Table<JobRow>& job_table() {
           {"memory_update_delay memory_update_margin", kZero, since(45)},
           {"thread_spec", Shape{Kind::kInteger, "32766"}},
           {"cpu_frequency_minimum cpu_frequency_maximum cpu_frequency_governor", kNotSet},
-          {"delay_boot max_cpus preempt_time preemptable_time resize_time tasks_per_board "
-           "tasks_per_tres",
+          {"delay_boot max_cpus preemptable_time resize_time tasks_per_board tasks_per_tres",
            kSetToZero},
           {"tasks_per_core", kNoLimit},
           {"flags job_size_str", kNoTexts},

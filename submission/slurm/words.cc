@@ -25,7 +25,8 @@ constexpr StateWords kStates[kJobStates] = {
 };
 
 StateWords words_of(const Job& job) {
-  if (has_hosts(job.state) && job.desired == Desired::kKill && job.spec.step == nullptr)
+  if (has_hosts(job.state) && job.desired == Desired::kKill && job.spec.step == nullptr &&
+      job.attempts->notice_s == 0)
     return {"COMPLETING", "CG"};
   if (is_in_prolog(job)) return {"RUNNING", "R"};
   if (job.state == JobState::kFailed && job.why == Why::kMemory) return {"OUT_OF_MEMORY", "OOM"};

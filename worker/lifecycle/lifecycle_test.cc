@@ -29,7 +29,7 @@ Job job(JobState state, uint32_t attempt = 1, Desired desired = Desired::kRun,
 
 // What an action amounts to, in a word or two, so that a story reads on one line.
 std::string words(const Action& action) {
-  static const char* const kinds[] = {"start", "finish", "fail", "stop", "chkpt", "resumed"};
+  static const char* const kinds[] = {"start", "finish", "fail", "stop", "chkpt", "resumed", "stopping"};
   if (auto* l = std::get_if<Launch>(&action))
     return "launch " + std::to_string(l->key.job) + "." + std::to_string(l->key.attempt);
   if (auto* s = std::get_if<Send>(&action)) {
@@ -191,6 +191,27 @@ TEST_F(Story, AStepEndsWithItsJobWithoutBeingTold) {
   EXPECT_EQ(tell(Observed{step(JobState::kStarting, 20)}), "report fail KILLED");
   EXPECT_EQ(tell(FinalConfirmed{k17}), "remove");
   EXPECT_EQ(tell(Observed{step(JobState::kStarting, 21)}), "report fail KILLED");
+}
+
+TEST_F(Story, AVerdictIsReportedUnlessItsAttemptIsDisowned) {
+  run_to_running();
+  const Stopping verdict{k17, {1, static_cast<uint32_t>(StopCause::kHostLost), "n2"}};
+  EXPECT_EQ(tell(verdict), "report stopping");
+  EXPECT_EQ(last_.stop_host, "n2");
+  tell(Disowned{k17, "test"});
+  EXPECT_EQ(tell(verdict), "");
+}
+
+TEST_F(Story, TheEndOfANoticeRepeatsTheOrderToStop) {
+  run_to_running();
+  Job noticed = job(JobState::kRunning, 1, Desired::kKill);
+  AttemptLog log;
+  log.notice_s = 25;
+  noticed.attempts = log;
+  EXPECT_EQ(tell(Observed{noticed}), "kill 0");
+  EXPECT_EQ(tell(Observed{noticed}), "");
+  EXPECT_EQ(tell(Observed{job(JobState::kRunning, 1, Desired::kKill)}), "kill 0");
+  EXPECT_EQ(tell(Observed{job(JobState::kRunning, 1, Desired::kKill)}), "");
 }
 
 TEST_F(Story, AScriptEndsBeforeAnyOrderToStop) {

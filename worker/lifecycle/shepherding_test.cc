@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "worker/lifecycle/guarding.h"
@@ -40,6 +41,10 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   }
   std::string read_orders() override { return std::exchange(orders, {}); }
   std::optional<Lease> read_lease() override { return lease; }
+  void answer(stream::StopKind verdict) override { answers.push_back(verdict); }
+  void mark_tasks(stream::StopKind kind) override {
+    if (signals.empty()) mark = kind;
+  }
   Start look_at_start() override {
     return std::exchange(started_, true) ? Start::kNoNews : Start::kRuns;
   }
@@ -69,8 +74,10 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
     if (!records.changes.empty()) absl::StrAppend(&files, "change@", now_ms, " ");
     if (records.exit) absl::StrAppend(&files, "exit@", now_ms, " ");
   }
-  void publish_in_background(const Status& /*records*/) override {
+  void publish_in_background(const Status& records) override {
     absl::StrAppend(&files, "background@", now_ms, " ");
+    for (const StatusStopping& stop : records.stops)
+      absl::StrAppend(&signals, stop.in_notice ? "notice" : "stopping", stop.cause, "@", now_ms, " ");
   }
   void sync_status() override { absl::StrAppend(&files, "sync@", now_ms, " "); }
   void notify_worker() override {}
@@ -101,6 +108,8 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   std::optional<ProcessEnd> end;
   ProcessEnd end_at_sigkill{128 + kSigKill, kSigKill};
   std::string signals, files, outcome, samples;  // what the shepherd did
+  std::vector<stream::StopKind> answers;
+  stream::StopKind mark = stream::StopKind::kNone;  // if it preceded all signals
 
  private:
   bool started_ = false;
@@ -176,6 +185,119 @@ TEST(Shepherding, AnEarlyResumeCancelsSigstop) {
 TEST(Shepherding, APausedSlurmJobIsKilledWithoutWaking) {
   EXPECT_EQ(signals_after(true, {{1000, limit_order({0, true}) + "suspend\n"}, {9000, "kill 0\n"}}),
             "20@1000 19@3000 9@9000 ");
+}
+
+using stream::StopKind;
+
+ShepherdSpec script_spec() {
+  ShepherdSpec spec;
+  spec.job.by_verdict = true;
+  spec.job.spec.time_limit_s = 60;
+  return spec;
+}
+
+ShepherdSpec step_spec(uint32_t own_limit_s, bool no_kill = false) {
+  ShepherdSpec spec;
+  Step step;
+  step.own_time_limit_s = own_limit_s;
+  spec.job.spec.step = std::make_shared<const Step>(step);
+  spec.job.spec.time_limit_s = 60;
+  Recovery recovery;
+  recovery.no_kill = no_kill;
+  spec.job.spec.recovery = recovery;
+  return spec;
+}
+
+std::string preemption(uint32_t notice_s) {
+  Order order;
+  order.cause = StopCause::kPreempted;
+  order.notice_s = notice_s;
+  return encode_order(order);
+}
+
+TEST(Verdict, PrecedesTheFirstSignal) {
+  FakeJob job;
+  supervise(script_spec(), &job);
+  EXPECT_EQ(job.signals, "stopping6@60000 15@60000 9@65000 ");
+}
+
+// The script exits after the shepherd's last routine poll.
+TEST(Verdict, IsExitedIfTheScriptHasEndedBeforeTheOrderIsRead) {
+  class LateJob : public FakeJob {
+    std::string read_orders() override {
+      end = ProcessEnd();
+      return FakeJob::read_orders();
+    }
+  } job;
+  job.script[1000] = [&] { job.orders = preemption(0); };
+  supervise(script_spec(), &job);
+  EXPECT_EQ(job.signals, "");
+  EXPECT_EQ(job.outcome, "COMPLETED");
+}
+
+TEST(Verdict, AShutdownKeepsOnlyAnEarlierSuccess) {
+  for (const int code : {0, 143}) {
+    FakeJob job;
+    job.script[1000] = [&] {
+      job.end = ProcessEnd{code, 0};
+      job.wakeup.terminate = true;
+    };
+    supervise(script_spec(), &job);
+    EXPECT_EQ(job.outcome, code == 0 ? "COMPLETED" : "LOST");
+  }
+}
+
+TEST(Verdict, FollowsARequestFromSrunButNotAQuestion) {
+  for (const StopKind kind : {StopKind::kHostLost, StopKind::kTimeLimit}) {
+    FakeJob job;
+    job.script[1000] = [&] { job.wakeup.request = stream::StopRequest(); };
+    job.script[2000] = [&] { job.wakeup.request = {kind, "n2"}; };
+    job.script[3000] = [&] { job.end = ProcessEnd(); };
+    supervise(script_spec(), &job);
+    EXPECT_EQ(job.answers, (std::vector{StopKind::kNone, kind}));
+    EXPECT_EQ(job.outcome, kind == StopKind::kHostLost ? "LOST" : "TIMEOUT");
+  }
+}
+
+TEST(Verdict, ANoticeDelaysTheSignalsUntilItsEndOrAnotherOrder) {
+  for (const uint32_t second_notice_s : {25U, 0U}) {
+    FakeJob job;
+    job.script[1000] = [&] { job.orders = preemption(25); };
+    job.script[9000] = [&] { job.orders = preemption(second_notice_s); };
+    supervise(script_spec(), &job);
+    EXPECT_EQ(job.signals, second_notice_s != 0 ? "notice2@1000 stopping2@26000 15@26000 9@31000 "
+                                                : "notice2@1000 stopping2@9000 15@9000 9@14000 ");
+  }
+}
+
+TEST(Verdict, AJobStaysPreemptedIfItExitsOrReachesItsLimitInItsNotice) {
+  for (const bool exits : {true, false}) {
+    FakeJob job;
+    job.script[1000] = [&] { job.orders = preemption(100); };
+    if (exits) job.script[2000] = [&] { job.end = ProcessEnd(); };
+    supervise(script_spec(), &job);
+    EXPECT_EQ(job.outcome, "KILLED");
+    EXPECT_LE(job.now_ms, 66'000);
+  }
+}
+
+StopKind mark_after(const ShepherdSpec& spec, const std::string& orders, bool shutdown = false) {
+  FakeJob job;
+  job.script[1000] = [&] {
+    job.orders = orders;
+    job.wakeup.terminate = shutdown;
+  };
+  supervise(spec, &job);
+  return job.mark;
+}
+
+TEST(Verdict, AStepsMarkSaysWhetherItsJobMustStop) {
+  EXPECT_EQ(mark_after(step_spec(0), ""), StopKind::kTimeLimit);
+  EXPECT_EQ(mark_after(step_spec(60), ""), StopKind::kOther);
+  EXPECT_EQ(mark_after(step_spec(0), "own-limit 1\nlimit 5\n"), StopKind::kOther);
+  EXPECT_EQ(mark_after(step_spec(0), "kill 0\n"), StopKind::kOther);
+  EXPECT_EQ(mark_after(step_spec(0), "", /*shutdown=*/true), StopKind::kHostLost);
+  EXPECT_EQ(mark_after(step_spec(0, /*no_kill=*/true), "", /*shutdown=*/true), StopKind::kOther);
 }
 
 TEST(Shepherding, ExpiredLeaseGivesFiveSecondsOfGrace) {

@@ -134,6 +134,8 @@ std::string sheet_of(const Queue& queue) {
   if (queue.min_run_s != 0) sheet.line("Minimum run time", time_words(queue.min_run_s));
   if (queue.requeue) sheet.line("Requeue", "by default, when a host is lost");
   if (queue.grace_s != 0) sheet.line("Grace period", time_words(queue.grace_s));
+  if (queue.preempt_notice_s != 0)
+    sheet.line("Notice of preemption", time_words(queue.preempt_notice_s));
   if (queue.idle_gpu_warn_s != 0)
     sheet.line("Idle GPU warning", "after " + time_words(queue.idle_gpu_warn_s));
   if (queue.idle_gpu_end_s != 0)

@@ -271,7 +271,7 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   // Slurm ignores a Deny list beside an Allow list.
   if (from_slurm && !queue.queue.allowed_accounts.empty()) queue.queue.denied_accounts.clear();
   if (from_slurm && !queue.queue.allowed_qos.empty()) queue.queue.denied_qos.clear();
-  if (from_slurm && kill_wait_s_ > queue.queue.grace_s) {
+  if (from_slurm) {
     queue.queue.grace_s = kill_wait_s_;
     if (names_kill_wait_) queue.mask |= bit_of(QueueChange::grace_s);
   }
@@ -297,6 +297,10 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
 
 bool SlurmImport::complete_saved_queue(const Settings& comment, QueueSettings* queue) {
   queue->mask = kAllChanges<QueueChange>;
+  // Up to 0.6, GraceTime was the grace period. Later files also have GraceSeconds.
+  const auto is_grace = [](const Setting& each) { return same_word(each.key, "GraceSeconds"); };
+  if (std::none_of(comment.begin(), comment.end(), is_grace))
+    queue->queue.grace_s = std::exchange(queue->queue.preempt_notice_s, 0);
   bool closed = false;
   for (const Setting& setting : comment)
     if (const absl::Status taken = take_saved_setting(setting, &queue->queue); !taken.ok())

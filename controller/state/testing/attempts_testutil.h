@@ -62,6 +62,7 @@ class AttemptCluster : public Cluster {
     join.host.memory_mb = 1000;
     join.host.worker_id = 7;
     join.host.boot_id = boot_id;
+    join.host.version = worker_release;
     join.instance = 1;
     join.lease_ms = 30000;
     join.short_leases = short_leases;
@@ -132,6 +133,8 @@ class AttemptCluster : public Cluster {
     return line.substr(line.find(' ', 4) + 1);
   }
   const Host& host(const std::string& name) const { return state.hosts().at(name); }
+
+  std::string worker_release;  // for boot(). Without one, attempts have no verdicts
 };
 
 inline Recovery expedited() {

@@ -37,6 +37,7 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kQueuePreemption, "preemptions in a preemptible queue")    \
   F(kQosPreemption, "preemptions by a QOS")                    \
   F(kGuaranteePreemption, "preemptions for a guarantee")       \
+  F(kStopRequest, "stops that srun has requested")             \
   XCE_ROLE_SITUATIONS(F)                                       \
   XCE_POOL_SITUATIONS(F)                                       \
   XCE_DISASTER_SITUATIONS(F)

@@ -317,19 +317,6 @@ class StoppingTest(SiteTest):
         self.assertEqual(output(again).count(refusal), 2, output(again))
         self.assertEqual(re.findall("^(stale|current)$", output(again), re.M), ["current"] * 2)
 
-    def test_preempted_job_restarts_if_its_step_is_stopped_before_its_script(self) -> None:
-        run("xce", "queue", "add", "spare", "--priority", -10, "--preemptible", "yes", "--grace", 9)
-        script = "srun -N1 -n1 -w n2 sh -c 'echo up; sleep 1000'; echo went on"
-        victim = self.sbatch("-p spare -N2 -w n1,n2", script)
-        self.prints(victim, "up")
-        self.faults.pause_worker("n1")
-        self.sbatch("--exclusive -w n2", "true")
-        wait_for("the step has ended", lambda: sacct(victim, "state")[-1] != "RUNNING")
-        self.prints(victim, "task 0: Terminated")
-        self.faults.repair()
-        self.reaches(victim, "RUNNING", 2)
-        self.assertNotIn("went on", output(victim))
-
     def test_usage_covers_all_hosts_and_steps(self) -> None:
         pathlib.Path("work.py").write_text(
             "import os, time\n"

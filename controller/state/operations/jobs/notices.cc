@@ -60,6 +60,7 @@ void give_notice(ApplyContext& context, Host& host, const std::string& notice) {
   const IdSet ids = context.tables.jobs.of_host(host.attrs.name);  // a copy: steps may end here
   for (const JobId id : ids) {
     const Job& seen = *context.tables.jobs.find(id);
+    if (seen.attempts->notice_s != 0) end_notice(context, context.tables.jobs.at(id));
     if (seen.spec.step || !has_hosts(seen.state) || seen.desired == Desired::kKill ||
         script_has_ended(seen))
       continue;
@@ -89,6 +90,7 @@ void clear_host(ApplyContext& context, const Host& host, const CodedText& reason
         stop_attempt(context, job, StopCause::kCancelled);
       }
     }
+    end_notice(context, job);
     if (at_once) kill_attempt(context, job);
   }
 }

@@ -79,10 +79,14 @@ void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason, u
   stop_attempt(context, job, StopCause::kPreempted, can_notice ? notice_s : 0);
 }
 
+void end_notice(ApplyContext& context, Job& job) {
+  if (job.attempts->notice_s != 0) stop_attempt(context, job, job.attempts->stop);
+}
+
 void kill_attempt(ApplyContext& context, Job& job) {
   if (job.kill_signal == kSigkill) return;
   job.kill_signal = kSigkill;
-  if (job.attempts->notice_s != 0) edit_attempts(job, [](AttemptLog& log) { log.notice_s = 0; });
+  end_notice(context, job);
   context.touch(job);
   stop_steps(context, job);
 }
@@ -100,7 +104,7 @@ void fail_attempt(ApplyContext& context, Job& job, const std::string& host) {
   });
   context.touch(job);
   context.unsettled.insert(job.id);
-  if (before != StopCause::kNone) return;
+  if (before != StopCause::kNone) return end_notice(context, job);
   job.desired = Desired::kKill;
   job.kill_signal = kSigkill;
   job.reason = code::kBeingKilledHostLost(host);

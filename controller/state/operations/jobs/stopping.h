@@ -25,6 +25,8 @@ void stop_attempt(ApplyContext& context, Job& job, StopCause cause, uint32_t not
 // Stops a running job, with its grace period, so that it waits again.
 void preempt_attempt(ApplyContext& context, Job& job, const CodedText& reason,
                      uint32_t notice_s = 0);
+// If the job is in a notice of preemption, its stop begins now.
+void end_notice(ApplyContext& context, Job& job);
 // Sends SIGKILL to a job that is being stopped, and to its steps.
 void kill_attempt(ApplyContext& context, Job& job);
 // The attempt has lost a host: everything that still runs is killed at once.

@@ -106,8 +106,17 @@ void ComputeHost::kill_shepherd(uint64_t choice) {
   std::vector<JobRun*> running;
   for (const auto& [pid, run] : impl_->host.runs)
     if (run->has_shepherd() && run->has_processes()) running.push_back(run.get());
-  if (!running.empty())
-    running[choice % running.size()]->signal_shepherd(worker::GuardedShepherd::Signal::kKill);
+  if (running.empty()) return;
+  JobRun* const run = running[choice % running.size()];
+  if (choice >> 63 != 0) return run->terminate_leader();
+  run->signal_shepherd(worker::GuardedShepherd::Signal::kKill);
+}
+
+stream::StopKind ComputeHost::ask_shepherd(JobId job, uint32_t attempt,
+                                           const stream::StopRequest& request) {
+  for (const auto& [pid, run] : impl_->host.runs)
+    if (run->key() == worker::Key{job, attempt}) return run->ask(request);
+  return stream::StopKind::kNone;
 }
 
 void ComputeHost::set_frozen(bool frozen) {

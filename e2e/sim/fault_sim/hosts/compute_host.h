@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "common/stream/stop_kind.h"
 #include "e2e/sim/fault_sim/hosts/simulated_gpus.h"
 #include "e2e/sim/fault_sim/network.h"
 #include "e2e/sim/fault_sim/os/clients.h"
@@ -31,6 +32,9 @@ class Program {
   virtual void set_stopped(bool stopped) = 0;
   // It ends without exiting: by SIGKILL, or because the host loses power.
   virtual void killed(bool power_lost) = 0;
+  // Its shepherd has given a script the verdict `stopping`, or has marked a step's tasks.
+  // Unlike the others, this is called from a thread, and must only take note.
+  virtual void stop_begins(stream::StopKind /*mark*/) {}
 };
 
 // Starts programs. The host calls Workload and Program only from events of the World, never from a
@@ -102,7 +106,10 @@ class ComputeHost {
   // It takes the CPUs, resources, features and location from `attrs`.
   void reinstall(const HostAttrs& attrs, HostCredential credential);
   // SIGKILL for the shepherd of one running attempt, chosen by `choice`. Its guard survives.
+  // Half of the choices send SIGTERM instead, as a shutdown does.
   void kill_shepherd(uint64_t choice);
+  // Sends a request to a script's shepherd. Returns its answer to the previous one. Any thread.
+  stream::StopKind ask_shepherd(JobId job, uint32_t attempt, const stream::StopRequest& request);
   // A frozen host runs no code, and its clocks keep running. The caller also cuts its links.
   void set_frozen(bool frozen);
   // The true duration of each sync from now on, chosen between the two.

@@ -54,6 +54,7 @@ worker::Status JobDirectory::status() const {
   for (const worker::Status& write : writes) {
     if (write.started) all.started = write.started;
     all.changes.insert(all.changes.end(), write.changes.begin(), write.changes.end());
+    all.stops.insert(all.stops.end(), write.stops.begin(), write.stops.end());
     if (write.exit) all.exit = write.exit;
   }
   return all;

@@ -55,6 +55,12 @@ void JobRun::terminate_leader() {
   Process::wake(this, /*all=*/true);
 }
 
+stream::StopKind JobRun::ask(const stream::StopRequest& request) {
+  signals_.request = request;
+  wake_shepherd();
+  return answer_;
+}
+
 void JobRun::signal_shepherd(Signal signal) {
   if (signal == Signal::kHangup) signals_.hangup = true;
   if (signal == Signal::kTerminate) signals_.terminate = true;
@@ -100,6 +106,10 @@ std::string JobRun::read_orders() { return std::exchange(directory_->orders, {})
 
 std::optional<worker::Lease> JobRun::read_lease() { return *lease_; }
 
+void JobRun::mark_tasks(stream::StopKind kind) {
+  if (!dead()) payload_->stop_begins(kind);
+}
+
 JobRun::Start JobRun::look_at_start() {
   if (payload_->executed()) return std::exchange(start_seen_, true) ? Start::kNoNews : Start::kRuns;
   return payload_->opened() && !std::exchange(asked_, true) ? Start::kAsks : Start::kNoNews;
@@ -140,6 +150,7 @@ void JobRun::append_status(const worker::Status& records) {
 
 void JobRun::publish_in_background(const worker::Status& records) {
   if (dead()) return;
+  if (!records.stops.empty()) payload_->stop_begins(stream::StopKind::kOther);
   host_->jobs->spawn([self = host_->runs.at(pid_), records, earlier = writes_begun_++] {
     self->wait_for_writes(earlier);
     self->write_status(records);

@@ -39,6 +39,8 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
   // Makes the leader's exit an event for the worker.
   void set_watched(bool watched) { watched_ = watched; }
   void terminate_leader();
+  // See ComputeHost::ask_shepherd().
+  stream::StopKind ask(const stream::StopRequest& request);
   // A shepherd that waits for the disk dies only when that call returns.
   void signal_shepherd(Signal signal) override;
 
@@ -56,6 +58,8 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
   Wakeup wait(int64_t timeout_ms) override;
   std::string read_orders() override;
   std::optional<worker::Lease> read_lease() override;
+  void answer(stream::StopKind verdict) override { answer_ = verdict; }
+  void mark_tasks(stream::StopKind kind) override;
   Start look_at_start() override;
   void allow_start() override;
   bool opened_files() const override { return payload_->opened(); }
@@ -95,6 +99,7 @@ class JobRun final : private worker::ShepherdedJob, private worker::GuardedSheph
 
   // The shepherd waits on directory_, as it does for its FIFO.
   Wakeup signals_;
+  stream::StopKind answer_ = stream::StopKind::kNone;
   bool news_ = false, asked_ = false, start_seen_ = false, reaped_ = false;
   bool killed_ = false, shepherd_exited_ = false;
   size_t writes_begun_ = 0, writes_ended_ = 0;  // in the background

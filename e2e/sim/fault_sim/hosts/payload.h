@@ -24,6 +24,9 @@ class Payload : public std::enable_shared_from_this<Payload> {
   void fork(bool asks);
   void allow_exec();
   void signal(uint32_t number);
+  void stop_begins(stream::StopKind mark) {
+    if (program_ != nullptr && !end_) program_->stop_begins(mark);
+  }
 
   // From an event of the World.
   void set_frozen(bool frozen);

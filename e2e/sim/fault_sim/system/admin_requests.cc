@@ -366,6 +366,12 @@ void set_up_site(Caller& caller) {
   low.queue.idle_gpu_warn_s = kIdleGpuWarnS;
   low.queue.idle_gpu_end_s = kIdleGpuEndS;
   caller.write(low);
+  if (caller.scene.setup.has(Feature::kGrace)) {  // an older cluster refuses it
+    QueueControl notice = about_queue(QueueAction::kUpdate, "low");
+    notice.queue.preempt_notice_s = kPreemptNoticeS;
+    notice.mask = bit_of(QueueChange::preempt_notice_s);
+    caller.write(notice);
+  }
   QueueControl high = about_queue(QueueAction::kCreate, "high");
   high.queue.priority = 10;
   caller.write(high);

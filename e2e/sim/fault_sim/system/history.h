@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/stream/stop_kind.h"
 #include "model/types/job.h"
 
 namespace xce::sim {
@@ -31,6 +32,8 @@ struct Execution {
   uint64_t started = 0, ended = 0;
   uint64_t signalled = 0;  // when it first got a signal
   std::optional<int> exit_code;
+  stream::StopKind stop = stream::StopKind::kNone;  // see Program::stop_begins()
+  bool got_sigterm = false, was_killed = false;
   bool is_step = false, stopped = false, was_stopped = false, hangs = false;
   std::map<std::string, uint32_t> gpus;  // the cards that it opened, and its part of each in ppm
   std::function<void()> crash;           // set while a script runs that fails with its GPUs
@@ -54,6 +57,7 @@ struct AttemptFacts {
   bool prolog_failed = false;
   bool skipped_step = false;  // its script went on after a stop had ended or refused its step
   // From the log.
+  bool by_verdict = false;
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;
   uint64_t decided = 0;  // when it began to wait for epilogs, or else was released
   uint32_t shortest_limit_s = 0, longest_limit_s = 0;

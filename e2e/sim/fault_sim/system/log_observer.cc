@@ -345,6 +345,7 @@ void LogObserver::attempt_changed(JobFacts& job, AttemptFacts& attempt) {
     attempt.decided = now;
   if (has_hosts(record.state)) {
     note_gpus(attempt, record);
+    attempt.by_verdict = record.by_verdict;
     if (record.attempt == attempt.number) check_hosts_of_parts(scene_, attempt, record);
     const uint32_t limit_s = record.spec.time_limit_s;
     attempt.shortest_limit_s =

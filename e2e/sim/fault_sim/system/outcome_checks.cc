@@ -70,9 +70,16 @@ bool undisturbed(const Scene& scene, const AttemptFacts& attempt, uint64_t since
                       [&](const std::string& host) { return scene.troubles.any_on(host, since); });
 }
 
-// The script's exit code if it ended unprompted, before the controllers decided to stop it.
+bool was_stopped(const Execution* script) {
+  return script != nullptr && script->stop != stream::StopKind::kNone;
+}
+
+// The script's exit code if it ended before its shepherd began to stop it. An attempt without
+// verdicts must also have ended before the controllers' order.
 std::optional<int> own_exit_code(const AttemptFacts& attempt) {
   const Execution* const script = attempt.script();
+  if (attempt.by_verdict)
+    return script == nullptr || was_stopped(script) ? std::nullopt : script->exit_code;
   if (script == nullptr || script->alive() || script->signalled != 0 ||
       (attempt.stop_ordered != 0 && attempt.stop_ordered <= script->ended))
     return std::nullopt;
@@ -94,10 +101,12 @@ void check_result(Scene& scene, const AttemptFacts& attempt, const Attempt& reco
   if (exited && code != recorded.exit_code)
     scene.findings.broken(Rule::kResult, attempt.name(), " is ", name_of(recorded.state),
                           " with exit code ", recorded.exit_code, ", which its script never gave");
-  if (recorded.state == JobState::kCompleted && attempt.skipped_step &&
-      scene.state.version() >= state::kVersion06 && !scene.troubles.any(Trouble::kClock, "", 0))
+  const bool has_exact_times =
+      scene.state.version() >= state::kVersion06 && !scene.troubles.any(Trouble::kClock, "", 0);
+  if (recorded.state == JobState::kCompleted &&
+      (was_stopped(script) || (attempt.skipped_step && (attempt.by_verdict || has_exact_times))))
     scene.findings.broken(Rule::kResult, attempt.name(),
-                          " is COMPLETED, but the order to stop it ended its step");
+                          " is COMPLETED, but XCE stopped its script or its step");
   if (recorded.state == JobState::kFailed && code == kPeerDiedExitCode &&
       recorded.stop == StopCause::kNone && !attempt.spec.recovery->no_kill)
     scene.findings.broken(Rule::kResult, attempt.name(),
@@ -252,7 +261,7 @@ void check_recovery_time(Scene& scene, const AttemptFacts& attempt, const Job& j
   if (attempt.cancelled != 0) wait = scene.setup.host_grace_ms * kMs;
   // A script that was already being stopped may use its grace period.
   if (job.attempts->stop != StopCause::kHostLost && job.desired == Desired::kKill)
-    wait += at_most(grace_of(attempt.spec));
+    wait += at_most(grace_of(attempt.spec) + job.attempts->notice_s * kSecond);
   if (is_completing(job)) {
     wait = std::max<uint64_t>(at_most(kLongestSitePrograms), scene.setup.host_grace_ms * kMs);
     if (job.attempts->stop == StopCause::kNone)

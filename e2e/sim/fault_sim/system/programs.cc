@@ -10,14 +10,13 @@
 #include "e2e/sim/fault_sim/system/gpu_checks.h"
 #include "e2e/sim/fault_sim/system/job_maker.h"
 #include "e2e/sim/fault_sim/system/requests.h"
-#include "model/codes/steps.h"
+#include "e2e/sim/fault_sim/system/srun.h"
 
 namespace xce::sim {
 namespace {
 
 constexpr uint64_t kSlice = kSecond;  // between two reports of progress
 constexpr uint32_t kAttemptsWithRequests = 2;
-constexpr uint64_t kStopOrderWait = kSecond;
 
 class JobProgram final : public Program {
  public:
@@ -49,6 +48,7 @@ class JobProgram final : public Program {
     if (!execution_.alive()) return;
     tell(absl::StrCat("gets signal ", number));
     if (execution_.signalled == 0) execution_.signalled = scene_.world.now();
+    execution_.got_sigterm = execution_.got_sigterm || number == SIGTERM;
     if (behaviour_.on_signal == Behaviour::OnSignal::kIgnore || std::exchange(handling_, true))
       return;
     process_.spawn([this, number] { handle(number); });
@@ -71,8 +71,11 @@ class JobProgram final : public Program {
     if (!execution_.alive()) return;
     tell(power_lost ? "loses power" : "is killed");
     execution_.ended = scene_.world.now();
+    execution_.was_killed = true;
     process_.end();
   }
+
+  void stop_begins(stream::StopKind mark) override { execution_.stop = mark; }
 
  private:
   bool over() const { return process_.ending() || !execution_.alive(); }
@@ -122,23 +125,13 @@ class JobProgram final : public Program {
                        });
   }
 
-  bool stop_took_its_step() const {
-    if (behaviour_.step != Behaviour::Step::kForeground || attempt_.stop_ordered == 0) return false;
-    for (JobId id = step_.job; id < step_.job + step_.count; ++id) {
-      const Job* const row = scene_.state.job(id);
-      if (row == nullptr || row->state == JobState::kCompleted) continue;
-      if (row->attempts->stop != StopCause::kNone) return true;
-      if ((row->why == Why::kLaunch || row->why == Why::kHostLost) &&
-          !attempt_.spec.recovery->no_kill)
-        return true;
-    }
-    return step_.message.is(code::kStepJobBeingKilled);
-  }
-
-  // As in `srun work; echo done`, if the order to stop the script takes longer than srun waits.
-  void go_on_without_step() {
-    Process::sleep(kStopOrderWait);
-    if (over()) return;
+  // As in `srun work; echo done`.
+  void run_srun() {
+    const JobSpec spec = make_step(random_, attempt_.spec.user, attempt_.job);
+    Result step;
+    command([&](Caller& caller) { caller.write(spec, &step); });
+    if (behaviour_.step != Behaviour::Step::kForeground) return;
+    if (!Srun(&scene_, &attempt_, spec, step).returns_for_stop([this] { return over(); })) return;
     attempt_.skipped_step = true;
     finish(0);
   }
@@ -150,7 +143,6 @@ class JobProgram final : public Program {
       Process::sleep(std::min(kSlice, duration - done));
       if (execution_.is_step) continue;
       if (behaviour_.fails_with_peer && a_peer_died()) return finish(kPeerDiedExitCode);
-      if (stop_took_its_step()) return go_on_without_step();
       const bool checkpoint = behaviour_.checkpoints && done % (4 * kSlice) == 0;
       // An attempt on a silent host is the likeliest to be replaced while it still runs.
       const bool at_risk =
@@ -163,12 +155,7 @@ class JobProgram final : public Program {
   }
 
   void run_script() {
-    if (behaviour_.step != Behaviour::Step::kNone)
-      process_.spawn([this] {
-        command([&](Caller& caller) {
-          caller.write(make_step(random_, attempt_.spec.user, attempt_.job), &step_);
-        });
-      });
+    if (behaviour_.step != Behaviour::Step::kNone) process_.spawn([this] { run_srun(); });
     const uint64_t half = behaviour_.work / 2;
     work(execution_.hangs ? std::min(half, kSlice) : half);
     if (behaviour_.request) process_.spawn([this] { send(*behaviour_.request, Sender::kJob); });
@@ -205,7 +192,6 @@ class JobProgram final : public Program {
   Random random_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   bool handling_ = false;
-  Result step_;  // of the script's request for its step
   Process process_;
 };
 

@@ -35,6 +35,7 @@ inline constexpr uint32_t kSlowQosMinRunS = 3;
 inline constexpr char kGuaranteedAccount[] = "core";  // may preempt the jobs of kAccount
 inline constexpr char kUnknownAccount[] = "lba";      // is never added
 inline constexpr uint64_t kHostMemoryMb = 1024, kFilterMemoryMb = 512;
+inline constexpr uint32_t kPreemptNoticeS = 3;  // of the queue "low", with Feature::kGrace
 inline constexpr uint32_t kHostGpus = 2;
 
 inline Identity identity_of(const std::string& user) {

@@ -1,0 +1,170 @@
+// Attempts whose script's shepherd decides whether they were stopped.
+#include <csignal>
+
+#include "controller/state/testing/attempts_testutil.h"
+#include "model/codes/steps.h"
+#include "model/codes/worker.h"
+
+namespace xce::state {
+namespace {
+
+class Verdicts : public testing::Test {
+ protected:
+  explicit Verdicts(ClusterVersion version = since(kVersion07)) : c(0, version) {
+    boot("n1", "0.7.0");
+    boot("n2", "0.7.0");
+    boot("old", "0.6.0");
+  }
+  void boot(const std::string& name, const std::string& release, const std::string& id = "first") {
+    c.worker_release = release;
+    c.boot(name, id);
+  }
+  void start(uint32_t grace_s = 10) {
+    Recovery recovery;
+    recovery.grace_s = grace_s;
+    JobSpec spec = AttemptCluster::job_with(true, recovery);
+    spec.time_limit_s = 600;
+    id = c.start(spec);
+    step = c.start_step(id);
+  }
+  void stopping(StopCause cause, bool in_notice = false, const std::string& host = "") {
+    Report item = c.report("n1", NotifyKind::kStopping, id);
+    item.stop_cause = cause;
+    item.in_notice = in_notice;
+    item.stop_host = host;
+    c.notify("n1", {item});
+  }
+  Result request_step(uint32_t attempt = 1, uint32_t time_limit_s = 0) {
+    JobSpec spec = a_job();
+    spec.time_limit_s = time_limit_s;
+    spec.step = std::make_shared<const Step>(Step{id, {}, attempt});
+    return c.run(alice(), spec);
+  }
+  JobState state_after(JobState outcome) {
+    c.end(id, outcome);
+    for (JobId each = id + 1; c.state.job(each) != nullptr; ++each)
+      if (has_hosts(c.job(each).state)) c.end(each, JobState::kKilled);
+    return c.job(id).state;
+  }
+  void preempt_with_notice() {
+    Queue queue;
+    queue.preempt_notice_s = 25;
+    c.change_queue(bit_of(QueueChange::preempt_notice_s), queue);
+    c.preempt(id);
+  }
+
+  AttemptCluster c;
+  JobId id = 0, step = 0;
+};
+
+class VerdictsOnOrders : public Verdicts, public testing::WithParamInterface<std::string> {
+ protected:
+  StopCause order_stop() {
+    if (GetParam() == "preemption") c.preempt(id);
+    if (GetParam() == "hang") c.about(controller(), JobAction::kHung, id, 1);
+    if (GetParam() == "kill") c.order(alice(), JobAction::kKill, id);
+    if (GetParam() == "reboot") boot("n2", "0.7.0", "second");
+    EXPECT_EQ(c.job(id).desired, Desired::kKill);
+    return c.job(id).attempts->stop;
+  }
+};
+
+TEST_P(VerdictsOnOrders, StepsAreStoppedOrRefusedOnlyAfterTheVerdict) {
+  start();
+  const StopCause cause = order_stop();
+  EXPECT_EQ(c.job(step).desired, Desired::kRun);
+  EXPECT_EQ(request_step().message, code::kStepAwaitsVerdict(id));
+  EXPECT_EQ(request_step(/*attempt=*/0).message, code::kStepJobBeingKilled(id));
+  stopping(cause);
+  EXPECT_EQ(c.job(step).desired, Desired::kKill);
+  EXPECT_EQ(request_step().message, code::kStepJobBeingKilled(id));
+  EXPECT_EQ(state_after(JobState::kKilled),
+            GetParam() == "kill" ? JobState::kKilled : JobState::kPending);
+}
+
+TEST_P(VerdictsOnOrders, AScriptThatHasExitedCompletesWhateverTheClocksSay) {
+  start();
+  order_stop();
+  request_step();
+  c.time_ms += 5000;
+  EXPECT_EQ(state_after(JobState::kCompleted), JobState::kCompleted);
+}
+
+INSTANTIATE_TEST_SUITE_P(Causes, VerdictsOnOrders,
+                         testing::Values("preemption", "hang", "kill", "reboot"));
+
+TEST_F(Verdicts, DependOnTheReleaseOfTheFirstHost) {
+  EXPECT_TRUE(c.job(c.start(a_job(), {"n1", "old"})).by_verdict);
+  EXPECT_FALSE(c.job(c.start(a_job(), {"old", "n1"})).by_verdict);
+}
+
+TEST_F(Verdicts, ATimeLimitIsInTheLogFromItsBeginning) {
+  start();
+  stopping(StopCause::kTimeLimit);
+  EXPECT_EQ(c.job(id).attempts->stop, StopCause::kTimeLimit);
+  EXPECT_EQ(state_after(JobState::kTimeout), JobState::kTimeout);
+}
+
+TEST_F(Verdicts, AStopThatSrunHasRequestedNamesTheHostAndKeepsItsSigterm) {
+  start(/*grace_s=*/0);
+  stopping(StopCause::kHostLost, /*in_notice=*/false, "n2");
+  EXPECT_EQ(c.job(id).attempts->lost_host, "n2");
+  EXPECT_EQ(c.job(id).kill_signal, 0);
+  c.end(step + 1, JobState::kLost);
+  EXPECT_EQ(c.job(step).kill_signal, SIGKILL);
+  EXPECT_EQ(state_after(JobState::kLost), JobState::kPending);
+}
+
+TEST_F(Verdicts, OnlyAnInheritedTimeLimitOfAStepStopsItsJob) {
+  start();
+  c.end(request_step(1, /*time_limit_s=*/5).job, JobState::kTimeout);
+  EXPECT_EQ(c.job(id).desired, Desired::kRun);
+  c.end(step + 1, JobState::kTimeout);
+  stopping(StopCause::kTimeLimit);
+  EXPECT_EQ(state_after(JobState::kKilled), JobState::kTimeout);
+  EXPECT_EQ(c.job(id).reason, code::kEndedAtTimeLimit(600U));
+}
+
+TEST_F(Verdicts, ANoticeSignalsTheStepsOnceAndAllowsNewOnes) {
+  start();
+  preempt_with_notice();
+  EXPECT_EQ(c.job(step).signals, 0);
+  for (int repeat = 0; repeat < 2; ++repeat) stopping(StopCause::kPreempted, /*in_notice=*/true);
+  EXPECT_EQ(c.job(step).signals, 1);
+  EXPECT_EQ(c.job(step).signal, SIGTERM);
+  EXPECT_EQ(c.job(step).desired, Desired::kRun);
+  EXPECT_EQ(request_step().status, 0);
+  stopping(StopCause::kPreempted);
+  EXPECT_EQ(c.job(step).desired, Desired::kKill);
+  EXPECT_EQ(state_after(JobState::kKilled), JobState::kPending);
+  EXPECT_EQ(c.job(id).attempts->stopping_ms, 0);
+}
+
+TEST_F(Verdicts, ACancelOrALostHostEndsANotice) {
+  for (const bool cancel : {true, false}) {
+    start();
+    preempt_with_notice();
+    stopping(StopCause::kPreempted, /*in_notice=*/true);
+    if (cancel)
+      c.order(alice(), JobAction::kKill, id);
+    else
+      boot("n2", "0.7.0", "second");
+    EXPECT_EQ(c.job(id).attempts->notice_s, 0U);
+    EXPECT_EQ(c.job(step).desired, Desired::kKill);
+    state_after(JobState::kKilled);
+  }
+}
+
+class VerdictsInOldClusters : public Verdicts {
+ protected:
+  VerdictsInOldClusters() : Verdicts(kVersion06) {}
+};
+
+TEST_F(VerdictsInOldClusters, AreNotUsed) {
+  start();
+  c.preempt(id);
+  EXPECT_EQ(c.job(step).desired, Desired::kKill);
+}
+
+}  // namespace
+}  // namespace xce::state

@@ -1,0 +1,149 @@
+#!/usr/bin/env python3
+"""How a stop gets its outcome (e2e/sim/verdict/README.md). Runs in a site: see BUILD.bazel."""
+
+import pathlib
+import signal
+import unittest
+
+from faults import job, run, send, wait_for
+from recovery_test import SiteTest, load_tests, output, sacct, text_of
+
+__all__ = ["load_tests"]
+
+# It records the PID of its shepherd, which is the parent of xce_step, and saves when it is stopped.
+TASK = """
+trap 'echo saved; exit 0' TERM
+cut -d' ' -f4 /proc/$PPID/stat > step_shepherd
+echo up
+while :; do sleep 1 & wait; done
+"""
+SRUN = "srun -N1 -n1 -w n2"
+SCRIPT = "echo $PPID > script_shepherd; trap : TERM"
+
+
+def pid_in(name: str) -> list[int]:
+    return [int(wait_for(f"{name} has a PID", lambda: text_of(name).strip()))]
+
+
+class VerdictCase(SiteTest):
+    def start(self, options: str, command: str) -> int:
+        """Starts a job whose script would complete whatever becomes of the command."""
+        pathlib.Path("task").write_text(TASK)
+        job_id = self.start_on("n1 n2", options, f"{SCRIPT}; {command}; echo returned $?")
+        self.prints(job_id, "up")
+        return job_id
+
+    def freeze_script_shepherd(self) -> list[int]:
+        shepherd = pid_in("script_shepherd")
+        self.addCleanup(send, shepherd, signal.SIGCONT)
+        send(shepherd, signal.SIGSTOP)
+        return shepherd
+
+
+class StoppedStepTest(VerdictCase):
+    def test_an_expired_lease_restarts_the_job(self) -> None:
+        job_id = self.start("--requeue --open-mode=append", f"{SRUN} sh task")
+        self.faults.pause_worker("n2")
+        self.prints(job_id, "saved\n")
+        self.prints(job_id, "returned 143")
+        self.faults.repair()
+        self.assertEqual(self.reaches(job_id, "RUNNING", 2)["attempts"][0]["lost_host"], "n2")
+
+    def test_a_shutdown_loses_the_job_before_the_controllers_know(self) -> None:
+        job_id = self.start("", f"{SRUN} -K sh task")
+        self.faults.pause_worker("n2")
+        send(pid_in("step_shepherd"), signal.SIGTERM)
+        self.prints(job_id, "returned 143")
+        self.faults.repair()
+        self.reaches(job_id, "LOST")
+
+    def test_with_no_kill_a_shutdown_only_fails_the_step(self) -> None:
+        job_id = self.start("--no-kill", f"{SRUN} sh task")
+        send(pid_in("step_shepherd"), signal.SIGTERM)
+        self.reaches(job_id, "COMPLETED")
+        self.assertIn("returned 143", output(job_id))
+
+    def test_an_inherited_time_limit_is_the_jobs(self) -> None:
+        job_id = self.start("-t 10", f"{SRUN} sh task")
+        shepherd = self.freeze_script_shepherd()
+        run("xce", "modify", job_id, "--time", "3s")
+        wait_for("the step has timed out", lambda: sacct(job_id, "state")[-1] == "TIMEOUT")
+        self.assertNotIn("returned", output(job_id))
+        send(shepherd, signal.SIGCONT)
+        self.reaches(job_id, "TIMEOUT")
+
+    def test_its_own_time_limit_only_fails_the_step(self) -> None:
+        job_id = self.start("-t 10", "xce run --job $XCE_JOB_ID --tasks 1 --time 3s -- sh task")
+        self.reaches(job_id, "COMPLETED")
+        self.assertIn("returned 143", output(job_id))
+
+    def test_a_lost_command_without_tasks_waits_for_the_verdict(self) -> None:
+        command = "xce run --job $XCE_JOB_ID --hosts n2 -- sh -c 'echo $PPID > lost; sleep 1000'"
+        job_id = self.start("", f"echo up; {command}")
+        step_shepherd = pid_in("lost")
+        shepherd = self.freeze_script_shepherd()
+        send(step_shepherd, signal.SIGTERM)
+        wait_for("the order", lambda: job(job_id)["desired"] == "kill")
+        send(shepherd, signal.SIGCONT)
+        self.reaches(job_id, "LOST")
+
+
+class OrderTest(VerdictCase):
+    def test_steps_are_stopped_only_after_the_verdict(self) -> None:
+        job_id = self.start("--requeue --grace=9 --open-mode=append", f"{SRUN} sh task")
+        self.faults.pause_worker("n1")
+        run("xce", "host", "notice", "n2")
+        self.assertEqual(sacct(job_id, "state"), ["RUNNING"] * 3)
+        self.faults.repair()
+        self.prints(job_id, "returned 0")
+        run("xce", "undrain", "n2")
+        self.reaches(job_id, "RUNNING", 2)
+
+    def test_a_script_that_has_exited_completes_however_late_that_is_seen(self) -> None:
+        wait = "until [ -e go ]; do sleep 0.1; done; echo $$ > script"
+        job_id = self.start("--requeue --grace=9", f"{SRUN} sh task & {wait}")
+        shepherd = self.freeze_script_shepherd()
+        pathlib.Path("go").touch()
+        stat = f"/proc/{pid_in('script')[0]}/stat"
+        wait_for("the script has exited", lambda: ") Z " in text_of(stat))
+        run("xce", "host", "notice", "n2")
+        send(shepherd, signal.SIGCONT)
+        self.reaches(job_id, "COMPLETED")
+
+
+class CauseTest(VerdictCase):
+    ASK = (
+        "ask() { echo cause $(sacct -nPX -j $SLURM_JOB_ID -o state); exit; }; trap ask TERM; "
+        "echo up; sleep 1000 & wait"
+    )
+
+    def test_a_handler_finds_the_cause_of_an_order(self) -> None:
+        for order, cause in {"scancel": "CANCELLED", "scontrol requeue": "REQUEUED"}.items():
+            job_id = self.sbatch("--grace=60 --open-mode=append", self.ASK)
+            self.prints(job_id, "up")
+            run(*order.split(), job_id)
+            self.prints(job_id, "cause")
+            self.assertIn(f"cause {cause}", output(job_id))
+
+    def test_a_handler_finds_a_time_limit_before_the_controllers_know(self) -> None:
+        job_id = self.submit("--hosts n1 --time 5 --grace 60", f"SLURM_JOB_ID=$XCE_JOB_ID; {self.ASK}")
+        self.prints(job_id, "up")
+        self.faults.pause_worker("n1")
+        self.prints(job_id, "cause")
+        self.assertIn("cause TIMEOUT", output(job_id))
+
+    def test_grace_time_is_a_notice_for_the_steps(self) -> None:
+        run("xce", "queue", "add", "spare", "--priority", -10, "--preemptible", "yes")
+        run("scontrol", "update", "PartitionName=spare", "GraceTime=15")
+        command = f"{SRUN} sh task; trap 'echo stopped; exit' TERM; srun -N1 -n1 echo collected"
+        victim = self.start("-p spare --open-mode=append", f"{command}; sleep 1000 & wait")
+        self.sbatch("--exclusive -w n2", "true")
+        self.prints(victim, "collected")
+        self.assertRegex(run("scontrol", "show", "job", victim), "(?s)=RUNNING.*PreemptTime=2")
+        self.assertNotIn("stopped", output(victim))
+        self.prints(victim, "stopped")
+        self.reaches(victim, "RUNNING", 2)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
