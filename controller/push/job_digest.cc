@@ -14,8 +14,8 @@ bool may_launch(const Job& job) {
 
 Job without_step_lists(Job step) {
   const Step& from = *step.spec.step;
-  Step kept{from.job,    {}, from.attempt, from.array_id, from.array_index,
-            from.number, {}, from.share};
+  Step kept{from.job,         {},          from.attempt, from.array_id,
+            from.array_index, from.number, {},           from.share};
   kept.own_time_limit_s = from.own_time_limit_s;
   step.spec.step = std::make_shared<const Step>(std::move(kept));
   return step;

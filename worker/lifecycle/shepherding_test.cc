@@ -77,7 +77,8 @@ class FakeJob : public ShepherdedJob, public GuardedShepherd, public Clocks {
   void publish_in_background(const Status& records) override {
     absl::StrAppend(&files, "background@", now_ms, " ");
     for (const StatusStopping& stop : records.stops)
-      absl::StrAppend(&signals, stop.in_notice ? "notice" : "stopping", stop.cause, "@", now_ms, " ");
+      absl::StrAppend(&signals, stop.in_notice ? "notice" : "stopping", stop.cause, "@", now_ms,
+                      " ");
   }
   void sync_status() override { absl::StrAppend(&files, "sync@", now_ms, " "); }
   void notify_worker() override {}

@@ -15,6 +15,7 @@
 #include "cli/commands/jobs/job_table.h"
 #include "cli/suggestions.h"
 #include "frontend/session/caller.h"
+#include "frontend/session/own_script.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
 #include "model/fit/parts.h"
@@ -364,6 +365,7 @@ absl::StatusOr<Job> job_in_full(Session& session, JobId id) {
   if (absl::IsNotFound(page.status()) || (page.ok() && page->jobs.empty()))
     return no_visible_job(session, absl::StrCat(id));
   if (!page.ok()) return page.status();
+  add_own_stop(&page->jobs.front());
   return std::move(page->jobs[0]);
 }
 

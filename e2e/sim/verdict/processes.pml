@@ -47,7 +47,7 @@
   (outcome != NONE || (status[FIRST] == STOPPING && verdict_logged) -> NONE : status[FIRST])
 #define second_report (step_is_live -> status[SECOND] : NONE)
 
-#define srun_is_alive (srun == REQUESTING || srun == RUNNING || srun == ASKING)
+#define srun_is_alive (srun == REQUESTING || srun == RUNNING || srun == ASKING || srun == WAITING)
 #define srun_has_returned (srun == SUCCEEDED || srun == FAILED)
 #define shepherd_can_decide (verdict == NONE && !script_has_record)
 #define step_can_be_stopped \
@@ -172,6 +172,7 @@ end:
        printf("srun: has only the step's record, %e\n", step_record);
        on_step_record(); link = CLOSED }
   :: d_step { srun == ASKING && !shepherd_can_decide -> return_from_srun(FAILED) }
+  :: d_step { srun == WAITING && (!stop_ordered || REFUSES_STEPS) -> return_from_srun(FAILED) }
   :: d_step { srun == RUNNING && script_signalled && link == OPEN && step_can_be_stopped ->
        printf("srun: passes SIGTERM on\n");
        step_cause = ORDER }

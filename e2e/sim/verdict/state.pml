@@ -6,7 +6,7 @@
 
 mtype = {
   RUNNING, SUCCEEDED, FAILED, SAVED, KILLED, /* processes; SAVED: exited with 0 when stopped */
-  REQUESTING, ASKING,                        /* srun */
+  REQUESTING, ASKING, WAITING,               /* srun */
   OPEN, CLOSED,                              /* the link from xce_step to srun */
   STOPPING, EXITED,                          /* verdicts */
   COMPLETED, STOPPED, LOST,                  /* outcomes, with FAILED; STOPPED may run again */

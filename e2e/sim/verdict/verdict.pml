@@ -1,5 +1,5 @@
 /*
- * The verdict protocol of README.md, which the daemons do not implement yet.
+ * The verdict protocol of README.md.
  *
  * -DNO_RULE_1 to -DNO_RULE_5 each remove one rule. -DNO_WAITING removes the second half of rule 2,
  * and -DNO_RULE_2 the first.
@@ -13,7 +13,7 @@
 #ifdef NO_WAITING
 #define REFUSES_STEPS (stop_ordered || verdict_logged || outcome != NONE)
 #else
-#define REFUSES_STEPS (verdict_logged || outcome != NONE)
+#define REFUSES_STEPS (verdict_logged || outcome != NONE || (stop_ordered && !shepherd_can_decide))
 #endif
 
 #ifdef NO_RULE_3
@@ -58,6 +58,8 @@ inline on_task_end(message) {
   if
   :: message == SUCCEEDED || message == FAILED -> return_from_srun(message)
   :: message == STEP_LIMIT -> return_from_srun(FAILED)
+  :: message == ORDER && script_signalled -> return_from_srun(SUCCEEDED)
+  :: message == ORDER && !script_signalled -> return_from_srun(FAILED)
   :: else -> srun = ASKING
   fi
 }
@@ -67,8 +69,8 @@ inline on_step_record() {
   return_from_srun(FAILED)
 #else
   if
-  :: step_record == STEP_LIMIT -> return_from_srun(FAILED)
-  :: else -> srun = ASKING
+  :: step_record == COMPLETED -> srun = ASKING
+  :: else -> srun = WAITING
   fi
 #endif
 }
@@ -87,7 +89,7 @@ inline on_exit_record() { skip }
 ltl safety {
   [] ((truth == INTERRUPTED && has_own_outcome -> outcome == STOPPED) &&
       (has_finished && has_own_outcome -> outcome == COMPLETED) &&
-      (srun == SUCCEEDED -> task == SUCCEEDED) &&
+      (srun == SUCCEEDED -> task == SUCCEEDED || verdict == STOPPING) &&
       (verdict_logged -> verdict == STOPPING))
 }
 
