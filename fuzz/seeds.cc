@@ -77,6 +77,8 @@ xce::Op site_op(unsigned which) {
       token.expires_ms = 1700000100000;
       return xce::TokenControl{xce::TokenAction::kIssue, token};
     }
+    case wire::Op::CERTIFICATE_CTRL:
+      return xce::CertificateControl{{{"A1", xce::Role::kWorker, "h1"}}};
     default: return std::monostate{};
   }
 }

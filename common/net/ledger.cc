@@ -43,6 +43,7 @@ absl::StatusOr<Ledger> read_ledger(const std::string& dir) {
     int64_t time_s = 0;
     if (words.size() < 3 || !absl::SimpleAtoi(words[1], &time_s)) continue;
     if (words[0] == "issued" && words.size() == 4) ledger.issued[words[3]] = {time_s, words[2]};
+    if (words[0] == "renews" && words.size() == 4) ledger.renews[words[3]] = words[2];
     if (words[0] == "revoked" && words.size() == 3) ledger.revoked.emplace(words[2], time_s);
     if (words[0] == "follows" && words.size() == 5)
       ledger.followers.emplace(absl::StrCat(words[2], " ", words[3], " ", words[4]), time_s);
@@ -69,14 +70,19 @@ std::vector<std::string> issued_serials(const std::string& dir, Role role,
   return serials;
 }
 
-absl::Status record_issue(const std::string& dir, const CertIdentity& identity,
-                          const std::string& serial, const IssueDetails& details) {
+absl::Status record_issues(const std::string& dir, const std::vector<CertificateRecord>& records) {
+  std::string details, names;
+  for (const CertificateRecord& one : records) {
+    if (!one.renews.empty())
+      absl::StrAppend(&details, "renews ", one.expires_s, " ", one.renews, " ", one.serial, "\n");
+    if (!one.key_digest.empty())
+      absl::StrAppend(&details, "issued ", one.expires_s, " ", one.key_digest, " ", one.serial,
+                      "\n");
+    absl::StrAppend(&names, one.serial, " ", name_of(one.role), " ", one.name, "\n");
+  }
   // issued.txt reserves the name, and only the key's digest lets its owner repeat the request.
-  RETURN_IF_ERROR(append_lines(
-      dir + "/ledger.txt",
-      absl::StrCat("issued ", details.expiry_s, " ", details.key_digest, " ", serial, "\n")));
-  return append_lines(dir + "/issued.txt",
-                      absl::StrCat(serial, " ", name_of(identity.role), " ", identity.name, "\n"));
+  if (!details.empty()) RETURN_IF_ERROR(append_lines(dir + "/ledger.txt", details));
+  return names.empty() ? absl::OkStatus() : append_lines(dir + "/issued.txt", names);
 }
 
 absl::Status record_revocations(const std::string& dir, const Revocations& revocations) {

@@ -2,6 +2,7 @@
 //
 //   issued.txt   SERIAL ROLE NAME                     for each certificate ever issued
 //   ledger.txt   issued EXPIRY KEY_DIGEST SERIAL      for each one issued after release 0.3
+//                renews EXPIRY OLD_SERIAL SERIAL      for each one that a machine got with OLD_SERIAL
 //                revoked TIME SERIAL                  for each revocation
 //                follows TIME ROLE NAME DIGEST        for each holder in each step of replacement.h
 //
@@ -19,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/net/tls.h"
+#include "model/types/access.h"
 
 namespace xce::net {
 
@@ -32,6 +34,7 @@ using Revocations = std::map<std::string, int64_t>;
 
 struct Ledger {
   std::map<std::string, IssueDetails> issued;  // by serial number
+  std::map<std::string, std::string> renews;   // likewise
   Revocations revoked;
   std::map<std::string, int64_t> followers;  // the time, by "ROLE NAME DIGEST"
 };
@@ -50,8 +53,7 @@ std::vector<Issued> read_issued(const std::string& dir);
 std::vector<std::string> issued_serials(const std::string& dir, Role role, const std::string& name);
 
 // All return once the record is on disk. Unavailable: it could not be written.
-absl::Status record_issue(const std::string& dir, const CertIdentity& identity,
-                          const std::string& serial, const IssueDetails& details);
+absl::Status record_issues(const std::string& dir, const std::vector<CertificateRecord>& records);
 absl::Status record_revocations(const std::string& dir, const Revocations& revocations);
 absl::Status record_follower(const std::string& dir, const std::string& follower, int64_t time_s);
 

@@ -30,6 +30,7 @@
 #include "common/net/openssl_exit.h"
 #include "common/net/pem.h"
 #include "common/net/proxy.h"
+#include "common/net/records.h"
 #include "common/net/signer.h"
 
 namespace xce::net {
@@ -152,7 +153,7 @@ absl::Status pki_init(const std::string& dir) {
 namespace {
 
 absl::StatusOr<Certificate> certify(const std::string& dir, const CertIdentity& identity,
-                                    EVP_PKEY* key, int days) {
+                                    EVP_PKEY* key, int days, const std::string& renews) {
   if (const absl::Status status = check_identity(identity); !status.ok()) return status;
   ERR_clear_error();
   ASSIGN_OR_RETURN(const Signer signer, read_signer(dir));
@@ -172,9 +173,9 @@ absl::StatusOr<Certificate> certify(const std::string& dir, const CertIdentity& 
       X509_sign(cert, ca_key.get(), EVP_sha256()) > 0;
   if (!ok) return openssl_error("making the certificate");
   // A certificate that is not on record could not be revoked.
-  RETURN_IF_ERROR(
-      record_issue(dir, identity, digits_of(X509_get0_serialNumber(cert)),
-                   {seconds_of(X509_get0_notAfter(cert)), pki_digest(open_pem_of(key))}));
+  ASSIGN_OR_RETURN(CertificateRecord record, pki_record_of(pem_of(cert)));
+  record.renews = renews;
+  RETURN_IF_ERROR(record_issues(dir, {record}));
   return made;
 }
 
@@ -183,7 +184,7 @@ absl::StatusOr<Certificate> certify(const std::string& dir, const CertIdentity& 
 absl::StatusOr<TlsFiles> pki_issue(const std::string& dir, const CertIdentity& identity, int days) {
   const Key key(EVP_EC_gen("P-256"), EVP_PKEY_free);
   if (key == nullptr) return openssl_error("making a key");
-  const absl::StatusOr<Certificate> made = certify(dir, identity, key.get(), days);
+  const absl::StatusOr<Certificate> made = certify(dir, identity, key.get(), days, "");
   if (!made.ok()) return made.status();
   const std::string stem = StrCat(dir, "/", name_of(identity.role), "-", identity.name);
   if (const absl::Status status = write_pair(stem, made->get(), key.get()); !status.ok())
@@ -225,7 +226,7 @@ absl::StatusOr<std::string> pki_vouch(const TlsFiles& daemon, const CertIdentity
 absl::StatusOr<std::string> pki_certify(const std::string& dir, const CertIdentity& identity,
                                         const std::string& open_key, int days) {
   ASSIGN_OR_RETURN(const Key key, read_open_key(open_key));
-  const absl::StatusOr<Certificate> made = certify(dir, identity, key.get(), days);
+  const absl::StatusOr<Certificate> made = certify(dir, identity, key.get(), days, identity.serial);
   if (!made.ok()) return made.status();
   return pem_of(made->get());
 }

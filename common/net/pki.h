@@ -40,7 +40,8 @@ absl::StatusOr<KeyPair> pki_parse_key(const std::string& secret);
 // A collision-resistant digest, in 32 hexadecimal digits.
 std::string pki_digest(const std::string& text);
 // Issues a certificate for a key that its owner has made, and gives it in PEM. Errors as pki_issue;
-// InvalidArgument, too: `open_key` is no public key of the curve P-256.
+// InvalidArgument, too: `open_key` is no public key of the curve P-256. If `identity` has a serial
+// number, the new certificate is recorded as a renewal of that one.
 absl::StatusOr<std::string> pki_certify(const std::string& dir, const CertIdentity& identity,
                                         const std::string& open_key, int days = kCertDays);
 // Vouches for a user, for `life_s` seconds, with the certificate and key of a daemon: a proxy
@@ -71,6 +72,8 @@ absl::StatusOr<int> pki_revoke(const std::string& dir, const CertIdentity& ident
 // Removes expired certificates from DIR/ca.crl and completes an interrupted revocation. Rewrites
 // the file only if its entries change. `now_s`: seconds since the Unix epoch.
 absl::Status pki_refresh_revocations(const std::string& dir, int64_t now_s);
+// Whether `list` has every entry of `other`. Both are revocation lists in PEM, or empty.
+bool pki_list_includes(const std::string& list, const std::string& other);
 // A signed list, in PEM, with only the controllers' entries of DIR/ca.crl.
 absl::StatusOr<std::string> pki_revoked_controllers(const std::string& dir);
 

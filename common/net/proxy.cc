@@ -127,12 +127,11 @@ absl::StatusOr<std::string> sign_proxy(X509* signer, EVP_PKEY* signer_key, EVP_P
   return pem_of(proxy);
 }
 
-absl::StatusOr<CertIdentity> identity_of(const std::vector<X509*>& chain) {
-  const auto issued = std::find_if_not(chain.begin(), chain.end(), is_proxy);
-  if (issued == chain.end())
-    return InvalidArgumentError("the chain lacks a certificate from the certificate authority");
-  ASSIGN_OR_RETURN(const CertIdentity owner, parse_cert_uris(uris_of(*issued)));
-  const auto depth = static_cast<size_t>(issued - chain.begin());
+namespace {
+
+// `depth` is the number of proxy certificates before the one from the authority.
+absl::StatusOr<CertIdentity> holder_of(const std::vector<X509*>& chain, size_t depth) {
+  ASSIGN_OR_RETURN(const CertIdentity owner, parse_cert_uris(uris_of(chain[depth])));
   if (depth == 0) return owner;
   if (owner.role == Role::kScheduler && (depth == kHostDepth || depth == kHostUserDepth)) {
     ASSIGN_OR_RETURN(const CertIdentity host, host_of(chain[depth - 2], chain[depth - 1]));
@@ -144,6 +143,18 @@ absl::StatusOr<CertIdentity> identity_of(const std::vector<X509*>& chain) {
   if (owner.role == Role::kController || owner.role == Role::kWorker)
     return user_of(chain[0], owner);
   return InvalidArgumentError("only controllers and workers may authenticate users");
+}
+
+}  // namespace
+
+absl::StatusOr<CertIdentity> identity_of(const std::vector<X509*>& chain) {
+  const auto issued = std::find_if_not(chain.begin(), chain.end(), is_proxy);
+  if (issued == chain.end())
+    return InvalidArgumentError("the chain lacks a certificate from the certificate authority");
+  ASSIGN_OR_RETURN(CertIdentity holder,
+                   holder_of(chain, static_cast<size_t>(issued - chain.begin())));
+  holder.serial = digits_of(X509_get0_serialNumber(*issued));
+  return holder;
 }
 
 absl::StatusOr<CertIdentity> identity_of(const Chain& chain) {

@@ -30,11 +30,21 @@ constexpr int64_t kDayS = 86400;
 
 Time time_of(int64_t seconds) { return {ASN1_TIME_set(nullptr, seconds), ASN1_TIME_free}; }
 
+Revocations entries_of(X509_CRL* crl) {
+  Revocations listed;
+  STACK_OF(X509_REVOKED)* const entries = X509_CRL_get_REVOKED(crl);
+  for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
+    const X509_REVOKED* const entry = sk_X509_REVOKED_value(entries, i);
+    listed.emplace(digits_of(X509_REVOKED_get0_serialNumber(entry)),
+                   seconds_of(X509_REVOKED_get0_revocationDate(entry)));
+  }
+  return listed;
+}
+
 // What ca.crl lists. An unreadable file is an error, so that its entries are never forgotten.
 absl::StatusOr<Revocations> read_list(const std::string& dir) {
   const std::string path = dir + "/ca.crl";
-  Revocations listed;
-  if (access(path.c_str(), F_OK) != 0) return listed;
+  if (access(path.c_str(), F_OK) != 0) return Revocations();
   const Crl crl(read_pem<X509_CRL>(path, PEM_read_X509_CRL), X509_CRL_free);
   if (crl == nullptr) {
     ERR_clear_error();
@@ -42,13 +52,14 @@ absl::StatusOr<Revocations> read_list(const std::string& dir) {
         "cannot read the revocation list " + path +
         "; check its permissions, and restore it from a backup if it is damaged");
   }
-  STACK_OF(X509_REVOKED)* const entries = X509_CRL_get_REVOKED(crl.get());
-  for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i) {
-    const X509_REVOKED* const entry = sk_X509_REVOKED_value(entries, i);
-    listed.emplace(digits_of(X509_REVOKED_get0_serialNumber(entry)),
-                   seconds_of(X509_REVOKED_get0_revocationDate(entry)));
-  }
-  return listed;
+  return entries_of(crl.get());
+}
+
+Revocations parse_list(const std::string& pem) {
+  const Crl crl(PEM_read_bio_X509_CRL(bio_reading(pem).get(), nullptr, no_password, nullptr),
+                X509_CRL_free);
+  ERR_clear_error();
+  return crl != nullptr ? entries_of(crl.get()) : Revocations();
 }
 
 bool add_entry(X509_CRL* crl, const std::string& digits, int64_t revoked_s) {
@@ -150,6 +161,12 @@ absl::StatusOr<int> pki_revoke(const std::string& dir, const CertIdentity& ident
 
 absl::Status pki_refresh_revocations(const std::string& dir, int64_t now_s) {
   return update_list(dir, {}, now_s);
+}
+
+bool pki_list_includes(const std::string& list, const std::string& other) {
+  const Revocations listed = parse_list(list), wanted = parse_list(other);
+  return std::all_of(wanted.begin(), wanted.end(),
+                     [&listed](const auto& entry) { return listed.count(entry.first) != 0; });
 }
 
 absl::StatusOr<std::string> pki_revoked_controllers(const std::string& dir) {

@@ -531,6 +531,11 @@ int TlsSession::on_verify(int ok, void* opaque) {
   return 0;
 }
 
+std::string TlsSession::peer_pem() const {
+  X509* const certificate = SSL_get0_peer_certificate(ssl_of(ssl_));
+  return certificate != nullptr ? pem_of(certificate) : "";
+}
+
 const char* TlsSession::outdated(const TlsContext& now) const {
   if (ends_s_ != 0 && now.time_s() > ends_s_) return "the connection's certificate has expired";
   for (const std::string& number : shown_)

@@ -49,6 +49,7 @@ struct CertIdentity {
   std::string voucher_name = {};
   // Of a pool's host, or a user for whom it vouches: Instance::key, and a digest of the host's key.
   std::string instance_key = {}, host_key = {};
+  std::string serial = {};  // of the authority's certificate in the chain, as in ledger.h
 };
 // "worker host1": for messages.
 std::string to_string(const CertIdentity& identity);
@@ -143,6 +144,7 @@ class TlsSession {
 
   bool established() const { return established_; }
   const CertIdentity& peer() const { return peer_; }  // once established
+  std::string peer_pem() const;                       // its own certificate; "": it has none
   // Why the other side's certificate, good at the handshake, is so no longer; null: it is good.
   // now: the newest reading of the files.
   const char* outdated(const TlsContext& now) const;

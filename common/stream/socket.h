@@ -32,6 +32,7 @@ class Socket {
   bool established() const { return tls_.established(); }
   // What the other side's certificate says; no role where a key did instead.
   const net::CertIdentity& peer() const { return tls_.peer(); }
+  std::string peer_pem() const { return tls_.peer_pem(); }
   bool has_output() const { return !out_.empty() || tls_.has_output(); }
 
   void write(std::string_view plain) { tls_.write(plain); }

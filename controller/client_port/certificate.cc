@@ -17,6 +17,7 @@ CodedText apply_certificate(const net::CertIdentity& certificate, Identity* hell
   hello->voucher = certificate.voucher;
   hello->instance_key = certificate.instance_key;
   hello->host_key = certificate.host_key;
+  hello->serial = certificate.serial;
   if (certificate.voucher != Role::kNone) {
     hello->name = certificate.voucher_name;
     if (certificate.uid == 0 || certificate.name == "root") {  // nobody's word makes root

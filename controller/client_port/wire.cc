@@ -29,7 +29,8 @@ constexpr size_t kMaxFailedCheckBytes = 512;  // a file, a line and a condition
 
 using OpReader = wire::Op::Reader;
 
-static_assert(static_cast<int>(wire::Op::AUDIT_DENIAL) == static_cast<int>(OpCode::kAuditDenial),
+static_assert(static_cast<int>(wire::Op::CERTIFICATE_LIST) ==
+                  static_cast<int>(OpCode::kCertificateList),
               "OpCode has Op's numbers");
 
 using wire::read;
@@ -57,7 +58,8 @@ absl::Status invalid_request(const CodedText& refusal) {
 
 absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
   Request& request = out->request;
-  if (op.which() > wire::Op::AUDIT_DENIAL) return invalid_request(code::kOperationUnsupported());
+  if (op.which() > wire::Op::CERTIFICATE_LIST)
+    return invalid_request(code::kOperationUnsupported());
   request.ask = static_cast<OpCode>(op.which());
   switch (request.ask) {
     case OpCode::kTick:
@@ -159,6 +161,9 @@ struct BodyWriter {
   void operator()(const AccessInfo& from) { wire::write_fields(from, to.initAccess()); }
   void operator()(const std::vector<ApiToken>& from) {
     wire::write_list(from, to.initTokens(from.size()));
+  }
+  void operator()(const std::vector<CertificateRecord>& from) {
+    wire::write_list(from, to.initCertificates(from.size()));
   }
   void operator()(const std::vector<int32_t>& from) {
     wire::write_list(from, to.initDispatched(from.size()));

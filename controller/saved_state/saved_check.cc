@@ -31,6 +31,9 @@ class Parts final : public state::StateSink {
          policy.private_data.size());
   }
   void token(const ApiToken& token) override { part("token ", token.id, token.revoked_ms); }
+  void certificate(const CertificateRecord& record) override {
+    part("certificate ", record.serial, record.revoked_s);
+  }
   void user(const User& user) override { part("user ", user.name, user.finished, user.cpu_ms); }
   void host(const Host& host, bool shrunk, JobId holder) override {
     part("host ", host.attrs.name, encoded_bytes(host), shrunk, holder);

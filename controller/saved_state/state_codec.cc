@@ -96,6 +96,7 @@ class Encoder final : public state::StateSink {
     emit([&](Record record) { wire::write_fields(from, record.initAccess()); });
   }
   void token(const ApiToken& from) override { put(from, &Record::initTokens); }
+  void certificate(const CertificateRecord& from) override { put(from, &Record::initCertificates); }
   void ledger_line(const state::LedgerKey& key, const state::LedgerLine& line) override {
     emit([&](Record record) { write_ledger_line(key, line, record.initLedgerLine()); });
   }
@@ -372,6 +373,10 @@ class Decoder {
       case wire::StateRecord::TOKENS:
         each(from.getTokens(), "a listed or revoked token",
              [&](auto token) { to_.token(wire::read<ApiToken>(token)); });
+        break;
+      case wire::StateRecord::CERTIFICATES:
+        each(from.getCertificates(), "an issued or revoked certificate",
+             [&](auto record) { to_.certificate(wire::read<CertificateRecord>(record)); });
         break;
       case wire::StateRecord::USERS:
         each(from.getUsers(), "a user's sums", [&](auto user) {

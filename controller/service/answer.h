@@ -44,7 +44,8 @@ using Body =
                  std::vector<User>, std::vector<Gres>, ClusterConf, ClusterStatus, OutputChunk,
                  Joined, Submitted, AffectedBody, std::vector<int32_t>, std::string, BackupPart,
                  std::vector<Reservation>, std::vector<LimitUse>, std::vector<Policy>, ConfigPage,
-                 WorkloadPage, LedgerPage, AccessInfo, std::vector<ApiToken>>;
+                 WorkloadPage, LedgerPage, AccessInfo, std::vector<ApiToken>,
+                 std::vector<CertificateRecord>>;
 
 struct Answer {
   ConnId conn = 0;

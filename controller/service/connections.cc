@@ -8,6 +8,7 @@
 #include "controller/service/access/caller_roles.h"
 #include "controller/service/access/host_credentials.h"
 #include "controller/state/compat/rules.h"
+#include "model/codes/access.h"
 #include "model/codes/service.h"
 #include "model/configuration/records.h"
 #include "spdlog/spdlog.h"
@@ -118,6 +119,24 @@ void Connections::end_pushes_of_instance(const std::string& host) {
   for (auto it = with_credential_.lower_bound({host, 0});
        it != with_credential_.end() && it->first == host; ++it)
     hub_->end(it->second);
+}
+
+bool Connections::close_if_revoked(const Request& request) {
+  if (!state::is_revoked(state_->certificates(), request.who->serial)) return false;
+  const CodedText why = code::kCertificateWasRevoked(request.who->serial);
+  replies_->fail(request, why);
+  replies_->post(CloseConn{request.conn, /*flush=*/true, why.text()});
+  return true;
+}
+
+void Connections::close_revoked() {
+  Request unasked;
+  unasked.ask = OpCode::kHello;
+  for (const auto& [id, connection] : connections_) {
+    unasked.conn = id;
+    unasked.who = connection.who;
+    close_if_revoked(unasked);
+  }
 }
 
 bool Connections::is_active_scheduler(const ConnectionInfo& connection) const {

@@ -81,6 +81,10 @@ class Connections {
   void reset_joins();
   // A host was removed: ends the subscriptions of everyone who relies on a credential for it.
   void end_pushes_of_instance(const std::string& host);
+  // Refuses the request and closes its connection if the log has revoked its certificate.
+  bool close_if_revoked(const Request& request);
+  // The same for all connections.
+  void close_revoked();
   bool is_active_scheduler(ConnId id) const;
   // The connection of the active scheduler; 0 if it is not connected.
   ConnId active_scheduler() const;

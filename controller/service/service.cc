@@ -116,6 +116,7 @@ void Service::flush_replies() {
 }
 
 void Service::enqueue(Request&& request) {
+  if (connections_.close_if_revoked(request)) return;
   if (request.ask == OpCode::kHello && !request.groups_known) {
     connections_.open(request);
     if (request.who->role == Role::kWorker && doubt_host_credential(*request.who, *state_).empty())
@@ -359,6 +360,12 @@ void pass_jobs(const Entry& entry) {
       pass_armed_crash_point(absl::StrCat("apply.job.", job->name).c_str());
 }
 
+bool records_certificates(const Entry& entry) {
+  return std::any_of(entry.commands.begin(), entry.commands.end(), [](const Command& command) {
+    return std::holds_alternative<CertificateControl>(command.op);
+  });
+}
+
 // Aborts if the entry cannot be read, unless it is skipped: this node's state would differ from the
 // others'.
 std::optional<Entry> read_entry(Index index, std::string_view bytes, bool skip) {
@@ -388,6 +395,7 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   if (serving()) reader_.start_waits().observe(node_.role().term, *entry, applied.results, *state_);
   if (serving()) hosts_.on_applied(*entry, applied, time_.now_ms());
   connections_.follow_rights();
+  has_new_certificates_ = has_new_certificates_ || records_certificates(*entry);
   const bool archives_many = applied.departed.size() > kEventsPerPiece;
   if (archives_many) keep_alive();
   record(index, *std::move(entry), bytes.size(), &applied, begin_us);
@@ -433,6 +441,7 @@ void Service::restored() {
   writer_.set_applied({});
   refuse_queued();
   connections_.reset_joins();
+  has_new_certificates_ = true;
   hub_.restored(state_->applied());
   tell_holders();
 }
@@ -532,6 +541,7 @@ void Service::tick() {
   check_alarms_.on_own_check(options_.node_id, first_failed_check());
   replica_->report_alarms(alarms_.list());
   connections_.announce_members();
+  if (std::exchange(has_new_certificates_, false)) connections_.close_revoked();
   time_.compare_clocks();
   writer_.update_common_version();
   if (hosts_.scan_due(now_ms)) {

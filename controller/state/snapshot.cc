@@ -33,6 +33,7 @@ void State::save(StateSink& sink) const {
   for (const auto& [key, policy] : tables.policies.all()) sink.policy(policy);
   if (!tables.access.empty()) sink.access(tables.access);
   for (const auto& [key, token] : tables.tokens) sink.token(token);
+  for (const auto& [serial, record] : tables.certificates) sink.certificate(record);
   const LimitTable& limits = tables.limits;
   sink.limit({"", limits.each(), kAllLimits});
   sink.limit({kAllUsers, limits.all(), kAllLimits});
@@ -134,6 +135,10 @@ void StateBuilder::access(const AccessPolicy& policy) { state_->impl_->tables.ac
 
 void StateBuilder::token(const ApiToken& token) {
   state_->impl_->tables.tokens[{token.user, token.id}] = token;
+}
+
+void StateBuilder::certificate(const CertificateRecord& record) {
+  state_->impl_->tables.certificates[record.serial] = record;
 }
 
 void StateBuilder::user(const User& user) { state_->impl_->tables.jobs.restore_user(user); }

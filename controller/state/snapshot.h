@@ -87,6 +87,7 @@ class StateSink {
   virtual void limit(const LimitControl& limit) = 0;  // what was set, as it could be set again
   virtual void access(const AccessPolicy& /*policy*/) {}  // unless it is empty
   virtual void token(const ApiToken& /*token*/) {}
+  virtual void certificate(const CertificateRecord& /*record*/) {}
   virtual void removed_worker(const std::string& /*host*/, uint64_t /*instance*/) {}
 };
 
@@ -111,6 +112,7 @@ class StateBuilder : public StateSink {
   void limit(const LimitControl& limit) override;
   void access(const AccessPolicy& policy) override;
   void token(const ApiToken& token) override;
+  void certificate(const CertificateRecord& record) override;
   void removed_worker(const std::string& host, uint64_t instance) override;
   void take_job(Job job, bool requeue_wanted) override;
 

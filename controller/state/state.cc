@@ -26,6 +26,7 @@
 #include "controller/state/operations/jobs/reservation_ends.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/unfenced.h"
+#include "controller/state/operations/site/certificates.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/config_change.h"
 #include "controller/state/operations/site/corrections.h"
@@ -107,7 +108,9 @@ struct Operate {
   Result operator()(const PoolControl& op) { return control_pools(context, command, op); }
   Result operator()(const LedgerCorrection& op) { return correct_ledger(context, command, op); }
   Result operator()(const TokenControl& op) { return control_tokens(context, command, op); }
-  Result operator()(const CertificateControl&) { return {}; }
+  Result operator()(const CertificateControl& op) {
+    return record_certificates(context, command, op);
+  }
 };
 
 Result operate_as(ApplyContext& context, const Command& command) {
@@ -442,6 +445,7 @@ uint64_t State::rights_version() const {
   return impl_->tables.access_changes + impl_->tables.policies.association_changes();
 }
 const TokenTable& State::tokens() const { return impl_->tables.tokens; }
+const CertificateTable& State::certificates() const { return impl_->tables.certificates; }
 
 const LimitTable& State::limits() const { return impl_->tables.limits; }
 std::vector<LimitUse> State::limit_use(const std::string& user) const {

@@ -47,6 +47,7 @@
 #include "controller/state/tables/cluster_time.h"
 #include "controller/state/tables/identity.h"
 #include "controller/state/tables/job_facts.h"
+#include "controller/state/tables/certificate_table.h"
 #include "controller/state/tables/limit_table.h"
 #include "controller/state/tables/lineage.h"
 #include "controller/state/tables/token_table.h"
@@ -143,6 +144,7 @@ class State {
   // Changes whenever one of these answers may have. Not replicated.
   uint64_t rights_version() const;
   const TokenTable& tokens() const;
+  const CertificateTable& certificates() const;
 
   // A page of the configuration, the first one if `after` is "". *next_after is the `after` of the
   // next page, or "" if this is the last one.

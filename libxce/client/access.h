@@ -18,6 +18,8 @@ int access_info(xcecli_ctx_t ctx, const ApiToken& token, AccessInfo* out);
 std::string caller_name(const AccessInfo& access);
 // The unexpired tokens of a user; "": of the caller; "*": of all users.
 int tokens(xcecli_ctx_t ctx, const std::string& user, std::vector<ApiToken>* out);
+// The issued and revoked certificates, by serial number. Only for administrators.
+int certificates(xcecli_ctx_t ctx, std::vector<CertificateRecord>* out);
 // For an API server, on behalf of the person whom it denied.
 int report_denial(xcecli_ctx_t ctx, const AuditDenial& denial);
 

@@ -187,6 +187,19 @@ int tokens(xcecli_ctx_t ctx, const std::string& user, std::vector<ApiToken>* out
   return rc;
 }
 
+int certificates(xcecli_ctx_t ctx, std::vector<CertificateRecord>* out) {
+  std::vector<CertificateRecord> all;
+  const auto take = [&all](wire::Body::Reader body) {
+    if (!body.isCertificates()) return false;
+    for (const auto one : body.getCertificates()) all.push_back(wire::read<CertificateRecord>(one));
+    return true;
+  };
+  const int rc = read_site_pages(
+      ctx, [](wire::Op::Builder to) { to.setCertificateList(); }, take);
+  if (rc >= 0) *out = std::move(all);
+  return rc;
+}
+
 int report_denial(xcecli_ctx_t ctx, const AuditDenial& denial) {
   return read(ctx,
               [&denial](wire::Op::Builder to) { wire::write_fields(denial, to.initAuditDenial()); },

@@ -28,6 +28,7 @@
 #include "common/base/status_macros.h"
 #include "model/json/json.h"
 #include "common/net/exchange.h"
+#include "common/net/records.h"
 #include "common/net/voucher.h"
 #include "common/stream/socket.h"
 
@@ -52,7 +53,8 @@ constexpr char kRenew[] = "renew", kJoin[] = "join ";
 absl::StatusOr<Signed> signed_of(const absl::StatusOr<Json>& answer) {
   if (!answer.ok()) return answer.status();
   return Signed{text_of(*answer, "certificate"), text_of(*answer, "revoked"),
-                {text_of(*answer, "trusted"), text_of(*answer, "previous")}};
+                {text_of(*answer, "trusted"), text_of(*answer, "previous")},
+                !answer->contains("unconfirmed")};
 }
 
 // ---- the authority's side ----
@@ -113,11 +115,12 @@ absl::Status serve_each(int listener, std::function<void(int fd)> serve) {
 class Authority {
  public:
   Authority(std::string dir, net::TlsFiles files, std::shared_ptr<net::TlsCredentials> own,
-            PeopleOptions people)
+            PeopleOptions people, std::function<bool()> is_confirmed)
       : dir_(std::move(dir)),
         files_(std::move(files)),
         own_(std::move(own)),
-        people_(std::move(people)) {}
+        people_(std::move(people)),
+        is_confirmed_(std::move(is_confirmed)) {}
 
   void serve(int fd) {
     const Deadline until = net::deadline_in(kExchangeMs);
@@ -144,8 +147,7 @@ class Authority {
     const auto text = receive(&socket, kMaxRequestBytes, until);
     if (!text.ok()) return;
     const Json request = try_parse_json<Json>(*text);
-    send(&socket,
-         greeting == kLogin ? token_for(request, socket.peer()) : answer(request, socket.peer()),
+    send(&socket, greeting == kLogin ? token_for(request, socket.peer()) : answer(request, socket),
          until)
         .IgnoreError();
   }
@@ -184,7 +186,8 @@ class Authority {
                 {"seconds", absl::StrCat(seconds)}};
   }
 
-  Json answer(const Json& request, const net::CertIdentity& known) {
+  Json answer(const Json& request, const stream::Socket& socket) {
+    const net::CertIdentity& known = socket.peer();
     if (known.voucher != Role::kNone) return error_of("temporary certificates cannot be renewed");
     if (!known.instance_key.empty())
       return error_of("the certificate of a pool's host cannot be renewed");
@@ -196,17 +199,14 @@ class Authority {
     }
     const std::string key = text_of(request, "key"), name = net::to_string(identity);
     if (!net::valid_cert_name(identity.name)) return error_of("invalid host name");
+    const bool is_confirmed = is_confirmed_ == nullptr || is_confirmed_();
     std::lock_guard<std::mutex> lock(mutex_);  // two hosts may say the same name
-    const bool repeats_join = joins && !key.empty() && net::pki_has_issued(dir_, identity, key);
-    if (!repeats_join && joins == net::pki_has_issued(dir_, identity))
-      return error_of(
-          joins ? absl::StrCat("a certificate for ", name,
-                               " already exists. If this host was reinstalled, revoke the old "
-                               "certificate on the first controller with: xce pki revoke ",
-                               dir_, " --role worker --name ", identity.name)
-                : absl::StrCat("the certificates of ", name, " were revoked"));
+    const absl::Status allowed =
+        joins ? check_join(identity, key) : check_renewal(identity, socket.peer_pem());
+    if (!allowed.ok()) return error_of(std::string(allowed.message()));
     Json out = Json::object();
     if (!joins) {
+      if (!is_confirmed) out["unconfirmed"] = true;
       const std::string known_digest = text_of(request, "revoked_digest");
       const std::string list = list_for(identity, /*old_release=*/known_digest.empty());
       if (net::pki_digest(list) != known_digest) out["revoked"] = list;
@@ -224,6 +224,27 @@ class Authority {
     complain(absl::StrCat(joins ? "issued" : "renewed", " a certificate for ", name));
     out["certificate"] = *certificate;
     return out;
+  }
+
+  // A host may repeat its request with the same key.
+  absl::Status check_join(const net::CertIdentity& host, const std::string& key) const {
+    if (!net::pki_has_issued(dir_, host) || (!key.empty() && net::pki_has_issued(dir_, host, key)))
+      return absl::OkStatus();
+    return absl::AlreadyExistsError(
+        absl::StrCat("a certificate for ", net::to_string(host),
+                     " already exists. If this host was reinstalled, revoke the old certificate on "
+                     "the first controller with: xce pki revoke ",
+                     dir_, " --role worker --name ", host.name));
+  }
+
+  // The directory may have learned of a revocation since the handshake.
+  absl::Status check_renewal(const net::CertIdentity& holder, const std::string& pem) const {
+    if (!net::pki_is_revoked(dir_, pem)) {
+      ASSIGN_OR_RETURN(const bool is_on_record, net::pki_adopt(dir_, pem));
+      if (is_on_record) return absl::OkStatus();
+    }
+    return absl::PermissionDeniedError(
+        absl::StrCat("the certificates of ", net::to_string(holder), " were revoked"));
   }
 
   // A host of release 0.3 cannot read a long list. A worker verifies only controllers, so it can do
@@ -244,6 +265,7 @@ class Authority {
   const net::TlsFiles files_;
   const std::shared_ptr<net::TlsCredentials> own_;
   const PeopleOptions people_;
+  const std::function<bool()> is_confirmed_;
   std::mutex mutex_;
 };
 
@@ -281,7 +303,8 @@ absl::StatusOr<Signed> renew(const std::string& address, const net::TlsFiles& fi
 }
 
 absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,
-                                         uint16_t port, const PeopleOptions& people) {
+                                         uint16_t port, const PeopleOptions& people,
+                                         std::function<bool()> is_confirmed) {
   // Checks clients against the revocation list beside the authority's own certificate, at every
   // connection. The machine's copy of that list can be an hour old. Only the first controller has
   // the authority's files; the others serve logins alone.
@@ -295,7 +318,8 @@ absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsF
   if (listener < 0 || getsockname(listener, reinterpret_cast<sockaddr*>(&bound), &size) != 0)
     return absl::UnavailableError(
         absl::StrCat("cannot listen on port ", port, ": ", std::strerror(errno)));
-  const auto authority = std::make_shared<Authority>(dir, own, std::move(credentials), people);
+  const auto authority = std::make_shared<Authority>(dir, own, std::move(credentials), people,
+                                                     std::move(is_confirmed));
   RETURN_IF_ERROR(serve_each(listener, [authority](int fd) { authority->serve(fd); }));
   return ntohs(bound.sin6_port);
 }

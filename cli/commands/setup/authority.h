@@ -13,6 +13,8 @@
 // Once a replacement of the authority has begun (common/net/replacement.h), the answer to "renew"
 // also has "trusted" and "previous". A host that has followed sends the digest of "trusted" as
 // "follows". Releases before 0.6 know none of these.
+// Until the authority has exchanged its records with the controllers (record_exchange.h), it may be
+// an old copy, and the answer to "renew" has "unconfirmed".
 // After "login" it is TLS by certificates. The request is {} or {"hours": "48"}, and the answer is
 // {"token": "...", "hours": "48"}; release 0.3 ignores and omits "hours". Since 0.6, "seconds" in
 // both shortens the lifetime. Any other first line is for a voucher (common/net/voucher.h). Every
@@ -24,6 +26,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -48,6 +51,7 @@ struct Signed {
   std::string certificate;  // PEM
   std::string revoked;      // the list of revoked certificates in PEM; "": none, or unchanged
   net::Trust trust = {};
+  bool is_confirmed = true;  // the authority has the records of the controllers
 };
 // Asks the authority at "host:port" to sign the public key of a new host; within 10 s.
 // Unavailable: nobody answers there; Unauthenticated: the token is over, or another cluster's.
@@ -68,9 +72,10 @@ struct PeopleOptions {
 };
 // Answers all of them, in threads of their own, for as long as the process lives. dir: of the
 // authority, if it is on this machine. own: of a controller. Returns the port, which it chooses when
-// `port` is 0.
+// `port` is 0. is_confirmed: see Signed; null: always.
 absl::StatusOr<uint16_t> serve_authority(const std::string& dir, const net::TlsFiles& own,
-                                         uint16_t port, const PeopleOptions& people = {});
+                                         uint16_t port, const PeopleOptions& people = {},
+                                         std::function<bool()> is_confirmed = nullptr);
 // Vouches likewise for each process that connects to the local socket `path`. own: of a controller
 // or worker.
 absl::Status serve_voucher(const std::string& path, const net::TlsFiles& own, mode_t mode = 0666);

@@ -6,6 +6,9 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <functional>
+#include <optional>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -17,6 +20,7 @@
 #include "cli/commands/setup/machine_file.h"
 #include "cli/commands/setup/pool_host.h"
 #include "cli/commands/setup/private_worker.h"
+#include "cli/commands/setup/record_exchange.h"
 #include "cli/commands/setup/renewal.h"
 #include "frontend/session/token_record.h"
 #include "common/base/systemd.h"
@@ -131,10 +135,22 @@ absl::StatusOr<int> run_join(const Context& context, const JoinOptions& options)
 
 // ---- renewal ----
 
+// The administrator's connection of a machine that has the authority. The service cannot read
+// root's settings. Nothing if the machine was configured by hand.
+absl::StatusOr<std::optional<Connection>> connection_of_authority() {
+  Connection connection;
+  connection.tls = {kPki + "/ca.crt", kPki + "/root.crt", kPki + "/root.key"};
+  if (access((kAuthority + "/ca.key").c_str(), F_OK) != 0 ||
+      access(connection.tls.key.c_str(), F_OK) != 0)
+    return std::optional<Connection>();
+  ASSIGN_OR_RETURN(connection.masters, find_masters("", {kSettings}));
+  return std::optional<Connection>(std::move(connection));
+}
+
 // Renews what is due of /etc/xce/pki, or everything, and fetches the list of what was revoked.
-absl::StatusOr<int> renew_all(bool everything) {
+absl::StatusOr<int> renew_all(bool everything, bool is_confirmed) {
   ASSIGN_OR_RETURN(const std::string address, find_text("authority", "ctl1:9989", {kSettings}));
-  return renew_certificates({kPki, kAuthority, address}, everything);
+  return renew_certificates({kPki, kAuthority, address, is_confirmed}, everything);
 }
 
 struct RenewOptions {
@@ -142,7 +158,9 @@ struct RenewOptions {
 };
 
 absl::StatusOr<int> run_renew(const Context& context, const RenewOptions& options) {
-  ASSIGN_OR_RETURN(const int renewed, renew_all(options.all));
+  ASSIGN_OR_RETURN(const std::optional<Connection> cluster, connection_of_authority());
+  const bool is_confirmed = !cluster || exchange_records(*cluster, kAuthority).ok();
+  ASSIGN_OR_RETURN(const int renewed, renew_all(options.all, is_confirmed));
   if (context.json)
     print_json(Json{{"renewed", renewed}});
   else
@@ -183,6 +201,11 @@ absl::StatusOr<int> run_serve(const Context&) {
   const bool controller = access((kPki + "/controller.key").c_str(), F_OK) == 0;
   const std::string stem = kPki + (controller ? "/controller" : "/worker");
   const net::TlsFiles own{kPki + "/ca.crt", stem + ".crt", stem + ".key"};
+  ASSIGN_OR_RETURN(const std::optional<Connection> cluster, connection_of_authority());
+  std::function<bool()> is_confirmed = [] { return true; };
+  if (cluster) {
+    ASSIGN_OR_RETURN(is_confirmed, keep_exchanging_records(*cluster, kAuthority));
+  }
   if (controller) {
     ASSIGN_OR_RETURN(const std::string hosts,
                      find_text("controller.login_hosts", "login[1-2]", {kSettings}));
@@ -190,13 +213,14 @@ absl::StatusOr<int> run_serve(const Context&) {
     ASSIGN_OR_RETURN(const std::string munge, find_text("munge", "off", {kSettings}));
     ASSIGN_OR_RETURN(const uint32_t max_hours, max_login_hours());
     RETURN_IF_ERROR(serve_authority(kAuthority, own, kAuthorityPort,
-                                    {kPki + "/token.key", login_hosts, munge != "off", max_hours})
+                                    {kPki + "/token.key", login_hosts, munge != "off", max_hours},
+                                    is_confirmed)
                         .status());
   }
   RETURN_IF_ERROR(serve_voucher(kVoucherSocket, own));
   notify_ready();
   while (true) {
-    if (const auto renewed = renew_all(false); !renewed.ok())
+    if (const auto renewed = renew_all(false, is_confirmed()); !renewed.ok())
       complain(
           absl::StrCat("cannot renew the certificates: ", std::string(renewed.status().message())));
     sleep_ms(kLookEveryMs);

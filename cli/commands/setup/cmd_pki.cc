@@ -1,5 +1,5 @@
-// xce pki: the cluster's own certificate authority. Only the revocation of a user's tokens needs
-// the controllers.
+// xce pki: the cluster's own certificate authority. It works without the controllers, and
+// records its certificates in their log when it can.
 #include <grp.h>
 #include <pwd.h>
 #include <unistd.h>
@@ -13,6 +13,7 @@
 #include "cli/commands/admin/cmd_token.h"
 #include "cli/commands/setup/cmd_pki_replace.h"
 #include "cli/commands/setup/machine_file.h"
+#include "cli/commands/setup/record_exchange.h"
 #include "common/base/flag_values.h"
 #include "common/base/new_file.h"
 #include "common/base/user_database.h"
@@ -113,6 +114,8 @@ absl::StatusOr<int> run_issue(const Context& context, const PkiOptions& options)
   const std::string digest = net::pki_digest(net::pki_trust(options.dir).trusted);
   for (const bool by_hand : {false, true})  // earlier certificates of that name count as replaced
     RETURN_IF_ERROR(net::pki_record_follower(options.dir, identity, digest, by_hand));
+  if (is_cluster_authority(context.connection, options.dir))
+    try_to_record_certificate(context.connection, files.cert);
   if (options.install) {
     ASSIGN_OR_RETURN(const std::string folder, install(options.name, files));
     print(absl::StrCat(options.name, " can use the cluster now; the certificate is installed in ",
@@ -147,6 +150,10 @@ absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options
   net::CertIdentity identity;
   identity.role = role;
   identity.name = options.name;
+  const bool has_cluster = is_cluster_authority(context.connection, options.dir);
+  // An old copy of the directory first learns the holder's later certificates.
+  absl::Status recorded =
+      has_cluster ? exchange_records(context.connection, options.dir).status() : absl::OkStatus();
   const absl::StatusOr<int> certificates = net::pki_revoke(options.dir, identity);
   // Most users have no certificate of their own, because their host vouches for them.
   const bool has_none = absl::IsNotFound(certificates.status()) && !options.name.empty() &&
@@ -154,6 +161,11 @@ absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options
   std::optional<int> tokens;
   if (role == Role::kUser && (certificates.ok() || has_none))
     tokens = revoke_user_tokens(context, options.name);
+  if (has_cluster && recorded.ok() && certificates.ok())
+    recorded = exchange_records(context.connection, options.dir).status();
+  if (!recorded.ok())
+    complain(absl::StrCat("the controllers have not recorded this revocation (", recorded.message(),
+                          "); repeat this command when they are available"));
   if (tokens.value_or(0) == 0) RETURN_IF_ERROR(certificates.status());
   const int revoked = certificates.value_or(0);
   const std::string list = options.dir + "/ca.crl";

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/commands/setup/record_exchange.h"
 #include "common/net/replacement.h"
 
 namespace xce::cli {
@@ -60,6 +61,18 @@ std::string waiting_text(const net::Progress& progress) {
       "certificate again, revoke one that is unused, and stop a pool host with 'xce pool stop'.");
 }
 
+// An old copy of the directory would not wait for the holders of later certificates.
+absl::Status learn_holders(const Context& context, const ReplaceOptions& options) {
+  if (!is_cluster_authority(context.connection, options.dir)) return absl::OkStatus();
+  const absl::Status status = exchange_records(context.connection, options.dir).status();
+  const bool can_lock_out = options.step == "switch" || options.step == "finish";
+  if (status.ok() || options.force || !can_lock_out) return absl::OkStatus();
+  return absl::Status(
+      status.code(),
+      absl::StrCat("cannot check the controllers' records of certificates, which --force skips: ",
+                   status.message()));
+}
+
 absl::Status take_replacement_step(const Context& context, const ReplaceOptions& options) {
   if (options.step == "begin") return net::pki_begin_replacement(options.dir);
   const char* const next_step =
@@ -78,7 +91,10 @@ absl::Status take_replacement_step(const Context& context, const ReplaceOptions&
 absl::StatusOr<int> run_pki_replace(const Context& context, const ReplaceOptions& options) {
   if (options.force && options.step != "switch" && options.step != "finish")
     return absl::InvalidArgumentError("--force applies only to the steps 'switch' and 'finish'");
+  RETURN_IF_ERROR(learn_holders(context, options));
   if (!options.step.empty()) RETURN_IF_ERROR(take_replacement_step(context, options));
+  if (options.step == "finish" && is_cluster_authority(context.connection, options.dir))
+    exchange_records(context.connection, options.dir).IgnoreError();  // so does xce-certificates
   ASSIGN_OR_RETURN(const net::Progress progress, progress_of(context, options));
   const StageWords& words = kStageWords[static_cast<int>(progress.stage)];
   if (context.json)

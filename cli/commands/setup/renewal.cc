@@ -36,9 +36,12 @@ absl::StatusOr<Signed> sign(const RenewalSettings& settings, const net::TlsFiles
     return renew(settings.authority_address, files, open_key, revocation_list_in(settings.pki_dir),
                  follows);
   Signed made{"", revocation_list_in(settings.authority_dir),
-              net::pki_trust(settings.authority_dir)};
+              net::pki_trust(settings.authority_dir), settings.is_confirmed};
   if (open_key.empty() && follows.empty()) return made;
-  ASSIGN_OR_RETURN(const net::CertIdentity identity, net::pki_identity_of(files.cert));
+  ASSIGN_OR_RETURN(net::CertIdentity identity, net::pki_identity_of(files.cert));
+  // An administrator has asked for it here, so it is valid although the old one is not.
+  if (net::pki_is_revoked(settings.authority_dir, read_setup_file(files.cert).value_or("")))
+    identity.serial.clear();
   RETURN_IF_ERROR(net::pki_record_follower(settings.authority_dir, identity, follows));
   if (open_key.empty()) return made;
   ASSIGN_OR_RETURN(made.certificate, net::pki_certify(settings.authority_dir, identity, open_key));
@@ -80,6 +83,16 @@ absl::Status install_trust(const std::string& path, const net::Trust& trust, boo
   return merged != own || even_if_equal ? write_new_file(path, merged, 0644) : absl::OkStatus();
 }
 
+// A confirmed list lacks only entries that have expired.
+absl::Status check_revives_nothing(const RenewalSettings& settings, const Signed& made) {
+  if (made.is_confirmed || made.revoked.empty() ||
+      net::pki_list_includes(made.revoked, revocation_list_in(settings.pki_dir)))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the authority lacks revocations that this machine knows, and may be an old copy. It must "
+      "first reach the controllers; see the log of xce-certificates on the first controller");
+}
+
 // One exchange with the authority. The files are usable after each write.
 absl::StatusOr<net::Trust> update_files(const RenewalSettings& settings, const net::TlsFiles& files,
                                         const FileOwner& key_owner, bool renews) {
@@ -88,6 +101,7 @@ absl::StatusOr<net::Trust> update_files(const RenewalSettings& settings, const n
     ASSIGN_OR_RETURN(key, net::pki_new_key());
   }
   ASSIGN_OR_RETURN(const Signed made, sign(settings, files, key.open));
+  RETURN_IF_ERROR(check_revives_nothing(settings, made));
   RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/false));
   if (!made.revoked.empty() && made.revoked != revocation_list_in(settings.pki_dir))
     RETURN_IF_ERROR(write_new_file(settings.pki_dir + "/ca.crl", made.revoked, 0644));

@@ -12,6 +12,7 @@ struct RenewalSettings {
   std::string pki_dir;            // holds ca.crt, and NAME.crt with NAME.key for each identity
   std::string authority_dir;      // if it has a ca.key, this machine signs for itself
   std::string authority_address;  // "host:port", used otherwise
+  bool is_confirmed = true;       // of authority_dir: see Signed
 };
 
 // Repairs interrupted renewals, fetches the revocation list, follows a replacement of the authority,

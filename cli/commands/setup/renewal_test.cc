@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <ctime>
 #include <filesystem>
 
@@ -11,6 +12,7 @@
 #include "cli/commands/setup/enrollment.h"
 #include "common/net/exchange.h"
 #include "common/net/key_pair.h"
+#include "common/net/records.h"
 #include "common/net/testing/failing_renames.h"
 #include "common/net/testing/test_authority.h"
 #include "common/stream/socket.h"
@@ -91,6 +93,42 @@ TEST_F(RenewalTest, AnExpiredCertificateNamesTheCommandsThatReplaceIt) {
   ASSERT_TRUE(net::pki_revoke(ca_, {Role::kWorker, "host1"}).ok());
   ASSERT_EQ(join(), absl::OkStatus());
   EXPECT_EQ(renew_certificates(settings_, /*all=*/true).value_or(0), 1);
+}
+
+TEST_F(RenewalTest, AnOldCopyRenewsALaterHostAndRecordsWithWhichCertificate) {
+  const std::string copy = root_ + "/copy";
+  std::filesystem::copy(ca_, copy);
+  ASSERT_EQ(join(), absl::OkStatus());
+  const std::string first = net::pki_identity_of(worker_.cert)->serial;
+  const net::TlsFiles own = net::pki_issue(copy, {Role::kController, "1"}).value();
+  settings_.authority_address = absl::StrCat("127.0.0.1:", serve_authority(copy, own, 0).value());
+  EXPECT_EQ(renew_certificates(settings_, /*all=*/true).value_or(0), 1);
+  const auto records = net::pki_records(copy).value();
+  EXPECT_EQ(std::count_if(records.begin(), records.end(),
+                          [&first](const auto& record) { return record.renews == first; }),
+            1);
+  EXPECT_EQ(net::pki_revoke(copy, {Role::kWorker, "host1"}).value_or(0), 2);
+}
+
+TEST_F(RenewalTest, AnUnconfirmedCopyTakesNoRevocationFromAMachine) {
+  ASSERT_EQ(join(), absl::OkStatus());
+  for (const char* name : {"early", "late"})
+    ASSERT_TRUE(net::pki_issue(ca_, {Role::kWorker, name}).ok());
+  ASSERT_TRUE(net::pki_revoke(ca_, {Role::kWorker, "early"}).ok());
+  const std::string copy = root_ + "/copy";
+  std::filesystem::copy(ca_, copy);
+  ASSERT_TRUE(net::pki_revoke(ca_, {Role::kWorker, "late"}).ok());
+  ASSERT_TRUE(renew_certificates(settings_, /*all=*/false).ok());
+
+  const net::TlsFiles own = net::pki_issue(copy, {Role::kController, "1"}).value();
+  settings_.authority_address =
+      absl::StrCat("127.0.0.1:", serve_authority(copy, own, 0, {}, [] { return false; }).value());
+  EXPECT_TRUE(absl::IsFailedPrecondition(renew_certificates(settings_, /*all=*/false).status()));
+  EXPECT_EQ(contents(settings_.pki_dir + "/ca.crl"), contents(ca_ + "/ca.crl"));
+
+  ASSERT_EQ(net::pki_add_records(copy, net::pki_records(ca_).value()), absl::OkStatus());
+  EXPECT_EQ(renew_certificates(settings_, /*all=*/true).value_or(0), 1);
+  EXPECT_FALSE(net::pki_has_issued(copy, {Role::kWorker, "late"}));
 }
 
 TEST_F(RenewalTest, JoiningAnotherClusterDropsTheOldRevocationList) {

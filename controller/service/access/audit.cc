@@ -259,6 +259,16 @@ struct Deed {
     if (result.status == 0) line.add("changed", result.count);
     return result.status != 0 || result.count != 0 || control.action == TokenAction::kRevokeAll;
   }
+  bool operator()(const CertificateControl& control) {
+    std::vector<std::string> revoked;
+    for (const CertificateRecord& record : control.records)
+      if (record.revoked_s != 0) revoked.push_back(record.serial);
+    line.add("what", "record certificates");
+    line.add("records", control.records.size());
+    line.add("revoked", absl::StrJoin(revoked, ","));
+    line.add("revoked_count", revoked.size());
+    return result.status != 0 || result.count != 0;
+  }
   bool operator()(const Join& join) {
     line.add("what", "join");
     return join.role != Role::kUser || result.status != 0;

@@ -310,5 +310,20 @@ TEST_F(HostCredentials, AJoinIsServedIfItsInstanceAppearsBeforeTheBarrier) {
   EXPECT_EQ(host().instance_of_pool->host_key, "next");
 }
 
+TEST_F(HostCredentials, ARevocationInTheLogClosesAndRefusesTheConnectionsOfItsCertificate) {
+  net::CertIdentity certificate{Role::kWorker, "n7"};
+  certificate.serial = "A1";
+  const ConnId idle = connect(certificate);
+  const CertificateRecord revoked{"A1", Role::kWorker, "n7", "", "", 0, 1};
+  ASSERT_EQ(call(root_, OpCode::kCertificateCtrl, Op(CertificateControl{{revoked}})).status, 0);
+  pass(10);
+  EXPECT_EQ(closed_, std::set<ConnId>{idle});
+  const ConnId later = connect(certificate);
+  EXPECT_EQ(answers_.at(seq_).message.code(), "certificate_was_revoked");
+  EXPECT_EQ(closed_.count(later), 1U);
+  const Answer listed = call(root_, OpCode::kCertificateList, {});
+  EXPECT_EQ(std::get<std::vector<CertificateRecord>>(listed.body).at(0).name, "n7");
+}
+
 }  // namespace
 }  // namespace xce::service::testing

@@ -14,7 +14,8 @@ bool may_need_privileges(const Request& request) {
   if (op == nullptr)
     return request.ask == OpCode::kLimitList || request.ask == OpCode::kConfigRead ||
            request.ask == OpCode::kWorkload || request.ask == OpCode::kAccessRead ||
-           request.ask == OpCode::kTokenList || request.ask == OpCode::kAuditRead;
+           request.ask == OpCode::kTokenList || request.ask == OpCode::kAuditRead ||
+           request.ask == OpCode::kCertificateList;
   if (const auto* const spec = std::get_if<JobSpec>(op))
     return spec->priority > 0 || !spec->options->admin_comment.empty();
   if (const auto* const control = std::get_if<JobControl>(op))

@@ -32,6 +32,8 @@ bool may_ask(Role role, OpCode ask, CodedText* why) {
     case OpCode::kLedgerCtrl:
     case OpCode::kTokenCtrl:
     case OpCode::kTokenList:
+    case OpCode::kCertificateCtrl:
+    case OpCode::kCertificateList:
     case OpCode::kAccessRead:
     case OpCode::kAuditRead:
     case OpCode::kConfigChange:
@@ -81,6 +83,11 @@ bool may_change(const Identity& who, const Op& op, CodedText* why) {
     return needs(Right::kConfiguration, code::kConfigChangeNeedsAdmin);
   if (std::holds_alternative<LedgerCorrection>(op))
     return needs(Right::kUsage, code::kCorrectionNeedsAdmin);
+  if (std::holds_alternative<CertificateControl>(op) &&
+      !state::has_right(who, Right::kControllers)) {
+    *why = authz::role_required(Right::kControllers);
+    return false;
+  }
   if (std::holds_alternative<PoolControl>(op) && who.role != Role::kWorker)
     return needs(Right::kHosts, code::kPoolChangeDenied);
   return true;

@@ -261,6 +261,8 @@ std::vector<RoleCase> role_cases() {
   add(OpCode::kMemberCtrl, MemberControl(), "a");
   add(OpCode::kBackup, {}, "a");
   add(OpCode::kAuditRead, AuditQuery(), "a");
+  add(OpCode::kCertificateCtrl, Op(CertificateControl()), "a");
+  add(OpCode::kCertificateList, {}, "a");
   add(OpCode::kTokenList, Text(), "ucoa");
   add(OpCode::kTokenList, Text("ann"), "a");
   add(OpCode::kTokenList, Text("*"), "a");

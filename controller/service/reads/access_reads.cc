@@ -55,4 +55,22 @@ void answer_tokens(const state::State& state, int64_t time_ms, const Request& re
   answer->body = std::move(page);
 }
 
+void answer_certificates(const state::State& state, const Request& request, Answer* answer) {
+  constexpr size_t kRecordsPerPage = 2000;
+  constexpr int64_t kRecordBytes = 256;  // without its name
+  if (!state::has_right(*request.who, authz::Right::kControllers))
+    return answer->refuse(authz::role_required(authz::Right::kControllers));
+  const state::CertificateTable& all = state.certificates();
+  std::vector<CertificateRecord> page;
+  for (auto it = all.upper_bound(request.after); it != all.end(); ++it) {
+    if (page.size() == kRecordsPerPage) {
+      answer->next_after = page.back().serial;
+      break;
+    }
+    answer->bytes += kRecordBytes + static_cast<int64_t>(it->second.name.size());
+    page.push_back(it->second);
+  }
+  answer->body = std::move(page);
+}
+
 }  // namespace xce::service

@@ -14,6 +14,7 @@ void answer_access(const state::State& state, const Request& request, Answer* an
 // `time_ms` is the cluster time.
 void answer_tokens(const state::State& state, int64_t time_ms, const Request& request,
                    Answer* answer);
+void answer_certificates(const state::State& state, const Request& request, Answer* answer);
 
 }  // namespace xce::service
 

@@ -46,6 +46,8 @@ void ReadHandler::answer(const Request& request) {
     answer_access(*state_, request, &reply);
   else if (request.ask == OpCode::kTokenList)
     answer_tokens(*state_, time_of_state(*time_, *state_), request, &reply);
+  else if (request.ask == OpCode::kCertificateList)
+    answer_certificates(*state_, request, &reply);
   else if (is_site_read(request.ask))
     answer_site_read(*state_, start_waits_, request, &reply);
   else

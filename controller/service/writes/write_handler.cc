@@ -81,6 +81,7 @@ void fill_result(OpCode ask, const Result& result, Answer* answer) {
     case OpCode::kJobCtrl:
     case OpCode::kLedgerCtrl:
     case OpCode::kTokenCtrl:
+    case OpCode::kCertificateCtrl:
     case OpCode::kSetPendReason:
       if (ok) answer->body = AffectedBody{result.count};
       break;

@@ -78,6 +78,7 @@ class Sample {
     if (!tables.slurm_release.empty()) hash_.all(tables.slurm_release);
     if (!tables.access.empty()) hash_.all(tables.access);
     if (!tables.tokens.empty()) hash_.all(tables.tokens.size());
+    if (!tables.certificates.empty()) hash_.all(tables.certificates.size());
   }
 
   // Halves the range of IDs until one record is left. IDs have large gaps, so a random ID would

@@ -20,6 +20,7 @@
 #include "controller/state/tables/bounds.h"
 #include "controller/state/tables/choice_cache.h"
 #include "controller/state/tables/cluster_time.h"
+#include "controller/state/tables/certificate_table.h"
 #include "controller/state/tables/host_table.h"
 #include "controller/state/tables/identity.h"
 #include "controller/state/tables/intern.h"
@@ -45,6 +46,7 @@ struct Tables {
   AccessPolicy access;
   uint64_t access_changes = 0;  // not replicated
   TokenTable tokens;
+  CertificateTable certificates;
   Ledger ledger;
   JobTable jobs{&queues};
   HostTable hosts;

@@ -47,6 +47,7 @@ std::string State::fingerprint() const {
   if (!tables.slurm_release.empty()) digest.all(tables.slurm_release);
   if (!tables.access.empty()) digest.add(tables.access);
   for (const auto& [key, token] : tables.tokens) digest.add(token);
+  for (const auto& [serial, record] : tables.certificates) digest.add(record);
   for (const auto& entry : tables.jobs.all()) digest.add_job(tables.jobs.row(entry));
   for (const auto& [name, record] : tables.jobs.users()) {
     const User& user = record.user;

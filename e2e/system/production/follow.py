@@ -248,6 +248,33 @@ def try_rebuild(site):
     site.do("root", "ctl3", "kill -0 $(cat /run/xce-scheduler)")
 
 
+def try_old_authority(site):
+    """ctl1 loses all its files, and is rebuilt from a copy of the authority that lacks two certificates and a revocation."""
+    pki = "/etc/xce/authority"
+    site.do("root", "ctl1", f"xce pki issue {pki} --role user --name eve --uid 77 --gid 77 && tar -C /etc/xce -cf old.tar authority")
+    site.do("root", "ctl1", f"xce pki issue {pki} --role user --name fay --uid 78 --gid 78 && tar -C {pki} -cf users.tar user-{{eve,fay}}.{{crt,key}}")
+    site.do("root", "ctl1", "scp old.tar ctl2:")
+    site.do("root", "ctl1", "scp users.tar ctl2:")
+    site.do("root", "ctl2", "tar -xf users.tar")
+    eve, fay = (f"xce --tls-ca /etc/xce/pki/ca.crt --tls-cert user-{name}.crt --tls-key user-{name}.key jobs" for name in ("eve", "fay"))
+    site.do("root", "ctl2", eve)
+    site.do("root", "ctl1", f"xce pki revoke {pki} --role user --name eve")
+    site.refuses("revoked", "root", "ctl2", eve)  # no machine has fetched the list
+
+    site.do("root", "ctl1", "kill -9 $(cat /run/xce-{controller,scheduler,apiserver,certificates}); "
+                            "rm -r /etc/xce /var/lib/xce /root/.config/xce /run/xce-*")
+    site.do("root", "ctl2", "tar -C /etc/xce -xf old.tar")
+    for user, name, command in commands_of("docs/admin/certificates.md"):
+        site.do(user or "root", name, command)
+    site.until("ok       controllers", "root", "ctl1", "xce doctor")
+    for name in site.hosts:
+        site.do("root", name, "xce pki renew --all")
+    site.refuses("revoked", "root", "ctl2", eve)
+    site.do("root", "ctl2", fay)
+    site.do("root", "ctl1", f"xce pki revoke {pki} --role user --name fay")
+    site.refuses("revoked", "root", "ctl2", fay)
+
+
 def main():
     lines = commands_of(sys.argv[1])
     assert len(lines) > 10, "the page has lost its commands"
@@ -258,6 +285,7 @@ def main():
     assert {"node1", "node2"} & set(said.split()), f"the job ran on {said}"
     try_people(site)
     try_rebuild(site)
+    try_old_authority(site)
     try_login_limit(site)
     try_munge(site)
 
