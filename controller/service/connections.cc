@@ -115,6 +115,10 @@ void Connections::reset_joins() {
   for (auto& [id, connection] : connections_) connection.joined = false;
 }
 
+uint64_t Connections::joined_term() const {
+  return state_->version() >= state::kVersion07 ? node_->role().term : 0;
+}
+
 void Connections::end_pushes_of_instance(const std::string& host) {
   for (auto it = with_credential_.lower_bound({host, 0});
        it != with_credential_.end() && it->first == host; ++it)
@@ -326,6 +330,8 @@ HelloReply Connections::hello_body(const Request& request) const {
     body.outbox_applied = state_->outbox_applied(request.who->name);
     const auto host = state_->hosts().find(request.who->name);
     body.host_known = host != state_->hosts().end();
+    // A resent join gets the answer of the primary that applied it, and changes nothing.
+    if (body.host_known && host->second.joined_term != joined_term()) body.joined = false;
     if (body.joined && body.host_known) body.lease_ms = host->second.lease_ms;
   }
   return body;

@@ -79,6 +79,8 @@ class Connections {
   const ConnectionInfo* join(ConnId id);
   // Requires every daemon to join again.
   void reset_joins();
+  // The Host::joined_term of hosts that have joined this primary; 0 if the cluster records none.
+  uint64_t joined_term() const;
   // A host was removed: ends the subscriptions of everyone who relies on a credential for it.
   void end_pushes_of_instance(const std::string& host);
   // Refuses the request and closes its connection if the log has revoked its certificate.

@@ -214,22 +214,33 @@ class NewPrimary : public Leading {
   uint64_t seq_ = 100;
 };
 
-TEST_F(NewPrimary, StartsAJobAsSoonAsItsWorkerHasJoined) {
+TEST_F(NewPrimary, StartsAJobOnlyOnAHostThatHasJoinedIt) {
   ASSERT_NE(state_.job(1), nullptr);
+  EXPECT_EQ(std::get<Joined>(answers(kScheduler).back().body).term, term_);
   dispatch("n1");
-  EXPECT_EQ(job_state(), JobState::kPending);
+  ASSERT_TRUE(is_answered());
+  EXPECT_EQ(std::get<std::vector<int32_t>>(answers(kScheduler).back().body).at(0), E_XCE_STALE);
+  ASSERT_EQ(state_.hosts().at("n1").state, HostState::kUp);
   join("n1");
+  dispatch("n1");
   EXPECT_EQ(job_state(), JobState::kStarting);
 }
 
-TEST_F(NewPrimary, StartsNoJobOnAHostThatDoesNotReturn) {
-  ASSERT_NE(state_.job(1), nullptr);
-  dispatch("n1");
-  EXPECT_FALSE(is_answered());
-  pass(5);
-  EXPECT_TRUE(is_answered());
-  ASSERT_EQ(state_.hosts().at("n1").state, HostState::kUp);
-  EXPECT_EQ(job_state(), JobState::kPending);
+TEST_F(NewPrimary, AJoinThatAnEarlierPrimaryAppliedMustBeRepeated) {
+  const auto counts_as_joined = [this] {
+    hello(kWorker, Role::kWorker, "n1");
+    settle();
+    return std::get<HelloReply>(answers(kWorker).back().body).joined;
+  };
+  join("n1");
+  ASSERT_TRUE(counts_as_joined());
+  is(NodeRole::kFollower, 2);
+  is(NodeRole::kLeader, 1);
+  --seq_;
+  join("n1");
+  EXPECT_FALSE(counts_as_joined());
+  join("n1");
+  EXPECT_TRUE(counts_as_joined());
 }
 
 // A client may find a new primary before the daemon that it has a query for.

@@ -304,7 +304,6 @@ void Service::serve(Request request) {
     return;
   }
   if (!is_write(request.ask)) return reads_.add(std::move(request));
-  if (!dispatch_gate_.pass(&request, now_ms)) return;
   CodedText why = check_write(request);
   if (why.empty()) return writer_.add(std::move(request));
   if (request.ask == OpCode::kJoin && why.is(code::kWorkerKnowsNewerState))
@@ -475,7 +474,6 @@ void Service::role_changed(const RoleInfo& role) {
     spdlog::info("this node is the primary in term {}; the log is applied up to entry {}",
                  role.term, state_->applied());
     hosts_.restart(now_ms);
-    dispatch_gate_.restart(now_ms, reconnect_spread_ms(options_, state_->hosts().size()));
     term_joins_.restart(state_->applied());
     writer_.restart_ticks(now_ms);
     scheduler_.mark_present(now_ms);
@@ -508,7 +506,6 @@ void Service::failed(std::string why) {
 void Service::refuse_queued() {
   writer_.refuse_queued();
   reads_.refuse_queued();
-  serve_again(dispatch_gate_.take_all());
   serve_again(query_gate_.take_all());
   hub_.end_all();
 }
@@ -517,7 +514,6 @@ void Service::refuse_queued() {
 
 bool Service::turn() {
   const uint64_t begin_us = time_.now_us();
-  serve_again(dispatch_gate_.take_due(begin_us / 1000));
   serve_again(query_gate_.take_due(begin_us / 1000));
   serve_queue(begin_us);
   writer_.propose(begin_us / 1000);

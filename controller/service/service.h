@@ -46,7 +46,6 @@
 #include "controller/service/request.h"
 #include "controller/service/time/timekeeper.h"
 #include "controller/service/writes/fair_queue.h"
-#include "controller/service/writes/dispatch_gate.h"
 #include "controller/service/writes/stop_guard.h"
 #include "controller/service/writes/term_joins.h"
 #include "controller/service/writes/write_handler.h"
@@ -113,8 +112,7 @@ class Service {
   void tick();
   // Nothing that a client waits for is under way.
   bool idle() const {
-    return writer_.queue().idle() && reads_.idle() && queue_.empty() && reader_.idle() &&
-           dispatch_gate_.idle();
+    return writer_.queue().idle() && reads_.idle() && queue_.empty() && reader_.idle();
   }
   bool serving() const { return node_.serving(); }
   // What there is to tell about this node now; all but `stopping` and `inbox` is filled.
@@ -178,7 +176,6 @@ class Service {
   Connections connections_;
   HostMonitor hosts_;
   StopGuard stop_guard_{&hosts_, &hub_, &alarms_};
-  DispatchGate dispatch_gate_{state_, &hosts_};
   TermJoins term_joins_;
   ReachMonitor reach_;
   SchedulerMonitor scheduler_;

@@ -46,6 +46,7 @@ int take_result(const Op& op, Reply reply, Result* out) {
     result.epoch = joined.getEpoch();
     result.active = joined.getActive();
     result.outbox_applied = joined.getOutboxApplied();
+    result.term = joined.getTerm();
   } else if (body.isSubmitted()) {
     const auto submitted = body.getSubmitted();
     result.job = submitted.getJobId();

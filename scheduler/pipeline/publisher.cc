@@ -44,6 +44,14 @@ void split(std::vector<T>* all, std::vector<T>* second) {
   all->erase(middle, all->end());
 }
 
+bool needs_awaited_host(const View& view, const Dispatch& dispatch) {
+  const auto& hosts = view.hosts().hosts();
+  return std::any_of(dispatch.allocs.begin(), dispatch.allocs.end(), [&](const Alloc& alloc) {
+    const auto host = hosts.find(alloc.host);
+    return host != hosts.end() && !view.has_joined_primary(host->second);
+  });
+}
+
 int doubled(int first_ms, int times, int most_ms) {
   return std::min<int64_t>(static_cast<int64_t>(first_ms) << std::min(times, 16), most_ms);
 }
@@ -292,7 +300,9 @@ void Publisher::roll_back(const Dispatch& dispatch) {
   const JobRecord* job = shared_->view.find(dispatch.job);
   if (job == nullptr) return;
   const int delay_ms = doubled(options_.refused_ms, static_cast<int>(job->refusals), 10'000);
-  shared_->view.roll_back(dispatch.job, dispatch.attempt, now_ms_() + delay_ms);
+  // A decision from before a failover is no reason for the job to lose its turn.
+  const bool is_early = needs_awaited_host(shared_->view, dispatch);
+  shared_->view.roll_back(dispatch.job, dispatch.attempt, is_early ? 0 : now_ms_() + delay_ms);
 }
 
 }  // namespace xce::sched

@@ -168,6 +168,10 @@ int SchedulerSession::join(Index* revision) {
   if (rc >= 0) rc = link_->write(Join{Role::kScheduler, {}, 0, 0}, &answer);
   if (rc >= 0 && (answer.revision < position || answer.epoch < known_epoch))
     forget_cluster();  // it has another log
+  if (rc >= 0) {
+    Lock lock(shared_->mutex);
+    shared_->view.set_primary_term(answer.term);
+  }
   Lock lock(mutex_);
   if (rc < 0) {
     rejoin_ = true;

@@ -60,7 +60,7 @@ CodedText unless_resent(const Request& request, const CodedText& refusal) {
   return request.resent ? code::kResentWriteRefused(refusal) : refusal;
 }
 
-void fill_result(OpCode ask, const Result& result, Answer* answer) {
+void fill_result(OpCode ask, const Result& result, uint64_t term, Answer* answer) {
   answer->status = result.status;
   answer->message = result.message;
   answer->why = result.why;
@@ -71,7 +71,8 @@ void fill_result(OpCode ask, const Result& result, Answer* answer) {
   switch (ask) {
     case OpCode::kJoin:
       if (ok)
-        answer->body = Joined{result.revision, result.epoch, result.active, result.outbox_applied};
+        answer->body =
+            Joined{result.revision, result.epoch, result.active, result.outbox_applied, term};
       break;
     case OpCode::kJobSubmit:
     case OpCode::kRunTask:
@@ -185,6 +186,8 @@ void WriteHandler::add(Request request) {
     command.origin_job = request.origin_job;
     command.origin_attempt = request.origin_attempt;
   }
+  if (auto* dispatches = std::get_if<Dispatches>(&command.op))
+    dispatches->term = connections_->joined_term();
   if (!check_version(request, &command.op)) return;
   if (!check_clock(request, command.op) || !check_schedulers(request, command.op)) return;
   if (auto* dispatches = std::get_if<Dispatches>(&command.op)) {
@@ -295,6 +298,9 @@ bool WriteHandler::prepare_join(const Request& request, Join* join) {
   drop_cluster_claim(join);
   join->instance_key = request.who->instance_key;
   join->host_key = request.who->host_key;
+  // In an older cluster it is left out, so these daemons join again after the upgrade.
+  const bool places_jobs = join->role == Role::kWorker || join->role == Role::kScheduler;
+  join->term = places_jobs ? node_->role().term : 0;
   if (join->role != Role::kWorker) return true;
   const std::string& name = request.who->name;
   join->host.name = name;
@@ -454,7 +460,7 @@ void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
   switch (fate.kind) {
     case Writes::Fate::kResult:
       reply.index = fate.index;
-      fill_result(waiter.ask, *fate.result, &reply);
+      fill_result(waiter.ask, *fate.result, connections_->joined_term(), &reply);
       if (waiter.ask == OpCode::kJoin && (reply.status == 0 || !reply.message.empty()))
         on_joined_(waiter.conn, reply.status == 0 ? CodedText() : reply.message);
       if (is_one_way(waiter.ask)) {

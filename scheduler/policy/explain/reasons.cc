@@ -549,6 +549,8 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
     const CodedText for_racks = rack_reason(view.hosts(), key, where, now_ms);
     return {Why::kResources, for_racks.empty() ? busy_hosts() : with_obstacles(for_racks, s, key, where)};
   }
+  if (const HostSlot* const host = view.awaited_host(likely); host != nullptr && refusal)
+    return {Why::kResources, code::kWaitingForHostToJoin(host->name)};
   return {};
 }
 

@@ -378,6 +378,7 @@ void HostPool::put(const Host& host, uint32_t seen) {
   const bool is_other_kind = std::exchange(slot.kind, kind) != kind;
   if (moves || joined != slot.joined) ++changes_;
   slot.joined = joined;
+  slot.joined_term = host.joined_term;
   slot.state = host.state;
   slot.drained = host.drained;
   slot.drain_reason = host.drain_reason;

@@ -52,6 +52,7 @@ struct HostSlot {
   bool drained = false;
   std::string drain_reason;
   bool joined = false;  // false: only known from jobs that hold it
+  uint64_t joined_term = 0;  // see View::has_joined_primary()
   uint32_t rack = Racks::kUnlocated;  // its number
   uint64_t gpu_state = 0;  // equal for hosts with the same GPUs and the same room; 0: it has no GPUs
   Amounts total;

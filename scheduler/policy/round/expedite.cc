@@ -144,9 +144,14 @@ void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
   if (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses)) return;
   const std::vector<std::string> last_hosts = last_hosts_of(expedited, anywhere);
   const Supply supply = supply_for(view_, key, expedited, last_hosts, now_ms_);
-  const auto select = [&](const Where& where) { return select_hosts(key, where, supply); };
-  Selection found = select(anywhere);
-  if (highest_price_rank(found) != 0) found = select(cheapest_hosts(key, anywhere, found, select));
+  const auto select = [&](const Where& among) { return select_hosts(key, among, supply); };
+  Where where = anywhere;
+  Selection found = select(where);
+  if (view_.awaited_host(found.hosts) != nullptr) {
+    where = anywhere.only([this](const HostSlot& host) { return view_.has_joined_primary(host); });
+    found = select(where);
+  }
+  if (highest_price_rank(found) != 0) found = select(cheapest_hosts(key, where, found, select));
   std::vector<Share> shares = std::move(found.hosts);
   if (shares.empty()) {
     if (still_keeps(expedited, now_ms_)) keep(job, supply.offers(key, anywhere, 0), expedited);

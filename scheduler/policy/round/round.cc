@@ -206,7 +206,8 @@ class Round {
       return share.host->fits_now(need) && !share.host->excludes_now(need, now_ms_, until_ms) &&
              schedule_.claims().blocker_on(*share.host, need, ends_ms, job) == 0;
     };
-    return std::all_of(hosts.vacated.begin(), hosts.vacated.end(), std::mem_fn(&HostSlot::idle)) &&
+    return view_.awaited_host(hosts.hosts) == nullptr &&
+           std::all_of(hosts.vacated.begin(), hosts.vacated.end(), std::mem_fn(&HostSlot::idle)) &&
            std::all_of(hosts.hosts.begin(), hosts.hosts.end(), has_room);
   }
 
@@ -224,7 +225,7 @@ class Round {
       const bool tries = !walk_.is_follower() && !is_early;
       const std::optional<Where> other = tries ? schedule_.where_now(job, where) : std::nullopt;
       const Where& now = other ? *other : where;
-      Fit fit = tries ? fit_now(job, now) : Fit{{}, {Refusal::kHosts}};
+      Fit fit = tries ? fit_on_joined_hosts(job, now) : Fit{{}, {Refusal::kHosts}};
       if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
       refusal = std::move(fit.refusal);
       if (each_ != nullptr) refusal = schedule_.with_true_keeper(job, now, refusal);
@@ -314,6 +315,25 @@ class Round {
     return fit.refusal ? schedule_.fit_now(job, where) : fit;
   }
 
+  // Includes hosts that have not joined the primary only if the job needs them.
+  Fit fit_on_joined_hosts(const Candidate& job, const Where& where) {
+    Fit fit = fit_now(job, where);
+    if (view_.awaited_host(fit.selection.hosts) == nullptr) return fit;
+    Fit joined = fit_now(
+        job, where.only([this](const HostSlot& host) { return view_.has_joined_primary(host); }));
+    return joined.refusal ? fit : joined;
+  }
+
+  // The job keeps its room until those hosts have joined or are unreachable.
+  Outcome waits_for_joins(const JobClass& cls, const Candidate& job, const Selection& hosts) {
+    if (claimed_.count(job.id) == 0) {
+      claim(job, {hosts, {}, now_ms_, now_ms_});
+      claimed_[job.id] = {Refusal::kHosts};
+    }
+    if (!walk_.is_deferred()) walk_.follow();
+    return waits(cls, {Refusal::kHosts});
+  }
+
   Outcome waits_for_limit(const JobClass& cls, const Candidate& job, const Refusal& refusal) {
     const Limit& limit = refusal.limit;
     if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
@@ -344,6 +364,7 @@ class Round {
       walk_.defer();
       return Outcome::kDeferred;
     }
+    if (view_.awaited_host(hosts.hosts) != nullptr) return waits_for_joins(cls, job, hosts);
     if (each_ != nullptr) return waits(cls, {});
     start(job, hosts);
     return Outcome::kStarted;

@@ -57,6 +57,12 @@ Where View::where(const ClassKey& key, size_t* looks) const {
   return where_of(rules_, hosts_, key, looks);
 }
 
+const HostSlot* View::awaited_host(const std::vector<Share>& shares) const {
+  for (const Share& share : shares)
+    if (!has_joined_primary(*share.host)) return share.host;
+  return nullptr;
+}
+
 int64_t View::overdue_after_ms() const {
   return std::min<int64_t>(order_.overdue_after_s, jobs_.longest_limit_s()) * 1000;
 }

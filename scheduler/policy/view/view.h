@@ -55,6 +55,8 @@ class View {
     pool_hosts_.remove(name, revision);
     hosts_.remove(name);
   }
+  // The scheduler has joined a primary; see Joined::term.
+  void set_primary_term(uint64_t term) { primary_term_ = term; }
   void put_queue(const Queue& queue) { rules_.put_queue(queue); }
   void remove_queue(const std::string& name) { rules_.remove_queue(name); }
   void put_reservation(const Reservation& reservation) { rules_.put_reservation(reservation); }
@@ -117,7 +119,10 @@ class View {
 
   // ---- Trials (scheduler/pools/trial.h). No event may arrive during one.
   // While it is on, undo_trial_start() takes back the latest start_locally() exactly.
-  void set_trial(bool on) { jobs_.set_trial(on); }
+  void set_trial(bool on) {
+    is_trial_ = on;
+    jobs_.set_trial(on);
+  }
   void undo_trial_start() { jobs_.undo_trial_start(); }
   // Treats a host that has not joined as up, until it is forgotten again.
   void imagine_host(Host host);
@@ -140,6 +145,13 @@ class View {
   // ---- Questions that involve several parts
   // The hosts on which jobs of this class may run. Adds the cost of computing them to `looks`.
   Where where(const ClassKey& key, size_t* looks = nullptr) const;
+  // Whether a job may start on the host now. One whose worker has yet to find a new primary still
+  // counts in all plans, so that a failover changes no job's place.
+  bool has_joined_primary(const HostSlot& host) const {
+    return is_trial_ || primary_term_ == 0 || host.joined_term == primary_term_;
+  }
+  // The first of these hosts that has not, or null.
+  const HostSlot* awaited_host(const std::vector<Share>& shares) const;
   FairTree fair_tree(int64_t now_ms) const {
     return {usage_.fair_share(), rules_.accounts(), now_ms};
   }
@@ -201,6 +213,8 @@ class View {
   size_t next_worded_ = 0;
   std::set<JobId> keeping_;  // see hold_kept()
   uint32_t seen_ = 1;        // the number of the retake
+  uint64_t primary_term_ = 0;
+  bool is_trial_ = false;
 };
 
 }  // namespace xce::sched

@@ -190,6 +190,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   locate_host(context, *host);
   if (!host->attrs.has_epilog) give_up_epilogs(context, *host);
   host->instance = join.instance;
+  host->joined_term = join.term;
   drain_if_removed(context, *host);
   note_return(context, *host);
   host->joined_ms = context.now_ms;

@@ -86,7 +86,12 @@ bool part_queues_permit_start(ApplyContext& context, JobId id) {
   return false;
 }
 
-int place_one(ApplyContext& context, const Dispatch& item) {
+// Any other host may have died with an earlier primary, and would lose a job that it never received.
+bool has_joined_primary(const Host& host, uint64_t term) {
+  return term == 0 || host.joined_term == term;
+}
+
+int place_one(ApplyContext& context, const Dispatch& item, uint64_t term) {
   const Job* job = context.tables.jobs.find(item.job);
   if (!job) return E_XCE_NOENT;
   if (item.attempt == job->attempt && !is_waiting(job->state) && item.allocs == job->allocs)
@@ -119,6 +124,7 @@ int place_one(ApplyContext& context, const Dispatch& item) {
     if (!context.tables.hosts.fits(alloc, job->spec.exclusive, context.tables.version) ||
         !covers_gpu_fraction(alloc, asked, context.tables.hosts.find(alloc.host)->attrs.gres))
       return E_XCE_STALE;
+    if (!has_joined_primary(*context.tables.hosts.find(alloc.host), term)) return E_XCE_STALE;
     if (context.tables.follows(rule::kWorkerReleases) &&
         !worker_release_for(job->spec).is_met_by(context.tables.hosts.find(alloc.host)->attrs))
       return E_XCE_STALE;
@@ -211,7 +217,7 @@ Result dispatch(ApplyContext& context, const Command& command, const Dispatches&
   std::vector<int> of_evictions = evict_all(context, dispatches.evictions);
   if (dispatches.items.empty()) result.item_status = std::move(of_evictions);
   for (const Dispatch& item : dispatches.items) {
-    result.item_status.push_back(place_one(context, item));
+    result.item_status.push_back(place_one(context, item, dispatches.term));
     if (result.item_status.back() == 0) ++result.count;
   }
   return result;
