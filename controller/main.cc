@@ -87,15 +87,16 @@ int verify_backup(const std::string& path) {
   return 0;
 }
 
-// --restore, or without a file --prepare-join.
-int set_up_data_dir(xce::Flags flags, const xce::Restore& restore) {
-  if (restore.file.empty()) flags.join = true;
+// --restore, --force-new-cluster, or else --prepare-join.
+int set_up_data_dir(xce::Flags flags, const xce::Restore& restore, bool from_log) {
+  const bool joins = restore.file.empty() && !from_log;
+  if (joins) flags.join = true;
   const auto options = xce::make_options(flags);
   if (!options.ok()) return complain(std::string(options.status().message()));
   signal(SIGXFSZ, SIG_IGN);
-  const auto done = restore.file.empty()
-                        ? xce::prepare_join(restore.replace_data, options->consensus)
-                        : xce::restore(restore, options->consensus);
+  const auto done = joins      ? xce::prepare_join(restore.replace_data, options->consensus)
+                    : from_log ? xce::force_new_cluster(restore, options->consensus)
+                               : xce::restore(restore, options->consensus);
   if (!done.ok()) {
     spdlog::error("{}", std::string(done.status().message()));
     return 1;
@@ -197,17 +198,17 @@ int main(int argc, char** argv) {
                  "Restore this backup file into --data-dir, which must be empty, and exit. "
                  "Afterwards, start the controller without --restore");
   app.add_flag("--restore-pending", restore.keep_pending,
-               "With --restore: do not hold the restored pending jobs. Any job that has run since "
-               "the backup was taken will run again");
+               "With --restore or --force-new-cluster: do not hold the restored pending jobs. Any "
+               "job that has run since the backup was taken will run again");
   app.add_flag("--accept-loss", restore.accept_loss,
                "With --restore: recover the readable parts of a damaged backup or snapshot, and "
                "list what is lost");
   app.add_flag("--small-job-ids", restore.small_job_ids,
-               "With --restore: skip only a billion job IDs, for programs that keep them in 32 "
-               "bits. Another restore of this backup can then issue the same IDs")
-      ->configurable(false)
-      ->needs("--restore");
-  bool prepare_join = false;
+               "With --restore or --force-new-cluster: skip only a billion job IDs, for programs "
+               "that keep them in 32 bits. Another restore of this backup can then issue the same "
+               "IDs")
+      ->configurable(false);
+  bool prepare_join = false, force_new_cluster = false;
   std::string backup_to_verify;
   CLI::Option* const verify_option =
       app.add_option("--verify-backup", backup_to_verify,
@@ -224,6 +225,11 @@ int main(int argc, char** argv) {
                "With --restore or --prepare-join: first move a controller's data in --data-dir "
                "into a subdirectory")
       ->configurable(false);
+  app.add_flag("--force-new-cluster", force_new_cluster,
+               "After a majority of the controllers' disks is lost: restore the cluster from this "
+               "controller's log instead of a backup, and exit")
+      ->configurable(false)
+      ->excludes("--restore", "--accept-loss", "--prepare-join", "--verify-backup");
   uint64_t skipped_entry = 0;
   app.add_option(
       "--skip-entry", skipped_entry,
@@ -299,13 +305,16 @@ int main(int argc, char** argv) {
   if (const std::string report = xce::settings_check_report(app); !report.empty())
     return check_settings(flags, report);
   keep_secrets();
-  const bool sets_up = !restore.file.empty() || prepare_join;
+  const bool restores = !restore.file.empty() || force_new_cluster;
+  const bool sets_up = restores || prepare_join;
+  if (restore.small_job_ids && !restores)
+    return complain("--small-job-ids requires --restore or --force-new-cluster");
   if (restore.replace_data && !sets_up)
     return complain("--replace-data needs --restore or --prepare-join");
   if (skipped_entry != 0 && (sets_up || !verify_option->empty()))
     return complain("--skip-entry cannot be combined with another recovery option");
   if (!verify_option->empty()) return verify_backup(backup_to_verify);
-  if (sets_up) return set_up_data_dir(flags, restore);
+  if (sets_up) return set_up_data_dir(flags, restore, force_new_cluster);
   if (const std::string unsafe = xce::make_data_dir(flags.data_dir, xce::controller_data_dir());
       !unsafe.empty()) {
     spdlog::error("{}", unsafe);

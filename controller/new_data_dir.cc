@@ -116,10 +116,14 @@ DataDirKind controller_data_dir() {
   return kind;
 }
 
-absl::StatusOr<std::string> make_empty_data_dir(const std::string& path, bool replace) {
+absl::Status enter_data_dir(const std::string& path) {
   if (geteuid() == 0) RETURN_IF_ERROR(become_owner(path));
-  if (const std::string unsafe = make_data_dir(path, controller_data_dir()); !unsafe.empty())
-    return absl::FailedPreconditionError(unsafe);
+  const std::string unsafe = make_data_dir(path, controller_data_dir());
+  return unsafe.empty() ? absl::OkStatus() : absl::FailedPreconditionError(unsafe);
+}
+
+absl::StatusOr<std::string> make_empty_data_dir(const std::string& path, bool replace) {
+  RETURN_IF_ERROR(enter_data_dir(path));
   std::vector<std::string> all, names;
   if (const int error = consensus::posix_file_system()->list(path, &all); error < 0)
     return consensus::file_error(error, "list", path);

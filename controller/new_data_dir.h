@@ -15,10 +15,12 @@ inline constexpr char kPackagedDataDir[] = "/var/lib/xce/controller";
 // For make_data_dir(). A controller creates the lock before anything else.
 DataDirKind controller_data_dir();
 
-// Creates the directory if it is missing, and fails unless it is empty.
-//
-// If this process runs as root, it first becomes the controller's user for good. That user is the
-// directory's owner, or xce-controller for an unused kPackagedDataDir.
+// Creates the directory if it is missing. If this process runs as root, it first becomes the
+// controller's user for good. That user is the directory's owner, or xce-controller for an unused
+// kPackagedDataDir.
+absl::Status enter_data_dir(const std::string& path);
+
+// The same, and fails unless the directory is empty.
 //
 // With `replace`, a controller's data in the directory is moved into a new subdirectory. The result
 // is then a line that reports this to the user, and otherwise "".

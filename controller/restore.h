@@ -25,6 +25,11 @@ struct Restore {
 // wrong and the way out. Root becomes the controller's user; see new_data_dir.h.
 absl::StatusOr<std::string> restore(const Restore& what, const consensus::Options& options);
 
+// The same with the state of this controller's own log, whose files it moves aside. what.file is
+// not used.
+absl::StatusOr<std::string> force_new_cluster(const Restore& what,
+                                              const consensus::Options& options);
+
 // Makes options.data_dir the directory of a controller that waits for `xce cluster add`, even if it
 // is started without --join. The result is as for restore().
 absl::StatusOr<std::string> prepare_join(bool replace_data, const consensus::Options& options);

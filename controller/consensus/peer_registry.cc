@@ -170,7 +170,7 @@ std::string PeerRegistry::refusal_beside_survivor(const Hello& hello) {
                       "controller ",
                       *survivors_.begin(),
                       " has the data of an earlier one. Start them with their old directories, or "
-                      "restore a backup");
+                      "continue from that controller with `xce_controller --force-new-cluster`");
 }
 
 // While this node knows no members: it waits to be taken in. It learns from those that it was told

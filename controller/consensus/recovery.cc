@@ -71,8 +71,8 @@ absl::Status read_snapshot(const Options& options, uint64_t cluster, uint64_t in
 }
 
 // Reads the newest snapshot that is whole into the state machine.
-absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachine* state_machine,
-                           Recovered* out) {
+absl::Status load_snapshot(const Options& options, const std::function<uint64_t()>& now_ns,
+                           StateMachine* state_machine, Recovered* out) {
   const LogContents* const log = &out->log;
   const std::string directory = snapshots_directory(options.data_dir);
   const auto found = open_snapshots(options.fs, directory);
@@ -85,7 +85,7 @@ absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachin
     if (index != newest &&
         (log->entries.empty() || log->first_index > index + 1 || log_last < newest))
       continue;
-    const uint64_t begin = runtime->now_ns();
+    const uint64_t begin = now_ns();
     std::unique_ptr<StateMachine::Restored> state;
     absl::Status status =
         read_snapshot(options, out->dir->cluster(), index, state_machine, &out->snapshot, &state);
@@ -97,7 +97,7 @@ absl::Status load_snapshot(const Options& options, Runtime* runtime, StateMachin
             std::string(problem.message()), index);
       state_machine->restore(index, state.get());
       spdlog::info("consensus: read the snapshot up to entry {} in {} ms", index,
-                   (runtime->now_ns() - begin) / 1000000);
+                   (now_ns() - begin) / 1000000);
       return absl::OkStatus();
     }
     if (absl::IsOutOfRange(status)) {
@@ -203,15 +203,22 @@ absl::StatusOr<Recovered> recover(const Options& options, Runtime* runtime,
   auto dir = DataDir::open(options.fs, options.data_dir, options.self, first_entry,
                            options.segment_bytes, [runtime] { return runtime->random(); });
   if (!dir.ok()) return dir.status();
+  return recover_from(
+      *std::move(dir), options, [runtime] { return runtime->now_ns(); }, state_machine);
+}
+
+absl::StatusOr<Recovered> recover_from(std::unique_ptr<DataDir> dir, const Options& options,
+                                       const std::function<uint64_t()>& now_ns,
+                                       StateMachine* state_machine) {
   Recovered out;
-  out.dir = *std::move(dir);
+  out.dir = std::move(dir);
   out.log = std::move(out.dir->log()->contents());
   if (out.dir->log()->had_torn_tail())
     spdlog::info(
         "consensus: dropped the last write to the log, which a crash left incomplete; the write "
         "had not been acknowledged");
   absl::Status status = state_machine->open(options.data_dir);
-  if (status.ok()) status = load_snapshot(options, runtime, state_machine, &out);
+  if (status.ok()) status = load_snapshot(options, now_ns, state_machine, &out);
   if (status.ok()) status = reconcile(options, &out);
   if (!status.ok()) return status;
   return out;

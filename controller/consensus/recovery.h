@@ -3,6 +3,8 @@
 #ifndef XCE_CONTROLLER_CONSENSUS_RECOVERY_H_
 #define XCE_CONTROLLER_CONSENSUS_RECOVERY_H_
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -34,6 +36,10 @@ struct Recovered {
 // and log that fit are left, the message says what to do.
 absl::StatusOr<Recovered> recover(const Options& options, Runtime* runtime,
                                   StateMachine* state_machine);
+// The same with a directory that is open. now_ns: a monotonic clock, for messages.
+absl::StatusOr<Recovered> recover_from(std::unique_ptr<DataDir> dir, const Options& options,
+                                       const std::function<uint64_t()>& now_ns,
+                                       StateMachine* state_machine);
 
 // Members change, so what is given when a node is started again need not be what its cluster was
 // founded with. But when it has nothing to do with the cluster's members, the directory is the

@@ -120,7 +120,7 @@ Allocation::~Allocation() {
   (void)holder_->session.write("cannot cancel the job", kill);
 }
 
-// While the connection is away the holder waits for a minute: enough for one that breaks.
+// While the connection is away the holder waits, so the end can reach it on the next one.
 void Allocation::end(int exit_code) {
   if (holder_->ended) return;
   const int64_t until_ms = stream::steady_ms() + kGoodbyeMs;

@@ -227,17 +227,14 @@ absl::StatusOr<JobSpec> TaskRunner::spec_of(const TaskPlaces& places) const {
   return spec;
 }
 
-// Waits while a host of the step is unreachable. If the host returns, a short outage must not have
+// Waits while a host of the step is unreachable. If the host returns, the outage must not have
 // failed the script. If it does not, the controllers end the attempt as lost. Also waits while the
 // job is STARTING, because its script runs before the controllers have the report of its start.
-// A script waits without a timeout, or it could complete without the step.
 absl::StatusOr<JobId> TaskRunner::request_step(const JobSpec& spec) {
-  constexpr int64_t kHostWaitMs = 60'000;  // longer than the default lease
   constexpr int kFirstRetryMs = 10, kLastRetryMs = 500;
-  const int64_t wait_ms =
-      run_.start_within_s != 0 ? int64_t{run_.start_within_s} * 1000 : kHostWaitMs;
-  const bool is_patient = run_.start_within_s == 0 && stops_->is_in_script();
-  const int64_t until_ms = is_patient ? INT64_MAX : stream::steady_ms() + wait_ms;
+  const int64_t until_ms = run_.start_within_s != 0
+                               ? stream::steady_ms() + int64_t{run_.start_within_s} * 1000
+                               : INT64_MAX;
   bool noticed = false;
   for (int retry_ms = kFirstRetryMs;; retry_ms = std::min(2 * retry_ms, kLastRetryMs)) {
     Result result;

@@ -121,7 +121,8 @@ Step::Step(const Plan& plan)
       pmi_(plan.name, plan.layout.tasks(), plan.layout.process_mapping()),
       pmi2_(plan.name, plan.layout.tasks(), plan.layout.process_mapping()) {
   if (plan.meeting)
-    uplink_ = std::make_unique<Uplink>(*plan.meeting, plan.place, plan.layout.hosts());
+    uplink_ =  // if the command's host is lost, the controllers or the allocation end the job
+        std::make_unique<Uplink>(*plan.meeting, plan.place, plan.layout.hosts(), Uplink::kForever);
 }
 
 void Step::start() {
@@ -388,7 +389,8 @@ bool is_of_allocation(const char* variable) {
 int run_step(const Plan& plan) { return Step(plan).run(); }
 
 int hold_allocation(const Plan& plan) {
-  Uplink uplink(*plan.meeting, 0, 1);
+  constexpr int64_t kPatienceMs = 10 * 60'000;  // no controller watches the command's machine
+  Uplink uplink(*plan.meeting, 0, 1, kPatienceMs);
   std::string variables;
   for (char** variable = environ; *variable != nullptr; ++variable)
     if (is_of_allocation(*variable)) variables.append(*variable, std::strlen(*variable) + 1);

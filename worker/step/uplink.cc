@@ -17,13 +17,14 @@ constexpr int64_t kDialAgainMs = 200;
 constexpr int64_t kAnswerMs = 5000;   // for the machine at one address
 constexpr int64_t kGreetMs = 20000;   // for the command there: thousands may greet it at once
 constexpr int64_t kRefusedMs = 5000;  // that mean that nobody listens there any more
-constexpr int64_t kAwayMs = 60 * 1000;
+constexpr int64_t kFirstContactMs = 60 * 1000;
 
 }  // namespace
 
-Uplink::Uplink(const stream::Meeting& meeting, uint32_t place, size_t hosts)
+Uplink::Uplink(const stream::Meeting& meeting, uint32_t place, size_t hosts, int64_t patience_ms)
     : context_(net::TlsContext::of_key(meeting.key)),
       place_(place),
+      patience_ms_(patience_ms),
       away_since_ms_(steady_ms()),
       link_(stream::window_of(hosts)) {
   addrinfo numeric{}, *found = nullptr;
@@ -66,7 +67,8 @@ void Uplink::lost(int error) {
 // Elsewhere another program may have that port.
 bool Uplink::gone(int64_t now_ms) const {
   if (begun_ || (met_ && socket_ != nullptr && socket_->reached())) return false;
-  return now_ms - away_since_ms_ > kAwayMs || now_ms - kRefusedMs > refused_since_ms_;
+  return now_ms - away_since_ms_ > (met_ ? patience_ms_ : kFirstContactMs) ||
+         now_ms - kRefusedMs > refused_since_ms_;
 }
 
 void Uplink::close_at_exit() {

@@ -19,8 +19,10 @@ namespace xce::worker {
 
 class Uplink {
  public:
-  // place: of this host among the step's `hosts`.
-  Uplink(const stream::Meeting& meeting, uint32_t place, size_t hosts);
+  static constexpr int64_t kForever = INT64_MAX;
+
+  // place: of this host among the step's `hosts`. patience_ms: see gone().
+  Uplink(const stream::Meeting& meeting, uint32_t place, size_t hosts, int64_t patience_ms);
 
   stream::Link& link() { return link_; }
   // Dials when it is time to, and has `turn` wait for the connection. What arrives is appended to
@@ -28,8 +30,8 @@ class Uplink {
   void join(stream::Turn* turn, std::vector<std::string>* messages);
   // Nothing is left to be sent, or there is no connection.
   bool idle() const { return !begun_ || !(socket_->has_output() || link_.has_output()); }
-  // The command does not come back: its address has refused for 5 s, or nothing was heard of its
-  // machine for a minute.
+  // The command does not come back: its address has refused for 5 s, it was not reached within the
+  // first minute, or its machine has been silent for patience_ms since.
   bool gone(int64_t now_ms) const;
   // Keeps the connection open until this process exits, even after this object is destroyed.
   void close_at_exit();
@@ -41,6 +43,7 @@ class Uplink {
 
   const std::shared_ptr<const net::TlsContext> context_;
   const uint32_t place_;
+  const int64_t patience_ms_;
   std::vector<sockaddr_storage> addresses_;
   size_t next_ = 0;   // of addresses_
   bool met_ = false;  // the command was reached there before: no other address is tried

@@ -129,7 +129,11 @@ absl::StatusOr<int> run_alloc(const Context& context, const SubmitCommand& comma
 absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& command) {
   Submission job;
   RETURN_IF_ERROR(prepare(with_command(context), command.options, &job, command.job.has_value()));
-  ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
+  // A job outlives an outage, so its script must not fail for wanting a step meanwhile.
+  Connection connection = context.connection;
+  if (command.job && !connection.deadline_given && std::getenv("XCE_JOB_ID") != nullptr)
+    connection.deadline_ms = 1000 * 1000 * 1000;
+  ASSIGN_OR_RETURN(const auto session, Session::open(connection));
   const auto tell = [&command](const TaskEnd& end) {
     if (command.quiet || (end.exit_code == 0 && end.words.empty())) return;
     complain(absl::StrCat("task ", end.rank, " on ", end.host, ": ",

@@ -93,6 +93,10 @@ enum class Sender { kOwner, kOtherUser, kAdministrator, kJob, kSignalHandler, kC
   F(kSecondRestore, "further restores of a backup")                \
   F(kTruncatedBackup, "restores of a truncated backup")            \
   F(kEmptyControllers, "starts of controllers with empty disks")   \
+  F(kSurvivor, "new clusters from a survivor's log")               \
+  F(kLaggingSurvivor, "survivors that lack committed entries")     \
+  F(kBesideSurvivor, "starts of empty founders beside a survivor") \
+  F(kRenamedHost, "restarts of a worker with another name")        \
   F(kClockAhead, "steps of the clocks forwards")                   \
   F(kClockBehind, "steps of the clocks backwards")                 \
   F(kMovedDirectory, "running attempts whose directory has moved") \

@@ -62,6 +62,7 @@ void Oracle::applied(HostId node, uint64_t index, uint64_t term, std::string_vie
   last = index;
   if (known == entries_.end()) {
     entries_[index] = hash;
+    applied_term_ = term;
     world_->mark(hash);
     apply_to_model(index, entry);
   } else if (known->second != hash) {

@@ -72,6 +72,7 @@ class Oracle {
   Index last_index() const { return entries_.empty() ? 0 : entries_.rbegin()->first; }
   uint64_t writes() const { return results_.size(); }
   uint64_t terms() const { return leaders_.size(); }
+  uint64_t applied_term() const { return applied_term_; }  // of the entry that is being observed
   // This node's state gets the fault of corruption.h. At most one node's does in a run.
   void corrupted(HostId node) { corrupted_ = node; }
   // Whether this state is corrupt, and the controllers can find that out.
@@ -98,6 +99,7 @@ class Oracle {
   std::map<std::string, JobId> names_;
   JobId last_job_ = 0;
   Index known_ = 0;
+  uint64_t applied_term_ = 0;
   HostId corrupted_ = 0;
   bool corruption_has_spread_ = false;  // with a snapshot, before it was found
 };

@@ -27,7 +27,8 @@ uint64_t at_least(uint64_t with_all_seeds) { return kAllSeeds ? with_all_seeds :
 
 constexpr int kAccessOperations[] = {wire::Op::ACCESS_READ, wire::Op::TOKEN_CTRL,
                                      wire::Op::TOKEN_LIST, wire::Op::AUDIT_READ,
-                                     wire::Op::AUDIT_DENIAL};
+                                     wire::Op::AUDIT_DENIAL, wire::Op::CERTIFICATE_CTRL,
+                                     wire::Op::CERTIFICATE_LIST};
 
 class SimulationTest : public testing::Test {
  protected:

@@ -15,7 +15,6 @@
 #include "libxce/client/operations.h"
 
 namespace xce::sim::disasters {
-namespace {
 
 absl::StatusOr<BackupContents> read_from_memory(const std::string& file, bool accept_loss) {
   const UniqueFd fd(memfd_create("backup", MFD_CLOEXEC));
@@ -23,8 +22,6 @@ absl::StatusOr<BackupContents> read_from_memory(const std::string& file, bool ac
     return absl::InternalError("cannot create a file in memory");
   return read_backup(absl::StrCat("/proc/self/fd/", fd.get()), accept_loss);
 }
-
-}  // namespace
 
 std::optional<std::string> download_backup(UserClient& administrator) {
   BackupPart part;
@@ -38,16 +35,15 @@ std::optional<std::string> download_backup(UserClient& administrator) {
   return file;
 }
 
-absl::StatusOr<RestoredStates> restore_backup(const RestoreRequest& request,
+absl::StatusOr<RestoredStates> restore_backup(BackupContents backup, bool keep_pending,
                                               const consensus::Options& options, Disk* disk) {
-  ASSIGN_OR_RETURN(BackupContents backup, read_from_memory(request.file, request.accept_loss));
   RestoredStates states;
   states.saved = std::move(backup.state);
   state::RestoreOptions how;
   how.now_ms = Process::current()->wall_ns() / 1'000'000;
   how.index = state::restored_index(backup.header.index, how.now_ms);
   how.backup_cluster_id = backup.header.cluster;
-  how.hold_waiting = !request.keep_pending;
+  how.hold_waiting = !keep_pending;
   how.when = "an earlier time";
   ASSIGN_OR_RETURN(states.restored, state::restore(*states.saved, how));
   consensus::Founding founding;

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "controller/backup_contents.h"
 #include "controller/consensus/options.h"
 #include "controller/state/state.h"
 #include "e2e/sim/fault_sim/disk.h"
@@ -27,9 +28,12 @@ struct RestoredStates {
   std::unique_ptr<state::State> saved, restored;
 };
 
-// Does what `xce_controller --restore` does, apart from the history. Call it inside a simulated
-// process, which provides the clock and the random numbers.
-absl::StatusOr<RestoredStates> restore_backup(const RestoreRequest& request,
+// What `xce_controller --restore` reads.
+absl::StatusOr<BackupContents> read_from_memory(const std::string& file, bool accept_loss);
+
+// Does the rest of what it does, apart from the history. Call it inside a simulated process, which
+// provides the clock and the random numbers.
+absl::StatusOr<RestoredStates> restore_backup(BackupContents backup, bool keep_pending,
                                               const consensus::Options& options, Disk* disk);
 
 }  // namespace xce::sim::disasters

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "controller/survivor_log.h"
 #include "e2e/sim/fault_sim/disasters/observer.h"
 
 namespace xce::sim::disasters {
@@ -48,13 +49,44 @@ Cluster& Controllers::add_cluster(Cluster::Origin origin) {
 
 void Controllers::found(Cluster::Origin origin) { start(&add_cluster(origin)); }
 
+Cluster& Controllers::found_beside(size_t survivor) {
+  Cluster& empty = add_cluster(Cluster::Origin::kEmptyDisks);
+  scene_.cluster->machines[survivor]->start();
+  for (size_t i = 0; i < empty.machines.size(); ++i)
+    if (i != survivor) empty.machines[i]->start();
+  return empty;
+}
+
 absl::StatusOr<std::unique_ptr<state::State>> Controllers::restore(const RestoreRequest& request) {
+  return start_restored([&] { return read_from_memory(request.file, request.accept_loss); },
+                        request.keep_pending);
+}
+
+absl::StatusOr<std::unique_ptr<state::State>> Controllers::continue_from(size_t survivor) {
+  Machine& machine = *scene_.cluster->machines[survivor];
+  consensus::Options options = options_of(static_cast<int>(machine.id()), scene_.cluster->origin);
+  options.fs = &machine.disk();
+  const auto read = [&]() -> absl::StatusOr<BackupContents> {
+    auto log = read_survivor_log(options, [] { return ~Index{0}; });
+    machine.disk().process_ended();
+    if (!log.ok()) return log.status();
+    return std::move(log->contents);
+  };
+  return start_restored(read, /*keep_pending=*/false);
+}
+
+absl::StatusOr<std::unique_ptr<state::State>> Controllers::start_restored(
+    const std::function<absl::StatusOr<BackupContents>()>& read, bool keep_pending) {
   Cluster& cluster = add_cluster(Cluster::Origin::kRestore);
   Clock clock(&scene_.world);
   clock.set_wall_offset_ms(offsets_ms_[0]);
   absl::StatusOr<RestoredStates> states;
   Process(&scene_.world, &clock).enter([&] {
-    states = restore_backup(request, options_of(1, cluster.origin), &cluster.machines[0]->disk());
+    absl::StatusOr<BackupContents> backup = read();
+    states = !backup.ok() ? backup.status()
+                          : restore_backup(*std::move(backup), keep_pending,
+                                           options_of(1, cluster.origin),
+                                           &cluster.machines[0]->disk());
   });
   cluster.machines[0]->disk().process_ended();
   if (!states.ok()) return states.status();

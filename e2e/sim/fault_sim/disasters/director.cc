@@ -48,6 +48,8 @@ void Director::perform(const PlannedAct& act) {
     case Act::kMoveDataDirectory: return move_data_directory(random);
     case Act::kChangeResources: return change_resources(random);
     case Act::kRestartDaemon: return restart_daemon(random);
+    case Act::kLoseTwoDisks: return lose_two_disks(random);
+    case Act::kRenameHost: return login_.spawn([this, random] { rename_host(random); });
     default:
       login_.spawn(
           [this, act, random]() mutable { narrate(send_request(scene_, act.act, random)); });
@@ -127,6 +129,10 @@ void Director::restore(Random random) {
   coverage.count(restored_backups_.insert(number).second ? Situation::kRestore
                                                          : Situation::kSecondRestore);
   if (request.accept_loss) coverage.count(Situation::kTruncatedBackup);
+  rebuild_controllers(random);
+}
+
+void Director::rebuild_controllers(Random random) {
   login_.spawn([this, random]() mutable {
     add_controllers(scene_);
     end_controller_outage();
@@ -135,6 +141,61 @@ void Director::restore(Random random) {
     if (!controllers_busy_) release_restored_jobs(scene_, random);
     --scene_.disasters;
   });
+}
+
+// The survivor may have stopped before the others, which have then committed more.
+void Director::lose_two_disks(Random random) {
+  const size_t survivor = random.below(scene_.cluster->machines.size());
+  Machine& machine = *scene_.cluster->machines[survivor];
+  if (controllers_busy_ || machine.state() == nullptr || machine.state()->applied() == 0) return;
+  controllers_busy_ = true;
+  ++scene_.disasters;
+  const Index had = machine.state()->applied();
+  const uint64_t stopped = scene_.world.now();
+  const bool power_cut = random.one_in(3);
+  controller_outage_ = scene_.outages.size();
+  scene_.outages.push_back({stopped, kNever, power_cut});
+  narrate(absl::StrCat("controller ", machine.id(), " stops"));
+  power_cut ? machine.lose_power() : machine.kill();
+  uint64_t delay = random.one_in(2) ? 0 : random.between(kMs, 6 * kSecond);
+  scene_.world.after(delay, [this] {
+    narrate("the other controllers lose their disks");
+    controllers_.stop(/*power_cut=*/true);
+  });
+  delay += random.between(200 * kMs, 2 * kSecond);
+  if (scene_.cluster->origin == Cluster::Origin::kFirst && random.one_in(2)) {
+    const uint64_t duration = random.between(kSecond, 6 * kSecond);
+    scene_.world.after(delay, [=] { start_beside_survivor(survivor, duration); });
+    delay += duration + kMs;
+  }
+  scene_.world.after(delay, [=] { continue_from(survivor, had, stopped, random); });
+}
+
+void Director::start_beside_survivor(size_t survivor, uint64_t duration) {
+  narrate("all controllers start, two of them with empty disks");
+  scene_.report.coverage.count(Situation::kBesideSurvivor);
+  scene_.world.after(duration, [this, &empty = controllers_.found_beside(survivor)] {
+    if (empty.oracle.terms() != 0)
+      scene_.findings.broken(Rule::kRestore, "empty controllers elect a primary beside a survivor");
+    for (const auto& machine : empty.machines) machine->kill();
+    controllers_.stop(/*power_cut=*/false);
+  });
+}
+
+// `had` is the last entry that the survivor had applied.
+void Director::continue_from(size_t survivor, Index had, uint64_t stopped, Random random) {
+  narrate(absl::StrCat("continue from the log of controller ", survivor + 1));
+  const Index committed = scene_.cluster->oracle.last_index();
+  const auto saved = controllers_.continue_from(survivor);
+  if (!saved.ok())
+    return scene_.findings.broken(Rule::kRestore, "--force-new-cluster fails: ",
+                                  saved.status().message());
+  if ((*saved)->applied() < had)
+    scene_.findings.broken(Rule::kRestore, "--force-new-cluster loses entry ", had);
+  observe_restore(scene_, **saved, stopped);
+  scene_.report.coverage.count(Situation::kSurvivor);
+  if ((*saved)->applied() < committed) scene_.report.coverage.count(Situation::kLaggingSurvivor);
+  rebuild_controllers(random);
 }
 
 void Director::step_clock(Random& random) {
@@ -183,6 +244,33 @@ void Director::move_data_directory(Random& random) {
   narrate(absl::StrCat("the worker of ", host.name(), " restarts with another data directory"));
   restart_worker(host, random.below(2 * kSecond), [&host] { host.move_data_directory(); });
   observe_new_directory(scene_, host);
+}
+
+// An idle host gets another name and keeps its data directory. Its worker crashes later.
+void Director::rename_host(Random random) {
+  if (std::exchange(is_renaming_, true)) return;
+  ++scene_.disasters;
+  ComputeHost& host = some_host(random);
+  const std::string old_name = host.name();
+  if (drain_until_idle(scene_, old_name)) {
+    const std::string name = old_name.back() == 'r' ? old_name.substr(0, 2) : old_name + "r";
+    narrate(absl::StrCat("the worker of ", old_name, " restarts as ", name));
+    scene_.report.coverage.count(Situation::kRenamedHost);
+    scene_.world.after(0, [this, &host, old_name, name] {
+      host.stop_worker();
+      auto entry = scene_.hosts.extract(old_name);
+      entry.key() = name;
+      scene_.hosts.insert(std::move(entry));
+      restart_worker(host, kMs, [&] { host.rename(name); });
+    });
+    Process::sleep(kMs);
+    remove_host(scene_, old_name);
+    Process::sleep(random.between(kMs, 8 * kSecond));
+    scene_.world.after(0, [this, &host] { restart_worker(host, kMs, nullptr); });
+    Process::sleep(kMs);
+  }
+  --scene_.disasters;
+  is_renaming_ = false;
 }
 
 void Director::change_resources(Random& random) {

@@ -36,6 +36,11 @@ class Director {
   void back_up();
   void lose_controllers(Random random, bool restores);
   void restore(Random random);
+  void rebuild_controllers(Random random);
+  void lose_two_disks(Random random);
+  void start_beside_survivor(size_t survivor, uint64_t duration);
+  void continue_from(size_t survivor, Index had, uint64_t stopped, Random random);
+  void rename_host(Random random);
   void step_clock(Random& random);
   void move_data_directory(Random& random);
   void change_resources(Random& random);
@@ -55,6 +60,7 @@ class Director {
   bool controllers_busy_ = false;  // with one disaster at a time
   size_t controller_outage_ = 0;   // in Scene::outages
   bool clock_is_wrong_ = false;
+  bool is_renaming_ = false;
 };
 
 // A host's usual `gres` setting.

@@ -1,6 +1,7 @@
 #include "e2e/sim/fault_sim/disasters/plan.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "e2e/sim/fault_sim/world.h"
@@ -51,6 +52,11 @@ class Planner {
   const uint64_t end_;
 };
 
+bool has_any(const Plan& plan, const std::set<Act>& kinds) {
+  return std::any_of(plan.acts.begin(), plan.acts.end(),
+                     [&kinds](const PlannedAct& each) { return kinds.count(each.act) != 0; });
+}
+
 }  // namespace
 
 std::string Plan::describe() const {
@@ -85,6 +91,13 @@ Plan make_plan(Random random) {
   if (random.one_in(2)) planner.scatter(Act::kRestartDaemon, 1, 5);
   if (main < 2) planner.scatter(Act::kRaiseTimeLimit, 1, 4);
   if (main == 5) planner.scatter(Act::kChangeTokens, 4, 16);
+  // A restore would bring back the old name, and other faults find their host by its name.
+  const bool renames = random.one_in(2) && !has_any(plan, {Act::kRestore, Act::kEmptyDisks,
+                                                           Act::kChangeResources});
+  if (renames)
+    planner.scatter(Act::kRenameHost, 1, 2);
+  else if (plan.controllers == 3 && random.one_in(2))
+    planner.scatter(Act::kLoseTwoDisks, 1, 2);
   std::stable_sort(plan.acts.begin(), plan.acts.end(),
                    [](const PlannedAct& a, const PlannedAct& b) { return a.time < b.time; });
   return plan;

@@ -27,6 +27,8 @@ enum class Act {
   kMoveDataDirectory,
   kChangeResources,
   kRestartDaemon,
+  kLoseTwoDisks,
+  kRenameHost,
 };
 
 struct PlannedAct {

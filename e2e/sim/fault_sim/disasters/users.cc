@@ -231,6 +231,28 @@ void set_up_site(Scene& scene) {
   send_as(scene, administrator(), about_queue(QueueAction::kCreate, kQueues[1], 1));
 }
 
+bool drain_until_idle(Scene& scene, const std::string& name) {
+  const auto& hosts = scene.cluster->state().hosts();
+  const auto insist = [&](HostAction action, bool drained) {
+    for (; !Process::current()->ending() && hosts.at(name).drained != drained;
+         Process::sleep(200 * kMs))
+      send_as(scene, administrator(), HostControl{action, name});
+  };
+  if (hosts.count(name) == 0) return false;
+  insist(HostAction::kDrain, true);
+  const uint64_t end = scene.world.now() + 30 * kSecond;
+  for (; !Process::current()->ending() && scene.world.now() < end; Process::sleep(200 * kMs))
+    if (hosts.at(name).running_jobs == 0) return true;
+  insist(HostAction::kResume, false);
+  return false;
+}
+
+void remove_host(Scene& scene, const std::string& name) {
+  for (; !Process::current()->ending() && scene.cluster->state().hosts().count(name) != 0;
+       Process::sleep(200 * kMs))
+    send_as(scene, administrator(), HostControl{HostAction::kRemove, name});
+}
+
 void add_controllers(Scene& scene) {
   const Cluster& cluster = *scene.cluster;
   for (int id = 2; id <= scene.plan.controllers; ++id) {

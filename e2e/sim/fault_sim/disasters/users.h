@@ -18,6 +18,9 @@ void add_controllers(Scene& scene);
 void release_restored_jobs(Scene& scene, Random& random);
 // Removes every limit and hold, and ends the recurring jobs. It repeats this until the run ends.
 void close_site(Scene& scene);
+// Returns false if the host still has jobs after a while, and then lifts the drain.
+bool drain_until_idle(Scene& scene, const std::string& name);
+void remove_host(Scene& scene, const std::string& name);
 
 }  // namespace xce::sim::disasters
 

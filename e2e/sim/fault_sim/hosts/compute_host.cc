@@ -71,6 +71,12 @@ void ComputeHost::lose_power() {
 
 void ComputeHost::kill_worker() { impl_->worker.reset(); }
 
+void ComputeHost::stop_worker() {
+  impl_->host.is_stopping_worker = true;
+  kill_worker();
+  impl_->host.is_stopping_worker = false;
+}
+
 void ComputeHost::start_worker() {
   if (!powered() || impl_->worker != nullptr) return;
   impl_->worker = std::make_unique<WorkerProcess>(&impl_->host, impl_->clients);
@@ -93,6 +99,8 @@ void ComputeHost::reconfigure(uint32_t cpus, std::vector<Gres> gres) {
   impl_->host.options.attrs.cpus = cpus;
   impl_->host.options.attrs.gres = std::move(gres);
 }
+
+void ComputeHost::rename(const std::string& name) { impl_->host.options.attrs.name = name; }
 
 void ComputeHost::reinstall(const HostAttrs& attrs, HostCredential credential) {
   wipe_data_directory();

@@ -94,6 +94,7 @@ class ComputeHost {
   void boot();         // also starts the worker
   void lose_power();   // data that was not synced may be lost
   void kill_worker();  // SIGKILL; shepherds and jobs keep running
+  void stop_worker();  // the same, but the worker first saves what it knows of its cluster
   void start_worker();
   // Deletes the worker's data directory. Called only while the host is powered off, or between
   // kill_worker() and start_worker().
@@ -102,6 +103,7 @@ class ComputeHost {
   void move_data_directory();
   // The worker will start with these settings. Each GPU keeps its number. Called likewise.
   void reconfigure(uint32_t cpus, std::vector<Gres> gres);
+  void rename(const std::string& name);  // likewise
   // Becomes a new instance, with an empty disk. Called only while the host is powered off.
   // It takes the CPUs, resources, features and location from `attrs`.
   void reinstall(const HostAttrs& attrs, HostCredential credential);

@@ -33,7 +33,8 @@ worker::Supervision::Settings settings_of(const SharedHost& host) {
 worker::MembershipFile membership_file(SharedHost* host) {
   return {"cluster_id", [host] { return host->disk.data().membership; },
           [host](const std::string& text) {
-            if (!Process::current()->ending()) host->disk.data().membership = text;
+            if (!Process::current()->ending() || host->is_stopping_worker)
+              host->disk.data().membership = text;
             return absl::OkStatus();
           }};
 }

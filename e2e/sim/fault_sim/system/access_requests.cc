@@ -222,6 +222,27 @@ void read_tokens(Caller& caller) {
   for (const char* const user : {"", "*", kJobOwners[0]}) client::tokens(context, user, &listed);
 }
 
+// There are few serial numbers, so that a revoked certificate is recorded again.
+std::string record_certificate(Caller& caller) {
+  CertificateRecord record{absl::StrCat(caller.random.below(4)), Role::kWorker, "n1"};
+  record.revoked_s = caller.random.one_in(3) ? 1 : 0;
+  const int status = caller.write(CertificateControl{{record}});
+  if (status >= 0 && record.revoked_s != 0) caller.scene.revoked_serials.insert(record.serial);
+  return with_outcome(
+      absl::StrCat(record.revoked_s != 0 ? "revoke" : "record", " certificate ", record.serial),
+      status);
+}
+
+void read_certificates(Caller& caller) {
+  std::set<std::string> missing = caller.scene.revoked_serials;
+  std::vector<CertificateRecord> records;
+  if (client::certificates(caller.client.context(), &records) < 0) return;
+  for (const CertificateRecord& record : records)
+    if (record.revoked_s != 0) missing.erase(record.serial);
+  for (const std::string& serial : missing)
+    caller.scene.findings.broken(Rule::kTokens, "the revoked certificate ", serial, " is valid");
+}
+
 std::string read_everything(Caller& caller) {
   xcecli_ctx_t context = caller.client.context();
   AccessInfo info;
@@ -236,6 +257,7 @@ std::string read_everything(Caller& caller) {
   LedgerPage usage;
   client::ledger(context, query, &usage);
   read_tokens(caller);
+  read_certificates(caller);
   caller.client.call(client::Category::kRead, [](auto to) { to.initOp().initAuditRead(); });
   client::report_denial(context, {"a request", "a reason"});
   return "list the jobs, accounts, usage, tokens and audit records";
@@ -248,7 +270,8 @@ std::string send_access_request(Caller& caller, EventKind kind) {
     case EventKind::kRole: return change_roles(caller);
     case EventKind::kDelegation: return repeat(caller, reshape_account, caller.is_admin() ? 2 : 8);
     case EventKind::kJobSettings: return change_job(caller);
-    case EventKind::kToken: return repeat(caller, change_token, 4);
+    case EventKind::kToken:
+      return repeat(caller, caller.random.one_in(4) ? record_certificate : change_token, 4);
     default: return read_everything(caller);
   }
 }

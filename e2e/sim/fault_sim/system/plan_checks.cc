@@ -103,7 +103,9 @@ bool must_start_or_preempt(const planning::Situation& now, const Waiter& job) {
           planning::preemption_time_ms(now, job) != planning::kNoTime);
 }
 
+// A job may wait for a host that has yet to join the primary, and keep other hosts meanwhile.
 bool is_calm(const Scene& scene) {
+  if (scene.awaited_hosts != 0) return false;
   return absl::c_none_of(std::array{Trouble::kControllers, Trouble::kScheduler, Trouble::kClock,
                                     Trouble::kFailedGpu, Trouble::kWarnedGpu},
                          [&](Trouble::Kind kind) {

@@ -23,7 +23,7 @@ std::string text(capnp::Text::Reader from) { return {from.begin(), from.size()};
 SiteRole role_for(wire::Op::Reader op) {
   if (op.isWorkload()) return SiteRole::kOperator;
   const bool is_restricted = op.isConfigRead() || op.isBackup() || op.isMemberCtrl() ||
-                             op.isAuditRead() || op.isAuditDenial();
+                             op.isAuditRead() || op.isAuditDenial() || op.isCertificateList();
   return is_restricted ? SiteRole::kAdministrator : SiteRole::kUser;
 }
 

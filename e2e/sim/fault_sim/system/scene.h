@@ -60,13 +60,15 @@ struct Scene {
   std::map<std::string, uint64_t> banned_since = {};  // users whom the submit filter rejects
   Compatibility compatibility = Compatibility::kUnset;
   uint64_t compatibility_since = 0;  // while it is 0.5
-  // Only role runs change these three.
+  // Only role runs change these four.
   std::vector<Rights> rights = {{}};                 // the newest is last
   std::map<const Command*, SiteRole> acted_as = {};  // for accepted commands of the newest entry
   std::vector<ApiToken> tokens = {};                 // that users hold, whether listed or not
+  std::set<std::string> revoked_serials = {};        // of certificates, as acknowledged
   std::function<void(Moment, JobId)> on_moment = {};
   std::function<void(const std::string& host, uint64_t downtime)> restart_worker = {};
   uint64_t primary_since = 0;  // when the present primary was first seen to serve
+  size_t awaited_hosts = 0;    // that are up, but have not joined that primary
   bool peace = false;          // all faults have ended
 };
 

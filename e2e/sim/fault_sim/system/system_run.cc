@@ -12,6 +12,7 @@
 #include "e2e/sim/fault_sim/system/code_checks.h"
 #include "e2e/sim/fault_sim/system/director.h"
 #include "e2e/sim/fault_sim/system/gpu_usage_checks.h"
+#include "e2e/sim/fault_sim/system/join_checks.h"
 #include "e2e/sim/fault_sim/system/log_observer.h"
 #include "e2e/sim/fault_sim/system/notice_checks.h"
 #include "e2e/sim/fault_sim/system/outcome_checks.h"
@@ -60,6 +61,7 @@ class SystemRun {
       if (cloud_) spending_.applied(entry, applied);
       log_observer_.applied(entry, applied);
       if (cloud_) spending_.check_stopped_jobs(applied);
+      joins_.applied(oracle_.applied_term(), entry, applied);
       plan_checks_.applied(entry, applied);
       reboots_.applied(entry, applied);
       removals_.applied(entry, applied);
@@ -284,6 +286,7 @@ class SystemRun {
   Findings findings_{&world_, &options_, &report_};
   Scene scene_{world_, network_, clients_, plan_.setup, oracle_.model(), findings_, report_};
   LogObserver log_observer_{&scene_};
+  JoinChecks joins_{&scene_};
   TokenChecks tokens_{&scene_};
   ReplyChecks replies_{&scene_, &tokens_};
   PlanChecks plan_checks_{&scene_, &schedulers_};
