@@ -33,6 +33,32 @@ class Backup : public ClusterTest {
                 absl::StrCat(node + 1, "=", cluster_->address(node)), "--data-dir",
                 cluster_->data_dir(node)});
   }
+  Finished force_new_cluster(int node) {
+    return run("controller/xce_controller",
+               {"--force-new-cluster", "--id", absl::StrCat(node + 1), "--peers",
+                absl::StrCat(node + 1, "=", cluster_->address(node)), "--data-dir",
+                cluster_->data_dir(node)});
+  }
+  // Returns the primary, which keeps its disk.
+  int lose_the_standbys() {
+    const int survivor = cluster_->wait_primary(-1, kLimit);
+    for (int node = 0; node < 3; ++node) {
+      if (node == survivor) continue;
+      cluster_->controller(node).kill9();
+      cluster_->lose_disk(node);
+    }
+    return survivor;
+  }
+  void continue_from(int survivor) {
+    cluster_->controller(survivor).kill9();
+    const Finished forced = force_new_cluster(survivor);
+    ASSERT_EQ(forced.code, 0) << forced.err;
+    EXPECT_TRUE(absl::StrContains(forced.out, "is missing")) << forced.out;
+    EXPECT_TRUE(absl::StrContains(force_new_cluster(survivor).err, "only member"));
+    cluster_->use_masters({survivor});
+    ASSERT_TRUE(cluster_->start_controller(survivor).ok());
+    ASSERT_EQ(cluster_->wait_primary(-1, kLimit), survivor);
+  }
 };
 
 TEST_F(Backup, ThePrintedCommandRestoresIt) {
@@ -148,6 +174,59 @@ TEST_F(Backup, UnderLoadAndRestored) {
         xce({"cluster", "add", absl::StrCat(node + 1, "=", cluster_->address(node))});
     EXPECT_EQ(added.code, 0) << added.err;
   }
+}
+
+TEST_F(Backup, TheClusterContinuesFromTheLogOfASurvivor) {
+  ClusterOptions options;
+  options.workers = options.schedulers = options.worker_cpus = 1;
+  start(options);
+  const std::string& dir = cluster_->dir();
+  Client client(cluster_->masters());
+  const int64_t running =
+      client.submit("echo begun >> runs; while [ ! -e go ]; do sleep 0.05; done", "running", dir);
+  ASSERT_TRUE(wait_until([&] { return !read_file(dir + "/runs").empty(); }, kLimit));
+  const int64_t waiting = client.submit("true", "waiting", dir);
+  ASSERT_GT(waiting, 0);
+
+  const int survivor = lose_the_standbys();
+  EXPECT_EQ(force_new_cluster(survivor).code, 1) << "it still runs";
+  const std::vector<int> lost = {(survivor + 1) % 3, (survivor + 2) % 3};
+  for (const int node : lost) ASSERT_TRUE(cluster_->start_controller(node).ok());
+  const auto names_the_way_out = [&] {
+    return absl::StrContains(cluster_->log(absl::StrCat("controller", lost[0] + 1)),
+                             "--force-new-cluster");
+  };
+  EXPECT_TRUE(wait_until(names_the_way_out, kLimit));
+  for (const int node : lost) cluster_->controller(node).kill9();
+  EXPECT_TRUE(absl::StrContains(force_new_cluster(lost[0]).err, "no cluster's data"));
+  ASSERT_NO_FATAL_FAILURE(continue_from(survivor));
+
+  Client again(cluster_->masters());
+  EXPECT_EQ(again.jobs()[waiting].state, XCE_JOB_HELD);
+  EXPECT_GT(again.submit("true", "new", dir), 1'000'000'000);
+  std::ofstream(dir + "/go") << "go";
+  EXPECT_TRUE(wait_until([&] { return again.jobs()[running].state == XCE_JOB_COMPLETED; }, kLimit));
+  EXPECT_EQ(read_file(dir + "/runs"), "begun\n");
+  const int node = cluster_->add_controller();
+  ASSERT_TRUE(cluster_->start_controller(node).ok());
+  const Finished added =
+      xce({"cluster", "add", absl::StrCat(node + 1, "=", cluster_->address(node))});
+  EXPECT_EQ(added.code, 0) << added.err;
+}
+
+// Their scripts are too large for the state to keep all of these jobs.
+TEST_F(Backup, ASurvivorKeepsItsSnapshotAndHistory) {
+  constexpr size_t kJobs = 80;
+  start(ClusterOptions());
+  Client client(cluster_->masters());
+  for (size_t i = 0; i < kJobs; ++i) {
+    const int64_t id = client.submit(absl::StrCat(i, std::string(1'000'000, '#')), "large", "/");
+    ASSERT_GT(id, 0);
+    ASSERT_EQ(xce({"kill", absl::StrCat(id)}).code, 0);
+  }
+  ASSERT_LT(client.jobs().size(), kJobs);
+  ASSERT_NO_FATAL_FAILURE(continue_from(lose_the_standbys()));
+  EXPECT_EQ(Client(cluster_->masters()).jobs_and_history().size(), kJobs);
 }
 
 // The whole site goes down after a backup, and comes back from it.

@@ -79,6 +79,39 @@ TEST_F(Cables, AllArePulled) {
   end_load();
 }
 
+// TCP gives up after 30 s, the leases expire, and a step's hosts once gave up 60 s later.
+TEST_F(Cables, AStepOnTwoHostsOutlastsAnOutageOfTheSwitch) {
+  constexpr milliseconds kOutage{100'000};
+  ASSERT_NO_FATAL_FAILURE(start_on_network({}));
+  if (IsSkipped()) return;
+  const std::string work = cluster_->dir() + "/work";
+  const ClientTls tls = cluster_->user_certificate();
+  const std::vector<std::string> env = {"XCE_MASTERS=" + cluster_->masters(),
+                                        "XCE_TLS_CA=" + tls.ca, "XCE_TLS_CERT=" + tls.cert,
+                                        "XCE_TLS_KEY=" + tls.key};
+  const std::string task = "echo begun >> tasks; until [ -e gate ]; do echo; sleep 0.2; done";
+  const std::string script = absl::StrCat("cd ", work, " && ", find_program("cli/xce"),
+                                          " run --nodes 2 -- sh -c '", task, "' > /dev/null");
+  const Finished submitted = run(
+      "cli/xce",
+      {"submit", "--quiet", "--nodes", "2", "--stdout", work + "/out", "--", "sh", "-c", script},
+      env);
+  ASSERT_EQ(submitted.code, 0) << submitted.err;
+  const uint64_t id = std::stoull(submitted.out);
+  ASSERT_TRUE(wait_until([&] { return read_file(work + "/tasks") == "begun\nbegun\n"; }, kLimit))
+      << read_file(work + "/out");
+
+  for (int i = 0; i < kWorkers; ++i) ASSERT_TRUE(network_->pull(cluster_->worker_host(i)).ok());
+  const auto has_ended = [&] { return client_->jobs()[id].state >= XCE_JOB_COMPLETED; };
+  EXPECT_FALSE(wait_until(has_ended, kOutage));
+  for (int i = 0; i < kWorkers; ++i) ASSERT_TRUE(network_->plug(cluster_->worker_host(i)).ok());
+  EXPECT_TRUE(host_is(XCE_HOST_UP));
+  open_gate();
+  ASSERT_TRUE(wait_until(has_ended, kLimit));
+  EXPECT_EQ(client_->jobs()[id].state, XCE_JOB_COMPLETED) << read_file(work + "/out");
+  EXPECT_EQ(read_file(work + "/tasks"), "begun\nbegun\n");
+}
+
 // The daemons lose the way to the primary, which its peers still reach.
 class Routes : public LoadedTest {
  protected:
