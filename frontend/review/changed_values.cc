@@ -48,6 +48,17 @@ struct FieldText {
                             static_cast<double>(budget.minutes) / 60);
     });
   }
+  std::string operator()(const std::vector<QueueQuota>* entries) const {
+    return absl::StrJoin(*entries, ",", [](std::string* out, QueueQuota entry) {
+      std::vector<std::string> limits;
+      for (const RecordSetting& setting : settings_of(&entry)) {
+        const std::string text = FieldText{setting.type}(std::get<QuotaLimit>(setting.field));
+        if (!text.empty()) limits.push_back(absl::StrCat(setting.key, "=", text));
+      }
+      absl::StrAppend(out, entry.queue, ":",
+                      limits.empty() ? "unlimited" : absl::StrJoin(limits, ","));
+    });
+  }
   std::string operator()(const std::vector<Dependency>* dependencies) const {
     return absl::StrJoin(*dependencies, ",", [](std::string* out, const Dependency& one) {
       absl::StrAppend(out, name_of(one.kind), one.job == 0 ? "" : absl::StrCat(":", one.job));
@@ -73,6 +84,7 @@ struct FieldText {
       case SettingType::kDuration:
       case SettingType::kTimeout: return typed_duration(value);
       case SettingType::kMemory:
+      case SettingType::kMemoryLimit:
       case SettingType::kHostMemory: return exact_memory_words(value);
       case SettingType::kPrice:
       case SettingType::kSpendingLimit:

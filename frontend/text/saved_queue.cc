@@ -74,6 +74,7 @@ std::string partition_line(const Queue& queue) {
       " PriorityTier=", queue.priority, " RootOnly=", saved_flag(is_root_only(queue)),
       " PreemptMode=", queue.preemptible ? "REQUEUE" : "OFF", " State=", state,
       saved_setting("DefMemPerCPU", saved_count(queue.default_memory_per_cpu_mb)),
+      saved_setting("MaxMemPerCPU", saved_count(queue.max_memory_per_cpu_mb)),
       saved_setting("TRESBillingWeights", queue.billing_weights), "\n");
 }
 

@@ -29,7 +29,8 @@ constexpr char kNeighboringCpus[] =
 constexpr SlurmKeys kSlurmKeys[] = {
     // ---- The cluster
     {"",
-     "DefMemPerCPU JobRequeue KillOnBadExit KillWait Licenses NodeName NodeSet PartitionName "
+     "DefMemPerCPU JobRequeue KillOnBadExit KillWait Licenses MaxMemPerCPU NodeName NodeSet "
+     "PartitionName "
      "PreemptExemptTime PreemptMode PreemptType PriorityDecayHalfLife PriorityFavorSmall "
      "PriorityMaxAge PriorityType PriorityWeightAge PriorityWeightAssoc PriorityWeightFairshare "
      "PriorityWeightJobSize PriorityWeightPartition PriorityWeightQOS PriorityWeightTRES "
@@ -103,7 +104,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"", "MaxArraySize", kNoEquivalent,
      "an array may have 100,000 tasks; use a submit filter for a lower limit", "100001"},
     {"", "MaxBatchRequeue", kNoEquivalent, "XCE has no setting for the number of requeues"},
-    {"", "MaxMemPerCPU MaxMemPerNode", kNoEquivalent,
+    {"", "MaxMemPerNode", kNoEquivalent,
      "XCE cannot enforce this restriction; see the rows of the partitions", "0 UNLIMITED"},
     {"", "MaxStepCount MaxTasksPerNode", kNoEquivalent, "XCE has no setting for this limit"},
     {"", "MCSParameters MCSPlugin", kNoEquivalent,

@@ -214,7 +214,6 @@ constexpr Key<QueueSettings> kPartition[] = {
     {"AllocNodes", unenforced<QueueSettings>},
     {"MaxCPUsPerNode", unenforced_above_0<QueueSettings>},
     {"MaxCPUsPerSocket", unenforced_above_0<QueueSettings>},
-    {"MaxMemPerCPU", unenforced_above_0<QueueSettings>},
     {"MaxMemPerNode", unenforced_above_0<QueueSettings>},
     {"MinNodes", read_min_nodes},
     {"ReqResv", unenforced<QueueSettings>},
@@ -281,7 +280,8 @@ absl::Status read_by_type(const RecordSetting& setting, Text value) {
     case Type::kInteger:
       return absl::SimpleAtoi(value, setting.value<int32_t>()) ? absl::OkStatus() : wrong(value);
     case Type::kOptionalCount:
-    case Type::kMemory: return read_count(value, setting.value<uint32_t>());
+    case Type::kMemory:
+    case Type::kMemoryLimit: return read_count(value, setting.value<uint32_t>());
     case Type::kTimeLimit:
     case Type::kDuration: return read_time(value, setting.value<uint32_t>());
     case Type::kQuota:
@@ -369,8 +369,9 @@ constexpr char kNoAge[] = "XCE does not limit which jobs gain priority with thei
   {"MaxTRESPerJob", job_amounts<T>},                                                               \
   {"GrpCPURunMins", unenforced<T>},                                                                \
   {"GrpTRESRunMins", unenforced<T>},                                                               \
-  {"MaxCPUMinsPerJob", unenforced<T>},                                                             \
-  {"MaxTRESMinsPerJob", unenforced<T>},                                                            \
+  {"MaxCPUMinsPerJob",                                                                             \
+   [](Text value, T* to) { return read_budgets("cpu=" + value, &to->job_budgets); }},              \
+  {"MaxTRESMinsPerJob", [](Text value, T* to) { return read_budgets(value, &to->job_budgets); }},  \
   {"MaxTRESPerNode", unenforced<T>},                                                               \
   {"GrpJobsAccrue", nullptr, kNoAge},                                                              \
   {"MinPrioThreshold", nullptr, kNoAge}
@@ -474,15 +475,21 @@ constexpr Key<Association> kAccount[] = {
     {"WCKeys", nullptr, "XCE does not support workload keys (wckeys)"},
 };
 
-absl::Status read_qos_flags(Text value, Qos* /*to*/) {
-  for (const std::string& flag : split_commas(value)) {
-    if (same_word(flag, "RequiresReservation") || same_word(flag, "Relative"))
-      return absl::FailedPreconditionError("XCE cannot enforce the flag " + flag);
-  }
-  for (const std::string& flag : split_commas(value))
+// `sign` is that of Flags+= or Flags-=. The import keeps DenyOnLimit beside a flag that is refused.
+absl::Status read_qos_flags(Text value, char sign, Qos* to) {
+  const std::vector<std::string> flags = split_commas(value);
+  const auto has = [&flags](const char* name) {
+    return std::any_of(flags.begin(), flags.end(),
+                       [name](Text flag) { return same_word(flag, name); });
+  };
+  if (sign == '\0' || has("DenyOnLimit")) to->deny_on_limit = sign != '-' && has("DenyOnLimit");
+  for (const char* const flag : {"RequiresReservation", "Relative"})
+    if (sign != '-' && has(flag))
+      return absl::FailedPreconditionError(absl::StrCat("XCE cannot enforce the flag ", flag));
+  for (const std::string& flag : flags)
     if (!same_word(flag, "DenyOnLimit") && !same_word(flag, "NoDecay") && !is_none(flag))
       return absl::UnimplementedError("unsupported QOS flag " + flag);
-  return absl::OkStatus();  // see qos_caveat()
+  return absl::OkStatus();
 }
 
 absl::Status read_usage_factor(Text value, Qos* /*to*/) {
@@ -519,7 +526,7 @@ absl::Status refuse_limit_per_account(Text value, Qos* to) {
 
 constexpr Key<Qos> kQos[] = {
     XCE_QUOTA_KEYS(Qos),
-    {"Flags", read_qos_flags},
+    {"Flags", [](Text value, Qos* to) { return read_qos_flags(value, '\0', to); }},
     {"UsageFactor", read_usage_factor},
     {"MaxTRESPerUser", user_amounts},
     {"MaxTRESPU", user_amounts},
@@ -588,6 +595,8 @@ absl::Status take_setting(const Setting& setting, Association* to, const Inherit
 absl::Status take_setting(const Setting& setting, Qos* to) {
   if (same_word(setting.key, "Preempt+") || same_word(setting.key, "Preempt-"))
     return read_preempted(setting.value, setting.key.back(), to);
+  if (same_word(setting.key, "Flags+") || same_word(setting.key, "Flags-"))
+    return read_qos_flags(setting.value, setting.key.back(), to);
   return take(kQos, settings_of(to), setting, to, nullptr);
 }
 

@@ -34,7 +34,7 @@ bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion versi
   };
   if (op.isPolicyCtrl())
     drop(kImplicitComplete, op.getPolicyCtrl(),
-         {"complete", "withPreemption", "withResourceLimits"});
+         {"complete", "withPreemption", "withResourceLimits", "withJobLimits"});
   if (op.isJobCtrl()) drop(kImplicitLending, op.getJobCtrl(), {"lendCpus"});
   if (op.isJobCtrl() && op.getJobCtrl().hasModify() && op.getJobCtrl().getModify().hasOptions())
     drop(kImplicitGivenTasks, op.getJobCtrl().getModify().getOptions(), {"tasksGiven"});

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "model/accounting/budget.h"
+#include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
 
 namespace xce {
@@ -46,11 +48,19 @@ std::string default_qos(const AccountChain& chain) {
   return allowed.empty() ? "" : allowed.front();
 }
 
-Quota user_quota(const AccountChain& chain) {
+Quota user_quota(const AccountChain& chain, const std::string& queue) {
   Quota quota;
   for (const Association* const link : chain)
-    inherit_limits(link->user.empty() ? link->user_defaults : link->quota, &quota);
+    inherit_limits(link->user.empty() ? link->user_defaults : quota_in_queue(*link, queue), &quota);
   return quota;
+}
+
+std::vector<TimeBudget> job_budgets(const AccountChain& chain) {
+  std::vector<TimeBudget> budgets;
+  for (auto link = chain.rbegin(); link != chain.rend(); ++link)
+    for (const TimeBudget& budget : (*link)->job_budgets)
+      set_budget(budget.resource, budget.minutes, &budgets);
+  return budgets;
 }
 
 }  // namespace xce

@@ -28,8 +28,11 @@ AccountChain account_chain(const std::map<std::string, Policy>& policies,
 std::vector<std::string> allowed_qos(const AccountChain& chain);
 // The QOS of jobs that name none. Empty: they have none.
 std::string default_qos(const AccountChain& chain);
-// The limits of the chain's user, including the defaults of the accounts.
-Quota user_quota(const AccountChain& chain);
+// The limits of the chain's user, including the defaults of the accounts. With a queue, those that
+// apply there (queue_limits.h).
+Quota user_quota(const AccountChain& chain, const std::string& queue = "");
+// The nearest budget per job for each resource.
+std::vector<TimeBudget> job_budgets(const AccountChain& chain);
 
 }  // namespace xce
 

@@ -124,6 +124,7 @@ class ConfigGenerator {
     for (auto* const limits : {&made.max_gres, &made.max_gres_per_user, &made.max_gres_per_account})
       if (below(2) == 0) *limits = {{"gpu:h100", static_cast<uint32_t>(1 + below(100))}};
     restrict_budgets(&made.budgets);
+    restrict_budgets(&made.job_budgets);
     return made;
   }
 
@@ -132,6 +133,8 @@ class ConfigGenerator {
     made.name = name;
     if (made.max_time_s != 0) made.default_time_s %= made.max_time_s;
     made.grace_s %= 600;
+    if (made.max_memory_per_cpu_mb != 0)
+      made.default_memory_per_cpu_mb %= made.max_memory_per_cpu_mb;
     made.min_run_s %= 1'000'000;
     made.idle_gpu_end_s %= 1'000'000;
     made.idle_gpu_warn_s %= made.idle_gpu_end_s != 0 ? made.idle_gpu_end_s : 1'000'000;
@@ -157,6 +160,7 @@ class ConfigGenerator {
                                       [&user](const Association& a) { return a.user == user; });
     if (user.empty()) {
       made.queues.clear();
+      made.queue_limits.clear();
       if (!made.coordinators.empty()) made.coordinators = {"@staff", "DOMAIN\\ann"};
       // The accounts form chains, so it is enough that the guarantees do not rise.
       for (const Association& earlier : so_far.associations)
@@ -170,7 +174,12 @@ class ConfigGenerator {
     }
     restrict_quota(&made.quota);
     restrict_quota(&made.user_defaults);
+    for (size_t i = 0; i < made.queue_limits.size(); ++i) {
+      made.queue_limits[i].queue = "q" + std::to_string(i);
+      restrict_quota(&made.queue_limits[i].quota);
+    }
     restrict_budgets(&made.budgets);
+    restrict_budgets(&made.job_budgets);
     return made;
   }
 

@@ -34,10 +34,15 @@ SettingSyntax syntax_of(SettingType type) {
     case Type::kTimeLimit: return {"TIME", "8h", "unlimited", "time limit", kNoTimeLimit};
     case Type::kTimeQuota: return {"TIME", "8h", "unlimited", "time quota", kNoTimeLimit};
     case Type::kBudgets: return {"LIST", "cpu=10000,gpu=unlimited (hours)", "", "budgets", ""};
+    case Type::kQueueLimits:
+      return {"LIST", "gpu:max-running=1,max-gpus=4,debug:none", "none", "queue limits", ""};
     case Type::kDuration: return {"TIME", "", "none", "duration", "; in seconds, 0: not set"};
     case Type::kTimeout: return {"TIME", "", "default", "duration", "; in seconds, 0: the default"};
     case Type::kMemory:
     case Type::kHostMemory: return {"SIZE", "2G", "none", "size", ", in MiB"};
+    case Type::kMemoryLimit:
+      return {"SIZE", "4G", "unlimited", "size",
+              R"(, in MiB; no limit: null, 0, or "unlimited" in a request)"};
     case Type::kTime: return {"TIME", "", "", "time", ""};
     case Type::kRepetition: return {"WHEN", "", "", "string", ""};
     case Type::kGres:
@@ -53,7 +58,7 @@ SettingSyntax syntax_of(SettingType type) {
 bool is_limit(SettingType type) {
   return type == SettingType::kLimit || type == SettingType::kTimeLimit ||
          type == SettingType::kQuota || type == SettingType::kTimeQuota ||
-         type == SettingType::kSpendingLimit;
+         type == SettingType::kSpendingLimit || type == SettingType::kMemoryLimit;
 }
 
 std::string meaning_of(const RecordSetting& setting) {

@@ -128,6 +128,7 @@ RecordSettings settings_of(Queue* record) {
       XCE_QUEUE("max_pending_per_user", max_pending_per_user, kLimit).saved("MaxPendingPerUser"),
       XCE_QUEUE("max_cpus_per_user", max_cpus_per_user, kLimit).saved("MaxCPUsPerUser"),
       XCE_QUEUE("memory_per_cpu", default_memory_per_cpu_mb, kMemory).slurm("DefMemPerCPU"),
+      XCE_QUEUE("max_memory_per_cpu", max_memory_per_cpu_mb, kMemoryLimit).slurm("MaxMemPerCPU"),
       XCE_QUEUE("allow_users", allowed_users, kAllowedNames).slurm("RootOnly"),
       XCE_QUEUE("allow_groups", allowed_groups, kAllowedNames).slurm("AllowGroups"),
       XCE_QUEUE("allow_accounts", allowed_accounts, kAllowedNames).slurm("AllowAccounts"),
@@ -189,6 +190,9 @@ RecordSettings settings_of(Association* record) {
   add_quota_settings(&record->user_defaults, "user_defaults", QuotaHolder::kEachUserOfAccount,
                      &settings);
   settings.push_back(XCE_ROW(Association, "budget", budgets, kBudgets));
+  settings.push_back(XCE_ROW(Association, "job_budget", job_budgets, kBudgets));
+  settings.push_back(
+      XCE_ROW(Association, "queue_limits", queue_limits, kQueueLimits).only(SettingScope::kUsers));
   return settings;
 }
 
@@ -205,6 +209,14 @@ RecordSettings settings_of(Qos* record) {
   settings.push_back(XCE_ROW(Qos, "max_gres_per_user", max_gres_per_user, kGres));
   settings.push_back(XCE_ROW(Qos, "max_gres_per_account", max_gres_per_account, kGres));
   settings.push_back(XCE_ROW(Qos, "budget", budgets, kBudgets));
+  settings.push_back(XCE_ROW(Qos, "job_budget", job_budgets, kBudgets));
+  settings.push_back(XCE_ROW(Qos, "deny_on_limit", deny_on_limit, kYesNo));
+  return settings;
+}
+
+RecordSettings settings_of(QueueQuota* record) {
+  RecordSettings settings;
+  add_quota_settings(&record->quota, "quota", QuotaHolder::kAccount, &settings);
   return settings;
 }
 

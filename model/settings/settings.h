@@ -38,10 +38,12 @@ enum class SettingType : uint8_t {
   kQuota,      // a limit that can also be 0
   kTimeQuota,
   kBudgets,
+  kQueueLimits,
   kDuration,  // in seconds; 0: none
   kTimeout,   // in seconds; 0: the default
   kMemory,    // in MiB; 0: none
   kHostMemory,
+  kMemoryLimit,
   kTime,
   kRepetition,
   kGres,
@@ -63,7 +65,8 @@ struct RecordSetting {
   // kShares sets two members, so its field is the whole Association.
   using Field = std::variant<bool*, int32_t*, uint32_t*, int64_t*, uint64_t*, std::string*,
                              std::vector<std::string>*, Repetition*, std::vector<Gres>*,
-                             std::vector<TimeBudget>*, QuotaLimit, Association*>;
+                             std::vector<TimeBudget>*, std::vector<QueueQuota>*, QuotaLimit,
+                             Association*>;
 
   const char* key;  // in the file of `xce config`
   SettingType type;
@@ -93,6 +96,7 @@ using RecordSettings = std::vector<RecordSetting>;
 RecordSettings settings_of(Queue* record);
 RecordSettings settings_of(Association* record);  // those of accounts and those of users
 RecordSettings settings_of(Qos* record);
+RecordSettings settings_of(QueueQuota* record);  // of one entry of a kQueueLimits
 RecordSettings settings_of(License* record);
 RecordSettings settings_of(Reservation* record);
 RecordSettings settings_of(Pool* record);

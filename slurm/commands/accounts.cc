@@ -7,8 +7,10 @@
 #include "absl/strings/str_join.h"
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
-#include "frontend/text/qos_caveat.h"
+#include "model/accounting/queue_limits.h"
+#include "model/accounting/quota.h"
 #include "model/json/json.h"
+#include "slurm/commands/account_partitions.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/format.h"
 #include "slurm/stored_names.h"
@@ -73,7 +75,7 @@ absl::StatusOr<Words> values_for(const Setting& condition, const Policy& policy,
     if (has_key(condition, "DefaultQOS", 8)) return Words{default_qos(table.chain(of))};
     if (has_key(condition, "DefaultAccount", 8)) return Words{table.default_account(of.user)};
     if (has_key(condition, "Organizations")) return Words{of.organization};
-    if (has_key(condition, "Partitions", 4)) return of.queues;
+    if (is_partition_key(condition)) return partitions_of(of);
     if (has_key(condition, "Parents", 4) && of.user.empty() && of.account == "root") return Words();
     if (has_key(condition, "Parents", 4))
       return Words{!of.user.empty() ? of.account : of.parent.empty() ? "root" : of.parent};
@@ -105,40 +107,54 @@ absl::Status apply_settings(const std::vector<Setting>& settings, const AccountT
       absl::StrCat(key_of(*policy), " would not have access to its default QOS ", of.default_qos));
 }
 
+// Whether the user's jobs count against any quota, which Slurm would apply to each partition.
+bool is_limited(const Association& of, const AccountTable& table) {
+  return !of.queue_limits.empty() || has_limits(user_quota(table.chain(of)));
+}
+
+// Gives each partition of a new record the limits that the command names.
+void limit_each_partition(Association* of) {
+  if (of->queues.size() < 2 || !has_limits(of->quota)) return;
+  for (const std::string& queue : of->queues) add_queue_quota(queue, &of->queue_limits) = of->quota;
+  of->quota = {};
+}
+
 // What adding `wanted` with its `settings` changes in the record that is `there`, if anything.
-// Slurm has an association per partition, and XCE has one with a list of them.
 absl::StatusOr<std::optional<Policy>> added_again(const Policy& wanted,
                                                   const std::vector<Setting>& settings,
                                                   const AccountTable& table, Policy there,
                                                   Words* warnings) {
   const Association& asked = wanted.association;
   Association& of = there.association;
-  Policy merged = there;
-  RETURN_IF_ERROR(apply_settings(settings, table, &merged));
-  merged.association.queues = of.queues;
-  merged.association.is_default = of.is_default;
-  const auto is_new = [&of](const std::string& queue) { return !is_listed_in(of.queues, queue); };
+  const Words partitions = partitions_of(of), asked_partitions = partitions_of(asked);
+  const auto is_new = [&](const std::string& name) { return !is_listed_in(partitions, name); };
   const bool has_new_partition =
-      asked.queues.empty() ? !of.queues.empty()
-                           : std::any_of(asked.queues.begin(), asked.queues.end(), is_new);
-  if (json_of(merged) != json_of(there)) {
-    if (has_new_partition)
-      return absl::InvalidArgumentError(
-          absl::StrCat(key_of(there),
-                       " has the same settings in all partitions; add the partition without "
-                       "settings, and change them with 'modify user'"));
-    warnings->push_back(key_of(there) + " exists and keeps its settings; use 'modify'");
+      std::any_of(asked_partitions.begin(), asked_partitions.end(), is_new);
+  const Policy old = with_partition(there, asked_partitions.front());
+  Policy merged = old;
+  RETURN_IF_ERROR(apply_settings(settings, table, &merged));
+  merged.association.queues = old.association.queues;
+  merged.association.is_default = of.is_default;
+  if (!has_new_partition) {
+    if (json_of(merged) != json_of(old))
+      warnings->push_back(key_of(there) + " exists and keeps its settings; use 'modify'");
+    return std::optional<Policy>();
   }
-  if (!has_new_partition || of.queues.empty()) return std::optional<Policy>();
-  Policy limits = wanted;
-  limits.association.quota = of.quota;
-  limits.association.qos = of.qos;
-  limits.association.budgets = of.budgets;
-  if (json_of(limits) != json_of(wanted))
-    warnings->push_back(key_of(there) + " has the same limits and QOS in all partitions");
-  if (asked.queues.empty()) of.queues.clear();
-  for (const std::string& queue : asked.queues)
-    if (is_new(queue)) of.queues.push_back(queue);
+  if (!share_all_but_limits(merged.association, of))
+    return absl::InvalidArgumentError(absl::StrCat(
+        key_of(there),
+        " has the same QOS, shares and budgets in all partitions; add the partition without "
+        "those, and change them with 'modify user'"));
+  const bool has_limit = is_limited(of, table) || is_limited(asked, table);
+  if (!has_limit && of.queues.empty()) return std::optional<Policy>();
+  Association shared = asked;
+  shared.qos = of.qos;
+  shared.budgets = of.budgets;
+  shared.job_budgets = of.job_budgets;
+  if (!share_all_but_limits(shared, asked))
+    warnings->push_back(key_of(there) + " has the same QOS and budgets in all partitions");
+  add_partitions(asked, &of);
+  if (!has_limit) of.queue_limits.clear();
   of.is_default = of.is_default || asked.is_default;
   return std::optional(std::move(there));
 }
@@ -169,6 +185,7 @@ absl::StatusOr<std::vector<Policy>> added(const AccountRequest& request, const A
       if (kind == AccountEntity::kUser) policy.association.user = name;
       RETURN_IF_ERROR(apply_settings(settings, table, &policy));
       if (!table.is_stored(key_of(policy))) {
+        limit_each_partition(&policy.association);
         out.push_back(std::move(policy));
         continue;
       }
@@ -215,7 +232,9 @@ absl::StatusOr<std::vector<Policy>> modified(const AccountRequest& request,
         "specify what to change, e.g. 'modify user ann set MaxJobs=5'");
   }
   for (Policy& policy : records) {
-    RETURN_IF_ERROR(apply_settings(request.settings, table, &policy));
+    const auto change = [&](Policy* one) { return apply_settings(request.settings, table, one); };
+    RETURN_IF_ERROR(
+        change_partitions(selected_partitions(request, policy.association), change, &policy));
     for (const Setting& setting : request.settings)
       if (has_key(setting, "DefaultAccount", 8) &&
           !table.is_stored(association_key(setting.value, policy.association.user)))
@@ -251,16 +270,8 @@ absl::StatusOr<std::vector<Policy>> selected(AccountRequest request, const Accou
   std::vector<Policy> out;
   for (const auto& [key, policy] : table.all()) {
     ASSIGN_OR_RETURN(const bool meant, request.selects(policy, table));
-    if (!meant) continue;
-    for (const Setting& condition : request.conditions)
-      for (const std::string& queue : policy.association.queues)
-        if (has_key(condition, "Partitions", 4) &&
-            !is_listed_in(cli::split_commas(condition.value), queue))
-          return absl::InvalidArgumentError(
-              absl::StrCat(key,
-                           " also covers other partitions and can only be changed as a whole; to "
-                           "change its partition list, use 'set Partition=LIST'"));
-    out.push_back(policy);
+    if (meant && !selected_partitions(request, policy.association).empty())
+      out.push_back(policy);
   }
   return out;
 }
@@ -411,6 +422,12 @@ absl::StatusOr<bool> AccountRequest::selects(const Policy& policy,
   return meant;
 }
 
+bool is_removed(const AccountRequest& request, AccountChange change, const Policy& record) {
+  return change == AccountChange::kRemove &&
+         (request.entity->kind == AccountEntity::kAccount ||
+          !selected_partitions(request, record.association).empty());
+}
+
 absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, AccountChange change,
                                             const std::vector<Policy>& all, Words* warnings) {
   Words unread;
@@ -424,15 +441,15 @@ absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, Accou
   if (change == AccountChange::kRemove) {
     if (!request.settings.empty() || request.new_admin_level)
       return absl::InvalidArgumentError("delete does not accept a 'set' clause");
+    for (Policy& policy : records) {
+      const Words partitions = selected_partitions(request, policy.association);
+      if (partitions.size() < partitions_of(policy.association).size())
+        remove_partitions(partitions, &policy.association);
+    }
     records = with_users(records, table);
   } else if (change == AccountChange::kModify) {
     ASSIGN_OR_RETURN(records, modified(request, table, std::move(records)));
   }
-  if (request.entity->kind == AccountEntity::kQos)
-    for (const auto* const settings : {&request.conditions, &request.settings})
-      for (const Setting& setting : *settings)
-        if (std::string caveat = cli::qos_caveat(setting); !caveat.empty())
-          warnings->push_back(std::move(caveat));
   // Once a cluster has a QOS, jobs and accounts can only name those that it has.
   const std::string normal = absl::StrCat("qos ", kNormalQos);
   bool needs_normal = false;

@@ -78,6 +78,8 @@ enum class AccountChange { kAdd, kModify, kRemove };
 absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, AccountChange change,
                                             const std::vector<Policy>& all,
                                             std::vector<std::string>* warnings = nullptr);
+// Whether one of those records goes. One that loses only some of its partitions is written instead.
+bool is_removed(const AccountRequest& request, AccountChange change, const Policy& record);
 
 }  // namespace xce::slurm
 

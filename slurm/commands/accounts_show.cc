@@ -14,6 +14,8 @@
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
+#include "model/accounting/queue_limits.h"
+#include "slurm/commands/account_partitions.h"
 #include "slurm/commands/account_roles.h"
 #include "slurm/display/account_row.h"
 #include "slurm/display/budgets.h"
@@ -74,8 +76,8 @@ std::string amounts_text(const Quota& quota, const cli::ResourceLimits& limits) 
   return absl::StrJoin(parts, ",");
 }
 
-std::string budget_text(const AccountRow& row, const std::string& resource) {
-  for (const TimeBudget& budget : row.budgets)
+std::string budget_text(const std::vector<TimeBudget>& budgets, const std::string& resource) {
+  for (const TimeBudget& budget : budgets)
     if (budget.resource == resource)
       return resource == "wall" ? long_duration(Facts(), static_cast<int64_t>(budget.minutes * 60))
                                 : absl::StrCat(budget.minutes);
@@ -120,10 +122,10 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"DefaultWCKey", 0, "Def WCKey", 9, kUnset},
     {"Description", 0, "Descr", 20, description_text},
     {"Fairshare", 0, "Share", 9, kShares},
-    {"Flags", 0, "Flags", 20, kUnset},
+    {"Flags", 0, "Flags", 20, TEXT(row.qos.deny_on_limit ? "DenyOnLimit" : "")},
     {"GraceTime", 0, "GraceTime", 10, TEXT("00:00:00")},
     {"GrpCPUs", 0, "GrpCPUs", 8, GROUP(max_cpus)},
-    {"GrpCPUMins", 0, "GrpCPUMins", 11, TEXT(budget_text(row, "cpu"))},
+    {"GrpCPUMins", 0, "GrpCPUMins", 11, TEXT(budget_text(row.budgets, "cpu"))},
     {"GrpCPURunMins", 0, "GrpCPURunMins", 13, kUnset},
     {"GrpJobs", 0, "GrpJobs", 7, GROUP(max_running)},
     {"GrpJobsAccrue", 0, "GrpJobsAccrue", 13, kUnset},
@@ -133,14 +135,14 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"GrpTRES", 0, "GrpTRES", 13, TEXT(amounts_text(row.group, cli::kGroupResourceLimits))},
     {"GrpTRESMins", 0, "GrpTRESMins", 13, TEXT(budgets_text(row.budgets))},
     {"GrpTRESRunMins", 0, "GrpTRESRunMin", 13, kUnset},
-    {"GrpWall", 0, "GrpWall", 11, TEXT(budget_text(row, "wall"))},
+    {"GrpWall", 0, "GrpWall", 11, TEXT(budget_text(row.budgets, "wall"))},
     {"GuaranteedTRES", 0, "GuaranteedTRES", 20, guarantees_text},
     {"ID", 0, "ID", 6, kUnset},
     {"LimitFactor", 0, "LimitFactor", 11, kUnset},
     {"MaxCPUsPerJob", 0, "MaxCPUs", 8, EACH(max_job_cpus)},
     {"MaxCPUsPerUser", 0, "MaxCPUsPU", 9, PER_USER(max_cpus)},
     {"MaxCPUsPU", 0, "MaxCPUsPU", 9, PER_USER(max_cpus)},
-    {"MaxCPUMinsPerJob", 0, "MaxCPUMins", 11, kUnset},
+    {"MaxCPUMinsPerJob", 0, "MaxCPUMins", 11, TEXT(budget_text(row.job_budgets, "cpu"))},
     {"MaxJobs", 0, "MaxJobs", 7, EACH(max_running)},
     {"MaxJobsAccrue", 0, "MaxJobsAccrue", 13, kUnset},
     {"MaxJobsPA", 0, "MaxJobsPA", 9, kUnset},
@@ -157,7 +159,7 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"MaxSubmitPA", 0, "MaxSubmitPA", 11, kUnset},
     {"MaxSubmitPU", 0, "MaxSubmitPU", 11, PER_USER(max_submitted)},
     {"MaxTRESPerJob", 0, "MaxTRES", 13, kJobAmounts},
-    {"MaxTRESMinsPerJob", 0, "MaxTRESMins", 13, kUnset},
+    {"MaxTRESMinsPerJob", 0, "MaxTRESMins", 13, TEXT(budgets_text(row.job_budgets))},
     {"MaxTRESPA", 0, "MaxTRESPA", 13, kUnset},
     {"MaxTRESPerAccount", 0, "MaxTRESPA", 13, kUnset},
     {"MaxTRESPerNode", 0, "MaxTRESPerNode", 14, kUnset},
@@ -278,7 +280,8 @@ std::string dump_line(const char* kind, const std::string& name, const AccountRo
   std::string line = absl::StrCat(kind, " - '", name, "'");
   const std::string all_keys =
       keys +
-      " GrpJobs GrpSubmitJobs GrpTRES GrpTRESMins GrpWall MaxTRESPerJob MaxWallDurationPerJob";
+      " GrpJobs GrpSubmitJobs GrpTRES GrpTRESMins GrpWall MaxTRESMinsPerJob MaxTRESPerJob "
+      "MaxWallDurationPerJob";
   for (const absl::string_view part : absl::StrSplit(all_keys, ' ')) {
     const std::string key(part);
     const std::string value = find_name(Fields<AccountRow>(kAccountFields), key, true)->text(row);
@@ -349,10 +352,12 @@ absl::StatusOr<std::vector<AccountRow>> account_rows(const AccountRequest& asked
   for (const auto& [key, policy] : table.all()) {
     ASSIGN_OR_RETURN(const bool meant, asked.selects(policy, table));
     if (!meant || (one_per_user && !users.insert(policy.association.user).second)) continue;
-    const AccountRow row = row_of(policy, table, !asked.own_limits_only);
-    if (one_per_user || row.of.queues.empty()) rows.push_back(row);
-    for (size_t i = 0; !one_per_user && i < row.of.queues.size(); ++i)
-      rows.emplace_back(row).queue = row.of.queues[i];
+    if (one_per_user) {
+      rows.push_back(row_of(policy, table, !asked.own_limits_only));
+      continue;
+    }
+    for (const std::string& partition : selected_partitions(asked, policy.association))
+      rows.push_back(row_of(with_partition(policy, partition), table, !asked.own_limits_only));
   }
   for (const Policy& policy : role_holders_without_account(asked.access, table)) {
     if (!one_per_user) break;
@@ -473,7 +478,7 @@ std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access,
     const Association& of = policy.association;
     if (policy.kind == PolicyKind::kQos) {
       out += dump_line("QOS", row.qos.name, row,
-                       "Description Priority Preempt PreemptExemptTime MaxJobsPU "
+                       "Description Flags Priority Preempt PreemptExemptTime MaxJobsPU "
                        "MaxSubmitJobsPerUser MaxTRESPerUser");
       continue;
     }
@@ -482,12 +487,18 @@ std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access,
       continue;
     }
     const std::string keys = "Fairshare QOS DefaultQOS MaxJobs MaxSubmitJobs GuaranteedTRES";
-    std::string line =
-        of.user.empty() ? dump_line("Account", of.account, row, "Description Organization " + keys)
-                        : dump_line("User", of.user, row, "Partition DefaultAccount " + keys);
-    line.insert(line.size() - 1,
-                dumped_roles(listed_role(access, of.user), coordinations.by_user[of.user]));
-    by_parent[{table.chain(of).size(), of.user.empty() ? of.parent : of.account}] += line;
+    std::vector<AccountRow> rows(of.queue_limits.empty() ? 1 : 0, row);
+    for (const std::string& partition : partitions_of(of))
+      if (!of.queue_limits.empty())
+        rows.push_back(row_of(with_partition(policy, partition), table, /*inherited=*/false));
+    for (const AccountRow& one : rows) {
+      std::string line =
+          of.user.empty() ? dump_line("Account", of.account, one, "Description Organization " + keys)
+                          : dump_line("User", of.user, one, "Partition DefaultAccount " + keys);
+      line.insert(line.size() - 1,
+                  dumped_roles(listed_role(access, of.user), coordinations.by_user[of.user]));
+      by_parent[{table.chain(of).size(), of.user.empty() ? of.parent : of.account}] += line;
+    }
   }
   absl::StrAppend(&out, "Cluster - '", kClusterName, "':QOS='",
                   absl::StrJoin(table.usable_qos({}), ","), "'\n");

@@ -15,9 +15,12 @@
 #include "frontend/text/slurm_settings.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/inheritance.h"
+#include "model/accounting/queue_limits.h"
 #include "model/types/gpu_fractions.h"
 #include "slurm/command.h"
+#include "slurm/commands/account_partitions.h"
 #include "slurm/display/account_row.h"
+#include "slurm/display/budgets.h"
 #include "slurm/display/rows.h"
 #include "slurm/display/show.h"
 #include "slurm/stored_names.h"
@@ -90,6 +93,11 @@ std::string job_counts(const char* prefix, const char* suffix, const Quota& quot
                       limit_and_use(quota, &Quota::max_submitted, use.submitted));
 }
 
+// Tells apart the jobs that count against a user's limits per queue.
+std::string queue_suffix(const Association& of, const std::string& queue) {
+  return queue_quota(of, queue) == nullptr ? "" : "\n" + queue;
+}
+
 class LimitRecords {
  public:
   explicit LimitRecords(const std::vector<Policy>& all) {
@@ -98,23 +106,29 @@ class LimitRecords {
 
   void count(const Job& job) {
     for (const Association* const of : account_chain(policies_, job.spec.account, job.spec.user))
-      use_[association_key(of->account, of->user)].add(job);
+      use_[association_key(of->account, of->user) + queue_suffix(*of, job.spec.queue)].add(job);
     use_["qos " + qos_text(job)].add(job);
     use_of_users_[qos_text(job)][job.spec.user].add(job);
   }
 
-  std::vector<std::string> lines_of(const Policy& policy) {
+  // `partition` matters only for a user with limits per queue.
+  std::vector<std::string> lines_of(const Policy& whole, const std::string& partition) {
+    const bool is_split = !whole.association.queue_limits.empty();
+    const Policy policy = is_split ? with_partition(whole, partition) : whole;
     const Association& of = policy.association;
     const bool is_qos = policy.kind == PolicyKind::kQos;
-    const AccountRow row = limits_row(policy, account_chain(policies_, of.account, of.user));
-    const CurrentUse& use = use_[key_of(policy)];
+    AccountChain chain = account_chain(policies_, of.account, of.user);
+    if (is_split) chain.front() = &of;
+    const AccountRow row = limits_row(policy, chain);
+    const CurrentUse& use = use_[key_of(policy) + queue_suffix(whole.association, partition)];
     std::vector<std::string> lines = {
         is_qos ? "QOS=" + policy.qos.name
                : absl::StrCat("ClusterName=", kClusterName, " Account=", of.account,
                               " UserName=", cli::printable(of.user),
                               " Partition=", absl::StrJoin(of.queues, ",")),
         budgets_and_use(policy), job_counts("Grp", "", row.group, use),
-        "GrpTRES=" + resources_and_use(row.group, use), limits_per_job(row.each)};
+        "GrpTRES=" + resources_and_use(row.group, use), limits_per_job(row.each),
+        "MaxTRESMinsPJ=" + budgets_text(row.job_budgets)};
     if (!is_qos) {
       lines.push_back(job_counts("Max", "", row.each, use));
       return lines;
@@ -171,8 +185,12 @@ int show_assoc_mgr(cli::Session& session, const std::vector<std::string>& words,
                                : policy.kind == PolicyKind::kAssociation &&
                                      wants("flags", "assoc") && wants("accounts", of.account) &&
                                      (of.user.empty() || wants("users", of.user));
-    if (is_wanted)
-      cli::print(absl::StrJoin(records.lines_of(policy), one_line ? " " : "\n    ") + "\n");
+    if (!is_wanted) continue;
+    std::vector<std::string> partitions = partitions_of(of);
+    if (of.queue_limits.empty()) partitions.resize(1);
+    const char* const separator = one_line ? " " : "\n    ";
+    for (const std::string& partition : partitions)
+      cli::print(absl::StrJoin(records.lines_of(policy, partition), separator) + "\n");
   }
   return 0;
 }

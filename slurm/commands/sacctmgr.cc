@@ -51,7 +51,8 @@ absl::Status write_record(cli::Session& session, const Policy& record, bool remo
   return session
       .write("cannot change " + key_of(record),
              PolicyControl{remove, record, /*complete=*/true, reset_usage,
-                           /*with_preemption=*/true, /*with_resource_limits=*/with_coordinators})
+                           /*with_preemption=*/true, /*with_resource_limits=*/with_coordinators,
+                           /*with_job_limits=*/true})
       .status();
 }
 
@@ -112,7 +113,8 @@ absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb&
   for (const Policy& account : roles.accounts)
     RETURN_IF_ERROR(write_record(session, account, false, false, /*with_coordinators=*/true));
   for (const Policy& record : records)
-    RETURN_IF_ERROR(write_record(session, record, remove, request.reset_usage));
+    RETURN_IF_ERROR(write_record(session, record, is_removed(request, verb.change, record),
+                                 request.reset_usage));
   RETURN_IF_ERROR(write_admin_levels(session, roles, /*check_only=*/false));
   review.report();
   return 0;

@@ -308,6 +308,8 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   line("MaxArraySize", absl::StrCat(kMaxArrayTasks + 1));
   ASSIGN_OR_RETURN(const uint64_t max_jobs, read_max_job_count(session));
   line("MaxJobCount", absl::StrCat(max_jobs));
+  if (const uint32_t mb = common_value(queues, &Queue::max_memory_per_cpu_mb); mb != 0)
+    line("MaxMemPerCPU", absl::StrCat(mb));
   line("MaxTasksPerNode", "512");  // safe on any host; the worker's --max-processes is the limit
   line("MinJobAge", "3600 sec");
   line("OverTimeLimit", "0 min");

@@ -25,7 +25,7 @@ struct AccountRow {
   Qos qos;
   Quota group;  // Slurm's Grp limits
   Quota each;   // its Max limits
-  std::vector<TimeBudget> budgets;
+  std::vector<TimeBudget> budgets, job_budgets;
   std::string default_account, qos_list, default_qos, queue;
   std::string lineage;  // "/physics/lab/0-ann/"
   std::string admin_level = "None";
@@ -38,6 +38,7 @@ inline AccountRow limits_row(const Policy& policy, const AccountChain& chain) {
   row.of = policy.association;
   row.qos = policy.qos;
   row.budgets = budgets_of(policy);
+  row.job_budgets = policy.kind == PolicyKind::kQos ? policy.qos.job_budgets : job_budgets(chain);
   if (policy.kind == PolicyKind::kQos) {
     row.group = row.each = policy.qos.all;
     for (const QuotaField field : {&Quota::max_running, &Quota::max_submitted, &Quota::max_pending})

@@ -115,7 +115,7 @@ constexpr char kPartition[] =
     "   OverTimeLimit=NONE PreemptMode={PreemptMode}\n"
     "   State={State} TotalCPUs={Cpus} TotalNodes={Count} SelectTypeParameters=NONE\n"
     "   JobDefaults=(null)\n"
-    "   {MemoryKey}={DefaultMemory} MaxMemPerNode=UNLIMITED\n"
+    "   {MemoryKey}={DefaultMemory} {MaxMemory}\n"
     "   TRES={AllTres}\n"
     "?   TRESBillingWeights={Weights}\n"
     "?   PreemptExemptTime={MinRun}\n"
@@ -277,6 +277,10 @@ std::string queue_value(const HostRow& row, std::string_view name) {
   if (name == "DefaultMemory")
     return queue.default_memory_per_cpu_mb == 0 ? "UNLIMITED"
                                                 : absl::StrCat(queue.default_memory_per_cpu_mb);
+  if (name == "MaxMemory")
+    return queue.max_memory_per_cpu_mb == 0
+               ? "MaxMemPerNode=UNLIMITED"
+               : absl::StrCat("MaxMemPerCPU=", queue.max_memory_per_cpu_mb);
   if (name == "Count") return absl::StrCat(row.hosts.size());
   if (name == "Nodes") return or_null(column(host_fields(), "NodeList", row));
   if (name == "State") return absl::AsciiStrToUpper(column(host_fields(), "Available", row));

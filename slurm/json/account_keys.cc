@@ -111,9 +111,8 @@ const Table<AccountRow>& association_table() {
           {"max/tres/total", AS_LIST(tres_table, group_tres(row.group))},
           {"max/tres/per/job", AS_LIST(tres_table, per_job_tres(row.each))},
           {"max/tres/group/minutes", AS_LIST(tres_table, budget_tres(row.budgets))},
-          {"accounting max/tres/group/active max/tres/minutes/per/job max/tres/minutes/total "
-           "max/tres/per/node",
-           kEmptyList},
+          {"max/tres/minutes/per/job", AS_LIST(tres_table, budget_tres(row.job_budgets))},
+          {"accounting max/tres/group/active max/tres/minutes/total max/tres/per/node", kEmptyList},
           {"max/jobs/accruing max/jobs/per/accruing min/priority_threshold priority", kNoLimit},
           {"comment", kNoText},
           {"flags", kNoTexts},
@@ -161,12 +160,13 @@ const Table<AccountRow>& qos_table() {
           {"limits/max/accruing/per/account limits/max/accruing/per/user "
            "limits/max/active_jobs/accruing limits/min/priority_threshold",
            kNoLimit},
-          {"limits/max/tres/minutes/per/account limits/max/tres/minutes/per/job "
+          {"limits/max/tres/minutes/per/job", AS_LIST(tres_table, budget_tres(row.job_budgets))},
+          {"limits/max/tres/minutes/per/account "
            "limits/max/tres/minutes/per/qos limits/max/tres/minutes/per/user "
            "limits/max/tres/per/node limits/min/tres/per/job",
            kEmptyList},
           {"id limits/grace_time", kZero},
-          {"flags", kNoTexts},
+          {"flags", AS_FLAG(row.qos.deny_on_limit ? "DENY_LIMIT" : "")},
       });
   return *kTable;
 }

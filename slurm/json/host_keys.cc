@@ -170,10 +170,7 @@ const char* partition_state(const Queue& queue) {
 }
 
 // Slurm sets the highest bit of an amount that is per CPU.
-int64_t default_memory_number(const Queue& queue) {
-  const auto mb = static_cast<int64_t>(queue.default_memory_per_cpu_mb);
-  return mb == 0 ? 0 : INT64_MIN + mb;
-}
+int64_t per_cpu_number(int64_t mb) { return mb == 0 ? 0 : INT64_MIN + mb; }
 
 const Table<HostRow>& partition_table() {
   static const auto* const kTable = new Table<HostRow>(
@@ -194,7 +191,8 @@ const Table<HostRow>& partition_table() {
           {"qos/deny", AS_TEXT(absl::StrJoin(row.queue->denied_qos, ","))},
           {"qos/assigned", AS_TEXT(row.queue->limits_qos)},
           {"defaults/time", AS_OPTIONAL(unset_if_zero(minutes_of(row.queue->default_time_s)))},
-          {"defaults/memory_per_cpu", AS_INTEGER(default_memory_number(*row.queue))},
+          {"defaults/memory_per_cpu",
+           AS_INTEGER(per_cpu_number(row.queue->default_memory_per_cpu_mb))},
           {"defaults/partition_memory_per_cpu",
            AS_OPTIONAL(unset_if_zero(row.queue->default_memory_per_cpu_mb))},
           {"defaults/partition_memory_per_node",
@@ -208,17 +206,19 @@ const Table<HostRow>& partition_table() {
           {"partition/exclusive partition/oversubscribe", AS_TEXT("NO"), since(45)},
           {"alternate cluster defaults/job node_sets nodes/allowed_allocation", kNoText},
           {"topology", kNoText, since(43)},
-          {"maximums/memory_per_cpu minimums/nodes", kZero},
+          {"maximums/memory_per_cpu", AS_INTEGER(per_cpu_number(row.queue->max_memory_per_cpu_mb))},
+          {"minimums/nodes", kZero},
           {"cpus/task_binding", kZero, until(44)},
           {"cpus/task_binding", kNoTexts, since(45)},
           {"maximums/shares maximums/oversubscribe/jobs", kOne},
           {"maximums/oversubscribe/flags", kNoTexts},
           {"select_type", kNoTexts, since(41)},
           {"maximums/cpus_per_node maximums/cpus_per_socket", kNoLimit},
-          {"maximums/partition_memory_per_node", kSetToZero},
-          {"maximums/over_time_limit maximums/partition_memory_per_cpu suspend_time "
-           "timeouts/resume timeouts/suspend",
-           kNotSet},
+          {"maximums/partition_memory_per_cpu",
+           AS_OPTIONAL(unset_if_zero(row.queue->max_memory_per_cpu_mb))},
+          {"maximums/partition_memory_per_node",
+           AS_OPTIONAL(only_if(row.queue->max_memory_per_cpu_mb == 0, 0))},
+          {"maximums/over_time_limit suspend_time timeouts/resume timeouts/suspend", kNotSet},
       });
   return *kTable;
 }

@@ -86,6 +86,12 @@ constexpr struct {
     {"{per_user}", "mem", "MemoryPerUser"},   {"{per_account}", "job", "JobsPerAccount"},
     {"{per_account}", "cpu", "CpuPerAccount"}, {"{per_account}", "gpu", "GRESPerAccount"},
     {"{per_account}", "node", "NodePerAccount"}, {"{per_account}", "mem", "MemoryPerAccount"},
+    {"{job_budget}", "cpu", "CpuMinutesPerJobLimit"},
+    {"{job_budget}", "mem", "MemMinutesPerJob", "MemoryMinutesPerJob"},
+    {"{job_budget}", "node", "NodeMinutesPerJob"},
+    {"{job_budget}", "billing", "BillingMinutesPerJob"},
+    {"{job_budget}", "gpu", "GRESMinutesPerJob"},
+    {"{job_budget}", "wall", "WallDurationPerJobLimit"},
 };
 
 // Slurm has a word for each limit. The row of the reason's code has one for accounts and one for QOS.
@@ -96,20 +102,25 @@ std::string limit_word(const Job& job) {
   const std::string_view both = row == nullptr ? "" : row->slurm;
   const size_t space = both.find(' ');
   if (space == std::string_view::npos) return otherwise;
-  const std::string_view word = account ? both.substr(0, space) : both.substr(space + 1);
-  const size_t open = word.find('{');
-  if (open == std::string_view::npos) return std::string(word);
-  std::string_view resource = argument_of(job.reason, "resource");
-  if (resource.rfind("gres/", 0) == 0) resource = "gpu";  // all have the same words
-  for (const auto& limit : kLimitEndings) {
-    if (limit.placeholder != word.substr(open) || limit.resource != resource) continue;
-    return std::string(word.substr(0, open)) +
-           (account || limit.qos_ending == nullptr ? limit.ending : limit.qos_ending);
-  }
-  return otherwise;
+  const std::string word = word_for_resource(
+      account ? both.substr(0, space) : both.substr(space + 1), argument_of(job.reason, "resource"));
+  return word.empty() ? otherwise : word;
 }
 
 }  // namespace
+
+std::string word_for_resource(std::string_view word, std::string_view resource) {
+  const size_t open = word.find('{');
+  if (open == std::string_view::npos) return std::string(word);
+  if (resource.rfind("gres/", 0) == 0) resource = "gpu";  // all have the same words
+  const bool of_qos = word.rfind("QOS", 0) == 0;
+  for (const auto& limit : kLimitEndings) {
+    if (limit.placeholder != word.substr(open) || limit.resource != resource) continue;
+    return std::string(word.substr(0, open)) +
+           (of_qos && limit.qos_ending != nullptr ? limit.qos_ending : limit.ending);
+  }
+  return "";
+}
 
 bool is_in_prolog(const Job& job) {
   return job.state == JobState::kStarting && job.reason.is(code::kWaitingForProlog);

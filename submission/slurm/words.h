@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "model/types/job.h"
@@ -30,6 +31,10 @@ std::string specific_refusal_words(const absl::Status& status);
 
 inline constexpr char kClusterName[] = "xce";        // programs want one
 inline constexpr uint32_t kUnlimitedS = UINT32_MAX;  // a job's time limit: UNLIMITED
+
+// Slurm's name for a limit on this resource: "QOSGrpCpuLimit" for "QOSGrp{total}" and "cpu". "" if
+// Slurm has none.
+std::string word_for_resource(std::string_view word, std::string_view resource);
 
 }  // namespace xce::slurm
 

@@ -95,15 +95,25 @@ std::string gres_words(const std::vector<Gres>& amounts) {
 
 // ---- budgets
 
+double budget_hours(const TimeBudget& budget) {
+  return std::round(static_cast<double>(budget.minutes) / 0.6) / 100;
+}
+
 // Appends budgets and further limits to the words for a quota.
 std::string with_budgets(const std::string& quota, const Policy& policy) {
   std::vector<std::string> parts;
   if (quota != "-") parts.push_back(quota);
   for (const TimeBudget& budget : budgets_of(policy))
     parts.push_back(absl::StrFormat(
-        "%.10g %s hours (%.2f used)", std::round(static_cast<double>(budget.minutes) / 0.6) / 100,
-        budget.resource,
+        "%.10g %s hours (%.2f used)", budget_hours(budget), budget.resource,
         static_cast<double>(used_seconds(used_of(policy), budget.resource)) / 3600));
+  for (const auto* const budgets : {&policy.association.job_budgets, &policy.qos.job_budgets})
+    for (const TimeBudget& budget : *budgets)
+      parts.push_back(absl::StrFormat("%.10g %s hours per job", budget_hours(budget), budget.resource));
+  for (const QueueQuota& entry : policy.association.queue_limits)
+    parts.push_back(absl::StrCat("in ", entry.queue, ": ",
+                                 has_limits(entry.quota) ? quota_words(entry.quota) : "defaults"));
+  if (policy.qos.deny_on_limit) parts.emplace_back("denies jobs over a limit");
   if (has_limits(policy.association.user_defaults))
     parts.push_back("per user: " + quota_words(policy.association.user_defaults));
   if (!policy.association.queues.empty())
@@ -263,7 +273,8 @@ absl::StatusOr<int> run_change(const Context& context, const Kind& kind, Verb ve
   const auto change = [&](const std::string& name) -> Change {
     const std::string key = key_of(record(name));
     return {PolicyControl{verb == kRemove, there[key], /*complete=*/true, options.reset_usage,
-                          /*with_preemption=*/true, /*with_resource_limits=*/true},
+                          /*with_preemption=*/true, /*with_resource_limits=*/true,
+                          /*with_job_limits=*/true},
             absl::StrCat(kVerbs[verb][0], " ", key), absl::StrCat(kVerbs[verb][1], " ", key)};
   };
   const SettingsReview review(*session, options.quiet);

@@ -130,6 +130,8 @@ std::string sheet_of(const Queue& queue) {
   if (queue.default_memory_per_cpu_mb != 0)
     sheet.line("Memory per CPU",
                exact_memory_words(queue.default_memory_per_cpu_mb) + " by default");
+  if (queue.max_memory_per_cpu_mb != 0)
+    sheet.line("Most memory per CPU", exact_memory_words(queue.max_memory_per_cpu_mb));
   sheet.line("Preemptible", queue.preemptible ? "yes, by queues of higher priority" : "no");
   if (queue.min_run_s != 0) sheet.line("Minimum run time", time_words(queue.min_run_s));
   if (queue.requeue) sheet.line("Requeue", "by default, when a host is lost");

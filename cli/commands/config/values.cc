@@ -255,6 +255,49 @@ ConfigValue budgets_value(std::vector<TimeBudget>* budgets) {
           [budgets](const toml::node& node) { *budgets = read_budgets(node); }};
 }
 
+ConfigValue memory_limit_value(uint32_t* mb) {
+  return {memory_value(mb).write, [mb](const toml::node& node) {
+            *mb = 0;
+            if (!is_no_limit(node)) memory_value(mb).read(node);
+          }};
+}
+
+std::string write_queue_limits(std::vector<QueueQuota> entries) {
+  std::vector<std::string> queues;
+  for (QueueQuota& entry : entries) {
+    std::string limits;
+    for (const RecordSetting& setting : settings_of(&entry))
+      if (const std::string value = setting_value(setting).write(); !value.empty())
+        absl::StrAppend(&limits, limits.empty() ? " " : ", ", setting.key, " = ", value);
+    queues.push_back(absl::StrCat(toml_key(entry.queue), " = {", limits, " }"));
+  }
+  return queues.empty() ? "" : absl::StrCat("{ ", absl::StrJoin(queues, ", "), " }");
+}
+
+std::vector<QueueQuota> read_queue_limits(const toml::node& node) {
+  constexpr char kExpected[] = "expected limits per queue, such as { gpu = { max_running = 1 } }";
+  if (!node.is_table()) throw TomlError(node, kExpected);
+  std::vector<QueueQuota> entries;
+  for (const auto& [queue, limits] : entries_of(*node.as_table())) {
+    if (!limits->is_table()) throw TomlError(*limits, kExpected);
+    entries.push_back({queue, {}});
+    const RecordSettings settings = settings_of(&entries.back());
+    for (const auto& limit : entries_of(*limits->as_table())) {
+      const auto is_named = [&limit](const RecordSetting& one) { return limit.first == one.key; };
+      const auto setting = std::find_if(settings.begin(), settings.end(), is_named);
+      if (setting == settings.end())
+        throw TomlError(*limit.second, absl::StrCat("unknown limit '", limit.first, "'"));
+      setting_value(*setting).read(*limit.second);
+    }
+  }
+  return entries;
+}
+
+ConfigValue queue_limits_value(std::vector<QueueQuota>* entries) {
+  return {[entries] { return write_queue_limits(*entries); },
+          [entries](const toml::node& node) { *entries = read_queue_limits(node); }};
+}
+
 ConfigValue time_value(int64_t* ms) {
   return {[ms] { return write_time_ms(*ms); },
           [ms](const toml::node& node) { *ms = read_time_ms(node); }};
@@ -440,6 +483,8 @@ ConfigValue setting_value(const RecordSetting& setting) {
     case Type::kQuota:
     case Type::kTimeQuota: return quota_value(std::get<QuotaLimit>(setting.field));
     case Type::kBudgets: return budgets_value(setting.value<std::vector<TimeBudget>>());
+    case Type::kQueueLimits: return queue_limits_value(setting.value<std::vector<QueueQuota>>());
+    case Type::kMemoryLimit: return memory_limit_value(setting.value<uint32_t>());
     case Type::kDuration: return duration_value(setting.value<uint32_t>());
     case Type::kTimeout: return timeout_value(setting.value<uint32_t>());
     case Type::kMemory: return memory_value(setting.value<uint32_t>());

@@ -10,9 +10,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/import/slurm_syntax.h"
-#include "frontend/text/qos_caveat.h"
 #include "model/accounting/budget.h"
+#include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
+#include "model/configuration/records.h"
 
 namespace xce::cli {
 namespace {
@@ -42,6 +43,14 @@ void tighten(const Quota& other, Quota* quota) {
     if (limit && *limit < quota_limit(*quota, field).value_or(UINT32_MAX))
       set_quota_limit(quota, field, limit);
   }
+}
+
+void tighten(const std::vector<TimeBudget>& other, std::vector<TimeBudget>* budgets) {
+  for (const TimeBudget& budget : other)
+    if (std::none_of(budgets->begin(), budgets->end(), [&](const TimeBudget& own) {
+          return own.resource == budget.resource && own.minutes <= budget.minutes;
+        }))
+      set_budget(budget.resource, budget.minutes, budgets);
 }
 
 bool is_qos_list(const Setting& setting) {
@@ -145,8 +154,6 @@ void AccountImport::take_qos(const std::string& name, const Settings& settings) 
   for (const Setting& setting : settings) {
     if (const absl::Status taken = take_setting(setting, &qos); !taken.ok())
       closed = report_->refused(setting, taken, "qos " + name) || closed;
-    if (const std::string caveat = qos_caveat(setting); !caveat.empty())
-      report_->add(ImportReport::kMissing, "QOS " + name, caveat);
   }
   if (!preempts_by_qos_ && !qos.preempts.empty()) {
     report_->add(ImportReport::kByHand, "QOS " + name,
@@ -198,18 +205,19 @@ void AccountImport::take_association(Association of, const Settings& settings) {
     merge(of, &record->second.association);
 }
 
-// Slurm has an association for each partition of a user, and XCE has one for all of them. It gets
-// the strictest of their limits.
+// Slurm has an association for each partition of a user, and XCE has one with limits per queue. It
+// gets the strictest of their budgets and lists of QOS.
 void AccountImport::merge(const Association& other, Association* to) {
-  const Quota limits = user_quota(chain(other));
   const std::vector<std::string> allowed = allowed_qos(chain(other));
-  to->quota = user_quota(chain(*to));
-  tighten(limits, &to->quota);
-  for (const TimeBudget& budget : other.budgets)
-    if (std::none_of(to->budgets.begin(), to->budgets.end(), [&](const TimeBudget& own) {
-          return own.resource == budget.resource && own.minutes <= budget.minutes;
-        }))
-      set_budget(budget.resource, budget.minutes, &to->budgets);
+  const bool are_alike = allowed == allowed_qos(chain(*to)) && other.budgets.empty() &&
+                         to->budgets.empty() &&
+                         settings_hash(other.job_budgets) == settings_hash(to->job_budgets);
+  add_partitions(other, to);
+  tighten(other.budgets, &to->budgets);
+  if (!are_alike) {
+    to->job_budgets = job_budgets(chain(*to));
+    tighten(job_budgets(chain(other)), &to->job_budgets);
+  }
   std::vector<std::string> common;
   for (const std::string& name : allowed_qos(chain(*to)))
     if (std::count(allowed.begin(), allowed.end(), name) != 0) common.push_back(name);
@@ -219,13 +227,14 @@ void AccountImport::merge(const Association& other, Association* to) {
   else if (report_->refused({"QOS", ""},
                             absl::FailedPreconditionError(
                                 "this user's per-partition associations have no QOS in common"),
-                            key))
+                            key)) {
     set_quota_limit(&to->quota, &Quota::max_submitted, 0);
-  if (other.queues.empty()) to->queues.clear();
-  if (!to->queues.empty())
-    to->queues.insert(to->queues.end(), other.queues.begin(), other.queues.end());
+    for (QueueQuota& entry : to->queue_limits)
+      set_quota_limit(&entry.quota, &Quota::max_submitted, 0);
+  }
   to->is_default = to->is_default || other.is_default;
-  report_->rows.back().xce += " (per-partition records are merged, using the strictest limits)";
+  if (!are_alike)
+    report_->rows.back().xce += " (all partitions share the strictest budgets and list of QOS)";
 }
 
 std::vector<Policy> AccountImport::defined_qos() const {
@@ -255,7 +264,7 @@ std::vector<Policy> AccountImport::associations() const {
   // The root account is only needed for limits on the whole cluster, and for users or coordinators
   // of its own.
   const bool with_root = has_limits(root.quota) || !root.budgets.empty() ||
-                         !root.coordinators.empty() ||
+                         !root.job_budgets.empty() || !root.coordinators.empty() ||
                          std::any_of(order_.begin(), order_.end(), [this](const std::string& key) {
                            return records_.at(key).association.account == kRootAccount;
                          });

@@ -267,6 +267,11 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
     own_queue.default_time_s = own_queue.max_time_s;
     report_.add(kMade, "DefaultTime", "lowered to MaxTime in queue " + name);
   }
+  if (const uint32_t most_mb = queue.queue.max_memory_per_cpu_mb;
+      most_mb != 0 && queue.queue.default_memory_per_cpu_mb > most_mb) {
+    queue.queue.default_memory_per_cpu_mb = most_mb;
+    report_.add(kMade, "DefMemPerCPU", "lowered to MaxMemPerCPU in queue " + name);
+  }
   power_.take_partition(name, queue.queue.hosts);
   // Slurm ignores a Deny list beside an Allow list.
   if (from_slurm && !queue.queue.allowed_accounts.empty()) queue.queue.denied_accounts.clear();
@@ -362,8 +367,7 @@ void SlurmImport::take_global(const Setting& setting) {
   const std::string& key = setting.key;
   globals_.push_back(setting);
   if (same_word(key, "ClusterName")) cluster_name_ = absl::AsciiStrToLower(setting.value);
-  if (same_word(key, "MaxMemPerCPU") || same_word(key, "MaxMemPerNode"))
-    cluster_defaults_.push_back(setting);  // each queue refuses it
+  if (same_word(key, "MaxMemPerNode")) cluster_defaults_.push_back(setting);  // each queue refuses it
   if (take_several_programs(setting) || report_unconverted("", setting, &report_) ||
       priorities_.take(setting) || power_.take_global(setting))
     return;
@@ -476,8 +480,9 @@ std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string
     out.push_back({"the roles and private data", change});
   }
   const auto put = [&out](const Policy& policy) {
-    out.push_back({key_of(policy), PolicyControl{false, policy, /*complete=*/true,
-                                                 /*reset_used=*/false, /*with_preemption=*/true}});
+    PolicyControl control{false, policy};
+    control.complete = control.with_preemption = control.with_job_limits = true;
+    out.push_back({key_of(policy), std::move(control)});
   };
   // A QOS can only preempt those that exist.
   for (Policy& policy : accounts_.defined_qos()) {

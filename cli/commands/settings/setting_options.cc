@@ -17,6 +17,7 @@
 #include "common/text/parse.h"
 #include "common/text/words.h"
 #include "model/accounting/budget.h"
+#include "model/accounting/queue_limits.h"
 #include "model/review/doubtful_values.h"
 #include "model/settings/setting_syntax.h"
 #include "model/types/host_names.h"
@@ -133,6 +134,34 @@ const RecordSetting* setting_of_option(const RecordSettings& settings, const std
   return nullptr;
 }
 
+// "gpu:max-running=1,max-gpus=4,debug:none". The other limits and queues stay.
+absl::Status read_queue_limits(const std::string& list, std::vector<QueueQuota>* entries) {
+  const absl::Status invalid = absl::InvalidArgumentError(
+      absl::StrCat("invalid list '", printable(list),
+                   "'; expected QUEUE:LIMIT=VALUE,... as in gpu:max-running=1, or QUEUE:none"));
+  std::string queue;
+  for (std::string& part : split_commas(list)) {
+    if (const size_t colon = part.find(':'); colon < part.find('=')) {
+      queue = part.substr(0, colon);
+      part.erase(0, colon + 1);
+    }
+    if (queue.empty()) return invalid;
+    if (part == "none") {
+      remove_queue_quota(std::exchange(queue, ""), entries);
+      continue;
+    }
+    const std::pair<std::string, std::string> limit = absl::StrSplit(part, absl::MaxSplits('=', 1));
+    QueueQuota entry{queue, add_queue_quota(queue, entries)};
+    const RecordSettings settings = settings_of(&entry);
+    const RecordSetting* const setting =
+        setting_of_option(settings, "--" + absl::StrReplaceAll(limit.first, {{"_", "-"}}));
+    if (setting == nullptr || limit.second.empty()) return invalid;
+    RETURN_IF_ERROR(read_option(*setting, limit.second));
+    add_queue_quota(queue, entries) = entry.quota;
+  }
+  return split_commas(list).empty() ? invalid : absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> trimmed_names(const std::vector<std::string>& names) {
@@ -209,7 +238,9 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kQuota:
     case Type::kTimeQuota: return read_quota(setting, text);
     case Type::kBudgets: return read_budget_hours(text, setting.value<std::vector<TimeBudget>>());
-    case Type::kMemory: return store(parse_small_memory_mb(text), setting.value<uint32_t>());
+    case Type::kQueueLimits: return read_queue_limits(text, setting.value<std::vector<QueueQuota>>());
+    case Type::kMemory:
+    case Type::kMemoryLimit: return store(parse_small_memory_mb(text), setting.value<uint32_t>());
     case Type::kHostMemory: return store(parse_memory_mb(text), setting.value<uint64_t>());
     case Type::kRepetition: return store(parse_repetition(text), setting.value<Repetition>());
     case Type::kGres: return read_gres(text, setting.min, setting.value<std::vector<Gres>>());

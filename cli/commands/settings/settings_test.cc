@@ -44,7 +44,11 @@ Spellings sample_of(SettingType type) {
     case Type::kTimeout: return {"1:30", R"("90s")", "90"};
     case Type::kBudgets:
       return {"gpu=2", "{ gpu = 2 }", R"([{"resource": "gres/gpu", "minutes": 120}])"};
+    case Type::kQueueLimits:
+      return {"gpu:max-running=1,max-time=1:30", R"({ gpu = { max_running = 1, max_time = 90 } })",
+              R"([{"queue": "gpu", "quota": {"max_running": 1, "max_time_s": 90}}])"};
     case Type::kMemory:
+    case Type::kMemoryLimit:
     case Type::kHostMemory: return {"2G", R"("2G")", "2048"};
     case Type::kRepetition: return {"daily", R"("daily")", R"("daily")"};
     case Type::kGres: return {"gpu:8", "{ gpu = 8 }", R"({"gpu": 8})"};
@@ -183,6 +187,19 @@ TEST(Settings, HelpAndJsonAddTheirOwnSyntaxToTheSchemasDescription) {
   EXPECT_EQ(json_schemas()["Queue"]["properties"]["max_time_s"]["description"],
             "longest time limit that a job may ask for, in seconds; no limit: null, 0, or "
             "\"unlimited\" in a request");
+}
+
+TEST(Settings, QueueLimitsChangeOnlyWhatTheOptionNames) {
+  Association member;
+  const auto set = [&member](const char* text) {
+    return apply_options({{"--queue-limits", text}}, settings_of(&member)).ok();
+  };
+  ASSERT_TRUE(set("gpu:max-running=1,max-gpus=4,cpu:max-cpus=8,debug:max-running=zero"));
+  ASSERT_TRUE(set("gpu:max-gpus=unlimited,cpu:none"));
+  EXPECT_EQ(setting_value(settings_of(&member).back()).write(),
+            "{ debug = { max_running = 0 }, gpu = { max_running = 1 } }");
+  for (const char* const text : {"", "max-running=1", "gpu:", "gpu:shares=1", "gpu:max-cpus=x"})
+    EXPECT_FALSE(set(text)) << text;
 }
 
 TEST(Settings, OnlyALimitCanBeUnlimited) {

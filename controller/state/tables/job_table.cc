@@ -44,6 +44,8 @@ void each_holder(const JobSpec& spec, bool waits, const Each& each) {
     each(ways, spec.user);
     each(ways, std::string());
   }
+  if (!spec.account.empty())  // for a user's limits per queue
+    each(absl::StrCat("for ", spec.account.get(), " ", spec.queue, others), spec.user);
   for (const auto& [kind, name] :
        {std::pair{"account ", &spec.account.get()}, {"qos ", &spec.options->qos}}) {
     if (name->empty()) continue;

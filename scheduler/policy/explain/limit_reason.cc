@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "model/codes/job_limits.h"
 #include "model/codes/scheduler.h"
 
 namespace xce::sched {
@@ -88,6 +89,10 @@ CodedText limit_reason(const View& view, const Limit& limit) {
       return holder_reason(view, holder, code::kOverJobSizeLimit, code::kOverUserJobSizeLimit,
                            resource, limit.most, requested, unit);
     case Limit::kBudget: return budget_reason(view, limit);
+    case Limit::kJobBudget:
+      return limit.needed_s == 0 ? code::kJobBudgetNeedsLimit(kind, name, resource)
+                                 : code::kOverJobBudget(kind, name, resource, limit.most,
+                                                        minutes_rounded_up(limit.needed_s));
     case Limit::kOther: break;
   }
   return {};

@@ -87,6 +87,15 @@ bool check_gres(const std::vector<Gres>& limits, const Holder& holder, const Use
 
 bool check_budgets(const SiteRules::Budgets& of, const Holder& holder, const Use& use,
                    const ClassKey& key, const JobUse& job, const Report& report) {
+  for (const TimeBudget& budget : of.per_job) {
+    const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource);
+    if (!kind || job.rates.ppm(*kind) == 0) continue;
+    Limit limit{why_of(holder), Limit::kJobBudget, budget.minutes, holder, budget.resource};
+    limit.needed_s = job.rates.during(*kind, key.time_limit_s);
+    if ((key.time_limit_s == 0 || limit.needed_s > saturating_multiply(budget.minutes, 60)) &&
+        !report(std::move(limit)))
+      return false;
+  }
   for (size_t i = 0; of && i < of.budgets->size(); ++i) {
     const TimeBudget& budget = (*of.budgets)[i];
     const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource);
@@ -240,6 +249,9 @@ double load_on_limits(const View& view, const ClassKey& key, const JobUse& job,
     for (const Gres& limit : view.rules().gres_limits(holder))
       add(job.ppm_of(limit.name), use.ppm_of(limit.name), in_ppm(limit.count));
     const SiteRules::Budgets of = view.budgets(holder);
+    for (const TimeBudget& budget : of.per_job)
+      if (const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource))
+        add(job.rates.during(*kind, key.time_limit_s), 0, saturating_multiply(budget.minutes, 60));
     for (size_t i = 0; of && i < of.budgets->size(); ++i) {
       const TimeBudget& budget = (*of.budgets)[i];
       if (const std::optional<Resources::Kind> kind = Resources::kind_named(budget.resource))

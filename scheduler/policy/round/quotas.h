@@ -31,6 +31,7 @@ struct Limit {
     kGres,
     kJobSize,
     kBudget,
+    kJobBudget,
   } of = kOther;
   uint64_t most = 0;                         // of a budget: minutes
   Holder holder;                             // whose limit it is
@@ -41,7 +42,8 @@ struct Limit {
   explicit operator bool() const { return why != Why::kNone; }
   // Whether the end of running jobs lifts it.
   bool passes_with_time() const {
-    return of != kOther && of != kHosts && of != kTime && of != kJobSize && of != kBudget;
+    return of != kOther && of != kHosts && of != kTime && of != kJobSize && of != kBudget &&
+           of != kJobBudget;
   }
 };
 

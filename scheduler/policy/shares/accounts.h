@@ -77,8 +77,12 @@ struct Holder {
   uint64_t name = 0;  // a NameId; of an array its id
   NameId user = 0;    // 0: all of them
   NameId account = 0;  // of a QOS: only the jobs of this account
+  // Of a user with limits per queue: only the jobs in this queue, or in all queues without such.
+  NameId queue = 0;
+  static constexpr NameId kOtherQueues = ~NameId{0};
   friend bool operator<(const Holder& a, const Holder& b) {
-    return std::tie(a.kind, a.name, a.user, a.account) < std::tie(b.kind, b.name, b.user, b.account);
+    return std::tie(a.kind, a.name, a.user, a.account, a.queue) <
+           std::tie(b.kind, b.name, b.user, b.account, b.queue);
   }
 };
 

@@ -34,7 +34,12 @@ auto counting_of(const Policy& policy) {
        {&policy.association.quota, &policy.association.user_defaults, &policy.qos.all,
         &policy.qos.each_user, &policy.qos.each_account})
     hosts = 2 * hosts + (is_exact(*quota, &Quota::max_hosts) ? 1 : 0);
-  return std::tuple(hosts, limits_accounts(policy.qos), policy.association.guaranteed_gres);
+  std::map<std::string, bool> queues;  // that count apart, and whether they count distinct hosts
+  for (const QueueQuota& entry : policy.association.queue_limits) {
+    queues[entry.queue] = is_exact(entry.quota, &Quota::max_hosts);
+    if (queues[entry.queue]) hosts |= 1U << 31U;
+  }
+  return std::tuple(hosts, limits_accounts(policy.qos), policy.association.guaranteed_gres, queues);
 }
 
 }  // namespace
@@ -85,6 +90,7 @@ void SiteRules::put_policy(const Policy& policy) {
                                                  policy.association.guaranteed_gres;
   recount_ = recount_ || counting_of(known.policy) != counting_of(policy);
   counts_hosts_ = counts_hosts_ || std::get<0>(counting_of(policy)) != 0;
+  has_job_budgets_ = has_job_budgets_ || !policy.association.job_budgets.empty();
   known.policy = policy;
   switch (policy.kind) {
     case PolicyKind::kAssociation: {
@@ -353,7 +359,7 @@ const std::vector<Gres>& SiteRules::gres_limits(const Holder& holder) const {
   const auto id = static_cast<NameId>(holder.name);
   if (holder.kind == Holder::kAccount) {
     const Association* const of = accounts_.find({holder.user, id});
-    return of == nullptr ? *kNone : of->max_gres;
+    return of == nullptr || holder.queue != 0 ? *kNone : of->max_gres;
   }
   const Qos* const of = holder.kind == Holder::kQos ? qos(id) : nullptr;
   if (of == nullptr) return *kNone;
@@ -370,12 +376,18 @@ bool SiteRules::has_min_run_times() const {
 
 SiteRules::Budgets SiteRules::budgets(const Holder& holder) const {
   const auto id = static_cast<NameId>(holder.name);
-  if (holder.kind == Holder::kAccount) {
-    const Association* const of = accounts_.find({holder.user, id});
-    if (of != nullptr && !of->budgets.empty()) return {&of->budgets, &of->used};
+  if (holder.kind == Holder::kAccount && holder.queue == 0) {
+    static const auto* const kNone = new Association;
+    const Association* const known = accounts_.find({holder.user, id});
+    const Association& of = known == nullptr ? *kNone : *known;
+    std::vector<TimeBudget> per_job;
+    if (has_job_budgets_ && holder.user != 0)
+      per_job = job_budgets(accounts_.chain({holder.user, id}));
+    if (!of.budgets.empty() || !per_job.empty()) return {&of.budgets, &of.used, std::move(per_job)};
   } else if (holder.kind == Holder::kQos && holder.user == 0 && holder.account == 0) {
     const Qos* const of = qos(id);
-    if (of != nullptr && !of->budgets.empty()) return {&of->budgets, &of->used};
+    if (of != nullptr && !(of->budgets.empty() && of->job_budgets.empty()))
+      return {&of->budgets, &of->used, of->job_budgets};
   }
   return {};
 }

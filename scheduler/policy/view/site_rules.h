@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "model/accounting/budget.h"
+#include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
 #include "model/types/host.h"
 #include "model/types/policy.h"
@@ -109,6 +110,7 @@ class SiteRules {
   struct Budgets {  // both null: the holder has none
     const std::vector<TimeBudget>* budgets = nullptr;
     const std::vector<TimeUsed>* used = nullptr;
+    std::vector<TimeBudget> per_job = {};
     explicit operator bool() const { return budgets != nullptr; }
   };
   Budgets budgets(const Holder& holder) const;
@@ -148,6 +150,7 @@ class SiteRules {
   bool licenses_changed_ = false;
   bool gpu_types_changed_ = false;  // that are guaranteed
   bool counts_hosts_ = false;
+  bool has_job_budgets_ = false;  // of some account or user, now or earlier
   std::set<NameId> guaranteed_;  // accounts
   Accounts accounts_;
   std::map<std::string, Index> gone_;  // reservations and policies, in this retake: older rows may
@@ -193,12 +196,19 @@ void SiteRules::each_holder(const ClassKey& key, Each each) const {
   }
   if (key.account == 0) return;
   accounts_.each_up({key.user, key.account}, [&](const Member& who, const Association* known) {
+    Holder holder{Holder::kAccount, who.account, who.user};
     Quota quota = known == nullptr ? Quota{} : known->quota;
+    if (known != nullptr && !known->queue_limits.empty()) {
+      each(holder, Quota{});  // budgets and generic resources cover all queues
+      const Quota* const in_queue = queue_quota(*known, names_.name(key.queue));
+      holder.queue = in_queue == nullptr ? Holder::kOtherQueues : key.queue;
+      if (in_queue != nullptr) quota = *in_queue;
+    }
     if (who.user != 0 && known != nullptr)
       accounts_.each_up({0, who.account}, [&quota](const Member&, const Association* above) {
         if (above != nullptr) inherit_limits(above->user_defaults, &quota);
       });
-    each(Holder{Holder::kAccount, who.account, who.user}, quota);
+    each(holder, quota);
   });
 }
 

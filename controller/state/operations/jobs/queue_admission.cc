@@ -6,6 +6,7 @@
 
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/job_shape.h"
+#include "controller/state/operations/jobs/memory_per_cpu.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
@@ -49,6 +50,12 @@ Result settle_deadline(const Queue& queue, int64_t now_ms, JobSpec& spec) {
 bool is_new_to_queue(const Admission& admission, const JobSpec& spec) {
   if (admission.route == Route::kModify) return spec.queue != admission.before->queue;
   return admission.route == Route::kSubmit || admission.route == Route::kRequeue;
+}
+
+// Such a change may be one of a running job, whose CPUs must stay as they are.
+bool keeps_memory_and_queue(const Admission& admission, const JobSpec& spec) {
+  return admission.route == Route::kModify && !is_new_to_queue(admission, spec) &&
+         have_same_memory_per_cpu(*admission.before, spec);
 }
 
 bool keeps_terms_of_04(const Tables& tables, const Admission& admission) {
@@ -182,6 +189,8 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
       return r;
   }
   if (Result r = settle_size(tables, queue, spec); r.status) return r;
+  if (!keeps_memory_and_queue(admission, spec))
+    if (Result r = raise_cpus_for_memory(tables, queue, spec); r.status) return r;
   const bool counts = is_new || route == Route::kRequeue || route == Route::kModify;
   if (Result r =
           settle_account(tables, admission.who, counts ? admission.tasks : 0, spec, default_time,

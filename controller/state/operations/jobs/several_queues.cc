@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "controller/state/operations/jobs/memory_per_cpu.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/queues.h"
@@ -83,6 +84,20 @@ void keep_longest(std::vector<JobSpec>* settled) {
   settled->erase(std::remove_if(settled->begin(), settled->end(), is_shorter), settled->end());
 }
 
+// The queue with the lowest maximum of memory per CPU, or null if the requests do not differ in that.
+const Queue* queue_with_least_memory(const Tables& tables, const std::vector<JobSpec>& settled) {
+  const Queue* least = nullptr;
+  bool differ = false;
+  for (const JobSpec& one : settled) {
+    const Queue& queue = tables.queues.at(one.queue);
+    const uint32_t most_mb = queue.max_memory_per_cpu_mb;
+    if (most_mb != 0 && (least == nullptr || most_mb < least->max_memory_per_cpu_mb))
+      least = &queue;
+    differ = differ || !have_same_memory_per_cpu(one, settled.front());
+  }
+  return differ ? least : nullptr;
+}
+
 // One request for all queues. `settled` has that for each of them.
 JobSpec merged(const Tables& tables, const JobSpec& asked, const std::vector<JobSpec>& settled,
                bool is_new) {
@@ -125,6 +140,13 @@ Result admit_to_queues(const Tables& tables, const Admission& admission, JobSpec
     if (first_refusal.status == 0) first_refusal = std::move(result);
   }
   if (settled.empty()) return first_refusal;
+  // The job has one request for all queues, so it gets the CPUs that the strictest one requires.
+  if (const Queue* const strictest = queue_with_least_memory(tables, settled)) {
+    JobSpec raised = spec;
+    if (Result r = raise_cpus_for_memory(tables, *strictest, raised); r.status) return r;
+    if (!have_same_memory_per_cpu(raised, spec))
+      return admit_to_queues(tables, admission, spec = std::move(raised));
+  }
   const bool is_new = admission.route == Route::kSubmit;
   if (!is_new && spec.time_limit_s != 0) keep_longest(&settled);
   spec = merged(tables, spec, settled, is_new);

@@ -8,32 +8,19 @@
 
 #include "absl/strings/str_split.h"
 #include "controller/state/operations/site/queues.h"
+#include "controller/state/operations/site/quota_holder.h"
+#include "controller/state/operations/site/whole_job_limits.h"
 #include "controller/state/tables/tables.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/inheritance.h"
 #include "model/accounting/queue_access.h"
+#include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
 #include "model/codes/oversized.h"
 #include "model/codes/site.h"
 
 namespace xce::state {
 namespace {
-
-// One set of limits that applies to a job.
-struct QuotaHolder {
-  Why why;
-  std::string name;  // of the account or QOS
-  Quota quota;
-  const std::vector<TimeBudget>* budgets;  // may be null
-  std::string counted, user;               // the arguments of JobTable::waiting()
-  bool per_user;
-
-  template <typename Code, typename... Facts>
-  Result refusal(Code of_account, Code of_qos, const Facts&... facts) const {
-    const Code chosen = why == Why::kAccountLimit ? of_account : of_qos;
-    return refuse(chosen(name, user, per_user ? "user " + user + " in " : "", facts...));
-  }
-};
 
 // Before 0.6, the QOS of a queue counted the jobs of each queue separately.
 bool qos_spans_queues(const Tables& tables) { return tables.follows(rule::kFootprints); }
@@ -43,15 +30,20 @@ std::vector<QuotaHolder> holders_of(const Tables& tables, const AccountChain& ch
   std::vector<QuotaHolder> holders;
   for (const Association* const link : chain) {
     const bool own = !link->user.empty();
-    holders.push_back({Why::kAccountLimit, link->account, own ? user_quota(chain) : link->quota,
-                       &link->budgets, "account " + link->account, link->user, own});
+    holders.push_back({Why::kAccountLimit, link->account,
+                       own ? user_quota(chain, queue.name) : link->quota, &link->budgets,
+                       &link->max_gres, "account " + link->account, link->user, own});
+    if (!link->queue_limits.empty()) holders.back().member = link;
+    if (queue_quota(*link, queue.name) != nullptr) holders.back().queue = queue.name;
   }
+  if (!holders.empty()) holders.front().job_budgets = job_budgets(chain);
   const auto add_qos = [&](const std::string& name, const char* kind, const std::string& counted) {
     const Qos* const qos = name.empty() ? nullptr : tables.policies.qos(name);
     if (qos == nullptr) return;
-    holders.push_back({Why::kQosLimit, name, qos->all, &qos->budgets, kind + counted, "", false});
-    holders.push_back(
-        {Why::kQosLimit, name, qos->each_user, nullptr, kind + counted, spec.user, true});
+    holders.push_back({Why::kQosLimit, name, qos->all, &qos->budgets, &qos->max_gres,
+                       kind + counted, "", false, qos->job_budgets});
+    holders.push_back({Why::kQosLimit, name, qos->each_user, nullptr, &qos->max_gres_per_user,
+                       kind + counted, spec.user, true});
   };
   add_qos(spec.options->qos, "qos ", spec.options->qos);
   if (!qos_spans_queues(tables))
@@ -110,7 +102,28 @@ uint64_t jobs_of_qos(const Tables& tables, const QuotaHolder& holder, bool only_
   return sum;
 }
 
+// The same for a user with limits per queue. A job that waits in several queues counts in each.
+uint64_t jobs_of_member(const Tables& tables, const QuotaHolder& holder, bool only_waiting) {
+  const std::string prefix = "for " + holder.name + " ";  // and "QUEUE,QUEUE"
+  std::set<std::string> all_ways;
+  tables.jobs.each_total(prefix, [&](const std::string& ways, uint64_t) { all_ways.insert(ways); });
+  const auto is_counted = [&holder](const std::string& queue) {
+    return holder.queue.empty() ? queue_quota(*holder.member, queue) == nullptr
+                                : queue == holder.queue;
+  };
+  uint64_t sum = 0;
+  for (const std::string& ways : all_ways) {
+    tables.count_progress();
+    const std::vector<std::string> queues = absl::StrSplit(ways.substr(prefix.size()), ',');
+    if (std::none_of(queues.begin(), queues.end(), is_counted)) continue;
+    sum += only_waiting ? tables.jobs.waiting(ways, holder.user)
+                        : tables.jobs.unfinished(ways, holder.user);
+  }
+  return sum;
+}
+
 uint64_t waiting_jobs(const Tables& tables, const QuotaHolder& holder) {
+  if (holder.member != nullptr) return jobs_of_member(tables, holder, /*only_waiting=*/true);
   return holder.why == Why::kQosLimit && qos_spans_queues(tables)
              ? jobs_of_qos(tables, holder, /*only_waiting=*/true)
              : tables.jobs.waiting(holder.counted, holder.user);
@@ -118,6 +131,7 @@ uint64_t waiting_jobs(const Tables& tables, const QuotaHolder& holder) {
 
 // The jobs that wait or run. Those of an account include its sub-accounts.
 uint64_t submitted_jobs(const Tables& tables, const QuotaHolder& holder) {
+  if (holder.member != nullptr) return jobs_of_member(tables, holder, /*only_waiting=*/false);
   if (holder.why == Why::kQosLimit && qos_spans_queues(tables))
     return jobs_of_qos(tables, holder, /*only_waiting=*/false);
   const std::string queue = "queue ";
@@ -252,18 +266,19 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
   for (const QuotaHolder& holder : holders) {
     tables.count_progress();
     const bool counted = std::any_of(earlier.begin(), earlier.end(), [&](const QuotaHolder& old) {
-      return old.counted == holder.counted && old.user == holder.user;
+      return old.counted == holder.counted && old.user == holder.user && old.queue == holder.queue;
     });
     if (Result r = check_job_counts(tables, holder, counted ? 0 : tasks); r.status) return r;
     if (Result r = check_job_size(holder, asked, spec); r.status) return r;
     if (Result r = settle_time(holder, default_time && rules_of_04, spec); r.status) return r;
   }
+  if (Result r = settle_job_budgets(holders, queue, default_time, spec); r.status) return r;
   const Resources billed = BillingWeights::parse(queue.billing_weights)
                                .value_or(BillingWeights())
                                .of(spec, tables.counts_footprints());
   for (const QuotaHolder& holder : holders)
     if (Result r = check_bounded(holder, billed, spec); r.status) return r;
-  return {};
+  return deny_on_limit(policies, holders, queue, spec);
 }
 
 }  // namespace xce::state

@@ -14,6 +14,7 @@
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/roles.h"
 #include "model/accounting/inheritance.h"
+#include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
 #include "model/codes/access.h"
 #include "model/codes/site.h"
@@ -71,8 +72,18 @@ std::string excess_in_limits(const AccountChain& top, const Association& old,
   const Quota per_user = user_quota(top);
   note(excess_in_quota(old.user_defaults, wanted.user_defaults, per_user));
   if (!wanted.user.empty()) note(excess_in_quota(old.quota, wanted.quota, per_user));
+  const auto note_queues = [&](const Quota& bound) {
+    for (const QueueQuota& entry : wanted.queue_limits) {
+      const Quota* const kept = queue_quota(old, entry.queue);
+      note(excess_in_quota(kept == nullptr ? Quota() : *kept, entry.quota, bound));
+    }
+  };
+  note_queues(per_user);
+  note(excess_in_list(old.job_budgets, wanted.job_budgets, job_budgets(top), &TimeBudget::resource,
+                      &TimeBudget::minutes, "the budget per job in minutes"));
   for (const Association* const link : top) {
     note(excess_in_quota(old.quota, wanted.quota, link->quota));
+    note_queues(link->quota);
     note(excess_in_quota(old.user_defaults, wanted.user_defaults, link->quota));
     note(excess_in_list(old.max_gres, wanted.max_gres, link->max_gres, &Gres::name, &Gres::count,
                         "the limit"));

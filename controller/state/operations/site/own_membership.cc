@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "model/accounting/inheritance.h"
+#include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
 #include "model/codes/access.h"
 
@@ -29,13 +30,30 @@ bool raises_amounts(const std::vector<Item>& old, const std::vector<Item>& wante
   });
 }
 
-bool lifts_restriction(const Association& old, const Association& wanted) {
-  const auto is_raised = [&](QuotaField field) {
-    const std::optional<uint32_t> limit = quota_limit(wanted.quota, field);
-    return is_limit_field(field) && exceeds(old.quota, field, limit ? *limit : UINT64_MAX);
+bool raises_quota(const Quota& old, const Quota& wanted) {
+  return absl::c_any_of(kQuotaFields, [&](QuotaField field) {
+    const std::optional<uint32_t> limit = quota_limit(wanted, field);
+    return is_limit_field(field) && exceeds(old, field, limit ? *limit : UINT64_MAX);
+  });
+}
+
+// A queue with limits of its own counts apart, so a new entry lifts even the limits that it repeats.
+bool raises_queue_limits(const Association& old, const Association& wanted) {
+  const auto is_raised = [&wanted](const QueueQuota& entry) {
+    return raises_quota(entry.quota, quota_in_queue(wanted, entry.queue));
   };
-  return absl::c_any_of(kQuotaFields, is_raised) || widens_names(old.queues, wanted.queues) ||
-         widens_names(old.qos, wanted.qos) ||
+  const auto is_new = [&old](const QueueQuota& entry) {
+    return queue_quota(old, entry.queue) == nullptr;
+  };
+  return absl::c_any_of(old.queue_limits, is_raised) ||
+         (has_limits(old.quota) && absl::c_any_of(wanted.queue_limits, is_new));
+}
+
+bool lifts_restriction(const Association& old, const Association& wanted) {
+  return raises_quota(old.quota, wanted.quota) || raises_queue_limits(old, wanted) ||
+         widens_names(old.queues, wanted.queues) || widens_names(old.qos, wanted.qos) ||
+         raises_amounts(old.job_budgets, wanted.job_budgets, &TimeBudget::resource,
+                        &TimeBudget::minutes) ||
          raises_amounts(old.max_gres, wanted.max_gres, &Gres::name, &Gres::count) ||
          raises_amounts(old.budgets, wanted.budgets, &TimeBudget::resource, &TimeBudget::minutes);
 }

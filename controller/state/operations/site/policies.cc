@@ -7,6 +7,7 @@
 
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/delegation.h"
+#include "controller/state/operations/site/job_limits.h"
 #include "controller/state/operations/site/locations.h"
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/preemption_rights.h"
@@ -198,6 +199,7 @@ void keep_omitted_fields(const PolicyControl& control, const Policy& old, Policy
   if (!control.complete) keep_newer_fields(old, policy);
   if (!control.with_preemption) keep_preemption_fields(old, policy);
   if (!control.with_resource_limits) keep_resource_limits(old, policy);
+  if (!control.with_job_limits) keep_job_limits(old, policy);
 }
 
 Result check_pool_change(const Tables& tables, const Policy& policy, bool removes) {
@@ -215,6 +217,9 @@ Result check_policy(const Tables& tables, const PolicyTable& policies, const Pol
   tables.count_progress(1 + policy.association.qos.size() + policy.qos.preempts.size() +
                         policy.pool->max_hosts);
   if (Result r = check_budgets(budgets_of(policy)); r.status) return r;
+  for (const auto* const budgets : {&policy.association.job_budgets, &policy.qos.job_budgets})
+    if (Result r = check_budgets(*budgets); r.status) return r;
+  if (Result r = check_queue_limits(policy.association); r.status) return r;
   if (Result r = check_resource_limits(policy); r.status) return r;
   if (std::max({policy.association.description.size(), policy.association.organization.size(),
                 policy.qos.description.size()}) > kMaxDescriptionBytes)

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "controller/state/operations/site/preemption_rights.h"
 #include "model/accounting/budget.h"
+#include "model/codes/job_limits.h"
 #include "model/codes/oversized.h"
 #include "model/codes/rights.h"
 #include "model/codes/site.h"
@@ -50,6 +51,9 @@ Result check_idle_gpu_times(const Queue& queue) {
 Result check(const Queue& queue) {
   if (queue.max_time_s && queue.default_time_s > queue.max_time_s)
     return refuse(code::kDefaultTimeOverMaximum(queue.default_time_s, queue.max_time_s));
+  if (const uint32_t most_mb = queue.max_memory_per_cpu_mb;
+      most_mb != 0 && queue.default_memory_per_cpu_mb > most_mb)
+    return refuse(code::kDefaultMemoryOverMaximum(queue.default_memory_per_cpu_mb, most_mb));
   if (queue.grace_s > kMaxGraceS) return refuse(code::kQueueGraceTooLong(kMaxGraceS));
   if (queue.preempt_notice_s > kMaxGraceS) return refuse(code::kQueueNoticeTooLong(kMaxGraceS));
   if (queue.min_run_s > kMaxMinRunS) return refuse(code::kMinRunTimeTooLong(kMaxMinRunS));

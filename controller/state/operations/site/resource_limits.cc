@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "common/base/utf8.h"
 #include "controller/state/tables/tables.h"
+#include "model/accounting/queue_limits.h"
 #include "model/accounting/quota.h"
 #include "model/codes/rights.h"
 #include "model/configuration/pool_records.h"
@@ -79,6 +80,8 @@ void settle_counting(const Tables& tables, const Policy* old, Policy* policy) {
   const bool exact = tables.counts_footprints();
   settle_counting(before.association.quota, exact, &policy->association.quota);
   settle_counting(before.association.user_defaults, exact, &policy->association.user_defaults);
+  for (QueueQuota& entry : policy->association.queue_limits)
+    settle_counting(quota_in_queue(before.association, entry.queue), exact, &entry.quota);
   settle_counting(before.qos.all, exact, &policy->qos.all);
   settle_counting(before.qos.each_user, exact, &policy->qos.each_user);
   settle_counting(before.qos.each_account, exact, &policy->qos.each_account);

@@ -1,0 +1,80 @@
+#include "controller/state/operations/jobs/memory_per_cpu.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "model/codes/job_limits.h"
+#include "model/fit/parts.h"
+
+namespace xce::state {
+namespace {
+
+uint64_t quotient_rounded_up(uint64_t amount, uint64_t divisor) {
+  return amount / divisor + (amount % divisor != 0 ? 1 : 0);
+}
+
+Result raise_cpus_of_part(const Queue& queue, const JobOptions& job, JobPart& part, bool* whole) {
+  const uint32_t most_mb = queue.max_memory_per_cpu_mb;
+  if (most_mb == 0) return {};
+  const bool has_own_memory = part.memory_mb != 0 || part.memory_per_cpu_mb != 0;
+  const uint32_t per_cpu_mb = has_own_memory ? part.memory_per_cpu_mb : job.memory_per_cpu_mb;
+  uint64_t cpus = part.cpus;
+  uint64_t min_cpus = part.min_cpus;
+  if (job.all_memory && (!has_own_memory || job.parts.empty())) {
+    *whole = true;
+  } else if (per_cpu_mb > most_mb) {
+    const uint64_t factor = quotient_rounded_up(per_cpu_mb, most_mb);
+    part.memory_per_cpu_mb = static_cast<uint32_t>(quotient_rounded_up(per_cpu_mb, factor));
+    cpus *= factor;
+    min_cpus *= factor;
+  } else if (const uint64_t needed = quotient_rounded_up(part.memory_mb, most_mb);
+             per_cpu_mb == 0 && needed > cpus) {
+    min_cpus = std::max(min_cpus, needed);
+  }
+  if (std::max(cpus, min_cpus) > UINT32_MAX)
+    return refuse(code::kMemoryNeedsTooManyCpus(queue.name, most_mb));
+  part.cpus = static_cast<uint32_t>(cpus);
+  part.min_cpus = static_cast<uint32_t>(min_cpus);
+  return {};
+}
+
+}  // namespace
+
+Result raise_cpus_for_memory(const Tables& tables, const Queue& queue, JobSpec& spec) {
+  if (queue.max_memory_per_cpu_mb == 0 && !fit::has_part_queues(spec)) return {};
+  JobOptions options = spec.options;
+  for (JobPart& part : options.parts) {
+    const auto own = tables.queues.find(part.queue);
+    const Queue& limiting = own == tables.queues.end() ? queue : own->second;
+    if (Result r = raise_cpus_of_part(limiting, options, part, &spec.exclusive); r.status != 0)
+      return r;
+  }
+  if (options.parts.empty()) {
+    JobPart all = fit::as_part(spec);
+    if (Result r = raise_cpus_of_part(queue, options, all, &spec.exclusive); r.status != 0)
+      return r;
+    spec.cpus = all.cpus;
+    options.min_cpus = all.min_cpus;
+    options.memory_per_cpu_mb = all.memory_per_cpu_mb;
+  }
+  spec.options = std::move(options);
+  return {};
+}
+
+bool have_same_memory_per_cpu(const JobSpec& a, const JobSpec& b) {
+  const auto sizes = [](const JobSpec& spec) {
+    return std::tie(spec.cpus, spec.memory_mb, spec.exclusive, spec.options->min_cpus,
+                    spec.options->memory_per_cpu_mb);
+  };
+  const auto have_same_cpus = [](const JobPart& one, const JobPart& other) {
+    return one.cpus == other.cpus && one.min_cpus == other.min_cpus;
+  };
+  const std::vector<JobPart>& parts = a.options->parts;
+  return sizes(a) == sizes(b) && std::equal(parts.begin(), parts.end(), b.options->parts.begin(),
+                                            b.options->parts.end(), have_same_cpus);
+}
+
+}  // namespace xce::state
