@@ -111,5 +111,6 @@ func (s *Server) actFor(portal *model.Person, name string) (*model.Person, *slur
 	case user.UID == 0 || user.GID == 0 || user.Name == "root":
 		return forbidden("a portal cannot act for root, or for UID or GID 0")
 	}
-	return &model.Person{User: user.Name, Role: min(portal.Role, model.User), UID: user.UID, GID: user.GID, IDsKnown: true, Portal: portal.User}, nil
+	return &model.Person{User: user.Name, Role: min(portal.Role, model.User), UID: user.UID, GID: user.GID, IDsKnown: true,
+		Portal: portal.User, PortalToken: portal.Token}, nil
 }

@@ -297,10 +297,34 @@ func (c *Client) actFor(ctx context.Context) C.int {
 		uid, gid = model.NobodyID, model.NobodyID
 	}
 	rc := C.xcecli_act_for(c.ctx, name, C.uint32_t(uid), C.uint32_t(gid), C.bool(person.Role == model.Admin))
+	if rc == 0 {
+		rc = c.nameToken(person)
+	}
 	if rc < 0 || person.Portal == "" && person.Token.ID != "" {
 		return rc
 	}
 	return C.xcecli_act_without_roles(c.ctx) // only the user's own token gives their role
+}
+
+// nameToken gives the audit log the person's token and portal.
+func (c *Client) nameToken(person *model.Person) C.int {
+	token := person.Token
+	if person.Portal != "" {
+		token = person.PortalToken
+	}
+	if token.ID == "" && person.Portal == "" {
+		return 0
+	}
+	// A token that another program has signed can have a name of any length.
+	const maxNameBytes = 255
+	id, name := C.CString(token.ID), C.CString(token.Name[:min(len(token.Name), maxNameBytes)])
+	role, portal := C.CString(person.Role.String()), C.CString(person.Portal)
+	defer func() {
+		for _, text := range []*C.char{id, name, role, portal} {
+			C.free(unsafe.Pointer(text))
+		}
+	}()
+	return C.xcecli_act_with_token(c.ctx, id, name, role, portal)
 }
 
 // write makes one libxce call that writes, under the context's key if it has one: the same request under it gets the first answer, by

@@ -36,6 +36,8 @@ type Person struct {
 	Trusted bool
 	// Portal is the user whose token the request has, if that is not User.
 	Portal string
+	// PortalToken is that token.
+	PortalToken Token
 	// Token is the zero value without authentication, and for a portal's user.
 	Token Token
 }

@@ -21,6 +21,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "controller/service/access/audit_match.h"
 #include "spdlog/spdlog.h"
 
@@ -85,6 +86,20 @@ AuditPosition last_position(int fd, uint64_t* end) {
     tail.resize(begin);
   }
   return {};
+}
+
+// The latest time in the last chunk of the file, or 0.
+int64_t latest_time_ms(int fd) {
+  constexpr std::string_view kStart = R"({"time":")";
+  const uint64_t size = size_of(fd);
+  std::string latest;  // these times sort as texts
+  read_lines(fd, size - std::min<uint64_t>(size, kChunkBytes), [&](std::string_view line) {
+    if (line.substr(0, kStart.size()) != kStart) return;
+    line.remove_prefix(kStart.size());
+    if (line = line.substr(0, line.find('"')); line > latest) latest = line;
+  });
+  absl::Time time;
+  return absl::ParseTime(absl::RFC3339_full, latest, &time, nullptr) ? absl::ToUnixMillis(time) : 0;
 }
 
 // A crash can leave the first line unfinished, or zero bytes in its place.
@@ -170,12 +185,14 @@ AuditFiles::AuditFiles(const std::string& path, uint64_t file_bytes, int files)
   main_.generation = kept_.generation = absl::ToUnixMicros(absl::Now());
 }
 
-absl::Status AuditFiles::open(AuditPosition* last) {
+absl::Status AuditFiles::open(AuditPosition* last, int64_t* latest_ms) {
   if (absl::Status status = main_.open(); !status.ok()) return status;
   uint64_t end = 0;
   *last = last_position(main_.fd.get(), &end);
   // The next file may just have begun.
-  if (last->index == 0) *last = last_position(open_to_read(main_.name(1)).get(), &end);
+  const UniqueFd previous = open_to_read(main_.name(1));
+  if (last->index == 0) *last = last_position(previous.get(), &end);
+  *latest_ms = std::max(latest_time_ms(main_.fd.get()), latest_time_ms(previous.get()));
   return absl::OkStatus();
 }
 

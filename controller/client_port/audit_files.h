@@ -20,8 +20,9 @@ class AuditFiles {
   // Each series has up to `files` files of `file_bytes`.
   AuditFiles(const std::string& path, uint64_t file_bytes, int files);
 
-  // Removes a partly written line, and finds the position of the last one.
-  absl::Status open(AuditPosition* last);
+  // Removes a partly written line, and finds the position of the last one, and the latest time
+  // among the last lines.
+  absl::Status open(AuditPosition* last, int64_t* latest_ms);
   // Opens the path again if another program, such as logrotate, has moved or truncated the file.
   // Returns whether it did. All cursors are then invalid.
   absl::StatusOr<bool> reopen_if_moved();

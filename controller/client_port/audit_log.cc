@@ -37,7 +37,7 @@ AuditLog::~AuditLog() {
 absl::Status AuditLog::open(bool starts_over) {
   if (options_.path.empty()) return absl::OkStatus();
   files_ = std::make_unique<AuditFiles>(options_.path, options_.file_bytes, options_.files);
-  if (absl::Status status = files_->open(&last_); !status.ok()) return status;
+  if (absl::Status status = files_->open(&last_, &opened_time_ms_); !status.ok()) return status;
   if (starts_over && last_.index > kFoundingIndex) {
     last_ = {kFoundingIndex};
     absl::Status status = files_->append(checkpoint_line(kFoundingIndex, wall_time_ms()));
@@ -54,8 +54,15 @@ absl::Status AuditLog::open(bool starts_over) {
 void AuditLog::applied(AuditEntry entry) {
   const Index index = entry.index;
   newest_time_ms_ = entry.entry.time_ms;
-  if (options_.path.empty() || index < opened_at_ || !may_have_lines(entry.entry)) return;
+  if (options_.path.empty() || !may_have_lines(entry.entry)) return;
+  // A file cannot have an entry that is later than all its lines, so its indexes are another log's.
+  const bool is_of_other_log = index <= opened_at_ && entry.entry.time_ms > opened_time_ms_;
+  if (index < opened_at_ && !is_of_other_log) return;
   const std::lock_guard<std::mutex> lock(mutex_);
+  if (is_of_other_log) {
+    opened_at_ = 0;
+    post(index, 0, [this, index] { last_ = {index - 1}; });
+  }
   if (is_crowded()) keep_to_shares(&entry);
   if (!may_have_lines(entry.entry)) return;
   size_t bytes = entry.bytes;

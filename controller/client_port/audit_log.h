@@ -87,6 +87,7 @@ class AuditLog final : public Auditor {
 
   // The consensus thread's.
   Index opened_at_ = 0;         // the file had the lines of all entries before this one
+  int64_t opened_time_ms_ = 0;  // and none of them is later than this
   int64_t newest_time_ms_ = 0;  // of the newest entry, whether or not it has lines
 
   std::mutex mutex_;

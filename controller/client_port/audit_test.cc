@@ -16,6 +16,7 @@
 #include "controller/client_port/audit_files.h"
 #include "controller/client_port/audit_log.h"
 #include "controller/service/access/audit_match.h"
+#include "controller/service/access/owner.h"
 #include "controller/state/state.h"
 #include "common/base/version.h"
 #include "model/codes/site.h"
@@ -419,6 +420,52 @@ TEST_F(AuditFile, RecordsNewDataAfterTheLinesOfEarlierData) {
   run(false, 2, 4);
   ASSERT_EQ(lines().size(), 5U);
   EXPECT_HAS(lines()[2], R"("index":2,"command":0)");
+}
+
+TEST_F(AuditFile, AControllerThatSwitchesToAnEarlierClustersFileSkipsNothing) {
+  const auto run = [this](Index first, Index last, int64_t later_ms) {
+    AuditLog log(options_);
+    ASSERT_TRUE(log.open().ok());
+    for (Index i = first; i <= last; ++i) {
+      AuditEntry entry = submission(i);
+      entry.entry.time_ms += later_ms;
+      log.applied(std::move(entry));
+    }
+  };
+  run(90, 90, 0);
+  run(7, 8, 1000);
+  run(7, 9, 1000);
+  ASSERT_EQ(lines().size(), 4U);
+  EXPECT_HAS(lines()[1], R"("index":7,"command":0)");
+}
+
+TEST(Audit, NamesThePortalAndTheToken) {
+  Command command = by_ann(JobSpec{});
+  command.who.bearer = Bearer{"shop", "0123456789abcdef", "web", "user"};
+  const std::string line = audit_line(entry_of(5, {command}, {Result()}), 0);
+  EXPECT_HAS(line, R"("portal":"shop","by_token":"0123456789abcdef","by_token_name":"web",)"
+                   R"("by_token_role":"user")");
+  for (const char* const user : {"ann", "shop"}) EXPECT_TRUE(AuditMatcher({user}).matches(line));
+  EXPECT_FALSE(AuditMatcher({"bob"}).matches(line));
+}
+
+TEST(Audit, AnAdminTokenHasItsRoleButNotTheUidOfTheApiServer) {
+  Command command = by_ann(JobSpec{});
+  command.who.role = Role::kApiserver;
+  command.who.bearer = Bearer{"", "0123456789abcdef", "", "admin"};
+  EXPECT_HAS(audit_line(entry_of(5, {command}, {Result()}), 0),
+             R"("user":"ann","site_role":"administrator","by_token":)");
+}
+
+TEST(Audit, TheOwnerOfAPrivateClusterIsAUser) {
+  Request request;
+  request.who = std::make_shared<const Identity>(by_ann(Tick{}).who);
+  request.what = Op(QueueControl{});
+  promote_owner(request.who->uid, &request);
+  Command command = by_ann(QueueControl{});
+  command.who = *request.who;
+  ASSERT_EQ(command.who.role, Role::kApiserver);
+  EXPECT_HAS(audit_line(entry_of(5, {command}, {Result()}), 0), R"("role":"user","user":"ann")");
 }
 
 TEST_F(AuditFile, AJumpOverASnapshotHasALineUnlessNothingIsMissing) {

@@ -1,7 +1,9 @@
 #include "controller/client_port/certificate.h"
 
+#include "controller/state/tables/bounds.h"
 #include "controller/state/tables/identity.h"
 #include "model/codes/service.h"
+#include <algorithm>
 
 namespace xce::service {
 
@@ -42,8 +44,15 @@ bool apply_person(const Identity& connection, const Person& person, Identity* wh
     *why = code::kOnBehalfUserMissing();
     return false;
   }
+  const Bearer& bearer = person.bearer;
+  if (std::max({bearer.portal.size(), bearer.token_id.size(), bearer.token_name.size(),
+                bearer.token_role.size()}) > state::kMaxUserNameBytes) {
+    *why = code::kClientNameTooLong(state::kMaxUserNameBytes);
+    return false;
+  }
   *who = connection;
   who->user = person.user;
+  who->bearer = person.bearer;
   if (person.administrator) return true;
   who->role = Role::kUser;
   who->uid = person.uid;

@@ -464,6 +464,7 @@ void ClientFunctions::of_apiservers() {
   DO(xcecli_act_for, api, "olga", 1001, 1001, false);
   EXPECT_EQ(xcecli_hostctrl(api, XCE_HOST_DRAIN, "nowhere", "no"), -E_XCE_NOENT);
   DO(xcecli_act_without_roles, api);
+  DO(xcecli_act_with_token, api, "0123456789abcdef", nullptr, "user", "shop");
   EXPECT_EQ(xcecli_hostctrl(api, XCE_HOST_DRAIN, "nowhere", "no"), -E_XCE_PERM);
   DO(xcecli_act_for, api, nullptr, 0, 0, false);
   EXPECT_EQ(job(api, id, [](const xce_job_t& found) { return std::string(found.spec.user); }),

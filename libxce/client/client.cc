@@ -211,6 +211,16 @@ int xcecli_act_without_roles(xcecli_ctx_t ctx) {
   thread_options()[ctx->uid()].person.without_roles = true;
   return 0;
 }
+int xcecli_act_with_token(xcecli_ctx_t ctx, const char* id, const char* name, const char* role,
+                          const char* portal) {
+  if (ctx == nullptr) return -EINVAL;
+  Bearer bearer = {or_empty(portal), or_empty(id), or_empty(name), or_empty(role)};
+  for (const std::string* const text :
+       {&bearer.portal, &bearer.token_id, &bearer.token_name, &bearer.token_role})
+    if (text->size() > kMaxPersonName) return -ENAMETOOLONG;
+  thread_options()[ctx->uid()].person.bearer = std::move(bearer);
+  return 0;
+}
 int xcecli_stats_json(xcecli_ctx_t ctx, char* out, size_t len) {
   return ctx == nullptr ? -EINVAL : copy_out(ctx->stats_json(), out, len);
 }

@@ -354,6 +354,8 @@ void Context::encode(Operation* op, const CallOptions& options, capnp::MessageBu
     to.setGid(options.person.gid);
     to.setAdministrator(options.person.administrator);
     to.setWithoutRoles(options.person.without_roles);
+    if (const Bearer& bearer = options.person.bearer; !bearer.empty())
+      wire::write_fields(bearer, to.initBearer());
   }
   if (op->category == Category::kWrite && role() == HostRole_user) put_origin(request);
   op->encode(request.initOp());

@@ -23,6 +23,7 @@
 #include "libxce/client/implicit_fields.h"
 #include "libxce/failover/loop.h"
 #include "model/meanings/base_release.h"
+#include "model/types/access.h"
 #include "model/types/coded_text.h"
 #include "model/types/host.h"
 #include "common/net/digest.h"
@@ -49,6 +50,7 @@ struct Person {
   uint32_t uid = 0, gid = 0;
   bool administrator = false;
   bool without_roles = false;
+  Bearer bearer = {};
 };
 inline constexpr size_t kMaxPersonName = 255;  // bytes
 

@@ -73,10 +73,18 @@ std::string time_text(int64_t ms) {
 }
 
 void add_who(const Identity& who, Line* line) {
-  line->add("role", name_of(who.role));
-  if (!who.user.empty()) {
-    line->add("user", who.user);
-    line->add("uid", who.uid);
+  const Bearer& bearer = who.bearer;
+  // It has the role and the UID of the API server.
+  const bool has_admin_token = who.role == Role::kApiserver && !bearer.empty();
+  line->add("role", name_of(who.is_owner ? Role::kUser : who.role));
+  if (!who.user.empty()) line->add("user", who.user);
+  if (!who.user.empty() && !has_admin_token) line->add("uid", who.uid);
+  if (has_admin_token) line->add("site_role", schema_name(SiteRole::kAdministrator));
+  for (const auto& [key, text] : {std::pair("portal", &bearer.portal),
+                                  {"by_token", &bearer.token_id},
+                                  {"by_token_name", &bearer.token_name},
+                                  {"by_token_role", &bearer.token_role}}) {
+    if (!text->empty()) line->add(key, *text);
   }
   if (!who.name.empty()) line->add("daemon", who.name);  // of a person: the apiserver that asks
   if (!who.address.empty()) line->add("from", who.address);
@@ -369,7 +377,7 @@ std::string audit_line(const AuditEntry& entry, size_t i) {
   line.add("command", i);
   add_who(command.who, &line);
   const state::CommandChanges* const changes = changes_of(entry, i);
-  if (changes != nullptr && changes->role != SiteRole::kUser)
+  if (changes != nullptr && changes->role != SiteRole::kUser && command.who.role == Role::kUser)
     line.add("site_role", schema_name(changes->role));
   std::vector<std::string> objects;
   if (!std::visit(Deed{command, result, line, objects}, command.op)) return "";

@@ -137,7 +137,8 @@ bool AuditMatcher::matches(std::string_view line) const {
   if (time < since_) return false;
   const std::string_view what = quoted_after(R"(,"what":)", line);
   const std::string_view actor = actor_of(line);
-  const bool is_of_actor = actor_.empty() || actor == actor_;
+  const bool is_of_actor =
+      actor_.empty() || actor == actor_ || quoted_after(R"(,"portal":)", line) == actor_;
   // An API server may report a denial with any words, but such a line has a result.
   if ((what == R"("gap")" || what == R"("snapshot")") &&
       line.find(R"(,"result":)") == std::string_view::npos) {

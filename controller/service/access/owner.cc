@@ -37,6 +37,7 @@ void promote_owner(uint32_t owner_uid, Request* request) {
     return;
   Identity administrator = who;
   administrator.role = Role::kApiserver;
+  administrator.is_owner = true;
   request->who = std::make_shared<const Identity>(std::move(administrator));
 }
 

@@ -142,6 +142,11 @@ XCE_API int xcecli_act_for(xcecli_ctx_t ctx, const char* user, uint32_t uid, uin
 /* For API servers: Limits the user of xcecli_act_for to an ordinary user's rights, whatever roles
  * that user has, until the next xcecli_act_for. */
 XCE_API int xcecli_act_without_roles(xcecli_ctx_t ctx);
+/* For API servers: Names the token of the user of xcecli_act_for for the audit log, until the next
+ * xcecli_act_for. `portal` is the token's own user if that is another one. Each text may be NULL.
+ * Returns -ENAMETOOLONG if one has more than 255 bytes. */
+XCE_API int xcecli_act_with_token(xcecli_ctx_t ctx, const char* id, const char* name,
+                                  const char* role, const char* portal);
 /* Writes the context's counters, such as `calls`, `retries` and `reconnects`, to `out` as JSON.
  * Returns the length, or -ENOSPC if the text was cut. */
 XCE_API int xcecli_stats_json(xcecli_ctx_t ctx, char* out, size_t len);
