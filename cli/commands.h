@@ -103,6 +103,7 @@ void register_join(Registry* registry, CLI::App* pki);         // join, login, p
 void register_roles(Registry* registry, CLI::App* cluster);    // role, cluster privacy
 void register_tokens(Registry* registry);                      // token list revoke
 void register_audit(Registry* registry);                       // audit
+void register_blocking(Registry* registry);                    // block, unblock
 
 // The name of this process's user, or its uid if it has none.
 std::string user_name();

@@ -31,7 +31,8 @@ constexpr CommandTopic kCommandTopics[] = {
     {"Look up", "hosts queues report", "codes version login token"},
     {"Set up a cluster", "", "setup join pki import doctor cluster audit"},
     {"Manage hosts", "", "host drain undrain pools pool topology"},
-    {"Share the cluster", "", "queue reservation account role qos license limits config ledger"}};
+    {"Share the cluster", "",
+     "queue reservation account role block unblock qos license limits config ledger"}};
 
 // The options that no topic lists come last.
 constexpr std::pair<const char*, const char*> kJobOptionTopics[] = {

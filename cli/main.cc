@@ -152,6 +152,7 @@ constexpr CommandGroup kGroups[] = {
     {register_report, "report"},
     {register_ledger, "ledger"},
     {register_audit, "audit"},
+    {register_blocking, "block unblock"},
     {register_config, "config"},
     {register_import, "import"},
     {register_cluster, "hosts drain undrain host cluster role"},

@@ -61,7 +61,7 @@ func (s *Server) withRights(ctx context.Context, op *huma.Operation) (context.Co
 		rights, _ = s.rights.last(person)
 	}
 	switch {
-	case rights == nil && !isMonitoring:
+	case rights == nil && !isMonitoring, isBlocked(err):
 		return ctx, problemOf(ctx, err, true)
 	case rights != nil && rights.Token == model.TokenRevoked:
 		return ctx, unauthorized(ctx, errRevoked.Error())
@@ -112,6 +112,8 @@ func (s *Server) nextRights(ctx context.Context, known *model.Rights) rightsChan
 		}
 		rights, err := s.rights.get(ctx, person, false)
 		switch {
+		case isBlocked(err):
+			return rightsChange{problem: problemOf(ctx, err, true)}
 		case err != nil && s.backend.Connection().Ready:
 			if failures++; failures == maxFailedLookups {
 				return rightsChange{problem: problemOf(ctx, err, true)}

@@ -130,6 +130,9 @@ func (c *rightsCache) run(
 	defer c.mu.Unlock()
 	defer close(lookup.done)
 	delete(entry.lookups, forChange)
+	if isBlocked(lookup.err) {
+		entry.last, entry.askedAt = nil, time.Time{} // it must not serve in an outage either
+	}
 	if lookup.err != nil || began.Before(entry.askedAt) {
 		return
 	}
@@ -144,6 +147,12 @@ func (c *rightsCache) run(
 		go c.list(person)
 	default: // at the next lookup
 	}
+}
+
+// isBlocked says whether a lookup failed because the controllers refuse all of a user's requests.
+func isBlocked(err error) bool {
+	var failure *model.Error
+	return errors.As(err, &failure) && failure.Status == model.StatusPerm
 }
 
 func (c *rightsCache) ask(person *model.Person, forChange bool) (*model.Rights, error) {

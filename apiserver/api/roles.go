@@ -32,6 +32,7 @@ type AccessLists struct {
 	Administrators []string `json:"administrators,omitempty" maxItems:"1000" doc:"users, or @GROUP"`
 	Operators      []string `json:"operators,omitempty" maxItems:"1000" doc:"users, or @GROUP"`
 	PrivateData    []string `json:"private_data,omitempty" maxItems:"3" doc:"jobs, usage or accounts"`
+	BlockedUsers   []string `json:"blocked_users,omitempty" maxItems:"1000" doc:"users whose requests are all refused"`
 }
 
 // AccessChange adds entries to these lists, and removes others.
@@ -56,7 +57,7 @@ func (s *Server) registerRoles(api huma.API) {
 			return s.pass(ctx, "access", tokenQuery(model.PersonOf(ctx)))
 		})
 	change := operation("change-access", http.MethodPatch, path,
-		"Add or remove administrators, operators and private data", "access",
+		"Add or remove administrators, operators, private data and blocked users", "access",
 		administers(model.RightConfiguration), http.StatusOK)
 	change.Description = "Coordinators are a field of their account."
 	huma.Register(api, change, func(ctx context.Context, in *changeAccessInput) (*saidOutput, error) {

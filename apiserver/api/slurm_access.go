@@ -82,6 +82,8 @@ func (s *Server) checkSlurmToken(r *http.Request) *slurmRefusal {
 	switch {
 	case errors.As(err, &e) && e.Status == model.StatusBusy:
 		return &slurmRefusal{http.StatusServiceUnavailable, err.Error()}
+	case isBlocked(err):
+		return &slurmRefusal{http.StatusForbidden, err.Error()}
 	case err != nil:
 		return &slurmRefusal{http.StatusBadGateway, err.Error()}
 	case rights.Token == model.TokenRevoked:

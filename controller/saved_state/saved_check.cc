@@ -28,7 +28,7 @@ class Parts final : public state::StateSink {
   void queue(const Queue& queue) override { part("queue ", queue.name, encoded_bytes(queue)); }
   void access(const AccessPolicy& policy) override {
     part("the roles", "", policy.administrators.size(), policy.operators.size(),
-         policy.private_data.size());
+         policy.private_data.size(), policy.blocked_users.size());
   }
   void token(const ApiToken& token) override { part("token ", token.id, token.revoked_ms); }
   void certificate(const CertificateRecord& record) override {

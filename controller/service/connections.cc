@@ -243,7 +243,8 @@ void Connections::check_rights(ConnId id, ConnectionInfo* connection) {
   if (connection->subscriber == nullptr) return;
   connection->subscriber = with_current_role(*state_, connection->subscriber);
   const auto hash = [](const auto& viewer) { return viewer ? settings_hash(*viewer) : 0; };
-  if (connection->sees_private_fields == state::is_privileged(*connection->subscriber) &&
+  if (state::refusal_if_blocked(state_->access(), *connection->subscriber).empty() &&
+      connection->sees_private_fields == state::is_privileged(*connection->subscriber) &&
       hash(connection->restriction) == hash(restriction_for(*connection)))
     return;
   connection->subscriber = nullptr;

@@ -43,6 +43,14 @@ bool is_for_reader(OpCode ask) {
          ask == OpCode::kSchedAdmin;
 }
 
+// The state machine decides about a repeated write, whose first attempt may have been applied. A
+// hello is answered, so that the client gets the refusal for its request. A standby redirects.
+bool is_refused_at_once_if_blocked(const Request& request, bool is_serving) {
+  if (request.ask == OpCode::kHello || request.ask == OpCode::kAuditDenial) return false;
+  if (is_write(request.ask)) return is_serving && !request.resent;
+  return is_serving || request.stale_ok || request.ask == OpCode::kAuditRead;
+}
+
 std::string refused_worker_key(ConnId conn) { return absl::StrCat("refused-worker/", conn); }
 
 }  // namespace
@@ -219,6 +227,11 @@ void Service::take_request(Request request) {
   }
   CodedText why;
   if (!may_ask(request.who->role, request.ask, &why)) {
+    replies_.fail(request, std::move(why));
+    return;
+  }
+  if (why = state::refusal_if_blocked(state_->access(), *request.who);
+      !why.empty() && is_refused_at_once_if_blocked(request, serving())) {
     replies_.fail(request, std::move(why));
     return;
   }

@@ -114,6 +114,8 @@ struct Operate {
 };
 
 Result operate_as(ApplyContext& context, const Command& command) {
+  if (const CodedText why = refusal_if_blocked(context.tables.access, command.who); !why.empty())
+    return refuse(why);
   if (Result stale = check_origin(context.tables, command); stale.status) return stale;
   renew_work_budget(context.tables);
   Result result = std::visit(Operate{context, command}, command.op);
@@ -123,6 +125,8 @@ Result operate_as(ApplyContext& context, const Command& command) {
   if (std::holds_alternative<PolicyControl>(command.op) ||
       std::holds_alternative<ConfigChange>(command.op))
     hold_jobs_of_former_members(context);
+  if (const auto* const change = std::get_if<ConfigChange>(&command.op))
+    hold_jobs_of_blocked_users(context, change->put.access->blocked_users);
   return result;
 }
 

@@ -127,7 +127,8 @@ ShownValues shown_values(const AccessPolicy& policy) {
   };
   return {{"administrators", text(policy.administrators)},
           {"operators", text(policy.operators)},
-          {"private_data", text(policy.private_data)}};
+          {"private_data", text(policy.private_data)},
+          {"blocked_users", text(policy.blocked_users)}};
 }
 
 std::string or_none(const std::string& text) { return or_reset_word(text, SettingType::kText); }

@@ -88,14 +88,25 @@ CodedText check_policy(const AccessPolicy& policy) {
   for (const std::string& name : policy.private_data)
     if (name != kPrivateJobs && name != kPrivateUsage && name != kPrivateAccounts)
       return code::kUnknownPrivateData(utf8::cut(name, kShownBytes));
+  if (policy.blocked_users.size() > kMaxRoleHolders)
+    return code::kTooManyBlockedUsers(kMaxRoleHolders);
+  for (const std::string& user : policy.blocked_users)
+    if (!is_role_holder(user) || user[0] == kGroupPrefix || user == "root")
+      return code::kInvalidBlockedUser(utf8::cut(user, kShownBytes));
   CodedText why = check_role_holders(policy.administrators);
   return why.empty() ? check_role_holders(policy.operators) : why;
 }
 
+CodedText refusal_if_blocked(const AccessPolicy& policy, const std::string& user) {
+  const std::vector<std::string>& blocked = policy.blocked_users;
+  return std::binary_search(blocked.begin(), blocked.end(), user) ? code::kUserIsBlocked(user)
+                                                                  : CodedText();
+}
+
 AccessPolicy changed_policy(AccessPolicy policy, const AccessPolicy& added,
                             const AccessPolicy& removed) {
-  for (const auto list :
-       {&AccessPolicy::administrators, &AccessPolicy::operators, &AccessPolicy::private_data}) {
+  for (const auto list : {&AccessPolicy::administrators, &AccessPolicy::operators,
+                          &AccessPolicy::private_data, &AccessPolicy::blocked_users}) {
     std::set<std::string> names((policy.*list).begin(), (policy.*list).end());
     for (const std::string& name : removed.*list) names.erase(name);
     names.insert((added.*list).begin(), (added.*list).end());

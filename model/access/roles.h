@@ -64,6 +64,8 @@ inline constexpr std::string_view kPrivateJobs = "jobs", kPrivateUsage = "usage"
                                   kPrivateAccounts = "accounts";
 // The same for a whole policy.
 CodedText check_policy(const AccessPolicy& policy);
+// The refusal for this user if the policy, whose lists are sorted, blocks them, or nothing.
+CodedText refusal_if_blocked(const AccessPolicy& policy, const std::string& user);
 // Adds the entries of `added` and removes those of `removed`. The result's lists are sorted.
 AccessPolicy changed_policy(AccessPolicy policy, const AccessPolicy& added,
                             const AccessPolicy& removed);

@@ -78,6 +78,7 @@ class MistakeFinder {
   void check(const AccessPolicy& roles) {
     check_holders("access", "administrators", roles.administrators);
     check_holders("access", "operators", roles.operators);
+    check_holders("access", "blocked_users", roles.blocked_users);
   }
 
   void check_references(const Configuration& changed) {

@@ -113,6 +113,8 @@ WrittenKeys written_keys(AccessPolicy policy) {
   WrittenKeys written;
   for (const ConfigKey& key : keys_of(&policy)) {
     const std::string value = key.value.write();
+    // Otherwise, applying an earlier export would unblock those who were blocked since.
+    if (value.empty() && key.name == "blocked_users") continue;
     written.emplace_back(key.name, value.empty() ? "[]" : value);
   }
   return written;

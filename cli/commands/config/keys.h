@@ -36,7 +36,8 @@ struct AccessKey {
 };
 inline constexpr AccessKey kAccessKeys[] = {{"administrators", &AccessPolicy::administrators},
                                             {"operators", &AccessPolicy::operators},
-                                            {"private_data", &AccessPolicy::private_data}};
+                                            {"private_data", &AccessPolicy::private_data},
+                                            {"blocked_users", &AccessPolicy::blocked_users}};
 
 // The header of the record's table: "[queues.night]".
 std::string header_of(const Queue& queue);

@@ -54,6 +54,7 @@ struct FieldsOf {
     fields["private_data"] = settings.access.private_data;
     fields["base_release"] = name_of(settings.base.release);
     fields["compatibility"] = name_of(settings.base.compatibility);
+    fields["blocked_users"] = settings.access.blocked_users;
     fields["slurm_release"] = settings.slurm_release;
     fields["default_queue"] = settings.default_queue;
   }

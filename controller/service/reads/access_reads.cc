@@ -17,6 +17,7 @@ void answer_access(const state::State& state, const Request& request, Answer* an
   info.viewer = state.viewer(*request.who);
   info.policy = state.access();
   if (info.viewer.hides_accounts) info.policy.administrators = info.policy.operators = {};
+  if (!state::has_right(*request.who, authz::Right::kSeeHidden)) info.policy.blocked_users.clear();
   ApiToken token = std::get<ApiToken>(request.what);
   if (token.user.empty() || !state::has_right(*request.who, authz::Right::kTokens))
     token.user = request.who->user;

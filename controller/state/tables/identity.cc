@@ -43,6 +43,13 @@ bool is_exempt(const Identity& who) {
 
 bool is_limited(const Identity& who) { return who.role == Role::kUser && !is_privileged(who); }
 
+CodedText refusal_if_blocked(const AccessPolicy& policy, const Identity& who) {
+  if (policy.blocked_users.empty() || (who.role != Role::kUser && who.role != Role::kApiserver))
+    return {};
+  const CodedText why = authz::refusal_if_blocked(policy, who.user);
+  return why.empty() ? authz::refusal_if_blocked(policy, who.bearer->portal) : why;
+}
+
 std::string words_for(const Identity& who, ClusterVersion version) {
   if (who.role == Role::kScheduler) return "the scheduler";
   if (who.role == Role::kController) return "the controller";

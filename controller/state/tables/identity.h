@@ -25,6 +25,9 @@ bool is_exempt(const Identity& who);
 // administrator.
 bool is_limited(const Identity& who);
 
+// The refusal for a caller who is blocked, or whose portal is; otherwise nothing.
+CodedText refusal_if_blocked(const AccessPolicy& policy, const Identity& who);
+
 // The name of a caller who is root on a worker's machine, but has no certificate of their own.
 inline constexpr char kRootOnWorker[] = "root on a worker";
 // Such a caller changes nothing, but sees what the worker's key would show anyway.

@@ -21,6 +21,7 @@
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/site/limits.h"
+#include "model/access/roles.h"
 #include "model/codes/jobs.h"
 #include "model/codes/parts.h"
 #include "model/codes/reasons.h"
@@ -317,6 +318,9 @@ Result submit(ApplyContext& context, const Command& command, const JobSpec& requ
   if (spec.step && (for_ssh || is_privileged(command.who))) {
     if (const Job* job = tables.jobs.find(spec.step->job)) spec.user = job->spec.user;
   }
+  if (const CodedText why = authz::refusal_if_blocked(tables.access, spec.user);
+      for_ssh && !why.empty())
+    return refuse(why);
   if (spec.options->command.size() > kMaxTextBytes) {  // only shown
     JobOptions options = spec.options;
     options.command = cut_text(tables.version, options.command, kMaxTextBytes);

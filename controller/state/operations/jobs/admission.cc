@@ -12,6 +12,7 @@
 #include "controller/state/operations/jobs/several_queues.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/tables/tables.h"
+#include "model/access/roles.h"
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
 #include "model/fit/parts.h"
@@ -33,6 +34,10 @@ size_t bytes_with_old_reason(const Job& job) {
 }  // namespace
 
 Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
+  // An operator can still change such a job, as in lowering its time limit.
+  if (const CodedText why = authz::refusal_if_blocked(tables.access, spec.user);
+      !why.empty() && admission.route != Route::kModify)
+    return refuse(why);
   if (!spec.options->queues.empty() && tables.follows(rule::kSeveralQueues))
     return admit_to_queues(tables, admission, spec);
   if (fit::has_part_queues(spec)) return admit_to_part_queues(tables, admission, spec);

@@ -11,6 +11,7 @@
 #include "controller/state/operations/site/resource_limits.h"
 #include "controller/state/queries/config_read.h"
 #include "model/accounting/budget.h"
+#include "model/codes/access.h"
 #include "model/codes/compatibility.h"
 #include "model/codes/site.h"
 #include "model/configuration/records.h"
@@ -99,6 +100,7 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   AccessPolicy access =
       authz::changed_policy(context.tables.access, change.put.access, change.remove.access);
   if (CodedText why = authz::check_policy(access); !why.empty()) return refuse(why);
+  if (!refusal_if_blocked(access, command.who).empty()) return refuse(code::kCannotBlockSelf());
   Result result = check_config_change(context.tables, change);
   if (result.status != 0 || change.check_only) return result;
   context.tables.access = std::move(access);
