@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <sstream>
 
 #include "slurm/commands/accounts_show.h"
@@ -215,23 +216,77 @@ TEST(Accounts, SettingsOfAnotherPartitionAreNeverDropped) {
   std::vector<Policy> stored = all();
   stored[1].association.queues = {"cpu"};
   stored[1].association.quota.max_running = 2;
+  stored[1].association.budgets = {{"cpu", 60}};
   const auto add = [&stored](const std::string& words) {
     return warnings_of("user ann account=lab " + words, AccountChange::kAdd, stored);
   };
-  EXPECT_THAT(add("partition=gpu maxjobs=1"), HasSubstr("refused: "));
-  EXPECT_THAT(add("maxjobs=1"), HasSubstr("refused: "));
-  EXPECT_EQ(add("partition=gpu maxjobs=2"), "");
-  EXPECT_THAT(add("partition=gpu"), HasSubstr("same limits"));
+  EXPECT_THAT(add("partition=gpu qos=high"), HasSubstr("refused: "));
+  EXPECT_THAT(add("fairshare=5"), HasSubstr("refused: "));
+  EXPECT_EQ(add("partition=gpu grptresmins=cpu=60"), "");
+  EXPECT_THAT(add("partition=gpu"), HasSubstr("same QOS and budgets"));
   EXPECT_THAT(add("partition=cpu maxjobs=1"), HasSubstr("keeps its settings"));
   EXPECT_THAT(add("defaultaccount=physics"), HasSubstr("DefaultAccount is ignored"));
 }
 
-TEST(Accounts, DenyOnLimitIsNotAcceptedSilently) {
-  EXPECT_THAT(warnings_of("qos small Flags=DenyOnLimit", AccountChange::kAdd),
-              HasSubstr("pending"));
-  EXPECT_THAT(warnings_of("qos high set flags=NoDecay,denyonlimit", AccountChange::kModify),
-              HasSubstr("pending"));
-  EXPECT_EQ(warnings_of("qos high set flags=NoDecay", AccountChange::kModify), "");
+// Applies changes to the records as the cluster would.
+class ChangedAccounts : public testing::Test {
+ protected:
+  void apply(AccountChange change, const std::string& text) {
+    const AccountRequest request = request_of(text);
+    const auto records = changed(request, change, stored_);
+    ASSERT_TRUE(records.ok()) << text << ": " << records.status();
+    for (const Policy& record : *records) {
+      const auto is_same = [&record](const Policy& one) { return key_of(one) == key_of(record); };
+      stored_.erase(std::remove_if(stored_.begin(), stored_.end(), is_same), stored_.end());
+      if (!is_removed(request, change, record)) stored_.push_back(record);
+    }
+  }
+  std::string show(const std::string& text) const {
+    Given given;
+    given.add("noheader");
+    given.add("parsable2");
+    return shown(request_of(text), given, stored_).value_or("refused");
+  }
+
+  std::vector<Policy> stored_ = all();
+};
+
+// Slurm 22.05 has printed these rows after the same commands.
+TEST_F(ChangedAccounts, EachPartitionOfAUserHasItsOwnLimits) {
+  const auto rows = [this] { return show("assoc user=dan format=part,maxjobs,maxsubmit,maxtresmins"); };
+  apply(AccountChange::kModify, "account lab set MaxJobs=7 MaxTRESMins=cpu=99");
+  apply(AccountChange::kAdd, "user dan account=lab partition=normal,short MaxJobs=2");
+  apply(AccountChange::kAdd, "user dan account=lab partition=mm");
+  apply(AccountChange::kAdd, "user dan account=lab MaxSubmit=4");
+  EXPECT_EQ(rows(), "|7|4|cpu=99\nmm|7||cpu=99\nnormal|2||cpu=99\nshort|2||cpu=99\n");
+  apply(AccountChange::kModify, "user dan where partition=short set MaxJobs=3");
+  apply(AccountChange::kModify, "user dan set MaxSubmit=9");
+  apply(AccountChange::kModify, "user dan where partition= set MaxSubmit=8");
+  EXPECT_EQ(rows(), "|7|8|cpu=99\nmm|7|9|cpu=99\nnormal|2|9|cpu=99\nshort|3|9|cpu=99\n");
+  EXPECT_EQ(show("assoc partition=short format=user,maxjobs"), "dan|3\n");
+  apply(AccountChange::kRemove, "user dan partition=short");
+  EXPECT_EQ(rows(), "|7|8|cpu=99\nmm|7|9|cpu=99\nnormal|2|9|cpu=99\n");
+  std::vector<std::string> omitted;
+  EXPECT_THAT(dumped(stored_, {}, &omitted),
+              HasSubstr("User - 'dan':Partition='normal':Fairshare='1':MaxJobs='2':"));
+  EXPECT_THAT(warnings_of("user dan partition=mm set qos=high", AccountChange::kModify, stored_),
+              HasSubstr("refused: "));
+  apply(AccountChange::kRemove, "user dan partition=mm,normal");
+  apply(AccountChange::kRemove, "user dan");
+  EXPECT_EQ(rows(), "");
+}
+
+TEST_F(ChangedAccounts, DenyOnLimitAndMinutesPerJobAreStored) {
+  const auto row = [this] { return show("qos small format=flags,maxtresmins,maxcpumins"); };
+  apply(AccountChange::kAdd, "qos small Flags=DenyOnLimit MaxTRESMinsPerJob=cpu=60,node=50");
+  EXPECT_EQ(row(), "DenyOnLimit|cpu=60,node=50|60\n");
+  apply(AccountChange::kModify, "qos small set Flags-=DenyOnLimit MaxCPUMins=-1");
+  EXPECT_EQ(row(), "|node=50|\n");
+  apply(AccountChange::kModify, "qos small set Flags+=denyonlimit");
+  apply(AccountChange::kModify, "qos small set Flags+=NoDecay");
+  EXPECT_EQ(row(), "DenyOnLimit|node=50|\n");
+  apply(AccountChange::kModify, "qos small set Flags=-1");
+  EXPECT_EQ(row(), "|node=50|\n");
 }
 
 TEST(Accounts, ANameInADumpCannotBecomeASetting) {

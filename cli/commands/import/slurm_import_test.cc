@@ -347,5 +347,39 @@ TEST(SlurmImport, AnythingCanBeRead) {
   }
 }
 
+TEST(SlurmImport, KeepsMemoryPerCpuFlagsAndLimitsPerJobAndPartition) {
+  SlurmImport import;
+  ASSERT_TRUE(read(&import, {{"slurm.conf",
+                              "MaxMemPerCPU=4000 DefMemPerCPU=3000\n"
+                              "PartitionName=cpu Nodes=ALL\n"
+                              "PartitionName=gpu Nodes=ALL MaxMemPerCPU=2000\n"},
+                             {"qos", "Name|Flags|MaxTRESMins\nnormal|DenyOnLimit|cpu=60\n"},
+                             {"accounts",
+                              "Account - 'lab':MaxTRESMinsPerJob=cpu=99\nParent - 'lab'\n"
+                              "User - 'ann':MaxJobs=8\nUser - 'ann':Partition='gpu':MaxJobs=1\n"}})
+                  .ok());
+  std::map<std::string, Queue> queues;
+  std::map<std::string, Policy> policies;
+  for (const SlurmImport::Change& change : import.changes({}, {})) {
+    if (const auto* const put = std::get_if<PolicyControl>(&change.op))
+      policies[change.name] = put->policy;
+    const auto* const control = std::get_if<QueueControl>(&change.op);
+    if (control == nullptr) continue;
+    EXPECT_NE(control->action, QueueAction::kClose) << change.name;
+    queues[control->queue.name] = control->queue;
+  }
+  EXPECT_EQ(queues["cpu"].max_memory_per_cpu_mb, 4000U);
+  EXPECT_EQ(queues["gpu"].max_memory_per_cpu_mb, 2000U);
+  EXPECT_EQ(queues["gpu"].default_memory_per_cpu_mb, 2000U);
+  EXPECT_TRUE(policies["qos normal"].qos.deny_on_limit);
+  EXPECT_EQ(policies["qos normal"].qos.job_budgets.at(0).minutes, 60U);
+  EXPECT_EQ(policies["account lab"].association.job_budgets.at(0).minutes, 99U);
+  const Association& ann = policies["account lab user ann"].association;
+  EXPECT_EQ(ann.quota.max_running, 8U);
+  EXPECT_TRUE(ann.queues.empty());
+  ASSERT_EQ(ann.queue_limits.size(), 1U);
+  EXPECT_EQ(ann.queue_limits[0].quota.max_running, 1U);
+}
+
 }  // namespace
 }  // namespace xce::cli

@@ -413,5 +413,33 @@ TEST(Privacy, FiltersEventsAndEndsASubscriptionWhoseRightsChange) {
   EXPECT_EQ(cluster.pushed_to("olga"), Ids{0});
 }
 
+TEST(Blocking, RefusesReadsEndsSubscriptionsAndIsHiddenFromUsers) {
+  RoleCluster cluster;
+  ASSERT_EQ(cluster.call("ann", OpCode::kSubscribe, Subscription()).status, 0);
+  cluster.pushed_to("ann");
+  AccessPolicy policy;
+  policy.blocked_users = {"ann", "adam"};
+  ConfigChange change;
+  change.put.access = std::move(policy);
+  ASSERT_EQ(cluster.call("root", OpCode::kConfigChange, Op(change)).status, 0);
+  cluster.pushed_to("ann");
+  ASSERT_EQ(cluster.call("otto", OpCode::kJobSubmit, Op(RoleCluster::job())).status, 0);
+  EXPECT_EQ(cluster.pushed_to("ann"), std::vector<JobId>());
+  for (const char* const user : {"ann", "adam"}) {
+    for (const auto& [ask, what] : {std::pair<OpCode, RoleWhat>(OpCode::kJobList, JobFilter()),
+                                    {OpCode::kSubscribe, Subscription()},
+                                    {OpCode::kAuditRead, AuditQuery()},
+                                    {OpCode::kBackup, {}},
+                                    {OpCode::kJobSubmit, Op(RoleCluster::job())}})
+      EXPECT_EQ(cluster.call(user, ask, what).message.code(), "user_is_blocked") << name_of(ask);
+  }
+  const auto listed_for = [&cluster](const char* user) {
+    const Answer answer = cluster.call(user, OpCode::kAccessRead, ApiToken());
+    return std::get<AccessInfo>(answer.body).policy.blocked_users.size();
+  };
+  EXPECT_EQ(listed_for("olga"), 2U);
+  EXPECT_EQ(listed_for("otto"), 0U);
+}
+
 }  // namespace
 }  // namespace xce::service::testing

@@ -121,8 +121,13 @@ std::vector<Scope> Rules::scopes_of(const Request& request) const {
     add({"", qos.each_user, qos.max_gres_per_user}, "qos ", qos.name, " user ", spec.user);
     if (!spec.account.empty()) add({"", qos.each_account}, "qos ", qos.name, spec.account.get());
   }
-  if (const Policy* const own = find("account " + spec.account.get() + " user " + spec.user))
-    add({"", own->association.quota}, "account ", spec.account.get(), " user ", spec.user);
+  if (const Policy* const own = find("account " + spec.account.get() + " user " + spec.user)) {
+    QueueQuota applying{"", own->association.quota};
+    for (const QueueQuota& entry : own->association.queue_limits)
+      if (entry.queue == queue.name) applying = entry;
+    add({"", applying.quota}, "account ", spec.account.get(), " user ", spec.user,
+        applying.queue.empty() ? "" : " in ", applying.queue);
+  }
   for (const Association* const account : accounts_of(request))
     add({"", account->quota, account->max_gres, account->budgets.empty() ? nullptr : account},
         "account ", account->account);

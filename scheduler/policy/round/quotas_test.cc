@@ -71,6 +71,48 @@ TEST(Budgets, CountAFractionAsOneGpuIfTheJobPaysForItsAllocation) {
   }
 }
 
+TEST(Budgets, PerJobAreInheritedAndDoNotAddUp) {
+  Story s;
+  s.host("h1", 100);
+  Policy lab;
+  lab.association.account = "lab";
+  lab.association.job_budgets = {{"cpu", 40}};
+  s.put(lab);
+  lab_job(&s, 1, 4, 10);
+  lab_job(&s, 2, 4, 11);
+  lab_job(&s, 3, 4, 10);
+  lab_job(&s, 4, 1, 0);
+  lab_job(&s, 5, 1, 1).spec.exclusive = true;
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1, 3));
+  EXPECT_EQ(s.reason(2), "account 'lab' allows 40 cpu minutes per job, and this job needs 44");
+  EXPECT_THAT(s.reason(4), HasSubstr("requires a time limit"));
+  s.end(1);
+  s.end(3);
+  EXPECT_THAT(s.round(), IsEmpty());
+}
+
+TEST(Quotas, OfAUserInAQueueReplaceTheirOwnAndCountApart) {
+  Story s;
+  s.host("h1", 100);
+  Policy member;
+  member.association = {"lab", lab_job(&s, 1, 1, 10).spec.user};
+  member.association.quota.max_running = 1;
+  s.put(member);
+  for (const JobId id : {2, 3}) lab_job(&s, id, 1, 10);
+  const std::string usual = lab_job(&s, 4, 1, 10).spec.queue;
+  for (const JobId id : {5, 6}) lab_job(&s, id, 1, 10).spec.queue = "other";
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1));
+  member.association.queue_limits = {{usual, {3}}};
+  s.put(member);
+  EXPECT_THAT(s.round(), testing::UnorderedElementsAre(2, 3, 5));
+  member.association.queue_limits.clear();
+  s.put(member);
+  s.end(5);
+  EXPECT_THAT(s.round(), IsEmpty());
+}
+
 TEST(Budgets, BindTheDeepestSubAccount) {
   Story s;
   s.host("h1", 100);

@@ -87,6 +87,34 @@ TEST_F(Delegation, KeepsWhatAnAdministratorHasGiven) {
   EXPECT_EQ(put(cora, "wet", "", [](PolicyControl&, Association& of) { of.shares = 3; }), "");
 }
 
+TEST_F(Delegation, LimitsPerQueueAndPerJobGiveNoMoreAndLiftNothing) {
+  if (state.version() < kVersion07) return;
+  const auto edit = [](const std::function<void(Association&)>& set) -> Edit {
+    return [set](PolicyControl& control, Association& of) {
+      control.with_job_limits = true;
+      set(of);
+    };
+  };
+  const auto in_gpu = [&edit](uint32_t running) {
+    return edit([running](Association& of) { of.queue_limits = {{"gpu", {running}}}; });
+  };
+  const auto per_job = [&edit](uint64_t minutes) {
+    return edit([minutes](Association& of) { of.job_budgets = {{"cpu", minutes}}; });
+  };
+  ASSERT_EQ(put(root(), "lab", "", per_job(60)), "");
+  EXPECT_EQ(put(cora, "wet", "dan", in_gpu(5)), "");
+  EXPECT_EQ(put(cora, "wet", "dan", in_gpu(6)), "more_than_account_has");
+  EXPECT_EQ(put(cora, "wet", "dan", per_job(61)), "more_than_account_has");
+
+  ASSERT_EQ(put(root(), "lab", "cora", edit([](Association& of) { of.quota.max_running = 1; })), "");
+  EXPECT_EQ(put(cora, "lab", "cora", in_gpu(1)), "own_membership_restricted");
+  ASSERT_EQ(put(root(), "lab", "cora", in_gpu(2)), "");
+  ASSERT_EQ(put(root(), "lab", "cora", per_job(10)), "");
+  for (const Edit& lift : {in_gpu(3), per_job(11)})
+    EXPECT_EQ(put(cora, "lab", "cora", lift), "own_membership_restricted");
+  EXPECT_EQ(put(cora, "lab", "cora", in_gpu(1)), "");
+}
+
 TEST_F(Delegation, DoesNotLiftTheCoordinatorsOwnRestrictions) {
   const std::string refusal =
       rule::kOwnMembership.holds_at(state.version()) ? "own_membership_restricted" : "";

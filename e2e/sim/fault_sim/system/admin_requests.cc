@@ -23,7 +23,8 @@ constexpr uint32_t kQueueLimits =
     bit_of(QueueChange::max_time_s) | bit_of(QueueChange::max_running) |
     bit_of(QueueChange::max_running_per_user) | bit_of(QueueChange::max_cpus_per_user) |
     bit_of(QueueChange::max_pending_per_user) | bit_of(QueueChange::allowed_users) |
-    bit_of(QueueChange::allowed_groups) | bit_of(QueueChange::min_run_s);
+    bit_of(QueueChange::allowed_groups) | bit_of(QueueChange::min_run_s) |
+    bit_of(QueueChange::max_memory_per_cpu_mb);
 
 struct AdminRequest {
   Op op;
@@ -43,7 +44,7 @@ QueueControl about_queue(QueueAction action, const std::string& name) {
 
 PolicyControl put_association(const std::string& user) {
   PolicyControl control;
-  control.complete = true;
+  control.complete = control.with_job_limits = true;
   control.policy.association.account = kAccount;
   control.policy.association.user = user;
   return control;
@@ -51,7 +52,7 @@ PolicyControl put_association(const std::string& user) {
 
 PolicyControl put_qos() {
   PolicyControl control;
-  control.complete = true;
+  control.complete = control.with_job_limits = true;
   control.policy.kind = PolicyKind::kQos;
   control.policy.qos.name = kQosName;
   return control;
@@ -97,7 +98,7 @@ AdminRequest change_queue_settings(Caller& caller) {
   Queue& queue = control.queue;
   control.mask = kQueueLimits;
   std::string text;
-  switch (random.below(9)) {
+  switch (random.below(10)) {
     case 0: text = absl::StrCat("max-time=", queue.max_time_s = few(random, 12)); break;
     case 1: text = absl::StrCat("max-running=", queue.max_running = few(random, 2)); break;
     case 2: text = absl::StrCat("max-running-per-user=", queue.max_running_per_user = 1); break;
@@ -112,6 +113,10 @@ AdminRequest change_queue_settings(Caller& caller) {
       text = "allow-groups=" + queue.allowed_groups[0];
       break;
     case 7: text = absl::StrCat("min-run-time=", queue.min_run_s = few(random, 15)); break;
+    case 8:
+      queue.max_memory_per_cpu_mb = 150 + 150 * few(random, 3);
+      text = absl::StrCat("max-memory-per-cpu=", queue.max_memory_per_cpu_mb);
+      break;
     default: text = "no limits";
   }
   return {control, absl::StrCat("set queue ", queue.name, " to ", text)};
@@ -136,7 +141,7 @@ AdminRequest change_account(Caller& caller) {
   PolicyControl control = put_association("");
   Association& association = control.policy.association;
   std::string text = absl::StrCat("set account ", kAccount, " to ");
-  switch (random.below(8)) {
+  switch (random.below(11)) {
     case 0: text += limit_quota(random, &association.quota); break;
     case 1:
       association.user = user;
@@ -151,12 +156,28 @@ AdminRequest change_account(Caller& caller) {
       control = put_qos();
       text =
           absl::StrCat("set QOS ", kQosName, " to ", limit_quota(random, &control.policy.qos.all));
+      control.policy.qos.deny_on_limit = random.one_in(2);
+      if (control.policy.qos.deny_on_limit) text += " deny-on-limit";
       break;
     case 4: {
       const uint32_t cpus = few(random, 6);
       return {put_guarantee(cpus),
               absl::StrCat("guarantee ", cpus, " CPUs to ", kGuaranteedAccount)};
     }
+    case 5:
+    case 6: {
+      association.user = user;
+      QueueQuota& entry = association.queue_limits.emplace_back();
+      entry.queue = some_queue(caller);
+      text = absl::StrCat("set user ", user, " in queue ", entry.queue, " to ",
+                          limit_quota(random, &entry.quota));
+      if (random.one_in(2)) text += ", and elsewhere to " + limit_quota(random, &association.quota);
+      break;
+    }
+    case 7:
+      association.job_budgets = {{"cpu", 1}};
+      text += "a budget of 1 CPU minute per job";
+      break;
     default:
       association.budgets = {{"cpu", few(random, 2)}};
       absl::StrAppend(&text, "a budget of ", association.budgets[0].minutes, " CPU minutes");
@@ -247,6 +268,16 @@ AdminRequest control_host(Caller& caller) {
   return {HostControl{action, name, "maintenance"}, verb + name};
 }
 
+AdminRequest toggle_block(Caller& caller) {
+  const std::vector<std::string>& blocked = caller.scene.state.access().blocked_users;
+  AccessPolicy policy;
+  policy.blocked_users = {blocked.empty() ? one_of(caller.random, kJobOwners) : blocked.front()};
+  const std::string text = (blocked.empty() ? "block " : "unblock ") + policy.blocked_users[0];
+  ConfigChange change;
+  (blocked.empty() ? change.put : change.remove).access = std::move(policy);
+  return {change, text};
+}
+
 AdminRequest change_limits(Caller& caller) {
   LimitControl control;
   control.user = one_of(caller.random, kJobOwners);
@@ -312,7 +343,8 @@ AdminRequest choose(Caller& caller, EventKind kind) {
     case EventKind::kAccount: return change_account(caller);
     case EventKind::kReservation: return change_reservation(caller);
     case EventKind::kHostControl: return control_host(caller);
-    case EventKind::kLimits: return change_limits(caller);
+    case EventKind::kLimits:
+      return caller.random.one_in(3) ? toggle_block(caller) : change_limits(caller);
     case EventKind::kCorrection: return correct_usage(caller);
     default: return apply_configuration(caller);
   }
@@ -385,6 +417,11 @@ void set_up_site(Caller& caller) {
 }
 
 void lift_restrictions(Caller& caller) {
+  AccessPolicy everybody;
+  everybody.blocked_users.assign(std::begin(kJobOwners), std::end(kJobOwners));
+  ConfigChange unblock;
+  unblock.remove.access = std::move(everybody);
+  caller.write(unblock);
   for (const char* const name : kQueueNames) {
     QueueControl unlimited = about_queue(QueueAction::kUpdate, name);
     unlimited.mask = kQueueLimits;

@@ -33,16 +33,29 @@ const Policy* find_policy(const Scene& scene, const std::string& key) {
   return found == scene.state.policies().end() ? nullptr : &found->second;
 }
 
-std::vector<Scope> account_scopes(const Scene& scene, const JobSpec& spec) {
+// Of the user's limits in this queue: the queue's own, or those for all queues without any.
+Scope member_scope(const Association& member, const std::string& queue) {
+  const auto entry_of = [&member](const std::string& name) -> const QueueQuota* {
+    for (const QueueQuota& entry : member.queue_limits)
+      if (entry.queue == name) return &entry;
+    return nullptr;
+  };
+  const QueueQuota* const entry = entry_of(queue);
+  return {"its user", entry == nullptr ? member.quota : entry->quota,
+          [&member, entry, entry_of](const JobSpec& other) {
+            return other.account.get() == member.account && other.user == member.user &&
+                   entry_of(other.queue) == entry;
+          }};
+}
+
+std::vector<Scope> account_scopes(const Scene& scene, const JobSpec& spec, const Queue& queue) {
   std::vector<Scope> scopes;
   const std::string &account = spec.account, &user = spec.user, &qos = spec.options->qos;
   if (const Policy* const all = find_policy(scene, association_key(account)))
     scopes.push_back({"its account", all->association.quota,
                       [account](const JobSpec& other) { return other.account.get() == account; }});
   if (const Policy* const own = find_policy(scene, association_key(account, user)))
-    scopes.push_back({"its user", own->association.quota, [account, user](const JobSpec& other) {
-                        return other.account.get() == account && other.user == user;
-                      }});
+    scopes.push_back(member_scope(own->association, queue.name));
   if (const Policy* const named = find_policy(scene, "qos " + qos))
     scopes.push_back({"its QOS", named->qos.all,
                       [qos](const JobSpec& other) { return other.options->qos == qos; }});
@@ -68,6 +81,27 @@ bool has_time_limit_of_04(const Job& job) {
   return !follows_slurm(job) && job.spec.options->queues.empty();
 }
 
+bool exceeds_job_budget(const Scene& scene, const JobSpec& spec, uint64_t cpus) {
+  const Policy* const account = find_policy(scene, association_key(spec.account));
+  if (account == nullptr || account->association.job_budgets.empty()) return false;
+  return spec.time_limit_s == 0 ||
+         cpus * spec.time_limit_s > account->association.job_budgets[0].minutes * 60;
+}
+
+// The limit on one job's size that it exceeds, or "".
+std::string excess_in_size(const Scene& scene, const JobSpec& spec, const Queue& queue) {
+  const uint64_t cpus = fit::totals_of(spec).cpus;
+  if (exceeds_job_budget(scene, spec, cpus)) return "it exceeds its budget per job";
+  const uint64_t host_cpus = std::max(spec.cpus, spec.options->min_cpus);
+  if (queue.max_memory_per_cpu_mb != 0 && spec.memory_mb > host_cpus * queue.max_memory_per_cpu_mb)
+    return "it has too much memory per CPU";
+  const Policy* const qos = find_policy(scene, "qos " + spec.options->qos);
+  if (qos == nullptr || !qos->qos.deny_on_limit) return "";
+  for (const Scope& scope : account_scopes(scene, spec, queue))
+    if (exceeds(scope.quota, &Quota::max_cpus, cpus)) return "it has too many CPUs for " + scope.name;
+  return "";
+}
+
 // The rule that should have refused the job in this queue, or "".
 std::string obstacle_to(const Scene& scene, const Job& job, const Queue& queue, Decided decided) {
   const JobSpec& spec = job.spec;
@@ -82,13 +116,15 @@ std::string obstacle_to(const Scene& scene, const Job& job, const Queue& queue, 
   if (decided.account && find_policy(scene, association_key(kAccount)) != nullptr &&
       find_policy(scene, association_key(spec.account, spec.user)) == nullptr)
     return "its user is not in its account";
-  for (const Scope& scope : account_scopes(scene, spec)) {
+  for (const Scope& scope : account_scopes(scene, spec, queue)) {
     if (decided.account && quota_limit(scope.quota, &Quota::max_submitted) == 0U)
       return scope.name + " may submit no jobs";
     if (decided.time_limit && too_long(spec, scope.quota.max_time_s))
       return "it exceeds the time limit of " + scope.name;
   }
-  return "";
+  if (!decided.account) return "";
+  if (contains(scene.state.access().blocked_users, spec.user)) return "its user is blocked";
+  return excess_in_size(scene, spec, queue);
 }
 
 uint64_t cpus_of(const Job& job) {
@@ -116,13 +152,15 @@ std::string exceeded_limit(const Scene& scene, const Job& job) {
   if (job.spec.time_limit_s != 0 && too_long(job.spec, queue.max_time_s) &&
       !job.attempts->admin_time_limit && !has_time_limit_of_04(job))
     return "it exceeds its queue's time limit";
-  std::vector<Scope> scopes = account_scopes(scene, job.spec);
+  std::vector<Scope> scopes = account_scopes(scene, job.spec, queue);
   for (Scope& scope : queue_scopes(queue, job.spec.user)) scopes.push_back(std::move(scope));
   for (const Scope& scope : scopes) {
     if (std::string excess = excess_in(scene, scope, 0, 0); !excess.empty()) return excess;
     if (too_long(job.spec, scope.quota.max_time_s))
       return "it exceeds the time limit of " + scope.name;
   }
+  if (exceeds_job_budget(scene, job.spec, cpus_of(job))) return "it exceeds its budget per job";
+  if (contains(scene.state.access().blocked_users, job.spec.user)) return "its user is blocked";
   const Policy* const license = find_policy(scene, absl::StrCat("license ", kLicenseName));
   if (!job.spec.options->licenses.empty() && license->license.used > license->license.total)
     return "no license is free";
@@ -290,11 +328,11 @@ bool is_held_by_limit(const Scene& scene, const Job& job) {
   const auto admits = [&](const auto& named) {
     const Queue& queue = named.second;
     return is_in_queue(job, queue.name) && queue.active &&
-           !any_is_full(queue_scopes(queue, spec.user));
+           !any_is_full(queue_scopes(queue, spec.user)) &&
+           !any_is_full(account_scopes(scene, spec, queue));
   };
   const auto& queues = scene.state.queues();
-  if (std::none_of(queues.begin(), queues.end(), admits) ||
-      any_is_full(account_scopes(scene, spec)))
+  if (std::none_of(queues.begin(), queues.end(), admits) || exceeds_job_budget(scene, spec, cpus))
     return true;
   const Policy* const license = find_policy(scene, absl::StrCat("license ", kLicenseName));
   if (!spec.options->licenses.empty() && license->license.used >= license->license.total)

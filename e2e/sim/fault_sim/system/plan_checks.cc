@@ -54,7 +54,8 @@ bool knows(const Job& job) {
 
 bool knows(const Policy& policy) {
   return policy.topology->block_sizes.empty() && policy.association.quota.max_time_s == 0 &&
-         policy.qos.all.max_time_s == 0 && policy.association.user_defaults.empty();
+         policy.qos.all.max_time_s == 0 && policy.association.user_defaults.empty() &&
+         policy.association.job_budgets.empty();
 }
 
 bool knows(const planning::Situation& now) {

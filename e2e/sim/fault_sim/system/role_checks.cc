@@ -53,6 +53,10 @@ void change_record(const PolicyControl& control, Rights* rights) {
     if (wanted.is_default && other.user == wanted.user) other.is_default = false;
   Association& record = rights->records[key];
   if (!control.with_resource_limits) wanted.coordinators = record.coordinators;
+  if (!control.with_job_limits) {
+    wanted.job_budgets = record.job_budgets;
+    wanted.queue_limits = record.queue_limits;
+  }
   if (!control.with_preemption) wanted.guaranteed_cpus = record.guaranteed_cpus;
   wanted.used = control.reset_used ? std::vector<TimeUsed>() : record.used;
   wanted.is_default = wanted.is_default || record.is_default;
