@@ -563,7 +563,8 @@ TEST_F(AuditFile, AFloodPushesOutOnlyItsOwnLines) {
   AuditPosition last;
   for (Index index = 1; index < 4000;) {  // with restarts
     AuditFiles files(options_.path, 4000, 3);
-    ASSERT_TRUE(files.open(&last).ok());
+    int64_t latest_ms = 0;
+    ASSERT_TRUE(files.open(&last, &latest_ms).ok());
     for (int i = 0; i < 1000; ++i, ++index) {
       const bool is_ann = index <= 20 || index % 200 == 0;
       if (is_ann) of_ann.push_back(index);
@@ -578,7 +579,8 @@ TEST_F(AuditFile, AFloodSparesTheUserWhoWroteMostBeforeIt) {
   std::vector<Index> of_ann;
   AuditPosition last;
   AuditFiles files(options_.path, 4000, 6);
-  ASSERT_TRUE(files.open(&last).ok());
+  int64_t latest_ms = 0;
+  ASSERT_TRUE(files.open(&last, &latest_ms).ok());
   for (Index index = 1; index < 1000; ++index) {
     if (index <= 90) of_ann.push_back(index);
     ASSERT_TRUE(files.append(note_line(denial_of(index <= 90 ? "ann" : "mallory", index))).ok());
@@ -600,7 +602,8 @@ TEST(AuditSearch, FindsEachHostOfALargeRequest) {
 TEST_F(AuditFile, ASearchContinuesInAFileThatWasRotatedAndDeleted) {
   AuditFiles files(options_.path, 2 << 20, 2);
   AuditPosition last;
-  ASSERT_TRUE(files.open(&last).ok());
+  int64_t latest_ms = 0;
+  ASSERT_TRUE(files.open(&last, &latest_ms).ok());
   std::vector<Index> all;
   const auto fill_until_rotation = [&] {
     for (uintmax_t size = 0; size <= std::filesystem::file_size(options_.path);) {

@@ -1,6 +1,5 @@
 #include "controller/client_port/certificate.h"
 
-#include "controller/state/tables/bounds.h"
 #include "controller/state/tables/identity.h"
 #include "model/codes/service.h"
 #include <algorithm>
@@ -44,10 +43,11 @@ bool apply_person(const Identity& connection, const Person& person, Identity* wh
     *why = code::kOnBehalfUserMissing();
     return false;
   }
+  constexpr size_t kMaxBearerBytes = 256;  // of each text
   const Bearer& bearer = person.bearer;
   if (std::max({bearer.portal.size(), bearer.token_id.size(), bearer.token_name.size(),
-                bearer.token_role.size()}) > state::kMaxUserNameBytes) {
-    *why = code::kClientNameTooLong(state::kMaxUserNameBytes);
+                bearer.token_role.size()}) > kMaxBearerBytes) {
+    *why = code::kClientNameTooLong(kMaxBearerBytes);
     return false;
   }
   *who = connection;

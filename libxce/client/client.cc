@@ -214,7 +214,7 @@ int xcecli_act_without_roles(xcecli_ctx_t ctx) {
 int xcecli_act_with_token(xcecli_ctx_t ctx, const char* id, const char* name, const char* role,
                           const char* portal) {
   if (ctx == nullptr) return -EINVAL;
-  Bearer bearer = {or_empty(portal), or_empty(id), or_empty(name), or_empty(role)};
+  xce::Bearer bearer = {or_empty(portal), or_empty(id), or_empty(name), or_empty(role)};
   for (const std::string* const text :
        {&bearer.portal, &bearer.token_id, &bearer.token_name, &bearer.token_role})
     if (text->size() > kMaxPersonName) return -ENAMETOOLONG;
