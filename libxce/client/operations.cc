@@ -1,12 +1,12 @@
 #include "libxce/client/operations.h"
 
-#include <string_view>
 #include <capnp/message.h>
 
 #include <chrono>
 #include <cinttypes>
 #include <cstdio>
 #include <cstdlib>
+#include <string_view>
 #include <thread>
 #include <utility>
 

@@ -37,6 +37,8 @@ int read_task_rows(const ReadRecords& read, JobFilter filter, JobPage* out) {
   // The last page may have ended within a record, which an ascending list does not repeat.
   if (!filter.descending && filter.after_id != 0)
     for (JobId i = 1; i <= most; ++i) filter.ids.push_back(filter.after_id + i);
+  std::sort(filter.ids.begin(), filter.ids.end());
+  filter.ids.erase(std::unique(filter.ids.begin(), filter.ids.end()), filter.ids.end());
   if (filter.ids.empty()) {
     *out = records;
     return 0;

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "model/types/compatibility.h"
+#include "model/types/host.h"
 #include "model/types/job.h"
 
 namespace xce {
@@ -40,6 +41,11 @@ inline bool keeps(const Job& job, KeptMeaning meaning) {
   if (meaning >= KeptMeaning::kSerialSingleton) return !follows_slurm(job);
   if (meaning >= KeptMeaning::kGpuNumbers) return follows_04(job);
   return (job.kept_meanings & mask_of(meaning)) != 0;
+}
+
+// Whether a reservation's accounts include their sub-accounts.
+inline bool covers_sub_accounts(const Reservation& reservation) {
+  return reservation.compatibility != Compatibility::k04;
 }
 
 // Job::kept_meanings of a new job. `as_in_slurm` is follows_slurm() of that job.

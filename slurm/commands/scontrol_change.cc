@@ -601,7 +601,7 @@ int delete_reservation(const std::string& name, const Settings&) {
     bool used = false;
     RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
       used = !name.empty() && job.spec.options->reservation == name &&
-             job.desired != Desired::kKill && !keeps(job, KeptMeaning::kPlainSuspension);
+             job.desired != Desired::kKill && !keeps(job, KeptMeaning::kOutlastsReservation);
       return !used;
     }));
     if (used) return complain("Requested reservation is in use");

@@ -6,6 +6,7 @@
 
 #include "model/accounting/inheritance.h"
 #include "model/configuration/pool_rules.h"
+#include "model/meanings/kept_meanings.h"
 #include "model/types/gpu_fractions.h"
 #include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/view/part_queues.h"
@@ -242,8 +243,7 @@ void SiteRules::replace_reservation(const Reservation& record,
   made->users = ids_of(record.users);
   made->queues = ids_of(record.queues);
   made->accounts = ids_of(record.accounts);
-  if (record.compatibility != Compatibility::k04)
-    made->accounts = with_sub_accounts(accounts_, made->accounts);
+  if (covers_sub_accounts(record)) made->accounts = with_sub_accounts(accounts_, made->accounts);
   made->denied_users = ids_of(record.denied_users);
   made->denied_accounts = with_sub_accounts(accounts_, ids_of(record.denied_accounts));
   if (*kept) {
