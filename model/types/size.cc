@@ -37,6 +37,8 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>    ? 3
                              : std::is_same_v<T, PoolStatus>  ? 11
                              : std::is_same_v<T, Instance>    ? 11
                              : std::is_same_v<T, InstanceChange> ? 8
+                             : std::is_same_v<T, Association> ? 20  // as in 0.6, like the next one
+                             : std::is_same_v<T, Qos>         ? 13
                              : std::is_same_v<T, JobOptions>  ? 27
                              : std::is_same_v<T, Job>         ? 28
                              : std::is_same_v<T, JobSpec>     ? 29
