@@ -20,6 +20,7 @@ enum class KeptMeaning : uint32_t {
   kUnlimitedTime = 1U << 4,      // it does not get its queue's default time limit at its start
   kPlainPatterns = 1U << 5,      // %b and %r in its file names are text
   kTaskCount = 1U << 6,          // when its number of hosts changes
+  kPlaceAfterEnd = 1U << 7,      // if it is requeued after it has ended
 
   // Release 0.6 stored these as Job::compatibility.
   kGpuNumbers = 1U << 8,          // instead of UUIDs
@@ -51,10 +52,11 @@ inline bool covers_sub_accounts(const Reservation& reservation) {
 // Job::kept_meanings of a new job. `as_in_slurm` is follows_slurm() of that job.
 constexpr uint8_t meanings_to_keep(BaseRelease base, bool as_in_slurm) {
   if (base != BaseRelease::k04 && base != BaseRelease::k05) return 0;
-  const bool stays_unlimited = base == BaseRelease::k04 && !as_in_slurm;
-  return mask_of(KeptMeaning::kPaysForAllocation) | mask_of(KeptMeaning::kFreeBoot) |
-         mask_of(KeptMeaning::kPlaceOnRequeue) | mask_of(KeptMeaning::kSeriesPriority) |
-         (stays_unlimited ? mask_of(KeptMeaning::kUnlimitedTime) : 0);
+  constexpr uint8_t kOf05 =
+      mask_of(KeptMeaning::kPaysForAllocation) | mask_of(KeptMeaning::kFreeBoot) |
+      mask_of(KeptMeaning::kPlaceOnRequeue) | mask_of(KeptMeaning::kSeriesPriority);
+  if (base == BaseRelease::k05 || as_in_slurm) return kOf05;
+  return kOf05 | mask_of(KeptMeaning::kUnlimitedTime) | mask_of(KeptMeaning::kPlaceAfterEnd);
 }
 
 // The same for a job from before 0.6. Its client did not escape the newer patterns of file names,

@@ -19,7 +19,7 @@ TEST(KeptMeanings, HaveTheirStoredValues) {
   EXPECT_EQ(meanings_to_keep(BaseRelease::kUnset, false), 0);
   EXPECT_EQ(meanings_to_keep(BaseRelease::k05, true), 0x0f);
   EXPECT_EQ(meanings_to_keep(BaseRelease::k04, true), 0x0f);
-  EXPECT_EQ(meanings_to_keep(BaseRelease::k04, false), 0x1f);
+  EXPECT_EQ(meanings_to_keep(BaseRelease::k04, false), 0x9f);
   EXPECT_EQ(meanings_of_earlier_job(BaseRelease::k06), 0);
   EXPECT_EQ(meanings_of_earlier_job(BaseRelease::k05), 0x6f);
 }

@@ -124,7 +124,7 @@ TEST_P(KeptByJobs, ThePriceOfAFraction) {
   EXPECT_EQ(gpu_seconds_of(spec, 1, {{"gpu:t4", 1, {0}, 250'000}}), is_06() ? 25U : 100U);
 }
 
-TEST_P(KeptByJobs, ThePlaceOfARunningJobThatIsRequeued) {
+TEST_P(KeptByJobs, ThePlaceOfAJobThatIsRequeued) {
   const JobId running = c.start(a_job(), {"n1"}), ended = c.start(a_job(), {"n1"});
   const JobId waiting = c.run(alice(), a_job()).job;
   switch_base();
@@ -133,7 +133,7 @@ TEST_P(KeptByJobs, ThePlaceOfARunningJobThatIsRequeued) {
   c.end(running, JobState::kKilled);
   ASSERT_EQ(c.job(running).state, JobState::kPending);
   EXPECT_EQ(c.job(running).attempts->behind_job, is_06() ? waiting : 0);
-  EXPECT_EQ(c.job(ended).attempts->behind_job, waiting);
+  EXPECT_EQ(c.job(ended).attempts->behind_job, GetParam().base == BaseRelease::k04 ? 0 : waiting);
 }
 
 TEST_P(KeptByJobs, ThePriorityOfASeries) {

@@ -157,7 +157,7 @@ Verdict requeue_ended(const Request& request, const Tasks& of) {
   if (is_administrator(request)) job.admin_hold = job.admin_suspend = false;
   if (request.control.action == JobAction::kRequeueHold) set_hold(request, job);
   wait_again(request.context, job, request.reason(code::kRequeuedByUser));
-  lose_place(request.context.tables, job, /*on_request=*/true);
+  lose_place(tables, job, /*on_request=*/!tables.keeps(job, KeptMeaning::kPlaceAfterEnd));
   tables.jobs.set_spec(job, std::move(spec));
   return changed();
 }
