@@ -7,6 +7,7 @@
 namespace xce::cli {
 
 inline constexpr int kPeopleDeadlineMs = 30000;
+inline constexpr int kPatientMs = 1000 * 1000 * 1000;  // a deadline that outlasts any outage
 
 using client::config_files;
 using client::find_masters;

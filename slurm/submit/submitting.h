@@ -17,8 +17,8 @@
 
 namespace xce::slurm {
 
-inline constexpr int kUsage = 255;                     // exit code after wrong options
-inline constexpr int kPatientMs = 1000 * 1000 * 1000;  // a deadline that outlasts any outage
+inline constexpr int kUsage = 255;  // exit code after wrong options
+using cli::kPatientMs;
 
 Surroundings surroundings();  // this process's
 // Adds the cluster's hosts and queues if the options depend on them.

@@ -132,7 +132,7 @@ absl::StatusOr<int> run_with_tasks(const Context& context, const SubmitCommand& 
   // A job outlives an outage, so its script must not fail for wanting a step meanwhile.
   Connection connection = context.connection;
   if (command.job && !connection.deadline_given && std::getenv("XCE_JOB_ID") != nullptr)
-    connection.deadline_ms = 1000 * 1000 * 1000;
+    connection.deadline_ms = kPatientMs;
   ASSIGN_OR_RETURN(const auto session, Session::open(connection));
   const auto tell = [&command](const TaskEnd& end) {
     if (command.quiet || (end.exit_code == 0 && end.words.empty())) return;
