@@ -42,11 +42,10 @@ std::string host_name() {
 }
 
 absl::StatusOr<std::string> read_join_file(const std::string& path) {
-  if (path != "-") return read_setup_file(path);
+  if (path != "-") return read_whole_file(path, kMaxJoinFileBytes);
   // Not /dev/stdin, which cannot be opened if it is a socket or another user's pipe.
-  constexpr size_t kMaxBytes = size_t{1} << 20;
   std::string text;
-  while (text.size() <= kMaxBytes) {
+  while (text.size() <= kMaxJoinFileBytes) {
     char buffer[4096];
     const ssize_t size = read(STDIN_FILENO, buffer, sizeof buffer);
     if (size == 0) return text;
@@ -56,7 +55,7 @@ absl::StatusOr<std::string> read_join_file(const std::string& path) {
       return absl::FailedPreconditionError(
           absl::StrCat("cannot read standard input: ", std::strerror(errno)));
   }
-  return absl::InvalidArgumentError("the join file on standard input is larger than 1 MiB");
+  return absl::InvalidArgumentError("the join file on standard input is larger than 64 MiB");
 }
 
 absl::Status start_units(std::vector<std::string> units) {

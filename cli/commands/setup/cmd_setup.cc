@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "cli/commands.h"
 #include "cli/commands/setup/machine_file.h"
+#include "cli/commands/setup/record_exchange.h"
 #include "common/base/flag_values.h"
 #include "common/base/new_file.h"
 #include "xce/config.h"
@@ -95,6 +96,18 @@ absl::StatusOr<MachineFile> controller_file(const std::string& authority,
   return file;
 }
 
+// Makes it the file of the first controller. Call it last, so that the records are complete.
+absl::Status add_authority(const std::string& authority, MachineFile* file) {
+  for (const char* part : {"/ca.crt", "/ca.key", "/issued.txt", "/ledger.txt", "/ca.crl",
+                           "/previous.crt", "/next/ca.crt", "/next/ca.key"}) {
+    const absl::StatusOr<std::string> text = read_whole_file(authority + part, kMaxJoinFileBytes);
+    if (absl::IsNotFound(text.status())) continue;
+    RETURN_IF_ERROR(text.status());
+    file->add(kAuthority + part, *text, "root", 0600);
+  }
+  return absl::OkStatus();
+}
+
 struct SetupOptions {
   std::vector<std::string> controllers;
   std::string dir = "xce-setup", login_hosts;
@@ -145,11 +158,7 @@ class Setup {
                      controller_file(authority_, {absl::StrCat(i + 1), host, masters_, address_,
                                                   absl::StrJoin(peers, ","), login_hosts_,
                                                   web_secret_}));
-    for (const char* part : {"/ca.crt", "/ca.key", "/issued.txt", "/ledger.txt"}) {
-      if (i != 0) break;
-      ASSIGN_OR_RETURN(const std::string text, read_setup_file(authority_ + part));
-      file.add(kAuthority + part, text, "root", 0600);
-    }
+    if (i == 0) RETURN_IF_ERROR(add_authority(authority_, &file));
     return write(host, file);
   }
 
@@ -224,7 +233,7 @@ absl::StatusOr<std::string> peers_for(const ControllerMachine& machine) {
   return absl::StrJoin(peers, ",");
 }
 
-absl::StatusOr<int> run_controller(const Context& context, const std::string& member) {
+absl::StatusOr<ControllerMachine> joining_machine(const std::string& member) {
   ControllerMachine machine;
   machine.joins = true;
   const std::pair<std::string, std::string> parts = absl::StrSplit(member, absl::MaxSplits('=', 1));
@@ -234,7 +243,6 @@ absl::StatusOr<int> run_controller(const Context& context, const std::string& me
         "'", member, "' is not a controller's ID and host name, such as 2=ctl2"));
   machine.id = absl::StrCat(id);
   machine.host = parts.second;
-  RETURN_IF_ERROR(make_token(kAuthority, 0).status());  // says where to run this command
   ASSIGN_OR_RETURN(const Masters masters, find_masters("", {kSettings}));
   machine.masters = masters.text;
   ASSIGN_OR_RETURN(machine.authority_address, find_text("authority", "ctl1:9989", {kSettings}));
@@ -242,9 +250,40 @@ absl::StatusOr<int> run_controller(const Context& context, const std::string& me
                    find_text("controller.login_hosts", "login[1-2]", {kSettings}));
   ASSIGN_OR_RETURN(machine.peers, peers_for(machine));
   ASSIGN_OR_RETURN(machine.web_secret, read_setup_file(kPki + "/token.key"));
-  ASSIGN_OR_RETURN(const MachineFile file, controller_file(kAuthority, machine));
-  const std::string path = machine.host + ".xce";
-  RETURN_IF_ERROR(write_new_file(path, file.json().dump(1) + "\n", 0600));
+  return machine;
+}
+
+// If the controllers are unavailable, xce-certificates updates the copy on the new machine.
+absl::StatusOr<MachineFile> first_controller_file(const Context& context, const std::string& copy,
+                                                  const ControllerMachine& machine) {
+  if (!absl::StartsWith(machine.authority_address, machine.host + ":"))
+    return absl::InvalidArgumentError(
+        absl::StrCat("--authority is only for the first controller, but ", kSettings,
+                     " has the authority at ", machine.authority_address));
+  const absl::Status updated = exchange_records(context.connection, copy).status();
+  if (absl::IsFailedPrecondition(updated)) return updated;
+  ASSIGN_OR_RETURN(MachineFile file, controller_file(copy, machine));
+  RETURN_IF_ERROR(add_authority(copy, &file));
+  return file;
+}
+
+struct ControllerOptions {
+  std::string member, copy;
+};
+
+absl::StatusOr<int> run_controller(const Context& context, const ControllerOptions& options) {
+  const bool has_copy = !options.copy.empty();
+  // The error says where to run this command.
+  RETURN_IF_ERROR(make_token(has_copy ? options.copy : kAuthority, 0).status());
+  ASSIGN_OR_RETURN(const ControllerMachine machine, joining_machine(options.member));
+  ASSIGN_OR_RETURN(const MachineFile file,
+                   has_copy ? first_controller_file(context, options.copy, machine)
+                            : controller_file(kAuthority, machine));
+  const std::string path = machine.host + ".xce", text = file.json().dump(1) + "\n";
+  if (text.size() > kMaxJoinFileBytes)
+    return absl::FailedPreconditionError(
+        absl::StrCat("the records in ", options.copy, " exceed the 64 MiB of a join file"));
+  RETURN_IF_ERROR(write_new_file(path, text, 0600));
   if (context.json)
     print_json(Json{{"file", path}});
   else
@@ -290,14 +329,19 @@ void register_token(Registry* registry, CLI::App* pki) {
       ->check(in_range(int64_t{1}, int64_t{24 * 365}))
       ->capture_default_str();
 
-  auto [controller, member] = registry->add_with<std::string>(
+  auto [controller, machine] = registry->add_with<ControllerOptions>(
       "controller", "create the join file for a new or rebuilt controller's machine",
       "  xce pki controller 2=ctl2    on the first controller; then 'xce join ctl2.xce' on ctl2\n"
-      "The file has the certificates and settings of all services. See docs/admin/controllers.md\n"
+      "The file has the certificates and settings of all services. See docs/admin/controllers.md "
       "for the full procedure.",
       run_controller, pki);
-  controller.app->add_option("CONTROLLER", member, "its ID and its machine's host name, as ID=HOST")
+  controller.app
+      ->add_option("CONTROLLER", machine.member, "its ID and its machine's host name, as ID=HOST")
       ->required();
+  controller.app
+      ->add_option("--authority", machine.copy,
+                   "to rebuild the first controller from another one: your copy of " + kAuthority)
+      ->type_name("DIR");
 }
 
 }  // namespace xce::cli

@@ -25,7 +25,10 @@ inline const std::string kSettings = "/etc/xce/xce.toml";
 inline const std::string kAuthority = "/etc/xce/authority";  // on the first controller
 inline const std::string kVoucherSocket = "/run/xce/voucher";
 
-// Reads a join file, a settings file, a key or a certificate, of at most 1 MiB.
+// That of the first controller has the records of all certificates.
+inline constexpr size_t kMaxJoinFileBytes = size_t{64} << 20;
+
+// Reads a settings file, a key or a certificate, of at most 1 MiB.
 inline absl::StatusOr<std::string> read_setup_file(const std::string& path) {
   return read_whole_file(path, size_t{1} << 20);
 }

@@ -240,7 +240,7 @@ def try_rebuild(site):
     """ctl3 loses all its files, and gets its services back as controllers.md says."""
     site.do("root", "ctl3", "kill -9 $(cat /run/xce-{controller,scheduler,apiserver,certificates}); "
                             "rm -r /etc/xce /var/lib/xce /root/.config/xce /run/xce-*")
-    for user, name, command in commands_of("docs/admin/controllers.md"):
+    for user, name, command in commands_of("docs/admin/controllers.md")[:-1]:
         site.do(user or "root", name, command)
     site.until("ok       controllers", "root", "ctl3", "xce doctor")
     site.do("root", "ctl3", "xce drain node2 && xce undrain node2")
@@ -263,9 +263,13 @@ def try_old_authority(site):
 
     site.do("root", "ctl1", "kill -9 $(cat /run/xce-{controller,scheduler,apiserver,certificates}); "
                             "rm -r /etc/xce /var/lib/xce /root/.config/xce /run/xce-*")
-    site.do("root", "ctl2", "tar -C /etc/xce -xf old.tar")
-    for user, name, command in commands_of("docs/admin/certificates.md"):
-        site.do(user or "root", name, command)
+    site.do("root", "ctl2", "tar -xf old.tar")
+    site.refuses("only for the first controller", "root", "ctl2", "xce pki controller 3=ctl3 --authority authority")
+    _, *others, (_, helper, first) = commands_of("docs/admin/controllers.md")
+    site.do("root", helper, first)
+    for _, name, command in others:
+        site.do("root", {"ctl1": helper, "ctl3": "ctl1"}[name], command.replace("3", "1"))
+    site.do("root", helper, "rm -r authority")
     site.until("ok       controllers", "root", "ctl1", "xce doctor")
     for name in site.hosts:
         site.do("root", name, "xce pki renew --all")
