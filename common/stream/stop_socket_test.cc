@@ -44,7 +44,6 @@ TEST(StopSocket, IgnoresOtherUsers) {
   }
   int status = 0;
   waitpid(sender, &status, 0);
-  if (WEXITSTATUS(status) == 2) GTEST_SKIP() << "there is no second user";
   ASSERT_EQ(status, 0);
   EXPECT_FALSE(shepherd.receive());
 }

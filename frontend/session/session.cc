@@ -273,11 +273,8 @@ absl::StatusOr<int> Session::write(const std::string& what, const Op& op, Result
     for (const absl::string_view line : absl::StrSplit(result->message.text(), '\n'))
       complain(printable(std::string(line)));
   const auto* const spec = std::get_if<JobSpec>(&op);
-  if (done.ok() || spec == nullptr || spec->step == nullptr) return done;
-  auto script = OwnScript::of(spec->step->job);
-  const CodedText refusal = coded_text_of(done.status());
-  if (script && refusal.is(code::kStepAwaitsVerdict)) script->await_verdict(*this);
-  if (script && refusal.is(code::kStepJobBeingKilled))
+  if (!done.ok() && spec != nullptr && spec->step != nullptr &&
+      coded_text_of(done.status()).is(code::kStepJobBeingKilled))
     pause_after_refused_step(*this, spec->step->job);
   return done;
 }

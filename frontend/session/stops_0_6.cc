@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "frontend/session/own_script.h"
 #include "frontend/session/terminal.h"
 #include "model/codes/steps.h"
 
@@ -21,6 +22,7 @@ std::optional<Job> current_record(Session& session, JobId id) {
 }  // namespace
 
 void pause_after_refused_step(Session& session, JobId job) {
+  if (!OwnScript::of(job)) return;
   const std::optional<Job> now = current_record(session, job);
   if (!now || !now->by_verdict) sleep_ms(kLostStepPauseMs);
 }

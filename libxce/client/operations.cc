@@ -72,8 +72,8 @@ uint32_t own_attempt_of(JobId job) {
   return inside ? attempt : 0;
 }
 
-// *too_early: the request came from inside a job that the controllers still count as STARTING, or
-// whose shepherd has not yet reported an ordered stop. It may be sent again.
+// *too_early: the request came from inside a job that the controllers still count as STARTING, and
+// may be sent again.
 int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Result* result,
                 bool* too_early) {
   if (spec.body != nullptr && spec.body->script.size() > XCE_MAX_SCRIPT_BYTES)
@@ -111,7 +111,7 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Resul
   }
   if (rc == 0 && result != nullptr) *result = std::move(made);
   *too_early = rc == -E_XCE_INVALID && attempt != 0 && !op.chosen &&
-               last_failure(rc).is(code::kStepJobStarting, code::kStepAwaitsVerdict);
+               last_failure(rc).is(code::kStepJobStarting);
   return rc;
 }
 

@@ -34,14 +34,14 @@ constexpr char kAllHosts[] = "*";
 constexpr size_t kMaxWaitingLooks = 100;  // at steps that wait, whenever one has ended
 
 bool takes_steps(const Job& job) {
+  if (job.by_verdict && script_has_ended(job)) return false;
   return job.desired == Desired::kRun || job.attempts->notice_s != 0;
 }
 
-// Why a running job takes no steps. `attempt` is not 0 if the request comes from inside the job.
-CodedText refusal_of_steps(const Job& job, uint32_t attempt) {
-  if (job.desired != Desired::kKill) return code::kStepJobBeingSuspended(job.id);
-  return attempt != 0 && awaits_verdict(job) ? code::kStepAwaitsVerdict(job.id)
-                                             : code::kStepJobBeingKilled(job.id);
+// A refusal would reveal an order to the script before its shepherd has it. So a step that is
+// requested inside the job, and therefore names its attempt, waits and ends with the job.
+bool waits_for_verdict(const Job& job, const Step& asked) {
+  return asked.attempt != 0 && awaits_verdict(job) && !takes_steps(job);
 }
 
 // Where the step is to run, as places among the job's hosts. *foreign: a host that is none of them.
@@ -314,7 +314,10 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
   if (job->state == JobState::kStarting) return refuse(code::kStepJobStarting(id));
   if (job->state != JobState::kRunning)
     return refuse(code::kStepJobNotRunning(id, name_of(job->state)));
-  if (!takes_steps(*job)) return refuse(refusal_of_steps(*job, attempt));
+  const bool never_starts = waits_for_verdict(*job, *spec.step);
+  if (!takes_steps(*job) && !never_starts)
+    return refuse(job->desired == Desired::kKill ? code::kStepJobBeingKilled(id)
+                                                 : code::kStepJobBeingSuspended(id));
   std::string foreign;
   const std::vector<size_t> places = places_of(*spec.step, *job, &foreign);
   const std::vector<std::string>& named = spec.step->hosts;
@@ -326,7 +329,7 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
     tables.count_progress();
     const std::string& name = job->allocs[place].host;
     const Host* host = tables.hosts.find(name);
-    if (host == nullptr || host->state >= HostState::kUnreachable)
+    if (!never_starts && (host == nullptr || host->state >= HostState::kUnreachable))
       return refuse(code::kStepHostUnreachable(name, id));
   }
   if (Result r = check_tasks(tables, spec, *job, places); r.status) return r;
@@ -343,6 +346,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   Job& owner = jobs.at(spec.step->job);
   std::string foreign;  // find_owner has looked
   const std::vector<size_t> places = places_of(*spec.step, owner, &foreign);
+  const bool never_starts = waits_for_verdict(owner, *spec.step);
   context.tables.count_progress(owner.allocs.size());
   fill_from(context, owner, places, spec);
   context.tables.count_progress(owner.allocs.size());
@@ -359,10 +363,11 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   const JobUse::Use more = jobs.live().use_of_step(job, places.size());
   if (Result r = check_step_limits(context.tables, who, job.spec.user, more); r.status) return r;
   job.spec.body = context.tables.interner.share(std::move(job.spec.body));
-  const bool waits = job.spec.step->share != StepShare::kNone;
+  const bool waits = never_starts || job.spec.step->share != StepShare::kNone;
   if (waits) {
     job.why = Why::kResources;
-    job.reason = code::kStepWaitingForResources(owner.id);
+    job.reason = never_starts ? code::kStepAwaitsVerdict(owner.id)
+                              : code::kStepWaitingForResources(owner.id);
   }
   // Told with the job's next change: not each step is worth an event to all its hosts.
   if (context.tables.follows(rule::kNumberedSteps)) ++owner.steps;

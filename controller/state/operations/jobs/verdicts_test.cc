@@ -73,10 +73,14 @@ TEST_P(VerdictsOnOrders, StepsAreStoppedOrRefusedOnlyAfterTheVerdict) {
   start();
   const StopCause cause = order_stop();
   EXPECT_EQ(c.job(step).desired, Desired::kRun);
-  EXPECT_EQ(request_step().message, code::kStepAwaitsVerdict(id));
+  const JobId late = request_step().job;
+  ASSERT_NE(late, 0U);
+  EXPECT_EQ(c.job(late).reason, code::kStepAwaitsVerdict(id));
+  EXPECT_EQ(c.job(late).state, JobState::kPending);
   EXPECT_EQ(request_step(/*attempt=*/0).message, code::kStepJobBeingKilled(id));
   stopping(cause);
   EXPECT_EQ(c.job(step).desired, Desired::kKill);
+  EXPECT_EQ(c.job(late).state, JobState::kKilled);
   EXPECT_EQ(request_step().message, code::kStepJobBeingKilled(id));
   EXPECT_EQ(state_after(JobState::kKilled),
             GetParam() == "kill" ? JobState::kKilled : JobState::kPending);

@@ -42,7 +42,7 @@ bool Srun::has_lost_record() const {
         !attempt_.spec.recovery->no_kill)
       return true;
   }
-  return step_.message.is(code::kStepAwaitsVerdict);
+  return false;
 }
 
 // As OwnScript::await_verdict().
