@@ -408,8 +408,7 @@ void SlurmImport::take_kill_wait(const Setting& setting) {
   // In a queue, 0 would mean the default.
   kill_wait_s_ = static_cast<uint32_t>(std::clamp<int64_t>(*seconds, 1, kLongestGraceS));
   report_.add(kMade, text_of(setting),
-              absl::StrCat("a grace period of ", kill_wait_s_,
-                           " s in each queue without a longer GraceTime"));
+              absl::StrCat("a grace period of ", kill_wait_s_, " s in each queue"));
 }
 
 void SlurmImport::take_queue_default(const Setting& setting) {

@@ -15,10 +15,11 @@ namespace {
 constexpr size_t kMostOffersPerJob = 8'000;
 
 // When the jobs in the way have left, if the victims are asked to at `time_ms`.
-int64_t vacated_ms(const Preemption& way) {
+int64_t vacated_ms(const SiteRules& rules, const Preemption& way) {
   int64_t time_ms = way.time_ms;
   for (const JobRecord* const victim : way.victims)
-    time_ms = std::max(time_ms, way.time_ms + int64_t{victim->key.grace_s} * 1000);
+    time_ms = std::max(
+        time_ms, way.time_ms + rules.notice_ms(victim->key) + int64_t{victim->key.grace_s} * 1000);
   const auto add_leaving = [&](const HostSlot* host) {
     for (const auto& [id, hold] : host->holds)
       if (hold.job != nullptr && !hold.job->in_epilog && is_leaving(*hold.job))
@@ -63,7 +64,7 @@ size_t RoomMaker::offers_left() const {
 
 std::optional<Preemption> RoomMaker::confirm(const Candidate& job, const Where& where,
                                              Preemption way) {
-  way.start_ms = vacated_ms(way);
+  way.start_ms = vacated_ms(view_.rules(), way);
   if (holds(job, where, way)) return way;
   // A booking does not say which type of GPU was chosen for the job.
   if (where.mixed_gpu_types() == nullptr || job.key->parts() != 0 ||
@@ -102,7 +103,7 @@ std::optional<Preemption> RoomMaker::attempt(const Candidate& job, const Where& 
     obstacles->refusal = fit.refusal.rule;
     if (fit.refusal) break;
     way.hosts = std::move(fit.selection);
-    const int64_t assumed_ms = std::exchange(way.start_ms, vacated_ms(way));
+    const int64_t assumed_ms = std::exchange(way.start_ms, vacated_ms(view_.rules(), way));
     if (way.start_ms <= assumed_ms || holds(job, where, way)) return way;
   }
   return std::nullopt;

@@ -47,6 +47,28 @@ class Preempt : public testing::Test {
   std::string words;
 };
 
+TEST_F(Preempt, NobodyIsStoppedForAJobThatWouldNotFitAfterTheNotice) {
+  s.host("h1", 1);
+  s.queue("low").preempt_notice_s = 150;
+  add(1, "low");
+  s.tell();
+  s.round();
+  Reservation reservation;
+  reservation.name = "r";
+  reservation.hosts = {"h1"};
+  reservation.users = {"someone"};
+  reservation.start_ms = s.now_ms + 200'000;
+  reservation.end_ms = s.now_ms + 900'000;
+  s.view.put_reservation(reservation);
+  add(2, "high");
+  s.jobs[2].spec.time_limit_s = 100;
+  s.tell(2);
+  EXPECT_THAT(evicted(), IsEmpty());
+  s.jobs[2].spec.time_limit_s = 40;
+  s.tell(2);
+  EXPECT_THAT(evicted(), ElementsAre(1));
+}
+
 TEST_F(Preempt, AVictimDoesNotReturnToTheRoomThatIsBeingMade) {
   s.host("h1", 1);
   s.host("h2", 1);

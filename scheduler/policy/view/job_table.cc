@@ -416,7 +416,10 @@ int64_t JobTable::latest_end_ms(const JobRecord& record) const {
   int64_t stop_ms = limit_s > 0 && record.start_ms > 0 && !record.paused
                         ? record.start_ms + (limit_s + record.suspended_s) * 1000
                         : kNever;
-  if (is_evicted(record) || record.stopping) stop_ms = std::min(stop_ms, record.preempted_ms);
+  if (is_evicted(record) || record.preempted)
+    stop_ms = std::min(stop_ms, record.preempted_ms + rules_.notice_ms(record.key));
+  else if (record.stopping)
+    stop_ms = std::min(stop_ms, record.preempted_ms);
   return stop_ms == kNever ? 0 : stop_ms + int64_t{record.key.grace_s} * 1000;
 }
 

@@ -422,6 +422,11 @@ uint32_t SiteRules::time_limit_s(const ClassKey& key) const {
   return record == nullptr ? 0 : fit::default_time_s(*record, key.default_time);
 }
 
+int64_t SiteRules::notice_ms(const ClassKey& key) const {
+  const Queue* record = queue(key.queue);
+  return record == nullptr ? 0 : int64_t{record->preempt_notice_s} * 1000;
+}
+
 int64_t SiteRules::duration_ms(const ClassKey& key) const {
   const int64_t limit_s = time_limit_s(key);
   return limit_s > 0 ? limit_s * 1000 : kNever;

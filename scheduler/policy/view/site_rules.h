@@ -124,6 +124,8 @@ class SiteRules {
   uint32_t time_limit_s(const ClassKey& key) const;
   // The same in milliseconds; kNever: none.
   int64_t duration_ms(const ClassKey& key) const;
+  // How long such a job may keep running after its preemption, before its grace period begins.
+  int64_t notice_ms(const ClassKey& key) const;
 
  private:
   void replace_reservation(const Reservation& record, std::shared_ptr<HostReservation>* kept);
