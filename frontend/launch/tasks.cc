@@ -112,6 +112,7 @@ class TaskRunner {
     int64_t record_ms = 0;
     bool placed = false;   // the controllers have started it there
     bool stopped = false;  // it has stopped its tasks for a cause that stops the job
+    bool lacks_marks = false;  // its xce_step is of a release before 0.7
   };
   struct Input {
     int fd = -1;
@@ -421,7 +422,9 @@ void TaskRunner::hear(uint32_t host, const Message& message) {
 // A returning host stops a step that was cancelled meanwhile as if it had lost that step.
 void TaskRunner::take_mark(uint32_t place, const std::string& bytes) {
   Host& host = hosts_[place];
-  auto kind = stream::stop_kind_of(bytes.empty() ? 0 : static_cast<uint8_t>(bytes.front()));
+  host.lacks_marks = bytes.empty();
+  auto kind = host.lacks_marks ? mark_from_record(host.record)
+                               : stream::stop_kind_of(static_cast<uint8_t>(bytes.front()));
   if (host.record && host.record->state == JobState::kKilled) {
     kind = std::min(kind, stream::StopKind::kOther);
     stops_->note_missing_ends(*host.record, /*was_linked=*/true, host.name);
@@ -517,6 +520,7 @@ void TaskRunner::take_records() {
     if (!is_ended(job.state)) continue;
     if (!host.record) host.record_ms = stream::steady_ms();
     host.record = std::move(job);
+    if (host.lacks_marks) take_mark(host.record->id - first_, "");
   }
 }
 
