@@ -81,6 +81,13 @@ absl::StatusOr<uint32_t> set_directly(const cli::Setting& setting, JobSpec* to) 
   return bit_of(JobChange::admin_comment);
 }
 
+// Whether NumNodes recounts the tasks of --ntasks-per-node. Slurm 22.05 keeps a given number.
+bool tasks_follow_nodes(const JobSpec& spec, const Release& release) {
+  const uint64_t per_host = spec.options->tasks_per_host;
+  const bool is_implied = !spec.options->tasks_given && spec.options->tasks == per_host * spec.nodes;
+  return per_host != 0 && (is_implied || release.at_least(23, 11));
+}
+
 }  // namespace
 
 absl::StatusOr<JobUpdate> JobUpdate::of(const std::vector<cli::Setting>& settings,
@@ -150,15 +157,12 @@ JobControl JobUpdate::for_job(const Job& job, const Release& release) const {
   const auto will_have = [&](JobChange what, uint32_t given, uint32_t there) {
     return (control.modify_mask & bit_of(what)) != 0 ? given : there;
   };
-  // Tasks that --ntasks-per-node implied follow the number of hosts.
   const uint64_t per_host = job.spec.options->tasks_per_host;
   if (per_host != 0 && (control.modify_mask & bit_of(JobChange::tasks)) != 0) {
     JobOptions options = to.options;
     options.tasks_given = true;
     to.options = std::move(options);
-  } else if (per_host != 0 && !job.spec.options->tasks_given &&
-             job.spec.options->tasks == per_host * job.spec.nodes &&
-             (control.modify_mask & kNodes) == kNodes) {
+  } else if (tasks_follow_nodes(job.spec, release) && (control.modify_mask & kNodes) == kNodes) {
     JobOptions options = to.options;
     options.tasks = static_cast<uint32_t>(std::min<uint64_t>(per_host * to.nodes, UINT32_MAX));
     to.options = std::move(options);

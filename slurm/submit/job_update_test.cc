@@ -37,7 +37,7 @@ TEST(JobUpdate, ProcessorsAreSharedByTheTasks) {
   EXPECT_EQ(update_of({"NumCPUs=8", "NumNodes=2"}).for_job(job).modify.cpus, 4u);
 }
 
-TEST(JobUpdate, OnlyImpliedTasksFollowTheNodes) {
+TEST(JobUpdate, GivenTasksFollowTheNodesOnlyInNewerReleases) {
   for (const bool given : {false, true}) {
     Job job;
     JobOptions options;
@@ -48,6 +48,7 @@ TEST(JobUpdate, OnlyImpliedTasksFollowTheNodes) {
     job.spec.nodes = 2;
     const JobControl control = update_of({"NumNodes=3"}).for_job(job);
     EXPECT_EQ((control.modify_mask & bit_of(JobChange::tasks)) == 0, given);
+    EXPECT_EQ(update_of({"NumNodes=3"}).for_job(job, {24, 11}).modify.options->tasks, 6U);
     EXPECT_TRUE(update_of({"NumTasks=4"}).for_job(job).modify.options->tasks_given);
   }
 }
