@@ -18,7 +18,6 @@
 #include "model/accounting/queue_limits.h"
 #include "model/types/gpu_fractions.h"
 #include "slurm/command.h"
-#include "slurm/commands/account_partitions.h"
 #include "slurm/display/account_row.h"
 #include "slurm/display/budgets.h"
 #include "slurm/display/rows.h"
@@ -114,7 +113,8 @@ class LimitRecords {
   // `partition` matters only for a user with limits per queue.
   std::vector<std::string> lines_of(const Policy& whole, const std::string& partition) {
     const bool is_split = !whole.association.queue_limits.empty();
-    const Policy policy = is_split ? with_partition(whole, partition) : whole;
+    Policy policy = whole;
+    if (is_split) policy.association = in_partition(whole.association, partition);
     const Association& of = policy.association;
     const bool is_qos = policy.kind == PolicyKind::kQos;
     AccountChain chain = account_chain(policies_, of.account, of.user);
