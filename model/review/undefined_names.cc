@@ -40,6 +40,8 @@ std::vector<UndefinedUse> undefined_uses(const Configuration& configuration) {
   }
   for (const Association& user : configuration.associations) {
     check(user, "queues", user.queues, &UndefinedNames::queues);
+    for (const QueueQuota& entry : user.queue_limits)
+      check(user, "queue_limits", {entry.queue}, &UndefinedNames::queues);
   }
   for (const Reservation& reservation : configuration.reservations) {
     check(reservation, "accounts", reservation.accounts, &UndefinedNames::accounts);

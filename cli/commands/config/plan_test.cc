@@ -181,6 +181,8 @@ TEST(ConfigPlan, RulesNameOnlyWhatIsDefinedOrListedAsUndefined) {
            {"[queues.a]\nallow_qos = ['x']\n", "f:2: allow_qos names qos x,"},
            {"[queues.a]\ndeny_qos = ['x']\n", "f:2: deny_qos names qos x,"},
            {"[accounts.lab.users.u]\nqueues = ['x']\n", "f:2: queues names queue x,"},
+           {"[accounts.lab.users.u]\nqueue_limits = { x = {} }\n",
+            "f:2: queue_limits names queue x,"},
            {reservation + "accounts = ['x']\n", "f:4: accounts names account x,"}}) {
     EXPECT_EQ(plan_for(cluster, file).substr(0, error.size()), error);
     const std::string listed = "[undefined]\naccounts = ['x']\nqos = ['x']\nqueues = ['x']\n";
