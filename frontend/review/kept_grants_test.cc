@@ -41,5 +41,23 @@ TEST(KeptGrants, NamesWhatARestrictionDoesNotReach) {
   EXPECT_THAT(kept_grants(after, lifted), testing::IsEmpty());
 }
 
+TEST(KeptGrants, IncludeLimitsPerQueueAndBudgetsPerJob) {
+  Records before;
+  record_in(before, "lab");
+  record_in(before, "lab", "ann").queue_limits = {{"gpu", {}}};
+  record_in(before, "lab", "ann").queue_limits[0].quota.max_running = 8;
+  record_in(before, "lab", "ann").job_budgets = {{"cpu", 600}, {"node", 5}};
+  Records after = before;
+  record_in(after, "lab").user_defaults.max_running = 2;
+  record_in(after, "lab").job_budgets = {{"cpu", 60}, {"node", 5}};
+  EXPECT_THAT(
+      kept_grants(before, after),
+      testing::ElementsAre(
+          "account lab user ann in queue gpu keeps max_running 8, while account lab allows 2 "
+          "per user",
+          "account lab user ann keeps 600 cpu minutes per job, while account lab allows 60"));
+  EXPECT_THAT(kept_grants(after, after), testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace xce::cli
