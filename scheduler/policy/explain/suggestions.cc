@@ -62,13 +62,27 @@ std::optional<uint32_t> memory_per_cpu_in(const View& view, const Queue& queue,
   return queue.default_memory_per_cpu_mb;
 }
 
+// Admission gives a job more CPUs than it asks for if it has fewer than these per host.
+uint64_t cpus_for_memory(const Queue& queue, const Need& need) {
+  const uint32_t most_mb = queue.max_memory_per_cpu_mb;
+  return most_mb == 0 || need.memory_mb == 0 ? 1 : (need.memory_mb - 1) / most_mb + 1;
+}
+
+bool gets_more_cpus_in(const Queue& queue, const Need& need, uint32_t per_cpu_mb) {
+  if (queue.max_memory_per_cpu_mb == 0) return false;
+  if (need.all_memory) return !need.exclusive;
+  return per_cpu_mb != 0 ? per_cpu_mb > queue.max_memory_per_cpu_mb
+                         : cpus_for_memory(queue, need) > need.cpus;
+}
+
 void set_memory_per_cpu(ClassKey* key, uint32_t per_cpu_mb) {
   if (per_cpu_mb == 0 || !key->has_equal_shares()) return;
   key->need.memory_mb = uint64_t{per_cpu_mb} * key->need.cpus;
   if (key->need.whole_host) key->need.memory_per_cpu_mb = per_cpu_mb;
 }
 
-std::vector<Amount> amounts_of(const View& view, const JobRecord& job, uint32_t per_cpu_mb) {
+std::vector<Amount> amounts_of(const View& view, const Queue& queue, const JobRecord& job,
+                               uint32_t per_cpu_mb) {
   const ClassKey& key = job.key;
   const Wording& wording = job.wording;
   const uint32_t limit_s = view.time_limit_s(key);
@@ -96,6 +110,10 @@ std::vector<Amount> amounts_of(const View& view, const JobRecord& job, uint32_t 
                          changed->need.cpus = cpus;
                          set_memory_per_cpu(changed, per_cpu_mb);
                        }});
+    if (per_cpu_mb == 0) {
+      amounts.back().least_steps =
+          static_cast<uint32_t>(std::min<uint64_t>(cpus_for_memory(queue, key.need), UINT32_MAX));
+    }
   }
   amounts.push_back({"--memory",
                      static_cast<uint32_t>(std::min<uint64_t>(
@@ -172,14 +190,14 @@ std::vector<Suggestion> suggest_changes(Forecast* forecast, JobId id, int64_t st
   std::vector<Suggestion> found;
   const Queue* const own = view.rules().queue(job.key.queue);
   if (const auto per_cpu_mb = own != nullptr ? memory_per_cpu_in(view, *own, job) : std::nullopt) {
-    for (const Amount& amount : amounts_of(view, job, *per_cpu_mb))
+    for (const Amount& amount : amounts_of(view, *own, job, *per_cpu_mb))
       if (auto best = largest_that_helps(forecast, id, amount, *per_cpu_mb, start_ms))
         found.push_back(*std::move(best));
   }
   for (const auto& [queue, record] : view.queues()) {
     if (forecast->is_exhausted() || !is_another_choice(view, record.queue, queue, job)) continue;
     const std::optional<uint32_t> per_cpu_mb = memory_per_cpu_in(view, record.queue, job);
-    if (!per_cpu_mb) continue;
+    if (!per_cpu_mb || gets_more_cpus_in(record.queue, job.key.need, *per_cpu_mb)) continue;
     const auto move = [queue = queue, per_cpu_mb = *per_cpu_mb](JobRecord* changed) {
       set_memory_per_cpu(&changed->key, per_cpu_mb);
       changed->key.queue = changed->key.need.owner.queue = queue;

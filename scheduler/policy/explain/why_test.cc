@@ -141,6 +141,18 @@ TEST_F(WhyTest, AMoveIsJudgedWithTheDefaultsAndLimitsOfTheNewQueue) {
   EXPECT_THAT(changes_of(why(2)), ElementsAre("--cpus 1 in 0", "--queue fits in 0"));
 }
 
+TEST_F(WhyTest, SuggestsNothingThatAMaximumOfMemoryPerCpuUndoes) {
+  s.host("h2", 4, 1000);
+  s.queue("default").hosts = "h1";
+  s.queue("default").max_memory_per_cpu_mb = 200;
+  s.queue("fits").max_memory_per_cpu_mb = 100;
+  s.queue("small").max_memory_per_cpu_mb = 99;
+  JobSpec& spec = s.job(3, 4).spec;
+  spec.memory_mb = 400;
+  spec.time_limit_s = 60;
+  EXPECT_THAT(changes_of(why(3)), ElementsAre("--queue fits in 0"));
+}
+
 TEST_F(WhyTest, SuggestsNoOptionThatAnotherOneOverrides) {
   s.host("g", 1, 1000, {{"gpu", 2}});
   s.options(3, 1, [](JobOptions& o) { o.task_gres = {{"gpu", 4}}; });
