@@ -152,7 +152,7 @@ func (c *rightsCache) run(
 // isBlocked says whether a lookup failed because the controllers refuse all of a user's requests.
 func isBlocked(err error) bool {
 	var failure *model.Error
-	return errors.As(err, &failure) && failure.Status == model.StatusPerm
+	return errors.As(err, &failure) && failure.Reason.Code == "user_is_blocked"
 }
 
 func (c *rightsCache) ask(person *model.Person, forChange bool) (*model.Rights, error) {

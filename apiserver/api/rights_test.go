@@ -101,6 +101,24 @@ func TestAnUnlistedTokenIsListedOnce(t *testing.T) {
 		`"issued_time":"2001-09-09T01:46:40Z","name":"ci","role":"user","user":"ann"}`}, s.fake.controls)
 }
 
+func TestABlockedUserIsRefusedAlsoWithoutAPrimary(t *testing.T) {
+	s := withRights(t, 0)
+	status := func(path string) int { return s.do("GET", path, "", bearer("u")...).Code }
+	require.Equal(t, 200, status("/api/v1/whoami"))
+	refusal := model.Error{Status: model.StatusPerm, Code: "E_XCE_PERM"}
+	s.fake.access.set(model.Rights{}, &refusal)
+	require.Equal(t, 200, status("/metrics"), "other refusals do not stop monitoring")
+	blocked := refusal
+	blocked.Reason.Code = "user_is_blocked"
+	s.fake.access.set(model.Rights{}, &blocked)
+	for _, path := range []string{"/api/v1/whoami", "/metrics"} {
+		require.Equal(t, 403, status(path), path)
+	}
+	s.fake.access.set(model.Rights{}, model.NotReady("no answer", time.Second))
+	s.fake.connection.Ready = false
+	require.Equal(t, 503, status("/api/v1/whoami"))
+}
+
 func TestAnOldAnswerAdmitsOnlyReadsAndOnlyWithoutAPrimary(t *testing.T) {
 	s := withRights(t, 0)
 	status := func(token, method, path string) int { return s.do(method, path, "", bearer(token)...).Code }

@@ -317,7 +317,8 @@ func (c *Client) nameToken(person *model.Person) C.int {
 	}
 	// A token that another program has signed can have a name of any length.
 	const maxNameBytes = 255
-	id, name := C.CString(token.ID), C.CString(token.Name[:min(len(token.Name), maxNameBytes)])
+	shortName := strings.ToValidUTF8(token.Name[:min(len(token.Name), maxNameBytes)], "")
+	id, name := C.CString(token.ID), C.CString(shortName)
 	role, portal := C.CString(person.Role.String()), C.CString(person.Portal)
 	defer func() {
 		for _, text := range []*C.char{id, name, role, portal} {
