@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "controller/state/compat/rules.h"
 #include "e2e/sim/fault_sim/system/admission_checks.h"
 #include "e2e/sim/fault_sim/system/gpu_checks.h"
 #include "model/fit/parts.h"
