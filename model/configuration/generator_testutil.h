@@ -133,6 +133,7 @@ class ConfigGenerator {
     made.name = name;
     if (made.max_time_s != 0) made.default_time_s %= made.max_time_s;
     made.grace_s %= 600;
+    made.preempt_notice_s %= 600;
     if (made.max_memory_per_cpu_mb != 0)
       made.default_memory_per_cpu_mb %= made.max_memory_per_cpu_mb;
     made.min_run_s %= 1'000'000;
