@@ -128,7 +128,7 @@ absl::StatusOr<bool> exchange_records(const Connection& connection, const std::s
   ASSIGN_OR_RETURN(
       const auto cluster,
       session->read<ClusterStatus>("cannot read the cluster's version", client::cluster_status));
-  if (version_of(cluster.version) < kFirstVersionWithRecords) return false;
+  if (version_of(cluster.version + ".0") < kFirstVersionWithRecords) return false;
   ASSIGN_OR_RETURN(const auto log, session->read<std::vector<CertificateRecord>>(
                                        "cannot list certificates", client::certificates));
   if (trusts_revoked_authority(dir, log)) return replaced_authority_error(dir);
