@@ -638,7 +638,7 @@ std::string latest_start_words(const View& view, const ClassKey& key, int64_t no
   Promise promise;
   const Where where = with_covered_spread(view, key, view.where(key), nullptr);
   if (!promise.make(view.hosts(), 1, key, where, now_ms, view.duration_ms(key)) ||
-      promise.starts_ms() == 0) {
+      promise.starts_ms() == 0 || view.awaited_host(promise.hosts()) != nullptr) {
     return "";
   }
   const HostReservation* const named = view.reservation(key);
