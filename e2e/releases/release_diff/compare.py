@@ -22,6 +22,7 @@ _CHOICE = "choice among equal hosts"
 _EMPTY = ('""', '"(null)"', json.dumps('""'))  # the last is JSON within a line of text
 _UNKNOWN_CODES = (2, 3)  # of xce: an invalid option or value, or no such job, host or queue
 _DECISIVE = re.compile(r"failure|jobs\[[^]]*\](\.state|\.hosts\b.*)?")
+_ENDED = ("COMPLETED", "FAILED", "KILLED", "TIMEOUT", "LOST")
 _PRINTED_MAX_NODES = re.compile(r"output(\[\d+\])?(\.jobs\[\d+\])?\.max_nodes")
 
 
@@ -139,6 +140,19 @@ def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -
     return None
 
 
+def _order_case(values: list[_Value], new: Run) -> tuple[str, str, str] | None:
+    """Names a job that a requeue has moved back in line. `new` ends at this step."""
+    for path, old_text, new_text in values:
+        job = _job_at(path, new[-1]) if path.endswith(("].state", "].why")) else {}
+        if job.get("state") != "PENDING" or job.get("why") not in ("resources", "priority"):
+            continue
+        if job["slurm_variables"] and job["starts"]:
+            return "place of a requeued Slurm job", old_text, new_text
+        if any(_job_at(path, seen).get("state") in _ENDED for seen in new if "jobs" in seen):
+            return "place of a job that was requeued after its end", old_text, new_text
+    return None
+
+
 def _mark_queue_limits(values: list[_Value], old: dict[str, Any]) -> list[_Value]:
     """Marks a job's max_nodes that was its queue's limit, and the same difference in output."""
 
@@ -166,7 +180,7 @@ def _was_unknown(step: Step, old: dict[str, Any]) -> bool:
 def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
     """Returns each difference once, at the step where it appears.
 
-    It ends where a job's state or hosts differ, because the rest would be consequences.
+    It ends where a job's state, hosts or place differ, because the rest would be consequences.
     """
     found = []
     earlier: set[_Value] = set()
@@ -175,6 +189,8 @@ def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
         values = _mark_queue_limits(values, old_seen)
         unknown = _was_unknown(step, old_seen)
         own = [value for value in values if value[0].startswith(("output", "exit_code"))]
+        if moved := _order_case(values, new[: index + 1]):
+            return found + [Difference(index, step, *moved)]
         if decisive := [value for value in values if _DECISIVE.fullmatch(value[0])]:
             failures = [value for value in decisive if value[0] == "failure"]
             codes = [value for value in own if value[0] == "exit_code"]

@@ -197,6 +197,22 @@ class CompareTest(unittest.TestCase):
         self.assertEqual(path(waiting), "jobs[].state")
         self.assertEqual(path(waiting | {"why": "resources"}, "exam"), "jobs[].state")
 
+    def test_a_lost_place_is_a_named_case_only_for_a_requeued_job(self) -> None:
+        def path(before: str, *, slurm: bool, starts: int = 1) -> str:
+            job = {"slurm_variables": slurm, "starts": starts, "why": "resources"}
+            old, new = (
+                [{"jobs": {"1": job | {"state": state}}} for state in (before, after)]
+                for after in ("RUNNING", "PENDING")
+            )
+            return compared(old, new)[0].partition(":")[0].removeprefix("step1 ")
+
+        self.assertEqual(path("RUNNING", slurm=True), "place of a requeued Slurm job")
+        self.assertEqual(
+            path("FAILED", slurm=False), "place of a job that was requeued after its end"
+        )
+        self.assertEqual(path("RUNNING", slurm=False), "jobs[].state")
+        self.assertEqual(path("PENDING", slurm=True, starts=0), "jobs[].state")
+
     def test_only_an_empty_value_or_an_unknown_request_can_become_an_addition(self) -> None:
         for line, old, expected in [
             ("xce undrain 'n[1-2]'", {"exit_code": 3}, True),
