@@ -307,7 +307,8 @@ absl::StatusOr<int> run_status(const Context& context) {
     return absl::UnavailableError(
         "the request timed out, but the primary is responding now; run this command again");
   return absl::UnavailableError(
-      "there is no primary now; a majority of the controllers must be running and connected");
+      "there is no primary now; a majority of the controllers must be running and connected. If "
+      "most of their disks are lost, see docs/admin/backup.md");
 }
 
 absl::StatusOr<int> run_transfer(const Context& context, uint64_t to) {

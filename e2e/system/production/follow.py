@@ -10,15 +10,18 @@ import shutil
 import subprocess
 import sys
 import time
+from itertools import dropwhile
 
 LINE = re.compile(r"(?:(\w+)@)?(\w+)[#$] (.+)")
 LIMIT_S = 90
 
 SYSTEMCTL = r"""#!/bin/bash
-# systemctl restart UNIT...
-[ "$1" = restart ] || exit 0
+# systemctl start|stop|restart UNIT...
+[[ $1 = *start || $1 = stop ]] || exit 0
 for unit in "${@:2}"; do
   old=$(cat /run/$unit 2> /dev/null) && kill "$old" && while [ -e "/proc/$old/exe" ]; do sleep 0.05; done
+  rm -f /run/$unit
+  [ "$1" != stop ] || continue
   said() { sed -n "s/^$1=//p" /usr/lib/systemd/system/$unit.service; }
   user=$(said User)
   state=$(said StateDirectory)
@@ -190,7 +193,7 @@ def try_two_roles(site):
     assert "ctl2" in site.do("ann", "ctl1", "xce run --hosts ctl2 -- hostname").split()
     site.until("ok       controllers", "root", "ctl2", "xce doctor")
     site.refuses("has a [worker] table", "root", "ctl2", "xce join worker.xce")
-    site.refuses("1048576", "root", "ctl2", "xce join /dev/zero")
+    site.refuses("67108864", "root", "ctl2", "xce join /dev/zero")
 
 
 def try_new_authority(site):
@@ -248,6 +251,10 @@ def try_rebuild(site):
     site.do("root", "ctl3", "kill -0 $(cat /run/xce-scheduler)")
 
 
+def as_user(name):
+    return f"xce --tls-ca /etc/xce/pki/ca.crt --tls-cert user-{name}.crt --tls-key user-{name}.key jobs"
+
+
 def try_old_authority(site):
     """ctl1 loses all its files, and is rebuilt from a copy of the authority that lacks two certificates and a revocation."""
     pki = "/etc/xce/authority"
@@ -256,7 +263,7 @@ def try_old_authority(site):
     site.do("root", "ctl1", "scp old.tar ctl2:")
     site.do("root", "ctl1", "scp users.tar ctl2:")
     site.do("root", "ctl2", "tar -xf users.tar")
-    eve, fay = (f"xce --tls-ca /etc/xce/pki/ca.crt --tls-cert user-{name}.crt --tls-key user-{name}.key jobs" for name in ("eve", "fay"))
+    eve, fay = as_user("eve"), as_user("fay")
     site.do("root", "ctl2", eve)
     site.do("root", "ctl1", f"xce pki revoke {pki} --role user --name eve")
     site.refuses("revoked", "root", "ctl2", eve)  # no machine has fetched the list
@@ -279,6 +286,33 @@ def try_old_authority(site):
     site.refuses("revoked", "root", "ctl2", fay)
 
 
+def try_survivor(site):
+    """Two controllers lose their data. The cluster continues from ctl1 as backup.md says, with its job and its revocations."""
+    task = "echo began >>/tmp/tasks; until [ -e /tmp/continue ]; do sleep 0.1; done"
+    script = f'xce run --job $XCE_JOB_ID --tasks 2 -- sh -c "{task}"'
+    job = site.do("bob", "node1", f"xce submit --quiet --nodes 2 -- sh -c '{script}'").split()[-1]
+    for name in ("node1", "node2"):
+        site.until("began", "root", name, "cat /tmp/tasks")
+    site.do("root", "ctl1", "xce cluster transfer --to 1")
+    for name in ("ctl2", "ctl3"):
+        site.do("root", name, "systemctl stop xce-controller && rm -r /var/lib/xce/controller")
+    for name in ("ctl2", "ctl3"):
+        site.do("root", name, "systemctl start xce-controller")
+    site.until("--force-new-cluster", "root", "ctl2", "cat /var/log/xce-controller.log")
+
+    *steps, force = dropwhile(lambda line: "stop" not in line[2], commands_of("docs/admin/backup.md"))
+    for line in steps:
+        _, name, command = force if "--restore" in line[2] else line
+        site.do("root", name, command)
+    site.until("of 3 is the primary, and all controllers are connected", "root", "ctl2", "xce doctor")
+    site.refuses("revoked", "root", "ctl2", as_user("fay"))
+    for name in ("node1", "node2"):
+        site.do("root", name, "touch /tmp/continue")
+    site.do("bob", "node1", f"xce wait {job}")
+    for name in ("node1", "node2"):
+        assert site.do("root", name, "cat /tmp/tasks") == "began\n"
+
+
 def main():
     lines = commands_of(sys.argv[1])
     assert len(lines) > 10, "the page has lost its commands"
@@ -290,6 +324,7 @@ def main():
     try_people(site)
     try_rebuild(site)
     try_old_authority(site)
+    try_survivor(site)
     try_login_limit(site)
     try_munge(site)
 
