@@ -90,8 +90,9 @@ TEST_F(Cables, AStepOnTwoHostsOutlastsAnOutageOfTheSwitch) {
                                         "XCE_TLS_CA=" + tls.ca, "XCE_TLS_CERT=" + tls.cert,
                                         "XCE_TLS_KEY=" + tls.key};
   const std::string task = "echo begun >> tasks; until [ -e gate ]; do echo; sleep 0.2; done";
-  const std::string script = absl::StrCat("cd ", work, " && ", find_program("cli/xce"),
-                                          " run --nodes 2 -- sh -c '", task, "' > /dev/null");
+  const std::string script =
+      absl::StrCat("cd ", work, " && ", find_program("cli/xce"),
+                   " run --job $XCE_JOB_ID --tasks 2 -- sh -c '", task, "' > /dev/null");
   const Finished submitted = run(
       "cli/xce",
       {"submit", "--quiet", "--nodes", "2", "--stdout", work + "/out", "--", "sh", "-c", script},
