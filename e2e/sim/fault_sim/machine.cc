@@ -513,7 +513,7 @@ void Machine::on_role(const consensus::RoleInfo& role) {
 
 void Machine::refused(const std::string& why) {
   const std::string line = absl::StrCat("node ", id(), " and another do not want to talk: ", why);
-  if (members_change_)
+  if (expects_refusals_)
     world_->tell(line);
   else
     world_->wrong(line);

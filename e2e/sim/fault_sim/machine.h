@@ -47,6 +47,8 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
 
   HostId id() const { return static_cast<HostId>(options_.self); }
   Disk& disk() { return disk_; }
+  // From now on it runs beside nodes of another cluster, so a refusal is not a fault.
+  void meet_other_cluster() { expects_refusals_ = true; }
 
   // For every later start.
   void set_service_options(service::ServiceOptions options) {
@@ -187,6 +189,7 @@ class Machine final : public consensus::StateMachine, public consensus::Listener
   AckChecker* const acks_;
   consensus::Options options_;
   const bool members_change_;
+  bool expects_refusals_ = members_change_;
   Random random_;
   Disk disk_;
   const uint64_t clock_base_;

@@ -51,9 +51,11 @@ void Controllers::found(Cluster::Origin origin) { start(&add_cluster(origin)); }
 
 Cluster& Controllers::found_beside(size_t survivor) {
   Cluster& empty = add_cluster(Cluster::Origin::kEmptyDisks);
-  scene_.cluster->machines[survivor]->start();
-  for (size_t i = 0; i < empty.machines.size(); ++i)
-    if (i != survivor) empty.machines[i]->start();
+  for (size_t i = 0; i < empty.machines.size(); ++i) {
+    Machine& machine = *(i == survivor ? *scene_.cluster : empty).machines[i];
+    machine.meet_other_cluster();
+    machine.start();
+  }
   return empty;
 }
 

@@ -163,7 +163,7 @@ void Director::lose_two_disks(Random random) {
     controllers_.stop(/*power_cut=*/true);
   });
   delay += random.between(200 * kMs, 2 * kSecond);
-  if (scene_.cluster->origin == Cluster::Origin::kFirst && random.one_in(2)) {
+  if (random.one_in(2)) {
     const uint64_t duration = random.between(kSecond, 6 * kSecond);
     scene_.world.after(delay, [=] { start_beside_survivor(survivor, duration); });
     delay += duration + kMs;
