@@ -273,8 +273,9 @@ struct ControllerOptions {
 
 absl::StatusOr<int> run_controller(const Context& context, const ControllerOptions& options) {
   const bool has_copy = !options.copy.empty();
-  // The error says where to run this command.
-  RETURN_IF_ERROR(make_token(has_copy ? options.copy : kAuthority, 0).status());
+  // Without a copy, the error says where to run this command.
+  RETURN_IF_ERROR(has_copy ? read_setup_file(options.copy + "/ca.key").status()
+                           : make_token(kAuthority, 0).status());
   ASSIGN_OR_RETURN(const ControllerMachine machine, joining_machine(options.member));
   ASSIGN_OR_RETURN(const MachineFile file,
                    has_copy ? first_controller_file(context, options.copy, machine)

@@ -40,8 +40,8 @@ Connection with_patience(Connection connection, int patience_ms) {
 
 absl::Status replaced_authority_error(const std::string& dir) {
   return absl::FailedPreconditionError(absl::StrCat(
-      dir, " has an authority that the cluster has replaced. Use a newer copy, or complete the ",
-      "replacement in this one with 'xce pki replace --force'"));
+      dir, " has another cluster's authority, or one that this cluster has replaced. Use a newer ",
+      "copy, or complete the replacement in this one with 'xce pki replace --force'"));
 }
 
 bool trusts_revoked_authority(const std::string& dir, const std::vector<CertificateRecord>& log) {

@@ -89,8 +89,9 @@ absl::Status check_revives_nothing(const RenewalSettings& settings, const Signed
       net::pki_list_includes(made.revoked, revocation_list_in(settings.pki_dir)))
     return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "the authority lacks revocations that this machine knows, and may be an old copy. It must "
-      "first reach the controllers; see the log of xce-certificates on the first controller");
+      "kept this machine's revocation list, because the authority lacks some of its entries and "
+      "may be an old copy. The authority must first reach the controllers; see the log of "
+      "xce-certificates on the first controller");
 }
 
 // One exchange with the authority. The files are usable after each write.
@@ -101,15 +102,18 @@ absl::StatusOr<net::Trust> update_files(const RenewalSettings& settings, const n
     ASSIGN_OR_RETURN(key, net::pki_new_key());
   }
   ASSIGN_OR_RETURN(const Signed made, sign(settings, files, key.open));
-  RETURN_IF_ERROR(check_revives_nothing(settings, made));
+  // It does not stop the renewal, without which the controllers may be unable to confirm the list.
+  const absl::Status of_list = check_revives_nothing(settings, made);
   RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/false));
-  if (!made.revoked.empty() && made.revoked != revocation_list_in(settings.pki_dir))
+  if (of_list.ok() && !made.revoked.empty() && made.revoked != revocation_list_in(settings.pki_dir))
     RETURN_IF_ERROR(write_new_file(settings.pki_dir + "/ca.crl", made.revoked, 0644));
-  if (!renews) return made.trust;
-  RETURN_IF_ERROR(
-      net::replace_key_pair({files.cert, files.key}, {made.certificate, key.secret}, key_owner));
-  // A new ca.crt makes running commands fetch a proxy certificate that is signed by this one.
-  RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/true));
+  if (renews) {
+    RETURN_IF_ERROR(
+        net::replace_key_pair({files.cert, files.key}, {made.certificate, key.secret}, key_owner));
+    // A new ca.crt makes running commands fetch a proxy certificate that is signed by this one.
+    RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/true));
+  }
+  RETURN_IF_ERROR(of_list);
   return made.trust;
 }
 

@@ -123,8 +123,10 @@ TEST_F(RenewalTest, AnUnconfirmedCopyTakesNoRevocationFromAMachine) {
   const net::TlsFiles own = net::pki_issue(copy, {Role::kController, "1"}).value();
   settings_.authority_address =
       absl::StrCat("127.0.0.1:", serve_authority(copy, own, 0, {}, [] { return false; }).value());
-  EXPECT_TRUE(absl::IsFailedPrecondition(renew_certificates(settings_, /*all=*/false).status()));
+  const std::string before = contents(worker_.cert);
+  EXPECT_TRUE(absl::IsFailedPrecondition(renew_certificates(settings_, /*all=*/true).status()));
   EXPECT_EQ(contents(settings_.pki_dir + "/ca.crl"), contents(ca_ + "/ca.crl"));
+  EXPECT_NE(contents(worker_.cert), before) << "the controllers may need renewals to start";
 
   ASSERT_EQ(net::pki_add_records(copy, net::pki_records(ca_).value()), absl::OkStatus());
   EXPECT_EQ(renew_certificates(settings_, /*all=*/true).value_or(0), 1);
