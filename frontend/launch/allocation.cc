@@ -17,6 +17,7 @@
 #include "frontend/session/terminal.h"
 #include "common/base/argv.h"
 #include "common/base/status_macros.h"
+#include "model/codes/restores.h"
 
 extern char** environ;  // POSIX
 
@@ -172,8 +173,11 @@ absl::StatusOr<int> Allocation::run(const std::vector<std::string>& command, boo
     });
     turn.run();
     if ((has_ended || (lacks_record && !holder_->hub->connected(0))) &&
-        !std::exchange(*revoked, true))
+        !std::exchange(*revoked, true)) {
+      if (!has_ended)
+        complain(absl::StrCat("job ", holder_->job.id, ": ", code::kRecordIsMissing().text()));
       kill(pid, end_signal != 0 ? end_signal : SIGHUP);
+    }
     holder_->ended = *revoked;
   }
   // An interactive shell has had the terminal.

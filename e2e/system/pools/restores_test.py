@@ -7,6 +7,7 @@ import shutil
 import signal
 import unittest
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, wait_for
 from local_pool import LocalPool
@@ -367,6 +368,16 @@ class RestoreTest(DisasterCase):
         self.reach(waiting, "COMPLETED")
         self.assertEqual(self.cluster.job(held)["state"], "HELD")
         self.assertEqual(self.cluster.job(recurring)["state"], "PENDING")
+
+    def test_an_allocation_that_the_backup_lacks_ends_with_the_reason(self) -> None:
+        self.back_up()
+        script = "echo began >> runs; until [ -e go ]; do sleep 0.1; done"
+        with ThreadPoolExecutor() as threads:
+            command = threads.submit(self.cluster.attempt, "xce", "alloc", "--", "sh", "-c", script)
+            self.await_lines("runs", 1)
+            self.cluster.restore("backup")
+        self.assertEqual(command.result().returncode, 128 + signal.SIGHUP)
+        self.assertIn("newer than a restored backup", command.result().stderr)
 
     def test_srun_fails_if_the_backup_lacks_its_step(self) -> None:
         task = "echo step >> steps; until [ -e over ]; do sleep 0.1; done"
