@@ -47,6 +47,7 @@ TEST_F(Certificates, OneInvalidRecordRefusesAll) {
 }
 
 TEST_F(Certificates, AFullTableDropsOnlyObsoleteRecords) {
+  time_ms += int64_t{31} * 86'400'000;  // the first record becomes obsolete
   for (size_t first = 0; first < kMaxCertificateRecords; first += kMaxRecordsPerWrite) {
     std::vector<CertificateRecord> records;
     records.reserve(kMaxRecordsPerWrite);
