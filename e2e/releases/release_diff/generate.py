@@ -125,4 +125,7 @@ def generate(seed: int, themes: dict[str, Theme]) -> Scenario:
     if not any(isinstance(step, Restart) for step in writer.scenario):
         position = rng.randint(first + 2, len(writer.scenario) - 2)
         writer.scenario.insert(position, Restart(clients=rng.random() < 0.75))
+    if any("xce config " in str(step) for step in writer.scenario):
+        # That command of each release refuses a newer cluster, whose settings it may not know.
+        return [Restart(clients=True) if isinstance(s, Restart) else s for s in writer.scenario]
     return writer.scenario

@@ -43,6 +43,11 @@ class GenerateTest(unittest.TestCase):
             kinds = "".join(type(step).__name__[0] for step in steps)
             self.assertRegex(kinds, "^[SC]*CCR[CR]*C$")
 
+    def test_only_scenarios_without_xce_config_keep_the_old_clients(self) -> None:
+        kept = [scenario.text_of(steps) for steps in SCENARIOS if Restart(clients=False) in steps]
+        self.assertGreater(len(kept), 20)
+        self.assertEqual([text for text in kept if "xce config" in text], [])
+
     def test_a_job_is_submitted_before_it_is_named(self) -> None:
         for steps in SCENARIOS:
             bound = set()
