@@ -110,14 +110,19 @@ def _is_choice(old: dict[str, Any], new: dict[str, Any]) -> bool:
             host["drained"],
             *(name in _names(hosts) for hosts in lists),
             *(feature in host["features"] for feature in features),
-            *(name in reservation["hosts"] for reservation in old["reservations"].values()),
         ]
 
-    return all(
-        sorted(traits(job, name) for name in job["hosts"])
-        == sorted(traits(job, name) for name in new["jobs"][key]["hosts"])
-        for key, job in old["jobs"].items()
-    )
+    def is_equal(job: dict[str, Any], hosts: list[str]) -> bool:
+        for name, reservation in old["reservations"].items():
+            before, after = (
+                len({*each} & {*reservation["hosts"]}) for each in (job["hosts"], hosts)
+            )
+            # A job may leave the hosts of a reservation that it does not name.
+            if after > before or (after < before and job["reservation"] == name):
+                return False
+        return sorted(traits(job, h) for h in job["hosts"]) == sorted(traits(job, h) for h in hosts)
+
+    return all(is_equal(job, new["jobs"][key]["hosts"]) for key, job in old["jobs"].items())
 
 
 def _job_at(path: str, seen: dict[str, Any]) -> dict[str, Any]:

@@ -178,6 +178,22 @@ class CompareTest(unittest.TestCase):
                 ],
             )
 
+    def test_only_a_job_outside_a_reservation_may_leave_its_hosts(self) -> None:
+        def is_choice(before: str, after: str, reservation: str) -> bool:
+            keys = ("wanted_hosts", "refused_hosts", "features", "preferred_features", "queue")
+            job = dict.fromkeys(keys, "") | {"reservation": reservation}
+            site = {
+                "hosts": {name: {"drained": False} for name in ("n1", "n2")},
+                "queues": {},
+                "reservations": {"exam": {"hosts": ["n1"]}},
+            }
+            old, new = ([site | {"jobs": {"1": job | {"hosts": [h]}}}] for h in (before, after))
+            return "choice" in compared(old, new)[0]
+
+        self.assertTrue(is_choice("n1", "n2", ""))
+        self.assertFalse(is_choice("n1", "n2", "exam"))
+        self.assertFalse(is_choice("n2", "n1", ""))
+
     def test_only_a_queues_limit_on_hosts_is_marked(self) -> None:
         def run(most: int, queue: str) -> list[dict[str, Any]]:
             job = {"queue": queue, "max_nodes": most}
