@@ -83,6 +83,11 @@ TEST_P(Sizes, OfEvents) {
       "reservation");
 }
 
+// A coordinator's records have a size limit, about which controllers of 0.6 and 0.7 must agree.
+TEST(SizeOfAPolicy, IsAsInRelease06WithoutNewerSettings) {
+  EXPECT_EQ(encoded_bytes(xce::Policy()), 864U);  // computed by that release
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, Sizes, testing::Range<uint64_t>(0, 300));
 
 }  // namespace
