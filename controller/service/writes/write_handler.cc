@@ -421,6 +421,10 @@ ClusterVersion WriteHandler::missing_version(const Op& op) const {
 
 bool WriteHandler::check_version(const Request& request, Op* op) {
   ClusterVersion needed = missing_version(*op);
+  const Role role = request.who->role;
+  const bool is_daemon = role == Role::kWorker || role == Role::kScheduler;
+  // Any rise of the version can let a daemon keep more of its fields.
+  if (needed != 0 && is_daemon) needed = state_->version() + 1;
   if (needed != 0) update_common_version();
   if (needed != 0 && needed <= common_version_) {
     // This happens in a new cluster's first moments. The version takes effect after the next entry,
@@ -430,8 +434,7 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     return false;
   }
   if (std::holds_alternative<Join>(*op)) connections_->set_left_out(request.conn, needed);
-  const Role role = request.who->role;
-  if (needed != 0 && (role == Role::kWorker || role == Role::kScheduler)) {
+  if (needed != 0 && is_daemon) {
     // A daemon's newer fields are omitted until all controllers support them. It then joins again.
     *op = wire::without_newer(*op, state_->version());
     needed = missing_version(*op);
