@@ -15,6 +15,8 @@
 #include "frontend/session/terminal.h"
 #include "common/base/argv.h"
 #include "common/base/status_macros.h"
+#include "model/codes/access.h"
+#include "model/codes/coded_status.h"
 #include "model/codes/parts.h"
 #include "model/fit/parts.h"
 #include "submission/slurm/part_options.h"
@@ -333,6 +335,8 @@ int complain(const std::string& text) {
 }
 
 int complain(const std::string& call, const absl::Status& status) {
+  // Slurm's words for it would suggest that only this request is not permitted.
+  if (const CodedText why = coded_text_of(status); why.is(code::kUserIsBlocked)) complain(why.text());
   cli::write_all(2, absl::StrCat(call, " error: ", refusal_words(status, Why::kNone), "\n"));
   return 1;
 }

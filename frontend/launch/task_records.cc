@@ -132,6 +132,15 @@ absl::Status TaskRecords::read(const std::vector<JobId>& ids) {
 void TaskRecords::run() {
   const int look_ms = watched_.size() < ids_.size() ? kLookMs : Session::kLookAnywayMs;
   long long look_at = 0;  // when all are read, whatever is heard
+  long long retry_at = 0;
+  bool was_denied = false;
+  // A denial, as of a blocked user, lasts until an administrator acts, and each one is audited.
+  const auto retry_later = [&](const absl::Status& failure) {
+    const bool is_denied = absl::IsPermissionDenied(failure);
+    if (is_denied && !std::exchange(was_denied, true)) complain(std::string(failure.message()));
+    retry_at = steady_ms() + (is_denied ? Session::kLookAnywayMs : kPauseMs);
+    look_at = 0;
+  };
   std::vector<JobId> changed;
   while (true) {
     bool kill = false, stop = false;
@@ -149,18 +158,25 @@ void TaskRecords::run() {
     }
     if (kill) kill_all();
     if (stop) return;
+    if (steady_ms() < retry_at) {
+      sleep_ms(kPauseMs);
+      continue;
+    }
     if (steady_ms() >= look_at) {
       changed = ids_;
       look_at = steady_ms() + look_ms;
     }
-    if (!changed.empty() && !read(changed).ok()) {
-      look_at = 0;
-      sleep_ms(kPauseMs);
+    const absl::Status status = changed.empty() ? absl::OkStatus() : read(changed);
+    if (!status.ok()) {
+      retry_later(status);
       continue;
     }
     const auto heard = session_.changed_jobs(watched_, steady_ms() + kPatienceMs, look_ms);
     changed = heard.ok() ? *heard : std::vector<JobId>();
-    if (!heard.ok()) sleep_ms(kPauseMs);
+    if (absl::IsPermissionDenied(heard.status()))
+      retry_later(heard.status());
+    else if (!heard.ok())
+      sleep_ms(kPauseMs);
   }
 }
 

@@ -53,7 +53,7 @@ absl::StatusOr<int> change_blocked_users(const Context& context, const UserLists
   ConfigChange change;
   (blocks ? change.put : change.remove).access = std::move(entries);
   const SettingsReview review(*session, /*quiet=*/false);
-  RETURN_IF_ERROR(session->write(blocks ? "cannot block" : "cannot unblock", change).status());
+  RETURN_IF_ERROR(session->write("cannot change the blocked users", change).status());
   if (context.json) {
     print_json(Json{{"blocked", blocks}, {"users", users}});
   } else {
