@@ -127,11 +127,13 @@ std::string sheet_of(const Queue& queue) {
   sheet.line("Billing weights", printable(queue.billing_weights));
   sheet.line("Hosts", queue.hosts.empty() ? "all" : printable(queue.hosts));
   sheet.line("Hosts per job", count_or(queue.max_nodes, "any number"));
+  std::string per_cpu;
   if (queue.default_memory_per_cpu_mb != 0)
-    sheet.line("Memory per CPU",
-               exact_memory_words(queue.default_memory_per_cpu_mb) + " by default");
+    per_cpu = exact_memory_words(queue.default_memory_per_cpu_mb) + " by default";
   if (queue.max_memory_per_cpu_mb != 0)
-    sheet.line("Most memory per CPU", exact_memory_words(queue.max_memory_per_cpu_mb));
+    per_cpu += (per_cpu.empty() ? "" : ", ") + exact_memory_words(queue.max_memory_per_cpu_mb) +
+               " at most";
+  if (!per_cpu.empty()) sheet.line("Memory per CPU", per_cpu);
   sheet.line("Preemptible", queue.preemptible ? "yes, by queues of higher priority" : "no");
   if (queue.min_run_s != 0) sheet.line("Minimum run time", time_words(queue.min_run_s));
   if (queue.requeue) sheet.line("Requeue", "by default, when a host is lost");

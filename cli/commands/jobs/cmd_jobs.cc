@@ -161,13 +161,17 @@ std::string request_words(const JobSpec& spec) {
   if (!parts.empty()) return absl::StrJoin(parts, "; and ");
   const std::string cpus = count_words(spec.cpus, "cpu", "cpus");
   if (options.tasks == 0)
-    per_host.push_back(cpus);
+    per_host.push_back(count_words(std::max(spec.cpus, options.min_cpus), "cpu", "cpus"));
   else
     parts.push_back(absl::StrCat(count_words(options.tasks, "task", "tasks"), " with ", cpus,
                                  options.task_gres.empty() ? "" : ", ",
                                  gres_words(options.task_gres), " each"));
   if (options.tasks == 0 && !options.task_gres.empty())
     per_host.push_back(gres_words(options.task_gres));
+  // The tasks may already account for this minimum, as with --ntasks-per-node.
+  if (options.tasks != 0 &&
+      uint64_t{options.min_cpus} * spec.nodes > uint64_t{spec.cpus} * options.tasks)
+    per_host.push_back("at least " + count_words(options.min_cpus, "cpu", "cpus"));
   if (spec.memory_mb != 0) per_host.push_back(exact_memory_words(spec.memory_mb) + " memory");
   if (options.all_memory) per_host.emplace_back("all memory");
   if (!spec.gres.empty()) per_host.push_back(gres_words(spec.gres));

@@ -53,9 +53,7 @@ CodedText budget_reason(const View& view, const Limit& limit) {
                        minutes_rounded_up(limit.reserved_s), minutes_rounded_up(limit.needed_s));
 }
 
-}  // namespace
-
-CodedText limit_reason(const View& view, const Limit& limit) {
+CodedText reason_without_queue(const View& view, const Limit& limit) {
   if (limit.why == Why::kArrayLimit) return code::kAtArrayLimit(limit.most);
   const Holder& holder = limit.holder;
   const std::string& name = view.name(static_cast<NameId>(holder.name));
@@ -96,6 +94,16 @@ CodedText limit_reason(const View& view, const Limit& limit) {
     case Limit::kOther: break;
   }
   return {};
+}
+
+}  // namespace
+
+CodedText limit_reason(const View& view, const Limit& limit) {
+  CodedText reason = reason_without_queue(view, limit);
+  const NameId queue = limit.holder.queue;
+  if (reason.empty() || queue == 0 || queue == Holder::kOtherQueues) return reason;
+  return reason.with_text(
+      absl::StrCat(reason.text(), "; this is the user's limit in queue '", view.name(queue), "'"));
 }
 
 CodedText kept_limit_reason(const View& view, const Refusal& refusal) {

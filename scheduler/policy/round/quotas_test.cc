@@ -107,6 +107,8 @@ TEST(Quotas, OfAUserInAQueueReplaceTheirOwnAndCountApart) {
   member.association.queue_limits = {{usual, {3}}};
   s.put(member);
   EXPECT_THAT(s.round(), testing::UnorderedElementsAre(2, 3, 5));
+  EXPECT_THAT(s.reason(4), HasSubstr("(3); this is the user's limit in queue '" + usual + "'"));
+  EXPECT_THAT(s.reason(6), testing::Not(HasSubstr("in queue")));
   member.association.queue_limits.clear();
   s.put(member);
   s.end(5);

@@ -74,6 +74,17 @@ TEST_F(JobLimits, TooMuchMemoryPerHostRaisesTheMinimumOfCpus) {
           .exclusive);
 }
 
+TEST_F(JobLimits, ARefusalSaysThatTheCpusWereRaised) {
+  change(kAlice, [](Policy& of) { of.association.quota.max_job_cpus = 2; });
+  const auto names_maximum = [this](JobSpec spec) {
+    const Result result = run(alice(), std::move(spec));
+    EXPECT_EQ(result.message.code(), "account_job_cpu_limit");
+    return result.message.text().find("queue 'small' allows 1000 MiB per CPU") != std::string::npos;
+  };
+  EXPECT_TRUE(names_maximum(per_cpu(2500, in_queue("small"))));
+  EXPECT_FALSE(names_maximum(per_cpu(1000, in_queue("small", 3))));
+}
+
 TEST_F(JobLimits, SeveralQueuesGiveTheCpusOfTheStrictestAndKeepTheMemory) {
   const auto in_both = [](JobOptions& options) { options.queues = {"gpu", "small"}; };
   const JobSpec spec = admitted(with(in_both, per_cpu(4000, in_queue(""))));

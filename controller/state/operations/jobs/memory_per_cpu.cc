@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "model/codes/job_limits.h"
 #include "model/fit/parts.h"
 
@@ -62,6 +63,12 @@ Result raise_cpus_for_memory(const Tables& tables, const Queue& queue, JobSpec& 
   }
   spec.options = std::move(options);
   return {};
+}
+
+CodedText with_raised_cpus(const CodedText& refusal, const Queue& queue) {
+  return refusal.with_text(
+      absl::StrCat(refusal.text(), "; the job needs more CPUs than it names, because queue '",
+                   queue.name, "' allows ", queue.max_memory_per_cpu_mb, " MiB per CPU"));
 }
 
 bool have_same_memory_per_cpu(const JobSpec& a, const JobSpec& b) {

@@ -11,6 +11,9 @@ namespace xce::state {
 // second call changes nothing. CPUs are never lowered.
 Result raise_cpus_for_memory(const Tables& tables, const Queue& queue, JobSpec& spec);
 
+// Adds to the refusal of a job that `queue` has raised its CPUs, which the user did not ask for.
+CodedText with_raised_cpus(const CodedText& refusal, const Queue& queue);
+
 // Whether two requests are the same in all that decides their memory per CPU.
 bool have_same_memory_per_cpu(const JobSpec& a, const JobSpec& b);
 

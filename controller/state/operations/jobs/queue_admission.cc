@@ -174,23 +174,11 @@ Result check_licenses(const PolicyTable& policies, const JobSpec& spec) {
   return {};
 }
 
-Result admit_to(const Tables& tables, const Admission& admission, const Queue& queue,
-                JobSpec& spec) {
-  tables.count_progress();
+// The checks that depend on the job's final size.
+Result admit_sized(const Tables& tables, const Admission& admission, JobSpec& spec,
+                   bool default_time) {
   const Route route = admission.route;
   const bool is_new = route == Route::kSubmit;
-  const bool default_time = is_new && spec.time_limit_s == 0;
-  // Before 0.5, control.cc checked the queue of a modified job.
-  if (is_new || tables.follows(rule::kAdmitOnEveryRoute)) {
-    if (Result r = check_entry(tables, admission, queue, spec); r.status) return r;
-    if (Result r = is_new ? settle_new_job(tables, queue, spec)
-                          : settle_existing_job(tables, admission, queue, spec);
-        r.status)
-      return r;
-  }
-  if (Result r = settle_size(tables, queue, spec); r.status) return r;
-  if (!keeps_memory_and_queue(admission, spec))
-    if (Result r = raise_cpus_for_memory(tables, queue, spec); r.status) return r;
   const bool counts = is_new || route == Route::kRequeue || route == Route::kModify;
   if (Result r =
           settle_account(tables, admission.who, counts ? admission.tasks : 0, spec, default_time,
@@ -204,6 +192,29 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
   if (is_new) return check_hosts(tables, spec, spec.options->must_fit);
   // The other routes may take many jobs at once, and searching the hosts for each is too slow.
   return route == Route::kModify ? check_changed_hosts(tables, *admission.before, spec) : Result();
+}
+
+Result admit_to(const Tables& tables, const Admission& admission, const Queue& queue,
+                JobSpec& spec) {
+  tables.count_progress();
+  const bool is_new = admission.route == Route::kSubmit;
+  const bool default_time = is_new && spec.time_limit_s == 0;
+  // Before 0.5, control.cc checked the queue of a modified job.
+  if (is_new || tables.follows(rule::kAdmitOnEveryRoute)) {
+    if (Result r = check_entry(tables, admission, queue, spec); r.status) return r;
+    if (Result r = is_new ? settle_new_job(tables, queue, spec)
+                          : settle_existing_job(tables, admission, queue, spec);
+        r.status)
+      return r;
+  }
+  if (Result r = settle_size(tables, queue, spec); r.status) return r;
+  const std::pair asked_cpus(spec.cpus, spec.options->min_cpus);
+  if (!keeps_memory_and_queue(admission, spec))
+    if (Result r = raise_cpus_for_memory(tables, queue, spec); r.status) return r;
+  Result result = admit_sized(tables, admission, spec, default_time);
+  if (result.status != 0 && asked_cpus != std::pair(spec.cpus, spec.options->min_cpus))
+    result.message = with_raised_cpus(result.message, queue);
+  return result;
 }
 
 }  // namespace
