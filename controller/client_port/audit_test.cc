@@ -195,6 +195,22 @@ TEST_F(AuditOfState, ASiteChangeHasItsOldAndNewValues) {
   EXPECT_FALSE(absl::StrContains(line(by_ann(close)), "values"));
 }
 
+TEST_F(AuditOfState, ALimitPerQueueIsAValueOfItsOwn) {
+  PolicyControl control;
+  control.complete = control.with_job_limits = true;
+  Association& of = control.policy.association;
+  of.account = "lab";
+  line(by_root(control));
+  of.user = "ann";
+  of.is_default = true;
+  of.queue_limits = {{"gpu", {}}};
+  EXPECT_HAS(line(by_root(control)), R"("field":"queue_limits.gpu","old":null,"new":true)");
+  of.queue_limits[0].quota.max_cpus = 8;
+  EXPECT_HAS(line(by_root(control)),
+             R"("values":[{"object":"account lab user ann","field":"queue_limits.gpu.max_cpus",)"
+             R"("old":null,"new":8}])");
+}
+
 TEST_F(AuditOfState, NamesTheRoleAndShortensLongLists) {
   AccessPolicy access;
   for (int i = 0; i < 900; ++i) access.operators.push_back(absl::StrCat("operator", i));

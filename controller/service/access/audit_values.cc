@@ -34,6 +34,12 @@ void flatten(const Json& object, const std::string& prefix, Fields* fields) {
     if (prefix.empty() && is_derived(it.key())) continue;
     if (it->is_object()) {
       flatten(*it, absl::StrCat(prefix, it.key(), "."), fields);
+    } else if (it.key() == "queue_limits") {  // so that a line has only the limits that changed
+      for (const Json& entry : *it) {
+        const std::string path = "queue_limits." + entry.at("queue").get<std::string>();
+        fields->emplace(path, true);  // even without limits, the queue counts apart
+        flatten(entry.at("quota"), path + ".", fields);
+      }
     } else {
       fields->emplace(prefix + it.key(), *it);
     }
