@@ -8,6 +8,9 @@
 namespace xce::state {
 namespace {
 
+// These tests also run at cluster version 0.6, which refuses a change of a later setting.
+constexpr uint32_t kQueueChangesOf06 = (bit_of(QueueChange::wait_time_s) << 1U) - 1;
+
 JobSpec with_parts(const std::vector<JobPart>& parts) {
   return Cluster::with([&parts](JobOptions& options) { options.parts = parts; });
 }
@@ -186,7 +189,7 @@ class PartQueues : public Parts {
   }
   void update_queues() {
     for (const Queue& queue : {cpu, gpu}) {
-      const QueueControl control{QueueAction::kUpdate, queue, kAllChanges<QueueChange>};
+      const QueueControl control{QueueAction::kUpdate, queue, kQueueChangesOf06};
       EXPECT_EQ(c.run(root(), control).message, "");
     }
   }

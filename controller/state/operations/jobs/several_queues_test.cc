@@ -10,6 +10,9 @@
 namespace xce::state {
 namespace {
 
+// These tests also run at cluster version 0.6, which refuses a change of a later setting.
+constexpr uint32_t kQueueChangesOf06 = (bit_of(QueueChange::wait_time_s) << 1U) - 1;
+
 class SeveralQueues : public testing::Test {
  protected:
   SeveralQueues() {
@@ -27,7 +30,7 @@ class SeveralQueues : public testing::Test {
       EXPECT_EQ(c.run(root(), QueueControl{QueueAction::kCreate, queue}).message, "");
   }
   void update(const Queue& queue) {
-    const QueueControl control{QueueAction::kUpdate, queue, kAllChanges<QueueChange>};
+    const QueueControl control{QueueAction::kUpdate, queue, kQueueChangesOf06};
     EXPECT_EQ(c.run(root(), control).message, "");
   }
   Result submit(const std::vector<std::string>& queues, uint32_t time_s = 0,
