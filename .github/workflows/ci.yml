@@ -109,6 +109,12 @@ jobs:
           key: fuzz-${{ github.run_id }}
           restore-keys: fuzz-
 
+      - name: Keep the builds of earlier releases
+        uses: actions/cache@v5
+        with:
+          path: ~/.cache/xce/release-*
+          key: releases-${{ matrix.job }}-${{ hashFiles('e2e/releases/compat/history.py') }}
+
       - name: Install micromamba, for the portable packages, Kubernetes, MPI and Python
         uses: mamba-org/setup-micromamba@v2
         with:
