@@ -8,7 +8,9 @@
 //   kHello                     1: the last piece       a piece of an allocation's variables, each
 //                                                      ended by a zero byte
 //   kOutput     of the task    1 output, 2 errors      what it wrote
-//   kEnded      of the task    as waitpid(2) gives it  one StopKind (stop_kind.h); none before 0.7
+//   kEnded      of the task    as waitpid(2) gives it  since 0.7: a StopKind (stop_kind.h), and 1 if
+//                                                      xce_step has got a SIGTERM from anyone but
+//                                                      its shepherd, or else 0
 //   kAbort      of the task    exit code               the task asks that all end
 //   kGather                    1: the last piece       a piece of what its tasks tell the others
 //   kGroupPart                 1: the last piece       a piece of its part: see groups.h

@@ -5,6 +5,7 @@
 
 #include "common/stream/turn.h"
 #include "frontend/launch/task_records.h"
+#include "model/types/verdicts.h"
 
 namespace xce::cli {
 namespace {
@@ -20,6 +21,14 @@ bool has_lost_link(const Job& record) {
 }
 
 }  // namespace
+
+StopKind mark_from_record(const std::optional<Job>& record) {
+  if (!record || record->spec.step == nullptr) return StopKind::kNone;
+  if (record->state == JobState::kTimeout)
+    return has_own_time_limit(record->spec) ? StopKind::kOther : StopKind::kTimeLimit;
+  if (record->why != Why::kHostLost) return StopKind::kNone;
+  return record->spec.recovery->no_kill ? StopKind::kOther : StopKind::kHostLost;
+}
 
 TaskStops::TaskStops(const Job& job) : job_(job) {
   if (job.spec.options->launch == Launch::kProgram) script_ = OwnScript::of(job.id);

@@ -12,6 +12,9 @@
 
 namespace xce::cli {
 
+// The mark that a host's final record implies, if that record has arrived.
+stream::StopKind mark_from_record(const std::optional<Job>& record);
+
 class TaskStops {
  public:
   explicit TaskStops(const Job& job);
@@ -21,7 +24,8 @@ class TaskStops {
   // Whether the command should read the step's final records before it returns.
   bool needs_records() const;
   // The same without a timeout: the shepherd is on another host, so the controllers must stop it.
-  bool relies_on_controllers() const { return relies_on_controllers_ && !got_sigterm_; }
+  bool relies_on_controllers() const { return relies_on_controllers_; }
+  bool got_sigterm() const { return got_sigterm_; }
 
   // `taken` is from TaskSignals::take().
   void note_signal(int taken);

@@ -112,7 +112,8 @@ class TaskRunner {
     int64_t record_ms = 0;
     bool placed = false;   // the controllers have started it there
     bool stopped = false;  // it has stopped its tasks for a cause that stops the job
-    bool lacks_marks = false;  // its xce_step is of a release before 0.7
+    bool lacks_marks = false;  // only its record says whether it has stopped its tasks
+    bool may_shut_down = false;  // so its record is awaited without a timeout
   };
   struct Input {
     int fd = -1;
@@ -419,12 +420,16 @@ void TaskRunner::hear(uint32_t host, const Message& message) {
   }
 }
 
+// An xce_step before 0.7 sends no marks, and a shutdown that signals all processes at once can end
+// a task before its shepherd has marked it.
 // A returning host stops a step that was cancelled meanwhile as if it had lost that step.
 void TaskRunner::take_mark(uint32_t place, const std::string& bytes) {
   Host& host = hosts_[place];
-  host.lacks_marks = bytes.empty();
-  auto kind = host.lacks_marks ? mark_from_record(host.record)
-                               : stream::stop_kind_of(static_cast<uint8_t>(bytes.front()));
+  auto kind = stream::stop_kind_of(bytes.empty() ? 0 : static_cast<uint8_t>(bytes.front()));
+  if (kind == stream::StopKind::kNone && bytes.size() > 1 && bytes[1] != 0)
+    host.may_shut_down = true;
+  host.lacks_marks = bytes.empty() || host.may_shut_down;
+  if (host.lacks_marks) kind = std::max(kind, mark_from_record(host.record));
   if (host.record && host.record->state == JobState::kKilled) {
     kind = std::min(kind, stream::StopKind::kOther);
     stops_->note_missing_ends(*host.record, /*was_linked=*/true, host.name);
@@ -645,7 +650,9 @@ bool TaskRunner::over() const {
   bool busy = false;
   for (uint32_t place = 0; place < hosts_.size(); ++place) {
     const Host& host = hosts_[place];
-    if (host.stopped && !host.record && stops_->relies_on_controllers()) return false;
+    if (!host.record && !stops_->got_sigterm() &&
+        (host.may_shut_down || (host.stopped && stops_->relies_on_controllers())))
+      return false;
     busy = busy || hub_->connected(place) || (awaits_records && !host.record);
   }
   return !busy || stream::steady_ms() >= ended_ms_ + kGoodbyeMs;

@@ -6,7 +6,6 @@
 #include "frontend/session/own_script.h"
 #include "frontend/session/terminal.h"
 #include "model/codes/steps.h"
-#include "model/types/verdicts.h"
 
 namespace xce::cli {
 namespace {
@@ -26,15 +25,6 @@ void pause_after_refused_step(Session& session, JobId job) {
   if (!OwnScript::of(job)) return;
   const std::optional<Job> now = current_record(session, job);
   if (!now || !now->by_verdict) sleep_ms(kLostStepPauseMs);
-}
-
-stream::StopKind mark_from_record(const std::optional<Job>& record) {
-  using stream::StopKind;
-  if (!record || record->spec.step == nullptr) return StopKind::kNone;
-  if (record->state == JobState::kTimeout)
-    return has_own_time_limit(record->spec) ? StopKind::kOther : StopKind::kTimeLimit;
-  if (record->why != Why::kHostLost) return StopKind::kNone;
-  return record->spec.recovery->no_kill ? StopKind::kOther : StopKind::kHostLost;
 }
 
 void LostStepPause::note(const Job& record) {

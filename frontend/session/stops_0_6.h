@@ -4,19 +4,12 @@
 #ifndef XCE_FRONTEND_SESSION_STOPS_0_6_H_
 #define XCE_FRONTEND_SESSION_STOPS_0_6_H_
 
-#include <optional>
-
-#include "common/stream/stop_kind.h"
 #include "frontend/session/session.h"
 
 namespace xce::cli {
 
 // Call when a step was refused because its job is being stopped.
 void pause_after_refused_step(Session& session, JobId job);
-
-// An older xce_step does not mark its tasks' ends. This derives the mark from the host's final
-// record, if that has arrived.
-stream::StopKind mark_from_record(const std::optional<Job>& record);
 
 // The pause for a command that runs tasks.
 class LostStepPause {

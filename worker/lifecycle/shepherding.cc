@@ -88,8 +88,10 @@ void Shepherding::take_signals(const ShepherdedJob::Wakeup& wakeup) {
   if (wakeup.hangup && spec_.short_lease_ms() != 0) set_paused(true);
   if (!wakeup.terminate) return;
   const bool was_running = !terminating_ && !first_ended_;
-  // Whoever has signalled this process may have signalled the script too, so a failure is lost.
-  if (!poll_script() && course_.end.code == 0 && verdict_ == Verdict::kNone) return;
+  // A shutdown may signal all processes at once, so an exit that is seen only now can be its effect.
+  const bool may_share_signal = was_running && !wakeup.guard_died;
+  if (!may_share_signal && !poll_script() && course_.end.code == 0 && verdict_ == Verdict::kNone)
+    return;
   if (wakeup.guard_died) course_.lost = code::kGuardKilled();
   if (course_.lost.empty() && was_running) course_.lost = code::kShepherdTerminated();
   stop_for_host(spec_.host);

@@ -236,15 +236,16 @@ TEST(Verdict, IsExitedIfTheScriptHasEndedBeforeTheOrderIsRead) {
   EXPECT_EQ(job.outcome, "COMPLETED");
 }
 
-TEST(Verdict, AShutdownKeepsOnlyAnEarlierSuccess) {
-  for (const int code : {0, 143}) {
+TEST(Verdict, ASuccessIsLostIfAShutdownMayHaveSignalledTheScriptToo) {
+  for (const bool guard_died : {false, true}) {
     FakeJob job;
     job.script[1000] = [&] {
-      job.end = ProcessEnd{code, 0};
+      job.end = ProcessEnd();
       job.wakeup.terminate = true;
+      job.wakeup.guard_died = guard_died;
     };
     supervise(script_spec(), &job);
-    EXPECT_EQ(job.outcome, code == 0 ? "COMPLETED" : "LOST");
+    EXPECT_EQ(job.outcome, guard_died ? "COMPLETED" : "LOST");
   }
 }
 

@@ -101,6 +101,7 @@ class Step {
   bool sent_sigkill_ = false;
   StopClaim stop_claim_;
   stream::StopKind mark_ = stream::StopKind::kNone;  // from the shepherd
+  bool got_foreign_sigterm_ = false;                 // not from the shepherd
   stream::Labels labels_;
   Pmi pmi_;
   Pmi2 pmi2_;
@@ -131,6 +132,7 @@ void Step::start() {
   sigemptyset(&child);
   sigaddset(&child, SIGCHLD);
   sigaddset(&child, kMarkSignal);
+  sigaddset(&child, SIGTERM);
   // Signals are for the tasks. They come to all processes of the job, this one included.
   sigprocmask(SIG_SETMASK, &all, nullptr);
   signal(SIGCHLD, SIG_DFL);
@@ -175,9 +177,12 @@ void Step::wait_for(Task* task, uint32_t rank, Turn* turn) {
 
 void Step::read_signals() {
   signalfd_siginfo info;
-  while (read(signal_fd_, &info, sizeof info) == sizeof info)
+  while (read(signal_fd_, &info, sizeof info) == sizeof info) {
     if (info.ssi_signo == kMarkSignal && info.ssi_code == SI_QUEUE)
       mark_ = std::max(mark_, stream::stop_kind_of(static_cast<uint32_t>(info.ssi_int)));
+    if (info.ssi_signo == SIGTERM && static_cast<pid_t>(info.ssi_pid) != getppid())
+      got_foreign_sigterm_ = true;
+  }
 }
 
 // The mark precedes the signal that ends a task, so it is read after the task has been reaped.
@@ -189,7 +194,7 @@ void Step::reap() {
     for (Task& task : tasks_) {
       if (task.pid() != pid) continue;
       task.ended(status);
-      task.mark = static_cast<char>(mark_);
+      task.mark = {static_cast<char>(mark_), static_cast<char>(got_foreign_sigterm_)};
     }
   }
 }
@@ -218,7 +223,7 @@ void Step::tell_ends() {
     }
     if (uplink_)
       uplink_->link().send(stream::encode(
-          {Message::kEnded, ranks_[i], static_cast<uint32_t>(task.status()), {task.mark}}));
+          {Message::kEnded, ranks_[i], static_cast<uint32_t>(task.status()), task.mark}));
   }
 }
 

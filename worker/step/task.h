@@ -57,7 +57,7 @@ class Task {
   bool has_ended() const { return pid_ == 0; }
   int status() const { return status_; }
   bool told = false;  // all of it, to the command
-  char mark = 0;      // the stream::StopKind when it ended
+  std::string mark{'\0'};  // the bytes of its Message::kEnded
 
  private:
   // In the new process: files are its input, output and errors; -1: as they are.

@@ -14,6 +14,8 @@ __all__ = ["load_tests"]
 TASK = """
 trap 'echo saved; exit 0' TERM
 cut -d' ' -f4 /proc/$PPID/stat > step_shepherd
+echo $PPID > step_pid
+echo $$ > task_pid
 echo up
 while :; do sleep 1 & wait; done
 """
@@ -25,6 +27,12 @@ def pid_in(name: str) -> list[int]:
     return [int(wait_for(f"{name} has a PID", lambda: text_of(name).strip()))]
 
 
+def await_exit(pid_file: str) -> None:
+    """Waits for the exit of a process whose parent is frozen."""
+    stat = f"/proc/{pid_in(pid_file)[0]}/stat"
+    wait_for("the process has exited", lambda: ") Z " in text_of(stat))
+
+
 class VerdictCase(SiteTest):
     def start(self, options: str, command: str) -> int:
         """Starts a job whose script would complete whatever becomes of the command."""
@@ -32,6 +40,11 @@ class VerdictCase(SiteTest):
         job_id = self.start_on("n1 n2", options, f"{SCRIPT}; {command}; echo returned $?")
         self.prints(job_id, "up")
         return job_id
+
+    def restarts(self, job_id: int, cause: str) -> None:
+        """The second attempt may get other hosts, and then ends at once."""
+        wait_for("the second attempt", lambda: job(job_id)["attempt"] == 2)
+        self.assertEqual(job(job_id)["attempts"][0]["stop"], cause)
 
     def freeze_script_shepherd(self) -> list[int]:
         shepherd = pid_in("script_shepherd")
@@ -47,7 +60,7 @@ class StoppedStepTest(VerdictCase):
         self.prints(job_id, "saved\n")
         self.prints(job_id, "returned 143")
         self.faults.repair()
-        self.assertEqual(self.reaches(job_id, "RUNNING", 2)["attempts"][0]["lost_host"], "n2")
+        self.restarts(job_id, "host_lost")
 
     def test_a_shutdown_loses_the_job_before_the_controllers_know(self) -> None:
         job_id = self.start("", f"{SRUN} -K sh task")
@@ -55,6 +68,29 @@ class StoppedStepTest(VerdictCase):
         send(pid_in("step_shepherd"), signal.SIGTERM)
         self.prints(job_id, "returned 143")
         self.faults.repair()
+        self.reaches(job_id, "LOST")
+
+    def test_a_shutdown_that_ends_the_task_before_its_shepherd_acts(self) -> None:
+        job_id = self.start("", f"{SRUN} sh task")
+        shepherd = pid_in("step_shepherd")
+        self.addCleanup(send, shepherd, signal.SIGCONT)
+        send(shepherd, signal.SIGSTOP)
+        self.faults.pause_worker("n2")
+        for process in (shepherd, pid_in("step_pid"), pid_in("task_pid")):
+            send(process, signal.SIGTERM)
+        self.prints(job_id, "saved\n")
+        send(shepherd, signal.SIGCONT)
+        self.host_is("n2", "UNREACHABLE")
+        self.faults.repair()
+        self.reaches(job_id, "LOST")
+
+    def test_a_script_that_a_shutdown_has_signalled_does_not_complete(self) -> None:
+        script = "trap 'exit 0' TERM; echo $$ > script; echo up; sleep 1000 & wait"
+        job_id = self.start("", script)
+        shepherd = self.freeze_script_shepherd()
+        send([*shepherd, *pid_in("script")], signal.SIGTERM)
+        await_exit("script")
+        send(shepherd, signal.SIGCONT)
         self.reaches(job_id, "LOST")
 
     def test_with_no_kill_a_shutdown_only_fails_the_step(self) -> None:
@@ -78,7 +114,7 @@ class StoppedStepTest(VerdictCase):
         self.assertIn("returned 143", output(job_id))
 
     def test_a_lost_command_without_tasks_waits_for_the_verdict(self) -> None:
-        command = "xce run --job $XCE_JOB_ID --hosts n2 -- sh -c 'echo $PPID > lost; sleep 1000'"
+        command = "xce run --job $XCE_JOB_ID --host n2 -- sh -c 'echo $PPID > lost; sleep 1000'"
         job_id = self.start("", f"echo up; {command}")
         step_shepherd = pid_in("lost")
         shepherd = self.freeze_script_shepherd()
@@ -97,15 +133,14 @@ class OrderTest(VerdictCase):
         self.faults.repair()
         self.prints(job_id, "returned 0")
         run("xce", "undrain", "n2")
-        self.reaches(job_id, "RUNNING", 2)
+        self.restarts(job_id, "preempted")
 
     def test_a_script_that_has_exited_completes_however_late_that_is_seen(self) -> None:
         wait = "until [ -e go ]; do sleep 0.1; done; echo $$ > script"
         job_id = self.start("--requeue --grace=9", f"{SRUN} sh task & {wait}")
         shepherd = self.freeze_script_shepherd()
         pathlib.Path("go").touch()
-        stat = f"/proc/{pid_in('script')[0]}/stat"
-        wait_for("the script has exited", lambda: ") Z " in text_of(stat))
+        await_exit("script")
         run("xce", "host", "notice", "n2")
         send(shepherd, signal.SIGCONT)
         self.reaches(job_id, "COMPLETED")
@@ -144,7 +179,7 @@ class CauseTest(VerdictCase):
         self.assertRegex(run("scontrol", "show", "job", victim), "(?s)=RUNNING.*PreemptTime=2")
         self.assertNotIn("stopped", output(victim))
         self.prints(victim, "stopped")
-        self.reaches(victim, "RUNNING", 2)
+        self.restarts(victim, "preempted")
 
 
 if __name__ == "__main__":
