@@ -2,7 +2,6 @@
 """Slow and failing prologs and epilogs. Each test has its own hosts."""
 
 import subprocess
-import time
 
 import machine
 from machine import BIN, HOME, TOP, ClusterTest, wait_until
@@ -168,10 +167,10 @@ class PrologsTest(ClusterTest):
         self.assertFalse((TOP / f"r2.prolog.{job}.0").exists())
         self.sh(f"scancel {job}")
 
-    def test_script_cannot_exit_right_after_a_stop_has_taken_its_step(self) -> None:
-        # The controllers could not tell that such an exit came after the stop.
-        script = "srun -N1 -n1 -w k2 sh -c 'touch k.started; exec sleep 600'; date +%s.%N\n"
-        script += "srun true; date +%s.%N\n"
+    def test_script_that_outlives_its_cancelled_steps_does_not_complete(self) -> None:
+        # No order reaches the script's shepherd, so the controllers give its host up.
+        script = "srun -N1 -n1 -w k2 sh -c 'touch k.started; exec sleep 600'; echo $?\n"
+        script += "srun true; echo $?\n"
         (HOME / "k.sh").write_text(f"#!/bin/sh\nexec 2> /dev/null\n{script}touch k.done\n")
         first = self.worker("k1")
         self.worker("k2")
@@ -179,13 +178,11 @@ class PrologsTest(ClusterTest):
         wait_until("the step", (HOME / "k.started").exists)
         first.terminate()
         first.wait()
-        cancelled = time.time()
         self.sh(f"scancel {job}")
         wait_until("the script", (HOME / "k.done").exists)
-        stopped, refused = map(float, (HOME / "k.out").read_text().split())
-        self.assertGreater(stopped - cancelled, 0.24)
-        self.assertGreater(refused - stopped, 0.24)
+        self.assertNotIn("0", (HOME / "k.out").read_text().split())
         self.worker("k1")
+        self.wait_for_state(self.sbatch("-w k1 --wrap true"), "COMPLETED")
         self.wait_for_state(job, "KILLED")
 
     def test_job_is_running_during_its_prolog(self) -> None:
