@@ -11,6 +11,9 @@ func acceptUnlimited(schema *huma.Schema) {
 	for _, property := range schema.Properties {
 		acceptUnlimited(property)
 	}
+	if schema.Items != nil {
+		acceptUnlimited(schema.Items)
+	}
 	if schema.Format != limitFormat {
 		return
 	}

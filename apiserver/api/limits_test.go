@@ -11,6 +11,7 @@ func TestALimitCanBeUnlimitedButIsDescribedAsAnInteger(t *testing.T) {
 	for _, request := range [][3]string{
 		{"PATCH", "queues/default", `{"max_time_s": "unlimited"}`},
 		{"PUT", "qos/high", `{"each_user": {"max_running": "unlimited"}}`},
+		{"PUT", "accounts/lab/users/ann", `{"queue_limits": [{"queue": "gpu", "quota": {"max_cpus": "unlimited"}}]}`},
 		{"PATCH", "reservations/r", `{"cpus": "unlimited"}`},
 	} {
 		w := s.do(request[0], "/api/v1/"+request[1], request[2])
