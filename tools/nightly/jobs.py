@@ -37,7 +37,10 @@ JOBS = {
     "tsan-unit": Job("nightly", ("tsan-unit",)),
     "fuzz": Job("nightly", ("fuzz",)),
     "mutants": Job("nightly", ("mutants",)),
-    "slurm": Job("nightly", ("slurm-diff", "slurm-queries", "slurm-timelines", "citations")),
+    "slurm": Job(
+        "nightly",
+        ("slurm-diff", "slurm-queries", "slurm-sequences", "slurm-timelines", "citations"),
+    ),
     "upgrade": Job("nightly", ("upgrade",)),
     "bench": Job("nightly", ("bench",)),
     "last-release": Job("nightly", ("release-diff-0.6",)),

@@ -25,6 +25,7 @@ esac
 """
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
 ROOT_PARTS += ["releases", "citations", "slurm-queries", "slurm-timelines", "kubernetes"]
+ROOT_PARTS += ["slurm-sequences"]
 ROOT_PARTS += [f"release-diff-{release}" for release in ("0.4", "0.5", "0.6")]
 ROOT_PARTS += [f"{a}-{b}" for a in ("release", "asan", "tsan") for b in ("e2e", "unit")]
 PLATFORMS = ["test-host", "portable", "debian-11", "debian-13", "kubernetes", "arm64"]
@@ -292,8 +293,9 @@ class Nightly(unittest.TestCase):
     def test_a_regression_against_slurm_is_repeated_alone_but_a_known_gap_is_not(self):
         lines = "known gap seed 5: a\\nrace seed 6: b\\nFAILED seed 7: c\\n2 passed, 1 failed\\n"
         cases = f"*) printf '{lines}'; exit 1 ;;"
-        self.assertEqual(self.soak("slurm-diff slurm-queries slurm-timelines", cases), 1)
-        kinds = ("seeds", "queries", "timelines")
+        parts = "slurm-diff slurm-queries slurm-sequences slurm-timelines"
+        self.assertEqual(self.soak(parts, cases), 1)
+        kinds = ("seeds", "queries", "sequences", "timelines")
         self.assertCountEqual(self.again, [f"./dev slurm-diff --{k} 1 --seed 7" for k in kinds])
 
     def test_a_seed_on_which_the_builds_differ_is_repeated_alone(self):

@@ -13,6 +13,7 @@ _FIRST_LAYOUT_SEEDS = range(1_000_000, 5_000_000, 2000)  # with heterogeneous jo
 _DIFF_SEEDS_PER_MINUTE = 20
 _QUERIES_PER_MINUTE = 500
 _TIMELINES_PER_MINUTE = 2
+_SEQUENCES_PER_MINUTE = 6
 _SITES_PER_MINUTE = 3000
 _SCENARIOS_PER_MINUTE = 5
 _MINUTES_PER_MUTANT = 2
@@ -138,6 +139,14 @@ def _slurm_queries(settings: Settings, minutes: float) -> Stages:
     line = f"{run} {max(1, round(minutes * _QUERIES_PER_MINUTE))} --seed {seed}"
     each = (r"FAILED seed (\d+): .*", run + " 1 --seed {}")
     return [[Command("slurm-queries", line, each_failure=each)]]
+
+
+def _slurm_sequences(settings: Settings, minutes: float) -> Stages:
+    seed = day_number(settings.date) * _DIFF_SEEDS_PER_DAY
+    run = "./dev slurm-diff --sequences"
+    line = f"{run} {min(1000, max(1, round(minutes * _SEQUENCES_PER_MINUTE)))} --seed {seed}"
+    each = (r"FAILED seed (\d+): .*", run + " 1 --seed {}")
+    return [[Command("slurm-sequences", line, each_failure=each)]]
 
 
 def _slurm_timelines(settings: Settings, minutes: float) -> Stages:
@@ -285,6 +294,7 @@ PARTS = [
     _tests("asan", "unit", 35),
     Part("slurm-diff", 3, 15, _slurm_diff, _SLURM, _ROOT),
     Part("slurm-queries", 3, 4, _slurm_queries, _SLURM, _ROOT),
+    Part("slurm-sequences", 2, 4, _slurm_sequences, _SLURM, _ROOT),
     Part("slurm-timelines", 10, 12, _slurm_timelines, _SLURM, _ROOT),
     Part("fuzz", 15, 20, _fuzz, ("fuzzers", "development")),
     _tests("tsan", "e2e", 40),

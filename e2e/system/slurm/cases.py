@@ -61,6 +61,8 @@ def jobs_in(folder, options=""):
 
 def run(cases, at_once=1):
     """Runs (name, function of the folder) in order, some at once. Returns the exit code."""
+    left_out = os.environ.get("CASES_LEFT_OUT", "").split()  # by second_site.py
+    cases = [case for case in cases if case[0] not in left_out]
     counts = {"ok": 0, "FAILED": 0}
     base = pathlib.Path(tempfile.mkdtemp(prefix="cases."))
 
