@@ -379,9 +379,20 @@ class RestoreTest(DisasterCase):
         self.assertEqual(command.result().returncode, 128 + signal.SIGHUP)
         self.assertIn("newer than a restored backup", command.result().stderr)
 
-    def test_srun_fails_if_the_backup_lacks_its_step(self) -> None:
-        task = "echo step >> steps; until [ -e over ]; do sleep 0.1; done"
-        step = f"(srun sh -c '{task}' || echo failed >> failures)"
+    def test_srun_fails_if_the_backup_lacks_its_waiting_step(self) -> None:
+        first = "srun sh -c 'echo step >> steps; until [ -e failures ]; do sleep 0.1; done'"
+        second = "until [ -e go ]; do sleep 0.1; done; srun true || echo failed >> failures"
+        job_id = self.cluster.sbatch(f"{first} & {second}; wait $!", "--ntasks=1")
+        self.await_lines("steps", 1)
+        self.back_up()
+        self.go()
+        wait_for("both steps exist", lambda: self.cluster.job(job_id)["steps"] == 2)
+        self.cluster.restore("backup")
+        self.reach(job_id, "COMPLETED")
+        self.assertEqual(self.cluster.lines("failures"), ["failed"])
+
+    def test_a_job_is_lost_if_the_backup_lacks_its_running_step(self) -> None:
+        step = "srun sh -c 'echo step >> steps; until [ -e over ]; do sleep 0.1; done'"
         script = f"until [ -e go ]; do sleep 0.1; done; {step} & {step} & wait"
         job_id = self.cluster.sbatch(script, "--ntasks=1")
         self.reach(job_id, "RUNNING")
@@ -390,8 +401,7 @@ class RestoreTest(DisasterCase):
         self.await_lines("steps", 1)
         wait_for("both steps exist", lambda: self.cluster.job(job_id)["steps"] == 2)
         self.cluster.restore("backup")
-        self.reach(job_id, "COMPLETED")
-        self.assertEqual(self.cluster.lines("failures"), ["failed", "failed"])
+        self.reach(job_id, "LOST")
 
     def test_a_worker_that_the_backup_lacks_joins(self) -> None:
         self.back_up()
