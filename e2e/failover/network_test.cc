@@ -90,13 +90,12 @@ TEST_F(Cables, AStepOnTwoHostsOutlastsAnOutageOfTheSwitch) {
                                         "XCE_TLS_CA=" + tls.ca, "XCE_TLS_CERT=" + tls.cert,
                                         "XCE_TLS_KEY=" + tls.key};
   const std::string task = "echo begun >> tasks; until [ -e gate ]; do echo; sleep 0.2; done";
-  const std::string script =
-      absl::StrCat("cd ", work, " && ", find_program("cli/xce"),
-                   " run --job $XCE_JOB_ID --tasks 2 -- sh -c '", task, "' > /dev/null");
-  const Finished submitted = run(
-      "cli/xce",
-      {"submit", "--quiet", "--nodes", "2", "--stdout", work + "/out", "--", "sh", "-c", script},
-      env);
+  const std::string script = absl::StrCat(
+      find_program("cli/xce"), " run --job $XCE_JOB_ID --tasks 2 -- sh -c '", task, "' >/dev/null");
+  const Finished submitted = run("cli/xce",
+                                 {"submit", "--quiet", "--nodes", "2", "--workdir", work,
+                                  "--output", "out", "--", "sh", "-c", script},
+                                 env);
   ASSERT_EQ(submitted.code, 0) << submitted.err;
   const uint64_t id = std::stoull(submitted.out);
   ASSERT_TRUE(wait_until([&] { return read_file(work + "/tasks") == "begun\nbegun\n"; }, kLimit))
