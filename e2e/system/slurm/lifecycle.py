@@ -92,11 +92,19 @@ def step_gets_each_signal_once(folder: pathlib.Path) -> None:
         checks.expect(folder, f"cat {job}", f"up\n{way}")
 
 
+def start_two_steps(folder: pathlib.Path) -> list[str]:
+    """Also waits for the tasks, which start only after their step is RUNNING."""
+    script = """'srun sh -c "echo up; exec sleep 600"; exit 0'"""
+    jobs = [checks.submit(folder, f"-o %j --wrap {script}") for _ in range(2)]
+    for job in jobs:
+        checks.eventually(folder, f"cat {job}", "up")
+        checks.eventually(folder, f"sacct -nP -j {job}.0 -o state", "RUNNING")
+    return jobs
+
+
 @case
 def naming_a_step_does_not_signal_the_script_of_another_job(folder: pathlib.Path) -> None:
-    jobs = [checks.submit(folder, "--wrap 'srun sleep 600; exit 0'") for _ in range(2)]
-    for job in jobs:
-        checks.eventually(folder, f"sacct -nP -j {job}.0 -o state", "RUNNING")
+    jobs = start_two_steps(folder)
     cases.sh(f"scancel -s USR1 {jobs[0]}.0 {jobs[1]}", folder)
     for job in jobs:
         checks.await_state(folder, job, "COMPLETED")
@@ -104,9 +112,7 @@ def naming_a_step_does_not_signal_the_script_of_another_job(folder: pathlib.Path
 
 @case
 def naming_a_batch_step_does_not_signal_the_script_of_another_job(folder: pathlib.Path) -> None:
-    jobs = [checks.submit(folder, "--wrap 'srun sleep 600; exit 0'") for _ in range(2)]
-    for job in jobs:
-        checks.eventually(folder, f"sacct -nP -j {job}.0 -o state", "RUNNING")
+    jobs = start_two_steps(folder)
     cases.sh(f"scancel -s USR1 {jobs[0]}.batch {jobs[1]}", folder)
     checks.await_state(folder, jobs[0], "FAILED")
     checks.await_state(folder, jobs[1], "COMPLETED")
