@@ -23,6 +23,7 @@ _EMPTY = ('""', '"(null)"', json.dumps('""'))  # the last is JSON within a line 
 _UNKNOWN_CODES = (2, 3)  # of xce: an invalid option or value, or no such job, host or queue
 _DECISIVE = re.compile(r"failure|jobs\[[^]]*\](\.state|\.hosts\b.*)?")
 _ENDED = ("COMPLETED", "FAILED", "KILLED", "TIMEOUT", "LOST")
+_HOOK = re.compile(r"processes\[(\d+\.hook\.\w*)\]")  # see tools/record
 _PRINTED_MAX_NODES = re.compile(r"output(\[\d+\])?(\.jobs\[\d+\])?\.max_nodes")
 
 
@@ -175,6 +176,17 @@ def _mark_queue_limits(values: list[_Value], old: dict[str, Any]) -> list[_Value
     return [(f"{p} from the queue" if is_marked(p, a, b) else p, a, b) for p, a, b in values]
 
 
+def _mark_step_hooks(values: list[_Value], old: dict[str, Any]) -> list[_Value]:
+    """Marks a prolog or epilog that the earlier release ran for a step, or not at all."""
+
+    def marked(path: str) -> str:
+        match = _HOOK.match(path)
+        record = old["processes"].get(match[1]) if match else {}
+        return f"{path} without the script" if record is None or "XCE_STEP_ID" in record else path
+
+    return [(marked(path), a, b) for path, a, b in values]
+
+
 def _was_unknown(step: Step, old: dict[str, Any]) -> bool:
     line = step.line if isinstance(step, Command) else ""
     if line.startswith("starts "):  # see tools/starts
@@ -191,7 +203,7 @@ def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
     earlier: set[_Value] = set()
     for index, (step, old_seen, new_seen) in enumerate(zip(scenario, old, new, strict=False)):
         values = [(path, _text(a), _text(b)) for path, a, b in _values(old_seen, new_seen, "")]
-        values = _mark_queue_limits(values, old_seen)
+        values = _mark_step_hooks(_mark_queue_limits(values, old_seen), old_seen)
         unknown = _was_unknown(step, old_seen)
         own = [value for value in values if value[0].startswith(("output", "exit_code"))]
         if moved := _order_case(values, new[: index + 1]):

@@ -73,7 +73,7 @@ def _is_in_transit(job: dict[str, Any]) -> bool:
 def _processes() -> dict[str, dict[str, str]]:
     """Returns the variables that tools/job has recorded."""
     return {
-        path.name: dict(line.split("=", 1) for line in path.read_text().split("\0") if "=" in line)
+        path.name: dict(x.split("=", 1) for x in sorted(path.read_text().split("\0")) if "=" in x)
         for path in sorted((TOP / "seen").iterdir())
     }
 

@@ -205,6 +205,16 @@ class CompareTest(unittest.TestCase):
                 [f"step0 {path}.max_nodes{mark}: 1 -> 0" for path in ("output", "jobs[]")],
             )
 
+    def test_only_a_hook_without_the_script_is_marked(self) -> None:
+        for name, old, is_marked in (
+            ("1.hook.n2", None, True),
+            ("1.hook.n2", {"XCE_STEP_ID": "2", "A": "old"}, True),
+            ("1.hook.n1", {"A": "old"}, False),
+            ("1.1.0.0", {"XCE_STEP_ID": "2", "A": "old"}, False),
+        ):
+            runs = ([{"processes": {name: x} if x else {}}] for x in (old, {"A": "new"}))
+            self.assertEqual("without the script" in compared(*runs)[0], is_marked, name)
+
     def test_a_state_is_a_named_case_only_for_the_jobs_of_that_case(self) -> None:
         def path(job: dict[str, Any], named: str = "") -> str:
             other = {"why": "reservation", "reservation": named}
