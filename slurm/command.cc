@@ -336,7 +336,8 @@ int complain(const std::string& text) {
 
 int complain(const std::string& call, const absl::Status& status) {
   // Slurm's words for it would suggest that only this request is not permitted.
-  if (const CodedText why = coded_text_of(status); why.is(code::kUserIsBlocked)) complain(why.text());
+  if (const CodedText why = coded_text_of(status); why.is(code::kUserIsBlocked))
+    complain(why.text());
   cli::write_all(2, absl::StrCat(call, " error: ", refusal_words(status, Why::kNone), "\n"));
   return 1;
 }
