@@ -26,6 +26,7 @@
 #include "worker/shepherd/job_files.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/start_job.h"
+#include "worker/shepherd/stop_signal.h"
 
 namespace xce::worker {
 namespace {
@@ -150,6 +151,8 @@ void keep_process_limit(const rlimit& before) {
   if (const std::string reason = session.open(spec); !reason.empty())
     refuse_session(socket, reason);
   session.add_environment(&spec.env);
+  if (spec.job.spec.options->launch == Launch::kTasks)
+    spec.env.push_back(std::string(kShepherdVariable) + "=" + std::to_string(shepherd));
   keep_process_limit(processes);
 
   // Signals are for the job. They come to all its processes, this one included.

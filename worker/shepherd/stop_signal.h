@@ -17,6 +17,8 @@ namespace xce::worker {
 // A step's shepherd sends this to xce_step before it stops the tasks, with a stream::StopKind as
 // the sigqueue(3) value. It is harmless to a process that does not expect it.
 inline constexpr int kMarkSignal = SIGURG;
+// The shepherd's PID, for an xce_step whose parent is xce_pam_session instead.
+inline constexpr char kShepherdVariable[] = "XCE_STEP_SHEPHERD";
 
 // A claim lasts until the object is destroyed. Not thread-safe.
 class StopClaim {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <cstring>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "common/base/new_file.h"
 #include "model/types/exit_severity.h"
 #include "common/stream/labels.h"
@@ -61,6 +63,15 @@ bool is_pending(int signal) {
   return sigpending(&pending) == 0 && sigismember(&pending, signal) == 1;
 }
 
+// Also removes the variable, which the tasks must not inherit.
+pid_t take_shepherd_pid() {
+  const char* const text = std::getenv(kShepherdVariable);
+  pid_t pid = 0;
+  if (text == nullptr || !absl::SimpleAtoi(text, &pid)) pid = getppid();
+  unsetenv(kShepherdVariable);
+  return pid;
+}
+
 class Step {
  public:
   explicit Step(const Plan& plan);
@@ -100,6 +111,7 @@ class Step {
   int worst_severity_ = 0;
   bool sent_sigkill_ = false;
   StopClaim stop_claim_;
+  const pid_t shepherd_ = take_shepherd_pid();
   stream::StopKind mark_ = stream::StopKind::kNone;  // from the shepherd
   bool got_foreign_sigterm_ = false;                 // not from the shepherd
   stream::Labels labels_;
@@ -180,7 +192,7 @@ void Step::read_signals() {
   while (read(signal_fd_, &info, sizeof info) == sizeof info) {
     if (info.ssi_signo == kMarkSignal && info.ssi_code == SI_QUEUE)
       mark_ = std::max(mark_, stream::stop_kind_of(static_cast<uint32_t>(info.ssi_int)));
-    if (info.ssi_signo == SIGTERM && static_cast<pid_t>(info.ssi_pid) != getppid())
+    if (info.ssi_signo == SIGTERM && static_cast<pid_t>(info.ssi_pid) != shepherd_)
       got_foreign_sigterm_ = true;
   }
 }
