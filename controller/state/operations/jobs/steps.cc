@@ -316,8 +316,8 @@ Result find_owner(const Tables& tables, const Command& command, const JobSpec& s
     return refuse(code::kStepJobNotRunning(id, name_of(job->state)));
   const bool never_starts = waits_for_verdict(*job, *spec.step);
   if (!takes_steps(*job) && !never_starts)
-    return refuse(job->desired == Desired::kKill ? code::kStepJobBeingKilled(id)
-                                                 : code::kStepJobBeingSuspended(id));
+    return refuse(job->desired == Desired::kSuspend ? code::kStepJobBeingSuspended(id)
+                                                    : code::kStepJobBeingKilled(id));
   std::string foreign;
   const std::vector<size_t> places = places_of(*spec.step, *job, &foreign);
   const std::vector<std::string>& named = spec.step->hosts;
