@@ -61,6 +61,7 @@ class StoppedStepTest(VerdictCase):
         self.prints(job_id, "returned 143")
         self.faults.repair()
         self.restarts(job_id, "host_lost")
+        self.assertEqual(job(job_id)["attempts"][0]["lost_host"], "n2")
 
     def test_a_shutdown_loses_the_job_before_the_controllers_know(self) -> None:
         job_id = self.start("", f"{SRUN} -K sh task")
