@@ -54,7 +54,7 @@ absl::StatusOr<Signed> signed_of(const absl::StatusOr<Json>& answer) {
   if (!answer.ok()) return answer.status();
   return Signed{text_of(*answer, "certificate"), text_of(*answer, "revoked"),
                 {text_of(*answer, "trusted"), text_of(*answer, "previous")},
-                !answer->contains("unconfirmed")};
+                !answer->contains("unconfirmed"), !answer->contains("revoked")};
 }
 
 // ---- the authority's side ----

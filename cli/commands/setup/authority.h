@@ -51,7 +51,8 @@ struct Signed {
   std::string certificate;  // PEM
   std::string revoked;      // the list of revoked certificates in PEM; "": none, or unchanged
   net::Trust trust = {};
-  bool is_confirmed = true;  // the authority has the records of the controllers
+  bool is_confirmed = true;   // the authority has the records of the controllers
+  bool is_unchanged = false;  // the machine already has the authority's list
 };
 // Asks the authority at "host:port" to sign the public key of a new host; within 10 s.
 // Unavailable: nobody answers there; Unauthenticated: the token is over, or another cluster's.

@@ -85,7 +85,7 @@ absl::Status install_trust(const std::string& path, const net::Trust& trust, boo
 
 // A confirmed list lacks only entries that have expired.
 absl::Status check_revives_nothing(const RenewalSettings& settings, const Signed& made) {
-  if (made.is_confirmed || made.revoked.empty() ||
+  if (made.is_confirmed || made.is_unchanged ||
       net::pki_list_includes(made.revoked, revocation_list_in(settings.pki_dir)))
     return absl::OkStatus();
   return absl::FailedPreconditionError(
@@ -102,18 +102,23 @@ absl::StatusOr<net::Trust> update_files(const RenewalSettings& settings, const n
     ASSIGN_OR_RETURN(key, net::pki_new_key());
   }
   ASSIGN_OR_RETURN(const Signed made, sign(settings, files, key.open));
-  // It does not stop the renewal, without which the controllers may be unable to confirm the list.
-  const absl::Status of_list = check_revives_nothing(settings, made);
-  RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/false));
-  if (of_list.ok() && !made.revoked.empty() && made.revoked != revocation_list_in(settings.pki_dir))
-    RETURN_IF_ERROR(write_new_file(settings.pki_dir + "/ca.crl", made.revoked, 0644));
-  if (renews) {
-    RETURN_IF_ERROR(
-        net::replace_key_pair({files.cert, files.key}, {made.certificate, key.secret}, key_owner));
-    // A new ca.crt makes running commands fetch a proxy certificate that is signed by this one.
-    RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/true));
+  const auto install_pair = [&] {
+    return net::replace_key_pair({files.cert, files.key}, {made.certificate, key.secret},
+                                 key_owner);
+  };
+  if (const absl::Status outdated = check_revives_nothing(settings, made); !outdated.ok()) {
+    // The controllers may need renewals to start. An authority that was replaced must give none.
+    if (renews && net::pki_is_from_signer(made.certificate, read_setup_file(files.ca).value_or("")))
+      RETURN_IF_ERROR(install_pair());
+    return outdated;
   }
-  RETURN_IF_ERROR(of_list);
+  RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/false));
+  if (!made.revoked.empty() && made.revoked != revocation_list_in(settings.pki_dir))
+    RETURN_IF_ERROR(write_new_file(settings.pki_dir + "/ca.crl", made.revoked, 0644));
+  if (!renews) return made.trust;
+  RETURN_IF_ERROR(install_pair());
+  // A new ca.crt makes running commands fetch a proxy certificate that is signed by this one.
+  RETURN_IF_ERROR(install_trust(files.ca, made.trust, /*even_if_equal=*/true));
   return made.trust;
 }
 

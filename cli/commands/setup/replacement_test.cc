@@ -102,6 +102,24 @@ TEST_F(ReplacementTest, ListsTheHoldersOfValidCertificatesThatHaveNotFollowed) {
   }
 }
 
+TEST_F(ReplacementTest, ACopyOfTheReplacedAuthorityChangesNoMachine) {
+  const std::string copy = root_ + "/copy";
+  ASSERT_TRUE(kSteps[0](ca_).ok());
+  std::filesystem::copy(ca_, copy, std::filesystem::copy_options::recursive);
+  replace();
+  const auto files = [this] {
+    return contents(controller_.ca) + contents(controller_.cert) + contents(worker_.ca) +
+           contents(worker_.cert);
+  };
+  const std::string before = files();
+  const RenewalSettings local{root_ + "/ctl", copy, "", /*is_confirmed=*/false};
+  EXPECT_TRUE(absl::IsFailedPrecondition(renew_certificates(local, /*all=*/true).status()));
+  const uint16_t port = serve_authority(copy, controller_, 0, {}, [] { return false; }).value();
+  const RenewalSettings remote{root_ + "/host1", root_ + "/none", absl::StrCat("127.0.0.1:", port)};
+  EXPECT_TRUE(absl::IsFailedPrecondition(renew_certificates(remote, /*all=*/true).status()));
+  EXPECT_EQ(files(), before);
+}
+
 TEST_F(ReplacementTest, RefusesStepsOutOfOrder) {
   EXPECT_TRUE(absl::IsNotFound(kSteps[0](root_)));
   EXPECT_TRUE(absl::IsFailedPrecondition(kSteps[1](ca_)));
