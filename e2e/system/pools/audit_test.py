@@ -47,16 +47,18 @@ class AuditTest(unittest.TestCase):
         self.assertFalse(result["complete"])
         silent = [one["id"] for one in result["controllers"] if not one["answered"]]
         self.assertEqual(silent, [first])
-        self.assertEqual([one["what"] for one in result["records"]], ["set policy"] * 2)
+        changes = ["set policy", "record certificates", "set policy"]  # as_user() issued one
+        self.assertEqual([one["what"] for one in result["records"]], changes)
 
         cluster.start_controller(f"c{first}")
         wait_for("all answer", lambda: cluster.attempt("xce", "audit").returncode == 0)
         self.assertNotEqual(cluster.status()["leader_id"], first)
-        self.assertEqual([one["result"] for one in self.records()], ["done", "refused", "done"])
+        results = [one["result"] for one in self.records()]
+        self.assertEqual(results, ["done", "done", "refused", "done"])
         self.assertEqual([one["controller"] for one in self.records("--user=bin")], [first])
         change = {"object": "account lab", "field": "quota.max_cpus", "old": 8, "new": 16}
         self.assertEqual(self.records("--object=account lab")[-1]["values"], [change])
-        self.assertEqual(len(self.records("--since=1h")), 3)
+        self.assertEqual(len(self.records("--since=1h")), 4)
         self.assertEqual(self.records("--until=1h"), [])
         table = cluster.run("xce", "audit")
         self.assertIn("account lab: quota.max_cpus 8 -> 16", table)
