@@ -111,6 +111,7 @@ absl::StatusOr<int> apply(const Context& context, SlurmImport& import) {
   ASSIGN_OR_RETURN(const auto hosts,
                    session->read<std::vector<Host>>("cannot list hosts", client::hosts));
   import.keep_default_tier(all_queues);
+  import.omit_unchanged_new_settings(all_queues);
   std::vector<SlurmImport::Change> changes = import.changes(queues, policies);
   const std::string stored = session->slurm_release();
   if (!import.release().empty() &&

@@ -325,6 +325,18 @@ void SlurmImport::keep_default_tier(const std::vector<Queue>& stored) {
     if (is_zero && has_default_tier(settings)) settings.queue.priority = 0;
 }
 
+void SlurmImport::omit_unchanged_new_settings(const std::vector<Queue>& stored) {
+  for (const Queue& old : stored) {
+    const auto imported = queues_.find(old.name);
+    if (imported == queues_.end()) continue;
+    QueueSettings& settings = imported->second;
+    if (settings.queue.preempt_notice_s == old.preempt_notice_s)
+      settings.mask &= ~bit_of(QueueChange::preempt_notice_s);
+    if (settings.queue.max_memory_per_cpu_mb == old.max_memory_per_cpu_mb)
+      settings.mask &= ~bit_of(QueueChange::max_memory_per_cpu_mb);
+  }
+}
+
 bool SlurmImport::replaces_default_queue() const {
   return queues_.count(kFirstQueue) == 0 &&
          std::any_of(queues_.begin(), queues_.end(),

@@ -56,6 +56,9 @@ class SlurmImport {
   // Partitions without a PriorityTier are equal. If the cluster has one of them with priority 0, as
   // imports before 0.7 made them, the new ones get that too.
   void keep_default_tier(const std::vector<Queue>& stored);
+  // Leaves out the queue settings of 0.7 that would not change, because a cluster refuses them
+  // until its upgrade is complete.
+  void omit_unchanged_new_settings(const std::vector<Queue>& stored);
 
   struct Change {
     std::string name;  // "queue normal"

@@ -189,6 +189,22 @@ TEST(SlurmImport, DefaultsChangeNoQueueThatExistsAndOutrankNone) {
   EXPECT_EQ(op_of<QueueControl>(changes, 1).queue.priority, 0);
 }
 
+TEST(SlurmImport, ASavedQueueNeedsVersion07OnlyIfItChangesASettingOf07) {
+  Queue saved;
+  saved.name = "a";
+  Queue limited = saved;
+  limited.max_memory_per_cpu_mb = 100;
+  const auto mask_for = [&](const Queue& stored) {
+    SlurmImport import;
+    EXPECT_TRUE(read(&import, {{"slurm.conf", "\n" + saved_queue_lines(saved, true)}}).ok());
+    import.omit_unchanged_new_settings({stored});
+    return op_of<QueueControl>(import.changes({"a"}, {}), 0).mask;
+  };
+  const uint32_t of_06 = (bit_of(QueueChange::wait_time_s) << 1U) - 1;
+  EXPECT_EQ(mask_for(saved), of_06);
+  EXPECT_EQ(mask_for(limited), of_06 | bit_of(QueueChange::max_memory_per_cpu_mb));
+}
+
 TEST(SlurmImport, TheDefaultsAreThoseOfTheSitesRelease) {
   SlurmImport import;
   import.take_release("the test", "22.05", "22.05");
