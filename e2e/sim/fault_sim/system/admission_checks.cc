@@ -107,8 +107,10 @@ std::string obstacle_to(const Scene& scene, const Job& job, const Queue& queue, 
   const JobSpec& spec = job.spec;
   if (decided.queue && !queue.open && !(decided.requeued && follows_04(job)))
     return "its queue is closed";
+  const bool is_in_group =
+      decided.for_owner ? !queue.allowed_groups.empty() : contains(queue.allowed_groups, spec.user);
   if (decided.queue && queue.allowed_users.size() + queue.allowed_groups.size() != 0 &&
-      !contains(queue.allowed_users, spec.user) && !contains(queue.allowed_groups, spec.user))
+      !contains(queue.allowed_users, spec.user) && !is_in_group)
     return "its user may not use the queue";
   const bool gets_time_later = !spec.options->queues.empty() && spec.time_limit_s == 0;
   if (decided.time_limit && !gets_time_later && too_long(spec, queue.max_time_s))

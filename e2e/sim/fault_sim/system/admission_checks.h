@@ -16,6 +16,7 @@ struct Decided {
   bool time_limit = false;  // its time limit
   bool account = false;     // that it counts against its account
   bool requeued = false;    // the request was a requeue
+  bool for_owner = false;   // by a coordinator, so the owner's Unix groups are not checked
 };
 void check_admitted(Scene& scene, const Job& job, Decided decided);
 // A user's submission or requeue of the job was accepted. Checks the request limit `jobs`.

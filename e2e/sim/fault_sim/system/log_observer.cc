@@ -234,7 +234,7 @@ void LogObserver::accepted_control(const Command& command, const JobControl& con
     changes_.by_admin.insert(id);
     job.touched_by_admin = job.touched_by_admin || control.modify_mask != 0;
   } else if (is_requeue(control.action) && is_ended(job.record.state)) {
-    changes_.admitted[id] = {true, true, true, true};
+    changes_.admitted[id] = {true, true, true, true, who.user != job.record.spec.user};
   } else if (control.action == JobAction::kModify && is_waiting(job.record.state)) {
     Decided& decided = changes_.admitted[id];
     const JobSpec &from = job.record.spec, &to = control.modify;
