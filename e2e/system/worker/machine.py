@@ -34,6 +34,7 @@ PROGRAMS = [
     "controller/xce_controller",
     "scheduler/xce_scheduler",
     "slurm/xce-slurm",
+    "worker/shepherd/xce_pam_session",
     "worker/shepherd/xce_shepherd",
     "worker/ssh/pam_xce.so",
     "worker/step/xce_pmix.so",

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 import machine
-from machine import BIN, TOP, UID, ClusterTest, wait_until
+from machine import BIN, HOME, TOP, UID, ClusterTest, wait_until
 
 REFUSED = 77
 
@@ -132,6 +132,18 @@ class PamTest(ClusterTest):
         self.output(login, -signal.SIGKILL)
         self.start_worker("n3")
         self.wait_for_state(job_id, "TIMEOUT")
+
+    def test_a_warning_in_a_session_is_not_taken_for_a_shutdown(self) -> None:
+        service = TOP / "session"
+        kinds = ("auth", "account", "session")
+        service.write_text("".join(f"{kind} required pam_permit.so\n" for kind in kinds))
+        worker = self.start_worker("p1", f"--pam={service}")
+        (HOME / "task").write_text("trap 'exit 0' TERM; touch up; sleep 600 & wait")
+        self.sh("sbatch -w p1 --mem=1000 -t 5 --signal=TERM@285 --wrap 'srun sh task; touch over'")
+        wait_until("the task", (HOME / "up").exists)
+        worker.kill()  # so the step's record cannot end
+        wait_until("srun to return", (HOME / "over").exists)
+        self.start_worker("p1", f"--pam={service}")
 
 
 if __name__ == "__main__":

@@ -204,6 +204,7 @@ class PrologsTest(ClusterTest):
         self.worker("e2")
         self.shows(f"squeue -h -t CG -j {job} -o %T", "COMPLETING")
         self.shows(f"sacct -XnP -j {job} -o state", "COMPLETED")
+        self.assertIn("is being killed", self.attempt(f"xce run --job {job} -- true").stdout)
         (TOP / "e2.epilog.slow").unlink()
         self.wait_for_state(dependent, "COMPLETED")
 
