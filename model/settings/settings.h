@@ -63,10 +63,10 @@ enum class SettingScope : uint8_t { kAll, kAccounts, kUsers };
 // One setting of one record, which must outlive this object.
 struct RecordSetting {
   // kShares sets two members, so its field is the whole Association.
-  using Field = std::variant<bool*, int32_t*, uint32_t*, int64_t*, uint64_t*, std::string*,
-                             std::vector<std::string>*, Repetition*, std::vector<Gres>*,
-                             std::vector<TimeBudget>*, std::vector<QueueQuota>*, QuotaLimit,
-                             Association*>;
+  using Field =
+      std::variant<bool*, int32_t*, uint32_t*, int64_t*, uint64_t*, std::string*,
+                   std::vector<std::string>*, Repetition*, std::vector<Gres>*,
+                   std::vector<TimeBudget>*, std::vector<QueueQuota>*, QuotaLimit, Association*>;
 
   const char* key;  // in the file of `xce config`
   SettingType type;

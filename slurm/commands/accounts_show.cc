@@ -493,8 +493,9 @@ std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access,
         rows.push_back(row_of(with_partition(policy, partition), table, /*inherited=*/false));
     for (const AccountRow& one : rows) {
       std::string line =
-          of.user.empty() ? dump_line("Account", of.account, one, "Description Organization " + keys)
-                          : dump_line("User", of.user, one, "Partition DefaultAccount " + keys);
+          of.user.empty()
+              ? dump_line("Account", of.account, one, "Description Organization " + keys)
+              : dump_line("User", of.user, one, "Partition DefaultAccount " + keys);
       line.insert(line.size() - 1,
                   dumped_roles(listed_role(access, of.user), coordinations.by_user[of.user]));
       by_parent[{table.chain(of).size(), of.user.empty() ? of.parent : of.account}] += line;

@@ -126,8 +126,10 @@ class LimitRecords {
                : absl::StrCat("ClusterName=", kClusterName, " Account=", of.account,
                               " UserName=", cli::printable(of.user),
                               " Partition=", absl::StrJoin(of.queues, ",")),
-        budgets_and_use(policy), job_counts("Grp", "", row.group, use),
-        "GrpTRES=" + resources_and_use(row.group, use), limits_per_job(row.each),
+        budgets_and_use(policy),
+        job_counts("Grp", "", row.group, use),
+        "GrpTRES=" + resources_and_use(row.group, use),
+        limits_per_job(row.each),
         "MaxTRESMinsPJ=" + budgets_text(row.job_budgets)};
     if (!is_qos) {
       lines.push_back(job_counts("Max", "", row.each, use));

@@ -28,9 +28,9 @@ Job with_cause_of_stop(Job job, int64_t now_ms, bool is_own) {
       log.notice_s != 0 || is_completing(job) || log.outcome == JobState::kCompleted)
     return job;
   // Without a verdict, the script may still turn out to have completed.
-  const bool is_final =
-      log.stop == StopCause::kCancelled ||
-      (log.stopping_ms != 0 && (log.stop == StopCause::kTimeLimit || job.spec.options->never_again));
+  const bool is_final = log.stop == StopCause::kCancelled ||
+                        (log.stopping_ms != 0 &&
+                         (log.stop == StopCause::kTimeLimit || job.spec.options->never_again));
   if (!is_final && !is_own) return job;
   job.state = log.stop == StopCause::kHostLost ? JobState::kLost : JobState::kKilled;
   if (log.stop == StopCause::kTimeLimit || log.stop == StopCause::kHung)

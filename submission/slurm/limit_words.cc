@@ -31,16 +31,15 @@ std::string refusing_limit_word(const absl::Status& status) {
                        {code::kQosJobTimeLimit, "QOSMaxWallDurationPerJobLimit"}};
   for (const auto& limit : kPerJobLimits)
     if (refusal.is(limit.refusal)) return limit.word;
-  const char* const word =
-      refusal.is(code::kAccountJobBudget)            ? "AssocMax{job_budget}"
-      : refusal.is(code::kQosJobBudget)              ? "QOSMax{job_budget}"
-      : refusal.is(code::kJobExceedsAccountBudget)   ? "AssocGrp{budget}"
-      : refusal.is(code::kJobExceedsQosBudget)       ? "QOSGrp{budget}"
-      : refusal.is(code::kJobExceedsAccountLimit)    ? "AssocGrp{total}"
-      : refusal.is(code::kJobExceedsLimitPerAccount) ? "Max{per_account}"
-      : !refusal.is(code::kJobExceedsQosLimit)       ? ""
-      : of_user                                      ? "QOSMax{per_user}"
-                                                     : "QOSGrp{total}";
+  const char* const word = refusal.is(code::kAccountJobBudget)            ? "AssocMax{job_budget}"
+                           : refusal.is(code::kQosJobBudget)              ? "QOSMax{job_budget}"
+                           : refusal.is(code::kJobExceedsAccountBudget)   ? "AssocGrp{budget}"
+                           : refusal.is(code::kJobExceedsQosBudget)       ? "QOSGrp{budget}"
+                           : refusal.is(code::kJobExceedsAccountLimit)    ? "AssocGrp{total}"
+                           : refusal.is(code::kJobExceedsLimitPerAccount) ? "Max{per_account}"
+                           : !refusal.is(code::kJobExceedsQosLimit)       ? ""
+                           : of_user                                      ? "QOSMax{per_user}"
+                                                                          : "QOSGrp{total}";
   return word_for_resource(word, argument_of(refusal, "resource"));
 }
 

@@ -238,7 +238,8 @@ absl::Status read_option(const RecordSetting& setting, const std::string& text) 
     case Type::kQuota:
     case Type::kTimeQuota: return read_quota(setting, text);
     case Type::kBudgets: return read_budget_hours(text, setting.value<std::vector<TimeBudget>>());
-    case Type::kQueueLimits: return read_queue_limits(text, setting.value<std::vector<QueueQuota>>());
+    case Type::kQueueLimits:
+      return read_queue_limits(text, setting.value<std::vector<QueueQuota>>());
     case Type::kMemory:
     case Type::kMemoryLimit: return store(parse_small_memory_mb(text), setting.value<uint32_t>());
     case Type::kHostMemory: return store(parse_memory_mb(text), setting.value<uint64_t>());

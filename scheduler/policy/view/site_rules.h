@@ -153,7 +153,7 @@ class SiteRules {
   bool gpu_types_changed_ = false;  // that are guaranteed
   bool counts_hosts_ = false;
   bool has_job_budgets_ = false;  // of some account or user, now or earlier
-  std::set<NameId> guaranteed_;  // accounts
+  std::set<NameId> guaranteed_;   // accounts
   Accounts accounts_;
   std::map<std::string, Index> gone_;  // reservations and policies, in this retake: older rows may
                                        // still come

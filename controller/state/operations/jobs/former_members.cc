@@ -14,7 +14,8 @@ namespace {
 
 // Holds each waiting job of the user for which refusal_of() returns something.
 template <typename RefusalOf>
-void hold_waiting_jobs(ApplyContext& context, const std::string& user, const RefusalOf& refusal_of) {
+void hold_waiting_jobs(ApplyContext& context, const std::string& user,
+                       const RefusalOf& refusal_of) {
   for (const JobId id : context.tables.jobs.of_user(user)) {
     context.count_progress();
     Job* const job = context.tables.jobs.all().at(id);  // null for most steps

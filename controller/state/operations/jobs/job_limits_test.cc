@@ -137,7 +137,10 @@ TEST_F(JobLimits, ABudgetPerJobIsInheritedAndGivesATimeLimit) {
   EXPECT_EQ(refusal(in_queue("gpu", 4, 30 * 60)), "");
   change("qos normal", [](Policy& of) { of.qos.job_budgets = {{"node", 0}, {"gres/gpu", 0}}; });
   EXPECT_EQ(refusal(in_queue("gpu")), "qos_job_budget");
-  EXPECT_EQ(change(kAlice, [](Policy& of) { of.association.job_budgets = {{"tea", 1}}; }),
+  EXPECT_EQ(change(kAlice,
+                   [](Policy& of) {
+                     of.association.job_budgets = {{"tea", 1}};
+                   }),
             "invalid_budget");
 }
 
@@ -145,9 +148,14 @@ TEST_F(JobLimits, DenyOnLimitRefusesAJobThatCouldNeverStart) {
   const std::pair<const char*, std::function<void(Policy&)>> limits[] = {
       {"job_exceeds_qos_limit", [](Policy& of) { of.qos.all.max_cpus = 3; }},
       {"job_exceeds_qos_limit", [](Policy& of) { of.qos.each_user.max_gpus = 1; }},
-      {"job_exceeds_qos_limit", [](Policy& of) { of.qos.max_gres_per_user = {{"gpu:a100", 1}}; }},
+      {"job_exceeds_qos_limit",
+       [](Policy& of) {
+         of.qos.max_gres_per_user = {{"gpu:a100", 1}};
+       }},
       {"job_exceeds_limit_per_account", [](Policy& of) { of.qos.each_account.max_cpus = 3; }},
-      {"job_exceeds_qos_budget", [](Policy& of) { of.qos.budgets = {{"cpu", 3}}; }}};
+      {"job_exceeds_qos_budget", [](Policy& of) {
+         of.qos.budgets = {{"cpu", 3}};
+       }}};
   JobSpec large = in_queue("gpu", 4, 60);
   large.gres = std::vector<Gres>{{"gpu:a100", 2}};
   for (const auto& [code, limit] : limits) {

@@ -106,7 +106,8 @@ TEST_F(Delegation, LimitsPerQueueAndPerJobGiveNoMoreAndLiftNothing) {
   EXPECT_EQ(put(cora, "wet", "dan", in_gpu(6)), "more_than_account_has");
   EXPECT_EQ(put(cora, "wet", "dan", per_job(61)), "more_than_account_has");
 
-  ASSERT_EQ(put(root(), "lab", "cora", edit([](Association& of) { of.quota.max_running = 1; })), "");
+  ASSERT_EQ(put(root(), "lab", "cora", edit([](Association& of) { of.quota.max_running = 1; })),
+            "");
   EXPECT_EQ(put(cora, "lab", "cora", in_gpu(1)), "own_membership_restricted");
   ASSERT_EQ(put(root(), "lab", "cora", in_gpu(2)), "");
   ASSERT_EQ(put(root(), "lab", "cora", per_job(10)), "");

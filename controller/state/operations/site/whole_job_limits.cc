@@ -139,7 +139,8 @@ Result deny_on_limit(const PolicyTable& policies, const std::vector<QuotaHolder>
                      const Queue& queue, const JobSpec& spec) {
   std::vector<const Qos*> all_qos;
   for (const std::string* const name : {&spec.options->qos, &queue.limits_qos})
-    if (const Qos* const qos = name->empty() ? nullptr : policies.qos(*name)) all_qos.push_back(qos);
+    if (const Qos* const qos = name->empty() ? nullptr : policies.qos(*name))
+      all_qos.push_back(qos);
   if (absl::c_none_of(all_qos, [](const Qos* qos) { return qos->deny_on_limit; })) return {};
   const LeastUse use = least_use_of(queue, spec);
   for (const QuotaHolder& holder : holders)

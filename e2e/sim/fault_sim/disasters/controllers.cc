@@ -85,10 +85,10 @@ absl::StatusOr<std::unique_ptr<state::State>> Controllers::start_restored(
   absl::StatusOr<RestoredStates> states;
   Process(&scene_.world, &clock).enter([&] {
     absl::StatusOr<BackupContents> backup = read();
-    states = !backup.ok() ? backup.status()
-                          : restore_backup(*std::move(backup), keep_pending,
-                                           options_of(1, cluster.origin),
-                                           &cluster.machines[0]->disk());
+    states = !backup.ok()
+                 ? backup.status()
+                 : restore_backup(*std::move(backup), keep_pending, options_of(1, cluster.origin),
+                                  &cluster.machines[0]->disk());
   });
   cluster.machines[0]->disk().process_ended();
   if (!states.ok()) return states.status();

@@ -188,8 +188,8 @@ void Director::continue_from(size_t survivor, Index had, uint64_t stopped, Rando
   const Index committed = scene_.cluster->oracle.last_index();
   const auto saved = controllers_.continue_from(survivor);
   if (!saved.ok())
-    return scene_.findings.broken(Rule::kRestore, "--force-new-cluster fails: ",
-                                  saved.status().message());
+    return scene_.findings.broken(Rule::kRestore,
+                                  "--force-new-cluster fails: ", saved.status().message());
   if ((*saved)->applied() < had)
     scene_.findings.broken(Rule::kRestore, "--force-new-cluster loses entry ", had);
   observe_restore(scene_, **saved, stopped);

@@ -92,8 +92,8 @@ Plan make_plan(Random random) {
   if (main < 2) planner.scatter(Act::kRaiseTimeLimit, 1, 4);
   if (main == 5) planner.scatter(Act::kChangeTokens, 4, 16);
   // A restore would bring back the old name, and other faults find their host by its name.
-  const bool renames = random.one_in(2) && !has_any(plan, {Act::kRestore, Act::kEmptyDisks,
-                                                           Act::kChangeResources});
+  const bool renames =
+      random.one_in(2) && !has_any(plan, {Act::kRestore, Act::kEmptyDisks, Act::kChangeResources});
   if (renames)
     planner.scatter(Act::kRenameHost, 1, 2);
   else if (plan.controllers == 3 && random.one_in(2))

@@ -98,7 +98,8 @@ std::string excess_in_size(const Scene& scene, const JobSpec& spec, const Queue&
   const Policy* const qos = find_policy(scene, "qos " + spec.options->qos);
   if (qos == nullptr || !qos->qos.deny_on_limit) return "";
   for (const Scope& scope : account_scopes(scene, spec, queue))
-    if (exceeds(scope.quota, &Quota::max_cpus, cpus)) return "it has too many CPUs for " + scope.name;
+    if (exceeds(scope.quota, &Quota::max_cpus, cpus))
+      return "it has too many CPUs for " + scope.name;
   return "";
 }
 
