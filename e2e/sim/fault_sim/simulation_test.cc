@@ -192,6 +192,14 @@ TEST_F(SimulationTest, ASingletonWaitsForAStepWhoseWorkerIsDown) {
   EXPECT_EQ(simulate_system(1043).wrong, "");
 }
 
+TEST_F(SimulationTest, ACoordinatorsRequeueDoesNotCheckTheOwnersGroups) {
+  EXPECT_EQ(simulate_roles(85000109).wrong, "");
+}
+
+TEST_F(SimulationTest, ARestartedJobWaitsIfItsMemoryNeedsMoreCpusThanAnyHostHas) {
+  EXPECT_EQ(simulate_system(85000176).wrong, "");
+}
+
 void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,

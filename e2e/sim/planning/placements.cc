@@ -105,10 +105,11 @@ std::optional<Alloc> share_of(const World& world, const Request& request, const 
     if (in_rack && !vacancy_of(world, other).is_idle) return {};
   }
   const Vacancy left = vacancy_of(world, host);
-  if (left.is_closed || (spec.exclusive && !left.is_idle) || left.cpus < spec.cpus ||
+  const uint32_t cpus = std::max(spec.cpus, spec.options->min_cpus);
+  if (left.is_closed || (spec.exclusive && !left.is_idle) || left.cpus < cpus ||
       left.memory_mb < spec.memory_mb)
     return {};
-  Alloc share{host.name, spec.cpus, spec.memory_mb};
+  Alloc share{host.name, cpus, spec.memory_mb};
   share.tasks = spec.options->tasks == 0 ? 1 : left.cpus / spec.cpus;
   if (spec.options->tasks_per_host != 0)
     share.tasks = std::min<uint32_t>(share.tasks, spec.options->tasks_per_host);
@@ -130,7 +131,7 @@ bool completes(const World& world, const JobSpec& spec, Placement* shares) {
   uint32_t more = spec.options->tasks - shares->size();
   for (Alloc& share : *shares) {
     share.tasks = 1 + std::min(more, share.tasks - 1);
-    share.cpus = share.tasks * spec.cpus;
+    share.cpus = std::max(share.tasks * spec.cpus, spec.options->min_cpus);
     more -= share.tasks - 1;
   }
   return more == 0;
@@ -170,6 +171,7 @@ std::vector<Job> parts_alone(const Job& job) {
     JobOptions options = spec.options;
     options.parts.clear();
     options.features = part.features;
+    options.min_cpus = part.min_cpus;
     spec.options = std::move(options);
   }
   return all.empty() ? std::vector{job} : all;

@@ -1,11 +1,13 @@
 #include "e2e/sim/fault_sim/system/aftermath.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "e2e/sim/fault_sim/system/job_maker.h"
 #include "e2e/sim/fault_sim/system/pools.h"
 #include "e2e/sim/fault_sim/system/racks.h"
 #include "e2e/sim/fault_sim/system/requests.h"
+#include "model/fit/parts.h"
 #include "model/types/compatibility.h"
 
 namespace xce::sim {
@@ -32,6 +34,12 @@ bool is_refused_and_empty(const Scene& scene, const Host& host) {
          scene.troubles.any(Trouble::kDamage, host.attrs.name, scene.world.now());
 }
 
+// A restart applies the queue's present maximum of memory per CPU, and the CPUs are never lowered.
+bool has_outgrown_hosts(const Scene& scene, const Job& job) {
+  const JobSpec largest = fit::with_largest_part(job.spec);
+  return std::max(largest.cpus, largest.options->min_cpus) > scene.setup.cpus;
+}
+
 // What lets the job end, if it needs an administrator for that.
 std::optional<JobAction> help_for(const Scene& scene, const JobFacts& job,
                                   const std::set<std::string>& dead) {
@@ -48,6 +56,7 @@ std::optional<JobAction> help_for(const Scene& scene, const JobFacts& job,
   // The limits that coordinators have set are not lifted.
   if (is_waiting(record.state) && is_delegated_account(record.spec.account))
     return JobAction::kKill;
+  if (is_waiting(record.state) && has_outgrown_hosts(scene, record)) return JobAction::kKill;
   if (!record.spec.options->calendar.empty() || (some_dead && awaits_own_steps) ||
       lacks_reservation ||
       (is_waiting(record.state) &&
