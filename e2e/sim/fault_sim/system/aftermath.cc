@@ -34,7 +34,7 @@ bool is_refused_and_empty(const Scene& scene, const Host& host) {
          scene.troubles.any(Trouble::kDamage, host.attrs.name, scene.world.now());
 }
 
-// A restart applies the queue's present maximum of memory per CPU, and the CPUs are never lowered.
+// A restart or a move applies the queue's maximum of memory per CPU, and CPUs are never lowered.
 bool has_outgrown_hosts(const Scene& scene, const Job& job) {
   const JobSpec largest = fit::with_largest_part(job.spec);
   return std::max(largest.cpus, largest.options->min_cpus) > scene.setup.cpus;
