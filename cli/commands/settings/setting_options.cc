@@ -136,7 +136,7 @@ const RecordSetting* setting_of_option(const RecordSettings& settings, const std
 
 // "gpu:max-running=1,max-gpus=4,debug:none". The other limits and queues stay.
 absl::Status read_queue_limits(const std::string& list, std::vector<QueueQuota>* entries) {
-  const absl::Status invalid = absl::InvalidArgumentError(
+  absl::Status invalid = absl::InvalidArgumentError(
       absl::StrCat("invalid list '", printable(list),
                    "'; expected QUEUE:LIMIT=VALUE,... as in gpu:max-running=1, or QUEUE:none"));
   std::string queue;

@@ -51,7 +51,7 @@ void hold_jobs_of_former_members(ApplyContext& context) {
 
 void hold_jobs_of_blocked_users(ApplyContext& context, const std::vector<std::string>& users) {
   for (const std::string& user : std::set<std::string>(users.begin(), users.end())) {
-    const CodedText why = authz::refusal_if_blocked(context.tables.access, user);
+    CodedText why = authz::refusal_if_blocked(context.tables.access, user);
     if (!why.empty()) hold_waiting_jobs(context, user, [&why](const JobSpec&) { return why; });
   }
 }
