@@ -480,6 +480,8 @@ void Shepherding::stop_at_time_limit() {
 void Shepherding::stop_for_host(const std::string& host) {
   cause_ = StopCause::kHostLost;
   fault_ = {host};
+  // An expedited job gets SIGKILL at once, so no SIGSTOP need precede its verdict.
+  paused_ = spec_.short_lease_ms() != 0;
   abandon();
   kill_job(0);
 }

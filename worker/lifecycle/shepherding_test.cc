@@ -249,6 +249,19 @@ TEST(Verdict, ASuccessIsLostIfAShutdownMayHaveSignalledTheScriptToo) {
   }
 }
 
+TEST(Verdict, PrecedesTheKillOfAnExpeditedJobAtAShutdown) {
+  ShepherdSpec spec = leased_spec();
+  spec.job.by_verdict = true;
+  AttemptLog log;
+  log.lease_ms = 2000;
+  spec.job.attempts = log;
+  FakeJob job;
+  job.script[1000] = [&] { job.wakeup.terminate = true; };
+  supervise(spec, &job);
+  EXPECT_EQ(job.signals,
+            absl::StrCat("stopping", static_cast<int>(StopCause::kHostLost), "@1000 9@1000 "));
+}
+
 TEST(Verdict, FollowsARequestFromSrunButNotAQuestion) {
   for (const StopKind kind : {StopKind::kHostLost, StopKind::kTimeLimit}) {
     FakeJob job;
