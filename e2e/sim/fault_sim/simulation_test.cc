@@ -204,6 +204,10 @@ TEST_F(SimulationTest, ARepeatWithAKeyGetsItsResultAfterItsUserIsBlocked) {
   EXPECT_EQ(simulate_system(85000976).wrong, "");
 }
 
+TEST_F(SimulationTest, APoolDoesNotWaitForTheStepOfAnEndedJobOnASilentHost) {
+  EXPECT_EQ(simulate_pools(85001237).wrong, "");
+}
+
 void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,

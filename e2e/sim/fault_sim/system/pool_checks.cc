@@ -251,14 +251,17 @@ void PoolChecks::check_stop(const sched::ProviderCall& call, const std::string& 
     return scene_.findings.broken(Rule::kForeignInstance, "pool ", call.pool.name, " stops ", key);
   if (!instance.has_machine) return;
   const Host* const record = record_of_key(scene_, key);
+  const auto work = scene_.state.work_on(instance.host);
+  const bool has_only_steps = std::all_of(work.begin(), work.end(),
+                                          [](const Job* job) { return job->spec.step != nullptr; });
   // A drained host is stopped with its jobs if they can no longer report their ends.
   const bool is_given_up =
       record != nullptr && record->drained && record->unreachable_ms != 0 &&
-      (call.pool.daily_limit_micros != 0 ||
+      (has_only_steps || call.pool.daily_limit_micros != 0 ||
        record->instance_of_pool->reason.is(code::kPoolLimitReached) ||
        scene_.troubles.any(Trouble::kClock, "", 0) ||
        scene_.state.now_ms() - record->unreachable_ms >= int64_t{call.pool.join_timeout_s} * 1000);
-  if (const auto work = scene_.state.work_on(instance.host); !work.empty() && !is_given_up)
+  if (!work.empty() && !is_given_up)
     scene_.findings.broken(Rule::kBusyHost, instance.host, " is stopped under job ", work[0]->id);
   if (record != nullptr && !record->instance_of_pool->stopping())
     scene_.findings.broken(Rule::kBusyHost, instance.host, " is stopped while it can get jobs");
