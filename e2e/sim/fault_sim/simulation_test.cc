@@ -208,6 +208,10 @@ TEST_F(SimulationTest, APoolDoesNotWaitForTheStepOfAnEndedJobOnASilentHost) {
   EXPECT_EQ(simulate_pools(85001237).wrong, "");
 }
 
+TEST_F(SimulationTest, AnAttemptPaysItsRunTimeIfItsHostsClockIsSetDuringAnOutage) {
+  EXPECT_EQ(simulate_roles(85002118).wrong, "");
+}
+
 void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,

@@ -113,7 +113,7 @@ void LedgerChecker::job_changed(const Job& job) {
     }
   }
   if (!fresh) {
-    holding.slow_s = seconds_lost_by_host(job);
+    holding.unmeasured_s = unmeasured_seconds(job);
     return;
   }
   holding.key = {job.spec.account, job.spec.user, job.spec.queue};
@@ -121,17 +121,17 @@ void LedgerChecker::job_changed(const Job& job) {
   holding.shortest_limit_s = limit_s;
 }
 
-// After an outage of the controllers or of the first host, the measured run time holds as soon as
-// it is reported, although the attempt may keep its hosts. A host's slow clock then looks like a
-// step of the controllers' clocks.
-uint64_t LedgerChecker::seconds_lost_by_host(const Job& job) const {
+// After an outage of the controllers or of the first host, the attempt pays only for the measured
+// run time. That can hold as soon as it is reported, although the attempt may keep its hosts: a
+// host's clock that is slow, or was set forward, looks like a step of the controllers' clocks.
+uint64_t LedgerChecker::unmeasured_seconds(const Job& job) const {
   if (job.usage->wall_ms == 0) return 0;
   const AttemptFacts& attempt = scene_.history.jobs.at(job.id).attempts.at(job.attempt);
   const Execution* const script = attempt.script();
   const bool was_unseen = holdings_.at({job.id, job.attempt}).was_unreachable ||
                           scene_.troubles.any(Trouble::kControllers, "", attempt.placed);
   if (script == nullptr || script->alive() || !was_unseen) return 0;
-  const uint64_t lost = earlier(script->ended - script->started, job.usage->wall_ms * kMs);
+  const uint64_t lost = earlier(scene_.world.now() - attempt.placed, job.usage->wall_ms * kMs);
   return lost < kSecond ? 0 : (lost + kSecond - 1) / kSecond;
 }
 
@@ -179,7 +179,7 @@ void LedgerChecker::compare() {
   std::map<Key, Sums> all;
   for (const auto& [id, holding] : holdings_) {
     Sums& sums = all[holding.key];
-    const uint64_t least_s = holding.open ? earlier(holding.held_s, holding.slow_s)
+    const uint64_t least_s = holding.open ? earlier(holding.held_s, holding.unmeasured_s)
                                           : std::min(holding.ran_s, holding.shortest_limit_s);
     for (size_t i = 0; i < kResources.size(); ++i) {
       sums.most[i] += holding.sum[i];

@@ -38,8 +38,8 @@ class LedgerChecker {
     Key key;
     Amounts least{}, most{}, sum{};  // per second, and the sum of `most`
     uint64_t held_s = 0, shortest_limit_s = UINT64_MAX;
-    uint64_t ran_s = 0;   // in true time, if nothing disturbed it
-    uint64_t slow_s = 0;  // that its host's clock has lost while the script ran, partly unseen
+    uint64_t ran_s = 0;         // in true time, if nothing disturbed it
+    uint64_t unmeasured_s = 0;  // held beyond the run time that was reported after an outage
     size_t hosts = 0;
     std::string first_host;
     std::set<std::string> placed_on;  // including the hosts that it has lost
@@ -52,7 +52,7 @@ class LedgerChecker {
   Amounts blocked_by(const Job& job, const Holding& holding, bool most) const;
   void job_changed(const Job& job);
   void follow_boots(uint64_t seconds);
-  uint64_t seconds_lost_by_host(const Job& job) const;
+  uint64_t unmeasured_seconds(const Job& job) const;
   void note_true_time(const AttemptFacts& attempt);
   void compare();
 
