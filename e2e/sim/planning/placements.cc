@@ -146,6 +146,7 @@ std::vector<Placement> placements_of_parts(const World& world, const Request& re
     std::vector<Placement> longer;
     for (const Placement& own :
          placements(world, request_of_part(world, request, part), delay_ms)) {
+      if (own.size() != part.spec.nodes) continue;  // a part's tasks do not spread further
       for (Placement before : all) {
         if (absl::c_find_first_of(before, own, is_on_same_host) != before.end()) continue;
         before.insert(before.end(), own.begin(), own.end());
@@ -172,6 +173,8 @@ std::vector<Job> parts_alone(const Job& job) {
     options.parts.clear();
     options.features = part.features;
     options.min_cpus = part.min_cpus;
+    options.tasks = part.tasks;
+    options.tasks_per_host = (part.tasks + part.nodes - 1) / part.nodes;
     spec.options = std::move(options);
   }
   return all.empty() ? std::vector{job} : all;
