@@ -2,6 +2,7 @@
 
 #include <xce/errnox.h>
 
+#include <iterator>
 #include <utility>
 #include <variant>
 
@@ -32,6 +33,15 @@ struct Apply {
   void operator()(const Other&) const {}
 };
 
+// The entry that changed a policy, reservation or queue; 0 for other events. An entry's events for
+// these three are adjacent.
+Index index_of_rule(const Event& event) {
+  if (const auto* const policy = std::get_if<Policy>(&event)) return policy->modify_index;
+  if (const auto* const reserved = std::get_if<Reservation>(&event)) return reserved->modify_index;
+  const auto* const queue = std::get_if<Queue>(&event);
+  return queue == nullptr ? 0 : queue->modify_index;
+}
+
 int64_t passed_ms(std::chrono::steady_clock::time_point began) {
   return (std::chrono::steady_clock::now() - began) / std::chrono::milliseconds(1);
 }
@@ -47,7 +57,8 @@ PipelineOptions with_one_policy(PipelineOptions options) {
 
 Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher::Clock now_ms,
                    LogFn log)
-    : options_(with_one_policy(options)),
+    : link_(link),
+      options_(with_one_policy(options)),
       now_ms_(now_ms),
       log_(log),
       ledger_(link, &shared_, options.fair_share_half_life_ms, options.session.past_jobs),
@@ -188,7 +199,27 @@ void Pipeline::apply(uint64_t retake, const std::vector<std::pair<Index, Event>>
   if (unasked) decisions_.poke();
 }
 
+// A dispatch names the highest index of the rules in the view, so the view must get all rules of an
+// entry at once. Those of an entry that continues in the next batch stay in the inbox.
+std::vector<std::pair<Index, Event>> Pipeline::take_from_inbox(std::unique_lock<std::mutex>* lock) {
+  size_t awaited = 0;
+  while (!stop_ && inbox_.size() != awaited && index_of_rule(inbox_.back().second) != 0) {
+    awaited = inbox_.size();
+    lock->unlock();
+    link_->await_pushes();
+    lock->lock();
+  }
+  std::vector<std::pair<Index, Event>> events;
+  events.swap(inbox_);
+  auto split = events.end();
+  while (split != events.begin() && index_of_rule(split[-1].second) > split[-1].first) --split;
+  inbox_.assign(std::make_move_iterator(split), std::make_move_iterator(events.end()));
+  events.erase(split, events.end());
+  return events;
+}
+
 void Pipeline::pick() {
+  size_t left = 0;  // in the inbox
   while (true) {
     std::vector<std::pair<Index, Event>> events;
     uint64_t retake;
@@ -196,9 +227,10 @@ void Pipeline::pick() {
       std::unique_lock<std::mutex> lock(mutex_);
       const int wait_ms = reasons_due_ ? options_.reasons_every_ms : options_.tick_ms;
       inbox_filled_.wait_for(lock, std::chrono::milliseconds(wait_ms),
-                             [this] { return stop_ || dirty_ || !inbox_.empty(); });
+                             [&] { return stop_ || dirty_ || inbox_.size() != left; });
+      events = take_from_inbox(&lock);
       if (stop_) return;
-      events.swap(inbox_);
+      left = inbox_.size();
       retake = inbox_retake_;
       dirty_ = false;
     }

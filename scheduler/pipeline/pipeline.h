@@ -85,6 +85,7 @@ class Pipeline {
 
  private:
   void pick();
+  std::vector<std::pair<Index, Event>> take_from_inbox(std::unique_lock<std::mutex>* lock);
   void allocate();
   bool decide(Decision* starts, Decision* evictions);
   void explain(bool has_starts, Decision* reasons);
@@ -94,6 +95,7 @@ class Pipeline {
   std::string status();
   void watch_the_active_one();
 
+  client::Link* const link_;
   const PipelineOptions options_;
   const Publisher::Clock now_ms_;
   const LogFn log_;

@@ -216,6 +216,10 @@ TEST_F(SimulationTest, APartWaitsForTheCpusOfAllItsTasks) {
   EXPECT_EQ(simulate_system(85003053).wrong, "");
 }
 
+TEST_F(SimulationTest, TheSchedulerDoesNotPlanBetweenTheRulesOfOneEntry) {
+  EXPECT_EQ(simulate_system(85002432).wrong, "");
+}
+
 void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,
