@@ -220,6 +220,10 @@ TEST_F(SimulationTest, TheSchedulerDoesNotPlanBetweenTheRulesOfOneEntry) {
   EXPECT_EQ(simulate_system(85002432).wrong, "");
 }
 
+TEST_F(SimulationTest, AJobWaitsOverItsUsersTimeLimitInAQueue) {
+  EXPECT_EQ(simulate_system(85004679).wrong, "");
+}
+
 void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,

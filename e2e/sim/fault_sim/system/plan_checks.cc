@@ -55,7 +55,9 @@ bool knows(const Job& job) {
 bool knows(const Policy& policy) {
   return policy.topology->block_sizes.empty() && policy.association.quota.max_time_s == 0 &&
          policy.qos.all.max_time_s == 0 && policy.association.user_defaults.empty() &&
-         policy.association.job_budgets.empty();
+         policy.association.job_budgets.empty() &&
+         absl::c_all_of(policy.association.queue_limits,
+                        [](const QueueQuota& entry) { return entry.quota.max_time_s == 0; });
 }
 
 bool knows(const planning::Situation& now) {
