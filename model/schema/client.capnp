@@ -680,6 +680,15 @@ struct JobOptions $model $hasEmpty $outOfLine {
   hidesContainer @68 :Bool $since("0.6") $public $anyDaemon $json("hidden");
   # `tasks` was given beside tasksPerHost, so it does not follow a change of the number of hosts
   tasksGiven @69 :Bool $since("0.7") $public $anyDaemon $json("hidden");
+  # at most one entry; see model/fit/total_gpus.h
+  totalGpus @70 :List(Gres) $since("0.7") $public $scheduler("a total of GPUs")
+      $description("GPUs of the whole job, such as {\"gpu\": 6}, which the scheduler divides among its hosts");
+  cpusPerGpu @71 :UInt32 $since("0.7") $public $scheduler("a total of GPUs")
+      $description("with total_gpus: CPUs per GPU, instead of cpus");
+  memoryPerGpuMb @72 :UInt32 $since("0.7") $public $scheduler("a total of GPUs")
+      $description("with total_gpus: memory per GPU in MiB, instead of memory_mb");
+  # the controllers have set `exclusive` and wholeHosts for Queue.exclusive
+  exclusiveByQueue @73 :Bool $since("0.7") $public $anyDaemon $json("hidden");
 }
 
 struct JobPart $model {
@@ -1012,6 +1021,9 @@ struct Host $model $outOfLine {
       $description("what the whole machine is using, measured by its worker every few seconds; null in events, and "
                    "if the worker is unreachable or does not report it");
   joinedTerm @27 :UInt64 $since("0.7") $json("hidden");  # Join.term of its worker's last join
+  # from Configuration.hostWeights; 0: it has the default weight
+  weight @28 :UInt32 $since("0.7") $json("none")
+      $description("jobs prefer hosts with a lower weight; null: the default, which is 1");
 }
 
 # Hosts that a provider starts and stops: docs/internals/pools.md.
@@ -1214,6 +1226,7 @@ struct Queue $model $outOfLine {
       $description("default of srun --wait: stop the other tasks this long after the first has ended");
   preemptNoticeS @35 :UInt32 $since("0.7") $anyDaemon $json("none")
       $description("time between SIGTERM for a preempted job's steps and the stop of its script");
+  exclusive @36 :Bool $since("0.7") $anyDaemon $description("whether each job gets whole hosts");
 }
 
 struct User $model {
@@ -1318,6 +1331,10 @@ struct Reservation $model {
       $description("offset from UTC that decides which days are weekdays, in seconds");
   # the cluster's when it was made; set by the controllers
   compatibility @17 :Compatibility $since("0.6") $anyDaemon $json("hidden");
+  # the controllers then fill in `hosts`
+  hostCount @18 :UInt32 $since("0.7") $anyDaemon $json("none")
+      $description("number of hosts to reserve; XCE chooses them, and replaces those that fail");
+  hostsFrom @19 :Text $since("0.7") $anyDaemon $description("queue from whose hosts that number is chosen");
 }
 enum Repetition $model { none @0; hourly @1; daily @2; weekly @3; weekday @4; weekend @5; }
 enum ReservationAction $model { create @0; remove @1; update @2 $since("0.5"); }
@@ -1456,6 +1473,9 @@ struct Qos $model {
       $description("for each user: maximum amounts of GPU types or other generic resources in use");
   maxGresPerAccount @12 :List(Gres) $since("0.6") $scheduler("limits on generic resources")
       $description("for each account: maximum amounts of GPU types or other generic resources in use");
+  minNodes @13 :UInt32 $since("0.7") $anyDaemon $json("none") $description("minimum number of hosts per job");
+  minJobCpus @14 :UInt32 $since("0.7") $anyDaemon $json("none") $description("minimum number of CPUs per job");
+  minJobGpus @15 :UInt32 $since("0.7") $anyDaemon $json("none") $description("minimum number of GPUs per job");
 }
 struct License $model {
   name @0 :Text;
@@ -1471,6 +1491,10 @@ struct Topology $model $hasEmpty {  # a cluster has at most one; it may name hos
   racks @0 :List(Rack) $anyDaemon;
   # as Slurm's BlockSizes: racks are blocks, and jobs wait for the fewest. Empty: best effort
   blockSizes @1 :List(UInt32) $scheduler("block sizes");
+}
+struct HostWeight $model {  # it may name hosts that have not joined
+  hosts @0 :Text $description("names of the hosts, such as \"big[1-4]\"");
+  weight @1 :UInt32 $description("jobs prefer hosts with a lower weight; the default is 1");
 }
 enum PolicyKind $model { association @0; qos @1; license @2; topology @3 $since("0.5"); pool @4 $since("0.5"); }
 struct Policy $model $outOfLine {  # one of these
@@ -1489,6 +1513,7 @@ struct PolicyCtrl $model $cxxName("PolicyControl") {
   resetUsed @3 :Bool $since("0.4");  # clears `used`, also in the sub-accounts and users of an account
   withPreemption @4 :Bool $since("0.5");  # the sender knows the fields of 0.5; otherwise the record keeps their values
   withResourceLimits @5 :Bool $since("0.6");  # the same for the fields of 0.6
+  withMinimums @6 :Bool $since("0.7");  # the same for the minimum sizes of a QOS
 }
 
 # What administrators have defined. Counters, usage and modifyIndex are not part of it.
@@ -1508,6 +1533,8 @@ struct Configuration $model $outOfLine {
   access @10 :AccessPolicy $since("0.6") $anyDaemon $rare $json("none");
   # unset: unchanged. It also sets `compatibility`, unless that is given. It cannot be removed
   baseRelease @11 :BaseRelease $since("0.7") $anyDaemon $description("see Cluster; empty: unchanged");
+  # in a change: hosts that it does not name keep their weights, and removed ones get the default
+  hostWeights @12 :List(HostWeight) $since("0.7") $scheduler("host weights") $rare;
 }
 struct ConfigPage $model {
   configuration @0 :Configuration;

@@ -91,7 +91,8 @@ struct Join {
   F(priority_factor)           \
   F(kill_on_bad_exit)          \
   F(wait_time_s)               \
-  F(preempt_notice_s)
+  F(preempt_notice_s)          \
+  F(exclusive)
 #define XCE_RESERVATION_CHANGES(F) \
   F(hosts)                         \
   F(cpus)                          \
@@ -107,7 +108,9 @@ struct Join {
   F(maintenance)                   \
   F(overlap)                       \
   F(repeat)                        \
-  F(utc_offset_s)
+  F(utc_offset_s)                  \
+  F(host_count)                    \
+  F(hosts_from)
 
 #define XCE_NAME_CHANGE(member) member,
 enum class JobChange { XCE_JOB_CHANGES(XCE_NAME_CHANGE, XCE_NAME_CHANGE) kEnd };
@@ -119,7 +122,7 @@ constexpr uint32_t bit_of(Change change) {
   return 1u << static_cast<unsigned>(change);
 }
 template <typename Change>
-inline constexpr uint32_t kAllChanges = bit_of(Change::kEnd) - 1;
+inline constexpr uint32_t kAllChanges = UINT32_MAX >> (32 - static_cast<unsigned>(Change::kEnd));
 
 struct JobControl {
   XCE_MEMBERS(JobControl);

@@ -37,6 +37,7 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>    ? 3
                              : std::is_same_v<T, PoolStatus>  ? 11
                              : std::is_same_v<T, Instance>    ? 11
                              : std::is_same_v<T, InstanceChange> ? 8
+                             : std::is_same_v<T, Configuration> ? 10  // as in 0.6
                              : std::is_same_v<T, JobOptions>  ? 27
                              : std::is_same_v<T, Job>         ? 28
                              : std::is_same_v<T, JobSpec>     ? 29
@@ -55,6 +56,9 @@ template <typename T>
 constexpr size_t kFields05 = std::is_same_v<T, JobOptions> ? 60
                              : std::is_same_v<T, Step>     ? 16
                              : std::is_same_v<T, JobPart>  ? 5
+                             : std::is_same_v<T, Host>     ? 26  // as in 0.6, like the next two
+                             : std::is_same_v<T, Reservation> ? 17
+                             : std::is_same_v<T, Configuration> ? 10
                              : std::is_same_v<T, HostAttrs> ? 21
                              : std::is_same_v<T, Host>     ? 26  // as in 0.6
                              : std::is_same_v<T, AttemptLog> ? 37  // with the two about restores

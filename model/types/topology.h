@@ -1,4 +1,4 @@
-// Where an administrator says that the hosts are. PURE. client.capnp documents the fields.
+// The locations and weights of hosts. PURE. client.capnp documents the fields.
 #ifndef XCE_MODEL_TYPES_TOPOLOGY_H_
 #define XCE_MODEL_TYPES_TOPOLOGY_H_
 
@@ -16,6 +16,12 @@ struct Rack {
 
 struct Topology {
   XCE_MEMBERS(Topology);
+};
+
+inline constexpr uint32_t kDefaultHostWeight = 1;  // as in Slurm
+
+struct HostWeight {
+  XCE_MEMBERS(HostWeight);
 };
 
 }  // namespace xce

@@ -259,6 +259,8 @@ inline constexpr Rule kStopSilentHosts{kVersion07};
 inline constexpr Rule kDoubtfulRequests{kVersion07};
 // The script's shepherd decides whether an attempt was stopped (stopping.h).
 inline constexpr Rule kVerdicts{kVersion07};
+// A reservation can ask for a number of hosts (counted_reservations.h).
+inline constexpr Rule kCountedReservations{kVersion07};
 
 }  // namespace rule
 
