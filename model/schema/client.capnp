@@ -65,6 +65,14 @@ struct OnBehalf $model $cxxName("Person") {
   gid @2 :UInt32;
   administrator @3 :Bool;  # with the apiserver's own rights, under this name
   withoutRoles @4 :Bool $since("0.6");  # the person's role in AccessPolicy does not apply
+  bearer @5 :Bearer $since("0.7") $rare;
+}
+# The token that a request to an apiserver had.
+struct Bearer $model $hasEmpty {
+  portal @0 :Text;  # the token's user, if it acts for another one
+  tokenId @1 :Text;  # see ApiToken
+  tokenName @2 :Text;
+  tokenRole @3 :Text;
 }
 
 enum Role $model { none @0; user @1; worker @2; scheduler @3; apiserver @4; controller @5; }
@@ -1227,6 +1235,8 @@ struct Queue $model $outOfLine {
   preemptNoticeS @35 :UInt32 $since("0.7") $anyDaemon $json("none")
       $description("time between SIGTERM for a preempted job's steps and the stop of its script");
   exclusive @36 :Bool $since("0.7") $anyDaemon $description("whether each job gets whole hosts");
+  maxMemoryPerCpuMb @37 :UInt32 $since("0.7") $anyDaemon $json("none")
+      $description("maximum memory per CPU; a job that asks for more gets more CPUs");
 }
 
 struct User $model {
@@ -1412,6 +1422,10 @@ struct TimeUsed $model {
   resource @0 :Text;
   seconds @1 :UInt64;
 }
+struct QueueQuota $model {
+  queue @0 :Text;
+  quota @1 :Quota;
+}
 # An account, or a user in an account.
 struct Association $model {
   account @0 :Text;
@@ -1449,6 +1463,10 @@ struct Association $model {
       $description("for an account: its jobs may preempt other accounts' jobs to get this many GPUs of each type");
   coordinators @19 :List(Text) $since("0.6") $anyDaemon
       $description("for an account: users, or @GROUP, who manage its members, sub-accounts and jobs");
+  jobBudgets @20 :List(TimeBudget) $since("0.7") $scheduler("budgets per job")
+      $description("maximum resource time of one job, by its time limit; sub-accounts and users inherit it");
+  queueLimits @21 :List(QueueQuota) $since("0.7") $scheduler("limits per user and queue")
+      $description("for a user: limits that replace the user's own in the named queues");
 }
 struct Qos $model {
   name @0 :Text;
@@ -1476,6 +1494,10 @@ struct Qos $model {
   minNodes @13 :UInt32 $since("0.7") $anyDaemon $json("none") $description("minimum number of hosts per job");
   minJobCpus @14 :UInt32 $since("0.7") $anyDaemon $json("none") $description("minimum number of CPUs per job");
   minJobGpus @15 :UInt32 $since("0.7") $anyDaemon $json("none") $description("minimum number of GPUs per job");
+  jobBudgets @16 :List(TimeBudget) $since("0.7") $scheduler("budgets per job")
+      $description("maximum resource time of one job, by its time limit");
+  denyOnLimit @17 :Bool $since("0.7") $anyDaemon
+      $description("whether a job that alone exceeds a limit or budget is refused instead of left pending");
 }
 struct License $model {
   name @0 :Text;
@@ -1513,7 +1535,7 @@ struct PolicyCtrl $model $cxxName("PolicyControl") {
   resetUsed @3 :Bool $since("0.4");  # clears `used`, also in the sub-accounts and users of an account
   withPreemption @4 :Bool $since("0.5");  # the sender knows the fields of 0.5; otherwise the record keeps their values
   withResourceLimits @5 :Bool $since("0.6");  # the same for the fields of 0.6
-  withMinimums @6 :Bool $since("0.7");  # the same for the minimum sizes of a QOS
+  withJobLimits @6 :Bool $since("0.7");  # the same for the fields of 0.7
 }
 
 # What administrators have defined. Counters, usage and modifyIndex are not part of it.
@@ -1554,6 +1576,7 @@ struct AccessPolicy $model $hasEmpty $outOfLine {
   administrators @0 :List(Text) $anyDaemon $description("users, or @GROUP, who may do everything");
   operators @1 :List(Text) $anyDaemon $description("users, or @GROUP, who manage jobs, hosts and reservations");
   privateData @2 :List(Text) $anyDaemon $description("what is hidden from other users: jobs, usage or accounts");
+  blockedUsers @3 :List(Text) $since("0.7") $anyDaemon $description("users whose requests are all refused");
 }
 enum SiteRole $model { user @0; coordinator @1; operator @2; administrator @3; }
 # What one caller may see.

@@ -35,4 +35,6 @@ struct Command {
   originJob @16 :UInt64 $Client.since("0.5");  # see Request; 0 if the job belongs to another cluster
   originAttempt @17 :UInt32 $Client.since("0.5");
   withRoles @18 :Bool $Client.since("0.6");  # the user's roles apply: controller/state/tables/roles.h
+  bearer @19 :Client.Bearer $Client.since("0.7");
+  isOwner @20 :Bool $Client.since("0.7");  # a private cluster's owner, who has an apiserver's role for this command
 }

@@ -11,6 +11,10 @@
 
 namespace xce {
 
+struct Bearer {
+  XCE_MEMBERS(Bearer);
+};
+
 struct AccessPolicy {
   XCE_MEMBERS(AccessPolicy);
 };

@@ -31,12 +31,17 @@ struct Identity {  // established by the connection, never by the request
   bool with_roles = false;  // the user has a role, and the way in which they authenticated counts
   SiteRole site_role = SiteRole::kUser;  // follows from `with_roles`, the groups and the state
   std::string serial = {};  // of the authority's certificate behind this identity; not in the log
+  bool is_owner = false;     // of a private cluster; has the role kApiserver for this request
+  Rare<Bearer> bearer = {};  // of a request through an apiserver
 };
 // As the log has them. But `gid`, `voucher` and the keys, which the service needs alone.
 #define XCE_IDENTITY_FIELDS(F) \
   F(role, Role)                \
   F(user, User)                \
-  F(uid, Uid) F(name, Name) F(groups, Groups) F(address, From) F(with_roles, WithRoles)
+  F(uid, Uid)                  \
+  F(name, Name)                \
+  F(groups, Groups)            \
+  F(address, From) F(with_roles, WithRoles) F(bearer, Bearer) F(is_owner, IsOwner)
 
 struct JobFilter {
   XCE_MEMBERS(JobFilter);
@@ -92,7 +97,8 @@ struct Join {
   F(kill_on_bad_exit)          \
   F(wait_time_s)               \
   F(preempt_notice_s)          \
-  F(exclusive)
+  F(exclusive)                 \
+  F(max_memory_per_cpu_mb)
 #define XCE_RESERVATION_CHANGES(F) \
   F(hosts)                         \
   F(cpus)                          \

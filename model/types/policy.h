@@ -27,6 +27,10 @@ struct TimeUsed {
   XCE_MEMBERS(TimeUsed);
 };
 
+struct QueueQuota {  // see model/accounting/queue_limits.h
+  XCE_MEMBERS(QueueQuota);
+};
+
 struct Association {  // an account, or a user in one
   XCE_MEMBERS(Association);
 };

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "model/types/access.h"
 #include "model/types/members.h"
 #include "model/types/types.h"
 

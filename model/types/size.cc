@@ -176,6 +176,9 @@ class Size {
   void add(const Rare<Topology>& topology) {
     if (!topology.empty()) add(topology.get());
   }
+  void add(const Rare<Bearer>& bearer) {
+    if (!bearer.empty()) add(bearer.get());
+  }
   void add(const Rare<AccessPolicy>& access) {
     if (!access.empty()) add(access.get());
   }
