@@ -91,6 +91,7 @@ void register_pools(Registry* registry);         // pools, pool add modify ...
 void register_cluster(Registry* registry);       // hosts drain undrain host cluster
 void register_members(Registry* registry, CLI::App* cluster);  // add remove replace backup
 void register_compatibility(Registry* registry, CLI::App* cluster);
+void register_host_weight(Registry* registry, CLI::App* host);
 void register_slurm_release(Registry* registry, CLI::App* cluster);
 void register_pki(Registry* registry);                         // pki init, pki issue
 void register_up(Registry* registry);                          // up

@@ -38,7 +38,9 @@ constexpr std::pair<const char*, const char*> kJobOptionTopics[] = {
     {"Main options", "name queue cpus memory gpus time array sheet output afterok"},
     {"This command", "wait dry-run quiet job host all-hosts label pty help"},
     {"More resources", "memory-per-cpu gres license exclusive"},
-    {"Parallel tasks", "nodes tasks tasks-per-node gpus-per-task part spread rank-variables"},
+    {"Parallel tasks", 
+     "nodes tasks tasks-per-node gpus-per-task total-gpus cpus-per-gpu memory-per-gpu part spread "
+     "rank-variables"},
     {"Hosts and racks",
      "features hosts not-hosts max-racks within max-racks-wait segment spread-segments "
      "consolidate-segments exclusive-racks"},

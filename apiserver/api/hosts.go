@@ -67,6 +67,7 @@ func (s *Server) registerHosts(api huma.API) {
 		return write{"hostctrl", object{"action": in.Action, "name": in.Name, "reason": in.Reason}, said{Name: in.Name, Action: in.Action}, twice}
 	})
 	s.registerReboots(api)
+	s.registerHostWeights(api)
 	changes(s, api, op("remove-host", http.MethodDelete, "/api/v1/hosts/{name}", "Remove a host", administers(model.RightHosts), http.StatusOK),
 		func(in *removeHostInput) write {
 			action := map[bool]string{false: "remove", true: "remove_lost"}[in.Lost]

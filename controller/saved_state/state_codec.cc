@@ -82,6 +82,8 @@ class Encoder final : public state::StateSink {
         to.setSkippedIds(kj::arrayPtr(skipped.data(), skipped.size()));
       if (const std::vector<uint64_t>& former = from.lineage.former_ids; !former.empty())
         to.setFormerIds(kj::arrayPtr(former.data(), former.size()));
+      if (const std::vector<HostWeight>& weights = from.host_weights; !weights.empty())
+        wire::write_list(weights, to.initHostWeights(static_cast<unsigned>(weights.size())));
       if (state::rule::kLedger.holds_at(from.version))
         write_ledger_head(from.ledger, to.initLedger());
     });
@@ -485,6 +487,7 @@ class Decoder {
     wire::read_value(from.getCompatibility(), &totals.meanings.current, "compatibility");
     wire::read_value(from.getEarlierCompatibility(), &totals.meanings.earlier, "compatibility");
     totals.slurm_release = string_of(from.getSlurmRelease());
+    wire::read_value(from.getHostWeights(), &totals.host_weights, "host_weights");
     totals.ledger = read_ledger_head(from.getLedger());
     to_.totals(totals);
   }

@@ -26,6 +26,7 @@ void State::save(StateSink& sink) const {
   totals.meanings = tables.meanings;
   totals.slurm_release = tables.slurm_release;
   totals.to_notify.assign(tables.jobs.to_notify().begin(), tables.jobs.to_notify().end());
+  totals.host_weights = tables.host_weights.lists();
   totals.ledger = tables.ledger.head();
   sink.totals(totals);
   for (const auto& [name, queue] : tables.queues) sink.queue(queue);
@@ -93,6 +94,7 @@ void StateBuilder::totals(const SavedTotals& totals) {
   // Totals that were salvaged may lack the setting.
   if (tables.follows(rule::kCompatibility)) tables.meanings = totals.meanings.at(totals.version);
   tables.slurm_release = totals.slurm_release;
+  tables.host_weights.change(totals.host_weights);
   tables.ledger.restore(totals.ledger);
   tables.jobs.restore_counts(totals.next_job, totals.finished);
   tables.jobs.to_notify().insert(totals.to_notify.begin(), totals.to_notify.end());

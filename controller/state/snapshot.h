@@ -31,6 +31,7 @@ struct SavedTotals {
   Lineage lineage;
   Meanings meanings;
   std::string slurm_release;
+  std::vector<HostWeight> host_weights;
   std::vector<JobId> to_notify;
   LedgerHead ledger;
 };

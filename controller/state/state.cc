@@ -29,6 +29,7 @@
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/config_change.h"
 #include "controller/state/operations/site/corrections.h"
+#include "controller/state/operations/site/counted_reservations.h"
 #include "controller/state/operations/site/host_charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/policies.h"
@@ -78,6 +79,7 @@ Result tick(ApplyContext& context, const Command& command) {
   end_reservations(context);
   end_overdue_jobs(context);
   fence_returned_hosts(context);
+  replace_reserved_hosts(context);
   context.check_reboots = true;
   return {};
 }

@@ -125,8 +125,12 @@ ShownValues shown_values(const Host& host) {
 }
 
 ShownValues cluster_values(const Configuration& all) {
+  const auto append_weight = [](std::string* out, const HostWeight& list) {
+    absl::StrAppend(out, list.hosts, "=", list.weight);
+  };
   return {{"compatibility", name_of(all.compatibility)},
           {"slurm_release", all.slurm_release.empty() ? "default" : all.slurm_release},
+          {"host_weights", or_none(absl::StrJoin(all.host_weights, " ", append_weight))},
           {"block_sizes", or_none(absl::StrJoin(all.topology->block_sizes, ","))}};
 }
 

@@ -70,6 +70,7 @@ std::string partition_line(const Queue& queue) {
       saved_setting("Nodes", queue.hosts.empty() ? "ALL" : queue.hosts),
       saved_setting("PriorityJobFactor", saved_count(queue.priority_factor)),
       " PriorityTier=", queue.priority, " RootOnly=", saved_flag(is_root_only(queue)),
+      saved_setting("OverSubscribe", queue.exclusive ? "EXCLUSIVE" : ""),
       " PreemptMode=", queue.preemptible ? "REQUEUE" : "OFF", " State=", state,
       saved_setting("DefMemPerCPU", saved_count(queue.default_memory_per_cpu_mb)),
       saved_setting("TRESBillingWeights", queue.billing_weights), "\n");

@@ -19,7 +19,6 @@ constexpr char kOfAccounting[] = "the controllers keep the accounting records";
 constexpr char kOfRounds[] = "the scheduler runs after every change, and needs no tuning";
 constexpr char kFilterDefault[] = "use a submit filter to set this default";
 constexpr char kEventStream[] = "watch the event stream at /api/v1/events instead";
-constexpr char kNoSharedCpus[] = "jobs never share a CPU; use --exclusive to request whole hosts";
 constexpr char kNoBurstBuffers[] = "XCE has no burst buffers; make the job script copy its files";
 constexpr char kOneCluster[] = "XCE has only one cluster";
 constexpr char kNeighboringCpus[] =
@@ -333,7 +332,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"NodeName", "Reason", kByHand, "give it to 'xce drain'"},
     {"NodeName", "CpuBind", kNoEquivalent, "use srun --cpu-bind"},
     {"NodeName", "Parameters RestrictedCoresPerGPU", kNoEquivalent, "XCE has no such setting"},
-    {"NodeName", "Weight", kNoEquivalent, "jobs do not prefer hosts by weight", "1"},
+    {"NodeName", "Weight", kConverted},
     {"NodeName", "BcastAddr NodeAddr Port", kNoEffect, "the workers connect to the controllers"},
     {"State", "CLOUD FUTURE IDLE UNKNOWN", kNoEffect,
      "a host is used once its worker joins, or as a part of a pool"},
@@ -356,14 +355,14 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"PartitionName", "DisableRootJobs", kNoEquivalent,
      "each worker decides whether root may run jobs; see xcecd --allow-root-jobs"},
     {"PartitionName", "Exclusive ExclusiveUser", kNoEquivalent,
-     "jobs can request whole hosts with --exclusive", "NO"},
+     "jobs can request whole hosts with --exclusive, or a queue with OverSubscribe=EXCLUSIVE", "NO"},
     {"PartitionName", "ExclusiveTopo", kNoEquivalent,
      "jobs can request whole racks with --exclusive=topo", "NO"},
     {"PartitionName", "Hidden", kNoEquivalent, "XCE has no hidden queues", "NO"},
     {"PartitionName", "JobDefaults", kNoEquivalent, "use a submit filter to set these defaults"},
     {"PartitionName", "LLN", kNoEquivalent,
      "submit jobs with --spread-job to spread them over hosts", "NO"},
-    {"PartitionName", "OverSubscribe Shared", kNoEquivalent, kNoSharedCpus, "NO"},
+    {"PartitionName", "OverSubscribe Shared", kConverted},
     {"PartitionName", "OverTimeLimit", kNoEquivalent, "increase the queue's MaxTime instead",
      "0 NONE"},
     {"PartitionName", "PowerDownOnIdle", kNoEquivalent, "use 'xce pool modify POOL --idle 1s'"},

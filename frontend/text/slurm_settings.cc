@@ -196,6 +196,12 @@ absl::Status read_kill_on_bad_exit(Text value, QueueSettings* to) {
   return absl::SimpleAtob(value, &to->queue.kill_on_bad_exit) ? absl::OkStatus() : wrong(value);
 }
 
+absl::Status read_oversubscription(Text value, QueueSettings* to) {
+  to->queue.exclusive = same_word(value, "EXCLUSIVE");
+  if (to->queue.exclusive || same_word(value, "NO")) return absl::OkStatus();
+  return absl::UnimplementedError("jobs do not share CPUs; use NO or EXCLUSIVE");
+}
+
 constexpr Key<QueueSettings> kPartition[] = {
     {"AllowAccounts", read_allowed_accounts},
     {"AllowGroups", read_groups},
@@ -207,6 +213,8 @@ constexpr Key<QueueSettings> kPartition[] = {
     {"MaxNodes", read_queue_limit<&Queue::max_nodes, read_count>},
     {"MaxTime", read_queue_limit<&Queue::max_time_s, read_time>},
     {"Nodes", read_hosts},
+    {"OverSubscribe", read_oversubscription},
+    {"Shared", read_oversubscription},
     {"PreemptMode", read_preemption},
     {"QOS", read_limits_qos},
     {"RootOnly", read_root_only},
@@ -517,6 +525,14 @@ absl::Status refuse_limit_per_account(Text value, Qos* to) {
       "--max-cpus-per-account N");
 }
 
+absl::Status read_minimum_sizes(Text list, Qos* to) {
+  return each_resource(list, [to](Text name, Text value) {
+    for (const auto& [known, field] : kMinimumSizes)
+      if (name == known) return read_count(value, &(to->*field));
+    return no_such_limit(name, value);
+  });
+}
+
 constexpr Key<Qos> kQos[] = {
     XCE_QUOTA_KEYS(Qos),
     {"Flags", read_qos_flags},
@@ -530,7 +546,7 @@ constexpr Key<Qos> kQos[] = {
     {"MaxSubmitPA", unenforced<Qos>},
     {"MaxTRESPA", refuse_limit_per_account},
     {"MaxTRESPerAccount", refuse_limit_per_account},
-    {"MinTRESPerJob", unenforced<Qos>},
+    {"MinTRESPerJob", read_minimum_sizes},
     {"UsageThreshold", unenforced<Qos>},
     {"GraceTime", nullptr, "set GraceTime on the partition instead"},
     {"MaxJobsAccruePA", nullptr, kNoAge},

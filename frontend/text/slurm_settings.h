@@ -53,6 +53,14 @@ inline constexpr ResourceLimits kJobResourceLimits = {{{"cpu", &Quota::max_job_c
                                                        {"mem", &Quota::max_job_memory_mb},
                                                        {"node", &Quota::max_nodes}}};
 
+// The same for MinTRESPerJob.
+struct MinimumSize {
+  const char* name;
+  uint32_t Qos::* field;
+};
+inline constexpr std::array<MinimumSize, 3> kMinimumSizes = {
+    {{"cpu", &Qos::min_job_cpus}, {"gres/gpu", &Qos::min_job_gpus}, {"node", &Qos::min_nodes}}};
+
 // The QOS that an association has if it names none itself.
 struct InheritedQos {
   std::vector<std::string> allowed;

@@ -77,7 +77,8 @@ bool may_exist(bool (*look_up)(const std::string&), const std::string& name,
 }  // namespace
 
 std::vector<std::string> resource_hints(xcecli_ctx_t ctx, const JobSpec& spec) {
-  if (spec.gres.empty() && spec.options->task_gres.empty()) return {};
+  if (spec.gres.empty() && spec.options->task_gres.empty() && spec.options->total_gpus.empty())
+    return {};
   CheckBudget budget(ctx, kCheckBudgetMs);
   HostsAndPolicies found = read_hosts(ctx, &budget);
   for (const Policy& policy : found.policies) {

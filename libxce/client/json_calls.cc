@@ -404,6 +404,12 @@ const struct {
      }},
     {"access", access_rights},
     {"accessctrl", [](JsonCall* c) { return change(c, read_access_change(c->request)); }},
+    {"weightctrl",
+     [](JsonCall* c) {
+       ConfigChange weights;
+       weights.put.host_weights.push_back(read_json<HostWeight>(c->request));
+       return change(c, std::move(weights));
+     }},
     {"tokenlist", token_list},
     {"tokenctrl", [](JsonCall* c) { return change(c, read_token_control(c->request)); }},
     {"auditdenial", audit_denial},

@@ -86,6 +86,8 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
       whole.configuration.slurm_release = page.configuration.slurm_release;
       if (!page.configuration.access.empty())
         whole.configuration.access = page.configuration.access;
+      if (!page.configuration.host_weights.empty())
+        whole.configuration.host_weights = page.configuration.host_weights;
       each_record(page.configuration,
                   [&](const auto& record) { add_record(record, &whole.configuration); });
       return true;

@@ -203,6 +203,8 @@ class ConfigGenerator {
     made.end_ms = made.start_ms + 1 + static_cast<int64_t>(below(uint64_t{1} << (10 + below(42))));
     if (!made.queues.empty() || made.users.empty()) made.queues = {queue};
     if (made.all_hosts) made.hosts.clear();
+    made.host_count = 0;  // the controllers would choose other hosts
+    made.hosts_from.clear();
     made.overlap = made.overlap || made.all_hosts;
     made.repeat = static_cast<Repetition>(below(6));
     if (made.repeat != Repetition::kNone) made.end_ms = made.start_ms + 60'000;

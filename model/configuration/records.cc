@@ -53,6 +53,8 @@ std::vector<Reference> references_of(const Reservation& reservation) {
   references.reserve(reservation.queues.size());
   for (const std::string& queue : reservation.queues)
     references.push_back({"queues", queue_key(queue)});
+  if (!reservation.hosts_from.empty())
+    references.push_back({"hosts_from", queue_key(reservation.hosts_from)});
   return references;
 }
 

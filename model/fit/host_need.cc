@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <set>
 #include <string>
 
+#include "model/fit/total_gpus.h"
 #include "model/types/gpu_devices.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/host_choice.h"
@@ -29,6 +31,19 @@ void subtract(T* from, uint64_t amount) {
 // How many more times `each` fits between what is needed and what there is.
 uint64_t times(uint64_t there, uint64_t needed, uint64_t each) {
   return each == 0 ? UINT32_MAX : (there - needed) / each;
+}
+
+uint32_t cpus_per_share(const JobSpec& spec) {
+  const uint64_t of_tasks = uint64_t{std::max(spec.cpus, 1U)} * tasks_per_share(spec.options);
+  return std::max(capped<uint32_t>(of_tasks), spec.options->cpus_per_gpu);
+}
+
+// Empty if the job asks for an amount per host.
+std::optional<uint64_t> memory_for(const JobOptions& options, uint64_t shares, uint64_t cpus) {
+  if (options.all_memory) return 0;
+  if (options.memory_per_gpu_mb != 0) return shares * options.memory_per_gpu_mb;
+  if (options.memory_per_cpu_mb != 0) return cpus * options.memory_per_cpu_mb;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -222,18 +237,17 @@ HostNeed host_need_of(const JobSpec& spec, uint32_t tasks) {
   const JobOptions& options = spec.options;
   HostNeed need;
   need.tasks = tasks;
-  need.cpus =
-      std::max(capped<uint32_t>(uint64_t{std::max(spec.cpus, 1U)} * tasks), options.min_cpus);
-  need.memory_mb = options.all_memory ? 0
-                   : options.memory_per_cpu_mb != 0
-                       ? uint64_t{options.memory_per_cpu_mb} * need.cpus
-                       : spec.memory_mb;
+  need.tasks_per_share = tasks_per_share(options);
+  need.cpus = std::max({capped<uint32_t>(uint64_t{cpus_per_share(spec)} * tasks), spec.cpus,
+                        options.min_cpus, 1U});
+  need.memory_mb = memory_for(options, tasks, need.cpus).value_or(spec.memory_mb);
   need.exclusive = spec.exclusive;
   need.all_memory = options.all_memory;
   need.whole_host = spec.exclusive && options.whole_hosts;
   if (need.whole_host) need.memory_per_cpu_mb = options.memory_per_cpu_mb;
-  if (spec.gres.empty() && options.task_gres.empty()) return need;
+  if (spec.gres.empty() && options.task_gres.empty() && options.total_gpus.empty()) return need;
   std::vector<Gres> gres = spec.gres;
+  for (const Gres& total : options.total_gpus) gres.push_back({total.name, tasks});
   for (const Gres& each : options.task_gres)
     gres.push_back({each.name, capped<uint32_t>(uint64_t{each.count} * tasks)});
   need.gres = normal_gres(gres);
@@ -243,11 +257,12 @@ HostNeed host_need_of(const JobSpec& spec, uint32_t tasks) {
 TaskNeed task_need_of(const JobSpec& spec) {
   const JobOptions& options = spec.options;
   TaskNeed each;
-  each.cpus = std::max(spec.cpus, 1U);
-  each.memory_mb = options.all_memory ? 0 : uint64_t{options.memory_per_cpu_mb} * each.cpus;
+  each.cpus = cpus_per_share(spec);
+  each.memory_mb = memory_for(options, 1, each.cpus).value_or(0);
   each.gres = options.task_gres;
+  for (const Gres& total : options.total_gpus) each.gres.push_back({total.name, 1});
   if (options.tasks_per_host != 0) each.tasks_per_host = options.tasks_per_host;
-  if (options.tasks == 0) each.tasks_per_host = 1;
+  if (shares_of(options) == 0) each.tasks_per_host = 1;
   each.tasks_per_socket = options.tasks_per_socket;
   return each;
 }

@@ -22,7 +22,8 @@ struct HostNeed {
   bool whole_host = false;         // with `exclusive`: also all generic resources
   bool loose_shards = false;       // shards that exceed one card are only counted, as in 0.4
   uint32_t memory_per_cpu_mb = 0;  // with `whole_host`: for each CPU of the host
-  uint32_t tasks = 1;              // of the job, that run there
+  uint32_t tasks = 1;              // of the job, that run there; or its shares (total_gpus.h)
+  uint32_t tasks_per_share = 1;
 };
 
 // What each task adds to that, and how many may share a host.
@@ -34,7 +35,8 @@ struct TaskNeed {
   uint32_t tasks_per_socket = 0;  // 0: any
 };
 
-// These two take a job without parts, or one part of a job (parts.h).
+// These two take a job without parts, or one part of a job (parts.h). With a total of GPUs, they
+// count shares instead of tasks.
 HostNeed host_need_of(const JobSpec& spec, uint32_t tasks);
 TaskNeed task_need_of(const JobSpec& spec);
 // Turns the need of one task into that of several.

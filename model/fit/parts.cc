@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "model/codes/parts.h"
+#include "model/fit/total_gpus.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/host_choice.h"
 #include "model/types/host_list_bounds.h"
@@ -105,14 +106,16 @@ void add(const JobSpec& spec, Totals* totals) {
   const JobOptions& options = spec.options;
   const uint64_t nodes = std::max(spec.nodes, 1U);
   const uint64_t tasks = options.tasks != 0 ? options.tasks : nodes;
-  const uint64_t cpus = tasks * spec.cpus;
+  const uint64_t gpus = total_gpus_of(options);
+  const uint64_t cpus = std::max(tasks * spec.cpus, gpus * options.cpus_per_gpu);
   totals->cpus += cpus;
-  totals->memory_mb =
-      saturating_add(totals->memory_mb, options.memory_per_cpu_mb != 0
-                                            ? saturating_multiply(cpus, options.memory_per_cpu_mb)
-                                            : saturating_multiply(nodes, spec.memory_mb));
+  const uint64_t memory_mb = options.memory_per_gpu_mb != 0 ? gpus * options.memory_per_gpu_mb
+                             : options.memory_per_cpu_mb != 0
+                                 ? saturating_multiply(cpus, options.memory_per_cpu_mb)
+                                 : saturating_multiply(nodes, spec.memory_mb);
+  totals->memory_mb = saturating_add(totals->memory_mb, memory_mb);
   for (const auto& [list, times] :
-       {std::pair(&spec.gres.get(), nodes), {&options.task_gres, tasks}})
+       {std::pair(&spec.gres.get(), nodes), {&options.task_gres, tasks}, {&options.total_gpus, 1}})
     for (const Gres& gres : *list)
       totals->gres.push_back({gres.name, capped(gres.count * times), {}, gres.fraction_ppm});
 }

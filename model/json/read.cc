@@ -155,6 +155,7 @@ T read_json(const JsonRequest& from) {
   return to;
 }
 template HostControl read_json(const JsonRequest&);
+template HostWeight read_json(const JsonRequest&);
 template JobControl read_json(const JsonRequest&);
 template MemberControl read_json(const JsonRequest&);
 template OutputRequest read_json(const JsonRequest&);
@@ -276,6 +277,8 @@ PolicyControl read_policy_control(const JsonRequest& from) {
         "daily_limit", "monthly_limit", "coordinators"})
     control.with_resource_limits = control.with_resource_limits || from.contains(key);
   in.read_member({"remove"}, &control.remove);
+  for (const char* key : {"min_nodes", "min_job_cpus", "min_job_gpus"})
+    control.with_job_limits = control.with_job_limits || from.contains(key);
   in.read_member({"reset_used"}, &control.reset_used);
   in.read_member({"modify_index"}, &policy.modify_index);
   if (!in.read_member({"kind"}, &policy.kind))

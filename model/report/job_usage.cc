@@ -19,7 +19,8 @@ std::vector<Gres> gres_of_attempt(const Job& job, const Attempt& attempt, bool c
       held.insert(held.end(), alloc.gres.begin(), alloc.gres.end());
     return held;
   }
-  for (const Gres& requested : job.spec.gres) {
+  const std::vector<Gres>& total = job.spec.options->total_gpus;
+  for (const Gres& requested : total.empty() ? job.spec.gres.get() : total) {
     if (absl::StartsWith(requested.name, "gpu:")) held.push_back({requested.name, attempt.gpus});
   }
   if (held.size() != 1) held = {{"gpu", attempt.gpus}};

@@ -14,6 +14,7 @@ std::vector<std::string> similar_resources(const JobSpec& spec, const std::vecto
   std::set<std::string> asked;
   for (const Gres& gres : spec.gres) asked.insert(gres.name);
   for (const Gres& gres : spec.options->task_gres) asked.insert(gres.name);
+  for (const Gres& gres : spec.options->total_gpus) asked.insert(gres.name);
   std::set<std::string> offered;
   for (const Host& host : hosts) {
     for (const Gres& gres : host.attrs.gres) offered.insert(gres.name);

@@ -123,6 +123,7 @@ RecordSettings settings_of(Queue* record) {
       XCE_QUEUE("default_time", default_time_s, kTimeLimit).slurm("DefaultTime"),
       XCE_QUEUE("max_time", max_time_s, kTimeLimit).slurm("MaxTime"),
       XCE_QUEUE("max_nodes", max_nodes, kLimit).slurm("MaxNodes"),
+      XCE_QUEUE("exclusive", exclusive, kYesNo).slurm("OverSubscribe Shared"),
       XCE_QUEUE("max_running", max_running, kLimit).saved("MaxRunning"),
       XCE_QUEUE("max_running_per_user", max_running_per_user, kLimit).saved("MaxRunningPerUser"),
       XCE_QUEUE("max_pending_per_user", max_pending_per_user, kLimit).saved("MaxPendingPerUser"),
@@ -201,6 +202,9 @@ RecordSettings settings_of(Qos* record) {
   add_quota_settings(&record->all, "all", QuotaHolder::kQos, &settings);
   add_quota_settings(&record->each_user, "each_user", QuotaHolder::kEachUserOfQos, &settings);
   add_limits_per_account(&record->each_account, &settings);
+  settings.push_back(XCE_ROW(Qos, "min_nodes", min_nodes, kOptionalCount));
+  settings.push_back(XCE_ROW(Qos, "min_job_cpus", min_job_cpus, kOptionalCount));
+  settings.push_back(XCE_ROW(Qos, "min_job_gpus", min_job_gpus, kOptionalCount));
   settings.push_back(XCE_ROW(Qos, "max_gres", max_gres, kGres));
   settings.push_back(XCE_ROW(Qos, "max_gres_per_user", max_gres_per_user, kGres));
   settings.push_back(XCE_ROW(Qos, "max_gres_per_account", max_gres_per_account, kGres));
@@ -216,6 +220,8 @@ RecordSettings settings_of(License* record) {
 RecordSettings settings_of(Reservation* record) {
   return {XCE_RESERVATION("hosts", hosts, kHostList),
           XCE_RESERVATION("all_hosts", all_hosts, kSwitch),
+          XCE_RESERVATION("host_count", host_count, kOptionalCount),
+          XCE_RESERVATION("hosts_from", hosts_from, kName),
           XCE_RESERVATION("cpus", cpus, kLimit),
           XCE_RESERVATION("start", start_ms, kTime).set_by("--start"),
           XCE_RESERVATION("end", end_ms, kTime).set_by("--end"),

@@ -123,7 +123,14 @@ Reservation updated_reservation(Reservation old, const ReservationControl& updat
       sets(ReservationChange::repeat)) {
     old = at_occurrence(std::move(old), now_ms);
   }
-  if (sets(ReservationChange::hosts)) old.all_hosts = false;
+  const bool sets_count = sets(ReservationChange::host_count) && given.host_count != 0;
+  const bool sets_list = sets(ReservationChange::hosts) && !sets_count;
+  if (sets_list || sets_count) old.all_hosts = false;
+  if (sets_list || (sets(ReservationChange::all_hosts) && given.all_hosts) ||
+      (sets(ReservationChange::host_count) && !sets_count)) {
+    old.host_count = 0;
+    old.hosts_from.clear();
+  }
   if (sets(ReservationChange::all_hosts) && given.all_hosts) old.hosts.clear();
 #define XCE_COPY_SETTING(member) \
   if (sets(ReservationChange::member)) old.member = given.member;

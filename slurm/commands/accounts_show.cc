@@ -65,6 +65,13 @@ std::string limit_text(const Quota& quota, QuotaField field) {
                                            : absl::StrCat(*limit, "M");
 }
 
+std::string minimums_text(const Qos& qos) {
+  std::vector<std::string> parts;
+  for (const auto& [name, field] : cli::kMinimumSizes)
+    if (qos.*field != 0) parts.push_back(absl::StrCat(name, "=", qos.*field));
+  return absl::StrJoin(parts, ",");
+}
+
 // "cpu=100,gres/gpu=4".
 std::string amounts_text(const Quota& quota, const cli::ResourceLimits& limits) {
   std::vector<std::string> parts;
@@ -166,7 +173,7 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"MaxTRESRunMinsPA", 0, "MaxTRESRunMinsPA", 22, kUnset},
     {"MaxTRESRunMinsPU", 0, "MaxTRESRunMinsPU", 22, kUnset},
     {"MaxWallDurationPerJob", 0, "MaxWall", 11, EACH(max_time_s)},
-    {"MinTRESPerJob", 0, "MinTRES", 13, kUnset},
+    {"MinTRESPerJob", 0, "MinTRES", 13, TEXT(minimums_text(row.qos))},
     {"Name", 0, "Name", 10, TEXT(row.qos.name)},
     {"Organization", 0, "Org", 20, organization_text},
     {"ParentName", 0, "Par Name", 10, parent_text},

@@ -1,5 +1,6 @@
 #include "slurm/commands/host_update.h"
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "frontend/text/labels.h"
@@ -47,6 +48,10 @@ absl::Status HostUpdate::take(const cli::Setting& setting, bool is_alone) {
   if (is("Reason")) {
     reason = setting.value;
     return absl::OkStatus();
+  }
+  if (is("Weight")) {
+    if (absl::SimpleAtoi(setting.value, &weight) && weight != 0) return absl::OkStatus();
+    return absl::UnimplementedError("a weight is a number from 1 to 4294967295");
   }
   if (is("NodeAddr") || is("NodeHostName")) {
     has_address = true;

@@ -40,6 +40,7 @@ struct HostUpdate {
   std::string reason;
   bool stops_jobs = false;  // after the write, with evictions_from()
   bool has_address = false;
+  uint32_t weight = 0;  // 0: unchanged
 };
 
 struct HostEviction {

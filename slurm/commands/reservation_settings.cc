@@ -42,16 +42,26 @@ class ReservationEditor {
       ASSIGN_OR_RETURN(start_ms_, parse_when(value, now_ms_, true));
     } else if (is("EndTime")) {
       ASSIGN_OR_RETURN(end_ms_, parse_when(value, now_ms_, true));
+    } else if (is("NodeCnt") || is("NodeCount")) {
+      ASSIGN_OR_RETURN(host_count_, cli::parse_number(value, 1, kMaxHosts));
+    } else if (is("PartitionName")) {
+      made_.hosts_from = value;
     } else if (is("Comment")) {
       made_.comment = value;
     } else {
       return absl::InvalidArgumentError(
-          "use StartTime, EndTime, Duration, Nodes, Users, Accounts, Flags or Comment");
+          "use StartTime, EndTime, Duration, Nodes, NodeCnt, PartitionName, Users, Accounts, Flags "
+          "or Comment");
     }
     return absl::OkStatus();
   }
 
-  Reservation finish() {
+  absl::StatusOr<Reservation> finish() {
+    if (sets_hosts_ || host_count_) made_.host_count = host_count_.value_or(0);
+    if (host_count_ && !sets_hosts_) made_.all_hosts = false;
+    if (is_static_ && made_.host_count != 0) {
+      return absl::InvalidArgumentError("Flags=STATIC_ALLOC: name the hosts instead of NodeCnt");
+    }
     if (start_ms_) {
       const bool repeats = made_.repeat != Repetition::kNone;
       made_.start_ms =
@@ -109,6 +119,8 @@ class ReservationEditor {
 
   absl::Status take_hosts(char sign, std::string value) {
     sign = take_sign(&value, sign);
+    sets_hosts_ = true;
+    if (!host_count_ && made_.host_count != 0) made_.hosts_from.clear();
     made_.all_hosts =
         (sign != '-' && cli::same_word(value, "ALL")) || (sign == '+' && made_.all_hosts);
     if (made_.all_hosts) return absl::OkStatus();
@@ -129,6 +141,7 @@ class ReservationEditor {
       const bool on = take_sign(&flag, sign) != '-';
       const std::string word = absl::AsciiStrToLower(flag);
       const Repetition repeat = repetition_named(word).value_or(Repetition::kNone);
+      is_static_ = is_static_ || (on && word == "static_alloc");
       if (word == "maint" || word == "maintenance") {
         made_.maintenance = on;
       } else if (word == "overlap") {
@@ -136,7 +149,7 @@ class ReservationEditor {
       } else if (repeat != Repetition::kNone) {
         RETURN_IF_ERROR(take_repetition(repeat, on));
       } else if (!on || (word != "ignore_jobs" && word != "spec_nodes" && word != "static_alloc")) {
-        // These three describe every reservation.
+        // These three describe every reservation that names its hosts.
         return absl::InvalidArgumentError("unsupported reservation flag " + flag);
       }
     }
@@ -168,7 +181,8 @@ class ReservationEditor {
   const int64_t now_ms_;
   int64_t length_ms_;
   std::optional<int64_t> start_ms_, end_ms_;
-  bool sets_repetition_ = false;
+  std::optional<uint32_t> host_count_;
+  bool sets_repetition_ = false, sets_hosts_ = false, is_static_ = false;
 };
 
 }  // namespace

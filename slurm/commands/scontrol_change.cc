@@ -424,6 +424,15 @@ int update_host(Session& session, const std::string& call, const HostUpdate& upd
   return code;
 }
 
+int set_weight(Session& session, const std::string& call, const std::vector<std::string>& names,
+               const std::map<std::string, const Host*>& known, uint32_t weight) {
+  for (const std::string& name : names)
+    if (known.count(name) == 0) return complain("Invalid node name specified: " + name);
+  ConfigChange weights;
+  weights.put.host_weights.push_back({fold(names), weight});
+  return change(session, call, weights);
+}
+
 int update_hosts(const std::string& list, const Settings& settings) {
   HostUpdate update;
   for (const Setting& setting : settings)
@@ -434,9 +443,10 @@ int update_hosts(const std::string& list, const Settings& settings) {
   if (!hosts.ok() || hosts->empty()) return complain("Invalid node name specified: " + list);
   if (update.has_address) {
     cli::write_all(2, absl::StrCat("scontrol: warning: ", kAddressHasNoEffect, "\n"));
-    if (update.is_empty()) return 0;
+    if (update.is_empty() && update.weight == 0) return 0;
   }
-  if (update.is_empty()) return complain("specify State=DRAIN, State=DOWN, State=RESUME or Reason");
+  if (update.is_empty() && update.weight == 0)
+    return complain("specify State=DRAIN, State=DOWN, State=RESUME, Reason or Weight");
   if (update.lacks_reason()) {
     cli::write_all(2, absl::StrCat(kReasonIsRequired, "\n"));
     return 1;
@@ -456,6 +466,10 @@ int update_hosts(const std::string& list, const Settings& settings) {
         names.push_back(host.attrs.name);
     if (names.size() > kMaxHostsPerRequest)
       return complain(absl::StrCat("too many nodes; the limit is ", kMaxHostsPerRequest));
+    if (update.weight != 0) {
+      const int code = set_weight(session, kCall, names, by_name, update.weight);
+      if (code != 0 || update.is_empty()) return code;
+    }
     const cli::HostReview review(session, names);
     int code = 0;
     for (const std::string& host : names)

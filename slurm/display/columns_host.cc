@@ -231,7 +231,7 @@ constexpr Field<HostRow> kFields[] = {
      TEXT(absl::StrCat(std::max(queue.priority_factor, 1U))), kQueue},
     {"PreemptMode", 'M', "PREEMPT_MODE", 0, TEXT(queue.preemptible ? "REQUEUE" : "OFF"), kQueue},
     {"Root", 'r', "ROOT", 0, TEXT("no"), kQueue},
-    {"OverSubscribe", 'h', "OVERSUBSCRIBE", 0, TEXT("NO"), kQueue},
+    {"OverSubscribe", 'h', "OVERSUBSCRIBE", 0, TEXT(queue.exclusive ? "EXCLUSIVE" : "NO"), kQueue},
     {"AllocNodes", 'S', "ALLOCNODES", 0, TEXT("all"), kQueue},
     {"MaxCPUsPerNode", 'B', "MAX_CPUS_PER_NODE", 0, TEXT("UNLIMITED"), kQueue},
     // of its hosts
@@ -269,9 +269,10 @@ constexpr Field<HostRow> kFields[] = {
     {"Version", 'v', "VERSION", 0, HOST_TEXT("", host.attrs.version), kApart},
     {"FreeMem", 'e', "FREE_MEM", 0, free_memory_range, kExact},
     {"CPUsLoad", 'O', "CPU_LOAD", 0, load_range, kExact},
+    {"Weight", 'w', "WEIGHT", 0,
+     HOST_TEXT("1", absl::StrCat(std::max(host.weight, kDefaultHostWeight))), kApart},
     // what XCE does not have or know
     {"Disk", 'd', "TMP_DISK", 0, HOST_TEXT("0", absl::StrCat(host.attrs.tmp_mb)), kApart},
-    {"Weight", 'w', "WEIGHT", 0, TEXT("1")},
     {"Cluster", 'V', "CLUSTER", 0, TEXT("N/A")},
     {"Port", 0, "PORT", 0, TEXT("0")},
     {"Comment", 0, "COMMENT", 0, TEXT("(null)")},
@@ -299,7 +300,8 @@ constexpr Field<ReservationRow> kReservationFields[] = {
     {"Accounts", 0, "ACCOUNTS", 0,
      TEXT(members_text(row.reservation->accounts, row.reservation->denied_accounts))},
     {"Flags", 0, "FLAGS", 0, TEXT(reservation_flags(*row.reservation))},
-    {"PartitionName", 0, "PARTITION", 0, TEXT(names_or(row.reservation->queues, "(null)"))},
+    {"PartitionName", 0, "PARTITION", 0, 
+     TEXT(names_or(row.reservation->queues, or_null(row.reservation->hosts_from).c_str()))},
 };
 #undef TEXT
 

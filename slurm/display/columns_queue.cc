@@ -69,6 +69,11 @@ std::string per_host(const JobRow& row) {
   const std::string gres = gres_text(largest_request(row.job).gres, "gres:");
   return gres.empty() ? "N/A" : gres;
 }
+std::string per_job(const JobRow& row) {
+  const std::string gres =
+      gres_text(row.job.spec.options->total_gpus, row.facts->is_newer() ? "gres/" : "gres:");
+  return gres.empty() ? "N/A" : gres;
+}
 std::string per_task(const JobRow& row) {
   const std::string gres = gres_text(row.job.spec.options->task_gres, "gres:");
   return gres.empty() ? "N/A" : gres;
@@ -168,7 +173,7 @@ constexpr Field<JobRow> kFields[] = {
     {"gres", 0, "TRES_PER_NODE", 0, per_host},
     {"tres-per-node", 'b', "TRES_PER_NODE", 0, per_host},
     {"tres-per-task", 0, "TRES_PER_TASK", 0, per_task},
-    {"tres-per-job", 0, "TRES_PER_JOB", 0, kNone},
+    {"tres-per-job", 0, "TRES_PER_JOB", 0, per_job},
     {"tres-per-socket", 0, "TRES_PER_SOCKET", 0, kNone},
     {"tres-bind", 0, "TRES_BIND", 0, kNone},
     {"tres-freq", 0, "TRES_FREQ", 0, kNone},

@@ -33,7 +33,7 @@ constexpr char kJobDefaults[] = R"({
   "preempt_time": 0, "profile": null,
   "reboot": false, "resize_time": 0, "show_flags": [], "sockets_per_board": 0,
   "sockets_per_node": null, "system_comment": "",
-  "threads_per_core": null, "tres_bind": "", "tres_freq": "", "tres_per_job": "",
+  "threads_per_core": null, "tres_bind": "", "tres_freq": "",
   "tres_per_socket": "", "wckey": ""})";
 
 constexpr char kHostDefaults[] = R"({
@@ -41,7 +41,7 @@ constexpr char kHostDefaults[] = R"({
   "cpu_binding": 0, "extra": "", "last_busy": 0,
   "gres_drained": "N/A", "mcs_label": "", "next_state_after_reboot": "invalid",
   "next_state_after_reboot_flags": [], "operating_system": "", "owner": null, "port": 0,
-  "reason_changed_at": 0, "reason_set_by_user": null, "weight": 1})";
+  "reason_changed_at": 0, "reason_set_by_user": null})";
 
 // The document around a list.
 std::string document(const char* name, Json list, const char* plugin) {
@@ -116,6 +116,7 @@ Json job_json(const JobRow& row) {
       {"features", options.features},
       {"licenses", gres_text(options.licenses)},
       {"shared", job.spec.exclusive ? Json("none") : Json(nullptr)},
+      {"tres_per_job", gres_text(options.total_gpus, "gres:")},
       {"tres_per_node", gres_text(job.spec.gres, "gres:")},
       {"tres_per_task", gres_text(options.task_gres, "gres:")},
       {"tres_req_str", job_tres_text(facts, without_allocation(job))},

@@ -61,6 +61,7 @@ constexpr char kJob[] =
     "?   ConsolidateSegments={ConsolidateSegments}\n"
     "?   Exclusive={ExclusiveRacks}\n"
     "<   Power=\n"
+    "?   TresPerJob={PerJob}\n"
     "?   TresPerNode={PerNode}\n"
     "?   TresPerTask={PerTask}";
 
@@ -86,7 +87,8 @@ constexpr char kHost[] =
     "   NodeAddr={NodeAddr} NodeHostName={NodeHost} Port=0 Version={Version}\n"
     "   OS=Linux\n"
     "   RealMemory={Memory} AllocMem={AllocMem} FreeMem={FreeMem} Sockets={Sockets} Boards=1\n"
-    "   State={State} ThreadsPerCore={Threads} TmpDisk={Disk} Weight=1 Owner=N/A MCS_label=N/A\n"
+    "   State={State} ThreadsPerCore={Threads} TmpDisk={Disk} Weight={Weight} Owner=N/A "
+    "MCS_label=N/A\n"
     "?   NextState={NextState}\n"
     "   Partitions={Queues}\n"
     "   BootTime={Booted} SlurmdStartTime={Joined}\n"
@@ -110,7 +112,7 @@ constexpr char kPartition[] =
     "   MaxNodes={MaxNodes} MaxTime={Limit} MinNodes=0 LLN=NO MaxCPUsPerNode=UNLIMITED{Socket}\n"
     "   Nodes={Nodes}\n"
     "   PriorityJobFactor={PriorityJobFactor} PriorityTier={PriorityTier} RootOnly={RootOnly} "
-    "ReqResv=NO OverSubscribe=NO\n"
+    "ReqResv=NO OverSubscribe={OverSubscribe}\n"
     "   OverTimeLimit=NONE PreemptMode={PreemptMode}\n"
     "   State={State} TotalCPUs={Cpus} TotalNodes={Count} SelectTypeParameters=NONE\n"
     "   JobDefaults=(null)\n"
@@ -190,6 +192,7 @@ std::string job_value(const JobRow& row, std::string_view name) {
   if (name == "InReservation") return job.spec.options->reservation;
   if (name == "HeldTres") return job.allocs.empty() ? "(null)" : job_tres_text(facts, job);
   if (name == "AskedTres") return job_tres_text(facts, without_allocation(job));
+  if (name == "PerJob") return gres_text(job.spec.options->total_gpus, newer ? "gres/" : "gres:");
   if (newer && (name == "PerNode" || name == "PerTask")) {
     const char* const field = name == "PerNode" ? "tres-per-node" : "tres-per-task";
     return unless_none(column(queue_fields(facts), field, row));

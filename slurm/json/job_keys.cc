@@ -354,6 +354,7 @@ const Table<JobRow>& job_table() {
           {"required_switches", AS_INTEGER(row.job.spec.options->max_racks), since(42)},
           {"maximum_switch_wait_time", AS_INTEGER(row.job.spec.options->max_racks_wait_s)},
           {"segment_size", AS_INTEGER(row.job.spec.options->segment), since(43)},
+          {"tres_per_job", AS_TEXT(gres_text(row.job.spec.options->total_gpus, "gres/"))},
           {"tres_per_node", AS_TEXT(gres_text(row.job.spec.gres, "gres/"))},
           {"tres_per_task", AS_TEXT(squeue_value("tres-per-task", row))},
           {"tres_req_str", AS_TEXT(requested_text(row))},
@@ -373,7 +374,7 @@ const Table<JobRow>& job_table() {
            "container container_id cpus_per_tres extra failed_node federation_origin "
            "federation_siblings_active federation_siblings_viable mcs_label memory_per_tres "
            "network scheduled_nodes selinux_context system_comment tres_bind tres_freq "
-           "tres_per_job tres_per_socket wckey",
+           "tres_per_socket wckey",
            kNoText},
           {"container_type", kNoText, since(45)},
           {"association_id core_spec sockets_per_board", kZero},

@@ -54,6 +54,7 @@ absl::StatusOr<JobSpec> spec_of_request(Call& call, JobRequest job) {
                      call.session().read<std::vector<Queue>>("cannot list queues", client::queues));
   }
   job.around.release = call.release();
+  job.around.may_keep_total_gpus = true;
   Why why = Why::kNone;
   auto asked = submission_of(job.given, job.around, std::move(job.program), &why);
   if (!asked.ok() && why == Why::kNone) return call.reject(std::string(asked.status().message()));
@@ -85,10 +86,9 @@ absl::Status send_job(Call& call, JobSpec spec, const JsonRequest& body) {
   spec.submit_key = call.request.key;
   spec.body_hash = hash_of_request(body);
   Result result;
-  absl::Status status =
-      call.session()
-          .call("", [&](xcecli_ctx_t ctx) { return client::write(ctx, spec, &result); })
-          .status();
+  const auto write = [&](xcecli_ctx_t ctx) { return client::write(ctx, spec, &result); };
+  absl::Status status = call.session().call("", write).status();
+  if (fix_gpus_for_older_cluster(status, &spec)) status = call.session().call("", write).status();
   call.document.submitted = result.job;
   call.document.message = result.message.text();
   if (status.ok() && client::may_lack_resources(result.message)) warn_of_job_resources(call, spec);

@@ -41,6 +41,7 @@
 #include "model/types/host_names.h"
 #include "model/types/job_queues.h"
 #include "slurm/stored_names.h"
+#include "submission/layout/job_layout.h"
 #include "submission/native/submit_mistakes.h"
 #include "submission/slurm/limit_words.h"
 #include "submission/slurm/sizes.h"
@@ -199,7 +200,7 @@ std::string shortage_words(cli::Session& session, const JobSpec& job, const std:
   const auto hosts = cli::read_possible_hosts(session);
   if (!queues.ok() || !hosts.ok()) return usual;
   const std::set<std::string> kinds = kinds_of_gres(*hosts);
-  for (const std::vector<Gres>& list : {job.gres.get(), job.options->task_gres})
+  for (const std::vector<Gres>& list : {job.gres.get(), job.options->task_gres, job.options->total_gpus})
     for (const Gres& gres : list)
       if (kinds.count(gres.name.substr(0, gres.name.find(':'))) == 0 ||
           std::count(gres.name.begin(), gres.name.end(), ':') > 1)  // its count is not a number
@@ -379,6 +380,12 @@ Why last_refusal() {
   return static_cast<Why>(last.why);
 }
 
+bool fix_gpus_for_older_cluster(const absl::Status& refusal, JobSpec* job) {
+  if (job->options->total_gpus.empty() || !needs_newer_cluster(refusal)) return false;
+  layout::fix_hosts_of_total_gpus(job);
+  return true;
+}
+
 int submit_with(const Given& typed, Program program, const std::string& call, const Go& go) {
   const auto given = with_files(typed);
   if (!given.ok()) return complain(std::string(given.status().message()));
@@ -386,6 +393,7 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   if (given->has("immediate") && given->text("immediate").empty() && given->has("hold"))
     return complain(call + ": Job is in held state, pending scheduler release");
   Surroundings around = surroundings();
+  around.may_keep_total_gpus = true;
   if (const absl::Status read = add_cluster(*given, &around); !read.ok())
     return say_refused(call, {}, read, why);
   auto asked = submission_of(*given, around, program, &why);
@@ -420,6 +428,10 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
     const absl::StatusOr<int> code = go(**session, job);
     if (code.ok()) return *code;
     status = code.status();
+    if (fix_gpus_for_older_cluster(status, &job)) {
+      tries.push_back(tries[i]);
+      continue;
+    }
     if (!job.options->queues.empty() && needs_newer_cluster(status)) {
       cli::complain("Warning: until the cluster is upgraded, a job waits only in the first of its "
                     "partitions that accepts it");

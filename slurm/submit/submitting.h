@@ -24,6 +24,9 @@ Surroundings surroundings();  // this process's
 // Adds the cluster's hosts and queues if the options depend on them.
 absl::Status add_cluster(const Given& given, Surroundings* around);
 
+// Whether an older cluster has refused the job's total of GPUs. The job then has GPUs per host.
+bool fix_gpus_for_older_cluster(const absl::Status& refusal, JobSpec* job);
+
 // With --verbose, lists the options on standard error.
 void print_options(const Given& given);
 

@@ -7,6 +7,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
+#include "model/fit/total_gpus.h"
+#include "model/types/gpu_fractions.h"
 #include "model/types/host_names.h"
 
 namespace xce::layout {
@@ -54,6 +56,7 @@ class JobSettler {
     if (r_.follows(change::kMinCpusFollowsTasks)) RETURN_IF_ERROR(lower_min_cpus(has_task_count));
     fill_hosts_and_tasks(spec, options);
     fill_resources(spec, options);
+    if (has_total_gpus_) fill_total_gpus(options);
     return out_;
   }
 
@@ -257,7 +260,22 @@ class JobSettler {
     if (per_node() != 0) r_.tasks_per_node = product(per_node(), r_.tasks_per_gpu);
   }
 
-  // The scheduler knows GPUs per task and per host, so a total becomes one of those.
+  // Whether the scheduler can divide the total among at least `least` and at most `most` hosts.
+  bool keeps_total_gpus(uint32_t least, uint32_t most) const {
+    const bool has_shards = shards_in(r_.other_gres) != 0;
+    if (!r_.may_keep_total_gpus || r_.gpus->size() != 1 || most == 1 || least == total() ||
+        total() > fit::kMaxTotalGpus || has_shards || r_.overcommit ||
+        (r_.tasks_per_node | r_.tasks_per_socket) != 0 ||
+        r_.distribution.hosts == Distribution::kArbitrary) {
+      return false;
+    }
+    // Otherwise 22.05 fills the first hosts with tasks, whatever GPUs they have.
+    const bool tasks_follow_gpus =
+        r_.follows(change::kTasksFollowTotalGpus) || r_.tasks_per_gpu != 0 || least == 1;
+    return r_.tasks == 0 || (r_.tasks % total() == 0 && tasks_follow_gpus);
+  }
+
+  // A total stays one, or becomes a number per task or per host.
   absl::Status share_total_gpus() {
     if (total() == 0 || per_node() != 0) return absl::OkStatus();
     const auto divides = [this](uint32_t parts) {
@@ -282,6 +300,11 @@ class JobSettler {
     if (least > std::min(most, total())) {
       return InvalidArgumentError(
           absl::StrCat("--gpus=", total(), " does not fit on ", std::min(most, total()), " nodes"));
+    }
+    has_total_gpus_ = keeps_total_gpus(least, most);
+    if (has_total_gpus_) {
+      r_.min_nodes = least;
+      return absl::OkStatus();
     }
     uint32_t hosts = least;
     while (hosts < std::min(most, 2 * least) && !divides(hosts)) ++hosts;
@@ -370,12 +393,21 @@ class JobSettler {
     options->memory_per_cpu_mb = divide_up(of_task, spec->cpus);
   }
 
+  void fill_total_gpus(JobOptions* options) const {
+    options->total_gpus = *r_.gpus;
+    options->cpus_per_gpu = product(r_.cpus_per_gpu, r_.threads_per_cpu);
+    if (r_.memory == Request::kPerGpu) options->memory_per_gpu_mb = r_.memory_mb;
+    options->spread = r_.spread;
+    options->fill_hosts = false;
+  }
+
   Request r_;
   const uint32_t most_gpus_;
   std::vector<std::string> named_;   // the hosts of --nodelist, each once
   bool tasks_follow_hosts_ = false;  // --ntasks-per-node on a range of nodes
   bool tasks_follow_gpus_ = false;   // each of --gpus has the same number of tasks
   bool room_for_several_ = false;    // in the CPUs of --mincpus, as it was given
+  bool has_total_gpus_ = false;      // which the scheduler divides
   JobLayout out_;
 };
 
@@ -384,6 +416,18 @@ class JobSettler {
 absl::StatusOr<JobLayout> lay_out_job(Request request, uint32_t most_gpus, JobSpec* spec,
                                       JobOptions* options) {
   return JobSettler(std::move(request), most_gpus).run(spec, options);
+}
+
+void fix_hosts_of_total_gpus(JobSpec* spec) {
+  JobOptions options = spec->options;
+  Gres each = std::exchange(options.total_gpus, {}).at(0);
+  each.count = divide_up(each.count, spec->nodes);
+  options.max_nodes = spec->nodes;
+  options.min_cpus =
+      std::max(options.min_cpus, product(each.count, std::exchange(options.cpus_per_gpu, 0)));
+  spec->memory_mb += uint64_t{each.count} * std::exchange(options.memory_per_gpu_mb, 0);
+  spec->gres.push_back(std::move(each));
+  spec->options = std::move(options);
 }
 
 }  // namespace xce::layout

@@ -46,6 +46,8 @@ struct Request {
   bool step_gets_allocation = false;  // --exclusive=allocation, which does not imply --exact
   bool of_srun = false;  // srun drops some contradicting options that sbatch and salloc refuse
 
+  bool may_keep_total_gpus = false;  // for the scheduler to divide (model/fit/total_gpus.h)
+
   int release = kOldestSlurm;  // that is imitated
   std::string last_step_host;  // the last host of the job's previous step; may be empty
 

@@ -183,6 +183,16 @@ absl::Status read_task_gpus(const std::string& text, const Draft& job) {
   return absl::OkStatus();
 }
 
+absl::Status read_total_gpus(const std::string& text, const Draft& job) {
+  if (parse_gpu_fraction("gpu:" + text).value_or(Gres()))
+    return absl::InvalidArgumentError("a fraction of a GPU is per host; request it with --gpus");
+  ASSIGN_OR_RETURN(const auto all, parse_gres("gpu:" + text));
+  std::vector<Gres> total;
+  for (const auto& [name, count] : all) total.push_back({name, count});
+  put(job, &JobOptions::total_gpus, std::move(total));
+  return absl::OkStatus();
+}
+
 // "nodes=2,cpus=8,gpus=h100:4". Each key is read as the option of that name.
 absl::Status read_part(const std::string& text, const Draft& job) {
   constexpr absl::string_view kKeys[] = {"nodes",          "tasks", "cpus", "memory",
@@ -356,6 +366,13 @@ const std::vector<SubmitOption>& option_table() {
       {"-G,--gpus", "[TYPE:]N", kOwn, read_gpus,
        "GPUs per host, such as 2 or h100:2; the same as --gres gpu:2", bit_of(JobChange::gres)},
       {"--gpus-per-task", "[TYPE:]N", kTasks, read_task_gpus, "GPUs per task"},
+      {"--total-gpus", "[TYPE:]N", kOwn, read_total_gpus,
+       "GPUs of the whole job, on as few hosts as have them free"},
+      {"--cpus-per-gpu", "N", kOwn, number(&JobOptions::cpus_per_gpu, 1),
+       "with --total-gpus: CPUs per GPU"},
+      {"--memory-per-gpu", "SIZE", kOwn,
+       value(&JobOptions::memory_per_gpu_mb, parse_memory_request),
+       "with --total-gpus: memory per GPU"},
       {"--part", "KEY=VALUE,...", kMany | kOwn, read_part,
        "one of several groups of hosts that start together, such as nodes=2,gpus=4; the keys are "
        "nodes, tasks, cpus, memory, memory-per-cpu, gpus, gpus-per-task, gres, features and queue"},

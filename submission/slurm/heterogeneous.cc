@@ -276,7 +276,8 @@ absl::StatusOr<Submission> heterogeneous_submission_of(const Given& given,
   PartRequests asked;
   for (const Given& part : parts) {
     RETURN_IF_ERROR(check_options_of_part(part));
-    const Surroundings& own = asked.empty() ? around : later;
+    Surroundings own = asked.empty() ? around : later;
+    own.may_keep_total_gpus = false;  // a part has a fixed number of hosts
     ASSIGN_OR_RETURN(asked.emplace_back(), submission_of(part, own, program, refused));
     if (program.script.empty()) continue;
     program.script = "#";  // only the first part's script and arguments are kept

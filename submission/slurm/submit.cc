@@ -502,6 +502,7 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   request.of_srun = program.of_srun;
   request.release = around.release.number();
   RETURN_IF_ERROR(gpu_binding_of(given).status());
+  request.may_keep_total_gpus = around.may_keep_total_gpus;
   JobSpec& spec = draft.spec;
   auto sizes = layout::lay_out_job(request, most_gpus(request, draft), &spec, &draft.options);
   if (!sizes.ok()) {

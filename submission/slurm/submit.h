@@ -31,6 +31,7 @@ struct Surroundings {
   std::vector<Queue> queues = {};
   Release release = {};             // that is imitated
   std::string last_step_host = {};  // see layout::Request
+  bool may_keep_total_gpus = false;  // likewise
 };
 
 // What is to run, and what it is called unless --job-name says otherwise.

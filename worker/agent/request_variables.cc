@@ -47,6 +47,7 @@ uint64_t requested_gpus(const std::vector<Gres>& resources) {
 
 // Whether the request has the memory that --mem-per-gpu would give it.
 bool has_memory_per_gpu(const JobSpec& request, uint64_t per_gpu_mb) {
+  if (request.options->memory_per_gpu_mb == per_gpu_mb) return true;
   const uint64_t cpus = std::max(request.cpus, 1U);
   const uint64_t per_task_mb = per_gpu_mb * requested_gpus(request.options->task_gres);
   return request.memory_mb == per_gpu_mb * requested_gpus(request.gres) &&

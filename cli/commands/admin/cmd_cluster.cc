@@ -387,6 +387,7 @@ void register_cluster(Registry* registry) {
 
   register_host_reboot(registry, host.app);
   register_host_notice(registry, host.app);
+  register_host_weight(registry, host.app);
 
   auto [fenced, off] = registry->add_with<HostOptions>(
       "fenced",

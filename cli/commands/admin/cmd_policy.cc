@@ -122,6 +122,10 @@ std::string with_budgets(const std::string& quota, const Policy& policy) {
   add_gres(policy.qos.max_gres_per_account, " per account");
   if (has_limits(policy.qos.each_account))
     parts.push_back("per account: " + quota_words(policy.qos.each_account));
+  for (const auto& [least, unit] : {std::pair(policy.qos.min_nodes, " hosts"),
+                                    {policy.qos.min_job_cpus, " cpus"},
+                                    {policy.qos.min_job_gpus, " gpus"}})
+    if (least != 0) parts.push_back(absl::StrCat("at least ", least, unit, " per job"));
   if (!policy.qos.preempts.empty())
     parts.push_back("preempts " + absl::StrJoin(policy.qos.preempts, ","));
   if (policy.qos.min_run_s != 0)

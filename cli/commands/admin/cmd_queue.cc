@@ -132,6 +132,7 @@ std::string sheet_of(const Queue& queue) {
                exact_memory_words(queue.default_memory_per_cpu_mb) + " by default");
   sheet.line("Preemptible", queue.preemptible ? "yes, by queues of higher priority" : "no");
   if (queue.min_run_s != 0) sheet.line("Minimum run time", time_words(queue.min_run_s));
+  if (queue.exclusive) sheet.line("Exclusive", "each job gets whole hosts");
   if (queue.requeue) sheet.line("Requeue", "by default, when a host is lost");
   if (queue.grace_s != 0) sheet.line("Grace period", time_words(queue.grace_s));
   if (queue.idle_gpu_warn_s != 0)

@@ -62,8 +62,8 @@ absl::StatusOr<int> run_create(const Context& context, const ReservationOptions&
   ASSIGN_OR_RETURN(const auto now_ms, session->now_ms());
   if (options.end.empty() && options.duration.empty())
     return absl::InvalidArgumentError("specify either --end or --duration");
-  if (reservation.hosts.empty() && !reservation.all_hosts)
-    return absl::InvalidArgumentError("specify either --hosts or --all-hosts");
+  if (reservation.hosts.empty() && !reservation.all_hosts && reservation.host_count == 0)
+    return absl::InvalidArgumentError("specify either --hosts or --all-hosts, or a --host-count");
   reservation.start_ms = now_ms;
   RETURN_IF_ERROR(read_window(options, now_ms, &reservation));
   if (reservation.start_ms == now_ms) reservation.start_ms = 0;
@@ -147,6 +147,7 @@ std::string option_words(const Reservation& reservation) {
   std::vector<std::string> words;
   if (reservation.maintenance) words.emplace_back("maintenance");
   if (reservation.overlap) words.emplace_back("overlap");
+  if (reservation.host_count != 0) words.emplace_back("replaces-hosts");
   if (reservation.repeat != Repetition::kNone) words.emplace_back(name_of(reservation.repeat));
   return absl::StrJoin(words, ",");
 }

@@ -67,6 +67,7 @@ std::string host_sheet(const Host& host, const std::vector<Reservation>& mainten
   sheet.line("Gres", printable(gres_use_words(host)));
   sheet.line("Features", printable(absl::StrJoin(attrs.features, ",")));
   sheet.line("Location", printable(host.location));
+  if (host.weight != 0) sheet.line("Weight", absl::StrCat(host.weight));
   sheet.line("Address", printable(attrs.address));
   sheet.line("Version", printable(attrs.version));
   sheet.line("Joined", at(host.joined_ms));

@@ -8,6 +8,7 @@
 #include "cli/commands/config/keys.h"
 #include "common/text/words.h"
 #include "model/access/roles.h"
+#include "model/configuration/host_weights.h"
 #include "model/configuration/records.h"
 #include "model/types/compatibility.h"
 #include "submission/slurm/release.h"
@@ -61,13 +62,16 @@ class ConfigReader {
         read_slurm_release(*node);
       else if (name == kAccessTable)
         read_access_table(*node);
+      else if (name == kHostWeightsTable)
+        read_host_weights(*node);
       else if (name == "undefined")
         read_undefined(*node);
       else
         throw TomlError(*node,
                         absl::StrCat("unknown table '", name,
                                      "'; the tables are queues, accounts, qos, licenses, limits, "
-                                     "reservations, pools, topology, access and undefined"));
+                                     "reservations, pools, topology, host_weights, access and "
+                                     "undefined"));
     }
   }
 
@@ -200,6 +204,20 @@ class ConfigReader {
     file_->configuration.access = authz::changed_policy({}, policy, {});  // sorts the lists
   }
 
+  void read_host_weights(const toml::node& node) {
+    file_->lines[kHostWeightsTable].table = node.source().begin.line;
+    std::vector<HostWeight> lists;
+    for (const auto& [hosts, value] : entries_of(as_table(node, kHostWeightsHeader))) {
+      const int64_t weight = value->value_exact<int64_t>().value_or(0);
+      if (weight < 1 || weight > UINT32_MAX)
+        throw TomlError(*value, absl::StrCat(hosts, ": expected a weight from 1 to ", UINT32_MAX));
+      lists.push_back({hosts, static_cast<uint32_t>(weight)});
+    }
+    HostWeights weights;
+    if (const CodedText why = weights.change(lists); !why.empty()) throw TomlError(node, why.text());
+    file_->configuration.host_weights = weights.lists();
+  }
+
   void read_undefined(const toml::node& node) {
     for (const auto& [name, value] : entries_of(as_table(node, kUndefinedHeader)))
       read_key(keys_of(&file_->undefined), kUndefinedHeader, name, *value);
@@ -267,6 +285,8 @@ absl::StatusOr<std::string> write_config_file(const Configuration& configuration
   each_record(configuration, [&](const auto& record) {
     add_table(record_key(record), header_of(record), written_keys(record));
   });
+  if (!configuration.host_weights.empty())
+    add_table(kHostWeightsHeader, kHostWeightsHeader, written_weights(configuration.host_weights));
   if (!status.ok()) return status;
   const WrittenKeys undefined = written_keys(undefined_names(configuration));
   if (!undefined.empty()) absl::StrAppend(&text, "\n", kUndefinedHeader, "\n");

@@ -118,6 +118,13 @@ WrittenKeys written_keys(AccessPolicy policy) {
   return written;
 }
 
+WrittenKeys written_weights(const std::vector<HostWeight>& weights) {
+  WrittenKeys written;
+  for (const HostWeight& list : weights)
+    written.emplace_back(toml_key(list.hosts), absl::StrCat(list.weight));
+  return written;
+}
+
 std::string header_of(const Queue& queue) { return table_header("queues", queue.name); }
 std::string header_of(const Association& association) {
   if (association.user.empty()) return table_header("accounts", association.account);

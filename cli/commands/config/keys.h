@@ -28,6 +28,9 @@ std::vector<ConfigKey> keys_of(Pool* pool);
 std::vector<ConfigKey> keys_of(UndefinedNames* names);
 std::vector<ConfigKey> keys_of(AccessPolicy* policy);
 
+// The table [host_weights], whose keys are lists of hosts. It is not a record either.
+inline constexpr char kHostWeightsTable[] = "host_weights", kHostWeightsHeader[] = "[host_weights]";
+
 // The table [access], which is not a record. ConfigFile::lines has it under this name.
 inline constexpr char kAccessTable[] = "access", kAccessHeader[] = "[access]";
 struct AccessKey {
@@ -66,6 +69,8 @@ WrittenKeys written_keys(const Topology& topology);
 WrittenKeys written_keys(Pool pool);
 // All keys, because a file without one leaves its list unchanged.
 WrittenKeys written_keys(AccessPolicy policy);
+// One key per weight: "big[1-2]".
+WrittenKeys written_weights(const std::vector<HostWeight>& weights);
 
 }  // namespace xce::cli
 

@@ -72,6 +72,7 @@ class ConfigPlanner {
     RETURN_IF_ERROR(choose_default_accounts());
     compare_cluster_settings();
     compare_access();
+    compare_host_weights();
     each_record_list([this](auto list) { compare(current_.*list, wanted_.*list); });
     compare(topology_records(current_), topology_records(wanted_));
     RETURN_IF_ERROR(check_references());
@@ -92,7 +93,12 @@ class ConfigPlanner {
     const auto current = by_key(current_.reservations);
     for (Reservation& reservation : wanted_.reservations) {
       const std::string key = record_key(reservation);
-      for (const char* required : {reservation.all_hosts ? "all_hosts" : "hosts", "end"})
+      const char* const hosts = reservation.host_count != 0 ? "host_count"
+                                : reservation.all_hosts     ? "all_hosts"
+                                                            : "hosts";
+      if (reservation.host_count != 0 && file_.has_key(key, "hosts"))
+        return error(key, "hosts", key, " has either hosts or a host_count");
+      for (const char* required : {hosts, "end"})
         if (!file_.has_key(key, required)) return error(key, "", key, " needs the key ", required);
       const auto old = current.find(key);
       if (reservation.start_ms == 0)
@@ -273,6 +279,17 @@ class ConfigPlanner {
                                  without(before, after), without(after, before)});
   }
 
+  // The table replaces all weights. Without it, only --prune removes them.
+  void compare_host_weights() {
+    const WrittenKeys before = written_weights(current_.host_weights);
+    const WrittenKeys after = written_weights(wanted_.host_weights);
+    if (before == after || (!in_file(kHostWeightsTable) && !prune_)) return;
+    plan_.change.remove.host_weights = current_.host_weights;
+    plan_.change.put.host_weights = wanted_.host_weights;
+    plan_.differences.push_back({ConfigDifference::kChange, kHostWeightsTable, kHostWeightsHeader,
+                                 without(before, after), without(after, before)});
+  }
+
   template <typename Record>
   void compare(const std::vector<Record>& current, const std::vector<Record>& wanted) {
     auto unmatched = by_key(current);
@@ -346,6 +363,8 @@ Configuration exported_part(Configuration configuration, int64_t now_ms) {
   erase_records(&configuration.reservations,
                 [now_ms](const Reservation& one) { return Timetable(one).is_over(now_ms); });
   erase_records(&configuration.limits, [](const LimitControl& limits) { return limits.mask == 0; });
+  for (Reservation& one : configuration.reservations)
+    if (one.host_count != 0) one.hosts.clear();  // the controllers choose them
   return configuration;
 }
 

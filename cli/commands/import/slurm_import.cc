@@ -334,6 +334,7 @@ void SlurmImport::take_nodes(Settings settings) {
   for (Setting& setting : settings)  // the last one counts, however it is spelled
     if (same_word(setting.key, "Features")) setting.key = "Feature";
   power_.take_nodes(name, settings);
+  take_weight(name, value_of(settings, "Weight"));
   const std::string features = value_of(settings, "Feature");
   for (const std::string& feature : split_commas(features))
     nodes_by_feature_.emplace(feature, name);
@@ -352,6 +353,17 @@ void SlurmImport::take_nodes(Settings settings) {
                    gres.empty() ? "" : " --gres " + absl::StrJoin(gres, ","),
                    typed ? "; CPUs and memory" : "; CPUs, memory and GPUs",
                    " are detected automatically"));
+}
+
+void SlurmImport::take_weight(const std::string& nodes, const std::string& text) {
+  if (text.empty()) return;
+  const std::string shown = absl::StrCat("NodeName=", nodes, " Weight=", text);
+  const absl::StatusOr<int64_t> weight = parse_number(text, 0, UINT32_MAX);
+  if (!weight.ok()) return report_.add(kMissing, shown, std::string(weight.status().message()));
+  weights_.push_back({nodes, std::max(static_cast<uint32_t>(*weight), kDefaultHostWeight)});
+  report_.add(*weight == 0 ? kByHand : kMade, shown,
+              *weight == 0 ? "imported as 1, the lowest weight; raise the weights of other hosts"
+                           : "the weight of these hosts");
 }
 
 void SlurmImport::take_global(const Setting& setting) {
@@ -499,6 +511,11 @@ std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string
   }
   for (const Policy& policy : licenses_) put(policy);
   if (!topology_.topology.empty()) put(topology_);
+  if (!weights_.empty()) {
+    ConfigChange change;
+    change.put.host_weights = weights_;
+    out.push_back({"the weights of hosts", change});
+  }
   for (const Pool& pool : power_.pools()) {
     Policy policy;
     policy.kind = PolicyKind::kPool;

@@ -78,6 +78,7 @@ class SlurmImport {
   // Returns true if the queue must be closed.
   bool complete_saved_queue(const Settings& comment, QueueSettings* queue);
   void take_nodes(Settings settings);
+  void take_weight(const std::string& nodes, const std::string& text);
   void take_global(const Setting& setting);
   bool has_slurm_partitions() const;
   void take_omitted_settings();
@@ -114,6 +115,7 @@ class SlurmImport {
   std::set<std::string> site_programs_;  // "prolog" and "epilog", once they have appeared
   std::string release_;
   std::vector<Policy> licenses_;
+  std::vector<HostWeight> weights_;
   bool has_topology_plugin_ = false;
   Policy topology_;
 };

@@ -148,6 +148,16 @@ std::string command_of(const JobSpec& spec) {
   return printable(absl::StrJoin(words, " "));
 }
 
+// "gpu:6 in total, 4 cpus per GPU".
+std::string total_gpu_words(const JobOptions& options) {
+  std::string words = gres_words(options.total_gpus) + " in total";
+  if (options.cpus_per_gpu != 0)
+    absl::StrAppend(&words, ", ", count_words(options.cpus_per_gpu, "cpu", "cpus"), " per GPU");
+  if (options.memory_per_gpu_mb != 0)
+    absl::StrAppend(&words, ", ", exact_memory_words(options.memory_per_gpu_mb), " memory per GPU");
+  return words;
+}
+
 // "1 cpu, 200M memory on 1 host", "4 cpus, 8G memory and gpu:1 per host, on 2 hosts".
 std::string request_words(const JobSpec& spec) {
   const JobOptions& options = spec.options;
@@ -159,9 +169,9 @@ std::string request_words(const JobSpec& spec) {
   }
   if (!parts.empty()) return absl::StrJoin(parts, "; and ");
   const std::string cpus = count_words(spec.cpus, "cpu", "cpus");
-  if (options.tasks == 0)
-    per_host.push_back(cpus);
-  else
+  if (!options.total_gpus.empty()) parts.push_back(total_gpu_words(options));
+  if (options.tasks == 0 && options.cpus_per_gpu == 0) per_host.push_back(cpus);
+  if (options.tasks != 0)
     parts.push_back(absl::StrCat(count_words(options.tasks, "task", "tasks"), " with ", cpus,
                                  options.task_gres.empty() ? "" : ", ",
                                  gres_words(options.task_gres), " each"));
@@ -170,7 +180,8 @@ std::string request_words(const JobSpec& spec) {
   if (spec.memory_mb != 0) per_host.push_back(exact_memory_words(spec.memory_mb) + " memory");
   if (options.all_memory) per_host.emplace_back("all memory");
   if (!spec.gres.empty()) per_host.push_back(gres_words(spec.gres));
-  const bool several = std::max({spec.nodes, options.max_nodes, options.tasks}) > 1;
+  const bool several =
+      std::max({spec.nodes, options.max_nodes, options.tasks}) > 1 || !options.total_gpus.empty();
   if (several && per_host.size() > 1) {
     per_host[per_host.size() - 2] += " and " + per_host.back();
     per_host.pop_back();

@@ -55,6 +55,8 @@ struct FieldsOf {
     fields["compatibility"] = name_of(settings.compatibility);
     fields["slurm_release"] = settings.slurm_release;
     fields["default_queue"] = settings.default_queue;
+    for (const HostWeight& list : settings.host_weights)
+      fields["hosts of weight " + std::to_string(list.weight)] = list.hosts;
   }
   void operator()(const state::UserSettings& settings) {
     fields["default_account"] = settings.default_account;

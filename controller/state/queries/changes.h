@@ -25,6 +25,7 @@ struct ClusterSettings {
   AccessPolicy access;
   Compatibility compatibility = Compatibility::kUnset;
   std::string slurm_release, default_queue;
+  std::vector<HostWeight> host_weights = {};
 };
 struct UserSettings {
   std::string default_account;

@@ -61,7 +61,8 @@ uint64_t digest_with(const Tables& tables, uint64_t sum_of_policies) {
     if (tables.follows(rule::kBoundedWork)) return;
     for (const auto& [key, policy] : tables.policies.all()) visit_policy(policy, add);
   });
-  return std::max<uint64_t>(hash.a + sum_of_policies + settings_hash(tables.access), 1);
+  const uint64_t others = settings_hash(tables.access) + settings_hash(tables.host_weights.lists());
+  return std::max<uint64_t>(hash.a + sum_of_policies + others, 1);
 }
 
 }  // namespace
@@ -110,6 +111,7 @@ ConfigPage read_configuration(const Tables& tables, PolicyHashes* hashes, const 
   page.configuration.compatibility = tables.meanings.current;
   page.configuration.slurm_release = tables.slurm_release;
   if (after.empty()) page.configuration.access = tables.access;
+  if (after.empty()) page.configuration.host_weights = tables.host_weights.lists();
   next_after->clear();
   size_t position = 0, bytes = 0;
   const auto add = [&](const auto& record) {

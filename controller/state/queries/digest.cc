@@ -75,6 +75,7 @@ class Sample {
     hash_.all(tables.meanings.current, tables.meanings.earlier);
     if (!tables.slurm_release.empty()) hash_.all(tables.slurm_release);
     if (!tables.access.empty()) hash_.all(tables.access);
+    for (const HostWeight& list : tables.host_weights.lists()) hash_.add(list);
     if (!tables.tokens.empty()) hash_.all(tables.tokens.size());
   }
 

@@ -34,6 +34,7 @@
 #include "controller/state/tables/token_table.h"
 #include "controller/state/tables/unfenced_index.h"
 #include "controller/state/tables/work_budget.h"
+#include "model/configuration/host_weights.h"
 
 namespace xce::state {
 
@@ -47,6 +48,7 @@ struct Tables {
   Ledger ledger;
   JobTable jobs{&queues};
   HostTable hosts;
+  HostWeights host_weights;
   // By host name: the instance of a worker that may have outlived the removal of its host.
   std::map<std::string, uint64_t> removed_workers;
   Sessions sessions;

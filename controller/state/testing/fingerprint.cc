@@ -44,6 +44,7 @@ std::string State::fingerprint() const {
   digest.all(tables.meanings.current, tables.meanings.earlier);
   if (!tables.slurm_release.empty()) digest.all(tables.slurm_release);
   if (!tables.access.empty()) digest.add(tables.access);
+  for (const HostWeight& list : tables.host_weights.lists()) digest.add(list);
   for (const auto& [key, token] : tables.tokens) digest.add(token);
   for (const auto& entry : tables.jobs.all()) digest.add_job(tables.jobs.row(entry));
   for (const auto& [name, record] : tables.jobs.users()) {

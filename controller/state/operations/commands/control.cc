@@ -24,6 +24,7 @@
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/steps.h"
+#include "controller/state/operations/jobs/total_gpus.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/operations/site/queues.h"
@@ -252,6 +253,7 @@ void note_who_set_time_limit(const Request& request, Job& job) {
 JobSpec changed_spec(const Request& request, const JobSpec& before) {
   const uint32_t mask = request.control.modify_mask;
   JobSpec spec = with_changes(before, request.control.modify, mask);
+  drop_replaced_totals(mask, spec);
   if (spec.step != nullptr && (mask & kTimeLimit) && request.follows(rule::kOwnStepLimits)) {
     auto step = std::make_shared<Step>(*spec.step);
     step->own_time_limit_s = spec.time_limit_s;

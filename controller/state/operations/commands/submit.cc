@@ -19,6 +19,7 @@
 #include "controller/state/operations/jobs/racks.h"
 #include "controller/state/operations/jobs/restored_attempts.h"
 #include "controller/state/operations/jobs/steps.h"
+#include "controller/state/operations/jobs/total_gpus.h"
 #include "controller/state/operations/site/limits.h"
 #include "model/codes/jobs.h"
 #include "model/codes/parts.h"
@@ -154,6 +155,7 @@ Result check_resources(const Tables& tables, const JobSpec& spec, ClusterVersion
   if (spec.cpus == 0) return refuse(code::kNoCpusRequested());
   if (spec.nodes > kMaxNodes) return refuse(code::kTooManyHostsRequested(kMaxNodes, spec.nodes));
   if (!spec.options.empty()) {
+    if (Result r = check_total_gpus(spec); r.status) return r;
     if (Result r = check_options(tables, spec); r.status) return r;
     if (const absl::Status valid = check_container(spec.options); !valid.ok())
       return refuse(code::kInvalidContainerOptions(valid.message()));

@@ -10,11 +10,13 @@
 #include "controller/state/operations/jobs/part_queues.h"
 #include "controller/state/operations/jobs/reasons.h"
 #include "controller/state/operations/jobs/several_queues.h"
+#include "controller/state/operations/jobs/whole_hosts.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/tables/tables.h"
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
 #include "model/fit/parts.h"
+#include "model/fit/total_gpus.h"
 #include "model/types/size.h"
 
 namespace xce::state {
@@ -33,10 +35,12 @@ size_t bytes_with_old_reason(const Job& job) {
 }  // namespace
 
 Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
-  if (!spec.options->queues.empty() && tables.follows(rule::kSeveralQueues))
-    return admit_to_queues(tables, admission, spec);
-  if (fit::has_part_queues(spec)) return admit_to_part_queues(tables, admission, spec);
-  return admit_to_queue(tables, admission, spec);
+  const bool has_queues = !spec.options->queues.empty() && tables.follows(rule::kSeveralQueues);
+  Result result = has_queues                   ? admit_to_queues(tables, admission, spec)
+                  : fit::has_part_queues(spec) ? admit_to_part_queues(tables, admission, spec)
+                                               : admit_to_queue(tables, admission, spec);
+  if (result.status == 0) settle_whole_hosts(tables, spec);
+  return result;
 }
 
 uint64_t admission_work(const Tables& tables, const JobSpec& spec) {
@@ -96,8 +100,10 @@ Result check_size(const Job& job) {
   size_t host = kAllocBytes + kMaxHostName;  // what each host that it gets adds
   for (const Gres& gres : fit::has_parts(spec) ? fit::with_largest_part(spec).gres : spec.gres)
     host += 64 + gres.name.size() + 4 * std::min(gres.count, kMaxIndexed);
-  const size_t bytes =
-      bytes_with_old_reason(job) + host * most_hosts(spec) + kMaxReasonBytes + 2 * kMaxTextBytes;
+  for (const Gres& total : spec.options->total_gpus) host += 64 + total.name.size();
+  const size_t bytes = bytes_with_old_reason(job) + host * most_hosts(spec) +
+                       size_t{4} * fit::total_gpus_of(spec.options) + kMaxReasonBytes +
+                       2 * kMaxTextBytes;
   if (bytes <= kMaxJobBytes) return {};
   return refuse(code::kJobTooLarge(bytes, kMaxJobBytes));
 }

@@ -21,6 +21,7 @@ bool has_instinct_gpu(const std::vector<Gres>& resources) {
 bool asks_for_instinct_gpu(const JobSpec& spec) {
   const std::vector<JobPart>& parts = spec.options->parts;
   return has_instinct_gpu(spec.gres) || has_instinct_gpu(spec.options->task_gres) ||
+         has_instinct_gpu(spec.options->total_gpus) ||
          std::any_of(parts.begin(), parts.end(), [](const JobPart& part) {
            return has_instinct_gpu(part.gres) || has_instinct_gpu(part.task_gres);
          });
@@ -49,6 +50,7 @@ void settle_card_types(const Tables& tables, JobSpec& spec) {
   spec.gres = resolved(spec.gres);
   JobOptions options = spec.options;
   options.task_gres = resolved(options.task_gres);
+  options.total_gpus = resolved(options.total_gpus);
   for (JobPart& part : options.parts) {
     part.gres = resolved(part.gres);
     part.task_gres = resolved(part.task_gres);

@@ -11,6 +11,7 @@
 #include "controller/state/operations/jobs/host_search.h"
 #include "controller/state/operations/jobs/racks.h"
 #include "controller/state/operations/jobs/reasons.h"
+#include "controller/state/operations/jobs/total_gpus.h"
 #include "controller/state/operations/site/possible_hosts.h"
 #include "controller/state/tables/tables.h"
 #include "model/codes/jobs.h"
@@ -20,6 +21,7 @@
 #include "model/fit/containers.h"
 #include "model/fit/contiguous.h"
 #include "model/fit/parts.h"
+#include "model/fit/total_gpus.h"
 #include "model/types/host_choice.h"
 #include "model/types/job_queues.h"
 
@@ -58,7 +60,8 @@ Result check_wanted(const Tables& tables, const HostChoice& choice, const JobSpe
 bool has_neighbors(const Tables& tables, const HostChoice& choice, const JobSpec& spec, size_t way) {
   HostSearch search(tables, choice, spec);
   std::vector<fit::RoomOnHost> hosts;
-  fit::ContiguousNeed need{spec.nodes, most_hosts_in_queue(tables, spec), spec.options->tasks};
+  fit::ContiguousNeed need{spec.nodes, most_hosts_in_queue(tables, spec),
+                           fit::shares_of(spec.options)};
   each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
     const uint64_t room = search.ways_of(host)[way] ? search.room_on(host) : 0;
     if (room != 0 && spend_on_search(tables, kWorkPerNeighbor + choice.wanted().search_work())) {
@@ -75,7 +78,7 @@ Result check_fit(const Tables& tables, const HostChoice& choice, const JobSpec& 
   if (Result r = check_wanted(tables, choice, spec); r.status) return r;
   HostSearch search(tables, choice, spec);
   const size_t nodes = std::max(1U, spec.nodes), most = most_hosts_in_queue(tables, spec);
-  const uint64_t tasks = std::max<uint64_t>(spec.options->tasks, nodes);
+  const uint64_t tasks = std::max<uint64_t>(fit::shares_of(spec.options), nodes);
   const JobOptions& options = spec.options;
   const size_t names = options.features.size() + options.wanted_hosts.size() +
                        options.refused_hosts.size() + queue_of(tables, spec).hosts.size();
@@ -166,10 +169,14 @@ CodedText shortage_warning(const Tables& tables, const HostChoice& choice, const
           }))
         return all ? code::kUnfitGres(gres.name, gres.count)
                    : code::kUnfitEligibleGres(gres.name, gres.count);
+  for (const Gres& total : options.total_gpus)
+    if (none([&](const HostAttrs* host) { return fit::count_of_kind(host->gres, total.name) != 0; }))
+      return all ? code::kUnfitGres(total.name, 1) : code::kUnfitEligibleGres(total.name, 1);
   const JobNeed need(tables, spec);
   if (none([&](const HostAttrs* host) { return need.room_for_tasks(*host) != 0; }))
     return all ? code::kUnfitResources() : code::kUnfitEligibleResources();
   if (options.tasks > spec.nodes) return code::kUnfitTasks(options.tasks);
+  if (!options.total_gpus.empty()) return code::kUnfitResources();
   return code::kUnfitHostCount(spec.nodes);
 }
 
@@ -223,6 +230,7 @@ bool has_shape(const std::vector<Alloc>& allocs, const JobSpec& spec) {
   const JobOptions& options = spec.options;
   if (allocs.size() < std::max(1U, spec.nodes) || allocs.size() > most_hosts(spec)) return false;
   if (fit::has_parts(spec)) return has_tasks_of_parts(allocs, options.parts);
+  if (!options.total_gpus.empty() && !has_all_shares(allocs, spec)) return false;
   const uint32_t most = options.tasks == 0            ? 1
                         : options.tasks_per_host != 0 ? options.tasks_per_host
                                                       : options.tasks;

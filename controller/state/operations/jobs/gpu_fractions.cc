@@ -45,7 +45,9 @@ bool covers_gpu_fraction(const Alloc& alloc, const JobSpec& spec,
                          const std::vector<Gres>& of_host) {
   const uint32_t ppm = fraction_ppm_in(alloc.gres);
   if (ppm == 0) return true;
-  if (ppm > kWholeDevicePpm || !is_one_card(alloc.gres)) return false;
+  if (ppm > kWholeDevicePpm || !is_one_card(alloc.gres) || !spec.options->total_gpus.empty()) {
+    return false;
+  }
   if (const uint32_t asked = fraction_ppm_in(spec.gres); asked != 0) return ppm >= asked;
   const uint32_t shards = shards_in(alloc.gres), per_gpu = shards_per_gpu(of_host);
   return cards_in(spec.gres) + cards_in(spec.options->task_gres) == 0 && shards != 0 &&

@@ -4,13 +4,15 @@
 
 #include "controller/state/operations/jobs/fit_0_5.h"
 #include "controller/state/tables/tables.h"
+#include "model/fit/total_gpus.h"
 
 namespace xce::state {
 
 uint32_t most_hosts(const JobSpec& spec) {
   const uint32_t nodes = std::max(1U, spec.nodes);
   if (spec.options->max_nodes != 0) return std::max(nodes, spec.options->max_nodes);
-  return spec.options->tasks == 0 ? nodes : std::min(spec.options->tasks, kMaxNodes);
+  const uint32_t shares = fit::shares_of(spec.options);
+  return shares == 0 ? nodes : std::min(shares, kMaxNodes);
 }
 
 uint32_t most_hosts_in_queue(const Tables& tables, const JobSpec& spec) {
@@ -39,7 +41,8 @@ uint64_t JobNeed::room_for_tasks(const HostAttrs& host) const {
 
 bool covers(const Tables& tables, const Alloc& alloc, const JobSpec& spec) {
   if (!tables.follows(rule::kSharedFit)) return covers_0_5(alloc, spec);
-  return fit::covers(alloc, fit::host_need_of(spec, std::max(1U, alloc.tasks)));
+  const uint32_t shares = alloc.tasks / std::max(fit::tasks_per_share(spec.options), 1U);
+  return fit::covers(alloc, fit::host_need_of(spec, std::max(1U, shares)));
 }
 
 }  // namespace xce::state

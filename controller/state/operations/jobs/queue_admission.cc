@@ -8,6 +8,7 @@
 #include "controller/state/operations/jobs/job_shape.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/account_rules.h"
+#include "controller/state/operations/site/minimum_sizes.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/tables/tables.h"
@@ -143,7 +144,7 @@ Result settle_size(const Tables& tables, const Queue& queue, JobSpec& spec) {
     options.tasks = std::min(options.tasks_per_host, kMaxTasks / std::max(1U, spec.nodes)) *
                     std::max(1U, spec.nodes);
   if (queue.default_memory_per_cpu_mb != 0 && spec.memory_mb == 0 && !options.all_memory &&
-      options.memory_per_cpu_mb == 0 && !fit::has_part_queues(spec))
+      (options.memory_per_cpu_mb | options.memory_per_gpu_mb) == 0 && !fit::has_part_queues(spec))
     options.memory_per_cpu_mb = queue.default_memory_per_cpu_mb;
   if (queue.max_nodes != 0 && spec.nodes > queue.max_nodes)
     return refuse(code::kHostsOverQueueLimit(queue.name, queue.max_nodes, spec.nodes));
@@ -188,6 +189,7 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
                          tables.follows(rule::kAdmitOnEveryRoute) ? admission.before : nullptr);
       r.status)
     return r;
+  if (Result r = check_minimum_sizes(tables, queue, spec); r.status) return r;
   if (Result r = check_licenses(tables.policies, spec); r.status) return r;
   const bool awaits_reservation =
       keeps_terms_of_04(tables, admission) && named_reservation(tables, spec) == nullptr;

@@ -1,11 +1,13 @@
 #include "controller/state/operations/site/config_change.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "controller/state/operations/site/config_check.h"
+#include "controller/state/operations/site/counted_reservations.h"
 #include "controller/state/operations/site/locations.h"
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/resource_limits.h"
@@ -77,6 +79,16 @@ void erase_record(ApplyContext& context, const PolicyRecord& record) {
   context.tables.policies.remove(key);
 }
 
+// Leaves `weights` empty if the change has none.
+Result change_weights(const Tables& tables, const ConfigChange& change,
+                      std::optional<HostWeights>* weights) {
+  if (change.put.host_weights.empty() && change.remove.host_weights.empty()) return {};
+  const CodedText why = weights->emplace(tables.host_weights)
+                            .change(change.put.host_weights, change.remove.host_weights,
+                                    [&tables] { tables.count_progress(); });
+  return why.empty() ? Result() : refuse(why);
+}
+
 // Clients know the releases, so that a new one needs no new cluster version.
 bool has_form_of_slurm_release(const std::string& text) {
   return text.size() == 5 && text.find_first_not_of("0123456789") == 2 && text[2] == '.' &&
@@ -98,8 +110,14 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   AccessPolicy access =
       authz::changed_policy(context.tables.access, change.put.access, change.remove.access);
   if (CodedText why = authz::check_policy(access); !why.empty()) return refuse(why);
-  Result result = check_config_change(context.tables, change);
+  std::optional<HostWeights> weights;
+  if (Result r = change_weights(context.tables, change, &weights); r.status) return r;
+  std::optional<ConfigChange> with_hosts;
+  if (Result r = choose_reserved_hosts(context.tables, change, &with_hosts); r.status) return r;
+  const Configuration& put = with_hosts ? with_hosts->put : change.put;
+  Result result = check_config_change(context.tables, with_hosts ? *with_hosts : change);
   if (result.status != 0 || change.check_only) return result;
+  if (weights) context.tables.host_weights = *std::move(weights);
   context.tables.access = std::move(access);
   ++context.tables.access_changes;
   if (change.put.compatibility != Compatibility::kUnset &&
@@ -109,8 +127,9 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   if (!slurm_release.empty() && context.tables.follows(rule::kSlurmRelease))
     context.tables.slurm_release = slurm_release;
   each_record(change.remove, [&context](const auto& record) { erase_record(context, record); });
-  each_record(change.put, [&context](const auto& record) { store_record(context, record); });
-  if (!change.put.topology.empty() || !change.remove.topology.empty()) locate_all_hosts(context);
+  each_record(put, [&context](const auto& record) { store_record(context, record); });
+  if (weights || !put.topology.empty() || !change.remove.topology.empty())
+    locate_all_hosts(context);
   return result;
 }
 

@@ -8,6 +8,7 @@
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/delegation.h"
 #include "controller/state/operations/site/locations.h"
+#include "controller/state/operations/site/minimum_sizes.h"
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/operations/site/queues.h"
@@ -195,6 +196,7 @@ void keep_preemption_fields(const Policy& old, Policy* policy) {
 
 void keep_omitted_fields(const PolicyControl& control, const Policy& old, Policy* policy) {
   used_of(*policy) = used_of(old);
+  if (!control.with_job_limits) keep_minimum_sizes(old.qos, &policy->qos);
   if (!control.complete) keep_newer_fields(old, policy);
   if (!control.with_preemption) keep_preemption_fields(old, policy);
   if (!control.with_resource_limits) keep_resource_limits(old, policy);

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "controller/state/operations/site/counted_reservations.h"
 #include "controller/state/operations/site/possible_hosts.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/tables/tables.h"
@@ -20,6 +21,11 @@ constexpr size_t kMaxKeptHosts = 10000;
 constexpr size_t kMaxBytes = size_t{1} << 20;
 constexpr int64_t kYear10000Ms = 253'402'300'800'000;
 constexpr int32_t kMaxUtcOffsetS = 86'400;
+constexpr uint32_t kChangesOfHosts =
+    bit_of(ReservationChange::hosts) | bit_of(ReservationChange::cpus) |
+    bit_of(ReservationChange::start_ms) | bit_of(ReservationChange::end_ms) |
+    bit_of(ReservationChange::all_hosts) | bit_of(ReservationChange::repeat) |
+    bit_of(ReservationChange::host_count) | bit_of(ReservationChange::hosts_from);
 
 // The job of is_reservation_member().
 struct ReservationCandidate {
@@ -58,6 +64,9 @@ Result store_reservation(ApplyContext& context, Reservation wanted, const Reserv
   Tables& tables = context.tables;
   wanted.compatibility = old != nullptr ? old->compatibility : tables.meanings.current;
   if (wanted.start_ms == 0) wanted.start_ms = context.now_ms;
+  // A change of its users or comment must not fail because one of its hosts has.
+  if (old == nullptr || (reservation_changes(*old, wanted) & kChangesOfHosts) != 0)
+    if (Result r = choose_reserved_hosts(tables, &wanted); r.status) return r;
   std::sort(wanted.hosts.begin(), wanted.hosts.end());
   wanted.hosts.erase(std::unique(wanted.hosts.begin(), wanted.hosts.end()), wanted.hosts.end());
   if (Result r = check_reservation_terms(tables, wanted); r.status) return r;
@@ -96,8 +105,10 @@ Result update_reservation(ApplyContext& context, const ReservationControl& updat
   if (found == context.tables.reservations.end())
     return refuse(code::kReservationNotFound(given.name));
   const Reservation& old = found->second;
-  if ((update.mask & ~kAllChanges<ReservationChange>) != 0)
-    return refuse(code::kUnknownReservationSetting());
+  const uint32_t known = context.tables.follows(rule::kCountedReservations)
+                             ? kAllChanges<ReservationChange>
+                             : bit_of(ReservationChange::host_count) - 1;
+  if ((update.mask & ~known) != 0) return refuse(code::kUnknownReservationSetting());
   if (given.modify_index != 0 && given.modify_index != old.modify_index)
     return refuse(code::kReservationChanged(old.name));
   Reservation wanted = updated_reservation(old, update, context.now_ms);
