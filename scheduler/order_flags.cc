@@ -27,6 +27,17 @@ void add_weight_flags(CLI::App* app, PriorityWeights* weights) {
                 "give the weight of size to small jobs instead of large ones");
 }
 
+void add_preemption_flags(CLI::App* app, OrderSettings* order) {
+  app->add_flag("--preempt-for-limits", order->preempt_for_limits,
+                "let a job that waits for a limit preempt jobs that count against that limit");
+  app->add_flag("--preempt-least-harm", order->preempt_least_harm,
+                "preempt jobs last that do not restart, or whose account would fall below its "
+                "guarantee");
+  app->add_flag("--guarantees-count-only-gpus", order->guarantees_count_only_gpus,
+                "count a job against guaranteed GPUs with only its GPUs, whatever CPUs and memory "
+                "it takes");
+}
+
 }  // namespace
 
 void add_order_flags(CLI::App* app, OrderFlags* flags) {
@@ -51,6 +62,7 @@ void add_order_flags(CLI::App* app, OrderFlags* flags) {
       ->check(in_range(int64_t{0}, kCenturyS))
       ->capture_default_str();
   add_weight_flags(app, &flags->order.weights);
+  add_preemption_flags(app, &flags->order);
 }
 
 absl::Status check_order_flags(const OrderFlags& flags) {

@@ -53,7 +53,8 @@ void remove_hidden(const Viewer& viewer, Host* host) {
 CodedText without_other_jobs(const CodedText& reason) {
   if (reason.is(code::kWaitingBehindJob, code::kLicensesKeptForJob, code::kLimitKeptForJob))
     return code::kWaitingBehindHiddenJob();
-  if (reason.is(code::kPreemptedForJob, code::kPreemptedForQos, code::kPreemptedForGuarantee))
+  if (reason.is(code::kPreemptedForJob, code::kPreemptedForQos, code::kPreemptedForGuarantee,
+                code::kPreemptedForLimit))
     return code::kPreemptedForHiddenJob();
   return reason;
 }

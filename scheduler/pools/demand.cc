@@ -56,9 +56,9 @@ class DemandFinder {
       for (size_t i = 0; job.key.racks.exclusive && i < job.footprint().size(); ++i)
         booking.vacated.push_back(job.footprint()[i].host);
       for (const Alloc& alloc : dispatch.allocs)
-        booking.hosts.emplace_back(alloc.host, std::max<uint32_t>(alloc.tasks, 1));
+        booking.hosts.emplace_back(alloc.host, job.key.tasks_of(alloc));
     }
-    demand_.complete = !trial_.is_full();
+    demand_.complete = !trial_.is_full() && !trial_.has_skipped_searches();
     for (const NewHost& host : demand_.new_hosts)
       if (surprised_.count(host.owner) != 0) demand_.thwarted.insert(host.owner);
     if (has_wide_jobs()) serve_wide_jobs(started_for, awaited);
@@ -322,6 +322,20 @@ class DemandFinder {
     }
     serve_first_overdue_job(awaited);
     keep_bookings();
+    book_for_keepers();
+  }
+
+  // A promise in the trial has kept new hosts from other jobs. It must then hold in real rounds too.
+  void book_for_keepers() {
+    size_t judged = 0;
+    for (const JobId id : trial_.keepers()) {
+      const JobRecord* const job = view_.find(id);
+      if (job == nullptr || job->place != Place::kReady || !needs_several_hosts(job->key)) continue;
+      if (++judged > kMaxHopefulJobs) return;
+      job->each_key([&](const ClassKey& key) {
+        if (demand_.bookings.count(id) == 0) book(id, key, hosts_if_idle(key));
+      });
+    }
   }
 
   void serve_first_overdue_job(std::map<JobId, std::vector<std::string>>* awaited) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <random>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -119,6 +120,25 @@ class PoolStory : public Story {
 };
 
 class PlannerTest : public ::testing::Test, protected PoolStory {};
+
+TEST_F(PlannerTest, AJobForWhichAPoolIsKeptEmptyAlsoGetsTheClustersHosts) {
+  host("n1", 4);
+  host("n2", 4);
+  pool("a", 2);
+  for (const auto& [id, nodes, hours] : {std::tuple(1, 2, 10), {2, 4, 1}, {3, 1, 24}}) {
+    JobSpec& spec = job(id, 4).spec;
+    spec.nodes = nodes;
+    spec.time_limit_s = hours * 3600;
+  }
+  tell();
+  EXPECT_EQ(round(), std::vector<JobId>{1});
+  EXPECT_EQ(plan(), "");
+  end(1);
+  EXPECT_EQ(round(), std::vector<JobId>{});
+  EXPECT_EQ(plan(), "start a-1, start a-2");
+  join_all();
+  EXPECT_EQ(round(), std::vector<JobId>{2});
+}
 
 TEST_F(PlannerTest, StartsAsManyHostsAsTheJobsFillAndOnlyOnce) {
   pool("a");

@@ -34,6 +34,10 @@ class Trial {
   // Takes back all but the first `count` placements, which must be where a run() began.
   void undo_to(size_t count);
   const std::vector<Dispatch>& placed() const { return placed_; }
+  // The jobs for which another has had to wait, in any run.
+  const std::set<JobId>& keepers() const { return keepers_; }
+  // Whether some job has not had its search for victims.
+  bool has_skipped_searches() const { return has_skipped_searches_; }
   // Whether it has placed as many jobs as it may.
   bool is_full() const { return placed_.size() >= max_jobs_; }
   // Where a host that has not been started is taken to be.
@@ -47,6 +51,10 @@ class Trial {
   std::vector<Dispatch> placed_;
   std::vector<std::pair<size_t, Eviction>> evicted_;  // with the placements before its round
   std::set<std::string> imagined_;
+  std::set<JobId> keepers_;
+  PastSearches real_searches_;  // the view's, while the trial has its own
+  size_t resumed_work_ = 0;
+  bool has_skipped_searches_ = false;
   std::map<std::string, std::string> locations_;  // from the topology, once one is needed
 };
 

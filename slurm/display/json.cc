@@ -362,6 +362,7 @@ std::string host_json(const std::vector<HostRow>& rows) {
           {"partitions", Json::array({row.queue->name})},
           {"cpus", attrs.cpus},
           {"temporary_disk", attrs.tmp_mb},
+          {"weight", std::max(host->weight, kDefaultHostWeight)},
           {"alloc_cpus", busy_cpus(*host)},
           {"idle_cpus", up ? attrs.cpus - busy_cpus(*host) : 0},
           {"real_memory", attrs.memory_mb},

@@ -248,6 +248,7 @@ int64_t cpus_in(const Host& host) { return host.attrs.cpus; }
 int64_t memory_in(const Host& host) { return static_cast<int64_t>(host.attrs.memory_mb); }
 int64_t disk_in(const Host& host) { return host.attrs.tmp_mb; }
 int64_t load_in(const Host& host) { return host.load->load_average_percent; }
+int64_t weight_in(const Host& host) { return std::max(host.weight, kDefaultHostWeight); }
 
 // The sockets, cores per socket or threads per core.
 template <size_t kPlace>
@@ -310,7 +311,8 @@ const Table<NodeGroup>& node_group_table() {
           {"reason/user", AS_TEXT(row.hosts.empty() ? "root" : reason_author(row.first))},
           {"reservation", AS_TEXT(reservation_on(row.first, *row.facts))},
           {"cpus/per_node/max", AS_OPTIONAL(row.hosts.empty() ? 0 : kInfinite)},
-          {"weight/minimum weight/maximum", AS_INTEGER(row.hosts.empty() ? 0 : std::max(row.first.weight, kDefaultHostWeight))},
+          {"weight/minimum", AS_INTEGER(least_of(row, weight_in))},
+          {"weight/maximum", AS_INTEGER(most_of(row, weight_in))},
           {"nodes/hostnames nodes/addresses", kNoTexts},
           {"cluster comment extra", kNoText},
           {"port", kZero},

@@ -136,6 +136,24 @@ TEST(JobLayout, TotalGpusTakeAsManyHostsAsTheyNeed) {
   EXPECT_EQ(spec.gres[0], (Gres{"gpu", 4}));
 }
 
+TEST(JobLayout, ATotalOfGpusIsLeftToTheSchedulerUnlessTheClusterIsTooOld) {
+  Request request;
+  request.gpus = std::vector{Gres{"gpu", 6}};
+  request.cpus_per_gpu = 2;
+  request.may_keep_total_gpus = true;
+  JobSpec spec;
+  JobOptions options;
+  ASSERT_TRUE(lay_out_job(request, 4, &spec, &options).ok());
+  EXPECT_EQ(options.total_gpus, *request.gpus);
+  EXPECT_EQ(options.cpus_per_gpu, 2U);
+  EXPECT_TRUE(spec.gres.empty());
+  spec.options = options;
+  fix_hosts_of_total_gpus(&spec);
+  EXPECT_EQ(spec.nodes, 2U);
+  EXPECT_EQ(spec.gres[0], (Gres{"gpu", 3}));
+  EXPECT_EQ(spec.options->min_cpus, 6U);
+}
+
 TEST(JobLayout, RefusesTaskCountsThatWouldOverflow) {
   Request request;
   request.min_nodes = request.max_nodes = request.tasks_per_node = 65536;

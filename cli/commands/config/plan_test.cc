@@ -57,6 +57,15 @@ TEST(ConfigPlan, ChangesTheCompatibilityOnlyIfTheFileHasIt) {
             "f:1: compatibility: expected \"0.4\" or \"0.5\", in quotes");
 }
 
+TEST(ConfigPlan, ATableOfWeightsReplacesAllWeights) {
+  const Configuration cluster = cluster_with("[host_weights]\n'big[1-2]' = 10\n");
+  EXPECT_EQ(plan_for(cluster, "[host_weights]\nbig1 = 10\nbig2 = 10\n"), "");
+  EXPECT_EQ(plan_for(cluster, kDefaultQueue), "");
+  EXPECT_EQ(plan_for(cluster, "[host_weights]\nbig1 = 5\n"),
+            " [host_weights]\n-\"big[1-2]\" = 10\n+big1 = 5\n");
+  EXPECT_FALSE(read_config_file("f", "[host_weights]\nbig1 = 0\n").ok());
+}
+
 TEST(ConfigPlan, ChangesTheSlurmReleaseOnlyIfTheFileHasIt) {
   Configuration cluster = cluster_with("");
   EXPECT_EQ(plan_for(cluster, "slurm_release = '24.11'"), "+slurm_release = \"24.11\"\n");

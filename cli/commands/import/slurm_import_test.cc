@@ -60,6 +60,19 @@ TEST(SlurmImport, ANodesFeaturesReplaceTheDefaultOnesInEitherSpelling) {
   EXPECT_EQ(op_of<QueueControl>(import.changes({}, {}), 0).queue.hosts, "n4");
 }
 
+TEST(SlurmImport, TakesWeightsAndExclusivePartitions) {
+  SlurmImport import;
+  ASSERT_TRUE(read(&import, {{"slurm.conf",
+                              "NodeName=n[1-2]\nNodeName=big[1-2] Weight=10\n"
+                              "PartitionName=whole Nodes=ALL OverSubscribe=EXCLUSIVE\n"}})
+                  .ok());
+  const std::vector<SlurmImport::Change> changes = import.changes({}, {});
+  EXPECT_TRUE(op_of<QueueControl>(changes, 0).queue.exclusive);
+  const HostWeight& weight = op_of<ConfigChange>(changes, changes.size() - 1).put.host_weights[0];
+  EXPECT_EQ(weight.hosts, "big[1-2]");
+  EXPECT_EQ(weight.weight, 10U);
+}
+
 TEST(SlurmImport, ThePreviewShowsWhatTheControllersWouldRefuse) {
   SlurmImport import;
   ASSERT_TRUE(read(&import, {{"slurm.conf",

@@ -141,6 +141,106 @@ class FocusedSiteMaker {
     return std::move(site_);
   }
 
+  // Weights, a queue that gives whole hosts, totals of GPUs, ranges of hosts and segments.
+  Site with_weights() {
+    add_hosts(pick({3, 4, 5}));
+    const bool has_racks = one_in(2);
+    for (HostAttrs& host : site_.hosts) {
+      host.gres = {{one_in(3) ? "gpu:b" : "gpu:a", pick({2, 4})}};
+      if (has_racks) host.own_location = one_in(2) ? "s/r1" : "s/r2";
+      site_.weights.push_back({host.name, pick({1, 1, 5, 20})});
+    }
+    add_preemptible_queue();
+    Queue& whole = site_.queues.emplace_back();
+    whole.name = "whole";
+    whole.exclusive = true;
+    for (int64_t tick = 0; tick < 9; ++tick)
+      ask_for_any_hosts(&add_job(tick, pick({20, 50, 120})), has_racks);
+    choose_order();
+    site_.is_predictable = true;
+    return std::move(site_);
+  }
+
+  // The victims leave one after the other, and a limit keeps the preemptor off some of the cards.
+  Site with_mixed_cards() {
+    add_hosts(pick({1, 1, 2}));
+    for (HostAttrs& host : site_.hosts) {
+      host.cpus = 8;
+      host.gres = {{"gpu:a", 0}, {"gpu:b", 0}};
+      const uint32_t of_first = pick({1, 2, 3});
+      for (uint32_t card = 0; card < 4; ++card) {
+        Gres& type = host.gres[card < of_first ? 0 : 1];
+        ++type.count;
+        type.indices.push_back(card);
+      }
+    }
+    add_preemptible_queue();
+    add_account("a");
+    site_.policies.front().association.max_gres = {{one_in(2) ? "gpu:a" : "gpu:b", pick({0, 0, 1})}};
+    add_account("b");
+    for (int64_t tick = 0; tick < 8; ++tick) {
+      const bool is_low = tick < 3 || one_in(3);
+      JobSpec& spec = add_job(tick, is_low ? 300 : 50);
+      spec.queue = is_low ? "low" : "mid";
+      spec.account = is_low ? "b" : "a";
+      spec.gres = std::vector<Gres>{{"gpu", is_low ? 1 : pick({1, 2, 3})}};
+      give_grace_period(&spec);
+    }
+    choose_order();
+    return std::move(site_);
+  }
+
+  // Hosts go out of service and return, also those of a reservation for a number of hosts.
+  Site with_drained_hosts() {
+    add_hosts(pick({3, 4}));
+    add_preemptible_queue();
+    Reservation& reservation = site_.reservations.emplace_back();
+    reservation.name = "exam";
+    reservation.host_count = pick({1, 2});
+    reservation.users = {"bob"};
+    reservation.maintenance = one_in(3);
+    reservation.start_ms = kBeginningMs + pick({0, 5}) * kTickMs;
+    reservation.end_ms = reservation.start_ms + 15 * kTickMs;
+    for (const HostAttrs& host : site_.hosts) {
+      if (one_in(2)) continue;
+      const int64_t time_ms = kBeginningMs + pick({1, 3, 6}) * kTickMs;
+      site_.host_changes.push_back({time_ms, {HostAction::kDrain, host.name, "broken"}});
+      site_.host_changes.push_back({time_ms + 4 * kTickMs, {HostAction::kResume, host.name, ""}});
+    }
+    for (int64_t tick = 0; tick < 12; ++tick) {
+      JobSpec& spec = add_job(tick, pick({20, 50, 120}));
+      spec.nodes = pick({1, 1, 2});
+      spec.cpus = pick({2, 4});
+    }
+    choose_order();
+    return std::move(site_);
+  }
+
+  // An account's preemptible jobs fill its limits.
+  Site with_preemption_for_limits() {
+    add_hosts(pick({2, 3}));
+    for (HostAttrs& host : site_.hosts) host.gres = {{"gpu:a", 2}};
+    add_preemptible_queue();
+    Quota& quota = add_account("a");
+    quota.max_cpus = pick({0, 6, 8});
+    quota.max_gpus = pick({0, 2, 3});
+    quota.max_running = pick({0, 0, 3});
+    add_account("b");
+    for (int64_t tick = 0; tick < 10; ++tick) {
+      JobSpec& spec = add_job(tick, pick({50, 120, 300}));
+      if (tick < 4) spec.queue = "low";
+      spec.account = one_in(4) ? "b" : "a";
+      spec.nodes = pick({1, 1, 1, 2});
+      spec.cpus = pick({1, 2, 4});
+      if (one_in(2)) spec.gres = std::vector<Gres>{{"gpu", 1}};
+      give_grace_period(&spec);
+    }
+    choose_order();
+    site_.order.preempt_for_limits = true;
+    site_.is_predictable = true;
+    return std::move(site_);
+  }
+
  private:
   uint32_t pick(std::initializer_list<uint32_t> values) {
     return values.begin()[random_() % values.size()];
@@ -177,6 +277,43 @@ class FocusedSiteMaker {
     spec.queue = site_.queues[random_() % site_.queues.size()].name;
     spec.time_limit_s = limit_s;
     return spec;
+  }
+
+  void add_preemptible_queue() {
+    site_.queues.emplace_back().name = "mid";
+    Queue& low = site_.queues.emplace_back();
+    low.name = "low";
+    low.priority = -10;
+    low.preemptible = true;
+  }
+
+  void choose_order() {
+    site_.order.backfill = static_cast<SiteOrder::Backfill>(pick({0, 1, 2, 2, 3}));
+    site_.order.preempt_least_harm = one_in(2);
+    site_.starts_one_by_one = one_in(2);
+    site_.has_tight_bounds = one_in(4);
+  }
+
+  void give_grace_period(JobSpec* spec) {
+    Recovery recovery;
+    recovery.grace_s = pick({0, 10, 20, 30});
+    spec->recovery = std::move(recovery);
+  }
+
+  void ask_for_any_hosts(JobSpec* spec, bool has_racks) {
+    JobOptions options;
+    const uint32_t kind = pick({0, 0, 0, 1, 2, 3, 4});
+    spec->cpus = kind == 0 ? 1 : pick({1, 2, 4});
+    if (kind == 0) {
+      options.total_gpus = {{one_in(4) ? "gpu:a" : "gpu", pick({2, 3, 5, 6})}};
+      options.cpus_per_gpu = pick({0, 0, 2});
+    }
+    if (kind == 1) options.tasks = pick({3, 6});
+    if (kind == 2) options.max_nodes = pick({2, 3});
+    if (kind == 3) spec->nodes = pick({2, 4});
+    if (kind == 3 && has_racks) options.segment = 2;
+    if (kind > 1 && one_in(2)) spec->gres = std::vector<Gres>{{"gpu", pick({1, 2})}};
+    spec->options = std::move(options);
   }
 
   void ask_for_anything(JobSpec* spec) {
@@ -221,6 +358,10 @@ std::vector<Site> sites_of(uint64_t seed) {
   if (seed % 4 == 3) sites.push_back(FocusedSiteMaker(seed).with_spreading_on_unequal_hosts());
   if (seed % 8 == 5) sites.push_back(FocusedSiteMaker(seed).with_siblings());
   if (seed % 8 == 6) sites.push_back(FocusedSiteMaker(seed).with_limits_on_unequal_hosts());
+  if (seed % 4 == 0) sites.push_back(FocusedSiteMaker(seed).with_weights());
+  if (seed % 8 == 1) sites.push_back(FocusedSiteMaker(seed).with_mixed_cards());
+  if (seed % 8 == 2) sites.push_back(FocusedSiteMaker(seed).with_drained_hosts());
+  if (seed % 4 == 3) sites.push_back(FocusedSiteMaker(seed).with_preemption_for_limits());
   return sites;
 }
 

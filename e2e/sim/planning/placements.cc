@@ -74,21 +74,27 @@ bool is_in_named_reservation(const World& world, const Request& request, const s
          });
 }
 
-std::optional<Gres> cards_for(const Gres& asked, const Machine& host, const Vacancy& left) {
+// The first free cards, up to the number that is asked for. `type`, unless empty, replaces "gpu".
+std::vector<Gres> cards_for(const Gres& asked, const std::string& type, const Machine& host,
+                            const Vacancy& left) {
   const bool shards = asked.name == "shard";
-  if (shards ? !host.has_shards : asked.name != "gpu" && asked.name != host.gpu_type) return {};
-  Gres got{host.gpu_type, shards ? 1 : asked.count};
-  got.fraction_ppm = shards ? asked.count * kOne / kShardsPerCard : asked.fraction_ppm;
-  const uint64_t each_ppm = got.fraction_ppm == 0 ? kOne : got.fraction_ppm;
-  for (uint32_t card = 0; card < host.cards && got.indices.size() < got.count; ++card)
-    if (left.cards_ppm[card] >= each_ppm) got.indices.push_back(card);
-  if (got.indices.size() < got.count) return {};
-  return got;
+  if (shards && !host.has_shards) return {};
+  const std::string& wanted = shards || asked.name == "gpu" ? type : asked.name;
+  const auto fraction_ppm =
+      static_cast<uint32_t>(shards ? asked.count * kOne / kShardsPerCard : asked.fraction_ppm);
+  const size_t count = shards ? 1 : asked.count;
+  std::vector<Gres> cards;
+  for (uint32_t card = 0; card < host.cards && cards.size() < count; ++card) {
+    if (left.cards_ppm[card] >= (fraction_ppm == 0 ? kOne : fraction_ppm) &&
+        (wanted.empty() || wanted == host.card_types[card]))
+      cards.push_back({host.card_types[card], 1, {card}, fraction_ppm});
+  }
+  return cards;
 }
 
 // The most that the host can give the job; Alloc::tasks is the number of tasks.
 std::optional<Alloc> share_of(const World& world, const Request& request, const Machine& host,
-                              int64_t delay_ms) {
+                              const std::string& type, int64_t delay_ms) {
   const JobSpec& spec = request.spec();
   const std::string& wanted = spec.options->wanted_hosts;
   const Queue& queue = request.queue_of_hosts != nullptr ? *request.queue_of_hosts : *request.queue;
@@ -113,27 +119,67 @@ std::optional<Alloc> share_of(const World& world, const Request& request, const 
   if (spec.options->tasks_per_host != 0)
     share.tasks = std::min<uint32_t>(share.tasks, spec.options->tasks_per_host);
   for (const Gres& asked : spec.gres) {
-    const std::optional<Gres> cards = cards_for(asked, host, left);
-    if (!cards) return {};
-    share.gres.push_back(*cards);
+    const std::vector<Gres> cards = cards_for(asked, type, host, left);
+    if (cards.size() < (asked.name == "shard" ? 1 : asked.count)) return {};
+    share.gres.insert(share.gres.end(), cards.begin(), cards.end());
+  }
+  for (const Gres& total : spec.options->total_gpus) {
+    share.gres = cards_for(total, type, host, left);
+    share.tasks = share.gres.size();
+    if (const uint32_t each = spec.options->cpus_per_gpu; each != 0)
+      share.tasks = std::min<uint32_t>(share.tasks, left.cpus / each);
+    if (share.tasks == 0) return {};
   }
   return share;
 }
 
 // Turns the shares of some hosts into a placement, if they are one.
 bool completes(const World& world, const JobSpec& spec, Placement* shares) {
-  std::set<std::string> racks;
-  for (const Alloc& share : *shares) racks.insert(world.find(share.host)->rack);
-  if (spec.options->max_racks != 0 && racks.size() > spec.options->max_racks) return false;
-  if (spec.options->tasks == 0) return shares->size() == spec.nodes;
-  if (shares->size() < spec.nodes || shares->size() > spec.options->tasks) return false;
-  uint32_t more = spec.options->tasks - shares->size();
+  const JobOptions& options = spec.options;
+  std::map<std::string, size_t> hosts_by_rack;
+  for (const Alloc& share : *shares) ++hosts_by_rack[world.find(share.host)->rack];
+  if (options.max_racks != 0 && hosts_by_rack.size() > options.max_racks) return false;
+  for (const auto& [rack, hosts] : hosts_by_rack)
+    if (options.segment != 0 && hosts % options.segment != 0) return false;
+  if (dealt_count_of(spec) == 0) return true;
+  uint32_t more = dealt_count_of(spec) - shares->size();
   for (Alloc& share : *shares) {
     share.tasks = 1 + std::min(more, share.tasks - 1);
     share.cpus = share.tasks * spec.cpus;
     more -= share.tasks - 1;
+    if (options.total_gpus.empty()) continue;
+    share.cpus = std::max(spec.cpus, share.tasks * options.cpus_per_gpu);
+    share.gres.resize(share.tasks);
   }
   return more == 0;
+}
+
+// A job for any type gets the first cards of each host, or else only cards of one type.
+std::set<std::string> choices_of_type(const World& world) {
+  std::set<std::string> types = {""};
+  for (const Machine& host : world.machines)
+    if (host.cards != 0 && host.card_types.front() != host.card_types.back())
+      types.insert(host.card_types.begin(), host.card_types.end());
+  return types;
+}
+
+void add_placements(const World& world, const Request& request, const std::string& type,
+                    int64_t delay_ms, std::vector<Placement>* all) {
+  const JobSpec& spec = request.spec();
+  std::vector<Alloc> shares;
+  for (const Machine& host : world.machines)
+    if (std::optional<Alloc> share = share_of(world, request, host, type, delay_ms))
+      shares.push_back(*std::move(share));
+  const uint32_t dealt = dealt_count_of(spec);
+  const uint32_t most_hosts = dealt != 0 ? dealt : std::max(spec.nodes, spec.options->max_nodes);
+  for (uint32_t chosen = 1; chosen < 1U << shares.size(); ++chosen) {
+    const auto hosts = static_cast<uint32_t>(__builtin_popcount(chosen));
+    if (hosts < spec.nodes || hosts > most_hosts) continue;
+    Placement placement;
+    for (size_t i = 0; i < shares.size(); ++i)
+      if ((chosen >> i & 1) != 0) placement.push_back(shares[i]);
+    if (completes(world, spec, &placement)) all->push_back(std::move(placement));
+  }
 }
 
 // Every way to give each part hosts of its own.
@@ -157,6 +203,11 @@ std::vector<Placement> placements_of_parts(const World& world, const Request& re
 }
 
 }  // namespace
+
+uint32_t dealt_count_of(const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  return options.total_gpus.empty() ? options.tasks : options.total_gpus[0].count;
+}
 
 std::vector<Job> parts_alone(const Job& job) {
   std::vector<Job> all;
@@ -188,8 +239,8 @@ Machine machine_of(const HostAttrs& host, const std::string& rack) {
     if (gres.name == "shard") {
       machine.has_shards = true;
     } else {
-      machine.gpu_type = gres.name;
-      machine.cards = gres.count;
+      machine.card_types.insert(machine.card_types.end(), gres.count, gres.name);
+      machine.cards += gres.count;
     }
   }
   return machine;
@@ -235,19 +286,9 @@ World World::at(int64_t later_ms) const {
 
 std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms) {
   if (!request.spec().options->parts.empty()) return placements_of_parts(world, request, delay_ms);
-  std::vector<Alloc> shares;
-  for (const Machine& host : world.machines)
-    if (std::optional<Alloc> share = share_of(world, request, host, delay_ms))
-      shares.push_back(*std::move(share));
   std::vector<Placement> all;
-  for (uint32_t chosen = 1; chosen < 1U << shares.size(); ++chosen) {
-    if (request.spec().options->tasks == 0 && __builtin_popcount(chosen) != request.spec().nodes)
-      continue;
-    Placement placement;
-    for (size_t i = 0; i < shares.size(); ++i)
-      if ((chosen >> i & 1) != 0) placement.push_back(shares[i]);
-    if (completes(world, request.spec(), &placement)) all.push_back(std::move(placement));
-  }
+  for (const std::string& type : choices_of_type(world))
+    add_placements(world, request, type, delay_ms, &all);
   return all;
 }
 
@@ -282,9 +323,13 @@ std::vector<Blocked> blocked_by(const World& world, const JobSpec& spec,
       part = {&host, alloc.cpus, alloc.memory_mb};
       for (const Gres& gres : alloc.gres)
         if (gres.name != "shard")
-          part.gpu_ppm += gres.fraction_ppm == 0 ? gres.count * kOne : gres.fraction_ppm;
+          part.type_ppm[gres.name] += gres.fraction_ppm == 0 ? gres.count * kOne : gres.fraction_ppm;
     }
-    if (whole) part = {&host, host.cpus, host.memory_mb, host.cards * kOne};
+    if (whole) {
+      part = {&host, host.cpus, host.memory_mb};
+      for (const std::string& type : host.card_types) part.type_ppm[type] += kOne;
+    }
+    for (const auto& [type, ppm] : part.type_ppm) part.gpu_ppm += ppm;
     if (part.cpus != 0) all.push_back(part);
   }
   return all;

@@ -19,9 +19,10 @@ struct Machine {
   std::string name, rack;
   uint32_t cpus = 0, cards = 0;
   uint64_t memory_mb = 0;
-  std::string gpu_type;  // of all its cards, such as "gpu:a"
+  std::vector<std::string> card_types;  // by number, such as "gpu:a"
   bool has_shards = false;
   std::vector<std::string> features;
+  uint32_t weight = 1;
 };
 Machine machine_of(const HostAttrs& host, const std::string& rack);
 
@@ -64,6 +65,9 @@ struct World {
   World at(int64_t later_ms) const;
 };
 
+// The number of tasks or GPUs that are dealt out over the job's hosts; 0: there are none.
+uint32_t dealt_count_of(const JobSpec& spec);
+
 // Each part of a job as a job of its own; or the job itself, if it has no parts.
 std::vector<Job> parts_alone(const Job& job);
 Request request_of_part(const World& world, const Request& whole, const Job& part);
@@ -78,6 +82,7 @@ int64_t earliest_start_ms(const World& world, const Request& request);
 struct Blocked {
   const Machine* host = nullptr;
   uint64_t cpus = 0, memory_mb = 0, gpu_ppm = 0;
+  std::map<std::string, uint64_t> type_ppm;
 };
 std::vector<Blocked> blocked_by(const World& world, const JobSpec& spec,
                                 const Placement& placement);

@@ -21,6 +21,15 @@ World without(const World& world, const Victims& victims) {
   return left;
 }
 
+// With `preempt_for_limits`, the jobs that have left no longer count against limits either.
+bool has_room(const Situation& now, const World& left, const Waiter& job) {
+  return absl::c_any_of(placements(left, job, kLongestGraceMs), [&](const Placement& placement) {
+    return now.rules.broken_limit(now.site.order.preempt_for_limits ? left : now.world, job,
+                                  placement, 10)
+        .empty();
+  });
+}
+
 Victims candidates_of(const Situation& now, const Waiter& job) {
   const Association* const claim = now.sure_claim(job);
   Victims all;
@@ -32,8 +41,11 @@ Victims candidates_of(const Situation& now, const Waiter& job) {
 int64_t room_time_ms(const Situation& now, const Waiter& job, const Victims& candidates) {
   constexpr int64_t kLongestMinRunMs = 60'000;
   const auto fits = [&](const Victims& victims) {
-    return !placements(without(now.world, victims), job, kLongestGraceMs + kLongestMinRunMs)
-                .empty();
+    const auto is_covered = [&](const Placement& placement) {
+      return now.rules.broken_limit(now.world, job, placement, 10).empty();
+    };
+    return absl::c_any_of(
+        placements(without(now.world, victims), job, kLongestGraceMs + kLongestMinRunMs), is_covered);
   };
   const auto are_all_needed = [&](const Victims& victims) {
     return absl::c_none_of(victims, [&](const Tenant* spared) {
@@ -125,7 +137,7 @@ void PreemptionChecks::check_need(const Situation& now, const Waiter& job, const
   for (size_t spared = 0; spared < victims.size(); ++spared) {
     Victims others = victims;
     others.erase(others.begin() + static_cast<std::ptrdiff_t>(spared));
-    if (!placements(without(now.world, others), job, kLongestGraceMs).empty())
+    if (has_room(now, without(now.world, others), job))
       return findings_.push_back({"needless victim", absl::StrCat("job ", victims[spared]->id)});
   }
 }
@@ -137,7 +149,8 @@ void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Evic
     for (const Tenant& tenant : now.world.tenants)
       if (tenant.id == eviction.job) victims[eviction.for_job].push_back(&tenant);
   int64_t horizon_ms = 0;
-  const Waiter* const first = now.first_for_hosts(&horizon_ms);
+  const Waiter* first = now.first_for_hosts(&horizon_ms);
+  if (now.site.order.preempt_for_limits) first = now.line.data();
   // A start changes the order by fair share, and by using up the guarantee of a job.
   const auto is_in_order = [&](const Waiter& job) {
     return starts.empty() || (!now.site.order.fair_share &&
@@ -201,7 +214,7 @@ void PreemptionChecks::check_tasks(const Situation& now, const Waiter& job) {
   const JobSpec& spec = job.spec();
   const Victims candidates = candidates_of(now, job);
   const bool is_plain =
-      spec.nodes == 1 && spec.options->tasks == 0 && !spec.exclusive &&
+      spec.nodes == 1 && dealt_count_of(spec) == 0 && !spec.exclusive &&
       !spec.options->exclusive_racks && !now.has_pool &&
       absl::c_none_of(now.rules.scopes_of(job),
                       [](const Scope& scope) {
@@ -217,6 +230,9 @@ void PreemptionChecks::check_tasks(const Situation& now, const Waiter& job) {
 }
 
 void PreemptionChecks::on_settled(const Situation& now) {
+  if (now.site.order.preempt_for_limits && !now.line.empty() && !now.has_leaving_jobs() &&
+      has_room(now, without(now.world, candidates_of(now, now.line[0])), now.line[0]))
+    findings_.push_back({"does not preempt for a limit", absl::StrCat("job ", now.line[0].id)});
   if (!now.has_leaving_jobs()) {
     with_room_.clear();
     for (const JobId id : std::exchange(preemptors_, {})) {

@@ -22,7 +22,7 @@ struct Sums {
       cpus += part.cpus;
       memory_mb += part.memory_mb;
       gpu_ppm += part.gpu_ppm;
-      type_ppm[part.host->gpu_type] += part.gpu_ppm;
+      for (const auto& [type, ppm] : part.type_ppm) type_ppm[type] += ppm;
       hosts.insert(part.host->name);
     }
     if (request.longest_ms() == kNoTime) return;

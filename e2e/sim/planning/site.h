@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "model/types/command.h"
+#include "model/types/topology.h"
 
 namespace xce::planning {
 
@@ -28,10 +29,17 @@ struct TimeChange {
   Queue queue;
 };
 
+// An administrator drains a host, or lets it take jobs again.
+struct HostChange {
+  int64_t time_ms = 0;
+  HostControl control;
+};
+
 // The scheduler's settings, as in its section of the manual.
 struct SiteOrder {
   enum Backfill : uint8_t { kNone, kEasy, kShortest, kConservative } backfill = kShortest;
   bool fair_share = false, smallest_first = false;
+  bool preempt_for_limits = false, preempt_least_harm = false;
   int64_t overdue_after_s = 604'800;
   uint32_t age_weight = 0, qos_weight = 0, size_weight = 0, fair_share_weight = 0;
   int64_t max_age_s = 1000;
@@ -48,6 +56,8 @@ struct Site {
   std::vector<Reservation> reservations;
   std::vector<SiteJob> jobs;  // by the time of submission
   std::vector<TimeChange> time_changes;
+  std::vector<HostChange> host_changes;
+  std::vector<HostWeight> weights;  // of one host each
   SiteOrder order;
   int64_t restart_ms = 0;          // of the scheduler; 0: never
   bool starts_one_by_one = false;  // a round starts one job, so that each start can be checked

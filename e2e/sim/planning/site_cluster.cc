@@ -49,6 +49,9 @@ SiteCluster::SiteCluster(const Site* site, std::string* trace, Findings* finding
   state_.apply(++index_, first);
   apply(Role::kScheduler, "s", Join{Role::kScheduler});
   for (const HostAttrs& host : site_.hosts) join(host, "");
+  ConfigChange weights;
+  weights.put.host_weights = site_.weights;
+  if (!site_.weights.empty()) XCE_CHECK(apply(Role::kUser, "", weights).status == 0);
   // A site whose settings were refused would test less than it seems to.
   for (const Queue& queue : site_.queues)
     XCE_CHECK(apply(Role::kUser, "", QueueControl{QueueAction::kCreate, queue}).status == 0);
@@ -66,6 +69,8 @@ void SiteCluster::restart_scheduler() {
   sched::OrderSettings settings;
   settings.smallest_first = order.smallest_first;
   settings.overdue_after_s = order.overdue_after_s;
+  settings.preempt_for_limits = order.preempt_for_limits;
+  settings.preempt_least_harm = order.preempt_least_harm;
   settings.weights = {
       order.age_weight, order.size_weight, order.fair_share_weight, order.qos_weight, 0,
       order.max_age_s};
@@ -102,6 +107,7 @@ void SiteCluster::take(const Event& event) {
     view_->remove_host(gone->name, index_);
   if (const auto* const queue = std::get_if<Queue>(&event)) view_->put_queue(*queue);
   if (const auto* const policy = std::get_if<Policy>(&event)) view_->put_policy(*policy);
+  if (const auto* const kept = std::get_if<Reservation>(&event)) view_->put_reservation(*kept);
   if (const auto* const gone = std::get_if<ReservationRemoved>(&event))
     view_->remove_reservation(gone->name, index_);
 }
@@ -212,6 +218,9 @@ void SiteCluster::change_time_limits() {
 }
 
 void SiteCluster::tick() {
+  for (const HostChange& change : site_.host_changes)
+    if (change.time_ms == now_ms_ + kTickMs)
+      XCE_CHECK(apply(Role::kUser, "", change.control).status == 0);
   // A longer pause between entries would count as an outage.
   for (const int64_t end_ms = now_ms_ + kTickMs; now_ms_ < end_ms;) {
     now_ms_ = std::min(end_ms, now_ms_ + state::kMaxServedMs);
@@ -288,7 +297,6 @@ bool SiteCluster::run_pool() {
   if (!view_->rules().has_pools()) return false;
   sched::PlanOptions options;
   options.round = limits_;
-  options.round.max_offers = sched::RoundLimits().max_offers;  // a trial resumes no search
   const auto send = [this](const InstanceChange& change) {
     if (trace_ != nullptr)
       absl::StrAppend(trace_, name_of(change.action), " ", change.host, " for ", change.for_job,

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "e2e/sim/planning/host_checks.h"
+#include "e2e/sim/planning/order_checks.h"
 #include "e2e/sim/planning/preemption_checks.h"
 #include "e2e/sim/planning/reason_checks.h"
 #include "e2e/sim/planning/site_cluster.h"
@@ -116,7 +118,11 @@ class SiteRun {
     Tenant started{{job, &now.state.queues().at(queue), dispatch.job}, dispatch.allocs};
     started.end_ms = plus(now.world.time_ms, started.longest_ms());
     check_limits(now, started, &found_);
-    if (is_first && !preemptions_.has_room_made(*job)) check_passing(now, started, &found_);
+    check_allocation(now, started, &found_);
+    if (is_first && !preemptions_.has_room_made(*job)) {
+      check_passing(now, started, &found_);
+      check_weights_of_hosts(now, started, &found_);
+    }
     preemptions_.on_start(now, started);
     check_estimate(dispatch.job);
     ++result_.starts;
@@ -131,6 +137,8 @@ class SiteRun {
     const Situation now = situation();
     check_nothing_can_start(now, &found_);
     check_line(now, &found_);
+    check_order(now, &found_);
+    check_counted_reservations(now, &found_);
     check_reasons(now, &found_);
     preemptions_.on_settled(now);
     add_bills(now);

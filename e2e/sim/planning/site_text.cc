@@ -62,6 +62,11 @@ std::string site_text(const Site& site) {
   add(site.queues);
   add(site.policies);
   add(site.reservations);
+  for (const HostWeight& one : site.weights)
+    absl::StrAppend(&text, "weight of ", one.hosts, " ", one.weight, "\n");
+  for (const HostChange& change : site.host_changes)
+    absl::StrAppend(&text, change.control.action == HostAction::kDrain ? "drain " : "resume ",
+                    change.control.name, " at ", text_of(change.time_ms), "\n");
   for (const TimeChange& change : site.time_changes)
     absl::StrAppend(&text, "change at ", text_of(change.time_ms), " ", text_of(change.queue), "\n");
   for (size_t i = 0; i < site.jobs.size(); ++i)

@@ -44,9 +44,12 @@ void Situation::read_jobs() {
 }
 
 void Situation::read_hosts() {
-  for (const auto& [name, host] : state.hosts())
-    if (host.state == HostState::kUp && !host.drained)
-      world.machines.push_back(machine_of(host.attrs, host.location));
+  for (const auto& [name, host] : state.hosts()) {
+    if (host.state != HostState::kUp || host.drained) continue;
+    Machine& machine = world.machines.emplace_back(machine_of(host.attrs, host.location));
+    for (const HostWeight& one : site.weights)
+      if (one.hosts == name) machine.weight = one.weight;
+  }
   if (const auto license = state.policies().find("license solver");
       license != state.policies().end())
     world.licenses = license->second.license.total;

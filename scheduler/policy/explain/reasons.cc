@@ -181,6 +181,11 @@ CodedText impossible_words(const Survey& s, const Need& need) {
                      shards_in(need.gres) > 1 ? "; a job's shards must fit on one GPU" : "");
 }
 
+// The codes speak of tasks.
+const char* remark_on_tasks(const Shape& shape) {
+  return shape.deals_gpus ? "; each of the job's GPUs counts as a task" : "";
+}
+
 // Hosts could run the job, but are not free.
 CodedText busy_words(const Survey& s, const Demand& asks) {
   const Need& need = asks.need;
@@ -189,7 +194,7 @@ CodedText busy_words(const Survey& s, const Demand& asks) {
   if (asks.shape() != nullptr && asks.shape()->tasks > 1) {
     return with_remark(code::kWaitingForTaskResources(asks.shape()->tasks, need_words(need),
                                                       s.free_tasks, s.free, plural_suffix(s.free)),
-                       remark);
+                       absl::StrCat(remark, remark_on_tasks(*asks.shape())));
   }
   if (nodes > 1) {
     return with_remark(code::kWaitingForFreeHosts(nodes, need_words(need), s.free,
@@ -519,9 +524,9 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
       const bool of_queue = limit.of == Limit::kHosts && limit.holder.kind == Holder::kQueue;
       return {of_queue ? Why::kNoHost : limit.why, limit_words(view, key, limit, now_ms)};
     }
-    return {Why::kNoHost,
-            code::kTasksCannotBePlaced(shape->tasks, s.capable, s.capable_tasks,
-                                       plural_suffix(shape->tasks), plural_suffix(s.capable))};
+    const CodedText words = code::kTasksCannotBePlaced(
+        shape->tasks, s.capable, s.capable_tasks, plural_suffix(shape->tasks), plural_suffix(s.capable));
+    return {Why::kNoHost, with_remark(words, remark_on_tasks(*shape))};
   }
   if (refusal.rule == Refusal::kRoomIsMade)
     return {Why::kResources, with_remark(busy_hosts(), "; other jobs are being stopped for it")};

@@ -6,6 +6,7 @@
 
 #include "model/codes/pools.h"
 #include "model/codes/scheduler.h"
+#include "scheduler/policy/explain/guarantee_reason.h"
 #include "scheduler/policy/explain/pool_reason.h"
 #include "scheduler/policy/round/round.h"
 
@@ -61,6 +62,8 @@ std::vector<Reason> obstacles_of(Forecast* forecast, const JobRecord& job) {
     if (key.licenses() != nullptr && !view.hosts().licenses().fits_now(*key.licenses()))
       add(explain_refusal(view, key, {Refusal::kLicenses}));
     if (first.rule < Refusal::kHosts) add(explain_refusal(view, key, {Refusal::kHosts}));
+    if (first.rule == Refusal::kHosts || first.rule == Refusal::kKeptHosts)
+      for (CodedText& words : guarantee_reasons(view, key)) add({Why::kPriority, std::move(words)});
   });
   return found;
 }

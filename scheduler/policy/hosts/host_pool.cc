@@ -7,6 +7,7 @@
 #include "common/base/check.h"
 #include "common/base/hash.h"
 #include "model/types/gpu_fractions.h"
+#include "model/types/topology.h"
 #include "scheduler/policy/hosts/linked_gpus.h"
 #include "scheduler/policy/hosts/unreserved_cpus.h"
 
@@ -27,7 +28,7 @@ Racks::Member as_member(const HostSlot& host) {
 
 HostPool::Listed as_listed(const HostSlot& host) {
   return {host.free.cpus, host.idle() ? host.rack : 0, host.gpu_state, host.price_micros,
-          host.name, &host};
+          host.extra_weight, host.name, &host};
 }
 
 bool has_any_of(const std::set<std::string>& types, const HostSlot& host) {
@@ -360,6 +361,7 @@ Host HostPool::record_of(const HostSlot& slot) const {
   host.attrs.hardware = slot.hardware;
   host.state = slot.state;
   host.drained = slot.drained;
+  host.weight = kDefaultHostWeight + slot.extra_weight;
   host.location = racks_.location_of(slot.rack);
   return host;
 }
@@ -381,6 +383,7 @@ void HostPool::put(const Host& host, uint32_t seen) {
   slot.state = host.state;
   slot.drained = host.drained;
   slot.drain_reason = host.drain_reason;
+  slot.extra_weight = std::max(host.weight, kDefaultHostWeight) - kDefaultHostWeight;
   slot.modify_index = host.modify_index;
   slot.total = Amounts::of(host.attrs);
   slot.hardware = host.attrs.hardware;
@@ -523,7 +526,8 @@ Alloc alloc_from(const Amounts& from, const Need& need, const HostSlot& host) {
       if (count != 0) alloc.gres.push_back({gres.name, count});
     }
   }
-  alloc.tasks = need.tasks == 1 ? 0 : need.tasks;
+  const uint32_t tasks = need.tasks * need.tasks_per_share;
+  alloc.tasks = tasks == 1 ? 0 : tasks;
   return alloc;
 }
 

@@ -59,6 +59,7 @@ struct HostSlot {
   // Of a host that a pool could start: the pool's place in the order of prices, from 1. Otherwise 0.
   uint32_t price_rank = 0;
   uint64_t price_micros = 0;         // per hour, of the pool that has its name
+  uint32_t extra_weight = 0;         // above the default weight
   bool has_guaranteed_gpus = false;  // of a type of which some account has a guarantee
   Amounts free;
   std::map<JobId, Hold> holds;
@@ -208,9 +209,12 @@ class HostPool : public HostInventory {
     uint32_t idle_in_rack = 0;  // the rack of an idle host; else 0
     uint64_t gpu_state = 0;
     uint64_t price_micros = 0;
+    uint32_t extra_weight = 0;
     std::string_view name = {};  // the slot's
     const HostSlot* slot = nullptr;
-    auto kind() const { return std::tie(free_cpus, gpu_state, idle_in_rack, price_micros); }
+    auto kind() const {
+      return std::tie(free_cpus, gpu_state, idle_in_rack, price_micros, extra_weight);
+    }
     friend bool operator<(const Listed& a, const Listed& b) {
       return a.kind() != b.kind() ? a.kind() < b.kind() : a.name < b.name;
     }

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "model/fit/parts.h"
+#include "model/fit/total_gpus.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/host_names.h"
 
@@ -14,12 +15,13 @@ Shape shape_of(const JobSpec& spec, uint32_t nodes) {
   const JobOptions& more = spec.options.get();
   Shape shape{fit::task_need_of(spec)};
   shape.nodes = nodes;
-  shape.tasks = more.tasks;
+  shape.tasks = fit::shares_of(more);
+  shape.deals_gpus = !more.total_gpus.empty();
   shape.spread = more.spread;
   shape.contiguous = more.contiguous;
   shape.fill_hosts = more.fill_hosts;
-  shape.max_nodes = more.max_nodes != 0 ? more.max_nodes : more.tasks != 0 ? more.tasks : nodes;
-  if (more.tasks != 0) shape.max_nodes = std::min(shape.max_nodes, more.tasks);
+  shape.max_nodes = more.max_nodes != 0 ? more.max_nodes : shape.tasks != 0 ? shape.tasks : nodes;
+  if (shape.tasks != 0) shape.max_nodes = std::min(shape.max_nodes, shape.tasks);
   shape.max_nodes = std::max(shape.max_nodes, nodes);
   if (!more.wanted_hosts.empty()) {
     const auto wanted = HostNames::parse(more.wanted_hosts);
@@ -32,7 +34,8 @@ Shape shape_of(const JobSpec& spec, uint32_t nodes) {
 uint32_t equal_share(const Shape& shape) {
   if (shape.max_nodes != shape.nodes || (shape.wanted != 0 && shape.wanted != shape.nodes))
     return 0;
-  if (shape.tasks_per_socket != 0 || (shape.contiguous && shape.nodes > 1)) return 0;
+  if (shape.tasks_per_socket != 0 || (shape.contiguous && shape.nodes > 1) || shape.deals_gpus)
+    return 0;
   if (shape.tasks == 0) return 1;
   const uint32_t share = shape.tasks / shape.nodes;
   const bool must = shape.nodes == 1 || share == 1 || share == shape.tasks_per_host;
@@ -142,6 +145,11 @@ Need Demand::of(uint32_t tasks) const {
   Need all = need;
   if (const Shape* const each = shape()) fit::add_tasks(*each, tasks, &all);
   return all;
+}
+
+uint32_t Demand::tasks_of(const Alloc& alloc) const {
+  const bool deals_gpus = shape() != nullptr && shape()->deals_gpus;
+  return std::max(deals_gpus ? static_cast<uint32_t>(gpus_in(alloc.gres)) : alloc.tasks, 1U);
 }
 
 Demand Demand::with_gpu_type(const std::string& type) const {

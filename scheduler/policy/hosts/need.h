@@ -50,6 +50,7 @@ struct Shape : fit::TaskNeed {
   uint32_t wanted = 0;                // hosts that must be among them
   bool spread = false;                // over many hosts instead of few
   bool contiguous = false, fill_hosts = false;  // see placement/deal.cc
+  bool deals_gpus = false;  // its tasks are the shares of model/fit/total_gpus.h
 };
 
 // Which hosts may run a job at all, whatever is free there.
@@ -146,6 +147,8 @@ struct Demand {
   // What a host with so many of its tasks must have. Without a shape: the need.
   Need of(uint32_t tasks) const;
   Need of(const Share& share) const;
+  // The reverse: how many of its tasks have this allocation.
+  uint32_t tasks_of(const Alloc& alloc) const;
   // The same job with that many tasks on each of that many hosts, and without its terms.
   Demand in_equal_shares(uint32_t tasks, uint32_t hosts) const {
     return {of(tasks), hosts, nullptr, racks};

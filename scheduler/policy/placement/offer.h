@@ -28,10 +28,11 @@ struct Offer {
   uint32_t free_in_rack = 0;  // hosts; only for a job of one host
 };
 
-// What using the host costs others: the site's money, and GPUs that other jobs need more.
-using Burden = std::tuple<uint64_t, bool, bool>;
+// What using the host costs others: the site's money, its weight, and GPUs that other jobs need more.
+using Burden = std::tuple<uint64_t, uint32_t, bool, bool>;
 inline Burden burden_of(const Offer& offer) {
-  return {offer.host->price_micros, offer.needless_gpus, offer.host->has_guaranteed_gpus};
+  const HostSlot& host = *offer.host;
+  return {host.price_micros, host.extra_weight, offer.needless_gpus, host.has_guaranteed_gpus};
 }
 
 // The order of preference. The smaller value goes first.

@@ -27,11 +27,12 @@ Burden highest_burden(const Offers& offers) {
 }
 
 // Decides between alternatives, such as features that all hosts of a job must share.
-std::pair<int64_t, uint64_t> cost_and_price(const Selection& selection) {
-  uint64_t price_micros = 0;
+using Expense = std::tuple<int64_t, uint64_t, uint32_t>;
+Expense expense_of(const Selection& selection) {
+  Expense highest;
   for (const Share& share : selection.hosts)
-    price_micros = std::max(price_micros, share.host->price_micros);
-  return {selection.cost, price_micros};
+    highest = std::max(highest, {selection.cost, share.host->price_micros, share.host->extra_weight});
+  return highest;
 }
 
 // One job on the hosts of one way of its Where.
@@ -151,7 +152,7 @@ class Search {
     Offers dealt = network_ != nullptr
                        ? take_in_racks(asks_, &shape, where_, supply_.time_ms, std::move(offers))
                        : Packer(asks_, where_).dealt(std::move(offers), shape);
-    // More hosts are worth it only if that keeps the job off paid hosts or needed GPUs.
+    // More hosts are worth it only if that keeps the job off paid or heavy hosts, or needed GPUs.
     const bool is_worth_it = !dealt.empty() && highest_burden(dealt) < highest_burden(equal);
     return equal.empty() || is_worth_it ? dealt : equal;
   }
@@ -185,12 +186,12 @@ HostPool::ByFree::const_iterator skip_kind(const HostPool::ByFree& hosts,
                                            HostPool::ByFree::const_iterator host) {
   const auto next = std::next(host);
   if (next == hosts.end() || next->kind() != host->kind()) return next;
-  return hosts.lower_bound(
-      {host->free_cpus, host->idle_in_rack, host->gpu_state, host->price_micros + 1});
+  return hosts.lower_bound({host->free_cpus, host->idle_in_rack, host->gpu_state,
+                            host->price_micros, host->extra_weight + 1});
 }
 
 // Walks over the hosts from the tightest fit upwards, and looks at no more than `best` of each kind.
-// Nothing beats a tight host without GPUs or a price, so the walk ends when it has enough of those.
+// Nothing beats a tight host without GPUs, a price or a weight, so the walk ends with enough of those.
 Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, size_t best,
                   const Permits& permits, size_t* looks) {
   Offers offers;
@@ -220,7 +221,8 @@ Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, 
     if (best != 0 && it->idle_in_rack != 0) offer.stands_for = pool.racks().idle_hosts(host.rack);
     offers.push_back(offer);
     *looks += (host.has_gpus() ? kLooksOfRating : 0) + (where.network() ? kLooksOfRacks : 0);
-    if (!host.has_gpus() && host.price_micros == 0 && ++without_gpus == best) {
+    const bool is_plain = !host.has_gpus() && host.price_micros == 0 && host.extra_weight == 0;
+    if (is_plain && ++without_gpus == best) {
       if (it->idle_in_rack == 0) break;
       most_cpus = it->free_cpus;  // an idle host like it may be in a fuller rack
     }
@@ -233,10 +235,9 @@ Selection select_by_cost(const Demand& asks, const Where& where, const Supply& s
   if (asks.parts() != 0) return select_parts(asks, where, supply);
   Selection best;
   where.each_way([&](const Where& way) {
-    if (!best.hosts.empty() && best.cost == 0 && cost_and_price(best).second == 0) return;
+    if (!best.hosts.empty() && expense_of(best) == Expense()) return;
     Selection found = Search(asks, way, supply).run();
-    if (!found.hosts.empty() &&
-        (best.hosts.empty() || cost_and_price(found) < cost_and_price(best)))
+    if (!found.hosts.empty() && (best.hosts.empty() || expense_of(found) < expense_of(best)))
       best = std::move(found);
   });
   return best;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "scheduler/policy/hosts/unreserved_cpus.h"
+#include "scheduler/policy/round/freed_cards.h"
 
 namespace xce::sched {
 namespace {
@@ -33,8 +34,11 @@ bool is_gone_by(const Hold& hold, int64_t time_ms) {
 }
 
 void Claims::add(const Candidate& job, const Selection& hosts, int64_t from_ms, int64_t until_ms,
-                 const std::vector<const JobRecord*>& victims) {
+                 const std::vector<const JobRecord*>& victims, bool by_type) {
   const auto claim = [&](const HostSlot& host, Need need) {
+    const FreedRoom freed{*this, job.id, from_ms, until_ms, victims};
+    if (const auto cards = by_type ? freed_cards(freed, host, need) : std::nullopt)
+      need.gres = normal_gres(*cards);
     RoomClaim one{job.id, job.turn, std::move(need), from_ms, job.room_due_ms, until_ms};
     for (const JobRecord* const victim : victims)
       if (host.holds.count(victim->id) != 0) one.victims.push_back(victim->id);

@@ -42,8 +42,9 @@ class Claims {
  public:
   explicit Claims(int64_t now_ms) : now_ms_(now_ms) {}
 
+  // With `by_type`, the job claims particular types of GPU (freed_cards.h).
   void add(const Candidate& job, const Selection& hosts, int64_t from_ms, int64_t until_ms,
-           const std::vector<const JobRecord*>& victims);
+           const std::vector<const JobRecord*>& victims, bool by_type = false);
   // The job is about to get a host in this rack, which may still be booting.
   void add_rack(const Candidate& job, const std::string& location, int64_t from_ms);
   void remove(JobId id);

@@ -5,8 +5,8 @@
 #include <map>
 #include <string_view>
 
-#include "scheduler/policy/placement/cheapest.h"
 #include "scheduler/policy/round/quotas.h"
+#include "scheduler/policy/round/schedule.h"
 
 namespace xce::sched {
 namespace {
@@ -54,14 +54,14 @@ void price_replacements(const std::map<uint32_t, int64_t>& hosts_by_rack,
 }
 
 // What is free now. Only replacements have a cost.
-Supply supply_for(const View& view, const ClassKey& key, const Expedited& expedited,
-                  const std::vector<std::string>& last_hosts, int64_t now_ms) {
-  const int64_t until_ms = later(now_ms, view.duration_ms(key));
-  const Permits unreserved = [now_ms, until_ms](const HostSlot& host, const Need& need) {
-    return host.excludes(need, now_ms, until_ms) == nullptr;
+Supply supply_for(const View& view, const Expedited& expedited,
+                  const std::vector<std::string>& last_hosts,
+                  const RoomPermits& permits) {
+  const Permits is_free = [&permits](const HostSlot& host, const Need& need) {
+    return permits(host, need, {});
   };
-  const auto offer_of = [&expedited, unreserved](const HostSlot& host, const Demand& asks) {
-    Offer offer = offer_now(host, asks, unreserved);
+  const auto offer_of = [&expedited, is_free](const HostSlot& host, const Demand& asks) {
+    Offer offer = offer_now(host, asks, is_free);
     offer.kept = offer.tasks > 0 && expedited.kept_hosts.contains(host.name);
     return offer;
   };
@@ -70,7 +70,7 @@ Supply supply_for(const View& view, const ClassKey& key, const Expedited& expedi
     const auto host = view.hosts().hosts().find(name);
     if (host != view.hosts().hosts().end()) ++hosts_by_rack[host->second.rack];
   }
-  Supply supply = each_host(view.hosts(), now_ms, offer_of);
+  Supply supply = each_host(view.hosts(), view.now_ms(), offer_of);
   supply.offers = [free = supply.offers, hosts_by_rack](const Demand& asks, const Where& where,
                                                         size_t /*best*/) {
     std::vector<Offer> offers = free(asks, where, 0);
@@ -139,20 +139,23 @@ ExpeditedStarts::~ExpeditedStarts() {
 
 void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
   const ClassKey key = job.key;
-  const Where anywhere = allowed_hosts(view_, key, nullptr);
-  const Need* const licenses = key.licenses();
-  if (licenses != nullptr && !view_.hosts().licenses().fits_now(*licenses)) return;
+  const Candidate candidate{job.id, &key};
+  const RoundLimits limits;
+  Schedule schedule(view_, now_ms_, limits, {});  // nothing is set aside before such a job
+  const Where anywhere = schedule.where_of(candidate);
   const std::vector<std::string> last_hosts = last_hosts_of(expedited, anywhere);
-  const Supply supply = supply_for(view_, key, expedited, last_hosts, now_ms_);
-  const auto select = [&](const Where& where) { return select_hosts(key, where, supply); };
-  Selection found = select(anywhere);
-  if (highest_price_rank(found) != 0) found = select(cheapest_hosts(key, anywhere, found, select));
-  std::vector<Share> shares = std::move(found.hosts);
-  if (shares.empty()) {
-    if (still_keeps(expedited, now_ms_)) keep(job, supply.offers(key, anywhere, 0), expedited);
-    return;
-  }
-  if (!starts_ || limit_on(view_, key, &shares)) return;
+  std::vector<Offer> too_few;
+  const auto select = [&](const Where& where, const RoomPermits& permits) {
+    const Supply supply = supply_for(view_, expedited, last_hosts, permits);
+    Selection found = select_hosts(key, where, supply);
+    if (found.hosts.empty()) too_few = supply.offers(key, where, 0);
+    return found;
+  };
+  Fit fit = schedule.fit(candidate, anywhere, {select, std::nullopt, now_ms_});
+  if (fit.refusal.rule == Refusal::kHosts && still_keeps(expedited, now_ms_))
+    keep(job, std::move(too_few), expedited);
+  if (!starts_ || fit.refusal) return;
+  std::vector<Share> shares = std::move(fit.selection.hosts);
   shares = in_old_ranks(std::move(shares), last_hosts, key.racks.segment);
   const JobId id = job.id;
   std::vector<Alloc> allocs;

@@ -122,6 +122,29 @@ std::vector<const JobRecord*> Guarantees::protected_among(
   return {};
 }
 
+bool Guarantees::falls_short_without(const JobRecord& job) const {
+  if (!view_.rules().has_guarantees()) return false;
+  const std::vector<Claim>& above = guarantors_of(job.key.account);
+  return std::any_of(above.begin(), above.end(), [&](const Claim& claim) {
+    const Guarantee guarantee = guarantee_for(view_.rules(), claim.account, job.key);
+    const uint64_t all_ppm = amount_ppm(view_.rules(), guarantee);
+    return all_ppm != 0 && view_.usage().guaranteed_ppm(guarantee) < all_ppm + job.guaranteed_ppm;
+  });
+}
+
+std::optional<Guarantees::Excess> Guarantees::excess_of(const ClassKey& key) const {
+  const auto is_kept = [](const Guarantee&) { return false; };
+  if (!view_.rules().has_guarantees() || claim_of(key, is_kept).account != 0) return std::nullopt;
+  for (const Claim& claim : guarantors_of(key.account)) {
+    const Guarantee guarantee = guarantee_for(view_.rules(), claim.account, key);
+    const Excess excess{guarantee, amount_ppm(view_.rules(), guarantee),
+                        view_.usage().guaranteed_ppm(guarantee),
+                        view_.usage().sizes().waiting_ppm(key)};
+    if (excess.amount_ppm != 0 && excess.counted_ppm != UINT64_MAX) return excess;
+  }
+  return std::nullopt;
+}
+
 bool Guarantees::is_covered_below(const ClassKey& key, NameId ancestor) const {
   for (const Claim& claim : guarantors_of(key.account)) {
     if (claim.account == ancestor) break;

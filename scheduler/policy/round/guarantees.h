@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "scheduler/policy/shares/lookup_map.h"
@@ -55,6 +56,16 @@ class Guarantees {
   // victims.
   std::vector<const JobRecord*> protected_among(const std::vector<const JobRecord*>& victims,
                                                 const ClassKey& by, bool is_part) const;
+  // Whether one of its accounts would use less than a guarantee without this running job.
+  bool falls_short_without(const JobRecord& job) const;
+
+  struct Excess {
+    Guarantee guarantee;
+    uint64_t amount_ppm = 0, used_ppm = 0, counted_ppm = 0;
+  };
+  // The lowest guarantee of the waiting job, if it has some, and none of them covers it.
+  std::optional<Excess> excess_of(const ClassKey& key) const;
+
   // `ancestor` must have a guarantee.
   bool is_within(NameId account, NameId ancestor) const;
 

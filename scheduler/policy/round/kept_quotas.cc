@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "scheduler/policy/placement/selector.h"
+#include "scheduler/policy/round/idle_cluster.h"
 
 namespace xce::sched {
 namespace {
@@ -36,18 +36,15 @@ void KeptQuotas::add(const Candidate& job, const Limit& limit) {
     if (limits_a_sum(view_, holder, quota) && !has_overdue_job(holder)) holders.push_back(holder);
   });
   if (holders.empty()) return;
-  const Need* const licenses = key.licenses();
-  if (licenses != nullptr && !view_.hosts().licenses().could_fit(*licenses)) return;
   const std::vector<Limit> limits = limits_of(view_, key);
   if (!std::all_of(limits.begin(), limits.end(), std::mem_fn(&Limit::passes_with_time))) return;
-  looks_left_ -= std::min(looks_left_, view_.hosts().hosts().size());
   // A job that waits for a reservation to end could not use its part until then.
-  const Where where = under_limits(view_, key, view_.where(key), nullptr, nothing_runs);
+  size_t looks = 0;
   const std::vector<Share> hosts =
-      select_if_unreserved(view_.hosts(), key, where, now_ms_, view_.duration_ms(key));
+      hosts_on_idle_cluster(view_, key, view_.where(key), nothing_runs, &looks);
+  looks_left_ -= std::min(looks_left_, looks);
   if (hosts.empty()) return;
   JobUse use = use_on(view_, key, hosts);
-  if (limit_for(view_, key, use, nothing_runs)) return;
   use.reserved_s = {};
   for (std::string& name : use.host_names) name.insert(0, "for ");  // it may get any others
   const auto shared = std::make_shared<const JobUse>(std::move(use));

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "scheduler/policy/round/freed_cards.h"
 #include "scheduler/policy/round/victim_search.h"
 
 namespace xce::sched {
@@ -54,7 +55,9 @@ bool RoomMaker::holds(const Candidate& job, const Where& where, const Preemption
     };
     return is_permitted(*job.key, way.hosts, allowed, has_room) ? way.hosts : Selection();
   };
-  return !schedule_.fit(job, where, {select, way.time_ms, way.start_ms}).refusal;
+  return !schedule_.fit(job, where, {select, way.time_ms, way.start_ms}).refusal &&
+         are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
+                                 {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims});
 }
 
 size_t RoomMaker::offers_left() const {

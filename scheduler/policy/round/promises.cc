@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "scheduler/policy/placement/selector.h"
+#include "scheduler/policy/round/idle_cluster.h"
 
 namespace xce::sched {
 namespace {
@@ -179,14 +180,10 @@ void Promises::use(const ClassKey& key, const std::vector<Share>& hosts, int64_t
 // ---- licenses
 
 void Promises::keep_licenses(const Candidate& job, const Where& where) {
-  const ClassKey& key = *job.key;
-  const Need* const licenses = key.licenses();
-  if (licenses == nullptr || looks_left_ == 0 || keeper_of_licenses(job) != 0 ||
-      !view_.hosts().licenses().could_fit(*licenses))
-    return;
-  spend(view_.hosts().hosts().size());
-  if (!select_if_unreserved(view_.hosts(), key, where, now_ms_, view_.duration_ms(key)).empty())
-    kept_licenses_.push_back(job);
+  if (job.key->licenses() == nullptr || looks_left_ == 0 || keeper_of_licenses(job) != 0) return;
+  size_t looks = 0;
+  if (fits_idle_cluster(view_, *job.key, where, &looks)) kept_licenses_.push_back(job);
+  spend(looks);
 }
 
 void Promises::book_licenses(const Candidate& job) {

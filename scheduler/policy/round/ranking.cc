@@ -4,9 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/backlog.h"
-#include "scheduler/policy/round/quotas.h"
+#include "scheduler/policy/round/idle_cluster.h"
 
 namespace xce::sched {
 namespace {
@@ -119,24 +118,8 @@ Standing Ranking::bound_of(const Line& line, const Sketch& sketch) const {
 }
 
 bool Ranking::could_start_on_idle_hosts(const ClassKey& key) const {
-  const Need* const licenses = key.licenses();
-  if (looks_ > kMostLooksForKeepers || limit_of(view_, key) ||
-      (licenses != nullptr && !view_.hosts().licenses().could_fit(*licenses)))
-    return false;
-  const Where where = view_.where(key, &looks_);
-  const int64_t duration_ms = view_.duration_ms(key);
-  if (!key.has_equal_shares() || where.binds_racks(key)) {
-    looks_ += view_.hosts().hosts().size();
-    return !select_if_unreserved(view_.hosts(), key, where, now_ms_, duration_ms).empty();
-  }
-  uint32_t hosts = 0;
-  for (const auto& [name, host] : view_.hosts().hosts()) {
-    ++looks_;
-    if (host.usable() && where.allows(host) && host.could_fit(key.need) &&
-        unreserved_ms(host, key.need, now_ms_, duration_ms) == now_ms_ && ++hosts == key.nodes)
-      return true;
-  }
-  return false;
+  return looks_ <= kMostLooksForKeepers &&
+         fits_idle_cluster(view_, key, view_.where(key, &looks_), &looks_);
 }
 
 const std::optional<Ranking::Place>& Ranking::keeper_of(const Guarantee& guarantee) const {

@@ -61,8 +61,8 @@ std::optional<Room::Eviction> Room::make_room(const Need& need, const LossOf& lo
   std::optional<Eviction> best;
   for (const auto measure : {&Loss::unsaved_ms, &Loss::work}) {
     std::sort(order.begin(), order.end(), [measure](const Victim& a, const Victim& b) {
-      return std::tie(a.loss.queue_priority, a.loss.*measure, b.job->id) <
-             std::tie(b.loss.queue_priority, b.loss.*measure, a.job->id);
+      return std::tie(a.loss.queue_priority, a.loss.harm, a.loss.*measure, b.job->id) <
+             std::tie(b.loss.queue_priority, b.loss.harm, b.loss.*measure, a.job->id);
     });
     std::optional<Eviction> found = evict_in_order(need, order);
     if (!found) break;

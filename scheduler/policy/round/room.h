@@ -10,15 +10,9 @@
 #include <vector>
 
 #include "scheduler/policy/round/claims.h"
+#include "scheduler/policy/round/loss.h"
 
 namespace xce::sched {
-
-// What preempting a running job costs.
-struct Loss {
-  int32_t queue_priority = 0;  // jobs of lower queues go first
-  int64_t unsaved_ms = 0;      // since its start or its last checkpoint
-  int64_t work = 0;            // that time, multiplied by its billing units
-};
 
 class Room {
  public:

@@ -8,7 +8,9 @@
 #include <string>
 #include <utility>
 
+#include "model/codes/order.h"
 #include "scheduler/policy/round/expedite.h"
+#include "scheduler/policy/round/limit_room.h"
 #include "scheduler/policy/round/preempt.h"
 #include "scheduler/policy/round/schedule.h"
 #include "scheduler/policy/round/search_turns.h"
@@ -42,7 +44,8 @@ class Round {
                     return find_later_room(job, where, before_ms, looks);
                   }),
         room_maker_(*view, rights_, guarantees_, &schedule_, now_ms),
-        searches_(view, &room_maker_, limits, /*is_real=*/!keeps_bookings()),
+        limit_room_(view, &rights_, &guarantees_, &schedule_),
+        searches_(view, &room_maker_, limits, /*is_real=*/each == nullptr),
         budgets_(view->ready(), limits) {}
 
   RoundResult run() {
@@ -74,7 +77,7 @@ class Round {
       if (outcome == Outcome::kDeferred) looks_of_deferred += looks;
       if (outcome == Outcome::kWaits && !budgets_.charge(cls->key->user, looks)) walk_.drop_user();
     }
-    result_.held_back = result_.held_back || schedule_.has_closed();
+    note_keeper(schedule_.closed_by());
     result_.is_unfinished =
         searches_.finish(!result_.dispatches.empty() || !result_.evictions.empty(), result_.more);
     result_.work = schedule_.looks() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
@@ -117,7 +120,7 @@ class Round {
   void wait_first(const JobRecord& record) {
     const Candidate job = out_of_turn(record.id, record.key);
     const Where where = schedule_.where_of(job);
-    if (make_room(job, where).rule != Refusal::kRoomIsMade) schedule_.promise(job, where);
+    if (make_room(job, &where).rule != Refusal::kRoomIsMade) schedule_.promise(job, where);
   }
 
   void read_bookings() {
@@ -169,15 +172,17 @@ class Round {
     const auto booking = view_.bookings().find(job.id);
     if (booking == view_.bookings().end() || view_.find(job.id)->place != Place::kReady) return;
     bool all = true;
-    Selection hosts = hosts_of(view_, *job.key, booking->second, &all);
+    const Selection hosts = hosts_of(view_, *job.key, booking->second, &all);
     std::optional<Preemption> way;
     const bool is_allowed = all && !schedule_.check_limits(job);
     // Once the victims have left, their hosts may look best for an earlier job's promise.
     job.turn = kBeforeAll;
-    if (is_allowed)
-      way = room_maker_.confirm(job, schedule_.where_of(job), {std::move(hosts), {}, now_ms_});
+    if (is_allowed) way = room_maker_.confirm(job, schedule_.where_of(job), {hosts, {}, now_ms_});
+    const bool is_within_limits = way.has_value();
+    if (all && !way) way = limit_room_.confirm(job, hosts);
     if (!way) return drop_booking(job.id);
-    if (each_ != nullptr || !(limits_.starts_preemptors || is_free(job, way->hosts)))
+    if (each_ != nullptr ||
+        !(limits_.starts_preemptors || (is_within_limits && is_free(job, way->hosts))))
       return claim(job, *way);
     // The tasks of a record start in their order, so the first one takes this task's room.
     Candidate first = job;
@@ -238,7 +243,7 @@ class Round {
       return waits_for_limit(cls, job, refusal);
     if (walk_.is_deferred()) return waits(cls, refusal);
     const size_t starts = result_.dispatches.size();
-    const Refusal room = is_early ? Refusal() : make_room(job, where);
+    const Refusal room = is_early ? Refusal() : make_room(job, &where);
     if (result_.dispatches.size() != starts) return Outcome::kStarted;
     bool follows = static_cast<bool>(room);
     if (room.rule != Refusal::kRoomIsMade) {
@@ -263,7 +268,8 @@ class Round {
   }
 
   // If free hosts are kept for another job, that says more than when this one could preempt.
-  static const Refusal& clearer_of(const Refusal& of_room, const Refusal& of_hosts) {
+  const Refusal& clearer_of(const Refusal& of_room, const Refusal& of_hosts) const {
+    if (of_hosts.rule == Refusal::kLimit && view_.order().preempt_for_limits) return of_hosts;
     return of_room.rule == Refusal::kRoomIsMade || (of_room && of_hosts.job == 0) ? of_room : of_hosts;
   }
 
@@ -316,6 +322,13 @@ class Round {
 
   Outcome waits_for_limit(const JobClass& cls, const Candidate& job, const Refusal& refusal) {
     const Limit& limit = refusal.limit;
+    if (view_.order().preempt_for_limits && limit.passes_with_time() && !walk_.is_deferred()) {
+      const size_t starts = result_.dispatches.size();
+      const Refusal room = make_room(job, nullptr);
+      if (result_.dispatches.size() != starts) return Outcome::kStarted;
+      if (room && ++claims_of_[job.key] < limits_.max_claims) walk_.follow();
+      if (room) return waits(cls, refusal);
+    }
     if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
     const HostReservation* const named = view_.reservation(*job.key);
     if (named != nullptr && limit.why == Why::kReservation) awaited_reservations_.insert(named);
@@ -331,8 +344,13 @@ class Round {
     return waits(cls, refusal);
   }
 
+  void note_keeper(JobId id) {
+    result_.held_back = result_.held_back || id != 0;
+    if (id != 0 && limits_.starts_preemptors) result_.keepers.insert(id);
+  }
+
   Outcome waits(const JobClass& cls, const Refusal& refusal) {
-    result_.held_back = result_.held_back || refusal.job != 0;
+    note_keeper(refusal.job);
     if (each_ != nullptr && !walk_.is_follower()) is_stopped_ = !(*each_)(cls, walk_.id(), refusal);
     return Outcome::kWaits;
   }
@@ -351,8 +369,9 @@ class Round {
 
   // ---- changes
 
-  // Says what the job then waits for, or nothing if preemption does not help.
-  Refusal make_room(Candidate job, const Where& where) {
+  // Says what the job then waits for, or nothing if preemption does not help. `where` is null if a
+  // limit refuses the job on any hosts.
+  Refusal make_room(Candidate job, const Where* where) {
     if (!may_preempt()) return {};
     if (!rights_.can_preempt(job)) {
       // The order begins with the guarantees, and continues with the priorities of the queues.
@@ -362,7 +381,10 @@ class Round {
     }
     limit_claim(&job);
     if (!rights_.can_preempt(job)) return {};
-    const std::optional<Preemption> way = searches_.find(job, where, &result_.held_back);
+    std::optional<Preemption> way;
+    if (where != nullptr) way = searches_.find(job, *where, &result_.held_back);
+    const bool may_be_limited = where == nullptr || where->is_filtered() || where->allowance() != nullptr;
+    if (!way && may_be_limited) way = limit_room_.propose(job);
     if (!way) return {};
     const bool preempts = !way->victims.empty() && way->time_ms <= now_ms_;
     if (way->time_ms > now_ms_ || each_ != nullptr) {
@@ -377,7 +399,7 @@ class Round {
       return {Refusal::kRoomIsMade};
     }
     if (!way->victims.empty()) job.turn = kBeforeAll;
-    evict(job, way->victims);
+    evict(job, *way);
     if (limits_.starts_preemptors && view_.find(job.id)->id == job.id && !view_.keeps_hosts(job.id)) {
       start(job, way->hosts);
     } else {
@@ -407,9 +429,17 @@ class Round {
     return way;
   }
 
-  void evict(const Candidate& job, const std::vector<const JobRecord*>& victims) {
-    for (const JobRecord* const victim : victims) {
-      const CodedText reason = rights_.reason(job, rights_.right_of(job, victim->key));
+  void evict(const Candidate& job, const Preemption& way) {
+    std::set<JobId> on_its_hosts;
+    const auto add_holders = [&on_its_hosts](const HostSlot* host) {
+      for (const auto& [id, hold] : host->holds) on_its_hosts.insert(id);
+    };
+    for (const Share& share : way.hosts.hosts) add_holders(share.host);
+    std::for_each(way.hosts.vacated.begin(), way.hosts.vacated.end(), add_holders);
+    for (const JobRecord* const victim : way.victims) {
+      const CodedText reason = on_its_hosts.count(victim->id) == 0
+                                   ? code::kPreemptedForLimit(job.id)
+                                   : rights_.reason(job, rights_.right_of(job, victim->key));
       result_.evictions.push_back(Eviction{victim->id, victim->attempt, reason, job.id});
       view_.evict_locally(victim->id, now_ms_ + limits_.eviction_ms);
     }
@@ -458,6 +488,7 @@ class Round {
   const PreemptionRights rights_;
   Schedule schedule_;
   RoomMaker room_maker_;
+  LimitRoomMaker limit_room_;
   SearchTurns searches_;
   UserBudgets budgets_;
   std::deque<ClassKey> keys_;

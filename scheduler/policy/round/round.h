@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <vector>
 
 #include "model/types/command.h"
@@ -24,6 +25,7 @@ struct RoundResult {
   bool more = false;                 // a budget is used up: ask again at once
   bool is_unfinished = false;        // some jobs get their search for victims in later rounds
   bool held_back = false;            // a job waits only for an earlier one
+  std::set<JobId> keepers;           // those earlier jobs; only in a trial
   size_t backfilled = 0;             // dispatches that passed a job which waits for hosts
   size_t tries = 0;                  // kinds of jobs looked at
   size_t work = 0;                   // in looks at a host

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "scheduler/policy/placement/cheapest.h"
+#include "scheduler/policy/round/freed_cards.h"
 
 namespace xce::sched {
 
@@ -159,7 +160,8 @@ void Schedule::start(const Candidate& job, const Selection& hosts) {
 
 void Schedule::claim(const Candidate& job, const Selection& hosts, int64_t from_ms,
                      int64_t start_ms, const std::vector<const JobRecord*>& victims) {
-  claims_.add(job, hosts, from_ms, later(start_ms, view_.duration_ms(*job.key)), victims);
+  claims_.add(job, hosts, from_ms, later(start_ms, view_.duration_ms(*job.key)), victims,
+              has_limits_by_type(view_, *job.key));
   promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
   promised_limits_.claim(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
   promises_.book_licenses(job);

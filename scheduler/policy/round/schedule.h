@@ -67,6 +67,8 @@ class Schedule {
   void claim_with_pool(const Candidate& job, const Booking& booking);
   // The job waits for hosts or licenses. True: the next job of its class should get a place too.
   bool promise(const Candidate& job, const Where& where);
+  // Makes the promises that fit() would make when it needs them. False: the round is out of work.
+  bool settle_promises();
   // The job waits, and keeps its part of the limits if it is overdue.
   void keep_limits(const Candidate& job, const Limit& limit) { kept_quotas_.add(job, limit); }
 
@@ -79,13 +81,12 @@ class Schedule {
   bool is_closed() const {
     return (closed_by_ != 0 && (!has_other_queues_ || next_waiting_ != 0)) || out_of_looks_;
   }
-  bool has_closed() const { return closed_by_ != 0; }
+  JobId closed_by() const { return closed_by_; }
   const Claims& claims() const { return claims_; }
   size_t& looks() { return looks_; }
 
  private:
   Fit fit_anywhere(const Candidate& job, const Where& where, const Source& source);
-  bool settle_promises();
   void close_for(const Candidate& job, const Where& where);
   Refusal check_licenses(const Candidate& job, int64_t ends_ms);
   JobId blocker_on(const Candidate& job, const Source& source, const HostSlot& host,

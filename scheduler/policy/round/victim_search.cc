@@ -9,15 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "scheduler/policy/round/quotas.h"
+#include "scheduler/policy/round/freed_cards.h"
 
 namespace xce::sched {
 namespace {
 
 constexpr size_t kMostTriesPerHost = 32, kMostTries = 256;
 constexpr size_t kMostVictimsToSpare = 16;
-// What a restart costs besides the lost work: one billing unit for a minute.
-constexpr double kRestartWork = 60'000;
 
 }  // namespace
 
@@ -48,20 +46,7 @@ bool VictimSearch::may_preempt(const JobRecord& victim) {
 }
 
 Loss VictimSearch::loss_of(const JobRecord& victim) const {
-  constexpr double kMostWork = 1e14;  // leaves room for sums
-  const View& view = context_.view;
-  const Queue* const queue = view.queue(victim.key.queue);
-  const int64_t saved_ms = std::max({victim.placed_ms, victim.start_ms, victim.checkpoint_ms});
-  const int64_t unsaved_ms = std::max<int64_t>(time_ms_ - saved_ms, 0) + 1;
-  const double units = victim.charged_units != 0
-                           ? victim.charged_units
-                           : view.usage().units(victim.key.queue, victim.footprint());
-  // A victim on several hosts makes room on several, so each bears a part of the loss.
-  const size_t hosts = std::max<size_t>(std::min<size_t>(job_.key->nodes, victim.allocs.size()), 1);
-  const double work = (static_cast<double>(unsaved_ms) * std::max(units, 1.0) + kRestartWork) /
-                      static_cast<double>(hosts);
-  return {queue == nullptr ? 0 : queue->priority, unsaved_ms,
-          static_cast<int64_t>(std::clamp(work, 1.0, kMostWork))};
+  return sched::loss_of(context_.view, context_.guarantees, victim, time_ms_, job_.key->nodes);
 }
 
 Room::LossOf VictimSearch::losses(const Spared& spared) {
@@ -121,15 +106,21 @@ std::optional<Victims> VictimSearch::on_host(const Room& room, const Need& need,
 
 // From the highest bits to the lowest:
 // - The highest queue of a victim, which could otherwise preempt a lower one in turn.
+// - The greatest harm to a victim.
 // - Whether a job that a guarantee will protect gets a host that could still be emptied. Scattered
 //   over many hosts, such jobs would block the large jobs of other guarantees.
 // - The lost work per task.
 int64_t VictimSearch::cost_of(const HostSlot& host, const Victims& victims, uint32_t tasks) {
-  constexpr int64_t kScatters = int64_t{1} << 52, kQueue = 2 * kScatters, kMostRank = 1000;
+  constexpr int64_t kScatters = int64_t{1} << 50, kHarm = 2 * kScatters, kQueue = 4 * kHarm;
+  constexpr int64_t kMostRank = 1000;
   if (victims.jobs.empty()) return 0;
   int32_t priority = INT32_MIN;
-  for (const JobRecord* const job : victims.jobs)
-    priority = std::max(priority, loss_of(*job).queue_priority);
+  int64_t harm = 0;
+  for (const JobRecord* const job : victims.jobs) {
+    const Loss loss = loss_of(*job);
+    priority = std::max(priority, loss.queue_priority);
+    harm = std::max(harm, loss.harm);
+  }
   const auto [rank, is_new] = queue_ranks_.try_emplace(priority);
   if (is_new) {
     for (const auto& [id, record] : context_.view.queues())
@@ -141,7 +132,7 @@ int64_t VictimSearch::cost_of(const HostSlot& host, const Victims& victims, uint
   };
   const bool scatters = job_.claim.account != 0 && context_.claims.on(host).empty() &&
                         std::none_of(host.holds.begin(), host.holds.end(), stays);
-  return std::min(rank->second, kMostRank) * kQueue + (scatters ? kScatters : 0) +
+  return std::min(rank->second, kMostRank) * kQueue + harm * kHarm + (scatters ? kScatters : 0) +
          std::min((victims.lost_work + tasks - 1) / tasks, kScatters - 1);
 }
 
@@ -202,32 +193,15 @@ std::optional<Victims> VictimSearch::for_demand(const Demand& demand, const Wher
   return found;
 }
 
-// The selector judges a full host by its first types of GPU, but the victims may hold other ones.
-bool VictimSearch::frees_uncovered_gpus(const Victims& found) const {
-  const ClassKey& key = *job_.key;
-  std::vector<Alloc> allocs;
-  bool differs = false;
-  for (const Share& share : found.hosts.hosts) {
-    const Need need = key.of(share);
-    Alloc& alloc = allocs.emplace_back(HostPool::likely_alloc_of(need, *share.host));
-    if (!share.host->has_mixed_gpus() || need.exclusive || !accepts_any_gpu(need)) continue;
-    Room room(*share.host, context_.claims, job_.id, time_ms_, until_ms_);
-    for (const JobRecord* const job : found.jobs) room.remove(job->id);
-    std::vector<Gres> freed = room.choose(need);
-    differs = differs || normal_gres(freed) != normal_gres(alloc.gres);
-    alloc.gres = std::move(freed);
-  }
-  return differs && limit_for(context_.view, key, context_.view.usage().use_of(key, allocs));
-}
-
 std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPermits& permits,
                                               const Spared& spared) {
   const ClassKey& key = *job_.key;
   std::optional<Victims> found = for_demand(key, where, permits, spared);
-  if (!found || where.allowance() == nullptr || where.mixed_gpu_types() == nullptr ||
-      !frees_uncovered_gpus(*found))
+  if (!found || where.mixed_gpu_types() == nullptr ||
+      are_freed_cards_covered(context_.view, key, found->hosts.hosts,
+                              {context_.claims, job_.id, time_ms_, until_ms_, found->jobs}))
     return found;
-  if (key.parts() == 0) {
+  if (key.parts() == 0 && accepts_any_gpu(key.need)) {
     for (const std::string& type : *where.mixed_gpu_types()) {
       found = for_demand(key.with_gpu_type(type), where.with_gpu_type(&type), permits, spared);
       if (found) return found;
@@ -249,19 +223,19 @@ std::optional<Victims> VictimSearch::with_only(const Where& where, const RoomPer
 Victims VictimSearch::with_fewest(const Where& where, const RoomPermits& permits, Victims found) {
   std::map<std::string_view, size_t> ranks;
   for (const Share& share : found.hosts.hosts) ranks.emplace(share.host->name, ranks.size());
-  std::vector<std::tuple<int32_t, size_t, int64_t, JobId>> order;
+  std::vector<std::tuple<int32_t, int64_t, size_t, int64_t, JobId>> order;
   for (const JobRecord* const job : found.jobs) {
     size_t first = ranks.size();
     for (const Alloc& alloc : job->held())
       if (const auto rank = ranks.find(alloc.host); rank != ranks.end())
         first = std::min(first, rank->second);
     const Loss loss = loss_of(*job);
-    order.emplace_back(loss.queue_priority, first, loss.work, job->id);
+    order.emplace_back(loss.queue_priority, loss.harm, first, loss.work, job->id);
   }
   std::sort(order.begin(), order.end());
   const auto can_spare = [&](uint32_t count) {
     std::set<JobId> victims;
-    for (size_t i = 0; i + count < order.size(); ++i) victims.insert(std::get<3>(order[i]));
+    for (size_t i = 0; i + count < order.size(); ++i) victims.insert(std::get<4>(order[i]));
     std::optional<Victims> fewer = with_only(where, permits, std::move(victims));
     if (!fewer) return false;
     found = *std::move(fewer);

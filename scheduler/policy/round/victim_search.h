@@ -72,7 +72,6 @@ class VictimSearch {
                  const RoomPermits& permits);
   std::optional<Victims> for_demand(const Demand& demand, const Where& where,
                                     const RoomPermits& permits, const Spared& spared);
-  bool frees_uncovered_gpus(const Victims& found) const;
   std::optional<Victims> on_hosts(const Where& where, const RoomPermits& permits,
                                   const Spared& spared);
   std::optional<Victims> with_only(const Where& where, const RoomPermits& permits,

@@ -2,6 +2,7 @@
 //
 // On each host of its footprint, a job counts with its largest share of the CPUs, the memory or the
 // GPUs. A job with one GPU and all CPUs of a host therefore counts as all of that host's GPUs.
+// With OrderSettings::guarantees_count_only_gpus, a job with GPUs counts with only those.
 #ifndef XCE_SCHEDULER_POLICY_VIEW_GUARANTEED_SIZES_H_
 #define XCE_SCHEDULER_POLICY_VIEW_GUARANTEED_SIZES_H_
 
@@ -37,6 +38,8 @@ class GuaranteedSizes {
   // Both must outlive it.
   GuaranteedSizes(const SiteRules* rules, const HostPool* hosts) : rules_(*rules), hosts_(*hosts) {}
 
+  void set_only_gpus(bool only_gpus) { only_gpus_ = only_gpus; }
+
   // The most that a waiting job could get. UINT64_MAX if no host can run it.
   uint64_t waiting_ppm(const ClassKey& key) const { return largest_ppm(key, 0); }
   // Never more than that, or a job could lose the protection of its guarantee by starting.
@@ -58,6 +61,7 @@ class GuaranteedSizes {
 
   const SiteRules& rules_;
   const HostPool& hosts_;
+  bool only_gpus_ = false;
   mutable std::map<std::pair<NameId, uint64_t>, Allowed> allowed_;  // by queue and terms
   mutable std::pair<uint64_t, Index> allowed_at_;  // HostPool::changes() and SiteRules::index()
 };

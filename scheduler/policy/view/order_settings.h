@@ -1,4 +1,4 @@
-// The settings that decide the order of waiting jobs (round/ranking.h). PURE.
+// The settings that decide the order of waiting jobs (round/ranking.h) and of victims. PURE.
 #ifndef XCE_SCHEDULER_POLICY_VIEW_ORDER_SETTINGS_H_
 #define XCE_SCHEDULER_POLICY_VIEW_ORDER_SETTINGS_H_
 
@@ -22,6 +22,9 @@ struct OrderSettings {
   // needs (View::is_overdue()).
   int64_t overdue_after_s = int64_t{7} * 86'400;
   PriorityWeights weights;
+  bool preempt_for_limits = false;          // see round/limit_room.h
+  bool preempt_least_harm = false;          // see round/loss.h
+  bool guarantees_count_only_gpus = false;  // see guaranteed_sizes.h
 };
 
 }  // namespace xce::sched

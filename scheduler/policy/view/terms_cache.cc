@@ -54,7 +54,7 @@ std::string words_of(const JobOptions& asked, const std::optional<Shape>& shape)
   absl::StrAppend(&out, shape->nodes, " ", shape->max_nodes, " ", shape->tasks, " ",
                   shape->tasks_per_host, " ", shape->spread, " ", shape->cpus, " ",
                   shape->memory_mb, " ", shape->tasks_per_socket, " ", shape->contiguous, " ",
-                  shape->fill_hosts, " ");
+                  shape->fill_hosts, " ", shape->deals_gpus, " ");
   append(&out, shape->gres);
   return out;
 }

@@ -75,6 +75,7 @@ class Usage {
   // guarantee; or 0. No job may preempt it, which ends any cycle of preemptions.
   JobId spared_job(const Guarantee& guarantee) const;
   const GuaranteedSizes& sizes() const { return sizes_; }
+  GuaranteedSizes& sizes() { return sizes_; }
 
   const Running& running() const { return running_; }
   const FairShare& fair_share() const { return fair_share_; }

@@ -7,7 +7,10 @@ namespace xce::sched {
 void View::set_fair_share(int64_t half_life_ms) { usage_.set_half_life(half_life_ms); }
 
 void View::set_order(const OrderSettings& order) {
+  const bool counts_anew = order.guarantees_count_only_gpus != order_.guarantees_count_only_gpus;
   order_ = order;
+  usage_.sizes().set_only_gpus(order.guarantees_count_only_gpus);
+  if (counts_anew) jobs_.count_again();
   if (ready().size() == 0) jobs_.waiting().set_by_age(order.weights.age != 0);
 }
 

@@ -1,0 +1,47 @@
+#include "scheduler/policy/round/freed_cards.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "scheduler/policy/round/quotas.h"
+#include "scheduler/policy/round/room.h"
+
+namespace xce::sched {
+
+bool has_limits_by_type(const View& view, const ClassKey& key) {
+  bool has_some = false;
+  view.each_holder(key, [&](const Holder& holder, const Quota& /*quota*/) {
+    has_some = has_some || view.budgets(holder) || !view.rules().gres_limits(holder).empty();
+  });
+  return has_some;
+}
+
+std::optional<std::vector<Gres>> freed_cards(const FreedRoom& freed, const HostSlot& host,
+                                             const Need& need) {
+  if (!host.has_mixed_gpus() || need.exclusive || !uses_gpus(need)) return std::nullopt;
+  Room room(host, freed.claims, freed.job, freed.time_ms, freed.until_ms);
+  for (const JobRecord* const victim : freed.victims) room.remove(victim->id);
+  if (!room.fits(need)) return std::nullopt;
+  return room.choose(need);
+}
+
+bool are_freed_cards_covered(const View& view, const ClassKey& key, const std::vector<Share>& hosts,
+                             const FreedRoom& freed) {
+  const auto is_mixed = [](const Share& share) { return share.host->has_mixed_gpus(); };
+  if (std::none_of(hosts.begin(), hosts.end(), is_mixed) || !has_limits_by_type(view, key)) {
+    return true;
+  }
+  std::vector<Alloc> allocs;
+  bool differs = false;
+  for (const Share& share : hosts) {
+    const Need need = key.of(share);
+    Alloc& alloc = allocs.emplace_back(HostPool::likely_alloc_of(need, *share.host));
+    std::optional<std::vector<Gres>> cards = freed_cards(freed, *share.host, need);
+    if (!cards) continue;
+    differs = differs || normal_gres(*cards) != normal_gres(alloc.gres);
+    alloc.gres = *std::move(cards);
+  }
+  return !differs || !limit_for(view, key, view.usage().use_of(key, allocs));
+}
+
+}  // namespace xce::sched

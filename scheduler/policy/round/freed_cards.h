@@ -1,0 +1,37 @@
+// The cards that a job gets from its victims, on a host with several types of GPU. PURE.
+//
+// The selector judges a full host by its first types, but the victims may hold other ones. Where
+// limits depend on the type, the job is therefore judged by these cards, and claims them.
+#ifndef XCE_SCHEDULER_POLICY_ROUND_FREED_CARDS_H_
+#define XCE_SCHEDULER_POLICY_ROUND_FREED_CARDS_H_
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "scheduler/policy/round/claims.h"
+#include "scheduler/policy/view/view.h"
+
+namespace xce::sched {
+
+// The arguments of Room, and the jobs that leave it.
+struct FreedRoom {
+  const Claims& claims;
+  JobId job;
+  int64_t time_ms, until_ms;
+  const std::vector<const JobRecord*>& victims;
+};
+
+bool has_limits_by_type(const View& view, const ClassKey& key);
+
+// All generic resources that the need gets. Empty if it has no choice of cards there.
+std::optional<std::vector<Gres>> freed_cards(const FreedRoom& freed, const HostSlot& host,
+                                             const Need& need);
+
+// Whether the job's limits cover those, if they differ from what the selector has assumed.
+bool are_freed_cards_covered(const View& view, const ClassKey& key, const std::vector<Share>& hosts,
+                             const FreedRoom& freed);
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_ROUND_FREED_CARDS_H_

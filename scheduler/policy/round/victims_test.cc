@@ -1,0 +1,182 @@
+// Which jobs are preempted: for limits, with the least harm, and on hosts with mixed cards.
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "model/codes/order.h"
+#include "scheduler/policy/explain/guarantee_reason.h"
+#include "scheduler/policy/scenario_testutil.h"
+
+namespace xce::sched {
+namespace {
+
+using Ids = std::vector<JobId>;
+
+class VictimsTest : public Scenario {
+ protected:
+  void turn_on(bool OrderSettings::* setting) {
+    OrderSettings order = s.view.order();
+    order.*setting = true;
+    s.view.set_order(order);
+  }
+
+  void limit_lab(uint32_t cpus) {
+    account("lab", [cpus](Association& lab) { lab.quota.max_cpus = cpus; });
+  }
+
+  void requeue(JobId id) {
+    Job& job = s.jobs.at(id);
+    job.state = JobState::kPending;
+    job.allocs.clear();
+    job.start_ms = 0;
+    s.tell(id);
+    settle();
+  }
+};
+
+TEST_F(VictimsTest, ALimitIsFreedOnlyWithTheSetting) {
+  s.host("h1", 8);
+  s.host("h2", 8);
+  limit_lab(8);
+  const JobId overflow = run({8, kHour, "low", "lab"});
+  const JobId id = submit({4, kHour, "default", "lab"}).id;
+  settle();
+  EXPECT_EQ(victims, Ids{});
+  turn_on(&OrderSettings::preempt_for_limits);
+  settle();
+  EXPECT_EQ(victims, Ids{overflow});
+  EXPECT_FALSE(runs(id)) << "the victim counts until it has stopped";
+  release_victims();
+  EXPECT_TRUE(runs(id));
+  EXPECT_FALSE(runs(overflow));
+}
+
+TEST_F(VictimsTest, OnlyJobsThatFreeTheLimitArePreempted) {
+  turn_on(&OrderSettings::preempt_for_limits);
+  s.host("h1", 8, 1000, {{"gpu", 4}});
+  s.host("h2", 8);
+  account("lab", [](Association& lab) { lab.quota.max_gpus = 1; });
+  account("other", [](Association& /*other*/) {});
+  const JobId with_gpu = run({1, kHour, "low", "lab", {{"gpu", 1}}});
+  s.now_ms += 60'000;
+  run({1, kHour, "low", "lab"});
+  run({1, kHour, "low", "other", {{"gpu", 1}}});
+  const JobId id = submit({1, kHour, "default", "lab", {{"gpu", 1}}}).id;
+  release_victims();
+  EXPECT_EQ(victims, Ids{with_gpu});
+  EXPECT_TRUE(runs(id));
+}
+
+TEST_F(VictimsTest, AVictimDoesNotRetakeTheLimitWhileOthersStop) {
+  turn_on(&OrderSettings::preempt_for_limits);
+  s.host("h1", 16);
+  limit_lab(4);
+  const JobId first = run({2, kHour, "low", "lab"}), second = run({2, kHour, "low", "lab"});
+  const JobId id = submit({4, kHour, "default", "lab"}).id;
+  settle();
+  requeue(first);
+  EXPECT_FALSE(runs(first));
+  requeue(second);
+  EXPECT_TRUE(runs(id));
+  EXPECT_EQ(victims.size(), 2U);
+}
+
+TEST_F(VictimsTest, NobodyIsPreemptedForALimitIfTheJobStillLacksHosts) {
+  turn_on(&OrderSettings::preempt_for_limits);
+  s.host("small", 2);
+  s.host("large", 4);
+  limit_lab(4);
+  run({4}, "large");
+  const JobId overflow = run({2, kHour, "low", "lab"});
+  submit({4, kHour, "default", "lab"});
+  settle();
+  EXPECT_EQ(victims, Ids{});
+  EXPECT_FALSE(is_leaving(*s.view.find(overflow)));
+  EXPECT_EQ(s.view.running().of({Holder::kAccount, s.view.find(overflow)->key.account}).cpus, 2U);
+}
+
+TEST_F(VictimsTest, EachTaskOfAnArrayFreesItsPartOfALimit) {
+  turn_on(&OrderSettings::preempt_for_limits);
+  s.host("h1", 16);
+  limit_lab(4);
+  for (int i = 0; i < 4; ++i) run({1, kHour, "low", "lab"});
+  const JobId first = submit_array({1, kHour, "default", "lab"}, 3);
+  settle();
+  EXPECT_EQ(victims.size(), 3U);
+  release_victims();
+  EXPECT_TRUE(runs(first + 2));
+  EXPECT_EQ(victims.size(), 3U);
+}
+
+TEST_F(VictimsTest, LeastHarmSparesAJobThatWouldNotRestart) {
+  turn_on(&OrderSettings::preempt_least_harm);
+  s.host("h1", 2);
+  const JobId task = run({1, kHour, "low"});
+  s.now_ms += 600'000;
+  submit({1, kHour, "low"}, [](JobOptions& options) { options.never_again = true; });
+  settle();
+  s.now_ms += 1000;
+  submit({1});
+  settle();
+  EXPECT_EQ(victims, Ids{task});
+}
+
+TEST_F(VictimsTest, LeastHarmKeepsAnAccountAtItsGuarantee) {
+  turn_on(&OrderSettings::preempt_least_harm);
+  s.host("h1", 4);
+  s.host("h2", 4);
+  s.host("h3", 1);
+  for (const char* const name : {"team", "owner"}) {
+    account(name, [](Association& one) { one.guaranteed_cpus = 4; });
+  }
+  account("guest", [](Association& /*guest*/) {});
+  const JobId guest = run({4, kHour, "default", "guest"});
+  s.now_ms += 600'000;
+  run({4, kHour, "default", "team"});
+  run({1, kHour, "default", "team"});
+  submit({4, kHour, "default", "owner"});
+  settle();
+  EXPECT_EQ(victims, Ids{guest});
+}
+
+TEST_F(VictimsTest, MemoryCountsAgainstGuaranteedGpusUnlessOnlyGpusDo) {
+  s.host("g1", 8, 1000, {{"gpu", 4}});
+  s.host("g2", 8, 1000, {{"gpu", 4}});
+  account("team", [](Association& team) { team.guaranteed_gpus = 4; });
+  account("guest", [](Association& /*guest*/) {});
+  for (int i = 0; i < 8; ++i) run({1, kHour, "default", "guest", {{"gpu", 1}}});
+  JobId last = 0;
+  for (int i = 0; i < 4; ++i) {
+    Job& job = submit({1, kHour, "default", "team", {{"gpu", 1}}});
+    job.spec.memory_mb = 260;
+    last = job.id;
+  }
+  release_victims();
+  ASSERT_FALSE(runs(last));
+  const std::vector<CodedText> reasons = guarantee_reasons(s.view, s.view.find(last)->key);
+  ASSERT_EQ(reasons.size(), 2U);
+  EXPECT_EQ(reasons[0].text(),
+            "the job is not within the guarantee of account 'team' (4 GPUs): running jobs count "
+            "3.12, and this job counts 1.04");
+  EXPECT_TRUE(reasons[1].is(code::kShareOfHostCounts));
+  turn_on(&OrderSettings::guarantees_count_only_gpus);
+  release_victims();
+  EXPECT_TRUE(runs(last));
+}
+
+TEST_F(VictimsTest, AVictimDoesNotRetakeTheOnlyTypeOfCardThatItsPreemptorMayUse) {
+  s.host("g1", 8, 1000, {{"gpu:a", 3, {0, 1, 2}}, {"gpu:b", 1, {3}}});
+  account("lab", [](Association& lab) { lab.max_gres = {{"gpu:b", 0}}; });
+  Ids low;
+  for (int i = 0; i < 3; ++i) low.push_back(run({1, kHour, "low", "", {{"gpu", 1}}}));
+  const JobId id = submit({1, kHour, "default", "lab", {{"gpu", 3}}}).id;
+  settle();
+  for (const JobId victim : low) requeue(victim);
+  EXPECT_TRUE(runs(id));
+  EXPECT_EQ(victims.size(), 3U);
+}
+
+}  // namespace
+}  // namespace xce::sched
