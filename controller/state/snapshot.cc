@@ -26,6 +26,7 @@ void State::save(StateSink& sink) const {
   totals.meanings = tables.meanings;
   totals.slurm_release = tables.slurm_release;
   totals.to_notify.assign(tables.jobs.to_notify().begin(), tables.jobs.to_notify().end());
+  totals.host_weights = tables.host_weights.lists();
   totals.ledger = tables.ledger.head();
   sink.totals(totals);
   for (const auto& [name, queue] : tables.queues) sink.queue(queue);
@@ -96,6 +97,7 @@ void StateBuilder::totals(const SavedTotals& totals) {
   if (!tables.follows(rule::kBaseRelease))
     tables.meanings.base = tables.meanings.earlier_base = BaseRelease::kUnset;
   tables.slurm_release = totals.slurm_release;
+  tables.host_weights.change(totals.host_weights);
   tables.ledger.restore(totals.ledger);
   tables.jobs.restore_counts(totals.next_job, totals.finished);
   tables.jobs.to_notify().insert(totals.to_notify.begin(), totals.to_notify.end());

@@ -39,6 +39,7 @@ constexpr size_t kFields03 = std::is_same_v<T, Dependency>    ? 3
                              : std::is_same_v<T, InstanceChange> ? 8
                              : std::is_same_v<T, Association> ? 20  // as in 0.6, like the next one
                              : std::is_same_v<T, Qos>         ? 13
+                             : std::is_same_v<T, Configuration> ? 10  // as in 0.6
                              : std::is_same_v<T, JobOptions>  ? 27
                              : std::is_same_v<T, Job>         ? 28
                              : std::is_same_v<T, JobSpec>     ? 29
@@ -57,8 +58,10 @@ template <typename T>
 constexpr size_t kFields05 = std::is_same_v<T, JobOptions> ? 60
                              : std::is_same_v<T, Step>     ? 16
                              : std::is_same_v<T, JobPart>  ? 5
+                             : std::is_same_v<T, Host>     ? 26  // as in 0.6, like the next two
+                             : std::is_same_v<T, Reservation> ? 17
+                             : std::is_same_v<T, Configuration> ? 10
                              : std::is_same_v<T, HostAttrs> ? 21
-                             : std::is_same_v<T, Host>     ? 26  // as in 0.6
                              : std::is_same_v<T, AttemptLog> ? 37  // with the two about restores
                                                            : SIZE_MAX;
 

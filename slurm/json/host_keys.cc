@@ -117,7 +117,8 @@ const Table<NodeRow>& node_table() {
           {"free_mem",
            AS_OPTIONAL(only_if(!row.host().load.empty(), unused_memory_mb(row.host())))},
           {"gres_drained", AS_TEXT("N/A")},
-          {"boards weight", kOne},
+          {"boards", kOne},
+          {"weight", AS_INTEGER(std::max(row.host().weight, kDefaultHostWeight))},
           {"burstbuffer_network_address cluster_name comment extra instance_id instance_type "
            "mcs_label owner specialized_cpus",
            kNoText},
@@ -203,14 +204,15 @@ const Table<HostRow>& partition_table() {
           {"priority/job_factor", AS_INTEGER(column_number(row, "PriorityJobFactor"))},
           {"priority/tier", AS_INTEGER(column_number(row, "PriorityTier"))},
           {"preempt_mode", AS_FLAG(row.queue->preemptible ? "REQUEUE" : "DISABLED"), since(45)},
-          {"partition/exclusive partition/oversubscribe", AS_TEXT("NO"), since(45)},
+          {"partition/exclusive", AS_TEXT(row.queue->exclusive ? "NODE" : "NO"), since(45)},
+          {"partition/oversubscribe", AS_TEXT("NO"), since(45)},
           {"alternate cluster defaults/job node_sets nodes/allowed_allocation", kNoText},
           {"topology", kNoText, since(43)},
           {"maximums/memory_per_cpu", AS_INTEGER(per_cpu_number(row.queue->max_memory_per_cpu_mb))},
           {"minimums/nodes", kZero},
           {"cpus/task_binding", kZero, until(44)},
           {"cpus/task_binding", kNoTexts, since(45)},
-          {"maximums/shares maximums/oversubscribe/jobs", kOne},
+          {"maximums/shares maximums/oversubscribe/jobs", AS_INTEGER(row.queue->exclusive ? 0 : 1)},
           {"maximums/oversubscribe/flags", kNoTexts},
           {"select_type", kNoTexts, since(41)},
           {"maximums/cpus_per_node maximums/cpus_per_socket", kNoLimit},
@@ -246,6 +248,7 @@ int64_t cpus_in(const Host& host) { return host.attrs.cpus; }
 int64_t memory_in(const Host& host) { return static_cast<int64_t>(host.attrs.memory_mb); }
 int64_t disk_in(const Host& host) { return host.attrs.tmp_mb; }
 int64_t load_in(const Host& host) { return host.load->load_average_percent; }
+int64_t weight_in(const Host& host) { return std::max(host.weight, kDefaultHostWeight); }
 
 // The sockets, cores per socket or threads per core.
 template <size_t kPlace>
@@ -308,7 +311,8 @@ const Table<NodeGroup>& node_group_table() {
           {"reason/user", AS_TEXT(row.hosts.empty() ? "root" : reason_author(row.first))},
           {"reservation", AS_TEXT(reservation_on(row.first, *row.facts))},
           {"cpus/per_node/max", AS_OPTIONAL(row.hosts.empty() ? 0 : kInfinite)},
-          {"weight/minimum weight/maximum", AS_INTEGER(row.hosts.empty() ? 0 : 1)},
+          {"weight/minimum", AS_INTEGER(least_of(row, weight_in))},
+          {"weight/maximum", AS_INTEGER(most_of(row, weight_in))},
           {"nodes/hostnames nodes/addresses", kNoTexts},
           {"cluster comment extra", kNoText},
           {"port", kZero},

@@ -136,6 +136,7 @@ std::string sheet_of(const Queue& queue) {
   if (!per_cpu.empty()) sheet.line("Memory per CPU", per_cpu);
   sheet.line("Preemptible", queue.preemptible ? "yes, by queues of higher priority" : "no");
   if (queue.min_run_s != 0) sheet.line("Minimum run time", time_words(queue.min_run_s));
+  if (queue.exclusive) sheet.line("Exclusive", "each job gets whole hosts");
   if (queue.requeue) sheet.line("Requeue", "by default, when a host is lost");
   if (queue.grace_s != 0) sheet.line("Grace period", time_words(queue.grace_s));
   if (queue.preempt_notice_s != 0)

@@ -63,6 +63,8 @@ struct FieldsOf {
     fields["blocked_users"] = settings.access.blocked_users;
     fields["slurm_release"] = settings.slurm_release;
     fields["default_queue"] = settings.default_queue;
+    for (const HostWeight& list : settings.host_weights)
+      fields["hosts of weight " + std::to_string(list.weight)] = list.hosts;
   }
   void operator()(const state::UserSettings& settings) {
     fields["default_account"] = settings.default_account;

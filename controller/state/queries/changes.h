@@ -26,6 +26,7 @@ struct ClusterSettings {
   AccessPolicy access;
   BaseSetting base;
   std::string slurm_release, default_queue;
+  std::vector<HostWeight> host_weights = {};
 };
 struct UserSettings {
   std::string default_account;
