@@ -11,6 +11,7 @@ import node
 from control_plane import API_URL, wait_for
 from load import under_load
 from machine import CheckError
+from pod_security_check import pod_security
 from release import CHART, CONTROLLER_FLAGS, CONTROLLERS, POOL_NAMESPACE, Https, Release, expect
 from restore_check import restore
 
@@ -284,6 +285,7 @@ ALL = [
     resources,
     metrics,
     rights,
+    pod_security,
     worker_drain,
     wrong_flags,
     upgrade,
