@@ -3,6 +3,7 @@
 import shlex
 import shutil
 from pathlib import Path
+from typing import NamedTuple
 
 _CONTROLLER = "controller/xce_controller"
 _XCE = "cli/xce"
@@ -50,6 +51,32 @@ _OWN_MEANINGS = ("0.4", "0.5")
 _MOCK_EC2 = "scheduler/providers/testing/mock_ec2.py"
 
 
+class _Edit(NamedTuple):
+    """Adapts a test to an internal difference that would end it early, or only on some runs."""
+
+    releases: tuple[str, ...]
+    path: str
+    old: str
+    new: str
+
+
+_PRODUCTION = "e2e/production/follow.py"
+_EDITS = (
+    # Texts in error messages: a wording, and the size limit of a join file.
+    _Edit(("0.3",), _PRODUCTION, '"nobody vouches for you"', '"can authenticate you"'),
+    _Edit(("0.4", "0.5", "0.6"), _PRODUCTION, '"1048576"', '"67108864"'),
+    # It awaits a refused stop. The host may become unreachable before it has been idle for long
+    # enough, and its pool then tries the stop only after the join timeout.
+    _Edit(
+        ("0.6",),
+        "e2e/pools/restores_test.py",
+        '        self.check_that_a_new_scheduler_spares_the_busy_host(pool)\n',
+        '        pool.modify("--join-timeout=10s")\n'
+        '        self.check_that_a_new_scheduler_spares_the_busy_host(pool)\n',
+    ),
+)
+
+
 def _make_room(path: Path) -> Path:
     if path.is_dir():
         shutil.rmtree(path)
@@ -88,6 +115,13 @@ def _choose_whole_host(tree: Path) -> None:
     script.write_text(script.read_text().replace("\n", '\nset -- --whole-host "$@"\n', 1))
 
 
+def _edit(tree: Path, edit: _Edit) -> None:
+    text = (tree / edit.path).read_text()
+    if text.count(edit.old) != 1:
+        raise ValueError(f"{edit.path} must have this text once: {edit.old}")
+    (tree / edit.path).write_text(text.replace(edit.old, edit.new))
+
+
 def apply(release: str, tree: Path, source: Path, built: Path, *, old_package: bool) -> None:
     """Replaces the product in `tree` with today's, from the folders `source` and `built`.
 
@@ -100,6 +134,10 @@ def apply(release: str, tree: Path, source: Path, built: Path, *, old_package: b
         _copy(source / name, tree / name)
     if (tree / "libxce/abi/VERSION").exists():  # its place in 0.1
         _copy(source / "VERSION", tree / "libxce/abi/VERSION")
+    (tree / ".git").symlink_to(source / ".git")  # from 0.6, tests read earlier releases from it
+    for edit in _EDITS:
+        if release in edit.releases:
+            _edit(tree, edit)
     if release == "0.4":
         _choose_whole_host(tree)
     if release == "0.5":

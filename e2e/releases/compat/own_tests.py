@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Runs the tests of earlier releases, unmodified, against this build.
+"""Runs the tests of earlier releases against this build.
 
 A failure must be listed in accepted_differences.toml. The last line is "N passed, N failed".
 """

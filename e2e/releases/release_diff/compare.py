@@ -21,7 +21,7 @@ _MAPS = frozenset(
 _CHOICE = "choice among equal hosts"
 _EMPTY = ('""', '"(null)"', json.dumps('""'))  # the last is JSON within a line of text
 _UNKNOWN_CODES = (2, 3)  # of xce: an invalid option or value, or no such job, host or queue
-_DECISIVE = re.compile(r"failure|jobs\[[^]]*\](\.state|\.hosts\b.*)?")
+_DECISIVE = re.compile(r"failure|jobs\[[^]]*\](\.state|\.hosts\b.*)?|reservations\[[^]]*\]")
 _ENDED = ("COMPLETED", "FAILED", "KILLED", "TIMEOUT", "LOST")
 _HOOK = re.compile(r"processes\[(\d+\.hook\.\w*)\]")  # see tools/record
 _PRINTED_MAX_NODES = re.compile(r"output(\[\d+\])?(\.jobs\[\d+\])?\.max_nodes")
@@ -132,6 +132,11 @@ def _job_at(path: str, seen: dict[str, Any]) -> dict[str, Any]:
     return dict(seen["jobs"].get(match[1], {})) if match else {}
 
 
+def _slurm_reservation(job: dict[str, Any]) -> str:
+    """Returns the reservation that a job from Slurm's commands names, or ""."""
+    return str(job.get("reservation", "")) if job.get("slurm_variables") else ""
+
+
 def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -> str | None:
     """Names a case that an accepted difference must distinguish by the jobs, not the command."""
     jobs = [_job_at(path, old) for path, _, _ in decisive]
@@ -139,6 +144,11 @@ def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -
         return _CHOICE
     if all(job.get("state") == "KILLED" and job.get("slurm_variables") for job in jobs):
         return "state of a killed Slurm job"
+    if all(_slurm_reservation(job) not in ("", *old.get("reservations", ())) for job in jobs):
+        return "state of a Slurm job whose reservation is gone"
+    named = {f"reservations[{_slurm_reservation(job)}]" for job in old.get("jobs", {}).values()}
+    if all(path in named for path, _, _ in decisive):
+        return "reservation that a Slurm job names"
     if all(job.get("state") == "PENDING" and job.get("why") == "none" for job in jobs) and any(
         job.get("why") == "reservation" and job.get("reservation") for job in old["jobs"].values()
     ):
@@ -187,6 +197,19 @@ def _mark_step_hooks(values: list[_Value], old: dict[str, Any]) -> list[_Value]:
     return [(marked(path), a, b) for path, a, b in values]
 
 
+def _mark_other_users(values: list[_Value], step: Step, old: dict[str, Any]) -> list[_Value]:
+    """Marks a printed checkpoint that belongs to no job of the step's user, unless that is root."""
+    if not isinstance(step, Command) or step.user == "root":
+        return values
+    jobs = old.get("jobs", {}).values()
+    own = {_text(job.get("checkpoint")) for job in jobs if job.get("user") == step.user}
+
+    def is_marked(path: str, text: str) -> bool:
+        return path.startswith("output") and path.endswith(".checkpoint") and text not in own
+
+    return [(f"{p} of another user" if is_marked(p, a) else p, a, b) for p, a, b in values]
+
+
 def _was_unknown(step: Step, old: dict[str, Any]) -> bool:
     line = step.line if isinstance(step, Command) else ""
     if line.startswith("starts "):  # see tools/starts
@@ -197,13 +220,15 @@ def _was_unknown(step: Step, old: dict[str, Any]) -> bool:
 def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
     """Returns each difference once, at the step where it appears.
 
-    It ends where a job's state, hosts or place differ, because the rest would be consequences.
+    It ends where a job's state, hosts or place differ, or which reservations exist, because the
+    rest would be consequences.
     """
     found = []
     earlier: set[_Value] = set()
     for index, (step, old_seen, new_seen) in enumerate(zip(scenario, old, new, strict=False)):
         values = [(path, _text(a), _text(b)) for path, a, b in _values(old_seen, new_seen, "")]
         values = _mark_step_hooks(_mark_queue_limits(values, old_seen), old_seen)
+        values = _mark_other_users(values, step, old_seen)
         unknown = _was_unknown(step, old_seen)
         own = [value for value in values if value[0].startswith(("output", "exit_code"))]
         if moved := _order_case(values, new[: index + 1]):

@@ -228,6 +228,25 @@ class CompareTest(unittest.TestCase):
         self.assertEqual(path(waiting), "jobs[].state")
         self.assertEqual(path(waiting | {"why": "resources"}, "exam"), "jobs[].state")
 
+    def test_a_reservation_is_a_named_case_only_if_a_slurm_job_names_it(self) -> None:
+        def path(slurm: bool, state: str, kept: dict[str, Any]) -> str:
+            job = {"state": "PENDING", "reservation": "exam", "slurm_variables": slurm}
+            old = {"jobs": {"1": job}, "reservations": {}}
+            new = {"jobs": {"1": job | {"state": state}}, "reservations": kept}
+            return compared([old], [new])[0].partition(":")[0].removeprefix("step0 ")
+
+        self.assertEqual(path(True, "HELD", {}), "state of a Slurm job whose reservation is gone")
+        self.assertEqual(path(False, "HELD", {}), "jobs[].state")
+        self.assertEqual(path(True, "PENDING", {"exam": {}}), "reservation that a Slurm job names")
+        self.assertEqual(path(False, "PENDING", {"exam": {}}), "reservations[]")
+
+    def test_a_checkpoint_is_marked_only_for_another_user(self) -> None:
+        jobs = {"1": {"user": "ann", "checkpoint": "/a"}}
+        old, new = ([{"output": {"checkpoint": path}, "jobs": jobs}] for path in ("/a", ""))
+        for user in ("ann", "bob", "root"):
+            [found] = differences([scenario.Command(user, "xce job 1 --json")], old, new)
+            self.assertEqual("of another user" in found.what, user == "bob", user)
+
     def test_a_lost_place_is_a_named_case_only_for_a_requeued_job(self) -> None:
         def path(before: str, *, slurm: bool, starts: int = 1) -> str:
             job = {"slurm_variables": slurm, "starts": starts, "why": "resources"}
