@@ -51,6 +51,22 @@ void GpuMix::learn(const fit::HostNeed& need, std::vector<std::string> types) {
   }
 }
 
+bool GpuMix::has_types() const {
+  return absl::c_any_of(sizes_, [](const Size& size) { return !size.types.empty(); });
+}
+
+void GpuMix::set_supply(const FreeGpus& free_ppm) {
+  uint64_t all_ppm = 0;
+  for (const auto& [type, ppm] : free_ppm) all_ppm += ppm;
+  for (Size& size : sizes_) {
+    uint64_t own_ppm = 0;
+    for (const std::string& type : size.types) {
+      if (const auto found = free_ppm.find(type); found != free_ppm.end()) own_ppm += found->second;
+    }
+    size.scarcity = own_ppm == 0 ? 1 : static_cast<double>(all_ppm) / static_cast<double>(own_ppm);
+  }
+}
+
 double GpuMix::value_ppm(const Room& room, const Amounts& free) const {
   const uint32_t shards_per_gpu = free.shards_per_gpu;
   const auto part_ppm = [shards_per_gpu](const Size& size) {
@@ -84,7 +100,7 @@ double GpuMix::value_ppm(const Room& room, const Amounts& free) const {
       usable_ppm =
           static_cast<double>(room.whole_gpus - room.whole_gpus % size.gpus) * kWholeDevicePpm;
     }
-    value += size.jobs * std::min(usable_ppm, supported_ppm);
+    value += size.jobs * size.scarcity * std::min(usable_ppm, supported_ppm);
   }
   return value / jobs_;
 }

@@ -213,7 +213,11 @@ void HostPool::set_gpu_mix(const GpuMix& mix) {
 Where HostPool::where(const Demand& asks, const Judged* job, const Judged* queue) const {
   Where where(job, queue);
   if (racks_.any_host_located() || asks.racks.any()) where.network_ = racks_.network();
-  if (gpu_jobs_seen_ && !shared_gpu_mix_) shared_gpu_mix_ = std::make_shared<GpuMix>(gpu_mix_);
+  if (gpu_jobs_seen_ && !shared_gpu_mix_) {
+    auto mix = std::make_shared<GpuMix>(gpu_mix_);
+    mix->set_supply(free_gpus_ppm_);
+    shared_gpu_mix_ = std::move(mix);
+  }
   where.gpu_mix_ = shared_gpu_mix_;
   if (!mixed_gpu_types_.empty()) where.mixed_gpu_types_ = &mixed_gpu_types_;
   return where;
@@ -257,10 +261,24 @@ std::vector<std::shared_ptr<const HostReservation>> HostPool::reservations_of(
   return all;
 }
 
+void HostPool::count_free_gpus(const Amounts& free, bool adds) {
+  for (size_t resource = 0; resource < free.gres.size(); ++resource) {
+    const Gres& gres = free.gres[resource];
+    if (!is_gpu(gres.name)) continue;
+    uint64_t ppm = uint64_t{gres.count} * kWholeDevicePpm;
+    for (const Card& card : free.cards)
+      if (card.resource == resource) ppm += card.free_ppm % kWholeDevicePpm;
+    uint64_t& sum_ppm = free_gpus_ppm_[gres.name];
+    sum_ppm = adds ? sum_ppm + ppm : sum_ppm - ppm;
+  }
+  if (shared_gpu_mix_ && shared_gpu_mix_->has_types()) shared_gpu_mix_.reset();
+}
+
 // Every change of a slot lies between unlist() and relist().
 void HostPool::unlist(const HostSlot& slot) {
   by_free_.erase(as_listed(slot));
-  if (slot.has_gpus()) with_free_gpus_.erase(as_listed(slot));
+  if (slot.has_gpus() && with_free_gpus_.erase(as_listed(slot)) != 0)
+    count_free_gpus(slot.free, /*adds=*/false);
   racks_.remove(as_member(slot));
 }
 
@@ -272,7 +290,9 @@ void HostPool::relist(HostSlot* slot) {
   }
   slot->gpu_state = gpu_state_of(*slot);
   if (slot->usable()) by_free_.insert(as_listed(*slot));
-  if (slot->usable() && has_free_gpus(slot->free)) with_free_gpus_.insert(as_listed(*slot));
+  if (slot->usable() && has_free_gpus(slot->free) &&
+      with_free_gpus_.insert(as_listed(*slot)).second)
+    count_free_gpus(slot->free, /*adds=*/true);
   racks_.add(as_member(*slot));
 }
 

@@ -284,6 +284,7 @@ class HostPool : public HostInventory {
 
  private:
   void unlist(const HostSlot& slot);
+  void count_free_gpus(const Amounts& free, bool adds);
   uint32_t kind_of(const HostAttrs& host);
   void relist(HostSlot* slot);
   HostSlot& slot_of(const std::string& name);
@@ -311,6 +312,7 @@ class HostPool : public HostInventory {
   };
   std::map<uint32_t, RackHosts> in_rack_;
   GpuMix gpu_mix_;
+  FreeGpus free_gpus_ppm_;
   std::set<std::string> gpu_types_;  // that any host has had
   std::set<std::string> mixed_gpu_types_;  // those of them that have shared a host
   std::set<std::string> guaranteed_gpu_types_;

@@ -28,7 +28,7 @@ struct Offer {
   uint32_t free_in_rack = 0;  // hosts; only for a job of one host
 };
 
-// What using the host costs others: the site's money, its weight, and GPUs that other jobs need more.
+// What using the host costs others: the site's money, its weight, and GPUs that others need more.
 using Burden = std::tuple<uint64_t, uint32_t, bool, bool>;
 inline Burden burden_of(const Offer& offer) {
   const HostSlot& host = *offer.host;

@@ -219,6 +219,15 @@ TEST_P(OnGpus, SmallJobsShareCardsAndHostsSoThatALargeOneFits) {
   EXPECT_EQ(c.round(limits).size(), 7U);
 }
 
+// Without regard to what is free, the type that two jobs name would count for more.
+TEST_P(OnGpus, AJobForAnyTypeLeavesTheScarceOneToThoseThatNeedIt) {
+  c.host("common", 32, 1000, {{"gpu:a100", 8}});
+  c.host("scarce", 32, 1000, {{"gpu:t4", 1}});
+  c.submit(1, {gpus(1)});
+  for (const char* const type : {"gpu:a100", "gpu:a100", "gpu:t4"}) c.submit(1, {{type, 1}});
+  EXPECT_THAT(c.round(limits), ElementsAre(1, 2, 3, 4));
+}
+
 TEST_P(OnGpus, TheReasonSaysThatNoCardHasRoom) {
   c.add_host("n1", 8, {0, 0});
   for (int i = 0; i < 3; ++i) c.submit(1, {part_of_a_gpu(600'000)});
