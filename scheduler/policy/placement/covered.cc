@@ -36,7 +36,11 @@ class CoveredSearch {
       return option.load == options_[0].load && option.units == options_[0].units &&
              option.resources == options_[0].resources;
     };
-    if (std::all_of(options_.begin(), options_.end(), is_like_first) && !asks_.racks.exclusive)
+    const Shape* const shape = asks_.shape();
+    const bool can_shrink =
+        shape != nullptr && (shape->tasks == 0 || shape->spread) && shape->nodes < shape->max_nodes;
+    if (std::all_of(options_.begin(), options_.end(), is_like_first) && !asks_.racks.exclusive &&
+        !can_shrink)
       return {};
     Selection found = take_lightest();
     if (found.hosts.empty() && asks_.has_equal_shares()) found = take_of_each_type();

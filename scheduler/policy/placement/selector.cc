@@ -30,8 +30,10 @@ Burden highest_burden(const Offers& offers) {
 using Expense = std::tuple<int64_t, uint64_t, uint32_t>;
 Expense expense_of(const Selection& selection) {
   Expense highest;
-  for (const Share& share : selection.hosts)
-    highest = std::max(highest, {selection.cost, share.host->price_micros, share.host->extra_weight});
+  for (const Share& share : selection.hosts) {
+    const HostSlot& host = *share.host;
+    highest = std::max(highest, {selection.cost, host.price_micros, host.extra_weight});
+  }
   return highest;
 }
 
@@ -191,7 +193,7 @@ HostPool::ByFree::const_iterator skip_kind(const HostPool::ByFree& hosts,
 }
 
 // Walks over the hosts from the tightest fit upwards, and looks at no more than `best` of each kind.
-// Nothing beats a tight host without GPUs, a price or a weight, so the walk ends with enough of those.
+// Nothing beats a tight host without GPUs, price or weight, so the walk ends with enough of those.
 Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, size_t best,
                   const Permits& permits, size_t* looks) {
   Offers offers;
@@ -332,25 +334,6 @@ Supply idle_hosts(const HostPool& pool) {
 
 std::vector<Share> select_if_idle(const HostPool& pool, const Demand& asks, const Where& where) {
   return select_hosts(asks, where, idle_hosts(pool)).hosts;
-}
-
-std::vector<Share> select_if_unreserved(const HostPool& pool, const Demand& asks,
-                                        const Where& where, int64_t now_ms, int64_t duration_ms) {
-  const auto is_reserved = [&](const HostSlot& host, const Need& need) {
-    return !host.kept.empty() && unreserved_ms(host, need, now_ms, duration_ms) != now_ms;
-  };
-  std::vector<bool> reserved_racks;
-  for (const auto& [name, host] : pool.hosts()) {
-    if (!asks.racks.exclusive) break;
-    reserved_racks.resize(std::max<size_t>(reserved_racks.size(), host.rack + 1));
-    if (host.usable() && is_reserved(host, asks.vacancy())) reserved_racks[host.rack] = true;
-  }
-  const auto is_open = [&](const HostSlot& host) {
-    return asks.racks.exclusive ? !reserved_racks[host.rack] : !is_reserved(host, asks.need);
-  };
-  Supply supply = idle_hosts(pool);
-  supply.most_hosts = 1;
-  return select_hosts(asks, where.only(is_open), supply).hosts;
 }
 
 std::vector<Share> select_among_idle(const std::vector<Share>& hosts, const Demand& asks,

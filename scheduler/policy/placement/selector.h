@@ -68,9 +68,6 @@ std::vector<Share> select_if_idle(const HostPool& pool, const Demand& asks, cons
 // The same among the hosts of an earlier selection.
 std::vector<Share> select_among_idle(const std::vector<Share>& hosts, const Demand& asks,
                                      const Where& where);
-// The job's fewest idle hosts among those that no reservation keeps it off if it starts now.
-std::vector<Share> select_if_unreserved(const HostPool& pool, const Demand& asks,
-                                        const Where& where, int64_t now_ms, int64_t duration_ms);
 // Until when reservations keep the job off one of these hosts; now_ms if none does.
 int64_t unreserved_ms(const Selection& selection, const Demand& asks, int64_t now_ms,
                       int64_t duration_ms);

@@ -93,7 +93,9 @@ class TotalGpusTest : public Scenario {
   }
 };
 
-TEST_F(TotalGpusTest, TakesOneHostIfThatHasRoom) { EXPECT_EQ(shares_of(submit_total(4)), "g1:4/1"); }
+TEST_F(TotalGpusTest, TakesOneHostIfThatHasRoom) {
+  EXPECT_EQ(shares_of(submit_total(4)), "g1:4/1");
+}
 
 TEST_F(TotalGpusTest, TakesWhatIsFreeOnSeveralHosts) {
   run({1, kHour, "default", "", {{"gpu", 1}}}, "g1");

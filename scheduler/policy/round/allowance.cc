@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 namespace xce::sched {
@@ -29,6 +30,16 @@ std::shared_ptr<const Allowance> allowance_of(const View& view, const ClassKey& 
     return load->second;
   };
   return std::make_shared<const Allowance>(Allowance{covers, load_of, looks});
+}
+
+std::optional<Where> beside_kept_parts(const View& view, const ClassKey& key, const Where& where,
+                                       TakesKeptPart takes_kept_part, size_t* looks) {
+  if (where.allowance() == nullptr && !where.is_filtered()) return std::nullopt;
+  Allowance left = *allowance_of(view, key, {}, looks);
+  left.covers = [&view, &key, takes = std::move(takes_kept_part)](std::vector<Share> hosts) {
+    return !limit_on(view, key, &hosts) && !takes(hosts);
+  };
+  return where.with_allowance(std::make_shared<const Allowance>(std::move(left)));
 }
 
 }  // namespace xce::sched
