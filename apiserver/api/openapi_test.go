@@ -39,6 +39,7 @@ var sampleBodies = map[string]string{
 	"put-topology": `{"racks": [{"location": "r1", "hosts": "n[1-2]"}]}`,
 	"put-pool":     `{"provider": "ec2", "cpus": 8}`, "change-pool": `{"max_hosts": 0}`,
 	"create-reservation": `{"name": "r", "all_hosts": true}`, "change-reservation": `{"repeat": "daily"}`,
+	"weigh-hosts":   `{"hosts": "n[1-2]", "weight": 10}`,
 	"change-access": `{"add": {"operators": ["ann"]}}`,
 	"correct-usage": `{"queue": "q", "reason": "r", "seconds": {"cpu": -1}, "user": "ann"}`,
 }

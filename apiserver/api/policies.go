@@ -82,8 +82,8 @@ func registerPolicy[T any](s *Server, api huma.API, k policyKind) {
 	put.Description = "Omitted fields get their defaults, except that guaranteed_cpus, " +
 		"guaranteed_gpus, parent_shares, preempts and min_run_s keep their values if the request " +
 		"has none of them. The same holds for max_gres, guaranteed_gres, each_account, coordinators, " +
-		"max_gres_per_user and max_gres_per_account, and for job_budgets, queue_limits and " +
-		"deny_on_limit. To avoid overwriting a concurrent " +
+		"max_gres_per_user and max_gres_per_account, and for job_budgets, queue_limits, " +
+		"deny_on_limit, min_nodes, min_job_cpus and min_job_gpus. To avoid overwriting a concurrent " +
 		"change, send the modify_index that you last read; the request fails if the record has " +
 		"changed since."
 	changes(s, api, put, func(in *putPolicyInput[T]) write { return k.put(in.Name, in.Body.with(object{})) })

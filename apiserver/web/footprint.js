@@ -6,7 +6,9 @@ import { gpusOf, isGpu } from "./words.js";
 /** @typedef {{ host: string, cpus: number, memory_mb: number, gres: Record<string, number>, gpu_fraction?: number }} Alloc */
 
 /** The fields of a job that this file reads. */
-export const FIELDS = ["allocations", "exclusive", "exclusive_racks", "gres", "task_gres", "parts"];
+export const FIELDS = "allocations exclusive exclusive_racks gres task_gres total_gpus parts".split(
+  " ",
+);
 
 /** @param {Alloc[]} allocs @param {(one: Alloc) => number} of */
 export const sum = (allocs, of) => allocs.reduce((total, one) => total + of(one), 0);
@@ -26,7 +28,7 @@ function allOf({ name, cpus, memory_mb, gres }, own) {
 
 /** The GPU type that a job asks for, "gpu" for any or several, or "" for none. @param {Resource} job */
 export function gpuTypeOf(job) {
-  const names = Object.keys({ ...job.gres, ...job.task_gres }),
+  const names = Object.keys({ ...job.gres, ...job.task_gres, ...job.total_gpus }),
     types = names.filter(isGpu);
   return types.length === 1 ? types[0] : types.length > 0 || names.includes("shard") ? "gpu" : "";
 }

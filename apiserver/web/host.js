@@ -170,6 +170,7 @@ export async function refreshHost(name) {
       ["Location", one.location],
       ["Architecture", one.hardware?.architecture],
       ["NVLink domain", one.hardware?.nvlink_domain],
+      ["Weight", one.weight && String(one.weight)],
       ["Features", one.features?.join(", ")],
       ["Limits enforced by", enforced.map(([limit, how]) => `${limit}: ${how}`).join(", ")],
       ["Drained since", one.drained_time && dateTime(one.drained_time)],

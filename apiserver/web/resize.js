@@ -39,7 +39,9 @@ const FIELDS = {
       const all = { ...gres, [gpuNames(gres)[0] ?? "gpu"]: Number(text) };
       return Object.fromEntries(Object.entries(all).filter(([, n]) => n));
     },
-    suits: (job) => gpuNames(job.gres).length <= 1 && gpuNames(job.task_gres).length === 0,
+    suits: (job) =>
+      gpuNames(job.gres).length <= 1 &&
+      gpuNames({ ...job.task_gres, ...job.total_gpus }).length === 0,
   },
   nodes: { ...amount("Hosts", "nodes"), suits: (job) => !job.max_nodes },
   queue: {

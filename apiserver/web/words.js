@@ -45,6 +45,7 @@ const NAMED_PARTS = 3;
 const memoryWords = (job) => [
   job.memory_mb && memory(job.memory_mb),
   job.memory_per_cpu_mb && `${memory(job.memory_per_cpu_mb)} per CPU`,
+  job.memory_per_gpu_mb && `${memory(job.memory_per_gpu_mb)} per GPU`,
   job.all_memory && "all memory",
 ];
 
@@ -68,6 +69,8 @@ export function asks(job) {
     ...memoryWords(job),
     ...gresWords(job.gres, job.gpu_fraction),
     ...gresWords(job.task_gres).map((words) => `${words} per task`),
+    ...gresWords(job.total_gpus).map((words) => `${words} in total`),
+    job.cpus_per_gpu && `${count(job.cpus_per_gpu, "CPU")} per GPU`,
     job.exclusive_racks ? "exclusive racks" : job.exclusive && "exclusive",
   ].filter(Boolean);
   return parts.join(", ");

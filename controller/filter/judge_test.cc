@@ -248,5 +248,40 @@ TEST(Judge, ARejectionCountsWhateverElseIsWrongWithIt) {
   }
 }
 
+JobSpec job_with_total_gpus() {
+  JobSpec spec = job_of(0);
+  spec.nodes = 2;
+  JobOptions options;
+  options.total_gpus = {{"gpu", 6}};
+  options.memory_per_gpu_mb = 10;
+  spec.options = std::move(options);
+  return spec;
+}
+
+TEST(JudgeTotalGpus, AFilterSeesThemPerHostAndKeepsTheTotalByRepeatingThat) {
+  Request request = request_for(job_with_total_gpus());
+  const auto repeat = [](const JsonRequest& input) {
+    EXPECT_EQ(input["job"]["gres"]["gpu"], 3);
+    EXPECT_EQ(input["job"]["memory_mb"], 30);
+    return R"({"set": {"gres": {"gpu": 3}, "memory_mb": 20}})";
+  };
+  EXPECT_FALSE(judge_with(repeat, &request).rejected);
+  const JobSpec& spec = std::get<JobSpec>(std::get<Op>(request.what));
+  EXPECT_EQ(spec.options->total_gpus, (std::vector<Gres>{{"gpu", 6}}));
+  EXPECT_TRUE(spec.gres.empty());
+  EXPECT_EQ(spec.memory_mb, 20U);
+  EXPECT_EQ(spec.options->memory_per_gpu_mb, 0U);
+}
+
+TEST(JudgeTotalGpus, OtherGpusPerHostReplaceTheTotal) {
+  Request request = request_for(job_with_total_gpus());
+  const auto name_type = [](const JsonRequest&) { return R"({"set": {"gres": {"gpu:t4": 3}}})"; };
+  EXPECT_FALSE(judge_with(name_type, &request).rejected);
+  const JobSpec& spec = std::get<JobSpec>(std::get<Op>(request.what));
+  EXPECT_TRUE(spec.options->total_gpus.empty());
+  EXPECT_EQ(spec.gres.get(), (std::vector<Gres>{{"gpu:t4", 3}}));
+  EXPECT_EQ(spec.memory_mb, 30U);
+}
+
 }  // namespace
 }  // namespace xce::service

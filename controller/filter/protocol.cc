@@ -10,6 +10,7 @@
 #include "common/base/site_program.h"
 #include "common/base/utf8.h"
 #include "model/fit/parts.h"
+#include "model/fit/total_gpus.h"
 #include "model/json/json.h"
 #include "model/types/job_queues.h"
 
@@ -30,6 +31,8 @@ void change_job(const JsonRequest& changes, JobSpec* spec) {
   if (per_host && !per_cpu) options.memory_per_cpu_mb = 0;
   if (per_cpu && !per_host) changed.memory_mb = 0;
   if ((per_host || per_cpu) && !changes.contains("all_memory")) options.all_memory = false;
+  if ((per_host || per_cpu) && !changes.contains("memory_per_gpu_mb"))
+    options.memory_per_gpu_mb = 0;
   changed.options = std::move(options);
   if (changes.contains("queues") && !changed.options->queues.empty())
     set_queues(changed.options->queues, &changed);
@@ -54,6 +57,33 @@ const char* conflict_with_parts(const JobSpec& spec, JsonRequest* changes) {
     if (largest.memory_mb != 0 && changes->contains(key) && changes->at(key) != shown.at(key))
       return key;
   return nullptr;
+}
+
+// A filter that knows nothing of parts or totals of GPUs must not see less than the job gets.
+JobSpec shown_to_filter(const JobSpec& spec) {
+  if (fit::has_parts(spec)) return fit::with_largest_part(spec);
+  if (spec.options->total_gpus.empty()) return spec;
+  JobSpec shown = fit::with_gpus_per_host(spec);
+  JobOptions options = spec.options;
+  options.min_cpus = shown.options->min_cpus;
+  shown.options = std::move(options);
+  return shown;
+}
+
+// Removes the keys that repeat what the filter saw of a total of GPUs. If it changes the GPUs or
+// the hosts, the job first gets the request on which the filter has based that change.
+void settle_total_gpus(JsonRequest* changes, JobSpec* spec) {
+  const JsonRequest shown = parse_json<JsonRequest>(json_text(json_of(shown_to_filter(*spec))));
+  for (const char* const key : {"gres", "nodes", "memory_mb", "min_cpus", "total_gpus"})
+    if (changes->contains(key) && changes->at(key) == shown.at(key)) changes->erase(key);
+  if (!changes->contains("total_gpus") &&
+      (changes->contains("gres") || changes->contains("nodes"))) {
+    const uint32_t max_nodes = spec->options->max_nodes;
+    *spec = fit::with_gpus_per_host(*spec);
+    JobOptions options = spec->options;
+    if (changes->contains("nodes")) options.max_nodes = max_nodes;
+    spec->options = std::move(options);
+  }
 }
 
 // The log cannot hold a NUL byte.
@@ -88,6 +118,8 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
     return {true, false,
             absl::StrCat("the site's submit filter would change ", key,
                          ", which it cannot do for a job with parts; ask an administrator")};
+  if (!fit::has_parts(*spec) && !spec->options->total_gpus.empty())
+    settle_total_gpus(&allowed, spec);
   change_job(allowed, spec);
   return verdict;
 }
@@ -95,8 +127,7 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
 }  // namespace
 
 std::string submission_input(const JobSpec& spec, JobId requeue_of, bool largest_retry) {
-  // A filter that knows nothing of parts must not see less than the job gets.
-  Json job = fit::has_parts(spec) ? json_of(fit::with_largest_part(spec)) : json_of(spec);
+  Json job = json_of(shown_to_filter(spec));
   Json input = {{"action", "submit"}, {"user", spec.user}, {"job", std::move(job)}};
   if (requeue_of != 0) input["requeue_of"] = requeue_of;
   if (largest_retry) input["largest_retry"] = true;

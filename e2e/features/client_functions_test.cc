@@ -7,6 +7,7 @@
 #include <xce/cluster.h>
 #include <xce/convenience.h>
 #include <xce/fields.h>
+#include <xce/privacy.h>
 
 #include <algorithm>
 #include <atomic>
@@ -43,6 +44,21 @@ xce_error_t last_error() {
   xce_error_t error;
   CALL(xcecli_last_error, &error);
   return error;
+}
+
+void check_privacy_of(const xce_event_t* event) {
+  xce_viewer_t* stranger = nullptr;
+  DO(xce_viewer_new, R"({"hides_jobs": true})", "a stranger", false, &stranger);
+  xce_subject_t subject;
+  DO(xce_event_subject, event, &subject);
+  EXPECT_EQ(CALL(xce_viewer_sees, stranger, &subject),
+            event->kind == XCE_EVENT_JOB ? XCE_SEES_NOTHING : XCE_SEES_ALL);
+  EXPECT_TRUE(CALL(xce_viewer_sees_same, stranger, stranger));
+  CALL(xce_free_viewer, stranger);
+  char* json = nullptr;
+  DO(xce_event_redacted_json, event, &json);
+  EXPECT_TRUE(json == nullptr || subject.kind != XCE_SUBJECT_PUBLIC);
+  CALL(xce_free_json, json);
 }
 
 struct Pushed {
@@ -116,6 +132,7 @@ class Member {
     EXPECT_GE(CALL(xce_event_public_json, event, &json), 0);
     EXPECT_TRUE(json == nullptr || event->kind == XCE_EVENT_JOB);
     CALL(xce_free_json, json);
+    check_privacy_of(event);
     xce_fields_t* fields = nullptr;
     EXPECT_EQ(CALL(xce_event_fields, event, &fields), text.empty() ? -ENODATA : 0);
     int64_t id = 0;
@@ -460,6 +477,8 @@ void ClientFunctions::of_apiservers() {
   char* answer = nullptr;
   DO(xcecli_act_for, api, nullptr, 0, 0, false);
   DO(xcecli_json, api, "accessctrl", R"({"add": {"operators": ["olga"]}})", &answer);
+  xce_free_json(answer);
+  DO(xcecli_json, api, "weightctrl", R"({"hosts": "big[1-2]", "weight": 10})", &answer);
   xce_free_json(answer);
   DO(xcecli_act_for, api, "olga", 1001, 1001, false);
   EXPECT_EQ(xcecli_hostctrl(api, XCE_HOST_DRAIN, "nowhere", "no"), -E_XCE_NOENT);

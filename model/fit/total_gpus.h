@@ -30,6 +30,9 @@ inline uint32_t tasks_per_share(const JobOptions& options) {
   return gpus != 0 ? options.tasks / gpus : 1;
 }
 
+// The same job on its minimum of hosts, with equal GPUs on each, rounded up. The job has a total.
+JobSpec with_gpus_per_host(JobSpec spec);
+
 }  // namespace xce::fit
 
 #endif  // XCE_MODEL_FIT_TOTAL_GPUS_H_

@@ -276,11 +276,10 @@ PolicyControl read_policy_control(const JsonRequest& from) {
        {"max_gres", "guaranteed_gres", "each_account", "max_gres_per_user", "max_gres_per_account",
         "daily_limit", "monthly_limit", "coordinators"})
     control.with_resource_limits = control.with_resource_limits || from.contains(key);
-  for (const char* key : {"job_budgets", "queue_limits", "deny_on_limit"})
+  for (const char* key : {"job_budgets", "queue_limits", "deny_on_limit", "min_nodes",
+                          "min_job_cpus", "min_job_gpus"})
     control.with_job_limits = control.with_job_limits || from.contains(key);
   in.read_member({"remove"}, &control.remove);
-  for (const char* key : {"min_nodes", "min_job_cpus", "min_job_gpus"})
-    control.with_job_limits = control.with_job_limits || from.contains(key);
   in.read_member({"reset_used"}, &control.reset_used);
   in.read_member({"modify_index"}, &policy.modify_index);
   if (!in.read_member({"kind"}, &policy.kind))

@@ -135,6 +135,14 @@ class OutcomeTest(ClusterTest):
         fields = self.client.job(job.id).fields
         self.assertEqual((fields["memory_mb"], fields["time_limit_s"]), (2048, 3600))
 
+    def test_a_total_of_gpus_reaches_the_job(self):
+        job = self.executor(total_gpus=1, memory_per_gpu="2G").submit(
+            os.getenv, "CUDA_VISIBLE_DEVICES"
+        )
+        self.assertEqual(job.result(TIMEOUT_S), "0")
+        fields = self.client.job(job.id).fields
+        self.assertEqual((fields["total_gpus"], fields["memory_per_gpu_mb"]), ({"gpu": 1}, 2048))
+
     def test_retries_run_a_failed_function_again(self):
         def flaky():
             return 1 / (int(os.environ["XCE_ATTEMPT"]) // 3)

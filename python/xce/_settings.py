@@ -20,6 +20,7 @@ Command = Sequence[Union[str, "os.PathLike[str]"]]
 _SHORTHANDS = {
     "memory": ("memory_mb", "all_memory"),
     "memory_per_cpu": ("memory_per_cpu_mb",),
+    "memory_per_gpu": ("memory_per_gpu_mb",),
     "time": ("time_limit_s",),
     "within": ("max_racks",),
     "max_racks_wait": ("max_racks_wait_s",),
@@ -57,6 +58,8 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
             fields[name] = os.path.abspath(value)
         elif name == "gres" and not isinstance(value, (Mapping, type(None))):
             raise SettingTypeError(f'gres takes a dictionary such as {{"gpu": 1}}, not {value!r}')
+        elif name == "total_gpus" and isinstance(value, (int, str)):
+            fields.update(_parse(name, value))
         elif name == "sheet" and value is not None and _names_file(value):
             raise SettingValueError(
                 f"sheet takes the text of a sheet, as in open({str(value)!r}).read()"

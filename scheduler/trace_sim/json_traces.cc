@@ -123,6 +123,10 @@ JobSpec request_of(const json& job) {
   options.whole_hosts = member<bool>(job, "whole_hosts");
   options.spread = member<bool>(job, "spread");
   options.task_gres = gres_in(job, "task_gres");
+  options.total_gpus = gres_in(job, "total_gpus");
+  if (options.total_gpus.size() > 1) throw std::range_error("total_gpus must have one entry");
+  options.cpus_per_gpu = amount_in(job, "cpus_per_gpu");
+  options.memory_per_gpu_mb = amount_in(job, "memory_per_gpu_mb", UINT32_MAX);
   options.features = member<std::string>(job, "features");
   options.segment = amount_in(job, "segment");
   options.spread_segments = member<bool>(job, "spread_segments");
@@ -174,7 +178,8 @@ absl::StatusOr<std::vector<TraceHost>> parse_json_hosts(std::string_view text,
     hosts.push_back({required_text(item, "name"), member<std::string>(item, "location"),
                      amount_in(item, "cpus"),
                      static_cast<uint64_t>(number_in(item, "memory_mb", kLargestTraceNumber)),
-                     gres_in(item, "gres"), member<std::vector<std::string>>(item, "features")});
+                     gres_in(item, "gres"), member<std::vector<std::string>>(item, "features"),
+                     amount_in(item, "weight", UINT32_MAX)});
   });
   if (!status.ok()) return status;
   return hosts;

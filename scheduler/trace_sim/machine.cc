@@ -73,6 +73,7 @@ Host Machine::record_of(size_t position, bool with_location) const {
   host.attrs.memory_mb = from.memory_mb;
   host.attrs.gres = from.gres;
   host.attrs.features = from.features;
+  host.weight = from.weight;
   if (with_location) host.location = from.location;
   return host;
 }

@@ -12,7 +12,7 @@ namespace xce::sched {
 namespace {
 
 double requested_gpus(const JobSpec& spec) {
-  return gpu_amount(spec.gres) * spec.nodes +
+  return gpu_amount(spec.gres) * spec.nodes + gpu_amount(spec.options->total_gpus) +
          gpu_amount(spec.options->task_gres) * std::max(spec.options->tasks, spec.nodes);
 }
 

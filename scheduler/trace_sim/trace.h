@@ -48,6 +48,7 @@ struct TraceHost {
   uint64_t memory_mb = 0;
   std::vector<Gres> gres;
   std::vector<std::string> features;
+  uint32_t weight = 0;
 };
 
 struct TraceFault {

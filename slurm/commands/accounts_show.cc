@@ -486,7 +486,7 @@ std::string dumped(const std::vector<Policy>& all, const AccessPolicy& access,
     if (policy.kind == PolicyKind::kQos) {
       out += dump_line("QOS", row.qos.name, row,
                        "Description Flags Priority Preempt PreemptExemptTime MaxJobsPU "
-                       "MaxSubmitJobsPerUser MaxTRESPerUser");
+                       "MaxSubmitJobsPerUser MaxTRESPerUser MinTRESPerJob");
       continue;
     }
     if (!can_dump_name(of.user)) {

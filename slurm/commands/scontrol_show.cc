@@ -383,6 +383,7 @@ absl::StatusOr<std::string> config_file(cli::Session& session, const Facts& fact
     text += config_line(record, {"NodeName", "CoresPerSocket", "Features", "Gres", "RealMemory",
                                  "Sockets", "ThreadsPerCore", "TmpDisk"});
     text.insert(text.size() - 1, absl::StrCat(" CPUs=", host.attrs.cpus));
+    if (host.weight != 0) text.insert(text.size() - 1, absl::StrCat(" Weight=", host.weight));
   }
   for (const Queue& queue : cluster.queues) text += cli::saved_queue_lines(queue, requeue);
   return text;

@@ -300,7 +300,7 @@ constexpr Field<ReservationRow> kReservationFields[] = {
     {"Accounts", 0, "ACCOUNTS", 0,
      TEXT(members_text(row.reservation->accounts, row.reservation->denied_accounts))},
     {"Flags", 0, "FLAGS", 0, TEXT(reservation_flags(*row.reservation))},
-    {"PartitionName", 0, "PARTITION", 0, 
+    {"PartitionName", 0, "PARTITION", 0,
      TEXT(names_or(row.reservation->queues, or_null(row.reservation->hosts_from).c_str()))},
 };
 #undef TEXT

@@ -328,7 +328,8 @@ uint32_t tasks_of(const Job& job) {
 }
 
 uint32_t requested_cpus(const Job& job) {
-  if (fit::has_parts(job.spec)) return static_cast<uint32_t>(fit::totals_of(job.spec).cpus);
+  if (fit::has_parts(job.spec) || job.spec.options->cpus_per_gpu != 0)
+    return static_cast<uint32_t>(fit::totals_of(job.spec).cpus);
   return tasks_of(job) * std::max(job.spec.cpus, 1u);
 }
 
@@ -341,7 +342,8 @@ uint32_t cpus_of(const Job& job) {
 uint64_t memory_mb_of(const Job& job) {
   const uint64_t held = job.allocs.memory_mb();
   if (held != 0) return held;
-  if (fit::has_parts(job.spec)) return fit::totals_of(job.spec).memory_mb;
+  if (fit::has_parts(job.spec) || job.spec.options->memory_per_gpu_mb != 0)
+    return fit::totals_of(job.spec).memory_mb;
   const uint64_t of_cpu = job.spec.options->memory_per_cpu_mb;
   return of_cpu != 0 ? of_cpu * cpus_of(job) : job.spec.memory_mb * nodes_of(job);
 }

@@ -39,6 +39,14 @@ std::vector<Tres> per_job_tres(const Quota& quota) {
   return limited_tres(quota, cli::kJobResourceLimits);
 }
 
+std::vector<Tres> minimum_tres(const Qos& qos) {
+  std::vector<Tres> all;
+  for (const auto& [name, field] : cli::kMinimumSizes) {
+    if (qos.*field != 0) all.push_back(tres_named(name, qos.*field));
+  }
+  return all;
+}
+
 Optional budget_minutes(const std::vector<TimeBudget>& budgets, std::string_view resource) {
   for (const TimeBudget& budget : budgets) {
     if (budget.resource == resource) return budget.minutes;
@@ -163,8 +171,9 @@ const Table<AccountRow>& qos_table() {
           {"limits/max/tres/minutes/per/job", AS_LIST(tres_table, budget_tres(row.job_budgets))},
           {"limits/max/tres/minutes/per/account "
            "limits/max/tres/minutes/per/qos limits/max/tres/minutes/per/user "
-           "limits/max/tres/per/node limits/min/tres/per/job",
+           "limits/max/tres/per/node",
            kEmptyList},
+          {"limits/min/tres/per/job", AS_LIST(tres_table, minimum_tres(row.qos))},
           {"id limits/grace_time", kZero},
           {"flags", AS_FLAG(row.qos.deny_on_limit ? "DENY_LIMIT" : "")},
       });

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "model/meanings/grace_time.h"
 #include "model/types/host_names.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/reservation_words.h"
@@ -200,7 +201,7 @@ const Table<HostRow>& partition_table() {
            AS_OPTIONAL(only_if(row.queue->default_memory_per_cpu_mb == 0, 0))},
           {"maximums/time", AS_OPTIONAL(infinite_if_zero(minutes_of(row.queue->max_time_s)))},
           {"maximums/nodes", AS_OPTIONAL(infinite_if_zero(row.queue->max_nodes))},
-          {"grace_time", AS_INTEGER(row.queue->preempt_notice_s)},
+          {"grace_time", AS_INTEGER(grace_time_s(*row.queue))},
           {"priority/job_factor", AS_INTEGER(column_number(row, "PriorityJobFactor"))},
           {"priority/tier", AS_INTEGER(column_number(row, "PriorityTier"))},
           {"preempt_mode", AS_FLAG(row.queue->preemptible ? "REQUEUE" : "DISABLED"), since(45)},
@@ -348,7 +349,9 @@ const Table<ReservedHosts>& reservation_table() {
                          {"node_count", AS_INTEGER(row.hosts.size())},
                          {"core_count", AS_INTEGER(row.total_cpus)},
                          {"tres", AS_TEXT(absl::StrCat("cpu=", row.total_cpus))},
-                         {"partition", AS_TEXT(absl::StrJoin(row.queues, ","))},
+                         {"partition",
+                          AS_TEXT(row.queues.empty() ? row.hosts_from
+                                                     : absl::StrJoin(row.queues, ","))},
                          {"users", AS_TEXT(members_or_none(row.users, row.denied_users))},
                          {"accounts", AS_TEXT(members_or_none(row.accounts, row.denied_accounts))},
                          {"burst_buffer features groups licenses", kNoText},

@@ -73,6 +73,7 @@ constexpr UpdateField kNodeUpdateFields[] = {
     {"name", json::Kind::kTexts},
     {"reason", json::Kind::kText, "Reason"},
     {"state", json::Kind::kTexts, "State"},
+    {"weight", json::Kind::kOptional, "Weight"},
 };
 
 // The fields that are set. An empty text or list is a value, which clears the setting.
@@ -216,11 +217,16 @@ absl::StatusOr<NodeUpdateRequest> read_node_update(const JsonRequest& body,
   for (const cli::Setting& setting : settings) {
     const absl::Status taken = update.take(setting, settings.size() == 1);
     if (taken.ok()) continue;
-    return invalid_field("state", absl::StrCat("'", setting.value.substr(0, 100),
-                                               "' is not supported; ", taken.message()));
+    return invalid_field(
+        setting.key == "Weight" ? "weight" : "state",
+        absl::StrCat("'", setting.value.substr(0, 100), "' is not supported; ", taken.message()));
   }
-  if (update.is_empty() && !update.has_address) {
-    return absl::InvalidArgumentError("specify state or reason");
+  if (update.is_empty() && !update.has_address && update.weight == 0) {
+    return absl::InvalidArgumentError("specify state, reason or weight");
+  }
+  // A request has one write for the host, which its idempotency key protects.
+  if (update.weight != 0 && !update.is_empty()) {
+    return invalid_field("weight", "cannot be combined with state or reason");
   }
   if (update.lacks_reason()) return absl::InvalidArgumentError(kReasonIsRequired);
   if (update.reason.size() > kMaxReasonFieldBytes) {

@@ -75,6 +75,8 @@ TEST(UpdateFields, AJobsFieldThatCannotBeHonoredIsRefused) {
 TEST(UpdateFields, AHostsFieldsAreStoredRefusedOrWarnedAbout) {
   const auto down = node_update_of(R"("name": ["n1"], "state": ["DOWN"], "reason": "fan")").value();
   EXPECT_TRUE(down.update.stops_jobs && down.update.reason == "fan" && down.warnings.empty());
+  EXPECT_EQ(node_update_of(R"("weight": {"set": true, "number": 7})").value().update.weight, 7U);
+  EXPECT_FALSE(node_update_of(R"("weight": 0)").ok());
   EXPECT_EQ(node_update_of(R"("address": ["a"])").value().warnings.size(), 1U);
   EXPECT_EQ(node_update_of(R"("state": "RESUME", "reason": "a")").value().warnings.size(), 1U);
   for (const char* fields :

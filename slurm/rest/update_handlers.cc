@@ -104,6 +104,11 @@ absl::Status evict_jobs(Call& call, const HostUpdate& update, const Host& before
 }
 
 absl::Status send_host_update(Call& call, const HostUpdate& update, const Host& host) {
+  if (update.weight != 0) {
+    ConfigChange change;
+    change.put.host_weights.push_back({call.argument, update.weight});
+    return send_write(call, "cannot change " + call.argument, change);
+  }
   ASSIGN_OR_RETURN(const std::optional<Op> write, update.for_host(call.argument, &host));
   if (!write.has_value()) {
     call.warn(call.argument + " is already in this state");
@@ -138,7 +143,7 @@ absl::StatusOr<json::Content> update_node(Call& call) {
     return call.refuse(kNotFound, error_of_refusal(unknown, Why::kBadHost),
                        std::string(unknown.message()));
   }
-  if (asked->update.is_empty()) return json::Content();
+  if (asked->update.is_empty() && asked->update.weight == 0) return json::Content();
   const absl::Status sent = send_host_update(call, asked->update, *host);
   if (!sent.ok()) return refuse_update(call, sent);
   return json::Content();

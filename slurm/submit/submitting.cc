@@ -1,6 +1,5 @@
 #include "slurm/submit/submitting.h"
 
-#include <pwd.h>
 #include <signal.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -27,6 +26,7 @@
 #include "common/base/files.h"
 #include "common/base/resource_limits.h"
 #include "common/base/status_macros.h"
+#include "common/base/user_database.h"
 #include "libxce/client/access.h"
 #include "libxce/client/change_checks.h"
 #include "libxce/client/implicit_fields.h"
@@ -37,11 +37,11 @@
 #include "model/codes/service.h"
 #include "libxce/client/why_json.h"
 #include "model/fit/parts.h"
+#include "model/fit/total_gpus.h"
 #include "model/json/json.h"
 #include "model/types/host_names.h"
 #include "model/types/job_queues.h"
 #include "slurm/stored_names.h"
-#include "submission/layout/job_layout.h"
 #include "submission/native/submit_mistakes.h"
 #include "submission/slurm/limit_words.h"
 #include "submission/slurm/sizes.h"
@@ -200,7 +200,8 @@ std::string shortage_words(cli::Session& session, const JobSpec& job, const std:
   const auto hosts = cli::read_possible_hosts(session);
   if (!queues.ok() || !hosts.ok()) return usual;
   const std::set<std::string> kinds = kinds_of_gres(*hosts);
-  for (const std::vector<Gres>& list : {job.gres.get(), job.options->task_gres, job.options->total_gpus})
+  for (const std::vector<Gres>& list :
+       {job.gres.get(), job.options->task_gres, job.options->total_gpus})
     for (const Gres& gres : list)
       if (kinds.count(gres.name.substr(0, gres.name.find(':'))) == 0 ||
           std::count(gres.name.begin(), gres.name.end(), ':') > 1)  // its count is not a number
@@ -317,10 +318,10 @@ Surroundings surroundings() {
   for (char** entry = environ; *entry != nullptr; ++entry)
     if (std::string_view(*entry).find('=') != std::string_view::npos)
       around.environment.emplace_back(*entry);
-  if (const passwd* const me = ::getpwuid(::getuid()); me != nullptr) {
-    around.user = me->pw_name;
-    around.login = {absl::StrCat("HOME=", me->pw_dir), absl::StrCat("USER=", me->pw_name),
-                    absl::StrCat("LOGNAME=", me->pw_name), absl::StrCat("SHELL=", me->pw_shell)};
+  if (const auto me = unix_user_with_id(::getuid()).entry) {
+    around.user = me->name;
+    around.login = {"HOME=" + me->home, "USER=" + me->name, "LOGNAME=" + me->name,
+                    "SHELL=" + me->shell};
   }
   // A job that gets no environment from here finds these commands nevertheless.
   const ssize_t size = ::readlink("/proc/self/exe", text, sizeof text);
@@ -382,7 +383,7 @@ Why last_refusal() {
 
 bool fix_gpus_for_older_cluster(const absl::Status& refusal, JobSpec* job) {
   if (job->options->total_gpus.empty() || !needs_newer_cluster(refusal)) return false;
-  layout::fix_hosts_of_total_gpus(job);
+  *job = fit::with_gpus_per_host(*job);
   return true;
 }
 

@@ -419,16 +419,4 @@ absl::StatusOr<JobLayout> lay_out_job(Request request, uint32_t most_gpus, JobSp
   return JobSettler(std::move(request), most_gpus).run(spec, options);
 }
 
-void fix_hosts_of_total_gpus(JobSpec* spec) {
-  JobOptions options = spec->options;
-  Gres each = std::exchange(options.total_gpus, {}).at(0);
-  each.count = divide_up(each.count, spec->nodes);
-  options.max_nodes = spec->nodes;
-  options.min_cpus =
-      std::max(options.min_cpus, product(each.count, std::exchange(options.cpus_per_gpu, 0)));
-  spec->memory_mb += uint64_t{each.count} * std::exchange(options.memory_per_gpu_mb, 0);
-  spec->gres.push_back(std::move(each));
-  spec->options = std::move(options);
-}
-
 }  // namespace xce::layout

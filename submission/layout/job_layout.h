@@ -23,9 +23,6 @@ struct JobLayout {
 absl::StatusOr<JobLayout> lay_out_job(Request request, uint32_t most_gpus, JobSpec* spec,
                                       JobOptions* options);
 
-// For a cluster before 0.7: divides the job's total of GPUs among its minimum of hosts.
-void fix_hosts_of_total_gpus(JobSpec* spec);
-
 }  // namespace xce::layout
 
 #endif  // XCE_SUBMISSION_LAYOUT_JOB_LAYOUT_H_

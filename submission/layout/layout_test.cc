@@ -1,6 +1,7 @@
 // The rules that the recorded answers of Slurm in e2e/system/slurm/diff do not reach.
 #include <gtest/gtest.h>
 
+#include "model/fit/total_gpus.h"
 #include "submission/layout/binding.h"
 #include "submission/layout/early_warning.h"
 #include "submission/layout/job_layout.h"
@@ -148,7 +149,7 @@ TEST(JobLayout, ATotalOfGpusIsLeftToTheSchedulerUnlessTheClusterIsTooOld) {
   EXPECT_EQ(options.cpus_per_gpu, 2U);
   EXPECT_TRUE(spec.gres.empty());
   spec.options = options;
-  fix_hosts_of_total_gpus(&spec);
+  spec = fit::with_gpus_per_host(spec);
   EXPECT_EQ(spec.nodes, 2U);
   EXPECT_EQ(spec.gres[0], (Gres{"gpu", 3}));
   EXPECT_EQ(spec.options->min_cpus, 6U);

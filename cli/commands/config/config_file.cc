@@ -227,7 +227,8 @@ class ConfigReader {
       lists.push_back({hosts, static_cast<uint32_t>(weight)});
     }
     HostWeights weights;
-    if (const CodedText why = weights.change(lists); !why.empty()) throw TomlError(node, why.text());
+    if (const CodedText why = weights.change(lists); !why.empty())
+      throw TomlError(node, why.text());
     file_->configuration.host_weights = weights.lists();
   }
 

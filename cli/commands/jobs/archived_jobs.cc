@@ -63,9 +63,13 @@ JobSpec copy_of(JobSpec spec, const JobControl& control) {
     spec.memory_mb = to.memory_mb;
     options.memory_per_cpu_mb = to.options->memory_per_cpu_mb;
     options.all_memory = false;
+    options.memory_per_gpu_mb = 0;
   }
   if (changes(JobChange::time_limit_s)) spec.time_limit_s = to.time_limit_s;
-  if (changes(JobChange::cpus)) spec.cpus = to.cpus;
+  if (changes(JobChange::cpus)) {
+    spec.cpus = to.cpus;
+    options.cpus_per_gpu = 0;
+  }
   spec.hold = control.action == JobAction::kRequeueHold;
   spec.dependencies.clear();
   spec.body_hash = 0;

@@ -60,7 +60,8 @@ Wording wording_of(const JobSpec& spec) {
   const uint32_t warned_s = spec.warn_signal != 0 ? spec.warn_before_s + 1 : 0;
   return {options.memory_per_cpu_mb,
           std::max<uint32_t>(options.min_time_s, warned_s),
-          spec.memory_mb != 0 || options.all_memory || options.memory_per_cpu_mb != 0,
+          spec.memory_mb != 0 || options.all_memory ||
+              (options.memory_per_cpu_mb | options.memory_per_gpu_mb) != 0,
           options.tasks != 0,
           options.max_nodes != 0,
           options.min_cpus > 1,

@@ -40,11 +40,12 @@ Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
   if (const CodedText why = authz::refusal_if_blocked(tables.access, spec.user);
       !why.empty() && admission.route != Route::kModify)
     return refuse(why);
+  drop_whole_hosts_of_queue(spec);
   const bool has_queues = !spec.options->queues.empty() && tables.follows(rule::kSeveralQueues);
   Result result = has_queues                   ? admit_to_queues(tables, admission, spec)
                   : fit::has_part_queues(spec) ? admit_to_part_queues(tables, admission, spec)
                                                : admit_to_queue(tables, admission, spec);
-  if (result.status == 0) settle_whole_hosts(tables, spec);
+  if (result.status == 0) add_whole_hosts_of_queue(tables, spec);
   return result;
 }
 

@@ -170,7 +170,7 @@ CodedText shortage_warning(const Tables& tables, const HostChoice& choice, const
         return all ? code::kUnfitGres(gres.name, gres.count)
                    : code::kUnfitEligibleGres(gres.name, gres.count);
   for (const Gres& total : options.total_gpus)
-    if (none([&](const HostAttrs* host) { return fit::count_of_kind(host->gres, total.name) != 0; }))
+    if (none([&](const HostAttrs* one) { return fit::count_of_kind(one->gres, total.name) != 0; }))
       return all ? code::kUnfitGres(total.name, 1) : code::kUnfitEligibleGres(total.name, 1);
   const JobNeed need(tables, spec);
   if (none([&](const HostAttrs* host) { return need.room_for_tasks(*host) != 0; }))

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "model/codes/job_limits.h"
 #include "model/fit/parts.h"
+#include "model/fit/total_gpus.h"
 
 namespace xce::state {
 namespace {
@@ -42,6 +43,18 @@ Result raise_cpus_of_part(const Queue& queue, const JobOptions& job, JobPart& pa
   return {};
 }
 
+// `factor` is the one by which the CPUs per task have been raised.
+Result raise_cpus_per_gpu(const Queue& queue, uint32_t cpus, uint64_t factor, JobOptions& options) {
+  const uint32_t most_mb = queue.max_memory_per_cpu_mb;
+  if (options.total_gpus.empty() || most_mb == 0) return {};
+  uint64_t per_gpu = options.cpus_per_gpu * factor;
+  const uint64_t needed = quotient_rounded_up(options.memory_per_gpu_mb, most_mb);
+  if (needed > uint64_t{cpus} * fit::tasks_per_share(options)) per_gpu = std::max(per_gpu, needed);
+  if (per_gpu > UINT32_MAX) return refuse(code::kMemoryNeedsTooManyCpus(queue.name, most_mb));
+  options.cpus_per_gpu = static_cast<uint32_t>(per_gpu);
+  return {};
+}
+
 }  // namespace
 
 Result raise_cpus_for_memory(const Tables& tables, const Queue& queue, JobSpec& spec) {
@@ -57,6 +70,8 @@ Result raise_cpus_for_memory(const Tables& tables, const Queue& queue, JobSpec& 
     JobPart all = fit::as_part(spec);
     if (Result r = raise_cpus_of_part(queue, options, all, &spec.exclusive); r.status != 0)
       return r;
+    const uint64_t factor = all.cpus / std::max(spec.cpus, 1U);
+    if (Result r = raise_cpus_per_gpu(queue, all.cpus, factor, options); r.status != 0) return r;
     spec.cpus = all.cpus;
     options.min_cpus = all.min_cpus;
     options.memory_per_cpu_mb = all.memory_per_cpu_mb;
@@ -74,7 +89,8 @@ CodedText with_raised_cpus(const CodedText& refusal, const Queue& queue) {
 bool have_same_memory_per_cpu(const JobSpec& a, const JobSpec& b) {
   const auto sizes = [](const JobSpec& spec) {
     return std::tie(spec.cpus, spec.memory_mb, spec.exclusive, spec.options->min_cpus,
-                    spec.options->memory_per_cpu_mb);
+                    spec.options->memory_per_cpu_mb, spec.options->cpus_per_gpu,
+                    spec.options->memory_per_gpu_mb);
   };
   const auto have_same_cpus = [](const JobPart& one, const JobPart& other) {
     return one.cpus == other.cpus && one.min_cpus == other.min_cpus;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "controller/state/operations/jobs/fitting.h"
@@ -210,11 +211,14 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
       return r;
   }
   if (Result r = settle_size(tables, queue, spec); r.status) return r;
-  const std::pair asked_cpus(spec.cpus, spec.options->min_cpus);
+  const auto cpus = [&spec] {
+    return std::tuple(spec.cpus, spec.options->min_cpus, spec.options->cpus_per_gpu);
+  };
+  const auto asked_cpus = cpus();
   if (!keeps_memory_and_queue(admission, spec))
     if (Result r = raise_cpus_for_memory(tables, queue, spec); r.status) return r;
   Result result = admit_sized(tables, admission, spec, default_time);
-  if (result.status != 0 && asked_cpus != std::pair(spec.cpus, spec.options->min_cpus))
+  if (result.status != 0 && asked_cpus != cpus())
     result.message = with_raised_cpus(result.message, queue);
   return result;
 }

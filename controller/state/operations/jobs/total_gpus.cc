@@ -1,5 +1,6 @@
 #include "controller/state/operations/jobs/total_gpus.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "controller/state/tables/tables.h"
@@ -71,11 +72,17 @@ void drop_replaced_totals(uint32_t modify_mask, JobSpec& spec) {
     return (modify_mask & bit_of(field)) != 0;
   };
   JobOptions options = spec.options;
-  const bool has_own_gpus = fit::gpus_in(spec.gres) + shards_in(spec.gres) != 0;
-  if (changes(JobChange::gres) && (has_own_gpus || spec.gres.empty())) options.total_gpus.clear();
   if (changes(JobChange::cpus)) options.cpus_per_gpu = 0;
   if (changes(JobChange::memory_mb) || changes(JobChange::memory_per_cpu_mb)) {
     options.memory_per_gpu_mb = 0;
+  }
+  const uint64_t gpus = fit::gpus_in(spec.gres);
+  if (changes(JobChange::gres) && (gpus + shards_in(spec.gres) != 0 || spec.gres.empty())) {
+    options.total_gpus.clear();
+    const uint64_t cpus = gpus * std::exchange(options.cpus_per_gpu, 0);
+    options.min_cpus =
+        static_cast<uint32_t>(std::clamp<uint64_t>(cpus, options.min_cpus, UINT32_MAX));
+    spec.memory_mb = std::max(spec.memory_mb, gpus * std::exchange(options.memory_per_gpu_mb, 0));
   }
   spec.options = std::move(options);
 }

@@ -14,7 +14,8 @@ Result check_total_gpus(const JobSpec& spec);
 // Whether the hosts of such a job together have all its shares.
 bool has_all_shares(const std::vector<Alloc>& allocs, const JobSpec& spec);
 
-// A change of the job's GPUs, CPUs or memory replaces its total, or its amounts per GPU.
+// A change of the job's GPUs, CPUs or memory replaces its total, or its amounts per GPU. With
+// GPUs per host, the remaining amounts become amounts per host.
 void drop_replaced_totals(uint32_t modify_mask, JobSpec& spec);
 
 }  // namespace xce::state

@@ -23,12 +23,18 @@ bool has_exclusive_queue(const Tables& tables, const JobSpec& spec) {
 
 }  // namespace
 
-void settle_whole_hosts(const Tables& tables, JobSpec& spec) {
-  if (spec.exclusive && !spec.options->exclusive_by_queue) return;  // by its own request
-  const bool exclusive = has_exclusive_queue(tables, spec);
-  if (exclusive == spec.exclusive) return;
+void drop_whole_hosts_of_queue(JobSpec& spec) {
+  if (!spec.options->exclusive_by_queue) return;
   JobOptions options = spec.options;
-  spec.exclusive = options.whole_hosts = options.exclusive_by_queue = exclusive;
+  spec.exclusive = options.whole_hosts = options.exclusive_by_queue = false;
+  spec.options = std::move(options);
+}
+
+void add_whole_hosts_of_queue(const Tables& tables, JobSpec& spec) {
+  if (!has_exclusive_queue(tables, spec)) return;
+  JobOptions options = spec.options;
+  options.exclusive_by_queue = !spec.exclusive;
+  spec.exclusive = options.whole_hosts = true;
   spec.options = std::move(options);
 }
 

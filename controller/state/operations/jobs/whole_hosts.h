@@ -8,8 +8,10 @@ namespace xce::state {
 
 struct Tables;
 
-// Makes an admitted job exclusive if one of its queues is, and undoes that if none is any longer.
-void settle_whole_hosts(const Tables& tables, JobSpec& spec);
+// Before an admission: takes back what an earlier one has added.
+void drop_whole_hosts_of_queue(JobSpec& spec);
+// After it: gives the job whole hosts if one of its queues is exclusive.
+void add_whole_hosts_of_queue(const Tables& tables, JobSpec& spec);
 
 }  // namespace xce::state
 

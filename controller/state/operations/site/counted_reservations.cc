@@ -55,7 +55,8 @@ int64_t busy_until_ms(const Tables& tables, const std::string& host) {
 }
 
 // The hosts that other reservations have at the same time. Empty if one has all hosts.
-std::optional<std::set<std::string>> contested_hosts(const Tables& tables, const Reservation& wanted,
+std::optional<std::set<std::string>> contested_hosts(const Tables& tables,
+                                                     const Reservation& wanted,
                                                      const Reservations& others) {
   Reservation everywhere = wanted;
   everywhere.all_hosts = true;
@@ -77,8 +78,7 @@ std::vector<std::string> best_hosts(const Tables& tables, const Reservation& wan
   const HostNames of_queue =
       HostNames::parse(queue == nullptr ? "" : queue->hosts).value_or(HostNames());
   const std::set<std::string> listed(wanted.hosts.begin(), wanted.hosts.end());
-  const int64_t start_ms =
-      std::max(Timetable(wanted).next(tables.now_ms).start_ms, tables.now_ms);
+  const int64_t start_ms = std::max(Timetable(wanted).next(tables.now_ms).start_ms, tables.now_ms);
   std::vector<std::tuple<bool, int64_t, uint64_t, uint32_t, std::string>> ranked;
   each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
     const std::string& name = host.name;

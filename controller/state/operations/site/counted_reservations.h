@@ -1,5 +1,5 @@
-// Reservations that ask for a number of hosts. The controllers choose the hosts and list them in the
-// record, so everything else treats them as any other reservation. PURE.
+// Reservations that ask for a number of hosts. The controllers choose the hosts and list them in
+// the record, so everything else treats them as any other reservation. PURE.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_SITE_COUNTED_RESERVATIONS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_SITE_COUNTED_RESERVATIONS_H_
 

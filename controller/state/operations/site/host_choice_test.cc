@@ -44,6 +44,11 @@ class HostChoiceStateTest : public testing::Test {
     c.pass(1000);
   }
 
+  void change_queue(uint32_t mask, Queue to) {
+    to.name = "default";
+    ASSERT_EQ(c.run(root(), QueueControl{QueueAction::kUpdate, std::move(to), mask}).status, 0);
+  }
+
   static JobSpec with_total(uint32_t gpus, uint32_t tasks = 0) {
     return Cluster::with([=](JobOptions& options) {
       options.total_gpus = {{"gpu", gpus}};
@@ -112,6 +117,44 @@ TEST_F(HostChoiceStateTest, AJobIsExclusiveOnlyWhileItsQueueIs) {
   move.modify.queue = "default";
   c.run(alice(), move);
   EXPECT_FALSE(c.job(move.ids[0]).spec.exclusive);
+}
+
+TEST_F(HostChoiceStateTest, AnExclusiveJobAlsoGetsTheGpusInAnExclusiveQueue) {
+  Queue whole;
+  whole.exclusive = true;
+  change_queue(bit_of(QueueChange::exclusive), whole);
+  JobSpec spec = a_job();
+  spec.exclusive = true;
+  EXPECT_TRUE(c.job(c.run(alice(), spec).job).spec.options->whole_hosts);
+}
+
+TEST_F(HostChoiceStateTest, MemoryPerGpuAddsCpusAboveTheQueuesMaximum) {
+  Queue limited;
+  limited.max_memory_per_cpu_mb = 100;
+  change_queue(bit_of(QueueChange::max_memory_per_cpu_mb), limited);
+  const JobSpec spec = Cluster::with([](JobOptions& options) {
+    options.total_gpus = {{"gpu", 2}};
+    options.memory_per_gpu_mb = 150;
+  });
+  EXPECT_EQ(c.job(c.run(alice(), spec).job).spec.options->cpus_per_gpu, 2U);
+}
+
+TEST_F(HostChoiceStateTest, GpusPerHostReplaceATotalAndKeepItsAmountsPerGpu) {
+  const JobSpec spec = Cluster::with([](JobOptions& options) {
+    options.total_gpus = {{"gpu", 4}};
+    options.cpus_per_gpu = 2;
+    options.memory_per_gpu_mb = 150;
+  });
+  JobControl change;
+  change.ids = {c.run(alice(), spec).job};
+  change.action = JobAction::kModify;
+  change.modify_mask = bit_of(JobChange::gres);
+  change.modify.gres = std::vector<Gres>{{"gpu", 2}};
+  c.run(alice(), change);
+  const JobSpec& changed = c.job(change.ids[0]).spec;
+  EXPECT_TRUE(changed.options->total_gpus.empty());
+  EXPECT_EQ(changed.options->min_cpus, 4U);
+  EXPECT_EQ(changed.memory_mb, 300U);
 }
 
 TEST_F(HostChoiceStateTest, AQosRefusesJobsBelowItsMinimum) {

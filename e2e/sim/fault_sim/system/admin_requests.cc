@@ -24,7 +24,7 @@ constexpr uint32_t kQueueLimits =
     bit_of(QueueChange::max_running_per_user) | bit_of(QueueChange::max_cpus_per_user) |
     bit_of(QueueChange::max_pending_per_user) | bit_of(QueueChange::allowed_users) |
     bit_of(QueueChange::allowed_groups) | bit_of(QueueChange::min_run_s) |
-    bit_of(QueueChange::max_memory_per_cpu_mb);
+    bit_of(QueueChange::max_memory_per_cpu_mb) | bit_of(QueueChange::exclusive);
 
 struct AdminRequest {
   Op op;
@@ -98,7 +98,7 @@ AdminRequest change_queue_settings(Caller& caller) {
   Queue& queue = control.queue;
   control.mask = kQueueLimits;
   std::string text;
-  switch (random.below(10)) {
+  switch (random.below(11)) {
     case 0: text = absl::StrCat("max-time=", queue.max_time_s = few(random, 12)); break;
     case 1: text = absl::StrCat("max-running=", queue.max_running = few(random, 2)); break;
     case 2: text = absl::StrCat("max-running-per-user=", queue.max_running_per_user = 1); break;
@@ -116,6 +116,10 @@ AdminRequest change_queue_settings(Caller& caller) {
     case 8:
       queue.max_memory_per_cpu_mb = 150 + 150 * few(random, 3);
       text = absl::StrCat("max-memory-per-cpu=", queue.max_memory_per_cpu_mb);
+      break;
+    case 9:
+      queue.exclusive = true;
+      text = "exclusive";
       break;
     default: text = "no limits";
   }
@@ -158,6 +162,8 @@ AdminRequest change_account(Caller& caller) {
           absl::StrCat("set QOS ", kQosName, " to ", limit_quota(random, &control.policy.qos.all));
       control.policy.qos.deny_on_limit = random.one_in(2);
       if (control.policy.qos.deny_on_limit) text += " deny-on-limit";
+      control.policy.qos.min_nodes = random.one_in(3) ? 2 : 0;
+      if (control.policy.qos.min_nodes != 0) text += " min-nodes=2";
       break;
     case 4: {
       const uint32_t cpus = few(random, 6);
@@ -227,9 +233,14 @@ AdminRequest change_reservation(Caller& caller) {
   window.all_hosts = window.maintenance = caller.random.one_in(4);
   if (window.all_hosts) window.hosts.clear();
   if (caller.random.one_in(4)) window.repeat = Repetition::kHourly;
-  return {control,
-          absl::StrCat("reserve ", window.all_hosts ? "all hosts" : window.hosts[0], " for ",
-                       window.users[0], ", ", length_s, " s, repeat ", name_of(window.repeat))};
+  std::string hosts = window.all_hosts ? "all hosts" : window.hosts[0];
+  if (!window.all_hosts && length_s % 3 == 0) {
+    window.hosts.clear();
+    window.host_count = 1;
+    hosts = "any host";
+  }
+  return {control, absl::StrCat("reserve ", hosts, " for ", window.users[0], ", ", length_s,
+                                " s, repeat ", name_of(window.repeat))};
 }
 
 AdminRequest plan_reboots(Caller& caller) {
@@ -309,6 +320,8 @@ AdminRequest apply_configuration(Caller& caller) {
   change.put.licenses = {{kLicenseName, few(caller.random, 3)}};
   if (caller.scene.setup.has(Feature::kRacks))
     change.put.topology = make_topology(caller.scene.setup, caller.random.next());
+  if (caller.random.one_in(2))
+    change.put.host_weights.push_back({some_host(caller), few(caller.random, 3)});
   change.check_only = caller.random.one_in(5);
   const uint64_t meanings = caller.random.below(12);
   change.put.compatibility = static_cast<Compatibility>(meanings % 3);

@@ -10,6 +10,7 @@
 #include "model/accounting/quota.h"
 #include "model/fit/parts.h"
 #include "model/types/compatibility.h"
+#include "model/types/gpu_fractions.h"
 #include "model/types/job_queues.h"
 
 namespace xce::sim {
@@ -96,6 +97,7 @@ std::string excess_in_size(const Scene& scene, const JobSpec& spec, const Queue&
   if (queue.max_memory_per_cpu_mb != 0 && spec.memory_mb > host_cpus * queue.max_memory_per_cpu_mb)
     return "it has too much memory per CPU";
   const Policy* const qos = find_policy(scene, "qos " + spec.options->qos);
+  if (qos != nullptr && spec.nodes < qos->qos.min_nodes) return "it has too few hosts for its QOS";
   if (qos == nullptr || !qos->qos.deny_on_limit) return "";
   for (const Scope& scope : account_scopes(scene, spec, queue))
     if (exceeds(scope.quota, &Quota::max_cpus, cpus))
@@ -108,6 +110,8 @@ std::string obstacle_to(const Scene& scene, const Job& job, const Queue& queue, 
   const JobSpec& spec = job.spec;
   if (decided.queue && !queue.open && !(decided.requeued && follows_04(job)))
     return "its queue is closed";
+  if (decided.queue && queue.exclusive && is_waiting(job.state) && !spec.exclusive)
+    return "it does not get whole hosts";
   const bool is_in_group =
       decided.for_owner ? !queue.allowed_groups.empty() : contains(queue.allowed_groups, spec.user);
   if (decided.queue && queue.allowed_users.size() + queue.allowed_groups.size() != 0 &&
@@ -179,6 +183,17 @@ std::string exceeded_limit(const Scene& scene, const Job& job) {
   return "";
 }
 
+void check_total_gpus(Scene& scene, const Job& job) {
+  for (const Gres& total : job.spec.options->total_gpus) {
+    uint32_t gpus = 0;
+    for (const Alloc& alloc : job.allocs)
+      for (const Gres& gres : alloc.gres) gpus += is_gpu(gres.name) ? gres.count : 0;
+    if (gpus < total.count || (gpus > total.count && !job.spec.exclusive))
+      scene.findings.broken(Rule::kGpus, "job ", job.id, " starts with ", gpus, " GPUs instead of ",
+                            total.count);
+  }
+}
+
 void check_budget(Scene& scene, const Job& job) {
   const Policy* const account = find_policy(scene, association_key(job.spec.account));
   if (account == nullptr || account->association.budgets.empty()) return;
@@ -200,7 +215,8 @@ bool could_use(const Scene& scene, const JobFacts& waiting, const std::vector<Al
   return (waiting.record.why == Why::kResources || waiting.record.why == Why::kPriority) &&
          waiting.changed + 3 * kSecond < scene.world.now() && spec.nodes <= allocs.size() &&
          spec.cpus <= allocs[0].cpus && spec.memory_mb == 0 && spec.gres.empty() &&
-         !spec.exclusive && spec.options->licenses.empty() && spec.array_limit == 0 &&
+         spec.options->total_gpus.empty() && !spec.exclusive && spec.options->licenses.empty() &&
+         spec.array_limit == 0 &&
          (!scene.setup.has(Feature::kRacks) ||
           (spec.nodes == 1 && !spec.options->exclusive_racks)) &&
          waiting.record.attempts->avoided.empty();
@@ -315,6 +331,7 @@ void check_placement(Scene& scene, JobFacts& job) {
                           " starts with more memory than the submit filter allows");
   if (const std::string why = exceeded_limit(scene, record); !why.empty())
     scene.findings.broken(Rule::kLimit, "job ", record.id, " starts although ", why);
+  check_total_gpus(scene, record);
   check_budget(scene, record);
   check_racks(scene, record);
   check_precedence(scene, job);

@@ -20,7 +20,9 @@ bool suits(EventKind kind, const Job& job) {
     case EventKind::kPoolHost:
     case EventKind::kReclaim:
     case EventKind::kStep: return has_hosts(job.state);
-    case EventKind::kGpuFault: return has_hosts(job.state) && !job.spec.gres.empty();
+    case EventKind::kGpuFault:
+      return has_hosts(job.state) &&
+             (!job.spec.gres.empty() || !job.spec.options->total_gpus.empty());
     default: return group_of(kind) == EventGroup::kHostFault ? has_hosts(job.state) : true;
   }
 }

@@ -1,5 +1,6 @@
 #include "e2e/sim/fault_sim/system/job_maker.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -79,6 +80,14 @@ void make_heterogeneous(const JobSpec& spec, JobOptions* options) {
   if (second.cpus < 2) return;
   second.tasks = second.nodes + 1;
   second.cpus /= 2;
+}
+
+// The GPUs of all hosts become a total, which is one less if that leaves a GPU for each host.
+void use_total_gpus(JobSpec* spec, JobOptions* options) {
+  if (spec->gres.empty() || fraction_ppm_in(spec->gres) != 0 || has_rack_options(*options)) return;
+  const uint32_t all = std::exchange(spec->gres, {}).get()[0].count * spec->nodes;
+  options->total_gpus = {{"gpu", std::max(all - 1, spec->nodes)}};
+  options->max_nodes = spec->nodes;
 }
 
 void add_rare_options(Dice& dice, JobSpec* spec, JobOptions* options) {
@@ -177,6 +186,7 @@ JobSpec make_job(const Setup& setup, Random& random, const std::string& owner, J
   add_rare_options(dice, &spec, &options);
   if (setup.has(Feature::kRacks)) add_rack_options(number >> 32, spec.nodes, &options);
   if ((number >> 16) % 3 == 0) split_into_parts(&spec, &options);
+  if ((number >> 16) % 3 == 1) use_total_gpus(&spec, &options);
   if ((number >> 24) % 4 != 0) make_heterogeneous(spec, &options);
   spec.options = std::move(options);
   return spec;
@@ -214,6 +224,7 @@ std::string describe(const JobSpec& spec) {
   number("memory", spec.memory_mb);
   number("gpus", spec.gres.empty() ? 0 : spec.gres.get()[0].count);
   number("gpu-millionths", spec.gres.empty() ? 0 : spec.gres.get()[0].fraction_ppm);
+  for (const Gres& total : spec.options->total_gpus) number("total-gpus", total.count);
   for (const JobPart& part : spec.options->parts)
     absl::StrAppend(&text, " --part nodes=", part.nodes, ",tasks=", part.tasks, ",cpus=", part.cpus,
                     ",memory=", part.memory_mb,

@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+"""Weights, whole hosts, counted reservations, minimum sizes and totals of GPUs, through commands.
+
+The site has four hosts, of which n3 and n4 have two GPUs each.
+"""
+
+import pathlib
+import sys
+
+import cases
+from checks import await_state, eventually, expect, expect_match, submit
+
+HOST = "srun --quiet printenv SLURMD_NODENAME"
+GPUS = "sh -c 'echo $SLURMD_NODENAME $CUDA_VISIBLE_DEVICES' | sort -u"
+
+
+def weights(folder: pathlib.Path) -> None:
+    cases.sh("scontrol update NodeName=n1 Weight=5; xce host weight 'n[3-4],new' 9", folder)
+    expect(folder, "sinfo -h -N -p normal -o %w | xargs", "5 1 9 9")
+    expect(folder, HOST, "n2")
+    expect_match(folder, "xce host show n1", "Weight +5")
+    cases.sh("xce config export >site.toml; scontrol write config slurm.conf", folder)
+    expect_match(folder, "grep NodeName=n1 slurm.conf", "Weight=5")
+    expect_match(folder, "scontrol update NodeName=n1 Weight=0", "from 1 to", code=1)
+    cases.sh("xce host weight 'n[1-4]' 1; xce config apply site.toml", folder)
+    expect(folder, "sinfo -h -N -p normal -o %w | xargs", "5 1 9 9")
+    cases.sh("xce host weight 'n[1-4],new' 1", folder)
+
+
+def whole_hosts(folder: pathlib.Path) -> None:
+    cases.sh("scontrol create PartitionName=whole Nodes=n4 OverSubscribe=EXCLUSIVE", folder)
+    expect_match(folder, "scontrol show partition whole", "OverSubscribe=EXCLUSIVE")
+    expect(folder, "salloc -Q -p whole -N1 srun -n2 echo task", "task\ntask")
+    expect(folder, "xce run --quiet --queue whole -- printenv CUDA_VISIBLE_DEVICES", "0,1")
+    cases.sh("xce queue modify whole --exclusive no", folder)
+    expect(folder, "srun --quiet -p whole printenv SLURM_CPUS_ON_NODE", "1")
+
+
+def counted_reservation(folder: pathlib.Path) -> None:
+    create = "scontrol create reservation StartTime=now Duration=60 Users=bob ReservationName="
+    cases.sh(f"{create}lab NodeCnt=1 PartitionName=whole", folder)
+    expect_match(folder, "scontrol -o show reservation lab", "Nodes=n4 .*PartitionName=whole")
+    expect_match(folder, f"{create}more NodeCnt=4", "nodes are busy", code=1)
+    cases.sh("xce reservation modify lab --host-count 2 --hosts-from normal", folder)
+    expect_match(folder, "scontrol -o show reservation lab", r"Nodes=n\[1,4\] ")
+    cases.sh("xce reservation delete lab", folder)
+
+
+def minimum_sizes(folder: pathlib.Path) -> None:
+    cases.sh("sacctmgr -i add qos wide MinTRESPerJob=node=2", folder)
+    expect(folder, "sacctmgr -nP show qos wide format=MinTRES", "node=2")
+    expect_match(folder, "sbatch --qos=wide --wrap true", "QOS", code=1)
+    expect_match(folder, "! xce submit --qos wide -- true", "at least 2 hosts")
+    await_state(folder, submit(folder, "--qos=wide -N2 --wrap true"), "COMPLETED")
+
+
+def total_of_gpus(folder: pathlib.Path) -> None:
+    other = submit(folder, "-w n3 --gres=gpu:1 --wrap 'sleep 300'")
+    await_state(folder, other, "RUNNING")
+    for options in ("-N1-2 --gpus=3", "-n3 --gpus=3", "--gpus=3 --cpus-per-gpu=1"):
+        expect_match(folder, f"srun --quiet {options} {GPUS}", r"\An3 1\nn4 ")
+    expect(folder, f"salloc -Q --gpus=3 --mem-per-gpu=100M srun {GPUS}", "n3 1\nn4 0,1")
+    run = "xce run --quiet --total-gpus 3 --label --"
+    expect(folder, f"{run} {GPUS} | cut -c4- | sort", "n3 1\nn4 0,1")
+    waiting = submit(folder, "--gpus=4 --mem-per-gpu=100M --wrap true")
+    expect_match(folder, f"scontrol show job {waiting}", "(?s)mem=400M.*TresPerJob=gres.gpu:4")
+    eventually(folder, f"squeue -h -j {waiting} -o %r", "Resources")
+    cases.sh(f"scancel {other}", folder)
+    await_state(folder, waiting, "COMPLETED")
+
+
+def in_order(folder: pathlib.Path) -> None:
+    """These share the hosts."""
+    weights(folder)
+    whole_hosts(folder)
+    counted_reservation(folder)
+    minimum_sizes(folder)
+    total_of_gpus(folder)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.run([("host_choice", in_order)]))
