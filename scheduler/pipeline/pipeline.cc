@@ -195,6 +195,7 @@ void Pipeline::apply(uint64_t retake, const std::vector<std::pair<Index, Event>>
     unasked = shared_.view.tracker().has_unasked();
     has_pools = shared_.view.rules().has_pools();
   });
+  has_news_ = true;
   if (has_pools) pools_.wake();
   if (unasked) decisions_.poke();
 }
@@ -305,7 +306,9 @@ bool Pipeline::decide(Decision* starts, Decision* evictions) {
   starts->dispatches = std::move(result.dispatches);
   evictions->evictions = std::move(result.evictions);
   reasons_due_ = shared_.view.waiting() > 0;
-  if (result.more) replan();
+  // While nothing happens, a long sweep proceeds only with the timer.
+  if (result.more || (result.is_unfinished && has_news_)) replan();
+  if (!result.is_unfinished) has_news_ = false;
   return !result.more;
 }
 

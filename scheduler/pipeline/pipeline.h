@@ -125,6 +125,7 @@ class Pipeline {
   bool stop_ = false;
   std::atomic<uint64_t> rounds_picked_{0};
   std::atomic<int64_t> longest_round_ms_{0};
+  std::atomic<bool> has_news_{true};      // since the last sweep
   std::atomic<bool> reasons_due_{false};  // some were held back; look again soon
 };
 

@@ -10,6 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/crash_point.h"
 #include "model/configuration/pool_rules.h"
+#include "scheduler/pipeline/read_outlook.h"
+#include "scheduler/policy/view/snapshot.h"
 
 namespace xce::sched {
 namespace {
@@ -18,6 +20,8 @@ constexpr int64_t kPoolTickMs = 1000;
 // After work that took some time, the driver rests this many times as long. Starts wait while it
 // holds the view.
 constexpr int64_t kPoolRestFactor = 9;
+// The same after a plan, which works on a copy.
+constexpr int64_t kPlanRestFactor = 3;
 constexpr int64_t kMinTurnRestMs = 5, kMinPlanRestMs = 50;
 
 }  // namespace
@@ -32,6 +36,7 @@ PoolDriver::PoolDriver(client::Link* link, const SchedulerSession* session, Shar
       now_ms_(std::move(now_ms)),
       log_(std::move(log)) {
   plan_options_.round = round;
+  plan_options_.is_cancelled = [this] { return stop_.load(); };
 }
 
 void PoolDriver::stop() {
@@ -136,12 +141,34 @@ bool PoolDriver::turn(uint64_t epoch) {
   return plan_due_ || keeper_.awaits_log(now_ms) || publish(epoch, plan(epoch));
 }
 
+// Releases the lock while it places the jobs, so that no start waits for that.
+HostDemand PoolDriver::demand(std::unique_lock<std::mutex>* lock) {
+  View& view = shared_->view;
+  if (!view.rules().has_pools()) return {};
+  const int64_t time_ms = now_ms_();
+  view.set_now(time_ms);
+  view.release_parked(time_ms);
+  if (view.ready().size() == 0) return {};
+  Snapshot snapshot = Snapshot::for_pools(plan_options_.max_jobs);
+  const uint64_t retake = shared_->retake;
+  read_in_slices(*shared_, lock, &snapshot);
+  if (retake != shared_->retake) return {};  // its names are those of another view
+  lock->unlock();
+  HostDemand found = find_demand(snapshot.build(time_ms).get(), time_ms, plan_options_);
+  lock->lock();
+  return found;
+}
+
 std::vector<InstanceChange> PoolDriver::plan(uint64_t epoch) {
-  std::lock_guard<std::mutex> lock(shared_->mutex);
-  const int64_t began_ms = monotonic_ms(), time_ms = now_ms_();
-  std::vector<InstanceChange> planned = plan_pools(&shared_->view, time_ms, plan_options_);
-  const int64_t ended_ms = monotonic_ms();
-  next_plan_ms_ = ended_ms + std::max(kMinPlanRestMs, (ended_ms - began_ms) * kPoolRestFactor);
+  std::unique_lock<std::mutex> lock(shared_->mutex);
+  const int64_t began_ms = monotonic_ms();
+  const uint64_t retake = shared_->retake;
+  HostDemand found = demand(&lock);
+  const int64_t ended_ms = monotonic_ms(), time_ms = now_ms_();
+  next_plan_ms_ = ended_ms + std::max(kMinPlanRestMs, (ended_ms - began_ms) * kPlanRestFactor);
+  if (stop_ || retake != shared_->retake) return {};
+  std::vector<InstanceChange> planned =
+      plan_for_demand(&shared_->view, time_ms, plan_options_, std::move(found));
   std::map<std::string, Pool> pools;
   for (const Pool* const pool : shared_->view.rules().pools())
     pools[pool->name] = with_defaults(*pool);

@@ -1,6 +1,6 @@
 // Runs the pools in the active scheduler: plans, writes the intents, calls the providers and writes
 // what they answered. It has one thread of its own, and one for each call. The view is never locked
-// during a call, so a broken provider delays nothing else.
+// during a call or while jobs are placed, so neither a broken provider nor a plan delays a start.
 #ifndef XCE_SCHEDULER_PIPELINE_POOL_DRIVER_H_
 #define XCE_SCHEDULER_PIPELINE_POOL_DRIVER_H_
 
@@ -54,6 +54,7 @@ class PoolDriver {
   bool turn(uint64_t epoch);
   std::vector<PoolRecord> records();
   void launch(ProviderCall call);
+  HostDemand demand(std::unique_lock<std::mutex>* lock);
   std::vector<InstanceChange> plan(uint64_t epoch);
   bool publish(uint64_t epoch, const std::vector<InstanceChange>& changes);
 

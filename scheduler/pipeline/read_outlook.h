@@ -1,4 +1,4 @@
-// Copies what estimates need from the shared view, and lets rounds run between the slices.
+// Copies what estimates and plans for pools need from the shared view, and lets rounds run between the slices.
 #ifndef XCE_SCHEDULER_PIPELINE_READ_OUTLOOK_H_
 #define XCE_SCHEDULER_PIPELINE_READ_OUTLOOK_H_
 
@@ -12,20 +12,25 @@
 
 namespace xce::sched {
 
-inline Outlook read_outlook(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
-                            JobId also = 0) {
+// Calls reader->read(view) until that returns false. `lock` holds the view's mutex.
+template <typename Reader>
+void read_in_slices(const SharedView& shared, std::unique_lock<std::mutex>* lock, Reader* reader) {
   constexpr auto kSlice = std::chrono::milliseconds(2);
   constexpr auto kPause = std::chrono::microseconds(200);  // the mutex is not fair
-  std::unique_lock<std::mutex> lock(shared->mutex);
-  auto locked = std::chrono::steady_clock::now();
-  Outlook outlook(shared->view, now_ms, limits, also);
-  do {
+  for (auto locked = std::chrono::steady_clock::now(); reader->read(shared.view);) {
     if (std::chrono::steady_clock::now() - locked < kSlice) continue;
-    lock.unlock();
+    lock->unlock();
     std::this_thread::sleep_for(kPause);
-    lock.lock();
+    lock->lock();
     locked = std::chrono::steady_clock::now();
-  } while (outlook.read(shared->view));
+  }
+}
+
+inline Outlook read_outlook(SharedView* shared, int64_t now_ms, const EstimateLimits& limits,
+                            JobId also = 0) {
+  std::unique_lock<std::mutex> lock(shared->mutex);
+  Outlook outlook(shared->view, now_ms, limits, also);
+  read_in_slices(*shared, &lock, &outlook);
   return outlook;
 }
 

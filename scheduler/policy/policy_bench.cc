@@ -3,36 +3,34 @@
 //   bazel run --config=release //scheduler/policy:policy_bench -- [jobs] [hosts] [--racks]
 //       [workload...]
 // --racks puts the hosts into racks of 18, which the workloads with GPUs always have.
-// The view is locked during the first four; the pipeline works on beside the last.
+// The view is locked during the rounds, the reasons and the slices, but not during "the rest".
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <functional>
 #include <string>
 #include <vector>
 
 #include "scheduler/policy/explain/estimate.h"
 #include "scheduler/policy/policy_testutil.h"
+#include "scheduler/policy/view/snapshot.h"
 #include "scheduler/pools/planner.h"
 
 namespace xce::sched {
 namespace {
 
-using Clock = std::chrono::steady_clock;
-
-double ms_since(Clock::time_point begin) {
-  return std::chrono::duration<double, std::milli>(Clock::now() - begin).count();
-}
+// CPU time, which varies less than the clock on a busy machine.
+double cpu_ms() { return 1000.0 * static_cast<double>(std::clock()) / CLOCKS_PER_SEC; }
 
 // Times of one kind of work.
 class Times {
  public:
   template <typename Work>
   void take(Work work) {
-    const auto begin = Clock::now();
+    const double begin_ms = cpu_ms();
     work();
-    const double ms = ms_since(begin);
+    const double ms = cpu_ms() - begin_ms;
     sum_ += ms;
     max_ = std::max(max_, ms);
     ++n_;
@@ -197,6 +195,18 @@ void put_pool(const Workload& workload, Story* s) {
   s->put(policy);
 }
 
+void time_pool_plan(const RoundLimits& limits, Story* s) {
+  Times locked, rest;
+  const PlanOptions options{limits};
+  Snapshot snapshot = Snapshot::for_pools(options.max_jobs);
+  for (bool more = true; more;) locked.take([&] { more = snapshot.read(s->view); });
+  HostDemand demand;
+  rest.take([&] { demand = find_demand(snapshot.build(s->now_ms).get(), s->now_ms, options); });
+  locked.take([&] { plan_for_demand(&s->view, s->now_ms, options, std::move(demand)); });
+  locked.print("the pool: a slice with the view locked");
+  rest.print("the pool: the rest");
+}
+
 void run(const Workload& workload, int jobs, int hosts, bool racks) {
   printf("%s: %s\n", workload.name, workload.what);
   Story s;
@@ -225,20 +235,22 @@ void run(const Workload& workload, int jobs, int hosts, bool racks) {
   for (int q = 0; q < 4; ++q) s.queue("queue" + std::to_string(q)).priority = q;
   s.queue("queue0").preemptible = workload.preemption;
   for (int i = 1; i <= jobs + hosts * (workload.gpus ? 1 : 8); ++i) workload.fill(i, &s.job(i));
-  Times hear, fill, idle, one_ends, reasons, outlook, rest, pools;
+  Times hear, fill, idle, one_ends, reasons, outlook, rest;
   size_t started = 0;
   const auto fill_hosts = [&] {
     // Every other round is not timed and has no bounds, so that the hosts fill up in few rounds.
     RoundLimits large = limits;
     large.max_dispatches = hosts / 4 + 1;
-    large.max_looks *= 1000;
-    for (size_t n = 1, round = 0; n > 0; started += n) {
+    large.max_tries = large.max_looks = large.max_promise_looks = large.max_offers = SIZE_MAX;
+    bool is_unfinished = false;
+    for (size_t n = 1, round = 0; n > 0 || is_unfinished; started += n) {
       RoundResult result;
       if (round++ % 2 == 0)
         fill.take([&] { result = run_round(&s.view, s.now_ms, limits); });
       else
         result = run_round(&s.view, s.now_ms, large);
       n = result.dispatches.size();
+      is_unfinished = result.is_unfinished;
       for (const Dispatch& dispatch : result.dispatches) s.accept(dispatch);
     }
   };
@@ -272,18 +284,13 @@ void run(const Workload& workload, int jobs, int hosts, bool racks) {
   outlook.take([&] { copy.emplace(s.view, s.now_ms, EstimateLimits{limits}); });
   for (bool more = true; more;) outlook.take([&] { more = copy->read(s.view); });
   rest.take([&] { estimates = estimate_starts(*std::move(copy), {limits}).size(); });
-  for (int i = 0; workload.pool && i < 5; ++i) {
-    PlanOptions options;
-    options.round = limits;
-    pools.take([&] { plan_pools(&s.view, s.now_ms, options); });
-  }
   fill.print("a round that starts jobs");
   idle.print("a round in which nothing starts");
   one_ends.print("one job ends, and a round");
   reasons.print("a pass over the reasons");
   outlook.print("estimates: a slice with the view locked");
   rest.print("estimates: the rest");
-  if (workload.pool) pools.print("a plan for the pool");
+  if (workload.pool) time_pool_plan(limits, &s);
   hear.print("the view hears of all jobs");
   printf("  %zu jobs have an estimate\n", estimates);
 }

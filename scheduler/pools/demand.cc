@@ -7,6 +7,7 @@
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/pool_spending.h"
 #include "scheduler/policy/placement/cheapest.h"
+#include "scheduler/policy/round/idle_cluster.h"
 #include "scheduler/policy/round/schedule.h"
 #include "scheduler/pools/starting_order.h"
 #include "scheduler/pools/trial.h"
@@ -29,8 +30,8 @@ bool needs_several_hosts(const ClassKey& key) { return key.nodes > 1 || key.shap
 class DemandFinder {
  public:
   DemandFinder(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
-               const RoundLimits& limits, size_t max_jobs)
-      : view_(*view), rooms_(rooms), now_ms_(now_ms), trial_(view, now_ms, limits, max_jobs) {
+               const PlanOptions& options)
+      : view_(*view), rooms_(rooms), now_ms_(now_ms), trial_(view, now_ms, options) {
     for (const PoolRoom& room : rooms) left_.push_back(room.hosts);
   }
 
@@ -58,7 +59,7 @@ class DemandFinder {
       for (const Alloc& alloc : dispatch.allocs)
         booking.hosts.emplace_back(alloc.host, job.key.tasks_of(alloc));
     }
-    demand_.complete = !trial_.is_full() && !trial_.has_skipped_searches();
+    demand_.complete = !trial_.is_full();
     for (const NewHost& host : demand_.new_hosts)
       if (surprised_.count(host.owner) != 0) demand_.thwarted.insert(host.owner);
     if (has_wide_jobs()) serve_wide_jobs(started_for, awaited);
@@ -140,11 +141,11 @@ class DemandFinder {
   bool has_work() const { return view_.ready().size() != 0 && !trial_.is_full(); }
 
   bool has_wide_jobs() const {
-    size_t looks = 0;
-    for (const auto& [line, heads] : view_.ready().lines())
-      for (const auto& [position, head] : heads)
-        if (needs_several_hosts(*head.cls->key) || ++looks == RoundLimits().max_tries)
-          return has_work();
+    for (const auto& [line, heads] : view_.ready().lines()) {
+      for (const auto& [position, head] : heads) {
+        if (needs_several_hosts(*head.cls->key)) return has_work();
+      }
+    }
     return false;
   }
 
@@ -246,21 +247,20 @@ class DemandFinder {
   std::vector<Share> hosts_if_idle(const ClassKey& key,
                                    const std::set<std::string>* among = nullptr) const {
     if (is_held_back(key)) return {};
-    const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
-    Supply supply = each_host(view_.hosts(), kNever, [&](const HostSlot& host, const Demand& part) {
-      if (host.excludes(part.need, now_ms_, until_ms) != nullptr) return Offer{};
-      if (among != nullptr && among->count(host.name) == 0) return Offer{};
+    IdleCluster idle;
+    idle.gives_fewest_hosts = false;
+    idle.cost_of = [this](const HostSlot& host) -> int64_t {
       const auto offered = offered_.find(host.name);
-      const size_t cost = offered != offered_.end() ? 2 + offered->second : host.idle() ? 0 : 1;
-      return Offer{&host, part.tasks_in(host.total, host.total, true), host.total.cpus,
-                   static_cast<int64_t>(cost)};
-    });
-    supply.all_idle = true;
-    const auto select = [&](const Where& where) {
-      Selection found = select_hosts(key, where, supply);
-      return found.hosts.empty() || limit_on(view_, key, &found.hosts) ? Selection() : found;
+      if (offered != offered_.end()) return 2 + static_cast<int64_t>(offered->second);
+      return host.idle() ? 0 : 1;
     };
-    const Where allowed = allowed_hosts(view_, key, nullptr);
+    const auto select = [&](const Where& where) {
+      return fit_on(idle, view_, key, where, nullptr).hosts;
+    };
+    Where allowed = allowed_hosts(view_, key, nullptr);
+    if (among != nullptr) {
+      allowed = allowed.only([among](const HostSlot& host) { return among->count(host.name) != 0; });
+    }
     return select(cheapest_hosts(key, allowed, select(allowed), select)).hosts;
   }
 
@@ -416,11 +416,11 @@ std::vector<PoolRoom> rooms_of_pools(const View& view, int64_t now_ms) {
   return rooms;
 }
 
-HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
-                       const RoundLimits& limits, size_t max_jobs) {
-  if (view->ready().size() == 0) return {};
+HostDemand find_demand(View* view, int64_t now_ms, const PlanOptions& options) {
+  if (!view->rules().has_pools() || view->ready().size() == 0) return {};
+  const std::vector<PoolRoom> rooms = rooms_of_pools(*view, now_ms);
   std::map<JobId, std::vector<std::string>> awaited;
-  HostDemand demand = DemandFinder(view, rooms, now_ms, limits, max_jobs).run(&awaited);
+  HostDemand demand = DemandFinder(view, rooms, now_ms, options).run(&awaited);
   std::map<JobId, std::set<std::string>> by_record;
   for (const auto& [task, hosts] : awaited)
     by_record[view->find(task)->id].insert(hosts.begin(), hosts.end());

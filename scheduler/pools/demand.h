@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "scheduler/policy/round/round.h"
+#include "scheduler/pools/plan_options.h"
 
 namespace xce::sched {
 
@@ -49,8 +50,7 @@ struct HostDemand {
 };
 
 // Leaves the view as it was, apart from its time.
-HostDemand find_demand(View* view, const std::vector<PoolRoom>& rooms, int64_t now_ms,
-                       const RoundLimits& limits, size_t max_jobs);
+HostDemand find_demand(View* view, int64_t now_ms, const PlanOptions& options);
 
 }  // namespace xce::sched
 

@@ -200,9 +200,16 @@ class PoolPlan {
     return item;
   }
 
+  // The pool or the job may have changed since the demand was found.
+  bool is_still_wanted(const NewHost& host) const {
+    const JobRecord* const owner = view_.find(host.owner);
+    return started_ < room_.hosts && owner != nullptr && owner->place == Place::kReady &&
+           std::find(room_.names.begin(), room_.names.end(), host.name) != room_.names.end();
+  }
+
   void start_needed() {
     for (const NewHost& host : demand_.new_hosts) {
-      if (host.pool != pool_.name) continue;
+      if (host.pool != pool_.name || !is_still_wanted(host)) continue;
       InstanceChange& item = start(host.name);
       item.for_job = host.for_job;
       item.owner_job = host.owner;
@@ -239,9 +246,12 @@ class PoolPlan {
 }  // namespace
 
 std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOptions& options) {
+  return plan_for_demand(view, now_ms, options, find_demand(view, now_ms, options));
+}
+
+std::vector<InstanceChange> plan_for_demand(View* view, int64_t now_ms, const PlanOptions& options,
+                                            HostDemand demand) {
   const std::vector<PoolRoom> rooms = rooms_of_pools(*view, now_ms);
-  HostDemand demand;
-  if (!rooms.empty()) demand = find_demand(view, rooms, now_ms, options.round, options.max_jobs);
   std::map<std::string, std::vector<const Host*>> hosts;  // by pool
   for (const auto& [name, entry] : view->pool_hosts().all())
     hosts[entry.host.instance_of_pool->pool].push_back(&entry.host);

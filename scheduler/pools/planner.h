@@ -8,20 +8,17 @@
 
 #include "model/types/pool.h"
 #include "scheduler/policy/round/round.h"
+#include "scheduler/pools/demand.h"
+#include "scheduler/pools/plan_options.h"
 
 namespace xce::sched {
-
-struct PlanOptions {
-  RoundLimits round;
-  size_t max_jobs = 20'000;  // that one plan places
-  // Since when this scheduler has been able to reach the cluster. A host is not blamed for being
-  // silent before then.
-  int64_t connected_ms = 0;
-};
 
 // Changes with the actions kStart, which still lack their keys, kDrain, kStop, kStopFailed, kRelease
 // and kExhaust. Also stores in the view how many hosts are starting for each job.
 std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOptions& options);
+// The same for a demand that was found on a recent copy of the view. This part is cheap.
+std::vector<InstanceChange> plan_for_demand(View* view, int64_t now_ms, const PlanOptions& options,
+                                            HostDemand demand);
 
 }  // namespace xce::sched
 

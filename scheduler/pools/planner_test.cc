@@ -13,6 +13,7 @@
 #include "model/codes/code.h"
 #include "scheduler/policy/explain/why.h"
 #include "scheduler/policy/policy_testutil.h"
+#include "scheduler/policy/view/snapshot.h"
 
 namespace xce::sched {
 namespace {
@@ -43,11 +44,20 @@ class PoolStory : public Story {
       put(policy);
     }
     std::string text;
-    for (const InstanceChange& change : plan_pools(&view, now_ms, plan_options)) {
+    for (const InstanceChange& change : plan_for_demand(&view, now_ms, plan_options, demand())) {
       text += (text.empty() ? "" : ", ") + std::string(name_of(change.action)) + " " + change.host;
       carry_out(change);
     }
     return text;
+  }
+  // From a copy of the view, as in the scheduler.
+  HostDemand demand() {
+    view.set_now(now_ms);
+    view.release_parked(now_ms);
+    Snapshot snapshot = Snapshot::for_pools(plan_options.max_jobs);
+    while (snapshot.read(view)) {
+    }
+    return find_demand(snapshot.build(now_ms).get(), now_ms, plan_options);
   }
   template <typename Edit>
   void edit(const std::string& name, const Edit& edit) {
@@ -790,6 +800,28 @@ TEST(PlannerTrialTest, StartsNothingMoreWhileTheChosenHostsBoot) {
       ASSERT_EQ(story.plan(), "") << seed;
     }
   }
+}
+
+TEST(PlannerTrialTest, StartsNoHostForAJobThatHasStartedDuringThePlan) {
+  PoolStory s;
+  s.pool("a");
+  s.plan();
+  s.job(1, 4);
+  s.tell();
+  HostDemand demand = s.demand();
+  ASSERT_EQ(demand.new_hosts.size(), 1U);
+  s.host("h1", 4);
+  ASSERT_EQ(s.round().size(), 1U);
+  EXPECT_TRUE(plan_for_demand(&s.view, s.now_ms, {}, std::move(demand)).empty());
+}
+
+TEST(PlannerTrialTest, ReachesAJobBehindABacklogWhateverTheBounds) {
+  PoolStory s;
+  s.pool("a");
+  s.plan_options.round.max_tries = s.plan_options.round.max_promise_looks = 2;
+  for (JobId id = 1; id <= 20; ++id) s.job(id, 100 + id);
+  s.job(21, 4);
+  EXPECT_EQ(s.plan(), "start a-1");
 }
 
 // Two views get the same events, and only one of them is planned on.

@@ -8,26 +8,20 @@
 #include "model/types/host_names.h"
 
 namespace xce::sched {
-namespace {
 
-// Of all rounds that only resume the searches for victims. No job starts during a trial.
-constexpr size_t kMostResumedWork = 400'000;
-
-}  // namespace
-
-Trial::Trial(View* view, int64_t now_ms, const RoundLimits& limits, size_t max_jobs)
-    : view_(*view), now_ms_(now_ms), limits_(limits), max_jobs_(max_jobs) {
-  limits_.starts_preemptors = true;
+Trial::Trial(View* view, int64_t now_ms, const PlanOptions& options)
+    : view_(*view), now_ms_(now_ms), options_(options) {
+  options_.round.starts_preemptors = true;
   view_.set_now(now_ms);
   view_.release_parked(now_ms);
   view_.set_trial(true);
-  std::swap(real_searches_, view_.past_searches());
+  std::swap(real_sweep_, view_.sweep());
 }
 
 Trial::~Trial() {
   undo_to(0);
   while (!imagined_.empty()) forget(std::string(*imagined_.begin()));
-  std::swap(real_searches_, view_.past_searches());
+  std::swap(real_sweep_, view_.sweep());
   view_.set_trial(false);
 }
 
@@ -48,18 +42,13 @@ void Trial::forget(const std::string& name) {
 }
 
 void Trial::run() {
-  view_.past_searches() = {};  // they were made on other hosts
+  view_.sweep() = {};  // it was made on other hosts
   for (bool more = true; more && !is_full();) {
-    limits_.max_dispatches = max_jobs_ - placed_.size();
-    RoundResult round = run_round(&view_, now_ms_, limits_);
+    options_.round.max_dispatches = options_.max_jobs - placed_.size();
+    RoundResult round = run_round(&view_, now_ms_, options_.round);
     for (Eviction& eviction : round.evictions)
       evicted_.emplace_back(placed_.size(), std::move(eviction));
-    more = round.more && !round.dispatches.empty();
-    if (!more && round.is_unfinished) {
-      resumed_work_ += round.work;
-      more = resumed_work_ <= kMostResumedWork;
-      has_skipped_searches_ = has_skipped_searches_ || !more;
-    }
+    more = view_.sweep().is_open || (round.more && !round.dispatches.empty());
     keepers_.merge(round.keepers);
     std::move(round.dispatches.begin(), round.dispatches.end(), std::back_inserter(placed_));
   }

@@ -12,12 +12,13 @@
 #include <vector>
 
 #include "scheduler/policy/round/round.h"
+#include "scheduler/pools/plan_options.h"
 
 namespace xce::sched {
 
 class Trial {
  public:
-  Trial(View* view, int64_t now_ms, const RoundLimits& limits, size_t max_jobs);
+  Trial(View* view, int64_t now_ms, const PlanOptions& options);
   ~Trial();
   Trial(const Trial&) = delete;
   Trial& operator=(const Trial&) = delete;
@@ -36,25 +37,22 @@ class Trial {
   const std::vector<Dispatch>& placed() const { return placed_; }
   // The jobs for which another has had to wait, in any run.
   const std::set<JobId>& keepers() const { return keepers_; }
-  // Whether some job has not had its search for victims.
-  bool has_skipped_searches() const { return has_skipped_searches_; }
-  // Whether it has placed as many jobs as it may.
-  bool is_full() const { return placed_.size() >= max_jobs_; }
+  // Whether it has placed as many jobs as it may, or is cancelled.
+  bool is_full() const {
+    return placed_.size() >= options_.max_jobs || (options_.is_cancelled && options_.is_cancelled());
+  }
   // Where a host that has not been started is taken to be.
   const std::string& location_of(const std::string& host);
 
  private:
   View& view_;
   const int64_t now_ms_;
-  RoundLimits limits_;
-  const size_t max_jobs_;
+  PlanOptions options_;
   std::vector<Dispatch> placed_;
   std::vector<std::pair<size_t, Eviction>> evicted_;  // with the placements before its round
   std::set<std::string> imagined_;
   std::set<JobId> keepers_;
-  PastSearches real_searches_;  // the view's, while the trial has its own
-  size_t resumed_work_ = 0;
-  bool has_skipped_searches_ = false;
+  Sweep real_sweep_;  // the view's, while the trial has its own
   std::map<std::string, std::string> locations_;  // from the topology, once one is needed
 };
 

@@ -283,7 +283,7 @@ class Simulation {
     while (!waiting_.empty()) {
       const RoundResult result = run_round(&view_, ms(now_s_), limits_);
       for (const Dispatch& dispatch : result.dispatches) started(dispatch);
-      if (!result.more) return;
+      if (!result.more && !result.is_unfinished) return;
     }
   }
 

@@ -20,6 +20,7 @@
 #include "scheduler/policy/explain/queue_choice.h"
 #include "scheduler/policy/explain/rack_reason.h"
 #include "scheduler/policy/placement/selector.h"
+#include "scheduler/policy/round/idle_cluster.h"
 #include "scheduler/policy/round/round.h"
 
 namespace xce::sched {
@@ -283,6 +284,15 @@ class QueueFront {
   const JobRecord* first_ = nullptr;
 };
 
+// "; next in line, starts by 10:32 UTC at the latest", or "" if the promise has no time.
+std::string latest_start_words(const View& view, const ClassKey& key, int64_t promised_ms) {
+  constexpr int64_t kDefaultGraceMs = 5000;  // which the ends of holds do not include
+  const HostReservation* const named = view.reservation(key);
+  if (promised_ms == 0 || (named != nullptr && !named->times.is_active(promised_ms))) return "";
+  return absl::StrCat("; next in line, starts by ",
+                      utc_words(promised_ms + kDefaultGraceMs, view.now_ms()), " at the latest");
+}
+
 // Collects the changes of one pass.
 class Pass {
  public:
@@ -349,7 +359,7 @@ class Pass {
     round.max_offers /= 4;
     const size_t first_worded = std::exchange(view_.next_worded(), 0);
     size_t place = 0;
-    judge_waiting(&view_, now_ms_, round, [&](const JobClass& cls, JobId id, const Refusal& refusal) {
+    const auto each = [&](const JobClass& cls, JobId id, const Refusal& refusal) {
       may_be_passed_ = may_be_passed_ || (!has_first_in_line_ && goes_first(*cls.key, refusal));
       if (cls.key->other_queue) return true;
       // One kind of job must not use up the room of all others.
@@ -365,7 +375,8 @@ class Pass {
         return false;
       }
       return jobs_ < limits_.max_jobs;
-    });
+    };
+    judge_waiting(&view_, now_ms_, round, each, &promised_ms_);
   }
 
   void far_behind() {
@@ -419,7 +430,7 @@ class Pass {
       has_first_in_line_ = true;
       Reason first = reason;
       if (refusal.rule == Refusal::kHosts && !may_be_passed_)
-        first.words = with_remark(first.words, latest_start_words(view_, key, now_ms_));
+        first.words = with_remark(first.words, latest_start_words(view_, key, promised_ms_(head)));
       first = with_starting_hosts(view_, head, first);
       if (!offer(head, first, is_about_pools(first))) return false;
     }
@@ -437,6 +448,7 @@ class Pass {
   View& view_;
   const int64_t now_ms_;
   const ReasonLimits& limits_;
+  PromisedStart promised_ms_;
   std::map<NameId, QueueFront> fronts_;
   bool has_first_in_line_ = false;
   bool may_be_passed_ = false;  // by an earlier job, see goes_first()
@@ -636,20 +648,6 @@ Reason explain_unreserved_hosts(const View& view, const ClassKey& key) {
       !select_now(view.hosts(), key, where, now_ms).empty())
     return {};
   return {Why::kResources, busy_words(survey(view.hosts(), key, where, now_ms, until_ms), key)};
-}
-
-std::string latest_start_words(const View& view, const ClassKey& key, int64_t now_ms) {
-  constexpr int64_t kDefaultGraceMs = 5000;  // which the ends of holds do not include
-  Promise promise;
-  const Where where = with_covered_spread(view, key, view.where(key), nullptr);
-  if (!promise.make(view.hosts(), 1, key, where, now_ms, view.duration_ms(key)) ||
-      promise.starts_ms() == 0 || view.awaited_host(promise.hosts()) != nullptr) {
-    return "";
-  }
-  const HostReservation* const named = view.reservation(key);
-  if (named != nullptr && !named->times.is_active(promise.starts_ms())) return "";
-  return absl::StrCat("; next in line, starts by ", utc_words(promise.starts_ms() + kDefaultGraceMs, now_ms),
-                      " at the latest");
 }
 
 CodedText kept_words(const HostReservation& kept, int64_t now_ms) {

@@ -45,10 +45,6 @@ Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& ref
 // For a job that a reservation keeps off free hosts: what it waits for on the others, if they suit
 // it.
 Reason explain_unreserved_hosts(const View& view, const ClassKey& key);
-// For the first job in line: when it starts at the latest, as "; next in line, starts by 10:32 UTC
-// at the latest", or "" when jobs without a time limit are in its way, or it needs a host that has
-// not joined the primary.
-std::string latest_start_words(const View& view, const ClassKey& key, int64_t now_ms);
 // Why a job waits although hosts are free: they are reserved for others.
 CodedText kept_words(const HostReservation& kept, int64_t now_ms);
 // A time rounded up to a minute: "10:32 UTC", with the date when it is not within a day from now.

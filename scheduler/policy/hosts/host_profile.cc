@@ -166,6 +166,7 @@ size_t HostProfile::split(int64_t time_ms) {
 
 void HostProfile::reserve(const Need& need, int64_t from_ms, int64_t until_ms) {
   const size_t first = split(from_ms);
+  if (first != 0) grows_until_ms_ = std::min(grows_until_ms_, from_ms);
   const size_t end = until_ms == kNever ? steps_.size() : split(until_ms);
   const size_t card = steps_[first].free.card_for(need);
   for (size_t i = first; i < end; ++i) {

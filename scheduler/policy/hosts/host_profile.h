@@ -51,6 +51,8 @@ class HostProfile {
   }
   // When the last of what is known here changes.
   int64_t last_change_ms() const;
+  // The first reservation of a need that begins after now, or kNever.
+  int64_t grows_until_ms() const { return grows_until_ms_; }
   // The need is taken from from_ms until until_ms (kNever: for ever).
   void reserve(const Need& need, int64_t from_ms, int64_t until_ms);
 
@@ -67,6 +69,7 @@ class HostProfile {
 
   const HostSlot* host_;
   std::vector<Step> steps_;  // by time, never empty
+  int64_t grows_until_ms_ = kNever;
 };
 
 }  // namespace xce::sched

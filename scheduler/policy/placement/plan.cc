@@ -24,11 +24,20 @@ std::set<int64_t> edges_of(const std::set<const HostReservation*>& reservations,
 
 }  // namespace
 
-Plan::Plan(const HostPool& pool, int64_t now_ms)
-    : now_ms_(now_ms), places_(pool.numbers()), licenses_(pool.licenses(), now_ms) {
-  for (const auto& [name, host] : pool.hosts()) {
+HostProfile Future::profile_of(const HostSlot& host) const {
+  const auto found = claimed.find(&host);
+  return found == claimed.end() ? HostProfile(host, now_ms) : found->second;
+}
+
+Plan::Plan(const Future& future, const Where& among)
+    : now_ms_(future.now_ms),
+      places_(future.pool.numbers()),
+      licenses_(future.profile_of(future.pool.licenses())) {
+  for (const auto& [name, host] : future.pool.hosts()) {
+    if (!host.usable() || !among.allows(host)) continue;
     places_[host.number] = static_cast<uint32_t>(profiles_.size());
-    if (host.usable()) profiles_.emplace_back(host, now_ms);
+    const HostProfile& profile = profiles_.emplace_back(future.profile_of(host));
+    grows_until_ms_ = std::min(grows_until_ms_, profile.grows_until_ms());
   }
 }
 
@@ -170,14 +179,6 @@ Plan::Slot Plan::earliest_equal(const Demand& asks, const Where& where, int64_t 
   }
 }
 
-bool Plan::permits(const HostSlot& host, const Need& need, int64_t duration_ms) const {
-  return profiles_[places_[host.number]].earliest(need, now_ms_, duration_ms) == now_ms_;
-}
-
-bool Plan::permits_licenses(const Demand& asks, int64_t duration_ms) const {
-  return licenses_.earliest(*asks.licenses(), now_ms_, held_ms(asks.need, duration_ms)) == now_ms_;
-}
-
 void Plan::reserve(const Slot& slot, const Demand& asks, int64_t duration_ms) {
   const int64_t until_ms = later(slot.starts_ms, held_ms(asks.need, duration_ms));
   for (const Share& share : slot.hosts)
@@ -186,10 +187,10 @@ void Plan::reserve(const Slot& slot, const Demand& asks, int64_t duration_ms) {
     profile_of(*host).reserve(asks.vacancy(), slot.starts_ms, until_ms);
   if (asks.licenses() != nullptr) licenses_.reserve(*asks.licenses(), slot.starts_ms, until_ms);
   if (slot.starts_ms != now_ms_) grows_until_ms_ = std::min(grows_until_ms_, slot.starts_ms);
-  ++reservations_;
 }
 
-Plan::Slot Plan::drain_for(const Demand& asks, const Where& where, int64_t duration_ms) {
+Plan::Slot Plan::hosts_to_drain(const Demand& asks, const Where& where,
+                                int64_t duration_ms) const {
   // Nobody knows when others give their licenses back.
   if (asks.licenses() != nullptr && !licenses_.host().fits_now(*asks.licenses())) return {};
   const auto offer = [&](const HostProfile& profile, const Demand& part) {
@@ -208,12 +209,18 @@ Plan::Slot Plan::drain_for(const Demand& asks, const Where& where, int64_t durat
   for (const Share& share : found.hosts)
     from_ms = std::max(from_ms, soonest_on(*share.host, asks.of(share), now_ms_));
   for (const HostSlot* host : found.vacated) from_ms = std::max(from_ms, soonest_on(*host, everything, now_ms_));
-  for (const Share& share : found.hosts)
-    profile_of(*share.host).reserve(everything, from_ms, kNever);
-  for (const HostSlot* host : found.vacated) profile_of(*host).reserve(everything, from_ms, kNever);
-  if (from_ms != now_ms_) grows_until_ms_ = std::min(grows_until_ms_, from_ms);
-  ++reservations_;
   return {from_ms, found.hosts, found.vacated};
+}
+
+void Plan::drain(const Slot& slot, const Demand& asks) {
+  const Need everything = asks.vacancy();
+  for (const Share& share : slot.hosts) {
+    profile_of(*share.host).reserve(everything, slot.starts_ms, kNever);
+  }
+  for (const HostSlot* host : slot.vacated) {
+    profile_of(*host).reserve(everything, slot.starts_ms, kNever);
+  }
+  if (slot.starts_ms != now_ms_) grows_until_ms_ = std::min(grows_until_ms_, slot.starts_ms);
 }
 
 }  // namespace xce::sched

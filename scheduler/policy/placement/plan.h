@@ -1,12 +1,10 @@
-// Conservative backfill: every job near the head of the line has a reservation, and a job starts
-// only where it delays none of those before it (Mu'alem and Feitelson, "Utilization,
-// predictability, workloads, and user runtime estimates in scheduling the IBM SP2 with
-// backfilling", 2001). PURE. Made anew for each round.
+// What the hosts will have free over time, and the first time at which a job has room. PURE.
 #ifndef XCE_SCHEDULER_POLICY_PLACEMENT_PLAN_H_
 #define XCE_SCHEDULER_POLICY_PLACEMENT_PLAN_H_
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -15,9 +13,19 @@
 
 namespace xce::sched {
 
+// The hosts from now on. A profile is made only when it is needed, unless the host has claims.
+struct Future {
+  HostProfile profile_of(const HostSlot& host) const;
+
+  const HostPool& pool;
+  int64_t now_ms;
+  std::map<const HostSlot*, HostProfile> claimed = {};  // only searched
+};
+
 class Plan {
  public:
-  Plan(const HostPool& pool, int64_t now_ms);
+  // Of the hosts that `among` allows. The pool must outlive it.
+  explicit Plan(const Future& future, const Where& among = {});
 
   struct Slot {
     int64_t starts_ms = kNever;  // kNever: no time is known at which it could start
@@ -33,15 +41,10 @@ class Plan {
                   int64_t from_ms) const;
   // A job is there from then on. Only with what find() answered.
   void reserve(const Slot& slot, const Demand& asks, int64_t duration_ms);
-  // For a job that must wait for an unknown time: these hosts take nothing more, so that it is not
-  // starved by jobs that come later. Chosen as the ones with most cpus free. Returns them, with the
-  // time from which they are closed.
-  Slot drain_for(const Demand& asks, const Where& where, int64_t duration_ms);
-  // Whether a job can start now without delaying a planned one.
-  bool permits(const HostSlot& host, const Need& need, int64_t duration_ms) const;
-  bool permits_licenses(const Demand& asks, int64_t duration_ms) const;
-  size_t reservations() const { return reservations_; }
-  const std::vector<HostProfile>& profiles() const { return profiles_; }
+  // For a job that must wait for an unknown time: the hosts with the most free CPUs, and the time
+  // from which they should take nothing more, so that later jobs do not starve it.
+  Slot hosts_to_drain(const Demand& asks, const Where& where, int64_t duration_ms) const;
+  void drain(const Slot& slot, const Demand& asks);
 
  private:
   template <typename MakeOffer>
@@ -57,7 +60,6 @@ class Plan {
   std::vector<HostProfile> profiles_;  // of the usable hosts, by name
   std::vector<uint32_t> places_;       // in profiles_, by HostSlot::number
   HostProfile licenses_;
-  size_t reservations_ = 0;
   int64_t grows_until_ms_ = kNever;  // the first start that is planned for the future
 };
 

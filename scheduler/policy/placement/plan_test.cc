@@ -50,7 +50,7 @@ TEST(Plan, SeveralHostsMustBeFreeAtOneTime) {
   s.job(2, 4).spec.time_limit_s = 200;
   s.tell();
   s.round();
-  Plan plan(s.view.hosts(), s.now_ms);
+  Plan plan({s.view.hosts(), s.now_ms});
   Plan::Slot slot = plan.find({cpus(4), 2}, {}, 50'000);
   EXPECT_EQ(slot.starts_ms, s.now_ms + 100'000);
   ASSERT_EQ(slot.hosts.size(), 2u);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "scheduler/policy/hosts/unreserved_cpus.h"
 #include "scheduler/policy/round/freed_cards.h"
 
@@ -12,18 +13,47 @@ namespace {
 // Between a round and the time from which the state machine counts its victims' grace periods.
 constexpr int64_t kDelayMs = 1000;
 
-bool is_bound_by(const RoomClaim& claim, const Candidate& job, int64_t ends_ms) {
-  return claim.job != job.id && claim.turn <= job.turn && (ends_ms == 0 || ends_ms > claim.from_ms);
+using SomeClaims = absl::InlinedVector<const RoomClaim*, 4>;
+
+// Firm claims also bind the other jobs that do not wait for their turn.
+bool binds(const RoomClaim& claim, const Candidate& job) {
+  return claim.job != job.id && (claim.is_firm ? claim.turn <= job.turn : claim.turn < job.turn);
 }
 
-// Whether the need would take CPUs that the claim needs because others are reserved.
-bool takes_unreserved_cpus(const HostSlot& host, const Need& need, const RoomClaim& claim,
-                           const std::vector<const RoomClaim*>& all,
-                           const std::vector<const Hold*>& staying) {
-  UnreservedCpus left(host, claim.need.owner, claim.from_ms, claim.until_ms);
-  for (const Hold* const hold : staying) left.take(hold->owner, hold->alloc.cpus);
-  for (const RoomClaim* const each : all) left.take(each->need.owner, each->need.cpus);
-  return !left.has_room(need.owner, need.cpus);
+bool outlasts(int64_t ends_ms, const RoomClaim& claim) {
+  return ends_ms == 0 || ends_ms > claim.from_ms;
+}
+
+// The claims that hold room at the same time as this one, which is among them.
+SomeClaims claims_beside(const RoomClaim& claim, const std::list<RoomClaim>& all,
+                         const Candidate& job, int64_t time_ms) {
+  SomeClaims beside;
+  for (const RoomClaim& other : all) {
+    // A firm claim of a later turn may have used up what a promise had left.
+    const bool counts =
+        binds(other, job) || (other.is_firm && !claim.is_firm && other.job != job.id);
+    if (&other == &claim || (counts && other.job != claim.job && other.from_ms <= time_ms &&
+                             time_ms < other.ends_ms)) {
+      beside.push_back(&other);
+    }
+  }
+  return beside;
+}
+
+bool leaves_in_time(const Hold& hold, const RoomClaim& claim, int64_t time_ms) {
+  const bool has_ended = hold.ends_ms != 0 && hold.ends_ms <= time_ms;
+  if (hold.job == nullptr) return has_ended && !claim.is_firm;  // licenses, or kept for a round
+  // A job that is asked to stop after the victims cannot make up for room that is taken now.
+  return has_ended || hold.job->in_epilog || (is_leaving(*hold.job) && hold.ends_ms <= claim.due_ms);
+}
+
+bool is_victim(JobId id, const SomeClaims& claims, const Newcomer& newcomer) {
+  const auto preempts_it = [id](const RoomClaim* claim) {
+    return std::find(claim->victims.begin(), claim->victims.end(), id) != claim->victims.end();
+  };
+  return std::any_of(claims.begin(), claims.end(), preempts_it) ||
+         std::any_of(newcomer.victims.begin(), newcomer.victims.end(),
+                     [id](const JobRecord* victim) { return victim->id == id; });
 }
 
 }  // namespace
@@ -33,21 +63,48 @@ bool is_gone_by(const Hold& hold, int64_t time_ms) {
          ((hold.ends_ms != 0 && hold.ends_ms <= time_ms) || is_leaving(*hold.job));
 }
 
-void Claims::add(const Candidate& job, const Selection& hosts, int64_t from_ms, int64_t until_ms,
-                 const std::vector<const JobRecord*>& victims, bool by_type) {
-  const auto claim = [&](const HostSlot& host, Need need) {
-    const FreedRoom freed{*this, job.id, from_ms, until_ms, victims};
-    if (const auto cards = by_type ? freed_cards(freed, host, need) : std::nullopt)
-      need.gres = normal_gres(*cards);
-    RoomClaim one{job.id, job.turn, std::move(need), from_ms, job.room_due_ms, until_ms};
-    for (const JobRecord* const victim : victims)
-      if (host.holds.count(victim->id) != 0) one.victims.push_back(victim->id);
-    claims_[host.number].push_back(std::move(one));
-    hosts_of_.emplace(job.id, host.number);
+bool is_permitted(const ClassKey& key, const Selection& hosts, const Where& where,
+                  const Permits& permits) {
+  const auto accepts = [&](const Share& share) {
+    const bool is_allowed = key.parts() == 0 ? where.allows(*share.host)
+                                             : where.of_part(share.part).allows(*share.host);
+    return is_allowed && permits(*share.host, key.of(share));
   };
-  for (const HostSlot* const host : hosts.vacated) claim(*host, job.key->vacancy());
-  for (size_t i = 0; hosts.vacated.empty() && i < hosts.hosts.size(); ++i)
-    claim(*hosts.hosts[i].host, job.key->of(hosts.hosts[i]));
+  return std::all_of(hosts.hosts.begin(), hosts.hosts.end(), accepts) &&
+         std::all_of(hosts.vacated.begin(), hosts.vacated.end(),
+                     [&](const HostSlot* host) { return permits(*host, key.vacancy()); });
+}
+
+void Claims::add(const Candidate& job, const Proposal& way, bool is_firm) {
+  const ClassKey& key = *job.key;
+  RoomClaim claim{job.id, job.turn, {}, way.time_ms};
+  claim.until_ms = later(way.start_ms, view_.duration_ms(key));
+  claim.ends_ms = later(way.start_ms, held_ms(key.need, view_.duration_ms(key)));
+  claim.is_firm = is_firm;
+  if (!is_firm) claim.due_ms = way.start_ms;
+  if (is_firm && job.room_due_ms != 0) claim.due_ms = std::max(job.room_due_ms, now_ms_) + kDelayMs;
+  const bool by_type = !key.need.gres.empty() && has_limits_by_type(view_, key);
+  const auto add_on = [&](const HostSlot& host, Need need) {
+    const FreedRoom freed{*this, job.id, way.time_ms, claim.until_ms, way.victims};
+    if (const auto cards = by_type ? freed_cards(freed, host, need) : std::nullopt) {
+      need.gres = normal_gres(*cards);
+    }
+    RoomClaim& added = claims_[&host].emplace_back(claim);
+    added.need = std::move(need);
+    for (const JobRecord* const victim : way.victims) {
+      // Preemption frees no licenses.
+      if (!host.name.empty() && host.holds.count(victim->id) != 0) {
+        added.victims.push_back(victim->id);
+      }
+    }
+    hosts_of_[job.id].push_back(&host);
+  };
+  const bool is_dated = way.start_ms != kNever;
+  for (const HostSlot* const host : way.hosts.vacated) add_on(*host, key.vacancy());
+  for (const Share& share : way.hosts.hosts) {
+    if (way.hosts.vacated.empty()) add_on(*share.host, is_dated ? key.of(share) : key.vacancy());
+  }
+  if (is_dated && key.licenses() != nullptr) add_on(view_.hosts().licenses(), *key.licenses());
 }
 
 void Claims::add_rack(const Candidate& job, const std::string& location, int64_t from_ms) {
@@ -56,59 +113,76 @@ void Claims::add_rack(const Candidate& job, const std::string& location, int64_t
 
 void Claims::remove(JobId id) {
   for (auto& [location, claims] : racks_) claims.erase(id);
-  const auto [first, end] = hosts_of_.equal_range(id);
-  for (auto it = first; it != end; ++it) {
-    std::vector<RoomClaim>& all = claims_[it->second];
-    const auto is_own = [id](const RoomClaim& claim) { return claim.job == id; };
-    all.erase(std::remove_if(all.begin(), all.end(), is_own), all.end());
+  const auto hosts = hosts_of_.extract(id);
+  if (!hosts) return;
+  for (const HostSlot* const host : hosts.mapped()) {
+    claims_[host].remove_if([id](const RoomClaim& claim) { return claim.job == id; });
   }
-  hosts_of_.erase(first, end);
 }
 
-const std::vector<RoomClaim>& Claims::on(const HostSlot& host) const {
-  static const auto* const kNone = new std::vector<RoomClaim>;
-  const auto found = claims_.find(host.number);
+const std::list<RoomClaim>& Claims::on(const HostSlot& host) const {
+  static const auto* const kNone = new std::list<RoomClaim>;
+  const auto found = claims_.find(&host);
   return found == claims_.end() ? *kNone : found->second;
 }
 
-JobId Claims::blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms,
-                         const Candidate& job) const {
-  std::vector<const RoomClaim*> binding;
-  std::vector<const Hold*> staying;  // only beside reservations
-  int64_t from_ms = kNever, due_ms = kNever;
-  for (const RoomClaim& claim : on(host)) {
-    if (!is_bound_by(claim, job, ends_ms)) continue;
-    if (claim.need.exclusive || need.exclusive) return claim.job;
-    binding.push_back(&claim);
-    from_ms = std::min(from_ms, claim.from_ms);
-    if (claim.due_ms != 0) due_ms = std::min(due_ms, std::max(claim.due_ms, now_ms_) + kDelayMs);
-  }
-  if (binding.empty()) return 0;
-  Amounts free = host.total;
-  for (const auto& entry : host.holds) {
-    const auto preempts_it = [&entry](const RoomClaim* claim) {
-      return std::count(claim->victims.begin(), claim->victims.end(), entry.first) != 0;
-    };
-    // A job that is asked to stop after the victims cannot make up for room that is taken now.
-    const bool leaves_in_time = is_gone_by(entry.second, std::max(from_ms, now_ms_)) &&
-                                (entry.second.ends_ms <= due_ms || entry.second.job->in_epilog);
-    if (leaves_in_time || std::any_of(binding.begin(), binding.end(), preempts_it)) continue;
-    free.take(entry.second.alloc);
-    if (!host.kept.empty()) staying.push_back(&entry.second);
-  }
-  free.take(HostPool::alloc_of(need, host));
-  for (const RoomClaim* const claim : binding) {
-    if (!has_room(claim->need, free, host.total, false)) return claim->job;
-    if (!host.kept.empty() && takes_unreserved_cpus(host, need, *claim, binding, staying))
-      return claim->job;
-    free.take(claim->need);
-  }
-  return 0;
+bool Claims::has_firm_claim_on(const HostSlot& host) const {
+  const std::list<RoomClaim>& all = on(host);
+  return std::any_of(all.begin(), all.end(), std::mem_fn(&RoomClaim::is_firm));
 }
 
-JobId Claims::later_blocker_on(const HostSlot& host, int64_t start_ms, int64_t ends_ms) const {
-  for (const RoomClaim& claim : on(host))
-    if (claim.from_ms > start_ms && (ends_ms == 0 || ends_ms > claim.from_ms)) return claim.job;
+Future Claims::future_for(const Candidate& job) const {
+  Future future{view_.hosts(), now_ms_};
+  const auto add_host = [&](const HostSlot& host) {
+    for (const RoomClaim& claim : on(host)) {
+      if (!binds(claim, job) || claim.ends_ms <= now_ms_) continue;
+      future.claimed.try_emplace(&host, host, now_ms_)
+          .first->second.reserve(claim.need, std::max(claim.from_ms, now_ms_), claim.ends_ms);
+    }
+  };
+  for (const auto& [id, hosts] : hosts_of_) {
+    for (const HostSlot* const host : hosts) {
+      if (future.claimed.find(host) == future.claimed.end()) add_host(*host);
+    }
+  }
+  return future;
+}
+
+bool Claims::still_fits(const RoomClaim& claim, const HostSlot& host, const Need& need,
+                        const Newcomer& newcomer) const {
+  if (claim.need.exclusive || need.exclusive) return false;
+  const int64_t time_ms = std::max({claim.from_ms, newcomer.from_ms, now_ms_});
+  const SomeClaims beside = claims_beside(claim, on(host), newcomer.job, time_ms);
+  Amounts free = host.total;
+  UnreservedCpus unreserved(host, claim.need.owner, claim.from_ms, claim.until_ms);
+  for (const auto& [id, hold] : host.holds) {
+    if (leaves_in_time(hold, claim, time_ms) || is_victim(id, beside, newcomer)) continue;
+    free.take(hold.alloc);
+    unreserved.take(hold.owner, hold.alloc.cpus);
+  }
+  // Only a start on free room has its cards already.
+  const bool has_cards = newcomer.takes_free_room && !host.name.empty();
+  if (has_cards) free.take(HostPool::alloc_of(need, host));
+  for (const RoomClaim* const each : beside) {
+    if (!has_room(each->need, free, host.total, false)) return false;
+    free.take(each->need);
+    unreserved.take(each->need.owner, each->need.cpus);
+  }
+  return (has_cards || has_room(need, free, host.total, false)) &&
+         unreserved.has_room(need.owner, need.cpus);
+}
+
+JobId Claims::blocker_on(const HostSlot& host, const Need& need, const Newcomer& newcomer) const {
+  for (const RoomClaim& claim : on(host)) {
+    const bool has_room_already =
+        claim.is_firm && !newcomer.takes_free_room && claim.from_ms <= newcomer.from_ms;
+    if (!binds(claim, newcomer.job) || !outlasts(newcomer.ends_ms, claim) ||
+        claim.ends_ms <= newcomer.from_ms || has_room_already ||
+        (host.name.empty() && !share_a_resource(claim.need, need))) {
+      continue;
+    }
+    if (!still_fits(claim, host, need, newcomer)) return claim.job;
+  }
   return 0;
 }
 
@@ -116,8 +190,9 @@ JobId Claims::blocker_of_rack(const std::string& location, int64_t ends_ms,
                               const Candidate& job) const {
   const auto found = racks_.find(location);
   if (found == racks_.end()) return 0;
-  for (const auto& [id, claim] : found->second)
-    if (is_bound_by(claim, job, ends_ms)) return id;
+  for (const auto& [id, claim] : found->second) {
+    if (binds(claim, job) && outlasts(ends_ms, claim)) return id;
+  }
   return 0;
 }
 

@@ -1,34 +1,45 @@
-// The parts of hosts that waiting jobs are about to get in one round, by preemption or together
-// with the hosts of a pool. PURE.
+// The parts of hosts and the licenses that one round sets aside for waiting jobs. PURE.
+//
+// A claim gives a job its need on a host from some time on. A *firm* claim is for room that the job
+// is about to get: by preemption, or together with the hosts of a pool. A *promise* is for room
+// that running jobs leave by themselves. One rule protects both: a later job may take room only if
+// each claim that it would outlast still fits at its own time.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_CLAIMS_H_
 #define XCE_SCHEDULER_POLICY_ROUND_CLAIMS_H_
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "scheduler/policy/placement/plan.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/candidate.h"
+#include "scheduler/policy/shares/lookup_map.h"
 
 namespace xce::sched {
+
+// Where and when a waiting job can start, and which jobs it must preempt for that.
+struct Proposal {
+  Selection hosts;
+  std::vector<const JobRecord*> victims;  // none: the room is freed anyway
+  int64_t time_ms = 0;                    // from which all victims may be preempted
+  // By which they have left. kNever: the time is unknown, and the hosts drain from time_ms on.
+  int64_t start_ms = 0;
+};
 
 struct RoomClaim {
   JobId job = 0;
   Turn turn = kBeforeAll;
   Need need;
   int64_t from_ms = 0;
-  int64_t due_ms = 0;          // see Candidate::room_due_ms
-  int64_t until_ms = 0;        // when the job's time limit will end
+  int64_t due_ms = kNever;     // jobs that are stopping make room for it if they are gone by then
+  int64_t until_ms = kNever;   // when the job's time limit will end
+  int64_t ends_ms = kNever;    // and its grace period
+  bool is_firm = true;
   std::vector<JobId> victims;  // on this host, and not yet asked to stop
-};
-
-struct Preemption {
-  Selection hosts;
-  std::vector<const JobRecord*> victims;  // none: the room is already being freed
-  int64_t time_ms = 0;                    // from which all victims may be preempted
-  int64_t start_ms = 0;                   // by which they have left
 };
 
 // Like Permits, for a job that takes the place of its victims.
@@ -38,32 +49,50 @@ using RoomPermits =
 // Whether the hold ends by that time without a further preemption.
 bool is_gone_by(const Hold& hold, int64_t time_ms);
 
+// Whether `where` and `permits` accept each of the job's hosts.
+bool is_permitted(const ClassKey& key, const Selection& hosts, const Where& where,
+                  const Permits& permits);
+
+// A job that asks for room.
+struct Newcomer {
+  const Candidate& job;
+  int64_t from_ms, ends_ms;  // ends_ms 0: unknown
+  bool takes_free_room;      // otherwise its source has left room for the firm claims up to from_ms
+  const std::vector<const JobRecord*>& victims;
+};
+
 class Claims {
  public:
-  explicit Claims(int64_t now_ms) : now_ms_(now_ms) {}
+  // The view must outlive it.
+  Claims(const View& view, int64_t now_ms) : view_(view), now_ms_(now_ms) {}
 
-  // With `by_type`, the job claims particular types of GPU (freed_cards.h).
-  void add(const Candidate& job, const Selection& hosts, int64_t from_ms, int64_t until_ms,
-           const std::vector<const JobRecord*>& victims, bool by_type = false);
+  // The job claims those hosts and its licenses. If its limits depend on the types of its GPUs, it
+  // claims particular types (freed_cards.h).
+  void add(const Candidate& job, const Proposal& way, bool is_firm);
   // The job is about to get a host in this rack, which may still be booting.
   void add_rack(const Candidate& job, const std::string& location, int64_t from_ms);
   void remove(JobId id);
-  const std::vector<RoomClaim>& on(const HostSlot& host) const;
+  bool has(JobId id) const { return hosts_of_.count(id) != 0; }
+  // Its elements stay in place when claims are added.
+  const std::list<RoomClaim>& on(const HostSlot& host) const;
+  bool has_firm_claim_on(const HostSlot& host) const;
+  // The hosts over time, less the claims that bind this job.
+  Future future_for(const Candidate& job) const;
 
-  // The job whose room another one would take if it started now and ended at ends_ms (0: unknown),
-  // or 0.
-  JobId blocker_on(const HostSlot& host, const Need& need, int64_t ends_ms,
-                   const Candidate& job) const;
-  // The same for a job that gets its room from running jobs at start_ms. Claims up to that time do
-  // not block it, because it must make room beside them.
-  JobId later_blocker_on(const HostSlot& host, int64_t start_ms, int64_t ends_ms) const;
+  // The job whose claim would no longer fit if the newcomer got this need, or 0. The host may be
+  // HostPool::licenses().
+  JobId blocker_on(const HostSlot& host, const Need& need, const Newcomer& newcomer) const;
   // The job that another one would lock out by having this rack to itself until ends_ms, or 0.
   JobId blocker_of_rack(const std::string& location, int64_t ends_ms, const Candidate& job) const;
 
  private:
+  bool still_fits(const RoomClaim& claim, const HostSlot& host, const Need& need,
+                  const Newcomer& newcomer) const;
+
+  const View& view_;
   const int64_t now_ms_;
-  std::map<uint32_t, std::vector<RoomClaim>> claims_;  // by HostSlot::number
-  std::multimap<JobId, uint32_t> hosts_of_;
+  LookupMap<const HostSlot*, std::list<RoomClaim>> claims_;
+  std::map<JobId, std::vector<const HostSlot*>> hosts_of_;
   std::map<std::string, std::map<JobId, RoomClaim>> racks_;  // by location
 };
 

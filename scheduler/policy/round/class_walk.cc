@@ -16,7 +16,8 @@ JobId head_of(const JobClass& cls) { return cls.waiting.empty() ? 0 : cls.waitin
 
 }  // namespace
 
-ClassWalk::ClassWalk(const View& view, int64_t now_ms) : view_(view), ranking_(view, now_ms) {
+ClassWalk::ClassWalk(const View& view, int64_t now_ms, const std::map<Member, double>& charges)
+    : view_(view), ranking_(view, now_ms, charges) {
   waiting_.reserve(view.ready().lines().size());
   for (const auto& [line, heads] : view.ready().lines()) add_line(line, heads);
   std::make_heap(waiting_.begin(), waiting_.end(), is_later);
@@ -87,6 +88,12 @@ void ClassWalk::open(Entry* line, bool all) {
     std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
   }
   std::vector<Sketch>& rest = *line->rest;
+  if (sweep_ != nullptr && !std::exchange(line->is_sifted, true)) {
+    const auto is_passed = [&](const Sketch& one) { return is_skipped(one.head.id, line->line); };
+    rest.erase(std::remove_if(rest.begin(), rest.end(), is_passed), rest.end());
+    if (rest.empty()) return;
+    std::make_heap(rest.begin(), rest.end(), is_sketched_later);
+  }
   do {
     std::pop_heap(rest.begin(), rest.end(), is_sketched_later);
     Entry entry = *line;
@@ -103,9 +110,13 @@ void ClassWalk::open(Entry* line, bool all) {
 void ClassWalk::move_on(const Entry& entry) {
   if (entry.follower) return;
   if (entry.is_cursor) {
-    Position at{entry.cls->key->negated_priority, entry.arrival};
-    const Head* const head = view_.ready().next(entry.line, &at);
-    if (head == nullptr) return;
+    const auto line = view_.ready().lines().find(entry.line);
+    if (line == view_.ready().lines().end()) return;
+    // A class whose head has started has its next head after it.
+    auto next = line->second.upper_bound({entry.cls->key->negated_priority, entry.arrival});
+    while (next != line->second.end() && is_skipped(next->second.id, entry.line)) ++next;
+    if (next == line->second.end()) return;
+    const Head* const head = &next->second;
     Entry following = entry;
     following.cls = head->cls;
     return push(std::move(following), head->id, head->eligible_ms);
@@ -145,16 +156,15 @@ const JobClass* ClassWalk::next() {
     std::pop_heap(heap->begin(), heap->end(), is_later);
     Entry* const entry = heap->back();
     heap->pop_back();
-    if (dropped_queues_.count(entry->line.queue) != 0 ||
-        (dropped_users_.count(entry->line.member.user) != 0 && !entry->deferred))
-      continue;
+    if (dropped_queues_.count(entry->line.queue) != 0) continue;
     if (entry->cls == nullptr) {
       open(entry, /*all=*/false);
       continue;
     }
     // It may have started in another turn.
     if (entry->follower ? view_.find(entry->id)->place != Place::kReady
-                        : head_of(*entry->cls) != entry->id) {
+                        : head_of(*entry->cls) != entry->id ||
+                              (!entry->deferred && is_skipped(entry->id, entry->line))) {
       move_on(*entry);
       continue;
     }

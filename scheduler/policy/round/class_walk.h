@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -14,7 +15,8 @@ namespace xce::sched {
 
 class ClassWalk {
  public:
-  explicit ClassWalk(const View& view, int64_t now_ms = 0);
+  explicit ClassWalk(const View& view, int64_t now_ms = 0,
+                     const std::map<Member, double>& charges = {});
 
   // The next class, or null at the end. Its job id() is the next in order. A job that waits in
   // several queues comes once for each.
@@ -31,9 +33,10 @@ class ClassWalk {
   Ranking& ranking() { return ranking_; }
   size_t work() const { return entries_.size() + heads_ / 8; }
 
-  // Leaves out the rest of the queue, or of the jobs of the user, of the last class.
+  // Leaves out the rest of the queue of the last class.
   void drop_queue() { dropped_queues_.insert(last_->line.queue); }
-  void drop_user() { dropped_users_.insert(last_->line.member.user); }
+  // From now on it leaves out the classes that the sweep, which must outlive it, has passed.
+  void skip_passed(const Sweep& sweep) { sweep_ = &sweep; }
   // The last job does not start: the one after it in its class comes in its turn, too.
   void follow();
   // The same, but the other tasks of its record are left out.
@@ -64,6 +67,7 @@ class ClassWalk {
     // The classes of the line come one by one, so that a round does not pay for those far behind.
     bool is_cursor = false;
     bool follower = false, deferred = false;
+    bool is_sifted = false;  // `rest` has no class that is skipped
   };
   using Heap = std::vector<Entry*>;
 
@@ -73,6 +77,9 @@ class ClassWalk {
   void push(Entry* entry);
   void push(Entry entry, JobId id, int64_t eligible_ms);
   void set_bound(Entry* line, const Sketch& first) const;
+  bool is_skipped(JobId id, const Line& line) const {
+    return sweep_ != nullptr && sweep_->has_passed({id, line.queue});
+  }
   void open(Entry* line, bool all);
   void move_on(const Entry& entry);
   void rank_all_again();
@@ -89,7 +96,8 @@ class ClassWalk {
   std::deque<std::vector<Sketch>> sketches_;
   std::vector<Sketch> scratch_;
   Heap waiting_, deferred_;
-  std::set<NameId> dropped_queues_, dropped_users_;
+  std::set<NameId> dropped_queues_;
+  const Sweep* sweep_ = nullptr;
   Entry* last_ = nullptr;
 };
 

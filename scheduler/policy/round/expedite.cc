@@ -141,7 +141,8 @@ void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
   const ClassKey key = job.key;
   const Candidate candidate{job.id, &key};
   const RoundLimits limits;
-  Schedule schedule(view_, now_ms_, limits, {});  // nothing is set aside before such a job
+  SweepPart sweep(view_, limits, nullptr);
+  Schedule schedule(view_, now_ms_, limits, &sweep, {});  // nothing is set aside before such a job
   const Where anywhere = schedule.where_of(candidate);
   const std::vector<std::string> last_hosts = last_hosts_of(expedited, anywhere);
   std::vector<Offer> too_few;

@@ -1,47 +1,73 @@
 #include "scheduler/policy/round/idle_cluster.h"
 
-#include <cstdint>
-
-#include "scheduler/policy/placement/selector.h"
+#include <utility>
+#include <vector>
 
 namespace xce::sched {
 namespace {
 
-bool has_too_few_licenses(const View& view, const ClassKey& key) {
-  return key.licenses() != nullptr && !view.hosts().licenses().could_fit(*key.licenses());
+using OfferOf = std::function<Offer(const HostSlot&, const Demand&)>;
+
+// Whether the job counts the same on any hosts that have room for it.
+bool takes_any_hosts(const ClassKey& key, const Where& where) {
+  return key.has_equal_shares() && !where.binds_racks(key) && !where.is_filtered() &&
+         where.allowance() == nullptr && where.ways() == 1;
+}
+
+Selection first_hosts(const HostPool& pool, const ClassKey& key, const Where& where,
+                      const OfferOf& offer_of, size_t* looks) {
+  Selection first;
+  for (const auto& [name, host] : pool.hosts()) {
+    ++*looks;
+    if (!host.usable() || !where.allows(host) || offer_of(host, key).tasks == 0) continue;
+    first.hosts.push_back({&host, key.need.tasks});
+    if (first.hosts.size() == key.nodes) return first;
+  }
+  return {};
 }
 
 }  // namespace
 
-std::vector<Share> hosts_on_idle_cluster(const View& view, const ClassKey& key, const Where& where,
-                                         const UseOfHolder& used, size_t* looks) {
-  if (has_too_few_licenses(view, key)) return {};
-  *looks += view.hosts().hosts().size();
-  std::vector<Share> hosts =
-      select_if_unreserved(view.hosts(), key, under_limits(view, key, where, nullptr, used),
-                           view.now_ms(), view.duration_ms(key));
-  if (!hosts.empty() && limit_for(view, key, use_on(view, key, hosts), used)) hosts.clear();
-  return hosts;
+IdleFit fit_on(const IdleCluster& cluster, const View& view, const ClassKey& key,
+               const Where& where, size_t* looks) {
+  if (key.licenses() != nullptr && !view.hosts().licenses().could_fit(*key.licenses())) return {};
+  size_t ignored = 0;
+  size_t& work = looks != nullptr ? *looks : ignored;
+  const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
+  const OfferOf offer_of = [&](const HostSlot& host, const Demand& asks) -> Offer {
+    if (cluster.has_reservations && host.excludes_if_idle(asks.need, now_ms, until_ms)) return {};
+    return {&host, asks.tasks_in(host.total, host.total, true), host.total.cpus,
+            cluster.cost_of ? cluster.cost_of(host) : 0};
+  };
+  const auto select = [&](const Where& some) {
+    if (!cluster.cost_of && takes_any_hosts(key, some)) {
+      return first_hosts(view.hosts(), key, some, offer_of, &work);
+    }
+    work += view.hosts().hosts().size();
+    Supply supply = each_host(view.hosts(), kNever, offer_of);
+    supply.all_idle = true;
+    supply.most_hosts = cluster.gives_fewest_hosts ? 1 : 0;
+    return select_hosts(key, some, supply);
+  };
+  const Where limited = under_limits(view, key, where, nullptr, cluster.used);
+  Selection found = select(limited);
+  if (found.hosts.empty() && limited.is_filtered()) found = select(where);  // to name the limit
+  if (found.hosts.empty()) return {};
+  Limit limit = cluster.used ? limit_for(view, key, use_on(view, key, found.hosts), cluster.used)
+                             : limit_on(view, key, &found.hosts);
+  if (limit) return {{}, std::move(limit)};
+  return {std::move(found), {}};
 }
 
 bool fits_idle_cluster(const View& view, const ClassKey& key, const Where& where, size_t* looks) {
-  if (has_too_few_licenses(view, key) || limit_of(view, key)) return false;
-  const Where allowed = under_limits(view, key, where, nullptr);
-  if (!key.has_equal_shares() || allowed.binds_racks(key) || allowed.allowance() != nullptr ||
-      allowed.ways() != 1) {
-    return !hosts_on_idle_cluster(view, key, where, {}, looks).empty();
-  }
-  // Any hosts will do, so the first ones are enough.
-  const int64_t now_ms = view.now_ms(), duration_ms = view.duration_ms(key);
-  uint32_t hosts = 0;
-  for (const auto& [name, host] : view.hosts().hosts()) {
-    ++*looks;
-    const bool suits = host.usable() && allowed.allows(host) && host.could_fit(key.need) &&
-                       unreserved_ms(host, key.need, now_ms, duration_ms) == now_ms;
-    hosts += suits ? 1 : 0;
-    if (hosts == key.nodes) return true;
-  }
-  return false;
+  return !limit_of(view, key) && !fit_on({}, view, key, where, looks).hosts.hosts.empty();
+}
+
+Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
+  if (!may_exceed_limits_on_hosts(view, key)) return {};
+  IdleCluster cluster;
+  cluster.has_reservations = cluster.gives_fewest_hosts = false;
+  return fit_on(cluster, view, key, where, nullptr).limit;
 }
 
 }  // namespace xce::sched

@@ -3,20 +3,35 @@
 #define XCE_SCHEDULER_POLICY_ROUND_IDLE_CLUSTER_H_
 
 #include <cstddef>
-#include <vector>
+#include <cstdint>
+#include <functional>
 
+#include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/quotas.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
 
-// The fewest of the hosts in `where` on which it could, as far as reservations and its limits beside
-// `used` allow. Empty if there are none. Adds the work to `looks`.
-std::vector<Share> hosts_on_idle_cluster(const View& view, const ClassKey& key, const Where& where,
-                                         const UseOfHolder& used, size_t* looks);
+struct IdleCluster {
+  UseOfHolder used;  // of the limits; empty: the running jobs count
+  bool has_reservations = true;
+  bool gives_fewest_hosts = true;                   // to a job that would spread
+  std::function<int64_t(const HostSlot&)> cost_of;  // may be empty
+};
 
-// The same beside the running jobs' part of the limits. It is cheaper for most jobs.
+struct IdleFit {
+  Selection hosts;  // empty: it could not
+  Limit limit;      // if only that keeps it off the hosts
+};
+
+// Adds the work to `looks`, which may be null.
+IdleFit fit_on(const IdleCluster& cluster, const View& view, const ClassKey& key,
+               const Where& where, size_t* looks);
+
+// Whether it fits beside the reservations and the running jobs' part of the limits.
 bool fits_idle_cluster(const View& view, const ClassKey& key, const Where& where, size_t* looks);
+// The limit that the job would exceed there, reserved or not, if it depends on the hosts.
+Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where);
 
 }  // namespace xce::sched
 

@@ -26,29 +26,36 @@ bool KeptQuotas::has_overdue_job(const Holder& holder) const {
                                             [](const Kept& one) { return one.is_overdue; });
 }
 
+// Null if the job could not use it.
+std::shared_ptr<const JobUse> KeptQuotas::part_for(const Candidate& job) {
+  if (const KeptClaims* const kept = sweep_.recall(job, SweepPart::kLooks)) {
+    return kept->part_of_limits;
+  }
+  const ClassKey& key = *job.key;
+  const std::vector<Limit> limits = limits_of(view_, key);
+  if (!std::all_of(limits.begin(), limits.end(), std::mem_fn(&Limit::passes_with_time))) return {};
+  // A job that waits for a reservation to end could not use its part until then.
+  const Selection hosts = fit_on({nothing_runs}, view_, key, view_.where(key), &looks_).hosts;
+  if (hosts.hosts.empty()) return {};
+  JobUse use = use_on(view_, key, hosts.hosts);
+  use.reserved_s = {};
+  for (std::string& name : use.host_names) name.insert(0, "for ");  // it may get any others
+  return std::make_shared<const JobUse>(std::move(use));
+}
+
 void KeptQuotas::add(const Candidate& job, const Limit& limit) {
-  if (looks_left_ == 0 || (limit && !limit.passes_with_time()) ||
-      !view_.is_overdue(job.id, now_ms_))
+  if ((limit && !limit.passes_with_time()) || now_ms_ - job.eligible_ms < view_.overdue_after_ms()) {
     return;
+  }
   const ClassKey& key = *job.key;
   std::vector<Holder> holders;
   view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
     if (limits_a_sum(view_, holder, quota) && !has_overdue_job(holder)) holders.push_back(holder);
   });
-  if (holders.empty()) return;
-  const std::vector<Limit> limits = limits_of(view_, key);
-  if (!std::all_of(limits.begin(), limits.end(), std::mem_fn(&Limit::passes_with_time))) return;
-  // A job that waits for a reservation to end could not use its part until then.
-  size_t looks = 0;
-  const std::vector<Share> hosts =
-      hosts_on_idle_cluster(view_, key, view_.where(key), nothing_runs, &looks);
-  looks_left_ -= std::min(looks_left_, looks);
-  if (hosts.empty()) return;
-  JobUse use = use_on(view_, key, hosts);
-  use.reserved_s = {};
-  for (std::string& name : use.host_names) name.insert(0, "for ");  // it may get any others
-  const auto shared = std::make_shared<const JobUse>(std::move(use));
-  for (const Holder& holder : holders) kept_[holder].push_back({job.id, job.turn, shared, true});
+  const std::shared_ptr<const JobUse> part = holders.empty() ? nullptr : part_for(job);
+  if (part == nullptr) return;
+  sweep_.keep(job).part_of_limits = part;
+  for (const Holder& holder : holders) kept_[holder].push_back({job.id, job.turn, part, true});
 }
 
 void KeptQuotas::book(const Candidate& job, JobUse use) {

@@ -12,14 +12,15 @@
 #include <vector>
 
 #include "scheduler/policy/round/candidate.h"
+#include "scheduler/policy/round/sweep_part.h"
 
 namespace xce::sched {
 
 class KeptQuotas {
  public:
-  // Stops keeping for overdue jobs once that has cost max_looks looks at hosts.
-  KeptQuotas(const View& view, int64_t now_ms, size_t max_looks)
-      : view_(view), now_ms_(now_ms), looks_left_(max_looks) {}
+  // All must outlive it. It adds its work to `looks`.
+  KeptQuotas(const View& view, int64_t now_ms, SweepPart* sweep, size_t* looks)
+      : view_(view), now_ms_(now_ms), sweep_(*sweep), looks_(*looks) {}
 
   // The job does not start, because of `limit` or for lack of room. Call it in the order of the jobs.
   void add(const Candidate& job, const Limit& limit);
@@ -37,10 +38,12 @@ class KeptQuotas {
     bool is_overdue;
   };
   bool has_overdue_job(const Holder& holder) const;
+  std::shared_ptr<const JobUse> part_for(const Candidate& job);
 
   const View& view_;
   const int64_t now_ms_;
-  size_t looks_left_;
+  SweepPart& sweep_;
+  size_t& looks_;
   std::map<Holder, std::vector<Kept>> kept_;
 };
 

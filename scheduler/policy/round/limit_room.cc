@@ -104,16 +104,16 @@ LimitRoomMaker::Jobs LimitRoomMaker::remove_candidates(const Candidate& job, con
   return candidates;
 }
 
-std::optional<Preemption> LimitRoomMaker::search(const Candidate& job) {
+std::optional<Proposal> LimitRoomMaker::search(const Candidate& job) {
   if (schedule_.check_limits(job)) return std::nullopt;
   RoomMaker room_maker(view_, rights_, guarantees_, &schedule_, view_.now_ms());
   bool held_back = false;
-  std::optional<Preemption> way = room_maker.propose(job, schedule_.where_of(job), &held_back);
+  std::optional<Proposal> way = room_maker.propose(job, schedule_.where_of(job), &held_back);
   schedule_.looks() += view_.hosts().hosts().size() + kLooksOfLimits * room_maker.offers();
   return way && way->time_ms <= view_.now_ms() ? way : std::nullopt;
 }
 
-std::optional<Preemption> LimitRoomMaker::check(const Candidate& job, Preemption way) {
+std::optional<Proposal> LimitRoomMaker::check(const Candidate& job, Proposal way) {
   schedule_.looks() += kLooksOfLimits * way.hosts.hosts.size();
   if (schedule_.check_limits(job)) return std::nullopt;
   return RoomMaker(view_, rights_, guarantees_, &schedule_, view_.now_ms())
@@ -121,11 +121,11 @@ std::optional<Preemption> LimitRoomMaker::check(const Candidate& job, Preemption
 }
 
 // All victims of the way are absent.
-Preemption LimitRoomMaker::without_needless(const Candidate& job, Preemption way, Absence* absent) {
+Proposal LimitRoomMaker::without_needless(const Candidate& job, Proposal way, Absence* absent) {
   for (size_t i = way.victims.size(); i-- > 0;) {
     const JobRecord& spared = *way.victims[i];
     absent->remove(spared);
-    std::optional<Preemption> other = check(job, {way.hosts, {}, way.time_ms});
+    std::optional<Proposal> other = check(job, {way.hosts, {}, way.time_ms});
     if (!other && way.victims.size() <= kMostVictimsToMove) other = search(job);
     if (other && other->victims.empty()) {
       way.hosts = std::move(other->hosts);
@@ -137,17 +137,17 @@ Preemption LimitRoomMaker::without_needless(const Candidate& job, Preemption way
   return way;
 }
 
-std::optional<Preemption> LimitRoomMaker::cheapest_way(const Candidate& job, const Jobs& sharers) {
+std::optional<Proposal> LimitRoomMaker::cheapest_way(const Candidate& job, const Jobs& sharers) {
   Absence absent(&view_, sharers);
   const Jobs candidates = remove_candidates(job, sharers, &absent);
   schedule_.looks() += kLooksOfLimits * candidates.size();
-  std::optional<Preemption> way = absent.empty() ? std::nullopt : search(job);
+  std::optional<Proposal> way = absent.empty() ? std::nullopt : search(job);
   if (!way) return std::nullopt;
   size_t enough = candidates.size();
   for (size_t low = 0; low < enough;) {
     const size_t middle = low + (enough - low) / 2;
     absent.keep_first(candidates, middle);
-    if (std::optional<Preemption> cheaper = search(job)) {
+    if (std::optional<Proposal> cheaper = search(job)) {
       way = std::move(cheaper);
       enough = middle;
     } else {
@@ -161,19 +161,19 @@ std::optional<Preemption> LimitRoomMaker::cheapest_way(const Candidate& job, con
   return check(job, without_needless(job, *std::move(way), &absent));
 }
 
-std::optional<Preemption> LimitRoomMaker::propose(const Candidate& job) {
+std::optional<Proposal> LimitRoomMaker::propose(const Candidate& job) {
   if (!view_.order().preempt_for_limits) return std::nullopt;
   const Jobs sharers = sharers_of(*job.key);
   // The promises of earlier jobs must not count on jobs that only seem to leave.
   if (sharers.empty() || !schedule_.settle_promises()) return std::nullopt;
-  std::optional<Preemption> way = cheapest_way(job, sharers);
+  std::optional<Proposal> way = cheapest_way(job, sharers);
   if (way && !guarantees_.protected_among(way->victims, *job.key, /*is_part=*/false).empty()) {
     return std::nullopt;
   }
   return way;
 }
 
-std::optional<Preemption> LimitRoomMaker::confirm(const Candidate& job, const Selection& hosts) {
+std::optional<Proposal> LimitRoomMaker::confirm(const Candidate& job, const Selection& hosts) {
   if (!view_.order().preempt_for_limits || !schedule_.settle_promises()) return std::nullopt;
   const Absence absent(&view_, sharers_of(*job.key));
   return absent.empty() ? std::nullopt : check(job, {hosts, {}, view_.now_ms()});

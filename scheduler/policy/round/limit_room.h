@@ -23,9 +23,9 @@ class LimitRoomMaker {
       : view_(*view), rights_(*rights), guarantees_(*guarantees), schedule_(*schedule) {}
 
   // A way to start the job once its victims, and the jobs that are stopping anyway, no longer count.
-  std::optional<Preemption> propose(const Candidate& job);
+  std::optional<Proposal> propose(const Candidate& job);
   // Checks the hosts of an earlier round, whose victims are still stopping.
-  std::optional<Preemption> confirm(const Candidate& job, const Selection& hosts);
+  std::optional<Proposal> confirm(const Candidate& job, const Selection& hosts);
 
  private:
   using Jobs = std::vector<const JobRecord*>;
@@ -35,10 +35,10 @@ class LimitRoomMaker {
   Jobs sharers_of(const ClassKey& key);
   // Takes out those that the job may preempt, and returns them, the cheapest first.
   Jobs remove_candidates(const Candidate& job, const Jobs& sharers, Absence* absent) const;
-  std::optional<Preemption> search(const Candidate& job);
-  std::optional<Preemption> check(const Candidate& job, Preemption way);
-  Preemption without_needless(const Candidate& job, Preemption way, Absence* absent);
-  std::optional<Preemption> cheapest_way(const Candidate& job, const Jobs& sharers);
+  std::optional<Proposal> search(const Candidate& job);
+  std::optional<Proposal> check(const Candidate& job, Proposal way);
+  Proposal without_needless(const Candidate& job, Proposal way, Absence* absent);
+  std::optional<Proposal> cheapest_way(const Candidate& job, const Jobs& sharers);
 
   View& view_;
   const PreemptionRights& rights_;

@@ -16,7 +16,7 @@ namespace {
 constexpr size_t kMostOffersPerJob = 8'000;
 
 // When the jobs in the way have left, if the victims are asked to at `time_ms`.
-int64_t vacated_ms(const SiteRules& rules, const Preemption& way) {
+int64_t vacated_ms(const SiteRules& rules, const Proposal& way) {
   int64_t time_ms = way.time_ms;
   for (const JobRecord* const victim : way.victims)
     time_ms = std::max(
@@ -31,22 +31,9 @@ int64_t vacated_ms(const SiteRules& rules, const Preemption& way) {
   return time_ms;
 }
 
-bool is_permitted(const ClassKey& key, const Selection& hosts, const Where& where,
-                  const Permits& permits) {
-  return std::all_of(hosts.hosts.begin(), hosts.hosts.end(),
-                     [&](const Share& share) {
-                       const bool is_allowed = key.parts() == 0
-                                                   ? where.allows(*share.host)
-                                                   : where.of_part(share.part).allows(*share.host);
-                       return is_allowed && permits(*share.host, key.of(share));
-                     }) &&
-         std::all_of(hosts.vacated.begin(), hosts.vacated.end(),
-                     [&](const HostSlot* host) { return permits(*host, key.vacancy()); });
-}
-
 }  // namespace
 
-bool RoomMaker::holds(const Candidate& job, const Where& where, const Preemption& way) {
+bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& way) {
   const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
   const auto select = [&](const Where& allowed, const RoomPermits& permits) {
     const auto has_room = [&](const HostSlot& host, const Need& need) {
@@ -65,8 +52,8 @@ size_t RoomMaker::offers_left() const {
   return kMostOffersPerJob - std::min(kMostOffersPerJob, offers_ - offers_of_others_);
 }
 
-std::optional<Preemption> RoomMaker::confirm(const Candidate& job, const Where& where,
-                                             Preemption way) {
+std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& where,
+                                             Proposal way) {
   way.start_ms = vacated_ms(view_.rules(), way);
   if (holds(job, where, way)) return way;
   // A booking does not say which type of GPU was chosen for the job.
@@ -80,9 +67,9 @@ std::optional<Preemption> RoomMaker::confirm(const Candidate& job, const Where& 
   return std::nullopt;
 }
 
-std::optional<Preemption> RoomMaker::attempt(const Candidate& job, const Where& where,
+std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& where,
                                              int64_t time_ms, Obstacles* obstacles) {
-  Preemption way{{}, {}, time_ms, time_ms};
+  Proposal way{{}, {}, time_ms, time_ms};
   const auto search = [&](const Where& allowed, const RoomPermits& permits) {
     const auto noting = [&](const HostSlot& host, const Need& need,
                             const std::vector<const JobRecord*>& victims) {
@@ -113,7 +100,7 @@ std::optional<Preemption> RoomMaker::attempt(const Candidate& job, const Where& 
 }
 
 // The first time at which the job could preempt. Jobs that end before then also make room.
-std::optional<Preemption> RoomMaker::propose_later(const Candidate& job, const Where& where,
+std::optional<Proposal> RoomMaker::propose_later(const Candidate& job, const Where& where,
                                                    std::set<int64_t> times_ms) {
   const int64_t last_ms = *times_ms.rbegin();
   for (const auto& [name, host] : view_.hosts().hosts())
@@ -121,10 +108,10 @@ std::optional<Preemption> RoomMaker::propose_later(const Candidate& job, const W
       if (hold.ends_ms > now_ms_ && hold.ends_ms < last_ms) times_ms.insert(hold.ends_ms);
   const std::vector<int64_t> times(times_ms.begin(), times_ms.end());
   Obstacles ignored;
-  std::optional<Preemption> best = attempt(job, where, last_ms, &ignored);
+  std::optional<Proposal> best = attempt(job, where, last_ms, &ignored);
   for (size_t low = 0, high = times.size() - 1; best && low < high && offers_left() != 0;) {
     const size_t middle = low + (high - low) / 2;
-    if (std::optional<Preemption> earlier = attempt(job, where, times[middle], &ignored)) {
+    if (std::optional<Proposal> earlier = attempt(job, where, times[middle], &ignored)) {
       best = std::move(earlier);
       high = middle;
     } else {
@@ -134,7 +121,7 @@ std::optional<Preemption> RoomMaker::propose_later(const Candidate& job, const W
   return best;
 }
 
-std::optional<Preemption> RoomMaker::propose_before(const Candidate& job, const Where& where,
+std::optional<Proposal> RoomMaker::propose_before(const Candidate& job, const Where& where,
                                                     int64_t before_ms) {
   int64_t last_ms = now_ms_;
   std::set<int64_t> times_ms;
@@ -154,15 +141,34 @@ std::optional<Preemption> RoomMaker::propose_before(const Candidate& job, const 
   return propose_later(job, where, std::move(times_ms));
 }
 
-std::optional<Preemption> RoomMaker::propose(const Candidate& job, const Where& where,
+Failures& RoomMaker::failures_of(const Candidate& job) {
+  const ClassKey& key = *job.key;
+  return failures_[{key.account, job.claim.account, key.qos, view_.precedence(key.queue, 0)}];
+}
+
+std::optional<Proposal> RoomMaker::recall(const Candidate& job, const Where& where,
+                                          const KeptClaims& kept) {
+  bool all = true;
+  Proposal way{hosts_of(view_, *job.key, kept.room, &all), {}, now_ms_};
+  for (const JobId id : kept.victims) {
+    const JobRecord* const victim = view_.find(id);
+    if (victim != nullptr && victim->place == Place::kHolding && !is_leaving(*victim)) {
+      way.victims.push_back(victim);
+    }
+  }
+  if (!all || (!way.victims.empty() && kept.time_ms <= now_ms_)) return std::nullopt;
+  if (!way.victims.empty()) way.time_ms = kept.time_ms;
+  return confirm(job, where, std::move(way));
+}
+
+std::optional<Proposal> RoomMaker::propose(const Candidate& job, const Where& where,
                                              bool* held_back) {
   const ClassKey& key = *job.key;
-  Failures& failures =
-      failures_[{key.account, job.claim.account, key.qos, view_.precedence(key.queue, 0)}];
+  Failures& failures = failures_of(job);
   if (failures.covers(key)) return std::nullopt;
   offers_of_others_ = offers_;
   Obstacles obstacles;
-  if (std::optional<Preemption> way = attempt(job, where, now_ms_, &obstacles)) return way;
+  if (std::optional<Proposal> way = attempt(job, where, now_ms_, &obstacles)) return way;
   const bool lacks_room = obstacles.refusal == Refusal::kHosts;
   *held_back = *held_back || !lacks_room;
   if (!obstacles.protected_until_ms.empty())

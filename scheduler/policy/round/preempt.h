@@ -28,12 +28,16 @@ class RoomMaker {
         now_ms_(now_ms) {}
 
   // The earliest way to start the job. `held_back` becomes true if an earlier job is in its way.
-  std::optional<Preemption> propose(const Candidate& job, const Where& where, bool* held_back);
+  std::optional<Proposal> propose(const Candidate& job, const Where& where, bool* held_back);
   // The earliest way before that time, if running jobs use their time limits.
-  std::optional<Preemption> propose_before(const Candidate& job, const Where& where,
+  std::optional<Proposal> propose_before(const Candidate& job, const Where& where,
                                            int64_t before_ms);
   // Checks a way that was found in an earlier round, and sets its start.
-  std::optional<Preemption> confirm(const Candidate& job, const Where& where, Preemption way);
+  std::optional<Proposal> confirm(const Candidate& job, const Where& where, Proposal way);
+  // The same for a claim of this sweep. Victims that would have to leave now need a new search.
+  std::optional<Proposal> recall(const Candidate& job, const Where& where, const KeptClaims& kept);
+  // Whether propose() fails without any work.
+  bool is_hopeless(const Candidate& job) { return failures_of(job).covers(*job.key); }
   size_t offers() const { return offers_; }
 
  private:
@@ -44,11 +48,12 @@ class RoomMaker {
   };
 
   // Whether the schedule lets the job start in this way.
-  bool holds(const Candidate& job, const Where& where, const Preemption& way);
+  bool holds(const Candidate& job, const Where& where, const Proposal& way);
+  Failures& failures_of(const Candidate& job);
   size_t offers_left() const;  // for the current job
-  std::optional<Preemption> attempt(const Candidate& job, const Where& where, int64_t time_ms,
+  std::optional<Proposal> attempt(const Candidate& job, const Where& where, int64_t time_ms,
                                     Obstacles* obstacles);
-  std::optional<Preemption> propose_later(const Candidate& job, const Where& where,
+  std::optional<Proposal> propose_later(const Candidate& job, const Where& where,
                                           std::set<int64_t> times_ms);
 
   const View& view_;

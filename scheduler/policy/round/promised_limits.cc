@@ -14,7 +14,7 @@ std::vector<Share> PromisedLimits::fewest_of(const ClassKey& key, const Where& w
   if (shape != nullptr && shape->tasks == 0) {
     fewest = select_fewer(key, view_.where(key), now_ms_, hosts, 1);
   } else if (shape != nullptr && shape->spread) {
-    const Plan plan(view_.hosts(), now_ms_);
+    const Plan plan({view_.hosts(), now_ms_}, key.racks.exclusive ? Where() : where);
     fewest = plan.find_hosts(key, where.packed(), view_.duration_ms(key), now_ms_).hosts;
   }
   return fewest.empty() ? hosts : fewest;
@@ -84,9 +84,11 @@ void PromisedLimits::count_staying_jobs(Promised* promised) {
 }
 
 Refusal PromisedLimits::refusal_of(const Candidate& job, const std::vector<Share>& hosts,
-                                   int64_t ends_ms) {
+                                   int64_t from_ms, int64_t ends_ms) {
   for (const size_t place : met_by(*job.key, ends_ms)) {
     Promised& promised = promised_[place];
+    const int64_t gone_ms = view_.latest_end_ms(*promised.job.key, promised.starts_ms);
+    if (gone_ms != 0 && gone_ms <= from_ms) continue;
     // It may have started in another queue.
     if (promised.job.id == job.id || promised.job.turn >= job.turn ||
         view_.find(promised.job.id)->place != Place::kReady)
@@ -108,7 +110,7 @@ Refusal PromisedLimits::refusal_of(const Candidate& job, const std::vector<Share
     }
     if (limit_beside(promised, promised.used)) continue;  // with or without this job
     if (Limit limit = limit_with_job(promised.used))
-      return {Refusal::kKeptLimit, promised.job.id, std::move(limit)};
+      return {Refusal::kKeptLimit, promised.job.id, std::move(limit), gone_ms};
   }
   return {};
 }

@@ -23,7 +23,9 @@ class PromisedLimits {
   // Only the first such job of each limit counts, and none that waits for a reservation to end.
   void add(const Candidate& job, const Where& where, const Selection& hosts, int64_t starts_ms);
   // Whether a job that gets these hosts would leave too little of a limit to an earlier one.
-  Refusal refusal_of(const Candidate& job, const std::vector<Share>& hosts, int64_t ends_ms);
+  // Refusal::time_ms is then that job's end, if it is known.
+  Refusal refusal_of(const Candidate& job, const std::vector<Share>& hosts, int64_t from_ms,
+                     int64_t ends_ms);
   // The permitted job does get them.
   void use(const ClassKey& key, const std::vector<Share>& hosts, int64_t ends_ms);
   // The same for a job that gets them once its victims have left.

@@ -183,5 +183,44 @@ TEST_P(BackfillModesTest, APromiseCountsOnAVictimThatWouldEndBeforeTheJob) {
   EXPECT_TRUE(starts_after(brief, first));
 }
 
+TEST_F(PromisesTest, APromiseDoesNotCountOnRoomThatIsMadeForAnEarlierJob) {
+  s.host("n1", 4);
+  s.host("n2", 4);
+  s.queue("late").priority = -5;
+  s.tell_queues();
+  run({4, kDay, "low"}, "n1");
+  const JobId before = run({2}, "n2");
+  submit({4, kDay});
+  const JobId second = submit({4, kHour, "late"}).id;
+  submit({2, kDay, "late"});
+  EXPECT_TRUE(starts_after(before, second));
+}
+
+TEST_F(PromisesTest, APromiseIsForCardsThatTheLimitsCover) {
+  s.host("g1", 8, 1000, {{"gpu:a", 1, {0}}, {"gpu:b", 1, {1}}});
+  account("lab", [](Association& lab) { lab.max_gres = {{"gpu:b", 0}}; });
+  const JobId before = run({1, kHour, "default", "", {{"gpu:a", 1}}});
+  const JobId first = submit({4, kHour, "default", "lab", {{"gpu", 1}}}).id;
+  run({4, 30 * kMinute});
+  submit({3, kDay});
+  submit({2, kDay});
+  s.end(first + 1);
+  EXPECT_TRUE(starts_after(before, first));
+}
+
+TEST_F(PromisesTest, GuaranteedJobsLeaveAnOverdueJobOfTheirAccountItsPartOfALimit) {
+  s.host("n1", 32);
+  account("a", [](Association& a) {
+    a.quota.max_cpus = 8;
+    a.guaranteed_cpus = 4;
+  });
+  const JobId before = run({2, kHour, "default", "a"});
+  const JobId large = submit({8, kHour, "default", "a"}).id;
+  settle();
+  s.now_ms += int64_t{kHour} * 1000;
+  submit({2, kHour, "default", "a"});
+  EXPECT_TRUE(starts_after(before, large));
+}
+
 }  // namespace
 }  // namespace xce::sched

@@ -7,6 +7,7 @@
 #include <random>
 #include <set>
 
+#include "scheduler/policy/placement/first_slot.h"
 #include "scheduler/policy/policy_testutil.h"
 
 namespace xce::sched {
@@ -250,10 +251,9 @@ TEST(Property, EasyNeverDelaysTheHeadOfTheLine) {
       const JobClass* head = ClassWalk(s.view).next();
       if (head == nullptr) continue;
       const JobId first = head->waiting.begin()->first;
-      Promise promise;
-      if (promise.make(s.view.hosts(), first, *head->key, {}, s.now_ms,
-                       s.view.duration_ms(*head->key)))
-        promised.try_emplace(first, promise.starts_ms());
+      const Plan::Slot slot =
+          first_slot({s.view.hosts(), s.now_ms}, *head->key, {}, s.view.duration_ms(*head->key));
+      if (!slot.hosts.empty()) promised.try_emplace(first, slot.starts_ms);
     }
   }
   EXPECT_GT(promises, 500u);

@@ -451,14 +451,9 @@ Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks) {
                       looks);
 }
 
-Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where) {
-  const bool may_need_more_hosts = key.shape() != nullptr && is_under_limits(view, key);
-  if (!may_need_more_hosts && !limits_depend_on_hosts(view, key)) return {};
-  const Where limited =
-      within_limits(view, key, where, nullptr).with_allowance(allowance_of(view, key, {}, nullptr));
-  std::vector<Share> hosts = select_if_idle(view.hosts(), key, limited);
-  if (hosts.empty()) hosts = select_if_idle(view.hosts(), key, where);
-  return limit_on(view, key, &hosts);
+bool may_exceed_limits_on_hosts(const View& view, const ClassKey& key) {
+  return (key.shape() != nullptr && is_under_limits(view, key)) ||
+         limits_depend_on_hosts(view, key);
 }
 
 }  // namespace xce::sched

@@ -90,8 +90,8 @@ Where under_limits(const View& view, const ClassKey& key, const Where& where, si
                    const UseOfHolder& used = {});
 // The same for the hosts that the job's terms and its queue allow.
 Where allowed_hosts(const View& view, const ClassKey& key, size_t* looks);
-// The limit that the job would exceed on the hosts of an idle cluster, if it depends on the hosts.
-Limit limit_if_idle(const View& view, const ClassKey& key, const Where& where);
+// Whether a job that is within its limits by limit_of() may exceed them on some hosts.
+bool may_exceed_limits_on_hosts(const View& view, const ClassKey& key);
 
 }  // namespace xce::sched
 

@@ -10,8 +10,8 @@
 namespace xce::sched {
 namespace {
 
-// What a start counts for its user's fair share, per unit, in the round that makes it: so that one
-// round over an empty cluster does not give all of it to one user.
+// What a start counts for its user's fair share, per unit, in the sweep that makes it: so that one
+// sweep over an empty cluster does not give all of it to one user.
 constexpr double kChargeAtStartS = 60;
 constexpr size_t kMostLooksForKeepers = 100'000;
 
@@ -25,8 +25,13 @@ int Standing::compare(const Standing& other) const {
   return size == other.size ? 0 : size < other.size ? -1 : 1;
 }
 
-Ranking::Ranking(const View& view, int64_t now_ms)
-    : view_(view), now_ms_(now_ms), tree_(view.fair_tree(now_ms)), guarantees_(view) {
+Ranking::Ranking(const View& view, int64_t now_ms, std::map<Member, double> charges)
+    : view_(view),
+      now_ms_(now_ms),
+      tree_(view.fair_tree(now_ms)),
+      charges_(std::move(charges)),
+      guarantees_(view) {
+  for (const auto& [who, unit_s] : charges_) tree_.charge(who, unit_s);
   if (view.order().smallest_first) backlog_ms_ = backlog_ms(view, now_ms);
   if (view.order().weights.any()) sums_.emplace(view, tree_, now_ms);
 }
@@ -122,28 +127,57 @@ bool Ranking::could_start_on_idle_hosts(const ClassKey& key) const {
          fits_idle_cluster(view_, key, view_.where(key, &looks_), &looks_);
 }
 
+// Calls each(position, head) for the overdue classes of the account and its sub-accounts.
+template <typename Each>
+void Ranking::each_overdue(NameId account, const Each& each) const {
+  if (lines_by_account_.empty()) {
+    for (const auto& [line, heads] : view_.ready().lines()) {
+      lines_by_account_[line.member.account].push_back(&heads);
+    }
+  }
+  const int64_t overdue_ms = now_ms_ - view_.overdue_after_ms();
+  for (const auto& [own, lines] : lines_by_account_) {
+    if (!guarantees_.is_within(own, account)) continue;
+    for (const JobIndex::Heads* const heads : lines) {
+      for (const auto& [position, head] : *heads) {
+        if (head.eligible_ms <= overdue_ms) each(position, head);
+      }
+    }
+  }
+}
+
 const std::optional<Ranking::Place>& Ranking::keeper_of(const Guarantee& guarantee) const {
   const auto [it, is_new] = keepers_.try_emplace(guarantee);
   std::optional<Place>& keeper = it->second;
   if (!is_new) return keeper;
-  if (lines_by_account_.empty())
-    for (const auto& [line, heads] : view_.ready().lines())
-      lines_by_account_[line.member.account].push_back(&heads);
-  const int64_t overdue_ms = now_ms_ - view_.overdue_after_ms();
-  for (const auto& [account, lines] : lines_by_account_) {
-    if (!guarantees_.is_within(account, guarantee.account)) continue;
-    for (const JobIndex::Heads* const heads : lines) {
-      for (const auto& [position, head] : *heads) {
-        if (head.eligible_ms > overdue_ms) continue;
-        const ClassKey& key = *head.cls->key;
-        if (!guarantees_.awaits(key, guarantee)) continue;
-        Place place(plain_standing(key, head.eligible_ms), position.arrival);
-        if ((!keeper || place < *keeper) && could_start_on_idle_hosts(key))
-          keeper = std::move(place);
-      }
-    }
-  }
+  each_overdue(guarantee.account, [&](const Position& position, const Head& head) {
+    const ClassKey& key = *head.cls->key;
+    if (!guarantees_.awaits(key, guarantee)) return;
+    Place place(plain_standing(key, head.eligible_ms), position.arrival);
+    if ((!keeper || place < *keeper) && could_start_on_idle_hosts(key)) keeper = std::move(place);
+  });
   return keeper;
+}
+
+std::vector<Candidate> Ranking::take_overdue_before(const Candidate& job) {
+  const auto [it, is_new] = unclaimed_overdue_.try_emplace(job.claim.account);
+  std::multimap<Place, Candidate>& overdue = it->second;
+  if (is_new) {
+    each_overdue(job.claim.account, [&](const Position& position, const Head& head) {
+      Candidate other{head.id, head.cls->key, kBeforeAll, {}, head.eligible_ms};
+      standing(*other.key, head.id, head.eligible_ms, &other.claim);
+      if (other.claim.depth >= job.claim.depth) return;
+      overdue.emplace(Place(plain_standing(*other.key, head.eligible_ms), position.arrival), other);
+    });
+  }
+  std::vector<Candidate> before;
+  if (overdue.empty()) return before;
+  const Place own(plain_standing(*job.key, job.eligible_ms), job.key->requeued.arrival(job.id));
+  for (; !overdue.empty() && overdue.begin()->first < own; overdue.erase(overdue.begin())) {
+    before.push_back(overdue.begin()->second);
+    before.back().turn = job.turn;
+  }
+  return before;
 }
 
 Factors Ranking::factors(const ClassKey& key, JobId id) const {
@@ -160,7 +194,9 @@ void Ranking::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
   if (!view_.usage().fair_share().on()) return;
   const Member who{key.user, key.account};
   const std::vector<Alloc> footprint = footprint_of(allocs, key.exclusivity(), view_.hosts());
-  tree_.charge(who, kChargeAtStartS * view_.usage().units(key, allocs, footprint));
+  const double unit_s = kChargeAtStartS * view_.usage().units(key, allocs, footprint);
+  tree_.charge(who, unit_s);
+  charges_[who] += unit_s;
   if (!ranks_.empty()) ranks_ = decltype(ranks_)();  // clear() would visit every bucket again
   if (sums_) sums_->rank_again(who);
 }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "scheduler/policy/round/candidate.h"
 #include "scheduler/policy/round/guarantees.h"
 #include "scheduler/policy/round/weights.h"
 #include "scheduler/policy/shares/lookup_map.h"
@@ -57,7 +58,8 @@ struct Sketch {
 
 class Ranking {
  public:
-  Ranking(const View& view, int64_t now_ms);
+  // `charges` are those of the earlier rounds of a sweep.
+  Ranking(const View& view, int64_t now_ms, std::map<Member, double> charges = {});
 
   // Of a job of this class that has been eligible since then. `claim` may be null.
   Standing standing(const ClassKey& key, JobId id, int64_t eligible_ms, Claim* claim) const;
@@ -77,6 +79,10 @@ class Ranking {
   double length_ms(const ClassKey& key) const;
   // A job starts, which counts at once against its user.
   void charge(const ClassKey& key, const std::vector<Alloc>& allocs);
+  const std::map<Member, double>& charges() const { return charges_; }
+  // The overdue jobs of the account of the job's claim that it passes only by that claim, in their
+  // order. Each is returned once.
+  std::vector<Candidate> take_overdue_before(const Candidate& job);
 
   Guarantees& guarantees() { return guarantees_; }
 
@@ -89,10 +95,13 @@ class Ranking {
   const std::optional<Place>& keeper_of(const Guarantee& guarantee) const;
   bool is_kept_from(const Guarantee& guarantee, const Standing& plain, Arrival arrival) const;
   bool could_start_on_idle_hosts(const ClassKey& key) const;
+  template <typename Each>
+  void each_overdue(NameId account, const Each& each) const;
 
   const View& view_;
   const int64_t now_ms_;
   FairTree tree_;
+  std::map<Member, double> charges_;
   Guarantees guarantees_;
   int64_t backlog_ms_ = 0;  // only with OrderSettings::smallest_first
   std::optional<WeightedSums> sums_;
@@ -100,6 +109,7 @@ class Ranking {
   // The first overdue job that waits for a guarantee to have room. Later jobs have no claim on it.
   mutable std::map<Guarantee, std::optional<Place>> keepers_;
   mutable std::map<NameId, std::vector<const JobIndex::Heads*>> lines_by_account_;
+  std::map<NameId, std::multimap<Place, Candidate>> unclaimed_overdue_;  // by account
   mutable size_t looks_ = 0;
 };
 

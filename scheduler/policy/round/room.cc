@@ -14,7 +14,7 @@ Room::Room(const HostSlot& host, const Claims& claims, JobId id, int64_t time_ms
   for (const auto& [holder, hold] : host.holds)
     if (holder != id && !is_gone_by(hold, time_ms)) holds_.push_back({holder, &hold});
   for (const RoomClaim& claim : claims.on(host)) {
-    if (claim.job == id || claim.from_ms > time_ms) continue;
+    if (!claim.is_firm || claim.job == id || claim.from_ms > time_ms) continue;
     claims_.push_back(&claim.need);
     claimed_whole_ = claimed_whole_ || claim.need.exclusive;
     for (const JobId victim : claim.victims) remove(victim);

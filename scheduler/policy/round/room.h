@@ -1,4 +1,4 @@
-// One host as it will be at some time, less what waiting jobs have claimed of it, and the cheapest
+// One host as it will be at some time, less the firm claims of waiting jobs, and the cheapest
 // way to make more room there. PURE.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_ROOM_H_
 #define XCE_SCHEDULER_POLICY_ROUND_ROOM_H_

@@ -10,17 +10,19 @@
 
 #include "model/codes/order.h"
 #include "scheduler/policy/round/expedite.h"
+#include "scheduler/policy/round/idle_cluster.h"
 #include "scheduler/policy/round/limit_room.h"
 #include "scheduler/policy/round/preempt.h"
 #include "scheduler/policy/round/schedule.h"
-#include "scheduler/policy/round/search_turns.h"
-#include "scheduler/policy/round/user_budgets.h"
+#include "scheduler/policy/round/sweep_part.h"
 
 namespace xce::sched {
 namespace {
 
 // What other work costs, in looks at a host.
 constexpr size_t kLooksOfTry = 8, kLooksOfEntry = 4, kLooksOfOffer = 16;
+// The shortest go first only among the first classes: this many times RoundLimits::max_candidates.
+constexpr size_t kClassesPerCandidate = 10;
 
 bool has_free_cpus(const View& view) {
   return view.hosts().most_free_cpus() >= std::max<uint32_t>(view.ready().least_cpus(), 1);
@@ -35,69 +37,97 @@ class Round {
         now_ms_(now_ms),
         limits_(limits),
         each_(each),
-        walk_(*view, now_ms),
+        sweep_(*view, limits, each == nullptr ? &view->sweep() : nullptr),
+        walk_(*view, now_ms, sweep_.past().charges),
         guarantees_(walk_.ranking().guarantees()),
         rights_(*view, guarantees_),
-        schedule_(*view, now_ms, limits,
+        schedule_(*view, now_ms, limits, &sweep_,
                   [this](const Candidate& job, const Where& where, int64_t before_ms,
                          size_t* looks) {
-                    return find_later_room(job, where, before_ms, looks);
+                    return find_later_victims(job, where, before_ms, looks);
                   }),
         room_maker_(*view, rights_, guarantees_, &schedule_, now_ms),
-        limit_room_(view, &rights_, &guarantees_, &schedule_),
-        searches_(view, &room_maker_, limits, /*is_real=*/each == nullptr),
-        budgets_(view->ready(), limits) {}
+        limit_room_(view, &rights_, &guarantees_, &schedule_) {}
 
   RoundResult run() {
     read_bookings();
     for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) wait_first(*job);
-    size_t looks_of_starts = 0, looks_of_deferred = 0;
-    const size_t few_looks = limits_.max_looks / 8;
     while (goes_on()) {
-      if (result_.dispatches.size() >= limits_.max_dispatches || (looks_of_starts > few_looks && !limits_.starts_preemptors)) {
+      if (has_enough_decisions()) {
         result_.more = true;
+        sweep_.pause();
         break;
       }
-      const bool exhausted = budgets_.is_exhausted();
-      if (exhausted || walk_.deferred() >= limits_.max_candidates || looks_of_deferred > few_looks) {
+      if (walk_.deferred() >= limits_.max_candidates ||
+          sweep_.position() >= kClassesPerCandidate * limits_.max_candidates) {
         walk_.resume();
-        looks_of_deferred = 0;
       }
+      if (sweep_.skips()) walk_.skip_passed(sweep_.past());
       const JobClass* const cls = walk_.next();
-      if (cls == nullptr || (exhausted && !walk_.is_deferred())) break;
+      if (cls == nullptr) break;
       if (serve_bookings(walk_.candidate())) {
         walk_.again();
-        continue;
+      } else if (!sweep_.is_paused() && sweep_.begin_turn(walk_.candidate(), walk_.is_deferred())) {
+        give_turn(*cls);
       }
-      ++result_.tries;
-      const size_t before = schedule_.looks();
-      const Outcome outcome = consider(*cls);
-      const size_t looks = schedule_.looks() - before;
-      if (outcome == Outcome::kStarted) looks_of_starts += looks;
-      if (outcome == Outcome::kDeferred) looks_of_deferred += looks;
-      if (outcome == Outcome::kWaits && !budgets_.charge(cls->key->user, looks)) walk_.drop_user();
     }
-    note_keeper(schedule_.closed_by());
-    result_.is_unfinished =
-        searches_.finish(!result_.dispatches.empty() || !result_.evictions.empty(), result_.more);
-    result_.work = schedule_.looks() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
-                   kLooksOfOffer * (room_maker_.offers() + offers_of_promises_);
-    return std::move(result_);
+    return finish();
   }
+
+  int64_t promised_start_ms(JobId id) { return schedule_.promised_start_ms(id); }
 
  private:
   enum class Outcome : uint8_t { kStarted, kDeferred, kWaits };
 
-  bool may_preempt() const {
-    return limits_.preempt && rights_.any() && preemptors_ < limits_.max_evictors &&
-           !no_more_rights_;
+  void give_turn(const JobClass& cls) {
+    const Candidate job = walk_.candidate();
+    const bool is_follower = walk_.is_follower();
+    ++result_.tries;
+    const size_t before = schedule_.looks();
+    const Outcome outcome = consider(cls);
+    const size_t looks = schedule_.looks() - before;
+    if (outcome == Outcome::kStarted) {
+      looks_of_starts_ += looks;
+    } else if (outcome == Outcome::kDeferred) {
+      sweep_.end_turn(job, Sweep::Outcome::kDeferred, looks);
+    } else {
+      // A follower has not been tried, and may become the first of its class.
+      const bool keeps = is_follower || claimed_.count(job.id) != 0;
+      sweep_.end_turn(job, keeps ? Sweep::Outcome::kKeeps : Sweep::Outcome::kPassed, looks);
+    }
   }
-  bool may_search() const { return may_preempt() && !searches_.is_exhausted(); }
+
+  RoundResult finish() {
+    // The next round must know which jobs have a promise.
+    if (sweep_.is_paused() && each_ == nullptr) schedule_.settle_promises();
+    note_keeper(schedule_.closed_by());
+    result_.held_back = result_.held_back || sweep_.past().has_held_back;
+    const bool has_decisions = !result_.dispatches.empty() || !result_.evictions.empty();
+    result_.is_unfinished =
+        sweep_.finish({has_decisions, result_.backfilled != 0, result_.held_back, walk_.ranking().charges()});
+    result_.work = schedule_.work() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
+                   kLooksOfOffer * (room_maker_.offers() + offers_of_promises_);
+    return std::move(result_);
+  }
+
+  // They should reach the controllers without waiting for the rest of the sweep.
+  bool has_enough_decisions() const {
+    constexpr size_t kShareOfStarts = 8;
+    return each_ == nullptr &&
+           (result_.dispatches.size() >= limits_.max_dispatches ||
+            preemptors_ >= limits_.max_evictors ||
+            (looks_of_starts_ > limits_.max_looks / kShareOfStarts && !limits_.starts_preemptors));
+  }
+
+  bool may_preempt() const {
+    return limits_.preempt && rights_.any() && !no_more_rights_ &&
+           (each_ == nullptr || preemptors_ < limits_.max_evictors);
+  }
 
   bool goes_on() const {
-    if (is_stopped_) return false;
+    if (is_stopped_ || sweep_.is_paused()) return false;
     if (each_ != nullptr || !unserved_.empty()) return true;
-    return !schedule_.is_closed() && (has_free_cpus(view_) || may_search());
+    return !schedule_.is_closed() && (has_free_cpus(view_) || may_preempt());
   }
 
   // The view's classes and records change during a round, so such a job gets a key of its own.
@@ -173,13 +203,14 @@ class Round {
     if (booking == view_.bookings().end() || view_.find(job.id)->place != Place::kReady) return;
     bool all = true;
     const Selection hosts = hosts_of(view_, *job.key, booking->second, &all);
-    std::optional<Preemption> way;
+    std::optional<Proposal> way;
     const bool is_allowed = all && !schedule_.check_limits(job);
     // Once the victims have left, their hosts may look best for an earlier job's promise.
     job.turn = kBeforeAll;
     if (is_allowed) way = room_maker_.confirm(job, schedule_.where_of(job), {hosts, {}, now_ms_});
     const bool is_within_limits = way.has_value();
     if (all && !way) way = limit_room_.confirm(job, hosts);
+    if (sweep_.is_paused()) return;
     if (!way) return drop_booking(job.id);
     if (each_ != nullptr ||
         !(limits_.starts_preemptors || (is_within_limits && is_free(job, way->hosts))))
@@ -209,7 +240,7 @@ class Round {
     const auto has_room = [&](const Share& share) {
       const Need need = job.key->of(share);
       return share.host->fits_now(need) && !share.host->excludes_now(need, now_ms_, until_ms) &&
-             schedule_.claims().blocker_on(*share.host, need, ends_ms, job) == 0;
+             schedule_.claims().blocker_on(*share.host, need, {job, now_ms_, ends_ms, true, {}}) == 0;
     };
     return view_.awaited_host(hosts.hosts) == nullptr &&
            std::all_of(hosts.vacated.begin(), hosts.vacated.end(), std::mem_fn(&HostSlot::idle)) &&
@@ -221,6 +252,8 @@ class Round {
   Outcome consider(const JobClass& cls) {
     const Candidate job = walk_.candidate();
     if (view_.keeps_hosts(job.id)) return waits(cls, {Refusal::kHosts});  // it has had its turn
+    if (!walk_.is_deferred() && sweep_.was_deferred(job)) return defer();
+    if (job.claim.account != 0) keep_limits_of_passed_jobs(job);
     const auto claimed = claimed_.find(job.id);
     Refusal refusal = schedule_.check_limits(job);
     if (refusal && claimed == claimed_.end()) return waits_for_limit(cls, job, refusal);
@@ -232,6 +265,7 @@ class Round {
       const Where& now = other ? *other : where;
       Fit fit = tries ? fit_on_joined_hosts(job, now) : Fit{{}, {Refusal::kHosts}};
       if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
+      if (sweep_.is_paused()) return Outcome::kWaits;
       refusal = std::move(fit.refusal);
       if (each_ != nullptr) refusal = schedule_.with_true_keeper(job, now, refusal);
     }
@@ -246,6 +280,7 @@ class Round {
     const size_t starts = result_.dispatches.size();
     const Refusal room = is_early ? Refusal() : make_room(job, &where);
     if (result_.dispatches.size() != starts) return Outcome::kStarted;
+    if (sweep_.is_paused()) return Outcome::kWaits;
     bool follows = static_cast<bool>(room);
     if (room.rule != Refusal::kRoomIsMade) {
       const auto booking = view_.pool_bookings().find(job.id);
@@ -259,6 +294,18 @@ class Round {
     }
     if (follows && (!room || ++claims_of_[job.key] < limits_.max_claims)) walk_.follow();
     return waits(cls, clearer_of(room, refusal));
+  }
+
+  // A guarantee puts a job ahead of its account's larger jobs, but not of their part of a limit.
+  void keep_limits_of_passed_jobs(const Candidate& job) {
+    for (const Candidate& overdue : walk_.ranking().take_overdue_before(job)) {
+      schedule_.keep_limits(overdue, {});
+    }
+  }
+
+  Outcome defer() {
+    walk_.defer();
+    return Outcome::kDeferred;
   }
 
   // Whether the job's limits cover other hosts than the free ones. It then waits for those.
@@ -351,7 +398,10 @@ class Round {
     }
     if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
     const HostReservation* const named = view_.reservation(*job.key);
-    if (named != nullptr && limit.why == Why::kReservation) awaited_reservations_.insert(named);
+    if (named != nullptr && limit.why == Why::kReservation &&
+        awaited_reservations_.insert(named).second) {
+      sweep_.keep(job);
+    }
     const bool of_queue = limit.holder.kind == Holder::kQueue && limit.holder.user == 0;
     // Only the first job of a full queue keeps limits, also while the others get their reasons.
     if (!walk_.is_deferred() && full_queues_.count(job.key->queue) == 0)
@@ -359,6 +409,7 @@ class Round {
     const bool is_stopped = limit.why == Why::kQueueStopped && limit.holder.name == job.key->queue;
     if (is_stopped || (of_queue && limit.of == Limit::kJobs)) {
       full_queues_.insert(job.key->queue);
+      sweep_.keep(job);
       if (each_ == nullptr) walk_.drop_queue();
     }
     return waits(cls, refusal);
@@ -379,8 +430,7 @@ class Round {
                     const Selection& hosts) {
     if (limits_.backfill == Backfill::kShortest && !walk_.is_deferred() &&
         schedule_.is_behind(job, where)) {
-      walk_.defer();
-      return Outcome::kDeferred;
+      return defer();
     }
     if (view_.awaited_host(hosts.hosts) != nullptr) return waits_for_joins(cls, job, hosts);
     if (each_ != nullptr) return waits(cls, {});
@@ -402,10 +452,7 @@ class Round {
     }
     limit_claim(&job);
     if (!rights_.can_preempt(job)) return {};
-    std::optional<Preemption> way;
-    if (where != nullptr) way = searches_.find(job, *where, &result_.held_back);
-    const bool may_be_limited = where == nullptr || where->is_filtered() || where->allowance() != nullptr;
-    if (!way && may_be_limited) way = limit_room_.propose(job);
+    const std::optional<Proposal> way = find_victims(job, where);
     if (!way) return {};
     const bool preempts = !way->victims.empty() && way->time_ms <= now_ms_;
     if (way->time_ms > now_ms_ || each_ != nullptr) {
@@ -415,7 +462,8 @@ class Round {
     }
     // A start behind a waiting job may have used up that job's limit. Its promise is then void, and
     // the next round may need no victims.
-    if (!way->victims.empty() && result_.backfilled != 0 && !limits_.starts_preemptors) {
+    if (!way->victims.empty() && (result_.backfilled != 0 || sweep_.past().has_backfilled) &&
+        !limits_.starts_preemptors) {
       result_.more = is_stopped_ = true;
       return {Refusal::kRoomIsMade};
     }
@@ -431,12 +479,41 @@ class Round {
       preemptors_ += preempts ? 1 : 0;
       claim(job, {way->hosts, {}, way->time_ms, way->start_ms});
     }
-    result_.more = result_.more || (preempts && !may_search());
     return {Refusal::kRoomIsMade};
   }
 
+  std::optional<Proposal> search_victims(const Candidate& job, const Where* where) {
+    const bool may_be_limited =
+        view_.order().preempt_for_limits &&
+        (where == nullptr || where->is_filtered() || where->allowance() != nullptr);
+    const bool has_hope = may_be_limited || (where != nullptr && !room_maker_.is_hopeless(job));
+    if (!has_hope || !sweep_.allows(job, SweepPart::kOffers)) return std::nullopt;
+    const size_t offers = room_maker_.offers();
+    std::optional<Proposal> way;
+    if (where != nullptr) way = room_maker_.propose(job, *where, &result_.held_back);
+    sweep_.spend(SweepPart::kOffers, room_maker_.offers() - offers);
+    if (!way && may_be_limited) way = limit_room_.propose(job);
+    return way;
+  }
+
+  // A job that has had its search in this sweep keeps the result, as long as that still fits.
+  std::optional<Proposal> find_victims(const Candidate& job, const Where* where) {
+    std::optional<Proposal> way;
+    if (const KeptClaims* const kept = sweep_.recall(job, SweepPart::kOffers)) {
+      if (kept->room.hosts.empty()) return std::nullopt;
+      if (where != nullptr) way = room_maker_.recall(job, *where, *kept);
+    }
+    if (!way) way = search_victims(job, where);
+    if (!way || sweep_.is_paused()) return std::nullopt;
+    KeptClaims& kept = sweep_.keep(job);
+    kept.room = booking_of(*job.key, way->hosts);
+    kept.time_ms = way->time_ms;
+    for (const JobRecord* const victim : way->victims) kept.victims.push_back(victim->id);
+    return way;
+  }
+
   // For a promise, which can be made in the middle of another job's search.
-  std::optional<Preemption> find_later_room(Candidate job, const Where& where, int64_t before_ms,
+  std::optional<Proposal> find_later_victims(Candidate job, const Where& where, int64_t before_ms,
                                             size_t* looks) {
     if (!limits_.preempt || limits_.backfill == Backfill::kNone || !rights_.any() ||
         claimed_.count(job.id) != 0)
@@ -444,13 +521,13 @@ class Round {
     limit_claim(&job);
     if (!rights_.can_preempt(job)) return std::nullopt;
     RoomMaker room_maker(view_, rights_, guarantees_, &schedule_, now_ms_);
-    std::optional<Preemption> way = room_maker.propose_before(job, where, before_ms);
+    std::optional<Proposal> way = room_maker.propose_before(job, where, before_ms);
     *looks += view_.hosts().hosts().size() + kLooksOfOffer * room_maker.offers();
     offers_of_promises_ += room_maker.offers();
     return way;
   }
 
-  void evict(const Candidate& job, const Preemption& way) {
+  void evict(const Candidate& job, const Proposal& way) {
     std::set<JobId> on_its_hosts;
     const auto add_holders = [&on_its_hosts](const HostSlot* host) {
       for (const auto& [id, hold] : host->holds) on_its_hosts.insert(id);
@@ -476,8 +553,8 @@ class Round {
     all.erase(own, all.end());
   }
 
-  void claim(const Candidate& job, const Preemption& way) {
-    schedule_.claim(job, way.hosts, way.time_ms, way.start_ms, way.victims);
+  void claim(const Candidate& job, const Proposal& way) {
+    schedule_.claim(job, way);
     guarantees_.book(job.id, *job.key, /*later=*/way.time_ms > now_ms_);
     walk_.note_guarantees();
     claimed_[job.id] = {way.time_ms > now_ms_ ? Refusal::kMinRunTime : Refusal::kRoomIsMade, 0, {},
@@ -504,14 +581,13 @@ class Round {
   const int64_t now_ms_;
   const RoundLimits& limits_;
   const EachRefusal* const each_;
+  SweepPart sweep_;
   ClassWalk walk_;
   Guarantees& guarantees_;
   const PreemptionRights rights_;
   Schedule schedule_;
   RoomMaker room_maker_;
   LimitRoomMaker limit_room_;
-  SearchTurns searches_;
-  UserBudgets budgets_;
   std::deque<ClassKey> keys_;
   std::vector<Candidate> unserved_;   // the jobs of the view's bookings
   std::map<JobId, Refusal> claimed_;  // the jobs that have room in this round
@@ -519,7 +595,7 @@ class Round {
   std::set<const HostReservation*> awaited_reservations_;  // whose start a job waits for
   std::map<const ClassKey*, size_t> claims_of_;
   size_t preemptors_ = 0;             // for which it has preempted jobs
-  size_t offers_of_promises_ = 0;
+  size_t offers_of_promises_ = 0, looks_of_starts_ = 0;
   bool no_more_rights_ = false, is_stopped_ = false;
   RoundResult result_;
 };
@@ -540,16 +616,24 @@ RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits) {
   RoundLimits rest = limits;
   rest.max_dispatches -= std::min(rest.max_dispatches, first.size());
   RoundResult result;
-  if (has_work(*view, limits)) result = Round(view, now_ms, rest, nullptr).run();
+  if (has_work(*view, limits)) {
+    result = Round(view, now_ms, rest, nullptr).run();
+  } else {
+    view->sweep() = {};
+  }
   result.dispatches.insert(result.dispatches.begin(), first.begin(), first.end());
   return result;
 }
 
-size_t judge_waiting(View* view, int64_t now_ms, const RoundLimits& limits,
-                     const EachRefusal& each) {
+size_t judge_waiting(View* view, int64_t now_ms, const RoundLimits& limits, const EachRefusal& each,
+                     PromisedStart* promised_ms) {
   view->set_now(now_ms);
   const ExpeditedStarts expedited(view, now_ms, /*starts=*/false);
-  return Round(view, now_ms, limits, &each).run().work;
+  Round round(view, now_ms, limits, &each);
+  if (promised_ms != nullptr) *promised_ms = [&round](JobId id) { return round.promised_start_ms(id); };
+  const size_t work = round.run().work;
+  if (promised_ms != nullptr) *promised_ms = nullptr;
+  return work;
 }
 
 JobId first_startable(View& view, int64_t now_ms) {

@@ -23,7 +23,7 @@ struct RoundResult {
   std::vector<Dispatch> dispatches;  // already started in the view
   std::vector<Eviction> evictions;   // already noted in the view
   bool more = false;                 // a budget is used up: ask again at once
-  bool is_unfinished = false;        // some jobs get their search for victims in later rounds
+  bool is_unfinished = false;        // further rounds may decide more (sweep_part.h)
   bool held_back = false;            // a job waits only for an earlier one
   std::set<JobId> keepers;           // those earlier jobs; only in a trial
   size_t backfilled = 0;             // dispatches that passed a job which waits for hosts
@@ -37,7 +37,10 @@ RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits = {}
 // The same round, but nothing starts or stops. Calls each(class, its first job, the rule that refuses
 // it) in the order of the round, until that returns false. Returns the work.
 using EachRefusal = std::function<bool(const JobClass&, JobId, const Refusal&)>;
-size_t judge_waiting(View* view, int64_t now_ms, const RoundLimits& limits, const EachRefusal& each);
+// During those calls, `promised_ms` can return a job's latest start, or 0 if that is not known.
+using PromisedStart = std::function<int64_t(JobId)>;
+size_t judge_waiting(View* view, int64_t now_ms, const RoundLimits& limits, const EachRefusal& each,
+                     PromisedStart* promised_ms = nullptr);
 
 // The job that any scheduler with this view would start at once, or 0. A standby that sees the same
 // one for long knows that the active scheduler does not work.

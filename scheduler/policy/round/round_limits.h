@@ -10,23 +10,23 @@
 namespace xce::sched {
 
 struct RoundLimits {
-  size_t max_dispatches = 256;  // what one command may carry
-  // The round ends after this number of classes that do not fit, or of host checks. The second half
-  // of each is shared equally among the users.
-  size_t max_tries = 10'000;
-  size_t max_looks = 400'000;
-  size_t max_promise_looks = 200'000;  // for promises after the first, and for kept limits
   Backfill backfill = Backfill::kShortest;
+  // These three are rules of the manual.
   size_t max_candidates = 1000;   // classes of which the shortest backfills first
   size_t max_reservations = 100;  // of conservative backfill; jobs further behind have none
+  size_t max_claims = 1024;       // jobs of one class that have room set aside at the same time
   bool preempt = true;
   // In a trial, a job starts as soon as room is made for it.
   bool starts_preemptors = false;
   int64_t eviction_ms = 40'000;  // until the controllers must have confirmed an eviction
-  size_t max_evictors = 64;      // jobs for which one round preempts; the next follows at once
-  size_t max_claims = 1024;      // jobs of one class that have room set aside at the same time
-  // Hosts with possible victims that one round looks at, which costs some 30 ms (search_turns.h).
-  size_t max_offers = 8'000;
+
+  // Each of these only pauses the sweep until the next round (sweep_part.h).
+  size_t max_dispatches = 256;         // what one command may carry
+  size_t max_evictors = 64;            // jobs for which one round preempts
+  size_t max_tries = 10'000;           // classes that do not start
+  size_t max_looks = 400'000;          // at hosts, for those
+  size_t max_promise_looks = 200'000;  // the same for promises
+  size_t max_offers = 8'000;           // hosts with possible victims, which cost some 30 ms
 };
 
 }  // namespace xce::sched

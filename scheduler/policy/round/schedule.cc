@@ -4,26 +4,23 @@
 #include <utility>
 
 #include "scheduler/policy/placement/cheapest.h"
+#include "scheduler/policy/round/allowance.h"
 #include "scheduler/policy/round/freed_cards.h"
+#include "scheduler/policy/round/idle_cluster.h"
 
 namespace xce::sched {
 
-Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits,
-                   FindLaterRoom find_later_room)
+Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits, SweepPart* sweep,
+                   FindLaterVictims find_victims)
     : view_(view),
       now_ms_(now_ms),
       limits_(limits),
+      sweep_(*sweep),
       promised_limits_(view, now_ms, &looks_),
-      promises_(view, now_ms, limits.max_promise_looks, &promised_limits_,
-                std::move(find_later_room)),
-      plan_(view, now_ms, &promised_limits_),
-      claims_(now_ms),
-      kept_quotas_(view, now_ms, limits.max_promise_looks) {}
-
-bool Schedule::settle_promises() {
-  out_of_looks_ = out_of_looks_ || !promises_.settle(&looks_, limits_.max_looks);
-  return !out_of_looks_;
-}
+      promises_(view, now_ms, this, sweep, std::move(find_victims)),
+      later_room_(view, this, now_ms, limits.backfill == Backfill::kConservative),
+      claims_(view, now_ms),
+      kept_quotas_(view, now_ms, sweep, &looks_) {}
 
 Refusal Schedule::check_limits(const Candidate& job) const {
   if (Limit limit = limit_of(view_, *job.key)) return {Refusal::kLimit, 0, std::move(limit)};
@@ -32,44 +29,62 @@ Refusal Schedule::check_limits(const Candidate& job) const {
 
 Where Schedule::where_of(const Candidate& job) { return allowed_hosts(view_, *job.key, &looks_); }
 
-Refusal Schedule::check_licenses(const Candidate& job, int64_t ends_ms) {
+Refusal Schedule::check_licenses(const Candidate& job, const Source& source, int64_t ends_ms) {
   const Need* const licenses = job.key->licenses();
-  if (licenses == nullptr) return {};
-  if (!view_.hosts().licenses().fits_now(*licenses)) return {Refusal::kLicenses};
+  if (licenses == nullptr || source.wait == Source::kUnknown) return {};
+  const HostSlot& all = view_.hosts().licenses();
+  const bool needs_free_ones = source.wait == Source::kNone;
+  if (needs_free_ones && !all.fits_now(*licenses)) return {Refusal::kLicenses};
   if (!settle_promises()) return {Refusal::kHosts};
-  JobId blocker = promises_.blocker_of_licenses(job, ends_ms);
-  if (blocker == 0) blocker = plan_.blocker_of_licenses(job, view_.duration_ms(*job.key));
+  JobId blocker = needs_free_ones ? promises_.keeper_of_licenses(job) : 0;
+  if (blocker == 0 && !claims_.on(all).empty()) {
+    looks_ += all.holds.size();
+    const int64_t from_ms = needs_free_ones ? now_ms_ : source.start_ms;
+    blocker = claims_.blocker_on(all, *licenses, {job, from_ms, ends_ms, needs_free_ones, {}});
+  }
   return blocker == 0 ? Refusal() : Refusal{Refusal::kKeptLicenses, blocker};
+}
+
+// Only the source knows which jobs will have left (room.h).
+bool Schedule::is_reserved(const HostSlot& host, const Need& need, const Source& source,
+                           int64_t until_ms) const {
+  if (host.kept.empty()) return false;
+  if (!source.taken_ms) return host.excludes_now(need, now_ms_, until_ms);
+  const int64_t from_ms = source.wait == Source::kNone ? now_ms_ : source.start_ms;
+  return host.excludes_if_idle(need, from_ms, until_ms);
 }
 
 JobId Schedule::blocker_on(const Candidate& job, const Source& source, const HostSlot& host,
                            const Need& need, int64_t ends_ms,
                            const std::vector<const JobRecord*>& victims) const {
-  if (const JobId id = promises_.blocker_on(host, need, ends_ms, job.turn, victims); id != 0)
-    return id;
-  if (job.key->racks.exclusive) {
+  if (job.key->racks.exclusive && source.wait == Source::kNone) {
     const std::string& rack = view_.hosts().racks().location_of(host.rack);
     if (const JobId id = claims_.blocker_of_rack(rack, ends_ms, job); id != 0) return id;
   }
-  if (source.taken_ms) {
-    const JobId id = claims_.later_blocker_on(host, *source.taken_ms, ends_ms);
-    return id != 0 ? id : plan_.blocker_before(host, ends_ms);
-  }
-  const JobId id = claims_.blocker_on(host, need, ends_ms, job);
-  // The end of its reservation can stop the job before its time limit.
-  if (id != 0 || plan_.blocker_before(host, ends_ms) == 0) return id;
-  return plan_.blocker_on(host, need, view_.duration_ms(*job.key));
+  if (claims_.on(host).empty()) return 0;
+  const Newcomer newcomer{job, source.taken_ms.value_or(now_ms_), ends_ms, !source.taken_ms,
+                          victims};
+  // A job that preempts has no choice of cards.
+  const FreedRoom freed{claims_, job.id, newcomer.from_ms, ends_ms == 0 ? kNever : ends_ms, victims};
+  const auto cards = victims.empty() ? std::nullopt : freed_cards(freed, host, need);
+  if (!cards) return claims_.blocker_on(host, need, newcomer);
+  Need typed = need;
+  typed.gres = normal_gres(*cards);
+  return claims_.blocker_on(host, typed, newcomer);
 }
 
 Fit Schedule::fit(const Candidate& job, const Where& where, const Source& source) {
-  Fit found = fit_anywhere(job, where, source);
+  Fit found = fit_beside_kept_parts(job, where, source);
   const uint32_t rank = highest_price_rank(found.selection);
-  if (rank == 0 || (!source.taken_ms && rank <= lowest_ranks_[job.key])) return found;
+  if (rank == 0 || source.wait != Source::kNone ||
+      (!source.taken_ms && rank <= lowest_ranks_[job.key])) {
+    return found;
+  }
   const auto select = [&](const Where& fewer) {
-    return fit_anywhere(job, fewer, source).selection;
+    return fit_beside_kept_parts(job, fewer, source).selection;
   };
   // The source may keep details of its last answer, such as the victims.
-  found = fit_anywhere(job, cheapest_hosts(*job.key, where, found.selection, select), source);
+  found = fit_beside_kept_parts(job, cheapest_hosts(*job.key, where, found.selection, select), source);
   if (source.taken_ms || found.refusal || !job.key->has_equal_shares() || where.is_filtered() ||
       where.binds_racks(*job.key))
     return found;
@@ -80,37 +95,59 @@ Fit Schedule::fit(const Candidate& job, const Where& where, const Source& source
   return found;
 }
 
+// The rules that depend on all hosts of the job together.
+Refusal Schedule::check_hosts(const Candidate& job, const Source& source,
+                              std::vector<Share>* hosts) {
+  if (Limit limit = limit_on(view_, *job.key, hosts)) return {Refusal::kLimit, 0, std::move(limit)};
+  if (Refusal refusal = kept_quotas_.refusal_of(job, *hosts)) return refusal;
+  if (source.wait == Source::kUnknown) return {};
+  if (Refusal refusal = promised_limits_.refusal_of(job, *hosts, source.taken_ms.value_or(now_ms_),
+                                                    view_.latest_end_ms(*job.key, source.start_ms))) {
+    return refusal;
+  }
+  // Without backfill, later jobs may still make room for themselves while an earlier one does.
+  JobId blocker =
+      closed_by_ != 0 || source.taken_ms || job.turn == kBeforeAll ? closed_by_ : first_claim_;
+  if (blocker == job.id) blocker = next_waiting_;
+  return blocker == 0 || blocker == job.id ? Refusal() : Refusal{Refusal::kKeptHosts, blocker};
+}
+
 Fit Schedule::fit_anywhere(const Candidate& job, const Where& where, const Source& source) {
   const ClassKey& key = *job.key;
   const int64_t ends_ms = view_.latest_end_ms(key, source.start_ms);
-  if (Refusal refusal = check_licenses(job, ends_ms)) return {{}, std::move(refusal)};
+  if (Refusal refusal = check_licenses(job, source, ends_ms)) return {{}, std::move(refusal)};
   const int64_t until_ms = later(source.start_ms, view_.duration_ms(key));
   JobId blocker = 0;
   const auto permits = [&](const HostSlot& host, const Need& need,
                            const std::vector<const JobRecord*>& victims) {
-    // Only the source knows which jobs will have left (room.h).
-    if (!host.kept.empty() && (source.taken_ms ? host.excludes_if_idle(need, now_ms_, until_ms)
-                                               : host.excludes_now(need, now_ms_, until_ms)))
+    if (source.wait == Source::kUnknown) return true;
+    if (is_reserved(host, need, source, until_ms) ||
+        (!source.taken_ms && !sweep_.was_refused(host, need)) || !settle_promises()) {
       return false;
-    if (!settle_promises()) return false;
+    }
     const JobId id = blocker_on(job, source, host, need, ends_ms, victims);
     if (blocker == 0) blocker = id;
     return id == 0;
   };
   Selection found = source.select(where, std::cref(permits));
-  if (found.hosts.empty())
+  if (found.hosts.empty()) {
     return {{}, {blocker != 0 ? Refusal::kKeptHosts : Refusal::kHosts, blocker}};
-  if (Limit limit = limit_on(view_, key, &found.hosts))
-    return {{}, {Refusal::kLimit, 0, std::move(limit)}};
-  if (Refusal refusal = kept_quotas_.refusal_of(job, found.hosts)) return {{}, std::move(refusal)};
-  if (Refusal refusal = promised_limits_.refusal_of(job, found.hosts, ends_ms))
-    return {{}, std::move(refusal)};
-  // Without backfill, later jobs may still make room for themselves while an earlier one does.
-  blocker =
-      closed_by_ != 0 || source.taken_ms || job.turn == kBeforeAll ? closed_by_ : first_claim_;
-  if (blocker == job.id) blocker = next_waiting_;
-  if (blocker != 0 && blocker != job.id) return {{}, {Refusal::kKeptHosts, blocker}};
+  }
+  if (Refusal refusal = check_hosts(job, source, &found.hosts)) return {{}, std::move(refusal)};
   return {std::move(found)};
+}
+
+Fit Schedule::fit_beside_kept_parts(const Candidate& job, const Where& where,
+                                    const Source& source) {
+  Fit first = fit_anywhere(job, where, source);
+  if (first.refusal.rule != Refusal::kKeptLimit || source.wait != Source::kNone) return first;
+  const auto takes_kept_part = [&](std::vector<Share> hosts) {
+    return check_hosts(job, source, &hosts).rule == Refusal::kKeptLimit;
+  };
+  const std::optional<Where> other = beside_kept_parts(view_, *job.key, where, takes_kept_part, &looks_);
+  if (!other) return first;
+  Fit second = fit_anywhere(job, *other, source);
+  return second.refusal ? first : second;
 }
 
 Fit Schedule::fit_now(const Candidate& job, const Where& where) {
@@ -150,23 +187,29 @@ Refusal Schedule::with_true_keeper(const Candidate& job, const Where& where, Ref
 }
 
 void Schedule::start(const Candidate& job, const Selection& hosts) {
+  later_room_.note(job, {hosts, {}, now_ms_, now_ms_});
   claims_.remove(job.id);
-  promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
   promised_limits_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
-  plan_.use(*job.key, hosts, view_.duration_ms(*job.key));
+  sweep_.note_start(*job.key, hosts.hosts);
   if (first_claim_ == job.id) first_claim_ = 0;
   if (closed_by_ == job.id) closed_by_ = 0;
 }
 
-void Schedule::claim(const Candidate& job, const Selection& hosts, int64_t from_ms,
-                     int64_t start_ms, const std::vector<const JobRecord*>& victims) {
-  claims_.add(job, hosts, from_ms, later(start_ms, view_.duration_ms(*job.key)), victims,
-              has_limits_by_type(view_, *job.key));
-  promises_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
-  promised_limits_.claim(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, start_ms));
+void Schedule::claim(const Candidate& job, const Proposal& way) {
+  const std::vector<Share>& hosts = way.hosts.hosts;
+  later_room_.note(job, way);
+  claims_.add(job, way, /*is_firm=*/true);
+  promised_limits_.claim(*job.key, hosts, view_.latest_end_ms(*job.key, way.start_ms));
   promises_.book_licenses(job);
-  kept_quotas_.book(job, use_on(view_, *job.key, hosts.hosts));
+  kept_quotas_.book(job, use_on(view_, *job.key, hosts));
+  sweep_.keep(job);
   if (limits_.backfill == Backfill::kNone && first_claim_ == 0) first_claim_ = job.id;
+}
+
+void Schedule::claim_later(const Candidate& job, const Where& where, const Proposal& way) {
+  later_room_.note(job, way);
+  claims_.add(job, way, /*is_firm=*/false);
+  if (way.start_ms != kNever) promised_limits_.add(job, where, way.hosts, way.time_ms);
 }
 
 void Schedule::claim_with_pool(const Candidate& job, const Booking& booking) {
@@ -180,7 +223,10 @@ void Schedule::claim_with_pool(const Candidate& job, const Booking& booking) {
         std::max(from_ms, earliest_on(*share.host, key.of(share), now_ms_, view_.duration_ms(key)));
   }
   if (from_ms == kNever) from_ms = now_ms_;
-  claims_.add(job, hosts, from_ms, later(from_ms, view_.duration_ms(key)), {});
+  const Proposal way{hosts, {}, from_ms, from_ms};
+  later_room_.note(job, way);
+  claims_.add(job, way, /*is_firm=*/true);
+  sweep_.keep(job);
   for (const auto& [name, tasks] : booking.hosts)
     if (const Host* const host = view_.pool_hosts().find(name))
       claims_.add_rack(job, host->location, from_ms);
@@ -193,27 +239,20 @@ void Schedule::close_for(const Candidate& job, const Where& where) {
     closed_by_ = promises_.first();
     has_other_queues_ = closed_by_ != 0 && view_.find(closed_by_)->queue_keys != nullptr;
   } else if (has_other_queues_ && next_waiting_ == 0 && job.id != closed_by_) {
-    looks_ += view_.hosts().hosts().size();
-    if (!select_if_idle(view_.hosts(), *job.key, where).empty() &&
-        !limit_if_idle(view_, *job.key, where))
-      next_waiting_ = job.id;
+    IdleCluster idle;
+    idle.has_reservations = false;
+    if (fit_on(idle, view_, *job.key, where, &looks_).hosts.hosts.empty()) return;
+    next_waiting_ = job.id;
+    sweep_.keep(job);
   }
 }
 
 bool Schedule::promise(const Candidate& job, const Where& where) {
-  if (limits_.backfill != Backfill::kConservative) {
-    promises_.add(job, where);
-    if (limits_.backfill == Backfill::kNone) close_for(job, where);
-    return false;
+  if (limits_.backfill == Backfill::kConservative) {
+    return promises_.size() < limits_.max_reservations && promises_.plan(job, where);
   }
-  if (plan_.size() >= limits_.max_reservations || limit_if_idle(view_, *job.key, where))
-    return false;
-  if (plan_.size() == 0) {
-    promises_.add_preemptor(job, where);
-    settle_promises();  // before the job's own place in the plan can be in its way
-  }
-  if (plan_.add(job, where, &looks_)) return true;
-  promises_.keep_licenses(job, where);
+  promises_.add(job, where);
+  if (limits_.backfill == Backfill::kNone) close_for(job, where);
   return false;
 }
 
@@ -240,6 +279,22 @@ Booking booking_of(const ClassKey& key, const Selection& hosts) {
   for (const Share& share : hosts.hosts) booking.hosts.emplace_back(share.host->name, share.tasks);
   for (const HostSlot* const host : hosts.vacated) booking.vacated.push_back(host->name);
   return booking;
+}
+
+std::vector<uint32_t> numbers_of(const Selection& hosts) {
+  std::vector<uint32_t> numbers;
+  numbers.reserve(hosts.hosts.size() + hosts.vacated.size());
+  for (const Share& share : hosts.hosts) numbers.push_back(share.host->number);
+  for (const HostSlot* const host : hosts.vacated) numbers.push_back(host->number);
+  return numbers;
+}
+
+Where only_on(const std::vector<uint32_t>& numbers, const Where& where) {
+  std::vector<bool> is_listed(size_t{*std::max_element(numbers.begin(), numbers.end())} + 1);
+  for (const uint32_t number : numbers) is_listed[number] = true;
+  return where.only([is_listed = std::move(is_listed)](const HostSlot& host) {
+    return host.number < is_listed.size() && is_listed[host.number];
+  });
 }
 
 }  // namespace xce::sched

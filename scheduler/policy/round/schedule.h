@@ -1,8 +1,8 @@
 // The plan of one round: the cluster as it is, and what is set aside for waiting jobs. PURE.
 //
 // fit() answers whether a job can start on given hosts at a given time, and holds every rule. Starts,
-// preemptions, the hosts of pools, reasons and estimates all ask it, and differ only in the room that
-// they offer. docs/internals/scheduler.md describes the design.
+// preemptions, promises, the hosts of pools, reasons and estimates all ask it, and differ only in the
+// room that they offer. docs/internals/scheduler.md describes the design.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_SCHEDULE_H_
 #define XCE_SCHEDULER_POLICY_ROUND_SCHEDULE_H_
 
@@ -14,11 +14,13 @@
 #include <vector>
 
 #include "scheduler/policy/round/claims.h"
-#include "scheduler/policy/round/conservative.h"
 #include "scheduler/policy/round/failures.h"
 #include "scheduler/policy/round/kept_quotas.h"
+#include "scheduler/policy/round/later_room.h"
+#include "scheduler/policy/round/promised_limits.h"
 #include "scheduler/policy/round/promises.h"
 #include "scheduler/policy/round/round_limits.h"
+#include "scheduler/policy/round/sweep_part.h"
 
 namespace xce::sched {
 
@@ -31,16 +33,23 @@ struct Fit {
 struct Source {
   // Picks hosts of `where` for which `permits` is true.
   std::function<Selection(const Where& where, const RoomPermits& permits)> select;
-  // Empty: the room is free. Otherwise running jobs are asked to leave it at that time.
+  // Empty: the room is free. Otherwise running jobs leave it at that time, or are asked to.
   std::optional<int64_t> taken_ms;
   int64_t start_ms = 0;  // at the latest
+  enum Wait : uint8_t {
+    kNone,     // for nothing but victims
+    kEnds,     // for the time limits of running jobs
+    kUnknown,  // for jobs without one, so only the limits can be checked
+  } wait = kNone;
 };
 
 class Schedule {
  public:
   // All must outlive it.
-  Schedule(const View& view, int64_t now_ms, const RoundLimits& limits,
-           FindLaterRoom find_later_room);
+  Schedule(const View& view, int64_t now_ms, const RoundLimits& limits, SweepPart* sweep,
+           FindLaterVictims find_victims);
+  Schedule(const Schedule&) = delete;  // its parts refer to it
+  Schedule& operator=(const Schedule&) = delete;
 
   // The rules that do not depend on hosts. fit() takes a job that has passed them.
   Refusal check_limits(const Candidate& job) const;
@@ -60,15 +69,20 @@ class Schedule {
 
   // The job starts. Call it before the view knows.
   void start(const Candidate& job, const Selection& hosts);
-  // The job gets these hosts, and its licenses and limits, once its victims have left after from_ms.
-  void claim(const Candidate& job, const Selection& hosts, int64_t from_ms, int64_t start_ms,
-             const std::vector<const JobRecord*>& victims);
+  // The job gets these hosts, and its licenses and limits, once its victims have left.
+  void claim(const Candidate& job, const Proposal& way);
+  // The same for a promise.
+  void claim_later(const Candidate& job, const Where& where, const Proposal& way);
   // The job also needs these hosts of the cluster, while a pool starts others for it.
   void claim_with_pool(const Candidate& job, const Booking& booking);
   // The job waits for hosts or licenses. True: the next job of its class should get a place too.
   bool promise(const Candidate& job, const Where& where);
-  // Makes the promises that fit() would make when it needs them. False: the round is out of work.
-  bool settle_promises();
+  // Makes the promises that fit() would make when it needs them. False: the round is paused.
+  bool settle_promises() { return promises_.settle(); }
+  // See Promises::latest_start_ms().
+  int64_t promised_start_ms(JobId id) {
+    return settle_promises() ? promises_.latest_start_ms(id) : 0;
+  }
   // The job waits, and keeps its part of the limits if it is overdue.
   void keep_limits(const Candidate& job, const Limit& limit) { kept_quotas_.add(job, limit); }
 
@@ -76,19 +90,25 @@ class Schedule {
   bool is_behind(const Candidate& job, const Where& where) {
     return promises_.is_behind(*job.key, where);
   }
-  bool has_waiting_jobs() const { return promises_.first() != 0 || plan_.size() != 0; }
+  bool has_waiting_jobs() const { return promises_.first() != 0; }
   // Whether no further job may start or preempt.
-  bool is_closed() const {
-    return (closed_by_ != 0 && (!has_other_queues_ || next_waiting_ != 0)) || out_of_looks_;
-  }
+  bool is_closed() const { return closed_by_ != 0 && (!has_other_queues_ || next_waiting_ != 0); }
   JobId closed_by() const { return closed_by_; }
   const Claims& claims() const { return claims_; }
+  LaterRoom& later_room() { return later_room_; }
   size_t& looks() { return looks_; }
+  // Adds work that has a bound of its own, and so is not among the looks.
+  void count_work(size_t looks) { other_work_ += looks; }
+  size_t work() const { return looks_ + other_work_; }
 
  private:
   Fit fit_anywhere(const Candidate& job, const Where& where, const Source& source);
+  Fit fit_beside_kept_parts(const Candidate& job, const Where& where, const Source& source);
   void close_for(const Candidate& job, const Where& where);
-  Refusal check_licenses(const Candidate& job, int64_t ends_ms);
+  Refusal check_licenses(const Candidate& job, const Source& source, int64_t ends_ms);
+  bool is_reserved(const HostSlot& host, const Need& need, const Source& source,
+                   int64_t until_ms) const;
+  Refusal check_hosts(const Candidate& job, const Source& source, std::vector<Share>* hosts);
   JobId blocker_on(const Candidate& job, const Source& source, const HostSlot& host,
                    const Need& need, int64_t ends_ms,
                    const std::vector<const JobRecord*>& victims = {}) const;
@@ -96,16 +116,16 @@ class Schedule {
   const View& view_;
   const int64_t now_ms_;
   const RoundLimits& limits_;
-  size_t looks_ = 0;
+  SweepPart& sweep_;
+  size_t looks_ = 0, other_work_ = 0;
   PromisedLimits promised_limits_;
   Promises promises_;
-  ConservativePlan plan_;
+  LaterRoom later_room_;
   Claims claims_;
   KeptQuotas kept_quotas_;
   Failures failures_;
   // No host below this price rank has room for the class. Room only shrinks during a round.
   std::map<const ClassKey*, uint32_t> lowest_ranks_;
-  bool out_of_looks_ = false;  // so it is not known which job a start would delay
   // Without backfill: the first job that waits for hosts, and the first for which room is made.
   JobId closed_by_ = 0, first_claim_ = 0;
   // The former may still start in another of its queues, until a further job waits before it there.
@@ -116,6 +136,9 @@ class Schedule {
 // The hosts of a booking that are usable. `all` becomes false if some are not.
 Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking, bool* all);
 Booking booking_of(const ClassKey& key, const Selection& hosts);
+// The numbers of the hosts, including the vacated ones, and `where` narrowed to such numbers.
+std::vector<uint32_t> numbers_of(const Selection& hosts);
+Where only_on(const std::vector<uint32_t>& numbers, const Where& where);
 
 }  // namespace xce::sched
 

@@ -130,10 +130,24 @@ int64_t VictimSearch::cost_of(const HostSlot& host, const Victims& victims, uint
     const Hold& hold = entry.second;
     return hold.job != nullptr && !is_gone_by(hold, time_ms_) && !may_preempt(*hold.job);
   };
-  const bool scatters = job_.claim.account != 0 && context_.claims.on(host).empty() &&
+  const bool scatters = job_.claim.account != 0 && !context_.claims.has_firm_claim_on(host) &&
                         std::none_of(host.holds.begin(), host.holds.end(), stays);
   return std::min(rank->second, kMostRank) * kQueue + harm * kHarm + (scatters ? kScatters : 0) +
          std::min((victims.lost_work + tasks - 1) / tasks, kScatters - 1);
+}
+
+// A job without GPUs that takes whole hosts would get their GPUs from a guarantee of CPUs.
+bool VictimSearch::gains_gpus_by_guarantee(const HostSlot& host, const Need& need) const {
+  const ClassKey& key = *job_.key;
+  if (job_.claim.account == 0 || !host.has_gpus() || !(need.exclusive || key.racks.exclusive) ||
+      guarantee_for(context_.view.rules(), job_.claim.account, key).resource != Guarantee::kCpus) {
+    return false;
+  }
+  return std::any_of(host.holds.begin(), host.holds.end(), [this](const auto& entry) {
+    const Hold& hold = entry.second;
+    return hold.job != nullptr && !is_gone_by(hold, time_ms_) &&
+           context_.rights.right_of(job_, hold.job->key) == PreemptionRights::kGuarantee;
+  });
 }
 
 Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
@@ -143,7 +157,7 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
     return entry.first == job_.id || is_gone_by(hold, time_ms_) ||
            (hold.job != nullptr && !spared.spares(*hold.job) && may_preempt(*hold.job));
   });
-  if (!gives_way && !host.fits_now(asks.need)) return {};
+  if (gives_way ? gains_gpus_by_guarantee(host, asks.need) : !host.fits_now(asks.need)) return {};
   offers_ += gives_way ? 1 : 0;
   const Room room(host, context_.claims, job_.id, time_ms_, until_ms_);
   const Shape* const shape = asks.shape();

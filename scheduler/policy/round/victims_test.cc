@@ -178,5 +178,18 @@ TEST_F(VictimsTest, AVictimDoesNotRetakeTheOnlyTypeOfCardThatItsPreemptorMayUse)
   EXPECT_EQ(victims.size(), 3U);
 }
 
+TEST_F(VictimsTest, GuaranteedCpusGiveAnExclusiveJobNoHostWithGpus) {
+  s.host("g1", 4, 1000, {{"gpu", 4}});
+  account("team", [](Association& team) { team.guaranteed_cpus = 4; });
+  account("guest", [](Association& /*guest*/) {});
+  const JobId guest = run({4, kHour, "default", "guest", {{"gpu", 4}}});
+  submit({1, kHour, "default", "team"}).spec.exclusive = true;
+  settle();
+  EXPECT_EQ(victims, Ids{});
+  submit({4, kHour, "default", "team"}).spec.priority = 1;
+  settle();
+  EXPECT_EQ(victims, Ids{guest}) << "a job that gets only CPUs may preempt";
+}
+
 }  // namespace
 }  // namespace xce::sched

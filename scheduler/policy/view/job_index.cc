@@ -89,13 +89,4 @@ void JobIndex::sweep() {
     if (const auto it = classes_.find(*key); it->second.waiting.empty()) classes_.erase(it);
 }
 
-const Head* JobIndex::next(const Line& line, Position* from) const {
-  auto heads = heads_.find(line);
-  if (heads == heads_.end()) return nullptr;
-  auto it = heads->second.upper_bound(*from);
-  if (it == heads->second.end()) return nullptr;
-  *from = it->first;
-  return &it->second;
-}
-
 }  // namespace xce::sched

@@ -109,10 +109,6 @@ class JobIndex {
   // A class that becomes empty stays valid until sweep(), so that a round can keep pointers to it.
   void remove(const ClassKey& key, JobId id);
   void sweep();
-  // The first head after `from` in this line, or null. Moves `from` to that head.
-  // Since a class whose head has started has its next head after it, the same call serves after a
-  // start and after a refusal.
-  const Head* next(const Line& line, Position* from) const;
   using Heads = absl::btree_map<Position, Head>;
   // Lines that have waiting jobs.
   const std::map<Line, Heads>& lines() const { return heads_; }

@@ -9,6 +9,12 @@ constexpr size_t kJobsPerSlice = 5000, kRecordsPerSlice = 2000;
 
 }  // namespace
 
+Snapshot Snapshot::for_pools(size_t most_per_class) {
+  Snapshot snapshot(std::nullopt, 0);
+  snapshot.most_per_class_ = most_per_class;
+  return snapshot;
+}
+
 // The original's terms cache which hosts they allow.
 void Snapshot::separate_terms(ClassKey* key) {
   if (!key->terms) return;
@@ -17,11 +23,13 @@ void Snapshot::separate_terms(ClassKey* key) {
   key->terms = own;
 }
 
-bool Snapshot::takes(const JobRecord& record) {
+bool Snapshot::takes(const JobRecord& record, bool is_bounded) {
   if (record.place == Place::kHolding ||
       (chosen_ && chosen_->lower_bound(record.id) != chosen_->lower_bound(record.end())))
     return !record.step;
-  if (record.place == Place::kReady) return !chosen_;
+  if (record.place == Place::kReady) {
+    return !chosen_ && (!is_bounded || ++taken_per_class_[record.key] <= most_per_class_);
+  }
   if (unready_left_ == 0) return false;
   --unready_left_;
   return true;
@@ -29,10 +37,11 @@ bool Snapshot::takes(const JobRecord& record) {
 
 bool Snapshot::read_jobs(const View& view) {
   const JobRecords& records = view.jobs().records();
+  const bool is_bounded = most_per_class_ && view.ready().size() > *most_per_class_;
   auto it = records.lower_bound(next_job_);
   for (size_t i = 0; i < kJobsPerSlice && it != records.end(); ++i, ++it) {
     next_job_ = it->second.end();
-    if (!takes(it->second)) continue;
+    if (!takes(it->second, is_bounded)) continue;
     JobRecord& record = jobs_.emplace_back(it->second);
     separate_terms(&record.key);
     if (!record.queue_keys) continue;
@@ -78,6 +87,9 @@ void Snapshot::read_rest(const View& view) {
   view_->bookings_ = view.bookings_;
   view_->pool_bookings_ = view.pool_bookings_;
   view_->starting_hosts_ = view.starting_hosts_;
+  if (!most_per_class_) return;
+  // They replace the earlier records, so that a host that has joined meanwhile is not missing.
+  for (const auto& [name, entry] : view.pool_hosts().all()) hosts_.push_back(entry.host);
 }
 
 bool Snapshot::read(const View& view) {

@@ -1,7 +1,7 @@
 // A copy of a view that another thread can change. PURE.
 //
 // It is read in slices, so that the view need not be locked for long. The view may change between
-// them; the copy is then slightly off, which only affects estimates.
+// them. The copy is then slightly off, which only affects estimates and one plan for pools.
 #ifndef XCE_SCHEDULER_POLICY_VIEW_SNAPSHOT_H_
 #define XCE_SCHEDULER_POLICY_VIEW_SNAPSHOT_H_
 
@@ -26,6 +26,10 @@ class Snapshot {
   Snapshot(std::optional<std::set<JobId>> chosen, size_t most_unready)
       : chosen_(std::move(chosen)), unready_left_(most_unready) {}
 
+  // For a plan for pools: all running jobs, the first `most_per_class` ready records of each class,
+  // and the hosts that pools are starting or stopping.
+  static Snapshot for_pools(size_t most_per_class);
+
   // Reads the next slice. False: the snapshot is complete.
   bool read(const View& view);
   // Does not need the original. Call it once.
@@ -38,11 +42,13 @@ class Snapshot {
   bool read_hosts(const View& view);
   bool read_policies(const View& view);
   void read_rest(const View& view);
-  bool takes(const JobRecord& record);
+  bool takes(const JobRecord& record, bool is_bounded);
   void separate_terms(ClassKey* key);
 
   const std::optional<std::set<JobId>> chosen_;
   size_t unready_left_;
+  std::optional<size_t> most_per_class_;
+  std::map<ClassKey, size_t> taken_per_class_;
   Part part_ = Part::kJobs;
   JobId next_job_ = 0;
   std::string last_name_;                                   // of a host or a policy

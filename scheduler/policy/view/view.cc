@@ -14,6 +14,15 @@ void View::set_order(const OrderSettings& order) {
   if (ready().size() == 0) jobs_.waiting().set_by_age(order.weights.age != 0);
 }
 
+void View::put_job(const Job& job) {
+  const JobRecord* const known = find(job.id);
+  const bool confirms = known != nullptr && known->place == Place::kHolding &&
+                        (known->planned || is_leaving(*known)) && !is_waiting(job.state) &&
+                        !is_ended(job.state);
+  news_ += confirms ? 0 : 1;
+  jobs_.put_job(job);
+}
+
 void View::begin_retake() {
   ++seen_;
   pool_hosts_.begin_retake();
@@ -22,6 +31,7 @@ void View::begin_retake() {
 }
 
 void View::end_retake() {
+  ++news_;
   jobs_.end_retake();
   hosts_.remove_unseen(seen_);
   for (const std::string& name : pool_hosts_.end_retake(seen_)) hosts_.remove(name);

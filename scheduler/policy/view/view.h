@@ -25,9 +25,9 @@
 #include "scheduler/policy/view/job_table.h"
 #include "scheduler/policy/view/names.h"
 #include "scheduler/policy/view/order_settings.h"
-#include "scheduler/policy/view/past_searches.h"
 #include "scheduler/policy/view/pool_hosts.h"
 #include "scheduler/policy/view/site_rules.h"
+#include "scheduler/policy/view/sweep.h"
 #include "scheduler/policy/view/usage.h"
 
 namespace xce::sched {
@@ -44,29 +44,36 @@ class View {
   const OrderSettings& order() const { return order_; }
 
   // ---- Events. Each is ignored if it is older than what is known.
-  void put_job(const Job& job) { jobs_.put_job(job); }
+  void put_job(const Job& job);
   void remove_jobs(JobId first, uint32_t tasks, Index revision) {
     jobs_.remove_jobs(first, tasks, revision);
+    ++news_;
   }
   void put_host(const Host& host) {
     if (pool_hosts_.put(host, seen_)) hosts_.put(host, seen_);
+    ++news_;
   }
   void remove_host(const std::string& name, Index revision = 0) {
     pool_hosts_.remove(name, revision);
     hosts_.remove(name);
+    ++news_;
   }
   // The scheduler has joined a primary; see Joined::term.
   void set_primary_term(uint64_t term) { primary_term_ = term; }
-  void put_queue(const Queue& queue) { rules_.put_queue(queue); }
-  void remove_queue(const std::string& name) { rules_.remove_queue(name); }
-  void put_reservation(const Reservation& reservation) { rules_.put_reservation(reservation); }
+  void put_queue(const Queue& queue) { changed_rules().put_queue(queue); }
+  void remove_queue(const std::string& name) { changed_rules().remove_queue(name); }
+  void put_reservation(const Reservation& reservation) {
+    changed_rules().put_reservation(reservation);
+  }
   void remove_reservation(const std::string& name, Index revision) {
-    rules_.remove_reservation(name, revision);
+    changed_rules().remove_reservation(name, revision);
   }
-  void put_policy(const Policy& policy) { rules_.put_policy(policy); }
+  void put_policy(const Policy& policy) { changed_rules().put_policy(policy); }
   void remove_policy(const Policy& policy, Index revision) {
-    rules_.remove_policy(policy, revision);
+    changed_rules().remove_policy(policy, revision);
   }
+  // Counts the events, except those that only confirm a decision of this scheduler.
+  uint64_t news() const { return news_; }
   // The whole state is about to come in pages, with events between them. What has not come by the
   // end is gone.
   void begin_retake();
@@ -86,6 +93,7 @@ class View {
   // unless its record changes.
   void roll_back(JobId id, uint32_t attempt, int64_t retry_ms) {
     jobs_.roll_back(id, attempt, retry_ms);
+    ++news_;
   }
   // The running job is to be stopped for others. That is given up unless the controllers have
   // confirmed it by ends_ms.
@@ -105,7 +113,7 @@ class View {
   // The hosts for which jobs have been preempted, and those that pools add their hosts to.
   Bookings& bookings() { return bookings_; }
   Bookings& pool_bookings() { return pool_bookings_; }
-  PastSearches& past_searches() { return past_searches_; }
+  Sweep& sweep() { return sweep_; }
   // The time of the rounds. An end whose time is not known is taken to be then.
   void set_now(int64_t now_ms);
   // Jobs whose retry time has come are ready again, and unconfirmed evictions are given up.
@@ -200,6 +208,11 @@ class View {
  private:
   friend class Snapshot;
 
+  SiteRules& changed_rules() {
+    ++news_;
+    return rules_;
+  }
+
   OrderSettings order_;
   Names names_;
   HostPool hosts_;
@@ -209,7 +222,8 @@ class View {
   JobTable jobs_{&names_, &rules_, &hosts_, &usage_};
   std::map<JobId, uint32_t> starting_hosts_;
   Bookings bookings_, pool_bookings_;
-  PastSearches past_searches_;
+  Sweep sweep_;
+  uint64_t news_ = 0;
   size_t next_worded_ = 0;
   std::set<JobId> keeping_;  // see hold_kept()
   uint32_t seen_ = 1;        // the number of the retake

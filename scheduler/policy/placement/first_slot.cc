@@ -1,0 +1,105 @@
+#include "scheduler/policy/placement/first_slot.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "scheduler/policy/placement/selector.h"
+
+namespace xce::sched {
+namespace {
+
+class SlotSearch {
+ public:
+  SlotSearch(const Future& future, const Demand& asks, const Where& where, int64_t duration_ms)
+      : future_(future), asks_(asks), where_(where), duration_ms_(duration_ms) {}
+
+  Plan::Slot run() const {
+    Plan::Slot found = asks_.shape() != nullptr ? first_planned() : first_equal();
+    if (asks_.shape() == nullptr && is_taken_by_then(found)) found = first_planned();
+    if (found.hosts.empty() || asks_.licenses() == nullptr) return found;
+    const int64_t from_ms = found.starts_ms == kNever ? future_.now_ms : found.starts_ms;
+    const int64_t free_ms =
+        future_.profile_of(future_.pool.licenses())
+            .earliest(*asks_.licenses(), from_ms, held_ms(asks_.need, duration_ms_));
+    if (free_ms == kNever) return {};
+    if (free_ms <= found.starts_ms) return found;
+    found.starts_ms = free_ms;
+    if (!is_taken_by_then(found)) return found;
+    Plan::Slot other = plan().find(asks_, where_, duration_ms_, free_ms);
+    return other.starts_ms != kNever ? other : found;
+  }
+
+ private:
+  Plan plan() const { return Plan(future_, asks_.racks.exclusive ? Where() : where_); }
+
+  Offer offer_of(const HostSlot& host, const Need& need) const {
+    if (!host.could_fit(need)) return {};
+    const int64_t now_ms = future_.now_ms;
+    const auto claimed = future_.claimed.find(&host);
+    const int64_t start_ms = claimed == future_.claimed.end()
+                                 ? earliest_on(host, need, now_ms, duration_ms_)
+                                 : claimed->second.earliest(need, now_ms, duration_ms_);
+    if (start_ms == kNever && host.excludes_repeatedly(need.owner)) return {};
+    const uint32_t missing_cpus = need.cpus - std::min(need.cpus, host.free.cpus);
+    return {&host, need.tasks, missing_cpus, start_ms == kNever ? kNever : start_ms - now_ms};
+  }
+
+  // The hosts that are free first. Those that are free at an unknown time come last.
+  Plan::Slot first_equal() const {
+    const auto offer = [this](const HostSlot& host, const Demand& part) {
+      return offer_of(host, part.need);
+    };
+    const auto not_before = [&](int64_t time_ms) {
+      Selection first = select_hosts(asks_, where_, each_host(future_.pool, time_ms, offer));
+      const int64_t start_ms = first.hosts.empty() ? kNever : later(future_.now_ms, first.cost);
+      return Plan::Slot{std::max(start_ms, time_ms), std::move(first.hosts),
+                        std::move(first.vacated)};
+    };
+    Plan::Slot slot = not_before(future_.now_ms);
+    const int64_t relaxed_ms = asks_.racks.max_racks_until_ms;
+    if (relaxed_ms <= future_.now_ms || slot.starts_ms <= relaxed_ms) return slot;
+    Plan::Slot relaxed = not_before(relaxed_ms);
+    return slot.hosts.empty() || relaxed.starts_ms < slot.starts_ms ? relaxed : slot;
+  }
+
+  // A host that is free early may be reserved or claimed by the time the last one is free.
+  bool is_taken_by_then(const Plan::Slot& slot) const {
+    if (slot.starts_ms == kNever) return false;
+    const auto is_taken = [&](const HostSlot* host, const Need& need) {
+      const auto claimed = future_.claimed.find(host);
+      if (claimed != future_.claimed.end()) {
+        return claimed->second.earliest(need, slot.starts_ms, duration_ms_) != slot.starts_ms;
+      }
+      return host->excludes(need, slot.starts_ms, later(slot.starts_ms, duration_ms_)) != nullptr;
+    };
+    return std::any_of(slot.hosts.begin(), slot.hosts.end(),
+                       [&](const Share& share) { return is_taken(share.host, asks_.of(share)); }) ||
+           std::any_of(slot.vacated.begin(), slot.vacated.end(),
+                       [&](const HostSlot* host) { return is_taken(host, asks_.vacancy()); });
+  }
+
+  Plan::Slot first_planned() const {
+    Plan::Slot slot = plan().find_hosts(asks_, where_, duration_ms_, future_.now_ms);
+    if (slot.starts_ms != kNever) return slot;
+    // A job that fits no gap of a repeating reservation must not keep its hosts idle.
+    Selection idle = select_hosts(asks_, where_, idle_hosts(future_.pool));
+    for (const Share& share : idle.hosts) {
+      if (share.host->excludes_repeatedly(asks_.need.owner)) return {};
+    }
+    return {kNever, std::move(idle.hosts), std::move(idle.vacated)};
+  }
+
+  const Future& future_;
+  const Demand& asks_;
+  const Where& where_;
+  const int64_t duration_ms_;
+};
+
+}  // namespace
+
+Plan::Slot first_slot(const Future& future, const Demand& asks, const Where& where,
+                      int64_t duration_ms) {
+  return SlotSearch(future, asks, where, duration_ms).run();
+}
+
+}  // namespace xce::sched

@@ -1,0 +1,113 @@
+#include "scheduler/policy/round/later_room.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "scheduler/policy/placement/first_slot.h"
+#include "scheduler/policy/round/freed_cards.h"
+#include "scheduler/policy/round/idle_cluster.h"
+#include "scheduler/policy/round/schedule.h"
+
+namespace xce::sched {
+namespace {
+
+Proposal proposal_of(Plan::Slot slot, int64_t start_ms) {
+  return {{std::move(slot.hosts), 0, std::move(slot.vacated)}, {}, slot.starts_ms, start_ms};
+}
+
+}  // namespace
+
+Proposal LaterRoom::search(const Candidate& job, const Demand& asks, const Where& where,
+                           int64_t from_ms) {
+  const int64_t duration_ms = view_.duration_ms(*job.key);
+  const Claims& claims = schedule_.claims();
+  if (!plans_many_ && from_ms == now_ms_) {
+    Plan::Slot slot = first_slot(claims.future_for(job), asks, where, duration_ms);
+    const int64_t start_ms = slot.starts_ms;
+    Proposal way = proposal_of(std::move(slot), start_ms);
+    if (start_ms == kNever) way.time_ms = unreserved_ms(way.hosts, asks, now_ms_, duration_ms);
+    return way;
+  }
+  // A job's own claims are not in its way.
+  std::optional<Plan> own;
+  std::optional<Plan>& plan = plans_many_ && !claims.has(job.id) ? plan_ : own;
+  if (!plan) plan.emplace(claims.future_for(job));
+  Plan::Slot slot = plan->find(asks, where, duration_ms, from_ms);
+  const int64_t start_ms = slot.starts_ms;
+  if (start_ms == kNever && from_ms == now_ms_) slot = plan->hosts_to_drain(asks, where, duration_ms);
+  return proposal_of(std::move(slot), start_ms);
+}
+
+LaterRoom::Answer LaterRoom::check(const Candidate& job, const Where& where, Proposal way) {
+  if (way.hosts.hosts.empty()) return {{}, {Refusal::kHosts}};
+  const auto select = [&](const Where& allowed, const RoomPermits& permits) {
+    const auto accepts = [&](const HostSlot& host, const Need& need) {
+      return permits(host, need, {});
+    };
+    return is_permitted(*job.key, way.hosts, allowed, accepts) ? way.hosts : Selection();
+  };
+  const bool is_dated = way.start_ms != kNever;
+  Fit fit = schedule_.fit(
+      job, where, {select, way.time_ms, way.time_ms, is_dated ? Source::kEnds : Source::kUnknown});
+  if (fit.refusal) return {{}, std::move(fit.refusal)};
+  way.hosts = std::move(fit.selection);
+  const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
+  if (is_dated && !are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
+                                           {schedule_.claims(), job.id, way.time_ms, until_ms, {}})) {
+    return {{}, {Refusal::kLimit}};
+  }
+  return {std::move(way), {}};
+}
+
+LaterRoom::Answer LaterRoom::first_way(const Candidate& job, const Demand& asks,
+                                       const Where& where) {
+  Answer answer = check(job, where, search(job, asks, where, now_ms_));
+  // An earlier job needs the same limit until then. There is at most one per limit.
+  for (int64_t from_ms = now_ms_; answer.refusal.rule == Refusal::kKeptLimit &&
+                                  answer.refusal.time_ms > from_ms;) {
+    from_ms = answer.refusal.time_ms;
+    Proposal way = search(job, asks, where, from_ms);
+    if (way.hosts.hosts.empty()) break;
+    answer = check(job, where, std::move(way));
+  }
+  return answer;
+}
+
+// The limits do not cover the room that is free first, but may cover other cards or hosts.
+LaterRoom::Answer LaterRoom::within_limits(const Candidate& job, const Where& where,
+                                           Answer refused) {
+  const ClassKey& key = *job.key;
+  Answer best = std::move(refused);
+  const auto consider = [&best](Answer other) {
+    if (!other.refusal && (best.refusal || other.way.start_ms < best.way.start_ms)) {
+      best = std::move(other);
+    }
+  };
+  if (where.mixed_gpu_types() != nullptr && key.parts() == 0 && accepts_any_gpu(key.need)) {
+    for (const std::string& type : *where.mixed_gpu_types()) {
+      consider(first_way(job, key.with_gpu_type(type), where.with_gpu_type(&type)));
+    }
+  }
+  IdleCluster idle;
+  idle.has_reservations = false;
+  const Selection covered = fit_on(idle, view_, key, where, &schedule_.looks()).hosts;
+  if (!covered.hosts.empty()) consider(first_way(job, key, only_on(numbers_of(covered), where)));
+  return best;
+}
+
+LaterRoom::Answer LaterRoom::propose(const Candidate& job, const Where& where) {
+  Answer answer = first_way(job, *job.key, where);
+  if (answer.refusal.rule != Refusal::kLimit) return answer;
+  return within_limits(job, where, std::move(answer));
+}
+
+void LaterRoom::note(const Candidate& job, const Proposal& way) {
+  if (schedule_.claims().has(job.id)) plan_.reset();  // a start ends the job's claims
+  if (!plan_) return;
+  const Plan::Slot slot{way.time_ms, way.hosts.hosts, way.hosts.vacated};
+  if (way.start_ms == kNever) return plan_->drain(slot, *job.key);
+  plan_->reserve(slot, *job.key, later(way.start_ms - way.time_ms, view_.duration_ms(*job.key)));
+}
+
+}  // namespace xce::sched

@@ -1,0 +1,124 @@
+#include "scheduler/policy/round/sweep_part.h"
+
+#include <utility>
+
+namespace xce::sched {
+
+using Outcome = Sweep::Outcome;
+
+SweepPart::SweepPart(const View& view, const RoundLimits& limits, Sweep* sweep)
+    : view_(view),
+      sweep_(sweep != nullptr ? *sweep : own_),
+      decides_(sweep != nullptr),
+      is_outdated_(sweep_.is_open && sweep_.news != view.news()),
+      most_{limits.max_tries, limits.max_looks, limits.max_promise_looks, limits.max_offers} {
+  // Under a steady stream of starts, they would otherwise grow for ever.
+  if (is_outdated_) sweep_.charges.clear();
+}
+
+bool SweepPart::skips() const {
+  return !sweep_.visited.empty() && !(is_in_front(kTries) && is_in_front(kLooks));
+}
+
+bool SweepPart::is_known(const Candidate& job) const {
+  return sweep_.visited.find(key_of(job)) != sweep_.visited.end();
+}
+
+bool SweepPart::is_visited(const Candidate& job) const {
+  const auto found = sweep_.visited.find(key_of(job));
+  return found != sweep_.visited.end() && found->second != Outcome::kDeferred;
+}
+
+bool SweepPart::was_deferred(const Candidate& job) const {
+  const auto found = sweep_.visited.find(key_of(job));
+  return found != sweep_.visited.end() && found->second == Outcome::kDeferred && skips();
+}
+
+bool SweepPart::begin_turn(const Candidate& job, bool is_deferred) {
+  if (is_deferred ? is_visited(job) : is_known(job)) return true;
+  if (!first_new_) first_new_ = key_of(job);
+  const bool has_work_left = spent_[kTries] < most_[kTries] && spent_[kLooks] < most_[kLooks];
+  is_paused_ = !has_work_left && first_new_ != key_of(job);
+  return !is_paused_;
+}
+
+void SweepPart::end_turn(const Candidate& job, Outcome outcome, size_t looks) {
+  if (is_paused_) return leave_open(job);
+  if (decides_) turns_.emplace_back(key_of(job), outcome);
+  if (skips() && (is_visited(job) || (outcome == Outcome::kDeferred && was_deferred(job)))) return;
+  spend(kTries, 1);
+  spend(kLooks, looks);
+}
+
+const KeptClaims* SweepPart::recall(const Candidate& job, Work work) const {
+  static const auto* const kNothing = new KeptClaims;
+  if (!is_visited(job) || is_in_front(work)) return nullptr;
+  const auto kept = sweep_.kept.find(key_of(job));
+  return kept == sweep_.kept.end() ? kNothing : &kept->second;
+}
+
+bool SweepPart::allows(const Candidate& job, Work work) {
+  // A job that does not wait for its turn would hold up every round.
+  if (spent_[work] < most_[work] || job.turn == kBeforeAll || first_new_ == key_of(job) ||
+      is_known(job)) {
+    return true;
+  }
+  is_paused_ = is_paused_ || decides_;
+  return false;
+}
+
+bool SweepPart::was_refused(const HostSlot& host, const Need& need) const {
+  if (!guards_room()) return true;
+  if (host.number >= sweep_.refused_room.size()) return false;
+  const Sweep::FreeRoom& room = sweep_.refused_room[host.number];
+  return has_room(need, room.amounts, host.total, room.is_idle);
+}
+
+void SweepPart::note_start(const ClassKey& key, const std::vector<Share>& hosts) {
+  if (!skips()) return;
+  for (const Share& share : hosts) {
+    if (share.host->number >= sweep_.refused_room.size()) continue;
+    Sweep::FreeRoom& room = sweep_.refused_room[share.host->number];
+    room.amounts.take(key.of(share));
+    room.is_idle = false;
+  }
+}
+
+void SweepPart::remember_turns() {
+  bool has_passed = false;
+  for (auto [job, outcome] : turns_) {
+    if (open_.count(job) != 0) continue;
+    if (const auto kept = kept_.find(job); kept != kept_.end()) {
+      sweep_.kept[job] = kept->second;
+      outcome = Outcome::kKeeps;
+    } else {
+      sweep_.kept.erase(job);
+    }
+    sweep_.visited[job] = outcome;
+    has_passed = has_passed || outcome == Outcome::kPassed;
+  }
+  if (!has_passed || !sweep_.refused_room.empty()) return;
+  sweep_.refused_room.resize(view_.hosts().numbers());
+  for (const auto& [name, host] : view_.hosts().hosts()) {
+    if (host.usable()) sweep_.refused_room[host.number] = {host.free, host.idle()};
+  }
+}
+
+bool SweepPart::finish(Results results) {
+  if (!decides_) return false;
+  if (!is_paused_) {
+    // A decision can open a way for a job that has had its turn.
+    const bool needs_another = is_outdated_ || sweep_.has_decisions;
+    sweep_ = {};
+    return needs_another;
+  }
+  remember_turns();
+  if (!std::exchange(sweep_.is_open, true)) sweep_.news = view_.news();
+  sweep_.has_decisions = sweep_.has_decisions || results.has_decisions;
+  sweep_.has_backfilled = sweep_.has_backfilled || results.has_backfilled;
+  sweep_.has_held_back = results.has_held_back;
+  sweep_.charges = std::move(results.charges);
+  return true;
+}
+
+}  // namespace xce::sched

@@ -1,0 +1,99 @@
+// One round's part of a sweep. PURE.
+//
+// A *sweep* gives every class of waiting jobs its turn, in their order. Usually it takes one round.
+// A bound of RoundLimits only pauses it: no later job starts, and the next round resumes the sweep.
+// That round skips the jobs for which nothing was set aside, and renews the claims of the others
+// without searching. Each round serves at least one further job, whatever that costs.
+//
+// If the cluster has changed meanwhile, the sweep is *outdated*. Half of each round's work then goes
+// to the first jobs again, so that they get freed room at once. Jobs behind skipped ones get only
+// the room that those could not use, and the rest in the next sweep.
+#ifndef XCE_SCHEDULER_POLICY_ROUND_SWEEP_PART_H_
+#define XCE_SCHEDULER_POLICY_ROUND_SWEEP_PART_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "scheduler/policy/round/candidate.h"
+#include "scheduler/policy/round/round_limits.h"
+#include "scheduler/policy/view/view.h"
+
+namespace xce::sched {
+
+class SweepPart {
+ public:
+  enum Work : uint8_t { kTries, kLooks, kPromiseLooks, kOffers, kKindsOfWork };
+
+  // All must outlive it. Without `sweep` the round decides nothing: it remembers nothing, and goes
+  // on without the promises and the searches for victims that exceed a bound.
+  SweepPart(const View& view, const RoundLimits& limits, Sweep* sweep);
+  SweepPart(const SweepPart&) = delete;
+  SweepPart& operator=(const SweepPart&) = delete;
+
+  const Sweep& past() const { return sweep_; }
+  // Whether the walk should skip the jobs that have been passed.
+  bool skips() const;
+  // About how many classes have had their turn.
+  size_t position() const { return (skips() ? sweep_.visited.size() : 0) + spent_[kTries]; }
+
+  // False: the round ends before the job's turn.
+  bool begin_turn(const Candidate& job, bool is_deferred);
+  // Whether an earlier round has deferred the job, which need not be tried again until it is due.
+  bool was_deferred(const Candidate& job) const;
+  // The job did not start.
+  void end_turn(const Candidate& job, Sweep::Outcome outcome, size_t looks);
+
+  // What the job has had in this sweep. Null: that kind of work must be done for it.
+  const KeptClaims* recall(const Candidate& job, Work work) const;
+  // Whether it may be. Otherwise the round is paused.
+  bool allows(const Candidate& job, Work work);
+  void spend(Work work, size_t amount) { spent_[work] += amount; }
+  // The job affects later ones, so each round of the sweep gives it its turn.
+  KeptClaims& keep(const Candidate& job) { return kept_[key_of(job)]; }
+  // Some work for the job was not done, so its turn does not count.
+  void leave_open(const Candidate& job) { open_.insert(key_of(job)); }
+
+  // Whether a job may start in this free room without passing a skipped job that could use it.
+  bool was_refused(const HostSlot& host, const Need& need) const;
+  void note_start(const ClassKey& key, const std::vector<Share>& hosts);
+
+  void pause() { is_paused_ = true; }
+  bool is_paused() const { return is_paused_; }
+  struct Results {
+    bool has_decisions = false, has_backfilled = false, has_held_back = false;
+    std::map<Member, double> charges;
+  };
+  // Ends the round, and the sweep unless it is paused. True: a further round may decide more, even
+  // if nothing changes.
+  bool finish(Results results);
+
+ private:
+  static JobInQueue key_of(const Candidate& job) { return {job.id, job.key->queue}; }
+  bool is_known(const Candidate& job) const;
+  bool is_visited(const Candidate& job) const;  // known, and not deferred
+  bool is_in_front(Work work) const { return is_outdated_ && spent_[work] < most_[work] / 2; }
+  bool guards_room() const { return is_outdated_ && skips() && !sweep_.refused_room.empty(); }
+  void remember_turns();
+
+  const View& view_;
+  Sweep own_;
+  Sweep& sweep_;
+  const bool decides_, is_outdated_;
+  const std::array<size_t, kKindsOfWork> most_;
+  std::array<size_t, kKindsOfWork> spent_ = {};
+  std::optional<JobInQueue> first_new_;  // no bound applies to it
+  std::vector<std::pair<JobInQueue, Sweep::Outcome>> turns_;
+  std::map<JobInQueue, KeptClaims> kept_;
+  std::set<JobInQueue> open_;
+  bool is_paused_ = false;
+};
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_ROUND_SWEEP_PART_H_

@@ -1,0 +1,63 @@
+// What the rounds of an unfinished sweep remember (round/sweep_part.h). Otherwise it is empty. PURE.
+#ifndef XCE_SCHEDULER_POLICY_VIEW_SWEEP_H_
+#define XCE_SCHEDULER_POLICY_VIEW_SWEEP_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "scheduler/policy/hosts/need.h"
+#include "scheduler/policy/shares/fair_share.h"
+#include "scheduler/policy/shares/lookup_map.h"
+#include "scheduler/policy/shares/running.h"
+#include "scheduler/policy/view/bookings.h"
+
+namespace xce::sched {
+
+using JobInQueue = std::pair<JobId, NameId>;
+
+struct JobInQueueHash {
+  size_t operator()(const JobInQueue& job) const { return job.first * 1'000'003 + job.second; }
+};
+
+// What is set aside for a job. Later rounds check it again, but need not search for it.
+struct KeptClaims {
+  Booking room;         // from victims; without hosts if it has none
+  int64_t time_ms = 0;  // at which they may be preempted
+  std::vector<JobId> victims;
+  std::vector<uint32_t> promised_hosts;  // their numbers
+  bool has_licenses = false;             // until an unknown time
+  std::shared_ptr<const JobUse> part_of_limits;
+};
+
+struct Sweep {
+  enum class Outcome : uint8_t {
+    kPassed,    // the job waits, and nothing is set aside for it
+    kDeferred,  // it has room, but waits for its turn to backfill
+    kKeeps,     // it waits, and affects later jobs
+  };
+  struct FreeRoom {
+    Amounts amounts;
+    bool is_idle = false;
+  };
+
+  bool has_passed(const JobInQueue& job) const {
+    const auto found = visited.find(job);
+    return found != visited.end() && found->second == Outcome::kPassed;
+  }
+
+  bool is_open = false;
+  uint64_t news = 0;  // View::news() when it began
+  LookupMap<JobInQueue, Outcome, JobInQueueHash> visited;
+  std::map<JobInQueue, KeptClaims> kept;
+  std::vector<FreeRoom> refused_room;  // that the passed jobs could not use, by HostSlot::number
+  std::map<Member, double> charges;    // see Ranking::charge()
+  bool has_decisions = false, has_backfilled = false, has_held_back = false;
+};
+
+}  // namespace xce::sched
+
+#endif  // XCE_SCHEDULER_POLICY_VIEW_SWEEP_H_
