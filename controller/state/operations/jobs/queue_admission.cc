@@ -177,8 +177,8 @@ Result check_licenses(const PolicyTable& policies, const JobSpec& spec) {
 }
 
 // The checks that depend on the job's final size.
-Result admit_sized(const Tables& tables, const Admission& admission, JobSpec& spec,
-                   bool default_time) {
+Result admit_sized(const Tables& tables, const Admission& admission, const Queue& queue,
+                   JobSpec& spec, bool default_time) {
   const Route route = admission.route;
   const bool is_new = route == Route::kSubmit;
   const bool counts = is_new || route == Route::kRequeue || route == Route::kModify;
@@ -217,7 +217,7 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
   const auto asked_cpus = cpus();
   if (!keeps_memory_and_queue(admission, spec))
     if (Result r = raise_cpus_for_memory(tables, queue, spec); r.status) return r;
-  Result result = admit_sized(tables, admission, spec, default_time);
+  Result result = admit_sized(tables, admission, queue, spec, default_time);
   if (result.status != 0 && asked_cpus != cpus())
     result.message = with_raised_cpus(result.message, queue);
   return result;
