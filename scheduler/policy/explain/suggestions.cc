@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "model/fit/memory_per_cpu.h"
 #include "model/types/gpu_fractions.h"
 #include "scheduler/policy/explain/queue_choice.h"
 #include "scheduler/policy/round/quotas.h"
@@ -62,17 +63,10 @@ std::optional<uint32_t> memory_per_cpu_in(const View& view, const Queue& queue,
   return queue.default_memory_per_cpu_mb;
 }
 
-// Admission gives a job more CPUs than it asks for if it has fewer than these per host.
-uint64_t cpus_for_memory(const Queue& queue, const Need& need) {
-  const uint32_t most_mb = queue.max_memory_per_cpu_mb;
-  return most_mb == 0 || need.memory_mb == 0 ? 1 : (need.memory_mb - 1) / most_mb + 1;
-}
-
 bool gets_more_cpus_in(const Queue& queue, const Need& need, uint32_t per_cpu_mb) {
   if (queue.max_memory_per_cpu_mb == 0) return false;
   if (need.all_memory) return !need.exclusive;
-  return per_cpu_mb != 0 ? per_cpu_mb > queue.max_memory_per_cpu_mb
-                         : cpus_for_memory(queue, need) > need.cpus;
+  return fit::added_cpus(need.cpus, need.memory_mb, per_cpu_mb, queue.max_memory_per_cpu_mb).any();
 }
 
 void set_memory_per_cpu(ClassKey* key, uint32_t per_cpu_mb) {
@@ -111,8 +105,8 @@ std::vector<Amount> amounts_of(const View& view, const Queue& queue, const JobRe
                          set_memory_per_cpu(changed, per_cpu_mb);
                        }});
     if (per_cpu_mb == 0) {
-      amounts.back().least_steps =
-          static_cast<uint32_t>(std::min<uint64_t>(cpus_for_memory(queue, key.need), UINT32_MAX));
+      const uint64_t least = fit::cpus_for_memory(key.need.memory_mb, queue.max_memory_per_cpu_mb);
+      amounts.back().least_steps = static_cast<uint32_t>(std::min<uint64_t>(least, UINT32_MAX));
     }
   }
   amounts.push_back({"--memory",

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "model/codes/job_limits.h"
+#include "model/fit/memory_per_cpu.h"
 #include "model/fit/parts.h"
 #include "model/fit/total_gpus.h"
 
@@ -27,14 +28,12 @@ Result raise_cpus_of_part(const Queue& queue, const JobOptions& job, JobPart& pa
   uint64_t min_cpus = part.min_cpus;
   if (job.all_memory && (!has_own_memory || job.parts.empty())) {
     *whole = true;
-  } else if (per_cpu_mb > most_mb) {
-    const uint64_t factor = quotient_rounded_up(per_cpu_mb, most_mb);
-    part.memory_per_cpu_mb = static_cast<uint32_t>(quotient_rounded_up(per_cpu_mb, factor));
-    cpus *= factor;
-    min_cpus *= factor;
-  } else if (const uint64_t needed = quotient_rounded_up(part.memory_mb, most_mb);
-             per_cpu_mb == 0 && needed > cpus) {
-    min_cpus = std::max(min_cpus, needed);
+  } else {
+    const fit::AddedCpus added = fit::added_cpus(cpus, part.memory_mb, per_cpu_mb, most_mb);
+    if (added.factor != 1)
+      part.memory_per_cpu_mb = static_cast<uint32_t>(quotient_rounded_up(per_cpu_mb, added.factor));
+    cpus *= added.factor;
+    min_cpus = std::max(min_cpus * added.factor, added.min_cpus);
   }
   if (std::max(cpus, min_cpus) > UINT32_MAX)
     return refuse(code::kMemoryNeedsTooManyCpus(queue.name, most_mb));
