@@ -210,6 +210,14 @@ absl::StatusOr<Given> parse(const Command& command, const std::vector<std::strin
   return given;
 }
 
+absl::Status check_words(const Command& command, const Given& given) {
+  if (*command.words != '\0' || given.words.empty()) return absl::OkStatus();
+  if (!command.only_warns_of_words)
+    return absl::InvalidArgumentError("Unrecognized option: " + given.words[0]);
+  for (const std::string& word : given.words) print_warnings({"ignoring the argument " + word});
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Given> with_later_parts(const Command& command, const Given& given) {
   std::vector<Given> parts = {given};
   while (!parts.back().words.empty() && parts.back().words[0] == ":")

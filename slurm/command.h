@@ -22,7 +22,9 @@ struct Command {
   const char* variables = "";            // how the variables of its options begin: "SQUEUE_"
   int usage_code = 1;                    // exit code after wrong options
   bool first_word_ends_options = false;  // what follows is a command's or a script's own
-  const char* words = "";                // what --help says of the words: "[ID...]"
+  // What --help says of the words: "[ID...]". Without it, check_words() refuses them.
+  const char* words = "";
+  bool only_warns_of_words = false;  // because Slurm ignores them
 };
 
 // With --json or --yaml, parse() adds each word of the command line under this name, in the order
@@ -33,6 +35,8 @@ inline constexpr char kCommandLineWord[] = "(command line)";
 // unique beginnings of names will do and complaints are worded as everywhere. Harmless options are
 // left out. InvalidArgument: something is wrong; "": getopt_long has said it, unless opterr is 0.
 absl::StatusOr<Given> parse(const Command& command, const std::vector<std::string>& words);
+// Refuses or warns of the words of a command that reads none.
+absl::Status check_words(const Command& command, const Given& given);
 // For sbatch and salloc: `given` with the parts that follow if its words begin with ":".
 absl::StatusOr<Given> with_later_parts(const Command& command, const Given& given);
 // For srun, where a program may stand before each ":": the typed options and the words of each

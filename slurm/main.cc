@@ -49,6 +49,8 @@ int run(const Command& command, const std::vector<std::string>& words) {
     return cli::print(help_text(command) + (command.run == srun().run ? pyxis_notice() : "")), 0;
   if (typed->has("usage")) return cli::print(usage_text(command)), 0;
   if (typed->has("version")) return print_version();
+  if (const absl::Status words_read = check_words(command, *typed); !words_read.ok())
+    return complain_of_usage(command, words_read);
   if (const auto release = release_of_variable(); !release.ok())
     return complain_of_usage(command, release.status());
   if (const absl::Status applied = apply_submit_variables(command); !applied.ok())

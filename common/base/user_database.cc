@@ -21,7 +21,7 @@ NameLookup<UnixUser> unix_user_by(int (*get)(Key, passwd*, char*, size_t, passwd
     const auto text = [](const char* field) { return field == nullptr ? "" : field; };
     if (found != nullptr) {
       result.entry = UnixUser{text(entry.pw_name), text(entry.pw_dir), text(entry.pw_shell),
-                              entry.pw_uid, entry.pw_gid};
+                              entry.pw_uid,        entry.pw_gid,       text(entry.pw_gecos)};
     }
     return error;
   });

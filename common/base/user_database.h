@@ -17,6 +17,7 @@ inline constexpr size_t kMaxNameEntryBytes = size_t{64} << 20;
 struct UnixUser {
   std::string name, home, shell;
   uint32_t uid = 0, gid = 0;
+  std::string comment;  // the GECOS field
 };
 
 template <typename Entry>

@@ -1,6 +1,7 @@
 #include "slurm/commands/accounts.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -83,6 +84,11 @@ absl::StatusOr<Words> values_for(const Setting& condition, const Policy& policy,
   return absl::InvalidArgumentError("Unknown condition: " + condition.key);
 }
 
+bool removes_qos(const Setting& setting) {
+  return setting.key.find('-') != std::string::npos ||
+         ("," + setting.value).find(",-") != std::string::npos;
+}
+
 absl::Status apply_settings(const std::vector<Setting>& settings, const AccountTable& table,
                             Policy* policy) {
   Association& of = policy->association;
@@ -90,10 +96,8 @@ absl::Status apply_settings(const std::vector<Setting>& settings, const AccountT
     AccountChain above = table.chain(of);
     above.erase(above.begin());
     cli::InheritedQos inherited{allowed_qos(above), default_qos(above)};
-    const bool removes = setting.key.find('-') != std::string::npos ||
-                         ("," + setting.value).find(",-") != std::string::npos;
     if (inherited.allowed.empty())
-      inherited.allowed = removes ? table.usable_qos(above) : Words{kNormalQos};
+      inherited.allowed = removes_qos(setting) ? table.usable_qos(above) : Words{kNormalQos};
     const absl::Status taken = policy->kind == PolicyKind::kQos
                                    ? take_setting(setting, &policy->qos)
                                    : take_setting(setting, &of, inherited);
@@ -198,7 +202,22 @@ absl::StatusOr<std::vector<Policy>> added(const AccountRequest& request, const A
   return out;
 }
 
-// QOS+= and QOS-= on an account also change the lists that are set below it.
+// Whether each list of QOS below the first of `accounts` in the chain has all that it would inherit.
+bool extends_inherited_lists(AccountChain chain, const Words& accounts) {
+  while (!chain.empty() && !(chain[0]->user.empty() && is_listed_in(accounts, chain[0]->account))) {
+    const Words& own = chain[0]->qos;
+    chain.erase(chain.begin());
+    Words inherited = allowed_qos(chain);
+    if (inherited.empty()) inherited = {kNormalQos};
+    const auto is_kept = [&own](const std::string& name) { return is_one_of(own, name); };
+    if (!std::all_of(inherited.begin(), inherited.end(), is_kept)) return false;
+  }
+  return true;
+}
+
+// Slurm passes QOS+= and QOS-= on an account down to the lists that were themselves set with += or
+// -=. XCE does not record how a list was set, so a removal reaches all lists, and an addition those
+// that += could have made.
 absl::Status pass_down(const AccountRequest& request, const AccountTable& table,
                        std::vector<Policy>* records) {
   std::vector<Setting> relative;
@@ -217,8 +236,13 @@ absl::Status pass_down(const AccountRequest& request, const AccountTable& table,
           return is_listed_in(changed_accounts, link->account);
         }))
       continue;
+    const bool follows = extends_inherited_lists(chain, changed_accounts);
+    std::vector<Setting> passed;
+    std::copy_if(relative.begin(), relative.end(), std::back_inserter(passed),
+                 [follows](const Setting& one) { return follows || removes_qos(one); });
+    if (passed.empty()) continue;
     records->push_back(policy);
-    RETURN_IF_ERROR(apply_settings(relative, table, &records->back()));
+    RETURN_IF_ERROR(apply_settings(passed, table, &records->back()));
   }
   return absl::OkStatus();
 }

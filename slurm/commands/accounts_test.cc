@@ -179,6 +179,19 @@ TEST(Accounts, TheDefaultQosLeavesTheListAlone) {
             (Names{"high", "normal"}));
 }
 
+TEST(Accounts, AnAddedQosReachesOnlyTheListsThatExtendTheAccounts) {
+  std::vector<Policy> records = {member("lab", ""), member("lab", "ann"), member("lab", "bob"),
+                                 quality("high"),   quality("low"),       quality("normal")};
+  records[0].association.qos = {"normal"};
+  records[1].association.qos = {"normal", "low"};
+  records[2].association.qos = {"low"};
+  const auto made = changed(request_of("account lab set qos+=high"), AccountChange::kModify, records);
+  ASSERT_TRUE(made.ok()) << made.status();
+  ASSERT_EQ(made->size(), 2U);
+  EXPECT_EQ(made->back().association.user, "ann");
+  EXPECT_EQ(made->back().association.qos, (std::vector<std::string>{"normal", "low", "high"}));
+}
+
 TEST(Accounts, TheUsersOfAnAccountGoFirst) {
   EXPECT_EQ(keys_of("account physics", AccountChange::kRemove),
             "account physics user ann\naccount physics user bob\naccount physics\n");

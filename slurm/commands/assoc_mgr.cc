@@ -169,6 +169,7 @@ int show_assoc_mgr(cli::Session& session, const std::vector<std::string>& words,
   const StoredNames stored(*all);
   stored.correct_accounts(&wanted["accounts"]);
   stored.correct_qos(&wanted["qos"]);
+  const UserNames users = typed_users(absl::StrJoin(wanted["users"], ","));
   for (std::string& flag : wanted["flags"]) absl::AsciiStrToLower(&flag);
   const auto wants = [&wanted](const char* key, const std::string& value) {
     return wanted[key].empty() || absl::c_linear_search(wanted[key], value);
@@ -186,7 +187,7 @@ int show_assoc_mgr(cli::Session& session, const std::vector<std::string>& words,
                                ? wants("flags", "qos") && wants("qos", policy.qos.name)
                                : policy.kind == PolicyKind::kAssociation &&
                                      wants("flags", "assoc") && wants("accounts", of.account) &&
-                                     (of.user.empty() || wants("users", of.user));
+                                     (of.user.empty() || selects_user(users, of.user));
     if (!is_wanted) continue;
     std::vector<std::string> partitions = partitions_of(of);
     if (of.queue_limits.empty()) partitions.resize(1);

@@ -8,12 +8,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
 #include "common/text/words.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
+#include "slurm/user_name.h"
 #include "submission/slurm/when.h"
 
 namespace xce::slurm {
@@ -32,7 +34,7 @@ class ReservationEditor {
     const auto is = [&key](const char* name) {
       return key.size() >= 3 && absl::StartsWithIgnoreCase(name, key);
     };
-    if (is("Users")) return take_members(sign, value, &made_.users, &made_.denied_users);
+    if (is("Users")) return take_members(sign, login_names(value), &made_.users, &made_.denied_users);
     if (is("Accounts")) return take_members(sign, value, &made_.accounts, &made_.denied_accounts);
     if (is("Nodes")) return take_hosts(sign, value);
     if (is("Flags")) return take_flags(sign, value);
@@ -92,6 +94,16 @@ class ReservationEditor {
     const size_t before = list->size();
     list->erase(std::remove(list->begin(), list->end(), name), list->end());
     return list->size() != before;
+  }
+
+  // "0,-ann" becomes "root,-ann".
+  static std::string login_names(const std::string& list) {
+    NameList names = cli::split_commas(list);
+    for (std::string& name : names) {
+      const size_t sign = is_sign(name.front()) ? 1 : 0;
+      name = name.substr(0, sign) + UserName::typed(name.substr(sign)).text();
+    }
+    return absl::StrJoin(names, ",");
   }
 
   // A minus removes a listed name, and excludes any other. A plus undoes either.

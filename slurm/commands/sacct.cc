@@ -1,6 +1,5 @@
 // sacct: what became of jobs and their steps, however long ago.
 #include <grp.h>
-#include <pwd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -118,10 +117,6 @@ int read_time(const Given& given, const Facts& facts, Question* question) {
 }
 
 int read_question(const Given& given, Question* question) {
-  if (!given.words.empty()) {
-    complain("Unknown arguments:");
-    return complain(" " + absl::StrJoin(given.words, " "));
-  }
   auto refs = parse_steps(absl::StrJoin(given.texts("jobs"), ","));
   if (!refs.ok())
     return complain("Bad job/step specified: " + std::string(refs.status().message()));
@@ -154,11 +149,10 @@ int read_question(const Given& given, Question* question) {
 
   Choice& choice = question->choice;
   choice.users = users_of(given);
-  for (const std::string& user : choice.users)
-    if (user.find_first_not_of("0123456789") != user.npos && ::getpwnam(user.c_str()) == nullptr)
-      return complain("Invalid user id: " + user);
+  for (const UserName& user : choice.users)
+    if (!user.is_valid()) return complain("Invalid user id: " + user.text());
   const bool own = ::getuid() != 0 && !given.has("allusers") && question->refs.empty();
-  if (choice.users.empty() && own) choice.users = {user_name(::getuid())};
+  if (choice.users.empty() && own) choice.users = {UserName::with_uid(::getuid())};
   choice.names = cli::split_commas(given.text("name"));
   choice.accounts = cli::split_commas(given.text("accounts"));
   choice.queues = cli::split_commas(given.text("partition"));

@@ -233,6 +233,25 @@ absl::StatusOr<Selection> select_jobs(cli::Session& session, const Given& given,
                    std::max(code_of_parts, code_of_chosen)};
 }
 
+// Adds the step with this number of the job that `ref` names, if the filters choose that job.
+absl::Status select_step(cli::Session& session, const Given& given, const Choice& choice,
+                         const StepRef& ref, uint32_t number, Selection* to) {
+  ASSIGN_OR_RETURN(NamedJobs of, resolve_refs(session, {ref}, IdUse::kCancel));
+  to->missing.insert(to->missing.end(), of.missing.begin(), of.missing.end());
+  for (const NamedPart& part : of.parts) of.jobs.push_back(part.whole());  // it is one step
+  for (cli::Resolved& job : of.jobs) {
+    job.array = false;
+    if (chooses(given)) {
+      NamedJobs chosen;
+      RETURN_IF_ERROR(
+          list_chosen_jobs(session, choice, &job, /*started=*/true, &chosen.jobs, &chosen.parts));
+      if (chosen.jobs.empty() && chosen.parts.empty()) continue;
+    }
+    RETURN_IF_ERROR(list_step(session, job, number, &to->targets));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<int> cancel(const Given& given) {
   ASSIGN_OR_RETURN(JobControl control, control_of(given));
   ASSIGN_OR_RETURN(Choice choice, choice_of(given));
@@ -249,6 +268,8 @@ absl::StatusOr<int> cancel(const Given& given) {
         steps.emplace_back(ref, number).first.all_tasks = true;  // not narrowed to the own task
         continue;
       }
+      if (!ref.step.empty() && ref.step != "batch")
+        return absl::InvalidArgumentError("Invalid job id " + word);
       (ref.step == "batch" ? batch_steps : named).push_back(ref);
     }
   }
@@ -267,13 +288,8 @@ absl::StatusOr<int> cancel(const Given& given) {
     ASSIGN_OR_RETURN(scripts, select_jobs(*session, given, choice, to_scripts, batch_steps));
   }
   Selection of_steps;
-  for (const auto& [ref, number] : steps) {
-    ASSIGN_OR_RETURN(NamedJobs of, resolve_refs(*session, {ref}, IdUse::kCancel));
-    of_steps.missing.insert(of_steps.missing.end(), of.missing.begin(), of.missing.end());
-    for (const NamedPart& part : of.parts) of.jobs.push_back(part.whole());  // it is one step
-    for (const cli::Resolved& job : of.jobs)
-      RETURN_IF_ERROR(list_step(*session, job, number, &of_steps.targets));
-  }
+  for (const auto& [ref, number] : steps)
+    RETURN_IF_ERROR(select_step(*session, given, choice, ref, number, &of_steps));
   const int code = std::max({Canceller(*session, given, std::move(control)).run(jobs),
                              Canceller(*session, given, std::move(to_scripts)).run(scripts),
                              Canceller(*session, given, std::move(to_steps)).run(of_steps)});

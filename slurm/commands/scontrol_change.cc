@@ -131,7 +131,7 @@ absl::StatusOr<int> each_job(Session& session, const Words& lists,
   std::vector<StepRef> refs;
   int code = 0;
   for (const std::string& list : lists) {
-    const auto parsed = parse_steps(list);
+    const auto parsed = parse_jobs(list);
     if (!parsed.ok()) code = complain("Invalid job id specified for job " + list);
     for (StepRef& one : parsed.value_or(std::vector<StepRef>())) {
       one.all_tasks = one.all_tasks || whole_arrays;
@@ -228,6 +228,10 @@ int check_user_hold(Session& session, const std::string& call, const cli::Resolv
                                "'scontrol hold', which the owner may be unable to release"));
 }
 
+bool is_job_id_key(const std::string& key) {
+  return cli::same_word(key, "JobId") || cli::same_word(key, "Job");
+}
+
 template <JobAction action, bool as_owner = false>
 int control_jobs(const Words& words) {
   const std::string call =
@@ -243,8 +247,12 @@ int control_jobs(const Words& words) {
       incomplete = true;
     else if (cli::same_word(setting.key, "Name") || cli::same_word(setting.key, "JobName"))
       names.push_back(setting.value);
-    else if (action != JobAction::kRequeueHold || !cli::same_word(word, "State=SpecialExit"))
+    else if (action == JobAction::kRequeueHold && cli::same_word(word, "State=SpecialExit"))
+      cli::complain("warning: State=SpecialExit has no effect; the job is only held");
+    else if (word.find('=') == word.npos || is_job_id_key(setting.key))
       lists.push_back(word.substr(word.find('=') + 1));
+    else  // "user=1000" must not mean job 1000
+      return complain("Invalid job id specified for job " + word);
   }
   if (lists.empty() && names.empty()) return complain("specify at least one job");
   return with_cluster(call, [&](Session& session) -> absl::StatusOr<int> {
@@ -373,8 +381,9 @@ int put_on_top(const Words& words) {
 
 // "batch_script 17 [FILE]" or "config [FILE]".
 int write_script(const Words& words) {
-  if (!words.empty() && same_name(words[0], "config"))
-    return scontrol_write_config(words.size() > 1 ? words[1] : "");
+  const bool of_config = !words.empty() && same_name(words[0], "config");
+  if (words.size() > (of_config ? 2 : 3)) return complain("too many arguments for keyword:write");
+  if (of_config) return scontrol_write_config(words.size() > 1 ? words[1] : "");
   const auto ref = cli::parse_job_ref(words.size() > 1 ? words[1] : "");
   if (!same_name(words.empty() ? "" : words[0], "batch_script") || !ref.ok())
     return complain("usage: scontrol write batch_script JOB [FILE]");
@@ -532,7 +541,14 @@ int update_queue(const std::string& name, const Settings& settings) {
   return put_queue(QueueAction::kUpdate, name, settings);
 }
 
-int delete_queue(const std::string& name, const Settings&) {
+// Further settings would seem to narrow the deletion.
+int refuse_partial_deletion(const Settings& settings) {
+  return complain(absl::StrCat("delete takes only a name, not ", settings[0].key,
+                               "; to remove a part, use 'scontrol update'"));
+}
+
+int delete_queue(const std::string& name, const Settings& settings) {
+  if (!settings.empty()) return refuse_partial_deletion(settings);
   return with_cluster("slurm_delete_partition", [&](Session& session) {
     QueueControl control{QueueAction::kRemove, {}, 0};
     control.queue.name = name;
@@ -607,7 +623,8 @@ int update_reservation(const std::string& name, const Settings& settings) {
   });
 }
 
-int delete_reservation(const std::string& name, const Settings&) {
+int delete_reservation(const std::string& name, const Settings& settings) {
+  if (!settings.empty()) return refuse_partial_deletion(settings);
   return with_cluster("slurm_delete_reservation", [&](Session& session) -> absl::StatusOr<int> {
     JobFilter filter;
     filter.states = kAliveStates;

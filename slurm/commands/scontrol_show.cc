@@ -1,6 +1,7 @@
 #include "slurm/commands/scontrol_show.h"
 
 #include <algorithm>
+#include <iterator>
 #include <cstdlib>
 #include <fstream>
 #include <map>
@@ -274,8 +275,18 @@ absl::StatusOr<uint64_t> read_max_job_count(cli::Session& session) {
   return UINT32_MAX;
 }
 
-// The Slurm settings that come closest to XCE's behavior.
-absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& facts) {
+// Those that take jobs. An import leaves the built-in queue closed, with XCE's own defaults.
+std::vector<Queue> queues_in_use(const std::vector<Queue>& all) {
+  std::vector<Queue> used;
+  std::copy_if(all.begin(), all.end(), std::back_inserter(used),
+               [](const Queue& queue) { return queue.open || queue.is_default; });
+  return used.empty() ? all : used;
+}
+
+// The Slurm settings that come closest to XCE's behavior. Those that XCE has per queue are the
+// common ones of `queues`.
+absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& facts,
+                                        const Cluster& cluster, const std::vector<Queue>& queues) {
   ASSIGN_OR_RETURN(const auto conf,
                    session.read<ClusterConf>("cannot list controllers", client::cluster_conf));
   ASSIGN_OR_RETURN(const auto policies,
@@ -288,8 +299,6 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   const bool accounts = access.viewer.hides_accounts ||
                         (!policies.empty() && policies.front().kind == PolicyKind::kAssociation);
   line("AccountingStorageEnforce", accounts ? "associations,limits,qos,safe" : "none");
-  ASSIGN_OR_RETURN(const Cluster cluster, read_cluster(session));
-  const std::vector<Queue>& queues = cluster.queues;
   line("AccountingStorageTRES", tracked_resources(cluster.hosts));
   line("AccountingStorageType", "accounting_storage/slurmdbd");
   line("AcctGatherProfileType", "acct_gather_profile/none");
@@ -336,13 +345,18 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   ASSIGN_OR_RETURN(const Release release, imitated_release(session));
   line("SLURM_VERSION", version_text(release));
   line("TmpFS", "/tmp");
-  line("TopologyPlugin", topology_plugin(policies));
+  const std::string topology = topology_plugin(policies);
+  line("TopologyPlugin",
+       topology == "topology/none" && facts.is_newer() ? "topology/default" : topology);
   line("WaitTime", absl::StrCat(common_value(queues, &Queue::wait_time_s), " sec"));
   return lines;
 }
 
 int show_config(const Request& request) {
-  auto lines = read_config(request.session, request.facts);
+  const auto cluster = read_cluster(request.session);
+  if (!cluster.ok()) return complain("slurm_load_ctl_conf", cluster.status());
+  auto lines =
+      read_config(request.session, request.facts, *cluster, queues_in_use(cluster->queues));
   if (!lines.ok()) return complain("slurm_load_ctl_conf", lines.status());
   std::string out = absl::StrCat("Configuration data as of ",
                                  time_text(request.facts, request.facts.now_ms, ""), "\n");
@@ -367,8 +381,8 @@ std::string config_line(const std::string& record, std::initializer_list<absl::s
 
 // The settings, hosts and queues in the format of slurm.conf.
 absl::StatusOr<std::string> config_file(cli::Session& session, const Facts& facts) {
-  ASSIGN_OR_RETURN(const ConfigLines lines, read_config(session, facts));
   ASSIGN_OR_RETURN(const Cluster cluster, read_cluster(session));
+  ASSIGN_OR_RETURN(const ConfigLines lines, read_config(session, facts, cluster, cluster.queues));
   std::string text = "# A description of the cluster. XCE's daemons do not read this file.\n";
   const bool requeue = common_value(cluster.queues, &Queue::requeue);
   for (const auto& [name, value] : lines) {

@@ -19,7 +19,7 @@ namespace {
 absl::StatusOr<std::string> requested_token(const std::vector<std::string>& words) {
   constexpr uint32_t kDefaultLifeS = 1800, kMaxLifeS = cli::kMaxLoginHours * 3600;
   uint32_t life_s = kDefaultLifeS;
-  std::string user = user_name(::geteuid());
+  UserName user = UserName::with_uid(::geteuid());
   for (const std::string& word : words) {
     const size_t equals = std::min(word.find('='), word.size());
     const std::string key = word.substr(0, equals);
@@ -30,7 +30,7 @@ absl::StatusOr<std::string> requested_token(const std::vector<std::string>& word
           absl::StrCat("Invalid option: `", word, "`; expected username=NAME or lifespan=SECONDS"));
     }
     if (is_user) {
-      user = value;
+      user = UserName::typed(value);
     } else if (absl::EqualsIgnoreCase(value, "infinite") ||
                absl::EqualsIgnoreCase(value, "unlimited")) {
       life_s = kMaxLifeS;
@@ -44,7 +44,7 @@ absl::StatusOr<std::string> requested_token(const std::vector<std::string>& word
   cli::Connection to;
   ASSIGN_OR_RETURN(to.masters, cli::find_masters("", cli::config_files()));
   ASSIGN_OR_RETURN(to.tls, cli::find_tls({}, cli::config_files()));
-  ASSIGN_OR_RETURN(std::string token, cli::token_for_user(to.masters, to.tls, user, life_s));
+  ASSIGN_OR_RETURN(std::string token, cli::token_for_user(to.masters, to.tls, user.text(), life_s));
   cli::try_to_record_token(to, token);
   return token;
 }

@@ -1,5 +1,4 @@
 // scrontab: a user's recurring jobs, edited as a crontab.
-#include <pwd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/base/status_macros.h"
+#include "common/base/user_database.h"
 #include "common/base/unique_fd.h"
 #include "common/text/script.h"
 #include "frontend/launch/tasks.h"
@@ -27,6 +27,7 @@
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
 #include "slurm/submit/submitting.h"
+#include "slurm/user_name.h"
 #include "submission/native/submit_mistakes.h"
 
 namespace xce::slurm {
@@ -120,7 +121,7 @@ absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
       return absl::InvalidArgumentError(absl::StrCat("--", option, " cannot be used in a crontab"));
   Surroundings around = surroundings();
   ASSIGN_OR_RETURN(around.release, imitated_release(session));
-  if (const passwd* const user = ::getpwuid(::getuid())) around.dir = user->pw_dir;
+  if (const auto user = unix_user_with_id(::getuid()).entry) around.dir = user->home;
   around.environment = around.login;
   around.environment.insert(around.environment.end(), entry.variables.begin(),
                             entry.variables.end());
@@ -239,7 +240,7 @@ absl::Status serve_crontab(const Given& given) {
   if (given.has("job")) return print_crontab_of_job(*session, given.text("job"));
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
   const std::string me = client::caller_name(access);
-  const std::string user = given.has("user") ? given.text("user") : me;
+  const std::string user = given.has("user") ? UserName::typed(given.text("user")).text() : me;
   // A crontab is stored in its jobs' scripts. Without that right, it would seem to be empty.
   if (user != me && (!cli::may_do_all(access, authz::Right::kJobContents) ||
                      !(given.has("list") || given.has("remove"))))

@@ -70,7 +70,6 @@ std::string diagnostics(const json::Statistics& of, bool as_json) {
 }
 
 int run_sdiag(const Given& given) {
-  if (!given.words.empty()) return complain("Unrecognized option: " + given.words[0]);
   constexpr char kStatisticsCall[] = "slurm_get_statistics";
   const auto session = connect();
   if (!session.ok()) return complain(kStatisticsCall, session.status());

@@ -287,6 +287,7 @@ Command sinfo() {
       },
       run};
   command.variables = "SINFO_";
+  command.only_warns_of_words = true;
   return command;
 }
 

@@ -157,7 +157,7 @@ int run(const Given& given) {
   if (!words.empty()) return complain("Unrecognized option: " + words[0]);
   const auto refs = parse_steps(ids);
   if (!refs.ok()) return complain("Invalid job id: " + std::string(refs.status().message()));
-  const std::vector<std::string> users = users_of(given);
+  const UserNames users = users_of(given);
   const std::vector<std::string> queues = cli::split_commas(given.text("partition"));
 
   const auto session = connect();
@@ -183,7 +183,8 @@ int run(const Given& given) {
     const bool named = std::any_of(refs->begin(), refs->end(), [&](const StepRef& ref) {
       return ref.job.id <= id && id < ref.job.id + static_cast<JobId>(row.number("tasks"));
     });
-    if ((refs->empty() || named) && has(users, row.text("user")) && has(queues, row.text("queue")))
+    if ((refs->empty() || named) && selects_user(users, row.text("user")) &&
+        has(queues, row.text("queue")))
       rows.push_back(row);
   }
   if (answer->value("more", false) && (refs->empty() || rows.size() < refs->size())) {
@@ -227,6 +228,7 @@ Command sprio() {
       },
       run};
   command.variables = "SPRIO_";
+  command.words = "[-j JOBS]";
   return command;
 }
 

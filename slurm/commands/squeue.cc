@@ -1,5 +1,4 @@
 // squeue: jobs that wait, run and have ended within the last hour; their steps.
-#include <pwd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -311,9 +310,8 @@ int run(const Given& given) {
   Question question;
   if (const int code = read_question(given, &question); code != 0) return code;
   // An unknown user has no jobs, which is no failure.
-  for (const std::string& user : question.choice.users)
-    if (user.find_first_not_of("0123456789") != user.npos && ::getpwnam(user.c_str()) == nullptr)
-      complain("Invalid user: " + user);
+  for (const UserName& user : question.choice.users)
+    if (!user.is_valid()) complain("Invalid user: " + user.text());
   const auto session = connect();
   if (!session.ok()) return complain(kCall, session.status());
   if (const absl::Status read = use_stored_names(**session, &question.choice); !read.ok())
@@ -390,6 +388,7 @@ Command squeue() {
       },
       run};
   command.variables = "SQUEUE_";
+  command.words = "[-j JOBS | -s STEPS]";
   return command;
 }
 

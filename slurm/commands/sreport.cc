@@ -1,5 +1,4 @@
 // sreport: what users and accounts have used within a period.
-#include <pwd.h>
 
 #include <algorithm>
 #include <array>
@@ -15,6 +14,7 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "slurm/stored_names.h"
+#include "slurm/user_name.h"
 #include "submission/slurm/when.h"
 #include "slurm/commands.h"
 #include "slurm/commands/sreport_usage.h"
@@ -52,18 +52,12 @@ struct UseRow : UsageLine {
   }
 };
 
-std::string full_name(const std::string& user) {
-  const passwd* const found = ::getpwnam(user.c_str());
-  const std::string name = found == nullptr ? "" : found->pw_gecos;
-  return name.substr(0, name.find(','));
-}
-
 #define TEXT(...) []([[maybe_unused]] const UseRow& row) -> std::string { return __VA_ARGS__; }
 constexpr auto kNone = TEXT(row.text(0));
 constexpr Field<UseRow> kFields[] = {
     {"Cluster", 0, "Cluster", 9, TEXT(kClusterName)},
     {"Login", 0, "Login", 9, TEXT(row.user)},
-    {"Proper", 0, "Proper Name", 15, TEXT(full_name(row.user))},
+    {"Proper", 0, "Proper Name", 15, TEXT(UserName::stored(row.user).full_name())},
     {"Accounts", 0, "Account", 15, TEXT(row.account)},
     {"Used", 0, "Used", 8, TEXT(row.text(row.used))},
     {"Energy", 0, "Energy", 8, kNone},
@@ -138,7 +132,8 @@ int read_option(const std::string& word, int64_t now_ms, Question* to) {
   } else if (begins_with("accounts", name)) {
     to->accounts = cli::split_commas(value);
   } else if (begins_with("users", name)) {
-    to->users = cli::split_commas(value);
+    to->users.clear();
+    for (const UserName& user : typed_users(value)) to->users.push_back(user.text());
   } else if (begins_with("partitions", name)) {
     to->queues = cli::split_commas(value);
   } else if (begins_with("format", name)) {

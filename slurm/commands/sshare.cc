@@ -81,7 +81,6 @@ constexpr Field<ShareRow> kFields[] = {
 
 int run(const Given& given) {
   if (given.has("helpformat")) return cli::print(names_of(Fields<ShareRow>(kFields))), 0;
-  if (!given.words.empty()) return complain("Unrecognized option: " + given.words[0]);
   std::string format = absl::StrJoin(given.texts("format"), ",");
   if (format.empty()) {
     format = absl::StrCat("account,user,", given.has("partition") ? "partition," : "",
@@ -106,10 +105,11 @@ int run(const Given& given) {
     column.asked.numbers = facts.is_newer() && name != "Account" && name != "User";
   }
   // Of the users only the one who asks, unless others are named.
-  std::vector<std::string> users = users_of(given);
+  UserNames users = users_of(given);
   const std::vector<std::string> accounts = cli::split_commas(given.text("accounts"));
   if (users.empty() && !given.has("all") && (accounts.empty() || facts.is_newer()))
-    users = {client::caller_name(cli::read_access(**session).value_or(AccessInfo()))};
+    users = {UserName::stored(
+        client::caller_name(cli::read_access(**session).value_or(AccessInfo())))};
   const auto shares = read_shares(**session, accounts, users);
   if (!shares.ok()) return complain("slurm_associations_get_shares", shares.status());
   if (!shares->warning.empty()) cli::complain("warning: " + shares->warning);

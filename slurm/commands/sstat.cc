@@ -120,6 +120,8 @@ void choose(const std::vector<StepRef>& refs, bool all, std::vector<JobRow>* row
 
 int run(const Given& given) {
   if (given.has("helpformat")) return cli::print(names_of(fields())), 0;
+  if (given.has("jobs") && !given.words.empty())
+    cli::complain("warning: ignoring the arguments beside --jobs; separate jobs with commas");
   const std::string ids = absl::StrJoin(given.has("jobs") ? given.texts("jobs") : given.words, ",");
   auto refs = parse_steps(ids);
   if (!refs.ok())
@@ -176,7 +178,7 @@ int run(const Given& given) {
 Command sstat() {
   constexpr Option::Value kNo = Option::kNo, kNeeded = Option::kNeeded;
   constexpr Effect kHonoured = Effect::kHonoured, kHarmless = Effect::kHarmless;
-  return {
+  Command command{
       "sstat",
       {
           {"allsteps", 'a', kNo, kHonoured, "", "show all steps of the jobs"},
@@ -193,6 +195,8 @@ Command sstat() {
           {"verbose", 'v', kNo, kHarmless, "", "sstat has no verbose output"},
       },
       run};
+  command.words = "[JOB[.STEP]...]";
+  return command;
 }
 
 }  // namespace xce::slurm

@@ -63,7 +63,7 @@ bool Choice::takes(const Job& job) const {
   for (const JobPart& part : options.parts)
     named = named || (!part.name.empty() && has(names, part.name));
   return on_hosts && licensed && has(states, state_word(job)) &&
-         (has(users, job.spec.user) || has(users, absl::StrCat(job.spec.uid))) &&
+         selects_user(users, job.spec.user, job.spec.uid) &&
          named && has(accounts, job.spec.account) &&
          queued && has(qos, qos_text(job)) &&
          has(reservations, options.reservation);
@@ -77,8 +77,7 @@ JobFilter Choice::filter() const {
   filter.name = only(names);
   filter.account = only(accounts);
   filter.queue = only(queues);
-  filter.user = only(users);
-  if (filter.user.find_first_not_of("0123456789") == std::string::npos) filter.user.clear();
+  if (users.size() == 1 && !users[0].is_unknown_uid()) filter.user = users[0].text();
   for (const std::string& state : states) filter.states |= states_shown_as(state);
   if (hosts.has_value()) {
     const std::vector<std::string> names = hosts->expand(2);
@@ -141,6 +140,8 @@ absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text) {
     const size_t dot = word.find('.');
     StepRef ref;
     if (dot != word.npos) ref.step = word.substr(dot + 1);
+    // "17.", as from an unset variable, must not mean the whole job.
+    if (dot != word.npos && ref.step.empty()) return absl::InvalidArgumentError(word);
     std::string job = word.substr(0, dot);
     if (const size_t plus = job.find('+'); plus != job.npos) {
       if (job.find_first_not_of("0123456789") != plus ||
@@ -157,6 +158,11 @@ absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text) {
     refs.push_back(std::move(ref));
   }
   return refs;
+}
+
+absl::StatusOr<std::vector<StepRef>> parse_jobs(std::string_view text) {
+  if (text.find('.') != text.npos) return absl::InvalidArgumentError(std::string(text));
+  return parse_steps(text);
 }
 
 }  // namespace xce::slurm

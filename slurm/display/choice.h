@@ -12,13 +12,14 @@
 #include "model/types/command.h"
 #include "model/types/host_names.h"
 #include "common/text/parse.h"
+#include "slurm/user_name.h"
 
 namespace xce::slurm {
 
 // Each list names what a job may have; an empty one allows anything.
 struct Choice {
   std::vector<std::string> states;  // "RUNNING", "R"
-  std::vector<std::string> users;   // names or numbers
+  UserNames users;
   std::vector<std::string> names, accounts, queues, qos, reservations, licenses;
   std::optional<HostNames> hosts;
 
@@ -49,6 +50,8 @@ struct StepRef {
   std::optional<uint32_t> part = std::nullopt;  // of a heterogeneous job: the 1 of "17+1"
 };
 absl::StatusOr<std::vector<StepRef>> parse_steps(std::string_view text);
+// The same for a change of whole jobs, which a step must not select.
+absl::StatusOr<std::vector<StepRef>> parse_jobs(std::string_view text);
 
 }  // namespace xce::slurm
 

@@ -23,18 +23,20 @@ TEST(Choice, JobsTasksAndStepsAreReferredTo) {
   EXPECT_EQ((*refs)[4].job.id, 21u);
   EXPECT_EQ((*refs)[4].step, "batch");
   EXPECT_EQ(parse_steps("17,abc").status().message(), "abc");
+  EXPECT_EQ(parse_steps("17.").status().message(), "17.");
+  EXPECT_FALSE(parse_jobs("16,17.0").ok());
 }
 
 TEST(Choice, AJobHasToBeInEveryListThatIsNotEmpty) {
   Job job;
   job.spec.user = "ann";
-  job.spec.uid = 1000;
+  job.spec.uid = 3999999;
   job.spec.name = "work";
   job.allocs = {{"n2", 1, 0, {}}};
   job.state = JobState::kRunning;
   Choice choice;
   EXPECT_TRUE(choice.takes(job));
-  choice.users = {"1000", "bob"};
+  choice.users = typed_users("3999999,bob");
   choice.states = {"RUNNING"};
   choice.hosts = *HostNames::parse("n[1-3]");
   EXPECT_TRUE(choice.takes(job));
@@ -45,7 +47,7 @@ TEST(Choice, AJobHasToBeInEveryListThatIsNotEmpty) {
 TEST(Choice, TheClusterSendsWhatItCanJudge) {
   Choice choice;
   choice.names = {"work"};
-  choice.users = {"1000"};
+  choice.users = typed_users("3999999");
   choice.states = {"COMPLETED"};
   const JobFilter filter = choice.filter();
   EXPECT_EQ(filter.name, "work");

@@ -42,7 +42,7 @@ absl::StatusOr<json::Document> new_document(cli::Session& session, const Given& 
   document.version = requested_version(given).value_or(
       has_old_json(release) ? kVersionForOldRelease : json::version_of(release));
   document.release = json::release_for(document.version, release);
-  document.user = user_name(::getuid());
+  document.user = UserName::with_uid(::getuid()).text();
   document.group = group_name(::getgid());
   ASSIGN_OR_RETURN(document.now_ms, session.now_ms());
   return document;

@@ -33,7 +33,7 @@ absl::StatusOr<std::vector<Json>> ask_for_shares(cli::Session& session, std::str
 }  // namespace
 
 absl::StatusOr<ShareList> read_shares(cli::Session& session, std::vector<std::string> accounts,
-                                      const std::vector<std::string>& users) {
+                                      const UserNames& users) {
   ShareList list;
   ASSIGN_OR_RETURN(std::vector<Json> shares, ask_for_shares(session, &list.warning));
   ASSIGN_OR_RETURN(const auto policies,
@@ -42,13 +42,11 @@ absl::StatusOr<ShareList> read_shares(cli::Session& session, std::vector<std::st
   StoredNames(policies).correct_accounts(&accounts);
   std::map<std::string, Association> associations;
   for (const Policy& policy : policies) associations[key_of(policy)] = policy.association;
-  const auto selects = [](const std::vector<std::string>& names, const std::string& name) {
-    return names.empty() || absl::c_linear_search(names, name);
-  };
   for (Json& share : share_tree(shares)) {
     const std::string account = share.value("account", std::string());
     const std::string user = share.value("user", std::string());
-    if (!selects(accounts, account) || (!user.empty() && !selects(users, user))) continue;
+    if (!accounts.empty() && !absl::c_linear_search(accounts, account)) continue;
+    if (!user.empty() && !selects_user(users, user)) continue;
     list.rows.push_back(
         {std::move(share), account, user, associations[association_key(account, user)]});
   }

@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
 #include "slurm/json/contents.h"
+#include "slurm/user_name.h"
 
 namespace xce::slurm {
 
@@ -18,7 +19,7 @@ struct ShareList {
 
 // The rows of these accounts, with those of these users. An empty list selects all.
 absl::StatusOr<ShareList> read_shares(cli::Session& session, std::vector<std::string> accounts,
-                                      const std::vector<std::string>& users);
+                                      const UserNames& users);
 
 }  // namespace xce::slurm
 

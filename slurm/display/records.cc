@@ -9,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "model/accounting/budget.h"
+#include "model/meanings/grace_time.h"
 #include "model/types/host_names.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
@@ -259,7 +261,7 @@ std::string queue_value(const HostRow& row, std::string_view name) {
   if (name == "LimitsQos") return queue.limits_qos.empty() ? "N/A" : queue.limits_qos;
   if (name == "Topo") return facts.is_newer() ? " ExclusiveTopo=NO" : "";
   if (name == "Socket") return facts.is_newer() ? " MaxCPUsPerSocket=UNLIMITED" : "";
-  if (name == "Grace") return absl::StrCat(queue.preempt_notice_s);
+  if (name == "Grace") return absl::StrCat(grace_time_s(queue));
   if (name == "Weights") return queue.billing_weights;
   const auto if_set = [&facts](uint32_t s) { return s == 0 ? "" : long_duration(facts, s); };
   if (name == "MinRun") return if_set(queue.min_run_s);
@@ -286,7 +288,10 @@ std::string queue_value(const HostRow& row, std::string_view name) {
                : absl::StrCat("MaxMemPerCPU=", queue.max_memory_per_cpu_mb);
   if (name == "Count") return absl::StrCat(row.hosts.size());
   if (name == "Nodes") return or_null(column(host_fields(), "NodeList", row));
-  if (name == "State") return absl::AsciiStrToUpper(column(host_fields(), "Available", row));
+  if (name == "State") {
+    const std::string state = absl::AsciiStrToUpper(column(host_fields(), "Available", row));
+    return state == "INACT" ? "INACTIVE" : state;  // only sinfo abbreviates it
+  }
   if (name != "Cpus" && name != "AllTres") return column(host_fields(), name, row);
   uint64_t cpus = 0, memory_mb = 0;
   std::vector<Gres> gres;
@@ -295,8 +300,11 @@ std::string queue_value(const HostRow& row, std::string_view name) {
     memory_mb += host->attrs.memory_mb;
     gres.insert(gres.end(), host->attrs.gres.begin(), host->attrs.gres.end());
   }
-  return name == "Cpus" ? absl::StrCat(cpus)
-                        : tres_text(facts, cpus, memory_mb, row.hosts.size(), gres);
+  if (name == "Cpus") return absl::StrCat(cpus);
+  const BillingWeights weights = BillingWeights::parse(queue.billing_weights).value_or(BillingWeights());
+  const uint64_t billing = weights.of(cpus, memory_mb, row.hosts.size(), gres)[Resources::kBilling];
+  return absl::StrReplaceAll(tres_text(facts, cpus, memory_mb, row.hosts.size(), gres),
+                             {{absl::StrCat(",billing=", cpus), absl::StrCat(",billing=", billing)}});
 }
 
 // "gpu:2(IDX:0-1)"

@@ -1,6 +1,5 @@
 #include "slurm/display/show.h"
 
-#include <pwd.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -327,20 +326,13 @@ absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& que
   return json;
 }
 
-std::string user_name(uint32_t uid) {
-  const passwd* const user = ::getpwuid(uid);
-  return user != nullptr ? user->pw_name : std::to_string(uid);
-}
-
-std::vector<std::string> users_of(const Given& given) {
-  if (given.has("me")) return {user_name(::getuid())};
-  std::vector<std::string> users;
-  for (const char* const option : {"user", "users", "uid"})
-    for (const std::string& user : cli::split_commas(given.text(option))) {
-      uint32_t uid = 0;
-      users.push_back(absl::SimpleAtoi(user, &uid) ? user_name(uid) : user);
-    }
-  return users;
+UserNames users_of(const Given& given) {
+  bool means_caller = false;
+  for (const auto& [option, text] : given.options())
+    if (option == "me" || option == "user" || option == "users") means_caller = option == "me";
+  if (means_caller) return {UserName::with_uid(::getuid())};
+  return typed_users(
+      absl::StrCat(given.text("user"), ",", given.text("users"), ",", given.text("uid")));
 }
 
 int repeat(const Given& given, const std::function<int()>& show) {

@@ -80,9 +80,8 @@ absl::Status split_arrays(cli::Session& session, std::vector<Job>* jobs);
 absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& question,
                                    const std::string& what = "the request to the scheduler failed");
 
-std::string user_name(uint32_t uid);  // its number, if this machine does not know it
-// Whom --user, --users, --uid and --me mean, by name.
-std::vector<std::string> users_of(const Given& given);
+// The users of --user, --users and --uid, or the caller if --me comes after them.
+UserNames users_of(const Given& given);
 // Calls `show` once, or after every --iterate seconds. Gives its exit code.
 int repeat(const Given& given, const std::function<int()>& show);
 // "Mon Dec 21 16:30:53 2026", over lists that are long or repeated.

@@ -117,7 +117,7 @@ absl::StatusOr<std::vector<std::string>> filter_values(Call& call, const char* n
 // Nothing if the request has no filter.
 absl::StatusOr<std::optional<Choice>> cancellation_filters(Call& call) {
   Choice choice;
-  std::vector<std::string> uids, hosts;
+  std::vector<std::string> uids, logins, hosts;
   bool has_filter = false;
   for (const auto& [name, values] : {std::pair("account", &choice.accounts),
                                      {"job_name", &choice.names},
@@ -127,16 +127,15 @@ absl::StatusOr<std::optional<Choice>> cancellation_filters(Call& call) {
                                      {"qos", &choice.qos},
                                      {"reservation", &choice.reservations},
                                      {"user_id", &uids},
-                                     {"user_name", &choice.users}}) {
+                                     {"user_name", &logins}}) {
     ASSIGN_OR_RETURN(*values, filter_values(call, name));
     has_filter = has_filter || !values->empty();
   }
   if (!has_filter) return std::optional<Choice>();
   if (!choice.names.empty()) choice.names = {call.parameter("job_name")};  // it may contain commas
-  if (!uids.empty()) {
-    if (!choice.users.empty()) return call.reject("specify either user_id or user_name, not both");
-    choice.users = std::move(uids);
-  }
+  if (!uids.empty() && !logins.empty())
+    return call.reject("specify either user_id or user_name, not both");
+  choice.users = typed_users(call.parameter(uids.empty() ? "user_name" : "user_id"));
   auto states = parse_states(call.parameter("job_state"));
   if (!states.ok())
     return call.reject(absl::StrCat("unknown job_state ", states.status().message()));

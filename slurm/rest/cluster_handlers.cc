@@ -73,7 +73,7 @@ absl::StatusOr<json::Content> get_accounting_ping(Call& call) {
 absl::StatusOr<json::Content> get_shares(Call& call) {
   ASSIGN_OR_RETURN(const ShareList shares,
                    read_shares(call.session(), cli::split_commas(call.parameter("accounts")),
-                               cli::split_commas(call.parameter("users"))));
+                               typed_users(call.parameter("users"))));
   if (!shares.warning.empty()) call.warn(shares.warning);
   return json::shares_content(shares.rows, call.version());
 }

@@ -88,7 +88,7 @@ absl::StatusOr<AccountingQuery> accounting_query(Call& call) {
   if (names_job) return query;
   RETURN_IF_ERROR(read_period(call, &query));
   Choice& choice = query.choice;
-  choice.users = cli::split_commas(call.parameter("users"));
+  choice.users = typed_users(call.parameter("users"));
   choice.names = cli::split_commas(call.parameter("job_name"));
   choice.accounts = cli::split_commas(call.parameter("account"));
   choice.queues = cli::split_commas(call.parameter("partition"));

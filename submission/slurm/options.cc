@@ -449,7 +449,7 @@ std::vector<Option> scancel_options() {
   return {
       {"account", 'A', kNeeded, kHonoured, "ACCOUNT", "only jobs of this account"},
       {"batch", 'b', kNo, kHonoured, "BATCH", "signal only the batch script"},
-      {"clusters", 'M', kNeeded, kHarmless, "", "XCE has only one cluster"},
+      {"clusters", 'M', kNeeded, Effect::kWarned, "", "XCE has only one cluster", "xce,all"},
       {"cron", 'c', kNo, kHarmless, "", "the jobs of a crontab can always be cancelled"},
       {"ctld", 0, kNo, kHarmless, "", "signals are always sent through the controllers"},
       {"full", 'f', kNo, kHonoured, "FULL", "signal the batch script and its steps"},
