@@ -63,7 +63,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"", "Prolog", kByHand, "xcecd --prolog %"},
     {"", "RebootProgram", kByHand, "xcecd --reboot-program '%'"},
     {"", "SlurmdTimeout", kByHand, "xce_controller --host-timeout-s %", "300"},
-    {"", "SrunPortRange", kByHand, "step_ports = \"%\" in xce.toml"},
+    {"", "SrunPortRange", kByHand, "step_ports = \"%\" in xce.toml", "0-0"},
     {"", "UsePAM", kByHand, "xcecd --pam slurm", "0 NO"},
 
     {"", "AccountingStorageTRES", kNoEquivalent,
@@ -83,7 +83,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"", "DefCpuPerGPU JobDefaults", kNoEquivalent, kFilterDefault, "0"},
     {"", "DefMemPerGPU DefMemPerNode", kNoEquivalent, "use DefMemPerCPU", "0 UNLIMITED"},
     {"", "EnforcePartLimits", kNoEquivalent, "a job is refused if none of its queues allows it",
-     "ANY"},
+     "ANY YES"},
     {"", "EpilogSlurmctld PrologSlurmctld", kNoEquivalent, kEventStream},
     {"", "FairShareDampeningFactor", kNoEquivalent, "fair share ranks the users", "1"},
     {"", "FederationParameters", kNoEquivalent, kOneCluster},
@@ -127,7 +127,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"", "ResumeRate", kNoEquivalent, "a pool does not limit how many hosts it starts per minute",
      "0"},
     {"", "ResvEpilog ResvProlog", kNoEquivalent, kEventStream},
-    {"", "ResvOverRun", kNoEquivalent, "XCE has no setting for jobs that outlast a reservation"},
+    {"", "ResvOverRun", kNoEquivalent, "XCE has no setting for jobs that outlast a reservation", "0"},
     {"", "ReturnToService", kNoEquivalent, "a lost host returns to service when its worker joins",
      "2"},
     {"", "SchedulerTimeSlice", kNoEquivalent, "XCE has no gang scheduling"},
@@ -264,8 +264,9 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"ScronParameters", "explicit_scancel", kNoEquivalent, "scancel needs no extra option"},
 
     {"SelectType", "select/cons_res select/cons_tres", kNoEffect, kAlways},
-    {"SelectType", "select/cray_aries select/linear", kNoEquivalent,
-     "jobs share hosts unless they have --exclusive, which a submit filter can add"},
+    {"SelectType", "select/linear", kConverted},
+    {"SelectType", "select/cray_aries", kNoEquivalent,
+     "jobs share hosts unless they or their queue are exclusive"},
 
     {"SelectTypeParameters", "CR_CPU_Memory", kNoEffect, kAlways},
     {"SelectTypeParameters", "CR_Core_Memory CR_ONE_TASK_PER_CORE CR_Socket_Memory", kNoEquivalent,

@@ -51,7 +51,8 @@ void show(const Context& context, const SlurmImport& import) {
       rows.push_back(Json{{"fate", word_of(row.fate)},
                           {"where", row.where},
                           {"slurm", row.slurm},
-                          {"xce", row.xce}});
+                          {"xce", row.xce},
+                          {"harmful", row.harmful}});
     return print_json(Json{{"import", rows}});
   }
   constexpr struct {
@@ -61,12 +62,17 @@ void show(const Context& context, const SlurmImport& import) {
                 {ImportReport::kByHand, "MANUAL STEP"},
                 {ImportReport::kMissing, "NOT SUPPORTED"},
                 {ImportReport::kNoEffect, "NO EFFECT"}};
-  for (const auto& part : kParts) {
-    Table table({{"WHERE"}, {"SLURM", Align::kLeft, 60}, {part.title}});
+  const auto print_table = [&import](const char* title, const auto& has_row) {
+    Table table({{"WHERE"}, {"SLURM", Align::kLeft, 60}, {title}});
     for (const ImportReport::Row& row : import.report().rows)
-      if (row.fate == part.fate) table.add_row({row.where, row.slurm, row.xce});
+      if (has_row(row)) table.add_row({row.where, row.slurm, row.xce});
     if (table.rows() != 0) print(table.render(terminal_width(), use_colour()) + "\n");
-  }
+  };
+  print_table("CAN END OR REFUSE JOBS", [](const ImportReport::Row& row) { return row.harmful; });
+  for (const auto& part : kParts)
+    print_table(part.title, [&part](const ImportReport::Row& row) {
+      return !row.harmful && row.fate == part.fate;
+    });
 }
 
 // A repeated import keeps the settings that slurm.conf cannot have.
@@ -111,7 +117,6 @@ absl::StatusOr<int> apply(const Context& context, SlurmImport& import) {
   ASSIGN_OR_RETURN(const auto hosts,
                    session->read<std::vector<Host>>("cannot list hosts", client::hosts));
   import.keep_default_tier(all_queues);
-  import.omit_unchanged_new_settings(all_queues);
   std::vector<SlurmImport::Change> changes = import.changes(queues, policies);
   const std::string stored = session->slurm_release();
   if (!import.release().empty() &&
@@ -211,8 +216,8 @@ absl::StatusOr<int> run_import(const Context& context, const ImportOptions& opti
   if (options.apply) return apply(context, import);
   if (!context.json)
     print(
-        "Nothing has been changed; run again with --apply to import the items in the first "
-        "table.\n");
+        "Nothing has been changed; run again with --apply to import the items under IMPORTED "
+        "AS.\n");
   return kOk;
 }
 

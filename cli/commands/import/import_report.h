@@ -2,6 +2,8 @@
 #ifndef XCE_CLI_COMMANDS_IMPORT_IMPORT_REPORT_H_
 #define XCE_CLI_COMMANDS_IMPORT_IMPORT_REPORT_H_
 
+#include <algorithm>
+#include <iterator>
 #include <map>
 #include <string>
 #include <utility>
@@ -17,6 +19,14 @@ inline std::string text_of(const Setting& setting) {
   return setting.value.empty() ? setting.key : setting.key + "=" + setting.value;
 }
 
+// Whether a job can be killed earlier, or get less, if this setting is not converted.
+inline bool protects_jobs(const Setting& setting) {
+  constexpr const char* kKeys[] = {"DefCpuPerGPU",  "DefMemPerGPU",        "DefMemPerNode",
+                                   "OverTimeLimit", "PrologEpilogTimeout", "ResvOverRun"};
+  return std::any_of(std::begin(kKeys), std::end(kKeys),
+                     [&setting](const char* key) { return same_word(setting.key, key); });
+}
+
 struct ImportReport {
   enum Fate {
     kMade,      // by a change of the cluster
@@ -29,15 +39,23 @@ struct ImportReport {
     std::string where;  // "slurm.conf:12"
     std::string slurm;  // "PartitionName=normal MaxTime=60"
     std::string xce;    // "queue normal", or what to do
+    bool harmful = false;  // the difference can end or refuse jobs; these rows come first
   };
 
   void add(Fate fate, const std::string& slurm, std::string xce) {
     rows.push_back({fate, where, slurm, std::move(xce)});
   }
 
-  // For a difference that can end jobs. Its row comes first, and it is repeated as a warning.
+  void mark_last_as_harmful() {
+    const auto first_other =
+        std::find_if(rows.begin(), rows.end(), [](const Row& row) { return !row.harmful; });
+    rows.back().harmful = true;
+    std::rotate(first_other, rows.end() - 1, rows.end());
+  }
+
+  // For a harmful difference that no line of the files shows. It is repeated as a warning.
   void add_harmful(Fate fate, const std::string& slurm, const std::string& xce) {
-    rows.insert(rows.begin(), {fate, where, slurm, xce});
+    rows.insert(rows.begin(), {fate, where, slurm, xce, /*harmful=*/true});
     warnings.push_back(xce);
   }
 
@@ -47,6 +65,7 @@ struct ImportReport {
     const bool closes = !absl::IsUnimplemented(status) && !accept_wider;
     add(kMissing, text_of(setting),
         std::string(status.message()) + (closes ? "; " + holder + " will refuse all jobs" : ""));
+    if (closes || protects_jobs(setting)) mark_last_as_harmful();
     any_closed = any_closed || closes;
     return closes;
   }

@@ -287,6 +287,7 @@ void PowerImport::finish(const ExpandNodeSets& expand_node_sets) {
     errors[&line] = read_line(line, expand_node_sets);
     if (!errors[&line].empty()) obstacle = line.setting.key + " is invalid";
   }
+  const bool is_off = program("ResumeProgram").empty() && program("SuspendProgram").empty();
   if (program("ResumeProgram").empty() || program("SuspendProgram").empty())
     obstacle = "a pool needs both ResumeProgram and SuspendProgram";
   if (obstacle.empty()) {
@@ -298,6 +299,8 @@ void PowerImport::finish(const ExpandNodeSets& expand_node_sets) {
   for (const auto& [line, error] : errors) {
     if (obstacle.empty())
       report(*line, ImportReport::kMade, power_key(line->setting)->xce);
+    else if (is_off && error.empty())
+      report(*line, ImportReport::kNoEffect, "there is no ResumeProgram or SuspendProgram");
     else
       report(*line, ImportReport::kMissing, error.empty() ? "no pool is made: " + obstacle : error);
   }

@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "cli/commands/import/partition_settings.h"
 #include "cli/commands/import/slurm_defaults.h"
 #include "cli/commands/import/slurm_syntax.h"
 #include "cli/commands/import/unconverted.h"
@@ -33,6 +34,7 @@ constexpr size_t kMaxConfigFiles = 1000;
 constexpr char kFirstQueue[] = "default";  // of a new cluster
 constexpr char kSavedQueueKey[] = "XceQueue";  // replaces kSavedQueueComment
 constexpr char kByDefault[] = "Slurm's default";  // the place of a setting that the file omits
+constexpr char kWholeHosts[] = "select/linear";
 constexpr auto kMade = ImportReport::kMade, kByHand = ImportReport::kByHand,
                kMissing = ImportReport::kMissing, kNoEffect = ImportReport::kNoEffect;
 
@@ -91,6 +93,7 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
                             [this](Settings line) { take_conf_line(std::move(line)); }));
   names_kill_wait_ = !value_of(globals_, "KillWait").empty();
   names_requeue_ = !value_of(globals_, "JobRequeue").empty();
+  names_select_type_ = !value_of(globals_, "SelectType").empty();
   if (has_slurm_partitions()) take_omitted_settings();
   priorities_.finish();
   if (priorities_.preempts_by_queue()) cluster_defaults_.push_back({"PreemptMode", "REQUEUE"});
@@ -115,7 +118,7 @@ absl::Status SlurmImport::read(const Files& files, const ReadFile& read_file) {
     report_.where = partition.where;
     take_partition(partition.own, partition.defaults);
   }
-  if (has_slurm_partitions()) report_memory_limits();
+  if (has_slurm_partitions()) report_memory_limits(read_file);
   power_.finish([this](const std::string& list) { return without_node_sets(list); });
   report_.where = files.conf;
   report_bad_names(changes({}, {}), &report_);
@@ -140,10 +143,14 @@ void SlurmImport::take_omitted_settings() {
   for (const Setting& setting : omitted_cluster_settings(globals_, release_)) take_global(setting);
 }
 
-void SlurmImport::report_memory_limits() {
+void SlurmImport::report_memory_limits(const ReadFile& read_file) {
+  Settings cgroups;  // Slurm also does without the file
+  const std::string text = read_file(directory_ + "cgroup.conf").value_or("");
+  for (const ConfigLine& line : config_lines(text, Comments::kAnywhere))
+    for (Setting& setting : conf_settings(line.text)) cgroups.push_back(std::move(setting));
   report_.where = kByDefault;
-  if (!may_enforce_memory(globals_))
-    report_.add_harmful(kByHand, "no task/cgroup or OverMemoryKill",
+  if (!may_enforce_memory(globals_, cgroups))
+    report_.add_harmful(kByHand, "no ConstrainRAMSpace with task/cgroup, or OverMemoryKill",
                         "XCE kills a job that exceeds its memory, which this Slurm does not; to "
                         "keep that, start the workers with: xcecd --no-limit-memory");
   std::vector<std::string> names;
@@ -198,7 +205,12 @@ void SlurmImport::take_conf_line(Settings settings) {
   } else if (begins_own_record(first.key)) {
     report_unconverted("", first, &report_, line_text(settings));
   } else if (!same_word(first.key, "PartitionName")) {
-    for (const Setting& setting : settings) take_global(setting);
+    for (const Setting& setting : settings) {
+      if (is_passive_default(setting))
+        report_.add(kNoEffect, text_of(setting), "counts as omitted, because it is the default");
+      else
+        take_global(setting);
+    }
   } else if (same_word(first.value, "DEFAULT") && saved_queues_.count(first.value) == 0) {
     report_.add(kMade, line_text(settings), "defaults of the partitions that follow");
     partition_defaults_.insert(partition_defaults_.end(), settings.begin() + 1, settings.end());
@@ -227,9 +239,9 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   QueueSettings& queue = queues_[name];
   queue.queue.name = name;
   report_.add(kMade, line_text(own), "queue " + name);
-  settings.insert(settings.begin(), cluster_defaults_.begin(), cluster_defaults_.end());
-  settings.insert(settings.begin(), Setting{"Nodes", ""});
   settings.insert(settings.end(), own.begin() + 1, own.end());
+  settings = effective_partition_settings(cluster_defaults_, std::move(settings));
+  settings.insert(settings.begin(), Setting{"Nodes", ""});
   const auto saved = saved_queues_.find(name);
   const bool from_slurm = saved == saved_queues_.end();
   if (from_slurm) {
@@ -260,8 +272,12 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
       qos.clear();
       queue.mask &= ~bit_of(QueueChange::limits_qos);
     }
-    if (!taken.ok()) closed = report_.refused(setting, taken, "queue " + name) || closed;
+    const bool has_clusters_row =
+        absl::IsUnimplemented(taken) && same_word(value_of(globals_, setting.key), setting.value);
+    if (!taken.ok() && !has_clusters_row)
+      closed = report_.refused(setting, taken, "queue " + name) || closed;
   }
+  if (from_slurm) round_up_time_limits(&queue.queue);
   if (Queue& own_queue = queue.queue;
       own_queue.max_time_s != 0 && own_queue.default_time_s > own_queue.max_time_s) {
     own_queue.default_time_s = own_queue.max_time_s;
@@ -273,24 +289,7 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
     report_.add(kMade, "DefMemPerCPU", "lowered to MaxMemPerCPU in queue " + name);
   }
   power_.take_partition(name, queue.queue.hosts);
-  // Slurm ignores a Deny list beside an Allow list.
-  if (from_slurm && !queue.queue.allowed_accounts.empty()) queue.queue.denied_accounts.clear();
-  if (from_slurm && !queue.queue.allowed_qos.empty()) queue.queue.denied_qos.clear();
-  if (from_slurm) {
-    queue.queue.grace_s = kill_wait_s_;
-    if (names_kill_wait_) queue.mask |= bit_of(QueueChange::grace_s);
-  }
-  if (from_slurm && queue.queue.allow_sub_accounts && release_ < "23.02")
-    report_.add(kByHand, "AllowAccounts=" + absl::StrJoin(queue.queue.allowed_accounts, ","),
-                "XCE also allows sub-accounts, unlike Slurm 22.05; to exclude them, run: xce queue "
-                "modify " +
-                    name + " --allow-sub-accounts no");
-  if (from_slurm && priorities_.preempts_by_qos()) {
-    queue.queue.preemptible = false;  // Slurm then does not preempt by partition
-  } else if (from_slurm && priorities_.min_run_s() != 0) {
-    queue.queue.min_run_s = priorities_.min_run_s();
-    queue.mask |= bit_of(QueueChange::min_run_s);
-  }
+  if (from_slurm) apply_cluster_rules(settings, &queue);
   queue.queue.requeue = requeue_;
   if (names_requeue_) queue.mask |= bit_of(QueueChange::requeue);
   if (!from_slurm) closed = complete_saved_queue(saved->second, &queue) || closed;
@@ -298,6 +297,35 @@ void SlurmImport::take_partition(const Settings& own, Settings settings) {
   queue.actions.erase(std::remove(queue.actions.begin(), queue.actions.end(), QueueAction::kOpen),
                       queue.actions.end());
   queue.actions.insert(queue.actions.begin(), QueueAction::kClose);
+}
+
+void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* queue) {
+  Queue& made = queue->queue;
+  // Slurm ignores a Deny list beside an Allow list.
+  if (!made.allowed_accounts.empty()) made.denied_accounts.clear();
+  if (!made.allowed_qos.empty()) made.denied_qos.clear();
+  made.grace_s = kill_wait_s_;
+  if (names_kill_wait_) queue->mask |= bit_of(QueueChange::grace_s);
+  if (made.allow_sub_accounts && release_ < "23.02")
+    report_.add(kByHand, "AllowAccounts=" + absl::StrJoin(made.allowed_accounts, ","),
+                "XCE also allows sub-accounts, unlike Slurm 22.05; to exclude them, run: xce queue "
+                "modify " +
+                    made.name + " --allow-sub-accounts no");
+  if (made.preemptible && !same_word(value_of(globals_, "PreemptType"), "preempt/partition_prio")) {
+    made.preemptible = false;
+    report_.add(kNoEffect, "PreemptMode=REQUEUE",
+                "only PreemptType=preempt/partition_prio preempts by partition");
+  }
+  if (!priorities_.preempts_by_qos() && priorities_.min_run_s() != 0) {
+    made.min_run_s = priorities_.min_run_s();
+    queue->mask |= bit_of(QueueChange::min_run_s);
+  }
+  const std::string sharing = value_of(settings, "OverSubscribe") + value_of(settings, "Shared");
+  if (same_word(value_of(globals_, "SelectType"), kWholeHosts) &&
+      !absl::StartsWithIgnoreCase(sharing, "FORCE")) {
+    made.exclusive = true;
+    if (names_select_type_) queue->mask |= bit_of(QueueChange::exclusive);
+  }
 }
 
 bool SlurmImport::complete_saved_queue(const Settings& comment, QueueSettings* queue) {
@@ -323,18 +351,6 @@ void SlurmImport::keep_default_tier(const std::vector<Queue>& stored) {
   });
   for (auto& [name, settings] : queues_)
     if (is_zero && has_default_tier(settings)) settings.queue.priority = 0;
-}
-
-void SlurmImport::omit_unchanged_new_settings(const std::vector<Queue>& stored) {
-  for (const Queue& old : stored) {
-    const auto imported = queues_.find(old.name);
-    if (imported == queues_.end()) continue;
-    QueueSettings& settings = imported->second;
-    if (settings.queue.preempt_notice_s == old.preempt_notice_s)
-      settings.mask &= ~bit_of(QueueChange::preempt_notice_s);
-    if (settings.queue.max_memory_per_cpu_mb == old.max_memory_per_cpu_mb)
-      settings.mask &= ~bit_of(QueueChange::max_memory_per_cpu_mb);
-  }
 }
 
 bool SlurmImport::replaces_default_queue() const {
@@ -389,7 +405,16 @@ void SlurmImport::take_weight(const std::string& nodes, const std::string& text)
 
 void SlurmImport::take_global(const Setting& setting) {
   const std::string& key = setting.key;
+  if (same_word(key, "JobDefaults") && absl::StrContains(setting.value, '=')) {
+    // `scontrol write config` has DefCpuPerGPU and DefMemPerGPU in this list.
+    for (const std::string& item : split_commas(setting.value))
+      if (!report_unconverted("", read_setting(item), &report_))
+        report_.add(kMissing, "JobDefaults=" + item, "unknown default");
+    return;
+  }
   globals_.push_back(setting);
+  if (same_word(key, "SelectType") && same_word(setting.value, kWholeHosts))
+    return report_.add(kMade, text_of(setting), "each queue gives whole hosts");
   if (same_word(key, "ClusterName")) cluster_name_ = absl::AsciiStrToLower(setting.value);
   if (same_word(key, "MaxMemPerNode")) cluster_defaults_.push_back(setting);  // each queue refuses it
   if (take_several_programs(setting) || report_unconverted("", setting, &report_) ||

@@ -56,9 +56,6 @@ class SlurmImport {
   // Partitions without a PriorityTier are equal. If the cluster has one of them with priority 0, as
   // imports before 0.7 made them, the new ones get that too.
   void keep_default_tier(const std::vector<Queue>& stored);
-  // Leaves out the queue settings of 0.7 that would not change, because a cluster refuses them
-  // until its upgrade is complete.
-  void omit_unchanged_new_settings(const std::vector<Queue>& stored);
 
   struct Change {
     std::string name;  // "queue normal"
@@ -85,7 +82,9 @@ class SlurmImport {
   void take_global(const Setting& setting);
   bool has_slurm_partitions() const;
   void take_omitted_settings();
-  void report_memory_limits();
+  void report_memory_limits(const ReadFile& read_file);
+  // Applies the settings of the cluster that a partition cannot override.
+  void apply_cluster_rules(const Settings& settings, QueueSettings* queue);
   bool take_several_programs(const Setting& setting);
   void take_kill_wait(const Setting& setting);
   void take_queue_default(const Setting& setting);
@@ -113,6 +112,7 @@ class SlurmImport {
   std::multimap<std::string, std::string> nodes_by_feature_;
   std::map<std::string, QueueSettings> queues_;
   bool requeue_ = false;
+  bool names_select_type_ = false;
   bool names_requeue_ = false, names_kill_wait_ = false;  // the file does, and not only a default
   uint32_t kill_wait_s_ = 0;
   std::set<std::string> site_programs_;  // "prolog" and "epilog", once they have appeared

@@ -122,10 +122,14 @@ TEST(SlurmImport, PreemptTypeDecidesBetweenQosAndQueues) {
   EXPECT_EQ(high.preempts, std::vector<std::string>{"low"});
   EXPECT_EQ(high.min_run_s, 300U);
   EXPECT_FALSE(op_of<QueueControl>(changes, 3).queue.preemptible);
-  ASSERT_TRUE(read(&by_queue, {{"slurm.conf", conf}, {"qos", qos}}).ok());
+  const std::string by_partition = conf + "PreemptType=preempt/partition_prio";
+  ASSERT_TRUE(read(&by_queue, {{"slurm.conf", by_partition}, {"qos", qos}}).ok());
   changes = by_queue.changes({}, {});
   EXPECT_TRUE(op_of<QueueControl>(changes, 2).queue.preemptible);
   EXPECT_EQ(op_of<QueueControl>(changes, 2).queue.min_run_s, 300U);
+  SlurmImport by_nothing;
+  ASSERT_TRUE(read(&by_nothing, {{"slurm.conf", conf}}).ok());
+  EXPECT_FALSE(op_of<QueueControl>(by_nothing.changes({}, {}), 0).queue.preemptible);
 }
 
 TEST(SlurmImport, PartitionsBecomeQueues) {
@@ -168,7 +172,7 @@ TEST(SlurmImport, AFileMeansTheSameWithItsDefaultsWrittenOut) {
       "EnforcePartLimits=NO FirstJobId=1 InactiveLimit=0 JobFileAppend=0 JobRequeue=1 "
       "KillOnBadExit=0 KillWait=30 MaxArraySize=1001 MaxBatchRequeue=5 MaxJobCount=10000 "
       "MaxStepCount=40000 MaxTasksPerNode=512 OverTimeLimit=0 PreemptMode=OFF PreemptExemptTime=0 "
-      "PriorityDecayHalfLife=7-0 PriorityFavorSmall=NO PriorityMaxAge=7-0 "
+      "PriorityDecayHalfLife=7-00:00:00 PriorityFavorSmall=NO PriorityMaxAge=7-00:00:00 "
       "PriorityType=priority/multifactor PrivateData=none ReturnToService=0 "
       "SelectType=select/cons_tres SelectTypeParameters=CR_Core_Memory SlurmdTimeout=300 "
       "WaitTime=0";
@@ -202,28 +206,13 @@ TEST(SlurmImport, DefaultsChangeNoQueueThatExistsAndOutrankNone) {
   EXPECT_EQ(op_of<QueueControl>(changes, 1).queue.priority, 0);
 }
 
-TEST(SlurmImport, ASavedQueueNeedsVersion07OnlyIfItChangesASettingOf07) {
-  Queue saved;
-  saved.name = "a";
-  Queue limited = saved;
-  limited.max_memory_per_cpu_mb = 100;
-  const auto mask_for = [&](const Queue& stored) {
-    SlurmImport import;
-    EXPECT_TRUE(read(&import, {{"slurm.conf", "\n" + saved_queue_lines(saved, true)}}).ok());
-    import.omit_unchanged_new_settings({stored});
-    return op_of<QueueControl>(import.changes({"a"}, {}), 0).mask;
-  };
-  const uint32_t of_06 = (bit_of(QueueChange::wait_time_s) << 1U) - 1;
-  EXPECT_EQ(mask_for(saved), of_06);
-  EXPECT_EQ(mask_for(limited), of_06 | bit_of(QueueChange::max_memory_per_cpu_mb));
-}
-
 TEST(SlurmImport, TheDefaultsAreThoseOfTheSitesRelease) {
   SlurmImport import;
   import.take_release("the test", "22.05", "22.05");
   ASSERT_TRUE(read(&import, {{"slurm.conf", "PriorityWeightAge=9\nPartitionName=p"}}).ok());
   EXPECT_EQ(import.report().scheduler_settings.at("priority_weight_age"), "");
-  EXPECT_NE(text_of(import, ImportReport::kMissing, true).find("select/linear"), std::string::npos);
+  EXPECT_TRUE(op_of<QueueControl>(import.changes({}, {}), 0).queue.exclusive) << "select/linear";
+  EXPECT_EQ(op_of<QueueControl>(import.changes({"p"}, {}), 0).mask, bit_of(QueueChange::hosts));
 }
 
 TEST(SlurmImport, NamesNewMemoryLimitsFirst) {
@@ -232,10 +221,25 @@ TEST(SlurmImport, NamesNewMemoryLimitsFirst) {
       read(&loose, {{"slurm.conf", "PartitionName=a\nPartitionName=b DefMemPerCPU=9"}}).ok());
   EXPECT_EQ(loose.report().rows.at(0).xce.find("in a, a job without --mem"), 0U);
   EXPECT_EQ(loose.report().warnings.size(), 2U);
-  ASSERT_TRUE(
-      read(&strict, {{"slurm.conf", "DefMemPerCPU=9 TaskPlugin=task/cgroup\nPartitionName=a"}})
-          .ok());
+  const std::string conf = "DefMemPerCPU=9 TaskPlugin=task/cgroup\nPartitionName=a";
+  ASSERT_TRUE(read(&strict, {{"slurm.conf", conf}, {"cgroup.conf", "ConstrainRAMSpace=yes"}}).ok());
   EXPECT_TRUE(strict.report().warnings.empty());
+  SlurmImport unconstrained;
+  ASSERT_TRUE(read(&unconstrained, {{"slurm.conf", conf}}).ok());
+  EXPECT_EQ(unconstrained.report().warnings.size(), 1U);
+}
+
+TEST(SlurmImport, ADefaultIsNamedOnlyBesideTheSettingThatItAffects) {
+  for (const std::string written_out : {"", "PrologEpilogTimeout=65534\n"}) {
+    for (const std::string prolog : {"", "Prolog=/p Epilog=/e\n"}) {
+      SlurmImport import;
+      ASSERT_TRUE(read(&import, {{"slurm.conf", written_out + prolog + "PartitionName=a"}}).ok());
+      size_t named = 0;
+      for (const ImportReport::Row& row : import.report().rows)
+        named += row.harmful && row.slurm == "PrologEpilogTimeout=65534" ? 1 : 0;
+      EXPECT_EQ(named, prolog.empty() ? 0U : 1U) << written_out << prolog;
+    }
+  }
 }
 
 TEST(SlurmImport, PartitionsInheritTheClustersPreemptMode) {

@@ -55,6 +55,7 @@ bool report_unconverted(std::string_view scope, const Setting& setting, ImportRe
     add_option_rows(setting, report);
   else
     add_key_row(row, shown, setting.value, is_neutral, report);
+  if (!is_neutral && protects_jobs(setting)) report->mark_last_as_harmful();
   return true;
 }
 

@@ -7,6 +7,7 @@
 # With --queries, it has the name, the job IDs and the GPUs of "site", and a license.
 # With --hook PROGRAM, that program is the prolog and the epilog on every host of a job.
 # With --timelines DIR, it also has the hosts in DIR/hosts, and runs DIR/prolog and DIR/epilog.
+# With --no-daemons, only munged runs, and the command starts slurmctld itself.
 # The cluster has its own network, mounts, host names and process IDs, and ends with the command.
 # Needs root and the packages that fetch_slurm.sh unpacks.
 set -euo pipefail
@@ -36,7 +37,7 @@ fi
 unpacked=${XDG_CACHE_HOME:-$HOME/.cache}/xce/slurm-$release
 hosts=(n1 n2 n3 n4)
 settings=('AccountingStorageEnforce=limits,qos' MinJobAge=30)
-n3_gpus=Gres=gpu:2 gpu_hosts='n[3-4]' cluster=reference first_job=70001
+daemons=true n3_gpus=Gres=gpu:2 gpu_hosts='n[3-4]' cluster=reference first_job=70001
 if [ "${1:-}" = --suite ]; then
   shift
   settings=(JobAcctGatherType=jobacct_gather/linux JobAcctGatherFrequency=1 MinJobAge=3600
@@ -48,6 +49,9 @@ elif [ "${1:-}" = --queries ]; then
     JobAcctGatherType=jobacct_gather/linux JobAcctGatherFrequency=1 AccountingStorageTRES=gres/gpu
     AccountingStoreFlags=job_comment PriorityType=priority/multifactor)
   n3_gpus='' gpu_hosts=n4 cluster=xce first_job=1
+elif [ "${1:-}" = --no-daemons ]; then
+  shift
+  daemons=false
 elif [ "${1:-}" = --hook ]; then
   settings+=("Prolog=$2" "Epilog=$2" PrologFlags=Alloc)
   shift 2
@@ -151,6 +155,11 @@ CONF
 (umask 077 && head -c 256 /dev/urandom >"$dir/munge.key")
 (umask 077 && head -c 32 /dev/urandom >"$dir/jwt.key")
 munged --force --key-file="$dir/munge.key" --log-file="$dir/munge.log" --seed-file="$dir/munge.seed"
+if ! "$daemons"; then
+  trap - ERR
+  "$@"
+  exit
+fi
 mariadb-install-db --no-defaults --user=root --datadir="$dir/db" --skip-test-db \
   --tmpdir="$dir" --innodb-log-file-size=8M >"$dir/install.log" 2>&1
 # The database has no passwords. Only this namespace can reach it.
