@@ -82,12 +82,21 @@ absl::StatusOr<KernelLimits> choose_cgroups(const Options& options, JobSettings*
   return KernelLimits();
 }
 
+// Root in a container usually may not.
+bool may_mount() {
+  const pid_t child = fork();
+  if (child == 0) _exit(unshare(CLONE_NEWNS) == 0 ? 0 : 1);
+  int status = 0;
+  return child < 0 || waitpid(child, &status, 0) != child || status == 0;
+}
+
 absl::Status choose_private_tmp(const Options& options, JobSettings* settings) {
   if (options.private_tmp.empty()) return absl::OkStatus();
   const auto refuse = [](const std::string& why) {
     return absl::FailedPreconditionError("--private-tmp: " + why);
   };
   if (geteuid() != 0) return refuse("this option requires running xcecd as root");
+  if (!may_mount()) return refuse("this option requires the capability CAP_SYS_ADMIN");
   std::error_code error;
   const std::string data_dir = std::filesystem::canonical(options.data_dir, error).string() + "/";
   if (absl::StartsWith(data_dir, "/tmp/") || absl::StartsWith(data_dir, "/dev/shm/"))

@@ -8,7 +8,7 @@ import sys
 import time
 
 import cases
-from checks import await_state, eventually, expect, expect_match, submit
+from checks import AS_NOBODY, await_state, eventually, expect, expect_match, submit
 
 
 def add_account(folder: pathlib.Path, name: str, settings: str = "") -> None:
@@ -115,23 +115,25 @@ def dump_and_import(folder: pathlib.Path) -> None:
     expect(folder, show, "")
     cases.sh("xce import /dev/null --accounts dump --apply", folder)
     expect(folder, show, before)
-    expect(folder, "sacctmgr -nP show tres type=gres format=type,name", "gres|gpu")
+    tracked = r"\Agres\|gpu\n(gres\|gpu:a100\n)?\Z"  # the second site's GPUs have a type
+    expect_match(folder, "sacctmgr -nP show tres type=gres format=type,name", tracked)
 
 
 def a_withheld_script_is_an_error(folder: pathlib.Path) -> None:
     folder.chmod(0o777)
-    cases.sh("sacctmgr -iQ add user nobody account=lab", folder)
-    nobody = "setpriv --reuid 65534 --regid 65534 --clear-groups"
+    cases.sh("sacctmgr -iQ add user nobody account=lab; xce cluster privacy none", folder)
     other = submit(folder, "-H --wrap 'echo other'")
-    own = cases.sh(f"{nobody} sbatch -H --parsable --wrap 'echo own' 2>/dev/null", folder).strip()
+    own = cases.sh(
+        f"{AS_NOBODY} sbatch -H --parsable --wrap 'echo own' 2>/dev/null", folder
+    ).strip()
     denied = "only its owner and administrators may read the {} of job " + other
     both = denied.format("script") + f"\nBatch Script for {own}\n(.*\n)+echo own$"
-    expect_match(folder, f"{nobody} sacct -B -j {other},{own}", both, code=1)
+    expect_match(folder, f"{AS_NOBODY} sacct -B -j {other},{own}", both, code=1)
     environment = denied.format("environment")
-    expect_match(folder, f"{nobody} sacct --env-vars -j {other}", environment, code=1)
+    expect_match(folder, f"{AS_NOBODY} sacct --env-vars -j {other}", environment, code=1)
     expect_match(folder, f"sacct -B -j {own}", "^echo own$")
-    program = cases.sh(f"{nobody} xce submit --hold --quiet -- true", folder).strip()
-    for caller in (nobody, ""):
+    program = cases.sh(f"{AS_NOBODY} xce submit --hold --quiet -- true", folder).strip()
+    for caller in (AS_NOBODY, ""):
         expect_match(folder, f"{caller} sacct -B -j {program}", "^NONE$")
     cases.sh(f"scancel {other} {own} {program}", folder)
 

@@ -10,7 +10,7 @@ import sys
 from typing import Any
 
 import cases
-from checks import eventually, expect, expect_match, submit
+from checks import AS_NOBODY, eventually, expect, expect_match, submit
 
 ARCHIVING_JOBS = 75  # with scripts of 1 MB: the controllers keep 64 MiB of finished jobs
 
@@ -105,16 +105,18 @@ def partial_refusals_of_0_5(folder: pathlib.Path) -> None:
 def partial_refusals_of_another_user(folder: pathlib.Path) -> None:
     folder.chmod(0o777)
     cases.sh("sacctmgr -i add user nobody account=lab", folder)
-    nobody = "setpriv --reuid 65534 --regid 65534 --clear-groups"
     submit = "xce submit --quiet --hold"
     other = xce_submit(folder, "--hold -- true")
-    for command, code in {"xce kill": 4, "scancel": 1}.items():
-        own = cases.sh(f"{nobody} {submit} -- true", folder).strip()
-        expect_match(folder, f"{nobody} {command} {own} {other}", rf"job (id )?{other}:", code=code)
+    refusals = {"xce kill": (4, f"job {other}:"), "scancel": (1, f"job id {other}:")}
+    if re.search("PrivateData.*jobs", cases.sh("scontrol show config", folder)):
+        refusals = {"xce kill": (3, f"no job {other} "), "scancel -v": (0, f"{other}: Invalid job")}
+    for command, (code, error) in refusals.items():
+        own = cases.sh(f"{AS_NOBODY} {submit} -- true", folder).strip()
+        expect_match(folder, f"{AS_NOBODY} {command} {own} {other}", error, code=code)
         assert xce_json(folder, f"job {own}")["state"] == "KILLED"
-    array = cases.sh(f"{nobody} {submit} --begin 1h --array 1-3 -- true", folder).strip()
+    array = cases.sh(f"{AS_NOBODY} {submit} --begin 1h --array 1-3 -- true", folder).strip()
     cases.sh(f"xce hold {array}_2", folder)
-    expect_match(folder, f"{nobody} xce release {array}", "only 2 of 3 tasks", code=1)
+    expect_match(folder, f"{AS_NOBODY} xce release {array}", "only 2 of 3 tasks", code=1)
     cases.sh(f"xce kill {other} {array}", folder)
 
 

@@ -61,8 +61,10 @@ def jobs_in(folder, options=""):
 
 def run(cases, at_once=1):
     """Runs (name, function of the folder) in order, some at once. Returns the exit code."""
-    left_out = os.environ.get("CASES_LEFT_OUT", "").split()  # by second_site.py
-    cases = [case for case in cases if case[0] not in left_out]
+    # second_site.py sets these variables.
+    left_out = os.environ.get("CASES_LEFT_OUT", "").split()
+    chosen = os.environ.get("CASES_CHOSEN", "").split()
+    cases = [case for case in cases if case[0] not in left_out and (case[0] in chosen or not chosen)]
     counts = {"ok": 0, "FAILED": 0}
     base = pathlib.Path(tempfile.mkdtemp(prefix="cases."))
 

@@ -5,6 +5,8 @@ import re
 
 import cases
 
+AS_NOBODY = "setpriv --reuid nobody --regid nogroup --clear-groups"
+
 
 def expect(folder: pathlib.Path, command: str, output: str, code: int = 0) -> None:
     """The command prints exactly this, apart from surrounding blanks."""

@@ -5,7 +5,7 @@ import pathlib
 import sys
 
 import cases
-from checks import eventually, expect, expect_match, submit
+from checks import AS_NOBODY, eventually, expect, expect_match, submit
 
 # The forms that TorchX and NeMo Run write.
 SCRIPT = """#!/bin/bash
@@ -115,8 +115,9 @@ def each_partition_limits_the_time(folder: pathlib.Path) -> None:
 def a_group_admits_a_later_part(folder: pathlib.Path) -> None:
     cases.sh("sacctmgr -i add user nobody account=lab", folder)
     cases.sh("xce queue add members --hosts n4 --allow-groups nogroup", folder)
-    nobody = "HOME=/ setpriv --reuid 65534 --regid 65534 --clear-groups"
-    cases.sh(f"{nobody} xce submit --hold --part cpus=1 --part queue=members -- true", folder)
+    cases.sh(
+        f"HOME=/ {AS_NOBODY} xce submit --hold --part cpus=1 --part queue=members -- true", folder
+    )
     expect(folder, "squeue -h -p members -o %u", "nobody")
 
 

@@ -29,12 +29,13 @@ def requests() -> list[tuple[str, str]]:
     return [(user, " ".join(" ".join(parts).split())) for user in USERS for parts in options]
 
 
-def add_users(folder: pathlib.Path) -> None:
-    """Only in this mount namespace."""
+def add_users() -> None:
+    """Every site has its own copy of /etc."""
+    cases.sh("mountpoint -q /etc", "/")
     passwd = "".join(f"{name}:x:{uid}:{uid}::/:/bin/sh\n" for name, uid in USERS.items())
     for name, more in (("passwd", passwd), ("group", "staff9:x:61000:ann,cyd\n")):
-        (folder / name).write_text(pathlib.Path("/etc", name).read_text() + more)
-        cases.sh(f"mount --bind {name} /etc/{name}", folder)
+        with pathlib.Path("/etc", name).open("a", encoding="utf-8") as file:
+            file.write(more)
 
 
 def answers(folder: pathlib.Path, sbatch: str = "sbatch") -> list[str]:
@@ -66,7 +67,7 @@ def answers(folder: pathlib.Path, sbatch: str = "sbatch") -> list[str]:
 
 
 def record(folder: pathlib.Path) -> None:
-    add_users(folder)
+    add_users()
     with open("/etc/slurm/slurm.conf", "a") as conf:
         conf.write(f"Include {DATA}/partitions.conf\n")
     for line in (DATA / "setup.txt").read_text().splitlines():
@@ -82,7 +83,7 @@ def record(folder: pathlib.Path) -> None:
 
 
 def compare(folder: pathlib.Path) -> None:
-    add_users(folder)
+    add_users()
     (folder / "slurm.conf").write_text(f"Include {DATA}/partitions.conf\n")
     cases.sh(
         f"xce import slurm.conf --accounts {DATA}/accounts.txt --qos {DATA}/qos.txt --apply", folder

@@ -6,9 +6,8 @@ import pathlib
 import sys
 
 import cases
-from checks import eventually, expect, expect_match, submit
+from checks import AS_NOBODY, eventually, expect, expect_match, submit
 
-NOBODY = "setpriv --reuid 65534 --regid 65534 --clear-groups"
 NEWER = "XCE_SLURM_RELEASE=24.11"
 
 
@@ -16,18 +15,18 @@ def a_script_may_come_from_another_users_pipe(folder: pathlib.Path) -> None:
     folder.chmod(0o777)
     cases.sh("sacctmgr -iQ add user nobody account=lab", folder)
     script = r"printf '#!/bin/sh\ntrue\n'"
-    expect_match(folder, f"{script} | {NOBODY} sbatch -H", "^Submitted batch job")
+    expect_match(folder, f"{script} | {AS_NOBODY} sbatch -H", "^Submitted batch job")
     cases.sh("scancel -u nobody", folder)
 
 
 def a_list_of_tasks_costs_few_requests(folder: pathlib.Path) -> None:
     folder.chmod(0o777)
-    array = cases.sh(f"{NOBODY} sbatch --parsable -H -a 0-399 --wrap true", folder).strip()
+    array = cases.sh(f"{AS_NOBODY} sbatch --parsable -H -a 0-399 --wrap true", folder).strip()
     tasks = [f"{array}_{index}" for index in range(300)]
     cases.sh("xce limits set --user nobody requests=50", folder)
-    expect(folder, f"{NOBODY} squeue -h -r -j {','.join(tasks)} | wc -l", "300")
-    cases.sh(f"{NOBODY} sbatch -H -d afterok:{':'.join(tasks)} --wrap true", folder)
-    cases.sh(f"{NOBODY} scancel {' '.join(tasks)}", folder)
+    expect(folder, f"{AS_NOBODY} squeue -h -r -j {','.join(tasks)} | wc -l", "300")
+    cases.sh(f"{AS_NOBODY} sbatch -H -d afterok:{':'.join(tasks)} --wrap true", folder)
+    cases.sh(f"{AS_NOBODY} scancel {' '.join(tasks)}", folder)
     expect(folder, f"squeue -h -j {array} -o %K", "300-399")
 
 
@@ -86,18 +85,18 @@ def an_array_is_unfinished_until_its_last_task_ends(folder: pathlib.Path) -> Non
 
 def accounts_and_qos_may_be_typed_in_capitals(folder: pathlib.Path) -> None:
     cases.sh(
-        "sacctmgr -iQ add qos FAST; sacctmgr -iQ add account GEO101 parent=LAB;"
-        "sacctmgr -iQ add user root account=Geo101 qos=Fast defaultqos=FAST;"
-        "scontrol create partitionname=geo nodes=n1 allowaccounts=geo101 allowqos=Fast",
+        "sacctmgr -iQ add qos FAST; sacctmgr -iQ add account GEO202 parent=LAB;"
+        "sacctmgr -iQ add user root account=Geo202 qos=Fast defaultqos=FAST;"
+        "scontrol create partitionname=geo nodes=n1 allowaccounts=geo202 allowqos=Fast",
         folder,
     )
-    members = "sacctmgr -nP show assoc account=geo101 user=root format=account,qos"
-    expect(folder, members, "GEO101|FAST")
-    job = submit(folder, "-H -A geo101 -q fast -p geo --wrap true")
-    expect(folder, "squeue -h -A geo101 -q Fast -o %i", job)
-    expect(folder, f"sacct -nPX -j {job} -A GEO101 -q FAST -o jobid", job)
-    eventually(folder, "sshare -nP -U -A Geo101 -o user", "root")
-    cases.sh("scancel -A Geo101", folder)
+    members = "sacctmgr -nP show assoc account=geo202 user=root format=account,qos"
+    expect(folder, members, "GEO202|FAST")
+    job = submit(folder, "-H -A geo202 -q fast -p geo --wrap true")
+    expect(folder, "squeue -h -A geo202 -q Fast -o %i", job)
+    expect(folder, f"sacct -nPX -j {job} -A GEO202 -q FAST -o jobid", job)
+    eventually(folder, "sshare -nP -U -A Geo202 -o user", "root")
+    cases.sh("scancel -A Geo202", folder)
     expect(folder, f"squeue -h -j {job}", "")
 
 
@@ -148,14 +147,58 @@ def a_job_may_wait_for_a_hidden_one(folder: pathlib.Path) -> None:
     cases.sh("xce cluster privacy jobs", folder)
     try:
         for kind in ("afterok", "afterany"):
-            sbatch = f"{NOBODY} sbatch --parsable -d {kind}:{hidden} --wrap true"
+            sbatch = f"{AS_NOBODY} sbatch --parsable -d {kind}:{hidden} --wrap true"
             job = cases.sh(sbatch, folder).strip()
             eventually(folder, f"squeue -h -j {job} -o %r", "Dependency")
     finally:
         cases.sh("xce cluster privacy none", folder)
 
 
+def a_selector_that_is_not_understood_changes_nothing(folder: pathlib.Path) -> None:
+    job = submit(folder, "--wrap 'srun sleep 300; exec sleep 300'")
+    step = f"squeue -h -s {job}.0 -o %i"
+    eventually(folder, step, f"{job}.0")
+    for command in (
+        f"scancel {job}.",
+        f"scancel {job}.extern",
+        f"scontrol hold user={job}",
+        f"scontrol requeue {job}.0",
+        f"scontrol suspend {job}.0",
+        f"scontrol update jobid={job}.0 comment=x",
+    ):
+        expect_match(folder, command, "Invalid job id", code=1)
+    expect_match(folder, "scontrol delete partition=short nodes=n1", "takes only a name", code=1)
+    cases.sh(f"scancel -u daemon {job}.0", folder)
+    expect(folder, f"squeue -h -j {job} -o '%T %k'; {step}", f"RUNNING (null)\n{job}.0")
+    cases.sh(f"scancel -u 0 {job}.0", folder)
+    eventually(folder, step, "")
+    expect_match(folder, f"scancel -M other {job}", "warning: --clusters has no effect")
+
+
+def no_word_is_dropped_silently(folder: pathlib.Path) -> None:
+    for command in ("sacct", "sdiag", "sprio", "squeue", "sshare"):
+        expect_match(folder, f"{command} stray", "Unrecognized option: stray", code=1)
+    expect_match(folder, "sinfo stray", "warning: ignoring the argument stray")
+    expect_match(folder, "sstat -j 1 stray || true", "warning: ignoring the arguments")
+    expect_match(folder, "scontrol write config a b", "too many arguments", code=1)
+
+
+def a_uid_names_its_user(folder: pathlib.Path) -> None:
+    create = "scontrol create reservation=by_uid starttime=now+1day duration=5 nodes=n1"
+    cases.sh(f"{create} users=$(id -u nobody)", folder)
+    expect_match(folder, "scontrol show reservation by_uid", " Users=nobody ")
+    cases.sh("scontrol delete reservation=by_uid", folder)
+    expect_match(folder, "scontrol -o show assoc_mgr users=0 flags=assoc", " UserName=root ")
+    expect_match(folder, "scrontab -u $(id -u nobody) -l", "no crontab for nobody", code=1)
+    job = submit(folder, "-H --wrap true")
+    expect(folder, f"squeue -h -j {job} -u daemon --me -o %u", "root")
+    expect(folder, f"squeue -h -j {job} --me -u daemon -o %u", "")
+
+
 ALL = [
+    a_selector_that_is_not_understood_changes_nothing,
+    no_word_is_dropped_silently,
+    a_uid_names_its_user,
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
     an_outcome_of_an_unknown_job_is_refused,

@@ -75,8 +75,12 @@ def form_choices(folder: pathlib.Path) -> None:
 
 def system_status(folder: pathlib.Path) -> None:
     eventually(folder, "sinfo '-aho %A/%D/%C'", "0/4/4/0/64/0/64")
-    expect_match(folder, "sinfo '-o %G'", "gpu:2")
-    expect_match(folder, "sinfo '-ahNO ,nodehost,gres:12,gresused:12'", r"^\s*n4\s+gpu:2\s+gpu:0")
+    expect_match(folder, "sinfo '-o %G'", "gpu:(a100:)?2")
+    expect_match(
+        folder,
+        "sinfo '-ahNO ,nodehost,gres:12,gresused:12'",
+        r"^\s*n4\s+gpu:(a100:)?2\s+gpu:(a100:)?0",
+    )
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ from typing import Any
 
 import cases
 import packages
-from checks import await_state, eventually, expect, expect_match, submit
+from checks import AS_NOBODY, await_state, eventually, expect, expect_match, submit
 from rest_server import ask, job, serving, token
 
 API = "/slurm/v0.0.42/"
@@ -268,8 +268,7 @@ def tokens_and_portals(folder: pathlib.Path) -> None:
         same(ask("DELETE", f"{API}job/{number}", None, **headers)[1]["status"], [])
     same(ask("GET", API + "jobs", token=own, user="daemon")[0], 403)
     same(ask("GET", API + "jobs", token=own + "x")[0], 511)
-    nobody = "setpriv --reuid 65534 --regid 65534 --clear-groups"
-    expect_match(folder, f"{nobody} scontrol token username=root", "only root", code=1)
+    expect_match(folder, f"{AS_NOBODY} scontrol token username=root", "only root", code=1)
     expect_match(folder, "scontrol token lifespan=forever", "expected 1 to", code=1)
     expect_match(folder, "scontrol token lifespan=infinite", "warning: .* 365 days")
     same(ask("GET", API + "ping", token=token("lifespan=infinite 2>/dev/null"))[0], 200)

@@ -62,10 +62,10 @@ def ask(method: str, path: str, body: Any = None, **headers: str) -> tuple[int, 
 
 
 def job(folder: pathlib.Path, command: str, **fields: Any) -> dict[str, Any]:
-    """A job description that runs the command in the folder."""
+    """A job description that runs the command in the folder. HOME has root's certificate."""
     return {
         "script": f"#!/bin/sh\n{command}\n",
-        "environment": [f"PATH={os.environ['PATH']}"],
+        "environment": [f"{name}={os.environ.get(name, '/')}" for name in ("HOME", "PATH")],
         "current_working_directory": str(folder),
         **fields,
     }

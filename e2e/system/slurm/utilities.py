@@ -10,7 +10,7 @@ import sys
 import tempfile
 
 import cases
-from checks import await_state, eventually, expect, expect_match, submit
+from checks import AS_NOBODY, await_state, eventually, expect, expect_match, submit
 
 
 def windows_scripts(folder: pathlib.Path) -> None:
@@ -172,15 +172,14 @@ def meanings_of_0_5(folder: pathlib.Path) -> None:
 def holds_of_an_administrator(folder: pathlib.Path) -> None:
     folder.chmod(0o777)
     cases.sh("sacctmgr -i add user nobody account=lab", folder)
-    nobody = "setpriv --reuid 65534 --regid 65534 --clear-groups"
     (folder / "table").write_text("@yearly TOKEN=secret ./backup\n@yearly T='a secret' ./backup\n")
-    cases.sh(f"{nobody} scrontab table", folder)
+    cases.sh(f"{AS_NOBODY} scrontab table", folder)
     expect(folder, "squeue -h -u nobody -o %j | LC_ALL=C sort | xargs", "./backup cron")
     job = cases.sh("squeue -h -u nobody -n cron -o %i", folder).strip()
     expect_match(folder, f"scontrol uhold {job}", "only on your own jobs", code=1)
-    cases.sh(f"{nobody} scontrol uhold {job}; {nobody} scontrol release {job}", folder)
+    cases.sh(f"{AS_NOBODY} scontrol uhold {job}; {AS_NOBODY} scontrol release {job}", folder)
     cases.sh(f"scontrol hold {job}", folder)
-    expect_match(folder, f"{nobody} scrontab table", "held by an administrator", code=1)
+    expect_match(folder, f"{AS_NOBODY} scrontab table", "held by an administrator", code=1)
     cases.sh("scrontab -u nobody -r", folder)
 
 

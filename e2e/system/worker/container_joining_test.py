@@ -132,6 +132,7 @@ class ContainerJoiningTest(ClusterTest):
         name = next(name for name in self.launcher.daemons if name.startswith("xce_controller"))
         self.launcher.kill(name)
         flags = f"--single --listen {self.env['XCE_MASTERS']} --data-dir={TOP}/{folder}"
+        flags = " ".join(self.arguments("xce_controller", flags))
         if restores:
             self.admin(f"xce_controller {flags} --restore {TOP}/{folder}.backup 2>&1")
         self.launcher.start(name, "xce_controller", *flags.split())

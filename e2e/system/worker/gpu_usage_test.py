@@ -119,9 +119,7 @@ class GpuUsageTest(ClusterTest):
         )
 
     def test_an_idle_job_is_warned_and_ended(self) -> None:
-        as_root(
-            f"XCE_MASTERS={self.env['XCE_MASTERS']} {BIN}/xce queue add strict --idle-gpu-warn 1s"
-        )
+        self.admin("xce queue add strict --idle-gpu-warn 1s")
         for host in HOSTS:
             set_load(host, "0")
         job_id = self.start_job("--queue strict -- sleep 600")
@@ -130,9 +128,7 @@ class GpuUsageTest(ClusterTest):
         wait_until("its text", lambda: text in self.sh(f"xce job {job_id}"))
         set_load("n2", "3")
         wait_until("its withdrawal", lambda: not self.usage(job_id)["warned_time"])
-        as_root(
-            f"XCE_MASTERS={self.env['XCE_MASTERS']} {BIN}/xce queue set strict --idle-gpu-end 2s"
-        )
+        self.admin("xce queue set strict --idle-gpu-end 2s")
         set_load("n2", "0")
         self.wait_for_state(job_id, "KILLED")
         self.assertEqual(self.job(job_id)["reason_code"], "ended_for_idle_gpus")

@@ -1,7 +1,8 @@
 """A cluster on this machine whose jobs run as the user ann.
 
 The test process moves to a mount namespace with its own /dev, /mnt and users, so the
-fake devices and drivers of a test never show outside it.
+fake devices and drivers of a test never show outside it. With TEST_SITE=second, the cluster is
+that of second_machine.py.
 """
 
 import ctypes
@@ -16,10 +17,14 @@ from pathlib import Path
 from typing import Any
 
 sys.path.append(str(Path(__file__).resolve().parents[3] / "e2e/framework"))
+import second_machine
+import site_traits
 from launcher import Launcher
 from waiting import Waiter
 
 CLONE_NEWNS = 0x20000
+CLONE_NEWNET = 0x40000000
+ON_SECOND_SITE = os.environ.get("TEST_SITE") == "second"
 TIMEOUT_S = 120
 wait_until = Waiter(TIMEOUT_S, TimeoutError)
 # A command prints this whenever a call takes a second, as it may on a busy machine.
@@ -75,7 +80,10 @@ class ClusterTest(unittest.TestCase):
 
     env: dict[str, str]
     launcher: Launcher
+    second: second_machine.SecondMachine | None = None
     controller_args: tuple[str, ...] = ()
+    # On the second site, only the workers of these hosts have all of root's capabilities.
+    privileged_hosts: tuple[str, ...] = ()
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -92,10 +100,17 @@ class ClusterTest(unittest.TestCase):
         cls.addClassCleanup(cls.launcher.close)
         cls.addClassCleanup(cls.launcher.stop_all)
         cls.env = cls.launcher.env
+        if ON_SECOND_SITE:
+            cls.second = second_machine.SecondMachine(cls.launcher)
+            cls.addClassCleanup(cls.second.check_hooks)
         cls.env["XCE_MASTERS"] = cls.serve(
             "xce_controller", "--single", f"--data-dir={TOP}/ctl", *cls.controller_args
         )
         cls.start("xce_scheduler")
+        if cls.second:
+            cls.launcher.start("certificates", "xce", "pki", "serve")
+            wait_until("the certificate daemon", second_machine.VOUCHER.exists)
+            cls.admin(site_traits.ACCOUNTS_AND_ROLES)
 
     @classmethod
     def tearDownClass(cls) -> None:
@@ -107,7 +122,21 @@ class ClusterTest(unittest.TestCase):
     @classmethod
     def start(cls, program: str, *args: str) -> subprocess.Popen[bytes]:
         """Starts a daemon, which is stopped after the last test."""
-        return cls.launcher.start(f"{program} {len(cls.launcher.daemons)}", program, *args)
+        name = f"{program} {len(cls.launcher.daemons)}"
+        privileged = {f"--name={host}" for host in cls.privileged_hosts}.intersection(args)
+        confined = cls.second and program == "xcecd" and not privileged
+        wrapper = site_traits.AS_IN_A_CONTAINER if confined else ()
+        return cls.launcher.start(name, program, *cls.arguments(program, *args), wrapper=wrapper)
+
+    @classmethod
+    def arguments(cls, program: str, *args: str) -> list[str]:
+        """Returns a daemon's arguments with those that the site adds."""
+        return cls.second.arguments(program, args) if cls.second else list(args)
+
+    @classmethod
+    def admin_env(cls) -> dict[str, str]:
+        """Returns the environment in which root is an administrator."""
+        return cls.env | (cls.second.root_env if cls.second else {})
 
     @classmethod
     def serve(cls, program: str, *args: str) -> str:
@@ -159,7 +188,8 @@ class ClusterTest(unittest.TestCase):
     @classmethod
     def admin(cls, script: str) -> str:
         """Like sh(), but as root."""
-        return subprocess.check_output(["bash", "-ec", script], env=cls.env, text=True).strip()
+        command = ["bash", "-ec", script]
+        return subprocess.check_output(command, env=cls.admin_env(), text=True).strip()
 
     @classmethod
     def host(cls, name: str) -> dict[str, Any]:
@@ -185,7 +215,8 @@ class ClusterTest(unittest.TestCase):
 
 def main() -> None:
     """Runs the tests, in a mount namespace of their own."""
-    if os.geteuid() != 0 or ctypes.CDLL(None).unshare(CLONE_NEWNS) != 0:
+    namespaces = CLONE_NEWNS | (CLONE_NEWNET if ON_SECOND_SITE else 0)
+    if os.geteuid() != 0 or ctypes.CDLL(None).unshare(namespaces) != 0:
         sys.exit("these tests need root")
     passed = unittest.main(exit=False).result.wasSuccessful()
     if not passed and (TOP / "daemons.log").exists():

@@ -51,6 +51,8 @@ def process_state(pid: int) -> str:
 
 
 class PamTest(ClusterTest):
+    privileged_hosts = ("n2",)  # for --private-tmp
+
     @classmethod
     def setUpClass(cls) -> None:
         super().setUpClass()
@@ -95,6 +97,11 @@ class PamTest(ClusterTest):
         self.assertIn("ann has no running job on n1", self.output(self.login("n1", ":"), REFUSED))
         self.assertIn("no running job", self.output(self.login("n2", ":", "nobody"), REFUSED))
         self.output(self.login("n2", ":"))
+
+    def test_a_private_tmp_is_refused_without_the_right_to_mount(self) -> None:
+        worker = f"xcecd --jobs-as=ann --data-dir={TOP}/refused --private-tmp={TOP}/tmp"
+        said = self.admin(f"timeout 60 setpriv --bounding-set=-sys_admin {worker} 2>&1 || true")
+        self.assertIn("requires the capability CAP_SYS_ADMIN", said)
 
     def test_only_exempt_users_get_in_without_a_worker(self) -> None:
         self.assertIn("cannot reach the worker", self.output(self.login("none", ":"), REFUSED))

@@ -49,8 +49,9 @@ class PrologsTest(ClusterTest):
 
     def administer(self, command: str) -> subprocess.CompletedProcess[str]:
         name, *arguments = command.split()
+        env = self.admin_env()
         return subprocess.run(
-            [str(BIN / name), *arguments], env=self.env, capture_output=True, text=True, check=False
+            [str(BIN / name), *arguments], env=env, capture_output=True, text=True, check=False
         )
 
     def test_prolog_at_placement_needs_a_prolog(self) -> None:
