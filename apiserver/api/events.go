@@ -42,7 +42,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer subscription.Close()
-	person, rights := model.PersonOf(r.Context()), model.RightsOf(r.Context())
+	rights := model.RightsOf(r.Context())
 	newRights, stop := s.followRights(r.Context())
 	defer stop()
 	w.Header().Set("Content-Type", "text/event-stream")
@@ -63,13 +63,13 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 			if skipped = event.Revision; filter.selects(&event) && event.IsVisibleTo(rights) {
-				skipped, err = 0, writeEvent(w, event, person, rights)
+				skipped, err = 0, writeEvent(w, event, rights)
 			}
 		case change := <-newRights:
 			if rights = change.rights; change.problem != nil {
 				return // the client learns the reason when it connects again
 			}
-			err = writeEvent(w, model.Event{Kind: "gap", Revision: max(1, s.hub.Last())}, person, rights)
+			err = writeEvent(w, model.Event{Kind: "gap", Revision: max(1, s.hub.Last())}, rights)
 		case <-tick.C:
 			if skipped != 0 { // advances Last-Event-ID, so that a filtered stream can resume after a quiet time
 				_, _ = fmt.Fprintf(w, "id: %d\n", skipped)
@@ -88,8 +88,8 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func writeEvent(w http.ResponseWriter, event model.Event, person *model.Person, rights *model.Rights) error {
-	data, err := event.JSONFor(person, rights)
+func writeEvent(w http.ResponseWriter, event model.Event, rights *model.Rights) error {
+	data, err := event.JSONFor(rights)
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func (m *metrics) answered(route string, status int, took time.Duration, waiting
 func (s *Server) serveMetrics(w http.ResponseWriter, r *http.Request) {
 	workload := prometheus.NewRegistry()
 	if rights := model.RightsOf(r.Context()); rights != nil && s.options.Workload != nil {
-		workload.MustRegister(s.options.Workload(rights.SeesSumsOfAccount))
+		workload.MustRegister(s.options.Workload(seesAccount(rights)))
 	}
 	promhttp.HandlerFor(prometheus.Gatherers{s.metrics.registry, workload}, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 }

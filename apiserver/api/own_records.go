@@ -10,6 +10,10 @@ import (
 
 // This server takes its samples with its own identity, so it must hide private data itself.
 
+func seesAccount(rights *model.Rights) func(name string) bool {
+	return func(name string) bool { return rights.Filter.SeesSums("", name) }
+}
+
 func (s *Server) listSamples(ctx context.Context, in *samplesInput) (*samplesOutput, error) {
 	since, err := s.momentOf("since", in.Since)
 	if err != nil {
@@ -18,9 +22,10 @@ func (s *Server) listSamples(ctx context.Context, in *samplesInput) (*samplesOut
 	from, _ := time.Parse(time.RFC3339, since) // as momentOf has found
 	out := &samplesOutput{CacheControl: noStore}
 	out.Body.Samples = s.options.Samples.Since(from, time.Now(), in.Most)
-	if rights := model.RightsOf(ctx); rights.IsRestricted() {
+	if rights := model.RightsOf(ctx); !rights.Filter.SeesSums("", "") {
+		seesUser := func(name string) bool { return rights.Filter.SeesSums(name, "") }
 		for i, one := range out.Body.Samples {
-			out.Body.Samples[i] = one.Restricted(rights.SeesSumsOfUser, rights.SeesSumsOfAccount)
+			out.Body.Samples[i] = one.Restricted(seesUser, seesAccount(rights))
 		}
 	}
 	return out, nil

@@ -48,7 +48,11 @@ func (s *Server) withRights(ctx context.Context, op *huma.Operation) (context.Co
 		return ctx, nil
 	}
 	if person.Trusted {
-		return model.WithRights(ctx, &model.Rights{}), nil
+		rights, err := s.rights.parse(person, []byte("{}")) // nothing is hidden
+		if err != nil {
+			return ctx, problemOf(ctx, err, true)
+		}
+		return model.WithRights(ctx, rights), nil
 	}
 	waiting, isChange := ctx, op.Method != http.MethodGet
 	if isMonitoring {
@@ -121,7 +125,7 @@ func (s *Server) nextRights(ctx context.Context, known *model.Rights) rightsChan
 		case err != nil: // without a primary, there are no events and no changes of rights
 		case rights.Token == model.TokenRevoked:
 			return rightsChange{problem: unauthorized(ctx, errRevoked.Error())}
-		case !rights.SeesSameAs(known):
+		case !rights.Filter.SeesSameAs(known.Filter):
 			return rightsChange{rights: rights}
 		default:
 			failures = 0

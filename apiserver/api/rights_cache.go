@@ -166,11 +166,20 @@ func (c *rightsCache) ask(person *model.Person, forChange bool) (*model.Rights, 
 		unsent.Outcome = model.NotApplied // the request itself has not been forwarded
 		return nil, &unsent
 	}
-	rights := &model.Rights{}
-	if err == nil {
-		err = json.Unmarshal(text, rights)
-	}
 	if err != nil {
+		return nil, err
+	}
+	return c.parse(person, text)
+}
+
+// parse reads the answer of the operation "access".
+func (c *rightsCache) parse(person *model.Person, access json.RawMessage) (*model.Rights, error) {
+	filter, err := c.backend.PrivacyFilter(person, access)
+	if err != nil {
+		return nil, err
+	}
+	rights := &model.Rights{Filter: filter}
+	if err := json.Unmarshal(access, rights); err != nil {
 		return nil, err
 	}
 	return rights, nil

@@ -1,11 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"net/http/httptest"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"xce.example/apiserver/backend"
 	"xce.example/apiserver/model"
 	"xce.example/apiserver/samples"
 )
@@ -43,7 +44,7 @@ func (f *fakeRights) answer(asWrite bool) (json.RawMessage, error) {
 	}
 	rights := f.rights
 	rights.Coordinated = append([]string{}, rights.Coordinated...)
-	rights.Accounts = append([]string{}, rights.Accounts...)
+	rights.Role = cmp.Or(rights.Role, "user")
 	if rights.Scopes == nil {
 		rights.Scopes = map[string]string{}
 	}
@@ -151,60 +152,30 @@ func TestAStreamEndsIfItsTokenExpiresOrCannotBeChecked(t *testing.T) {
 	require.Equal(t, 200, s.comes(stream).Code)
 }
 
+func jobEvent(revision uint64, user string) model.Event {
+	return model.Event{Kind: "job", Revision: revision, Job: &model.Job{ID: revision, User: user},
+		Subject: model.Subject{Kind: backend.JobSubject, User: user}}
+}
+
 func TestAHiddenJobDoesNotEndALongPoll(t *testing.T) {
 	s := withRights(t, time.Hour)
 	s.fake.access.rights = model.Rights{User: "ann", HidesJobs: true, Token: "valid"}
 	s.hub.Publish(model.Event{Kind: "gap", Revision: 9})
 	poll := s.later("/api/v1/jobs?index=9&wait=1m", bearer("u")...)
 	s.waits(poll, 1)
-	s.hub.Publish(model.Event{Kind: "job", Revision: 10, Job: &model.Job{ID: 1, User: "bob"}})
+	s.hub.Publish(jobEvent(10, "bob"))
 	s.waits(poll, 1)
-	s.hub.Publish(model.Event{Kind: "job", Revision: 11, Job: &model.Job{ID: 2, User: "ann"}})
+	s.hub.Publish(jobEvent(11, "ann"))
 	require.Equal(t, 200, s.comes(poll).Code)
-}
-
-func TestEventsHideWhatTheControllersHide(t *testing.T) {
-	job := `{"job": {"user": "%s", "account": "%s", "name": "secret"}}`
-	usage := `{"policy": {"kind": "association", "user": "%s", "account": "%s", "used": ["secret"]}}`
-	host := `{"host": {"instance_of_pool": {"owner_user": "%s", "owner_account": "%s", "owner_qos": "secret", "reason": "secret"}}}`
-	// Each letter is for hidden jobs, usage or accounts: the event is whole, redacted or absent.
-	for _, c := range []struct{ event, user, account, want string }{
-		{job, "ann", "far", "www"}, {job, "bob", "led", "www"}, {job, "bob", "own", "-ww"},
-		{usage, "", "own", "www"}, {usage, "ann", "own", "www"}, {usage, "bob", "led", "www"},
-		{usage, "bob", "own", "wr-"}, {usage, "", "far", "wr-"},
-		{host, "ann", "own", "www"}, {host, "bob", "led", "www"}, {host, "bob", "own", "rrr"},
-	} {
-		event := model.Event{JSON: fmt.Appendf(nil, c.event, c.user, c.account)}
-		require.NoError(t, json.Unmarshal(event.JSON, &event))
-		got := ""
-		for i := range 3 {
-			rights := &model.Rights{User: "ann", Accounts: []string{"own"}, Coordinated: []string{"led"},
-				HidesJobs: i == 0, HidesUsage: i == 1, HidesAccounts: i == 2}
-			text, err := event.JSONFor(annWithToken(""), rights)
-			require.NoError(t, err)
-			switch {
-			case !event.IsVisibleTo(rights):
-				got += "-"
-			case strings.Contains(string(text), "secret"):
-				got += "w"
-			default:
-				got += "r"
-				require.False(t, c.event == host && strings.Contains(string(text), "bob"))
-			}
-		}
-		require.Equal(t, c.want, got, string(event.JSON))
-	}
-	require.Equal(t, "array", schemas()["Association"].Properties["used"].Type)
-	for _, name := range []string{"owner_user", "owner_account", "owner_queue", "owner_qos"} {
-		require.Equal(t, "string", schemas()["Host"].Properties["instance_of_pool"].Properties[name].Type)
-	}
 }
 
 func TestSamplesKeepTheirTotalsWithoutHiddenNames(t *testing.T) {
 	s := newServer(t)
 	shares := []samples.Share{{Name: "bob", CPUs: 4}, {Name: "ann", CPUs: 2}, {CPUs: 1}}
 	require.NoError(t, s.options.Samples.Add(samples.Sample{Time: time.Now(), Users: shares}))
-	for _, rights := range []*model.Rights{{User: "ann", HidesUsage: true}, {}} {
+	for _, access := range []string{`{"hides_usage": true}`, `{}`} {
+		rights, err := s.rights.parse(annWithToken(""), []byte(access))
+		require.NoError(t, err)
 		out, err := s.listSamples(model.WithRights(context.Background(), rights), &samplesInput{"1h", 10})
 		require.NoError(t, err)
 		want := []samples.Share{{Name: "bob", CPUs: 4}, {Name: "ann", CPUs: 2}, {CPUs: 1}}

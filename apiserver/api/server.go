@@ -29,6 +29,8 @@ type Backend interface {
 	ParseSubmission(request any) (json.RawMessage, error)
 	// ParseTime runs libxce's parse_time, which needs none either.
 	ParseTime(text string) (json.RawMessage, error)
+	// PrivacyFilter makes a person's filter from the answer of the operation "access".
+	PrivacyFilter(person *model.Person, access json.RawMessage) (model.PrivacyFilter, error)
 	Schemas() (json.RawMessage, error)   // of the values, by name; asks nobody, as do the next three
 	Connection() model.Connection        // to the controllers
 	Load() (running, waiting, slots int) // calls to the controllers

@@ -68,6 +68,10 @@ func (f *fake) ParseTime(text string) (json.RawMessage, error) {
 	return backend.Check("parse_time", map[string]string{"text": text})
 }
 
+func (*fake) PrivacyFilter(person *model.Person, access json.RawMessage) (model.PrivacyFilter, error) {
+	return new(backend.Client).PrivacyFilter(person, access)
+}
+
 var schemas = sync.OnceValue(func() (all map[string]*huma.Schema) {
 	text, err := backend.Check("schemas", nil)
 	if err != nil || json.Unmarshal(text, &all) != nil {
@@ -428,7 +432,8 @@ func TestAPanicEndsOnlyItsRequest(t *testing.T) {
 }
 
 func TestOnlyOwnersAndAdministratorsGetPrivateFieldsInEvents(t *testing.T) {
-	event := model.Event{Kind: "job", Job: &model.Job{User: "ann"}, JSON: []byte(`"public"`), Private: []byte(`"private"`)}
+	event := jobEvent(1, "ann")
+	event.JSON, event.Private = []byte(`"public"`), []byte(`"private"`)
 	for person, expected := range map[*model.Person]string{
 		{User: "ann", Role: model.Viewer}:    "private",
 		{User: "bob", Role: model.Admin}:     "private",
@@ -437,11 +442,13 @@ func TestOnlyOwnersAndAdministratorsGetPrivateFieldsInEvents(t *testing.T) {
 		{User: "ada", Role: model.User}:      "private",
 	} {
 		w := httptest.NewRecorder()
-		rights := &model.Rights{Scopes: map[string]string{"job_contents": "own"}}
+		access := `{"role": "operator"}`
 		if person.User == "ada" {
-			rights.Scopes["job_contents"] = "all"
+			access = `{"role": "administrator"}`
 		}
-		require.NoError(t, writeEvent(w, event, person, rights))
+		rights, err := newServer(t).rights.parse(person, []byte(access))
+		require.NoError(t, err)
+		require.NoError(t, writeEvent(w, event, rights))
 		require.Contains(t, w.Body.String(), `data: "`+expected+`"`, person)
 	}
 }

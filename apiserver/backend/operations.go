@@ -106,16 +106,9 @@ func goEvent(from *C.xce_event_t) (event model.Event, ok bool) {
 	if n == 0 {
 		return event, false
 	}
-	text := C.GoBytes(unsafe.Pointer(out), max(0, n))
-	var public *C.char
-	n = C.xce_event_public_json(from, &public)
-	defer C.xce_free_json(public)
-	if n != 0 {
-		event.Private, text = text, C.GoBytes(unsafe.Pointer(public), max(0, n))
-	}
-	if json.Unmarshal(text, &event) != nil {
+	if !setContents(&event, from, C.GoBytes(unsafe.Pointer(out), max(0, n))) ||
+		json.Unmarshal(event.JSON, &event) != nil {
 		return model.Event{Kind: "gap", Revision: uint64(from.revision)}, true
 	}
-	event.JSON = text
 	return event, true
 }

@@ -42,13 +42,12 @@ type Event struct {
 	Kind     string          `json:"kind"`
 	Revision uint64          `json:"revision"`
 	Job      *Job            `json:"job,omitempty"`
-	Policy   *EventPolicy    `json:"policy,omitempty"`
-	Host     *EventHost      `json:"host,omitempty"`
+	Subject Subject `json:"-"`
 	ID       uint64          `json:"id,omitempty"`    // of a removed job
 	Tasks    uint32          `json:"tasks,omitempty"` // removed jobs: so many ids from ID on
 	Name     string          `json:"name,omitempty"`  // of a removed host or queue
-	JSON     json.RawMessage `json:"-"`               // without the job's private fields; nil: there is no more
-	Private  json.RawMessage `json:"-"`               // the same with the job's private fields; nil: it has none
+	JSON     json.RawMessage `json:"-"`               // redacted; nil: there is no more
+	Private  json.RawMessage `json:"-"`               // the same with its private parts; nil: it has none
 }
 
 // Index is the log entry that made the change, as far as the event shows. While the events of one entry

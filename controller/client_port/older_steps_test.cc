@@ -42,8 +42,9 @@ TEST(OlderSteps, EveryPushFitsIntoAFrame) {
   push::HubOptions options;
   options.high_water_bytes = INT64_MAX;
   push::Hub hub(options);
-  hub.subscribe(1, Role::kUser, "", std::make_shared<push::Flow>(), 0);
-  hub.watch(2, Role::kUser, std::make_shared<push::Flow>(), {2, 3, 4, 5, 6, 7, 8, 9, 10, 11});
+  hub.subscribe(1, Role::kUser, "", std::make_shared<push::Flow>(), 0, nullptr);
+  hub.watch(2, Role::kUser, std::make_shared<push::Flow>(), {2, 3, 4, 5, 6, 7, 8, 9, 10, 11},
+            nullptr);
   hub.count_steps_unpacked(1);
   hub.count_steps_unpacked(2);
   const std::vector<Job> rows = rows_of_wide_step();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <set>
 #include <type_traits>
 
@@ -78,18 +79,10 @@ EventPtr for_viewer(const EventPtr& event, const std::string& viewer) {
 // What a restricted viewer gets of an event; null: nothing.
 EventPtr without_hidden(const EventPtr& event, const Viewer* viewer) {
   if (viewer == nullptr) return event;
-  const auto redacted = [viewer](auto record) {
-    authz::remove_hidden(*viewer, &record);
-    return std::make_shared<const Event>(std::move(record));
-  };
-  if (const auto* const job = std::get_if<Job>(event.get()))
-    return viewer->sees_job(job->spec.user, job->spec.account) ? event : nullptr;
-  if (const auto* const removed = std::get_if<PolicyRemoved>(event.get()))
-    return authz::sees_policy(*viewer, removed->policy) ? event : nullptr;
-  if (const auto* const policy = std::get_if<Policy>(event.get()))
-    return authz::sees_policy(*viewer, *policy) ? redacted(*policy) : nullptr;
-  const auto* const host = std::get_if<Host>(event.get());
-  return host != nullptr && !host->instance_of_pool.empty() ? redacted(*host) : event;
+  const authz::Sight sight = authz::sight_of(*viewer, authz::subject_of(*event));
+  if (sight != authz::Sight::kRedacted) return sight == authz::Sight::kAll ? event : nullptr;
+  std::optional<Event> redacted = authz::without_usage_or_owner(*event);  // a job: for_viewer()
+  return redacted ? std::make_shared<const Event>(*std::move(redacted)) : event;
 }
 
 Job for_launch(const Job& job) {
@@ -271,20 +264,21 @@ void Hub::trim_ring(size_t events, int64_t bytes, uint64_t until) {
   }
 }
 
-Hub::Consumer& Hub::put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow) {
+Hub::Consumer& Hub::put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow, Restriction restriction) {
   remove(conn);
   Consumer& consumer = consumers_[conn];
   consumer.role = role;
   consumer.host = std::string(host);
   consumer.flow = std::move(flow);
+  consumer.restriction = std::move(restriction);
   consumer.next = end_position();
   if (consumer.worker()) workers_[consumer.host] = conn;
   due_.emplace(conn, &consumer);
   return consumer;
 }
 
-void Hub::join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow) {
-  put(conn, role, host, std::move(flow));
+void Hub::join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow, Restriction restriction) {
+  put(conn, role, host, std::move(flow), std::move(restriction));
 }
 
 void Hub::send_digests(ConnId conn) { consumers_.at(conn).takes_digests = true; }
@@ -296,13 +290,9 @@ void Hub::reveal_jobs_of(ConnId conn, const std::string& user, bool administrato
     consumers_.at(conn).viewer = administrator ? kEveryUser : user;
 }
 
-void Hub::restrict_to(ConnId conn, std::shared_ptr<const Viewer> viewer) {
-  consumers_.at(conn).restriction = std::move(viewer);
-}
-
 void Hub::subscribe(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
-                    Index from) {
-  Consumer& consumer = put(conn, role, host, std::move(flow));
+                    Index from, Restriction restriction) {
+  Consumer& consumer = put(conn, role, host, std::move(flow), std::move(restriction));
   if (from == 0 || from == applied_) return;
   // A worker's events of the past are not kept for it alone: it takes the state anew.
   if (from < gone_ || from > applied_ || consumer.worker()) {
@@ -315,10 +305,10 @@ void Hub::subscribe(ConnId conn, Role role, std::string_view host, std::shared_p
   consumer.next = first_position_ + static_cast<uint64_t>(after - ring_.begin());
 }
 
-void Hub::watch(ConnId conn, Role role, std::shared_ptr<Flow> flow, std::vector<JobId> jobs) {
+void Hub::watch(ConnId conn, Role role, std::shared_ptr<Flow> flow, std::vector<JobId> jobs, Restriction restriction) {
   std::sort(jobs.begin(), jobs.end());
   jobs.erase(std::unique(jobs.begin(), jobs.end()), jobs.end());
-  Consumer& consumer = put(conn, role, "", std::move(flow));
+  Consumer& consumer = put(conn, role, "", std::move(flow), std::move(restriction));
   for (JobId id : jobs) watchers_.emplace(id, conn);
   consumer.jobs = std::move(jobs);
 }

@@ -49,6 +49,9 @@ class Hub {
     bool more = false;                 // flush again without waiting
   };
 
+  // A consumer gets only what this viewer may see. Null: nothing is hidden from it.
+  using Restriction = std::shared_ptr<const Viewer>;
+
   explicit Hub(HubOptions options = {}) : options_(options) {}
 
   // Events up to `applied` are unknown here (a start, or a snapshot took their place).
@@ -61,7 +64,8 @@ class Hub {
 
   // From now on, events after `index` go to this connection. A second join or subscribe replaces
   // the first.
-  void join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow);
+  void join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
+            Restriction restriction);
   // From now on, this joined worker gets a job's full record only when it may have to launch it,
   // and otherwise a digest (job_digest.h) with its own allocation.
   void send_digests(ConnId conn);
@@ -70,14 +74,13 @@ class Hub {
   // From now on, this consumer gets the private fields (model/wire/redaction.h) of the user's jobs,
   // or as an administrator of all jobs. Other consumers, except workers, get only public fields.
   void reveal_jobs_of(ConnId conn, const std::string& user, bool administrator);
-  // From now on, this consumer gets only what the viewer may see. Null: everything.
-  void restrict_to(ConnId conn, std::shared_ptr<const Viewer> viewer);
   // Like join, but resumes after `from` (0: now). When events after it are gone, a GAP comes first.
   void subscribe(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
-                 Index from);
+                 Index from, Restriction restriction);
   // From now on, the events of these jobs, and no others, go to this connection. Of a record that
   // stands for several of them it gets one event: for the tasks from the first to the last of them.
-  void watch(ConnId conn, Role role, std::shared_ptr<Flow> flow, std::vector<JobId> jobs);
+  void watch(ConnId conn, Role role, std::shared_ptr<Flow> flow, std::vector<JobId> jobs,
+             Restriction restriction);
   void remove(ConnId conn);
   bool subscribed(ConnId conn) const { return consumers_.count(conn) > 0; }
 
@@ -124,7 +127,7 @@ class Hub {
     std::vector<JobId> jobs;  // that it watches
     bool takes_digests = false, unpacks = false;
     std::string viewer;  // the user whose private fields it gets; kEveryUser; or empty
-    std::shared_ptr<const Viewer> restriction;
+    Restriction restriction;
     bool worker() const { return role == Role::kWorker; }
     bool narrow() const { return worker() || !jobs.empty(); }  // gets nothing from the ring
   };
@@ -134,7 +137,8 @@ class Hub {
   void trim_after_adding();
   int64_t new_dependency_bytes(const Event& event);
   uint64_t end_position() const { return first_position_ + ring_.size(); }
-  Consumer& put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow);
+  Consumer& put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
+            Restriction restriction);
   void give(ConnId conn, Own own);
   std::vector<std::string> audience(const Event& event);
   void job_to_workers(Index index, const Job& job, const std::vector<std::string>& hosts,

@@ -29,8 +29,8 @@ std::shared_ptr<Flow> flow() { return std::make_shared<Flow>(); }
 
 TEST(Hub, EverySubscriberGetsTheSameBatch) {
   Hub hub;
-  hub.join(1, Role::kScheduler, "", flow());
-  hub.join(2, Role::kApiserver, "", flow());
+  hub.join(1, Role::kScheduler, "", flow(), nullptr);
+  hub.join(2, Role::kApiserver, "", flow(), nullptr);
   hub.add(1, job(1));
   hub.add(2, job(2));
   const auto out = hub.flush();
@@ -45,8 +45,8 @@ TEST(Hub, ServesManyWorkersOverSeveralFlushesAndStarvesNone) {
   options.queues_per_flush = 2;
   Hub hub(options);
   for (ConnId conn = 1; conn <= 5; ++conn)
-    hub.join(conn, Role::kWorker, std::to_string(conn), flow());
-  hub.join(6, Role::kScheduler, "", flow());
+    hub.join(conn, Role::kWorker, std::to_string(conn), flow(), nullptr);
+  hub.join(6, Role::kScheduler, "", flow(), nullptr);
   Index index = 0;
   for (const std::vector<size_t>& expected : std::vector<std::vector<size_t>>{
            {1, 1, 0, 0, 0, 5}, {0, 0, 2, 2, 0, 5}, {0, 0, 0, 0, 3, 5}, {3, 3, 0, 0, 0, 5}}) {
@@ -74,7 +74,7 @@ TEST(Hub, ManyOldEventsAreFreedOverSeveralFlushes) {
   HubOptions options;
   options.ring_events = 10;
   Hub hub(options);
-  hub.join(1, Role::kWorker, "n1", flow());
+  hub.join(1, Role::kWorker, "n1", flow(), nullptr);
   for (JobId id = 1; id <= 10'000; ++id) hub.add(id, job(id));
   EXPECT_TRUE(hub.flush().more);
   EXPECT_TRUE(hub.flush().more);
@@ -88,7 +88,7 @@ TEST(Hub, WorkersThatDoNotReadTakeNoTurn) {
   for (ConnId conn = 1; conn <= 3; ++conn) {
     const auto unsent = flow();
     if (conn < 3) unsent->bytes = options.high_water_bytes;
-    hub.join(conn, Role::kWorker, std::to_string(conn), unsent);
+    hub.join(conn, Role::kWorker, std::to_string(conn), unsent, nullptr);
     hub.add(conn, job(conn, std::to_string(conn)));
   }
   const auto out = hub.flush();
@@ -98,8 +98,8 @@ TEST(Hub, WorkersThatDoNotReadTakeNoTurn) {
 
 TEST(Hub, WorkersGetNoDependencies) {
   Hub hub;
-  hub.join(1, Role::kWorker, "n1", flow());
-  hub.join(2, Role::kWorker, "n2", flow());
+  hub.join(1, Role::kWorker, "n1", flow(), nullptr);
+  hub.join(2, Role::kWorker, "n2", flow(), nullptr);
   hub.send_digests(2);
   Job wide;
   wide.id = 1;
@@ -117,12 +117,12 @@ TEST(Hub, WorkersGetNoDependencies) {
 
 TEST(Hub, OnlyTheOwnerAndAdministratorsGetPrivateFields) {
   Hub hub;
-  hub.join(1, Role::kApiserver, "", flow());
+  hub.join(1, Role::kApiserver, "", flow(), nullptr);
   ConnId conn = 1;
   for (const std::string user : {"ann", "bob", "root"}) {
-    hub.subscribe(++conn, Role::kUser, "", flow(), 0);
+    hub.subscribe(++conn, Role::kUser, "", flow(), 0, nullptr);
     hub.reveal_jobs_of(conn, user, user == "root");
-    hub.watch(++conn, Role::kUser, flow(), {1});
+    hub.watch(++conn, Role::kUser, flow(), {1}, nullptr);
     hub.reveal_jobs_of(conn, user, user == "root");
   }
   Job secret;
@@ -144,8 +144,8 @@ TEST(Hub, OnlyTheOwnerAndAdministratorsGetPrivateFields) {
 
 TEST(Hub, AWorkerHearsOfItsHostAlone) {
   Hub hub;
-  hub.join(1, Role::kWorker, "h1", flow());
-  hub.join(2, Role::kWorker, "h2", flow());
+  hub.join(1, Role::kWorker, "h1", flow(), nullptr);
+  hub.join(2, Role::kWorker, "h2", flow(), nullptr);
   hub.add(1, job(1, "h1"));
   hub.add(2, job(2));
   hub.add(3, {Event(OutboxApplied{"h2", 9})});
@@ -171,7 +171,7 @@ Job wide_job(ConnId hosts, JobState state) {
 Hub::Out sent_to_workers(ConnId hosts, const Job& job) {
   Hub hub;
   for (ConnId conn = 1; conn <= hosts; ++conn) {
-    hub.join(conn, Role::kWorker, host_name(conn), flow());
+    hub.join(conn, Role::kWorker, host_name(conn), flow(), nullptr);
     if (conn != 3) hub.send_digests(conn);
   }
   hub.add(1, {job});
@@ -232,8 +232,8 @@ TEST(Hub, OnlySchedulersGetAWideStepWithoutItsHostList) {
   Job step = wide_job(1, JobState::kRunning);
   step.spec.step = std::make_shared<const Step>(Step{1, std::vector<std::string>(100, "h")});
   Hub hub;
-  hub.join(1, Role::kScheduler, "", flow());
-  hub.join(2, Role::kApiserver, "", flow());
+  hub.join(1, Role::kScheduler, "", flow(), nullptr);
+  hub.join(2, Role::kApiserver, "", flow(), nullptr);
   hub.add(1, {step});
   const auto out = hub.flush();
   EXPECT_EQ(record_for(out, 1).spec.step->job, 1u);
@@ -254,9 +254,9 @@ TEST(Hub, TheBytesSentToWorkersGrowLinearlyWithTheHostsOfAJob) {
 
 TEST(Hub, WhoWatchesJobsHearsOfThemAlone) {
   Hub hub;
-  hub.watch(1, Role::kUser, flow(), {7, 9, 9});
-  hub.watch(2, Role::kUser, flow(), {9});
-  hub.join(3, Role::kWorker, "h1", flow());
+  hub.watch(1, Role::kUser, flow(), {7, 9, 9}, nullptr);
+  hub.watch(2, Role::kUser, flow(), {9}, nullptr);
+  hub.join(3, Role::kWorker, "h1", flow(), nullptr);
   hub.add(1, job(7, "h1"));
   hub.add(2, job(8));
   hub.add(3, job(9));
@@ -293,9 +293,9 @@ TEST(Hub, WhoWatchesTasksHearsOfTheRecordThatStandsForThem) {
     return line;
   };
   Hub hub;
-  hub.watch(1, Role::kUser, flow(), {13});
-  hub.watch(2, Role::kUser, flow(), {3, 12, 17, 21});
-  hub.watch(3, Role::kUser, flow(), {10, 21});
+  hub.watch(1, Role::kUser, flow(), {13}, nullptr);
+  hub.watch(2, Role::kUser, flow(), {3, 12, 17, 21}, nullptr);
+  hub.watch(3, Role::kUser, flow(), {10, 21}, nullptr);
   hub.add(1, record(JobState::kKilled));
   hub.add(2, {Event(JobRemoved{11, 10})});
   const auto out = hub.flush();
@@ -306,8 +306,8 @@ TEST(Hub, WhoWatchesTasksHearsOfTheRecordThatStandsForThem) {
 
 TEST(Hub, BodiesAreForWorkersAlone) {
   Hub hub;
-  hub.join(1, Role::kWorker, "h1", flow());
-  hub.join(2, Role::kScheduler, "", flow());
+  hub.join(1, Role::kWorker, "h1", flow(), nullptr);
+  hub.join(2, Role::kScheduler, "", flow(), nullptr);
   std::vector<Event> events = job(1, "h1");
   std::get<Job>(events[0]).spec.body = std::make_shared<JobBody>();
   hub.add(1, std::move(events));
@@ -319,10 +319,10 @@ TEST(Hub, BodiesAreForWorkersAlone) {
 
 TEST(Hub, WatchingEndsWithTheConnectionOrTheNextSubscription) {
   Hub hub;
-  hub.watch(1, Role::kUser, flow(), {7});
-  hub.watch(2, Role::kUser, flow(), {7});
+  hub.watch(1, Role::kUser, flow(), {7}, nullptr);
+  hub.watch(2, Role::kUser, flow(), {7}, nullptr);
   hub.remove(2);
-  hub.watch(1, Role::kUser, flow(), {8});
+  hub.watch(1, Role::kUser, flow(), {8}, nullptr);
   hub.add(1, job(7));
   EXPECT_TRUE(hub.flush().deliveries.empty());
   hub.add(2, job(8));
@@ -335,7 +335,7 @@ TEST(Hub, WatchingEndsWithTheConnectionOrTheNextSubscription) {
 
 TEST(Hub, AWorkerHearsOfTheJobThatItLoses) {
   Hub hub;
-  hub.join(1, Role::kWorker, "h1", flow());
+  hub.join(1, Role::kWorker, "h1", flow(), nullptr);
   hub.add(1, job(1, "h1"));
   hub.add(2, job(1));  // requeued
   hub.add(3, job(1));
@@ -346,8 +346,8 @@ TEST(Hub, ItemsForOneConsumerComeInOrderWithItsEvents) {
   HubOptions options;
   options.batch_events = 1;
   Hub hub(options);
-  hub.join(1, Role::kScheduler, "", flow());
-  hub.join(2, Role::kScheduler, "", flow());
+  hub.join(1, Role::kScheduler, "", flow(), nullptr);
+  hub.join(2, Role::kScheduler, "", flow(), nullptr);
   hub.add(1, job(1));
   hub.add(2, job(2));
   hub.add(3, job(3));
@@ -362,12 +362,12 @@ TEST(Hub, ALaggingConsumerCatchesUpInOrder) {
   options.batch_events = 2;
   Hub hub(options);
   const auto slow = flow();
-  hub.join(1, Role::kScheduler, "", slow);
+  hub.join(1, Role::kScheduler, "", slow, nullptr);
   slow->bytes = options.high_water_bytes;
   for (Index i = 1; i <= 3; ++i) hub.add(i, job(i));
   EXPECT_TRUE(hub.flush().deliveries.empty());
   EXPECT_TRUE(slow->blocked.load());
-  hub.join(2, Role::kScheduler, "", flow());
+  hub.join(2, Role::kScheduler, "", flow(), nullptr);
   slow->bytes = 0;
   for (Index i = 4; i <= 6; ++i) hub.add(i, job(i));
   const auto out = hub.flush();
@@ -381,7 +381,7 @@ TEST(Hub, WhoFallsOutOfTheRingIsDropped) {
   options.lag_events = 2;
   Hub hub(options);
   const auto slow = flow();
-  hub.join(1, Role::kScheduler, "", slow);
+  hub.join(1, Role::kScheduler, "", slow, nullptr);
   slow->bytes = options.high_water_bytes;
   for (Index i = 1; i <= 3; ++i) hub.add(i, job(i));
   EXPECT_EQ(hub.flush().too_slow, std::vector<ConnId>{1});
@@ -402,14 +402,14 @@ TEST(Hub, TheRingIsBoundedInBytes) {
   Hub hub(options);
   for (Index i = 1; i <= 5; ++i) hub.add(i, large(i));
   const auto resumes = [&](ConnId conn, Index from) {
-    hub.subscribe(conn, Role::kUser, "", flow(), from);
+    hub.subscribe(conn, Role::kUser, "", flow(), from, nullptr);
     return jobs_to(hub.flush(), conn).size();
   };
   EXPECT_EQ(resumes(1, 2), 3u);
   EXPECT_EQ(resumes(2, 1), 0u);  // that is gone
   hub.remove(2);
   const auto slow = flow();
-  hub.join(3, Role::kScheduler, "", slow);
+  hub.join(3, Role::kScheduler, "", slow, nullptr);
   slow->bytes = options.high_water_bytes;
   for (Index i = 6; i <= 13; ++i) hub.add(i, large(i));
   EXPECT_TRUE(hub.flush().too_slow.empty());
@@ -421,7 +421,7 @@ TEST(Hub, ABatchThatCutsAnEntryPromisesLess) {
   HubOptions options;
   options.batch_events = 2;
   Hub hub(options);
-  hub.join(1, Role::kScheduler, "", flow());
+  hub.join(1, Role::kScheduler, "", flow(), nullptr);
   std::vector<Event> three = {job(1)[0], job(2)[0], job(3)[0]};
   hub.add(7, three);
   const auto out = hub.flush();
@@ -435,10 +435,10 @@ TEST(Hub, ResumesFromARevisionOrTellsOfTheGap) {
   options.ring_events = 3;
   Hub hub(options);
   for (Index i = 1; i <= 5; ++i) hub.add(i, job(i));
-  hub.subscribe(1, Role::kUser, "", flow(), 3);
-  hub.subscribe(2, Role::kUser, "", flow(), 1);
-  hub.subscribe(3, Role::kUser, "", flow(), 5);
-  hub.subscribe(4, Role::kUser, "", flow(), 0);
+  hub.subscribe(1, Role::kUser, "", flow(), 3, nullptr);
+  hub.subscribe(2, Role::kUser, "", flow(), 1, nullptr);
+  hub.subscribe(3, Role::kUser, "", flow(), 5, nullptr);
+  hub.subscribe(4, Role::kUser, "", flow(), 0, nullptr);
   const auto out = hub.flush();
   EXPECT_EQ(jobs_to(out, 1), (std::vector<JobId>{4, 5}));
   ASSERT_EQ(out.deliveries.size(), 2u);
@@ -450,7 +450,7 @@ TEST(Hub, ResumesFromARevisionOrTellsOfTheGap) {
 
 TEST(Hub, EndTellsOfTheGapLast) {
   Hub hub;
-  hub.join(1, Role::kScheduler, "", flow());
+  hub.join(1, Role::kScheduler, "", flow(), nullptr);
   hub.end_all();
   hub.add(1, job(1));
   const auto out = hub.flush();

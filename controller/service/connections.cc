@@ -92,12 +92,12 @@ const ConnectionInfo* Connections::join(ConnId id) {
   // The entry of the join may also have removed the instance.
   if (!doubt_host_credential(*connection.who, *state_).empty()) return nullptr;
   connection.joined = true;
-  hub_->join(id, connection.who->role, connection.who->name, connection.flow);
+  const bool is_user = connection.who->role == Role::kUser;
+  hub_->join(
+      id, connection.who->role, connection.who->name, connection.flow,
+      set_subscriber(id, is_user ? with_current_role(*state_, connection.joiner) : connection.who));
   if (connection.is_older) hub_->count_steps_unpacked(id);
   if (connection.redacts_events) hub_->reveal_jobs_of(id, "", /*administrator=*/true);
-  if (connection.who->role == Role::kApiserver) set_subscriber(id, connection.who);
-  if (connection.who->role == Role::kUser)
-    set_subscriber(id, with_current_role(*state_, connection.joiner));
   // Digests are part of the protocol that a worker accepts by announcing short leases.
   const auto host = state_->hosts().find(connection.who->name);
   if (connection.who->role == Role::kWorker && host != state_->hosts().end() &&
@@ -205,14 +205,14 @@ void Connections::subscribe(const Request& request) {
     if (connection.redacts_events) hub_->reveal_jobs_of(request.conn, "", /*administrator=*/true);
     if (who.role == Role::kUser)
       hub_->reveal_jobs_of(request.conn, who.user, state::is_privileged(who));
-    if (who.role == Role::kUser || who.role == Role::kApiserver)
-      set_subscriber(request.conn, request.who);
   };
   if (what.jobs.empty()) {
-    hub_->subscribe(request.conn, who.role, who.name, connection.flow, what.from);
+    hub_->subscribe(request.conn, who.role, who.name, connection.flow, what.from,
+                    set_subscriber(request.conn, request.who));
     describe_subscriber();
   } else if (who.role == Role::kUser || who.role == Role::kApiserver) {
-    hub_->watch(request.conn, who.role, connection.flow, what.jobs);
+    hub_->watch(request.conn, who.role, connection.flow, what.jobs,
+                set_subscriber(request.conn, request.who));
     describe_subscriber();
   } else {
     replies_->fail(request, code::kDaemonCannotWatchJobs());
@@ -231,12 +231,13 @@ std::shared_ptr<const Viewer> Connections::restriction_for(const ConnectionInfo&
   return restriction_of(*state_, stranger);
 }
 
-void Connections::set_subscriber(ConnId id, std::shared_ptr<const Identity> who) {
+push::Hub::Restriction Connections::set_subscriber(ConnId id, std::shared_ptr<const Identity> who) {
+  if (who->role != Role::kUser && who->role != Role::kApiserver) return nullptr;
   ConnectionInfo& connection = connections_.at(id);
   connection.subscriber = std::move(who);
   connection.sees_private_fields = state::is_privileged(*connection.subscriber);
   connection.restriction = restriction_for(connection);
-  hub_->restrict_to(id, connection.restriction);
+  return connection.restriction;
 }
 
 void Connections::check_rights(ConnId id, ConnectionInfo* connection) {

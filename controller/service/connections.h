@@ -121,7 +121,8 @@ class Connections {
  private:
   bool is_active_scheduler(const ConnectionInfo& connection) const;
   std::shared_ptr<const Viewer> restriction_for(const ConnectionInfo& connection) const;
-  void set_subscriber(ConnId id, std::shared_ptr<const Identity> who);
+  // Returns the restriction of the connection's events. Workers and schedulers have none.
+  push::Hub::Restriction set_subscriber(ConnId id, std::shared_ptr<const Identity> who);
   void check_rights(ConnId id, ConnectionInfo* connection);
   void count_watches(ConnectionInfo* connection, const std::string& user, size_t jobs);
   std::vector<HostPort> members() const;

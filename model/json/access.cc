@@ -44,6 +44,12 @@ Json access_schema() {
   return object_schema(std::move(properties));
 }
 
+Viewer read_viewer(const JsonRequest& from) {
+  Viewer viewer;
+  JsonReader(from).read_fields(&viewer);
+  return viewer;
+}
+
 ConfigChange read_access_change(const JsonRequest& from) {
   JsonReader in(from);
   AccessPolicy added, removed;

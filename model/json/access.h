@@ -11,6 +11,8 @@ namespace xce {
 // caller has, whether it covers "own", "account" or "all".
 Json access_json(const AccessInfo& info);
 Json access_schema();
+// The viewer in the result of access_json().
+Viewer read_viewer(const JsonRequest& from);
 
 // {"add": {"operators": ["ann"]}, "remove": {"private_data": ["jobs"]}}
 ConfigChange read_access_change(const JsonRequest& from);

@@ -5,16 +5,16 @@
 #include <cstdint>
 
 #include "controller/service/answer.h"
+#include "controller/service/reads/visible_state.h"
 #include "controller/service/request.h"
-#include "controller/state/state.h"
 
 namespace xce::service {
 
-void answer_access(const state::State& state, const Request& request, Answer* answer);
+void answer_access(const VisibleState& state, const Request& request, Answer* answer);
 // `time_ms` is the cluster time.
-void answer_tokens(const state::State& state, int64_t time_ms, const Request& request,
+void answer_tokens(const VisibleState& state, int64_t time_ms, const Request& request,
                    Answer* answer);
-void answer_certificates(const state::State& state, const Request& request, Answer* answer);
+void answer_certificates(const VisibleState& state, const Request& request, Answer* answer);
 
 }  // namespace xce::service
 

@@ -64,7 +64,7 @@ void DaemonQueries::ask_worker(const Request& request, const Job& job) {
 }
 
 void DaemonQueries::ask_scheduler(const Request& request, const state::State& state,
-                                  const Viewer* viewer) {
+                                  const Viewer& viewer) {
   std::string command = std::get<std::string>(request.what);
   if (command.size() > kMaxSchedulerCommandBytes) {
     replies_->fail(request, code::kSchedulerCommandTooLong());
@@ -77,7 +77,7 @@ void DaemonQueries::ask_scheduler(const Request& request, const state::State& st
     return;
   }
   const bool is_older = connections_->older_scheduler(scheduler) != nullptr;
-  if (viewer != nullptr && is_older) {
+  if (viewer.is_restricted() && is_older) {
     replies_->fail(request, code::kSchedulerLacksPrivacy());
     return;
   }
@@ -93,10 +93,7 @@ void DaemonQueries::ask_scheduler(const Request& request, const state::State& st
   Question question{request, scheduler,
                     daemon_name(Role::kScheduler, connections_->find(scheduler)->who->name), "",
                     time_->now_ms() + answer_ms_};
-  Viewer asker = viewer != nullptr ? *viewer : Viewer();
-  asker.user = request.who->user;  // the scheduler answers users in turn
-  hub_->send(scheduler,
-             push::SchedAdmin{questions_.add(std::move(question)), command, std::move(asker)});
+  hub_->send(scheduler, push::SchedAdmin{questions_.add(std::move(question)), command, viewer});
 }
 
 void DaemonQueries::on_answer(const Request& request) {

@@ -34,8 +34,8 @@ class DaemonQueries {
 
   // Forwards a jobLog request to the worker of the job's first host.
   void ask_worker(const Request& request, const Job& job);
-  // Forwards a schedAdmin request. `viewer` is null if nothing is hidden from the caller.
-  void ask_scheduler(const Request& request, const state::State& state, const Viewer* viewer);
+  // Forwards a schedAdmin request.
+  void ask_scheduler(const Request& request, const state::State& state, const Viewer& viewer);
   // Relays a daemon's jobLogData. A late or unsolicited one is ignored.
   void on_answer(const Request& request);
 

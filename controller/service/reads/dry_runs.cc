@@ -36,14 +36,14 @@ Result dry_run_refusal(int status, CodedText why) {
 
 // A dry run for someone else would show their limits and usage.
 bool may_try(const DryRunContext& context, const JobSpec& spec) {
-  const Viewer* const viewer = context.viewer;
-  if (viewer == nullptr || !viewer->is_restricted()) return true;
+  const Viewer& viewer = context.viewer;
+  if (!viewer.is_restricted()) return true;
   const std::string account =
       spec.account.empty() ? context.state.default_account(spec.user) : spec.account.get();
-  return viewer->coordinates(account) ||
-         (spec.user == viewer->user &&
+  return viewer.coordinates(account) ||
+         (spec.user == viewer.user &&
           (account.empty() ||
-           std::binary_search(viewer->accounts.begin(), viewer->accounts.end(), account)));
+           std::binary_search(viewer.accounts.begin(), viewer.accounts.end(), account)));
 }
 
 // A read does not look up groups, so the submitter is taken to be in those that its queues admit.

@@ -13,7 +13,7 @@ namespace xce::service {
 struct DryRunContext {
   const state::State& state;
   const Identity& who;
-  const Viewer* viewer = nullptr;  // null: nothing is hidden from the caller
+  const Viewer& viewer;
   int64_t now_ms = 0;
   bool has_older_scheduler = false;
   bool has_submit_filter = false;

@@ -28,7 +28,7 @@ class DryRuns : public ::testing::Test {
     policy.association.user = "alice";
     EXPECT_EQ(c.run(state::root(), PolicyControl{false, policy, true}).message, "");
   }
-  Result ask(const std::string& fields, const Viewer* viewer = nullptr) {
+  Result ask(const std::string& fields, const Viewer& viewer = {}) {
     command = R"(why {"command": ["true"], )" + fields + "}";
     return admit_dry_run({c.state, state::alice(), viewer, c.time_ms, false, has_filter}, &command);
   }
@@ -74,7 +74,7 @@ TEST_F(DryRuns, AJobThatASubmitFilterMightMakeValidIsNotRefused) {
   Viewer viewer;
   viewer.user = "alice";
   viewer.hides_usage = true;
-  EXPECT_EQ(ask(R"("user": "bob", "time_limit_s": 3601)", &viewer).status, E_XCE_PERM);
+  EXPECT_EQ(ask(R"("user": "bob", "time_limit_s": 3601)", viewer).status, E_XCE_PERM);
 }
 
 TEST_F(DryRuns, ChecksTheCallersOwnRequestLimits) {
@@ -86,7 +86,7 @@ TEST_F(DryRuns, ChecksTheCallersOwnRequestLimits) {
     has_filter = filter;
     EXPECT_EQ(ask(R"("user": "alice")").message.code(), "user_job_bytes_limit");
   }
-  EXPECT_EQ(admit_dry_run({c.state, state::bob()},
+  EXPECT_EQ(admit_dry_run({c.state, state::bob(), Viewer()},
                           &(command = R"(why {"command": ["true"], "user": "alice"})"))
                 .message,
             "");
@@ -97,15 +97,15 @@ TEST_F(DryRuns, ARefusalDoesNotShowTheLimitsOfOthers) {
   viewer.user = "alice";
   viewer.accounts = {"lab"};
   viewer.hides_usage = true;
-  EXPECT_EQ(ask(R"("user": "alice")", &viewer).status, 0);
-  EXPECT_EQ(ask(R"("user": "bob", "time_limit_s": 3601)", &viewer).status, E_XCE_PERM);
-  EXPECT_EQ(ask(R"("account": "other")", &viewer).status, E_XCE_PERM);
+  EXPECT_EQ(ask(R"("user": "alice")", viewer).status, 0);
+  EXPECT_EQ(ask(R"("user": "bob", "time_limit_s": 3601)", viewer).status, E_XCE_PERM);
+  EXPECT_EQ(ask(R"("account": "other")", viewer).status, E_XCE_PERM);
 }
 
 TEST_F(DryRuns, OtherCommandsAreLeftAlone) {
   for (const std::string other : {"why 17", "status", "why"}) {
     command = other;
-    EXPECT_EQ(admit_dry_run({c.state, state::alice()}, &command).status, 0);
+    EXPECT_EQ(admit_dry_run({c.state, state::alice(), Viewer()}, &command).status, 0);
     EXPECT_EQ(command, other);
   }
 }

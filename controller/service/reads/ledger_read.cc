@@ -10,9 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "controller/service/access/caller_roles.h"
 #include "controller/state/compat/rules.h"
-#include "model/access/privacy.h"
 #include "model/codes/service.h"
 #include "model/types/size.h"
 
@@ -34,50 +32,48 @@ std::optional<state::LedgerKey> parse_ledger_cursor(const std::string& cursor, i
 }
 
 // The position is the number of the last correction on the previous page.
-void answer_corrections(const state::Ledger& ledger, const LedgerQuery& query, const Viewer* viewer,
+void answer_corrections(const VisibleState& state, const LedgerQuery& query,
                         const std::string& position, Answer* answer) {
   constexpr size_t kPerPage = 500;
   uint64_t after = 0;
   if (!position.empty() && !absl::SimpleAtoi(position, &after))
     return answer->refuse(code::kLedgerCursorInvalid());
   LedgerPage page;
-  for (const LedgerCorrection& one : ledger.head().corrections) {
+  state.visit_corrections([&](const LedgerCorrection& one) {
     if (one.number <= after || one.made_ms < query.since_ms ||
         (query.until_ms != 0 && one.made_ms >= query.until_ms) ||
         (!query.user.empty() && one.user != query.user) ||
-        (!query.queue.empty() && one.queue != query.queue) ||
-        (viewer != nullptr && !authz::sees_usage(*viewer, one.account, one.user)))
-      continue;
+        (!query.queue.empty() && one.queue != query.queue))
+      return true;
     if (page.corrections.size() == kPerPage) {
       answer->next_after =
           absl::StrCat(absl::Dec(page.corrections.back().number, absl::kZeroPad20));
-      break;
+      return false;
     }
     page.corrections.push_back(one);
-  }
+    return true;
+  });
   answer->bytes = static_cast<int64_t>(encoded_bytes(page));
   answer->body = std::move(page);
 }
 
 }  // namespace
 
-void answer_ledger(const state::State& state, int64_t time_ms, const Request& request,
+void answer_ledger(const VisibleState& state, int64_t time_ms, const Request& request,
                    Answer* answer) {
   const auto& query = std::get<LedgerQuery>(request.what);
   if (!state::rule::kLedger.holds_at(state.version()))
     return answer->refuse(code::kFeatureNeedsRelease("0.5"));
   if (query.since_ms < 0 || (query.until_ms != 0 && query.until_ms < query.since_ms))
     return answer->refuse(code::kLedgerPeriodInvalid());
-  const std::shared_ptr<const Viewer> viewer = restriction_of(state, *request.who);
-  if (query.corrections)
-    return answer_corrections(state.ledger(), query, viewer.get(), request.after, answer);
+  if (query.corrections) return answer_corrections(state, query, request.after, answer);
   int64_t now_ms = std::max(time_ms, state.now_ms());
   std::optional<state::LedgerKey> position;
   if (!request.after.empty()) {
     position = parse_ledger_cursor(request.after, &now_ms);
     if (!position) return answer->refuse(code::kLedgerCursorInvalid());
   }
-  LedgerPage page = state::read_ledger(state.ledger(), query, now_ms, &position, viewer.get());
+  LedgerPage page = state.usage(query, now_ms, &position);
   if (position) answer->next_after = ledger_cursor(now_ms, *position);
   answer->bytes = static_cast<int64_t>(encoded_bytes(page));
   answer->body = std::move(page);

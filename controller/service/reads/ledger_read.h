@@ -6,13 +6,13 @@
 #include <cstdint>
 
 #include "controller/service/answer.h"
+#include "controller/service/reads/visible_state.h"
 #include "controller/service/request.h"
-#include "controller/state/state.h"
 
 namespace xce::service {
 
 // `time_ms` is the cluster time. The state's own time stands still between entries.
-void answer_ledger(const state::State& state, int64_t time_ms, const Request& request,
+void answer_ledger(const VisibleState& state, int64_t time_ms, const Request& request,
                    Answer* answer);
 
 }  // namespace xce::service

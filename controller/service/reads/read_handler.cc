@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "controller/service/access/caller_roles.h"
 #include "controller/service/access/rights.h"
 #include "controller/service/reads/access_reads.h"
 #include "controller/service/reads/earlier_output.h"
@@ -23,7 +22,13 @@ void ReadHandler::answer(const Request& request) {
     return;
   }
   if (request.ask == OpCode::kSchedAdmin) {
-    daemons_->ask_scheduler(request, *state_, restriction_of(*state_, *request.who).get());
+    daemons_->ask_scheduler(request, *state_, viewer_for_read(*state_, *request.who));
+    return;
+  }
+  if (request.ask == OpCode::kHello) {
+    Answer reply = replies_->answer_to(request);
+    reply.body = connections_->hello_body(request);
+    replies_->send(request, std::move(reply));
     return;
   }
   if (const auto* const filter = std::get_if<JobFilter>(&request.what);
@@ -31,27 +36,26 @@ void ReadHandler::answer(const Request& request) {
     replies_->fail(request, code::kTooManyStepOwners(history::kMaxJobsWithSteps));
     return;
   }
+  const VisibleState visible(*state_, *request.who);
   if (has_archive_) {
-    if (std::optional<StateRows> rows = rows_of_state(*state_, request)) {
+    if (std::optional<StateRows> rows = rows_of_state(visible, request)) {
       answer_with_archive(request, *std::move(rows));
       return;
     }
   }
   Answer reply = replies_->answer_to(request);
-  if (request.ask == OpCode::kHello)
-    reply.body = connections_->hello_body(request);
-  else if (request.ask == OpCode::kLedger)
-    answer_ledger(*state_, time_of_state(*time_, *state_), request, &reply);
+  if (request.ask == OpCode::kLedger)
+    answer_ledger(visible, time_of_state(*time_, *state_), request, &reply);
   else if (request.ask == OpCode::kAccessRead)
-    answer_access(*state_, request, &reply);
+    answer_access(visible, request, &reply);
   else if (request.ask == OpCode::kTokenList)
-    answer_tokens(*state_, time_of_state(*time_, *state_), request, &reply);
+    answer_tokens(visible, time_of_state(*time_, *state_), request, &reply);
   else if (request.ask == OpCode::kCertificateList)
-    answer_certificates(*state_, request, &reply);
+    answer_certificates(visible, request, &reply);
   else if (is_site_read(request.ask))
-    answer_site_read(*state_, start_waits_, request, &reply);
+    answer_site_read(visible, start_waits_, request, &reply);
   else
-    answer_read(*state_, request, &reply);
+    answer_read(visible, request, &reply);
   if (auto* uses = std::get_if<std::vector<LimitUse>>(&reply.body)) connections_->add_usage(uses);
   if (auto* hosts = std::get_if<std::vector<Host>>(&reply.body)) connections_->add_loads(hosts);
   if (auto* page = std::get_if<JobPageBody>(&reply.body))
@@ -80,8 +84,7 @@ void ReadHandler::answer_with_archive(const Request& request, StateRows rows) {
 void ReadHandler::answer_output(const Request& request) {
   const JobId id = std::get<OutputRequest>(request.what).job;
   const auto ask_worker = [this](const Request& asked, const Job& job) {
-    const std::shared_ptr<const Viewer> viewer = restriction_of(*state_, *asked.who);
-    if (viewer != nullptr && !viewer->sees_job(job.spec.user, job.spec.account))
+    if (!VisibleState(*state_, *asked.who).sees(job))
       return replies_->fail(asked, code::kHiddenJobDenied(std::get<OutputRequest>(asked.what).job));
     const Stream stream = std::get<OutputRequest>(asked.what).stream;
     const CodedText refusal = earlier_output_refusal(*state_, job, stream);

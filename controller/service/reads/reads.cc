@@ -4,16 +4,12 @@
 #include <iterator>
 #include <limits>
 #include <map>
-#include <memory>
-#include <type_traits>
 #include <utility>
 
 #include "common/base/utf8.h"
 #include "controller/push/job_digest.h"
-#include "controller/service/access/caller_roles.h"
 #include "controller/service/access/rights.h"
 #include "controller/state/compat/rules.h"
-#include "model/access/privacy.h"
 #include "model/codes/service.h"
 #include "model/types/size.h"
 #include "model/wire/redaction.h"
@@ -71,10 +67,11 @@ std::vector<Job> rows_of(const state::State::JobPage& page) {
 
 // A worker lists its jobs whenever it joins. Of a wide job that another host launches, it gets what
 // the job's events give it, or a failover would send each host the list of all hosts.
-void shorten_wide_jobs(const state::State& state, const Identity& worker, std::vector<Job>* jobs) {
+void shorten_wide_jobs(const VisibleState& state, std::vector<Job>* jobs) {
   constexpr size_t kManyHosts = 16;
-  const auto host = state.hosts().find(worker.name);
-  if (host == state.hosts().end() || host->second.short_lease_ms == 0) return;  // takes no digests
+  const Identity& worker = state.who();
+  const std::optional<Host> host = state.host(worker.name);
+  if (!host || host->short_lease_ms == 0) return;  // takes no digests
   for (Job& job : *jobs) {
     if (job.allocs.size() < kManyHosts) continue;
     const auto own = std::find_if(job.allocs.begin(), job.allocs.end(),
@@ -84,29 +81,16 @@ void shorten_wide_jobs(const state::State& state, const Identity& worker, std::v
   }
 }
 
-// Narrows a filter to the jobs that the caller may see. Most users see only their own, which have an
-// index in the history too, and an exact total.
-JobFilter visible_part(const state::State& state, const Identity& who, JobFilter filter) {
-  std::shared_ptr<const Viewer> viewer = restriction_of(state, who);
-  if (viewer == nullptr || !viewer->hides_jobs || (filter.user == who.user && !who.user.empty()))
-    return filter;
-  if (filter.user.empty() && viewer->coordinated.empty() && !who.user.empty())
-    filter.user = who.user;
-  else
-    filter.viewer = std::move(viewer);
-  return filter;
-}
-
-void answer_jobs(const state::State& state, const JobFilter& filter, const Identity& who,
-                 Answer* answer) {
-  const auto found = state.jobs(visible_part(state, who, filter), kMaxRows);
+void answer_jobs(const VisibleState& state, const JobFilter& filter, Answer* answer) {
+  const Identity& who = state.who();
+  const auto found = state.jobs(filter, kMaxRows);
   std::vector<Job> rows = rows_of(found);
-  if (who.role == Role::kWorker && filter.ids.empty()) shorten_wide_jobs(state, who, &rows);
+  if (who.role == Role::kWorker && filter.ids.empty()) shorten_wide_jobs(state, &rows);
   answer_page(std::move(rows), filter.full, found.next_after_id, found.total, who, answer);
 }
 
 // What a read asks of jobs that may have departed; nothing: it asks nothing of them.
-std::optional<JobFilter> wanted_of(const state::State& state, const Request& request) {
+std::optional<JobFilter> wanted_of(const VisibleState& state, const Request& request) {
   JobFilter filter;
   switch (request.ask) {
     case OpCode::kJobInfo:
@@ -127,33 +111,33 @@ std::optional<JobFilter> wanted_of(const state::State& state, const Request& req
   if (filter.ids.empty())
     return filter.array_id != 0 && filter.array_id < state.next_job() ? std::make_optional(filter)
                                                                       : std::nullopt;
-  const bool gone = std::any_of(filter.ids.begin(), filter.ids.end(), [&](JobId id) {
-    return id != 0 && id < state.next_job() && state.job(id) == nullptr;
-  });
+  const bool gone = std::any_of(filter.ids.begin(), filter.ids.end(),
+                                [&](JobId id) { return state.has_left(id); });
   return gone ? std::make_optional(std::move(filter)) : std::nullopt;
 }
 
-void answer_job(const state::State& state, JobId id, const Identity& who, Answer* answer) {
+void answer_job(const VisibleState& state, JobId id, Answer* answer) {
   const Job* job = state.job(id);
-  if (job == nullptr || !matches(*job, visible_part(state, who, {}))) {
+  if (job == nullptr) {
     answer->refuse(code::kJobNotFound(id));
     return;
   }
   JobPageBody page;
   page.full = true;
   page.total = 1;
-  redact(&page.jobs.emplace_back(part_of(*job, id, 1)), true, who);
+  redact(&page.jobs.emplace_back(part_of(*job, id, 1)), true, state.who());
   answer->body = std::move(page);
 }
 
-std::vector<Gres> resources(const state::State& state) {
+std::vector<Gres> resources(const VisibleState& state) {
   std::map<std::string, uint64_t> sums;
-  for (const auto& [name, host] : state.hosts()) {
-    if (host.state != HostState::kUp) continue;
+  state.visit_hosts("", [&sums](const std::string&, const Host& host) {
+    if (host.state != HostState::kUp) return true;
     sums["cpus"] += host.attrs.cpus;
     sums["memory_mb"] += host.attrs.memory_mb;
     for (const Gres& gres : host.attrs.gres) sums[gres.name] += gres.count;
-  }
+    return true;
+  });
   std::vector<Gres> out;
   for (const auto& [name, sum] : sums)
     out.push_back({name, static_cast<uint32_t>(
@@ -161,7 +145,7 @@ std::vector<Gres> resources(const state::State& state) {
   return out;
 }
 
-void answer_resource(const state::State& state, const std::string& name, Answer* answer) {
+void answer_resource(const VisibleState& state, const std::string& name, Answer* answer) {
   for (Gres& gres : resources(state))
     if (gres.name == name) {
       answer->body = std::vector<Gres>{std::move(gres)};
@@ -170,94 +154,84 @@ void answer_resource(const state::State& state, const std::string& name, Answer*
   answer->refuse(code::kResourceNotFound(utf8::cut(name, kMaxShownName)));
 }
 
-// What comes behind the name `after`, as much as a page may hold. viewer: see restriction_of().
-template <typename Value>
-void answer_list(const std::map<std::string, Value>& all, const std::string& after, Answer* answer,
-                 [[maybe_unused]] const Viewer* viewer) {
-  constexpr bool is_policy = std::is_same_v<Value, Policy>;
-  const std::string* last = &after;
-  std::vector<Value> page;
-  page.reserve(std::min(all.size(), kMaxPageBytes / sizeof(Value)));
+// Answers with a page of the records that `visit_all` passes to its visitor.
+template <typename Record, typename VisitAll>
+void answer_visited(const VisitAll& visit_all, Answer* answer) {
+  std::string last;
+  std::vector<Record> page;
   size_t bytes = 0;
-  for (auto it = after.empty() ? all.begin() : all.upper_bound(after); it != all.end(); ++it) {
-    if constexpr (is_policy)
-      if (viewer != nullptr && !authz::sees_policy(*viewer, it->second)) continue;
-    bytes += encoded_bytes(it->second);
+  visit_all([&](const std::string& key, const Record& record) {
+    bytes += encoded_bytes(record);
     if (page.size() == kMaxListRows || (!page.empty() && bytes > kMaxPageBytes)) {
-      answer->next_after = *last;
-      break;
+      answer->next_after = last;
+      return false;
     }
-    last = &it->first;
-    page.push_back(it->second);
-    if constexpr (is_policy || std::is_same_v<Value, Host>)
-      if (viewer != nullptr) authz::remove_hidden(*viewer, &page.back());
-  }
+    last = key;
+    page.push_back(record);
+    return true;
+  });
   answer->bytes = static_cast<int64_t>(bytes);
   answer->body = std::move(page);
 }
 
-// The same for records that no privacy setting hides. Limits are checked by their reader.
-template <typename Value>
-void answer_list(const std::map<std::string, Value>& all, const std::string& after,
+// Answers with a page of the records behind the key `after`.
+template <typename Record>
+void answer_list(const std::map<std::string, Record>& all, const std::string& after,
                  Answer* answer) {
-  static_assert(std::is_same_v<Value, Queue> || std::is_same_v<Value, Reservation> ||
-                    std::is_same_v<Value, LimitUse>,
-                "a list of these records needs the caller's viewer");
-  answer_list(all, after, answer, nullptr);
+  const auto visit_all = [&](VisibleState::Visitor<Record> visit) {
+    auto it = after.empty() ? all.begin() : all.upper_bound(after);
+    while (it != all.end() && visit(it->first, it->second)) ++it;
+  };
+  answer_visited<Record>(visit_all, answer);
 }
 
 // Clients before 0.5 do not know `all_hosts`, so they get the names of the current hosts. Each such
 // reservation has its own page.
-void answer_reservations(const state::State& state, const Request& request, Answer* answer) {
+void answer_reservations(const VisibleState& state, const Request& request, Answer* answer) {
   answer_list(state.reservations(), request.after, answer);
   if (request.release == 0 || request.release >= state::kVersion05) return;
   auto& page = std::get<std::vector<Reservation>>(answer->body);
   const auto first =
       std::find_if(page.begin(), page.end(), [](const Reservation& one) { return one.all_hosts; });
   if (first == page.end()) return;
-  if (first == page.begin())
-    for (const auto& [name, host] : state.hosts()) first->hosts.push_back(name);
+  if (first == page.begin()) {
+    state.visit_hosts("", [first](const std::string& name, const Host&) {
+      first->hosts.push_back(name);
+      return true;
+    });
+  }
   const auto end = first == page.begin() ? first + 1 : first;
   if (end != page.end()) answer->next_after = std::prev(end)->name;
   page.erase(end, page.end());
   answer->bytes += static_cast<int64_t>(encoded_bytes(page.front()));
 }
 
-void answer_limits(const state::State& state, const Request& request, Answer* answer) {
-  const Identity& who = *request.who;
+void answer_limits(const VisibleState& state, const Request& request, Answer* answer) {
   const auto& asked = std::get<std::string>(request.what);
-  const std::string user = asked.empty() ? state::owner_of(who) : asked;
-  if (user != state::owner_of(who) && !state::has_right(who, authz::Right::kWorkload)) {
-    answer->refuse(code::kLimitReadNeedsAdmin());
-    return;
-  }
+  auto found = state.limit_use(asked.empty() ? state::owner_of(state.who()) : asked);
+  if (!found) return answer->refuse(code::kLimitReadNeedsAdmin());
   std::map<std::string, LimitUse> uses;
-  for (LimitUse& use : state.limit_use(user)) {
+  for (LimitUse& use : *found) {
     const std::string place = use.user == state::kAllUsers ? kLast : use.user;
     uses.emplace(place, std::move(use));
   }
   answer_list(uses, request.after, answer);
 }
 
-void answer_users(const state::State& state, const std::string& after, const Viewer* viewer,
-                  Answer* answer) {
+void answer_users(const VisibleState& state, const std::string& after, Answer* answer) {
   std::map<std::string, User> users;
-  if (viewer != nullptr) {
-    if (const User* const own = state.user(viewer->user)) users.emplace(own->name, *own);
-    return answer_list(users, after, answer, viewer);
-  }
   for (User& user : state.users(after, kMaxListRows + 1))
     users.emplace_hint(users.end(), user.name, std::move(user));
-  answer_list(users, after, answer, viewer);
+  answer_list(users, after, answer);
 }
 
 }  // namespace
 
-std::optional<StateRows> rows_of_state(const state::State& state, const Request& request) {
+std::optional<StateRows> rows_of_state(const VisibleState& state, const Request& request) {
   std::optional<JobFilter> filter = wanted_of(state, request);
   if (!filter) return std::nullopt;
   StateRows half;
-  half.query.filter = visible_part(state, *request.who, *std::move(filter));
+  half.query.filter = state.narrowed(*std::move(filter));
   half.query.max_jobs =
       half.query.filter.limit == 0 ? kMaxRows : std::min<size_t>(half.query.filter.limit, kMaxRows);
   half.query.max_bytes = kMaxPageBytes;
@@ -304,27 +278,22 @@ void merge_history(StateRows half, history::Page page, const Request& request, A
               *request.who, answer);
 }
 
-void answer_read(const state::State& state, const Request& request, Answer* answer) {
-  const auto viewer = [&] { return restriction_of(state, *request.who); };
+void answer_read(const VisibleState& state, const Request& request, Answer* answer) {
+  const std::string& after = request.after;
   switch (request.ask) {
-    case OpCode::kJobList:
-      answer_jobs(state, std::get<JobFilter>(request.what), *request.who, answer);
-      break;
-    case OpCode::kJobHist:
-      answer_jobs(state, *wanted_of(state, request), *request.who, answer);
-      break;
-    case OpCode::kJobInfo:
-      answer_job(state, std::get<uint64_t>(request.what), *request.who, answer);
-      break;
+    case OpCode::kJobList: answer_jobs(state, std::get<JobFilter>(request.what), answer); break;
+    case OpCode::kJobHist: answer_jobs(state, *wanted_of(state, request), answer); break;
+    case OpCode::kJobInfo: answer_job(state, std::get<uint64_t>(request.what), answer); break;
     case OpCode::kWorkerList:
-      answer_list(state.hosts(), request.after, answer, viewer().get());
+      answer_visited<Host>([&](const auto& visit) { state.visit_hosts(after, visit); }, answer);
       break;
-    case OpCode::kQueueList: answer_list(state.queues(), request.after, answer); break;
+    case OpCode::kQueueList: answer_list(state.queues(), after, answer); break;
     case OpCode::kReservationList: answer_reservations(state, request, answer); break;
     case OpCode::kPolicyList:
-      answer_list(state.policies(), request.after, answer, viewer().get());
+      answer_visited<Policy>([&](const auto& visit) { state.visit_policies(after, visit); },
+                             answer);
       break;
-    case OpCode::kUserList: answer_users(state, request.after, viewer().get(), answer); break;
+    case OpCode::kUserList: answer_users(state, after, answer); break;
     case OpCode::kLimitList: answer_limits(state, request, answer); break;
     case OpCode::kResList: answer->body = resources(state); break;
     case OpCode::kResVal:

@@ -9,8 +9,8 @@
 
 #include "controller/history/archive.h"
 #include "controller/service/answer.h"
+#include "controller/service/reads/visible_state.h"
 #include "controller/service/request.h"
-#include "controller/state/state.h"
 #include "model/types/command.h"
 
 namespace xce::service {
@@ -24,13 +24,13 @@ struct StateRows {
 };
 // The read's first half, if the archive must be asked as well: jobHist always; jobInfo and a
 // jobList of ids or of an array when jobs that they name are not in the state.
-std::optional<StateRows> rows_of_state(const state::State& state, const Request& request);
+std::optional<StateRows> rows_of_state(const VisibleState& state, const Request& request);
 // Both halves in one page. A job that departed in between is in both.
 void merge_history(StateRows half, history::Page page, const Request& request, Answer* answer);
 
 // Fills status, message and body of the answer to a read (is_read), from the state
 // alone.
-void answer_read(const state::State& state, const Request& request, Answer* answer);
+void answer_read(const VisibleState& state, const Request& request, Answer* answer);
 
 }  // namespace xce::service
 

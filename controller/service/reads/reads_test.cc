@@ -41,7 +41,7 @@ class Reads : public ::testing::Test {
   Answer ask(Request request, const Identity& who = person("ann")) {
     request.who = std::make_shared<const Identity>(who);
     Answer answer;
-    answer_read(state_, request, &answer);
+    answer_read({state_, who}, request, &answer);
     const int32_t status = answer.status;
     const std::string encoded = encode_answer(answer);
     EXPECT_LE(encoded.size(), net::kMaxFrame);
@@ -237,7 +237,7 @@ TEST_F(Reads, AllPagesOfTheLedgerEndAtTheTimeOfTheFirst) {
   request.what = LedgerQuery{};
   const auto read_at = [&](int64_t time_ms) {
     Answer answer;
-    answer_ledger(state_, time_ms, request, &answer);
+    answer_ledger({state_, *request.who}, time_ms, request, &answer);
     return answer;
   };
   state::State of_first_version;

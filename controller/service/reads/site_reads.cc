@@ -1,5 +1,6 @@
 #include "controller/service/reads/site_reads.h"
 
+#include <optional>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -10,19 +11,22 @@
 namespace xce::service {
 namespace {
 
-void answer_configuration(const state::State& state, const Request& request, Answer* answer) {
-  ConfigPage page = state.configuration(request.after, &answer->next_after);
-  answer->bytes = static_cast<int64_t>(encoded_bytes(page.configuration));
-  answer->body = std::move(page);
+void answer_configuration(const VisibleState& state, const Request& request, Answer* answer) {
+  std::optional<ConfigPage> page = state.configuration(request.after, &answer->next_after);
+  if (!page) return answer->refuse(code::kConfigReadNeedsAdmin());
+  answer->bytes = static_cast<int64_t>(encoded_bytes(page->configuration));
+  answer->body = *std::move(page);
 }
 
-void answer_workload(const state::State& state, const StartWaitTable& waits, const Request& request,
+void answer_workload(const VisibleState& state, const StartWaitTable& waits, const Request& request,
                      Answer* answer) {
   WorkloadPage page;
   JobId after = 0, next_after = 0;
   if (!absl::SimpleAtoi(request.after, &after)) after = 0;
+  auto rows = state.workload(after, &next_after);
+  if (!rows) return answer->refuse(code::kWorkloadReadNeedsAdmin());
+  page.rows = *std::move(rows);
   if (request.after.empty()) waits.report(answer->term, &page);
-  page.rows = state.workload(after, &next_after);
   if (next_after != 0) answer->next_after = absl::StrFormat("%020d", next_after);
   answer->bytes = static_cast<int64_t>(page.rows.size() * sizeof(WorkloadRow) +
                                        page.start_waits.size() * sizeof(StartWaits));
@@ -31,17 +35,12 @@ void answer_workload(const state::State& state, const StartWaitTable& waits, con
 
 }  // namespace
 
-void answer_site_read(const state::State& state, const StartWaitTable& waits,
+void answer_site_read(const VisibleState& state, const StartWaitTable& waits,
                       const Request& request, Answer* answer) {
-  const bool configuration = request.ask == OpCode::kConfigRead;
-  if (!state::has_right(*request.who,
-                        configuration ? authz::Right::kConfiguration : authz::Right::kWorkload)) {
-    answer->refuse(configuration ? code::kConfigReadNeedsAdmin() : code::kWorkloadReadNeedsAdmin());
-  } else if (configuration) {
+  if (request.ask == OpCode::kConfigRead)
     answer_configuration(state, request, answer);
-  } else {
+  else
     answer_workload(state, waits, request, answer);
-  }
 }
 
 }  // namespace xce::service

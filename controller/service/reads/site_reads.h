@@ -5,8 +5,8 @@
 
 #include "controller/service/answer.h"
 #include "controller/service/reads/start_waits.h"
+#include "controller/service/reads/visible_state.h"
 #include "controller/service/request.h"
-#include "controller/state/state.h"
 
 namespace xce::service {
 
@@ -15,7 +15,7 @@ constexpr bool is_site_read(OpCode ask) {
 }
 
 // `answer` already has the term.
-void answer_site_read(const state::State& state, const StartWaitTable& waits,
+void answer_site_read(const VisibleState& state, const StartWaitTable& waits,
                       const Request& request, Answer* answer);
 
 }  // namespace xce::service

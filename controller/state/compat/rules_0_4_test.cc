@@ -18,7 +18,8 @@ TEST(LedgerUpgrade, AnAttemptThatRunsDuringTheUpgradeIsChargedWhole) {
   old.pass(5000);
   old.end(id, JobState::kCompleted);
   std::optional<LedgerKey> position;
-  const LedgerPage page = read_ledger(old.state.ledger(), {}, old.time_ms + 9000, &position);
+  const LedgerPage page =
+      read_ledger(old.state.ledger(), {}, old.time_ms + 9000, &position, Viewer());
   EXPECT_EQ(used_seconds(page.rows.at(0).used, "cpu"), 25U);
 }
 

@@ -103,7 +103,7 @@ TEST(ChargesOf05, ALateReportCostsTheTimeLimitAndTheGracePeriod) {
   c.notify("n1", {finish});
   EXPECT_EQ(used_seconds(used_of(c.state.policies().at("account lab")), "cpu"), 30U);
   std::optional<LedgerKey> position;
-  const LedgerPage page = read_ledger(c.state.ledger(), {}, c.time_ms, &position);
+  const LedgerPage page = read_ledger(c.state.ledger(), {}, c.time_ms, &position, Viewer());
   EXPECT_EQ(used_seconds(page.rows.at(0).used, "cpu"), 30U);
 }
 

@@ -30,7 +30,7 @@ class UsageLedger : public testing::Test {
   LedgerPage read(int64_t since, int64_t until, uint32_t half_life_s = 0) const {
     std::optional<LedgerKey> position;
     return read_ledger(ledger_, {since * 1000, until * 1000, "", "", half_life_s},
-                       int64_t{now_} * 1000, &position);
+                       int64_t{now_} * 1000, &position, Viewer());
   }
   static uint64_t cpu_s(const LedgerPage& page) {
     return page.rows.empty() ? 0 : used_seconds(page.rows[0].used, "cpu");
@@ -135,7 +135,7 @@ TEST_F(UsageLedger, SumsFurtherUsersInOneRowAndReadsInPages) {
   uint64_t total_s = 0;
   std::optional<LedgerKey> position;
   do {
-    const LedgerPage page = read_ledger(ledger_, {}, int64_t{now_} * 1000, &position);
+    const LedgerPage page = read_ledger(ledger_, {}, int64_t{now_} * 1000, &position, Viewer());
     EXPECT_LE(page.rows.size(), 500U);
     for (const LedgerRow& row : page.rows) total_s += used_seconds(row.used, "cpu");
     ledger_.release(id_--, {}, {5});  // a job ends between the pages

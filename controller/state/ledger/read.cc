@@ -82,13 +82,12 @@ LedgerRow row_of_line(const LedgerKey& key, const LedgerLine& line, const Ledger
 using LineIterator = std::map<LedgerKey, LedgerLine>::const_iterator;
 
 // The first visible line from `it` on. In another's account, only the viewer's own lines are.
-LineIterator skip_hidden(const Ledger& ledger, const Viewer* viewer, LineIterator it) {
-  while (viewer != nullptr && it != ledger.lines().end()) {
+LineIterator skip_hidden(const Ledger& ledger, const Viewer& viewer, LineIterator it) {
+  while (it != ledger.lines().end()) {
     const LedgerKey& key = it->first;
-    if (authz::sees_usage(*viewer, key.account, key.user)) break;
-    it = ledger.lines().lower_bound(key.user < viewer->user
-                                        ? LedgerKey{key.account, viewer->user, ""}
-                                        : LedgerKey{key.account + '\0', "", ""});
+    if (authz::sees_usage(viewer, key.account, key.user)) break;
+    it = ledger.lines().lower_bound(key.user < viewer.user ? LedgerKey{key.account, viewer.user, ""}
+                                                           : LedgerKey{key.account + '\0', "", ""});
   }
   return it;
 }
@@ -96,7 +95,7 @@ LineIterator skip_hidden(const Ledger& ledger, const Viewer* viewer, LineIterato
 }  // namespace
 
 LedgerPage read_ledger(const Ledger& ledger, const LedgerQuery& query, int64_t now_ms,
-                       std::optional<LedgerKey>* position, const Viewer* viewer) {
+                       std::optional<LedgerKey>* position, const Viewer& viewer) {
   LedgerPage page;
   page.now_ms = now_ms;
   page.began_ms = ledger.head().began_ms;

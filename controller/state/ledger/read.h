@@ -13,9 +13,9 @@ namespace xce::state {
 
 // The rows of a bounded number of lines, from the key in `position` on, or from the first line if
 // it is empty. Afterwards `position` is that of the next page, or empty after the last one.
-// With a viewer, neither the rows nor the position name anything that is hidden from it.
+// Neither the rows nor the position name anything that is hidden from the viewer.
 LedgerPage read_ledger(const Ledger& ledger, const LedgerQuery& query, int64_t now_ms,
-                       std::optional<LedgerKey>* position, const Viewer* viewer = nullptr);
+                       std::optional<LedgerKey>* position, const Viewer& viewer);
 
 }  // namespace xce::state
 

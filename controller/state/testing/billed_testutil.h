@@ -52,7 +52,7 @@ class BilledCluster : public AttemptCluster {
   }
   LedgerRow ledger_row(const LedgerQuery& query = {}) const {
     std::optional<LedgerKey> position;
-    const LedgerPage page = read_ledger(state.ledger(), query, time_ms, &position);
+    const LedgerPage page = read_ledger(state.ledger(), query, time_ms, &position, Viewer());
     return page.rows.empty() ? LedgerRow() : page.rows[0];
   }
   uint64_t ledger_s(const LedgerQuery& query = {}) const {

@@ -167,7 +167,8 @@ TEST_F(Racks, AnExclusiveJobStopsPayingForEachHostThatItLoses) {
   }
   c.pass(100'000);
   std::optional<LedgerKey> position;
-  const LedgerRow row = read_ledger(c.state.ledger(), {}, c.time_ms, &position).rows.at(0);
+  const LedgerRow row =
+      read_ledger(c.state.ledger(), {}, c.time_ms, &position, Viewer()).rows.at(0);
   EXPECT_EQ(used_seconds(row.used, "node"), 300u + 200 + 100);
 }
 

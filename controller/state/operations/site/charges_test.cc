@@ -35,7 +35,8 @@ class ChargedTime : public testing::Test {
   }
   static LedgerRow row_at(const State& state, int64_t now_ms, uint32_t half_life_s = 0) {
     std::optional<LedgerKey> position;
-    return read_ledger(state.ledger(), {0, 0, "", "", half_life_s}, now_ms, &position).rows.at(0);
+    return read_ledger(state.ledger(), {0, 0, "", "", half_life_s}, now_ms, &position, Viewer())
+        .rows.at(0);
   }
   LedgerRow row() const { return row_at(c.state, c.time_ms); }
 

@@ -235,7 +235,7 @@ TEST_F(Delegation, HiddenUsageIsNeitherInRowsNorInPositions) {
     const Viewer viewer = state.viewer(who);
     std::optional<LedgerKey> position;
     std::string users;
-    for (const LedgerRow& row : read_ledger(state.ledger(), {}, time_ms, &position, &viewer).rows)
+    for (const LedgerRow& row : read_ledger(state.ledger(), {}, time_ms, &position, viewer).rows)
       users += row.user + " ";
     return users;
   };

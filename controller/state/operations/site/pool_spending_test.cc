@@ -38,7 +38,8 @@ class PoolSpendingTest : public ::testing::Test, protected PoolCluster {
   }
   uint64_t used(const std::string& user, const std::string& resource) const {
     std::optional<LedgerKey> position;
-    for (const LedgerRow& row : read_ledger(state.ledger(), {}, state.now_ms(), &position).rows)
+    for (const LedgerRow& row :
+         read_ledger(state.ledger(), {}, state.now_ms(), &position, Viewer()).rows)
       if (row.user == user) return used_seconds(row.used, resource);
     return 0;
   }

@@ -60,7 +60,8 @@ void check_bills(Scene& scene) {
   const int64_t far_future_ms = state.now_ms() + 2 * scene.largest_step_ms;
   std::optional<state::LedgerKey> position;
   do {
-    for (const LedgerRow& row : read_ledger(state.ledger(), {}, far_future_ms, &position).rows)
+    for (const LedgerRow& row :
+         read_ledger(state.ledger(), {}, far_future_ms, &position, Viewer()).rows)
       bills[row.account].charged_s += used_seconds(row.used, "wall");
   } while (position);
   for (const auto& [name, bill] : bills)

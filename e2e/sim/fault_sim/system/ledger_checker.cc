@@ -195,7 +195,7 @@ void LedgerChecker::compare() {
   std::optional<state::LedgerKey> position;
   do {
     const LedgerPage page =
-        state::read_ledger(scene_.state.ledger(), {}, scene_.state.now_ms(), &position);
+        state::read_ledger(scene_.state.ledger(), {}, scene_.state.now_ms(), &position, Viewer());
     for (const LedgerRow& row : page.rows) {
       Sums& sums = all[{row.account, row.user, row.queue}];
       for (size_t i = 0; i < kResources.size(); ++i)

@@ -235,7 +235,8 @@ void SpendingChecks::check_ledger() {
   std::optional<state::LedgerKey> position;
   do {
     for (const LedgerRow& row :
-         state::read_ledger(scene_.state.ledger(), {}, scene_.state.now_ms(), &position).rows) {
+         state::read_ledger(scene_.state.ledger(), {}, scene_.state.now_ms(), &position, Viewer())
+             .rows) {
       ledger_s += static_cast<double>(used_seconds(row.used, "pool/hosts"));
       ledger_spent += static_cast<double>(used_seconds(row.used, "pool/cost")) * 1e6 / kHourS;
       ++rows;
