@@ -114,7 +114,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 		log.Error("cannot set up authentication (--auth-key)", zap.Error(err))
 		return exitUsage
 	}
-	if options.Samples, err = samples.Open(settings.DataDir); err != nil {
+	if options.Samples, err = samples.Open(settings.DataDir, backend.MakeDataDir); err != nil {
 		log.Error("cannot open the directory for cluster statistics (--data-dir)", zap.Error(err))
 		return exitFailure
 	}

@@ -58,7 +58,7 @@ func TestAShortRecordKeepsEverySampleInALongRange(t *testing.T) {
 
 func TestHostChangesAreBoundedAndSurviveARestart(t *testing.T) {
 	folder := t.TempDir()
-	s, err := Open(folder)
+	s, err := Open(folder, anyFolder)
 	require.NoError(t, err)
 	healthy := hostStatus{"healthy", HostChange{State: "UP"}}
 	drained := func(i int) HostChange { return HostChange{State: "DRAINED", Drained: true, DrainReason: fmt.Sprint(i)} }
@@ -66,7 +66,7 @@ func TestHostChangesAreBoundedAndSurviveARestart(t *testing.T) {
 		s.hosts.observe([]hostStatus{healthy, {"flaky", drained(i / 2)}}, minute(i).Time)
 	}
 	require.NoError(t, s.hosts.save())
-	s, err = Open(folder)
+	s, err = Open(folder, anyFolder)
 	require.NoError(t, err)
 	require.Empty(t, s.HostChanges("healthy"))
 	changes := s.HostChanges("flaky")

@@ -55,8 +55,9 @@ type Store struct {
 	elections electionLog
 }
 
-// Open reads what a folder has; "" keeps the samples in memory alone.
-func Open(folder string) (*Store, error) {
+// Open reads what a folder has; "" keeps the samples in memory alone. It calls accept after
+// it has recognized the folder's files, and before it writes any.
+func Open(folder string, accept func(folder string) error) (*Store, error) {
 	s := &Store{}
 	if folder == "" {
 		return s, nil
@@ -66,6 +67,9 @@ func Open(folder string) (*Store, error) {
 	}
 	s.path = filepath.Join(folder, "samples.jsonl")
 	text, err := readOwn(s.path, hasSamples)
+	if err == nil {
+		err = accept(folder)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ func minute(i int) Sample {
 
 func TestSamplesOutliveARestartAndACutLine(t *testing.T) {
 	folder := t.TempDir()
-	s, err := Open(folder)
+	s, err := Open(folder, anyFolder)
 	require.NoError(t, err)
 	for i := range 3 {
 		require.NoError(t, s.Add(minute(i)))
@@ -28,16 +28,16 @@ func TestSamplesOutliveARestartAndACutLine(t *testing.T) {
 	text, err := os.ReadFile(s.path)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(s.path, text[:len(text)-9], 0o644))
-	s, err = Open(folder)
+	s, err = Open(folder, anyFolder)
 	require.NoError(t, err)
 	require.NoError(t, s.Add(minute(3)))
-	s, err = Open(folder)
+	s, err = Open(folder, anyFolder)
 	require.NoError(t, err)
 	require.Equal(t, []Sample{minute(0), minute(1), minute(3)}, s.samples)
 }
 
 func TestAMonthIsBoundedAndLosesNoFailure(t *testing.T) {
-	s, err := Open("")
+	s, err := Open("", anyFolder)
 	require.NoError(t, err)
 	const days = 33
 	for i := range days * 24 * 60 {
@@ -58,7 +58,7 @@ func TestAMonthIsBoundedAndLosesNoFailure(t *testing.T) {
 }
 
 func TestALookAtTheClusterHasEachElectionOnce(t *testing.T) {
-	s, err := Open("")
+	s, err := Open("", anyFolder)
 	require.NoError(t, err)
 	answers := map[string]string{
 		"clusterstatus": `{"jobs_running": 3, "jobs_pending": 9, "leader_id": 2, "last_election_time": "2026-01-05T11:00:00Z", "last_election_took_ms": 31}`,
