@@ -134,3 +134,12 @@ func TestAnonymousRequestsToAClusterWithTLSSeeNoPrivateData(t *testing.T) {
 		s.await(s.token, line, 200, "skunkworks")
 	}
 }
+
+func TestACoordinatorDoesNotLearnWhetherAUserExists(t *testing.T) {
+	s := newSite(t)
+	for user, learns := range map[string]bool{"cora": false, "ada": true, "eve": true} {
+		status, body := s.send(s.tokens[user], `PUT accounts/lab/users/nousr {}`)
+		require.Equal(t, 200, status, body)
+		require.Equal(t, learns, strings.Contains(body, "has no user 'nousr'"), "%s: %s", user, body)
+	}
+}

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -14,6 +15,7 @@
 #include "libxce/client/context.h"
 #include "libxce/client/local_names.h"
 #include "libxce/client/operations.h"
+#include "model/access/roles.h"
 #include "model/codes/site.h"
 #include "model/configuration/pool_rules.h"
 #include "model/review/likely_mistakes.h"
@@ -74,6 +76,14 @@ bool may_exist(bool (*look_up)(const std::string&), const std::string& name,
       .value_or(true);
 }
 
+// A token does not give access to the API server's machine, so its users and groups are private.
+bool may_learn_names(xcecli_ctx_t ctx, CheckBudget* budget) {
+  if (ctx->role() != HostRole_apiserver) return true;
+  AccessInfo access;
+  return budget->allows_read() && access_info(ctx, {}, &access) >= 0 &&
+         authz::scope_of(access.viewer.role, authz::Right::kSeeHidden) == authz::Scope::kAll;
+}
+
 }  // namespace
 
 std::vector<std::string> resource_hints(xcecli_ctx_t ctx, const JobSpec& spec) {
@@ -102,12 +112,13 @@ std::vector<std::string> setting_mistakes(xcecli_ctx_t ctx, const Configuration&
   Configuration all;
   if (!cli::undefined_uses(changed).empty() && read_named_records(ctx, &budget, &all))
     site.records = &all;
-  site.has_user = [&](const std::string& name) {
-    return may_exist(may_be_local_user, name, budget);
+  std::optional<bool> learns_names;  // read for the first name
+  const auto exists = [&](bool (*look_up)(const std::string&), const std::string& name) {
+    if (!learns_names) learns_names = may_learn_names(ctx, &budget);
+    return !*learns_names || may_exist(look_up, name, budget);
   };
-  site.has_group = [&](const std::string& name) {
-    return may_exist(may_be_local_group, name, budget);
-  };
+  site.has_user = [&](const std::string& name) { return exists(may_be_local_user, name); };
+  site.has_group = [&](const std::string& name) { return exists(may_be_local_group, name); };
   if (ctx->role() == HostRole_apiserver) site.machine = "the API server's machine";
   std::vector<std::string> lines;
   for (const cli::LikelyMistake& mistake : cli::likely_mistakes(changed, site))
