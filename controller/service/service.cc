@@ -43,12 +43,17 @@ bool is_for_reader(OpCode ask) {
          ask == OpCode::kSchedAdmin;
 }
 
-// The state machine decides about a write that is resent or has an operation key, because an
-// earlier attempt may have been applied. A hello is answered, so that the client gets the refusal
-// for its request. A standby redirects.
+bool may_be_repeat(const Request& write) {
+  const auto* const spec = std::get_if<JobSpec>(std::get_if<Op>(&write.what));
+  return write.resent || write.op_hash != 0 || (spec != nullptr && !spec->submit_key.empty());
+}
+
+// The state machine decides about a write that may be a repeat, because an earlier attempt may have
+// been applied. A hello is answered, so that the client gets the refusal for its request. A standby
+// redirects.
 bool is_refused_at_once_if_blocked(const Request& request, bool is_serving) {
   if (request.ask == OpCode::kHello || request.ask == OpCode::kAuditDenial) return false;
-  if (is_write(request.ask)) return is_serving && !request.resent && request.op_hash == 0;
+  if (is_write(request.ask)) return is_serving && !may_be_repeat(request);
   return is_serving || request.stale_ok || request.ask == OpCode::kAuditRead;
 }
 

@@ -116,8 +116,11 @@ struct Operate {
 };
 
 Result operate_as(ApplyContext& context, const Command& command) {
-  if (const CodedText why = refusal_if_blocked(context.tables.access, command.who); !why.empty())
-    return refuse(why);
+  if (const CodedText why = refusal_if_blocked(context.tables.access, command.who); !why.empty()) {
+    const auto* const spec = std::get_if<JobSpec>(&command.op);
+    if (spec == nullptr) return refuse(why);
+    return repeated_submission(context.tables, command.who, *spec).value_or(refuse(why));
+  }
   if (Result stale = check_origin(context.tables, command); stale.status) return stale;
   renew_work_budget(context.tables);
   Result result = std::visit(Operate{context, command}, command.op);
@@ -127,8 +130,10 @@ Result operate_as(ApplyContext& context, const Command& command) {
   if (std::holds_alternative<PolicyControl>(command.op) ||
       std::holds_alternative<ConfigChange>(command.op))
     hold_jobs_of_former_members(context);
-  if (const auto* const change = std::get_if<ConfigChange>(&command.op))
+  if (const auto* const change = std::get_if<ConfigChange>(&command.op)) {
     hold_jobs_of_blocked_users(context, change->put.access->blocked_users);
+    update_reasons_of_unblocked_users(context, change->remove.access->blocked_users);
+  }
   return result;
 }
 

@@ -27,6 +27,7 @@
 #include "libxce/client/why_json.h"
 #include "model/codes/access.h"
 #include "model/codes/coded_status.h"
+#include "model/codes/jobs.h"
 #include "model/codes/scheduler.h"
 #include "model/codes/service.h"
 #include "model/types/packed_step.h"
@@ -113,8 +114,13 @@ absl::StatusOr<Submitted> submit(Session& session, Submission* job) {
   xce_error_t last{};
   xcecli_last_error(&last);
   if (rc.status().code() != absl::StatusCode::kAlreadyExists || last.job == 0) return rc.status();
-  ASSIGN_OR_RETURN(const auto same, runs_the_same(session, last.job, spec));
-  if (same > 0) return Submitted{last.job, same, true};
+  const absl::StatusOr<uint32_t> same = runs_the_same(session, last.job, spec);
+  // A blocked user cannot read the job, but the controller has compared it.
+  if (!same.ok() && spec.step == nullptr &&
+      coded_text_of(rc.status()).is(code::kJobAlreadySubmitted))
+    return Submitted{last.job, count_of(spec, Job()), true};
+  RETURN_IF_ERROR(same.status());
+  if (*same > 0) return Submitted{last.job, *same, true};
   return absl::AlreadyExistsError(absl::StrCat(
       "the submit key was already used for job ", last.job, ", which runs a different command; ",
       "use another --submit-key, or see 'xce job ", last.job, "'"));

@@ -413,6 +413,20 @@ TEST(Privacy, FiltersEventsAndEndsASubscriptionWhoseRightsChange) {
   EXPECT_EQ(cluster.pushed_to("olga"), Ids{0});
 }
 
+TEST(Blocking, AnswersARepeatWithASubmitKey) {
+  RoleCluster cluster;
+  JobSpec spec = RoleCluster::job();
+  spec.submit_key = "nightly";
+  ASSERT_EQ(cluster.call("ann", OpCode::kJobSubmit, Op(spec)).status, 0);
+  AccessPolicy policy;
+  policy.blocked_users = {"ann"};
+  ConfigChange change;
+  change.put.access = std::move(policy);
+  ASSERT_EQ(cluster.call("root", OpCode::kConfigChange, Op(change)).status, 0);
+  EXPECT_EQ(cluster.call("ann", OpCode::kJobSubmit, Op(spec)).message.code(),
+            "job_already_submitted");
+}
+
 TEST(Blocking, RefusesReadsEndsSubscriptionsAndIsHiddenFromUsers) {
   RoleCluster cluster;
   ASSERT_EQ(cluster.call("ann", OpCode::kSubscribe, Subscription()).status, 0);

@@ -79,6 +79,17 @@ class RolesTest(unittest.TestCase):
         shown = self.admin.json("xce role show")
         return shown["administrators"], shown["operators"], shown["coordinators"]
 
+    def test_a_blocked_users_repeat_names_the_earlier_job(self) -> None:
+        submit = "xce submit --quiet --submit-key nightly -- true"
+        job = self.member(submit).strip()
+        self.admin("xce block bin")
+        try:
+            self.assertEqual(self.member(submit).strip(), job)
+            self.refuses(self.member, submit.replace("nightly", "other"), DENIED, "is blocked")
+        finally:
+            self.admin("xce unblock bin")
+        self.assertIn("the block has ended", self.member(f"xce job {job}"))
+
     def test_an_operator_manages_jobs_and_hosts_but_no_policy(self) -> None:
         job = self.submit(self.member)
         self.refuses(self.helper, f"xce hold {job}", DENIED)

@@ -310,6 +310,13 @@ Result try_submit(const Tables& tables, const Identity& who, int64_t now_ms, Job
   return check_limits(tables, who, spec.user, {1, tables.jobs.live().weight(*job)});
 }
 
+std::optional<Result> repeated_submission(const Tables& tables, const Identity& who, JobSpec spec) {
+  if (spec.submit_key.empty() || set_owner(who, spec).status != 0) return std::nullopt;
+  const SubmitKeys::Made* const made = tables.keys.find(spec.user, spec.submit_key);
+  if (made == nullptr) return std::nullopt;
+  return duplicate(*made, spec);
+}
+
 Result submit(ApplyContext& context, const Command& command, const JobSpec& request) {
   const Tables& tables = context.tables;
   Job record;  // filled in place: a job is large, and each move of it slows a replay

@@ -3,6 +3,8 @@
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_SUBMIT_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_COMMANDS_SUBMIT_H_
 
+#include <optional>
+
 #include "controller/state/tables/tables.h"
 
 namespace xce::state {
@@ -10,6 +12,9 @@ namespace xce::state {
 // Adds the jobs, or refuses with E_XCE_PERM, E_XCE_INVALID, E_XCE_NOENT (queue), E_XCE_BUSY, or
 // E_XCE_DUP_JOB (submit key).
 Result submit(ApplyContext& context, const Command& command, const JobSpec& spec);
+
+// What submit() returns if the submit key has already made a job.
+std::optional<Result> repeated_submission(const Tables& tables, const Identity& who, JobSpec spec);
 
 // For a dry run: see State::try_submit().
 Result try_submit(const Tables& tables, const Identity& who, int64_t now_ms, Job* job);

@@ -62,6 +62,33 @@ TEST_F(BlockedUsers, KeepTheirRunningJobsButStartNoOthers) {
   EXPECT_EQ(job(waiting).state, JobState::kPending);
 }
 
+TEST_F(BlockedUsers, HaveNoJobThatSaysSoAfterTheBlock) {
+  const JobId waiting = run(alice(), a_job()).job;
+  const JobId held = run(alice(), a_job()).job;
+  control(alice(), JobAction::kHold, {held});
+  ASSERT_EQ(block("alice"), "");
+  EXPECT_EQ(block("alice", false, bob()), "config_change_denied");
+  EXPECT_EQ(job(waiting).reason.code(), "held_not_admitted");
+  ASSERT_EQ(block("alice", false), "");
+  EXPECT_EQ(job(waiting).state, JobState::kHeld);
+  EXPECT_EQ(job(waiting).reason.code(), "held_since_block");
+  EXPECT_EQ(job(held).reason.code(), "held_by_user");
+}
+
+TEST_F(BlockedUsers, GetTheJobThatTheirSubmitKeyHasMade) {
+  JobSpec spec = a_job();
+  spec.submit_key = "nightly";
+  const JobId first = run(alice(), spec).job;
+  ASSERT_EQ(block("alice"), "");
+  const Result repeat = run(alice(), spec);
+  EXPECT_TRUE(repeat.existing);
+  EXPECT_EQ(repeat.job, first);
+  ++spec.body_hash;  // as from another shell
+  EXPECT_EQ(run(alice(), spec).job, first);
+  spec.submit_key = "other";
+  EXPECT_EQ(run(alice(), spec).message.code(), "user_is_blocked");
+}
+
 TEST_F(BlockedUsers, NeverIncludeRootAGroupOrTheSender) {
   for (const char* const name : {"root", "@staff", "ann,bob", ""})
     EXPECT_EQ(block(name), "invalid_blocked_user") << name;

@@ -6,6 +6,7 @@
 
 #include "controller/state/operations/jobs/holds.h"
 #include "model/access/roles.h"
+#include "model/codes/access.h"
 #include "model/codes/reasons.h"
 #include "model/codes/site.h"
 
@@ -53,6 +54,21 @@ void hold_jobs_of_blocked_users(ApplyContext& context, const std::vector<std::st
   for (const std::string& user : std::set<std::string>(users.begin(), users.end())) {
     CodedText why = authz::refusal_if_blocked(context.tables.access, user);
     if (!why.empty()) hold_waiting_jobs(context, user, [&why](const JobSpec&) { return why; });
+  }
+}
+
+void update_reasons_of_unblocked_users(ApplyContext& context,
+                                       const std::vector<std::string>& users) {
+  for (const std::string& user : std::set<std::string>(users.begin(), users.end())) {
+    if (!authz::refusal_if_blocked(context.tables.access, user).empty()) continue;
+    const CodedText outdated = code::kHeldNotAdmitted(code::kUserIsBlocked(user));
+    for (const JobId id : context.tables.jobs.of_user(user)) {
+      context.count_progress();
+      Job* const job = context.tables.jobs.all().at(id);
+      if (job == nullptr || job->state != JobState::kHeld || job->reason != outdated) continue;
+      job->reason = code::kHeldSinceBlock(user);
+      apply_holds(context, *job);
+    }
   }
 }
 

@@ -14,6 +14,9 @@ namespace xce::state {
 void hold_jobs_of_former_members(ApplyContext& context);
 // The same for those of these users who are blocked.
 void hold_jobs_of_blocked_users(ApplyContext& context, const std::vector<std::string>& users);
+// For those of these users who are not blocked: their jobs stay held, but no longer say "is blocked".
+void update_reasons_of_unblocked_users(ApplyContext& context,
+                                       const std::vector<std::string>& users);
 
 }  // namespace xce::state
 
