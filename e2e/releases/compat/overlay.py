@@ -62,17 +62,18 @@ class _Edit(NamedTuple):
 
 _PRODUCTION = "e2e/production/follow.py"
 _EDITS = (
-    # Texts in error messages: a wording, and the size limit of a join file.
+    # Texts in error messages: wordings, and the size limit of a join file.
     _Edit(("0.3",), _PRODUCTION, '"nobody vouches for you"', '"can authenticate you"'),
+    _Edit(("0.3",), _PRODUCTION, "there is a worker node1 already", "node1 already exists"),
     _Edit(("0.4", "0.5", "0.6"), _PRODUCTION, '"1048576"', '"67108864"'),
     # It awaits a refused stop. The host may become unreachable before it has been idle for long
     # enough, and its pool then tries the stop only after the join timeout.
     _Edit(
         ("0.6",),
         "e2e/pools/restores_test.py",
-        '        self.check_that_a_new_scheduler_spares_the_busy_host(pool)\n',
+        "        self.check_that_a_new_scheduler_spares_the_busy_host(pool)\n",
         '        pool.modify("--join-timeout=10s")\n'
-        '        self.check_that_a_new_scheduler_spares_the_busy_host(pool)\n',
+        "        self.check_that_a_new_scheduler_spares_the_busy_host(pool)\n",
     ),
 )
 

@@ -6,7 +6,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
+import turning_points
 from scenario import Command, Scenario, Step
+from turning_points import ENDED
 
 # What each step showed. A run that could not continue is shorter than its scenario.
 Run = list[dict[str, Any]]
@@ -19,10 +21,15 @@ _MAPS = frozenset(
     gres used_gres task_gres gres_indices licenses states exit_codes counts""".split()
 )
 _CHOICE = "choice among equal hosts"
-_EMPTY = ('""', '"(null)"', json.dumps('""'))  # the last is JSON within a line of text
+# The last is JSON within a line of text.
+_EMPTY = ('""', '"(null)"', '"none"', '"None"', json.dumps('""'))
 _UNKNOWN_CODES = (2, 3)  # of xce: an invalid option or value, or no such job, host or queue
 _DECISIVE = re.compile(r"failure|jobs\[[^]]*\](\.state|\.hosts\b.*)?|reservations\[[^]]*\]")
-_ENDED = ("COMPLETED", "FAILED", "KILLED", "TIMEOUT", "LOST")
+# The reasons of a job that waits for something that an earlier job in line can take.
+_WAITS_IN_LINE = (
+    "resources priority license array_limit queue_limit account_limit qos_limit".split()
+)
+_KEYED_CALL = re.compile(r"""(cd \S+;)?.*Executor\(key="k".* as e: show\((.*)\)'""")
 _HOOK = re.compile(r"processes\[(\d+\.hook\.\w*)\]")  # see tools/record
 _PRINTED_MAX_NODES = re.compile(r"output(\[\d+\])?(\.jobs\[\d+\])?\.max_nodes")
 
@@ -137,6 +144,20 @@ def _slurm_reservation(job: dict[str, Any]) -> str:
     return str(job.get("reservation", "")) if job.get("slurm_variables") else ""
 
 
+def _waits_unexplained(job: dict[str, Any], seen: dict[str, Any]) -> bool:
+    """A job with dependencies has that reason from its submission until a scheduler looks at it."""
+    if job.get("state") != "PENDING" or job.get("why") not in ("none", "dependency"):
+        return False
+
+    def awaits(need: dict[str, Any], other: dict[str, Any]) -> bool:
+        if need["kind"] == "singleton":
+            return all(other[key] == job[key] for key in ("user", "name"))
+        return need["job_id"] in (other["id"], other["array_id"])
+
+    others = [j for j in seen["jobs"].values() if j != job and j.get("state") not in ENDED]
+    return not any(awaits(need, j) for need in job.get("dependencies", ()) for j in others)
+
+
 def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -> str | None:
     """Names a case that an accepted difference must distinguish by the jobs, not the command."""
     jobs = [_job_at(path, old) for path, _, _ in decisive]
@@ -149,22 +170,33 @@ def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -
     named = {f"reservations[{_slurm_reservation(job)}]" for job in old.get("jobs", {}).values()}
     if all(path in named for path, _, _ in decisive):
         return "reservation that a Slurm job names"
-    if all(job.get("state") == "PENDING" and job.get("why") == "none" for job in jobs) and any(
+    if all(_waits_unexplained(job, old) for job in jobs) and any(
         job.get("why") == "reservation" and job.get("reservation") for job in old["jobs"].values()
     ):
         return "unexplained wait behind a job for a reservation"
     return None
 
 
+def _repeats_call_elsewhere(steps: Scenario) -> bool:
+    """Whether the last step repeats a keyed Python call, for the first time in its directory."""
+
+    def call(step: Step) -> tuple[str, str] | None:
+        match = _KEYED_CALL.fullmatch(step.line) if isinstance(step, Command) else None
+        return (match[1] or "", match[2]) if match else None
+
+    *earlier, last = map(call, steps)
+    return bool(last and last not in earlier and any(c and c[1] == last[1] for c in earlier))
+
+
 def _order_case(values: list[_Value], new: Run) -> tuple[str, str, str] | None:
     """Names a job that a requeue has moved back in line. `new` ends at this step."""
     for path, old_text, new_text in values:
         job = _job_at(path, new[-1]) if path.endswith(("].state", "].why")) else {}
-        if job.get("state") != "PENDING" or job.get("why") not in ("resources", "priority"):
+        if job.get("state") != "PENDING" or job.get("why") not in _WAITS_IN_LINE:
             continue
         if job["slurm_variables"] and job["starts"]:
             return "place of a requeued Slurm job", old_text, new_text
-        if any(_job_at(path, seen).get("state") in _ENDED for seen in new if "jobs" in seen):
+        if any(_job_at(path, seen).get("state") in ENDED for seen in new if "jobs" in seen):
             return "place of a job that was requeued after its end", old_text, new_text
     return None
 
@@ -214,14 +246,16 @@ def _was_unknown(step: Step, old: dict[str, Any]) -> bool:
     line = step.line if isinstance(step, Command) else ""
     if line.startswith("starts "):  # see tools/starts
         return old.get("output") == ["refused"]
+    if "XDG_CONFIG_HOME=" in line:  # a client with another settings file
+        return bool(old.get("exit_code"))
     return line.startswith("xce ") and old.get("exit_code") in _UNKNOWN_CODES
 
 
 def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
     """Returns each difference once, at the step where it appears.
 
-    It ends where a job's state, hosts or place differ, or which reservations exist, because the
-    rest would be consequences.
+    It ends where a job's state, hosts or place differ, or which reservations exist, and at a
+    turning point, because the rest would be consequences.
     """
     found = []
     earlier: set[_Value] = set()
@@ -231,6 +265,8 @@ def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
         values = _mark_other_users(values, step, old_seen)
         unknown = _was_unknown(step, old_seen)
         own = [value for value in values if value[0].startswith(("output", "exit_code"))]
+        if "jobs" in new_seen and (point := turning_points.find(old_seen, new_seen)):
+            return found + [Difference(index, step, "turning point", _ABSENT, _text(point))]
         if moved := _order_case(values, new[: index + 1]):
             return found + [Difference(index, step, *moved)]
         if decisive := [value for value in values if _DECISIVE.fullmatch(value[0])]:
@@ -238,6 +274,8 @@ def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
             codes = [value for value in own if value[0] == "exit_code"]
             if case := _case_of(decisive, old_seen, new_seen):
                 decisive = [(case, *decisive[0][1:])]
+            elif _repeats_call_elsewhere(scenario[: index + 1]):
+                decisive = [(f"{path} from another directory", a, b) for path, a, b in decisive]
             return found + [
                 Difference(index, step, *value, unknown) for value in failures or codes + decisive
             ]

@@ -228,6 +228,16 @@ class CompareTest(unittest.TestCase):
         self.assertEqual(path(waiting), "jobs[].state")
         self.assertEqual(path(waiting | {"why": "resources"}, "exam"), "jobs[].state")
 
+    def test_a_dependency_explains_a_wait_only_while_its_job_has_not_ended(self) -> None:
+        for state, is_case in (("COMPLETED", True), ("RUNNING", False)):
+            job = {"why": "dependency", "dependencies": [{"kind": "afterok", "job_id": 1}]}
+            jobs = {
+                "1": {"id": 1, "array_id": None, "state": state},
+                "2": {"id": 2, "array_id": None, "why": "reservation", "reservation": "exam"},
+            }
+            runs = ([{"jobs": jobs | {"3": job | {"state": s}}}] for s in ("PENDING", "RUNNING"))
+            self.assertEqual("unexplained" in compared(*runs)[0], is_case, state)
+
     def test_a_reservation_is_a_named_case_only_if_a_slurm_job_names_it(self) -> None:
         def path(slurm: bool, state: str, kept: dict[str, Any]) -> str:
             job = {"state": "PENDING", "reservation": "exam", "slurm_variables": slurm}
@@ -239,6 +249,34 @@ class CompareTest(unittest.TestCase):
         self.assertEqual(path(False, "HELD", {}), "jobs[].state")
         self.assertEqual(path(True, "PENDING", {"exam": {}}), "reservation that a Slurm job names")
         self.assertEqual(path(False, "PENDING", {"exam": {}}), "reservations[]")
+
+    def test_a_turning_point_needs_its_situation(self) -> None:
+        def is_point(job: dict[str, Any], change: dict[str, Any]) -> bool:
+            site = {"queues": {"q": {"max_nodes": 1, "max_time_s": 60}}}
+            before = {"state": "RUNNING", "queue": "q", "hosts": ["n1"]} | job
+            old, new = ([site | {"jobs": {"1": x}}] for x in (before, before | change))
+            return "turning point" in compared(old, new)[0]
+
+        held, slurm = {"state": "HELD"}, {"slurm_variables": True}
+        card = {"allocations": [{"gres": {"gpu": 1}}]}
+        for job, change, other in (
+            ({"nodes": 2}, held, {"nodes": 1}),
+            (slurm | {"time_limit_s": 61}, held, {"time_limit_s": 60}),
+            (slurm | {"time_limit_s": 61}, held, {"slurm_variables": False}),
+            (slurm | {"time_limit_s": None}, {"time_limit_s": 60}, {"slurm_variables": False}),
+            ({"state": "PENDING", "reservation": "r"}, {"state": "FAILED"}, {"reservation": ""}),
+            ({"gres": {"shard": 1}, "allocations": []}, card, {"gres": {}}),
+        ):
+            self.assertTrue(is_point(job, change), job)
+            self.assertFalse(is_point(job | other, change), other)
+
+    def test_a_keyed_call_is_marked_only_once_per_directory(self) -> None:
+        call = """py 'with xce.Executor(key="k") as e: show(e.submit(square, 3).result())'"""
+        for lines, is_marked in (([call, f"cd x; {call}"], True), ([call, call], False)):
+            steps: scenario.Scenario = [Command("ann", line) for line in lines]
+            none: dict[str, Any] = {"jobs": {}}
+            [found] = differences(steps, [none, none], [none, {"jobs": {"1": {}}}])
+            self.assertEqual("another directory" in found.what, is_marked)
 
     def test_a_checkpoint_is_marked_only_for_another_user(self) -> None:
         jobs = {"1": {"user": "ann", "checkpoint": "/a"}}
