@@ -15,6 +15,7 @@
 #include "controller/service/writes/scheduler_release.h"
 #include "model/types/job_queues.h"
 #include "model/wire/codec.h"
+#include "model/wire/since.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {
@@ -477,6 +478,46 @@ TEST(SchedulerRelease, IsNeededOnlyForWhatSchedulersEnforce) {
   ConfigChange change;
   change.put.qos.emplace_back().preempts = {"low"};
   EXPECT_EQ(scheduler_release_for_op(change).version, 5);
+}
+
+// Each release sends a configuration back without the fields that it does not know.
+TEST_F(OlderPeersTest, AClientThatReplacesRecordsKeepsTheSettingsOfLaterReleases) {
+  set_controllers(kRelease);
+  const auto worker = join_worker();
+  ConfigChange change;
+  Queue& queue = change.put.queues.emplace_back();
+  queue.name = "night";
+  queue.wait_time_s = queue.preempt_notice_s = queue.max_memory_per_cpu_mb = 20;
+  queue.exclusive = true;
+  Qos& qos = change.put.qos.emplace_back();
+  qos.name = "large";
+  qos.max_gres = {{"gpu:t4", 2}};
+  qos.min_nodes = qos.min_job_cpus = qos.min_job_gpus = 2;
+  qos.deny_on_limit = true;
+  Association& account = change.put.associations.emplace_back();
+  account.account = "lab";
+  account.coordinators = {"cora"};
+  Reservation& reservation = change.put.reservations.emplace_back();
+  reservation.name = "course";
+  reservation.users = {"alice"};
+  reservation.hosts = {"s1"};
+  reservation.host_count = 1;
+  reservation.start_ms = 4'000'000'000'000;
+  reservation.end_ms = reservation.start_ms + 3'600'000;
+  ASSERT_EQ(write(change), 0) << message_;
+  const auto digest = [this] {
+    const auto answer =
+        root_->call([](wire::Request::Builder request) { request.initOp().setConfigRead(); });
+    return answer->reply().getBody().getConfig().getDigest();
+  };
+  const uint64_t before = digest();
+  for (const char* release : {"0.5.0", "0.6.0"}) {
+    const Op older = wire::without_newer(change, version_of(release));
+    EXPECT_EQ(send(*connect(Role::kUser, release), 1, older)->reply().getStatus(), 0) << release;
+    EXPECT_EQ(digest(), before) << release;
+  }
+  ASSERT_EQ(write(wire::without_newer(change, version_of("0.6.0"))), 0) << message_;
+  EXPECT_NE(digest(), before);
 }
 
 }  // namespace

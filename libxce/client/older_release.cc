@@ -6,26 +6,25 @@
 
 #include "libxce/client/implicit_fields.h"
 #include "model/codes/client.h"
+#include "model/meanings/queue_changes.h"
 #include "model/wire/since.h"
 
 namespace xce::client {
 namespace {
 
-// The request has no values for settings newer than `version`, so it need not name them.
-void drop_newer_queue_settings(wire::Op::Builder op, ClusterVersion version) {
-  constexpr uint32_t kSettingsOf04 = (bit_of(QueueChange::grace_s) << 1) - 1;
-  constexpr uint32_t kSettingsOf05 = (bit_of(QueueChange::priority_factor) << 1) - 1;
-  constexpr uint32_t kSettingsOf06 = (bit_of(QueueChange::wait_time_s) << 1) - 1;
-  if (!op.isQueueCtrl() || version >= version_of("0.7.0")) return;
-  uint32_t known = op.getQueueCtrl().getMask() & kSettingsOf06;
-  if (version < version_of("0.6.0")) known &= kSettingsOf05;
-  if (version < version_of("0.5.0")) known &= kSettingsOf04;
-  if (known != 0) op.getQueueCtrl().setMask(known);
+// A cluster has no values for settings newer than its version, so a request need not reset them.
+// One that has such a value is still refused. So is one that names nothing else.
+bool drop_newer_queue_settings(wire::QueueCtrl::Builder control, ClusterVersion version) {
+  const uint32_t known = control.getMask() & queue_changes_at(version);
+  if (known == 0 || known == control.getMask()) return false;
+  control.setMask(known);
+  return true;
 }
 
 }  // namespace
 
 bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion version) {
+  if (op.isQueueCtrl()) return drop_newer_queue_settings(op.getQueueCtrl(), version);
   bool dropped = false;
   const auto drop = [&](ImplicitField kind, capnp::DynamicStruct::Builder from,
                         std::initializer_list<const char*> names) {
@@ -61,7 +60,6 @@ CodedText fit_to_primary(wire::Op::Builder op, uint32_t implicit, const std::str
   drop_implicit(op, implicit, version);
   const auto newer = wire::first_newer(op.asReader(), version);
   if (newer) return code::kPrimaryTooOld(newer->name, version_text(newer->version), release);
-  drop_newer_queue_settings(op, version);
   return {};
 }
 

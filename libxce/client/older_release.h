@@ -12,8 +12,8 @@
 
 namespace xce::client {
 
-// Clears those of the `implicit` fields (implicit_fields.h) that are newer than `version`. Returns
-// whether any of them was set.
+// Clears those of the `implicit` fields (implicit_fields.h) that are newer than `version`, and the
+// newer bits in the mask of a queue change. Returns whether any of them was set.
 bool drop_implicit(wire::Op::Builder op, uint32_t implicit, ClusterVersion version);
 
 // Drops the implicit fields that a primary of `release` does not know. Returns why the rest must

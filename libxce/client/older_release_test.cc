@@ -6,6 +6,7 @@
 #include "libxce/client/implicit_fields.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/testing/client_fixture.h"
+#include "model/meanings/queue_changes.h"
 
 namespace xce::client {
 namespace {
@@ -120,6 +121,22 @@ TEST(OlderRelease, ResendsWithoutImplicitFieldsWhileTheClusterVersionIsOlder) {
   ASSERT_EQ(xcecli_start(client), 0);
   EXPECT_EQ(write(client, plain_sbatch_job()), 0) << error().message;
   EXPECT_EQ(primary.count(Which::JOB_SUBMIT), 2U);
+}
+
+TEST(OlderRelease, ResendsAQueueChangeWithoutTheSettingsThatTheClusterLacks) {
+  MockMaster primary([](const Seen& seen) {
+    Answer answer = status((seen.queue_mask & ~queue_changes_at(6)) != 0 ? E_XCE_INVALID : 0);
+    answer.release = kRelease;
+    answer.cluster_version = "0.6";
+    return answer;
+  });
+  Client client({primary.port()});
+  ASSERT_EQ(xcecli_start(client), 0);
+  QueueControl control{QueueAction::kUpdate, {}, kAllChanges<QueueChange>};
+  EXPECT_GE(write(client, control), 0) << error().message;
+  EXPECT_EQ(primary.seen().back().queue_mask, queue_changes_at(6));
+  control.mask = bit_of(QueueChange::exclusive);  // an empty mask would name the first settings
+  EXPECT_EQ(write(client, control), -E_XCE_INVALID);
 }
 
 TEST(OlderRelease, DoesNotResendWhenTheClusterKnowsTheFields) {

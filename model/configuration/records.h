@@ -69,7 +69,7 @@ inline void add_record(const Topology& topology, Configuration* to) { to->topolo
 // False for the fields that the controllers maintain: counters, usage, status and modify index.
 constexpr bool is_setting(std::string_view field) {
   return field != "pending" && field != "running" && field != "used" && field != "status" &&
-         field != "modify_index" && field != "exact_limits";
+         field != "modify_index" && field != "exact_limits" && field != "grace_time_is_notice";
 }
 
 // Hashes the settings of a value. The result is 0 if all have their zero values, so that a field

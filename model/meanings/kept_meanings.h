@@ -21,6 +21,8 @@ enum class KeptMeaning : uint32_t {
   kPlainPatterns = 1U << 5,      // %b and %r in its file names are text
   kTaskCount = 1U << 6,          // when its number of hosts changes
   kPlaceAfterEnd = 1U << 7,      // if it is requeued after it has ended
+  // It inherits the SLURM_* variables of the job that submitted it. The same jobs keep both.
+  kOuterSlurmVariables = kPlaceAfterEnd,
 
   // Release 0.6 stored these as Job::compatibility.
   kGpuNumbers = 1U << 8,          // instead of UUIDs

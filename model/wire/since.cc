@@ -157,4 +157,17 @@ void clear_newer(capnp::DynamicStruct::Builder message, ClusterVersion version) 
   KJ_IF_MAYBE (field, message.which()) look_in(message.get(*field));
 }
 
+void copy_newer(capnp::DynamicStruct::Reader from, ClusterVersion version,
+                capnp::DynamicStruct::Builder to) {
+  for (const auto field : from.getSchema().getNonUnionFields()) {
+    if (!from.has(field)) continue;
+    if (version_in(field.getProto().getAnnotations()) > version) {
+      to.set(field, from.get(field));
+    } else if (field.getType().isStruct()) {
+      copy_newer(from.get(field).as<capnp::DynamicStruct>(), version,
+                 to.get(field).as<capnp::DynamicStruct>());
+    }
+  }
+}
+
 }  // namespace xce::wire

@@ -37,6 +37,10 @@ bool clear_if_newer(capnp::DynamicStruct::Builder message, const char* name,
 xce::Op without_newer(const xce::Op& op, ClusterVersion version);
 void clear_newer(capnp::DynamicStruct::Builder message, ClusterVersion version);
 
+// Copies the fields that are newer than `version`, also those of member structs, but not of lists.
+void copy_newer(capnp::DynamicStruct::Reader from, ClusterVersion version,
+                capnp::DynamicStruct::Builder to);
+
 }  // namespace xce::wire
 
 #endif  // XCE_MODEL_WIRE_SINCE_H_

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "model/meanings/kept_meanings.h"
 #include "model/types/packed_step.h"
 #include "submission/layout/job_variables.h"
 #include "submission/sheet/sheet_rows.h"
@@ -33,20 +34,25 @@ size_t first_place_of(const Job& job, size_t hosts) {
   return 0;
 }
 
+// Slurm's commands have removed the outer job's variables already, and have added some for this job.
+bool replaces_outer_slurm_variables(const ShepherdSpec& spec) {
+  return !spec.job.spec.options->slurm && layout::is_of_slurm_job(spec.env) &&
+         !keeps(spec.job, KeptMeaning::kOuterSlurmVariables);
+}
+
 }  // namespace
 
 std::vector<std::string> submitted_environment(const ShepherdSpec& spec) {
   std::vector<std::string> env = with_own_row(spec.env, spec.job.array_index);
   layout::drop_task_variables(&env);
-  // Slurm's commands have removed these already, and have added some for this job.
-  if (!spec.job.spec.options->slurm && layout::is_of_slurm_job(env)) {
+  if (replaces_outer_slurm_variables(spec)) {
     env.erase(std::remove_if(env.begin(), env.end(), layout::describes_slurm_job), env.end());
   }
   return env;
 }
 
 bool gets_slurm_variables(const ShepherdSpec& spec) {
-  return spec.job.spec.options->slurm || layout::is_of_slurm_job(spec.env);
+  return spec.job.spec.options->slurm || replaces_outer_slurm_variables(spec);
 }
 
 void add_rank_variables(const ShepherdSpec& spec, std::vector<std::string>* env) {

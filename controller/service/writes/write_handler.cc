@@ -11,15 +11,14 @@
 #include "controller/service/writes/filter_request.h"
 #include "controller/service/writes/host_list_limits.h"
 #include "controller/service/writes/older_file_names.h"
+#include "controller/service/writes/older_records.h"
 #include "controller/service/writes/scheduler_release.h"
 #include "controller/service/writes/work.h"
 #include "controller/state/compat/rules.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/queues.h"
-#include "model/accounting/inheritance.h"
 #include "model/codes/ledger.h"
 #include "model/codes/service.h"
-#include "model/configuration/pool_records.h"
 #include "model/meanings/base_release.h"
 #include "model/types/compatibility.h"
 #include "model/types/job_queues.h"
@@ -101,25 +100,6 @@ void fill_result(OpCode ask, const Result& result, uint64_t term, Answer* answer
   }
 }
 
-// An older client replaces whole records, without the limits that it does not know.
-void keep_limits_of_07(const state::State& state, Configuration* put) {
-  for (Queue& queue : put->queues)
-    if (const auto old = state.queues().find(queue.name); old != state.queues().end())
-      queue.max_memory_per_cpu_mb = old->second.max_memory_per_cpu_mb;
-  for (Association& of : put->associations) {
-    const auto old = state.policies().find(association_key(of.account, of.user));
-    if (old == state.policies().end()) continue;
-    of.job_budgets = old->second.association.job_budgets;
-    of.queue_limits = old->second.association.queue_limits;
-  }
-  for (Qos& qos : put->qos) {
-    const auto old = state.policies().find(state::key_named(PolicyKind::kQos, qos.name));
-    if (old == state.policies().end()) continue;
-    qos.job_budgets = old->second.qos.job_budgets;
-    qos.deny_on_limit = old->second.qos.deny_on_limit;
-  }
-}
-
 }  // namespace
 
 WriteHandler::WriteHandler(const ServiceOptions* options, const state::State* state,
@@ -190,20 +170,8 @@ void WriteHandler::add(Request request) {
   if (auto* control = std::get_if<PolicyControl>(&command.op);
       control != nullptr && state_->version() < state::kVersion07)
     control->with_job_limits = false;
-  if (auto* change = std::get_if<ConfigChange>(&command.op);
-      change != nullptr && request.release < state::kVersion06) {
-    for (Pool& pool : change->put.pools) {
-      const auto old = state_->policies().find(state::key_named(PolicyKind::kPool, pool.name));
-      if (old != state_->policies().end()) keep_spending_limits(old->second.pool, &pool);
-    }
-    for (Association& of : change->put.associations) {
-      const auto old = state_->policies().find(association_key(of.account, of.user));
-      if (old != state_->policies().end()) of.coordinators = old->second.association.coordinators;
-    }
-  }
-  if (auto* change = std::get_if<ConfigChange>(&command.op);
-      change != nullptr && request.release != 0 && request.release < state::kVersion07)
-    keep_limits_of_07(*state_, &change->put);
+  if (auto* change = std::get_if<ConfigChange>(&command.op))
+    keep_newer_settings(*state_, request.release, change);
   if (state_->version() < state::kVersion05) {
     if (auto* spec = std::get_if<JobSpec>(&command.op)) state::set_retry_memory_limit(0, spec);
     if (auto* control = std::get_if<PolicyControl>(&command.op)) control->with_preemption = false;

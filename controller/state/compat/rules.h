@@ -67,12 +67,10 @@ inline constexpr Rule kSignalsAreEvents{kSlurmVersion};
 inline constexpr Rule kHoldWhileRunning{kSlurmVersion};
 // Steps are numbered within their job, which can have 10,000 of them at a time.
 inline constexpr Rule kNumberedSteps{kSlurmVersion};
-// The bits of JobChange and QueueChange that each release added.
+// The bits of JobChange that each release added. For queues: model/meanings/queue_changes.h.
 inline constexpr Rule kJobChangesOf03{kSlurmVersion}, kJobChangesOf04{kVersion04};
-inline constexpr Rule kQueueChangesOf03{kSlurmVersion}, kQueueChangesOf04{kVersion04};
-inline constexpr Rule kQueueChangesOf05{kVersion05};
-inline constexpr Rule kQueueChangesOf06{kVersion06};
-inline constexpr Rule kQueueChangesOf07{kVersion07};
+// model/meanings/grace_time.h.
+inline constexpr Rule kGraceTimeIsNotice{kVersion07};
 
 // attempts.h and lost_hosts.h.
 inline constexpr Rule kAttempts{kVersion04};

@@ -3,6 +3,7 @@
 
 #include "controller/state/tables/bounds.h"
 #include "controller/state/testing/state_testutil.h"
+#include "model/meanings/grace_time.h"
 
 namespace xce::state {
 namespace {
@@ -20,6 +21,55 @@ TEST(LongText, IsCutBetweenCharacters) {
 
 TEST(LongText, IsCutAtAnyByteInALogOf06) {
   EXPECT_EQ(stored_fault(kVersion06), std::string(kMaxReasonBytes - 1, 'x') + "\xc3");
+}
+
+// A queue that got GraceTime=60 under 0.6, after the upgrade.
+class GraceTimeOf06 : public testing::Test {
+ protected:
+  GraceTimeOf06() {
+    Queue given = queue();
+    given.grace_s = 60;
+    update(given, bit_of(QueueChange::grace_s));
+    c.upgrade_to(kVersion07);
+  }
+  const Queue& queue() const { return c.state.queues().at("default"); }
+  void update(const Queue& given, uint32_t mask) {
+    EXPECT_EQ(c.run(root(), QueueControl{QueueAction::kUpdate, given, mask}).message, "");
+  }
+  void replace(const Queue& given) {
+    ConfigChange change;
+    change.put.queues = {given};
+    EXPECT_EQ(c.run(root(), change).message, "");
+  }
+
+  Cluster c{kVersion06};
+};
+
+TEST_F(GraceTimeOf06, IsStillShownAfterOtherChanges) {
+  Queue given = queue();
+  given.priority = 3;
+  update(given, kAllChanges<QueueChange>);
+  replace(given);
+  EXPECT_EQ(grace_time_s(queue()), 60U);
+  EXPECT_EQ(queue().preempt_notice_s, 0U);
+}
+
+TEST_F(GraceTimeOf06, CanBeSetToZero) {
+  update(queue(), bit_of(QueueChange::preempt_notice_s));
+  EXPECT_EQ(grace_time_s(queue()), 0U);
+  Queue given = queue();
+  given.grace_time_is_notice = false;  // clients do not set it
+  replace(given);
+  EXPECT_EQ(grace_time_s(queue()), 0U);
+  EXPECT_EQ(queue().grace_s, 60U);
+}
+
+TEST_F(GraceTimeOf06, IsNotTheGracePeriodOfANewQueue) {
+  Queue given;
+  given.name = "new";
+  given.grace_s = 30;
+  ASSERT_EQ(c.run(root(), QueueControl{QueueAction::kCreate, given}).message, "");
+  EXPECT_EQ(grace_time_s(c.state.queues().at("new")), 0U);
 }
 
 }  // namespace

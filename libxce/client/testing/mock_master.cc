@@ -260,6 +260,7 @@ bool MockMaster::handle(int fd, uint64_t connection, const std::vector<uint64_t>
     seen.body_hash = request.getOp().getJobSubmit().getBodyHash();
     seen.has_resource_limits = request.getOp().getJobSubmit().getOptions().hasResourceLimits();
   }
+  if (request.getOp().isQueueCtrl()) seen.queue_mask = request.getOp().getQueueCtrl().getMask();
   if (request.getOp().isJobList()) seen.limit = request.getOp().getJobList().getLimit();
   if (request.getOp().isNotify() && request.getOp().getNotify().getItems().size() > 0)
     seen.report_ms = request.getOp().getNotify().getItems()[0].getTimeMs();

@@ -34,6 +34,7 @@ struct Seen {
   int64_t report_ms = 0;  // the time of the first report of a notify
   uint32_t limit = 0;     // rows that a joblist asks for
   bool has_resource_limits = false;  // of a submission
+  uint32_t queue_mask = 0;           // of a queue change
   uint64_t from = 0;      // of a subscribe
 };
 

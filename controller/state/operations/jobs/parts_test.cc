@@ -3,13 +3,11 @@
 
 #include "controller/state/testing/attempts_testutil.h"
 #include "model/fit/parts.h"
+#include "model/meanings/queue_changes.h"
 #include "model/types/size.h"
 
 namespace xce::state {
 namespace {
-
-// These tests also run at cluster version 0.6, which refuses a change of a later setting.
-constexpr uint32_t kQueueChangesOf06 = (bit_of(QueueChange::wait_time_s) << 1U) - 1;
 
 JobSpec with_parts(const std::vector<JobPart>& parts) {
   return Cluster::with([&parts](JobOptions& options) { options.parts = parts; });
@@ -189,7 +187,7 @@ class PartQueues : public Parts {
   }
   void update_queues() {
     for (const Queue& queue : {cpu, gpu}) {
-      const QueueControl control{QueueAction::kUpdate, queue, kQueueChangesOf06};
+      const QueueControl control{QueueAction::kUpdate, queue, queue_changes_at(kVersion06)};
       EXPECT_EQ(c.run(root(), control).message, "");
     }
   }

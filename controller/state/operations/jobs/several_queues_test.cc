@@ -5,13 +5,11 @@
 #include <vector>
 
 #include "controller/state/testing/attempts_testutil.h"
+#include "model/meanings/queue_changes.h"
 #include "model/types/job_queues.h"
 
 namespace xce::state {
 namespace {
-
-// These tests also run at cluster version 0.6, which refuses a change of a later setting.
-constexpr uint32_t kQueueChangesOf06 = (bit_of(QueueChange::wait_time_s) << 1U) - 1;
 
 class SeveralQueues : public testing::Test {
  protected:
@@ -30,7 +28,7 @@ class SeveralQueues : public testing::Test {
       EXPECT_EQ(c.run(root(), QueueControl{QueueAction::kCreate, queue}).message, "");
   }
   void update(const Queue& queue) {
-    const QueueControl control{QueueAction::kUpdate, queue, kQueueChangesOf06};
+    const QueueControl control{QueueAction::kUpdate, queue, queue_changes_at(kVersion06)};
     EXPECT_EQ(c.run(root(), control).message, "");
   }
   Result submit(const std::vector<std::string>& queues, uint32_t time_s = 0,

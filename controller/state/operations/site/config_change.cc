@@ -17,6 +17,7 @@
 #include "model/codes/compatibility.h"
 #include "model/codes/site.h"
 #include "model/configuration/records.h"
+#include "model/meanings/grace_time.h"
 
 namespace xce::state {
 namespace {
@@ -26,6 +27,8 @@ void store_record(ApplyContext& context, const Queue& given) {
   Queue next = given;
   next.pending = queue.pending;
   next.running = queue.running;
+  if (context.tables.follows(rule::kGraceTimeIsNotice))
+    next.grace_time_is_notice = grace_time_becomes_notice(queue, next, /*mask=*/0);
   context.touch(queue = std::move(next));
 }
 

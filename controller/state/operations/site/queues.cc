@@ -10,6 +10,8 @@
 #include "model/codes/oversized.h"
 #include "model/codes/rights.h"
 #include "model/codes/site.h"
+#include "model/meanings/grace_time.h"
+#include "model/meanings/queue_changes.h"
 #include "model/types/host_names.h"
 
 namespace xce::state {
@@ -19,16 +21,6 @@ namespace {
 constexpr uint32_t kFirstFields = bit_of(QueueChange::allowed_users) - 1;
 
 constexpr uint32_t kMaxPriorityFactor = 65'533;  // as in Slurm
-
-// What requests may change: no more than the oldest controller knows.
-uint32_t known_changes(const Tables& tables) {
-  if (!tables.follows(rule::kQueueChangesOf03)) return bit_of(QueueChange::hosts) - 1;
-  if (!tables.follows(rule::kQueueChangesOf04)) return (bit_of(QueueChange::allowed_qos) << 1) - 1;
-  if (!tables.follows(rule::kQueueChangesOf05)) return (bit_of(QueueChange::grace_s) << 1) - 1;
-  if (!tables.follows(rule::kQueueChangesOf06)) return bit_of(QueueChange::kill_on_bad_exit) - 1;
-  if (!tables.follows(rule::kQueueChangesOf07)) return (bit_of(QueueChange::wait_time_s) << 1) - 1;
-  return kAllChanges<QueueChange>;
-}
 
 Result check_names(const std::vector<std::string>& names) {
   if (names.size() > kMaxAllowedNames) return refuse(code::kTooManyQueueUsers(kMaxAllowedNames));
@@ -98,11 +90,13 @@ void make_default(ApplyContext& context, Queue& queue) {
 }
 
 Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t mask) {
-  if (mask & ~known_changes(context.tables)) return refuse(code::kQueueSettingUnsupported());
+  if (mask & ~queue_changes_at(context.tables.version)) return refuse(code::kQueueSettingUnsupported());
   if (mask == 0) mask = kFirstFields;
   Queue to = merged(queue, given, mask);
   if (Result r = check(to); r.status) return r;
   if (Result r = check_limits_qos(context.tables, to); r.status) return r;
+  if (context.tables.follows(rule::kGraceTimeIsNotice))
+    to.grace_time_is_notice = grace_time_becomes_notice(queue, to, mask);
   queue = std::move(to);
   if ((mask & bit_of(QueueChange::is_default)) && given.is_default) make_default(context, queue);
   context.touch(queue);
@@ -115,7 +109,7 @@ Result create(ApplyContext& context, const Queue& given) {
   if (context.tables.queues.size() >= kMaxQueues) return refuse(code::kTooManyQueues(kMaxQueues));
   Queue queue;
   queue.name = given.name;
-  const uint32_t all = known_changes(context.tables);
+  const uint32_t all = queue_changes_at(context.tables.version);
   if (Result r = check(merged(queue, given, all)); r.status) return r;
   if (Result r = check_limits_qos(context.tables, merged(queue, given, all)); r.status) return r;
   return update(context, context.tables.queues[given.name] = queue, given, all);
