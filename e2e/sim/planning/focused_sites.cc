@@ -2,38 +2,30 @@
 
 #include <initializer_list>
 #include <memory>
-#include <random>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "e2e/sim/planning/dice.h"
+#include "e2e/sim/planning/mixed_sites.h"
 
 namespace xce::planning {
 namespace {
 
-class FocusedSiteMaker {
+class FocusedSiteMaker : Dice {
  public:
-  explicit FocusedSiteMaker(uint64_t seed) : random_(seed) {}
+  explicit FocusedSiteMaker(uint64_t seed) : Dice(seed) {}
 
   Site with_prices() {
     add_hosts(pick({1, 2, 3}));
     site_.queues.emplace_back().name = "mid";
     const uint32_t first = pick({0, 1, 2});
     for (uint32_t i = 0; i < 3; ++i) {
-      Pool pool;
-      pool.name = absl::StrCat(i == 0 ? "p" : i == 1 ? "q" : "r");
-      pool.provider = "cloud";
-      pool.cpus = pick({2, 4, 4, 8});
-      pool.memory_mb = 4000;
-      pool.max_hosts = pick({1, 2, 2});
-      pool.idle_s = 30;
-      pool.price_micros = 1 + (first + i) % 3;
-      Policy& policy = site_.policies.emplace_back();
-      policy.kind = PolicyKind::kPool;
-      policy.pool = std::move(pool);
+      const uint32_t cpus = pick({2, 4, 4, 8});
+      add_pool(i == 0 ? "p" : i == 1 ? "q" : "r", cpus, pick({1, 2, 2}), 1 + (first + i) % 3);
     }
     JobSpec& small = add_job(0, 1000);
-    small.nodes = 1 + random_() % site_.hosts.size();
+    small.nodes = 1 + below(site_.hosts.size());
     for (const int64_t tick : {1, 12, 24}) {
       JobSpec& spec = add_job(tick, 20);
       JobOptions options;
@@ -176,7 +168,8 @@ class FocusedSiteMaker {
     }
     add_preemptible_queue();
     add_account("a");
-    site_.policies.front().association.max_gres = {{one_in(2) ? "gpu:a" : "gpu:b", pick({0, 0, 1})}};
+    site_.policies.front().association.max_gres = {
+        {one_in(2) ? "gpu:a" : "gpu:b", pick({0, 0, 1})}};
     add_account("b");
     for (int64_t tick = 0; tick < 8; ++tick) {
       const bool is_low = tick < 3 || one_in(3);
@@ -201,11 +194,11 @@ class FocusedSiteMaker {
     reservation.maintenance = one_in(3);
     reservation.start_ms = kBeginningMs + pick({0, 5}) * kTickMs;
     reservation.end_ms = reservation.start_ms + 15 * kTickMs;
-    for (const HostAttrs& host : site_.hosts) {
+    for (size_t host = 0; host < site_.hosts.size(); ++host) {
       if (one_in(2)) continue;
       const int64_t time_ms = kBeginningMs + pick({1, 3, 6}) * kTickMs;
-      site_.host_changes.push_back({time_ms, {HostAction::kDrain, host.name, "broken"}});
-      site_.host_changes.push_back({time_ms + 4 * kTickMs, {HostAction::kResume, host.name, ""}});
+      site_.host_changes.push_back({HostChange::kDrain, time_ms, host});
+      site_.host_changes.push_back({HostChange::kResume, time_ms + 4 * kTickMs, host});
     }
     for (int64_t tick = 0; tick < 12; ++tick) {
       JobSpec& spec = add_job(tick, pick({20, 50, 120}));
@@ -241,11 +234,87 @@ class FocusedSiteMaker {
     return std::move(site_);
   }
 
- private:
-  uint32_t pick(std::initializer_list<uint32_t> values) {
-    return values.begin()[random_() % values.size()];
+  // Three queues preempt each other on wide hosts, so that a job can have many victims.
+  Site with_many_victims() {
+    add_hosts(2);
+    for (HostAttrs& host : site_.hosts) host.cpus = 20;
+    add_preemptible_queue();
+    Queue lowest = site_.queues.back();
+    lowest.name = "lowest";
+    lowest.priority = -20;
+    site_.queues.push_back(std::move(lowest));
+    const uint32_t cpus = pick({1, 1, 10, 20});
+    for (int64_t tick = 0; tick < 2; ++tick) {
+      JobSpec& spec = add_job(2 * tick, 120);
+      spec.queue = one_in(2) ? "low" : "lowest";
+      spec.cpus = cpus;
+      spec.array = first_indices(cpus == 1 ? pick({17, 18}) : 20 / cpus);
+      JobOptions options;
+      options.wanted_hosts = site_.hosts[tick].name;
+      spec.options = std::move(options);
+    }
+    JobSpec& spec = add_job(3, 20);
+    spec.queue = "mid";
+    JobOptions options;
+    options.tasks = pick({7, 10, 19, 23});
+    spec.options = std::move(options);
+    choose_order();
+    return std::move(site_);
   }
-  bool one_in(uint32_t n) { return random_() % n == 0; }
+
+  // Each owner has a queue with hosts of its own, and preempts the scavengers there.
+  Site with_owners() {
+    add_hosts(pick({3, 4}));
+    add_preemptible_queue();
+    site_.queues.back().min_run_s = pick({0, 0, 60});
+    site_.queues.front().hosts = "n[1-2]";
+    Queue& other = site_.queues.emplace_back();
+    other.name = "other";
+    other.hosts = "n[3-4]";
+    for (int64_t tick = 0; tick < 14; ++tick) {
+      JobSpec& spec = add_job(tick / 3, pick({50, 120, 300}));
+      if (tick < 3) spec.queue = "low";
+      spec.cpus = pick({1, 2, 4, 4});
+      spec.nodes = pick({1, 1, 1, 2});
+      if (one_in(4)) spec.array = {0, 1, 2};
+      if (one_in(2)) give_grace_period(&spec);
+    }
+    choose_order();
+    site_.is_predictable = true;
+    return std::move(site_);
+  }
+
+  // A job needs both the site's hosts and those of a pool.
+  Site with_a_small_pool() {
+    add_hosts(2);
+    site_.queues.emplace_back().name = "mid";
+    add_pool("p", 4, pick({1, 2}), pick({0, 10}));
+    for (int64_t tick = 0; tick < 5; ++tick) {
+      JobSpec& spec = add_job(tick < 3 ? tick : 6 * tick, pick({50, 120, 300}));
+      spec.cpus = 4;
+      spec.nodes = tick == 0 ? 2 : tick == 1 ? pick({1, 3, 4, 4}) : 1;
+    }
+    choose_order();
+    return std::move(site_);
+  }
+
+  // Jobs need only hosts, so that every plan for them can be tried.
+  Site with_a_conservative_plan() {
+    add_hosts(pick({2, 3, 4}));
+    site_.queues.emplace_back().name = "mid";
+    for (int64_t tick = 0; tick < 12; ++tick) {
+      JobSpec& spec = add_job(tick / 2, pick({20, 50, 120, 300}));
+      spec.cpus = pick({1, 2, 4, 4});
+      spec.nodes = pick({1, 1, 2, 3});
+    }
+    choose_order();
+    site_.order.backfill = SiteOrder::kConservative;
+    site_.is_predictable = true;
+    return std::move(site_);
+  }
+
+ private:
+  uint32_t pick(std::initializer_list<uint32_t> values) { return Dice::pick(values); }
 
   void add_hosts(uint32_t count) {
     for (uint32_t i = 1; i <= count; ++i) {
@@ -254,6 +323,20 @@ class FocusedSiteMaker {
       host.cpus = pick({4, 8, 8});
       host.memory_mb = 4000;
     }
+  }
+
+  void add_pool(const char* name, uint32_t cpus, uint32_t max_hosts, uint64_t price_micros) {
+    Pool pool;
+    pool.name = name;
+    pool.provider = "cloud";
+    pool.cpus = cpus;
+    pool.memory_mb = 4000;
+    pool.max_hosts = max_hosts;
+    pool.idle_s = 30;
+    pool.price_micros = price_micros;
+    Policy& policy = site_.policies.emplace_back();
+    policy.kind = PolicyKind::kPool;
+    policy.pool = std::move(pool);
   }
 
   // Returns the account's limits, which stay valid until another policy is added.
@@ -274,7 +357,7 @@ class FocusedSiteMaker {
     spec.body = std::make_shared<const JobBody>(JobBody{"", {"/bin/true"}, {}});
     spec.user = "ann";
     spec.uid = spec.gid = 1001;
-    spec.queue = site_.queues[random_() % site_.queues.size()].name;
+    spec.queue = site_.queues[below(site_.queues.size())].name;
     spec.time_limit_s = limit_s;
     return spec;
   }
@@ -291,7 +374,7 @@ class FocusedSiteMaker {
     site_.order.backfill = static_cast<SiteOrder::Backfill>(pick({0, 1, 2, 2, 3}));
     site_.order.preempt_least_harm = one_in(2);
     site_.starts_one_by_one = one_in(2);
-    site_.has_tight_bounds = one_in(4);
+    if (one_in(4)) tighten_bounds(&site_);
   }
 
   void give_grace_period(JobSpec* spec) {
@@ -344,7 +427,6 @@ class FocusedSiteMaker {
     spec->options = std::move(options);
   }
 
-  std::mt19937_64 random_;
   Site site_;
 };
 
@@ -362,6 +444,11 @@ std::vector<Site> sites_of(uint64_t seed) {
   if (seed % 8 == 1) sites.push_back(FocusedSiteMaker(seed).with_mixed_cards());
   if (seed % 8 == 2) sites.push_back(FocusedSiteMaker(seed).with_drained_hosts());
   if (seed % 4 == 3) sites.push_back(FocusedSiteMaker(seed).with_preemption_for_limits());
+  if (seed % 16 == 7) sites.push_back(FocusedSiteMaker(seed).with_many_victims());
+  if (seed % 8 == 4) sites.push_back(FocusedSiteMaker(seed).with_owners());
+  if (seed % 8 == 0) sites.push_back(FocusedSiteMaker(seed).with_a_small_pool());
+  if (seed % 8 == 3) sites.push_back(FocusedSiteMaker(seed).with_a_conservative_plan());
+  sites.push_back(generate_mixed_site(seed));
   return sites;
 }
 

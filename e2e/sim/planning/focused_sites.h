@@ -9,9 +9,7 @@
 
 namespace xce::planning {
 
-// The seed's general site. Each seed also has a site whose multi-host jobs choose among partly
-// used hosts and three pools, one whose users follow the suggestions of `xce why`, or one whose jobs
-// spread their tasks under limits, on equal or unequal hosts.
+// The seed's general site, its mixed site (mixed_sites.h), and one to four focused sites.
 std::vector<Site> sites_of(uint64_t seed);
 
 }  // namespace xce::planning

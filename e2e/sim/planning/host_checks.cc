@@ -2,35 +2,72 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "e2e/sim/planning/reservations.h"
 
 namespace xce::planning {
 namespace {
 
-uint32_t highest_weight(const World& world, const Placement& placement) {
-  uint32_t weight = 0;
-  for (const Alloc& alloc : placement) weight = std::max(weight, world.find(alloc.host)->weight);
-  return weight;
+// The highest price, and the highest weight.
+std::pair<uint64_t, uint32_t> cost_of(const World& world, const Placement& placement) {
+  std::pair<uint64_t, uint32_t> cost;
+  for (const Alloc& alloc : placement) {
+    cost.first = std::max(cost.first, world.find(alloc.host)->price_micros);
+    cost.second = std::max(cost.second, world.find(alloc.host)->weight);
+  }
+  return cost;
+}
+
+// The hosts of the reservations that earlier jobs wait for, and that begin before the job ends.
+HostSet awaited_hosts(const Situation& now, const Waiter& job) {
+  HostSet hosts;
+  for (const Waiter* other = now.line.data(); other != &job; ++other) {
+    const Reservation* const named = named_reservation(now.world, *other);
+    if (named == nullptr || named->start_ms <= now.world.time_ms ||
+        !is_in_force(*named, now.world.time_ms, plus(now.world.time_ms, job.limit_ms())))
+      continue;
+    for (const Machine* const host : now.world.machines)
+      if (covers_host(*named, host->name)) hosts.set(host->number);
+  }
+  return hosts;
 }
 
 }  // namespace
 
-void check_weights_of_hosts(const Situation& now, const Tenant& started, Findings* findings) {
-  if (now.site.weights.empty() || now.line.front().job != started.job ||
-      now.exempts("a range of hosts takes all that are free",
-                  started.spec().options->max_nodes > started.spec().nodes) ||
-      now.exempts("victims are stopping", now.has_leaving_jobs())) {
+void check_choice_of_hosts(const Situation& now, const Tenant& started, const Claimants& claimants,
+                           Findings* findings) {
+  const auto job = absl::c_find_if(now.line, [&](const Waiter& one) {
+    return one.job == started.job && one.queue == started.queue;
+  });
+  if (job == now.line.end()) return;
+  const HostSet awaited = awaited_hosts(now, *job);
+  const bool takes_awaited =
+      (hosts_blocked_by(now.world, started.spec(), started.placement) & awaited).any();
+  const std::pair<uint64_t, uint32_t> cost = cost_of(now.world, started.placement);
+  if (!takes_awaited && cost.first == 0 && cost.second == kDefaultHostWeight) return;
+  const JobOptions& options = started.spec().options;
+  const std::optional<OwedRoom> room = room_owed_to(now, *job, claimants);
+  const bool has_several_hosts = started.placement.size() > 1 || options.exclusive_racks;
+  if (!room ||
+      now.exempts(Exemption::kHostRange,
+                  options.spread || (options.tasks == 0 && options.total_gpus.empty() &&
+                                     options.max_nodes > started.spec().nodes)) ||
+      now.exempts(Exemption::kStartedHosts, now.has_pool && has_several_hosts))
     return;
-  }
-  const uint32_t weight = highest_weight(now.world, started.placement);
-  const auto is_lighter = [&](const Placement& other) {
-    return highest_weight(now.world, other) < weight;
-  };
-  if (absl::c_any_of(placements(now.world, started), is_lighter)) {
-    findings->push_back({"lighter hosts fit", absl::StrCat("job ", started.id)});
+  for (const Placement& other : placements(room->world.avoiding(awaited), started)) {
+    if (!now.rules.covers(now.world, started, other)) continue;
+    const std::string who = absl::StrCat("job ", started.id, " fits on ", other[0].host);
+    if (takes_awaited) return findings->push_back({"takes an awaited reservation", who});
+    if (cost_of(now.world, other).first < cost.first)
+      return findings->push_back({"cheaper hosts are free", who});
+    if (cost_of(now.world, other) < cost)
+      return findings->push_back({"lighter hosts are free", who});
   }
 }
 

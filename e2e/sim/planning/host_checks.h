@@ -2,12 +2,14 @@
 #ifndef XCE_E2E_SIM_PLANNING_HOST_CHECKS_H_
 #define XCE_E2E_SIM_PLANNING_HOST_CHECKS_H_
 
-#include "e2e/sim/planning/situation.h"
+#include "e2e/sim/planning/rivals.h"
 
 namespace xce::planning {
 
-// The first job in line gets no heavier host than it needs. Call it before the start.
-void check_weights_of_hosts(const Situation& now, const Tenant& started, Findings* findings);
+// A job gets no more expensive host than it needs, and then no heavier one. It leaves a reservation
+// to the jobs that wait for it, if it can. Call it before the start.
+void check_choice_of_hosts(const Situation& now, const Tenant& started, const Claimants& claimants,
+                           Findings* findings);
 
 // A job gets all of its total of GPUs, and whole hosts in a queue that gives them.
 void check_allocation(const Situation& now, const Tenant& started, Findings* findings);

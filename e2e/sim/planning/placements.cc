@@ -2,14 +2,19 @@
 
 #include <algorithm>
 #include <optional>
+#include <string_view>
+#include <tuple>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "e2e/sim/planning/reservations.h"
 
 namespace xce::planning {
 namespace {
 
 constexpr uint32_t kShardsPerCard = 4;
+constexpr size_t kMostCombinedHosts = 12;
 
 struct Vacancy {
   uint64_t cpus = 0, memory_mb = 0;
@@ -17,61 +22,34 @@ struct Vacancy {
   bool is_idle = true, is_closed = false;
 };
 
-Vacancy vacancy_of(const World& world, const Machine& host) {
-  Vacancy left{host.cpus, host.memory_mb, std::vector<uint64_t>(host.cards, kOne)};
+using Vacancies = std::map<std::string_view, Vacancy>;
+
+void take_from(const Tenant& tenant, const Alloc& alloc, Vacancy* left) {
+  left->is_idle = false;
+  left->is_closed = left->is_closed || tenant.spec().exclusive;
+  left->cpus -= alloc.cpus;
+  left->memory_mb -= alloc.memory_mb;
+  for (const Gres& gres : alloc.gres)
+    if (absl::StartsWith(gres.name, "gpu"))
+      for (const uint32_t card : gres.indices)
+        left->cards_ppm.at(card) -= gres.fraction_ppm == 0 ? kOne : gres.fraction_ppm;
+}
+
+Vacancies vacancies_of(const World& world) {
+  Vacancies all;
+  for (const Machine* const host : world.machines)
+    all[host->name] = {host->cpus, host->memory_mb, std::vector<uint64_t>(host->cards, kOne)};
   for (const Tenant& tenant : world.tenants) {
     for (const Alloc& alloc : tenant.placement) {
-      const Machine* const there = world.find(alloc.host);
-      if (tenant.spec().options->exclusive_racks && there != nullptr && there->rack == host.rack)
-        left.is_closed = true;
-      if (alloc.host != host.name) continue;
-      left.is_idle = false;
-      left.is_closed = left.is_closed || tenant.spec().exclusive;
-      left.cpus -= alloc.cpus;
-      left.memory_mb -= alloc.memory_mb;
-      for (const Gres& gres : alloc.gres)
-        if (absl::StartsWith(gres.name, "gpu"))
-          for (const uint32_t card : gres.indices)
-            left.cards_ppm.at(card) -= gres.fraction_ppm == 0 ? kOne : gres.fraction_ppm;
+      const auto left = all.find(alloc.host);
+      if (left == all.end()) continue;
+      take_from(tenant, alloc, &left->second);
+      if (!tenant.spec().options->exclusive_racks) continue;
+      for (const Machine* const host : world.machines)
+        if (host->rack == world.find(alloc.host)->rack) all[host->name].is_closed = true;
     }
   }
-  return left;
-}
-
-// Sites list a queue's hosts as "n[1-K]".
-bool is_in_queue(const Queue& queue, const std::string& host) {
-  return queue.hosts.empty() || (host[0] == 'n' && host[1] <= queue.hosts[queue.hosts.size() - 2]);
-}
-
-// Whether the job, or the job of which this is a part, is only in queues that the reservation lists.
-bool is_in_reserved_queues(const Request& request, const Reservation& reservation) {
-  const auto is_listed = [&](const std::string& queue) {
-    return absl::c_linear_search(reservation.queues, queue);
-  };
-  const Job& whole = request.whole != nullptr ? *request.whole : *request.job;
-  return is_listed(request.queue->name) &&
-         absl::c_all_of(whole.spec.options->parts, [&](const JobPart& part) {
-           return part.queue.empty() || is_listed(part.queue);
-         });
-}
-
-bool is_reserved_for_others(const World& world, const Request& request, const std::string& host,
-                            int64_t delay_ms) {
-  const int64_t end_ms = plus(world.time_ms + delay_ms, request.limit_ms());
-  return absl::c_any_of(world.reservations, [&](const Reservation* reservation) {
-    return absl::c_linear_search(reservation->hosts, host) &&
-           !absl::c_linear_search(reservation->users, request.spec().user) &&
-           !is_in_reserved_queues(request, *reservation) && reservation->start_ms < end_ms &&
-           world.time_ms < reservation->end_ms;
-  });
-}
-
-bool is_in_named_reservation(const World& world, const Request& request, const std::string& host) {
-  const std::string& name = request.spec().options->reservation;
-  return name.empty() || absl::c_any_of(world.reservations, [&](const Reservation* reservation) {
-           return reservation->name == name && absl::c_linear_search(reservation->hosts, host) &&
-                  reservation->start_ms <= world.time_ms && world.time_ms < reservation->end_ms;
-         });
+  return all;
 }
 
 // The first free cards, up to the number that is asked for. `type`, unless empty, replaces "gpu".
@@ -92,25 +70,40 @@ std::vector<Gres> cards_for(const Gres& asked, const std::string& type, const Ma
   return cards;
 }
 
-// The most that the host can give the job; Alloc::tasks is the number of tasks.
-std::optional<Alloc> share_of(const World& world, const Request& request, const Machine& host,
-                              const std::string& type, int64_t delay_ms) {
-  const JobSpec& spec = request.spec();
-  const std::string& wanted = spec.options->wanted_hosts;
+// One search for placements.
+struct Search {
+  const World& world;
+  const Request& request;
+  Vacancies vacancies;
+  int64_t end_ms = 0;  // of the job
+};
+
+bool is_allowed_on(const Search& search, const Machine& host) {
+  const Request& request = search.request;
+  const JobOptions& options = request.spec().options;
   const Queue& queue = request.queue_of_hosts != nullptr ? *request.queue_of_hosts : *request.queue;
-  if (!is_in_queue(queue, host.name) || (!wanted.empty() && wanted != host.name) ||
-      !is_in_named_reservation(world, request, host.name))
-    return {};
-  const std::string& feature = spec.options->features;
-  if (!feature.empty() && !absl::c_linear_search(host.features, feature)) return {};
-  for (const Machine& other : world.machines) {
-    const bool in_rack = spec.options->exclusive_racks && other.rack == host.rack;
-    if ((in_rack || &other == &host) &&
-        is_reserved_for_others(world, request, other.name, delay_ms))
-      return {};
-    if (in_rack && !vacancy_of(world, other).is_idle) return {};
-  }
-  const Vacancy left = vacancy_of(world, host);
+  if (search.world.avoided[host.number] || !is_in_queue(queue, host.name) ||
+      (!options.wanted_hosts.empty() && options.wanted_hosts != host.name) ||
+      (!options.features.empty() && !absl::c_linear_search(host.features, options.features)) ||
+      !is_in_named_reservation(search.world, request, host.name))
+    return false;
+  return !options.exclusive_racks ||
+         absl::c_all_of(search.world.machines, [&](const Machine* other) {
+           return other->rack != host.rack ||
+                  (!search.world.avoided[other->number] &&
+                   search.vacancies.at(other->name).is_idle &&
+                   unreserved_cpus(search.world, request, *other, search.end_ms) == other->cpus);
+         });
+}
+
+// The most that the host can give the job; Alloc::tasks is the number of tasks.
+std::optional<Alloc> share_of(const Search& search, const Machine& host, const std::string& type) {
+  const JobSpec& spec = search.request.spec();
+  if (!is_allowed_on(search, host)) return {};
+  Vacancy left = search.vacancies.at(host.name);
+  const uint32_t unreserved = unreserved_cpus(search.world, search.request, host, search.end_ms);
+  if (spec.exclusive && unreserved != host.cpus) return {};
+  left.cpus = std::min<uint64_t>(left.cpus, unreserved);
   const uint32_t cpus = std::max(spec.cpus, spec.options->min_cpus);
   if (left.is_closed || (spec.exclusive && !left.is_idle) || left.cpus < cpus ||
       left.memory_mb < spec.memory_mb)
@@ -158,19 +151,38 @@ bool completes(const World& world, const JobSpec& spec, Placement* shares) {
 // A job for any type gets the first cards of each host, or else only cards of one type.
 std::set<std::string> choices_of_type(const World& world) {
   std::set<std::string> types = {""};
-  for (const Machine& host : world.machines)
-    if (host.cards != 0 && host.card_types.front() != host.card_types.back())
-      types.insert(host.card_types.begin(), host.card_types.end());
+  for (const Machine* const host : world.machines)
+    if (host->cards != 0 && host->card_types.front() != host->card_types.back())
+      types.insert(host->card_types.begin(), host->card_types.end());
   return types;
 }
 
-void add_placements(const World& world, const Request& request, const std::string& type,
-                    int64_t delay_ms, std::vector<Placement>* all) {
-  const JobSpec& spec = request.spec();
+void add_some_placements(const World& world, const JobSpec& spec, std::vector<Alloc> shares,
+                         std::vector<Placement>* all) {
+  absl::c_stable_sort(shares, [](const Alloc& a, const Alloc& b) { return a.tasks > b.tasks; });
+  const bool takes_one = spec.nodes == 1 && dealt_count_of(spec) == 0;
+  std::set<std::tuple<uint32_t, uint64_t, uint32_t, std::vector<std::string>>> kinds;
+  Placement placement;
+  for (const Alloc& share : shares) {
+    const Machine& host = *world.find(share.host);
+    if (takes_one && kinds.emplace(host.cpus, host.memory_mb, host.weight, host.card_types).second)
+      all->push_back({share});
+    if (takes_one) continue;
+    placement.push_back(share);
+    if (Placement dealt = placement; dealt.size() >= spec.nodes && completes(world, spec, &dealt))
+      return all->push_back(std::move(dealt));
+  }
+}
+
+void add_placements(const Search& search, const std::string& type, std::vector<Placement>* all) {
+  const JobSpec& spec = search.request.spec();
   std::vector<Alloc> shares;
-  for (const Machine& host : world.machines)
-    if (std::optional<Alloc> share = share_of(world, request, host, type, delay_ms))
+  for (const Machine* const host : search.world.machines)
+    if (std::optional<Alloc> share = share_of(search, *host, type))
       shares.push_back(*std::move(share));
+  if (shares.size() < spec.nodes) return;
+  if (shares.size() > kMostCombinedHosts)
+    return add_some_placements(search.world, spec, std::move(shares), all);
   const uint32_t dealt = dealt_count_of(spec);
   const uint32_t most_hosts = dealt != 0 ? dealt : std::max(spec.nodes, spec.options->max_nodes);
   for (uint32_t chosen = 1; chosen < 1U << shares.size(); ++chosen) {
@@ -179,7 +191,7 @@ void add_placements(const World& world, const Request& request, const std::strin
     Placement placement;
     for (size_t i = 0; i < shares.size(); ++i)
       if ((chosen >> i & 1) != 0) placement.push_back(shares[i]);
-    if (completes(world, spec, &placement)) all->push_back(std::move(placement));
+    if (completes(search.world, spec, &placement)) all->push_back(std::move(placement));
   }
 }
 
@@ -204,7 +216,36 @@ std::vector<Placement> placements_of_parts(const World& world, const Request& re
   return all;
 }
 
+const Machine* find_among(const std::vector<const Machine*>& hosts, const std::string& name) {
+  const auto found = absl::c_find_if(hosts, [&](const Machine* one) { return one->name == name; });
+  return found == hosts.end() ? nullptr : *found;
+}
+
+Blocked all_of_host(const Machine& host) {
+  Blocked part{&host, host.cpus, host.memory_mb, host.cards * kOne};
+  for (const std::string& type : host.card_types) part.type_ppm[type] += kOne;
+  return part;
+}
+
+Blocked part_of_host(const Machine& host, const Alloc& alloc) {
+  Blocked part{&host, alloc.cpus, alloc.memory_mb};
+  for (const Gres& gres : alloc.gres)
+    if (gres.name != "shard")
+      part.type_ppm[gres.name] += gres.fraction_ppm == 0 ? gres.count * kOne : gres.fraction_ppm;
+  for (const auto& [type, ppm] : part.type_ppm) part.gpu_ppm += ppm;
+  return part;
+}
+
 }  // namespace
+
+// Sites list a queue's hosts as "n[FIRST-LAST]".
+bool is_in_queue(const Queue& queue, const std::string& host) {
+  if (queue.hosts.empty()) return true;
+  if (host[0] != 'n') return false;
+  const int number = std::stoi(host.substr(1));
+  return std::stoi(queue.hosts.substr(2)) <= number &&
+         number <= std::stoi(queue.hosts.substr(queue.hosts.find('-') + 1));
+}
 
 uint32_t dealt_count_of(const JobSpec& spec) {
   const JobOptions& options = spec.options;
@@ -268,22 +309,25 @@ uint32_t Request::licenses() const {
   return spec().options->licenses.empty() ? 0 : spec().options->licenses[0].count;
 }
 
-const Machine* World::find(const std::string& name) const {
-  const auto found =
-      absl::c_find_if(machines, [&](const Machine& one) { return one.name == name; });
-  return found == machines.end() ? nullptr : &*found;
+const Machine* World::find(const std::string& name) const { return find_among(machines, name); }
+
+World World::avoiding(const HostSet& hosts) const {
+  World rest = *this;
+  rest.avoided |= hosts;
+  return rest;
 }
 
 World World::without_tenants() const {
-  return {machines, {}, reservations, licenses, time_ms, queues};
+  return {machines, closed, avoided, {}, reservations, licenses, time_ms, queues, policies};
 }
 
 World World::without_reservations() const {
-  return {machines, tenants, {}, licenses, time_ms, queues};
+  return {machines, closed, avoided, tenants, {}, licenses, time_ms, queues, policies};
 }
 
 World World::at(int64_t later_ms) const {
-  World later{machines, {}, reservations, licenses, later_ms, queues};
+  World later = without_tenants();
+  later.time_ms = later_ms;
   for (const Tenant& tenant : tenants)
     if (tenant.end_ms > later_ms) later.tenants.push_back(tenant);
   return later;
@@ -291,9 +335,10 @@ World World::at(int64_t later_ms) const {
 
 std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms) {
   if (!request.spec().options->parts.empty()) return placements_of_parts(world, request, delay_ms);
+  const Search search{world, request, vacancies_of(world),
+                      plus(world.time_ms + delay_ms, request.limit_ms())};
   std::vector<Placement> all;
-  for (const std::string& type : choices_of_type(world))
-    add_placements(world, request, type, delay_ms, &all);
+  for (const std::string& type : choices_of_type(world)) add_placements(search, type, &all);
   return all;
 }
 
@@ -303,12 +348,18 @@ bool has_licenses(const World& world, const Request& request) {
   return request.licenses() == 0 || used <= world.licenses;
 }
 
-int64_t earliest_start_ms(const World& world, const Request& request) {
+std::set<int64_t> times_of_ends(const World& world) {
   std::set<int64_t> times = {world.time_ms};
   for (const Tenant& tenant : world.tenants) times.insert(tenant.end_ms);
-  for (const Reservation* const reservation : world.reservations) times.insert(reservation->end_ms);
-  for (const int64_t time_ms : times) {
-    if (time_ms < world.time_ms || time_ms == kNoTime) continue;
+  for (const Reservation* const reservation : world.reservations)
+    times.insert(reservation->end_ms + shift_of_occurrence_ms(*reservation, world.time_ms));
+  times.erase(times.begin(), times.find(world.time_ms));
+  times.erase(kNoTime);
+  return times;
+}
+
+int64_t earliest_start_ms(const World& world, const Request& request) {
+  for (const int64_t time_ms : times_of_ends(world)) {
     const World later = world.at(time_ms);
     if (has_licenses(later, request) && !placements(later, request).empty()) return time_ms;
   }
@@ -318,26 +369,25 @@ int64_t earliest_start_ms(const World& world, const Request& request) {
 std::vector<Blocked> blocked_by(const World& world, const JobSpec& spec,
                                 const Placement& placement) {
   std::vector<Blocked> all;
-  for (const Machine& host : world.machines) {
-    Blocked part{&host};
-    bool whole = false;
-    for (const Alloc& alloc : placement) {
-      whole = whole || (spec.options->exclusive_racks && world.find(alloc.host)->rack == host.rack);
-      if (alloc.host != host.name) continue;
-      whole = whole || spec.exclusive;
-      part = {&host, alloc.cpus, alloc.memory_mb};
-      for (const Gres& gres : alloc.gres)
-        if (gres.name != "shard")
-          part.type_ppm[gres.name] += gres.fraction_ppm == 0 ? gres.count * kOne : gres.fraction_ppm;
-    }
-    if (whole) {
-      part = {&host, host.cpus, host.memory_mb};
-      for (const std::string& type : host.card_types) part.type_ppm[type] += kOne;
-    }
-    for (const auto& [type, ppm] : part.type_ppm) part.gpu_ppm += ppm;
-    if (part.cpus != 0) all.push_back(part);
+  std::set<std::string_view> racks;
+  for (const Alloc& alloc : placement) {
+    const Machine* host = world.find(alloc.host);
+    if (host == nullptr) host = find_among(world.closed, alloc.host);
+    if (host == nullptr) continue;
+    if (spec.options->exclusive_racks)
+      racks.insert(host->rack);
+    else
+      all.push_back(spec.exclusive ? all_of_host(*host) : part_of_host(*host, alloc));
   }
+  for (size_t i = 0; !racks.empty() && i < world.machines.size(); ++i)
+    if (racks.count(world.machines[i]->rack) != 0) all.push_back(all_of_host(*world.machines[i]));
   return all;
+}
+
+HostSet hosts_blocked_by(const World& world, const JobSpec& spec, const Placement& placement) {
+  HostSet hosts;
+  for (const Blocked& part : blocked_by(world, spec, placement)) hosts.set(part.host->number);
+  return hosts;
 }
 
 }  // namespace xce::planning

@@ -3,6 +3,7 @@
 #ifndef XCE_E2E_SIM_PLANNING_PLACEMENTS_H_
 #define XCE_E2E_SIM_PLANNING_PLACEMENTS_H_
 
+#include <bitset>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -15,6 +16,8 @@ namespace xce::planning {
 
 inline constexpr uint64_t kOne = 1'000'000;  // a whole device, in millionths
 
+using HostSet = std::bitset<256>;  // by Machine::number
+
 struct Machine {
   std::string name, rack;
   uint32_t cpus = 0, cards = 0;
@@ -23,6 +26,8 @@ struct Machine {
   bool has_shards = false;
   std::vector<std::string> features;
   uint32_t weight = 1;
+  uint64_t price_micros = 0;
+  size_t number = 0;
 };
 Machine machine_of(const HostAttrs& host, const std::string& rack);
 
@@ -51,14 +56,18 @@ struct Tenant : Request {
 
 // The cluster at some time.
 struct World {
-  std::vector<Machine> machines;
+  std::vector<const Machine*> machines;
+  std::vector<const Machine*> closed;  // drained or unreachable; their jobs still count
+  HostSet avoided;                     // no placement takes or blocks these
   std::vector<Tenant> tenants;
   std::vector<const Reservation*> reservations;
   uint32_t licenses = 0;
   int64_t time_ms = 0;
   const std::map<std::string, Queue>* queues = nullptr;  // for parts that name theirs
+  const std::map<std::string, Policy>* policies = nullptr;
 
-  const Machine* find(const std::string& name) const;
+  const Machine* find(const std::string& name) const;  // not a closed one
+  World avoiding(const HostSet& hosts) const;
   World without_tenants() const;
   World without_reservations() const;
   // At a later time, if every job uses its time limit.
@@ -72,11 +81,16 @@ uint32_t dealt_count_of(const JobSpec& spec);
 std::vector<Job> parts_alone(const Job& job);
 Request request_of_part(const World& world, const Request& whole, const Job& part);
 
-// Every set of hosts on which the job could start. It ends `delay_ms` later than its time limit says.
+bool is_in_queue(const Queue& queue, const std::string& host);
+
+// Every set of hosts on which the job could start. It ends `delay_ms` later than its time limit
+// says. Among more than 12 hosts with room, it tries one host of each kind, or one set of hosts.
 std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms = 0);
 bool has_licenses(const World& world, const Request& request);
 // The first time at which it has hosts and licenses, if nothing else starts; or kNoTime.
 int64_t earliest_start_ms(const World& world, const Request& request);
+// The present time, and the later ones at which jobs or reservations end.
+std::set<int64_t> times_of_ends(const World& world);
 
 // What a job takes or blocks of one host.
 struct Blocked {
@@ -86,6 +100,7 @@ struct Blocked {
 };
 std::vector<Blocked> blocked_by(const World& world, const JobSpec& spec,
                                 const Placement& placement);
+HostSet hosts_blocked_by(const World& world, const JobSpec& spec, const Placement& placement);
 
 inline int64_t plus(int64_t time_ms, int64_t ms) {
   return time_ms == kNoTime || ms == kNoTime ? kNoTime : time_ms + ms;

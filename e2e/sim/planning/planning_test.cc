@@ -1,7 +1,10 @@
+#include <iostream>
 #include <vector>
 
 #include "e2e/sim/planning/focused_sites.h"
+#include "e2e/sim/planning/large_sites.h"
 #include "e2e/sim/planning/site_run.h"
+#include "e2e/sim/planning/site_text.h"
 #include "gtest/gtest.h"
 
 namespace xce::planning {
@@ -15,14 +18,29 @@ SiteResult check_seeds(uint64_t count) {
       for (const Finding& finding : result.findings)
         ADD_FAILURE() << "./dev planning " << seed << " 1 --trace: " << finding.kind << ": "
                       << finding.details;
-      total.starts += result.starts;
-      total.preemptions += result.preemptions;
-      total.estimates += result.estimates;
-      total.suggestions += result.suggestions;
+      total.count(result);
     }
   }
+  std::cout << exemptions_text(total.exemptions);
   return total;
 }
+
+void check_large_sites(uint32_t hosts) {
+  SiteResult total;
+  for (const Site& site : large_sites_of(1, hosts)) {
+    const SiteResult result = run_site(site);
+    for (const Finding& finding : result.findings)
+      ADD_FAILURE() << site.queues.front().name << ": " << finding.kind << ": " << finding.details;
+    EXPECT_GE(result.starts, site.jobs.size());
+    total.count(result);
+  }
+  EXPECT_GT(total.preemptions, hosts);
+  std::cout << exemptions_text(total.exemptions);
+}
+
+TEST(Planning, SitesOf16HostsFollowTheManual) { check_large_sites(16); }
+
+TEST(Planning, SitesOf100HostsFollowTheManual) { check_large_sites(100); }
 
 TEST(Planning, TheFirstGeneratedSitesFollowTheManual) { EXPECT_GT(check_seeds(30).starts, 250U); }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "model/configuration/pool_rules.h"
 
@@ -36,6 +37,34 @@ void check_prices(const Situation& now, const std::vector<InstanceChange>& chang
     if (needed < started)
       return findings->push_back({"cheaper hosts fit", absl::StrCat("job ", job.id, " on", hosts)});
   }
+}
+
+void KeptPools::on_settled(const Situation& now) {
+  kept_for_ = 0;
+  const auto is_of_pool = [](const auto& each) { return !each.second.instance_of_pool.empty(); };
+  const auto backs_off = [&](const auto& each) {
+    return each.second.pool->status.retry_ms > now.world.time_ms;
+  };
+  if (!now.has_pool || now.site.order.backfill == SiteOrder::kNone || now.has_leaving_jobs() ||
+      absl::c_any_of(now.state.hosts(), is_of_pool) ||
+      absl::c_any_of(now.state.policies(), backs_off) || now.line.size() != 2)
+    return;
+  const Waiter &first = now.line[0], &later = now.line[1];
+  if (first.competes() && !first.may_be_limited && !later.may_be_limited &&
+      !now.rules.share_a_limit(first, later) && later.licenses() == 0 &&
+      !placements(now.with_pool, later).empty())
+    kept_for_ = first.id;
+}
+
+void KeptPools::on_start(const Situation& now, const Tenant& started, Findings* findings) const {
+  if (now.line.empty() || now.line[0].id != kept_for_ || now.line[0].job == started.job) return;
+  const Waiter& first = now.line[0];
+  World after = now.with_pool;
+  after.tenants.push_back(started);
+  if (!first.may_be_limited && !now.might_preempt(first) &&
+      earliest_start_ms(after, first) > earliest_start_ms(now.with_pool, first))
+    findings->push_back({"passes the job for which a pool was kept",
+                         absl::StrCat("job ", started.id, " passes job ", first.id)});
 }
 
 }  // namespace xce::planning

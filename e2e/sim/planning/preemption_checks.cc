@@ -1,6 +1,8 @@
 #include "e2e/sim/planning/preemption_checks.h"
 
 #include <algorithm>
+#include <functional>
+#include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -11,74 +13,146 @@ namespace {
 
 using Victims = std::vector<const Tenant*>;
 
-constexpr size_t kMostCandidates = 9;  // of which every subset is tried
+using Fits = std::function<bool(const Victims&)>;
+
+constexpr int64_t kLongestMinRunMs = 60'000;
 
 World without(const World& world, const Victims& victims) {
   World left = world.without_tenants();
+  std::set<JobId> gone;
+  for (const Tenant* const victim : victims) gone.insert(victim->id);
   for (const Tenant& tenant : world.tenants)
-    if (!tenant.is_leaving && !absl::c_linear_search(victims, &tenant))
-      left.tenants.push_back(tenant);
+    if (!tenant.is_leaving && gone.count(tenant.id) == 0) left.tenants.push_back(tenant);
   return left;
 }
 
 // With `preempt_for_limits`, the jobs that have left no longer count against limits either.
 bool has_room(const Situation& now, const World& left, const Waiter& job) {
   return absl::c_any_of(placements(left, job, kLongestGraceMs), [&](const Placement& placement) {
-    return now.rules.broken_limit(now.site.order.preempt_for_limits ? left : now.world, job,
-                                  placement, 10)
+    return now.rules
+        .broken_limit(now.site.order.preempt_for_limits ? left : now.world, job, placement, 10)
         .empty();
   });
 }
 
-Victims candidates_of(const Situation& now, const Waiter& job) {
-  const Association* const claim = now.sure_claim(job);
+Victims candidates_of(const Situation& now, const Waiter& job, const Association* claim) {
   Victims all;
   for (const Tenant& tenant : now.world.tenants)
     if (!tenant.is_leaving && now.rules.may_preempt(job, claim, tenant)) all.push_back(&tenant);
   return all;
 }
 
-int64_t room_time_ms(const Situation& now, const Waiter& job, const Victims& candidates) {
-  constexpr int64_t kLongestMinRunMs = 60'000;
-  const auto fits = [&](const Victims& victims) {
-    const auto is_covered = [&](const Placement& placement) {
-      return now.rules.broken_limit(now.world, job, placement, 10).empty();
+Victims without_one(Victims victims, const Tenant* spared) {
+  victims.erase(absl::c_find(victims, spared));
+  return victims;
+}
+
+// Searches for needed victims that their guarantees do not protect.
+struct BorrowerSearch {
+  const Situation& now;
+  const Waiter& job;
+  Fits fits;
+  uint64_t size_ppm = 0;
+
+  bool succeeds(Victims chosen, Victims rest) const {
+    const bool is_protected = now.rules.protects_any(now.world, job, size_ppm, chosen);
+    if (fits(chosen))
+      return !is_protected && absl::c_none_of(chosen, [&](const Tenant* spared) {
+        return fits(without_one(chosen, spared));
+      });
+    // Further victims end a protection only if the job takes their place in its own guarantee.
+    const auto is_related = [this](const Tenant* victim) {
+      return now.rules.is_in(job, *now.rules.accounts_of(*victim).back());
     };
-    return absl::c_any_of(
-        placements(without(now.world, victims), job, kLongestGraceMs + kLongestMinRunMs), is_covered);
-  };
-  const auto are_all_needed = [&](const Victims& victims) {
-    return absl::c_none_of(victims, [&](const Tenant* spared) {
-      Victims others = victims;
-      others.erase(absl::c_find(others, spared));
-      return fits(others);
-    });
-  };
-  if (now.exempts("too many possible victims", candidates.size() > kMostCandidates) ||
-      !fits(candidates))
-    return kNoTime;
-  const uint64_t most_ppm = Rules::most_size_ppm(now.with_pool, job);
-  int64_t best_ms = kNoTime;
-  for (uint32_t chosen = 0; chosen < 1U << candidates.size(); ++chosen) {
-    Victims victims;
-    int64_t time_ms = now.world.time_ms;
-    for (size_t i = 0; i < candidates.size(); ++i) {
-      if ((chosen >> i & 1) == 0) continue;
-      victims.push_back(candidates[i]);
-      time_ms = std::max(time_ms, now.rules.preemptible_ms(*candidates[i]));
-    }
-    if (time_ms < best_ms && fits(victims) &&
-        !now.rules.protects_any(now.world, job, most_ppm, victims) && are_all_needed(victims))
-      best_ms = time_ms;
+    Victims all = chosen;
+    all.insert(all.end(), rest.begin(), rest.end());
+    if ((is_protected && absl::c_none_of(chosen, is_related)) || !fits(all)) return false;
+    const Tenant* const next = rest.back();
+    rest.pop_back();
+    Victims more = chosen;
+    more.push_back(next);
+    return succeeds(std::move(more), rest) || succeeds(std::move(chosen), std::move(rest));
   }
-  return best_ms;
+};
+
+bool can_make_room(const Situation& now, const World& world, const Waiter& job,
+                   const Victims& candidates) {
+  constexpr int64_t kDelayMs = kLongestGraceMs + kLongestMinRunMs;
+  Victims unprotected, borrowers;
+  HostSet useful;
+  for (const Placement& placement : placements(without(world, candidates), job, kDelayMs))
+    useful |= hosts_blocked_by(world, job.spec(), placement);
+  if (useful.none()) return false;
+  for (const Tenant* const other : candidates) {
+    if (!now.rules.has_guarantee(*other))
+      unprotected.push_back(other);
+    else if ((hosts_blocked_by(world, other->spec(), other->placement) & useful).any())
+      borrowers.push_back(other);
+  }
+  const World left = without(world, unprotected);
+  const auto fits = [&](const Victims& victims) {
+    return absl::c_any_of(
+        placements(without(left, victims), job, kDelayMs),
+        [&](const Placement& hosts) { return now.rules.covers(world, job, hosts); });
+  };
+  return BorrowerSearch{now, job, fits, now.most_size_ppm(job)}.succeeds({}, std::move(borrowers));
+}
+
+Victims preemptible_at(const Situation& now, const Victims& candidates, int64_t time_ms) {
+  Victims ready;
+  for (const Tenant* const other : candidates)
+    if (now.rules.preemptible_ms(*other) <= time_ms) ready.push_back(other);
+  return ready;
+}
+
+int64_t room_time_ms(const Situation& now, const Waiter& job, const Victims& candidates) {
+  std::set<int64_t> times = {now.world.time_ms};
+  for (const Tenant* const other : candidates)
+    times.insert(std::max(now.world.time_ms, now.rules.preemptible_ms(*other)));
+  for (const int64_t time_ms : times)
+    if (can_make_room(now, now.world, job, preemptible_at(now, candidates, time_ms)))
+      return time_ms;
+  return kNoTime;
+}
+
+// The victims that the job may preempt now, in queues below the highest one of `victims`.
+Victims lower_than(const Situation& now, const Waiter& job, const Victims& victims) {
+  Victims lower;
+  for (const Tenant* const other :
+       preemptible_at(now, candidates_of(now, job, nullptr), now.world.time_ms)) {
+    const auto is_higher = [other](const Tenant* victim) {
+      return victim->queue->priority > other->queue->priority;
+    };
+    if (!now.rules.has_guarantee(*other) && absl::c_any_of(victims, is_higher))
+      lower.push_back(other);
+  }
+  return lower;
+}
+
+// Returns what is wrong with the victims if the job preempts in this queue, or null.
+const char* fault_of_victims(const Situation& now, const Waiter& job, const Victims& victims,
+                             const Claimants& claimants) {
+  const std::optional<OwedRoom> room =
+      &job == now.line.data() && job.is_limited && claimants.empty()
+          ? OwedRoom{now.world}  // it preempts for a limit
+          : room_owed_to(now, job, claimants);
+  if (!room) return nullptr;
+  for (const Tenant* const spared : victims)
+    if (has_room(now, without(room->world, without_one(victims, spared)), job))
+      return "needless victim";
+  const Victims lower = lower_than(now, job, victims);
+  if (lower.empty() ||
+      now.exempts(Exemption::kCostOfVictims,
+                  now.has_pool || !now.site.weights.empty() || now.rules.has_guarantee(job)))
+    return nullptr;
+  return has_room(now, without(room->world, lower), job) ? "a lower queue has victims" : nullptr;
 }
 
 // How many tasks of the job could start if these victims left.
 uint32_t tasks_that_fit(const Situation& now, const Waiter& job, const Victims& victims) {
   World room = without(now.world, victims), counted = now.world;
   const Association* const claim = now.sure_claim(job);
-  const uint64_t size_ppm = Rules::most_size_ppm(now.with_pool, job);
+  const uint64_t size_ppm = now.most_size_ppm(job);
   uint32_t tasks = 0;
   for (; tasks < job.job->tasks; ++tasks) {
     const std::vector<Placement> all = placements(room, job, kLongestGraceMs);
@@ -103,11 +177,7 @@ bool are_alike(const Job& a, const Job& b) {
 }  // namespace
 
 int64_t preemption_time_ms(const Situation& now, const Waiter& job) {
-  return room_time_ms(now, job, candidates_of(now, job));
-}
-
-bool PreemptionChecks::has_room_made(const Job& job) const {
-  return with_room_.lower_bound(job.id) != with_room_.lower_bound(job.id + job.tasks);
+  return room_time_ms(now, job, candidates_of(now, job, now.claim_to_preempt(job)));
 }
 
 void PreemptionChecks::check_rights(const Situation& now, const std::vector<Eviction>& evictions) {
@@ -124,7 +194,13 @@ void PreemptionChecks::check_rights(const Situation& now, const std::vector<Evic
   for (const Tenant* const victim : victims) {
     // A job in several queues may preempt in any of them.
     const bool has_right = absl::c_any_of(now.line, [&](const Waiter& each) {
-      return each.job == job->job && now.might_preempt(each, *victim);
+      // Guaranteed CPUs must not gain a job any GPUs.
+      const bool gains_gpus =
+          is_exclusive_without_gpus(each) &&
+          absl::c_all_of(blocked_by(now.world, victim->spec(), victim->placement),
+                         [](const Blocked& part) { return part.host->cards != 0; });
+      return each.job == job->job && (gains_gpus ? now.rules.may_preempt(each, nullptr, *victim)
+                                                 : now.might_preempt(each, *victim));
     });
     if (!has_right || now.rules.preemptible_ms(*victim) > now.world.time_ms)
       findings_.push_back({"preempts without a right",
@@ -133,28 +209,30 @@ void PreemptionChecks::check_rights(const Situation& now, const std::vector<Evic
   was_protected_ = is_protected(now, *job, victims);
 }
 
-void PreemptionChecks::check_need(const Situation& now, const Waiter& job, const Victims& victims) {
-  for (size_t spared = 0; spared < victims.size(); ++spared) {
-    Victims others = victims;
-    others.erase(others.begin() + static_cast<std::ptrdiff_t>(spared));
-    if (has_room(now, without(now.world, others), job))
-      return findings_.push_back({"needless victim", absl::StrCat("job ", victims[spared]->id)});
+void PreemptionChecks::check_victims(const Situation& now, JobId id, const Victims& victims,
+                                     const Claimants& claimants) {
+  const Waiter& first = *now.waiter(id);
+  // The earlier tasks of an array go first.
+  if (now.exempts(Exemption::kPromisedHosts, first.id != id)) return;
+  const char* kind = nullptr;
+  for (const Waiter& job : now.line) {
+    if (job.job != first.job) continue;
+    kind = fault_of_victims(now, job, victims, claimants);
+    if (kind == nullptr) return;
   }
+  findings_.push_back({kind, absl::StrCat("job ", id, " preempts ", victims.size(), " jobs")});
 }
 
 void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Eviction>& evictions,
-                                    const std::vector<Dispatch>& starts) {
+                                    bool follows_starts) {
   std::map<JobId, Victims> victims;
   for (const Eviction& eviction : evictions)
     for (const Tenant& tenant : now.world.tenants)
       if (tenant.id == eviction.job) victims[eviction.for_job].push_back(&tenant);
-  int64_t horizon_ms = 0;
-  const Waiter* first = now.first_for_hosts(&horizon_ms);
-  if (now.site.order.preempt_for_limits) first = now.line.data();
   // A start changes the order by fair share, and by using up the guarantee of a job.
   const auto is_in_order = [&](const Waiter& job) {
-    return starts.empty() || (!now.site.order.fair_share &&
-                              (!now.rules.has_guarantee(job) || now.sure_claim(job) != nullptr));
+    return !follows_starts || (!now.site.order.fair_share &&
+                               (!now.rules.has_guarantee(job) || now.sure_claim(job) != nullptr));
   };
   for (const auto& [id, own] : victims) {
     const Waiter* const job = now.waiter(id);
@@ -162,11 +240,11 @@ void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Evic
     // The round's starts can have come before or after the preemption.
     if (victims.size() == 1 && was_protected_ && is_protected(now, *job, own))
       findings_.push_back({"preempts protected jobs", absl::StrCat("job ", id)});
-    const bool is_first = is_in_order(*job) && job == first && id == first->id &&
-                          horizon_ms == kNoTime && !now.has_leaving_jobs() &&
-                          job->spec().options->queues.empty();
-    if (!now.exempts("a later job's victims may be needed for earlier jobs", !is_first))
-      check_need(now, *job, own);
+    // Within a round, earlier jobs are rivals anyway, and later ones have no claim yet.
+    if (!now.exempts(Exemption::kPromisedHosts, !is_in_order(*job)))
+      check_victims(now, id, own, with_room_);
+  }
+  for (const auto& [id, own] : victims) {
     preemptors_.insert(id);
     with_room_.insert(id);
   }
@@ -190,7 +268,7 @@ void PreemptionChecks::on_start(const Situation& now, const Tenant& started) {
 }
 
 void PreemptionChecks::check_delivery(const Situation& now, const Waiter& job) {
-  const Victims candidates = candidates_of(now, job);
+  const Victims candidates = candidates_of(now, job, now.claim_to_preempt(job));
   const int64_t due_ms = plus(room_time_ms(now, job, candidates), kLongestGraceMs);
   // Which jobs a guarantee protects changes with the other jobs of their accounts.
   const bool may_change = absl::c_any_of(
@@ -209,10 +287,31 @@ void PreemptionChecks::check_delivery(const Situation& now, const Waiter& job) {
                        absl::StrCat("job ", job.id)});
 }
 
+// On the hosts that no other job can keep, the job has started or has preempted.
+void PreemptionChecks::check_owed_room(const Situation& now, const Waiter& job) {
+  if (!has_licenses(now.world, job) || !(now.has_leaving_jobs() || now.might_preempt(job))) return;
+  std::optional<OwedRoom> room = room_owed_to(now, job, with_room_);
+  if (!room) return;
+  // It may be waiting for the jobs that leave.
+  for (const Tenant& other : now.world.tenants)
+    if (other.is_leaving && now.exempts(Exemption::kRoomIsMade, true))
+      room->world.avoided |= hosts_blocked_by(now.world, other.spec(), other.placement);
+  const Victims ready =
+      preemptible_at(now, candidates_of(now, job, room->claim), now.world.time_ms);
+  if (!can_make_room(now, room->world, job, ready)) return;
+  if (now.exempts(Exemption::kRoomIsMade, room->world.avoided.any() && now.has_leaving_jobs() &&
+                                              has_room(now, without(now.world, {}), job)))
+    return;
+  findings_.push_back({room->claim != nullptr ? "guarantee not delivered at once"
+                       : room->is_first       ? "does not preempt at once"
+                                              : "a later job does not preempt",
+                       absl::StrCat("job ", job.id)});
+}
+
 // Room is made for all tasks at once.
 void PreemptionChecks::check_tasks(const Situation& now, const Waiter& job) {
   const JobSpec& spec = job.spec();
-  const Victims candidates = candidates_of(now, job);
+  const Victims candidates = candidates_of(now, job, now.claim_to_preempt(job));
   const bool is_plain =
       spec.nodes == 1 && dealt_count_of(spec) == 0 && !spec.exclusive &&
       !spec.options->exclusive_racks && !now.has_pool &&
@@ -231,7 +330,7 @@ void PreemptionChecks::check_tasks(const Situation& now, const Waiter& job) {
 
 void PreemptionChecks::on_settled(const Situation& now) {
   if (now.site.order.preempt_for_limits && !now.line.empty() && !now.has_leaving_jobs() &&
-      has_room(now, without(now.world, candidates_of(now, now.line[0])), now.line[0]))
+      has_room(now, without(now.world, candidates_of(now, now.line[0], nullptr)), now.line[0]))
     findings_.push_back({"does not preempt for a limit", absl::StrCat("job ", now.line[0].id)});
   if (!now.has_leaving_jobs()) {
     with_room_.clear();
@@ -243,6 +342,8 @@ void PreemptionChecks::on_settled(const Situation& now) {
         findings_.push_back({"preemptor does not start", absl::StrCat("job ", id)});
     }
   }
+  for (const Waiter& job : now.line)
+    if (job.is_examined) check_owed_room(now, job);
   int64_t horizon_ms = 0;
   const Waiter* const first = now.first_for_hosts(&horizon_ms);
   const bool is_owed =

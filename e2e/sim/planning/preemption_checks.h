@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "e2e/sim/planning/situation.h"
+#include "e2e/sim/planning/rivals.h"
 
 namespace xce::planning {
 
@@ -22,23 +22,23 @@ class PreemptionChecks {
   void check_rights(const Situation& now, const std::vector<Eviction>& evictions);
   // Call these two before the state changes. The starts of the same round have been applied.
   void on_evictions(const Situation& now, const std::vector<Eviction>& evictions,
-                    const std::vector<Dispatch>& starts);
+                    bool follows_starts);
   void on_start(const Situation& now, const Tenant& started);
   void on_settled(const Situation& now);
   // A new scheduler does not know for whom room was made.
   void on_restart() { preemptors_.clear(); }
-  // Whether jobs have been preempted for this one, which then does not wait for its turn.
-  bool has_room_made(const Job& job) const;
+  const Claimants& claimants() const { return with_room_; }
 
  private:
-  void check_need(const Situation& now, const Waiter& job,
-                  const std::vector<const Tenant*>& victims);
+  void check_victims(const Situation& now, JobId id, const std::vector<const Tenant*>& victims,
+                     const Claimants& claimants);
+  void check_owed_room(const Situation& now, const Waiter& job);
   void check_delivery(const Situation& now, const Waiter& job);
   void check_tasks(const Situation& now, const Waiter& job);
 
   Findings& findings_;
   std::set<JobId> preemptors_;  // that have not started
-  std::set<JobId> with_room_;   // the same, with those whose room others may have taken
+  Claimants with_room_;         // the same, with those whose room others may have taken
   bool was_protected_ = false;  // at check_rights()
   JobId owed_job_ = 0;          // the first job, while it has a right to room
   int64_t owed_ms_ = 0;         // by when it must start

@@ -1,10 +1,12 @@
 #include "e2e/sim/planning/reason_checks.h"
 
 #include <string>
+#include <string_view>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "e2e/sim/planning/reservations.h"
 #include "model/codes/code.h"
 #include "model/codes/scheduler.h"
 
@@ -21,10 +23,9 @@ bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other)
   };
   if (is_worded(code::kLimitKeptForJob)) return now.rules.share_a_limit(job, other);
   if (is_worded(code::kLicensesKeptForJob)) return job.licenses() != 0 && other.licenses() != 0;
-  return other.competes() && (now.site.order.backfill == SiteOrder::kNone ||
-                              absl::c_any_of(job.usable_hosts, [&](const std::string& host) {
-                                return other.usable_hosts.count(host) != 0;
-                              }));
+  return (other.competes() || now.site.order.preempt_for_limits) &&
+         (now.site.order.backfill == SiteOrder::kNone ||
+          (job.usable_hosts & other.usable_hosts).any());
 }
 
 // A job with tasks can wait for room on fewer hosts. Its reason must say so.
@@ -51,14 +52,14 @@ bool has_true_reason(const Situation& now, const Waiter& job) {
     case Why::kQueueLimit:
     case Why::kAccountLimit:
     case Why::kQosLimit:
-    case Why::kArrayLimit: return job.may_be_limited || job.usable_hosts.empty();
+    case Why::kArrayLimit: return job.may_be_limited || job.usable_hosts.none();
     case Why::kLicense: return !has_licenses(now.world, job);
     case Why::kNoHost: return earliest_start_ms(now.world.without_tenants(), job) == kNoTime;
     case Why::kReservation:
       if (job.spec().options->reservation.empty() &&
-          placements(now.with_pool.without_tenants(), job).size() ==
-              placements(now.with_pool.without_tenants().without_reservations(), job).size() &&
-          job.spec().user == "bob")
+          absl::c_all_of(now.with_pool.machines, [&](const Machine* host) {
+            return unreserved_cpus(now.with_pool, job, *host, kNoTime) == host->cpus;
+          }))
         return false;
       [[fallthrough]];
     case Why::kResources:
@@ -76,11 +77,47 @@ void check_reasons(const Situation& now, Findings* findings) {
     for (const Waiter& waiter : now.line) {
       if (waiter.job != job) continue;
       is_in_line = true;
-      is_explained = is_explained || has_true_reason(now, waiter);
+      is_explained = is_explained || !waiter.is_examined || has_true_reason(now, waiter);
     }
     if (is_in_line && !is_explained && !job->reason.empty())
       findings->push_back(
           {"false reason", absl::StrCat("job ", job->id, ": ", job->reason.text())});
+  }
+}
+
+void LatestStarts::drop_overtaken(const Situation& now) {
+  for (auto it = promised_.begin(); it != promised_.end();) {
+    const auto& [id, promised] = *it++;
+    const Waiter* const job = now.waiter(id);
+    const auto is_new = [&, &known = promised.ahead](const Waiter& other) {
+      return &other < job && other.usable_hosts.any() && known.count(other.id) == 0;
+    };
+    if (job == nullptr || job->may_be_limited || now.has_leaving_jobs() ||
+        absl::c_any_of(now.line, is_new))
+      promised_.erase(JobId{id});
+  }
+}
+
+void LatestStarts::on_settled(const Situation& now, Findings* findings) {
+  constexpr std::string_view kBefore = "starts by ";
+  constexpr int64_t kMinuteMs = 60'000, kDayMs = 86'400'000;
+  drop_overtaken(now);
+  for (const auto& [id, promised] : promised_)
+    if (promised.time_ms <= now.world.time_ms)
+      findings->push_back({"starts after its latest time", absl::StrCat("job ", id)});
+  Promised next;
+  for (const Waiter& job : now.line) {
+    const std::string& text = job.job->reason.text();
+    const size_t at = text.find(kBefore);
+    const std::string clock = at == std::string::npos ? "" : text.substr(at + kBefore.size());
+    if (clock.size() > 3 && clock[2] == ':') {
+      next.time_ms = now.world.time_ms / kDayMs * kDayMs +
+                     (std::stoll(clock) * 60 + std::stoll(clock.substr(3))) * kMinuteMs;
+      promised_.try_emplace(job.id, next);
+    }
+    // A job that waits for a limit or a reservation is skipped, and arrives later like a new one.
+    if (!job.may_be_limited && job.reserved_until_ms == now.world.time_ms)
+      next.ahead.insert(job.id);
   }
 }
 

@@ -2,6 +2,10 @@
 #ifndef XCE_E2E_SIM_PLANNING_REASON_CHECKS_H_
 #define XCE_E2E_SIM_PLANNING_REASON_CHECKS_H_
 
+#include <cstdint>
+#include <map>
+#include <set>
+
 #include "e2e/sim/planning/situation.h"
 
 namespace xce::planning {
@@ -10,6 +14,23 @@ namespace xce::planning {
 bool has_true_reason(const Situation& now, const Waiter& job);
 // Call it once the rounds have settled and the reasons are stored.
 void check_reasons(const Situation& now, Findings* findings);
+
+// A job starts by the latest time that its reason names, unless a further job comes before it.
+class LatestStarts {
+ public:
+  // Call it before each start.
+  void drop_overtaken(const Situation& now);
+  void on_settled(const Situation& now, Findings* findings);
+  // Hosts or time limits have changed.
+  void clear() { promised_.clear(); }
+
+ private:
+  struct Promised {
+    int64_t time_ms = 0;
+    std::set<JobId> ahead;  // the jobs that were before it
+  };
+  std::map<JobId, Promised> promised_;
+};
 
 }  // namespace xce::planning
 

@@ -62,6 +62,12 @@ bool limits_anything(const Scope& scope) {
          !scope.max_gres.empty() || scope.budgeted != nullptr;
 }
 
+const std::vector<Gres>& first_gres_of(const JobSpec& spec) {
+  const JobOptions& options = spec.options;
+  if (!options.parts.empty()) return options.parts[0].gres;
+  return options.total_gpus.empty() ? spec.gres.get() : options.total_gpus;
+}
+
 // The largest share of any resource of the host, as an amount of its GPUs or CPUs.
 uint64_t dominant_ppm(const Blocked& part, bool in_gpus) {
   const Machine& host = *part.host;
@@ -85,13 +91,20 @@ std::map<std::string, uint64_t> prices_ppm(const World& world, const Request& re
           {"billing", request.queue->billing_weights.empty() ? cpu_ppm : gpu_ppm}};
 }
 
+bool is_exclusive_without_gpus(const Request& request) {
+  const JobSpec& spec = request.spec();
+  return (spec.exclusive || spec.options->exclusive_racks) && first_gres_of(spec).empty();
+}
+
 const Policy* Rules::find(const std::string& key) const {
   const auto found = policies_.find(key);
   return found == policies_.end() ? nullptr : &found->second;
 }
 
-std::vector<const Association*> Rules::accounts_of(const Request& request) const {
-  std::vector<const Association*> accounts;
+const std::vector<const Association*>& Rules::accounts_of(const Request& request) const {
+  const auto [known, is_new] = accounts_.try_emplace(request.spec().account);
+  std::vector<const Association*>& accounts = known->second;
+  if (!is_new) return accounts;
   for (const Policy* policy = find("account " + request.spec().account.get()); policy != nullptr;
        policy = find("account " + policy->association.parent))
     accounts.push_back(&policy->association);
@@ -102,10 +115,12 @@ bool Rules::is_in(const Request& request, const Association& account) const {
   return absl::c_linear_search(accounts_of(request), &account);
 }
 
-std::vector<Scope> Rules::scopes_of(const Request& request) const {
+const std::vector<Scope>& Rules::scopes_of(const Request& request) const {
   const JobSpec& spec = request.spec();
   const Queue& queue = *request.queue;
-  std::vector<Scope> scopes;
+  const auto [known, is_new] = scopes_.try_emplace({request.job->id, &queue});
+  std::vector<Scope>& scopes = known->second;
+  if (!is_new) return scopes;
   const auto add = [&scopes](Scope scope, const auto&... name) {
     if (!limits_anything(scope)) return;
     scope.name = absl::StrCat(name...);
@@ -135,7 +150,7 @@ std::vector<Scope> Rules::scopes_of(const Request& request) const {
 }
 
 bool Rules::share_a_limit(const Request& a, const Request& b) const {
-  const std::vector<Scope> of_a = scopes_of(a), of_b = scopes_of(b);
+  const std::vector<Scope>&of_a = scopes_of(a), &of_b = scopes_of(b);
   return absl::c_find_first_of(of_a, of_b, [](const Scope& x, const Scope& y) {
            return x.name == y.name;
          }) != of_a.end();
@@ -174,7 +189,7 @@ std::string Rules::guaranteed_resource(const Request& request, const Association
     return "gpu";
   };
   const std::vector<JobPart>& parts = request.spec().options->parts;
-  std::string first = resource_of(parts.empty() ? request.spec().gres.get() : parts[0].gres);
+  std::string first = resource_of(first_gres_of(request.spec()));
   for (const JobPart& part : parts)
     if (resource_of(part.gres) != first) return "";
   return first;
@@ -189,8 +204,7 @@ uint64_t Rules::guarantee_ppm(const Request& request, const Association& account
 }
 
 uint64_t Rules::size_ppm(const World& world, const Request& request, const Placement& placement) {
-  const std::vector<JobPart>& parts = request.spec().options->parts;
-  const bool in_gpus = !(parts.empty() ? request.spec().gres.get() : parts[0].gres).empty();
+  const bool in_gpus = !first_gres_of(request.spec()).empty();
   uint64_t ppm = 0;
   for (const Blocked& part : blocked_by(world, request.spec(), placement))
     ppm += dominant_ppm(part, in_gpus);
@@ -202,14 +216,19 @@ namespace {
 // The sizes of one task, or of one host's share, on each host that could ever have it.
 std::vector<uint64_t> sizes_per_host_ppm(const World& world, const Request& request, Job job) {
   JobOptions options = job.spec.options;
-  options.tasks = 0;
+  options.tasks = options.max_nodes = options.segment = 0;
+  for (Gres& total : options.total_gpus) total.count = 1;
   job.spec.options = std::move(options);
   job.spec.nodes = 1;
   std::vector<Reservation> open;
   for (const Reservation* const reservation : world.reservations) {
-    open.push_back(*reservation);
-    open.back().users = {job.spec.user};
-    open.back().start_ms = 0;
+    if (reservation->name != job.spec.options->reservation) continue;
+    Reservation& own = open.emplace_back();
+    own.name = reservation->name;
+    own.hosts = reservation->hosts;
+    own.all_hosts = reservation->all_hosts;
+    own.users = {job.spec.user};
+    own.end_ms = reservation->end_ms;
   }
   World idle = world.without_tenants().without_reservations();
   for (const Reservation& reservation : open) idle.reservations.push_back(&reservation);
@@ -239,7 +258,8 @@ uint64_t Rules::most_size_ppm(const World& world, const Request& request) {
   for (const Job& part : parts_alone(*request.job)) {
     const std::vector<uint64_t> sizes = sizes_per_host_ppm(world, request, part);
     if (sizes.empty()) return 0;
-    ppm += *absl::c_max_element(sizes) * std::max(part.spec.nodes, part.spec.options->tasks);
+    ppm += *absl::c_max_element(sizes) *
+           std::max({part.spec.nodes, part.spec.options->max_nodes, dealt_count_of(part.spec)});
   }
   return ppm;
 }
@@ -306,7 +326,7 @@ bool Rules::protects_any(const World& world, const Request& job, uint64_t job_pp
             guaranteed_resource(*other, *account) == guaranteed_resource(*victim, *account))
           ppm -= size_ppm(world, *other, other->placement);
       const Association* const claim = claim_of(world, job, job_ppm);
-      const std::vector<const Association*> upwards = accounts_of(job);
+      const std::vector<const Association*>& upwards = accounts_of(job);
       const bool has_lower_claim = absl::c_find(upwards, claim) < absl::c_find(upwards, account);
       const bool takes_their_place =
           is_in(job, *account) &&

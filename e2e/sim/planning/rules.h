@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "e2e/sim/planning/placements.h"
@@ -24,21 +25,28 @@ struct Scope {
 std::map<std::string, uint64_t> prices_ppm(const World& world, const Request& request,
                                            const Placement& placement);
 
+// Whether it takes whole hosts or racks, and counts against guaranteed CPUs.
+bool is_exclusive_without_gpus(const Request& request);
+
 class Rules {
  public:
   // By key_of(). They must outlive it.
   explicit Rules(const std::map<std::string, Policy>* policies) : policies_(*policies) {}
 
   // Those that have a limit.
-  std::vector<Scope> scopes_of(const Request& request) const;
+  const std::vector<Scope>& scopes_of(const Request& request) const;
   bool share_a_limit(const Request& a, const Request& b) const;
   // The first scope whose limits the start would break, or "". Budgets are taken to be `slack_s`
   // larger, because charges are rounded.
   std::string broken_limit(const World& world, const Request& request, const Placement& placement,
                            int64_t slack_s) const;
 
+  bool covers(const World& world, const Request& request, const Placement& placement) const {
+    return broken_limit(world, request, placement, -10).empty();
+  }
+
   // The job's account, and those above it.
-  std::vector<const Association*> accounts_of(const Request& request) const;
+  const std::vector<const Association*>& accounts_of(const Request& request) const;
   bool is_in(const Request& request, const Association& account) const;
   bool has_guarantee(const Request& request) const;
   // "cpu", "gpu" or a type of GPU; "" if its parts differ in that.
@@ -67,6 +75,8 @@ class Rules {
   const Policy* find(const std::string& key) const;
 
   const std::map<std::string, Policy>& policies_;
+  mutable std::map<std::pair<JobId, const Queue*>, std::vector<Scope>> scopes_;
+  mutable std::map<std::string, std::vector<const Association*>> accounts_;
 };
 
 }  // namespace xce::planning

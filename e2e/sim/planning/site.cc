@@ -1,23 +1,23 @@
 #include "e2e/sim/planning/site.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <memory>
-#include <random>
+#include <numeric>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "e2e/sim/planning/dice.h"
 
 namespace xce::planning {
 namespace {
 
 constexpr int64_t kDayMs = 86'400'000;
 
-class SiteMaker {
+class SiteMaker : Dice {
  public:
   explicit SiteMaker(uint64_t seed)
-      : random_(seed), is_varied_(seed % 12 == 1), is_extended_(is_varied_ || seed % 7 == 3) {}
+      : Dice(seed), is_varied_(seed % 12 == 1), is_extended_(is_varied_ || seed % 7 == 3) {}
 
   Site make() {
     add_hosts();
@@ -39,18 +39,12 @@ class SiteMaker {
     site_.starts_one_by_one = one_in(2);
     site_.is_predictable = uses_whole_limits_ && !uses_pool_;
     if (is_varied_) vary();
-    site_.has_tight_bounds = one_in(4);
+    if (one_in(4)) tighten_bounds(&site_);
     return std::move(site_);
   }
 
  private:
-  uint32_t between(uint32_t low, uint32_t high) { return low + random_() % (high - low + 1); }
-  bool one_in(uint32_t n) { return random_() % n == 0; }
-  template <typename T>
-  T pick(std::initializer_list<T> values) {
-    return values.begin()[random_() % values.size()];
-  }
-  std::string some_host() { return site_.hosts[random_() % site_.hosts.size()].name; }
+  std::string some_host() { return site_.hosts[below(site_.hosts.size())].name; }
 
   void add_hosts() {
     for (uint32_t i = 1, count = between(is_varied_ ? 2 : 1, 4); i <= count; ++i) {
@@ -190,7 +184,7 @@ class SiteMaker {
   void vary() {
     site_.reverses_hosts = true;
     site_.has_dry_runs = true;
-    const auto some_queue = [this] { return site_.queues[random_() % site_.queues.size()]; };
+    const auto some_queue = [this] { return site_.queues[below(site_.queues.size())]; };
     for (SiteJob& job : site_.jobs) {
       JobOptions options = job.spec.options;
       if (options.queues.empty() && !one_in(3))
@@ -276,7 +270,7 @@ class SiteMaker {
     spec.body = std::make_shared<const JobBody>(JobBody{"", {"/bin/true"}, {}});
     spec.user = pick({"ann", "bob"});
     spec.uid = spec.gid = spec.user == "ann" ? 1001 : 1002;
-    spec.queue = site_.queues[random_() % site_.queues.size()].name;
+    spec.queue = site_.queues[below(site_.queues.size())].name;
     if (uses_queues_ && spec.queue == "low" && one_in(6)) options.queues = {"low", "mid"};
     if (uses_accounts_) spec.account = std::string(pick({"a", "a", "a1", "b", "b", "c"}));
     if (uses_qos_) options.qos = pick({"spot", "spot", "gold", "urgent"});
@@ -298,14 +292,13 @@ class SiteMaker {
     if (one_in(12)) job.release_ms = time_ms + between(1, 10) * kTickMs;
     spec.hold = job.release_ms != 0;
     for (uint32_t i = site_.jobs.empty() || !one_in(8) ? 0 : between(1, 2); i > 0; --i)
-      spec.dependencies.push_back({DependencyKind::kAfterAny, random_() % site_.jobs.size()});
+      spec.dependencies.push_back({DependencyKind::kAfterAny, below(site_.jobs.size())});
     options.never_again = one_in(12);
     options.slurm = options.reservation.empty() && one_in(4);
     spec.options = std::move(options);
     site_.jobs.push_back(std::move(job));
   }
 
-  std::mt19937_64 random_;
   const bool is_varied_;    // see vary(); also with a second pool
   const bool is_extended_;  // with parts, features and further limits
   Site site_;
@@ -320,6 +313,14 @@ class SiteMaker {
 };
 
 }  // namespace
+
+std::vector<uint32_t> first_indices(size_t tasks) {
+  std::vector<uint32_t> indices(tasks);
+  std::iota(indices.begin(), indices.end(), 0);
+  return indices;
+}
+
+void tighten_bounds(Site* site) { site->has_tight_bounds = site->awaits_rounds = true; }
 
 Site generate_site(uint64_t seed) { return SiteMaker(seed).make(); }
 

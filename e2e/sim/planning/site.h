@@ -29,10 +29,11 @@ struct TimeChange {
   Queue queue;
 };
 
-// An administrator drains a host, or lets it take jobs again.
 struct HostChange {
+  // A host that fails loses its jobs and is removed, until it joins again.
+  enum Kind : uint8_t { kDrain, kResume, kFail, kJoin } kind = kDrain;
   int64_t time_ms = 0;
-  HostControl control;
+  size_t host = 0;  // its place in Site::hosts
 };
 
 // The scheduler's settings, as in its section of the manual.
@@ -43,6 +44,7 @@ struct SiteOrder {
   int64_t overdue_after_s = 604'800;
   uint32_t age_weight = 0, qos_weight = 0, size_weight = 0, fair_share_weight = 0;
   int64_t max_age_s = 1000;
+  int64_t half_life_ms = int64_t{3650} * 86'400'000;
 
   bool has_weights() const {
     return (age_weight | qos_weight | size_weight | fair_share_weight) != 0;
@@ -61,12 +63,17 @@ struct Site {
   SiteOrder order;
   int64_t restart_ms = 0;          // of the scheduler; 0: never
   bool starts_one_by_one = false;  // a round starts one job, so that each start can be checked
-  bool has_tight_bounds = false;   // a round searches victims for about two jobs
+  bool has_tight_bounds = false;   // every bound on the work of a round is 2
+  bool awaits_rounds = false;      // victims stop and pools plan only once the rounds have settled
+  bool is_large = false;           // too large to try every set of hosts, or to check every job
   bool is_predictable = false;     // all jobs use their time limits, and there is no pool
   bool reverses_hosts = false;     // the scheduler learns of them against the order of their names
   bool has_dry_runs = false;       // before the submissions
   bool follows_suggestions = false;  // see suggestion_run.h
 };
+
+std::vector<uint32_t> first_indices(size_t tasks);  // of an array
+void tighten_bounds(Site* site);
 
 Site generate_site(uint64_t seed);
 

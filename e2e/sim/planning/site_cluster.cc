@@ -24,8 +24,6 @@
 namespace xce::planning {
 namespace {
 
-constexpr int64_t kHalfLifeMs = int64_t{3650} * 86'400'000;
-
 std::string trace_line(const Job& job) {
   const auto host = [](std::string* out, const Alloc& alloc) { out->append(alloc.host); };
   return absl::StrCat("job ", job.id, job.tasks > 1 ? absl::StrCat("+", job.tasks - 1) : "", " ",
@@ -40,8 +38,11 @@ SiteCluster::SiteCluster(const Site* site, std::string* trace, Findings* finding
   constexpr sched::Backfill kModes[] = {sched::Backfill::kNone, sched::Backfill::kEasy,
                                         sched::Backfill::kShortest, sched::Backfill::kConservative};
   limits_.backfill = kModes[site_.order.backfill];
+  if (site_.has_tight_bounds) {
+    limits_.max_dispatches = limits_.max_evictors = limits_.max_offers = 2;
+    limits_.max_tries = limits_.max_looks = limits_.max_promise_looks = 2;
+  }
   if (site_.starts_one_by_one) limits_.max_dispatches = 1;
-  if (site_.has_tight_bounds) limits_.max_offers = limits_.max_evictors = 2;
   Entry first;
   first.time_ms = now_ms_;
   first.version = own_version();
@@ -64,7 +65,7 @@ SiteCluster::SiteCluster(const Site* site, std::string* trace, Findings* finding
   restart_scheduler();
 }
 
-void SiteCluster::restart_scheduler() {
+void SiteCluster::restart_scheduler(const ShareUsage& usage) {
   const SiteOrder& order = site_.order;
   sched::OrderSettings settings;
   settings.smallest_first = order.smallest_first;
@@ -76,7 +77,7 @@ void SiteCluster::restart_scheduler() {
       order.max_age_s};
   shared_ = std::make_unique<sched::SharedView>();
   view_ = &shared_->view;
-  view_->set_fair_share(order.fair_share ? kHalfLifeMs : 0);
+  view_->set_fair_share(order.fair_share ? order.half_life_ms : 0);
   view_->set_order(settings);
   view_->set_now(now_ms_);
   for (const auto& [name, queue] : state_.queues()) view_->put_queue(queue);
@@ -90,6 +91,14 @@ void SiteCluster::restart_scheduler() {
     if (const Job* const job = state_.job(id); job != nullptr && job->id == id)
       view_->put_job(*job);
   answer_tracker();
+  LedgerPage ledger;
+  ledger.now_ms = now_ms_;
+  for (const auto& [member, seconds] : usage)
+    ledger.rows.push_back({member.first,
+                           member.second,
+                           site_.queues.front().name,
+                           {{"billing", static_cast<uint64_t>(seconds)}}});
+  if (!usage.empty()) view_->usage().put_ledger(ledger);
 }
 
 void SiteCluster::answer_tracker() {
@@ -149,8 +158,9 @@ void SiteCluster::report(NotifyKind kind, JobId id, JobState outcome) {
   apply(Role::kWorker, host, Notify{host, 1, {report}});
 }
 
-void SiteCluster::end_due_jobs() {
+bool SiteCluster::end_due_jobs() {
   obey_stops();
+  const size_t running = runs_.size();
   for (auto it = runs_.begin(); it != runs_.end();) {
     const auto [id, run] = *it++;
     if (run.end_ms > now_ms_) continue;
@@ -158,6 +168,21 @@ void SiteCluster::end_due_jobs() {
     report(run.outcome == JobState::kCompleted ? NotifyKind::kFinish : NotifyKind::kFail, id,
            run.outcome);
   }
+  return runs_.size() != running;
+}
+
+void SiteCluster::change_host(const HostChange& change) {
+  const HostAttrs& host = site_.hosts.at(change.host);
+  if (change.kind == HostChange::kJoin) return join(host, "");
+  if (change.kind == HostChange::kFail) apply(Role::kController, "c", HostLost{host.name});
+  constexpr HostAction kActions[] = {HostAction::kDrain, HostAction::kResume,
+                                     HostAction::kRemoveLost};
+  const HostControl control{kActions[change.kind], host.name};
+  XCE_CHECK(apply(Role::kUser, "", control).status == 0);
+  apply(Role::kController, "c", Tick{});  // which replaces the hosts of reservations
+  for (auto it = runs_.begin(); it != runs_.end();)
+    it = has_hosts(state_.job(it->first)->state) ? std::next(it) : runs_.erase(it);
+  end_due_jobs();
 }
 
 std::string SiteCluster::why(const std::string& subject) {
@@ -177,7 +202,7 @@ std::string SiteCluster::dry_run(const JobSpec& spec) {
   Identity root;
   root.role = Role::kUser;
   root.user = "root";
-  if (service::admit_dry_run({state_, root, nullptr, now_ms_}, &command).status != 0) return "";
+  if (service::admit_dry_run({state_, root, Viewer(), now_ms_}, &command).status != 0) return "";
   return why(command.substr(verb.size()));
 }
 
@@ -218,15 +243,14 @@ void SiteCluster::change_time_limits() {
 }
 
 void SiteCluster::tick() {
-  for (const HostChange& change : site_.host_changes)
-    if (change.time_ms == now_ms_ + kTickMs)
-      XCE_CHECK(apply(Role::kUser, "", change.control).status == 0);
   // A longer pause between entries would count as an outage.
   for (const int64_t end_ms = now_ms_ + kTickMs; now_ms_ < end_ms;) {
     now_ms_ = std::min(end_ms, now_ms_ + state::kMaxServedMs);
     apply(Role::kController, "c", Tick{});
   }
   end_due_jobs();
+  for (const HostChange& change : site_.host_changes)
+    if (change.time_ms == now_ms_) change_host(change);
   for (const auto& [name, time_ms] : std::map(boots_ms_)) {
     if (time_ms > now_ms_) continue;
     boots_ms_.erase(name);
@@ -246,7 +270,9 @@ void SiteCluster::tick() {
 }
 
 bool SiteCluster::has_arrivals() const {
-  return site_.restart_ms > now_ms_ || absl::c_any_of(site_.jobs, [this](const SiteJob& job) {
+  const auto is_to_come = [this](const HostChange& change) { return change.time_ms > now_ms_; };
+  return site_.restart_ms > now_ms_ || absl::c_any_of(site_.host_changes, is_to_come) ||
+         absl::c_any_of(site_.jobs, [this](const SiteJob& job) {
            return std::max({job.submit_ms, job.release_ms, job.unlimit_ms}) > now_ms_;
          });
 }
@@ -272,6 +298,7 @@ void SiteCluster::withdraw(const sched::RoundResult& round, size_t first) {
 bool SiteCluster::start(const Dispatch& dispatch) {
   const Dispatches one{state_.scheduler().epoch, {dispatch}};
   if (apply(Role::kScheduler, "s", one).item_status.at(0) != 0) return false;
+  decisions_.emplace(now_ms_, trace_line(*state_.job(dispatch.job)));
   report(NotifyKind::kStart, dispatch.job, JobState::kCompleted);
   const int64_t run_ms = std::prev(run_ms_.upper_bound(dispatch.job))->second;
   const Request request{state_.job(dispatch.job)};
@@ -282,7 +309,9 @@ bool SiteCluster::start(const Dispatch& dispatch) {
 
 void SiteCluster::evict(const std::vector<Eviction>& evictions) {
   apply(Role::kScheduler, "s", Dispatches{state_.scheduler().epoch, {}, evictions});
-  end_due_jobs();
+  for (const Eviction& one : evictions)
+    decisions_.emplace(now_ms_, absl::StrCat("job ", one.for_job, " preempts job ", one.job));
+  if (!site_.awaits_rounds) end_due_jobs();
 }
 
 void SiteCluster::obey_stops() {
@@ -306,10 +335,11 @@ bool SiteCluster::run_pool() {
   const sched::Bookings bookings = view_->pool_bookings();
   std::vector<InstanceChange> changes = sched::plan_pools(view_, now_ms_, options);
   if (absl::c_any_of(changes, [](const auto& one) { return one.action == InstanceAction::kStart; }))
-    check_prices({state_, site_, line()}, changes, &findings_);
+    check_prices(Situation(state_, site_, line()), changes, &findings_);
   for (InstanceChange& change : changes) {
     const bool starts = change.action == InstanceAction::kStart;
     if (starts) {
+      decisions_.emplace(now_ms_, absl::StrCat("host ", change.host, " starts"));
       change.key =
           key_prefix_of(state_.policies().at("pool " + change.pool).pool) + std::to_string(index_);
     }
@@ -345,8 +375,7 @@ std::vector<LineEntry> SiteCluster::line() {
   view_->release_parked(now_ms_);
   std::vector<LineEntry> entries;
   for (const sched::InLine& job : sched::first_in_line(*view_, now_ms_, SIZE_MAX))
-    entries.push_back(
-        {job.id, view_->name(job.key->queue), -job.standing.negated_priority, job.factors.age});
+    entries.push_back({job.id, view_->name(job.key->queue)});
   return entries;
 }
 

@@ -1,14 +1,17 @@
 // A generated site with the real state machine and the real policy. Workers and the pool's provider
-// are simulated, and never fail.
+// are simulated.
 #ifndef XCE_E2E_SIM_PLANNING_SITE_CLUSTER_H_
 #define XCE_E2E_SIM_PLANNING_SITE_CLUSTER_H_
 
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "e2e/sim/planning/bills.h"
 #include "e2e/sim/planning/situation.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/policy/explain/outlook.h"
@@ -23,7 +26,7 @@ class SiteCluster {
 
   // Lets a tick pass: jobs end, hosts join, and jobs are submitted and released.
   void tick();
-  void restart_scheduler();
+  void restart_scheduler(const ShareUsage& usage = {});
   // Whether jobs are still to be submitted, released or changed.
   bool has_arrivals() const;
 
@@ -36,7 +39,8 @@ class SiteCluster {
   // Takes back the starts from `first` on, and the preemptions.
   void withdraw(const sched::RoundResult& round, size_t first);
   void evict(const std::vector<Eviction>& evictions);
-  bool run_pool();  // true: it has changed something
+  bool end_due_jobs();  // true: some have ended
+  bool run_pool();      // true: it has changed something
   void publish_reasons();
   std::vector<LineEntry> line();
   std::map<JobId, int64_t> estimates();
@@ -44,6 +48,8 @@ class SiteCluster {
   std::string why(const std::string& subject);
   Result modify_as_owner(const JobControl& control);
   double fair_share_usage(const std::string& user) const;
+  // Each start, preemption and new host, by its time.
+  const std::multiset<std::pair<int64_t, std::string>>& decisions() const { return decisions_; }
 
   const state::State& state() const { return state_; }
   int64_t now_ms() const { return now_ms_; }
@@ -60,7 +66,7 @@ class SiteCluster {
   void report(NotifyKind kind, JobId id, JobState outcome);
   void answer_tracker();
   void obey_stops();
-  void end_due_jobs();
+  void change_host(const HostChange& change);
   void submit(const SiteJob& job);
   void change_time_limits();
   sched::EstimateLimits estimate_limits() const;
@@ -79,6 +85,7 @@ class SiteCluster {
   std::map<JobId, int64_t> run_ms_;  // by the first ID of each submission
   std::map<JobId, Run> runs_;
   std::map<std::string, int64_t> boots_ms_;
+  std::multiset<std::pair<int64_t, std::string>> decisions_;
 };
 
 }  // namespace xce::planning

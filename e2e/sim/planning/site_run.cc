@@ -2,57 +2,84 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <map>
-#include <optional>
 #include <set>
+#include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/json_parse.h"
+#include "e2e/sim/planning/bills.h"
 #include "e2e/sim/planning/host_checks.h"
 #include "e2e/sim/planning/order_checks.h"
+#include "e2e/sim/planning/pool_checks.h"
 #include "e2e/sim/planning/preemption_checks.h"
+#include "e2e/sim/planning/promise_checks.h"
 #include "e2e/sim/planning/reason_checks.h"
 #include "e2e/sim/planning/site_cluster.h"
 #include "e2e/sim/planning/start_checks.h"
 #include "e2e/sim/planning/suggestion_run.h"
+#include "model/json/json.h"
 
 namespace xce::planning {
 namespace {
 
-constexpr int kMostRounds = 200;        // within one tick
-constexpr int kMostRoundsOfSweep = 30;  // with tight bounds
-constexpr int64_t kQuietMs = 400'000;   // without a running job, after which a run ends
+constexpr int kMostRounds = 200;         // within one tick
+constexpr int kMostRoundsOfSweep = 100;  // with tight bounds
+constexpr int64_t kQuietMs = 400'000;    // without a running job, after which a run ends
 constexpr int64_t kLongestRunMs = 86'400'000;
 
 class SiteRun {
  public:
-  SiteRun(const Site& site, std::string* trace)
-      : site_(site), trace_(trace), cluster_(&site, trace, &found_) {}
+  // Unless it `checks`, it only collects the decisions.
+  SiteRun(const Site& site, std::string* trace, bool checks)
+      : site_(site), trace_(trace), checks_(checks), cluster_(&site, trace, &found_) {}
 
   SiteResult run() {
     for (int64_t busy_ms = kBeginningMs; cluster_.now_ms() < busy_ms + kQuietMs;) {
       cluster_.tick();
+      if (has_changes()) latest_starts_.clear();
       if (cluster_.now_ms() == site_.restart_ms) {
-        cluster_.restart_scheduler();
+        bills_.round_usage();
+        cluster_.restart_scheduler(bills_.usage());
         preemptions_.on_restart();
       }
       if (!settle() || cluster_.now_ms() > kBeginningMs + kLongestRunMs) {
         found_.push_back({"never settles", ""});
         return finish();
       }
-      if (check_settled() || cluster_.has_arrivals()) busy_ms = cluster_.now_ms();
+      if (checks_) check_settled();
+      bills_.add_tick(situation({}));
       take_findings();
-      if (!cluster_.has_arrivals() && cluster_.state().stats().pending == 0 &&
-          cluster_.state().stats().running == 0)
-        break;
+      const bool is_busy = cluster_.state().stats().running != 0 || cluster_.has_arrivals();
+      if (is_busy) busy_ms = cluster_.now_ms();
+      if (!is_busy && cluster_.state().stats().pending == 0) break;
     }
     check_unstarted_estimates();
-    check_bills();
+    check_usage();
+    if (site_.is_large && cluster_.state().stats().pending != 0)
+      found_.push_back({"jobs never start", ""});
     return finish();
   }
 
+  const SiteCluster& cluster() const { return cluster_; }
+
  private:
-  Situation situation() { return {cluster_.state(), site_, cluster_.line(), &result_.exemptions}; }
+  Situation situation(const std::vector<LineEntry>& line) {
+    return {cluster_.state(), site_, line, &result_.exemptions};
+  }
+
+  // Whether hosts or time limits have changed in this tick.
+  bool has_changes() const {
+    const auto is_now = [this](const auto& change) { return change.time_ms == cluster_.now_ms(); };
+    const auto loses_limit = [this](const SiteJob& job) {
+      return job.unlimit_ms == cluster_.now_ms();
+    };
+    return absl::c_any_of(site_.host_changes, is_now) ||
+           absl::c_any_of(site_.time_changes, is_now) || absl::c_any_of(site_.jobs, loses_limit);
+  }
 
   void take_findings() {
     for (Finding& finding : std::exchange(found_, {})) {
@@ -74,27 +101,43 @@ class SiteRun {
     for (int rounds = 0; rounds < most_rounds; ++rounds) {
       std::vector<LineEntry> line = cluster_.line();
       const sched::RoundResult round = cluster_.run_round();
-      if (!round.evictions.empty())
-        preemptions_.check_rights({cluster_.state(), site_, line}, round.evictions);
-      size_t sent = 0;
-      for (; sent < round.dispatches.size() && !cluster_.is_round_outdated(); ++sent) {
-        if (!start(line, round.dispatches[sent], sent == 0)) return false;
-        line = line_without(line, round.dispatches[sent].job);
-      }
-      if (sent < round.dispatches.size()) {
-        cluster_.withdraw(round, sent);
-      } else if (!round.evictions.empty()) {
-        preemptions_.on_evictions({cluster_.state(), site_, line, &result_.exemptions},
-                                  round.evictions, round.dispatches);
-        result_.preemptions += round.evictions.size();
-        cluster_.evict(round.evictions);
-      }
+      if (!carry_out(round, std::move(line))) return false;
       take_findings();
-      const bool decided = round.more || round.is_unfinished || !round.dispatches.empty() ||
+      is_charged_ = site_.order.fair_share && (round.more || round.is_unfinished) &&
+                    (is_charged_ || !round.dispatches.empty());
+      const bool goes_on = round.more || round.is_unfinished || !round.dispatches.empty() ||
                            !round.evictions.empty();
-      if (!cluster_.run_pool() && !decided) return true;
+      if (site_.awaits_rounds && (goes_on || cluster_.end_due_jobs())) continue;
+      if (!cluster_.run_pool() && !goes_on) return true;
     }
     return false;
+  }
+
+  // False: a start was refused.
+  bool carry_out(const sched::RoundResult& round, std::vector<LineEntry> line) {
+    if (checks_ && !round.evictions.empty())
+      preemptions_.check_rights(situation(line), round.evictions);
+    size_t sent = 0;
+    for (; sent < round.dispatches.size() && !cluster_.is_round_outdated(); ++sent) {
+      const Dispatch& dispatch = round.dispatches[sent];
+      if (checks_) check_start(line, dispatch, sent == 0 && !is_charged_);
+      ++result_.starts;
+      if (!cluster_.start(dispatch)) {
+        found_.push_back({"start refused", absl::StrCat("job ", dispatch.job)});
+        return false;
+      }
+      line = line_without(line, dispatch.job);
+    }
+    if (sent < round.dispatches.size()) {
+      cluster_.withdraw(round, sent);
+    } else if (!round.evictions.empty()) {
+      if (checks_)
+        preemptions_.on_evictions(situation(line), round.evictions,
+                                  is_charged_ || !round.dispatches.empty());
+      result_.preemptions += round.evictions.size();
+      cluster_.evict(round.evictions);
+    }
+    return true;
   }
 
   // The rest of an array keeps its place.
@@ -111,37 +154,58 @@ class SiteRun {
     return rest;
   }
 
-  bool start(const std::vector<LineEntry>& line, const Dispatch& dispatch, bool is_first) {
-    const Situation now(cluster_.state(), site_, line, &result_.exemptions);
+  // Only the first start of a round has the line that the scheduler saw.
+  void check_start(const std::vector<LineEntry>& line, const Dispatch& dispatch, bool is_first) {
+    const Claimants& claimants = preemptions_.claimants();
+    const bool needs_line = !site_.is_large || is_first || !claimants.empty();
+    const Situation now = situation(needs_line ? line : std::vector<LineEntry>());
     const Job* const job = now.state.job(dispatch.job);
     const std::string& queue = dispatch.queue.empty() ? job->spec.queue : dispatch.queue;
     Tenant started{{job, &now.state.queues().at(queue), dispatch.job}, dispatch.allocs};
     started.end_ms = plus(now.world.time_ms, started.longest_ms());
     check_limits(now, started, &found_);
     check_allocation(now, started, &found_);
-    if (is_first && !preemptions_.has_room_made(*job)) {
+    if (is_first && !now.exempts(Exemption::kRoomIsMade, is_claimant(claimants, *job))) {
+      if (!site_.is_large) check_order(now, bills_.usage(), &found_);
       check_passing(now, started, &found_);
-      check_weights_of_hosts(now, started, &found_);
+      check_kept_limits(now, started, &found_);
+      check_promises(now, started, claimants, &found_);
+      check_conservative_plan(now, started, &found_);
+      check_choice_of_hosts(now, started, claimants, &found_);
+      kept_pools_.on_start(now, started, &found_);
     }
+    latest_starts_.drop_overtaken(now);
     preemptions_.on_start(now, started);
     check_estimate(dispatch.job);
-    ++result_.starts;
-    if (cluster_.start(dispatch)) return true;
-    found_.push_back({"start refused", absl::StrCat("job ", dispatch.job)});
-    return false;
   }
 
-  // True: a job runs.
-  bool check_settled() {
+  // A job that a reservation keeps off some hosts, but not off all, also waits for the others.
+  void check_obstacles(const Situation& now) {
+    const auto job = absl::c_find_if(now.line, [&](const Waiter& one) {
+      return one.job->why == Why::kReservation && one.reserved_until_ms == now.world.time_ms &&
+             !one.may_be_limited && one.spec().options->queues.empty() && !now.has_pool;
+    });
+    if (job == now.line.end() || std::exchange(has_asked_why_, true)) return;
+    const Json obstacles = parse_json<Json>(cluster_.why(absl::StrCat(job->id))).at("obstacles");
+    const auto is_reservation = [](const Json& one) { return one.at("why") == "reservation"; };
+    if (!obstacles.empty() && absl::c_all_of(obstacles, is_reservation))
+      found_.push_back({"why blames only a reservation", absl::StrCat("job ", job->id)});
+  }
+
+  void check_settled() {
+    constexpr int64_t kOrderOfLargeSitesMs = 10 * kTickMs;
     cluster_.publish_reasons();
-    const Situation now = situation();
+    const Situation now = situation(cluster_.line());
     check_nothing_can_start(now, &found_);
     check_line(now, &found_);
-    check_order(now, &found_);
+    if (!site_.is_large || now.world.time_ms % kOrderOfLargeSitesMs == 0)
+      check_order(now, bills_.usage(), &found_);
     check_counted_reservations(now, &found_);
     check_reasons(now, &found_);
+    check_obstacles(now);
+    latest_starts_.on_settled(now, &found_);
+    kept_pools_.on_settled(now);
     preemptions_.on_settled(now);
-    add_bills(now);
     // A new scheduler does not know when a grace period began.
     const bool is_unsure =
         now.has_leaving_jobs() && cluster_.now_ms() < site_.restart_ms + kLongestGraceMs;
@@ -151,7 +215,6 @@ class SiteRun {
       for (const Job* const job : now.pending)
         estimates_[job->id] = starts.count(job->id) != 0 ? starts.at(job->id) : kNoTime;
     }
-    return !now.world.tenants.empty();
   }
 
   void check_estimate(JobId id) {
@@ -173,65 +236,67 @@ class SiteRun {
                                                      (start_ms - kBeginningMs) / 1000, " s,")});
   }
 
-  // What the running jobs owe for the next tick.
-  void add_bills(const Situation& now) {
-    uint64_t cpus = 0, cards = 0;
-    for (const Machine& host : now.world.machines) {
-      cards += host.cards;
-      cpus += host.cards != 0 ? host.cpus : 0;
-    }
-    const uint64_t gpu_price = cards == 0 ? 1 : std::max<uint64_t>(cpus / cards, 1);
-    for (const Tenant& tenant : now.world.tenants) {
-      const std::map<std::string, uint64_t> prices =
-          prices_ppm(now.world, tenant, tenant.placement);
-      const auto owed = [](uint64_t ppm) {
-        return static_cast<double>(ppm * kTickMs) / 1000 / kOne;
-      };
-      for (const Association* const account : now.rules.accounts_of(tenant))
-        for (const auto& [resource, ppm] : prices)
-          owed_s_[{account->account, resource}] += owed(ppm);
-      const uint64_t gpu_ppm = tenant.queue->billing_weights.empty() ? prices.at("gres/gpu") : 0;
-      usage_s_[tenant.spec().user] += owed(prices.at("billing") + gpu_ppm * gpu_price);
-    }
-  }
-
-  void check_bills() {
-    // Each attempt's charge is rounded up.
-    const auto differ = [this](double a, double b) { return std::abs(a - b) > result_.starts; };
-    const auto& policies = cluster_.state().policies();
-    // A rack with hosts of a pool changes its size while a job has it.
-    if (policies.count("pool p") != 0) return;
-    for (const auto& [who, owed_s] : owed_s_) {
-      double paid_s = 0;
-      for (const TimeUsed& used : policies.at("account " + who.first).association.used)
-        if (used.resource == who.second) paid_s = static_cast<double>(used.seconds);
-      if (differ(paid_s, owed_s))
-        found_.push_back({"wrong bill", absl::StrCat(who.first, " paid ", paid_s, " ", who.second,
-                                                     " seconds for ", owed_s)});
-    }
-    if (!site_.order.fair_share || site_.restart_ms != 0) return;
-    for (const auto& [user, usage_s] : usage_s_)
-      if (differ(cluster_.fair_share_usage(user), usage_s))
+  void check_usage() {
+    bills_.check(situation({}), result_.starts, &found_);
+    if (!site_.order.fair_share) return;
+    std::map<std::string, double> by_user;
+    for (const auto& [member, usage] : bills_.usage()) by_user[member.second] += usage;
+    // The bills have decayed for one further tick.
+    const double decay =
+        std::exp2(-static_cast<double>(kTickMs) / static_cast<double>(site_.order.half_life_ms));
+    for (const auto& [user, usage] : by_user)
+      if (std::abs(cluster_.fair_share_usage(user) * decay - usage) > 1)
         found_.push_back({"wrong usage for fair share", user});
   }
 
   const Site& site_;
   std::string* const trace_;
+  const bool checks_;
   Findings found_;  // in this tick
   SiteCluster cluster_;
   PreemptionChecks preemptions_{&found_};
+  LatestStarts latest_starts_;
+  KeptPools kept_pools_;
+  Bills bills_;
   std::set<std::string> kinds_;
-  bool has_estimated_ = false;
+  bool is_charged_ = false;  // starts in an unfinished sweep count a minute for fair share
+  bool has_estimated_ = false, has_asked_why_ = false;
   std::map<JobId, int64_t> estimates_;  // of the jobs that have not started since
-  std::map<std::pair<std::string, std::string>, double> owed_s_;  // by account and resource
-  std::map<std::string, double> usage_s_;                         // by user
   SiteResult result_;
 };
 
+void compare_with_default_bounds(Site site, const SiteCluster& bounded, std::string* trace,
+                                 Findings* findings) {
+  site.has_tight_bounds = false;
+  if (trace != nullptr) absl::StrAppend(trace, "With the default bounds:\n");
+  SiteRun twin(site, trace, /*checks=*/false);
+  twin.run();
+  std::vector<std::pair<int64_t, std::string>> others;
+  absl::c_set_symmetric_difference(bounded.decisions(), twin.cluster().decisions(),
+                                   std::back_inserter(others));
+  if (others.empty()) return;
+  const auto& [time_ms, decision] = others.front();
+  findings->push_back({"a bound changes a decision",
+                       absl::StrCat(decision, " at ", (time_ms - kBeginningMs) / 1000, " s")});
+}
+
 }  // namespace
 
+void SiteResult::count(const SiteResult& other) {
+  for (size_t i = 0; i < exemptions.size(); ++i) exemptions[i] += other.exemptions[i];
+  starts += other.starts;
+  preemptions += other.preemptions;
+  estimates += other.estimates;
+  suggestions += other.suggestions;
+}
+
 SiteResult run_site(const Site& site, std::string* trace) {
-  return site.follows_suggestions ? follow_suggestions(site, trace) : SiteRun(site, trace).run();
+  if (site.follows_suggestions) return follow_suggestions(site, trace);
+  SiteRun run(site, trace, /*checks=*/true);
+  SiteResult result = run.run();
+  if (site.has_tight_bounds)
+    compare_with_default_bounds(site, run.cluster(), trace, &result.findings);
+  return result;
 }
 
 }  // namespace xce::planning

@@ -12,10 +12,14 @@ namespace xce::planning {
 
 struct SiteResult {
   Findings findings;  // the first of each kind
-  Exemptions exemptions;
+  Exemptions exemptions = {};
   uint64_t starts = 0, preemptions = 0, estimates = 0, suggestions = 0;
+
+  // Adds all but the findings.
+  void count(const SiteResult& other);
 };
 
+// A site with tight bounds also runs with the default ones, and must get the same decisions.
 // `trace`, unless null, receives a line for each event.
 SiteResult run_site(const Site& site, std::string* trace = nullptr);
 

@@ -54,7 +54,7 @@ std::string site_text(const Site& site) {
       "backfill=", kModes[order.backfill], " fair_share=", order.fair_share,
       " smallest_first=", order.smallest_first, " weights=", order.has_weights(),
       " overdue_after_s=", order.overdue_after_s, " restart=", text_of(site.restart_ms),
-      " one_by_one=", site.starts_one_by_one, "\n");
+      " one_by_one=", site.starts_one_by_one, " tight_bounds=", site.has_tight_bounds, "\n");
   const auto add = [&text](const auto& records) {
     for (const auto& record : records) absl::StrAppend(&text, text_of(record), "\n");
   };
@@ -64,14 +64,22 @@ std::string site_text(const Site& site) {
   add(site.reservations);
   for (const HostWeight& one : site.weights)
     absl::StrAppend(&text, "weight of ", one.hosts, " ", one.weight, "\n");
+  constexpr const char* kChanges[] = {" is drained", " resumes", " fails", " joins"};
   for (const HostChange& change : site.host_changes)
-    absl::StrAppend(&text, change.control.action == HostAction::kDrain ? "drain " : "resume ",
-                    change.control.name, " at ", text_of(change.time_ms), "\n");
+    absl::StrAppend(&text, site.hosts[change.host].name, kChanges[change.kind], " at ",
+                    text_of(change.time_ms), "\n");
   for (const TimeChange& change : site.time_changes)
     absl::StrAppend(&text, "change at ", text_of(change.time_ms), " ", text_of(change.queue), "\n");
   for (size_t i = 0; i < site.jobs.size(); ++i)
     absl::StrAppend(&text, "submission ", i, " at ", text_of(site.jobs[i].submit_ms), " ",
                     text_of(site.jobs[i].spec), "\n");
+  return text;
+}
+
+std::string exemptions_text(const Exemptions& exemptions) {
+  std::string text;
+  for (size_t i = 0; i < exemptions.size(); ++i)
+    absl::StrAppend(&text, exemptions[i], " checks left out: ", kExemptionTexts[i], "\n");
   return text;
 }
 

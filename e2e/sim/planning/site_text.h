@@ -4,12 +4,16 @@
 
 #include <string>
 
+#include "e2e/sim/planning/exemptions.h"
 #include "e2e/sim/planning/site.h"
 
 namespace xce::planning {
 
 // One line per record, with the fields that differ from their defaults.
 std::string site_text(const Site& site);
+
+// One line per exemption, with its count.
+std::string exemptions_text(const Exemptions& exemptions);
 
 }  // namespace xce::planning
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
+#include "common/base/check.h"
 #include "model/configuration/pool_rules.h"
 
 namespace xce::planning {
@@ -12,6 +13,7 @@ Situation::Situation(const state::State& state, const Site& site,
     : state(state), site(site), rules(&state.policies()), exemptions_(exemptions) {
   world.time_ms = state.now_ms();
   world.queues = &state.queues();
+  world.policies = &state.policies();
   for (const auto& [name, reservation] : state.reservations())
     world.reservations.push_back(&reservation);
   read_jobs();
@@ -19,15 +21,32 @@ Situation::Situation(const state::State& state, const Site& site,
   set_line(entries);
 }
 
-bool Situation::exempts(const char* reason, bool applies) const {
-  if (applies && exemptions_ != nullptr) ++(*exemptions_)[reason];
+bool Situation::exempts(Exemption reason, bool applies) const {
+  if (applies && exemptions_ != nullptr) ++exemptions_->at(static_cast<size_t>(reason));
   return applies;
 }
 
 void Situation::set_line(const std::vector<LineEntry>& entries) {
+  constexpr size_t kExaminedPerQueue = 2;
   with_pool.tenants = world.tenants;
   line.clear();
-  for (const LineEntry& entry : entries) line.push_back(waiter_of(entry));
+  int64_t longest_ms = 0;
+  for (const Tenant& tenant : world.tenants) longest_ms = std::max(longest_ms, tenant.limit_ms());
+  std::map<const Queue*, std::pair<size_t, HostSet>> queues;  // their waiting jobs, and their hosts
+  for (const LineEntry& entry : entries) {
+    Waiter job{{state.job(entry.id), &state.queues().at(entry.queue), entry.id}, entry};
+    longest_ms = std::max(longest_ms, job.limit_ms());
+    auto& [waiting, hosts] = queues[job.queue];
+    for (size_t i = 0; site.is_large && waiting == 0 && i < world.machines.size(); ++i)
+      hosts[world.machines[i]->number] = is_in_queue(*job.queue, world.machines[i]->name);
+    job.is_examined = ++waiting <= kExaminedPerQueue || !site.is_large;
+    job.may_be_limited = !job.is_examined;
+    job.reserved_until_ms = job.is_examined ? 0 : world.time_ms;
+    if (job.is_examined) examine(&job);
+    if (!job.is_examined || job.usable_hosts.any()) job.usable_hosts |= hosts;
+    line.push_back(std::move(job));
+  }
+  overdue_after_ms_ = std::min(longest_ms, site.order.overdue_after_s * 1000);
 }
 
 void Situation::read_jobs() {
@@ -35,6 +54,7 @@ void Situation::read_jobs() {
     const Job* const job = state.job(id);
     if (job == nullptr || job->id != id || job->spec.step) continue;
     if (job->state == JobState::kPending) pending.push_back(job);
+    if (job->attempt > (has_hosts(job->state) ? 1 : 0)) users_with_past_runs.insert(job->spec.user);
     if (!has_hosts(job->state)) continue;
     Tenant tenant{{job, &state.queues().at(job->spec.queue), id}, job->allocs};
     tenant.end_ms = plus(job->placed_ms, tenant.longest_ms());
@@ -43,12 +63,23 @@ void Situation::read_jobs() {
   }
 }
 
+Machine& Situation::add_machine(const HostAttrs& host, const std::string& rack) {
+  Machine& machine = machines_.emplace_back(machine_of(host, rack));
+  machine.number = machines_.size() - 1;
+  XCE_CHECK(machine.number < HostSet().size());
+  for (const HostWeight& one : site.weights)
+    if (one.hosts == host.name) machine.weight = one.weight;
+  return machine;
+}
+
 void Situation::read_hosts() {
   for (const auto& [name, host] : state.hosts()) {
-    if (host.state != HostState::kUp || host.drained) continue;
-    Machine& machine = world.machines.emplace_back(machine_of(host.attrs, host.location));
-    for (const HostWeight& one : site.weights)
-      if (one.hosts == name) machine.weight = one.weight;
+    const bool is_open = host.state == HostState::kUp && !host.drained;
+    const auto pool = state.policies().find("pool " + host.instance_of_pool->pool);
+    if (!is_open && pool != state.policies().end()) continue;  // see read_pool()
+    Machine& machine = add_machine(host.attrs, host.location);
+    if (pool != state.policies().end()) machine.price_micros = pool->second.pool->price_micros;
+    (is_open ? world.machines : world.closed).push_back(&machine);
   }
   if (const auto license = state.policies().find("license solver");
       license != state.policies().end())
@@ -66,32 +97,31 @@ void Situation::read_pool(const Pool& pool) {
     host.cpus = pool.cpus;
     host.memory_mb = pool.memory_mb;
     host.gres = pool.gres;
-    if (world.find(host.name) == nullptr) with_pool.machines.push_back(machine_of(host, ""));
+    if (world.find(host.name) != nullptr) continue;
+    Machine& machine = add_machine(host, "");
+    machine.price_micros = pool.price_micros;
+    with_pool.machines.push_back(&machine);
   }
 }
 
-Waiter Situation::waiter_of(const LineEntry& entry) const {
-  Waiter job{{state.job(entry.id), &state.queues().at(entry.queue), entry.id}, entry};
-  const bool names_reservation = !job.spec().options->reservation.empty();
+void Situation::examine(Waiter* job) const {
+  const bool names_reservation = !job->spec().options->reservation.empty();
   const World idle = with_pool.without_tenants();
-  if (!has_licenses(idle, job)) return job;
-  job.is_limited = true;
+  if (!has_licenses(idle, *job)) return;
+  job->is_limited = true;
   const auto judge = [&](const World& hosts) {
     const World empty = hosts.without_tenants();
     for (const Placement& placement :
-         placements(names_reservation ? empty : empty.without_reservations(), job)) {
-      for (const Blocked& part : blocked_by(empty, job.spec(), placement))
-        job.usable_hosts.insert(part.host->name);
-      job.is_limited = job.is_limited && !rules.broken_limit(hosts, job, placement, 10).empty();
-      job.may_be_limited =
-          job.may_be_limited || !rules.broken_limit(hosts, job, placement, -10).empty();
+         placements(names_reservation ? empty : empty.without_reservations(), *job)) {
+      job->usable_hosts |= hosts_blocked_by(empty, job->spec(), placement);
+      job->is_limited = job->is_limited && !rules.broken_limit(hosts, *job, placement, 10).empty();
+      job->may_be_limited = job->may_be_limited || !rules.covers(hosts, *job, placement);
     }
   };
   judge(with_pool);
   // The further hosts of a pool would make a rack larger.
-  if (has_pool && job.may_be_limited) judge(world);
-  job.reserved_until_ms = earliest_start_ms(idle, job);
-  return job;
+  if (has_pool && job->may_be_limited) judge(world);
+  job->reserved_until_ms = earliest_start_ms(idle, *job);
 }
 
 const Waiter* Situation::waiter(JobId id) const {
@@ -104,22 +134,14 @@ bool Situation::has_leaving_jobs() const {
   return absl::c_any_of(world.tenants, [](const Tenant& tenant) { return tenant.is_leaving; });
 }
 
-int64_t Situation::overdue_after_ms() const {
-  int64_t longest_ms = 0;
-  for (const Tenant& tenant : world.tenants) longest_ms = std::max(longest_ms, tenant.limit_ms());
-  for (const Waiter& job : line) longest_ms = std::max(longest_ms, job.limit_ms());
-  return std::min(longest_ms, site.order.overdue_after_s * 1000);
-}
-
 bool Situation::is_maybe_overdue(const Request& request) const {
-  return world.time_ms - request.job->submit_ms >= overdue_after_ms();
+  return world.time_ms - request.job->submit_ms >= overdue_after_ms_;
 }
 
 bool Situation::is_surely_overdue(const Request& request) const {
   const Job& job = *request.job;
   return job.spec.dependencies.empty() && job.attempt == 0 &&
-         world.time_ms - std::max(job.eligible_ms, job.spec.options->begin_ms) >=
-             overdue_after_ms();
+         world.time_ms - std::max(job.eligible_ms, job.spec.options->begin_ms) >= overdue_after_ms_;
 }
 
 // The further hosts of a pool can be smaller, but also make a rack larger.
@@ -129,8 +151,16 @@ uint64_t Situation::least_size_ppm(const Request& job) const {
   return now_ppm == 0 ? later_ppm : std::min(now_ppm, later_ppm);
 }
 
+uint64_t Situation::most_size_ppm(const Request& job) const {
+  World all = with_pool.without_tenants();
+  all.machines.insert(all.machines.end(), all.closed.begin(), all.closed.end());
+  return Rules::most_size_ppm(all, job);
+}
+
 bool Situation::might_preempt(const Request& job, const Request& victim) const {
-  return rules.may_preempt(job, rules.claim_of(world, job, least_size_ppm(job)), victim);
+  return rules.may_preempt(job, nullptr, victim) ||
+         (rules.has_guarantee(job) &&
+          rules.may_preempt(job, rules.claim_of(world, job, least_size_ppm(job)), victim));
 }
 
 bool Situation::might_preempt(const Request& job) const {
@@ -142,7 +172,7 @@ bool Situation::might_preempt(const Request& job) const {
 
 const Association* Situation::sure_claim(const Waiter& job) const {
   if (!rules.has_guarantee(job)) return nullptr;
-  const Association* const claim = rules.claim_of(world, job, Rules::most_size_ppm(with_pool, job));
+  const Association* const claim = rules.claim_of(world, job, most_size_ppm(job));
   if (claim == nullptr) return nullptr;
   // An overdue job keeps its part of the guarantee.
   for (const Waiter& other : line)
@@ -151,10 +181,20 @@ const Association* Situation::sure_claim(const Waiter& job) const {
   return claim;
 }
 
+const Association* Situation::claim_to_preempt(const Waiter& job) const {
+  const bool has_cards =
+      absl::c_any_of(machines_, [](const Machine& one) { return one.cards != 0; });
+  return has_cards && is_exclusive_without_gpus(job) ? nullptr : sure_claim(job);
+}
+
 bool Situation::may_be_kept_from(const Waiter& job) const {
   for (const Waiter& other : line) {
-    if (&other == &job) break;
-    if (other.usable_hosts.empty()) continue;
+    if (&other == &job || other.usable_hosts.none()) continue;
+    if (&other > &job) {  // a guarantee does not let the job take an overdue job's part of a limit
+      if (rules.has_guarantee(job) && is_maybe_overdue(other) && rules.share_a_limit(other, job))
+        return true;
+      continue;
+    }
     if (other.competes() && other.licenses() != 0 && job.licenses() != 0) return true;
     if (other.reserved_until_ms == world.time_ms && rules.share_a_limit(other, job) &&
         (is_maybe_overdue(other) || (other.competes() && (has_pool || might_preempt(other)))))
@@ -168,10 +208,7 @@ const Waiter* Situation::first_for_hosts(int64_t* horizon_ms) const {
   for (const Waiter& job : line) {
     if (!job.competes()) continue;
     if (job.reserved_until_ms == world.time_ms)
-      return exempts("the first job may wait for a limit",
-                     job.may_be_limited || may_be_kept_from(job))
-                 ? nullptr
-                 : &job;
+      return job.may_be_limited || may_be_kept_from(job) ? nullptr : &job;
     if (site.order.backfill == SiteOrder::kNone) return nullptr;
     *horizon_ms = std::min(*horizon_ms, job.reserved_until_ms);
   }

@@ -3,11 +3,14 @@
 #define XCE_E2E_SIM_PLANNING_SITUATION_H_
 
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "controller/state/state.h"
+#include "e2e/sim/planning/exemptions.h"
 #include "e2e/sim/planning/rules.h"
 
 namespace xce::planning {
@@ -16,8 +19,6 @@ namespace xce::planning {
 struct LineEntry {
   JobId id = 0;
   std::string queue;
-  int64_t priority = 0;
-  double age = 0;  // the factor, from 0 to 1
 };
 
 struct Finding {
@@ -25,19 +26,18 @@ struct Finding {
 };
 using Findings = std::vector<Finding>;
 
-// How often a check was left out, by the reason.
-using Exemptions = std::map<std::string, uint64_t>;
-
 struct Waiter : Request {
   LineEntry entry;
   // On an idle cluster with all hosts of its pool, at any time: the hosts that it could block.
-  std::set<std::string> usable_hosts;
+  HostSet usable_hosts;
   bool is_limited = false;        // by a limit, wherever it runs
   bool may_be_limited = false;    // by a limit, on some hosts
   int64_t reserved_until_ms = 0;  // on an idle cluster, reservations let it start then
+  // In a large site, only the first jobs of each queue are. The others may need all its hosts.
+  bool is_examined = true;
 
   // Whether it may be waiting for hosts, so that later jobs must make way for it.
-  bool competes() const { return !usable_hosts.empty() && !is_limited; }
+  bool competes() const { return usable_hosts.any() && !is_limited; }
 };
 
 // Valid until the state changes.
@@ -45,9 +45,11 @@ class Situation {
  public:
   Situation(const state::State& state, const Site& site, const std::vector<LineEntry>& line,
             Exemptions* exemptions = nullptr);
+  Situation(const Situation&) = delete;  // its worlds refer to its hosts
+  Situation& operator=(const Situation&) = delete;
 
   // Returns `applies`, and counts it.
-  bool exempts(const char* reason, bool applies) const;
+  bool exempts(Exemption reason, bool applies) const;
 
   // Call it after a change of `world.tenants`.
   void set_line(const std::vector<LineEntry>& entries);
@@ -55,6 +57,7 @@ class Situation {
   const Waiter* waiter(JobId id) const;  // in its first queue in line
   bool has_leaving_jobs() const;
   uint64_t least_size_ppm(const Request& job) const;
+  uint64_t most_size_ppm(const Request& job) const;
   bool is_maybe_overdue(const Request& request) const;
   bool is_surely_overdue(const Request& request) const;
   // Whether the job may have a right to preempt `victim`, or any running job.
@@ -62,6 +65,8 @@ class Situation {
   bool might_preempt(const Request& job) const;
   // The account whose guarantee covers the job however large it turns out, or null.
   const Association* sure_claim(const Waiter& job) const;
+  // The same, if it lets the job preempt on every host.
+  const Association* claim_to_preempt(const Waiter& job) const;
   // Whether an earlier job may keep a part of a limit, or licenses, from this one.
   bool may_be_kept_from(const Waiter& job) const;
   // The first job that waits for hosts, if that is certain. It passes over jobs that wait for a
@@ -76,15 +81,18 @@ class Situation {
   bool has_pool = false;
   std::vector<const Job*> pending;  // records
   std::vector<Waiter> line;
+  std::set<std::string> users_with_past_runs;
 
  private:
   void read_hosts();
   void read_pool(const Pool& pool);
   void read_jobs();
-  Waiter waiter_of(const LineEntry& entry) const;
-  int64_t overdue_after_ms() const;
+  Machine& add_machine(const HostAttrs& host, const std::string& rack);
+  void examine(Waiter* job) const;
 
   Exemptions* const exemptions_;
+  std::deque<Machine> machines_;
+  int64_t overdue_after_ms_ = 0;
 };
 
 }  // namespace xce::planning

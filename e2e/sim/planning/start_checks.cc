@@ -1,8 +1,7 @@
 #include "e2e/sim/planning/start_checks.h"
 
 #include <algorithm>
-#include <cmath>
-#include <set>
+#include <deque>
 #include <string>
 
 #include "absl/algorithm/container.h"
@@ -36,15 +35,13 @@ bool may_use_up_a_limit(const Situation& now, const Waiter& job, const Placement
 }
 
 bool may_delay_an_earlier_job(const Situation& now, const Waiter& job, const Placement& placement) {
-  const std::vector<Blocked> blocked = blocked_by(now.world, job.spec(), placement);
+  const HostSet blocked = hosts_blocked_by(now.world, job.spec(), placement);
   const int64_t end_ms = plus(now.world.time_ms, job.longest_ms());
   for (const Waiter& other : now.line) {
     if (&other == &job) break;
     if (!other.competes()) continue;
     if (now.site.order.backfill == SiteOrder::kNone) return true;
-    const bool overlaps = absl::c_any_of(blocked, [&](const Blocked& part) {
-      return other.usable_hosts.count(part.host->name) != 0;
-    });
+    const bool overlaps = (blocked & other.usable_hosts).any();
     const bool competes = overlaps || (other.reserved_until_ms == now.world.time_ms &&
                                        may_use_up_a_limit(now, job, placement, other));
     if (competes && (end_ms == kNoTime || end_ms > backfill_until_ms(now, other))) return true;
@@ -56,9 +53,9 @@ bool may_delay_an_earlier_job(const Situation& now, const Waiter& job, const Pla
 const char* idle_kind(const Situation& now, const Waiter& job) {
   for (const Waiter& other : now.line) {
     if (&other == &job) break;
-    if (!other.spec().options->reservation.empty() && other.usable_hosts.empty())
+    if (!other.spec().options->reservation.empty() && other.usable_hosts.none())
       return "idle behind a job for a future reservation";
-    if (other.usable_hosts.empty() || other.reserved_until_ms == now.world.time_ms) continue;
+    if (other.usable_hosts.none() || other.reserved_until_ms == now.world.time_ms) continue;
     return now.rules.share_a_limit(other, job) ? "limit kept for a job behind a reservation"
                                                : "idle behind a job that a reservation excludes";
   }
@@ -71,25 +68,12 @@ bool is_surely_eligible(const Situation& now, const Job& job) {
          job.attempts->earlier.size() <= kPreemptionsWithoutDelay;
 }
 
-bool has_plain_priority(const Situation& now, const Waiter& job) {
-  return !now.rules.has_guarantee(job) && job.spec().options->reservation.empty();
-}
-
-void check_weights(const Situation& now, Findings* findings) {
-  const Waiter* before = nullptr;
-  for (const Waiter& job : now.line) {
-    const int64_t since_ms = std::max(job.job->eligible_ms, job.spec().options->begin_ms);
-    const double age = std::min(1.0, static_cast<double>(now.world.time_ms - since_ms) /
-                                         static_cast<double>(now.site.order.max_age_s * 1000));
-    if (job.job->attempt == 0 && job.spec().dependencies.empty() &&
-        std::abs(job.entry.age - age) > 0.001)
-      findings->push_back({"wrong age", absl::StrCat("job ", job.id)});
-    if (!has_plain_priority(now, job)) continue;
-    if (before != nullptr && before->queue->priority == job.queue->priority &&
-        before->entry.priority < job.entry.priority)
-      findings->push_back({"order differs from priorities", absl::StrCat("job ", job.id)});
-    before = &job;
-  }
+// Whether only its arrival, or a guarantee, orders the job relative to the other one.
+bool is_later_of_same_kind(const Request& job, const Request& other) {
+  const JobSpec &a = job.spec(), &b = other.spec();
+  return job.id > other.id && job.queue == other.queue && a.account == b.account &&
+         a.user == b.user && a.priority == b.priority && a.options->qos == b.options->qos &&
+         a.options->reservation == b.options->reservation;
 }
 
 // The account's later jobs must not use up the guarantee that an overdue job needs.
@@ -107,10 +91,7 @@ void check_kept_guarantees(const Situation& now, Findings* findings) {
       continue;
     for (const Waiter& small : now.line) {
       if (&small == &large) break;
-      const JobSpec &a = small.spec(), &b = large.spec();
-      if (small.id > large.id && small.queue == large.queue && a.account == b.account &&
-          a.user == b.user && a.priority == b.priority && a.options->qos == b.options->qos &&
-          a.options->reservation == b.options->reservation &&
+      if (is_later_of_same_kind(small, large) &&
           Rules::guaranteed_resource(small, account) ==
               Rules::guaranteed_resource(large, account) &&
           now.rules.used_ppm(now.world, large, account) + Rules::least_size_ppm(now.world, small) +
@@ -124,41 +105,13 @@ void check_kept_guarantees(const Situation& now, Findings* findings) {
 
 // Whether the job needs only hosts that are free now, or are booting for it.
 bool awaits_its_hosts(const Situation& now, const Waiter& job, World world) {
-  bool booting = false;
+  std::deque<Machine> booting;
   for (const auto& [name, host] : now.state.hosts()) {
     const Instance& instance = host.instance_of_pool;
     if (!instance.starting() || instance.for_job != job.id) continue;
-    booting = true;
-    world.machines.push_back(machine_of(host.attrs, host.location));
+    world.machines.push_back(&booting.emplace_back(machine_of(host.attrs, host.location)));
   }
-  return booting && has_licenses(world, job) && !placements(world, job).empty();
-}
-
-// The first time at which the job has hosts, if it preempts what its queue and QOS let it.
-int64_t earliest_preemption_ms(const Situation& now, const World& world, const Waiter& job) {
-  const auto is_victim = [&](const Tenant& other) {
-    return now.rules.may_preempt(job, nullptr, other);
-  };
-  const auto preemptible_ms = [&](const Tenant& other) {
-    const bool starts_now = other.job->state == JobState::kPending;
-    return now.rules.preemptible_ms(other) + (starts_now ? world.time_ms - other.job->start_ms : 0);
-  };
-  std::set<int64_t> times = {world.time_ms};
-  for (const Tenant& other : world.tenants) {
-    times.insert(other.end_ms);
-    if (is_victim(other)) times.insert(std::max(world.time_ms, preemptible_ms(other)));
-  }
-  times.erase(kNoTime);
-  for (const int64_t time_ms : times) {
-    World left = world.at(time_ms);
-    left.tenants.erase(std::remove_if(left.tenants.begin(), left.tenants.end(),
-                                      [&](const Tenant& other) {
-                                        return is_victim(other) && preemptible_ms(other) <= time_ms;
-                                      }),
-                       left.tenants.end());
-    if (!placements(left, job).empty()) return time_ms;
-  }
-  return kNoTime;
+  return !booting.empty() && has_licenses(world, job) && !placements(world, job).empty();
 }
 
 bool is_within_limits(const Situation& now, const World& world, const Waiter& job) {
@@ -167,37 +120,20 @@ bool is_within_limits(const Situation& now, const World& world, const Waiter& jo
   });
 }
 
-void check_passing_a_preemptor(const Situation& now, const Waiter& first, const World& after,
-                               const std::string& who, Findings* findings) {
-  const bool has_guarantees =
-      now.rules.has_guarantee(first) || absl::c_any_of(after.tenants, [&](const Tenant& other) {
-        return now.rules.has_guarantee(other);
-      });
-  if (now.exempts("a guarantee decides whom the first job preempts", has_guarantees) ||
-      now.exempts("the first job preempts beside a reservation", !now.world.reservations.empty()) ||
-      now.exempts("the first job waits for licenses before it preempts",
-                  !has_licenses(now.world, first)))
-    return;
-  if (earliest_preemption_ms(now, after, first) > earliest_preemption_ms(now, now.world, first))
-    findings->push_back({"delays the first job's preemption", who});
-}
-
 }  // namespace
 
 bool must_start(const Situation& now, const Waiter& job) {
-  if (!has_licenses(now.world, job)) return false;
+  if (!job.is_examined || !has_licenses(now.world, job)) return false;
   const auto is_allowed = [&](const Placement& placement) {
     return now.rules.broken_limit(now.world, job, placement, -10).empty() &&
-           !now.exempts("limits or licenses may be kept for an earlier job",
-                        now.may_be_kept_from(job)) &&
-           !now.exempts("a start may delay an earlier job",
-                        may_delay_an_earlier_job(now, job, placement));
+           !now.exempts(Exemption::kKeptLimit, now.may_be_kept_from(job)) &&
+           !now.exempts(Exemption::kPromisedHosts, may_delay_an_earlier_job(now, job, placement));
   };
   return absl::c_any_of(placements(now.world, job), is_allowed);
 }
 
 void check_nothing_can_start(const Situation& now, Findings* findings) {
-  if (now.exempts("victims are stopping", now.has_leaving_jobs())) return;
+  if (now.has_leaving_jobs()) return;
   for (const Waiter& job : now.line)
     if (must_start(now, job))
       return findings->push_back(
@@ -208,7 +144,6 @@ void check_line(const Situation& now, Findings* findings) {
   for (const Job* const job : now.pending)
     if (is_surely_eligible(now, *job) && now.waiter(job->id) == nullptr)
       findings->push_back({"missing from the line", absl::StrCat("job ", job->id)});
-  if (now.site.order.has_weights()) check_weights(now, findings);
   check_kept_guarantees(now, findings);
 }
 
@@ -220,12 +155,37 @@ void check_limits(const Situation& now, const Tenant& started, Findings* finding
     findings->push_back({"limit exceeded", absl::StrCat("job ", started.id, " in ", scope)});
 }
 
+void check_kept_limits(const Situation& now, const Tenant& started, Findings* findings) {
+  const SiteOrder& order = now.site.order;
+  // It is the first that can keep a limit.
+  const auto large = absl::c_find_if(now.line, [&](const Waiter& job) {
+    return job.job != started.job && now.rules.share_a_limit(job, started);
+  });
+  if (large == now.line.end() || !large->is_examined || !large->is_limited ||
+      !now.is_surely_overdue(*large) || large->reserved_until_ms != now.world.time_ms ||
+      !(now.waiter(started.id) > &*large ||
+        (!order.has_weights() && !order.smallest_first && is_later_of_same_kind(started, *large))))
+    return;
+  const World idle = now.world.without_tenants();
+  World kept = now.world;
+  bool could_run = false;
+  for (const Placement& hosts : placements(idle, *large)) {
+    if (!now.rules.covers(idle, *large, hosts)) continue;
+    kept.tenants.push_back({*large, hosts});
+    const std::string scope = now.rules.broken_limit(kept, started, started.placement, 10);
+    if (scope.empty() || scope != now.rules.broken_limit(now.world, *large, hosts, 10)) return;
+    kept.tenants.pop_back();
+    could_run = true;
+  }
+  if (could_run)
+    findings->push_back({"takes an overdue job's part of a limit",
+                         absl::StrCat("job ", started.id, " passes job ", large->id)});
+}
+
 void check_passing(const Situation& now, const Tenant& started, Findings* findings) {
   int64_t horizon_ms = 0;
   const Waiter* const first = now.first_for_hosts(&horizon_ms);
-  if (first == nullptr || first->job == started.job ||
-      now.exempts("victims are stopping", now.has_leaving_jobs()))
-    return;
+  if (first == nullptr || first->job == started.job || now.has_leaving_jobs()) return;
   for (const Waiter* job = now.line.data(); job != first; ++job)
     if (job->job == started.job) return;
   std::string who = absl::StrCat("job ", started.id, " passes job ", first->id, " in the line");
@@ -238,13 +198,12 @@ void check_passing(const Situation& now, const Tenant& started, Findings* findin
       !awaits_its_hosts(now, *first, after))
     return findings->push_back({"hosts of a pool are taken from their job", who});
   const int64_t promised_ms = earliest_start_ms(now.world, *first);
-  if (now.exempts("the time of the promise is not known", promised_ms == kNoTime) ||
-      now.exempts("an earlier job waits for a reservation to end",
+  if (now.exempts(Exemption::kNoTimeLimit, promised_ms == kNoTime) ||
+      now.exempts(Exemption::kBehindReservation,
                   horizon_ms != kNoTime && plus(promised_ms, first->longest_ms()) > horizon_ms))
     return;
   if (promised_ms == now.world.time_ms) return findings->push_back({"passes a job that fits", who});
-  if (now.might_preempt(*first))
-    return check_passing_a_preemptor(now, *first, after, who, findings);
+  if (now.might_preempt(*first)) return;  // see check_promises()
   if (now.site.order.backfill == SiteOrder::kNone) return findings->push_back({"backfills", who});
   if (earliest_start_ms(after, *first) > promised_ms) {
     findings->push_back(

@@ -8,14 +8,17 @@ namespace xce::planning {
 
 // Whether the rules let the job start in its place in the line, however the scheduler picks hosts.
 bool must_start(const Situation& now, const Waiter& job);
-// Once the rounds have settled, no job waits that the rules let start.
+// Once the rounds have settled, no job waits that the rules let start. While victims are stopping,
+// PreemptionChecks checks that.
 void check_nothing_can_start(const Situation& now, Findings* findings);
-// sprio lists every eligible job, in the order of its priorities.
+// sprio lists every eligible job.
 void check_line(const Situation& now, Findings* findings);
 // A start breaks no limit. `charged_s` is usage in `now` that was charged only with the start.
 void check_limits(const Situation& now, const Tenant& started, Findings* findings,
                   int64_t charged_s = 0);
-// A start passes an earlier job only as the backfill mode allows. Call it before the start, and
+// A start leaves an overdue job its part of a limit. Call it as check_passing().
+void check_kept_limits(const Situation& now, const Tenant& started, Findings* findings);
+// A start passes the first job only as the backfill mode allows. Call it before the start, and
 // only if the line is still that of the scheduler.
 void check_passing(const Situation& now, const Tenant& started, Findings* findings);
 

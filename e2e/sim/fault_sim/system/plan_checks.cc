@@ -276,7 +276,7 @@ void PlanChecks::check_order(const Dispatches& decisions) {
     scene_.report.coverage.count(Situation::kOrderChecked);
     planning::PreemptionChecks checks(&found);
     checks.check_rights(now, decisions.evictions);
-    checks.on_evictions(now, decisions.evictions, {});
+    checks.on_evictions(now, decisions.evictions, /*follows_starts=*/false);
   } else if (!now.might_preempt(*started) && preemptors_.count(id) == 0 &&
              !started->spec().recovery->expedite) {
     scene_.report.coverage.count(Situation::kOrderChecked);

@@ -1,0 +1,194 @@
+#include "e2e/sim/planning/promise_checks.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+
+namespace xce::planning {
+namespace {
+
+using IsVictim = std::function<bool(const Tenant&)>;
+using Accepts = std::function<bool(const World&, const Placement&)>;
+
+// The first time at which the job has licenses and accepted hosts, if it preempts these jobs.
+int64_t earliest_room_ms(const Situation& now, const World& world, const Waiter& job,
+                         const IsVictim& is_victim, const Accepts& accepts) {
+  std::set<int64_t> times = times_of_ends(world);
+  std::map<JobId, int64_t> preemptible_ms;
+  for (const Tenant& other : world.tenants) {
+    if (!is_victim(other)) continue;
+    const bool starts_now = other.job->state == JobState::kPending;
+    const int64_t time_ms =
+        now.rules.preemptible_ms(other) + (starts_now ? world.time_ms - other.job->start_ms : 0);
+    times.insert(preemptible_ms[other.id] = std::max(world.time_ms, time_ms));
+  }
+  for (const int64_t time_ms : times) {
+    const World later = world.at(time_ms);
+    World left = later.without_tenants();
+    for (const Tenant& other : later.tenants)
+      if (const auto due = preemptible_ms.find(other.id);
+          due == preemptible_ms.end() || due->second > time_ms)
+        left.tenants.push_back(other);
+    const auto is_accepted = [&](const Placement& hosts) { return accepts(later, hosts); };
+    if (has_licenses(later, job) && absl::c_any_of(placements(left, job), is_accepted))
+      return time_ms;
+  }
+  return kNoTime;
+}
+
+// The latest time that the promise can have, if it counts only on the victims that are certain.
+int64_t promised_ms(const Situation& now, const Waiter& job, const OwedRoom& room) {
+  const bool counts_on_victims =
+      room.is_first || now.site.order.backfill != SiteOrder::kConservative;
+  const auto is_victim = [&](const Tenant& other) {
+    return counts_on_victims && !other.is_leaving && !now.rules.has_guarantee(other) &&
+           now.rules.may_preempt(job, room.claim, other);
+  };
+  return earliest_room_ms(now, room.world, job, is_victim,
+                          [&](const World&, const Placement& hosts) {
+                            return now.rules.covers(now.world, job, hosts);
+                          });
+}
+
+// Returns what the start takes from the job, or null.
+const char* broken_promise(const Situation& now, const Waiter& job, const OwedRoom& room,
+                           const Tenant& started) {
+  const int64_t before_ms = promised_ms(now, job, room);
+  if (now.exempts(Exemption::kNoTimeLimit, before_ms == kNoTime)) return nullptr;
+  World after = now.world;
+  for (Tenant& other : after.tenants)
+    if (other.is_leaving) other.end_ms = after.time_ms;
+  after.tenants.push_back(started);
+  const Association* const claim = now.rules.has_guarantee(job)
+                                       ? now.rules.claim_of(now.world, job, now.least_size_ppm(job))
+                                       : nullptr;
+  const auto is_victim = [&](const Tenant& other) {
+    return now.rules.may_preempt(job, claim, other);
+  };
+  const auto is_covered = [&](const World& later, const Placement& hosts) {
+    return now.site.order.preempt_for_limits ||
+           now.rules.broken_limit(later, job, hosts, 10).empty();
+  };
+  if (earliest_room_ms(now, after, job, is_victim, is_covered) <= before_ms) return nullptr;
+  const auto any_hosts = [](const World&, const Placement&) { return true; };
+  if (earliest_room_ms(now, after, job, is_victim, any_hosts) <= before_ms)
+    return "uses up a promised limit";
+  return now.might_preempt(job) ? "delays a promised preemption" : "breaks a promise";
+}
+
+struct Booked {
+  std::vector<Blocked> parts;
+  int64_t start_ms = 0, end_ms = 0;
+};
+
+bool is_overbooked_at(const std::vector<Booked>& plan, int64_t time_ms) {
+  std::map<const Machine*, Blocked> sums;
+  for (const Booked& one : plan) {
+    if (time_ms < one.start_ms || one.end_ms <= time_ms) continue;
+    for (const Blocked& part : one.parts) {
+      Blocked& sum = sums[part.host];
+      sum.cpus += part.cpus;
+      sum.memory_mb += part.memory_mb;
+      sum.gpu_ppm += part.gpu_ppm;
+      if (sum.cpus > part.host->cpus || sum.memory_mb > part.host->memory_mb ||
+          sum.gpu_ppm > part.host->cards * kOne)
+        return true;
+    }
+  }
+  return false;
+}
+
+bool can_add(std::vector<Booked> plan, const Booked& one) {
+  plan.push_back(one);
+  return absl::c_none_of(plan,
+                         [&](const Booked& each) { return is_overbooked_at(plan, each.start_ms); });
+}
+
+// Whether some plan that gives each of the jobs its earliest time leaves room for `started`.
+bool has_plan(const World& idle, const std::vector<Booked>& plan, std::vector<const Waiter*> jobs,
+              const Booked& started) {
+  if (!can_add(plan, started)) return false;
+  if (jobs.empty()) return true;
+  const Waiter& job = *jobs.front();
+  jobs.erase(jobs.begin());
+  std::set<int64_t> times = {idle.time_ms};
+  for (const Booked& one : plan) times.insert(one.end_ms);
+  const std::vector<Placement> all = placements(idle, job);
+  for (const int64_t time_ms : times) {
+    bool fits = false;
+    for (const Placement& hosts : all) {
+      const Booked own{blocked_by(idle, job.spec(), hosts), time_ms, time_ms + job.limit_ms()};
+      if (!can_add(plan, own)) continue;
+      fits = true;
+      std::vector<Booked> longer = plan;
+      longer.push_back(own);
+      if (has_plan(idle, longer, jobs, started)) return true;
+    }
+    if (fits) break;
+  }
+  return false;
+}
+
+// Whether sums of CPUs, memory and GPUs per host describe the job until its time limit.
+bool is_described_by_sums(const Request& job) {
+  return job.limit_ms() != kNoTime && job.longest_ms() == job.limit_ms() &&
+         absl::c_none_of(job.spec().gres.get(), [](const Gres& gres) {
+           return gres.fraction_ppm != 0 || gres.name != "gpu";
+         });
+}
+
+bool needs_only_hosts(const Situation& now, const Waiter& job) {
+  const JobOptions& options = job.spec().options;
+  return is_described_by_sums(job) && job.job->tasks == 1 && dealt_count_of(job.spec()) == 0 &&
+         options.parts.empty() && options.queues.empty() && options.max_nodes == 0 &&
+         job.licenses() == 0 && now.rules.scopes_of(job).empty() && !now.rules.has_guarantee(job) &&
+         !now.might_preempt(job);
+}
+
+}  // namespace
+
+void check_promises(const Situation& now, const Tenant& started, const Claimants& claimants,
+                    Findings* findings) {
+  for (const Waiter& job : now.line) {
+    if (job.job == started.job && job.queue == started.queue) break;
+    if (job.job == started.job) continue;
+    const std::optional<OwedRoom> room = room_owed_to(now, job, claimants);
+    if (!room ||
+        now.exempts(Exemption::kBehindReservation, job.reserved_until_ms != now.world.time_ms))
+      continue;
+    if (const char* const kind = broken_promise(now, job, *room, started))
+      findings->push_back({kind, absl::StrCat("job ", started.id, " passes job ", job.id)});
+  }
+}
+
+void check_conservative_plan(const Situation& now, const Tenant& started, Findings* findings) {
+  constexpr size_t kMostJobs = 4;
+  if (now.site.order.backfill != SiteOrder::kConservative || now.has_pool ||
+      !now.world.reservations.empty() || now.has_leaving_jobs() || !is_described_by_sums(started) ||
+      !absl::c_all_of(now.world.tenants, is_described_by_sums))
+    return;
+  std::vector<const Waiter*> jobs;
+  for (const Waiter& job : now.line) {
+    if (job.usable_hosts.none()) continue;
+    if (job.job == started.job || jobs.size() == kMostJobs || !needs_only_hosts(now, job)) break;
+    jobs.push_back(&job);
+  }
+  const auto booked = [&](const Tenant& one) {
+    return Booked{blocked_by(now.world, one.spec(), one.placement), now.world.time_ms, one.end_ms};
+  };
+  std::vector<Booked> plan;
+  plan.reserve(now.world.tenants.size());
+  for (const Tenant& tenant : now.world.tenants) plan.push_back(booked(tenant));
+  if (!jobs.empty() && !has_plan(now.world.without_tenants(), plan, jobs, booked(started)))
+    findings->push_back({"delays the conservative plan", absl::StrCat("job ", started.id)});
+}
+
+}  // namespace xce::planning
