@@ -53,15 +53,20 @@ std::vector<Reason> obstacles_of(Forecast* forecast, const JobRecord& job) {
   std::map<NameId, Refusal> refusals = refusals_of(forecast, job);
   job.each_key([&](const ClassKey& key) {
     const Refusal& first = refusals[key.queue];
-    Reason reason = explain_refusal(view, key, first);
-    if (reason.why == Why::kReservation && first.rule >= Refusal::kHosts)
-      add(explain_unreserved_hosts(view, key));
-    add(std::move(reason));
+    const auto add_for_hosts = [&](const Refusal& refusal) {
+      Reason reason = explain_refusal(view, key, refusal);
+      if (reason.why == Why::kReservation) add(explain_unreserved_hosts(view, key));
+      add(std::move(reason));
+    };
+    if (first.rule >= Refusal::kHosts)
+      add_for_hosts(first);
+    else
+      add(explain_refusal(view, key, first));
     for (Limit& limit : limits_of(view, key))
       add(explain_refusal(view, key, {Refusal::kLimit, 0, std::move(limit)}));
     if (key.licenses() != nullptr && !view.hosts().licenses().fits_now(*key.licenses()))
       add(explain_refusal(view, key, {Refusal::kLicenses}));
-    if (first.rule < Refusal::kHosts) add(explain_refusal(view, key, {Refusal::kHosts}));
+    if (first.rule < Refusal::kHosts) add_for_hosts({Refusal::kHosts});
     if (first.rule == Refusal::kHosts || first.rule == Refusal::kKeptHosts)
       for (CodedText& words : guarantee_reasons(view, key)) add({Why::kPriority, std::move(words)});
   });
