@@ -14,7 +14,7 @@ _DIFF_SEEDS_PER_MINUTE = 20
 _QUERIES_PER_MINUTE = 500
 _TIMELINES_PER_MINUTE = 2
 _SEQUENCES_PER_MINUTE = 6
-_SITES_PER_MINUTE = 3000
+_PLANNING_SEEDS_PER_MINUTE = 1200
 _SCENARIOS_PER_MINUTE = 5
 _MINUTES_PER_MUTANT = 2
 _UPGRADE_FROM = ("0.5", "0.6")
@@ -122,7 +122,7 @@ def _sim(settings: Settings, minutes: float) -> Stages:
 def _planning(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _SIM_SEEDS_PER_DAY
     run = "./dev planning"
-    line = f"{run} {seed} {round(minutes * _SITES_PER_MINUTE)}"
+    line = f"{run} {seed} {round(minutes * _PLANNING_SEEDS_PER_MINUTE)}"
     return [[Command("planning", line, each_failure=(r"seed (\d+): .*", run + " {} 1 --trace"))]]
 
 

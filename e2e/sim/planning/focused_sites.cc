@@ -104,10 +104,13 @@ class FocusedSiteMaker : Dice {
       account.guaranteed_cpus = name == "dept" ? 2 * each : each;
     }
     add_account("guest");
+    const bool fills_department = one_in(2);
     for (int64_t tick = 0; tick < 7; ++tick) {
       JobSpec& spec = add_job(tick, pick({50, 120}));
       spec.account = tick < 4 ? "a" : one_in(4) ? "guest" : "b";
       spec.cpus = pick({1, 1, 2, each});
+      if (fills_department) spec.cpus = tick < 4 ? 1 : each;
+      if (fills_department && tick == 0) spec.array = first_indices(2 * each - 3);
     }
     return std::move(site_);
   }
@@ -288,11 +291,13 @@ class FocusedSiteMaker : Dice {
   Site with_a_small_pool() {
     add_hosts(2);
     site_.queues.emplace_back().name = "mid";
-    add_pool("p", 4, pick({1, 2}), pick({0, 10}));
+    for (HostAttrs& host : site_.hosts) host.cpus = 4;
+    const uint32_t max_hosts = pick({1, 2});
+    add_pool("cloud", 4, max_hosts, pick({0, 10}), 300);
     for (int64_t tick = 0; tick < 5; ++tick) {
       JobSpec& spec = add_job(tick < 3 ? tick : 6 * tick, pick({50, 120, 300}));
       spec.cpus = 4;
-      spec.nodes = tick == 0 ? 2 : tick == 1 ? pick({1, 3, 4, 4}) : 1;
+      spec.nodes = tick == 0 ? 2 : tick == 1 ? pick({1, 3, 2 + max_hosts}) : 1;
     }
     choose_order();
     return std::move(site_);
@@ -313,6 +318,43 @@ class FocusedSiteMaker : Dice {
     return std::move(site_);
   }
 
+  // A reservation has some CPUs of a host, or begins later while a job waits for it.
+  Site with_a_reservation() {
+    add_hosts(pick({1, 2, 3}));
+    add_preemptible_queue();
+    Reservation& reservation = site_.reservations.emplace_back();
+    reservation.name = "exam";
+    reservation.hosts = {"n1"};
+    reservation.cpus = pick({0, 2});
+    reservation.users = {reservation.cpus == 0 ? "ann" : "bob"};
+    reservation.start_ms = kBeginningMs + (reservation.cpus == 0 ? 5 * kTickMs : 0);
+    reservation.end_ms = reservation.start_ms + 30 * kTickMs;
+    for (int64_t tick = 0; tick < 7; ++tick) {
+      JobSpec& spec = add_job(tick, pick({20, 120}));
+      spec.cpus = pick({1, 2, 2, 4});
+      JobOptions options;
+      if (tick == 0 && reservation.cpus == 0) options.reservation = "exam";
+      spec.options = std::move(options);
+    }
+    choose_order();
+    return std::move(site_);
+  }
+
+  // A large job can preempt a long scavenger once a short job has ended, and others backfill.
+  Site with_a_scavenger() {
+    add_hosts(1);
+    site_.hosts.front().cpus = 8;
+    add_preemptible_queue();
+    for (int64_t tick = 0; tick < 5; ++tick) {
+      JobSpec& spec = add_job(tick, tick == 0 ? 300 : tick == 1 ? 50 : pick({20, 120}));
+      spec.queue = tick == 0 || (tick > 2 && one_in(4)) ? "low" : "mid";
+      spec.cpus = tick == 2 ? pick({7, 8}) : pick({2, 3});
+    }
+    choose_order();
+    site_.is_predictable = true;
+    return std::move(site_);
+  }
+
  private:
   uint32_t pick(std::initializer_list<uint32_t> values) { return Dice::pick(values); }
 
@@ -325,14 +367,15 @@ class FocusedSiteMaker : Dice {
     }
   }
 
-  void add_pool(const char* name, uint32_t cpus, uint32_t max_hosts, uint64_t price_micros) {
+  void add_pool(const char* name, uint32_t cpus, uint32_t max_hosts, uint64_t price_micros,
+                uint32_t idle_s = 30) {
     Pool pool;
     pool.name = name;
     pool.provider = "cloud";
     pool.cpus = cpus;
     pool.memory_mb = 4000;
     pool.max_hosts = max_hosts;
-    pool.idle_s = 30;
+    pool.idle_s = idle_s;
     pool.price_micros = price_micros;
     Policy& policy = site_.policies.emplace_back();
     policy.kind = PolicyKind::kPool;
@@ -449,6 +492,8 @@ std::vector<Site> sites_of(uint64_t seed) {
   if (seed % 8 == 0) sites.push_back(FocusedSiteMaker(seed).with_a_small_pool());
   if (seed % 8 == 3) sites.push_back(FocusedSiteMaker(seed).with_a_conservative_plan());
   sites.push_back(generate_mixed_site(seed));
+  if (seed % 8 == 6) sites.push_back(FocusedSiteMaker(seed).with_a_reservation());
+  if (seed % 16 == 15) sites.push_back(FocusedSiteMaker(seed).with_a_scavenger());
   return sites;
 }
 

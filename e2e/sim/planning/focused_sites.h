@@ -9,7 +9,7 @@
 
 namespace xce::planning {
 
-// The seed's general site, its mixed site (mixed_sites.h), and one to four focused sites.
+// The seed's general site, its mixed site (mixed_sites.h), and some focused sites.
 std::vector<Site> sites_of(uint64_t seed);
 
 }  // namespace xce::planning

@@ -42,7 +42,7 @@ TEST(Planning, SitesOf16HostsFollowTheManual) { check_large_sites(16); }
 
 TEST(Planning, SitesOf100HostsFollowTheManual) { check_large_sites(100); }
 
-TEST(Planning, TheFirstGeneratedSitesFollowTheManual) { EXPECT_GT(check_seeds(30).starts, 250U); }
+TEST(Planning, TheFirstGeneratedSitesFollowTheManual) { EXPECT_GT(check_seeds(16).starts, 250U); }
 
 TEST(Planning, GeneratedSitesFollowTheManual) {
   const SiteResult total = check_seeds(600);

@@ -365,9 +365,11 @@ void SiteCluster::publish_reasons() {
   sched::ReasonLimits limits;
   limits.repeat_ms = 0;
   limits.backfill = limits_.backfill;
-  const PendReasons reasons{state_.scheduler().epoch,
-                            sched::collect_reasons(view_, now_ms_, limits, nullptr)};
-  if (!reasons.items.empty()) apply(Role::kScheduler, "s", reasons);
+  for (bool more = true; more;) {
+    const PendReasons reasons{state_.scheduler().epoch,
+                              sched::collect_reasons(view_, now_ms_, limits, &more)};
+    if (!reasons.items.empty()) apply(Role::kScheduler, "s", reasons);
+  }
 }
 
 std::vector<LineEntry> SiteCluster::line() {

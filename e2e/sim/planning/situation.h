@@ -1,4 +1,4 @@
-// The cluster at one moment, as users see it, and what the manual says about its waiting jobs. PURE.
+// The cluster at one moment, and what the manual says about its waiting jobs. PURE.
 #ifndef XCE_E2E_SIM_PLANNING_SITUATION_H_
 #define XCE_E2E_SIM_PLANNING_SITUATION_H_
 
