@@ -1,4 +1,5 @@
-// Copies what estimates and plans for pools need from the shared view, and lets rounds run between the slices.
+// Copies what estimates and plans for pools need from the shared view, and lets rounds run between
+// the slices.
 #ifndef XCE_SCHEDULER_PIPELINE_READ_OUTLOOK_H_
 #define XCE_SCHEDULER_PIPELINE_READ_OUTLOOK_H_
 

@@ -225,7 +225,7 @@ class DemandFinder {
     if (offered == offered_.end()) return;
     --left_[offered->second];
     demand_.new_hosts.push_back({rooms_[offered->second].pool.name, share.host, is_wide ? job : 0,
-                                 job, share, view_.name(key.queue)});
+                                 job, share, view_.name(key.queue), key});
     unused_.note_start(key);
     view_.set_price_rank(share.host, 0);
     offered_.erase(offered);
@@ -259,7 +259,8 @@ class DemandFinder {
     };
     Where allowed = allowed_hosts(view_, key, nullptr);
     if (among != nullptr) {
-      allowed = allowed.only([among](const HostSlot& host) { return among->count(host.name) != 0; });
+      allowed =
+          allowed.only([among](const HostSlot& host) { return among->count(host.name) != 0; });
     }
     return select(cheapest_hosts(key, allowed, select(allowed), select)).hosts;
   }

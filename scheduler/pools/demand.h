@@ -36,6 +36,7 @@ struct NewHost {
   JobId owner = 0;    // the first job that is to run there
   Alloc share;        // of that job
   std::string queue;  // in which it is to start
+  ClassKey key;       // there
 };
 
 struct HostDemand {

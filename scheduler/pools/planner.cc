@@ -14,6 +14,7 @@
 #include "model/configuration/pool_spending.h"
 #include "scheduler/pools/demand.h"
 #include "scheduler/pools/spending.h"
+#include "scheduler/pools/successors.h"
 
 namespace xce::sched {
 namespace {
@@ -200,16 +201,15 @@ class PoolPlan {
     return item;
   }
 
-  // The pool or the job may have changed since the demand was found.
-  bool is_still_wanted(const NewHost& host) const {
-    const JobRecord* const owner = view_.find(host.owner);
-    return started_ < room_.hosts && owner != nullptr && owner->place == Place::kReady &&
+  // The pool may have changed since the demand was found.
+  bool has_room_for(const NewHost& host) const {
+    return started_ < room_.hosts &&
            std::find(room_.names.begin(), room_.names.end(), host.name) != room_.names.end();
   }
 
   void start_needed() {
     for (const NewHost& host : demand_.new_hosts) {
-      if (host.pool != pool_.name || !is_still_wanted(host)) continue;
+      if (host.pool != pool_.name || !has_room_for(host)) continue;
       InstanceChange& item = start(host.name);
       item.for_job = host.for_job;
       item.owner_job = host.owner;
@@ -252,6 +252,7 @@ std::vector<InstanceChange> plan_pools(View* view, int64_t now_ms, const PlanOpt
 std::vector<InstanceChange> plan_for_demand(View* view, int64_t now_ms, const PlanOptions& options,
                                             HostDemand demand) {
   const std::vector<PoolRoom> rooms = rooms_of_pools(*view, now_ms);
+  pass_to_successors(*view, &demand.new_hosts);
   std::map<std::string, std::vector<const Host*>> hosts;  // by pool
   for (const auto& [name, entry] : view->pool_hosts().all())
     hosts[entry.host.instance_of_pool->pool].push_back(&entry.host);

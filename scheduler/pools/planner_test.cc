@@ -815,6 +815,20 @@ TEST(PlannerTrialTest, StartsNoHostForAJobThatHasStartedDuringThePlan) {
   EXPECT_TRUE(plan_for_demand(&s.view, s.now_ms, {}, std::move(demand)).empty());
 }
 
+TEST(PlannerTrialTest, GivesTheHostOfAJobThatHasStartedToTheNextOne) {
+  PoolStory s;
+  s.pool("a", 1);
+  s.plan();
+  s.array(1, 100, 4);
+  s.tell();
+  HostDemand demand = s.demand();
+  s.host("h1", 4);
+  ASSERT_EQ(s.round().size(), 1U);
+  const auto changes = plan_for_demand(&s.view, s.now_ms, {}, std::move(demand));
+  ASSERT_EQ(changes.size(), 1U);
+  EXPECT_EQ(changes[0].owner_job, 2U);
+}
+
 TEST(PlannerTrialTest, ReachesAJobBehindABacklogWhateverTheBounds) {
   PoolStory s;
   s.pool("a");

@@ -39,7 +39,8 @@ class Trial {
   const std::set<JobId>& keepers() const { return keepers_; }
   // Whether it has placed as many jobs as it may, or is cancelled.
   bool is_full() const {
-    return placed_.size() >= options_.max_jobs || (options_.is_cancelled && options_.is_cancelled());
+    return placed_.size() >= options_.max_jobs ||
+           (options_.is_cancelled && options_.is_cancelled());
   }
   // Where a host that has not been started is taken to be.
   const std::string& location_of(const std::string& host);
@@ -52,7 +53,7 @@ class Trial {
   std::vector<std::pair<size_t, Eviction>> evicted_;  // with the placements before its round
   std::set<std::string> imagined_;
   std::set<JobId> keepers_;
-  Sweep real_sweep_;  // the view's, while the trial has its own
+  Sweep real_sweep_;                              // the view's, while the trial has its own
   std::map<std::string, std::string> locations_;  // from the topology, once one is needed
 };
 

@@ -13,7 +13,7 @@ namespace xce::sched {
 namespace {
 
 // "2" or "1.07", rounded up.
-std::string amount_text(uint64_t ppm) {
+std::string rounded_text(uint64_t ppm) {
   constexpr uint64_t kHundredthPpm = kWholeDevicePpm / 100;
   const uint64_t hundredths = (ppm + kHundredthPpm - 1) / kHundredthPpm;
   if (hundredths % 100 == 0) return absl::StrCat(hundredths / 100);
@@ -34,8 +34,8 @@ std::vector<CodedText> guarantee_reasons(const View& view, const ClassKey& key) 
   if (!excess) return {};
   const std::string resource = resource_text(view, excess->guarantee);
   std::vector<CodedText> reasons = {code::kBeyondGuarantee(
-      view.name(excess->guarantee.account), amount_text(excess->amount_ppm), resource,
-      amount_text(excess->used_ppm), amount_text(excess->counted_ppm))};
+      view.name(excess->guarantee.account), rounded_text(excess->amount_ppm), resource,
+      rounded_text(excess->used_ppm), rounded_text(excess->counted_ppm))};
   const bool in_cpus = excess->guarantee.resource == Guarantee::kCpus;
   const uint64_t asked_ppm = in_cpus ? key.cpus() * kWholeDevicePpm : key.gpu_ppm();
   // Other jobs can count more for other reasons.

@@ -19,6 +19,7 @@
 #include "scheduler/policy/explain/pool_reason.h"
 #include "scheduler/policy/explain/queue_choice.h"
 #include "scheduler/policy/explain/rack_reason.h"
+#include "scheduler/policy/hosts/unreserved_cpus.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/idle_cluster.h"
 #include "scheduler/policy/round/round.h"
@@ -96,6 +97,18 @@ void raise(Amounts* to, const Amounts& amounts, const Need& need) {
   }
 }
 
+// CPUs that are reserved for others are not free.
+void raise_free(Amounts* to, const HostSlot& host, const Need& need, int64_t now_ms,
+                int64_t until_ms) {
+  const uint32_t before = to->cpus;
+  raise(to, host.free, need);
+  if (host.kept.empty()) return;
+  UnreservedCpus left(host, need.owner, now_ms, until_ms);
+  for (const auto& [id, hold] : host.holds) left.take(hold.owner, hold.alloc.cpus);
+  const auto is_unreserved = [&](uint32_t cpus) { return left.has_room(need.owner, cpus); };
+  to->cpus = std::max(before, largest(host.free.cpus, is_unreserved));
+}
+
 // The tasks that a host must take, if the job's other hosts are as large and as many as possible.
 uint64_t least_useful_tasks(const HostPool& pool, const Demand& asks, const Where& where) {
   const Shape* const shape = asks.shape();
@@ -132,7 +145,7 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
     ++s.capable;
     s.capable_tasks += could;
     if (!host.idle() && !host.runs_jobs()) ++s.fenced;
-    raise(&s.largest_free, host.free, need);
+    raise_free(&s.largest_free, host, need, now_ms, until_ms);
     if (host.total.fraction_ppm_for(need) != 0) {
       s.needs_card = true;
       s.has_card = s.has_card || host.free.card_for(need) != kNoCard;
@@ -645,7 +658,7 @@ Reason explain_unreserved_hosts(const View& view, const ClassKey& key) {
   const Where where = view.where(key).only(
       [&](const HostSlot& host) { return !host.excludes_if_idle(key.need, now_ms, until_ms); });
   if (key.parts() != 0 || select_if_idle(view.hosts(), key, where).empty() ||
-      !select_now(view.hosts(), key, where, now_ms).empty())
+      !select_now(view.hosts(), key, where, now_ms, unreserved_between(now_ms, until_ms)).empty())
     return {};
   return {Why::kResources, busy_words(survey(view.hosts(), key, where, now_ms, until_ms), key)};
 }

@@ -32,8 +32,8 @@ SomeClaims claims_beside(const RoomClaim& claim, const std::list<RoomClaim>& all
     // A firm claim of a later turn may have used up what a promise had left.
     const bool counts =
         binds(other, job) || (other.is_firm && !claim.is_firm && other.job != job.id);
-    if (&other == &claim || (counts && other.job != claim.job && other.from_ms <= time_ms &&
-                             time_ms < other.ends_ms)) {
+    if (&other == &claim ||
+        (counts && other.job != claim.job && other.from_ms <= time_ms && time_ms < other.ends_ms)) {
       beside.push_back(&other);
     }
   }
@@ -44,7 +44,8 @@ bool leaves_in_time(const Hold& hold, const RoomClaim& claim, int64_t time_ms) {
   const bool has_ended = hold.ends_ms != 0 && hold.ends_ms <= time_ms;
   if (hold.job == nullptr) return has_ended && !claim.is_firm;  // licenses, or kept for a round
   // A job that is asked to stop after the victims cannot make up for room that is taken now.
-  return has_ended || hold.job->in_epilog || (is_leaving(*hold.job) && hold.ends_ms <= claim.due_ms);
+  return has_ended || hold.job->in_epilog ||
+         (is_leaving(*hold.job) && hold.ends_ms <= claim.due_ms);
 }
 
 bool is_victim(JobId id, const SomeClaims& claims, const Newcomer& newcomer) {

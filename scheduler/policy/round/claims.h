@@ -35,9 +35,9 @@ struct RoomClaim {
   Turn turn = kBeforeAll;
   Need need;
   int64_t from_ms = 0;
-  int64_t due_ms = kNever;     // jobs that are stopping make room for it if they are gone by then
-  int64_t until_ms = kNever;   // when the job's time limit will end
-  int64_t ends_ms = kNever;    // and its grace period
+  int64_t due_ms = kNever;    // jobs that are stopping make room for it if they are gone by then
+  int64_t until_ms = kNever;  // when the job's time limit will end
+  int64_t ends_ms = kNever;   // and its grace period
   bool is_firm = true;
   std::vector<JobId> victims;  // on this host, and not yet asked to stop
 };

@@ -17,7 +17,7 @@ JobId head_of(const JobClass& cls) { return cls.waiting.empty() ? 0 : cls.waitin
 }  // namespace
 
 ClassWalk::ClassWalk(const View& view, int64_t now_ms, const std::map<Member, double>& charges)
-    : view_(view), ranking_(view, now_ms, charges) {
+    : view_(view), ranking_(view, now_ms, charges), overdue_ms_(now_ms - view.overdue_after_ms()) {
   waiting_.reserve(view.ready().lines().size());
   for (const auto& [line, heads] : view.ready().lines()) add_line(line, heads);
   std::make_heap(waiting_.begin(), waiting_.end(), is_later);
@@ -36,10 +36,9 @@ void ClassWalk::add_line(const Line& line, const JobIndex::Heads& heads) {
   Entry& entry = entries_.emplace_back();
   entry.line = line;
   waiting_.push_back(&entry);
-  ranking_.sketch(line, heads, /*with_sizes=*/false, &scratch_);
-  heads_ += scratch_.size();
-  if (!scratch_.empty())
-    return set_bound(&entry, *std::min_element(scratch_.begin(), scratch_.end()));
+  if (const std::optional<Sketch> first = ranking_.first_sketch(line, heads)) {
+    return set_bound(&entry, *first);
+  }
   const auto& [position, head] = *heads.begin();
   entry.is_cursor = true;
   entry.cls = head.cls;
@@ -74,23 +73,42 @@ void ClassWalk::push(Entry entry, JobId id, int64_t eligible_ms) {
   push(&entries_.emplace_back(std::move(entry)));
 }
 
+bool ClassWalk::is_full(const Line& line) const {
+  return !line.in_reservation &&
+         (full_accounts_.count(line.member.account) != 0 || full_lines_.count(line) != 0);
+}
+
+bool ClassWalk::is_skipped(JobId id, int64_t eligible_ms, const Line& line, bool is_full) const {
+  return (is_full && eligible_ms > overdue_ms_) ||
+         (sweep_ != nullptr && sweep_->has_passed({id, line.queue}));
+}
+
+// Sketches the classes of the line. False: none of them gets a turn.
+bool ClassWalk::begin_line(Entry* line) {
+  const auto heads = view_.ready().lines().find(line->line);
+  if (heads == view_.ready().lines().end()) return false;
+  const auto is_left_out = [this, line, full = is_full(line->line)](const auto& entry) {
+    return is_skipped(entry.second.id, entry.second.eligible_ms, line->line, full);
+  };
+  if (std::all_of(heads->second.begin(), heads->second.end(), is_left_out)) return false;
+  line->rest = &sketches_.emplace_back(ranking_.sketch(line->line, heads->second));
+  heads_ += line->rest->size();
+  std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
+  return true;
+}
+
 // Gives the first class of the line an entry of its own, or all of them.
 void ClassWalk::open(Entry* line, bool all) {
-  if (line->rest == nullptr) {
-    const auto heads = view_.ready().lines().find(line->line);
-    if (heads == view_.ready().lines().end()) return;
-    line->rest = &sketches_.emplace_back();
-    ranking_.sketch(line->line, heads->second, /*with_sizes=*/true, line->rest);
-    if (line->rest->empty()) {  // its guarantee has been used up meanwhile
-      for (const auto& [position, head] : heads->second)
-        line->rest->push_back({0, position.negated_priority, 0, position.arrival, head});
-    }
-    std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
-  }
+  if (line->rest == nullptr && !begin_line(line)) return;
   std::vector<Sketch>& rest = *line->rest;
-  if (sweep_ != nullptr && !std::exchange(line->is_sifted, true)) {
-    const auto is_passed = [&](const Sketch& one) { return is_skipped(one.head.id, line->line); };
-    rest.erase(std::remove_if(rest.begin(), rest.end(), is_passed), rest.end());
+  const bool full = is_full(line->line);
+  const auto is_left_out = [&](const Sketch& one) {
+    return is_skipped(one.head.id, one.head.eligible_ms, line->line, full);
+  };
+  // Sifting takes a look at each class, so it is done once for each cause.
+  const auto causes = static_cast<uint8_t>((full ? 1 : 0) + (sweep_ != nullptr ? 1 : 0));
+  if (std::exchange(line->sifted_for, causes) != causes) {
+    rest.erase(std::remove_if(rest.begin(), rest.end(), is_left_out), rest.end());
     if (rest.empty()) return;
     std::make_heap(rest.begin(), rest.end(), is_sketched_later);
   }
@@ -114,7 +132,11 @@ void ClassWalk::move_on(const Entry& entry) {
     if (line == view_.ready().lines().end()) return;
     // A class whose head has started has its next head after it.
     auto next = line->second.upper_bound({entry.cls->key->negated_priority, entry.arrival});
-    while (next != line->second.end() && is_skipped(next->second.id, entry.line)) ++next;
+    const bool full = is_full(entry.line);
+    while (next != line->second.end() &&
+           is_skipped(next->second.id, next->second.eligible_ms, entry.line, full)) {
+      ++next;
+    }
     if (next == line->second.end()) return;
     const Head* const head = &next->second;
     Entry following = entry;
@@ -164,7 +186,8 @@ const JobClass* ClassWalk::next() {
     // It may have started in another turn.
     if (entry->follower ? view_.find(entry->id)->place != Place::kReady
                         : head_of(*entry->cls) != entry->id ||
-                              (!entry->deferred && is_skipped(entry->id, entry->line))) {
+                              (!entry->deferred && is_skipped(entry->id, entry->eligible_ms,
+                                                              entry->line, is_full(entry->line)))) {
       move_on(*entry);
       continue;
     }

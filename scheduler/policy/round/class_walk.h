@@ -35,6 +35,10 @@ class ClassWalk {
 
   // Leaves out the rest of the queue of the last class.
   void drop_queue() { dropped_queues_.insert(last_->line.queue); }
+  // No further job can start in the line of the last class, or in its whole account. That leaves
+  // out the jobs that are not overdue.
+  void drop_line() { full_lines_.insert(last_->line); }
+  void drop_account() { full_accounts_.insert(last_->line.member.account); }
   // From now on it leaves out the classes that the sweep, which must outlive it, has passed.
   void skip_passed(const Sweep& sweep) { sweep_ = &sweep; }
   // The last job does not start: the one after it in its class comes in its turn, too.
@@ -67,7 +71,7 @@ class ClassWalk {
     // The classes of the line come one by one, so that a round does not pay for those far behind.
     bool is_cursor = false;
     bool follower = false, deferred = false;
-    bool is_sifted = false;  // `rest` has no class that is skipped
+    uint8_t sifted_for = 0;  // the causes for which classes were left out of `rest`
   };
   using Heap = std::vector<Entry*>;
 
@@ -77,9 +81,9 @@ class ClassWalk {
   void push(Entry* entry);
   void push(Entry entry, JobId id, int64_t eligible_ms);
   void set_bound(Entry* line, const Sketch& first) const;
-  bool is_skipped(JobId id, const Line& line) const {
-    return sweep_ != nullptr && sweep_->has_passed({id, line.queue});
-  }
+  bool is_full(const Line& line) const;
+  bool is_skipped(JobId id, int64_t eligible_ms, const Line& line, bool is_full) const;
+  bool begin_line(Entry* line);
   void open(Entry* line, bool all);
   void move_on(const Entry& entry);
   void rank_all_again();
@@ -87,16 +91,17 @@ class ClassWalk {
 
   const View& view_;
   Ranking ranking_;
-  bool changed_ = false;    // so standings may have fallen
-  bool has_risen_ = false;  // and others may have risen
+  const int64_t overdue_ms_;  // jobs that were eligible by then are overdue
+  bool changed_ = false;      // so standings may have fallen
+  bool has_risen_ = false;    // and others may have risen
   bool resuming_ = false;
   size_t heads_ = 0;  // that were sketched
   Turn turns_ = kBeforeAll;
   std::deque<Entry> entries_;
   std::deque<std::vector<Sketch>> sketches_;
-  std::vector<Sketch> scratch_;
   Heap waiting_, deferred_;
-  std::set<NameId> dropped_queues_;
+  std::set<NameId> dropped_queues_, full_accounts_;
+  std::set<Line> full_lines_;
   const Sweep* sweep_ = nullptr;
   Entry* last_ = nullptr;
 };

@@ -55,8 +55,7 @@ void price_replacements(const std::map<uint32_t, int64_t>& hosts_by_rack,
 
 // What is free now. Only replacements have a cost.
 Supply supply_for(const View& view, const Expedited& expedited,
-                  const std::vector<std::string>& last_hosts,
-                  const RoomPermits& permits) {
+                  const std::vector<std::string>& last_hosts, const RoomPermits& permits) {
   const Permits is_free = [&permits](const HostSlot& host, const Need& need) {
     return permits(host, need, {});
   };

@@ -50,6 +50,15 @@ int Guarantees::Rooms::most_depth(const Head& head) const {
   return 0;
 }
 
+int Guarantees::Rooms::most_depth(const LineBounds& line) const {
+  for (const Level& level : levels) {
+    if (line.least_cpu_ppm <= level.cpu_ppm || line.least_gpu_ppm <= level.gpu_ppm) {
+      return level.depth;
+    }
+  }
+  return 0;
+}
+
 Guarantees::Rooms Guarantees::rooms_of(NameId account) const {
   Rooms rooms;
   if (!view_.rules().has_guarantees()) return rooms;

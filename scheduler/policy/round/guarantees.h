@@ -38,6 +38,7 @@ class Guarantees {
     std::vector<Level> levels;
     // Cheap, and never less than the depth of the job's claim.
     int most_depth(const Head& head) const;
+    int most_depth(const LineBounds& line) const;
   };
   Rooms rooms_of(NameId account) const;
   // Whether the guarantee would cover the job if the account ran nothing, but does not now.

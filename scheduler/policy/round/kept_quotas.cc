@@ -20,10 +20,12 @@ const Use& nothing_runs(const Holder& /*holder*/, Use* scratch) { return *scratc
 
 }  // namespace
 
-bool KeptQuotas::has_overdue_job(const Holder& holder) const {
+bool KeptQuotas::has_overdue_job(const Holder& holder, NameId passing_account) const {
+  const auto binds = [passing_account](const Kept& one) {
+    return one.is_overdue && (one.passing_account == 0 || one.passing_account == passing_account);
+  };
   const auto kept = kept_.find(holder);
-  return kept != kept_.end() && std::any_of(kept->second.begin(), kept->second.end(),
-                                            [](const Kept& one) { return one.is_overdue; });
+  return kept != kept_.end() && std::any_of(kept->second.begin(), kept->second.end(), binds);
 }
 
 // Null if the job could not use it.
@@ -43,19 +45,42 @@ std::shared_ptr<const JobUse> KeptQuotas::part_for(const Candidate& job) {
   return std::make_shared<const JobUse>(std::move(use));
 }
 
-void KeptQuotas::add(const Candidate& job, const Limit& limit) {
-  if ((limit && !limit.passes_with_time()) || now_ms_ - job.eligible_ms < view_.overdue_after_ms()) {
+void KeptQuotas::add(const Candidate& job, const Limit& limit, NameId passing_account) {
+  if ((limit && !limit.passes_with_time()) ||
+      now_ms_ - job.eligible_ms < view_.overdue_after_ms()) {
     return;
   }
   const ClassKey& key = *job.key;
   std::vector<Holder> holders;
   view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    if (limits_a_sum(view_, holder, quota) && !has_overdue_job(holder)) holders.push_back(holder);
+    if (limits_a_sum(view_, holder, quota) && !has_overdue_job(holder, passing_account)) {
+      holders.push_back(holder);
+    }
   });
   const std::shared_ptr<const JobUse> part = holders.empty() ? nullptr : part_for(job);
   if (part == nullptr) return;
   sweep_.keep(job).part_of_limits = part;
-  for (const Holder& holder : holders) kept_[holder].push_back({job.id, job.turn, part, true});
+  const auto is_replaced = [&](const Kept& one) {
+    return passing_account == 0 && one.passing_account != 0 && one.job == job.id;
+  };
+  for (const Holder& holder : holders) {
+    std::vector<Kept>& kept = kept_[holder];
+    kept.erase(std::remove_if(kept.begin(), kept.end(), is_replaced), kept.end());
+    kept.push_back({job.id, job.turn, part, true, passing_account});
+  }
+}
+
+bool KeptQuotas::is_behind_overdue_job(const Candidate& job) const {
+  const auto is_earlier = [&job](const Kept& kept) {
+    return kept.is_overdue && kept.job != job.id && kept.turn <= job.turn;
+  };
+  bool is_behind = false;
+  view_.each_holder(*job.key, [&](const Holder& holder, const Quota& /*quota*/) {
+    const auto all = kept_.find(holder);
+    is_behind = is_behind || (all != kept_.end() &&
+                              std::any_of(all->second.begin(), all->second.end(), is_earlier));
+  });
+  return is_behind;
 }
 
 void KeptQuotas::book(const Candidate& job, JobUse use) {
@@ -71,6 +96,7 @@ Refusal KeptQuotas::refusal_of(const Candidate& job, const std::vector<Share>& h
   const auto binds = [&](const Kept& kept) {
     // The preemption itself can put an overdue job ahead, by freeing that job's guarantee.
     if (kept.is_overdue && job.room_due_ms != 0) return false;
+    if (kept.passing_account != 0 && kept.passing_account != job.claim.account) return false;
     return kept.job != job.id && kept.turn <= job.turn &&
            view_.find(kept.job)->place == Place::kReady;  // it may have started in another queue
   };

@@ -23,12 +23,15 @@ class KeptQuotas {
       : view_(view), now_ms_(now_ms), sweep_(*sweep), looks_(*looks) {}
 
   // The job does not start, because of `limit` or for lack of room. Call it in the order of the jobs.
-  void add(const Candidate& job, const Limit& limit);
+  // Before its turn, it keeps its part only from the jobs that pass it by `passing_account`'s claim.
+  void add(const Candidate& job, const Limit& limit, NameId passing_account = 0);
   // The job is about to start with this use.
   void book(const Candidate& job, JobUse use);
   // Whether this job would use a part that is kept for an earlier one. Judges by what it would get on
   // these hosts, or without hosts by the least that it gets.
   Refusal refusal_of(const Candidate& job, const std::vector<Share>& hosts = {}) const;
+  // Whether an earlier, overdue job keeps a part of one of its limits.
+  bool is_behind_overdue_job(const Candidate& job) const;
 
  private:
   struct Kept {
@@ -36,8 +39,9 @@ class KeptQuotas {
     Turn turn;
     std::shared_ptr<const JobUse> use;
     bool is_overdue;
+    NameId passing_account = 0;
   };
-  bool has_overdue_job(const Holder& holder) const;
+  bool has_overdue_job(const Holder& holder, NameId passing_account) const;
   std::shared_ptr<const JobUse> part_for(const Candidate& job);
 
   const View& view_;

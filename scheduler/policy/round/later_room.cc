@@ -35,7 +35,8 @@ Proposal LaterRoom::search(const Candidate& job, const Demand& asks, const Where
   if (!plan) plan.emplace(claims.future_for(job));
   Plan::Slot slot = plan->find(asks, where, duration_ms, from_ms);
   const int64_t start_ms = slot.starts_ms;
-  if (start_ms == kNever && from_ms == now_ms_) slot = plan->hosts_to_drain(asks, where, duration_ms);
+  if (start_ms == kNever && from_ms == now_ms_)
+    slot = plan->hosts_to_drain(asks, where, duration_ms);
   return proposal_of(std::move(slot), start_ms);
 }
 
@@ -53,8 +54,9 @@ LaterRoom::Answer LaterRoom::check(const Candidate& job, const Where& where, Pro
   if (fit.refusal) return {{}, std::move(fit.refusal)};
   way.hosts = std::move(fit.selection);
   const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
-  if (is_dated && !are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
-                                           {schedule_.claims(), job.id, way.time_ms, until_ms, {}})) {
+  if (is_dated &&
+      !are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
+                               {schedule_.claims(), job.id, way.time_ms, until_ms, {}})) {
     return {{}, {Refusal::kLimit}};
   }
   return {std::move(way), {}};
@@ -64,8 +66,8 @@ LaterRoom::Answer LaterRoom::first_way(const Candidate& job, const Demand& asks,
                                        const Where& where) {
   Answer answer = check(job, where, search(job, asks, where, now_ms_));
   // An earlier job needs the same limit until then. There is at most one per limit.
-  for (int64_t from_ms = now_ms_; answer.refusal.rule == Refusal::kKeptLimit &&
-                                  answer.refusal.time_ms > from_ms;) {
+  for (int64_t from_ms = now_ms_;
+       answer.refusal.rule == Refusal::kKeptLimit && answer.refusal.time_ms > from_ms;) {
     from_ms = answer.refusal.time_ms;
     Proposal way = search(job, asks, where, from_ms);
     if (way.hosts.hosts.empty()) break;

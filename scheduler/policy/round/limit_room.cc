@@ -162,12 +162,24 @@ std::optional<Proposal> LimitRoomMaker::cheapest_way(const Candidate& job, const
 }
 
 std::optional<Proposal> LimitRoomMaker::propose(const Candidate& job) {
-  if (!view_.order().preempt_for_limits) return std::nullopt;
+  // The victims would also have to free the overdue job's part, to which this one has no right.
+  if (!view_.order().preempt_for_limits || schedule_.kept_quotas().is_behind_overdue_job(job)) {
+    return std::nullopt;
+  }
   const Jobs sharers = sharers_of(*job.key);
   // The promises of earlier jobs must not count on jobs that only seem to leave.
   if (sharers.empty() || !schedule_.settle_promises()) return std::nullopt;
   std::optional<Proposal> way = cheapest_way(job, sharers);
   if (way && !guarantees_.protected_among(way->victims, *job.key, /*is_part=*/false).empty()) {
+    return std::nullopt;
+  }
+  // The search took the victims for jobs that leave anyway.
+  const auto gains_gpus = [&](const HostSlot* host) {
+    return rights_.gains_gpus_by_guarantee(job, *host, view_.now_ms());
+  };
+  if (way && (std::any_of(way->hosts.vacated.begin(), way->hosts.vacated.end(), gains_gpus) ||
+              std::any_of(way->hosts.hosts.begin(), way->hosts.hosts.end(),
+                          [&](const Share& share) { return gains_gpus(share.host); }))) {
     return std::nullopt;
   }
   return way;

@@ -2,8 +2,9 @@
 //
 // Jobs are of one kind if they need the same sorts of generic resources and licenses. A job with a
 // promise is first, for its kind, on all hosts that could run it. A later job gets a promise of its
-// own if it can run on the remaining hosts. Otherwise it is behind an earlier job, and moves up when
-// that job starts. So every job comes to have a promise, and a uniform cluster has one per kind.
+// own if it can run on the remaining hosts. Otherwise it is behind an earlier job, and moves up
+// when that job starts. So every job comes to have a promise, and a uniform cluster has one per
+// kind.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_OPEN_HOSTS_H_
 #define XCE_SCHEDULER_POLICY_ROUND_OPEN_HOSTS_H_
 

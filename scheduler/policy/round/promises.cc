@@ -52,7 +52,8 @@ void Promises::settle_one(const Waiting& waiting) {
     }
   }
   size_t looks = 0;
-  const bool is_hopeless = has_searched_ && open_hosts_.are_too_few(*job.key, waiting.where, &looks);
+  const bool is_hopeless =
+      has_searched_ && open_hosts_.are_too_few(*job.key, waiting.where, &looks);
   sweep_.spend(SweepPart::kPromiseLooks, looks);
   if (is_hopeless || !waits(job) || keeper_of_licenses(job) != 0) return;
   sweep_.spend(SweepPart::kPromiseLooks, looks_of_search(view_, *job.key));
@@ -80,7 +81,8 @@ Where Promises::open_to(const Candidate& job, const Where& where) {
   return open_hosts_.narrow(*job.key, where).only([this, job, ends_ms](const HostSlot& host) {
     const auto& claims = schedule_.claims().on(host);
     return std::all_of(claims.begin(), claims.end(), std::mem_fn(&RoomClaim::is_firm)) ||
-           schedule_.claims().blocker_on(host, job.key->need, {job, now_ms_, ends_ms, false, {}}) == 0;
+           schedule_.claims().blocker_on(host, job.key->need, {job, now_ms_, ends_ms, false, {}}) ==
+               0;
   });
 }
 

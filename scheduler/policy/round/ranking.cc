@@ -94,14 +94,55 @@ bool Ranking::is_kept_from(const Guarantee& guarantee, const Standing& plain,
   return keeper && *keeper < Place(plain, arrival);
 }
 
-void Ranking::sketch(const Line& line, const JobIndex::Heads& heads, bool with_sizes,
-                     std::vector<Sketch>* out) const {
-  out->clear();
-  const Guarantees::Rooms rooms = guarantees_.rooms_of(line.member.account);
-  if (rooms.levels.empty() && !sums_ && !view_.order().smallest_first) return;
+const LineBounds& Ranking::bounds_of(const JobIndex::Heads& heads) const {
+  const std::pair now(view_.hosts().changes(), view_.rules().index());
+  if (heads.bounds && heads.bounds->made_at == now) return *heads.bounds;
+  LineBounds& bounds = heads.bounds.emplace();
+  bounds.made_at = now;
+  bounds.least = bounds.most = heads.begin()->second;
+  for (const auto& [position, head] : heads) {
+    bounds.least.eligible_ms = std::min(bounds.least.eligible_ms, head.eligible_ms);
+    bounds.least.nodes = std::min(bounds.least.nodes, head.nodes);
+    bounds.least.cpus = std::min(bounds.least.cpus, head.cpus);
+    bounds.most.nodes = std::max(bounds.most.nodes, head.nodes);
+    bounds.most.cpus = std::max(bounds.most.cpus, head.cpus);
+    if (!view_.rules().has_guarantees()) continue;
+    uint64_t& least_ppm = head.gpu_ppm != 0 ? bounds.least_gpu_ppm : bounds.least_cpu_ppm;
+    least_ppm = std::min(least_ppm, view_.usage().sizes().waiting_ppm(*head.cls->key));
+  }
+  return bounds;
+}
+
+const Guarantees::Rooms& Ranking::first_rooms_of(NameId account) const {
+  const auto [rooms, is_new] = first_rooms_.try_emplace(account);
+  if (is_new) rooms->second = guarantees_.rooms_of(account);
+  return rooms->second;
+}
+
+std::optional<Sketch> Ranking::first_sketch(const Line& line, const JobIndex::Heads& heads) const {
+  const Guarantees::Rooms& rooms = first_rooms_of(line.member.account);
+  if (rooms.levels.empty() && !sums_ && !view_.order().smallest_first) return std::nullopt;
+  const LineBounds& bounds = bounds_of(heads);
+  Sketch first{-rooms.most_depth(bounds), heads.begin()->first.negated_priority};
+  if (sums_) {
+    Head best = view_.order().weights.favor_small ? bounds.least : bounds.most;
+    best.eligible_ms = bounds.least.eligible_ms;
+    const int64_t sum = sums_->sum(sums_->line_factors(line), best) - first.negated_priority;
+    first.negated_priority = -std::min(sum, sums_->ceiling_of(line));
+    first.size = -static_cast<double>(sum);
+  } else if (first.negated_claim_depth == 0) {
+    first.arrival = heads.begin()->first.arrival;  // the first among those of its priority
+  }
+  return first;
+}
+
+std::vector<Sketch> Ranking::sketch(const Line& line, const JobIndex::Heads& heads) const {
+  Guarantees::Rooms rooms = guarantees_.rooms_of(line.member.account);
+  if (!rooms.levels.empty() && rooms.most_depth(bounds_of(heads)) == 0) rooms.levels.clear();
   const Factors of_line = sums_ ? sums_->line_factors(line) : Factors();
   const int64_t ceiling = sums_ ? sums_->ceiling_of(line) : 0;
-  out->reserve(heads.size());
+  std::vector<Sketch> all;
+  all.reserve(heads.size());
   for (const auto& [position, head] : heads) {
     Sketch one{-rooms.most_depth(head), position.negated_priority, 0, position.arrival, head};
     if (sums_) {
@@ -109,9 +150,10 @@ void Ranking::sketch(const Line& line, const JobIndex::Heads& heads, bool with_s
       one.negated_priority = -std::min(sum, ceiling);
       one.size = -static_cast<double>(sum);
     }
-    if (is_ranked_by_size(head.eligible_ms)) one.size = with_sizes ? size_of(*head.cls->key) : 0;
-    out->push_back(one);
+    if (is_ranked_by_size(head.eligible_ms)) one.size = size_of(*head.cls->key);
+    all.push_back(one);
   }
+  return all;
 }
 
 Standing Ranking::bound_of(const Line& line, const Sketch& sketch) const {

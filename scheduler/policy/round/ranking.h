@@ -65,10 +65,10 @@ class Ranking {
   Standing standing(const ClassKey& key, JobId id, int64_t eligible_ms, Claim* claim) const;
   // The claim with which the job may preempt: see Guarantees::book().
   Claim claim_to_preempt(const ClassKey& key, JobId id, int64_t eligible_ms) const;
-  // The classes of the line, in no order. Empty if they are in the order of their positions. Sizes
-  // cost a look at each class, and are left out unless `with_sizes`.
-  void sketch(const Line& line, const JobIndex::Heads& heads, bool with_sizes,
-              std::vector<Sketch>* out) const;
+  // A sketch that no class of the line beats. Empty if they are in the order of their positions.
+  std::optional<Sketch> first_sketch(const Line& line, const JobIndex::Heads& heads) const;
+  // The classes of the line, in no order.
+  std::vector<Sketch> sketch(const Line& line, const JobIndex::Heads& heads) const;
   // A standing that the sketched class does not beat.
   Standing bound_of(const Line& line, const Sketch& sketch) const;
   // False once the job has waited for as long as the backlog takes.
@@ -90,6 +90,8 @@ class Ranking {
   using Place = std::pair<Standing, Arrival>;
 
   double size_of(const ClassKey& key) const;
+  const LineBounds& bounds_of(const JobIndex::Heads& heads) const;
+  const Guarantees::Rooms& first_rooms_of(NameId account) const;
   Standing line_standing(const Line& line) const;
   Standing plain_standing(const ClassKey& key, int64_t eligible_ms) const;
   const std::optional<Place>& keeper_of(const Guarantee& guarantee) const;
@@ -106,6 +108,7 @@ class Ranking {
   int64_t backlog_ms_ = 0;  // only with OrderSettings::smallest_first
   std::optional<WeightedSums> sums_;
   mutable LookupMap<Member, FairTree::Rank, MemberHash> ranks_;
+  mutable LookupMap<NameId, Guarantees::Rooms> first_rooms_;  // when the walk began
   // The first overdue job that waits for a guarantee to have room. Later jobs have no claim on it.
   mutable std::map<Guarantee, std::optional<Place>> keepers_;
   mutable std::map<NameId, std::vector<const JobIndex::Heads*>> lines_by_account_;

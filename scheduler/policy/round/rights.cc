@@ -4,6 +4,7 @@
 
 #include "model/codes/order.h"
 #include "model/codes/scheduler.h"
+#include "scheduler/policy/round/claims.h"
 
 namespace xce::sched {
 
@@ -48,6 +49,24 @@ PreemptionRights::Right PreemptionRights::right_of(const Candidate& job,
   const bool is_outside =
       job.claim.account != 0 && !guarantees_.is_within(victim.account, job.claim.account);
   return is_outside ? kGuarantee : kNone;
+}
+
+bool PreemptionRights::gains_gpus_by_guarantee(const Candidate& job, const HostSlot& host,
+                                               int64_t time_ms) const {
+  const ClassKey& key = *job.key;
+  if (job.claim.account == 0 || !host.has_gpus()) return false;
+  bool takes_all = key.racks.exclusive;
+  key.each_part([&takes_all](const fit::HostNeed& need, uint32_t /*hosts*/) {
+    takes_all = takes_all || need.exclusive;
+  });
+  const auto yields_only_to_claim = [&](const auto& entry) {
+    const Hold& hold = entry.second;
+    return hold.job != nullptr && !is_gone_by(hold, time_ms) &&
+           right_of(job, hold.job->key) == kGuarantee;
+  };
+  return takes_all &&
+         guarantee_for(view_.rules(), job.claim.account, key).resource == Guarantee::kCpus &&
+         std::any_of(host.holds.begin(), host.holds.end(), yields_only_to_claim);
 }
 
 CodedText PreemptionRights::reason(const Candidate& job, Right right) const {

@@ -29,6 +29,8 @@ class PreemptionRights {
 
   // Ignores minimum run times and the protection of guarantees.
   Right right_of(const Candidate& job, const ClassKey& victim) const;
+  // Whether the job would take a host with GPUs whole, by a claim on guaranteed CPUs.
+  bool gains_gpus_by_guarantee(const Candidate& job, const HostSlot& host, int64_t time_ms) const;
   CodedText reason(const Candidate& job, Right right) const;
 
  private:

@@ -50,6 +50,7 @@ class Round {
         limit_room_(view, &rights_, &guarantees_, &schedule_) {}
 
   RoundResult run() {
+    if (each_ == nullptr) result_.evictions = std::exchange(view_.sweep().held_evictions, {});
     read_bookings();
     for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) wait_first(*job);
     while (goes_on()) {
@@ -103,11 +104,23 @@ class Round {
     note_keeper(schedule_.closed_by());
     result_.held_back = result_.held_back || sweep_.past().has_held_back;
     const bool has_decisions = !result_.dispatches.empty() || !result_.evictions.empty();
-    result_.is_unfinished =
-        sweep_.finish({has_decisions, result_.backfilled != 0, result_.held_back, walk_.ranking().charges()});
+    result_.is_unfinished = sweep_.finish(
+        {has_decisions, result_.backfilled != 0, result_.held_back, walk_.ranking().charges()});
+    if (each_ == nullptr && sweep_.is_paused() && !limits_.starts_preemptors) hold_evictions();
     result_.work = schedule_.work() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
                    kLooksOfOffer * (room_maker_.offers() + offers_of_promises_);
     return std::move(result_);
+  }
+
+  // A bound must not cost a victim that the rest of the sweep would spare (spare_victims_of()).
+  void hold_evictions() {
+    std::vector<Eviction> due;
+    for (Eviction& eviction : result_.evictions) {
+      const JobRecord* const job = view_.find(eviction.for_job);
+      const bool may_be_spared = job != nullptr && job->queue_keys && job->place == Place::kReady;
+      (may_be_spared ? view_.sweep().held_evictions : due).push_back(std::move(eviction));
+    }
+    result_.evictions = std::move(due);
   }
 
   // They should reach the controllers without waiting for the rest of the sweep.
@@ -240,7 +253,8 @@ class Round {
     const auto has_room = [&](const Share& share) {
       const Need need = job.key->of(share);
       return share.host->fits_now(need) && !share.host->excludes_now(need, now_ms_, until_ms) &&
-             schedule_.claims().blocker_on(*share.host, need, {job, now_ms_, ends_ms, true, {}}) == 0;
+             schedule_.claims().blocker_on(*share.host, need, {job, now_ms_, ends_ms, true, {}}) ==
+                 0;
     };
     return view_.awaited_host(hosts.hosts) == nullptr &&
            std::all_of(hosts.vacated.begin(), hosts.vacated.end(), std::mem_fn(&HostSlot::idle)) &&
@@ -299,7 +313,7 @@ class Round {
   // A guarantee puts a job ahead of its account's larger jobs, but not of their part of a limit.
   void keep_limits_of_passed_jobs(const Candidate& job) {
     for (const Candidate& overdue : walk_.ranking().take_overdue_before(job)) {
-      schedule_.keep_limits(overdue, {});
+      schedule_.keep_limits(overdue, {}, job.claim.account);
     }
   }
 
@@ -396,6 +410,7 @@ class Round {
       if (room && ++claims_of_[job.key] < limits_.max_claims) walk_.follow();
       if (room) return waits(cls, refusal);
     }
+    if (limit.passes_with_time()) sweep_.note_limit(limit.holder);
     if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
     const HostReservation* const named = view_.reservation(*job.key);
     if (named != nullptr && limit.why == Why::kReservation &&
@@ -411,8 +426,20 @@ class Round {
       full_queues_.insert(job.key->queue);
       sweep_.keep(job);
       if (each_ == nullptr) walk_.drop_queue();
+    } else if (limit.of == Limit::kJobs && limit.holder.kind != Holder::kArray) {
+      drop_jobs_under(limit.holder);
     }
     return waits(cls, refusal);
+  }
+
+  // The holder runs as many jobs as it may, so its other classes need no turn.
+  void drop_jobs_under(const Holder& holder) {
+    if (each_ != nullptr || view_.order().preempt_for_limits) return;
+    if (holder.kind == Holder::kAccount && holder.user == 0 && holder.queue == 0) {
+      walk_.drop_account();
+    } else {
+      walk_.drop_line();
+    }
   }
 
   void note_keeper(JobId id) {
@@ -619,7 +646,7 @@ RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits) {
   if (has_work(*view, limits)) {
     result = Round(view, now_ms, rest, nullptr).run();
   } else {
-    view->sweep() = {};
+    result.evictions = std::exchange(view->sweep(), {}).held_evictions;
   }
   result.dispatches.insert(result.dispatches.begin(), first.begin(), first.end());
   return result;
@@ -630,7 +657,9 @@ size_t judge_waiting(View* view, int64_t now_ms, const RoundLimits& limits, cons
   view->set_now(now_ms);
   const ExpeditedStarts expedited(view, now_ms, /*starts=*/false);
   Round round(view, now_ms, limits, &each);
-  if (promised_ms != nullptr) *promised_ms = [&round](JobId id) { return round.promised_start_ms(id); };
+  if (promised_ms != nullptr) {
+    *promised_ms = [&round](JobId id) { return round.promised_start_ms(id); };
+  }
   const size_t work = round.run().work;
   if (promised_ms != nullptr) *promised_ms = nullptr;
   return work;

@@ -23,7 +23,7 @@ struct RoundLimits {
   // Each of these only pauses the sweep until the next round (sweep_part.h).
   size_t max_dispatches = 256;         // what one command may carry
   size_t max_evictors = 64;            // jobs for which one round preempts
-  size_t max_tries = 10'000;           // classes that do not start
+  size_t max_tries = 5'000;            // classes that do not start
   size_t max_looks = 400'000;          // at hosts, for those
   size_t max_promise_looks = 200'000;  // the same for promises
   size_t max_offers = 8'000;           // hosts with possible victims, which cost some 30 ms

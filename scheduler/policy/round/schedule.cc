@@ -65,7 +65,8 @@ JobId Schedule::blocker_on(const Candidate& job, const Source& source, const Hos
   const Newcomer newcomer{job, source.taken_ms.value_or(now_ms_), ends_ms, !source.taken_ms,
                           victims};
   // A job that preempts has no choice of cards.
-  const FreedRoom freed{claims_, job.id, newcomer.from_ms, ends_ms == 0 ? kNever : ends_ms, victims};
+  const FreedRoom freed{claims_, job.id, newcomer.from_ms, ends_ms == 0 ? kNever : ends_ms,
+                        victims};
   const auto cards = victims.empty() ? std::nullopt : freed_cards(freed, host, need);
   if (!cards) return claims_.blocker_on(host, need, newcomer);
   Need typed = need;
@@ -84,7 +85,8 @@ Fit Schedule::fit(const Candidate& job, const Where& where, const Source& source
     return fit_beside_kept_parts(job, fewer, source).selection;
   };
   // The source may keep details of its last answer, such as the victims.
-  found = fit_beside_kept_parts(job, cheapest_hosts(*job.key, where, found.selection, select), source);
+  found =
+      fit_beside_kept_parts(job, cheapest_hosts(*job.key, where, found.selection, select), source);
   if (source.taken_ms || found.refusal || !job.key->has_equal_shares() || where.is_filtered() ||
       where.binds_racks(*job.key))
     return found;
@@ -101,8 +103,10 @@ Refusal Schedule::check_hosts(const Candidate& job, const Source& source,
   if (Limit limit = limit_on(view_, *job.key, hosts)) return {Refusal::kLimit, 0, std::move(limit)};
   if (Refusal refusal = kept_quotas_.refusal_of(job, *hosts)) return refusal;
   if (source.wait == Source::kUnknown) return {};
-  if (Refusal refusal = promised_limits_.refusal_of(job, *hosts, source.taken_ms.value_or(now_ms_),
-                                                    view_.latest_end_ms(*job.key, source.start_ms))) {
+  if (!source.taken_ms && !sweep_.was_refused(*job.key, *hosts)) return {Refusal::kHosts};
+  if (Refusal refusal =
+          promised_limits_.refusal_of(job, *hosts, source.taken_ms.value_or(now_ms_),
+                                      view_.latest_end_ms(*job.key, source.start_ms))) {
     return refusal;
   }
   // Without backfill, later jobs may still make room for themselves while an earlier one does.
@@ -144,10 +148,19 @@ Fit Schedule::fit_beside_kept_parts(const Candidate& job, const Where& where,
   const auto takes_kept_part = [&](std::vector<Share> hosts) {
     return check_hosts(job, source, &hosts).rule == Refusal::kKeptLimit;
   };
-  const std::optional<Where> other = beside_kept_parts(view_, *job.key, where, takes_kept_part, &looks_);
+  const std::optional<Where> other =
+      beside_kept_parts(view_, *job.key, where, takes_kept_part, &looks_);
   if (!other) return first;
   Fit second = fit_anywhere(job, *other, source);
   return second.refusal ? first : second;
+}
+
+// Measuring the hosts costs a look at each, so it waits until that would have paid off.
+void Schedule::note_futile_looks(size_t looks) {
+  futile_looks_ += looks;
+  if (futile_looks_ <= (free_sizes_ ? 4 : 1) * view_.hosts().usable_hosts()) return;
+  futile_looks_ = 0;
+  free_sizes_.emplace(view_.hosts(), claims_);
 }
 
 Fit Schedule::fit_now(const Candidate& job, const Where& where) {
@@ -161,8 +174,13 @@ Fit Schedule::fit_now(const Candidate& job, const Where& where) {
       is_refused = is_refused || !may;
       return may;
     };
+    if (free_sizes_ && !free_sizes_->may_fit(key.need, allowed, std::cref(noting), &looks_)) {
+      return Selection();
+    }
+    const size_t before = looks_;
     Selection found = select_free(view_.hosts(), key, allowed, now_ms_, std::cref(noting), &looks_);
     if (found.hosts.empty() && !is_refused) failures_.note(key, allowed);
+    if (found.hosts.empty()) note_futile_looks(looks_ - before);
     return found;
   };
   return fit(job, where, {std::cref(select), std::nullopt, now_ms_});

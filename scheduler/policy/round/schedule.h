@@ -1,8 +1,8 @@
 // The plan of one round: the cluster as it is, and what is set aside for waiting jobs. PURE.
 //
-// fit() answers whether a job can start on given hosts at a given time, and holds every rule. Starts,
-// preemptions, promises, the hosts of pools, reasons and estimates all ask it, and differ only in the
-// room that they offer. docs/internals/scheduler.md describes the design.
+// fit() answers whether a job can start on given hosts at a given time, and holds every rule.
+// Starts, preemptions, promises, the hosts of pools, reasons and estimates all ask it, and differ
+// only in the room that they offer. docs/internals/scheduler.md describes the design.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_SCHEDULE_H_
 #define XCE_SCHEDULER_POLICY_ROUND_SCHEDULE_H_
 
@@ -15,6 +15,7 @@
 
 #include "scheduler/policy/round/claims.h"
 #include "scheduler/policy/round/failures.h"
+#include "scheduler/policy/round/free_sizes.h"
 #include "scheduler/policy/round/kept_quotas.h"
 #include "scheduler/policy/round/later_room.h"
 #include "scheduler/policy/round/promised_limits.h"
@@ -84,7 +85,9 @@ class Schedule {
     return settle_promises() ? promises_.latest_start_ms(id) : 0;
   }
   // The job waits, and keeps its part of the limits if it is overdue.
-  void keep_limits(const Candidate& job, const Limit& limit) { kept_quotas_.add(job, limit); }
+  void keep_limits(const Candidate& job, const Limit& limit, NameId passing_account = 0) {
+    kept_quotas_.add(job, limit, passing_account);
+  }
 
   // Whether the job cannot run without hosts on which an earlier job is first.
   bool is_behind(const Candidate& job, const Where& where) {
@@ -95,6 +98,7 @@ class Schedule {
   bool is_closed() const { return closed_by_ != 0 && (!has_other_queues_ || next_waiting_ != 0); }
   JobId closed_by() const { return closed_by_; }
   const Claims& claims() const { return claims_; }
+  const KeptQuotas& kept_quotas() const { return kept_quotas_; }
   LaterRoom& later_room() { return later_room_; }
   size_t& looks() { return looks_; }
   // Adds work that has a bound of its own, and so is not among the looks.
@@ -104,6 +108,7 @@ class Schedule {
  private:
   Fit fit_anywhere(const Candidate& job, const Where& where, const Source& source);
   Fit fit_beside_kept_parts(const Candidate& job, const Where& where, const Source& source);
+  void note_futile_looks(size_t looks);
   void close_for(const Candidate& job, const Where& where);
   Refusal check_licenses(const Candidate& job, const Source& source, int64_t ends_ms);
   bool is_reserved(const HostSlot& host, const Need& need, const Source& source,
@@ -124,6 +129,8 @@ class Schedule {
   Claims claims_;
   KeptQuotas kept_quotas_;
   Failures failures_;
+  std::optional<FreeSizes> free_sizes_;
+  size_t futile_looks_ = 0;  // of selections that failed, since that was made
   // No host below this price rank has room for the class. Room only shrinks during a round.
   std::map<const ClassKey*, uint32_t> lowest_ranks_;
   // Without backfill: the first job that waits for hosts, and the first for which room is made.

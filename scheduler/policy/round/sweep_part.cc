@@ -74,8 +74,24 @@ bool SweepPart::was_refused(const HostSlot& host, const Need& need) const {
   return has_room(need, room.amounts, host.total, room.is_idle);
 }
 
+bool SweepPart::was_refused(const ClassKey& key, const std::vector<Share>& hosts) const {
+  if (!guards_room()) return true;
+  if (key.licenses() != nullptr && !sweep_.refused_licenses.fits(*key.licenses())) return false;
+  const auto used = [this](const Holder& holder, Use* /*scratch*/) -> const Use& {
+    const auto refusing = sweep_.refusing_uses.find(holder);
+    return refusing == sweep_.refusing_uses.end() ? view_.running().of(holder) : refusing->second;
+  };
+  return sweep_.refusing_uses.empty() || !limit_for(view_, key, use_on(view_, key, hosts), used);
+}
+
 void SweepPart::note_start(const ClassKey& key, const std::vector<Share>& hosts) {
   if (!skips()) return;
+  if (key.licenses() != nullptr) sweep_.refused_licenses.take(*key.licenses());
+  view_.each_holder(key, [&](const Holder& holder, const Quota& /*quota*/) {
+    const auto refusing = sweep_.refusing_uses.find(holder);
+    if (refusing == sweep_.refusing_uses.end()) return;
+    refusing->second.add(use_on(view_, key, hosts), true);
+  });
   for (const Share& share : hosts) {
     if (share.host->number >= sweep_.refused_room.size()) continue;
     Sweep::FreeRoom& room = sweep_.refused_room[share.host->number];
@@ -97,7 +113,11 @@ void SweepPart::remember_turns() {
     sweep_.visited[job] = outcome;
     has_passed = has_passed || outcome == Outcome::kPassed;
   }
+  for (const Holder& holder : refusing_) {
+    sweep_.refusing_uses.try_emplace(holder, view_.running().of(holder));
+  }
   if (!has_passed || !sweep_.refused_room.empty()) return;
+  sweep_.refused_licenses = view_.hosts().licenses().free;
   sweep_.refused_room.resize(view_.hosts().numbers());
   for (const auto& [name, host] : view_.hosts().hosts()) {
     if (host.usable()) sweep_.refused_room[host.number] = {host.free, host.idle()};

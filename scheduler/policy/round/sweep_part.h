@@ -5,9 +5,9 @@
 // That round skips the jobs for which nothing was set aside, and renews the claims of the others
 // without searching. Each round serves at least one further job, whatever that costs.
 //
-// If the cluster has changed meanwhile, the sweep is *outdated*. Half of each round's work then goes
-// to the first jobs again, so that they get freed room at once. Jobs behind skipped ones get only
-// the room that those could not use, and the rest in the next sweep.
+// If the cluster has changed meanwhile, the sweep is *outdated*. Half of each round's work then
+// goes to the first jobs again, so that they get freed room at once. Jobs behind skipped ones get
+// only what those could not use, and the rest in the next sweep.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_SWEEP_PART_H_
 #define XCE_SCHEDULER_POLICY_ROUND_SWEEP_PART_H_
 
@@ -61,6 +61,9 @@ class SweepPart {
 
   // Whether a job may start in this free room without passing a skipped job that could use it.
   bool was_refused(const HostSlot& host, const Need& need) const;
+  // The same for the licenses and the parts of limits that it would get on these hosts.
+  bool was_refused(const ClassKey& key, const std::vector<Share>& hosts) const;
+  void note_limit(const Holder& holder) { refusing_.insert(holder); }  // that a job waits for
   void note_start(const ClassKey& key, const std::vector<Share>& hosts);
 
   void pause() { is_paused_ = true; }
@@ -77,7 +80,10 @@ class SweepPart {
   static JobInQueue key_of(const Candidate& job) { return {job.id, job.key->queue}; }
   bool is_known(const Candidate& job) const;
   bool is_visited(const Candidate& job) const;  // known, and not deferred
-  bool is_in_front(Work work) const { return is_outdated_ && spent_[work] < most_[work] / 2; }
+  // After a pause, no decision of this round depends on fresh results.
+  bool is_in_front(Work work) const {
+    return is_outdated_ && !is_paused_ && spent_[work] < most_[work] / 2;
+  }
   bool guards_room() const { return is_outdated_ && skips() && !sweep_.refused_room.empty(); }
   void remember_turns();
 
@@ -91,6 +97,7 @@ class SweepPart {
   std::vector<std::pair<JobInQueue, Sweep::Outcome>> turns_;
   std::map<JobInQueue, KeptClaims> kept_;
   std::set<JobInQueue> open_;
+  std::set<Holder> refusing_;
   bool is_paused_ = false;
 };
 

@@ -17,9 +17,11 @@ class SweepTest : public Scenario {
   }
   // Each is a class of its own, which no host can run.
   void submit_backlog() {
-    for (uint32_t i = 0; i < 20; ++i) submit({1000 + i});
+    for (uint32_t i = 0; i < 20; ++i) submit({++backlog_cpus});
   }
   bool has_passed(JobId id) { return s.view.sweep().has_passed({id, s.view.find(id)->key.queue}); }
+
+  uint32_t backlog_cpus = 1000;
 };
 
 TEST_F(SweepTest, AJobBehindItsUsersBacklogStartsBeforeALaterJobOfAnotherUser) {
@@ -69,6 +71,23 @@ TEST_F(SweepTest, RoomThatIsFreedDuringASweepGoesToAJobThatItHasPassed) {
   s.end(first.id);
   for (int i = 0; i < 200; ++i) s.round(limits);
   EXPECT_TRUE(runs(passed.id));
+}
+
+TEST_F(SweepTest, ALimitThatIsFreedDuringASweepGoesToAJobThatItHasPassed) {
+  set_bounds_to_two();
+  s.host("h1", 64);
+  account("a", [](Association& a) { a.quota.max_cpus = 4; });
+  const JobId first = run({4, kHour, "default", "a"});
+  submit_backlog();
+  const JobId passed = submit({4, kHour, "default", "a"}).id;
+  submit_backlog();
+  submit({3, kHour, "default", "a"});
+  s.tell();
+  for (int i = 0; i < 50 && !has_passed(passed); ++i) s.round(limits);
+  ASSERT_TRUE(has_passed(passed));
+  s.end(first);
+  settle();
+  EXPECT_TRUE(runs(passed));
 }
 
 TEST_F(SweepTest, ASweepEndsAlthoughTheClusterChangesBeforeEachRound) {

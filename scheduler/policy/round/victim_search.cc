@@ -136,20 +136,6 @@ int64_t VictimSearch::cost_of(const HostSlot& host, const Victims& victims, uint
          std::min((victims.lost_work + tasks - 1) / tasks, kScatters - 1);
 }
 
-// A job without GPUs that takes whole hosts would get their GPUs from a guarantee of CPUs.
-bool VictimSearch::gains_gpus_by_guarantee(const HostSlot& host, const Need& need) const {
-  const ClassKey& key = *job_.key;
-  if (job_.claim.account == 0 || !host.has_gpus() || !(need.exclusive || key.racks.exclusive) ||
-      guarantee_for(context_.view.rules(), job_.claim.account, key).resource != Guarantee::kCpus) {
-    return false;
-  }
-  return std::any_of(host.holds.begin(), host.holds.end(), [this](const auto& entry) {
-    const Hold& hold = entry.second;
-    return hold.job != nullptr && !is_gone_by(hold, time_ms_) &&
-           context_.rights.right_of(job_, hold.job->key) == PreemptionRights::kGuarantee;
-  });
-}
-
 Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
                              const RoomPermits& permits) {
   const bool gives_way = std::any_of(host.holds.begin(), host.holds.end(), [&](const auto& entry) {
@@ -157,7 +143,10 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
     return entry.first == job_.id || is_gone_by(hold, time_ms_) ||
            (hold.job != nullptr && !spared.spares(*hold.job) && may_preempt(*hold.job));
   });
-  if (gives_way ? gains_gpus_by_guarantee(host, asks.need) : !host.fits_now(asks.need)) return {};
+  if (gives_way ? context_.rights.gains_gpus_by_guarantee(job_, host, time_ms_)
+                : !host.fits_now(asks.need)) {
+    return {};
+  }
   offers_ += gives_way ? 1 : 0;
   const Room room(host, context_.claims, job_.id, time_ms_, until_ms_);
   const Shape* const shape = asks.shape();
@@ -215,6 +204,7 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPerm
       are_freed_cards_covered(context_.view, key, found->hosts.hosts,
                               {context_.claims, job_.id, time_ms_, until_ms_, found->jobs}))
     return found;
+  const std::vector<const JobRecord*> cheapest = found->jobs;
   if (key.parts() == 0 && accepts_any_gpu(key.need)) {
     for (const std::string& type : *where.mixed_gpu_types()) {
       found = for_demand(key.with_gpu_type(type), where.with_gpu_type(&type), permits, spared);
@@ -222,7 +212,14 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPerm
     }
   }
   const auto has_one_type = [](const HostSlot& host) { return !host.has_mixed_gpus(); };
-  return for_demand(key, where.only(has_one_type), permits, spared);
+  found = for_demand(key, where.only(has_one_type), permits, spared);
+  // Other victims may free a mix of cards that the limits cover.
+  for (size_t i = 0; !found && i < cheapest.size() && offers_ <= most_offers_; ++i) {
+    Spared more = spared;
+    more.jobs.insert(cheapest[i]->id);
+    found = on_hosts(where, permits, more);
+  }
+  return found;
 }
 
 std::optional<Victims> VictimSearch::with_only(const Where& where, const RoomPermits& permits,

@@ -68,7 +68,6 @@ class VictimSearch {
   Room::LossOf losses(const Spared& spared);
   std::optional<Victims> on_host(const Room& room, const Need& need, const Spared& spared);
   int64_t cost_of(const HostSlot& host, const Victims& victims, uint32_t tasks);
-  bool gains_gpus_by_guarantee(const HostSlot& host, const Need& need) const;
   Offer offer_of(const HostSlot& host, const Demand& asks, const Spared& spared,
                  const RoomPermits& permits);
   std::optional<Victims> for_demand(const Demand& demand, const Where& where,

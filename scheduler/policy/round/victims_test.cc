@@ -16,7 +16,7 @@ using Ids = std::vector<JobId>;
 
 class VictimsTest : public Scenario {
  protected:
-  void turn_on(bool OrderSettings::* setting) {
+  void turn_on(bool OrderSettings::*setting) {
     OrderSettings order = s.view.order();
     order.*setting = true;
     s.view.set_order(order);

@@ -61,6 +61,7 @@ void JobIndex::add(const ClassKey& key, JobId id, const Waiter& waiter) {
   if (fresh) ++classes_by_cpus_[key.need.cpus];
   if (!fresh && old_head < id) return;
   auto& heads = heads_[line_of(key)];
+  heads.bounds.reset();
   if (!fresh) heads.erase(position_of(key, old_head));
   heads[position_of(key, id)] = first_of(cls);
 }
@@ -75,6 +76,7 @@ void JobIndex::remove(const ClassKey& key, JobId id) {
   if (!was_head) return;
   auto heads = heads_.find(line_of(key));
   heads->second.erase(position_of(key, id));
+  heads->second.bounds.reset();
   if (!cls.waiting.empty()) {
     heads->second[position_of(key, cls.waiting.begin()->first)] = first_of(cls);
     return;

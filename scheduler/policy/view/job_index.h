@@ -9,8 +9,10 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -103,13 +105,22 @@ inline Line line_of(const ClassKey& key) {
   return {key.queue, key.qos, {key.user, key.account}, key.need.owner.reservation != 0};
 }
 
+// Bounds on all heads of a line, so that a round need not read each of them (round/ranking.h).
+struct LineBounds {
+  std::pair<uint64_t, Index> made_at;  // HostPool::changes() and SiteRules::index()
+  Head least, most;                    // each field on its own
+  uint64_t least_cpu_ppm = UINT64_MAX, least_gpu_ppm = UINT64_MAX;  // against a guarantee
+};
+
 class JobIndex {
  public:
   void add(const ClassKey& key, JobId id, const Waiter& waiter);
   // A class that becomes empty stays valid until sweep(), so that a round can keep pointers to it.
   void remove(const ClassKey& key, JobId id);
   void sweep();
-  using Heads = absl::btree_map<Position, Head>;
+  struct Heads : absl::btree_map<Position, Head> {
+    mutable std::optional<LineBounds> bounds;  // a cache, which is empty after a change
+  };
   // Lines that have waiting jobs.
   const std::map<Line, Heads>& lines() const { return heads_; }
   size_t size() const { return size_; }  // records

@@ -5,7 +5,7 @@
 namespace xce::sched {
 namespace {
 
-constexpr size_t kJobsPerSlice = 5000, kRecordsPerSlice = 2000;
+constexpr size_t kJobsPerSlice = 1000, kRecordsPerSlice = 1000;
 
 }  // namespace
 

@@ -1,4 +1,5 @@
-// What the rounds of an unfinished sweep remember (round/sweep_part.h). Otherwise it is empty. PURE.
+// What the rounds of an unfinished sweep remember (round/sweep_part.h). Otherwise it is empty.
+// PURE.
 #ifndef XCE_SCHEDULER_POLICY_VIEW_SWEEP_H_
 #define XCE_SCHEDULER_POLICY_VIEW_SWEEP_H_
 
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "model/types/command.h"
 #include "scheduler/policy/hosts/need.h"
 #include "scheduler/policy/shares/fair_share.h"
 #include "scheduler/policy/shares/lookup_map.h"
@@ -53,8 +55,12 @@ struct Sweep {
   uint64_t news = 0;  // View::news() when it began
   LookupMap<JobInQueue, Outcome, JobInQueueHash> visited;
   std::map<JobInQueue, KeptClaims> kept;
-  std::vector<FreeRoom> refused_room;  // that the passed jobs could not use, by HostSlot::number
-  std::map<Member, double> charges;    // see Ranking::charge()
+  std::vector<FreeRoom> refused_room;   // that the passed jobs could not use, by HostSlot::number
+  Amounts refused_licenses;             // likewise
+  std::map<Holder, Use> refusing_uses;  // of the limits that they wait for
+  std::map<Member, double> charges;     // see Ranking::charge()
+  // For jobs with several queues, whose turn in a later one may find free room. Noted in the view.
+  std::vector<Eviction> held_evictions;
   bool has_decisions = false, has_backfilled = false, has_held_back = false;
 };
 

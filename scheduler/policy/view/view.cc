@@ -10,7 +10,10 @@ void View::set_order(const OrderSettings& order) {
   const bool counts_anew = order.guarantees_count_only_gpus != order_.guarantees_count_only_gpus;
   order_ = order;
   usage_.sizes().set_only_gpus(order.guarantees_count_only_gpus);
-  if (counts_anew) jobs_.count_again();
+  if (counts_anew) {
+    jobs_.count_again();
+    for (const auto& [line, heads] : ready().lines()) heads.bounds.reset();
+  }
   if (ready().size() == 0) jobs_.waiting().set_by_age(order.weights.age != 0);
 }
 
@@ -20,6 +23,12 @@ void View::put_job(const Job& job) {
                         (known->planned || is_leaving(*known)) && !is_waiting(job.state) &&
                         !is_ended(job.state);
   news_ += confirms ? 0 : 1;
+  if (sweep_.is_open && known != nullptr && known->version != job.version) {
+    known->each_key([&](const ClassKey& key) {  // it may ask for something else now
+      sweep_.visited.erase({job.id, key.queue});
+      sweep_.kept.erase({job.id, key.queue});
+    });
+  }
   jobs_.put_job(job);
 }
 

@@ -1,0 +1,29 @@
+#include "scheduler/policy/round/free_sizes.h"
+
+#include <algorithm>
+
+namespace xce::sched {
+
+FreeSizes::FreeSizes(const HostPool& pool, const Claims& claims) {
+  for (auto host = pool.by_free().rbegin(); host != pool.by_free().rend(); ++host) {
+    const uint64_t memory_mb = host->slot->free.memory_mb;
+    if (!most_memory_mb_.empty() && memory_mb <= most_memory_mb_.begin()->second) continue;
+    if (claims.on(*host->slot).empty()) {
+      most_memory_mb_[host->free_cpus] = memory_mb;
+    } else {
+      claimed_.push_back(host->slot);
+    }
+  }
+}
+
+bool FreeSizes::may_fit(const Need& need, const Where& where, const Permits& permits,
+                        size_t* looks) const {
+  const auto hosts = most_memory_mb_.lower_bound(need.cpus);
+  if (hosts != most_memory_mb_.end() && hosts->second >= need.memory_mb) return true;
+  return std::any_of(claimed_.begin(), claimed_.end(), [&](const HostSlot* host) {
+    ++*looks;
+    return host->fits_now(need) && where.allows(*host) && permits(*host, need);
+  });
+}
+
+}  // namespace xce::sched
