@@ -6,6 +6,7 @@
 
 #include "libxce/client/implicit_fields.h"
 #include "model/codes/client.h"
+#include "model/meanings/grace_time.h"
 #include "model/meanings/queue_changes.h"
 #include "model/wire/since.h"
 
@@ -15,6 +16,8 @@ namespace {
 // A cluster has no values for settings newer than its version, so a request need not reset them.
 // One that has such a value is still refused. So is one that names nothing else.
 bool drop_newer_queue_settings(wire::QueueCtrl::Builder control, ClusterVersion version) {
+  // Such a cluster would still show the grace period as GraceTime.
+  if (grace_time_becomes_notice(Queue(), Queue(), control.getMask())) return false;
   const uint32_t known = control.getMask() & queue_changes_at(version);
   if (known == 0 || known == control.getMask()) return false;
   control.setMask(known);

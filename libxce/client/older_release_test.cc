@@ -135,6 +135,8 @@ TEST(OlderRelease, ResendsAQueueChangeWithoutTheSettingsThatTheClusterLacks) {
   QueueControl control{QueueAction::kUpdate, {}, kAllChanges<QueueChange>};
   EXPECT_GE(write(client, control), 0) << error().message;
   EXPECT_EQ(primary.seen().back().queue_mask, queue_changes_at(6));
+  control.mask = bit_of(QueueChange::preempt_notice_s) | bit_of(QueueChange::max_time_s);
+  EXPECT_EQ(write(client, control), -E_XCE_INVALID) << "GraceTime=0 must not be ignored";
   control.mask = bit_of(QueueChange::exclusive);  // an empty mask would name the first settings
   EXPECT_EQ(write(client, control), -E_XCE_INVALID);
 }

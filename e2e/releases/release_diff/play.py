@@ -57,6 +57,12 @@ def _processes_when_idle() -> set[str]:
     return pids
 
 
+def _awaits_reason(job: dict[str, Any]) -> bool:
+    """The controllers set `why` for dependencies at submission, and the scheduler adds the text."""
+    is_provisional = job["why"] == "none" or (job["why"] == "dependency" and not job["reason"])
+    return job["state"] == "PENDING" and is_provisional
+
+
 def _is_in_transit(job: dict[str, Any]) -> bool:
     state, desired = job["state"], job["desired"]
     if state == "PENDING":
@@ -187,9 +193,7 @@ class _Player:
         self._unchanged += 1
         if self._unchanged < _PASSES or any(map(_is_in_transit, self._list("jobs"))):
             return False
-        lacks_reason = any(
-            (j["state"], j["why"]) == ("PENDING", "none") for j in self._list("jobs")
-        )
+        lacks_reason = any(map(_awaits_reason, self._list("jobs")))
         return not lacks_reason or time.monotonic() - self._changed_s > _REASON_S
 
     def _list(self, name: str) -> list[dict[str, Any]]:
