@@ -71,6 +71,7 @@ var trials = []trial{
 	{"POST hosts/{name}/notice", operators, 404, "hosts/none/notice", ""},
 	{"POST hosts/{name}/adopt", administrators, 404, "hosts/none/adopt?pool=p", ""},
 	{"POST hosts/{name}/forget", administrators, 404, "hosts/none/forget", ""},
+	{"PATCH host-weights", administrators, 200, `host-weights {"hosts": "host1", "weight": 5}`, ""},
 	{"PUT topology", administrators, 200, newTopology, ""},
 	{"DELETE topology", administrators, 200, "", "PUT " + newTopology},
 	{"PUT pools/{name}", administrators, 200, "pools/p " + idlePool, ""},

@@ -42,7 +42,7 @@ type Event struct {
 	Kind     string          `json:"kind"`
 	Revision uint64          `json:"revision"`
 	Job      *Job            `json:"job,omitempty"`
-	Subject Subject `json:"-"`
+	Subject  Subject         `json:"-"`
 	ID       uint64          `json:"id,omitempty"`    // of a removed job
 	Tasks    uint32          `json:"tasks,omitempty"` // removed jobs: so many ids from ID on
 	Name     string          `json:"name,omitempty"`  // of a removed host or queue

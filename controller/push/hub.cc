@@ -264,7 +264,8 @@ void Hub::trim_ring(size_t events, int64_t bytes, uint64_t until) {
   }
 }
 
-Hub::Consumer& Hub::put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow, Restriction restriction) {
+Hub::Consumer& Hub::put(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
+                        Restriction restriction) {
   remove(conn);
   Consumer& consumer = consumers_[conn];
   consumer.role = role;
@@ -277,7 +278,8 @@ Hub::Consumer& Hub::put(ConnId conn, Role role, std::string_view host, std::shar
   return consumer;
 }
 
-void Hub::join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow, Restriction restriction) {
+void Hub::join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Flow> flow,
+               Restriction restriction) {
   put(conn, role, host, std::move(flow), std::move(restriction));
 }
 
@@ -305,7 +307,8 @@ void Hub::subscribe(ConnId conn, Role role, std::string_view host, std::shared_p
   consumer.next = first_position_ + static_cast<uint64_t>(after - ring_.begin());
 }
 
-void Hub::watch(ConnId conn, Role role, std::shared_ptr<Flow> flow, std::vector<JobId> jobs, Restriction restriction) {
+void Hub::watch(ConnId conn, Role role, std::shared_ptr<Flow> flow, std::vector<JobId> jobs,
+                Restriction restriction) {
   std::sort(jobs.begin(), jobs.end());
   jobs.erase(std::unique(jobs.begin(), jobs.end()), jobs.end());
   Consumer& consumer = put(conn, role, "", std::move(flow), std::move(restriction));

@@ -44,7 +44,8 @@ XCE_API xce_sight_t xce_viewer_sees(const xce_viewer_t* viewer, const xce_subjec
 /* Returns whether both viewers get the same of every subject. */
 XCE_API bool xce_viewer_sees_same(const xce_viewer_t* one, const xce_viewer_t* other);
 
-/* Finds an event's subject. Call it inside the push handler, until whose end the texts are valid. */
+/* Finds an event's subject. Call it inside the push handler, until whose end the texts are
+ * valid. */
 XCE_API int xce_event_subject(const xce_event_t* event, xce_subject_t* out);
 /* Like xce_event_json, for a viewer that gets XCE_SEES_REDACTED. Returns 0, and sets `out` to NULL,
  * if that is the whole event. */
