@@ -258,29 +258,33 @@ JobSpec job_with_total_gpus() {
   return spec;
 }
 
-TEST(JudgeTotalGpus, AFilterSeesThemPerHostAndKeepsTheTotalByRepeatingThat) {
+TEST(JudgeTotalGpus, AJobGetsTheGpusPerHostThatTheFilterHasSeen) {
+  for (const char* const answer : {"", "{}", R"({"set": {"comment": "seen"}})"}) {
+    Request request = request_for(job_with_total_gpus());
+    const auto accept = [answer](const JsonRequest& input) {
+      EXPECT_EQ(input["job"]["gres"]["gpu"], 3);
+      EXPECT_EQ(input["job"]["memory_mb"], 30);
+      return answer;
+    };
+    EXPECT_FALSE(judge_with(accept, &request).rejected);
+    const JobSpec& spec = std::get<JobSpec>(std::get<Op>(request.what));
+    EXPECT_TRUE(spec.options->total_gpus.empty());
+    EXPECT_EQ(spec.gres.get(), (std::vector<Gres>{{"gpu", 3}}));
+    EXPECT_EQ(spec.options->max_nodes, 2U);
+    EXPECT_EQ(spec.memory_mb, 30U);
+  }
+}
+
+TEST(JudgeTotalGpus, AFilterKeepsTheTotalBySettingIt) {
   Request request = request_for(job_with_total_gpus());
-  const auto repeat = [](const JsonRequest& input) {
-    EXPECT_EQ(input["job"]["gres"]["gpu"], 3);
-    EXPECT_EQ(input["job"]["memory_mb"], 30);
-    return R"({"set": {"gres": {"gpu": 3}, "memory_mb": 20}})";
+  const auto keep = [](const JsonRequest& input) {
+    return R"({"set": {"total_gpus": )" + input["job"]["total_gpus"].dump() + "}}";
   };
-  EXPECT_FALSE(judge_with(repeat, &request).rejected);
+  EXPECT_FALSE(judge_with(keep, &request).rejected);
   const JobSpec& spec = std::get<JobSpec>(std::get<Op>(request.what));
   EXPECT_EQ(spec.options->total_gpus, (std::vector<Gres>{{"gpu", 6}}));
   EXPECT_TRUE(spec.gres.empty());
-  EXPECT_EQ(spec.memory_mb, 20U);
-  EXPECT_EQ(spec.options->memory_per_gpu_mb, 0U);
-}
-
-TEST(JudgeTotalGpus, OtherGpusPerHostReplaceTheTotal) {
-  Request request = request_for(job_with_total_gpus());
-  const auto name_type = [](const JsonRequest&) { return R"({"set": {"gres": {"gpu:t4": 3}}})"; };
-  EXPECT_FALSE(judge_with(name_type, &request).rejected);
-  const JobSpec& spec = std::get<JobSpec>(std::get<Op>(request.what));
-  EXPECT_TRUE(spec.options->total_gpus.empty());
-  EXPECT_EQ(spec.gres.get(), (std::vector<Gres>{{"gpu:t4", 3}}));
-  EXPECT_EQ(spec.memory_mb, 30U);
+  EXPECT_EQ(spec.options->memory_per_gpu_mb, 10U);
 }
 
 }  // namespace

@@ -64,26 +64,18 @@ JobSpec shown_to_filter(const JobSpec& spec) {
   if (fit::has_parts(spec)) return fit::with_largest_part(spec);
   if (spec.options->total_gpus.empty()) return spec;
   JobSpec shown = fit::with_gpus_per_host(spec);
-  JobOptions options = spec.options;
-  options.min_cpus = shown.options->min_cpus;
+  JobOptions options = shown.options;
+  options.total_gpus = spec.options->total_gpus;
   shown.options = std::move(options);
   return shown;
 }
 
-// Removes the keys that repeat what the filter saw of a total of GPUs. If it changes the GPUs or
-// the hosts, the job first gets the request on which the filter has based that change.
-void settle_total_gpus(JsonRequest* changes, JobSpec* spec) {
-  const JsonRequest shown = parse_json<JsonRequest>(json_text(json_of(shown_to_filter(*spec))));
-  for (const char* const key : {"gres", "nodes", "memory_mb", "min_cpus", "total_gpus"})
-    if (changes->contains(key) && changes->at(key) == shown.at(key)) changes->erase(key);
-  if (!changes->contains("total_gpus") &&
-      (changes->contains("gres") || changes->contains("nodes"))) {
-    const uint32_t max_nodes = spec->options->max_nodes;
+// The job gets the GPUs per host that the filter has seen, unless the filter sets a total.
+void bind_to_shown_gpus(const JsonRequest* changes, Op* op) {
+  auto* const spec = std::get_if<JobSpec>(op);
+  if (spec == nullptr || spec->options->total_gpus.empty() || fit::has_parts(*spec)) return;
+  if (changes == nullptr || !changes->contains("total_gpus"))
     *spec = fit::with_gpus_per_host(*spec);
-    JobOptions options = spec->options;
-    if (changes->contains("nodes")) options.max_nodes = max_nodes;
-    spec->options = std::move(options);
-  }
 }
 
 // The log cannot hold a NUL byte.
@@ -108,6 +100,7 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
           "invalid field '" + item.key().substr(0, 100) +
           "' in the filter's output; expected reject (boolean), message (string) or set (object)");
   }
+  bind_to_shown_gpus(changes, op);
   if (changes == nullptr || changes->empty()) return verdict;
   auto* const spec = std::get_if<JobSpec>(op);
   if (spec == nullptr)
@@ -118,8 +111,6 @@ FilterVerdict read_verdict(const JsonRequest& answer, Op* op) {
     return {true, false,
             absl::StrCat("the site's submit filter would change ", key,
                          ", which it cannot do for a job with parts; ask an administrator")};
-  if (!fit::has_parts(*spec) && !spec->options->total_gpus.empty())
-    settle_total_gpus(&allowed, spec);
   change_job(allowed, spec);
   return verdict;
 }
@@ -169,7 +160,10 @@ std::optional<FilterVerdict> rejection_in(const std::string& output) {
 
 absl::StatusOr<FilterVerdict> apply_filter_output(const std::string& output, Op* op) {
   if (std::optional<FilterVerdict> rejection = rejection_in(output)) return *std::move(rejection);
-  if (absl::StripAsciiWhitespace(output).empty()) return FilterVerdict();
+  if (absl::StripAsciiWhitespace(output).empty()) {
+    bind_to_shown_gpus(nullptr, op);
+    return FilterVerdict();
+  }
   try {
     if (!JsonRequest::accept(output)) throw BadRequest("the filter's output is not valid JSON");
     return read_verdict(parse_request(output.c_str()), op);

@@ -30,7 +30,8 @@ inline uint32_t tasks_per_share(const JobOptions& options) {
   return gpus != 0 ? options.tasks / gpus : 1;
 }
 
-// The same job on its minimum of hosts, with equal GPUs on each, rounded up. The job has a total.
+// The job, which has a total, with equal GPUs on a fixed number of hosts. They are rounded up unless
+// at most twice its minimum of hosts divide the total.
 JobSpec with_gpus_per_host(JobSpec spec);
 
 }  // namespace xce::fit

@@ -59,6 +59,11 @@ class ReservationEditor {
   }
 
   absl::StatusOr<Reservation> finish() {
+    if (sets_hosts_ && host_count_ && !made_.all_hosts) {
+      if (*host_count_ != made_.hosts.size())
+        return absl::InvalidArgumentError("specify either Nodes or NodeCnt");
+      host_count_.reset();
+    }
     if (sets_hosts_ || host_count_) made_.host_count = host_count_.value_or(0);
     if (host_count_ && !sets_hosts_) made_.all_hosts = false;
     if (is_static_ && made_.host_count != 0) {

@@ -145,6 +145,12 @@ TEST(JobLayout, ATotalOfGpusIsLeftToTheSchedulerUnlessTheClusterIsTooOld) {
   JobSpec spec;
   JobOptions options;
   ASSERT_TRUE(lay_out_job(request, 4, &spec, &options).ok());
+  EXPECT_TRUE(options.total_gpus.empty());  // without a range of hosts
+  request.min_nodes = 1;
+  request.max_nodes = 6;
+  spec = {};
+  options = {};
+  ASSERT_TRUE(lay_out_job(request, 4, &spec, &options).ok());
   EXPECT_EQ(options.total_gpus, *request.gpus);
   EXPECT_EQ(options.cpus_per_gpu, 2U);
   EXPECT_TRUE(spec.gres.empty());
@@ -153,6 +159,10 @@ TEST(JobLayout, ATotalOfGpusIsLeftToTheSchedulerUnlessTheClusterIsTooOld) {
   EXPECT_EQ(spec.nodes, 2U);
   EXPECT_EQ(spec.gres[0], (Gres{"gpu", 3}));
   EXPECT_EQ(spec.options->min_cpus, 6U);
+  options.total_gpus = {{"gpu", 10}};
+  spec.nodes = 3;
+  spec.options = options;
+  EXPECT_EQ(fit::with_gpus_per_host(spec).nodes, 5U);  // instead of 3 hosts with 4 each
 }
 
 TEST(JobLayout, RefusesTaskCountsThatWouldOverflow) {

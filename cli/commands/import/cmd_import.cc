@@ -105,6 +105,17 @@ void add_to_own_coordinators(const std::vector<Policy>& stored, PolicyControl* c
   of.coordinators.assign(names.begin(), names.end());
 }
 
+// Weights name their hosts as racks do.
+void use_full_names(const std::vector<Host>& hosts, ConfigChange* change) {
+  Topology lists;
+  for (const HostWeight& weight : change->put.host_weights)
+    lists.racks.emplace_back().hosts = weight.hosts;
+  lists = with_full_host_names(std::move(lists), hosts);
+  std::vector<HostWeight> weights = change->put.host_weights;
+  for (size_t i = 0; i < weights.size(); ++i) weights[i].hosts = lists.racks[i].hosts;
+  change->put.host_weights = std::move(weights);
+}
+
 absl::StatusOr<int> apply(const Context& context, SlurmImport& import) {
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
   std::set<std::string> queues, policies;
@@ -140,6 +151,7 @@ absl::StatusOr<int> apply(const Context& context, SlurmImport& import) {
       if (policy.kind == PolicyKind::kTopology)
         policy.topology = with_full_host_names(policy.topology.get(), hosts);
     }
+    if (auto* const config = std::get_if<ConfigChange>(&change.op)) use_full_names(hosts, config);
     const absl::Status status = session->write("cannot import " + change.name, change.op).status();
     if (status.ok()) {
       ++done;

@@ -145,14 +145,20 @@ void SlurmImport::take_omitted_settings() {
 
 void SlurmImport::report_memory_limits(const ReadFile& read_file) {
   Settings cgroups;  // Slurm also does without the file
-  const std::string text = read_file(directory_ + "cgroup.conf").value_or("");
-  for (const ConfigLine& line : config_lines(text, Comments::kAnywhere))
+  const std::string path = directory_ + "cgroup.conf";
+  const absl::StatusOr<std::string> text = read_file(path);
+  for (const ConfigLine& line : config_lines(text.value_or(""), Comments::kAnywhere))
     for (Setting& setting : conf_settings(line.text)) cgroups.push_back(std::move(setting));
   report_.where = kByDefault;
+  const bool is_unknown = !text.ok() && may_enforce_memory(globals_, {{"ConstrainRAMSpace", "yes"}});
+  const std::string in_slurm =
+      is_unknown ? absl::StrCat("Slurm does only if ", path,
+                                ", which cannot be read, has ConstrainRAMSpace=yes; if not,")
+                 : "this Slurm does not; to keep that,";
   if (!may_enforce_memory(globals_, cgroups))
     report_.add_harmful(kByHand, "no ConstrainRAMSpace with task/cgroup, or OverMemoryKill",
-                        "XCE kills a job that exceeds its memory, which this Slurm does not; to "
-                        "keep that, start the workers with: xcecd --no-limit-memory");
+                        absl::StrCat("XCE kills a job that exceeds its memory, which ", in_slurm,
+                                     " start the workers with: xcecd --no-limit-memory"));
   std::vector<std::string> names;
   for (const auto& [name, settings] : queues_)
     if (settings.queue.default_memory_per_cpu_mb == 0) names.push_back(name);
@@ -556,7 +562,9 @@ std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string
   }
   for (const Policy& policy : licenses_) put(policy);
   if (!topology_.topology.empty()) put(topology_);
-  if (!weights_.empty()) {
+  // A cluster that is being upgraded knows no weights, and needs none for the default.
+  const auto is_default = [](const HostWeight& one) { return one.weight == kDefaultHostWeight; };
+  if (!std::all_of(weights_.begin(), weights_.end(), is_default)) {
     ConfigChange change;
     change.put.host_weights = weights_;
     out.push_back({"the weights of hosts", change});

@@ -41,6 +41,7 @@ def counted_reservation(folder: pathlib.Path) -> None:
     cases.sh(f"{create}lab NodeCnt=1 PartitionName=whole", folder)
     expect_match(folder, "scontrol -o show reservation lab", "Nodes=n4 .*PartitionName=whole")
     expect_match(folder, f"{create}more NodeCnt=4", "only 3 suitable hosts", code=1)
+    expect_match(folder, f"{create}more Nodes=n[1-2] NodeCnt=1", "either Nodes or NodeCnt", code=1)
     cases.sh("xce reservation modify lab --host-count 2 --hosts-from normal", folder)
     expect_match(folder, "scontrol -o show reservation lab", r"Nodes=n\[1,4\] ")
     cases.sh("xce reservation delete lab", folder)
@@ -57,12 +58,12 @@ def minimum_sizes(folder: pathlib.Path) -> None:
 def total_of_gpus(folder: pathlib.Path) -> None:
     other = submit(folder, "-w n3 --gres=gpu:1 --wrap 'sleep 300'")
     await_state(folder, other, "RUNNING")
-    for options in ("-N1-2 --gpus=3", "-n3 --gpus=3", "--gpus=3 --cpus-per-gpu=1"):
+    for options in ("-N1-2 --gpus=3", "-N1-2 -n3 --gpus=3", "-N1-2 --gpus=3 --cpus-per-gpu=1"):
         expect_match(folder, f"srun --quiet {options} {GPUS}", r"\An3 1\nn4 ")
-    expect(folder, f"salloc -Q --gpus=3 --mem-per-gpu=100M srun {GPUS}", "n3 1\nn4 0,1")
+    expect(folder, f"salloc -Q -N1-2 --gpus=3 --mem-per-gpu=100M srun {GPUS}", "n3 1\nn4 0,1")
     run = "xce run --quiet --total-gpus 3 --label -- printenv CUDA_VISIBLE_DEVICES"
     expect(folder, f"{run} | cut -c4- | sort", "0,1\n1")
-    waiting = submit(folder, "--gpus=4 --mem-per-gpu=100M --wrap true")
+    waiting = submit(folder, "-N1-4 --gpus=4 --mem-per-gpu=100M --wrap true")
     expect_match(folder, f"scontrol show job {waiting}", "(?s)mem=400M.*TresPerJob=gres.gpu:4")
     eventually(folder, f"squeue -h -j {waiting} -o %r", "Resources")
     cases.sh(f"scancel {other}", folder)

@@ -70,6 +70,18 @@ std::optional<std::set<std::string>> contested_hosts(const Tables& tables,
   return hosts;
 }
 
+// The same for reservations that may overlap, such as maintenance windows. Their hosts come last.
+std::set<std::string> shared_hosts(const Tables& tables, const Reservation& wanted,
+                                   const Reservations& others) {
+  std::set<std::string> hosts;
+  for (const auto& [name, other] : others) {
+    if (name == wanted.name || !Timetable(wanted).meets(Timetable(*other), tables.now_ms)) continue;
+    spend_on_search(tables, 1 + other->hosts.size());
+    hosts.insert(other->hosts.begin(), other->hosts.end());
+  }
+  return hosts;
+}
+
 // At most as many as the reservation needs, sorted by name. `queue` may be null.
 std::vector<std::string> best_hosts(const Tables& tables, const Reservation& wanted,
                                     const Queue* queue, const Reservations& others) {
@@ -77,9 +89,10 @@ std::vector<std::string> best_hosts(const Tables& tables, const Reservation& wan
   if (!contested) return {};
   const HostNames of_queue =
       HostNames::parse(queue == nullptr ? "" : queue->hosts).value_or(HostNames());
+  const std::set<std::string> shared = shared_hosts(tables, wanted, others);
   const std::set<std::string> listed(wanted.hosts.begin(), wanted.hosts.end());
   const int64_t start_ms = std::max(Timetable(wanted).next(tables.now_ms).start_ms, tables.now_ms);
-  std::vector<std::tuple<bool, int64_t, uint64_t, uint32_t, std::string>> ranked;
+  std::vector<std::tuple<bool, bool, int64_t, uint64_t, uint32_t, std::string>> ranked;
   each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
     const std::string& name = host.name;
     spend_on_search(tables, of_queue.search_work());
@@ -88,7 +101,8 @@ std::vector<std::string> best_hosts(const Tables& tables, const Reservation& wan
       return Look::kUnsuitable;
     }
     const Pool* const pool = tables.policies.pool_of_host(name);
-    ranked.emplace_back(listed.count(name) == 0, std::max(busy_until_ms(tables, name), start_ms),
+    ranked.emplace_back(listed.count(name) == 0, shared.count(name) != 0,
+                        std::max(busy_until_ms(tables, name), start_ms),
                         pool == nullptr ? 0 : pool->price_micros, tables.host_weights.of(name),
                         name);
     return Look::kSuitable;
@@ -121,6 +135,15 @@ bool asks_for_a_choice(const Reservation& reservation) {
 
 }  // namespace
 
+bool changes_choice_of_hosts(const Reservation& old, const Reservation& wanted) {
+  constexpr uint32_t kChangesOfHosts =
+      bit_of(ReservationChange::hosts) | bit_of(ReservationChange::cpus) |
+      bit_of(ReservationChange::start_ms) | bit_of(ReservationChange::end_ms) |
+      bit_of(ReservationChange::all_hosts) | bit_of(ReservationChange::repeat) |
+      bit_of(ReservationChange::host_count) | bit_of(ReservationChange::hosts_from);
+  return (reservation_changes(old, wanted) & kChangesOfHosts) != 0;
+}
+
 Result choose_reserved_hosts(const Tables& tables, Reservation* wanted) {
   if (!asks_for_a_choice(*wanted)) return {};
   return choose(tables, stored_queue(tables, wanted->hosts_from), stored_reservations(tables),
@@ -140,7 +163,11 @@ Result choose_reserved_hosts(const Tables& tables, const ConfigChange& change,
     stored = &one;
   }
   for (Reservation& one : put.reservations) {
-    if (!asks_for_a_choice(one)) continue;
+    const auto old = tables.reservations.find(one.name);
+    if (!asks_for_a_choice(one) ||
+        (old != tables.reservations.end() && !changes_choice_of_hosts(old->second, one))) {
+      continue;
+    }
     const Queue* queue = stored_queue(tables, one.hosts_from);
     for (const Queue& added : put.queues) queue = added.name == one.hosts_from ? &added : queue;
     if (Result r = choose(tables, queue, others, &one); r.status) return r;

@@ -12,6 +12,9 @@ namespace xce::state {
 struct Tables;
 struct ApplyContext;
 
+// Other changes, as of its users or comment, must not fail because one of its hosts has.
+bool changes_choice_of_hosts(const Reservation& old, const Reservation& wanted);
+
 // Fills in the hosts if the reservation has a number. Those that it lists already are preferred.
 Result choose_reserved_hosts(const Tables& tables, Reservation* wanted);
 // The same for a configuration. Leaves `with_hosts` empty if there is nothing to choose.

@@ -102,6 +102,38 @@ TEST_F(HostChoiceStateTest, AMaintenanceWindowKeepsItsHosts) {
   EXPECT_EQ(hosts_of("repair"), Names{"n1"});
 }
 
+TEST_F(HostChoiceStateTest, AReservationAvoidsTheHostsOfAMaintenanceWindow) {
+  ASSERT_EQ(reserve("repair", 1, /*maintenance=*/true).status, 0);
+  ASSERT_EQ(reserve("class", 1).status, 0);
+  EXPECT_EQ(hosts_of("class"), Names{"n2"});
+}
+
+TEST_F(HostChoiceStateTest, AConfigurationChangesTheUsersOfAReservationThatLacksAHost) {
+  ASSERT_EQ(reserve("class", 3).status, 0);
+  drain("n1");
+  ConfigChange change;
+  change.put.reservations = {c.state.reservations().at("class")};
+  change.put.reservations[0].hosts.clear();
+  change.put.reservations[0].compatibility = Compatibility::kUnset;
+  change.put.reservations[0].users = {"ann"};
+  EXPECT_EQ(c.run(root(), change).message, "");
+  EXPECT_EQ(hosts_of("class").size(), 3U);
+}
+
+TEST_F(HostChoiceStateTest, CpusPerHostCountTowardsAMinimum) {
+  PolicyControl control;
+  control.complete = control.with_job_limits = true;
+  control.policy.kind = PolicyKind::kQos;
+  control.policy.qos.name = "large";
+  control.policy.qos.min_job_cpus = 4;
+  ASSERT_EQ(c.run(root(), control).status, 0);
+  const JobSpec spec = Cluster::with([](JobOptions& options) {
+    options.qos = "large";
+    options.min_cpus = 4;
+  });
+  EXPECT_EQ(c.run(alice(), spec).status, 0);
+}
+
 TEST_F(HostChoiceStateTest, AJobIsExclusiveOnlyWhileItsQueueIs) {
   Queue whole;
   whole.name = "whole";

@@ -5,6 +5,7 @@
 #include <string>
 #include <tuple>
 
+#include "controller/state/operations/site/whole_job_limits.h"
 #include "controller/state/tables/tables.h"
 #include "model/codes/host_choice.h"
 #include "model/fit/host_need.h"
@@ -16,7 +17,7 @@ Result check_minimum_sizes(const Tables& tables, const Queue& queue, const JobSp
   for (const std::string* const name : {&spec.options->qos, &queue.limits_qos}) {
     const Qos* const qos = name->empty() ? nullptr : tables.policies.qos(*name);
     if (qos == nullptr || (qos->min_nodes | qos->min_job_cpus | qos->min_job_gpus) == 0) continue;
-    const fit::Totals totals = fit::totals_of(spec);
+    const fit::Totals totals = least_totals_of(spec);
     for (const auto& [minimum, resource, requested] :
          {std::tuple(qos->min_nodes, "hosts", uint64_t{std::max(spec.nodes, 1U)}),
           {qos->min_job_cpus, "CPUs", totals.cpus},

@@ -21,11 +21,6 @@ constexpr size_t kMaxKeptHosts = 10000;
 constexpr size_t kMaxBytes = size_t{1} << 20;
 constexpr int64_t kYear10000Ms = 253'402'300'800'000;
 constexpr int32_t kMaxUtcOffsetS = 86'400;
-constexpr uint32_t kChangesOfHosts =
-    bit_of(ReservationChange::hosts) | bit_of(ReservationChange::cpus) |
-    bit_of(ReservationChange::start_ms) | bit_of(ReservationChange::end_ms) |
-    bit_of(ReservationChange::all_hosts) | bit_of(ReservationChange::repeat) |
-    bit_of(ReservationChange::host_count) | bit_of(ReservationChange::hosts_from);
 
 // The job of is_reservation_member().
 struct ReservationCandidate {
@@ -64,8 +59,7 @@ Result store_reservation(ApplyContext& context, Reservation wanted, const Reserv
   Tables& tables = context.tables;
   wanted.compatibility = old != nullptr ? old->compatibility : tables.meanings.current;
   if (wanted.start_ms == 0) wanted.start_ms = context.now_ms;
-  // A change of its users or comment must not fail because one of its hosts has.
-  if (old == nullptr || (reservation_changes(*old, wanted) & kChangesOfHosts) != 0)
+  if (old == nullptr || changes_choice_of_hosts(*old, wanted))
     if (Result r = choose_reserved_hosts(tables, &wanted); r.status) return r;
   std::sort(wanted.hosts.begin(), wanted.hosts.end());
   wanted.hosts.erase(std::unique(wanted.hosts.begin(), wanted.hosts.end()), wanted.hosts.end());

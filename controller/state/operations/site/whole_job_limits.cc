@@ -26,17 +26,7 @@ struct LeastUse {
 };
 
 LeastUse least_use_of(const Queue& queue, const JobSpec& spec) {
-  fit::Totals totals;
-  const auto add = [&totals](const JobSpec& part) {
-    const fit::Totals own = fit::totals_of(part);
-    const uint64_t cpus = std::max(own.cpus, uint64_t{part.nodes} * part.options->min_cpus);
-    const uint64_t memory_mb = saturating_multiply(cpus, part.options->memory_per_cpu_mb);
-    totals.cpus = saturating_add(totals.cpus, cpus);
-    totals.memory_mb = saturating_add(totals.memory_mb, std::max(own.memory_mb, memory_mb));
-    totals.gres.insert(totals.gres.end(), own.gres.begin(), own.gres.end());
-  };
-  if (!fit::has_parts(spec)) add(spec);
-  for (const JobSpec& part : fit::parts_of(spec)) add(part);
+  const fit::Totals totals = least_totals_of(spec);
   const auto weights = BillingWeights::parse(queue.billing_weights).value_or(BillingWeights());
   return {weights.exactly(totals.cpus, totals.memory_mb, std::max(spec.nodes, 1U), totals.gres),
           totals.gres};
@@ -113,6 +103,21 @@ Result deny_for_holder(const QuotaHolder& holder, const LeastUse& use, const Job
 }
 
 }  // namespace
+
+fit::Totals least_totals_of(const JobSpec& spec) {
+  fit::Totals totals;
+  const auto add = [&totals](const JobSpec& part) {
+    const fit::Totals own = fit::totals_of(part);
+    const uint64_t cpus = std::max(own.cpus, uint64_t{part.nodes} * part.options->min_cpus);
+    const uint64_t memory_mb = saturating_multiply(cpus, part.options->memory_per_cpu_mb);
+    totals.cpus = saturating_add(totals.cpus, cpus);
+    totals.memory_mb = saturating_add(totals.memory_mb, std::max(own.memory_mb, memory_mb));
+    totals.gres.insert(totals.gres.end(), own.gres.begin(), own.gres.end());
+  };
+  if (!fit::has_parts(spec)) add(spec);
+  for (const JobSpec& part : fit::parts_of(spec)) add(part);
+  return totals;
+}
 
 Result settle_job_budgets(const std::vector<QuotaHolder>& holders, const Queue& queue, bool lower,
                           JobSpec& spec) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controller/state/operations/site/quota_holder.h"
+#include "model/fit/parts.h"
 
 namespace xce::state {
 
@@ -17,6 +18,9 @@ Result settle_job_budgets(const std::vector<QuotaHolder>& holders, const Queue& 
 // Refuses a job that could never start, if its QOS or that of its queue has deny_on_limit.
 Result deny_on_limit(const PolicyTable& policies, const std::vector<QuotaHolder>& holders,
                      const Queue& queue, const JobSpec& spec);
+
+// Unlike fit::totals_of(), this includes the job's minimum of CPUs per host.
+fit::Totals least_totals_of(const JobSpec& spec);
 
 }  // namespace xce::state
 
