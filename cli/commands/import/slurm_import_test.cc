@@ -226,7 +226,9 @@ TEST(SlurmImport, NamesNewMemoryLimitsFirst) {
   EXPECT_TRUE(strict.report().warnings.empty());
   SlurmImport unconstrained;
   ASSERT_TRUE(read(&unconstrained, {{"slurm.conf", conf}}).ok());
-  EXPECT_EQ(unconstrained.report().warnings.size(), 1U);
+  ASSERT_EQ(unconstrained.report().warnings.size(), 1U);
+  EXPECT_NE(unconstrained.report().warnings[0].find("cgroup.conf, which cannot be read"),
+            std::string::npos);
 }
 
 TEST(SlurmImport, ADefaultIsNamedOnlyBesideTheSettingThatItAffects) {
