@@ -44,6 +44,8 @@ def stable(value: Any, now_s: float) -> Any:
     if isinstance(value, dict):
         # A step that ends together with its job may or may not be killed first.
         masked = _MASKED | {"desired", "kill_signal"} if value.get("step_of") else _MASKED
+        # Its worker and the controllers both enforce a job's time limit, and either can be first.
+        masked = masked | {"desired"} if value.get("state") == "TIMEOUT" else masked
         return {k: "*" if k in masked else stable(v, now_s) for k, v in value.items()}
     if isinstance(value, int) and _UNIX_TIME.fullmatch(str(value)):
         return _relative(str(value), now_s)
