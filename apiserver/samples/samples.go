@@ -55,9 +55,9 @@ type Store struct {
 	elections electionLog
 }
 
-// Open reads what a folder has; "" keeps the samples in memory alone. It calls accept after
+// Open reads what a folder has; "" keeps the samples in memory alone. It calls prepare after
 // it has recognized the folder's files, and before it writes any.
-func Open(folder string, accept func(folder string) error) (*Store, error) {
+func Open(folder string, prepare func(folder string)) (*Store, error) {
 	s := &Store{}
 	if folder == "" {
 		return s, nil
@@ -67,12 +67,10 @@ func Open(folder string, accept func(folder string) error) (*Store, error) {
 	}
 	s.path = filepath.Join(folder, "samples.jsonl")
 	text, err := readOwn(s.path, hasSamples)
-	if err == nil {
-		err = accept(folder)
-	}
 	if err != nil {
 		return nil, err
 	}
+	prepare(folder)
 	for _, line := range bytes.Split(text, []byte("\n")) {
 		var one Sample
 		if json.Unmarshal(line, &one) == nil && !one.Time.IsZero() { // a crash may have cut the last one short
