@@ -238,8 +238,8 @@ HostNeed host_need_of(const JobSpec& spec, uint32_t tasks) {
   HostNeed need;
   need.tasks = tasks;
   need.tasks_per_share = tasks_per_share(options);
-  need.cpus = std::max({capped<uint32_t>(uint64_t{cpus_per_share(spec)} * tasks), spec.cpus,
-                        options.min_cpus, 1U});
+  need.cpus = std::max(
+      {capped<uint32_t>(uint64_t{cpus_per_share(spec)} * tasks), spec.cpus, options.min_cpus, 1U});
   need.memory_mb = memory_for(options, tasks, need.cpus).value_or(spec.memory_mb);
   need.exclusive = spec.exclusive;
   need.all_memory = options.all_memory;

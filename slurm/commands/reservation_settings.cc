@@ -34,7 +34,8 @@ class ReservationEditor {
     const auto is = [&key](const char* name) {
       return key.size() >= 3 && absl::StartsWithIgnoreCase(name, key);
     };
-    if (is("Users")) return take_members(sign, login_names(value), &made_.users, &made_.denied_users);
+    if (is("Users"))
+      return take_members(sign, login_names(value), &made_.users, &made_.denied_users);
     if (is("Accounts")) return take_members(sign, value, &made_.accounts, &made_.denied_accounts);
     if (is("Nodes")) return take_hosts(sign, value);
     if (is("Flags")) return take_flags(sign, value);

@@ -340,26 +340,26 @@ std::string members_or_none(const std::vector<std::string>& allowed,
 
 const Table<ReservedHosts>& reservation_table() {
   static const auto* const kTable = new Table<ReservedHosts>(
-      "reservation", {
-                         {"name", AS_TEXT(row.name)},
-                         {"start_time", AS_OPTIONAL(row.start_ms / 1000)},
-                         {"end_time", AS_OPTIONAL(row.end_ms / 1000)},
-                         {"flags", AS_TEXTS(flags_of(row))},
-                         {"node_list", AS_TEXT(fold(row.hosts))},
-                         {"node_count", AS_INTEGER(row.hosts.size())},
-                         {"core_count", AS_INTEGER(row.total_cpus)},
-                         {"tres", AS_TEXT(absl::StrCat("cpu=", row.total_cpus))},
-                         {"partition",
-                          AS_TEXT(row.queues.empty() ? row.hosts_from
-                                                     : absl::StrJoin(row.queues, ","))},
-                         {"users", AS_TEXT(members_or_none(row.users, row.denied_users))},
-                         {"accounts", AS_TEXT(members_or_none(row.accounts, row.denied_accounts))},
-                         {"burst_buffer features groups licenses", kNoText},
-                         {"core_specializations", kEmptyList},
-                         {"max_start_delay", kZero},
-                         {"purge_completed/time", AS_OPTIONAL(300)},  // unused; Slurm's default
-                         {"watts", kEmptyObject, until(44)},
-                     });
+      "reservation",
+      {
+          {"name", AS_TEXT(row.name)},
+          {"start_time", AS_OPTIONAL(row.start_ms / 1000)},
+          {"end_time", AS_OPTIONAL(row.end_ms / 1000)},
+          {"flags", AS_TEXTS(flags_of(row))},
+          {"node_list", AS_TEXT(fold(row.hosts))},
+          {"node_count", AS_INTEGER(row.hosts.size())},
+          {"core_count", AS_INTEGER(row.total_cpus)},
+          {"tres", AS_TEXT(absl::StrCat("cpu=", row.total_cpus))},
+          {"partition",
+           AS_TEXT(row.queues.empty() ? row.hosts_from : absl::StrJoin(row.queues, ","))},
+          {"users", AS_TEXT(members_or_none(row.users, row.denied_users))},
+          {"accounts", AS_TEXT(members_or_none(row.accounts, row.denied_accounts))},
+          {"burst_buffer features groups licenses", kNoText},
+          {"core_specializations", kEmptyList},
+          {"max_start_delay", kZero},
+          {"purge_completed/time", AS_OPTIONAL(300)},  // unused; Slurm's default
+          {"watts", kEmptyObject, until(44)},
+      });
   return *kTable;
 }
 

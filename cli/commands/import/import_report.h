@@ -36,9 +36,9 @@ struct ImportReport {
   };
   struct Row {
     Fate fate;
-    std::string where;  // "slurm.conf:12"
-    std::string slurm;  // "PartitionName=normal MaxTime=60"
-    std::string xce;    // "queue normal", or what to do
+    std::string where;     // "slurm.conf:12"
+    std::string slurm;     // "PartitionName=normal MaxTime=60"
+    std::string xce;       // "queue normal", or what to do
     bool harmful = false;  // the difference can end or refuse jobs; these rows come first
   };
 

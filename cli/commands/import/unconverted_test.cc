@@ -84,9 +84,9 @@ TEST(Unconverted, NoPrefixHidesAnUnknownKeyOrOption) {
 }
 
 TEST(Unconverted, NamesWhatChangesJobs) {
-  for (const std::string line :
-       {"SelectType=select/cray_aries", "PriorityFlags=MAX_TRES", "PriorityUsageResetPeriod=MONTHLY",
-        "PrivateData=reservations", "SchedulerParameters=max_switch_wait=864000"})
+  for (const std::string line : {"SelectType=select/cray_aries", "PriorityFlags=MAX_TRES",
+                                 "PriorityUsageResetPeriod=MONTHLY", "PrivateData=reservations",
+                                 "SchedulerParameters=max_switch_wait=864000"})
     EXPECT_THAT(rows_with(ImportReport::kMissing, line), ElementsAre(HasSubstr(line + " -> ")));
   EXPECT_THAT(import_of("PrivateData=jobs,nodes")->report().warnings,
               ElementsAre(HasSubstr("PrivateData=nodes is not converted")));
