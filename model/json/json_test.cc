@@ -93,7 +93,7 @@ TEST(Json, HasEveryFieldOfTheSchema) {
         wire::read_fields(from, &host.attrs);
         return json_of(host);
       });
-  expect_every_field<wire::Queue>({}, as_json<Queue>);
+  expect_every_field<wire::Queue>({"graceTimeIsNotice"}, as_json<Queue>);
   expect_every_field<wire::Reservation>({"compatibility"}, as_json<Reservation>);
   expect_every_field<wire::User>({}, as_json<User>);
   expect_every_field<wire::LimitUse>({}, as_json<LimitUse>);

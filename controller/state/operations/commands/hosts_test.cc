@@ -1,5 +1,6 @@
 // Hosts, what their workers report, and queues.
 #include "controller/state/testing/state_testutil.h"
+#include "model/meanings/queue_changes.h"
 
 namespace xce::state {
 namespace {
@@ -398,8 +399,11 @@ TEST(Queues, AMaskChangesOnlyWhatItNames) {
   EXPECT_EQ(queue.priority, 7);
   EXPECT_TRUE(queue.preemptible);
   EXPECT_TRUE(queue.allowed_users.empty());
-  control.mask = c.state.version() == kVersion02 ? 4096 : kAllChanges<QueueChange> + 1;
-  EXPECT_EQ(c.says(root(), control), "INVALID: ");
+  // The first unknown bit. Release 0.7 uses all 32, so only an older cluster has one.
+  control.mask = c.state.version() == kVersion02 ? 4096 : queue_changes_at(c.state.version()) + 1;
+  if (c.state.version() < kVersion07) {
+    EXPECT_EQ(c.says(root(), control), "INVALID: ");
+  }
   given.priority = 1;
   control = {QueueAction::kUpdate, given, 2 | 4};
   control.queue.default_time_s = 60;
