@@ -1,4 +1,5 @@
 // The base release: where it comes from, and what jobs keep of it.
+#include <csignal>
 #include <string>
 #include <utility>
 #include <vector>
@@ -175,6 +176,53 @@ TEST_P(KeptByJobs, AGivenNumberOfTasks) {
   ASSERT_EQ(c.run(alice(), wider).count, 1U);
   // Nothing shows that a job of 0.6 gave the number, and that release let it follow the hosts.
   EXPECT_EQ(c.job(id).spec.options->tasks, GetParam().version == kVersion06 ? 6U : 4U);
+}
+
+TEST_P(KeptByJobs, TheAccessToAQueueFollowsThePresentValue) {
+  const JobId held = c.run(alice(), a_job()).job, running = c.start(a_job(), {"n1"});
+  ASSERT_EQ(c.order(alice(), JobAction::kHold, held), 0);
+  switch_base();
+  const bool is_now_04 = is_06();
+  Queue restricted;
+  restricted.allowed_users = {"bob"};
+  c.change_queue(bit_of(QueueChange::allowed_users), restricted);
+  JobControl larger{{held}, JobAction::kModify};
+  larger.modify_mask = bit_of(JobChange::cpus);
+  larger.modify.cpus = 2;
+  EXPECT_EQ(c.run(alice(), larger).status == 0, is_now_04);
+  EXPECT_EQ(c.order(alice(), JobAction::kRelease, held) == 0, is_now_04);
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, running) == 0, is_now_04);
+  EXPECT_EQ(words(c.run(alice(), a_job()).status), "PERM");
+}
+
+TEST_P(KeptByJobs, TheAccessToAnAccountFollowsThePresentValue) {
+  const JobId id = c.run(alice(), a_job()).job;
+  switch_base();
+  const bool is_now_04 = is_06();
+  const Policy member = c.state.policies().at("account lab user alice");
+  ASSERT_EQ(c.run(root(), PolicyControl{true, member}).status, 0);
+  EXPECT_EQ(c.job(id).state, is_now_04 ? JobState::kPending : JobState::kHeld);
+  ASSERT_EQ(c.order(alice(), JobAction::kHold, id), 0);
+  EXPECT_EQ(c.order(alice(), JobAction::kRelease, id) == 0, is_now_04);
+}
+
+TEST_P(KeptByJobs, TheRequeueOfAKilledJobFollowsThePresentValue) {
+  const JobId id = c.start(a_job(), {"n1"});
+  switch_base();
+  const bool is_now_04 = is_06();
+  ASSERT_EQ(c.order(root(), JobAction::kKill, id), 0);
+  EXPECT_EQ(words(c.order(alice(), JobAction::kRequeue, id)), "PERM");
+  c.end(id, JobState::kKilled);
+  EXPECT_EQ(c.order(alice(), JobAction::kRequeue, id) == 0, is_now_04);
+}
+
+TEST_P(KeptByJobs, ASignalToASuspendedJobFollowsThePresentValue) {
+  const JobId id = c.start(a_job(), {"n1"});
+  switch_base();
+  const bool is_now_04 = is_06();
+  ASSERT_EQ(c.order(root(), JobAction::kSuspend, id), 0);
+  EXPECT_EQ(c.order(alice(), JobAction::kKill, id, SIGUSR1) == 0, is_now_04);
+  EXPECT_EQ(words(c.order(alice(), JobAction::kKill, id, SIGCONT)), "PERM");
 }
 
 INSTANTIATE_TEST_SUITE_P(, KeptByJobs,

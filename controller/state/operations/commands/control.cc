@@ -15,6 +15,7 @@
 #include "controller/state/operations/jobs/after_end.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/base_release_0_4.h"
 #include "controller/state/operations/jobs/card_types.h"
 #include "controller/state/operations/jobs/dependency_cycles.h"
 #include "controller/state/operations/jobs/enlargement.h"
@@ -67,6 +68,7 @@ constexpr uint32_t kInParts = bit_of(JobChange::nodes) | bit_of(JobChange::max_n
 constexpr uint32_t kFileNames = kName | bit_of(JobChange::stdout_path) |
                                 bit_of(JobChange::stderr_path) | bit_of(JobChange::work_dir);
 constexpr uint32_t kSignalKill = 9;
+constexpr uint32_t kSignalContinue = 18;
 constexpr size_t kMaxChecked = 500;
 constexpr size_t kMaxRefusalsTold = 3;
 
@@ -102,7 +104,9 @@ bool all_hosts_unreachable(const ApplyContext& context, const Job& job) {
 
 Verdict signal(const Request& request, const Tasks& of) {
   if (is_waiting(of.job.state)) return refused(of, code::kCannotSignalWaitingJob);
-  if (Verdict no = check_admin_suspend(request, of); no.status) return no;  // think of SIGCONT
+  if (request.control.signal == kSignalContinue ||
+      !owners_have_rights_of_04(request.context.tables))
+    if (Verdict no = check_admin_suspend(request, of); no.status) return no;
   const bool has_steps = !request.context.tables.jobs.steps_of(of.first).empty();
   const SignalTo to = request.control.signal_to;
   // Steps are told by control_steps; tasks without a script are what steps are elsewhere.

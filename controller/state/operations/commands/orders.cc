@@ -6,6 +6,7 @@
 #include "controller/state/operations/jobs/admission.h"
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/attempts.h"
+#include "controller/state/operations/jobs/base_release_0_4.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lent_cpus.h"
 #include "controller/state/operations/jobs/moves.h"
@@ -215,7 +216,9 @@ Verdict requeue(const Request& request, const Tasks& of) {
   if (job.spec.options->never_again) return refused(of, code::kRequeueProhibited);
   // The record of a job that ended before 0.5 only says who killed it.
   const bool killed = job.admin_kill || (is_ended(job.state) && was_killed_by_root(job));
-  if (killed && !is_administrator(request)) return refused(code::kJobKilledByAdmin(label(of)));
+  const bool is_allowed = is_administrator(request) ||
+                          (is_ended(job.state) && owners_have_rights_of_04(request.context.tables));
+  if (killed && !is_allowed) return refused(code::kJobKilledByAdmin(label(of)));
   return is_ended(job.state) ? requeue_ended(request, of) : requeue_running(request, of);
 }
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "controller/state/operations/jobs/base_release_0_4.h"
 #include "controller/state/operations/jobs/holds.h"
 #include "model/access/roles.h"
 #include "model/codes/access.h"
@@ -34,7 +35,7 @@ void hold_waiting_jobs(ApplyContext& context, const std::string& user,
 
 void hold_jobs_of_former_members(ApplyContext& context) {
   Tables& tables = context.tables;
-  if (!tables.follows(rule::kAdmitOnEveryRoute)) return;
+  if (!tables.follows(rule::kAdmitOnEveryRoute) || jobs_stay_admitted(tables)) return;
   std::map<std::string, std::set<std::string>> left;  // accounts, by user
   for (const auto& [key, policy] : context.policies_removed) {
     const Association& former = policy.association;

@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "controller/state/operations/jobs/base_release_0_4.h"
 #include "controller/state/operations/jobs/fitting.h"
 #include "controller/state/operations/jobs/job_shape.h"
 #include "controller/state/operations/jobs/memory_per_cpu.h"
@@ -65,6 +66,21 @@ bool keeps_terms_of_04(const Tables& tables, const Admission& admission) {
          !tables.follows_slurm(*admission.job);
 }
 
+// Release 0.4 had no jobs with several queues, whose admission also chooses among them.
+bool stays_admitted(const Tables& tables, const Admission& admission, const JobSpec& spec) {
+  if (!jobs_stay_admitted(tables)) return false;
+  const bool is_modified = admission.route == Route::kModify;
+  if (!is_modified && admission.job == nullptr) return false;
+  const JobSpec& before = is_modified ? *admission.before : admission.job->spec;
+  return !is_new_to_queue(admission, spec) && before.options->queues.empty() &&
+         !fit::has_part_queues(before);
+}
+
+// A change of the job is still checked against the present limits, as in release 0.4.
+bool skips_limits(const Tables& tables, const Admission& admission, const JobSpec& spec) {
+  return admission.route != Route::kModify && stays_admitted(tables, admission, spec);
+}
+
 bool needs_open_queue(const Tables& tables, const Admission& admission, const JobSpec& spec) {
   if (admission.job != nullptr && tables.follows_04(*admission.job)) return false;
   return is_new_to_queue(admission, spec) || admission.route == Route::kRepeat ||
@@ -86,6 +102,7 @@ Result check_entry(const Tables& tables, const Admission& admission, const Queue
                    const JobSpec& spec) {
   if (!queue.open && needs_open_queue(tables, admission, spec))
     return refuse(code::kQueueClosed(spec.queue));
+  if (stays_admitted(tables, admission, spec)) return {};
   if (Result r = check_entry_rights(tables, admission, queue, spec); r.status) return r;
   if (!is_new_to_queue(admission, spec)) return {};
   return check_pending(tables, queue, spec.user, admission.tasks);
@@ -176,19 +193,27 @@ Result check_licenses(const PolicyTable& policies, const JobSpec& spec) {
   return {};
 }
 
-// The checks that depend on the job's final size.
-Result admit_sized(const Tables& tables, const Admission& admission, const Queue& queue,
-                   JobSpec& spec, bool default_time) {
+Result settle_limits(const Tables& tables, const Admission& admission, const Queue& queue,
+                     JobSpec& spec, bool default_time) {
+  if (skips_limits(tables, admission, spec)) return {};
   const Route route = admission.route;
-  const bool is_new = route == Route::kSubmit;
-  const bool counts = is_new || route == Route::kRequeue || route == Route::kModify;
+  const bool counts =
+      route == Route::kSubmit || route == Route::kRequeue || route == Route::kModify;
   if (Result r =
           settle_account(tables, admission.who, counts ? admission.tasks : 0, spec, default_time,
                          tables.follows(rule::kAdmitOnEveryRoute) ? admission.before : nullptr);
       r.status)
     return r;
   if (Result r = check_minimum_sizes(tables, queue, spec); r.status) return r;
-  if (Result r = check_licenses(tables.policies, spec); r.status) return r;
+  return check_licenses(tables.policies, spec);
+}
+
+// The checks that depend on the job's final size.
+Result admit_sized(const Tables& tables, const Admission& admission, const Queue& queue,
+                   JobSpec& spec, bool default_time) {
+  const Route route = admission.route;
+  const bool is_new = route == Route::kSubmit;
+  if (Result r = settle_limits(tables, admission, queue, spec, default_time); r.status) return r;
   const bool awaits_reservation =
       keeps_terms_of_04(tables, admission) && named_reservation(tables, spec) == nullptr;
   if (Result r = check_reservation(tables, spec); r.status && !awaits_reservation) return r;
@@ -210,7 +235,8 @@ Result admit_to(const Tables& tables, const Admission& admission, const Queue& q
         r.status)
       return r;
   }
-  if (Result r = settle_size(tables, queue, spec); r.status) return r;
+  if (!skips_limits(tables, admission, spec))
+    if (Result r = settle_size(tables, queue, spec); r.status) return r;
   const auto cpus = [&spec] {
     return std::tuple(spec.cpus, spec.options->min_cpus, spec.options->cpus_per_gpu);
   };
