@@ -11,7 +11,7 @@ _MEASURED = """cpu_ms peak_memory_kb wall_ms lost_time_ms useful_share uptime_ms
     boot_time estimated_start_time TIME SUBMITTED RunTime SuspendTime SecsPreSuspend LastSchedEval
     Elapsed load"""
 _UNIQUE = """modify_index revision request_id next_page_token cluster_id commit applied last_index
-    match_index term sessions XCE_JOB_MARK SLURM_TASK_PID SLURM_SRUN_COMM_PORT"""
+    match_index term sessions XCE_JOB_MARK XCE_WORKER_TAG SLURM_TASK_PID SLURM_SRUN_COMM_PORT"""
 _RELEASE = "version release Version slurmd_version"
 _PROSE = "reason explanation detail title message notices errors"
 _MASKED = frozenset(f"{_MEASURED} {_UNIQUE} {_RELEASE} {_PROSE}".split()) | {"WHERE OR WHY"}
@@ -44,8 +44,6 @@ def stable(value: Any, now_s: float) -> Any:
     if isinstance(value, dict):
         # A step that ends together with its job may or may not be killed first.
         masked = _MASKED | {"desired", "kill_signal"} if value.get("step_of") else _MASKED
-        # Its worker and the controllers both enforce a job's time limit, and either can be first.
-        masked = masked | {"desired"} if value.get("state") == "TIMEOUT" else masked
         return {k: "*" if k in masked else stable(v, now_s) for k, v in value.items()}
     if isinstance(value, int) and _UNIX_TIME.fullmatch(str(value)):
         return _relative(str(value), now_s)

@@ -162,6 +162,14 @@ ScriptEnd verdict_on(const Job& job) {
   return end;
 }
 
+// Such a job ends with `desired` as before 0.7, when only its worker enforced its time limit.
+// Recovery options, an epilog and the end of a reservation led to an order even then.
+bool only_ran_out_of_time(const Job& job, const ScriptEnd& end) {
+  return job.by_verdict && job.attempts->stop == StopCause::kTimeLimit &&
+         job.spec.recovery.empty() && !is_completing(job) &&
+         !end.reason.is(code::kStoppedAtReservationEnd);
+}
+
 // Listings show the stored result during the epilogs, so this cannot wait for verdict_on().
 void note_time_limit(const Job& job, ScriptEnd* end) {
   const std::string& reservation = job.spec.options->reservation;
@@ -365,7 +373,7 @@ void finish_attempt(ApplyContext& context, Job& job) {
   const Why hold = is_hold(job.why) ? job.why : Why::kNone;
   const std::string kept_hosts = restart.wanted && keeps_hosts(job) ? healthy_hosts(job) : "";
   const uint64_t expedited_ms = expedited_ms_after(context, job);
-  if (job.attempts->stop == StopCause::kNone) {
+  if (job.attempts->stop == StopCause::kNone || only_ran_out_of_time(job, end)) {
     job.desired = Desired::kRun;  // nobody asked to stop it
     job.kill_signal = 0;
   }

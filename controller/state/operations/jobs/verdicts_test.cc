@@ -109,6 +109,16 @@ TEST_F(Verdicts, ATimeLimitIsInTheLogFromItsBeginning) {
   EXPECT_EQ(state_after(JobState::kTimeout), JobState::kTimeout);
 }
 
+TEST_F(Verdicts, AJobThatHasTimedOutShowsNoOrderToStop) {
+  JobSpec spec = a_job();
+  spec.time_limit_s = 600;
+  id = c.start(spec, {"n1"});
+  stopping(StopCause::kTimeLimit);
+  EXPECT_EQ(c.job(id).desired, Desired::kKill);
+  EXPECT_EQ(state_after(JobState::kTimeout), JobState::kTimeout);
+  EXPECT_EQ(c.job(id).desired, Desired::kRun);
+}
+
 TEST_F(Verdicts, AStopThatSrunHasRequestedNamesTheHostAndKeepsItsSigterm) {
   start(/*grace_s=*/0);
   stopping(StopCause::kHostLost, /*in_notice=*/false, "n2");
