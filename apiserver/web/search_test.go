@@ -7,6 +7,7 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -15,10 +16,13 @@ func TestJobsAreFoundByPartOfANameAccountAndDate(t *testing.T) {
 	p := browse(t, cluster, "?account=lab&from=2026-01-31&to=2026-01-31", 1280, 900)
 	p.do(emulation.SetTimezoneOverride("Asia/Tokyo"), chromedp.SendKeys("#filter [name=name_contains]", "sembl", chromedp.ByQuery))
 	require.Eventually(t, func() bool { return p.text("#jobs .what b") == "assemble" }, time.Minute, 100*time.Millisecond)
-	cluster.with(func() {
-		require.Regexp(t, `history\?name_contains=sembl&account=lab&submitted_since=2026-01-30T15%3A00%3A00.000Z&submitted_until=2026-01-31T15%3A00%3A00.000Z`,
-			strings.Join(cluster.asked, " "))
-	})
+	// The first letters already find the job, so the last request may come later.
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		cluster.with(func() {
+			assert.Regexp(t, `history\?name_contains=sembl&account=lab&submitted_since=2026-01-30T15%3A00%3A00.000Z&submitted_until=2026-01-31T15%3A00%3A00.000Z`,
+				strings.Join(cluster.asked, " "))
+		})
+	}, time.Minute, 100*time.Millisecond)
 }
 
 func TestAnArrayWithStepsShowsItsTasks(t *testing.T) {
