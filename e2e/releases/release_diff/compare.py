@@ -24,6 +24,10 @@ _CHOICE = "choice among equal hosts"
 # The last is JSON within a line of text.
 _EMPTY = ('""', '"(null)"', '"none"', '"None"', json.dumps('""'))
 _UNKNOWN_CODES = (2, 3)  # of xce: an invalid option or value, or no such job, host or queue
+# Such commands have no exit code for what they do not support.
+_UNSUPPORTED = re.compile(
+    r"XDG_CONFIG_HOME=| NodeCnt=|^SBATCH_(BURST_BUFFER|CONTAINER(_ID)?|GPUS_PER_SOCKET)="
+)
 _DECISIVE = re.compile(r"failure|jobs\[[^]]*\](\.state|\.hosts\b.*)?|reservations\[[^]]*\]")
 # The reasons of a job that waits for something that an earlier job in line can take.
 _WAITS_IN_LINE = (
@@ -242,11 +246,21 @@ def _mark_other_users(values: list[_Value], step: Step, old: dict[str, Any]) -> 
     return [(f"{p} of another user" if is_marked(p, a) else p, a, b) for p, a, b in values]
 
 
+def _mark_unfinished_array(values: list[_Value], step: Step) -> list[_Value]:
+    """Replaces the differences of records that have moved down behind an unfinished task's."""
+    changes = {path: (a, b) for path, a, b in values}
+    is_query = isinstance(step, Command) and re.match(r"scontrol (-d )?show job \S", step.line)
+    if not is_query or not {"output[0].ArrayTaskId", "output[0].JobState"} <= changes.keys():
+        return values
+    others = [value for value in values if not value[0].startswith("output")]
+    return [("output: first record of an array", *changes["output[0].JobState"]), *others]
+
+
 def _was_unknown(step: Step, old: dict[str, Any]) -> bool:
     line = step.line if isinstance(step, Command) else ""
     if line.startswith("starts "):  # see tools/starts
         return old.get("output") == ["refused"]
-    if "XDG_CONFIG_HOME=" in line:  # a client with another settings file
+    if _UNSUPPORTED.search(line):
         return bool(old.get("exit_code"))
     return line.startswith("xce ") and old.get("exit_code") in _UNKNOWN_CODES
 
@@ -263,9 +277,11 @@ def differences(scenario: Scenario, old: Run, new: Run) -> list[Difference]:
         values = [(path, _text(a), _text(b)) for path, a, b in _values(old_seen, new_seen, "")]
         values = _mark_step_hooks(_mark_queue_limits(values, old_seen), old_seen)
         values = _mark_other_users(values, step, old_seen)
+        values = _mark_unfinished_array(values, step)
         unknown = _was_unknown(step, old_seen)
         own = [value for value in values if value[0].startswith(("output", "exit_code"))]
-        if "jobs" in new_seen and (point := turning_points.find(old_seen, new_seen)):
+        command = step if isinstance(step, Command) else Command("root", "")
+        if "jobs" in new_seen and (point := turning_points.find(old_seen, new_seen, command)):
             return found + [Difference(index, step, "turning point", _ABSENT, _text(point))]
         if moved := _order_case(values, new[: index + 1]):
             return found + [Difference(index, step, *moved)]

@@ -10,6 +10,7 @@ from typing import Any
 import generate
 import observe
 import scenario
+import turning_points
 from compare import differences
 from scenario import Command, Restart, Setting
 from shrink import shrink
@@ -269,6 +270,30 @@ class CompareTest(unittest.TestCase):
         ):
             self.assertTrue(is_point(job, change), job)
             self.assertFalse(is_point(job | other, change), other)
+
+    def test_each_correction_of_an_order_needs_its_situation(self) -> None:
+        def point(job: dict[str, Any], change: dict[str, Any], user: str = "ann") -> str | None:
+            before = {"id": 1, "array_id": None, "state": "RUNNING", "queue": "", "hosts": []} | job
+            site = {"queues": {"q": {"requeue": True, "max_time_s": 60, "allowed_users": ["bob"]}}}
+            old, new = (site | {"jobs": {"1": x}} for x in (before, before | change))
+            return turning_points.find(old, new, Command(user, "xce requeue 1"))
+
+        own, plain = {"dependencies": [{"job_id": 1}]}, {"queue": ""}
+        step = {"step_of": 7, "state": "FAILED", "exit_code": 143}
+        cases: list[tuple[dict[str, Any], ...]] = [
+            ({"queue": "q", "requeue": False}, {"requeue": True}, plain),
+            ({"queue": "q", "time_limit_s": None}, {"time_limit_s": 60}, plain),
+            ({"queue": "q", "state": "PENDING"}, {"state": "FAILED"}, plain),
+            ({"admin_hold": True}, {"state": "HELD"}, {"admin_hold": False}),
+            ({"nodes": 2, "tasks_per_host": 2, "ntasks": 2}, {"ntasks": 4}, {"nodes": 3}),
+            (own, {"dependencies": []}, {"id": 2}),
+            ({"priority": 5}, {"priority": 0}, {"priority": -5}),
+            (step, {"state": "KILLED"}, {"exit_code": 1}),
+        ]
+        for job, change, other in cases:
+            self.assertIsNotNone(point(job, change), job)
+            self.assertIsNone(point(job | other, change), other)
+        self.assertIsNone(point({"admin_hold": True}, {"state": "HELD"}, "root"))
 
     def test_a_keyed_call_is_marked_only_once_per_directory(self) -> None:
         call = """py 'with xce.Executor(key="k") as e: show(e.submit(square, 3).result())'"""
