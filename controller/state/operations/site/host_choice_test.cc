@@ -8,6 +8,7 @@
 
 #include "controller/state/testing/state_testutil.h"
 #include "gtest/gtest.h"
+#include "model/codes/site.h"
 
 namespace xce::state {
 namespace {
@@ -67,6 +68,23 @@ TEST_F(HostChoiceStateTest, AWeightReachesPresentAndFutureHosts) {
   EXPECT_EQ(weigh("n3", 1).status, 0);
   EXPECT_EQ(c.state.hosts().at("n3").weight, 0U);
   EXPECT_EQ(c.state.hosts().at("n4").weight, 10U);
+}
+
+TEST_F(HostChoiceStateTest, AQueueStaysWhileAReservationTakesHostsFromIt) {
+  Queue queue;
+  queue.name = "gpu";
+  ASSERT_EQ(c.run(root(), QueueControl{QueueAction::kCreate, queue}).status, 0);
+  Reservation lab;
+  lab.name = "lab";
+  lab.users = {"bob"};
+  lab.host_count = 1;
+  lab.hosts_from = queue.name;
+  lab.end_ms = c.time_ms + 3'600'000;
+  ASSERT_EQ(c.run(root(), ReservationControl{ReservationAction::kCreate, lab}).status, 0);
+  const QueueControl removal{QueueAction::kRemove, queue};
+  EXPECT_TRUE(c.run(root(), removal).message.is(code::kRecordInUse));
+  ASSERT_EQ(c.run(root(), ReservationControl{ReservationAction::kRemove, lab}).status, 0);
+  EXPECT_EQ(c.run(root(), removal).status, 0);
 }
 
 TEST_F(HostChoiceStateTest, InvalidWeightsAreRefused) {

@@ -10,9 +10,11 @@
 #include "model/codes/oversized.h"
 #include "model/codes/rights.h"
 #include "model/codes/site.h"
+#include "model/configuration/records.h"
 #include "model/meanings/grace_time.h"
 #include "model/meanings/queue_changes.h"
 #include "model/types/host_names.h"
+#include "model/types/reservation.h"
 
 namespace xce::state {
 namespace {
@@ -118,6 +120,10 @@ Result create(ApplyContext& context, const Queue& given) {
 Result remove(ApplyContext& context, const Queue& queue) {
   if (queue.is_default) return refuse(code::kCannotRemoveDefaultQueue(queue.name));
   if (Result r = check_queue_is_unused(context.tables, queue); r.status) return r;
+  for (const auto& [name, reservation] : context.tables.reservations) {
+    if (reservation.hosts_from == queue.name && !Timetable(reservation).is_over(context.tables.now_ms))
+      return refuse(code::kRecordInUse(record_key(queue), record_key(reservation)));
+  }
   context.queues_removed.insert(queue.name);
   context.tables.queues.erase(std::string(queue.name));
   return {};
