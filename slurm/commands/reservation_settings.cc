@@ -13,9 +13,9 @@
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
 #include "common/text/words.h"
+#include "frontend/text/user_name.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
-#include "slurm/user_name.h"
 #include "submission/slurm/when.h"
 
 namespace xce::slurm {

@@ -19,6 +19,7 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/crontab.h"
+#include "frontend/text/user_name.h"
 #include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "model/types/job_queues.h"
@@ -27,7 +28,6 @@
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
 #include "slurm/submit/submitting.h"
-#include "slurm/user_name.h"
 #include "submission/native/submit_mistakes.h"
 
 namespace xce::slurm {

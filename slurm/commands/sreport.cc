@@ -14,7 +14,7 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "slurm/stored_names.h"
-#include "slurm/user_name.h"
+#include "frontend/text/user_name.h"
 #include "submission/slurm/when.h"
 #include "slurm/commands.h"
 #include "slurm/commands/sreport_usage.h"

@@ -12,7 +12,7 @@
 #include "model/types/command.h"
 #include "model/types/host_names.h"
 #include "common/text/parse.h"
-#include "slurm/user_name.h"
+#include "frontend/text/user_name.h"
 
 namespace xce::slurm {
 

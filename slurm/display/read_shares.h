@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
+#include "frontend/text/user_name.h"
 #include "slurm/json/contents.h"
-#include "slurm/user_name.h"
 
 namespace xce::slurm {
 

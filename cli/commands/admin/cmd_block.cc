@@ -10,6 +10,7 @@
 #include "common/text/words.h"
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
+#include "frontend/text/user_name.h"
 
 namespace xce::cli {
 namespace {
@@ -41,11 +42,22 @@ absl::Status check_blocked(Session& session, const std::vector<std::string>& use
   return absl::OkStatus();
 }
 
+// Also in scripts, because a misspelt name leaves the real user unblocked.
+void warn_of_unknown_users(const std::vector<std::string>& users) {
+  for (const std::string& user : users) {
+    if (!slurm::UserName::stored(user).is_valid())
+      complain("warning: this machine has no user " + printable(user));
+  }
+}
+
 absl::StatusOr<int> change_blocked_users(const Context& context, const UserLists& lists,
                                          bool blocks) {
   AccessPolicy entries;
-  for (const std::string& list : lists)
-    for (std::string& user : split_commas(list)) entries.blocked_users.push_back(std::move(user));
+  for (const std::string& list : lists) {
+    // Unblocking takes the names as they are listed.
+    for (const std::string& word : split_commas(list))
+      entries.blocked_users.push_back(blocks ? slurm::UserName::typed(word).text() : word);
+  }
   const std::vector<std::string> users = entries.blocked_users;
   if (users.empty()) return absl::InvalidArgumentError("specify a user");
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
@@ -63,6 +75,7 @@ absl::StatusOr<int> change_blocked_users(const Context& context, const UserLists
                        "\n"));
   }
   review.report();
+  if (blocks && !review.is_active()) warn_of_unknown_users(users);
   return kOk;
 }
 

@@ -90,6 +90,15 @@ class RolesTest(unittest.TestCase):
             self.admin("xce unblock bin")
         self.assertIn("the block has ended", self.member(f"xce job {job}"))
 
+    def test_a_block_resolves_a_uid_and_warns_of_an_unknown_user(self) -> None:
+        self.admin(f"xce block {pwd.getpwnam('bin').pw_uid}")
+        try:
+            self.refuses(self.member, "xce submit -- true", DENIED, "is blocked")
+        finally:
+            self.admin("xce unblock bin")
+        self.assertIn("no user Bin", self.admin.run("xce block Bin").stderr)
+        self.admin("xce unblock Bin")
+
     def test_an_operator_manages_jobs_and_hosts_but_no_policy(self) -> None:
         job = self.submit(self.member)
         self.refuses(self.helper, f"xce hold {job}", DENIED)

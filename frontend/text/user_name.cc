@@ -1,4 +1,4 @@
-#include "slurm/user_name.h"
+#include "frontend/text/user_name.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // A user, as Slurm's commands and REST API name one: by login name or by UID. Every such word is
 // resolved here. Thread safe; a look-up blocks for as long as the directory service takes.
-#ifndef XCE_SLURM_USER_NAME_H_
-#define XCE_SLURM_USER_NAME_H_
+#ifndef XCE_FRONTEND_TEXT_USER_NAME_H_
+#define XCE_FRONTEND_TEXT_USER_NAME_H_
 
 #include <cstdint>
 #include <optional>
@@ -47,4 +47,4 @@ bool selects_user(const UserNames& users, const std::string& name,
 
 }  // namespace xce::slurm
 
-#endif  // XCE_SLURM_USER_NAME_H_
+#endif  // XCE_FRONTEND_TEXT_USER_NAME_H_
