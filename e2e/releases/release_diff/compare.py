@@ -35,6 +35,7 @@ _WAITS_IN_LINE = (
 )
 _KEYED_CALL = re.compile(r"""(cd \S+;)?.*Executor\(key="k".* as e: show\((.*)\)'""")
 _HOOK = re.compile(r"processes\[(\d+\.hook\.\w*)\]")  # see tools/record
+_PRINTED_PRIVATE = re.compile(r"output.*\.(checkpoint|command_line|[cC]ommand)")
 _PRINTED_MAX_NODES = re.compile(r"output(\[\d+\])?(\.jobs\[\d+\])?\.max_nodes")
 
 
@@ -162,11 +163,26 @@ def _waits_unexplained(job: dict[str, Any], seen: dict[str, Any]) -> bool:
     return not any(awaits(need, j) for need in job.get("dependencies", ()) for j in others)
 
 
+def _has_other_victims(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -> bool:
+    """Whether both runs have preempted jobs of one queue, and only those jobs' states differ."""
+
+    def is_victim(job: dict[str, Any]) -> bool:
+        stops = [attempt["stop"] for attempt in job.get("attempts", ())]
+        return job.get("state") == "PENDING" and stops[-1:] == ["preempted"]
+
+    paths = [path for path, _, _ in decisive if ".hosts" not in path]
+    pairs = [(_job_at(path, old), _job_at(path, new)) for path in paths]
+    sides = {(is_victim(a), is_victim(b)) for a, b in pairs}
+    return sides == {(True, False), (False, True)} and len({a.get("queue") for a, _ in pairs}) == 1
+
+
 def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -> str | None:
     """Names a case that an accepted difference must distinguish by the jobs, not the command."""
     jobs = [_job_at(path, old) for path, _, _ in decisive]
     if all(".hosts" in path for path, _, _ in decisive) and _is_choice(old, new):
         return _CHOICE
+    if _has_other_victims(decisive, old, new):
+        return "choice among the preemptible jobs of a queue"
     if all(job.get("state") == "KILLED" and job.get("slurm_variables") for job in jobs):
         return "state of a killed Slurm job"
     if all(_slurm_reservation(job) not in ("", *old.get("reservations", ())) for job in jobs):
@@ -234,14 +250,15 @@ def _mark_step_hooks(values: list[_Value], old: dict[str, Any]) -> list[_Value]:
 
 
 def _mark_other_users(values: list[_Value], step: Step, old: dict[str, Any]) -> list[_Value]:
-    """Marks a printed checkpoint that belongs to no job of the step's user, unless that is root."""
+    """Marks a private value in output that belongs to no job of the step's user, unless root."""
     if not isinstance(step, Command) or step.user == "root":
         return values
     jobs = old.get("jobs", {}).values()
-    own = {_text(job.get("checkpoint")) for job in jobs if job.get("user") == step.user}
+    keys = ("checkpoint", "command_line")
+    own = {_text(job.get(key)) for job in jobs if job.get("user") == step.user for key in keys}
 
     def is_marked(path: str, text: str) -> bool:
-        return path.startswith("output") and path.endswith(".checkpoint") and text not in own
+        return bool(_PRINTED_PRIVATE.fullmatch(path)) and text not in own and text not in _EMPTY
 
     return [(f"{p} of another user" if is_marked(p, a) else p, a, b) for p, a, b in values]
 

@@ -310,6 +310,19 @@ class CompareTest(unittest.TestCase):
             [found] = differences([scenario.Command(user, "xce job 1 --json")], old, new)
             self.assertEqual("of another user" in found.what, user == "bob", user)
 
+    def test_victims_are_a_choice_only_within_a_queue_and_if_both_runs_preempt(self) -> None:
+        running = {"state": "RUNNING", "queue": "low"}
+        victim = running | {"state": "PENDING", "attempts": [{"stop": "preempted"}]}
+
+        def is_choice(old: list[dict[str, Any]], new: list[dict[str, Any]]) -> bool:
+            runs = ([{"jobs": dict(zip("12", jobs, strict=True))}] for jobs in (old, new))
+            return "preemptible" in compared(*runs)[0]
+
+        high = {"queue": "high"}
+        self.assertTrue(is_choice([running, victim], [victim, running]))
+        self.assertFalse(is_choice([running, victim], [running, running]))
+        self.assertFalse(is_choice([running | high, victim], [victim | high, running]))
+
     def test_a_lost_place_is_a_named_case_only_for_a_requeued_job(self) -> None:
         def path(before: str, *, slurm: bool, starts: int = 1) -> str:
             job = {"slurm_variables": slurm, "starts": starts, "why": "resources"}
