@@ -71,6 +71,7 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
                 },
                 [this] {
                   ledger_.synced();
+                  questions_.set_view_complete(true);
                   pools_.wake();
                 }},
                log),
@@ -86,6 +87,7 @@ Pipeline::Pipeline(client::Link* link, const PipelineOptions& options, Publisher
           link, [this] { return session_.active() ? session_.epoch() : 0; }, options.notifier,
           log),
       pools_(link, &session_, &shared_, options.pools, options.round, now_ms, log) {
+  questions_.set_view_complete(false);
   questions_.set_statistics(&statistics_);
   questions_.set_plan(&estimator_.plan());
   shared_.fair_share_half_life_ms = options_.fair_share_half_life_ms;

@@ -75,6 +75,12 @@ void Questions::ask(SchedAdmin question) {
   changed_.notify_all();
 }
 
+void Questions::set_view_complete(bool is_complete) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  is_view_complete_ = is_complete;
+  changed_.notify_all();
+}
+
 void Questions::stop() {
   const std::lock_guard<std::mutex> lock(mutex_);
   stopped_ = true;
@@ -83,12 +89,17 @@ void Questions::stop() {
 
 std::list<SchedAdmin> Questions::take_turn(const std::string& last_user) {
   std::unique_lock<std::mutex> lock(mutex_);
-  changed_.wait(lock, [this] { return stopped_ || !waiting_.empty(); });
+  const auto first_answerable = [this] {
+    return std::find_if(waiting_.begin(), waiting_.end(), [this](const SchedAdmin& question) {
+      return is_view_complete_ || question.command == "status";
+    });
+  };
+  changed_.wait(lock, [&] { return stopped_ || first_answerable() != waiting_.end(); });
   if (stopped_) return {};
   waiting_.splice(waiting_.end(), extract_if(&waiting_, [&](const SchedAdmin& question) {
                     return question.viewer.user == last_user;
                   }));
-  const SchedAdmin& first = waiting_.front();
+  const SchedAdmin& first = *first_answerable();
   return extract_if(&waiting_, [&](const SchedAdmin& other) { return are_equal(first, other); });
 }
 

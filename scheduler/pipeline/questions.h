@@ -32,6 +32,8 @@ class Questions {
 
   // From any thread. A question gets no answer if 100 of its user are waiting, or 1,000 in all.
   void ask(SchedAdmin question);
+  // Any thread. While the view is incomplete, only "status" is answered, and the others wait.
+  void set_view_complete(bool is_complete);
   // Works until stop(). Call on one thread.
   void run();
   void stop();  // any thread
@@ -55,9 +57,10 @@ class Questions {
   const EstimateLimits limits_;
   const Clock now_ms_;
   const std::function<std::string()> status_;
-  std::mutex mutex_;  // guards waiting_ and stopped_
+  std::mutex mutex_;  // guards waiting_, is_view_complete_ and stopped_
   std::condition_variable changed_;
   std::list<SchedAdmin> waiting_;
+  bool is_view_complete_ = true;
   bool stopped_ = false;
   const Statistics* statistics_ = nullptr;
   const LatestPlan* plan_ = nullptr;

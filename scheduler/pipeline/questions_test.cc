@@ -66,6 +66,16 @@ class QuestionsTest : public testing::Test {
   std::thread thread_{[this] { questions_.run(); }};
 };
 
+TEST_F(QuestionsTest, OnlyTheStatusIsAnsweredFromAnIncompleteView) {
+  questions_.set_view_complete(false);
+  questions_.ask(SchedAdmin{7, "why 2"});
+  EXPECT_EQ(ask("status").data, "well");
+  EXPECT_EQ(port_.answers().size(), 1U);
+  questions_.set_view_complete(true);
+  while (port_.answers().size() < 2) std::this_thread::yield();
+  EXPECT_EQ(port_.answers()[1].query_id, 7U);
+}
+
 TEST_F(QuestionsTest, EqualQuestionsThatWaitShareOneAnswer) {
   int computed = 0;
   Questions questions{&port_,
