@@ -657,9 +657,12 @@ Reason explain_unreserved_hosts(const View& view, const ClassKey& key) {
   const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
   const Where where = view.where(key).only(
       [&](const HostSlot& host) { return !host.excludes_if_idle(key.need, now_ms, until_ms); });
-  if (key.parts() != 0 || select_if_idle(view.hosts(), key, where).empty() ||
+  if (select_if_idle(view.hosts(), key, where).empty() ||
       !select_now(view.hosts(), key, where, now_ms, unreserved_between(now_ms, until_ms)).empty())
     return {};
+  if (key.parts() != 0) {
+    return {Why::kResources, explain_parts(view, key, where, until_ms, nullptr).busy};
+  }
   return {Why::kResources, busy_words(survey(view.hosts(), key, where, now_ms, until_ms), key)};
 }
 

@@ -58,6 +58,21 @@ TEST_F(WhyTest, SuggestsATimeLimitThatStillBackfillsFiveMinutesLater) {
   EXPECT_TRUE(answer.is_complete);
 }
 
+TEST_F(WhyTest, NamesTheBusyCpusIfTheOnlyFreeOneIsReserved) {
+  s.end(2, JobState::kKilled);
+  Reservation exam;
+  exam.name = "exam";
+  exam.hosts = {"h1"};
+  exam.cpus = 1;
+  exam.users = {"bob"};
+  exam.start_ms = s.now_ms;
+  exam.end_ms = s.now_ms + 7'200'000;
+  exam.modify_index = ++s.revision;
+  s.view.put_reservation(exam);
+  s.job(3).spec.time_limit_s = 600;
+  EXPECT_THAT(codes_of(why(3)), ElementsAre("waiting_for_cpus", "hosts_reserved_until"));
+}
+
 TEST_F(WhyTest, SuggestsFewerCpusAndOnlyQueuesThatAdmitTheUser) {
   s.host("h2", 8);
   s.queue("default").hosts = "h1";

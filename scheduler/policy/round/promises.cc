@@ -1,6 +1,7 @@
 #include "scheduler/policy/round/promises.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "scheduler/policy/round/idle_cluster.h"
 #include "scheduler/policy/round/schedule.h"
@@ -14,6 +15,15 @@ constexpr size_t kLooksOfFuture = 4;
 size_t looks_of_search(const View& view, const ClassKey& key) {
   return kLooksOfFuture * view.hosts().hosts().size() *
          (key.shape() == nullptr ? 1 + 2 * key.parts() : 3);
+}
+
+// A host may not rejoin, and a pool may stop one that is idle while the job waits for its others.
+bool may_lose_hosts(const View& view, const std::vector<Share>& hosts) {
+  const auto is_of_pool = [&view](const Share& share) {
+    return view.pool_hosts().find(share.host->name) != nullptr;
+  };
+  return view.awaited_host(hosts) != nullptr ||
+         (hosts.size() > 1 && std::any_of(hosts.begin(), hosts.end(), is_of_pool));
 }
 
 }  // namespace
@@ -130,7 +140,7 @@ void Promises::record(const Waiting& waiting, const Proposal& way) {
   schedule_.claim_later(job, waiting.where, way);
   if (first_ == 0) first_ = job.id;
   latest_starts_ms_[{job.id, key.queue}] =
-      way.start_ms != kNever && view_.awaited_host(way.hosts.hosts) != nullptr ? 0 : way.start_ms;
+      way.start_ms != kNever && may_lose_hosts(view_, way.hosts.hosts) ? 0 : way.start_ms;
   const int64_t duration_ms = view_.duration_ms(key);
   if (plans_all_ || unreserved_ms(way.hosts, key, now_ms_, duration_ms) > now_ms_) return;
   open_hosts_.close(numbers_of(way.hosts));

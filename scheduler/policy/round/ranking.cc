@@ -10,9 +10,6 @@
 namespace xce::sched {
 namespace {
 
-// What a start counts for its user's fair share, per unit, in the sweep that makes it: so that one
-// sweep over an empty cluster does not give all of it to one user.
-constexpr double kChargeAtStartS = 60;
 constexpr size_t kMostLooksForKeepers = 100'000;
 
 }  // namespace
@@ -236,7 +233,7 @@ void Ranking::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
   if (!view_.usage().fair_share().on()) return;
   const Member who{key.user, key.account};
   const std::vector<Alloc> footprint = footprint_of(allocs, key.exclusivity(), view_.hosts());
-  const double unit_s = kChargeAtStartS * view_.usage().units(key, allocs, footprint);
+  const double unit_s = double{kChargeAtStartS} * view_.usage().units(key, allocs, footprint);
   tree_.charge(who, unit_s);
   charges_[who] += unit_s;
   if (!ranks_.empty()) ranks_ = decltype(ranks_)();  // clear() would visit every bucket again

@@ -12,8 +12,8 @@ SweepPart::SweepPart(const View& view, const RoundLimits& limits, Sweep* sweep)
       decides_(sweep != nullptr),
       is_outdated_(sweep_.is_open && sweep_.news != view.news()),
       most_{limits.max_tries, limits.max_looks, limits.max_promise_looks, limits.max_offers} {
-  // Under a steady stream of starts, they would otherwise grow for ever.
-  if (is_outdated_) sweep_.charges.clear();
+  // The real usage has replaced them. A steady stream of starts can keep a sweep open for ever.
+  if (view.now_ms() - sweep_.charged_ms >= kChargeAtStartS * 1000) sweep_.charges.clear();
 }
 
 bool SweepPart::skips() const {
@@ -137,6 +137,7 @@ bool SweepPart::finish(Results results) {
   sweep_.has_decisions = sweep_.has_decisions || results.has_decisions;
   sweep_.has_backfilled = sweep_.has_backfilled || results.has_backfilled;
   sweep_.has_held_back = results.has_held_back;
+  if (sweep_.charges.empty()) sweep_.charged_ms = view_.now_ms();
   sweep_.charges = std::move(results.charges);
   return true;
 }

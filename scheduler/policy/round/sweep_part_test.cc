@@ -90,6 +90,37 @@ TEST_F(SweepTest, ALimitThatIsFreedDuringASweepGoesToAJobThatItHasPassed) {
   EXPECT_TRUE(runs(passed));
 }
 
+TEST_F(SweepTest, AJobThatShrinksDuringASweepGetsAnotherTurn) {
+  set_bounds_to_two();
+  s.host("h1", 4);
+  submit_backlog();
+  Job& passed = submit({8});
+  submit_backlog();
+  submit({3});
+  s.tell();
+  for (int i = 0; i < 50 && !has_passed(passed.id); ++i) s.round(limits);
+  ASSERT_TRUE(has_passed(passed.id));
+  passed.spec.cpus = 4;
+  ++passed.version;
+  s.tell(passed.id);
+  for (int i = 0; i < 200; ++i) s.round(limits);
+  EXPECT_TRUE(runs(passed.id));
+}
+
+TEST_F(SweepTest, UsersTakeTurnsAlthoughEachRoundStartsOneJob) {
+  limits.max_dispatches = 1;
+  s.view.set_fair_share(int64_t{kDay} * 1000);
+  s.host("h1", 4);
+  const JobId anns = submit({1}).id;
+  submit({1});
+  const JobId bobs = submit({1}).id;
+  s.jobs.at(bobs).spec.user = "bob";
+  s.tell();
+  EXPECT_THAT(s.round(limits), testing::ElementsAre(anns));
+  s.host("h1", 4);  // any change makes the sweep outdated
+  EXPECT_THAT(s.round(limits), testing::ElementsAre(bobs));
+}
+
 TEST_F(SweepTest, ASweepEndsAlthoughTheClusterChangesBeforeEachRound) {
   set_bounds_to_two();
   s.host("h1", 4);

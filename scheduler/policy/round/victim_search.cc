@@ -260,13 +260,14 @@ Victims VictimSearch::with_fewest(const Where& where, const RoomPermits& permits
 }
 
 // Each host has only victims that it needs, but a victim may also make room on other hosts, and
-// other hosts may need none.
+// other hosts may need none. A mix of cards may need fewer victims than cards of one type.
 Victims VictimSearch::without_needless(const Where& where, const RoomPermits& permits,
                                        Victims found) {
   const auto is_wide = [](const JobRecord* job) { return job->footprint().size() > 1; };
   const bool prefers_racks = where.network() != nullptr && found.hosts.hosts.size() > 1;
   if (found.jobs.size() < 2 ||
       (job_.key->has_equal_shares() && !prefers_racks && !where.binds_racks(*job_.key) &&
+       where.mixed_gpu_types() == nullptr &&
        std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
     return found;
   if (found.jobs.size() > kMostVictimsToSpare)

@@ -110,6 +110,42 @@ TEST_F(VictimsTest, EachTaskOfAnArrayFreesItsPartOfALimit) {
   EXPECT_EQ(victims.size(), 3U);
 }
 
+TEST_F(VictimsTest, AGuaranteedJobDoesNotFreeTheLimitThatAnOverdueJobKeeps) {
+  OrderSettings order = s.view.order();
+  order.preempt_for_limits = true;
+  order.overdue_after_s = kMinute;
+  s.view.set_order(order);
+  s.host("h1", 32);
+  s.queue("default").max_cpus_per_user = 16;
+  s.tell_queues();
+  account("team", [](Association& team) { team.guaranteed_cpus = 1; });
+  account("guest", [](Association& /*guest*/) {});
+  for (int i = 0; i < 16; ++i) run({1, kHour, "default", "guest"});
+  const JobId overdue = submit({12, kHour, "default", "team"}).id;
+  settle();
+  s.now_ms += 120'000;
+  submit({1, kHour, "default", "team"});
+  release_victims();
+  EXPECT_EQ(victims, Ids{});
+  EXPECT_FALSE(runs(overdue));
+}
+
+TEST_F(VictimsTest, GuaranteedCpusFreeNoLimitForAnExclusiveJobOnAHostWithGpus) {
+  turn_on(&OrderSettings::preempt_for_limits);
+  s.host("g1", 8, 1000, {{"gpu", 4}});
+  s.queue("default").max_cpus_per_user = 8;
+  s.tell_queues();
+  account("team", [](Association& team) { team.guaranteed_cpus = 8; });
+  account("guest", [](Association& /*guest*/) {});
+  const JobId guest = run({8, kHour, "default", "guest"});
+  submit({1, kHour, "default", "team"}).spec.exclusive = true;
+  settle();
+  EXPECT_EQ(victims, Ids{});
+  submit({8, kHour, "default", "team"}).spec.priority = 1;
+  settle();
+  EXPECT_EQ(victims, Ids{guest}) << "a job that gets only CPUs may preempt";
+}
+
 TEST_F(VictimsTest, LeastHarmSparesAJobThatWouldNotRestart) {
   turn_on(&OrderSettings::preempt_least_harm);
   s.host("h1", 2);

@@ -6,6 +6,9 @@
 namespace xce::sched {
 namespace {
 
+// With more users, a charge leaves the places of the account's other users approximate.
+constexpr size_t kMostUsersRankedAgain = 256;
+
 double part_of(double amount, double whole) {
   return whole > 0 ? std::clamp(amount / whole, 0.0, 1.0) : 0;
 }
@@ -21,8 +24,13 @@ FairShareOrder::FairShareOrder(const View& view, const FairTree& tree, int64_t n
   view.usage().fair_share().each(now_ms,
                                  [&](const Member& who, double) { ranks_.try_emplace(who); });
   for (const auto& [line, heads] : view.ready().lines()) ranks_.try_emplace(line.member);
+  rank_all();
+}
+
+void FairShareOrder::rank_all() {
+  sorted_.clear();
   sorted_.reserve(ranks_.size());
-  for (auto& [who, rank] : ranks_) sorted_.push_back(rank = tree.rank(who));
+  for (auto& [who, rank] : ranks_) sorted_.push_back(rank = tree_.rank(who));
   std::sort(sorted_.begin(), sorted_.end());
 }
 
@@ -45,6 +53,7 @@ std::map<Member, double> FairShareOrder::factors() const {
 void FairShareOrder::rank_again(const Member& who) {
   const auto known = ranks_.find(who);
   if (known == ranks_.end()) return;
+  if (ranks_.size() <= kMostUsersRankedAgain) return rank_all();
   is_charged_ = true;
   const auto old = std::lower_bound(sorted_.begin(), sorted_.end(), known->second);
   *old = known->second = tree_.rank(who);

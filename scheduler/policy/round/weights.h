@@ -30,6 +30,8 @@ class FairShareOrder {
   void rank_again(const Member& who);
 
  private:
+  void rank_all();
+
   const FairTree& tree_;
   absl::btree_map<Member, FairTree::Rank> ranks_;
   std::vector<FairTree::Rank> sorted_;

@@ -35,6 +35,10 @@ struct KeptClaims {
   std::shared_ptr<const JobUse> part_of_limits;
 };
 
+// What a start counts for its user's fair share, per unit, in the sweep that makes it: so that one
+// sweep over an empty cluster does not give all of it to one user.
+inline constexpr int64_t kChargeAtStartS = 60;
+
 struct Sweep {
   enum class Outcome : uint8_t {
     kPassed,    // the job waits, and nothing is set aside for it
@@ -59,6 +63,7 @@ struct Sweep {
   Amounts refused_licenses;             // likewise
   std::map<Holder, Use> refusing_uses;  // of the limits that they wait for
   std::map<Member, double> charges;     // see Ranking::charge()
+  int64_t charged_ms = 0;               // when the first of them was made
   // For jobs with several queues, whose turn in a later one may find free room. Noted in the view.
   std::vector<Eviction> held_evictions;
   bool has_decisions = false, has_backfilled = false, has_held_back = false;
