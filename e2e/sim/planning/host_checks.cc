@@ -24,12 +24,13 @@ std::pair<uint64_t, uint32_t> cost_of(const World& world, const Placement& place
   return cost;
 }
 
-// The hosts of the reservations that earlier jobs wait for, and that begin before the job ends.
+// The hosts of the job's reservations that earlier jobs wait for, and that begin before it ends.
 HostSet awaited_hosts(const Situation& now, const Waiter& job) {
   HostSet hosts;
   for (const Waiter* other = now.line.data(); other != &job; ++other) {
     const Reservation* const named = named_reservation(now.world, *other);
     if (named == nullptr || named->start_ms <= now.world.time_ms ||
+        !is_member(now.world, job, *named) ||
         !is_in_force(*named, now.world.time_ms, plus(now.world.time_ms, job.limit_ms())))
       continue;
     for (const Machine* const host : now.world.machines)

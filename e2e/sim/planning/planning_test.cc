@@ -1,4 +1,7 @@
+#include <cstddef>
+#include <cstdint>
 #include <iostream>
+#include <utility>
 #include <vector>
 
 #include "e2e/sim/planning/focused_sites.h"
@@ -72,6 +75,26 @@ TEST(Planning, RareSitesOfEveryKindFollowTheManual) {
     for (const Site& site : sites_of(seed))
       for (const Finding& finding : run_site(site).findings)
         ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
+}
+
+TEST(Planning, RareSingleSitesFollowTheManual) {
+  const std::vector<std::pair<uint64_t, size_t>> sites = {
+      {86000005, 3},  // the tasks of an exclusive job share a host
+      {86000024, 4},  // a sweep becomes outdated after a start was charged
+      {86000046, 4},  // a job starts in time, and is preempted at once
+      {86000234, 3},  // a job shares a host with an awaited reservation of others
+      {86000378, 3},  // a job with parts waits for busy and for reserved hosts
+      {86000425, 2},  // a mix of cards needs fewer victims
+      {86000505, 3},  // an overdue job waits for a budget
+      {86000632, 1},  // a pool stops the hosts of a promise
+      {86000642, 3},  // a charge moves the account's other users
+      {86000667, 2},  // a job preempts for a limit
+  };
+  for (const auto& [seed, index] : sites) {
+    for (const Finding& finding : run_site(sites_of(seed).at(index)).findings) {
+      ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
+    }
+  }
 }
 
 }  // namespace

@@ -18,8 +18,11 @@ void check_reasons(const Situation& now, Findings* findings);
 // A job starts by the latest time that its reason names, unless a further job comes before it.
 class LatestStarts {
  public:
-  // Call it before each start.
-  void drop_overtaken(const Situation& now);
+  // Call it before each start. The job has kept its time, even if it is preempted at once.
+  void on_start(const Situation& now, JobId id) {
+    drop_overtaken(now);
+    promised_.erase(id);
+  }
   void on_settled(const Situation& now, Findings* findings);
   // Hosts or time limits have changed.
   void clear() { promised_.clear(); }
@@ -29,6 +32,9 @@ class LatestStarts {
     int64_t time_ms = 0;
     std::set<JobId> ahead;  // the jobs that were before it
   };
+
+  void drop_overtaken(const Situation& now);
+
   std::map<JobId, Promised> promised_;
 };
 

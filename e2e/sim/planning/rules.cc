@@ -247,8 +247,11 @@ uint64_t Rules::least_size_ppm(const World& world, const Request& request) {
     const std::vector<uint64_t> sizes = sizes_per_host_ppm(world, request, part);
     if (sizes.empty()) return 0;
     const JobSpec& spec = part.spec;
-    ppm += *absl::c_min_element(sizes) *
-           (spec.options->exclusive_racks ? 1 : std::max(spec.nodes, spec.options->tasks));
+    const uint64_t hosts = spec.options->exclusive_racks ? 1 : spec.nodes;
+    // Tasks can share a host, with its memory and GPUs, but not their CPUs.
+    const bool counts_cpus = first_gres_of(request.spec()).empty();
+    const uint64_t cpus = counts_cpus ? uint64_t{spec.options->tasks} * spec.cpus : 0;
+    ppm += std::max(*absl::c_min_element(sizes) * hosts, cpus * kOne);
   }
   return ppm;
 }

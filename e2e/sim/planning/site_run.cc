@@ -174,7 +174,7 @@ class SiteRun {
       check_choice_of_hosts(now, started, claimants, &found_);
       kept_pools_.on_start(now, started, &found_);
     }
-    latest_starts_.drop_overtaken(now);
+    latest_starts_.on_start(now, dispatch.job);
     preemptions_.on_start(now, started);
     check_estimate(dispatch.job);
   }

@@ -206,7 +206,11 @@ bool Situation::may_be_kept_from(const Waiter& job) const {
 const Waiter* Situation::first_for_hosts(int64_t* horizon_ms) const {
   *horizon_ms = kNoTime;
   for (const Waiter& job : line) {
-    if (!job.competes()) continue;
+    if (!job.competes()) {
+      // It may get a claim on hosts and limits by preempting for its limit.
+      if (site.order.preempt_for_limits && job.usable_hosts.any() && might_preempt(job)) break;
+      continue;
+    }
     if (job.reserved_until_ms == world.time_ms)
       return job.may_be_limited || may_be_kept_from(job) ? nullptr : &job;
     if (site.order.backfill == SiteOrder::kNone) return nullptr;

@@ -157,6 +157,7 @@ void check_limits(const Situation& now, const Tenant& started, Findings* finding
 
 void check_kept_limits(const Situation& now, const Tenant& started, Findings* findings) {
   const SiteOrder& order = now.site.order;
+  constexpr int64_t kSlackS = 1'000'000'000;  // no part of a budget is kept
   // It is the first that can keep a limit.
   const auto large = absl::c_find_if(now.line, [&](const Waiter& job) {
     return job.job != started.job && now.rules.share_a_limit(job, started);
@@ -172,8 +173,8 @@ void check_kept_limits(const Situation& now, const Tenant& started, Findings* fi
   for (const Placement& hosts : placements(idle, *large)) {
     if (!now.rules.covers(idle, *large, hosts)) continue;
     kept.tenants.push_back({*large, hosts});
-    const std::string scope = now.rules.broken_limit(kept, started, started.placement, 10);
-    if (scope.empty() || scope != now.rules.broken_limit(now.world, *large, hosts, 10)) return;
+    const std::string scope = now.rules.broken_limit(kept, started, started.placement, kSlackS);
+    if (scope.empty() || scope != now.rules.broken_limit(now.world, *large, hosts, kSlackS)) return;
     kept.tenants.pop_back();
     could_run = true;
   }
