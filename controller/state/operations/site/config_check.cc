@@ -15,6 +15,7 @@
 #include "controller/state/operations/site/preemption_rights.h"
 #include "controller/state/operations/site/queues.h"
 #include "controller/state/operations/site/reservation_overlaps.h"
+#include "controller/state/operations/site/reservation_terms.h"
 #include "controller/state/operations/site/reservations.h"
 #include "model/accounting/inheritance.h"
 #include "model/codes/pools.h"

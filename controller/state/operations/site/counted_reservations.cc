@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "controller/state/operations/site/possible_hosts.h"
-#include "controller/state/operations/site/reservations.h"
+#include "controller/state/operations/site/reservation_terms.h"
 #include "controller/state/tables/tables.h"
 #include "model/codes/host_choice.h"
 #include "model/codes/site.h"

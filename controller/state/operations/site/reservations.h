@@ -24,9 +24,8 @@ inline constexpr int64_t kReservationSlackMs = 10'000;
 // The reservation that the job names, or null.
 const Reservation* named_reservation(const Tables& tables, const JobSpec& spec);
 
-// The checks of a new reservation: its time, users and size; its number of hosts; and whether these
-// hosts exist and have enough CPUs, which includes the second check.
-Result check_reservation_terms(const Tables& tables, const Reservation& wanted);
+// The checks of a new reservation's hosts: their number; and whether they exist and have enough
+// CPUs, which includes the first check.
 Result check_reserved_host_count(const Reservation& wanted);
 Result check_reserved_hosts(const Tables& tables, const Reservation& wanted);
 
