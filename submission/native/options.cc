@@ -188,6 +188,7 @@ absl::Status read_total_gpus(const std::string& text, const Draft& job) {
     return absl::InvalidArgumentError("a fraction of a GPU is per host; request it with --gpus");
   ASSIGN_OR_RETURN(const auto all, parse_gres("gpu:" + text));
   std::vector<Gres> total;
+  total.reserve(all.size());
   for (const auto& [name, count] : all) total.push_back({name, count});
   put(job, &JobOptions::total_gpus, std::move(total));
   return absl::OkStatus();

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
 
 namespace xce::planning {
 namespace {
@@ -21,7 +22,7 @@ bool is_in_accounts(const World& world, const Request& request,
                     const std::vector<std::string>& accounts) {
   if (accounts.empty()) return false;
   for (std::string name = request.spec().account; !name.empty();
-       name = world.policies->at("account " + name).association.parent)
+       name = world.policies->at(absl::StrCat("account ", name)).association.parent)
     if (absl::c_linear_search(accounts, name)) return true;
   return false;
 }

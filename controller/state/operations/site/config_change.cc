@@ -123,7 +123,8 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   const Configuration& put = with_hosts ? with_hosts->put : change.put;
   Result result = check_config_change(context.tables, with_hosts ? *with_hosts : change);
   if (result.status != 0 || change.check_only) return result;
-  if (weights) context.tables.host_weights = *std::move(weights);
+  const bool changes_weights = weights.has_value();
+  if (changes_weights) context.tables.host_weights = *std::move(weights);
   context.tables.access = std::move(access);
   ++context.tables.access_changes;
   if (change.put.base_release != BaseRelease::kUnset &&
@@ -139,7 +140,7 @@ Result change_config(ApplyContext& context, const Command& command, const Config
     context.tables.slurm_release = slurm_release;
   each_record(change.remove, [&context](const auto& record) { erase_record(context, record); });
   each_record(put, [&context](const auto& record) { store_record(context, record); });
-  if (weights || !put.topology.empty() || !change.remove.topology.empty())
+  if (changes_weights || !put.topology.empty() || !change.remove.topology.empty())
     locate_all_hosts(context);
   return result;
 }
