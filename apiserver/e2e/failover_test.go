@@ -49,6 +49,8 @@ func TestALongPollLivesThroughAFailover(t *testing.T) {
 	status, job, _ := c.do("POST", "/api/v1/jobs", fmt.Sprintf(sleepJob, "held"), "")
 	require.Equal(t, http.StatusCreated, status)
 	path := fmt.Sprintf("/api/v1/jobs/%v", job["id"])
+	// Before its first event, the server cannot tell what a wait has missed, and ends it at once.
+	c.eventually(10*time.Second, "an event has come", func() bool { return c.metric("xce_apiserver_events_total") >= 1 })
 	_, _, header := c.do("GET", path, "", "")
 	victim := c.primary()
 	answered := make(chan map[string]any, 1)
