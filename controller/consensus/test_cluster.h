@@ -350,10 +350,14 @@ class TestCluster {
   }
 
   // The one ready leader, or nullptr.
+  // Of the newest term: a former leader may not have heard of its successor yet.
   TestNode* leader() {
+    TestNode* newest = nullptr;
     for (const auto& node : nodes_)
-      if (node->leads()) return node.get();
-    return nullptr;
+      if (node->leads() &&
+          (newest == nullptr || node->consensus->role().term > newest->consensus->role().term))
+        newest = node.get();
+    return newest;
   }
   TestNode* wait_for_leader() {
     EXPECT_TRUE(run_until([&] { return leader() != nullptr; }));
