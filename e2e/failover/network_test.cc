@@ -89,17 +89,23 @@ TEST_F(Cables, AStepOnTwoHostsOutlastsAnOutageOfTheSwitch) {
   const std::vector<std::string> env = {"XCE_MASTERS=" + cluster_->masters(),
                                         "XCE_TLS_CA=" + tls.ca, "XCE_TLS_CERT=" + tls.cert,
                                         "XCE_TLS_KEY=" + tls.key};
-  const std::string task = "echo begun >> tasks; until [ -e gate ]; do echo; sleep 0.2; done";
+  const std::string task =
+      "echo begun | tee -a tasks; until [ -e gate ]; do echo; sleep 0.2; done";
   const std::string script = absl::StrCat(
-      find_program("cli/xce"), " run --job $XCE_JOB_ID --tasks 2 -- sh -c '", task, "' >/dev/null");
+      find_program("cli/xce"), " run --job $XCE_JOB_ID --tasks 2 -- sh -c '", task, "' > heard");
   const Finished submitted = run("cli/xce",
                                  {"submit", "--quiet", "--nodes", "2", "--workdir", work,
                                   "--output", "out", "--", "sh", "-c", script},
                                  env);
   ASSERT_EQ(submitted.code, 0) << submitted.err;
   const uint64_t id = std::stoull(submitted.out);
-  ASSERT_TRUE(wait_until([&] { return read_file(work + "/tasks") == "begun\nbegun\n"; }, kLimit))
-      << read_file(work + "/out");
+  // Tasks start before their hosts reach the command, and a host that never has gives up after a
+  // minute (docs/start/guarantees.md). Output proves that both have reached it.
+  const auto both_are_heard = [&] {
+    const std::string heard = read_file(work + "/heard");
+    return heard.find("begun") != heard.rfind("begun");
+  };
+  ASSERT_TRUE(wait_until(both_are_heard, kLimit)) << read_file(work + "/out");
 
   for (int i = 0; i < kWorkers; ++i) ASSERT_TRUE(network_->pull(cluster_->worker_host(i)).ok());
   const auto has_ended = [&] { return client_->jobs()[id].state >= XCE_JOB_COMPLETED; };
