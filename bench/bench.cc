@@ -48,7 +48,11 @@ Beside* beside() {
 Run::Run(Settings s)
     : settings(std::move(s)),
       report(absl::StrCat("Three controllers on this machine, ",
-                          settings.tls ? "TLS between all" : "without TLS")) {}
+                          settings.tls ? "TLS between all" : "without TLS"),
+             [](const std::string& lines) {
+               fputs(lines.c_str(), stdout);
+               fflush(stdout);
+             }) {}
 
 void Run::failed(const std::string& what) {
   ++errors;
@@ -152,7 +156,7 @@ int main(int argc, char** argv) {
   std::string json;
   std::vector<std::string> only;
   app.add_flag("--quick", quick, "run fewer repetitions");
-  app.add_flag("--full", full, "run more repetitions, and test with a million pending jobs");
+  app.add_flag("--full", full, "run all benchmarks with more repetitions and a million pending jobs");
   int tls = 0;
   app.add_flag("--tls,!--no-tls", tls,
                "measure only with TLS, or only without TLS (default: both)");
@@ -180,12 +184,17 @@ int main(int argc, char** argv) {
                  "cut term transfer running end-to-end array memory listing kill-big history "
                  "report recovery pools etcd slurm, and the two parts of 'turns': host-turns "
                  "job-turns; 'growth' selects all of these: " +
-                     absl::StrJoin(xce::bench::growth::kRows, " "))
+                     absl::StrJoin(xce::bench::growth::kRows, " ") +
+                     "; 'all' selects every benchmark (default: " +
+                     absl::StrJoin(xce::bench::kDefaultRows, " ") + ")")
       ->delimiter(',');
   CLI11_PARSE(app, argc, argv);
   using xce::bench::Size;
   settings.size = quick ? Size::kQuick : full ? Size::kFull : Size::kNormal;
   settings.only.insert(only.begin(), only.end());
+  if (only.empty() && !full && settings.hosts == 0)
+    for (const char* row : xce::bench::kDefaultRows) settings.only.insert(row);
+  if (settings.only.count("all") != 0) settings.only.clear();
   if (settings.only.count("growth") != 0)
     for (const char* row : xce::bench::growth::kRows) settings.only.insert(row);
   if (settings.hosts != 0) {
@@ -210,8 +219,6 @@ int main(int argc, char** argv) {
       fprintf(stderr, "bench: nothing was measured; see --help for the list of benchmarks\n");
       return 2;
     }
-    fputs(run.report.table().c_str(), stdout);
-    fflush(stdout);
     errors += run.errors;
     absl::StrAppend(&runs, runs.empty() ? "" : ",", run.report.json());
   }

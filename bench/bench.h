@@ -84,6 +84,11 @@ void pools(Run* run);           // rows_pools.cc
 void etcd_beside(Run* run);     // rows_etcd.cc
 void slurm_beside(Run* run);    // rows_slurm.cc
 
+// Without --only or --full. With and without TLS, they take about five minutes on two cores.
+inline constexpr const char* kDefaultRows[] = {"durable-write", "submissions", "slurm",
+                                               "kill",          "stop",        "running",
+                                               "end-to-end",    "array",       "memory"};
+
 // The rows of many_hosts(), as --only names them.
 inline constexpr const char* kHostRows[] = {"fill",        "memory",  "idle",  "start", "jobs",
                                             "hosts",       "rest",    "kill",  "back",

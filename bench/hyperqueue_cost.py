@@ -1,9 +1,9 @@
 #!/usr/bin/python3 -B
 """Runs /bin/true in HyperQueue, and prints its CPU time per task in microseconds and tasks per second.
 
-Each figure is HyperQueue's best over several numbers of slots. It writes nothing to disk. No package
-registry has its standalone program, so its server and worker are threads of this process, which
-stays small because the worker forks it. The client is another process, and its CPU time and the time
+Each figure is HyperQueue's best over several numbers of slots. It writes nothing to disk. Its server
+and worker are threads of this process, which the worker forks for each task, so it is slower than
+the standalone program (hyperqueue_standalone.py). The client is another process, and its CPU time and the time
 to describe the tasks are left out. HyperQueue is installed from PyPI into ~/.cache/xce on first use.
 """
 

@@ -18,35 +18,35 @@ std::string number(double value) {
   return absl::StrFormat("%.*f", size >= 100 ? 0 : size >= 10 ? 1 : 2, value);
 }
 
+std::string lines_of(const Row& row) {
+  const bool measured = !row.unit.empty();
+  std::string out = absl::StrFormat(
+      "%-61s %s", row.what, measured ? absl::StrCat(number(row.value), " ", row.unit) : "skipped");
+  if (!row.detail.empty()) absl::StrAppend(&out, "  (", row.detail, ")");
+  if (!row.beside_is_target && (row.ratio || !row.beside.empty())) {
+    absl::StrAppendFormat(&out, "\n%61s ", "");
+    if (row.ratio) absl::StrAppend(&out, number(*row.ratio), " x ");
+    absl::StrAppend(&out, row.beside);
+  }
+  if (!row.bound.empty())
+    absl::StrAppendFormat(&out, "\n%61s %s%s", "", measured ? "bound by " : "", row.bound);
+  return out + "\n";
+}
+
 }  // namespace
 
-void Report::add(Row row) { rows_.push_back(std::move(row)); }
+void Report::add(Row row) {
+  if (rows_.empty()) show_(absl::StrCat("\n", title_, "\n\n"));
+  show_(lines_of(row));
+  rows_.push_back(std::move(row));
+}
 
 void Report::skip(const std::string& id, const std::string& what, const std::string& why) {
   Row row;
   row.id = id;
   row.what = what;
   row.bound = why;
-  rows_.push_back(std::move(row));
-}
-
-std::string Report::table() const {
-  std::string out = absl::StrCat("\n", title_, "\n");
-  for (const Row& row : rows_) {
-    const bool measured = !row.unit.empty();
-    absl::StrAppendFormat(&out, "\n%-61s %s", row.what,
-                          measured ? absl::StrCat(number(row.value), " ", row.unit) : "skipped");
-    if (!row.detail.empty()) absl::StrAppend(&out, "  (", row.detail, ")");
-    if (!row.beside_is_target && (row.ratio || !row.beside.empty())) {
-      absl::StrAppendFormat(&out, "\n%61s ", "");
-      if (row.ratio) absl::StrAppend(&out, number(*row.ratio), " x ");
-      absl::StrAppend(&out, row.beside);
-    }
-    if (!row.bound.empty())
-      absl::StrAppendFormat(&out, "\n%61s %s%s", "", measured ? "bound by " : "", row.bound);
-  }
-  out += "\n";
-  return out;
+  add(std::move(row));
 }
 
 std::string Report::json() const {

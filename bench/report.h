@@ -2,6 +2,7 @@
 #ifndef XCE_BENCH_REPORT_H_
 #define XCE_BENCH_REPORT_H_
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,17 +27,19 @@ struct Row {
 
 class Report {
  public:
-  explicit Report(std::string title) : title_(std::move(title)) {}
+  // `show` gets the title with the first row, and the lines of each row as soon as it is added.
+  Report(std::string title, std::function<void(const std::string&)> show)
+      : title_(std::move(title)), show_(std::move(show)) {}
   void add(Row row);
   // A row that could not be measured, and why (for example: how to install what is missing).
   void skip(const std::string& id, const std::string& what, const std::string& why);
   bool empty() const { return rows_.empty(); }
 
-  std::string table() const;
   std::string json() const;
 
  private:
   const std::string title_;
+  const std::function<void(const std::string&)> show_;
   std::vector<Row> rows_;
 };
 

@@ -45,7 +45,8 @@ struct RoleTimes {  // CPU time so far, in microseconds
 struct Throughput {
   double cpu_us = 0;  // per job, without the command's own
   double per_s = 0;
-  std::string shares;  // of the CPU time
+  std::string shares;     // of the CPU time
+  std::string peer = {};  // its name; empty for XCE
 };
 
 // The CPU time to start `true` and wait for it.
@@ -114,10 +115,28 @@ std::optional<Throughput> run_on_peer(Run* run, const std::string& id, const cha
   return peer;
 }
 
-std::optional<Throughput> run_on_hyperqueue(Run* run, const char* shape, int count,
-                                            double command_us) {
-  return run_on_peer(run, "cost-hq", "bench/hyperqueue_cost.py", {shape, absl::StrCat(count)},
-                     command_us);
+std::optional<Throughput> run_on_python_hyperqueue(Run* run, const char* shape, int count,
+                                                   double command_us) {
+  auto peer = run_on_peer(run, "cost-hq", "bench/hyperqueue_cost.py", {shape, absl::StrCat(count)},
+                          command_us);
+  if (peer) peer->peer = "HyperQueue inside Python (slower than its standalone program)";
+  return peer;
+}
+
+// Separate jobs have no such measurement: hq starts a process for each, and XCE's clients do not.
+std::optional<Throughput> run_array_on_hyperqueue(Run* run, int count, double command_us) {
+  if (e2e::run("/bin/sh", {"-c", "command -v hq"}).code != 0)
+    return run_on_python_hyperqueue(run, "array", count, command_us);
+  auto peer = run_on_peer(run, "cost-hq", "bench/hyperqueue_standalone.py", {absl::StrCat(count)},
+                          command_us);
+  if (peer) peer->peer = "standalone HyperQueue";
+  return peer;
+}
+
+void compare_rate(Row* row, const std::optional<Throughput>& hyperqueue) {
+  if (!hyperqueue) return;
+  row->beside = absl::StrFormat("%s, %.0f /s", hyperqueue->peer, hyperqueue->per_s);
+  row->ratio = row->value / hyperqueue->per_s;
 }
 
 void add_cost_row(Run* run, Row row, const Throughput& ours,
@@ -126,9 +145,9 @@ void add_cost_row(Run* run, Row row, const Throughput& ours,
   row.unit = "us";
   row.detail = absl::StrFormat("%s; without the command's %.0f", ours.shares, command_us);
   if (hyperqueue) {
-    absl::StrAppendFormat(&row.detail, "; with it %.2f x HyperQueue",
+    absl::StrAppendFormat(&row.detail, "; with it %.2f x the peer",
                           (ours.cpu_us + command_us) / (hyperqueue->cpu_us + command_us));
-    row.beside = absl::StrFormat("HyperQueue, %.0f us", hyperqueue->cpu_us);
+    row.beside = absl::StrFormat("%s, %.0f us", hyperqueue->peer, hyperqueue->cpu_us);
     row.ratio = ours.cpu_us / hyperqueue->cpu_us;
     row.target = "<= 0.7 x";
     row.met = *row.ratio <= 0.7;
@@ -141,7 +160,7 @@ void add_slurm_row(Run* run, double command_us) {
   if (geteuid() != 0 || access("/usr/sbin/slurmd", X_OK) != 0)
     return run->report.skip(row.id, row.what,
                             "needs root, and apt-get install slurmctld slurmd slurm-client munge");
-  const auto slurm = run_on_peer(run, row.id, "bench/slurm.sh", {"128", "cost"}, command_us);
+  const auto slurm = run_on_peer(run, row.id, "bench/slurm.sh", {"128"}, command_us);
   if (!slurm) return;
   row.value = slurm->cpu_us;
   row.beside = "fork+exec+wait of the command";
@@ -174,14 +193,11 @@ void measure_short_jobs(Run* run, Cluster* cluster) {
       });
     for (std::thread& thread : threads) thread.join();
   });
-  const auto hyperqueue = run_on_hyperqueue(run, "jobs", count, command_us);
+  const auto hyperqueue = run_on_python_hyperqueue(run, "jobs", count, command_us);
   add_cost_row(run, {"cost", "CPU time of all daemons per true job"}, ours, hyperqueue, command_us);
   add_slurm_row(run, command_us);
   Row row{"end-to-end", absl::StrCat(count, " true jobs on one worker"), ours.per_s, "jobs/s"};
-  if (hyperqueue) {
-    row.beside = absl::StrFormat("HyperQueue, %.0f /s", hyperqueue->per_s);
-    row.ratio = ours.per_s / hyperqueue->per_s;
-  }
+  compare_rate(&row, hyperqueue);
   run->report.add(std::move(row));
 }
 
@@ -197,12 +213,11 @@ void measure_short_array(Run* run, Cluster* cluster) {
   const Throughput ours = run_on_xce(run, cluster, count, command_us, [&] {
     if (client::write(client->ctx(), array) < 0) run->failed("the array was refused");
   });
-  const auto hyperqueue = run_on_hyperqueue(run, "array", count, command_us);
+  const auto hyperqueue = run_array_on_hyperqueue(run, count, command_us);
   Row row{"array", absl::StrCat("an array of ", count, " true tasks"), ours.per_s, "tasks/s"};
   row.detail = absl::StrFormat("%.2f x xargs -P", ours.per_s / xargs_per_s(run, count));
-  if (hyperqueue) {
-    row.beside = absl::StrFormat("HyperQueue, %.0f /s", hyperqueue->per_s);
-    row.ratio = ours.per_s / hyperqueue->per_s;
+  compare_rate(&row, hyperqueue);
+  if (row.ratio) {
     row.target = ">= 1.5 x";
     row.met = *row.ratio >= 1.5;
   }

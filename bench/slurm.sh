@@ -1,11 +1,8 @@
 #!/bin/bash
-# slurm.sh N CLIENTS: submits N held jobs with sbatch, CLIENTS at a time, to a private Slurm
-# controller on this machine; prints jobs per second. As root: it runs in namespaces of its own, in
-# which only the loopback is up, and everything ends with it. No slurmd is needed for held jobs.
-# slurm.sh N cost: runs N jobs of `true`; prints the processor time of the daemons and the jobs, in
-# microseconds a job.
+# slurm.sh N: runs N jobs of `true` in a private Slurm, and prints the CPU time of the daemons and
+# the jobs, in microseconds per job. It needs root, for namespaces that end with it.
 set -euo pipefail
-n=$1 clients=$2
+n=$1
 if [ -z "${XCE_SLURM_DIR:-}" ]; then
   XCE_SLURM_DIR=$(mktemp -d "${TMPDIR:-/tmp}/slurm.XXXXXX")
   trap 'rm -rf "$XCE_SLURM_DIR"' EXIT
@@ -75,17 +72,10 @@ until_true() { # COMMAND...: within 20 s
 until_true test -S munge/s
 slurmctld -D -i -f "$SLURM_CONF" >ctl.out 2>&1 &
 until_true sbatch -H -Q -o /dev/null --wrap true
-if [ "$clients" = cost ]; then
-  # Of all processes here and those that they have waited for.
-  ticks() { { cat /proc/[0-9]*/stat 2>/dev/null || true; } | sed 's/.*) //' | awk '{ sum += $12 + $13 + $14 + $15 } END { print sum }'; }
-  slurmd -D -N n1 -f "$SLURM_CONF" >slurmd.out 2>&1 &
-  timeout 60 sbatch --wait -Q -o /dev/null --wrap true
-  before=$(ticks)
-  timeout 150 sbatch --wait -Q -o /dev/null --array "1-$n" --wrap 'exec /bin/true'
-  echo $((($(ticks) - before) * 1000000 / $(getconf CLK_TCK) / n))
-  exit
-fi
-begin=$EPOCHREALTIME
-seq "$n" | xargs -P "$clients" -I {} sbatch -H -Q -o /dev/null --wrap true >/dev/null
-end=$EPOCHREALTIME
-awk -v n="$n" -v b="$begin" -v e="$end" 'BEGIN { printf "%.1f\n", n / (e - b) }'
+# Of all processes here and those that they have waited for.
+ticks() { { cat /proc/[0-9]*/stat 2>/dev/null || true; } | sed 's/.*) //' | awk '{ sum += $12 + $13 + $14 + $15 } END { print sum }'; }
+slurmd -D -N n1 -f "$SLURM_CONF" >slurmd.out 2>&1 &
+timeout 60 sbatch --wait -Q -o /dev/null --wrap true
+before=$(ticks)
+timeout 150 sbatch --wait -Q -o /dev/null --array "1-$n" --wrap 'exec /bin/true'
+echo $((($(ticks) - before) * 1000000 / $(getconf CLK_TCK) / n))
