@@ -14,6 +14,7 @@
 #include "frontend/text/labels.h"
 #include "model/codes/worker.h"
 #include "model/types/host_names.h"
+#include "model/types/topology.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/reservation_words.h"
