@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <csignal>
+#include <map>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
+#include "frontend/session/job_records.h"
 #include "frontend/text/labels.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/rights.h"
@@ -20,6 +23,13 @@ using ControlTargets = std::vector<const Resolved*>;
 constexpr size_t kMaxSeparateRequests = 100;
 constexpr size_t kJobsPerRequest = 500;  // the controllers' limit for changes of resources
 
+std::vector<JobId> ids_of(const ControlTargets& targets) {
+  std::vector<JobId> ids;
+  ids.reserve(targets.size());
+  for (const Resolved* target : targets) ids.push_back(target->id);
+  return ids;
+}
+
 class JobController {
  public:
   JobController(Session* session, const ControlRequest& request)
@@ -29,13 +39,10 @@ class JobController {
     ControlTargets jobs;
     ControlTargets arrays;
     for (const Resolved& target : targets) (target.array ? arrays : jobs).push_back(&target);
-    const size_t size = batch_size(jobs.size());
-    ControlTargets batch;
-    for (const Resolved* job : jobs) {
-      batch.push_back(job);
-      if (batch.size() == size) send_batch(std::exchange(batch, {}));
-    }
-    if (!batch.empty()) send_batch(batch);
+    if (needs_alike_batches(jobs.size()))
+      send_alike(jobs);
+    else
+      send_all(jobs, batch_size(jobs.size()));
     for (const Resolved* array : arrays) send_array(*array);
     if (!skipped_.empty()) {
       request_.on_error(*skipped_[0],
@@ -53,11 +60,58 @@ class JobController {
            (control.signal == 0 || control.signal == SIGKILL);
   }
 
+  bool signals_steps() const { return request_.control.signal_to == SignalTo::kSteps; }
+
   // A job in a request of its own gets its own answer. Jobs are killed together, so that the end of
-  // one does not start another. A job without steps to signal would look like a refusal in a batch.
+  // one does not start another.
   size_t batch_size(size_t jobs) const {
-    if (!request_.op_key.empty() || request_.control.signal_to == SignalTo::kSteps) return 1;
+    if (!request_.op_key.empty()) return 1;
     return kills() || jobs > kMaxSeparateRequests ? kJobsPerRequest : 1;
+  }
+
+  // In a mixed batch, a job without steps to signal would look like a refusal.
+  bool needs_alike_batches(size_t jobs) const {
+    return batch_size(jobs) > 1 && !kills() && (request_.reports_each_refusal || signals_steps());
+  }
+
+  // The submit filter renews the memory limit of a job's retries only in a request for that job.
+  bool needs_own_request(const Job& job) const {
+    constexpr uint32_t kMemory =
+        bit_of(JobChange::memory_mb) | bit_of(JobChange::memory_per_cpu_mb);
+    return (request_.control.modify_mask & kMemory) != 0 &&
+           job.spec.recovery->retry_memory_percent != 0;
+  }
+
+  void send_all(const ControlTargets& jobs, size_t size) {
+    ControlTargets batch;
+    for (const Resolved* job : jobs) {
+      batch.push_back(job);
+      if (batch.size() == size) send_batch(std::exchange(batch, {}));
+    }
+    if (!batch.empty()) send_batch(batch);
+  }
+
+  // Batches the jobs that agree in what decides most refusals: the state and the caller's rights.
+  void send_alike(const ControlTargets& jobs) {
+    using Kind = std::tuple<JobState, bool, std::string, std::string>;
+    std::map<Kind, ControlTargets> groups;
+    std::map<JobId, ControlTargets*> group_of;
+    const absl::Status read =
+        for_each_record(session_, ids_of(jobs), [&](JobId id, const Job& job) {
+          if (needs_own_request(job)) return;
+          modify_indices_[id] = job.modify_index;
+          group_of[id] =
+              &groups[{job.state, job.admin_suspend, job.spec.user, job.spec.account.get()}];
+        });
+    if (!read.ok()) return fail(*jobs[0], read);
+    ControlTargets others;
+    for (const Resolved* job : jobs) {
+      const auto group = group_of.find(job->id);
+      (group == group_of.end() ? &others : group->second)->push_back(job);
+    }
+    // Waiting jobs come first. Otherwise one could start on the hosts that the control has freed.
+    for (const auto& [kind, group] : groups) send_all(group, kJobsPerRequest);
+    send_all(others, 1);
   }
 
   static std::string words_for(const ControlTargets& targets) {
@@ -69,8 +123,7 @@ class JobController {
     const Resolved& first = *targets[0];
     JobControl control = request_.control;
     control.whole_array = first.array;
-    control.ids.clear();
-    for (const Resolved* target : targets) control.ids.push_back(target->id);
+    control.ids = ids_of(targets);
     std::string key = request_.op_key;
     if (request_.key_is_per_job) absl::StrAppend(&key, "/", first.text, first.array ? "[]" : "");
     Result result;
@@ -109,22 +162,47 @@ class JobController {
     if (!result.ok()) {
       const absl::Status& error = result.status();
       // A submit filter that rejects one job refuses the whole request, with this code.
-      const bool separately =
-          batch.size() <= kMaxSeparateRequests || absl::IsPermissionDenied(error);
+      const bool separately = batch.size() <= kMaxSeparateRequests ||
+                              request_.reports_each_refusal || absl::IsPermissionDenied(error);
       if (batch.size() == 1 || !separately || absl::IsUnavailable(error) ||
           absl::IsUnknown(error)) {
         return fail(*batch[0], error);
       }
-      for (const Resolved* job : batch) send_batch({job});
-      return;
+      return send_all(batch, 1);
     }
     const bool has_message = !result->message.empty();
-    if (batch.size() > 1 && result->count < batch.size() && has_message) {
+    if (batch.size() > 1 && result->count < batch.size() && has_message && !signals_steps()) {
       if (kills()) return kill_survivors(batch);
+      if (request_.reports_each_refusal) return resend_unchanged(batch, *result);
       return fail_partly(*batch[0], absl::StrCat(batch.size(), " jobs"), *result);
     }
     if (has_message && !kills()) outcome_.notices.push_back(printable(result->message.text()));
     outcome_.accepted.insert(outcome_.accepted.end(), batch.begin(), batch.end());
+  }
+
+  // Asks again about each job that the batch did not change. A changed job is never sent again,
+  // because a second requeue or signal would take effect too.
+  void resend_unchanged(const ControlTargets& batch, const Result& result) {
+    const std::vector<JobId> ids = ids_of(batch);
+    std::set<JobId> changed(ids.begin(), ids.end());
+    const absl::Status read = for_each_record(session_, ids, [&](JobId id, const Job& job) {
+      if (job.modify_index == modify_indices_.at(id)) changed.erase(id);
+    });
+    if (!read.ok() || changed.size() != result.count)
+      return fail_partly(*batch[0], absl::StrCat(batch.size(), " jobs"), result);
+    add_notice_of_change(result);
+    for (const Resolved* job : batch) {
+      if (changed.count(job->id) != 0)
+        outcome_.accepted.push_back(job);
+      else
+        send_batch({job});
+    }
+  }
+
+  // Other messages are about jobs that the control did not change.
+  void add_notice_of_change(const Result& result) {
+    if (result.message.is(code::kRaisedPriorityLost, code::kQueueLeftOut))
+      outcome_.notices.push_back(printable(result.message.text()));
   }
 
   // A job that a kill did not change may have been refused, or may just have ended.
@@ -187,10 +265,7 @@ class JobController {
     if (result->count < *tasks && !result->message.empty()) {
       return fail_partly(array, absl::StrCat(*tasks, " tasks of array ", array.text), *result);
     }
-    // Other messages are about tasks that the command does not apply to.
-    if (result->message.is(code::kRaisedPriorityLost, code::kQueueLeftOut)) {
-      outcome_.notices.push_back(printable(result->message.text()));
-    }
+    add_notice_of_change(*result);
     outcome_.accepted.push_back(&array);
   }
 
@@ -200,6 +275,7 @@ class JobController {
   ControlOutcome outcome_;
   bool unreachable_ = false;
   ControlTargets skipped_;
+  std::map<JobId, uint64_t> modify_indices_;  // as send_alike() has read them
 };
 
 }  // namespace

@@ -19,6 +19,9 @@ struct ControlRequest {
   // Gets each error, with the job that it is about, or the first of them.
   std::function<void(const Resolved& job, const absl::Status& error)> on_error;
   bool key_is_per_job = true;  // false, for a single target: another job with this key is refused
+  // Each refused job gets an error of its own, however many jobs there are. That costs a request per
+  // refusal. Refusals share an error only if other changes to their batch hide which jobs they are.
+  bool reports_each_refusal = false;
 };
 
 struct ControlOutcome {

@@ -6,20 +6,24 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/job_records.h"
 #include "model/fit/parts.h"
 #include "slurm/commands/whole_array.h"
 
 namespace xce::slurm {
+namespace {
 
-absl::Status list_chosen_jobs(cli::Session& session, const Choice& choice, const cli::Resolved* of,
-                              bool started, std::vector<cli::Resolved>* to,
-                              std::vector<NamedPart>* later, size_t limit) {
+JobFilter filter_of_unfinished(const Choice& choice) {
   JobFilter filter = choice.filter();
   filter.states &= kAliveStates;
   if (filter.states == 0) filter.states = kAliveStates;
   filter.steps = Steps::kNone;
-  if (of != nullptr && of->array) filter.array_id = of->id;
-  if (of != nullptr && !of->array) filter.ids = {of->id};
+  return filter;
+}
+
+absl::Status add_chosen_jobs(cli::Session& session, const Choice& choice, const JobFilter& filter,
+                             bool started, std::vector<cli::Resolved>* to,
+                             std::vector<NamedPart>* later, size_t limit) {
   // Otherwise an array is cancelled with one request, unless the choice takes only a part of it.
   const bool by_task = started || !choice.states.empty() || choice.hosts || !filter.ids.empty();
   const auto add_tasks = [to, limit](JobId first, uint32_t count, JobState state, bool recurs) {
@@ -59,6 +63,37 @@ absl::Status list_chosen_jobs(cli::Session& session, const Choice& choice, const
   }
   std::stable_sort(to->begin() + earlier, to->end(),
                    [](const cli::Resolved& a, const cli::Resolved& b) { return a.id < b.id; });
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status list_chosen_jobs(cli::Session& session, const Choice& choice, const cli::Resolved* of,
+                              bool started, std::vector<cli::Resolved>* to,
+                              std::vector<NamedPart>* later, size_t limit) {
+  JobFilter filter = filter_of_unfinished(choice);
+  if (of != nullptr && of->array) filter.array_id = of->id;
+  if (of != nullptr && !of->array) filter.ids = {of->id};
+  return add_chosen_jobs(session, choice, filter, started, to, later, limit);
+}
+
+absl::Status list_chosen_among(cli::Session& session, const Choice& choice,
+                               const std::vector<cli::Resolved>& jobs, bool started,
+                               std::vector<cli::Resolved>* to, std::vector<NamedPart>* later) {
+  std::vector<JobFilter> filters;
+  for (const cli::Resolved& job : jobs) {
+    // A reply is sorted by ID, so only rising IDs share a request.
+    const bool continues = !job.array && !filters.empty() && !filters.back().ids.empty() &&
+                           filters.back().ids.back() < job.id &&
+                           filters.back().ids.size() < cli::kIdsPerRead;
+    if (!continues) filters.push_back(filter_of_unfinished(choice));
+    if (job.array)
+      filters.back().array_id = job.id;
+    else
+      filters.back().ids.push_back(job.id);
+  }
+  for (const JobFilter& filter : filters)
+    RETURN_IF_ERROR(add_chosen_jobs(session, choice, filter, started, to, later, SIZE_MAX));
   return absl::OkStatus();
 }
 

@@ -23,6 +23,11 @@ absl::Status list_chosen_jobs(cli::Session& session, const Choice& choice, const
                               bool started, std::vector<cli::Resolved>* to,
                               std::vector<NamedPart>* later, size_t limit = SIZE_MAX);
 
+// The same for each of these jobs and arrays, in their order, with few requests.
+absl::Status list_chosen_among(cli::Session& session, const Choice& choice,
+                               const std::vector<cli::Resolved>& jobs, bool started,
+                               std::vector<cli::Resolved>* to, std::vector<NamedPart>* later);
+
 // "17_3" for XCE's "17[3]".
 std::string slurm_id(const std::string& job);
 

@@ -149,8 +149,9 @@ class Canceller {
       complain_of(target.text, refusal_words(error, Why::kNone));
       code_ = 1;
     };
-    const cli::ControlOutcome outcome =
-        cli::control_jobs(session_, {control_, "cancel", "", on_error}, chosen);
+    cli::ControlRequest request{control_, "cancel", "", on_error};
+    request.reports_each_refusal = true;
+    const cli::ControlOutcome outcome = cli::control_jobs(session_, request, chosen);
     if (!given_.has("quiet")) cli::report_ended_series(session_, outcome.accepted);
     return code_;
   }
@@ -221,8 +222,13 @@ absl::StatusOr<Selection> select_jobs(cli::Session& session, const Given& given,
   NamedJobs chosen;
   if (given.words.empty())
     RETURN_IF_ERROR(list_chosen_jobs(session, choice, nullptr, signals, &targets, &chosen.parts));
+  if (chooses(given)) {
+    RETURN_IF_ERROR(
+        list_chosen_among(session, choice, found.jobs, signals, &targets, &chosen.parts));
+    found.jobs.clear();
+  }
   for (const cli::Resolved& job : found.jobs) {
-    if (chooses(given) || (job.array && signals))
+    if (job.array && signals)
       RETURN_IF_ERROR(list_chosen_jobs(session, choice, &job, signals, &targets, &chosen.parts));
     else
       targets.push_back(

@@ -18,6 +18,7 @@
 #include "frontend/review/review.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
+#include "frontend/session/job_records.h"
 #include "frontend/session/series.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -39,6 +40,7 @@
 #include "slurm/commands/reservation_settings.h"
 #include "slurm/commands/scontrol_reboot.h"
 #include "slurm/commands/scontrol_show.h"
+#include "slurm/commands/update_plan.h"
 #include "slurm/commands/whole_array.h"
 #include "slurm/display/choice.h"
 #include "slurm/display/format.h"
@@ -61,6 +63,7 @@ using cli::Session;
 using cli::Setting;
 using Words = std::vector<std::string>;
 using Settings = std::vector<Setting>;
+using JobList = std::vector<cli::Resolved>;
 
 constexpr int kSettleMs = 20000;  // for hosts to stop a job, or to let it go on
 constexpr int kLookMs = 50;
@@ -95,22 +98,62 @@ int change(Session& session, const std::string& call, const Op& op) {
   return report_write(call, op, done.status());
 }
 
+// Reads the records of the jobs, and of the tasks of the arrays.
+absl::Status read_records(Session& session, const JobList& jobs,
+                          const std::function<void(JobId id, const Job& record)>& each) {
+  std::vector<JobId> ids;
+  for (const cli::Resolved& job : jobs) {
+    if (!job.array) {
+      ids.push_back(job.id);
+      continue;
+    }
+    RETURN_IF_ERROR(session.all_jobs(filter_of(job), [&](const Job& record) {
+      for (JobId id = record.id; record.stands_for(id); ++id) each(id, record);
+      return true;
+    }));
+  }
+  return cli::for_each_record(session, std::move(ids), each);
+}
+
+// Until their hosts have suspended or resumed the jobs.
+void wait_until_settled(Session& session, JobList jobs) {
+  const long long until = cli::steady_ms() + kSettleMs;
+  while (cli::steady_ms() < until) {
+    JobList unsettled;
+    const absl::Status read = read_records(session, jobs, [&](JobId id, const Job& now) {
+      const bool suspended = now.state == JobState::kSuspended;
+      if (has_hosts(now.state) && now.desired != Desired::kKill &&
+          suspended != (now.desired == Desired::kSuspend))
+        unsettled.push_back({"", id});
+    });
+    if (read.ok()) jobs = std::move(unsettled);
+    if (jobs.empty()) return;
+    cli::sleep_ms(kLookMs);
+  }
+}
+
 // Applies the control to each of the jobs. Returns the exit code.
 int change_jobs(Session& session, const std::string& call, const JobControl& control,
-                const std::vector<cli::Resolved>& jobs) {
+                const JobList& jobs) {
   int code = 0;
   const auto on_error = [&](const cli::Resolved&, const absl::Status& error) {
     code = report_write(call, control, error);
   };
   const cli::JobReview review(session, jobs, /*quiet=*/control.modify_mask == 0);
-  const cli::ControlOutcome outcome =
-      cli::control_jobs(session, {control, "change", "", on_error}, jobs);
+  cli::ControlRequest request{control, "change", "", on_error};
+  request.reports_each_refusal = true;
+  const cli::ControlOutcome outcome = cli::control_jobs(session, request, jobs);
   if (outcome.changed != 0) review.report();
   if (control.action == JobAction::kKill && isatty(STDERR_FILENO) == 1)
     cli::report_ended_series(session, outcome.accepted);
   // Other actions' notices say that nothing had to be done, which Slurm does not report.
   if (control.action == JobAction::kModify)
     for (const std::string& notice : outcome.notices) cli::complain("warning: " + notice);
+  if (control.action == JobAction::kSuspend || control.action == JobAction::kResume) {
+    JobList accepted;
+    for (const cli::Resolved* job : outcome.accepted) accepted.push_back(*job);
+    wait_until_settled(session, std::move(accepted));
+  }
   return code;
 }
 
@@ -124,10 +167,9 @@ int with_cluster(const std::string& call, const std::function<absl::StatusOr<int
 
 // ---- jobs
 
-// Calls `each` for every job, array and task of the lists. Gives the exit code.
-absl::StatusOr<int> each_job(Session& session, const Words& lists,
-                             const std::function<int(const cli::Resolved& job)>& each,
-                             bool whole_arrays = false) {
+// Finds every job, array and task of the lists, and reports the others. Returns the exit code.
+absl::StatusOr<int> find_jobs(Session& session, const Words& lists, JobList* jobs,
+                              bool whole_arrays = false) {
   std::vector<StepRef> refs;
   int code = 0;
   for (const std::string& list : lists) {
@@ -138,39 +180,26 @@ absl::StatusOr<int> each_job(Session& session, const Words& lists,
       refs.push_back(one);
     }
   }
-  ASSIGN_OR_RETURN(const NamedJobs named, resolve_refs(session, refs, IdUse::kControl));
+  ASSIGN_OR_RETURN(NamedJobs named, resolve_refs(session, refs, IdUse::kControl));
   for (const std::string& job : named.missing)
     code = complain("Invalid job id specified for job " + job);
-  for (const cli::Resolved& job : named.jobs) code = std::max(code, each(job));
-  for (const NamedPart& part : named.parts)  // the first one stands for its job
-    code = std::max(code, part.number == 0 ? each(part.whole()) : refuse_for_part(part));
-  return code;
-}
-
-// Until its hosts have suspended the job, or let it go on.
-void wait_until_settled(Session& session, const cli::Resolved& job) {
-  const long long until = cli::steady_ms() + kSettleMs;
-  while (cli::steady_ms() < until) {
-    bool settled = true;
-    const absl::Status read = session.all_jobs(filter_of(job), [&](const Job& now) {
-      const bool suspended = now.state == JobState::kSuspended;
-      settled = !has_hosts(now.state) || now.desired == Desired::kKill ||
-                suspended == (now.desired == Desired::kSuspend);
-      return settled;
-    });
-    if (settled && read.ok()) return;
-    cli::sleep_ms(kLookMs);
+  *jobs = std::move(named.jobs);
+  for (const NamedPart& part : named.parts) {
+    if (part.number == 0)  // the first one stands for its job
+      jobs->push_back(part.whole());
+    else
+      code = std::max(code, refuse_for_part(part));
   }
+  return code;
 }
 
 // Applies the control to the jobs that the filter selects and `wanted` accepts. Returns the exit
 // code.
 int control_all(Session& session, const std::string& call, const JobFilter& filter,
-                const JobControl& control,
-                const std::function<bool(const Job&)>& wanted = nullptr) {
+                const JobControl& control, const std::function<bool(const Job&)>& wanted) {
   std::vector<cli::Resolved> jobs;
   const absl::Status read = session.all_jobs(filter, [&](const Job& job) {
-    for (JobId id = job.id; id < job.id + job.tasks && (!wanted || wanted(job)); ++id)
+    for (JobId id = job.id; id < job.id + job.tasks && wanted(job); ++id)
       jobs.push_back({absl::StrCat(id), id, false, job.state});
     return true;
   });
@@ -212,20 +241,37 @@ absl::Status add_jobs_named(Session& session, const std::string& name, Words* id
   return found.empty() ? absl::NotFoundError("") : absl::OkStatus();
 }
 
-// A hold on another user's job is an administrator's hold, which is not what uhold asks for. Returns
-// the exit code.
-int check_user_hold(Session& session, const std::string& call, const cli::Resolved& target) {
-  std::string owner;
-  const absl::Status read = session.all_jobs(filter_of(target), [&owner](const Job& job) {
-    owner = job.spec.user;
-    return false;
-  });
-  if (!read.ok()) return complain(call, read);
-  const AccessInfo access = cli::read_access(session).value_or(AccessInfo());
-  if (owner.empty() || owner == client::caller_name(access)) return 0;
-  return complain(absl::StrCat("uhold works only on your own jobs, but job ", target.text,
-                               " belongs to ", cli::printable(owner), "; run it as that user, or use ",
-                               "'scontrol hold', which the owner may be unable to release"));
+// A hold on another user's job is an administrator's hold, which is not what uhold asks for. Removes
+// those jobs from the list, and returns the exit code.
+absl::StatusOr<int> refuse_jobs_of_others(Session& session, JobList* jobs) {
+  std::map<JobId, std::string> owners;  // by job or array
+  RETURN_IF_ERROR(read_records(session, *jobs, [&owners](JobId id, const Job& job) {
+    owners[id] = job.spec.user;
+    if (job.array_id != 0) owners[job.array_id] = job.spec.user;
+  }));
+  const std::string caller = client::caller_name(cli::read_access(session).value_or(AccessInfo()));
+  int code = 0;
+  for (cli::Resolved& job : std::exchange(*jobs, {})) {
+    const std::string& owner = owners[job.id];
+    if (owner.empty() || owner == caller)
+      jobs->push_back(std::move(job));
+    else
+      code = complain(absl::StrCat("uhold works only on your own jobs, but job ", job.text,
+                                   " belongs to ", cli::printable(owner),
+                                   "; run it as that user, or use 'scontrol hold', which the owner "
+                                   "may be unable to release"));
+  }
+  return code;
+}
+
+// The jobs and tasks that have started and not completed.
+absl::StatusOr<JobList> incomplete_jobs(Session& session, const JobList& jobs) {
+  JobList found;
+  RETURN_IF_ERROR(read_records(session, jobs, [&found](JobId id, const Job& job) {
+    if (job.state != JobState::kCompleted && !is_waiting(job.state) && job.spec.step == nullptr)
+      found.push_back({absl::StrCat(id), id, false, job.state});
+  }));
+  return found;
 }
 
 bool is_job_id_key(const std::string& key) {
@@ -257,21 +303,19 @@ int control_jobs(const Words& words) {
   if (lists.empty() && names.empty()) return complain("specify at least one job");
   return with_cluster(call, [&](Session& session) -> absl::StatusOr<int> {
     for (const std::string& name : names) RETURN_IF_ERROR(add_jobs_named(session, name, &lists));
-    return each_job(session, lists, [&](const cli::Resolved& job) {
-      if (as_owner && check_user_hold(session, call, job) != 0) return 1;
-      JobControl control;
-      control.action = action;
-      control.lend_cpus = action == JobAction::kSuspend;
-      if (incomplete) {
-        JobFilter filter = filter_of(job);
-        filter.states = ~(bit_of(JobState::kCompleted) | kWaitingStates) & ((1U << kJobStates) - 1);
-        return control_all(session, call, filter, control);
-      }
-      const int code = change_jobs(session, call, control, {job});
-      if (code == 0 && (action == JobAction::kSuspend || action == JobAction::kResume))
-        wait_until_settled(session, job);
-      return code;
-    });
+    JobList jobs;
+    ASSIGN_OR_RETURN(int code, find_jobs(session, lists, &jobs));
+    if (as_owner) {
+      ASSIGN_OR_RETURN(const int refused, refuse_jobs_of_others(session, &jobs));
+      code = std::max(code, refused);
+    }
+    if (incomplete) {
+      ASSIGN_OR_RETURN(jobs, incomplete_jobs(session, jobs));
+    }
+    JobControl control;
+    control.action = action;
+    control.lend_cpus = action == JobAction::kSuspend;
+    return std::max(code, change_jobs(session, call, control, jobs));
   });
 }
 
@@ -289,18 +333,17 @@ int update_jobs(const std::string& ids, const Settings& settings) {
                                 {"StdIn", "StdOut", "StdErr", "WorkDir", "StartTime"});
     warn_on_terminal(doubts);
     suggest_resources_on_terminal(session, *update->spec());
-    const auto update_one = [&](const cli::Resolved& target) {
-      const auto controls = controls_for_update(session, *update, release, target);
-      if (absl::IsFailedPrecondition(controls.status()))
-        return complain(std::string(controls.status().message()));
-      if (!controls.ok()) return complain(kCall, controls.status());
-      int code = 0;
-      for (const JobControl& control : *controls)
-        code = std::max(code, change_jobs(session, kCall, control, {target}));
-      return code;
-    };
     const bool throttles = (update->for_job({}).modify_mask & bit_of(JobChange::array_limit)) != 0;
-    return each_job(session, {ids}, update_one, throttles);
+    JobList jobs;
+    ASSIGN_OR_RETURN(int code, find_jobs(session, {ids}, &jobs, throttles));
+    ASSIGN_OR_RETURN(const UpdatePlan plan, plan_update(session, *update, release, jobs));
+    for (const absl::Status& error : plan.errors)
+      code = absl::IsFailedPrecondition(error) ? complain(std::string(error.message()))
+                                               : complain(kCall, error);
+    for (const UpdateGroup& group : plan.groups)
+      for (const JobControl& control : group.controls)
+        code = std::max(code, change_jobs(session, kCall, control, group.targets));
+    return code;
   });
 }
 
@@ -368,11 +411,8 @@ int put_on_top(const Words& words) {
       if (!read.ok()) return complain(kCall, read);
       return control.modify.priority == own ? 0 : change(session, kCall, control);
     };
-    std::vector<cli::Resolved> targets;
-    ASSIGN_OR_RETURN(int code, each_job(session, words, [&targets](const cli::Resolved& target) {
-                       targets.push_back(target);
-                       return 0;
-                     }));
+    JobList targets;
+    ASSIGN_OR_RETURN(int code, find_jobs(session, words, &targets));
     for (auto it = targets.rbegin(); it != targets.rend(); ++it)
       code = std::max(code, raise_job(*it));
     return code;

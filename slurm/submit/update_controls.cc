@@ -29,6 +29,13 @@ absl::Status read_common_time_limit(cli::Session& session, const cli::Resolved& 
       " have different time limits; give an absolute TimeLimit, or name single tasks"));
 }
 
+std::vector<JobControl> controls_of(const JobUpdate& update, JobControl change) {
+  std::vector<JobControl> controls;
+  if (change.modify_mask != 0) controls.push_back(std::move(change));
+  if (update.holds()) controls.emplace_back().action = JobAction::kHold;
+  return controls;
+}
+
 }  // namespace
 
 JobFilter filter_of(const cli::Resolved& job) {
@@ -51,25 +58,28 @@ absl::StatusOr<std::vector<JobControl>> controls_for_update(cli::Session& sessio
                                                             const JobUpdate& update,
                                                             const Release& release,
                                                             const cli::Resolved& target) {
-  constexpr uint32_t kSizes = bit_of(JobChange::nodes) | bit_of(JobChange::wanted_hosts) |
-                              bit_of(JobChange::cpus) | bit_of(JobChange::tasks);
   Job first;
   RETURN_IF_ERROR(session.all_jobs(filter_of(target), [&first](const Job& job) {
     first = job;
     return false;
   }));
-  if (target.array && update.has_relative_time()) {
+  if (!target.array) return controls_for_job(update, release, first);
+  if (update.has_relative_time()) {
     RETURN_IF_ERROR(read_common_time_limit(session, target, &first.spec.time_limit_s));
   }
-  JobControl change = update.for_job(first, release);
-  if (!target.array && has_hosts(first.state) && (change.modify_mask & kSizes) != 0) {
+  return controls_of(update, update.for_job(first, release));
+}
+
+absl::StatusOr<std::vector<JobControl>> controls_for_job(const JobUpdate& update,
+                                                         const Release& release, const Job& job) {
+  constexpr uint32_t kSizes = bit_of(JobChange::nodes) | bit_of(JobChange::wanted_hosts) |
+                              bit_of(JobChange::cpus) | bit_of(JobChange::tasks);
+  JobControl change = update.for_job(job, release);
+  if (has_hosts(job.state) && (change.modify_mask & kSizes) != 0) {
     return absl::FailedPreconditionError(
         "resizing a running job is not supported; cancel it and submit it again");
   }
-  std::vector<JobControl> controls;
-  if (change.modify_mask != 0) controls.push_back(std::move(change));
-  if (update.holds()) controls.emplace_back().action = JobAction::kHold;
-  return controls;
+  return controls_of(update, std::move(change));
 }
 
 }  // namespace xce::slurm

@@ -28,6 +28,10 @@ absl::StatusOr<std::vector<JobControl>> controls_for_update(cli::Session& sessio
                                                             const Release& release,
                                                             const cli::Resolved& target);
 
+// The same for a single job whose record has been read, without I/O.
+absl::StatusOr<std::vector<JobControl>> controls_for_job(const JobUpdate& update,
+                                                         const Release& release, const Job& job);
+
 }  // namespace xce::slurm
 
 #endif  // XCE_SLURM_SUBMIT_UPDATE_CONTROLS_H_
