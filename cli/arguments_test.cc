@@ -11,6 +11,7 @@ class ArgumentsTest : public testing::Test {
  protected:
   ArgumentsTest() : registry_(&app_) {
     register_submit(&registry_);
+    register_run(&registry_);
     register_jobs(&registry_);
     register_wait(&registry_);
     register_queues(&registry_);

@@ -68,7 +68,8 @@ class Registry {
   std::list<Command> commands_;
 };
 
-void register_submit(Registry* registry);        // submit, run
+void register_submit(Registry* registry);        // submit
+void register_run(Registry* registry);           // run
 void register_alloc(Registry* registry);         // alloc
 void register_jobs(Registry* registry);          // jobs, job
 void register_top(Registry* registry);           // top

@@ -135,7 +135,8 @@ struct CommandGroup {
   const char* names;
 };
 constexpr CommandGroup kGroups[] = {
-    {register_submit, "submit run"},
+    {register_submit, "submit"},
+    {register_run, "run"},
     {register_alloc, "alloc"},
     {register_jobs, "jobs job"},
     {register_top, "top"},

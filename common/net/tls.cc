@@ -22,6 +22,7 @@
 #include "absl/strings/str_split.h"
 #include "common/base/check.h"
 #include "common/base/detached.h"
+#include "common/net/key_codec.h"
 #include "common/net/key_pair.h"
 #include "common/net/openssl_exit.h"
 #include "common/net/pem.h"
@@ -148,6 +149,9 @@ absl::Status check_key_file(const std::string& path) {
 
 // Loads the key file's first key or, during a renewal, the one that matches the certificate.
 absl::Status use_key(SSL_CTX* ctx, const TlsFiles& files) {
+  if (const Key key = read_pkcs8_key_of(SSL_CTX_get0_certificate(ctx), files.key);
+      key != nullptr && SSL_CTX_use_PrivateKey(ctx, key.get()) == 1)
+    return absl::OkStatus();
   std::string complaint;
   if (SSL_CTX_use_PrivateKey_file(ctx, files.key.c_str(), SSL_FILETYPE_PEM) != 1)
     complaint =
@@ -310,11 +314,8 @@ absl::Status TlsContext::load_own(const TlsFiles& files) {
 
 absl::Status TlsContext::load_vouched(const std::string& vouchers) {
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(EVP_EC_gen("P-256"), EVP_PKEY_free);
-  const std::unique_ptr<BIO, decltype(&BIO_free)> pem(BIO_new(BIO_s_mem()), BIO_free);
-  if (key == nullptr || PEM_write_bio_PUBKEY(pem.get(), key.get()) != 1)
-    return absl::InternalError("cannot make a key: " + openssl_reason());
-  std::string open_key(BIO_ctrl_pending(pem.get()), '\0');
-  BIO_read(pem.get(), open_key.data(), static_cast<int>(open_key.size()));
+  const std::string open_key = key == nullptr ? "" : public_pem_of_p256(key.get());
+  if (open_key.empty()) return absl::InternalError("cannot make a key: " + openssl_reason());
   const absl::StatusOr<Vouched> vouched = ask_vouchers(vouchers, open_key);
   if (!vouched.ok()) return vouched.status();
   const Chain chain = parse_chain(vouched->chain);

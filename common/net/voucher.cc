@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -72,20 +73,24 @@ absl::StatusOr<std::string> ask(const std::string& address, const std::string& l
 }  // namespace
 
 absl::StatusOr<Vouched> ask_vouchers(const std::string& vouchers, const std::string& open_key) {
-  const std::string request = "key " + absl::Base64Escape(open_key), munged = with_munge(request);
+  const std::string request = "key " + absl::Base64Escape(open_key);
+  // Made only when needed: it costs a library and a request, and a local voucher usually answers.
+  auto munged = [&request, line = std::optional<std::string>()]() mutable -> const std::string& {
+    return line ? *line : line.emplace(with_munge(request));
+  };
   const std::vector<std::string> addresses = absl::StrSplit(vouchers, ',', absl::SkipEmpty());
   std::string failures;
   // A voucher that is busy, or is being started again, is waited for.
   // A job must survive its maintenance, so without munge it also waits for one that is stopped.
-  const bool waits = munged.empty() && is_job_on_certified_host();
+  const bool waits = is_job_on_certified_host() && munged().empty();
   const Deadline until = deadline_in(waits ? kJobPatienceMs : kAnswerMs);
   for (bool again = true; again && deadline_in(0) < until;) {
     if (!std::exchange(failures, "").empty()) std::this_thread::sleep_for(kPause);
     again = false;
     for (const std::string& address : addresses) {
       const bool local = address[0] == '/';
-      if (!local && munged.empty()) continue;
-      const absl::StatusOr<std::string> chain = ask(address, local ? request : munged, waits);
+      if (!local && munged().empty()) continue;
+      const absl::StatusOr<std::string> chain = ask(address, local ? request : munged(), waits);
       if (chain.ok()) return Vouched{*chain, local};
       absl::StrAppend(&failures, "; ", address, ": ", chain.status().message());
       again = again || absl::IsAborted(chain.status());

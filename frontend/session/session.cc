@@ -162,7 +162,7 @@ absl::Status Session::start(int deadline_ms) {
   try_first(noted_primary(), &*config);
   const int made = xcecli_ctx_init(&ctx_, &*config);
   if (made < 0) return error("cannot set up the connection", made);
-  watcher_ = std::thread([this] { watch(); });
+  if (connection_.notice) watcher_ = std::thread([this] { watch(); });
   xcecli_set_deadline(ctx_, deadline_ms);
   const int rc = watched([](xcecli_ctx_t ctx) { return xcecli_start(ctx); });
   xcecli_set_deadline(ctx_, 0);
@@ -202,7 +202,7 @@ void Session::watch() {
       continue;
     }
     noticed_ = true;
-    if (connection_.notice) complain("no primary controller yet, still trying (Ctrl-C to stop)");
+    complain("no primary controller yet, still trying (Ctrl-C to stop)");
   }
 }
 

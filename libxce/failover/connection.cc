@@ -183,8 +183,9 @@ void Connection::on_alloc(uv_handle_t* handle, size_t, uv_buf_t* buffer) {
     return;
   }
   // One for all connections of a loop: each read is consumed before the next.
-  thread_local std::vector<char> bytes(kReadBuffer);
-  *buffer = uv_buf_init(bytes.data(), static_cast<unsigned>(bytes.size()));
+  // Left uninitialized, so that a short command touches only its first page.
+  thread_local const std::unique_ptr<char[]> bytes(new char[kReadBuffer]);
+  *buffer = uv_buf_init(bytes.get(), static_cast<unsigned>(kReadBuffer));
 }
 
 void Connection::on_read(uv_stream_t* stream, ssize_t n, const uv_buf_t* buffer) {

@@ -372,7 +372,9 @@ void register_submit(Registry* registry) {
   submit.takes_tail = true;
   use_job_help(submit.app, kTail);
   submit.own_codes = [&waits = submitted.wait] { return waits; };
+}
 
+void register_run(Registry* registry) {
   auto [run, followed] = registry->add_with<SubmitCommand>(
       "run", "submit a job, show its output, and exit with its exit code", kRunExamples, run_run);
   add_submit_options(run.app, &followed.options);
