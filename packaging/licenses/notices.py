@@ -36,7 +36,9 @@ COMPILED_IN = {
     "raft": [("libraft (cowsql)", "LGPL-3.0 with a static linking exception", "libraft-dev")],
     "spdlog": [("spdlog", "MIT", "libspdlog-dev"), ("fmt", "MIT", "libfmt-dev")],
     "tomlplusplus": [("toml++", "MIT", "libtomlplusplus-dev")],
+    "uv": [("libuv", "MIT", "libuv1-dev")],
     "xxhash": [("xxHash", "BSD-2-Clause", "libxxhash-dev")],
+    "yaml_cpp": [("yaml-cpp", "MIT", "libyaml-cpp-dev")],
 }
 RUNTIME = [
     ("GNU C Library, static in xce_shepherd", "LGPL-2.1-or-later", "libc6"),

@@ -1,0 +1,30 @@
+#!/bin/bash
+# command_libraries_test.sh development|release: the commands load few libraries at their start,
+# and OpenSSL only for TLS. Each library delays every command by 0.1 to 1 ms.
+set -euo pipefail
+allowed='ld-linux.*|lib(c|m)'
+[ "$1" = release ] || allowed+='|libstdc\+\+|libgcc_s'
+[ "$(uname -m)" = x86_64 ] || allowed+='|libssl|libcrypto'
+export HOME=$TEST_TMPDIR XCE_SLURM_RELEASE=22.05
+failed=0
+
+loaded_by() { # COMMAND...: prints the libraries that it loads, also after its start
+  LD_DEBUG=files "$@" 2>&1 >/dev/null | sed -n 's|.*calling init: .*/\(.*\)\.so.*|\1|p' | sort -u
+}
+
+for command in "cli/xce version" "slurm/xce-slurm sbatch --version"; do
+  # shellcheck disable=SC2086  # the words of the command
+  loaded=$(loaded_by $command)
+  grep -qx libc <<<"$loaded" || { echo "LD_DEBUG lists no libraries for $command" && exit 1; }
+  for library in $(grep -vxE "$allowed" <<<"$loaded" || true); do
+    echo "$command loads $library; see //frontend:quick_start"
+    failed=1
+  done
+done
+[ "$failed" = 0 ] || nm -uD cli/xce slurm/xce-slurm |
+  sed -n 's|.* \(.*\)@OPENSSL.*|common/net/openssl_on_demand/functions.inc lacks \1|p'
+
+# The system's OpenSSL is used, so that its updates and its policy apply.
+loaded_by cli/xce pki init "$TEST_TMPDIR/pki" | grep -qx libcrypto ||
+  { echo "xce pki does not load the system's OpenSSL" && failed=1; }
+exit "$failed"
