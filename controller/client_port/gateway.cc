@@ -429,9 +429,13 @@ void Gateway::send(Connection* connection, std::string_view payload) {
 }
 
 void Gateway::send_backlog(ConnId id) {
-  for (const EncodedPush& push : backlog_.take(id)) {
+  std::vector<WaitingPush> pushes = backlog_.take(id);
+  if (pushes.empty()) pushes = worker_backlog_.take(id);  // a connection never changes its role
+  for (WaitingPush& push : pushes) {
     Connection* const connection = find(id);
     if (connection == nullptr) return;
+    if (push.bytes == nullptr) push.bytes = encode(push.batch, connection->recipient);
+    if (push.bytes->size() > net::kMaxFrame) return connection->close();
     connection->flow()->bytes -= push.estimated_bytes;  // the hub's guess makes way for what it is
     write(connection, *push.bytes);
   }
@@ -462,7 +466,6 @@ void Gateway::take(std::vector<Outgoing> outgoing) {
     }
     if (std::holds_alternative<Finish>(each)) finish();
   }
-  encoded_batch_.reset();
   hand_back_with_groups();
 }
 
@@ -475,30 +478,37 @@ void Gateway::take_answer(const Answer& answer) {
   send(connection, encode_answer(answer, connection->recipient));
 }
 
+// Each worker gets its own batch, so its encoding can wait too.
 void Gateway::take_delivery(const push::Delivery& delivery) {
-  if (encoded_batch_ != delivery.batch) {
-    encoded_.reset();
-    encoded_for_older_.clear();
-    encoded_batch_ = delivery.batch;
-  }
+  const int64_t estimated_bytes = delivery.batch->estimated_bytes;
   for (ConnId id : delivery.to) {
     Connection* connection = find(id);
     if (connection == nullptr) continue;
     const Recipient& recipient = connection->recipient;
-    auto& encoded = recipient.is_older() ? encoded_for_older_[recipient] : encoded_;
-    if (encoded == nullptr) {
-      encoded = std::make_shared<const std::string>(encode_push(*delivery.batch, recipient));
-      if (encoded->size() > net::kMaxFrame)
-        spdlog::error("an update of {} bytes exceeds the frame size limit; subscribers must resync",
-                      encoded->size());
-    }
-    if (encoded->size() > net::kMaxFrame) {
-      connection->close();
+    if (recipient.role == Role::kWorker) {
+      worker_backlog_.add(id, {nullptr, estimated_bytes, delivery.batch});
       continue;
     }
-    backlog_.add(id, {encoded, delivery.batch->estimated_bytes});
+    backlog_.add(id, {encode(delivery.batch, recipient), estimated_bytes});
     if (recipient.role != Role::kUser) send_backlog(id);
   }
+}
+
+std::shared_ptr<const std::string> Gateway::encode(const std::shared_ptr<const push::Batch>& batch,
+                                                   const Recipient& recipient) {
+  if (encoded_batch_ != batch) {
+    encoded_.reset();
+    encoded_for_older_.clear();
+    encoded_batch_ = batch;
+  }
+  auto& encoded = recipient.is_older() ? encoded_for_older_[recipient] : encoded_;
+  if (encoded == nullptr) {
+    encoded = std::make_shared<const std::string>(encode_push(*batch, recipient));
+    if (encoded->size() > net::kMaxFrame)
+      spdlog::error("an update of {} bytes exceeds the frame size limit; subscribers must resync",
+                    encoded->size());
+  }
+  return encoded;
 }
 
 void Gateway::take_close(const CloseConn& order) {
@@ -536,7 +546,9 @@ void Gateway::turn() {
     connection->go_on();
   }
   for (const ConnId id : backlog_.next_turn()) send_backlog(id);
-  if (put_off_.empty() && backlog_.empty())
+  for (const ConnId id : worker_backlog_.next_turn()) send_backlog(id);
+  encoded_batch_.reset();
+  if (put_off_.empty() && backlog_.empty() && worker_backlog_.empty())
     uv_idle_stop(&more_);
   else
     uv_idle_start(&more_, [](uv_idle_t*) {});

@@ -88,6 +88,8 @@ class Gateway : private ConnectionOwner {
   void take(std::vector<Outgoing> outgoing);
   void take_answer(const Answer& answer);
   void take_delivery(const push::Delivery& delivery);
+  std::shared_ptr<const std::string> encode(const std::shared_ptr<const push::Batch>& batch,
+                                            const Recipient& recipient);
   void take_close(const CloseConn& order);
   void finish();
   void sweep();
@@ -147,7 +149,8 @@ class Gateway : private ConnectionOwner {
   std::shared_ptr<const push::Batch> encoded_batch_;
   std::shared_ptr<const std::string> encoded_;  // null until it is needed, as are the next ones
   std::map<Recipient, std::shared_ptr<const std::string>> encoded_for_older_;
-  PushBacklog backlog_;
+  // Two queues, so that a user's events do not wait for those of all hosts.
+  PushBacklog backlog_, worker_backlog_;
 };
 
 }  // namespace xce::service

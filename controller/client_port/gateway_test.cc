@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <future>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -190,6 +191,59 @@ TEST(Gateway, AnswersAreCountedUntilTheyAreTaken) {
   gateway.start();
   EXPECT_EQ(woken.get_future().wait_for(std::chrono::seconds(5)), std::future_status::ready);
   EXPECT_EQ(gateway.outbox()->bytes.load(), 0);
+  gateway.stop();
+}
+
+// A push that has been taken but not yet written keeps its estimate in the connection's flow.
+TEST(Gateway, WorkersGetPushesInSeveralTurnsButBeforeTheirNextAnswers) {
+  constexpr size_t kWorkers = PushBacklog::kConnectionsPerTurn + 10;
+  std::vector<Request> hellos;  // the I/O thread's, until all_greeted
+  std::promise<void> all_greeted;
+  std::promise<size_t> unsent_after_one_turn;
+  Gateway gateway(Limits{}, nullptr, [&](const std::vector<Inbound>& some) {
+    for (const Inbound& one : some) {
+      if (std::holds_alternative<Drained>(one)) {
+        unsent_after_one_turn.set_value(std::count_if(
+            hellos.begin(), hellos.end(), [](const Request& h) { return h.flow->bytes != 0; }));
+      } else if (const auto* const hello = std::get_if<Request>(&one)) {
+        hellos.push_back(*hello);
+        if (hellos.size() == kWorkers) all_greeted.set_value();
+      }
+    }
+  });
+  ASSERT_TRUE(gateway.listen("127.0.0.1", 0).ok());
+  gateway.start();
+  std::map<std::string, std::unique_ptr<TestClient>> workers;
+  for (size_t i = 0; i < kWorkers; ++i) {
+    const std::string name = "h" + std::to_string(i);
+    workers[name] = std::make_unique<TestClient>(gateway.port());
+    ASSERT_TRUE(workers[name]->send_preamble());
+    workers[name]->send([&](wire::Request::Builder request) {
+      auto hello = request.initOp().initHello();
+      hello.setRole(wire::Role::WORKER);
+      hello.setName(name);
+    });
+  }
+  all_greeted.get_future().wait();
+
+  const auto batch = std::make_shared<const push::Batch>(push::Batch{1, true, {Wakeup{}}, 100});
+  std::vector<Outgoing> outgoing;
+  for (const Request& hello : hellos) {
+    hello.flow->bytes += batch->estimated_bytes;
+    outgoing.emplace_back(push::Delivery{batch, {hello.conn}});
+  }
+  Answer lease;
+  lease.conn = hellos.back().conn;
+  outgoing.emplace_back(lease);
+  gateway.outbox()->blocked = true;  // so that a Drained marks the end of the turn
+  gateway.post(std::move(outgoing));
+
+  EXPECT_EQ(unsent_after_one_turn.get_future().get(), 9U);
+  for (const auto& [name, worker] : workers) {
+    const auto first = worker->receive();
+    EXPECT_TRUE(first != nullptr && !first->is_reply()) << name;
+  }
+  EXPECT_NE(workers[hellos.back().who->name]->receive(), nullptr);
   gateway.stop();
 }
 

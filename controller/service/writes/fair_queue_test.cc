@@ -48,6 +48,39 @@ TEST(FairQueue, DaemonsComeFirstAndYetDoNotStarvePeople) {
   EXPECT_EQ(queue.take(1).second, 1);
 }
 
+// One item of value 0 from each.
+FairQueue<int> queue_with_workers(int count) {
+  FairQueue<int> queue;
+  Identity who;
+  who.role = Role::kWorker;
+  for (int i = 0; i < count; ++i) {
+    who.name = "h" + std::to_string(i);
+    queue.add(sender_of(who), 0);
+  }
+  return queue;
+}
+
+TEST(FairQueue, AUserDoesNotWaitForAReportFromEveryHost) {
+  FairQueue<int> queue = queue_with_workers(1000);
+  for (int request = 0; request < 10; ++request) {
+    queue.add(kAnn, 1);
+    int reports = 0;
+    while (queue.take(10).second == 0) ++reports;
+    EXPECT_EQ(reports, request == 0 ? 0 : 8);
+  }
+}
+
+TEST(FairQueue, ExpensiveRequestsOvertakeWorkersOnlyWithinTheirShare) {
+  FairQueue<int> queue = queue_with_workers(1000);
+  queue.add(kAnn, 1);
+  queue.add(kAnn, 1);
+  ASSERT_EQ(queue.take(0).second, 1);
+  queue.charge(kAnn, 500);
+  int reports = 0;
+  for (; queue.next() == 0; ++reports) queue.charge(queue.take(0).first, 10);
+  EXPECT_EQ(reports, 400);
+}
+
 TEST(FairQueue, WhoWorksForAllHasTheShareOfSeveral) {
   Identity who;
   who.role = Role::kScheduler;
