@@ -64,11 +64,13 @@ class Pacing : public ::testing::Test {
 
   const std::shared_ptr<const Identity> who_ = a_user();
   ConnId last_conn_ = 0;
+  int64_t passed_ms_ = 0;
   std::vector<ConnId> answered_;
   state::State state_;
   PausingReplica replica_;
   Service service_{{},
-                   {[] { return uint64_t{1'000'000'000}; }, [] { return int64_t{1}; }},
+                   {[this] { return static_cast<uint64_t>(1'000'000 + passed_ms_) * 1000; },
+                    [this] { return 1 + passed_ms_; }},
                    &state_,
                    &replica_,
                    [this](const std::vector<Outgoing>& outgoing) { keep(outgoing); }};
@@ -115,6 +117,19 @@ TEST_F(Pacing, APrimaryAnswersPingsAndRepeatedHellosDuringAPausedEntry) {
   replica_.is_paused = false;
   pacer_.turn();
   EXPECT_THAT(answered_, ::testing::UnorderedElementsAre(3, 4));
+}
+
+TEST_F(Pacing, ANewPrimaryHoldsRequestsDuringAReplayButAnswersBeforeClientsGiveUp) {
+  RoleInfo elected = replica_.view;
+  elected.ready = false;
+  service_.role_changed(elected);
+  send(1, OpCode::kHello);
+  passed_ms_ = 1400;
+  pacer_.turn();
+  EXPECT_TRUE(answered_.empty());
+  passed_ms_ = 1600;
+  pacer_.turn();
+  EXPECT_EQ(answered_, std::vector<ConnId>{1});
 }
 
 TEST_F(Pacing, AStandbyAnswersNoPingDuringAPausedEntry) {
