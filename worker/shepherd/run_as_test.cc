@@ -1,13 +1,16 @@
 // Jobs as the user who submitted them; only root can.
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <fstream>
 
 #include "worker/shepherd/shepherd_testutil.h"
+#include "worker/shepherd/start_job.h"
 
 namespace xce::worker {
 namespace {
@@ -47,6 +50,23 @@ TEST_F(RunAs, AJobIsItsUserWithItsGroupsAndNothingElse) {
   struct stat st;
   ASSERT_EQ(stat((work_ + "/xce-17.out").c_str(), &st), 0);
   EXPECT_EQ(st.st_uid, 65534u);
+}
+
+TEST_F(RunAs, BecomingTheUserTouchesFewPages) {
+  const auto page_faults = [] {
+    rusage usage{};
+    getrusage(RUSAGE_SELF, &usage);
+    return usage.ru_minflt;
+  };
+  const pid_t child = fork();
+  if (child == 0) {
+    const long before = page_faults();
+    _exit(become_user(spec_) ? static_cast<int>(std::min(page_faults() - before, 255L)) : 255);
+  }
+  int status = 0;
+  ASSERT_EQ(waitpid(child, &status, 0), child);
+  ASSERT_TRUE(WIFEXITED(status));
+  EXPECT_LT(WEXITSTATUS(status), 48);
 }
 
 TEST_F(RunAs, RootsFilesAreNotOpenToItsInputAndOutput) {

@@ -318,8 +318,9 @@ bool become_user(const ShepherdSpec& spec) {
     return false;
   uid_t real = 0, effective = 0, saved = 0;
   gid_t real_group = 0, effective_group = 0, saved_group = 0;
-  gid_t now[NGROUPS_MAX];
-  const int count = getgroups(NGROUPS_MAX, now);
+  // Not NGROUPS_MAX of them on the stack: stack clash protection would touch 64 pages for each job.
+  std::vector<gid_t> now(groups.size());
+  const int count = getgroups(static_cast<int>(now.size()), now.data());
   errno = EPERM;
   if (getresuid(&real, &effective, &saved) != 0 || real != uid || effective != uid || saved != uid)
     return false;
