@@ -74,7 +74,7 @@ absl::StatusOr<std::string> ask(const std::string& address, const std::string& l
 
 absl::StatusOr<Vouched> ask_vouchers(const std::string& vouchers, const std::string& open_key) {
   const std::string request = "key " + absl::Base64Escape(open_key);
-  // Made only when needed: it costs a library and a request, and a local voucher usually answers.
+  // Made on demand: it costs a library and a request, and the local service usually answers.
   auto munged = [&request, line = std::optional<std::string>()]() mutable -> const std::string& {
     return line ? *line : line.emplace(with_munge(request));
   };
