@@ -161,8 +161,8 @@ int main(int argc, char** argv) {
                  "Mark a host as unreachable after this long without a heartbeat from its worker")
       ->capture_default_str();
   app.add_option("--snapshot-log-bytes", flags.snapshot_log_bytes,
-                 "Take a snapshot after the log has grown by this many bytes, or earlier when "
-                 "writes pause; 0: never")
+                 "Take a snapshot after the log has grown by this many bytes, or earlier while "
+                 "the state is small; 0: never")
       ->capture_default_str();
   app.add_option(
          "--snapshot-trailing", flags.snapshot_trailing,

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "controller/consensus/snapshot_interval.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
 #include "common/base/crash_point.h"
 
@@ -20,15 +21,16 @@ constexpr size_t kMostTrailingBytes = 4;
 
 // ---- taking one ---------------------------------------------------------------------------------
 
-bool Compaction::due() const {
+bool Compaction::due() {
   const Options& options = env_.raft->options();
   if (env_.raft->diverged()) return false;
   if (env_.backups->waiting()) return true;
   if (wanted_ > env_.raft->log().memory().snapshot_index() && env_.raft->applied() >= wanted_)
     return true;
   const uint64_t bytes = env_.applier->applied_bytes() - bytes_before_;
-  if (options.snapshot_log_bytes == 0 || bytes < options.snapshot_log_bytes) return false;
-  return bytes >= options.snapshot_log_bytes + nodes_before() * (options.snapshot_log_bytes / 8);
+  if (options.snapshot_log_bytes == 0 || bytes < snapshot_interval_bytes(options, 0)) return false;
+  const uint64_t interval_bytes = snapshot_interval_bytes(options, newest_snapshot_bytes());
+  return bytes >= interval_bytes + nodes_before() * (interval_bytes / 8);
 }
 
 // Nodes take their snapshots one after another, because a fork stops the loop for a moment.
@@ -39,26 +41,22 @@ uint64_t Compaction::nodes_before() const {
   return nodes;
 }
 
-// Loading a snapshot is about twice as fast as replaying a log of the same size. Requiring more log
-// than the last snapshot has bytes keeps a large state from being written more often.
-bool Compaction::shortens_restart() const {
-  const Options& options = env_.raft->options();
-  if (options.snapshot_log_bytes == 0 || env_.raft->diverged()) return false;
-  const uint64_t bytes = env_.applier->applied_bytes() - bytes_before_;
-  if (bytes < std::max(options.min_early_snapshot_bytes, options.snapshot_log_bytes / 4))
-    return false;
-  const uint64_t last = env_.raft->log().memory().snapshot_index();
-  if (last == 0) return true;
-  const auto file = SnapshotReader::open(options.fs, snapshot_path(env_.directory, last));
-  return file.ok() && bytes >= (*file)->file_bytes();
+// 0 if there is none, or its size is unknown. Opens each snapshot once.
+uint64_t Compaction::newest_snapshot_bytes() {
+  const uint64_t index = env_.raft->log().memory().snapshot_index();
+  if (std::exchange(measured_index_, index) != index) {
+    const auto file =
+        SnapshotReader::open(env_.raft->options().fs, snapshot_path(env_.directory, index));
+    measured_bytes_ = file.ok() ? (*file)->file_bytes() : 0;
+  }
+  return measured_bytes_;
 }
 
 void Compaction::step() {
   Raft* const raft = env_.raft;
   const MemoryLog& log = raft->log().memory();
   const Configurations& configurations = raft->configurations();
-  const bool quiet = quiet_.observe(env_.applier->applied_bytes(), raft->now_ms(), nodes_before());
-  if (busy() || !(due() || (quiet && shortens_restart()))) return;
+  if (busy() || !due()) return;
   // Only automatic snapshots pause after a failure. A backup gets an attempt of its own at once.
   if (raft->now_ms() < not_before_ms_ && !env_.backups->waiting()) return;
   // The log after a snapshot that is on its way must stay until it has arrived.

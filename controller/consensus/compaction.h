@@ -13,7 +13,6 @@
 #include "absl/status/status.h"
 #include "controller/consensus/applier.h"
 #include "controller/consensus/peer_registry.h"
-#include "controller/consensus/quiet_log.h"
 #include "controller/consensus/raft.h"
 #include "controller/consensus/runtime.h"
 #include "controller/consensus/snapshots/backups.h"
@@ -52,9 +51,9 @@ class Compaction {
   const std::string& trouble() const { return trouble_; }
 
  private:
-  bool due() const;
+  bool due();
   uint64_t nodes_before() const;
-  bool shortens_restart() const;
+  uint64_t newest_snapshot_bytes();
   bool busy() const { return unflushed_ || (taker_ != nullptr && taker_->busy()); }
   void look_after_taker();
   void on_failed(const absl::Status& status);
@@ -72,7 +71,7 @@ class Compaction {
   // Applier::applied_bytes() at the newest snapshot, and at the one under way.
   uint64_t bytes_before_ = 0, bytes_at_begin_ = 0;
   std::string trouble_;
-  QuietLog quiet_;
+  uint64_t measured_index_ = 0, measured_bytes_ = 0;  // see newest_snapshot_bytes()
 };
 
 }  // namespace xce::consensus

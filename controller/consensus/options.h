@@ -57,8 +57,8 @@ struct Options {
   size_t segment_bytes = size_t{8} << 20;
   // Of entries applied since the last snapshot, until the next one is taken; 0: none ever.
   size_t snapshot_log_bytes = size_t{64} << 20;
-  // A quiet log gets a snapshot after a quarter of that, but not before this many bytes.
-  size_t min_early_snapshot_bytes = size_t{16} << 20;
+  // A small state gets one earlier (snapshot_interval.h), but not before this many bytes.
+  size_t min_early_snapshot_bytes = size_t{8} << 20;
   // Entries before a snapshot that stay for followers that are behind; and their bytes, at most,
   // which are in memory.
   uint64_t snapshot_trailing = 8192;

@@ -90,12 +90,12 @@ TEST_F(SnapshotTest, TheLogGetsShorterAndARestartWorks) {
   }
 }
 
-TEST_F(SnapshotTest, AQuietLogGetsOneEarly) {
+TEST_F(SnapshotTest, ASmallStateGetsOneEarly) {
   build(1);
   cluster_->shared_options().snapshot_log_bytes = 1 << 20;
   cluster_->shared_options().min_early_snapshot_bytes = 0;
   cluster_->start_all();
-  propose(100);
+  propose(40);
   EXPECT_TRUE(wait_for_snapshot(1));
 }
 
