@@ -40,7 +40,8 @@ absl::StatusOr<Rates> time_xce(Run* run, const std::string& calls) {
   return time_commands({calls}, {"PATH=" + cluster->dir() + ":/usr/bin:/bin",
                                  "XCE_MASTERS=" + cluster->masters(), "XCE_TLS_CA=" + tls.ca,
                                  "XCE_TLS_CERT=" + tls.cert, "XCE_TLS_KEY=" + tls.key,
-                                 "HOME=" + cluster->dir()});
+                                 "HOME=" + cluster->dir(),
+                                 "XDG_RUNTIME_DIR=" + cluster->dir()});  // as after a login
 }
 
 }  // namespace
