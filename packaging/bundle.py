@@ -18,8 +18,6 @@ from licenses.notices import Component, debian_component, debian_owner, output_o
 
 # The system provides these. PAM and PMIx load plug-ins that must match them.
 SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|util|pthread|resolv|pam|pmix))\.so.*")
-# The commands load this when they need it. It is bundled, because the daemons link it.
-LOADED_ON_DEMAND = b"libssl.so.3\0"
 STATIC_FROM_CONDA = {"libabseil-static", "sysroot_linux-64"}
 LICENSES = "share/doc/xce/third-party-licenses.txt"
 
@@ -102,7 +100,7 @@ def main() -> None:
         if "(NEEDED)" not in output_of("readelf", "--dynamic", file):
             continue
         subprocess.run(["patchelf", "--remove-rpath", file], check=True)
-        if needed_names(file) or LOADED_ON_DEMAND in file.read_bytes():
+        if needed_names(file):
             relative = os.path.relpath(directory, file.parent)
             subprocess.run(["patchelf", "--set-rpath", f"$ORIGIN/{relative}", file], check=True)
     if toolchain:

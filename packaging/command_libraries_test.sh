@@ -1,10 +1,9 @@
 #!/bin/bash
-# command_libraries_test.sh development|release: the commands load few libraries at their start,
-# and OpenSSL only for TLS. Each library delays every command by 0.1 to 1 ms.
+# command_libraries_test.sh development|release: the commands load few libraries at their start.
+# Each library delays every command by 0.1 to 1 ms.
 set -euo pipefail
-allowed='ld-linux.*|lib(c|m)'
+allowed='ld-linux.*|lib(c|m|ssl|crypto)'
 [ "$1" = release ] || allowed+='|libstdc\+\+|libgcc_s'
-[ "$(uname -m)" = x86_64 ] || allowed+='|libssl|libcrypto'
 export HOME=$TEST_TMPDIR XCE_SLURM_RELEASE=22.05
 failed=0
 
@@ -21,8 +20,6 @@ for command in "cli/xce version" "slurm/xce-slurm sbatch --version"; do
     failed=1
   done
 done
-[ "$failed" = 0 ] || nm -uD cli/xce slurm/xce-slurm |
-  sed -n 's|.* \(.*\)@OPENSSL.*|common/net/openssl_on_demand/functions.inc lacks \1|p'
 
 # The system's OpenSSL is used, so that its updates and its policy apply.
 loaded_by cli/xce pki init "$TEST_TMPDIR/pki" | grep -qx libcrypto ||
