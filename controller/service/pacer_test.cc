@@ -119,15 +119,15 @@ TEST_F(Pacing, APrimaryAnswersPingsAndRepeatedHellosDuringAPausedEntry) {
   EXPECT_THAT(answered_, ::testing::UnorderedElementsAre(3, 4));
 }
 
-TEST_F(Pacing, ANewPrimaryHoldsRequestsDuringAReplayButAnswersBeforeClientsGiveUp) {
+TEST_F(Pacing, ANewPrimaryHoldsRequestsBrieflyDuringAReplay) {
   RoleInfo elected = replica_.view;
   elected.ready = false;
   service_.role_changed(elected);
   send(1, OpCode::kHello);
-  passed_ms_ = 1400;
+  passed_ms_ = 400;
   pacer_.turn();
   EXPECT_TRUE(answered_.empty());
-  passed_ms_ = 1600;
+  passed_ms_ = 600;
   pacer_.turn();
   EXPECT_EQ(answered_, std::vector<ConnId>{1});
 }

@@ -26,7 +26,7 @@ namespace {
 
 constexpr size_t kMaxWaitingBytes = 32 * 1024 * 1024;  // of one person's requests
 constexpr int64_t kMaxOutboxBytes = 8 * 1024 * 1024;   // of answers that wait to be encoded
-constexpr int64_t kMaxCatchUpWaitMs = 1500;  // libxce waits 2 s for the answer to its hello
+constexpr int64_t kMaxCatchUpWaitMs = 500;
 constexpr size_t kEventsPerPiece = 1024;
 
 // A new primary lets requests wait briefly while it applies its log. A refused client would back
