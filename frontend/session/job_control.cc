@@ -38,12 +38,12 @@ class JobController {
   ControlOutcome run(const std::vector<Resolved>& targets) {
     ControlTargets jobs;
     ControlTargets arrays;
-    for (const Resolved& target : targets) (target.array ? arrays : jobs).push_back(&target);
-    if (needs_alike_batches(jobs.size()))
-      send_alike(jobs);
-    else
-      send_all(jobs, batch_size(jobs.size()));
-    for (const Resolved* array : arrays) send_array(*array);
+    for (const Resolved& target : targets) {
+      (target.array ? arrays : jobs).push_back(&target);
+      if (target.array && request_.keeps_order)
+        send_both(std::exchange(jobs, {}), std::exchange(arrays, {}));
+    }
+    send_both(jobs, arrays);
     if (!skipped_.empty()) {
       request_.on_error(*skipped_[0],
                         absl::UnavailableError(
@@ -82,6 +82,14 @@ class JobController {
            job.spec.recovery->retry_memory_percent != 0;
   }
 
+  void send_both(const ControlTargets& jobs, const ControlTargets& arrays) {
+    if (needs_alike_batches(jobs.size()) && !unreachable_)
+      send_alike(jobs);
+    else
+      send_all(jobs, batch_size(jobs.size()));
+    for (const Resolved* array : arrays) send_array(*array);
+  }
+
   void send_all(const ControlTargets& jobs, size_t size) {
     ControlTargets batch;
     for (const Resolved* job : jobs) {
@@ -105,9 +113,14 @@ class JobController {
         });
     if (!read.ok()) return fail(*jobs[0], read);
     ControlTargets others;
+    ControlTargets* last = &others;
     for (const Resolved* job : jobs) {
-      const auto group = group_of.find(job->id);
-      (group == group_of.end() ? &others : group->second)->push_back(job);
+      const auto found = group_of.find(job->id);
+      ControlTargets* const group = found == group_of.end() ? &others : found->second;
+      if (request_.keeps_order && group != last)
+        send_all(std::exchange(*last, {}), last == &others ? 1 : kJobsPerRequest);
+      group->push_back(job);
+      last = group;
     }
     // Waiting jobs come first. Otherwise one could start on the hosts that the control has freed.
     for (const auto& [kind, group] : groups) send_all(group, kJobsPerRequest);
@@ -188,15 +201,19 @@ class JobController {
     const absl::Status read = for_each_record(session_, ids, [&](JobId id, const Job& job) {
       if (job.modify_index == modify_indices_.at(id)) changed.erase(id);
     });
-    if (!read.ok() || changed.size() != result.count)
+    if (!read.ok() || changed.size() < result.count)
       return fail_partly(*batch[0], absl::StrCat(batch.size(), " jobs"), result);
-    add_notice_of_change(result);
-    for (const Resolved* job : batch) {
-      if (changed.count(job->id) != 0)
-        outcome_.accepted.push_back(job);
-      else
-        send_batch({job});
+    ControlTargets touched;
+    ControlTargets refused;
+    for (const Resolved* job : batch)
+      (changed.count(job->id) != 0 ? touched : refused).push_back(job);
+    if (changed.size() > result.count) {  // something else has changed a refused job
+      fail_partly(*touched[0], absl::StrCat(touched.size(), " jobs"), result);
+    } else {
+      add_notice_of_change(result);
+      outcome_.accepted.insert(outcome_.accepted.end(), touched.begin(), touched.end());
     }
+    send_all(refused, 1);
   }
 
   // Other messages are about jobs that the control did not change.

@@ -22,6 +22,8 @@ struct ControlRequest {
   // Each refused job gets an error of its own, however many jobs there are. That costs a request per
   // refusal. Refusals share an error only if other changes to their batch hide which jobs they are.
   bool reports_each_refusal = false;
+  // Only consecutive targets share a request. Otherwise, arrays come last.
+  bool keeps_order = false;
 };
 
 struct ControlOutcome {

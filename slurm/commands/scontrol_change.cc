@@ -142,6 +142,10 @@ int change_jobs(Session& session, const std::string& call, const JobControl& con
   const cli::JobReview review(session, jobs, /*quiet=*/control.modify_mask == 0);
   cli::ControlRequest request{control, "change", "", on_error};
   request.reports_each_refusal = true;
+  // These let a job start, perhaps before one that the user has named first.
+  request.keeps_order = control.action == JobAction::kRequeue ||
+                        control.action == JobAction::kRequeueHold ||
+                        control.action == JobAction::kRelease;
   const cli::ControlOutcome outcome = cli::control_jobs(session, request, jobs);
   if (outcome.changed != 0) review.report();
   if (control.action == JobAction::kKill && isatty(STDERR_FILENO) == 1)
@@ -264,13 +268,21 @@ absl::StatusOr<int> refuse_jobs_of_others(Session& session, JobList* jobs) {
   return code;
 }
 
-// The jobs and tasks that have started and not completed.
+// The jobs and tasks that have started and not completed, each once, in the order of their targets.
 absl::StatusOr<JobList> incomplete_jobs(Session& session, const JobList& jobs) {
-  JobList found;
-  RETURN_IF_ERROR(read_records(session, jobs, [&found](JobId id, const Job& job) {
-    if (job.state != JobState::kCompleted && !is_waiting(job.state) && job.spec.step == nullptr)
-      found.push_back({absl::StrCat(id), id, false, job.state});
+  std::map<std::pair<bool, JobId>, JobList> of_target;  // by Resolved::array and Resolved::id
+  RETURN_IF_ERROR(read_records(session, jobs, [&of_target](JobId id, const Job& job) {
+    if (job.state == JobState::kCompleted || is_waiting(job.state) || job.spec.step != nullptr)
+      return;
+    const cli::Resolved task{absl::StrCat(id), id, false, job.state};
+    of_target[{false, id}].push_back(task);
+    of_target[{true, job.array_id != 0 ? job.array_id : id}].push_back(task);
   }));
+  JobList found;
+  std::set<JobId> seen;
+  for (const cli::Resolved& target : jobs)
+    for (const cli::Resolved& task : of_target[{target.array, target.id}])
+      if (seen.insert(task.id).second) found.push_back(task);
   return found;
 }
 

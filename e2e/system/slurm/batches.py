@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Commands on many jobs send few requests, and still report each refusal."""
 
+import json
 import pathlib
 import re
 import sys
@@ -83,6 +84,30 @@ def requeue_beside_a_refusal(folder: pathlib.Path) -> None:
     cases.sh(f"scancel {array}", folder)
 
 
+def requeue_in_the_given_order(folder: pathlib.Path) -> None:
+    """A job that is requeued before its predecessor could start on that one's old result."""
+    array = submit(folder, "-H -a 1-2 --wrap true")
+    later = submit(folder, "-H --wrap true")
+    tasks = submit(folder, f"-H -a 1-{MANY} --wrap true")
+    for targets in [f"{array} {later}", f"{array} {later} {tasks}_[1-{MANY}]"]:
+        cases.sh(f"scancel {array} {later} {tasks}", folder)
+        run_counted(folder, f"scontrol requeuehold {targets}")
+        first, second = (
+            json.loads(cases.sh(f"xce job {job} --json", folder))["modify_index"]
+            for job in (f"{array}_1", later)
+        )
+        assert first < second, targets
+    cases.sh(f"scancel {array} {later} {tasks}", folder)
+
+
+def requeue_of_a_task_named_twice(folder: pathlib.Path) -> None:
+    array = submit(folder, "-H -a 1-3 --begin now+1hour --wrap true")
+    cases.sh(f"scancel {array}", folder)
+    expect(folder, f"scontrol requeue Incomplete {array} {array}_3", "")
+    expect(folder, count(array, "%T"), "3 PENDING")
+    cases.sh(f"scancel {array}", folder)
+
+
 def running_tasks(folder: pathlib.Path) -> None:
     (folder / "job.sh").write_text(
         '#!/bin/sh\n[ "$SLURM_ARRAY_TASK_ID" != 1 ] || srun sh -c '
@@ -105,6 +130,8 @@ ALL = [
     finished_tasks_in_a_range,
     refusals_among_alike_jobs,
     requeue_beside_a_refusal,
+    requeue_in_the_given_order,
+    requeue_of_a_task_named_twice,
     running_tasks,
 ]
 
