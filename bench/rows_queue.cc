@@ -105,7 +105,7 @@ void many_jobs(Run* run) {
   row.beside_is_target = true;
   row.target = "<= 600 bytes";
   row.met = row.value <= 600;
-  row.bound = "the job's own words and its index entries; the log's newest 64 MiB until a snapshot";
+  row.bound = "the job's own words and its index entries; the log since the last snapshot";
   if (s.wants({"memory"})) run->report.add(std::move(row));
 
   if (s.wants({"listing"})) listing(run, cluster.get(), jobs);
@@ -117,14 +117,14 @@ void many_jobs(Run* run) {
     add_gap_row(
         run, "kill-big", absl::StrCat("kill -9 with ", jobs, " pending jobs -> next write"),
         in_a_row, 0, 0,
-        "replaying the log: the kills come faster, so that soon no controller has the state");
+        "loading the state, if the kills come so fast that no controller has it");
     Samples rested;
     for (int i = 0; i < s.pick(5, 15, 15); ++i) {
       wait_idle(cluster.get());
       rested.add(gaps(run, cluster.get(), Fault::kKill, 1).quantile(1));
     }
     if (run->errors != errors) return;
-    add_gap_row(run, "kill-big-rested", "the same, each after the standbys have replayed", rested,
+    add_gap_row(run, "kill-big-rested", "the same, each after the standbys have caught up", rested,
                 0, 0, "");
   }
 }
