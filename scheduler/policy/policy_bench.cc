@@ -150,13 +150,15 @@ std::vector<Workload> workloads() {
       {"guarantees", "the accounts, each with a guarantee", accounts, 65},
       {"everything", "the accounts, with weights, guarantees and a pool of 100 hosts", accounts, 65},
       {"everything-memory", "the same, hosts have cpus left but no memory", accounts_without_memory},
+      {"everything-shortest", "as everything, but the shortest jobs backfill first", accounts, 65},
   };
-  for (size_t i = 15; i <= 18; ++i) all[i].fair_share = all[i].accounts = true;
+  for (size_t i = 15; i <= 19; ++i) all[i].fair_share = all[i].accounts = true;
   all[15].weights = all[16].guarantees = true;
-  for (size_t i = 17; i <= 18; ++i) all[i].weights = all[i].guarantees = all[i].pool = true;
+  for (size_t i = 17; i <= 19; ++i) all[i].weights = all[i].guarantees = all[i].pool = true;
   all[4].fair_share = true;
   all[5].preemption = true;
   all[6].backfill = all[7].backfill = all[9].backfill = Backfill::kConservative;
+  all[19].backfill = Backfill::kShortest;
   all[11].fair_share = all[11].accounts = true;
   all[12].gpus = all[13].gpus = all[14].gpus = true;
   all[14].block_sizes = {18, 72};

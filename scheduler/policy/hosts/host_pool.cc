@@ -1,6 +1,7 @@
 #include "scheduler/policy/hosts/host_pool.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -274,9 +275,25 @@ void HostPool::count_free_gpus(const Amounts& free, bool adds) {
   if (shared_gpu_mix_ && shared_gpu_mix_->has_types()) shared_gpu_mix_.reset();
 }
 
+uint64_t HostPool::most_free_memory_mb(uint32_t free_cpus) const {
+  return std::prev(free_sizes_.upper_bound({free_cpus, UINT64_MAX}))->memory_mb;
+}
+
+std::vector<HostSize> HostPool::largest_free_sizes() const {
+  std::vector<HostSize> sizes;
+  for (auto end = free_sizes_.end(); end != free_sizes_.begin();) {
+    const HostSize size = *std::prev(end);
+    if (sizes.empty() || !sizes.back().covers(size)) sizes.push_back(size);
+    end = free_sizes_.lower_bound({size.cpus, 0});
+  }
+  return sizes;
+}
+
 // Every change of a slot lies between unlist() and relist().
 void HostPool::unlist(const HostSlot& slot) {
-  by_free_.erase(as_listed(slot));
+  if (by_free_.erase(as_listed(slot)) != 0) {
+    free_sizes_.erase(free_sizes_.find({slot.free.cpus, slot.free.memory_mb}));
+  }
   if (slot.has_gpus() && with_free_gpus_.erase(as_listed(slot)) != 0)
     count_free_gpus(slot.free, /*adds=*/false);
   racks_.remove(as_member(slot));
@@ -289,7 +306,9 @@ void HostPool::relist(HostSlot* slot) {
     if (hold.exclusive) slot->free.cpus = 0;
   }
   slot->gpu_state = gpu_state_of(*slot);
-  if (slot->usable()) by_free_.insert(as_listed(*slot));
+  if (slot->usable() && by_free_.insert(as_listed(*slot)).second) {
+    free_sizes_.insert({slot->free.cpus, slot->free.memory_mb});
+  }
   if (slot->usable() && has_free_gpus(slot->free) &&
       with_free_gpus_.insert(as_listed(*slot)).second)
     count_free_gpus(slot->free, /*adds=*/true);

@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "model/accounting/footprint.h"
 #include "model/types/host.h"
 #include "model/types/job.h"
@@ -42,6 +43,18 @@ struct Hold {
   // hosts of a rack that a job has to itself, so they look busy until the job ends.
   bool fence = false;
   const JobRecord* job = nullptr;  // null: the job is waiting
+};
+
+struct HostSize {
+  uint32_t cpus = 0;
+  uint64_t memory_mb = 0;
+
+  bool covers(const HostSize& other) const {
+    return cpus >= other.cpus && memory_mb >= other.memory_mb;
+  }
+  friend bool operator<(const HostSize& a, const HostSize& b) {
+    return std::tie(a.cpus, a.memory_mb) < std::tie(b.cpus, b.memory_mb);
+  }
 };
 
 struct HostSlot {
@@ -264,6 +277,10 @@ class HostPool : public HostInventory {
   const ByFree& with_free_gpus() const { return with_free_gpus_; }
   // Free cpus of the usable host with the most.
   uint32_t most_free_cpus() const { return by_free_.empty() ? 0 : by_free_.rbegin()->free_cpus; }
+  // The most memory that a usable host with exactly that many free CPUs has free. One must exist.
+  uint64_t most_free_memory_mb(uint32_t free_cpus) const;
+  // The free room of the usable hosts, without each size that another one covers.
+  std::vector<HostSize> largest_free_sizes() const;
   const std::map<std::string, HostSlot, std::less<>>& hosts() const { return hosts_; }
   size_t usable_hosts() const { return by_free_.size(); }
   // What a job with this need is given on this host: an exclusive one gets every cpu. It has
@@ -301,6 +318,7 @@ class HostPool : public HostInventory {
   std::vector<std::shared_ptr<const HostReservation>> kept_everywhere_;
   ByFree by_free_;
   ByFree with_free_gpus_;
+  absl::btree_multiset<HostSize> free_sizes_;  // of the usable hosts
   Racks racks_;
   struct RackOwner {
     Hold hold;

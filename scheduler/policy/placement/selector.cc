@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -192,6 +193,19 @@ HostPool::ByFree::const_iterator skip_kind(const HostPool::ByFree& hosts,
                             host->price_micros, host->extra_weight + 1});
 }
 
+// From this host on, skips each number of free CPUs with which no host has that much memory free.
+HostPool::ByFree::const_iterator skip_without_memory(const HostPool& pool,
+                                                     const HostPool::ByFree& hosts,
+                                                     HostPool::ByFree::const_iterator host,
+                                                     uint64_t memory_mb, size_t* looks) {
+  while (host != hosts.end() && pool.most_free_memory_mb(host->free_cpus) < memory_mb) {
+    ++*looks;
+    if (host->free_cpus == UINT32_MAX) return hosts.end();
+    host = hosts.lower_bound({host->free_cpus + 1});
+  }
+  return host;
+}
+
 // Walks over the hosts from the tightest fit upwards, and looks at no more than `best` of each kind.
 // Nothing beats a tight host without GPUs, price or weight, so the walk ends with enough of those.
 Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, size_t best,
@@ -204,8 +218,13 @@ Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, 
   size_t of_kind = 0;
   size_t without_gpus = 0;
   uint32_t most_cpus = UINT32_MAX;
+  std::optional<uint32_t> checked_cpus;  // with which some host has the memory
   for (auto it = hosts.lower_bound({asks.need.cpus}); it != hosts.end();) {
-    if (it->free_cpus > most_cpus) break;
+    if (checked_cpus != it->free_cpus) {
+      it = skip_without_memory(pool, hosts, it, asks.need.memory_mb, looks);
+      if (it == hosts.end() || it->free_cpus > most_cpus) break;
+      checked_cpus = it->free_cpus;
+    }
     ++*looks;
     const HostSlot& host = *it->slot;
     const uint32_t tasks = asks.tasks_in(host.free, host.total, host.idle());

@@ -2,7 +2,7 @@
 //
 // A claim gives a job its need on a host from some time on. A *firm* claim is for room that the job
 // is about to get: by preemption, or together with the hosts of a pool. A *promise* is for room
-// that running jobs leave by themselves. One rule protects both: a later job may take room only if
+// that is freed when running jobs end. One rule protects both: a later job may take room only if
 // each claim that it would outlast still fits at its own time.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_CLAIMS_H_
 #define XCE_SCHEDULER_POLICY_ROUND_CLAIMS_H_

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "scheduler/policy/round/sieve.h"
+
 namespace xce::sched {
 namespace {
 
@@ -78,9 +80,25 @@ bool ClassWalk::is_full(const Line& line) const {
          (full_accounts_.count(line.member.account) != 0 || full_lines_.count(line) != 0);
 }
 
-bool ClassWalk::is_skipped(JobId id, int64_t eligible_ms, const Line& line, bool is_full) const {
-  return (is_full && eligible_ms > overdue_ms_) ||
-         (sweep_ != nullptr && sweep_->has_passed({id, line.queue}));
+bool ClassWalk::is_skipped(const Head& head, const Line& line, bool is_full) const {
+  return (is_full && head.eligible_ms > overdue_ms_) ||
+         (sweep_ != nullptr && sweep_->has_passed({head.id, line.queue})) ||
+         (sieve_ != nullptr && sieve_->rules_out(*head.cls->key, head.eligible_ms));
+}
+
+void ClassWalk::sift(Sieve* sieve) {
+  sieve_ = sieve;
+  ++sieves_;
+  const auto is_ruled_out = [this](const Entry* entry) {
+    if (entry->follower || (entry->cls != nullptr && !entry->is_cursor)) return false;
+    const auto line = view_.ready().lines().find(entry->line);
+    if (line == view_.ready().lines().end()) return false;
+    const ClassKey& key = *line->second.begin()->second.cls->key;
+    return key.is_plain() && sieve_->rules_out(key, ranking_.bounds_of(line->second));
+  };
+  heads_ += waiting_.size();
+  waiting_.erase(std::remove_if(waiting_.begin(), waiting_.end(), is_ruled_out), waiting_.end());
+  std::make_heap(waiting_.begin(), waiting_.end(), is_later);
 }
 
 // Sketches the classes of the line. False: none of them gets a turn.
@@ -88,7 +106,7 @@ bool ClassWalk::begin_line(Entry* line) {
   const auto heads = view_.ready().lines().find(line->line);
   if (heads == view_.ready().lines().end()) return false;
   const auto is_left_out = [this, line, full = is_full(line->line)](const auto& entry) {
-    return is_skipped(entry.second.id, entry.second.eligible_ms, line->line, full);
+    return is_skipped(entry.second, line->line, full);
   };
   if (std::all_of(heads->second.begin(), heads->second.end(), is_left_out)) return false;
   line->rest = &sketches_.emplace_back(ranking_.sketch(line->line, heads->second));
@@ -103,10 +121,10 @@ void ClassWalk::open(Entry* line, bool all) {
   std::vector<Sketch>& rest = *line->rest;
   const bool full = is_full(line->line);
   const auto is_left_out = [&](const Sketch& one) {
-    return is_skipped(one.head.id, one.head.eligible_ms, line->line, full);
+    return is_skipped(one.head, line->line, full);
   };
   // Sifting takes a look at each class, so it is done once for each cause.
-  const auto causes = static_cast<uint8_t>((full ? 1 : 0) + (sweep_ != nullptr ? 1 : 0));
+  const auto causes = static_cast<uint8_t>((full ? 1 : 0) + (sweep_ != nullptr ? 1 : 0) + sieves_);
   if (std::exchange(line->sifted_for, causes) != causes) {
     rest.erase(std::remove_if(rest.begin(), rest.end(), is_left_out), rest.end());
     if (rest.empty()) return;
@@ -133,10 +151,7 @@ void ClassWalk::move_on(const Entry& entry) {
     // A class whose head has started has its next head after it.
     auto next = line->second.upper_bound({entry.cls->key->negated_priority, entry.arrival});
     const bool full = is_full(entry.line);
-    while (next != line->second.end() &&
-           is_skipped(next->second.id, next->second.eligible_ms, entry.line, full)) {
-      ++next;
-    }
+    while (next != line->second.end() && is_skipped(next->second, entry.line, full)) ++next;
     if (next == line->second.end()) return;
     const Head* const head = &next->second;
     Entry following = entry;
@@ -184,10 +199,11 @@ const JobClass* ClassWalk::next() {
       continue;
     }
     // It may have started in another turn.
-    if (entry->follower ? view_.find(entry->id)->place != Place::kReady
-                        : head_of(*entry->cls) != entry->id ||
-                              (!entry->deferred && is_skipped(entry->id, entry->eligible_ms,
-                                                              entry->line, is_full(entry->line)))) {
+    if (entry->follower
+            ? view_.find(entry->id)->place != Place::kReady
+            : head_of(*entry->cls) != entry->id ||
+                  (!entry->deferred && is_skipped({entry->cls, entry->id, entry->eligible_ms},
+                                                  entry->line, is_full(entry->line)))) {
       move_on(*entry);
       continue;
     }

@@ -13,6 +13,8 @@
 
 namespace xce::sched {
 
+class Sieve;
+
 class ClassWalk {
  public:
   explicit ClassWalk(const View& view, int64_t now_ms = 0,
@@ -41,6 +43,8 @@ class ClassWalk {
   void drop_account() { full_accounts_.insert(last_->line.member.account); }
   // From now on it leaves out the classes that the sweep, which must outlive it, has passed.
   void skip_passed(const Sweep& sweep) { sweep_ = &sweep; }
+  // Likewise the classes that the sieve rules out. Call it again after each Sieve::measure().
+  void sift(Sieve* sieve);
   // The last job does not start: the one after it in its class comes in its turn, too.
   void follow();
   // The same, but the other tasks of its record are left out.
@@ -71,7 +75,7 @@ class ClassWalk {
     // The classes of the line come one by one, so that a round does not pay for those far behind.
     bool is_cursor = false;
     bool follower = false, deferred = false;
-    uint8_t sifted_for = 0;  // the causes for which classes were left out of `rest`
+    uint8_t sifted_for = 0;  // the number of causes for which classes were left out of `rest`
   };
   using Heap = std::vector<Entry*>;
 
@@ -82,7 +86,7 @@ class ClassWalk {
   void push(Entry entry, JobId id, int64_t eligible_ms);
   void set_bound(Entry* line, const Sketch& first) const;
   bool is_full(const Line& line) const;
-  bool is_skipped(JobId id, int64_t eligible_ms, const Line& line, bool is_full) const;
+  bool is_skipped(const Head& head, const Line& line, bool is_full) const;
   bool begin_line(Entry* line);
   void open(Entry* line, bool all);
   void move_on(const Entry& entry);
@@ -103,6 +107,8 @@ class ClassWalk {
   std::set<NameId> dropped_queues_, full_accounts_;
   std::set<Line> full_lines_;
   const Sweep* sweep_ = nullptr;
+  Sieve* sieve_ = nullptr;
+  uint8_t sieves_ = 0;  // the calls of sift(), whose interval doubles
   Entry* last_ = nullptr;
 };
 

@@ -151,11 +151,10 @@ void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
     if (found.hosts.empty()) too_few = supply.offers(key, where, 0);
     return found;
   };
-  Fit fit = schedule.fit(candidate, anywhere, {select, std::nullopt, now_ms_});
-  if (view_.awaited_host(fit.selection.hosts) != nullptr) {
-    const auto has_joined = [this](const HostSlot& host) { return view_.has_joined_primary(host); };
-    fit = schedule.fit(candidate, anywhere.only(has_joined), {select, std::nullopt, now_ms_});
-  }
+  Fit fit = fit_on_joined_hosts(view_, anywhere, [&](const Where& where) {
+    return schedule.fit(candidate, where, {select, std::nullopt, now_ms_});
+  });
+  if (view_.awaited_host(fit.selection.hosts) != nullptr) fit = {{}, {Refusal::kHosts}};
   if (fit.refusal.rule == Refusal::kHosts && still_keeps(expedited, now_ms_))
     keep(job, std::move(too_few), expedited);
   if (!starts_ || fit.refusal) return;

@@ -4,14 +4,15 @@
 
 namespace xce::sched {
 
-FreeSizes::FreeSizes(const HostPool& pool, const Claims& claims) {
+FreeSizes::FreeSizes(const HostPool& pool,
+                     const std::function<bool(const HostSlot&)>& is_withheld) {
   for (auto host = pool.by_free().rbegin(); host != pool.by_free().rend(); ++host) {
     const uint64_t memory_mb = host->slot->free.memory_mb;
     if (!most_memory_mb_.empty() && memory_mb <= most_memory_mb_.begin()->second) continue;
-    if (claims.on(*host->slot).empty()) {
-      most_memory_mb_[host->free_cpus] = memory_mb;
+    if (is_withheld(*host->slot)) {
+      withheld_.push_back(host->slot);
     } else {
-      claimed_.push_back(host->slot);
+      most_memory_mb_[host->free_cpus] = memory_mb;
     }
   }
 }
@@ -20,7 +21,7 @@ bool FreeSizes::may_fit(const Need& need, const Where& where, const Permits& per
                         size_t* looks) const {
   const auto hosts = most_memory_mb_.lower_bound(need.cpus);
   if (hosts != most_memory_mb_.end() && hosts->second >= need.memory_mb) return true;
-  return std::any_of(claimed_.begin(), claimed_.end(), [&](const HostSlot* host) {
+  return std::any_of(withheld_.begin(), withheld_.end(), [&](const HostSlot* host) {
     ++*looks;
     return host->fits_now(need) && where.allows(*host) && permits(*host, need);
   });

@@ -45,18 +45,22 @@ std::shared_ptr<const JobUse> KeptQuotas::part_for(const Candidate& job) {
   return std::make_shared<const JobUse>(std::move(use));
 }
 
-void KeptQuotas::add(const Candidate& job, const Limit& limit, NameId passing_account) {
-  if ((limit && !limit.passes_with_time()) ||
-      now_ms_ - job.eligible_ms < view_.overdue_after_ms()) {
-    return;
-  }
-  const ClassKey& key = *job.key;
+// The holders of whose limits the job would be the first to keep a part. None until it is overdue.
+std::vector<Holder> KeptQuotas::free_holders(const ClassKey& key, int64_t eligible_ms,
+                                             NameId passing_account) const {
   std::vector<Holder> holders;
+  if (now_ms_ - eligible_ms < view_.overdue_after_ms()) return holders;
   view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
     if (limits_a_sum(view_, holder, quota) && !has_overdue_job(holder, passing_account)) {
       holders.push_back(holder);
     }
   });
+  return holders;
+}
+
+void KeptQuotas::add(const Candidate& job, const Limit& limit, NameId passing_account) {
+  if (limit && !limit.passes_with_time()) return;
+  const std::vector<Holder> holders = free_holders(*job.key, job.eligible_ms, passing_account);
   const std::shared_ptr<const JobUse> part = holders.empty() ? nullptr : part_for(job);
   if (part == nullptr) return;
   sweep_.keep(job).part_of_limits = part;

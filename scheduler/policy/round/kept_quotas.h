@@ -25,6 +25,10 @@ class KeptQuotas {
   // The job does not start, because of `limit` or for lack of room. Call it in the order of the jobs.
   // Before its turn, it keeps its part only from the jobs that pass it by `passing_account`'s claim.
   void add(const Candidate& job, const Limit& limit, NameId passing_account = 0);
+  // False: add() would keep nothing for a job of this class that has been eligible since then.
+  bool may_add(const ClassKey& key, int64_t eligible_ms) const {
+    return !free_holders(key, eligible_ms, 0).empty();
+  }
   // The job is about to start with this use.
   void book(const Candidate& job, JobUse use);
   // Whether this job would use a part that is kept for an earlier one. Judges by what it would get on
@@ -42,6 +46,8 @@ class KeptQuotas {
     NameId passing_account = 0;
   };
   bool has_overdue_job(const Holder& holder, NameId passing_account) const;
+  std::vector<Holder> free_holders(const ClassKey& key, int64_t eligible_ms,
+                                   NameId passing_account) const;
   std::shared_ptr<const JobUse> part_for(const Candidate& job);
 
   const View& view_;

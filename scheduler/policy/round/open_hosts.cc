@@ -56,8 +56,8 @@ Where OpenHosts::narrow(const ClassKey& key, const Where& where) {
       [this, &taken = taken_[kind_of(key)]](const HostSlot& host) { return is_open(taken, host); });
 }
 
-const OpenHosts::BySize& OpenHosts::hosts_for(const ClassKey& key, size_t* looks) {
-  const Kind kind = kind_of(key);
+const OpenHosts::BySize& OpenHosts::hosts_in_queue(const ClassKey& key, const Kind& kind,
+                                                   size_t* looks) {
   const auto [of_queue, is_new] = open_.try_emplace({key.spans_queues() ? 0 : key.queue, kind, 0});
   if (is_new) {
     const Where where = view_.where(key);
@@ -69,11 +69,25 @@ const OpenHosts::BySize& OpenHosts::hosts_for(const ClassKey& key, size_t* looks
     }
     *looks += view_.hosts().hosts().size();
   }
-  if (!chooses_hosts(key) || of_queue->second.empty()) return of_queue->second;
+  return of_queue->second;
+}
+
+std::vector<HostSize> OpenHosts::sizes(const ClassKey& key, size_t* looks) {
+  std::vector<HostSize> sizes;
+  for (const auto& [size, hosts] : hosts_in_queue(key, kind_of(key), looks)) {
+    sizes.push_back({hosts.front()->total.cpus, hosts.front()->total.memory_mb});
+  }
+  return sizes;
+}
+
+const OpenHosts::BySize& OpenHosts::hosts_for(const ClassKey& key, size_t* looks) {
+  const Kind kind = kind_of(key);
+  const BySize& of_queue = hosts_in_queue(key, kind, looks);
+  if (!chooses_hosts(key) || of_queue.empty()) return of_queue;
   const auto [chosen, is_first] = open_.try_emplace({key.queue, kind, key.terms->number});
   if (!is_first) return chosen->second;
   const Where where = view_.where(key);
-  for (const auto& [size, hosts] : of_queue->second) {
+  for (const auto& [size, hosts] : of_queue) {
     *looks += hosts.size();
     for (const HostSlot* const host : hosts) {
       if (where.allows(*host)) chosen->second[size].push_back(host);

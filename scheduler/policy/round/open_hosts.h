@@ -33,6 +33,8 @@ class OpenHosts {
   Where narrow(const ClassKey& key, const Where& where);
   // Whether they are too few or too small for it, even if they are idle. Adds the work to `looks`.
   bool are_too_few(const ClassKey& key, const Where& where, size_t* looks);
+  // The sizes of those in the job's queue, whatever its terms. Adds the work to `looks`.
+  std::vector<HostSize> sizes(const ClassKey& key, size_t* looks);
 
  private:
   using Kind = std::string;
@@ -40,6 +42,7 @@ class OpenHosts {
 
   static Kind kind_of(const ClassKey& key);
   bool is_open(const std::vector<bool>& taken, const HostSlot& host) const;
+  const BySize& hosts_in_queue(const ClassKey& key, const Kind& kind, size_t* looks);
   const BySize& hosts_for(const ClassKey& key, size_t* looks);
 
   const View& view_;

@@ -59,6 +59,10 @@ class Promises {
   int64_t latest_start_ms(JobId id) const;
   // Whether the job cannot run without hosts on which an earlier job is first.
   bool is_behind(const ClassKey& key, const Where& where);
+  // See OpenHosts::sizes().
+  std::vector<HostSize> open_sizes(const ClassKey& key, size_t* looks) {
+    return open_hosts_.sizes(key, looks);
+  }
 
   // The job is about to start, so its licenses must stay free.
   void book_licenses(const Candidate& job);

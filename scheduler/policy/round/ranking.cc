@@ -12,6 +12,16 @@ namespace {
 
 constexpr size_t kMostLooksForKeepers = 100'000;
 
+// Leaves out each size that covers another one.
+std::vector<HostSize> smallest_of(std::vector<HostSize> sizes) {
+  std::sort(sizes.begin(), sizes.end());
+  std::vector<HostSize> smallest;
+  for (const HostSize& size : sizes) {
+    if (smallest.empty() || !size.covers(smallest.back())) smallest.push_back(size);
+  }
+  return smallest;
+}
+
 }  // namespace
 
 int Standing::compare(const Standing& other) const {
@@ -97,7 +107,12 @@ const LineBounds& Ranking::bounds_of(const JobIndex::Heads& heads) const {
   LineBounds& bounds = heads.bounds.emplace();
   bounds.made_at = now;
   bounds.least = bounds.most = heads.begin()->second;
+  std::vector<HostSize> sizes;
+  sizes.reserve(heads.size());
   for (const auto& [position, head] : heads) {
+    const ClassKey& key = *head.cls->key;
+    bounds.is_plain = bounds.is_plain && key.is_plain();
+    if (bounds.is_plain) sizes.push_back({key.need.cpus, key.need.memory_mb});
     bounds.least.eligible_ms = std::min(bounds.least.eligible_ms, head.eligible_ms);
     bounds.least.nodes = std::min(bounds.least.nodes, head.nodes);
     bounds.least.cpus = std::min(bounds.least.cpus, head.cpus);
@@ -105,8 +120,9 @@ const LineBounds& Ranking::bounds_of(const JobIndex::Heads& heads) const {
     bounds.most.cpus = std::max(bounds.most.cpus, head.cpus);
     if (!view_.rules().has_guarantees()) continue;
     uint64_t& least_ppm = head.gpu_ppm != 0 ? bounds.least_gpu_ppm : bounds.least_cpu_ppm;
-    least_ppm = std::min(least_ppm, view_.usage().sizes().waiting_ppm(*head.cls->key));
+    least_ppm = std::min(least_ppm, view_.usage().sizes().waiting_ppm(key));
   }
+  if (bounds.is_plain) bounds.smallest = smallest_of(std::move(sizes));
   return bounds;
 }
 

@@ -67,6 +67,8 @@ class Ranking {
   Claim claim_to_preempt(const ClassKey& key, JobId id, int64_t eligible_ms) const;
   // A sketch that no class of the line beats. Empty if they are in the order of their positions.
   std::optional<Sketch> first_sketch(const Line& line, const JobIndex::Heads& heads) const;
+  // Cached until a class of the line, a host or a rule changes.
+  const LineBounds& bounds_of(const JobIndex::Heads& heads) const;
   // The classes of the line, in no order.
   std::vector<Sketch> sketch(const Line& line, const JobIndex::Heads& heads) const;
   // A standing that the sketched class does not beat.
@@ -90,7 +92,6 @@ class Ranking {
   using Place = std::pair<Standing, Arrival>;
 
   double size_of(const ClassKey& key) const;
-  const LineBounds& bounds_of(const JobIndex::Heads& heads) const;
   const Guarantees::Rooms& first_rooms_of(NameId account) const;
   Standing line_standing(const Line& line) const;
   Standing plain_standing(const ClassKey& key, int64_t eligible_ms) const;

@@ -14,6 +14,7 @@
 #include "scheduler/policy/round/limit_room.h"
 #include "scheduler/policy/round/preempt.h"
 #include "scheduler/policy/round/schedule.h"
+#include "scheduler/policy/round/sieve.h"
 #include "scheduler/policy/round/sweep_part.h"
 
 namespace xce::sched {
@@ -47,7 +48,8 @@ class Round {
                     return find_later_victims(job, where, before_ms, looks);
                   }),
         room_maker_(*view, rights_, guarantees_, &schedule_, now_ms),
-        limit_room_(view, &rights_, &guarantees_, &schedule_) {}
+        limit_room_(view, &rights_, &guarantees_, &schedule_),
+        sieve_(view, limits, rights_, guarantees_, &schedule_) {}
 
   RoundResult run() {
     if (each_ == nullptr) result_.evictions = std::exchange(view_.sweep().held_evictions, {});
@@ -59,10 +61,7 @@ class Round {
         sweep_.pause();
         break;
       }
-      if (walk_.deferred() >= limits_.max_candidates ||
-          sweep_.position() >= kClassesPerCandidate * limits_.max_candidates) {
-        walk_.resume();
-      }
+      if (walk_.deferred() >= limits_.max_candidates || is_past_candidates()) walk_.resume();
       if (sweep_.skips()) walk_.skip_passed(sweep_.past());
       const JobClass* const cls = walk_.next();
       if (cls == nullptr) break;
@@ -95,7 +94,22 @@ class Round {
       // A follower has not been tried, and may become the first of its class.
       const bool keeps = is_follower || claimed_.count(job.id) != 0;
       sweep_.end_turn(job, keeps ? Sweep::Outcome::kKeeps : Sweep::Outcome::kPassed, looks);
+      if (may_sift() && sieve_.note_futile_turn(*job.key) && schedule_.settle_promises()) {
+        sieve_.measure();
+        walk_.sift(&sieve_);
+      }
     }
+  }
+
+  bool is_past_candidates() const {
+    return sweep_.position() >= kClassesPerCandidate * limits_.max_candidates;
+  }
+
+  // Any turn can also serve a booking, count towards the candidates, or close the schedule.
+  bool may_sift() const {
+    return each_ == nullptr && !sweep_.is_paused() && unserved_.empty() &&
+           limits_.backfill != Backfill::kNone &&
+           (limits_.backfill != Backfill::kShortest || is_past_candidates());
   }
 
   RoundResult finish() {
@@ -277,7 +291,8 @@ class Round {
       const bool tries = !walk_.is_follower() && !is_early;
       const std::optional<Where> other = tries ? schedule_.where_now(job, where) : std::nullopt;
       const Where& now = other ? *other : where;
-      Fit fit = tries ? fit_on_joined_hosts(job, now) : Fit{{}, {Refusal::kHosts}};
+      const auto fit_on = [&](const Where& some) { return fit_now(job, some); };
+      Fit fit = tries ? fit_on_joined_hosts(view_, now, fit_on) : Fit{{}, {Refusal::kHosts}};
       if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
       if (sweep_.is_paused()) return Outcome::kWaits;
       refusal = std::move(fit.refusal);
@@ -382,15 +397,6 @@ class Round {
     return fit.refusal ? schedule_.fit_now(job, where) : fit;
   }
 
-  // Includes hosts that have not joined the primary only if the job needs them.
-  Fit fit_on_joined_hosts(const Candidate& job, const Where& where) {
-    Fit fit = fit_now(job, where);
-    if (view_.awaited_host(fit.selection.hosts) == nullptr) return fit;
-    Fit joined = fit_now(
-        job, where.only([this](const HostSlot& host) { return view_.has_joined_primary(host); }));
-    return joined.refusal ? fit : joined;
-  }
-
   // The job keeps its room until those hosts have joined or are unreachable.
   Outcome waits_for_joins(const JobClass& cls, const Candidate& job, const Selection& hosts) {
     if (claimed_.count(job.id) == 0) {
@@ -411,7 +417,11 @@ class Round {
       if (room) return waits(cls, refusal);
     }
     if (limit.passes_with_time()) sweep_.note_limit(limit.holder);
-    if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
+    if (refusal.rule == Refusal::kKeptLimit) {
+      // The keepers of a trial must not depend on whether the sieve has left out such a job.
+      const bool is_moot = limits_.starts_preemptors && lacks_free_room(view_.hosts(), *job.key);
+      return waits(cls, is_moot ? Refusal{Refusal::kHosts} : refusal);
+    }
     const HostReservation* const named = view_.reservation(*job.key);
     if (named != nullptr && limit.why == Why::kReservation &&
         awaited_reservations_.insert(named).second) {
@@ -615,6 +625,7 @@ class Round {
   Schedule schedule_;
   RoomMaker room_maker_;
   LimitRoomMaker limit_room_;
+  Sieve sieve_;
   std::deque<ClassKey> keys_;
   std::vector<Candidate> unserved_;   // the jobs of the view's bookings
   std::map<JobId, Refusal> claimed_;  // the jobs that have room in this round

@@ -160,7 +160,9 @@ void Schedule::note_futile_looks(size_t looks) {
   futile_looks_ += looks;
   if (futile_looks_ <= (free_sizes_ ? 4 : 1) * view_.hosts().usable_hosts()) return;
   futile_looks_ = 0;
-  free_sizes_.emplace(view_.hosts(), claims_);
+  free_sizes_.emplace(view_.hosts(), [this](const HostSlot& host) {
+    return !claims_.on(host).empty() || sweep_.has_new_room(host);
+  });
 }
 
 Fit Schedule::fit_now(const Candidate& job, const Where& where) {
@@ -272,6 +274,13 @@ bool Schedule::promise(const Candidate& job, const Where& where) {
   promises_.add(job, where);
   if (limits_.backfill == Backfill::kNone) close_for(job, where);
   return false;
+}
+
+std::vector<HostSize> Schedule::sizes_open_to_promise(const ClassKey& key) {
+  if (limits_.backfill == Backfill::kConservative && promises_.size() >= limits_.max_reservations) {
+    return {};
+  }
+  return promises_.open_sizes(key, &other_work_);
 }
 
 Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking, bool* all) {

@@ -80,6 +80,8 @@ class Schedule {
   bool promise(const Candidate& job, const Where& where);
   // Makes the promises that fit() would make when it needs them. False: the round is paused.
   bool settle_promises() { return promises_.settle(); }
+  // The sizes of the hosts on which a plain job in this class's queue could still get a promise.
+  std::vector<HostSize> sizes_open_to_promise(const ClassKey& key);
   // See Promises::latest_start_ms().
   int64_t promised_start_ms(JobId id) {
     return settle_promises() ? promises_.latest_start_ms(id) : 0;
@@ -139,6 +141,16 @@ class Schedule {
   bool has_other_queues_ = false;
   JobId next_waiting_ = 0;
 };
+
+// The answer of `fit`, with hosts that have not joined the primary only if the job needs them.
+template <typename FitOn>
+Fit fit_on_joined_hosts(const View& view, const Where& where, const FitOn& fit) {
+  Fit found = fit(where);
+  if (view.awaited_host(found.selection.hosts) == nullptr) return found;
+  Fit joined =
+      fit(where.only([&view](const HostSlot& host) { return view.has_joined_primary(host); }));
+  return joined.refusal ? found : joined;
+}
 
 // The hosts of a booking that are usable. `all` becomes false if some are not.
 Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking, bool* all);

@@ -84,6 +84,13 @@ bool SweepPart::was_refused(const ClassKey& key, const std::vector<Share>& hosts
   return sweep_.refusing_uses.empty() || !limit_for(view_, key, use_on(view_, key, hosts), used);
 }
 
+bool SweepPart::has_new_room(const HostSlot& host) const {
+  if (!guards_room()) return false;
+  if (host.number >= sweep_.refused_room.size()) return true;
+  const Amounts& refused = sweep_.refused_room[host.number].amounts;
+  return host.free.cpus > refused.cpus || host.free.memory_mb > refused.memory_mb;
+}
+
 void SweepPart::note_start(const ClassKey& key, const std::vector<Share>& hosts) {
   if (!skips()) return;
   if (key.licenses() != nullptr) sweep_.refused_licenses.take(*key.licenses());

@@ -63,6 +63,8 @@ class SweepPart {
   bool was_refused(const HostSlot& host, const Need& need) const;
   // The same for the licenses and the parts of limits that it would get on these hosts.
   bool was_refused(const ClassKey& key, const std::vector<Share>& hosts) const;
+  // Whether the host has free CPUs or memory that the skipped jobs were not offered.
+  bool has_new_room(const HostSlot& host) const;
   void note_limit(const Holder& holder) { refusing_.insert(holder); }  // that a job waits for
   void note_start(const ClassKey& key, const std::vector<Share>& hosts);
 

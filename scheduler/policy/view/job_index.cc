@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/hash.h"
 #include "model/accounting/budget.h"
 #include "model/types/gpu_fractions.h"
 
@@ -35,6 +36,11 @@ Head first_of(const JobClass& cls) {
 
 }  // namespace
 
+bool ClassKey::is_plain() const {
+  return need.gres.empty() && limited_array == 0 && licenses() == nullptr && parts() == 0 &&
+         !spans_queues() && (!terms || terms->reservation.empty());
+}
+
 uint64_t ClassKey::gpu_ppm() const {
   if (need.gres.empty() && parts() == 0) return 0;
   if (const uint32_t ppm = fraction_ppm_in(need.gres); ppm != 0) return uint64_t{nodes} * ppm;
@@ -48,6 +54,19 @@ bool operator<(const ClassKey& a, const ClassKey& b) {
   if (a.racks.tied() != b.racks.tied()) return a.racks.tied() < b.racks.tied();
   return std::lexicographical_compare(a.need.gres.begin(), a.need.gres.end(), b.need.gres.begin(),
                                       b.need.gres.end(), less_gres);
+}
+
+size_t ClassKeyHash::operator()(const ClassKey& key) const {
+  Hash128 hash;
+  const auto add = [&hash](const auto&... words) { (hash.add(static_cast<uint64_t>(words)), ...); };
+  std::apply(add, scalars(key));
+  std::apply(add, key.racks.tied());
+  hash.add(terms_of(key));
+  for (const Gres& gres : key.need.gres) {
+    hash.add(gres.name);
+    add(gres.count, gres.fraction_ppm);
+  }
+  return hash.a;
 }
 
 void JobIndex::add(const ClassKey& key, JobId id, const Waiter& waiter) {

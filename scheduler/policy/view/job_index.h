@@ -20,6 +20,7 @@
 #include "model/types/job.h"
 #include "scheduler/policy/hosts/host_pool.h"
 #include "scheduler/policy/shares/fair_share.h"
+#include "scheduler/policy/shares/lookup_map.h"
 
 namespace xce::sched {
 
@@ -56,12 +57,19 @@ struct ClassKey : Demand {
     if (racks.exclusive) return Exclusivity::kRacks;
     return need.exclusive ? Exclusivity::kHosts : Exclusivity::kNone;
   }
+  // Whether it has no generic resources, licenses, parts, reservation or limit of an array.
+  bool is_plain() const;
   // The least that it gets of GPUs, in millionths. A shard counts as one millionth.
   uint64_t gpu_ppm() const;
   // What a budget must cover: the time limit and the grace period. 0: there is no limit.
   uint64_t budgeted_s() const { return time_limit_s == 0 ? 0 : uint64_t{time_limit_s} + grace_s; }
 };
 bool operator<(const ClassKey& a, const ClassKey& b);
+inline bool operator==(const ClassKey& a, const ClassKey& b) { return !(a < b) && !(b < a); }
+
+struct ClassKeyHash {
+  size_t operator()(const ClassKey& key) const;
+};
 
 struct Waiter {  // a record
   uint32_t tasks = 1;
@@ -110,6 +118,9 @@ struct LineBounds {
   std::pair<uint64_t, Index> made_at;  // HostPool::changes() and SiteRules::index()
   Head least, most;                    // each field on its own
   uint64_t least_cpu_ppm = UINT64_MAX, least_gpu_ppm = UINT64_MAX;  // against a guarantee
+  // Whether all classes are plain. Each then needs at least one of these sizes on a host.
+  bool is_plain = true;
+  std::vector<HostSize> smallest;
 };
 
 class JobIndex {
@@ -128,7 +139,7 @@ class JobIndex {
   uint32_t least_cpus() const { return classes_by_cpus_.empty() ? UINT32_MAX : classes_by_cpus_.begin()->first; }
 
  private:
-  std::map<ClassKey, JobClass> classes_;
+  LookupMap<ClassKey, JobClass, ClassKeyHash> classes_;
   std::map<Line, Heads> heads_;
   std::set<const ClassKey*> emptied_;
   std::map<uint32_t, size_t> classes_by_cpus_;  // that have jobs

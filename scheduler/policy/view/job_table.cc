@@ -219,7 +219,8 @@ void JobTable::adopt(std::deque<JobRecord> records, std::map<JobId, Expedited> e
   last_id_ = last_id;
   std::vector<std::pair<JobRecord*, std::shared_ptr<const Waits>>> adopted;
   adopted.reserve(records.size());
-  for (JobRecord& from : records) {
+  for (; !records.empty(); records.pop_front()) {  // the table reuses their memory
+    JobRecord& from = records.front();
     JobRecord& record = jobs_.emplace_hint(jobs_.end(), from.id, std::move(from))->second;
     record.place = Place::kNowhere;
     record.counted_limit_s = 0;

@@ -28,7 +28,8 @@ bool Snapshot::takes(const JobRecord& record, bool is_bounded) {
       (chosen_ && chosen_->lower_bound(record.id) != chosen_->lower_bound(record.end())))
     return !record.step;
   if (record.place == Place::kReady) {
-    return !chosen_ && (!is_bounded || ++taken_per_class_[record.key] <= most_per_class_);
+    return !chosen_ &&
+           (!is_bounded || ++taken_per_class_[ClassKeyHash()(record.key)] <= most_per_class_);
   }
   if (unready_left_ == 0) return false;
   --unready_left_;

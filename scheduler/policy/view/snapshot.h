@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
@@ -48,7 +49,7 @@ class Snapshot {
   const std::optional<std::set<JobId>> chosen_;
   size_t unready_left_;
   std::optional<size_t> most_per_class_;
-  std::map<ClassKey, size_t> taken_per_class_;
+  absl::btree_map<size_t, size_t> taken_per_class_;  // by ClassKeyHash, which spares copies of keys
   Part part_ = Part::kJobs;
   JobId next_job_ = 0;
   std::string last_name_;                                   // of a host or a policy
