@@ -373,5 +373,19 @@ TEST_P(InRacks, OnlyTheSegmentMovesWhoseRackHasNoReplacement) {
 INSTANTIATE_TEST_SUITE_P(Backfills, InRacks,
                          testing::Values(Backfill::kShortest, Backfill::kConservative));
 
+TEST(SelectNow, PassesHostsWithTooLittleMemoryWithoutLookingAtEach) {
+  Story s;
+  for (int i = 0; i < 100; ++i) s.host(absl::StrCat("small", i), 2 + i % 2, 100);
+  s.host("large", 4, 101);
+  Demand asks;
+  asks.need.cpus = 1;
+  asks.need.memory_mb = 101;
+  size_t looks = 0;
+  const std::vector<Share> hosts = select_now(s.view.hosts(), asks, {}, s.now_ms, {}, &looks);
+  ASSERT_EQ(hosts.size(), 1U);
+  EXPECT_EQ(hosts[0].host->name, "large");
+  EXPECT_LT(looks, 10U);
+}
+
 }  // namespace
 }  // namespace xce::sched

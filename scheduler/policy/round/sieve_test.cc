@@ -62,16 +62,29 @@ TEST_F(SieveTest, TheCandidatesForShortestFirstAllGetTheirTurns) {
 }
 
 TEST_F(SieveTest, AJobBehindABacklogGetsAPromiseOnOtherHosts) {
-  s.host("h2", 4, 100);
+  s.host("h2", 4, 200);
   s.queue("other").hosts = "h2";
   s.tell_queues();
   run({3, kHour, "other"});
   submit_backlog();
-  submit({4, kHour, "other"}).spec.memory_mb = 101;  // it fits no host
-  submit({4, kHour, "other"}).spec.memory_mb = 100;
+  submit({4, kHour, "other"}).spec.memory_mb = 201;  // it fits no host
+  submit({4, kHour, "other"}).spec.memory_mb = 200;
   const JobId too_long = submit({1, kDay, "other"}).id;
   settle();
   EXPECT_FALSE(runs(too_long));
+}
+
+TEST_F(SieveTest, AGuaranteedJobPreemptsAlthoughItCanGetNoPromise) {
+  limits.backfill = Backfill::kConservative;
+  limits.max_reservations = 0;
+  account("a", [](Association& a) {
+    a.guaranteed_cpus = 8;
+    a.quota.max_time_s = kHour;
+  });
+  submit({1, kDay, "default", "a"});
+  submit({2, kHour, "default", "a"}).spec.memory_mb = 500;
+  settle();
+  EXPECT_THAT(victims, testing::ElementsAre(1));
 }
 
 // A site with a long backlog of different jobs, some of which may preempt or are overdue.
