@@ -1,5 +1,5 @@
-// The reasons for which a check is left out. Each is a rule of the manual, which
-// docs/internals/scheduler.md cites. PURE.
+// The reasons for which a check is left out: the rules of the manual that
+// docs/internals/scheduler.md cites, and then the limits of the checker itself. PURE.
 #ifndef XCE_E2E_SIM_PLANNING_EXEMPTIONS_H_
 #define XCE_E2E_SIM_PLANNING_EXEMPTIONS_H_
 
@@ -25,6 +25,10 @@ enum class Exemption : uint8_t {
   kStartedHosts,
   kCostOfVictims,
   kPoolCharges,
+  kLaterStart,
+  kNotExamined,
+  kComplexPlan,
+  kComplexJob,
 };
 
 inline constexpr std::array kExemptionTexts = {
@@ -43,8 +47,12 @@ inline constexpr std::array kExemptionTexts = {
     "a job stays with the hosts that were started for it",
     "prices, weights or a guarantee also choose the victims",
     "a job also pays for hosts that were started for it",
+    "(limit of the checker) the round or sweep has already changed the order",
+    "(limit of the checker) the job is far back in a large site",
+    "(limit of the checker) sums per host do not describe the conservative plan",
+    "(limit of the checker) the check covers only simpler jobs, orders or sites",
 };
-static_assert(kExemptionTexts.size() == static_cast<size_t>(Exemption::kPoolCharges) + 1);
+static_assert(kExemptionTexts.size() == static_cast<size_t>(Exemption::kComplexJob) + 1);
 
 // How often each applied.
 using Exemptions = std::array<uint64_t, kExemptionTexts.size()>;

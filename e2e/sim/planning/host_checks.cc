@@ -92,9 +92,10 @@ void check_allocation(const Situation& now, const Tenant& started, Findings* fin
 void check_counted_reservations(const Situation& now, Findings* findings) {
   for (const Reservation* const reservation : now.world.reservations) {
     if (reservation->host_count == 0) continue;
-    const auto works = [&](const std::string& host) { return now.world.find(host) != nullptr; };
+    // A pool starts a reserved host when a job needs it.
+    const auto works = [&](const std::string& host) { return now.with_pool.find(host) != nullptr; };
     const auto working = static_cast<size_t>(absl::c_count_if(reservation->hosts, works));
-    const size_t possible = std::min<size_t>(reservation->host_count, now.world.machines.size());
+    const size_t possible = std::min<size_t>(reservation->host_count, now.with_pool.machines.size());
     if (reservation->hosts.size() != reservation->host_count ||
         (!reservation->maintenance && working != possible)) {
       findings->push_back({"reservation lacks hosts", reservation->name});

@@ -234,9 +234,12 @@ class Ranker {
   Range size_factor(const Waiter& job) const {
     const Asked asked = asked_by(*job.job);
     if (!job.spec().options->total_gpus.empty()) return {0, 1};
-    double cpus = 0;
-    for (const auto& [name, host] : now_.state.hosts()) cpus += host.attrs.cpus;
-    const auto hosts = static_cast<double>(now_.state.hosts().size());
+    double cpus = 0, hosts = 0;
+    for (const auto& [name, host] : now_.state.hosts()) {
+      if (host.instance_of_pool->starting()) continue;  // it is not in the cluster yet
+      cpus += host.attrs.cpus;
+      ++hosts;
+    }
     if (hosts == 0) return {};
     const double factor =
         (std::min(asked.hosts / hosts, 1.0) + std::min(asked.cpus / cpus, 1.0)) / 2;

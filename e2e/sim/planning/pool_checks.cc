@@ -12,7 +12,9 @@ namespace xce::planning {
 
 void check_prices(const Situation& now, const std::vector<InstanceChange>& changes,
                   Findings* findings) {
-  if (now.line.size() != 1 || now.line[0].job->tasks != 1 || now.line[0].may_be_limited) return;
+  if (now.exempts(Exemption::kComplexJob, now.line.size() != 1 || now.line[0].job->tasks != 1 ||
+                                              now.line[0].may_be_limited))
+    return;
   const Waiter& job = now.line[0];
   std::map<std::string, uint64_t> prices;  // of the hosts that could start
   // By price, the highest first, so that the comparison of two maps is that of their costs.
@@ -27,6 +29,12 @@ void check_prices(const Situation& now, const std::vector<InstanceChange>& chang
   auto started = none;
   for (const InstanceChange& change : changes)
     if (change.action == InstanceAction::kStart) ++started[prices.at(change.host)];
+  const JobOptions& options = job.spec().options;
+  const bool takes_all = options.spread || (dealt_count_of(job.spec()) == 0 &&
+                                            options.max_nodes > job.spec().nodes);
+  const auto highest_price = [](const auto& counts) {
+    return absl::c_find_if(counts, [](const auto& each) { return each.second != 0; });
+  };
   for (const Placement& placement : placements(now.with_pool, job)) {
     auto needed = none;
     std::string hosts;
@@ -34,7 +42,9 @@ void check_prices(const Situation& now, const std::vector<InstanceChange>& chang
       if (prices.count(share.host) != 0) ++needed[prices.at(share.host)];
       absl::StrAppend(&hosts, " ", share.host);
     }
-    if (needed < started)
+    const bool needs_same_pool = highest_price(needed) != needed.end() &&
+                                 highest_price(needed)->first == highest_price(started)->first;
+    if (needed < started && !now.exempts(Exemption::kHostRange, takes_all && needs_same_pool))
       return findings->push_back({"cheaper hosts fit", absl::StrCat("job ", job.id, " on", hosts)});
   }
 }

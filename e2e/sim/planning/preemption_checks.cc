@@ -182,9 +182,8 @@ int64_t preemption_time_ms(const Situation& now, const Waiter& job) {
 
 void PreemptionChecks::check_rights(const Situation& now, const std::vector<Eviction>& evictions) {
   // The victims of other jobs can bring an account back within its guarantee.
-  if (absl::c_any_of(evictions,
-                     [&](const Eviction& each) { return each.for_job != evictions[0].for_job; }))
-    return;
+  const auto is_for_other = [&](const Eviction& each) { return each.for_job != evictions[0].for_job; };
+  if (now.exempts(Exemption::kLaterStart, absl::c_any_of(evictions, is_for_other))) return;
   const Waiter* const job = now.waiter(evictions[0].for_job);
   if (job == nullptr) return;
   Victims victims;
@@ -323,7 +322,7 @@ void PreemptionChecks::check_tasks(const Situation& now, const Waiter& job) {
         return now.rules.has_guarantee(*victim) ||
                now.rules.preemptible_ms(*victim) > now.world.time_ms;
       });
-  if (is_plain && !candidates.empty() &&
+  if (!candidates.empty() && !now.exempts(Exemption::kComplexJob, !is_plain) &&
       tasks_that_fit(now, job, {}) < tasks_that_fit(now, job, candidates))
     findings_.push_back({"preempts for one task at a time", absl::StrCat("job ", job.id)});
 }
@@ -343,7 +342,7 @@ void PreemptionChecks::on_settled(const Situation& now) {
     }
   }
   for (const Waiter& job : now.line)
-    if (job.is_examined) check_owed_room(now, job);
+    if (!now.exempts(Exemption::kNotExamined, !job.is_examined)) check_owed_room(now, job);
   int64_t horizon_ms = 0;
   const Waiter* const first = now.first_for_hosts(&horizon_ms);
   const bool is_owed =

@@ -25,8 +25,8 @@ class PreemptionChecks {
                     bool follows_starts);
   void on_start(const Situation& now, const Tenant& started);
   void on_settled(const Situation& now);
-  // A new scheduler does not know for whom room was made.
-  void on_restart() { preemptors_.clear(); }
+  // A new scheduler does not know for whom room was made, and a host that is lost takes it away.
+  void forget_preemptors() { preemptors_.clear(); }
   const Claimants& claimants() const { return with_room_; }
 
  private:

@@ -171,14 +171,19 @@ void check_promises(const Situation& now, const Tenant& started, const Claimants
 
 void check_conservative_plan(const Situation& now, const Tenant& started, Findings* findings) {
   constexpr size_t kMostJobs = 4;
-  if (now.site.order.backfill != SiteOrder::kConservative || now.has_pool ||
-      !now.world.reservations.empty() || now.has_leaving_jobs() || !is_described_by_sums(started) ||
-      !absl::c_all_of(now.world.tenants, is_described_by_sums))
+  if (now.site.order.backfill != SiteOrder::kConservative ||
+      now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs()) ||
+      now.exempts(Exemption::kComplexPlan,
+                  now.has_pool || !now.world.reservations.empty() ||
+                      !is_described_by_sums(started) ||
+                      !absl::c_all_of(now.world.tenants, is_described_by_sums)))
     return;
   std::vector<const Waiter*> jobs;
   for (const Waiter& job : now.line) {
     if (job.usable_hosts.none()) continue;
-    if (job.job == started.job || jobs.size() == kMostJobs || !needs_only_hosts(now, job)) break;
+    if (job.job == started.job ||
+        now.exempts(Exemption::kComplexPlan, jobs.size() == kMostJobs || !needs_only_hosts(now, job)))
+      break;
     jobs.push_back(&job);
   }
   const auto booked = [&](const Tenant& one) {

@@ -28,13 +28,29 @@ bool is_in_the_way(const Situation& now, const Waiter& job, const Waiter& other)
           (job.usable_hosts & other.usable_hosts).any());
 }
 
-// A job with tasks can wait for room on fewer hosts. Its reason must say so.
+// Whether the job has free room, but its limits cover none of it.
+bool is_limited_on_free_room(const Situation& now, const Waiter& job) {
+  const std::vector<Placement> all = placements(now.world, job);
+  return !all.empty() && absl::c_none_of(all, [&](const Placement& placement) {
+    return now.rules.broken_limit(now.world, job, placement, -10).empty();
+  });
+}
+
+// A job with tasks can wait for room on fewer hosts. Its reason must say so, unless they are reserved.
 bool waits_for_fewer_hosts(const Situation& now, const Waiter& job) {
-  return job.spec().options->tasks != 0 && !job.is_limited &&
-         absl::StrContains(job.job->reason.text(), "its limits allow at most") &&
-         absl::c_none_of(placements(now.world, job), [&](const Placement& placement) {
-           return now.rules.broken_limit(now.world, job, placement, -10).empty();
-         });
+  return dealt_count_of(job.spec()) != 0 && !job.is_limited &&
+         (job.job->why == Why::kReservation ||
+          absl::StrContains(job.job->reason.text(), "its limits allow at most")) &&
+         is_limited_on_free_room(now, job);
+}
+
+// The queue that the latest start in its reason is about.
+const Waiter* in_own_queue(const Situation& now, JobId id) {
+  const Waiter* const first = now.waiter(id);
+  const auto own = absl::c_find_if(now.line, [first](const Waiter& job) {
+    return first != nullptr && job.job == first->job && job.queue->name == job.spec().queue;
+  });
+  return own == now.line.end() ? nullptr : &*own;
 }
 
 }  // namespace
@@ -52,7 +68,8 @@ bool has_true_reason(const Situation& now, const Waiter& job) {
     case Why::kQueueLimit:
     case Why::kAccountLimit:
     case Why::kQosLimit:
-    case Why::kArrayLimit: return job.may_be_limited || job.usable_hosts.none();
+    case Why::kArrayLimit:
+      return job.may_be_limited || job.usable_hosts.none() || is_limited_on_free_room(now, job);
     case Why::kLicense: return !has_licenses(now.world, job);
     case Why::kNoHost: return earliest_start_ms(now.world.without_tenants(), job) == kNoTime;
     case Why::kReservation:
@@ -88,9 +105,10 @@ void check_reasons(const Situation& now, Findings* findings) {
 void LatestStarts::drop_overtaken(const Situation& now) {
   for (auto it = promised_.begin(); it != promised_.end();) {
     const auto& [id, promised] = *it++;
-    const Waiter* const job = now.waiter(id);
+    const Waiter* const job = in_own_queue(now, id);
     const auto is_new = [&, &known = promised.ahead](const Waiter& other) {
-      return &other < job && other.usable_hosts.any() && known.count(other.id) == 0;
+      return &other < job && other.usable_hosts.any() &&
+             known.count({other.id, other.queue->name}) == 0;
     };
     if (job == nullptr || job->may_be_limited || now.has_leaving_jobs() ||
         absl::c_any_of(now.line, is_new))
@@ -110,14 +128,14 @@ void LatestStarts::on_settled(const Situation& now, Findings* findings) {
     const std::string& text = job.job->reason.text();
     const size_t at = text.find(kBefore);
     const std::string clock = at == std::string::npos ? "" : text.substr(at + kBefore.size());
-    if (clock.size() > 3 && clock[2] == ':') {
+    if (clock.size() > 3 && clock[2] == ':' && &job == in_own_queue(now, job.id)) {
       next.time_ms = now.world.time_ms / kDayMs * kDayMs +
                      (std::stoll(clock) * 60 + std::stoll(clock.substr(3))) * kMinuteMs;
       promised_.try_emplace(job.id, next);
     }
     // A job that waits for a limit or a reservation is skipped, and arrives later like a new one.
     if (!job.may_be_limited && job.reserved_until_ms == now.world.time_ms)
-      next.ahead.insert(job.id);
+      next.ahead.emplace(job.id, job.queue->name);
   }
 }
 

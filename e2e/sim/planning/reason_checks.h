@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <string>
+#include <utility>
 
 #include "e2e/sim/planning/situation.h"
 
@@ -30,7 +32,7 @@ class LatestStarts {
  private:
   struct Promised {
     int64_t time_ms = 0;
-    std::set<JobId> ahead;  // the jobs that were before it
+    std::set<std::pair<JobId, std::string>> ahead;  // the jobs that were before it, by queue
   };
 
   void drop_overtaken(const Situation& now);

@@ -19,7 +19,7 @@ bool is_claimant(const Claimants& claimants, const Job& job) {
 
 std::optional<OwedRoom> room_owed_to(const Situation& now, const Waiter& job,
                                      const Claimants& claimants) {
-  if (!job.is_examined || job.usable_hosts.none() ||
+  if (now.exempts(Exemption::kNotExamined, !job.is_examined) || job.usable_hosts.none() ||
       now.exempts(Exemption::kWaitsForLimit, job.is_limited) ||
       now.exempts(Exemption::kRoomIsMade, is_claimant(claimants, *job.job)) ||
       now.exempts(Exemption::kKeptLimit, now.may_be_kept_from(job)))

@@ -64,6 +64,7 @@ struct Site {
   int64_t restart_ms = 0;          // of the scheduler; 0: never
   bool starts_one_by_one = false;  // a round starts one job, so that each start can be checked
   bool has_tight_bounds = false;   // every bound on the work of a round is 2
+  bool outdates_sweeps = false;    // another event follows each start
   bool awaits_rounds = false;      // victims stop and pools plan only once the rounds have settled
   bool is_large = false;           // too large to try every set of hosts, or to check every job
   bool is_predictable = false;     // all jobs use their time limits, and there is no pool
@@ -74,6 +75,8 @@ struct Site {
 
 std::vector<uint32_t> first_indices(size_t tasks);  // of an array
 void tighten_bounds(Site* site);
+// Estimates assume it too.
+inline bool awaits_rounds(const Site& site) { return site.awaits_rounds || site.is_predictable; }
 
 Site generate_site(uint64_t seed);
 

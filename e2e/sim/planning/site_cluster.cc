@@ -300,6 +300,7 @@ bool SiteCluster::start(const Dispatch& dispatch) {
   if (apply(Role::kScheduler, "s", one).item_status.at(0) != 0) return false;
   decisions_.emplace(now_ms_, trace_line(*state_.job(dispatch.job)));
   report(NotifyKind::kStart, dispatch.job, JobState::kCompleted);
+  if (site_.outdates_sweeps) view_->put_queue(state_.queues().begin()->second);
   const int64_t run_ms = std::prev(run_ms_.upper_bound(dispatch.job))->second;
   const Request request{state_.job(dispatch.job)};
   runs_[dispatch.job] = {
@@ -311,7 +312,7 @@ void SiteCluster::evict(const std::vector<Eviction>& evictions) {
   apply(Role::kScheduler, "s", Dispatches{state_.scheduler().epoch, {}, evictions});
   for (const Eviction& one : evictions)
     decisions_.emplace(now_ms_, absl::StrCat("job ", one.for_job, " preempts job ", one.job));
-  if (!site_.awaits_rounds) end_due_jobs();
+  if (!awaits_rounds(site_)) end_due_jobs();
 }
 
 void SiteCluster::obey_stops() {
@@ -322,7 +323,7 @@ void SiteCluster::obey_stops() {
   }
 }
 
-bool SiteCluster::run_pool() {
+bool SiteCluster::run_pool(Exemptions* exemptions) {
   if (!view_->rules().has_pools()) return false;
   sched::PlanOptions options;
   options.round = limits_;
@@ -335,7 +336,7 @@ bool SiteCluster::run_pool() {
   const sched::Bookings bookings = view_->pool_bookings();
   std::vector<InstanceChange> changes = sched::plan_pools(view_, now_ms_, options);
   if (absl::c_any_of(changes, [](const auto& one) { return one.action == InstanceAction::kStart; }))
-    check_prices(Situation(state_, site_, line()), changes, &findings_);
+    check_prices(Situation(state_, site_, line(), exemptions), changes, &findings_);
   for (InstanceChange& change : changes) {
     const bool starts = change.action == InstanceAction::kStart;
     if (starts) {
@@ -344,6 +345,10 @@ bool SiteCluster::run_pool() {
           key_prefix_of(state_.policies().at("pool " + change.pool).pool) + std::to_string(index_);
     }
     send(change);
+    if (starts && state_.hosts().count(change.host) == 0) {
+      findings_.push_back({"start of a host refused", change.host});
+      return false;
+    }
     if (starts) boots_ms_[change.host] = now_ms_ + kTickMs * (1 + change.host.back() % 3);
     if (starts || change.action == InstanceAction::kRelease) continue;
     boots_ms_.erase(change.host);

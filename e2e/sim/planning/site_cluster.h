@@ -40,7 +40,7 @@ class SiteCluster {
   void withdraw(const sched::RoundResult& round, size_t first);
   void evict(const std::vector<Eviction>& evictions);
   bool end_due_jobs();  // true: some have ended
-  bool run_pool();      // true: it has changed something
+  bool run_pool(Exemptions* exemptions = nullptr);      // true: it has changed something
   void publish_reasons();
   std::vector<LineEntry> line();
   std::map<JobId, int64_t> estimates();

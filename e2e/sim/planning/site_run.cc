@@ -31,6 +31,18 @@ constexpr int kMostRoundsOfSweep = 100;  // with tight bounds
 constexpr int64_t kQuietMs = 400'000;    // without a running job, after which a run ends
 constexpr int64_t kLongestRunMs = 86'400'000;
 
+// Whether the round has made room for an earlier job, of which the state shows nothing yet.
+bool follows_preemption(const Situation& now, const Tenant& started,
+                        const std::vector<Eviction>& evictions) {
+  for (const Waiter& job : now.line) {
+    if (job.job == started.job && job.queue == started.queue) break;
+    for (const Eviction& eviction : evictions) {
+      if (now.state.job(eviction.for_job) == job.job) return true;
+    }
+  }
+  return false;
+}
+
 class SiteRun {
  public:
   // Unless it `checks`, it only collects the decisions.
@@ -41,10 +53,11 @@ class SiteRun {
     for (int64_t busy_ms = kBeginningMs; cluster_.now_ms() < busy_ms + kQuietMs;) {
       cluster_.tick();
       if (has_changes()) latest_starts_.clear();
+      if (loses_host()) preemptions_.forget_preemptors();
       if (cluster_.now_ms() == site_.restart_ms) {
         bills_.round_usage();
         cluster_.restart_scheduler(bills_.usage());
-        preemptions_.on_restart();
+        preemptions_.forget_preemptors();
       }
       if (!settle() || cluster_.now_ms() > kBeginningMs + kLongestRunMs) {
         found_.push_back({"never settles", ""});
@@ -81,6 +94,13 @@ class SiteRun {
            absl::c_any_of(site_.time_changes, is_now) || absl::c_any_of(site_.jobs, loses_limit);
   }
 
+  bool loses_host() const {
+    return absl::c_any_of(site_.host_changes, [this](const HostChange& change) {
+      return change.time_ms == cluster_.now_ms() &&
+             (change.kind == HostChange::kFail || change.kind == HostChange::kDrain);
+    });
+  }
+
   void take_findings() {
     for (Finding& finding : std::exchange(found_, {})) {
       if (!kinds_.insert(finding.kind).second) continue;
@@ -107,8 +127,8 @@ class SiteRun {
                     (is_charged_ || !round.dispatches.empty());
       const bool goes_on = round.more || round.is_unfinished || !round.dispatches.empty() ||
                            !round.evictions.empty();
-      if (site_.awaits_rounds && (goes_on || cluster_.end_due_jobs())) continue;
-      if (!cluster_.run_pool() && !goes_on) return true;
+      if (awaits_rounds(site_) && (goes_on || cluster_.end_due_jobs())) continue;
+      if (!cluster_.run_pool(&result_.exemptions) && !goes_on) return true;
     }
     return false;
   }
@@ -120,7 +140,7 @@ class SiteRun {
     size_t sent = 0;
     for (; sent < round.dispatches.size() && !cluster_.is_round_outdated(); ++sent) {
       const Dispatch& dispatch = round.dispatches[sent];
-      if (checks_) check_start(line, dispatch, sent == 0 && !is_charged_);
+      if (checks_) check_start(line, dispatch, sent == 0 && !is_charged_, round.evictions);
       ++result_.starts;
       if (!cluster_.start(dispatch)) {
         found_.push_back({"start refused", absl::StrCat("job ", dispatch.job)});
@@ -155,7 +175,8 @@ class SiteRun {
   }
 
   // Only the first start of a round has the line that the scheduler saw.
-  void check_start(const std::vector<LineEntry>& line, const Dispatch& dispatch, bool is_first) {
+  void check_start(const std::vector<LineEntry>& line, const Dispatch& dispatch, bool is_first,
+                   const std::vector<Eviction>& evictions) {
     const Claimants& claimants = preemptions_.claimants();
     const bool needs_line = !site_.is_large || is_first || !claimants.empty();
     const Situation now = situation(needs_line ? line : std::vector<LineEntry>());
@@ -165,8 +186,11 @@ class SiteRun {
     started.end_ms = plus(now.world.time_ms, started.longest_ms());
     check_limits(now, started, &found_);
     check_allocation(now, started, &found_);
-    if (is_first && !now.exempts(Exemption::kRoomIsMade, is_claimant(claimants, *job))) {
-      if (!site_.is_large) check_order(now, bills_.usage(), &found_);
+    const bool is_in_turn = !now.exempts(Exemption::kLaterStart, !is_first) &&
+                            !now.exempts(Exemption::kRoomIsMade, is_claimant(claimants, *job));
+    if (is_in_turn && !site_.is_large) check_order(now, bills_.usage(), &found_);
+    if (is_in_turn &&
+        !now.exempts(Exemption::kRoomIsMade, follows_preemption(now, started, evictions))) {
       check_passing(now, started, &found_);
       check_kept_limits(now, started, &found_);
       check_promises(now, started, claimants, &found_);
@@ -280,6 +304,18 @@ void compare_with_default_bounds(Site site, const SiteCluster& bounded, std::str
                        absl::StrCat(decision, " at ", (time_ms - kBeginningMs) / 1000, " s")});
 }
 
+// The decisions may differ then, but must follow the manual too.
+void check_outdated_sweeps(Site site, std::string* trace, SiteResult* result) {
+  site.outdates_sweeps = true;
+  site.is_predictable = false;
+  if (trace != nullptr) absl::StrAppend(trace, "With outdated sweeps:\n");
+  SiteResult own = SiteRun(site, trace, /*checks=*/true).run();
+  result->count(own);
+  for (Finding& finding : own.findings) {
+    result->findings.push_back({finding.kind + " in an outdated sweep", std::move(finding.details)});
+  }
+}
+
 }  // namespace
 
 void SiteResult::count(const SiteResult& other) {
@@ -296,6 +332,7 @@ SiteResult run_site(const Site& site, std::string* trace) {
   SiteResult result = run.run();
   if (site.has_tight_bounds)
     compare_with_default_bounds(site, run.cluster(), trace, &result.findings);
+  if (site.has_tight_bounds && site.starts_one_by_one) check_outdated_sweeps(site, trace, &result);
   return result;
 }
 

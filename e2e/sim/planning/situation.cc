@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "common/base/check.h"
+#include "e2e/sim/planning/reservations.h"
 #include "model/configuration/pool_rules.h"
 
 namespace xce::planning {
@@ -109,8 +110,14 @@ void Situation::examine(Waiter* job) const {
   const World idle = with_pool.without_tenants();
   if (!has_licenses(idle, *job)) return;
   job->is_limited = true;
+  job->reserved_until_ms = earliest_start_ms(idle, *job);
+  // Other reservations may exclude the job only for a part of its own.
+  const Reservation* const named = named_reservation(world, *job);
+  const bool runs_later =
+      named != nullptr && named->start_ms <= world.time_ms && job->reserved_until_ms != kNoTime;
   const auto judge = [&](const World& hosts) {
-    const World empty = hosts.without_tenants();
+    const World empty =
+        hosts.without_tenants().at(runs_later ? job->reserved_until_ms : hosts.time_ms);
     for (const Placement& placement :
          placements(names_reservation ? empty : empty.without_reservations(), *job)) {
       job->usable_hosts |= hosts_blocked_by(empty, job->spec(), placement);
@@ -121,7 +128,6 @@ void Situation::examine(Waiter* job) const {
   judge(with_pool);
   // The further hosts of a pool would make a rack larger.
   if (has_pool && job->may_be_limited) judge(world);
-  job->reserved_until_ms = earliest_start_ms(idle, *job);
 }
 
 const Waiter* Situation::waiter(JobId id) const {
@@ -208,12 +214,17 @@ const Waiter* Situation::first_for_hosts(int64_t* horizon_ms) const {
   for (const Waiter& job : line) {
     if (!job.competes()) {
       // It may get a claim on hosts and limits by preempting for its limit.
-      if (site.order.preempt_for_limits && job.usable_hosts.any() && might_preempt(job)) break;
+      if (exempts(Exemption::kRoomIsMade,
+                  site.order.preempt_for_limits && job.usable_hosts.any() && might_preempt(job)))
+        break;
       continue;
     }
-    if (job.reserved_until_ms == world.time_ms)
-      return job.may_be_limited || may_be_kept_from(job) ? nullptr : &job;
-    if (site.order.backfill == SiteOrder::kNone) return nullptr;
+    if (job.reserved_until_ms == world.time_ms) {
+      const bool is_unsure = exempts(Exemption::kWaitsForLimit, job.may_be_limited) ||
+                             exempts(Exemption::kKeptLimit, may_be_kept_from(job));
+      return is_unsure ? nullptr : &job;
+    }
+    if (exempts(Exemption::kNoBackfill, site.order.backfill == SiteOrder::kNone)) return nullptr;
     *horizon_ms = std::min(*horizon_ms, job.reserved_until_ms);
   }
   return nullptr;

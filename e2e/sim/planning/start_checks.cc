@@ -79,11 +79,14 @@ bool is_later_of_same_kind(const Request& job, const Request& other) {
 // The account's later jobs must not use up the guarantee that an overdue job needs.
 void check_kept_guarantees(const Situation& now, Findings* findings) {
   const SiteOrder& order = now.site.order;
-  if (order.has_weights() || order.smallest_first || now.has_pool || now.has_leaving_jobs()) return;
   for (const Waiter& large : now.line) {
     if (!now.rules.has_guarantee(large) || !now.is_surely_overdue(large) || large.may_be_limited ||
         !large.competes() || large.reserved_until_ms != now.world.time_ms)
       continue;
+    if (now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs()) ||
+        now.exempts(Exemption::kComplexJob,
+                    order.has_weights() || order.smallest_first || now.has_pool))
+      return;
     const Association& account = *now.rules.accounts_of(large).back();
     const uint64_t guarantee_ppm = Rules::guarantee_ppm(large, account);
     if (large.spec().account.get() != account.account ||
@@ -123,7 +126,8 @@ bool is_within_limits(const Situation& now, const World& world, const Waiter& jo
 }  // namespace
 
 bool must_start(const Situation& now, const Waiter& job) {
-  if (!job.is_examined || !has_licenses(now.world, job)) return false;
+  if (now.exempts(Exemption::kNotExamined, !job.is_examined) || !has_licenses(now.world, job))
+    return false;
   const auto is_allowed = [&](const Placement& placement) {
     return now.rules.broken_limit(now.world, job, placement, -10).empty() &&
            !now.exempts(Exemption::kKeptLimit, now.may_be_kept_from(job)) &&
@@ -133,7 +137,8 @@ bool must_start(const Situation& now, const Waiter& job) {
 }
 
 void check_nothing_can_start(const Situation& now, Findings* findings) {
-  if (now.has_leaving_jobs()) return;
+  // See PreemptionChecks::check_owed_room() for the hosts that no job is leaving.
+  if (now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs())) return;
   for (const Waiter& job : now.line)
     if (must_start(now, job))
       return findings->push_back(
@@ -186,7 +191,9 @@ void check_kept_limits(const Situation& now, const Tenant& started, Findings* fi
 void check_passing(const Situation& now, const Tenant& started, Findings* findings) {
   int64_t horizon_ms = 0;
   const Waiter* const first = now.first_for_hosts(&horizon_ms);
-  if (first == nullptr || first->job == started.job || now.has_leaving_jobs()) return;
+  if (first == nullptr || first->job == started.job ||
+      now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs()))
+    return;
   for (const Waiter* job = now.line.data(); job != first; ++job)
     if (job->job == started.job) return;
   std::string who = absl::StrCat("job ", started.id, " passes job ", first->id, " in the line");

@@ -210,9 +210,11 @@ int64_t ForwardRun::next_reordering_ms() {
 
 void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& each) {
   size_t reordering_work = 0;
+  bool has_settled = true;
   while (now_ms_ < until_ms && work_ < limits_.max_work && view_.waiting() != 0) {
     view_.set_now(now_ms_);
-    end_due_jobs();
+    // Rounds follow each other faster than victims can leave.
+    if (has_settled) end_due_jobs();
     end_past_reservations();
     const RoundResult round = run_round(&view_, now_ms_, limits_.round);
     work_ += round.work + kLooksOfRound;
@@ -225,8 +227,9 @@ void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& 
         return;
     }
     for (const Eviction& eviction : round.evictions) confirm_eviction(eviction.job);
-    if (round.more || round.is_unfinished || !round.dispatches.empty() || !round.evictions.empty())
-      continue;
+    has_settled =
+        !round.more && !round.is_unfinished && round.dispatches.empty() && round.evictions.empty();
+    if (!has_settled || (!ends_.empty() && ends_.begin()->first <= now_ms_)) continue;
     if (quiet_steps_ != 0) reordering_work += round.work;
     if (++quiet_steps_ > kMostQuietSteps && ends_.empty()) return;
     int64_t next_ms = std::min(next_end_ms(round.work), next_timer_ms());

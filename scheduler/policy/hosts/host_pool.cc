@@ -116,12 +116,14 @@ bool HostSlot::excludes_now(const Need& need, int64_t now_ms, int64_t until_ms) 
   return !left.has_room(need.owner, need.cpus);
 }
 
-bool HostSlot::excludes_if_idle(const Need& need, int64_t from_ms, int64_t until_ms) const {
-  return std::any_of(kept.begin(), kept.end(), [&](const auto& each) {
+const HostReservation* HostSlot::excluder_if_idle(const Need& need, int64_t from_ms,
+                                                  int64_t until_ms) const {
+  const auto found = std::find_if(kept.begin(), kept.end(), [&](const auto& each) {
     const uint64_t cpus = each->record.cpus;
     return each->times.overlaps(from_ms, until_ms) && !admits(*each, need.owner) &&
            (cpus == 0 || need.exclusive || cpus + need.cpus > total.cpus);
   });
+  return found == kept.end() ? nullptr : found->get();
 }
 
 RackRules rack_rules(const Demand& asks, uint32_t hosts, int64_t time_ms, const Network& network) {

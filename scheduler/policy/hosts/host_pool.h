@@ -98,7 +98,11 @@ struct HostSlot {
   // The same for a start at this moment, when jobs that are due to end still have their CPUs.
   bool excludes_now(const Need& need, int64_t now_ms, int64_t until_ms) const;
   // The same if no job ran here.
-  bool excludes_if_idle(const Need& need, int64_t from_ms, int64_t until_ms) const;
+  bool excludes_if_idle(const Need& need, int64_t from_ms, int64_t until_ms) const {
+    return excluder_if_idle(need, from_ms, until_ms) != nullptr;
+  }
+  const HostReservation* excluder_if_idle(const Need& need, int64_t from_ms,
+                                          int64_t until_ms) const;
   bool admits(const HostReservation& reservation, const Owner& job) const;
   // Whether a repeating reservation is in the job's way.
   bool excludes_repeatedly(const Owner& job) const;

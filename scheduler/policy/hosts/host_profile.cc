@@ -36,8 +36,9 @@ int64_t unreserved_ms(const HostSlot& host, const Need& need, int64_t now_ms, in
   constexpr int kMostOccurrences = 64;  // repeating reservations may leave no gap
   int64_t time_ms = now_ms;
   for (int i = 0; i < kMostOccurrences && !host.kept.empty(); ++i) {
-    const HostReservation* const kept = host.excludes(need, time_ms, later(time_ms, duration_ms));
-    if (kept == nullptr || kept->record.cpus != 0) break;
+    const HostReservation* const kept =
+        host.excluder_if_idle(need, time_ms, later(time_ms, duration_ms));
+    if (kept == nullptr) break;
     time_ms = kept->times.next(time_ms).end_ms;
   }
   return time_ms;

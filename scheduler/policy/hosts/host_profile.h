@@ -22,7 +22,7 @@ inline int64_t held_ms(const Need& need, int64_t duration_ms) {
   return later(int64_t{need.grace_s} * 1000, duration_ms);
 }
 
-// The first time from now at which reservations of the whole host let the job start there.
+// The first time from now at which reservations let the job start there, if the host is idle.
 int64_t unreserved_ms(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms);
 
 // Like HostProfile::earliest() from now, but cheaper for a single question.

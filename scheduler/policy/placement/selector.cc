@@ -38,6 +38,14 @@ Expense expense_of(const Selection& selection) {
   return highest;
 }
 
+bool is_better_than(const Selection& found, const Selection& best) {
+  return !found.hosts.empty() && (best.hosts.empty() || expense_of(found) < expense_of(best));
+}
+
+bool cannot_be_beaten(const Selection& best) {
+  return !best.hosts.empty() && expense_of(best) == Expense();
+}
+
 // One job on the hosts of one way of its Where.
 class Search {
  public:
@@ -252,14 +260,28 @@ Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, 
   return offers;
 }
 
+// An early part may take the light hosts that a later one needs more.
+Selection select_lightest_parts(const Demand& asks, const Where& where, const Supply& supply) {
+  Selection best = select_parts(asks, where, supply);
+  while (true) {
+    const auto [cost, price_micros, weight] = expense_of(best);
+    if (price_micros == 0 && weight == 0) return best;
+    const auto is_lighter = [most = std::pair(price_micros, weight)](const HostSlot& host) {
+      return std::pair(host.price_micros, host.extra_weight) < most;
+    };
+    Selection lighter = select_parts(asks, where.only(is_lighter), supply);
+    if (!is_better_than(lighter, best)) return best;
+    best = std::move(lighter);
+  }
+}
+
 Selection select_by_cost(const Demand& asks, const Where& where, const Supply& supply) {
-  if (asks.parts() != 0) return select_parts(asks, where, supply);
+  if (asks.parts() != 0) return select_lightest_parts(asks, where, supply);
   Selection best;
   where.each_way([&](const Where& way) {
-    if (!best.hosts.empty() && expense_of(best) == Expense()) return;
+    if (cannot_be_beaten(best)) return;
     Selection found = Search(asks, way, supply).run();
-    if (!found.hosts.empty() && (best.hosts.empty() || expense_of(found) < expense_of(best)))
-      best = std::move(found);
+    if (is_better_than(found, best)) best = std::move(found);
   });
   return best;
 }
@@ -273,11 +295,13 @@ bool is_within_allowance(const Where& where, const Selection& found) {
 Selection select_by_gpu_type(const Demand& asks, const Where& where, const Supply& supply) {
   if (where.mixed_gpu_types() == nullptr || asks.parts() != 0 || !accepts_any_gpu(asks.need))
     return {};
+  Selection best;
   for (const std::string& type : *where.mixed_gpu_types()) {
     Selection found = select_hosts(asks.with_gpu_type(type), where.with_gpu_type(&type), supply);
-    if (is_within_allowance(where, found)) return found;
+    if (is_within_allowance(where, found) && is_better_than(found, best)) best = std::move(found);
+    if (cannot_be_beaten(best)) break;
   }
-  return {};
+  return best;
 }
 
 }  // namespace
@@ -304,7 +328,10 @@ Selection select_hosts(const Demand& asks, const Where& where, const Supply& sup
   Selection best = select_by_cost(asks, unlimited, supply);
   if (best.hosts.empty() || is_within_allowance(where, best)) return best;
   Selection covered = select_covered(asks, unlimited, supply, *where.allowance());
-  if (covered.hosts.empty()) covered = select_by_gpu_type(asks, where, supply);
+  if (covered.hosts.empty() || expense_of(best) < expense_of(covered)) {
+    Selection typed = select_by_gpu_type(asks, where, supply);
+    if (is_better_than(typed, covered)) covered = std::move(typed);
+  }
   return covered.hosts.empty() ? best : covered;
 }
 
@@ -372,7 +399,8 @@ int64_t unreserved_ms(const Selection& selection, const Demand& asks, int64_t no
                       int64_t duration_ms) {
   int64_t time_ms = now_ms;
   for (const Share& share : selection.hosts)
-    time_ms = std::max(time_ms, unreserved_ms(*share.host, asks.need, now_ms, duration_ms));
+    if (!share.host->kept.empty())
+      time_ms = std::max(time_ms, unreserved_ms(*share.host, asks.of(share), now_ms, duration_ms));
   for (const HostSlot* const host : selection.vacated)
     time_ms = std::max(time_ms, unreserved_ms(*host, asks.vacancy(), now_ms, duration_ms));
   return time_ms;

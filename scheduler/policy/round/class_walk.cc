@@ -58,7 +58,33 @@ void ClassWalk::set_bound(Entry* line, const Sketch& first) const {
 void ClassWalk::rank(Entry* entry) {
   const ClassKey& key = *entry->cls->key;
   entry->standing = ranking_.standing(key, entry->id, entry->eligible_ms, &entry->claim);
-  if (entry->deferred) entry->standing.size = ranking_.length_ms(key);
+  if (entry->deferred) {
+    entry->standing.size = ranking_.length_ms(key);
+  } else if (places_ != nullptr) {
+    const auto place = places_->find({entry->id, key.queue});
+    if (place == places_->end()) return;
+    entry->standing = {/*outside_reservations=*/false, /*negated_claim_depth=*/INT32_MIN};
+    entry->standing.size = static_cast<double>(place->second);
+  }
+}
+
+void ClassWalk::repeat_turns(const Sweep& sweep) {
+  places_ = &sweep.places;
+  for (const auto& [job, place] : sweep.places) {
+    const JobRecord* const record = view_.find(job.first);
+    if (record == nullptr || record->place != Place::kReady || sweep.has_passed(job)) continue;
+    record->each_key([this, id = job.first, queue = job.second](const ClassKey& key) {
+      if (key.queue != queue) return;
+      Entry entry;
+      entry.line = line_of(key);
+      const JobIndex::Heads& heads = view_.ready().lines().at(entry.line);
+      const auto head = heads.find({key.negated_priority, key.requeued.arrival(id)});
+      if (head == heads.end()) return;  // it comes by follow()
+      entry.cls = head->second.cls;
+      entry.is_repeated = true;
+      push(std::move(entry), id, head->second.eligible_ms);
+    });
+  }
 }
 
 void ClassWalk::push(Entry* entry) {
@@ -83,6 +109,7 @@ bool ClassWalk::is_full(const Line& line) const {
 bool ClassWalk::is_skipped(const Head& head, const Line& line, bool is_full) const {
   return (is_full && head.eligible_ms > overdue_ms_) ||
          (sweep_ != nullptr && sweep_->has_passed({head.id, line.queue})) ||
+         (places_ != nullptr && places_->count({head.id, line.queue}) != 0) ||
          (sieve_ != nullptr && sieve_->rules_out(*head.cls->key, head.eligible_ms));
 }
 
@@ -144,7 +171,7 @@ void ClassWalk::open(Entry* line, bool all) {
 
 // The turn is over. If its job has started, the next one of its class gets a turn.
 void ClassWalk::move_on(const Entry& entry) {
-  if (entry.follower) return;
+  if (entry.follower || (entry.is_repeated && !entry.deferred)) return;
   if (entry.is_cursor) {
     const auto line = view_.ready().lines().find(entry.line);
     if (line == view_.ready().lines().end()) return;
@@ -159,12 +186,16 @@ void ClassWalk::move_on(const Entry& entry) {
     return push(std::move(following), head->id, head->eligible_ms);
   }
   const JobId head = head_of(*entry.cls);
-  if (head != 0 && head != entry.id)
-    push(entry, head, entry.cls->waiting.begin()->second.eligible_ms);
+  if (head == 0 || head == entry.id) return;
+  // It needs a turn of its own, or the promises of the jobs in between would not bind it.
+  Entry following = entry;
+  following.deferred = following.is_repeated = false;
+  push(std::move(following), head, entry.cls->waiting.begin()->second.eligible_ms);
 }
 
 void ClassWalk::rank_all_again() {
   if (waiting_.size() > kMostRankedAgain) return;
+  if (view_.ready().size() <= kMostRankedAgain) ranking_.refresh();
   for (Entry* const entry : std::exchange(waiting_, {})) {
     if (entry->cls == nullptr) {
       open(entry, /*all=*/true);
@@ -199,11 +230,11 @@ const JobClass* ClassWalk::next() {
       continue;
     }
     // It may have started in another turn.
-    if (entry->follower
-            ? view_.find(entry->id)->place != Place::kReady
-            : head_of(*entry->cls) != entry->id ||
-                  (!entry->deferred && is_skipped({entry->cls, entry->id, entry->eligible_ms},
-                                                  entry->line, is_full(entry->line)))) {
+    const bool is_left_out =
+        !entry->follower && !entry->deferred && !entry->is_repeated &&
+        is_skipped({entry->cls, entry->id, entry->eligible_ms}, entry->line, is_full(entry->line));
+    if (is_left_out || (entry->follower ? view_.find(entry->id)->place != Place::kReady
+                                        : head_of(*entry->cls) != entry->id)) {
       move_on(*entry);
       continue;
     }
@@ -249,7 +280,16 @@ void ClassWalk::defer() {
 void ClassWalk::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
   ranking_.charge(key, allocs);
   changed_ = view_.usage().fair_share().on() || view_.rules().has_guarantees();
-  has_risen_ = view_.usage().fair_share().on() && view_.order().weights.fair_share != 0;
+  has_risen_ = (view_.usage().fair_share().on() && view_.order().weights.fair_share != 0) ||
+               (view_.order().weights.any() && view_.rules().has_preempting_qos() &&
+                view_.ready().size() <= kMostRankedAgain);
+  note_guarantees();
+}
+
+void ClassWalk::note_guarantees() {
+  if (!view_.rules().has_guarantees()) return;
+  changed_ = true;
+  has_risen_ = has_risen_ || view_.ready().size() <= kMostRankedAgain;
 }
 
 }  // namespace xce::sched

@@ -43,6 +43,9 @@ class ClassWalk {
   void drop_account() { full_accounts_.insert(last_->line.member.account); }
   // From now on it leaves out the classes that the sweep, which must outlive it, has passed.
   void skip_passed(const Sweep& sweep) { sweep_ = &sweep; }
+  // The jobs that have places in the sweep come first, and in that order, even if its starts have
+  // changed their standing since. Call it before next(). The sweep must outlive it.
+  void repeat_turns(const Sweep& sweep);
   // Likewise the classes that the sieve rules out. Call it again after each Sieve::measure().
   void sift(Sieve* sieve);
   // The last job does not start: the one after it in its class comes in its turn, too.
@@ -59,7 +62,7 @@ class ClassWalk {
   // A job of this class starts on these hosts. Call it before the view knows.
   void charge(const ClassKey& key, const std::vector<Alloc>& allocs);
   // What the accounts use of their guarantees has changed.
-  void note_guarantees() { changed_ = changed_ || view_.rules().has_guarantees(); }
+  void note_guarantees();
 
  private:
   struct Entry {
@@ -75,6 +78,7 @@ class ClassWalk {
     // The classes of the line come one by one, so that a round does not pay for those far behind.
     bool is_cursor = false;
     bool follower = false, deferred = false;
+    bool is_repeated = false;  // by repeat_turns(), beside the entries of its line
     uint8_t sifted_for = 0;  // the number of causes for which classes were left out of `rest`
   };
   using Heap = std::vector<Entry*>;
@@ -107,6 +111,7 @@ class ClassWalk {
   std::set<NameId> dropped_queues_, full_accounts_;
   std::set<Line> full_lines_;
   const Sweep* sweep_ = nullptr;
+  const std::map<JobInQueue, size_t>* places_ = nullptr;  // of repeat_turns()
   Sieve* sieve_ = nullptr;
   uint8_t sieves_ = 0;  // the calls of sift(), whose interval doubles
   Entry* last_ = nullptr;

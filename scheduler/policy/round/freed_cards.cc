@@ -25,11 +25,11 @@ std::optional<std::vector<Gres>> freed_cards(const FreedRoom& freed, const HostS
   return room.choose(need);
 }
 
-bool are_freed_cards_covered(const View& view, const ClassKey& key, const std::vector<Share>& hosts,
-                             const FreedRoom& freed) {
+std::optional<JobUse> use_of_freed_cards(const View& view, const ClassKey& key,
+                                         const std::vector<Share>& hosts, const FreedRoom& freed) {
   const auto is_mixed = [](const Share& share) { return share.host->has_mixed_gpus(); };
   if (std::none_of(hosts.begin(), hosts.end(), is_mixed) || !has_limits_by_type(view, key)) {
-    return true;
+    return std::nullopt;
   }
   std::vector<Alloc> allocs;
   bool differs = false;
@@ -41,7 +41,13 @@ bool are_freed_cards_covered(const View& view, const ClassKey& key, const std::v
     differs = differs || normal_gres(*cards) != normal_gres(alloc.gres);
     alloc.gres = *std::move(cards);
   }
-  return !differs || !limit_for(view, key, view.usage().use_of(key, allocs));
+  return differs ? std::optional(view.usage().use_of(key, allocs)) : std::nullopt;
+}
+
+bool are_freed_cards_covered(const View& view, const ClassKey& key, const std::vector<Share>& hosts,
+                             const FreedRoom& freed, const UseOfHolder& used) {
+  const std::optional<JobUse> use = use_of_freed_cards(view, key, hosts, freed);
+  return !use || !limit_for(view, key, *use, used);
 }
 
 }  // namespace xce::sched

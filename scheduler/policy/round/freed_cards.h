@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "scheduler/policy/round/claims.h"
+#include "scheduler/policy/round/quotas.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
@@ -28,9 +29,12 @@ bool has_limits_by_type(const View& view, const ClassKey& key);
 std::optional<std::vector<Gres>> freed_cards(const FreedRoom& freed, const HostSlot& host,
                                              const Need& need);
 
-// Whether the job's limits cover those, if they differ from what the selector has assumed.
+// What the job counts with those. Empty unless that matters, and the selector has assumed others.
+std::optional<JobUse> use_of_freed_cards(const View& view, const ClassKey& key,
+                                         const std::vector<Share>& hosts, const FreedRoom& freed);
+// Whether the job's limits cover that.
 bool are_freed_cards_covered(const View& view, const ClassKey& key, const std::vector<Share>& hosts,
-                             const FreedRoom& freed);
+                             const FreedRoom& freed, const UseOfHolder& used);
 
 }  // namespace xce::sched
 

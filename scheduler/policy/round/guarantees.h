@@ -41,11 +41,13 @@ class Guarantees {
     int most_depth(const LineBounds& line) const;
   };
   Rooms rooms_of(NameId account) const;
+  uint64_t room_ppm(const Guarantee& guarantee) const;
   // Whether the guarantee would cover the job if the account ran nothing, but does not now.
   bool awaits(const ClassKey& key, const Guarantee& guarantee) const;
   // Room is made for the job. If that happens only `later`, other jobs keep their claims for the
   // order, but cannot preempt with the job's part of the guarantee.
   void book(JobId id, const ClassKey& key, bool later);
+  bool is_booked(JobId id) const { return jobs_.count(id) != 0; }
   bool has_later_bookings() const { return !later_ppm_.empty(); }
   bool is_needed_later(const Guarantee& guarantee, const ClassKey& key) const;
   void cancel(JobId id, const ClassKey& key);
@@ -73,7 +75,6 @@ class Guarantees {
  private:
   // The accounts with a guarantee, from this one upwards.
   const std::vector<Claim>& guarantors_of(NameId account) const;
-  uint64_t room_ppm(const Guarantee& guarantee) const;
   // Whether the guarantee of a sub-account of `ancestor` covers the waiting job.
   bool is_covered_below(const ClassKey& key, NameId ancestor) const;
 

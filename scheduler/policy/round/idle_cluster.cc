@@ -1,5 +1,6 @@
 #include "scheduler/policy/round/idle_cluster.h"
 
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,19 @@ using OfferOf = std::function<Offer(const HostSlot&, const Demand&)>;
 bool takes_any_hosts(const ClassKey& key, const Where& where) {
   return key.has_equal_shares() && !where.binds_racks(key) && !where.is_filtered() &&
          where.allowance() == nullptr && where.ways() == 1;
+}
+
+// The racks that reservations keep a job from having to itself.
+std::set<uint32_t> reserved_racks(const View& view, const ClassKey& key, int64_t until_ms) {
+  std::set<uint32_t> racks;
+  if (!key.racks.exclusive) return racks;
+  const Need vacancy = key.vacancy();
+  for (const auto& [name, host] : view.hosts().hosts()) {
+    if (host.usable() && host.excludes_if_idle(vacancy, view.now_ms(), until_ms)) {
+      racks.insert(host.rack);
+    }
+  }
+  return racks;
 }
 
 Selection first_hosts(const HostPool& pool, const ClassKey& key, const Where& where,
@@ -34,7 +48,10 @@ IdleFit fit_on(const IdleCluster& cluster, const View& view, const ClassKey& key
   size_t ignored = 0;
   size_t& work = looks != nullptr ? *looks : ignored;
   const int64_t now_ms = view.now_ms(), until_ms = later(now_ms, view.duration_ms(key));
+  const std::set<uint32_t> reserved =
+      cluster.has_reservations ? reserved_racks(view, key, until_ms) : std::set<uint32_t>();
   const OfferOf offer_of = [&](const HostSlot& host, const Demand& asks) -> Offer {
+    if (where.network() != nullptr && reserved.count(host.rack) != 0) return {};
     if (cluster.has_reservations && host.excludes_if_idle(asks.need, now_ms, until_ms)) return {};
     return {&host, asks.tasks_in(host.total, host.total, true), host.total.cpus,
             cluster.cost_of ? cluster.cost_of(host) : 0};

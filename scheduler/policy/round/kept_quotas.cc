@@ -16,16 +16,23 @@ bool limits_a_sum(const View& view, const Holder& holder, const Quota& quota) {
          !view.rules().gres_limits(holder).empty();
 }
 
+// Running jobs that end early also return what they have reserved of a budget.
+bool may_pass(const Limit& limit) {
+  return limit.passes_with_time() || (limit.of == Limit::kBudget && limit.needed_s != 0 &&
+                                      saturating_add(limit.used_s, limit.needed_s) <=
+                                          saturating_multiply(limit.most, 60));
+}
+
 const Use& nothing_runs(const Holder& /*holder*/, Use* scratch) { return *scratch; }
 
 }  // namespace
 
 bool KeptQuotas::has_overdue_job(const Holder& holder, NameId passing_account) const {
-  const auto binds = [passing_account](const Kept& one) {
+  const auto is_overdue = [passing_account](const Kept& one) {
     return one.is_overdue && (one.passing_account == 0 || one.passing_account == passing_account);
   };
   const auto kept = kept_.find(holder);
-  return kept != kept_.end() && std::any_of(kept->second.begin(), kept->second.end(), binds);
+  return kept != kept_.end() && std::any_of(kept->second.begin(), kept->second.end(), is_overdue);
 }
 
 // Null if the job could not use it.
@@ -35,7 +42,7 @@ std::shared_ptr<const JobUse> KeptQuotas::part_for(const Candidate& job) {
   }
   const ClassKey& key = *job.key;
   const std::vector<Limit> limits = limits_of(view_, key);
-  if (!std::all_of(limits.begin(), limits.end(), std::mem_fn(&Limit::passes_with_time))) return {};
+  if (!std::all_of(limits.begin(), limits.end(), may_pass)) return {};
   // A job that waits for a reservation to end could not use its part until then.
   const Selection hosts = fit_on({nothing_runs}, view_, key, view_.where(key), &looks_).hosts;
   if (hosts.hosts.empty()) return {};
@@ -59,7 +66,7 @@ std::vector<Holder> KeptQuotas::free_holders(const ClassKey& key, int64_t eligib
 }
 
 void KeptQuotas::add(const Candidate& job, const Limit& limit, NameId passing_account) {
-  if (limit && !limit.passes_with_time()) return;
+  if (limit && !may_pass(limit)) return;
   const std::vector<Holder> holders = free_holders(*job.key, job.eligible_ms, passing_account);
   const std::shared_ptr<const JobUse> part = holders.empty() ? nullptr : part_for(job);
   if (part == nullptr) return;
@@ -95,29 +102,34 @@ void KeptQuotas::book(const Candidate& job, JobUse use) {
   });
 }
 
-Refusal KeptQuotas::refusal_of(const Candidate& job, const std::vector<Share>& hosts) const {
-  if (kept_.empty()) return {};
-  const auto binds = [&](const Kept& kept) {
-    // The preemption itself can put an overdue job ahead, by freeing that job's guarantee.
-    if (kept.is_overdue && job.room_due_ms != 0) return false;
-    if (kept.passing_account != 0 && kept.passing_account != job.claim.account) return false;
-    return kept.job != job.id && kept.turn <= job.turn &&
-           view_.find(kept.job)->place == Place::kReady;  // it may have started in another queue
-  };
-  const auto with_kept = [&](const Holder& holder, Use* scratch) -> const Use& {
+bool KeptQuotas::binds(const Kept& kept, const Candidate& job) const {
+  // The preemption itself can put an overdue job ahead, by freeing that job's guarantee.
+  if (kept.is_overdue && job.room_due_ms != 0) return false;
+  if (kept.passing_account != 0 && kept.passing_account != job.claim.account) return false;
+  return kept.job != job.id && kept.turn <= job.turn &&
+         view_.find(kept.job)->place == Place::kReady;  // it may have started in another queue
+}
+
+UseOfHolder KeptQuotas::use_beside(const Candidate& job) const {
+  return [this, &job](const Holder& holder, Use* scratch) -> const Use& {
     const auto all = kept_.find(holder);
     if (all == kept_.end()) return view_.running().of(holder);
     *scratch = view_.running().of(holder);
     for (const Kept& kept : all->second)
-      if (binds(kept)) scratch->add(*kept.use, true);
+      if (binds(kept, job)) scratch->add(*kept.use, true);
     return *scratch;
   };
+}
+
+Refusal KeptQuotas::refusal_of(const Candidate& job, const std::vector<Share>& hosts) const {
+  if (kept_.empty()) return {};
   const ClassKey& key = *job.key;
   const JobUse use = hosts.empty() ? view_.usage().least_use(key) : use_on(view_, key, hosts);
-  const Limit limit = limit_for(view_, key, use, with_kept);
+  const Limit limit = limit_for(view_, key, use, use_beside(job));
   const auto all = limit ? kept_.find(limit.holder) : kept_.end();
   if (all == kept_.end()) return {};
-  const auto first = std::find_if(all->second.begin(), all->second.end(), binds);
+  const auto first = std::find_if(all->second.begin(), all->second.end(),
+                                  [&](const Kept& kept) { return binds(kept, job); });
   return first == all->second.end() ? Refusal() : Refusal{Refusal::kKeptLimit, first->job, limit};
 }
 

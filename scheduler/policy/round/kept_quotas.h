@@ -34,6 +34,8 @@ class KeptQuotas {
   // Whether this job would use a part that is kept for an earlier one. Judges by what it would get on
   // these hosts, or without hosts by the least that it gets.
   Refusal refusal_of(const Candidate& job, const std::vector<Share>& hosts = {}) const;
+  // The running jobs, and the parts that are kept from this one. The job must outlive the result.
+  UseOfHolder use_beside(const Candidate& job) const;
   // Whether an earlier, overdue job keeps a part of one of its limits.
   bool is_behind_overdue_job(const Candidate& job) const;
 
@@ -45,6 +47,7 @@ class KeptQuotas {
     bool is_overdue;
     NameId passing_account = 0;
   };
+  bool binds(const Kept& kept, const Candidate& job) const;
   bool has_overdue_job(const Holder& holder, NameId passing_account) const;
   std::vector<Holder> free_holders(const ClassKey& key, int64_t eligible_ms,
                                    NameId passing_account) const;

@@ -56,7 +56,7 @@ LaterRoom::Answer LaterRoom::check(const Candidate& job, const Where& where, Pro
   const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
   if (is_dated &&
       !are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
-                               {schedule_.claims(), job.id, way.time_ms, until_ms, {}})) {
+                               {schedule_.claims(), job.id, way.time_ms, until_ms, {}}, {})) {
     return {{}, {Refusal::kLimit}};
   }
   return {std::move(way), {}};
@@ -100,6 +100,12 @@ LaterRoom::Answer LaterRoom::within_limits(const Candidate& job, const Where& wh
 
 LaterRoom::Answer LaterRoom::propose(const Candidate& job, const Where& where) {
   Answer answer = first_way(job, *job.key, where);
+  // Its limits may cover more hosts if those are smaller, as for a start (spread_on_free_hosts()).
+  if (where.most_hosts() != 0 && where.most_hosts() != view_.where(*job.key).most_hosts()) {
+    const Where packed = where.with_most_hosts(view_.where(*job.key).most_hosts()).packed();
+    Answer other = first_way(job, *job.key, packed);
+    if (!other.refusal && (answer.refusal || other.way.start_ms < answer.way.start_ms)) return other;
+  }
   if (answer.refusal.rule != Refusal::kLimit) return answer;
   return within_limits(job, where, std::move(answer));
 }

@@ -12,6 +12,12 @@ bool chooses_hosts(const ClassKey& key) {
                               terms->worker.version != 0 || !terms->parts.empty());
 }
 
+// A rack with fewer suitable hosts is of no use to the job.
+uint32_t least_hosts_in_rack(const ClassKey& key) {
+  if (key.racks.max_racks == 1 && key.racks.max_racks_until_ms == 0) return key.nodes;
+  return std::clamp<uint32_t>(key.racks.segment, 1, key.nodes);
+}
+
 }  // namespace
 
 OpenHosts::Kind OpenHosts::kind_of(const ClassKey& key) {
@@ -38,11 +44,22 @@ void OpenHosts::close(const std::vector<uint32_t>& numbers) {
 void OpenHosts::take(const ClassKey& key, const Where& where, int64_t from_ms, int64_t until_ms) {
   std::vector<bool>& taken = taken_[kind_of(key)];
   taken.resize(view_.hosts().numbers());
+  const uint32_t least = where.binds_racks(key) ? least_hosts_in_rack(key) : 1;
+  std::map<uint32_t, std::vector<uint32_t>> by_rack;
   for (const auto& [name, host] : view_.hosts().hosts()) {
-    if (where.allows(host) && host.could_fit(key.need) &&
-        (host.kept.empty() || host.excludes(key.need, from_ms, until_ms) == nullptr)) {
-      taken[host.number] = true;
+    if (!where.allows(host) || !host.could_fit(key.need) ||
+        (!host.kept.empty() && host.excludes(key.need, from_ms, until_ms) != nullptr)) {
+      continue;
     }
+    if (least == 1) {
+      taken[host.number] = true;
+    } else if (host.usable()) {
+      by_rack[host.rack].push_back(host.number);
+    }
+  }
+  for (const auto& [rack, numbers] : by_rack) {
+    if (numbers.size() < least) continue;
+    for (const uint32_t number : numbers) taken[number] = true;
   }
   open_.clear();
 }

@@ -45,7 +45,8 @@ bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& 
   };
   return !schedule_.fit(job, where, {select, way.time_ms, way.start_ms}).refusal &&
          are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
-                                 {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims});
+                                 {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
+                                 schedule_.kept_quotas().use_beside(job));
 }
 
 size_t RoomMaker::offers_left() const {
@@ -77,7 +78,8 @@ std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& wh
       obstacles->has_refused_host = obstacles->has_refused_host || !may;
       return may;
     };
-    VictimSearch victims({view_, rights_, guarantees_, schedule_.claims()}, job, time_ms,
+    const UseOfHolder used = schedule_.kept_quotas().use_beside(job);
+    VictimSearch victims({view_, rights_, guarantees_, schedule_.claims(), used}, job, time_ms,
                          later(way.start_ms, view_.duration_ms(*job.key)), offers_left());
     std::optional<Victims> found = victims.run(allowed, noting);
     offers_ += victims.offers();

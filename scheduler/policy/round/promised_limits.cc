@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "scheduler/policy/placement/plan.h"
+#include "scheduler/policy/round/idle_cluster.h"
 
 namespace xce::sched {
 
@@ -23,7 +24,10 @@ std::vector<Share> PromisedLimits::fewest_of(const ClassKey& key, const Where& w
 void PromisedLimits::add(const Candidate& job, const Where& where, const Selection& hosts,
                          int64_t starts_ms) {
   const ClassKey& key = *job.key;
-  if (unreserved_ms(hosts, key, now_ms_, view_.duration_ms(key)) != now_ms_) return;
+  if (unreserved_ms(hosts, key, now_ms_, view_.duration_ms(key)) != now_ms_ &&
+      !fits_idle_cluster(view_, key, where, &looks_)) {
+    return;
+  }
   Promised promised{job, {}, starts_ms};
   view_.each_holder(key, [&](const Holder& holder, const Quota& quota) {
     if (is_limited(view_, holder, quota) && first_of_.emplace(holder, promised_.size()).second)

@@ -20,7 +20,7 @@ class PromisedLimits {
   PromisedLimits(const View& view, int64_t now_ms, size_t* looks)
       : view_(view), now_ms_(now_ms), looks_(*looks) {}
 
-  // Only the first such job of each limit counts, and none that waits for a reservation to end.
+  // Only the first such job of each limit counts, and none that only reserved hosts could run.
   void add(const Candidate& job, const Where& where, const Selection& hosts, int64_t starts_ms);
   // Whether a job that gets these hosts would leave too little of a limit to an earlier one.
   // Refusal::time_ms is then that job's end, if it is known.

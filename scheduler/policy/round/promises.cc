@@ -26,6 +26,14 @@ bool may_lose_hosts(const View& view, const std::vector<Share>& hosts) {
          (hosts.size() > 1 && std::any_of(hosts.begin(), hosts.end(), is_of_pool));
 }
 
+// Whether other reservations keep the job off these hosts until its own one is over.
+bool misses_reservation(const View& view, const ClassKey& key, const Selection& hosts,
+                          int64_t now_ms) {
+  const HostReservation* const named = view.reservation(key);
+  return named != nullptr &&
+         named->times.is_over(unreserved_ms(hosts, key, now_ms, view.duration_ms(key)));
+}
+
 }  // namespace
 
 // It may have started in another of its queues.
@@ -57,9 +65,7 @@ void Promises::settle_one(const Waiting& waiting) {
       if (kept->has_licenses) keep_licenses(job, waiting.where);
       return;
     }
-    if (!waits(job) || make(waiting, open_to(job, only_on(kept->promised_hosts, waiting.where)))) {
-      return;
-    }
+    if (!waits(job) || renew(waiting, *kept)) return;
   }
   size_t looks = 0;
   const bool is_hopeless =
@@ -71,12 +77,29 @@ void Promises::settle_one(const Waiting& waiting) {
   make(waiting, open_to(job, waiting.where));
 }
 
+// A search could find other hosts or another time, now that later jobs have started.
+bool Promises::renew(const Waiting& waiting, const KeptClaims& kept) {
+  const Candidate& job = waiting.job;
+  if (!sweep_.is_undisturbed()) {
+    const Where same_hosts = only_on(kept.promised_hosts, waiting.where);
+    return make(waiting, plans_all_ ? same_hosts : open_to(job, same_hosts));
+  }
+  has_searched_ = true;
+  sweep_.keep(job).promised_hosts = kept.promised_hosts;
+  if (kept.has_licenses) keep_licenses(job, waiting.where);
+  for (const KeptPromise& promise : kept.promises) {
+    Proposal way{{promise.hosts, 0, promise.vacated}, {}, promise.time_ms, promise.start_ms};
+    for (const JobId id : promise.victims) way.victims.push_back(view_.find(id));
+    record(waiting, way);
+  }
+  return true;
+}
+
 bool Promises::plan(const Candidate& job, const Where& where) {
   plans_all_ = true;
   const Waiting waiting{job, where};
   const KeptClaims* const kept = sweep_.recall(job, SweepPart::kLooks);
-  if (kept == nullptr || kept->promised_hosts.empty() ||
-      !make(waiting, only_on(kept->promised_hosts, where))) {
+  if (kept == nullptr || kept->promised_hosts.empty() || !renew(waiting, *kept)) {
     schedule_.looks() += looks_of_search(view_, *job.key);
     make(waiting, where);
   }
@@ -101,6 +124,7 @@ bool Promises::make(const Waiting& waiting, const Where& among) {
   has_searched_ = true;
   const LaterRoom::Answer answer = schedule_.later_room().propose(job, among);
   if (answer.refusal.rule == Refusal::kLimit) return false;
+  if (misses_reservation(view_, *job.key, answer.way.hosts, now_ms_)) return false;
   if (answer.refusal.rule == Refusal::kHosts) {
     keep_licenses(job, waiting.where);
     return false;
@@ -138,7 +162,11 @@ void Promises::record(const Waiting& waiting, const Proposal& way) {
   const Candidate& job = waiting.job;
   const ClassKey& key = *job.key;
   schedule_.claim_later(job, waiting.where, way);
+  KeptPromise kept{way.hosts.hosts, way.hosts.vacated, {}, way.time_ms, way.start_ms};
+  for (const JobRecord* const victim : way.victims) kept.victims.push_back(victim->id);
+  sweep_.keep(job).promises.push_back(std::move(kept));
   if (first_ == 0) first_ = job.id;
+  jobs_.push_back(job);
   latest_starts_ms_[{job.id, key.queue}] =
       way.start_ms != kNever && may_lose_hosts(view_, way.hosts.hosts) ? 0 : way.start_ms;
   const int64_t duration_ms = view_.duration_ms(key);
@@ -152,6 +180,7 @@ void Promises::record(const Waiting& waiting, const Proposal& way) {
 }
 
 int64_t Promises::latest_start_ms(JobId id) const {
+  if (plans_all_ && id != first_) return 0;  // an earlier job may yet choose its hosts
   const auto made = latest_starts_ms_.find({id, view_.find(id)->key.queue});
   return made == latest_starts_ms_.end() || made->second == kNever ? 0 : made->second;
 }

@@ -53,6 +53,8 @@ class Promises {
   // Makes one at once, for conservative backfill. True: its time is known.
   bool plan(const Candidate& job, const Where& where);
 
+  // The jobs that have one.
+  const std::vector<Candidate>& jobs() const { return jobs_; }
   JobId first() const { return first_; }
   size_t size() const { return latest_starts_ms_.size(); }
   // 0: the job has no promise, its time is unknown, or a host has not joined the primary.
@@ -77,6 +79,7 @@ class Promises {
 
   bool waits(const Candidate& job) const;
   void settle_one(const Waiting& waiting);
+  bool renew(const Waiting& waiting, const KeptClaims& kept);
   Where open_to(const Candidate& job, const Where& where);
   bool make(const Waiting& waiting, const Where& among);
   bool make_with_victims(const Waiting& waiting, const Where& among, int64_t before_ms);
@@ -95,7 +98,7 @@ class Promises {
   OpenHosts open_hosts_;
   JobId first_ = 0;
   std::map<JobInQueue, int64_t> latest_starts_ms_;
-  std::vector<Candidate> kept_licenses_;
+  std::vector<Candidate> jobs_, kept_licenses_;
 };
 
 }  // namespace xce::sched

@@ -191,14 +191,6 @@ Report keep_first(Limit* found) {
   };
 }
 
-bool is_under_limits(const View& view, const ClassKey& key) {
-  bool limited = false;
-  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
-    limited = limited || is_limited(view, holder, quota);
-  });
-  return limited;
-}
-
 // Whether the resources of a job, or their price, depend on its hosts.
 bool may_get_more(const View& view, const ClassKey& key) {
   return key.exclusivity() != Exclusivity::kNone || key.need.all_memory ||
@@ -209,6 +201,14 @@ bool may_get_more(const View& view, const ClassKey& key) {
 
 bool is_limited(const View& view, const Holder& holder, const Quota& quota) {
   return has_limits(quota) || view.budgets(holder) || !view.rules().gres_limits(holder).empty();
+}
+
+bool is_under_limits(const View& view, const ClassKey& key) {
+  bool limited = false;
+  view.each_holder(key, [&](const Holder& holder, const Quota& quota) {
+    limited = limited || is_limited(view, holder, quota);
+  });
+  return limited;
 }
 
 bool has_room_in_totals(const View& view, const Holder& holder, const Quota& quota, const Use& use,

@@ -66,6 +66,8 @@ Limit limit_of(const View& view, const ClassKey& key);
 // The same, but it returns every limit.
 std::vector<Limit> limits_of(const View& view, const ClassKey& key);
 bool is_limited(const View& view, const Holder& holder, const Quota& quota);
+// The same for any holder of the job.
+bool is_under_limits(const View& view, const ClassKey& key);
 // Whether the holder's limits on sums of resources have room for `more`.
 bool has_room_in_totals(const View& view, const Holder& holder, const Quota& quota, const Use& use,
                         const JobUse& more);

@@ -187,14 +187,16 @@ template <typename Each>
 void Ranking::each_overdue(NameId account, const Each& each) const {
   if (lines_by_account_.empty()) {
     for (const auto& [line, heads] : view_.ready().lines()) {
-      lines_by_account_[line.member.account].push_back(&heads);
+      lines_by_account_[line.member.account].push_back(line);
     }
   }
   const int64_t overdue_ms = now_ms_ - view_.overdue_after_ms();
   for (const auto& [own, lines] : lines_by_account_) {
     if (!guarantees_.is_within(own, account)) continue;
-    for (const JobIndex::Heads* const heads : lines) {
-      for (const auto& [position, head] : *heads) {
+    for (const Line& line : lines) {
+      const auto heads = view_.ready().lines().find(line);
+      if (heads == view_.ready().lines().end()) continue;
+      for (const auto& [position, head] : heads->second) {
         if (head.eligible_ms <= overdue_ms) each(position, head);
       }
     }
@@ -203,11 +205,13 @@ void Ranking::each_overdue(NameId account, const Each& each) const {
 
 const std::optional<Ranking::Place>& Ranking::keeper_of(const Guarantee& guarantee) const {
   const auto [it, is_new] = keepers_.try_emplace(guarantee);
-  std::optional<Place>& keeper = it->second;
-  if (!is_new) return keeper;
+  std::optional<Place>& keeper = it->second.place;
+  const uint64_t room_ppm = guarantees_.room_ppm(guarantee);
+  if (std::exchange(it->second.room_ppm, room_ppm) == room_ppm && !is_new) return keeper;
+  keeper.reset();
   each_overdue(guarantee.account, [&](const Position& position, const Head& head) {
     const ClassKey& key = *head.cls->key;
-    if (!guarantees_.awaits(key, guarantee)) return;
+    if (guarantees_.is_booked(head.id) || !guarantees_.awaits(key, guarantee)) return;
     Place place(plain_standing(key, head.eligible_ms), position.arrival);
     if ((!keeper || place < *keeper) && could_start_on_idle_hosts(key)) keeper = std::move(place);
   });
@@ -244,8 +248,17 @@ double Ranking::length_ms(const ClassKey& key) const {
   return view_.usage().run_times().expected_ms(key.user, view_.time_limit_s(key));
 }
 
+void Ranking::refresh() {
+  if (sums_) sums_->find_ceilings();
+  keepers_.clear();
+  unclaimed_overdue_.clear();
+}
+
 void Ranking::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
-  lines_by_account_.clear();  // the start may remove a line
+  // The start may leave another job first in its class, or take another job's claim.
+  for (auto it = unclaimed_overdue_.begin(); it != unclaimed_overdue_.end();) {
+    it = guarantees_.is_within(key.account, it->first) ? unclaimed_overdue_.erase(it) : std::next(it);
+  }
   if (!view_.usage().fair_share().on()) return;
   const Member who{key.user, key.account};
   const std::vector<Alloc> footprint = footprint_of(allocs, key.exclusivity(), view_.hosts());

@@ -81,9 +81,11 @@ class Ranking {
   double length_ms(const ClassKey& key) const;
   // A job starts, which counts at once against its user.
   void charge(const ClassKey& key, const std::vector<Alloc>& allocs);
+  // Forgets what it has derived from the standings of waiting jobs.
+  void refresh();
   const std::map<Member, double>& charges() const { return charges_; }
   // The overdue jobs of the account of the job's claim that it passes only by that claim, in their
-  // order. Each is returned once.
+  // order. Each is returned once between two starts.
   std::vector<Candidate> take_overdue_before(const Candidate& job);
 
   Guarantees& guarantees() { return guarantees_; }
@@ -111,8 +113,12 @@ class Ranking {
   mutable LookupMap<Member, FairTree::Rank, MemberHash> ranks_;
   mutable LookupMap<NameId, Guarantees::Rooms> first_rooms_;  // when the walk began
   // The first overdue job that waits for a guarantee to have room. Later jobs have no claim on it.
-  mutable std::map<Guarantee, std::optional<Place>> keepers_;
-  mutable std::map<NameId, std::vector<const JobIndex::Heads*>> lines_by_account_;
+  struct Keeper {
+    uint64_t room_ppm = 0;  // that the guarantee had
+    std::optional<Place> place;
+  };
+  mutable std::map<Guarantee, Keeper> keepers_;
+  mutable std::map<NameId, std::vector<Line>> lines_by_account_;
   std::map<NameId, std::multimap<Place, Candidate>> unclaimed_overdue_;  // by account
   mutable size_t looks_ = 0;
 };

@@ -32,8 +32,9 @@ int64_t preemptible_ms(const View& view, const JobRecord& victim) {
       std::max(queue == nullptr ? 0 : queue->min_run_s, qos == nullptr ? 0 : qos->min_run_s);
   // A start that is not confirmed yet is left alone until it is.
   const int64_t soon_ms = view.now_ms() + 1;
-  if (min_run_s == 0) return victim.planned ? soon_ms : victim.spared_until_ms;
-  const int64_t since_ms = victim.planned || victim.running_ms == 0 ? soon_ms : victim.running_ms;
+  const bool is_new = view.is_just_started(victim);
+  if (min_run_s == 0) return is_new ? soon_ms : victim.spared_until_ms;
+  const int64_t since_ms = is_new || victim.running_ms == 0 ? soon_ms : victim.running_ms;
   return std::max(victim.spared_until_ms, since_ms + min_run_s * 1000);
 }
 

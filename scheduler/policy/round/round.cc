@@ -53,6 +53,7 @@ class Round {
 
   RoundResult run() {
     if (each_ == nullptr) result_.evictions = std::exchange(view_.sweep().held_evictions, {});
+    if (sweep_.is_undisturbed()) walk_.repeat_turns(sweep_.past());
     read_bookings();
     for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) wait_first(*job);
     while (goes_on()) {
@@ -88,6 +89,9 @@ class Round {
     const size_t looks = schedule_.looks() - before;
     if (outcome == Outcome::kStarted) {
       looks_of_starts_ += looks;
+      if (!sweep_.is_paused() && has_voided_promise(job) && sweep_.restart()) {
+        result_.more = is_stopped_ = true;
+      }
     } else if (outcome == Outcome::kDeferred) {
       sweep_.end_turn(job, Sweep::Outcome::kDeferred, looks);
     } else {
@@ -99,6 +103,23 @@ class Round {
         walk_.sift(&sieve_);
       }
     }
+  }
+
+  // Whether the start has cost a job its promise. Another job may then be the first on its hosts.
+  bool has_voided_promise(const Candidate& started) {
+    const bool uses_limit = is_under_limits(view_, *started.key);
+    const auto is_void = [&](const Candidate& job) {
+      if (job.id == started.id || (uses_limit && limit_of(view_, *job.key))) return true;
+      if (job.claim.account == 0 || !guarantees_.is_within(started.key->account, job.claim.account) ||
+          guarantees_.is_booked(job.id)) {
+        return false;
+      }
+      Claim claim;
+      walk_.ranking().standing(*job.key, job.id, job.eligible_ms, &claim);
+      return claim.depth < job.claim.depth;
+    };
+    const std::vector<Candidate>& jobs = schedule_.promised_jobs();
+    return std::any_of(jobs.begin(), jobs.end(), is_void);
   }
 
   bool is_past_candidates() const {
@@ -118,8 +139,11 @@ class Round {
     note_keeper(schedule_.closed_by());
     result_.held_back = result_.held_back || sweep_.past().has_held_back;
     const bool has_decisions = !result_.dispatches.empty() || !result_.evictions.empty();
-    result_.is_unfinished = sweep_.finish(
-        {has_decisions, result_.backfilled != 0, result_.held_back, walk_.ranking().charges()});
+    std::vector<JobId> started;
+    started.reserve(result_.dispatches.size());
+    for (const Dispatch& dispatch : result_.dispatches) started.push_back(dispatch.job);
+    result_.is_unfinished = sweep_.finish({has_decisions, result_.backfilled != 0, result_.held_back,
+                                           walk_.ranking().charges(), std::move(started)});
     if (each_ == nullptr && sweep_.is_paused() && !limits_.starts_preemptors) hold_evictions();
     result_.work = schedule_.work() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
                    kLooksOfOffer * (room_maker_.offers() + offers_of_promises_);
@@ -288,7 +312,8 @@ class Round {
     const Where where = schedule_.where_of(job);
     const bool is_early = awaits_later_pool(job.id);
     if (!refusal) {
-      const bool tries = !walk_.is_follower() && !is_early;
+      const bool tries = !walk_.is_follower() && !is_early &&
+                         (claimed == claimed_.end() || !sweep_.repeats(job));
       const std::optional<Where> other = tries ? schedule_.where_now(job, where) : std::nullopt;
       const Where& now = other ? *other : where;
       const auto fit_on = [&](const Where& some) { return fit_now(job, some); };

@@ -67,7 +67,8 @@ JobId Schedule::blocker_on(const Candidate& job, const Source& source, const Hos
   // A job that preempts has no choice of cards.
   const FreedRoom freed{claims_, job.id, newcomer.from_ms, ends_ms == 0 ? kNever : ends_ms,
                         victims};
-  const auto cards = victims.empty() ? std::nullopt : freed_cards(freed, host, need);
+  const bool preempts = !victims.empty() || (source.taken_ms && source.wait == Source::kNone);
+  const auto cards = preempts ? freed_cards(freed, host, need) : std::nullopt;
   if (!cards) return claims_.blocker_on(host, need, newcomer);
   Need typed = need;
   typed.gres = normal_gres(*cards);
@@ -217,11 +218,14 @@ void Schedule::start(const Candidate& job, const Selection& hosts) {
 
 void Schedule::claim(const Candidate& job, const Proposal& way) {
   const std::vector<Share>& hosts = way.hosts.hosts;
+  const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
+  std::optional<JobUse> use = use_of_freed_cards(
+      view_, *job.key, hosts, {claims_, job.id, way.time_ms, until_ms, way.victims});
   later_room_.note(job, way);
   claims_.add(job, way, /*is_firm=*/true);
   promised_limits_.claim(*job.key, hosts, view_.latest_end_ms(*job.key, way.start_ms));
   promises_.book_licenses(job);
-  kept_quotas_.book(job, use_on(view_, *job.key, hosts));
+  kept_quotas_.book(job, use ? *std::move(use) : use_on(view_, *job.key, hosts));
   sweep_.keep(job);
   if (limits_.backfill == Backfill::kNone && first_claim_ == 0) first_claim_ = job.id;
 }

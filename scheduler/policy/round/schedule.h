@@ -95,6 +95,7 @@ class Schedule {
   bool is_behind(const Candidate& job, const Where& where) {
     return promises_.is_behind(*job.key, where);
   }
+  const std::vector<Candidate>& promised_jobs() const { return promises_.jobs(); }
   bool has_waiting_jobs() const { return promises_.first() != 0; }
   // Whether no further job may start or preempt.
   bool is_closed() const { return closed_by_ != 0 && (!has_other_queues_ || next_waiting_ != 0); }

@@ -43,8 +43,8 @@ bool SweepPart::begin_turn(const Candidate& job, bool is_deferred) {
 }
 
 void SweepPart::end_turn(const Candidate& job, Outcome outcome, size_t looks) {
-  if (is_paused_) return leave_open(job);
   if (decides_) turns_.emplace_back(key_of(job), outcome);
+  if (is_paused_) return leave_open(job);
   if (skips() && (is_visited(job) || (outcome == Outcome::kDeferred && was_deferred(job)))) return;
   spend(kTries, 1);
   spend(kLooks, looks);
@@ -110,6 +110,9 @@ void SweepPart::note_start(const ClassKey& key, const std::vector<Share>& hosts)
 void SweepPart::remember_turns() {
   bool has_passed = false;
   for (auto [job, outcome] : turns_) {
+    if (outcome != Outcome::kPassed || open_.count(job) != 0 || kept_.count(job) != 0) {
+      sweep_.places.try_emplace(job, sweep_.places.size());
+    }
     if (open_.count(job) != 0) continue;
     if (const auto kept = kept_.find(job); kept != kept_.end()) {
       sweep_.kept[job] = kept->second;
@@ -131,18 +134,25 @@ void SweepPart::remember_turns() {
   }
 }
 
+bool SweepPart::restart() {
+  restarts_ = sweep_.news_of_restart.value_or(view_.news()) == view_.news();
+  return restarts_;
+}
+
 bool SweepPart::finish(Results results) {
   if (!decides_) return false;
   if (!is_paused_) {
     // A decision can open a way for a job that has had its turn.
     const bool needs_another = is_outdated_ || sweep_.has_decisions;
     sweep_ = {};
+    if (restarts_) sweep_.news_of_restart = view_.news();
     return needs_another;
   }
   remember_turns();
   if (!std::exchange(sweep_.is_open, true)) sweep_.news = view_.news();
   sweep_.has_decisions = sweep_.has_decisions || results.has_decisions;
   sweep_.has_backfilled = sweep_.has_backfilled || results.has_backfilled;
+  if (!is_outdated_) sweep_.started.insert(results.started.begin(), results.started.end());
   sweep_.has_held_back = results.has_held_back;
   if (sweep_.charges.empty()) sweep_.charged_ms = view_.now_ms();
   sweep_.charges = std::move(results.charges);

@@ -3,7 +3,8 @@
 // A *sweep* gives every class of waiting jobs its turn, in their order. Usually it takes one round.
 // A bound of RoundLimits only pauses it: no later job starts, and the next round resumes the sweep.
 // That round skips the jobs for which nothing was set aside, and renews the claims of the others
-// without searching. Each round serves at least one further job, whatever that costs.
+// in the same order and without searching. Each round serves at least one further job, whatever that
+// costs.
 //
 // If the cluster has changed meanwhile, the sweep is *outdated*. Half of each round's work then
 // goes to the first jobs again, so that they get freed room at once. Jobs behind skipped ones get
@@ -37,6 +38,8 @@ class SweepPart {
   SweepPart& operator=(const SweepPart&) = delete;
 
   const Sweep& past() const { return sweep_; }
+  // Whether it resumes a sweep, and only that sweep's own decisions have changed the cluster.
+  bool is_undisturbed() const { return sweep_.is_open && !is_outdated_; }
   // Whether the walk should skip the jobs that have been passed.
   bool skips() const;
   // About how many classes have had their turn.
@@ -44,6 +47,8 @@ class SweepPart {
 
   // False: the round ends before the job's turn.
   bool begin_turn(const Candidate& job, bool is_deferred);
+  // Whether the job has had its turn, and nothing has disturbed the sweep since.
+  bool repeats(const Candidate& job) const { return is_undisturbed() && is_visited(job); }
   // Whether an earlier round has deferred the job, which need not be tried again until it is due.
   bool was_deferred(const Candidate& job) const;
   // The job did not start.
@@ -68,11 +73,15 @@ class SweepPart {
   void note_limit(const Holder& holder) { refusing_.insert(holder); }  // that a job waits for
   void note_start(const ClassKey& key, const std::vector<Share>& hosts);
 
+  // Ends the sweep with this round, so that the first jobs get a new turn. False: the last sweep has
+  // ended that way too, and a stream of events must not keep the later jobs from theirs.
+  bool restart();
   void pause() { is_paused_ = true; }
   bool is_paused() const { return is_paused_; }
   struct Results {
     bool has_decisions = false, has_backfilled = false, has_held_back = false;
     std::map<Member, double> charges;
+    std::vector<JobId> started;
   };
   // Ends the round, and the sweep unless it is paused. True: a further round may decide more, even
   // if nothing changes.
@@ -100,7 +109,7 @@ class SweepPart {
   std::map<JobInQueue, KeptClaims> kept_;
   std::set<JobInQueue> open_;
   std::set<Holder> refusing_;
-  bool is_paused_ = false;
+  bool is_paused_ = false, restarts_ = false;
 };
 
 }  // namespace xce::sched

@@ -202,7 +202,8 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPerm
   std::optional<Victims> found = for_demand(key, where, permits, spared);
   if (!found || where.mixed_gpu_types() == nullptr ||
       are_freed_cards_covered(context_.view, key, found->hosts.hosts,
-                              {context_.claims, job_.id, time_ms_, until_ms_, found->jobs}))
+                              {context_.claims, job_.id, time_ms_, until_ms_, found->jobs},
+                              context_.used))
     return found;
   const std::vector<const JobRecord*> cheapest = found->jobs;
   if (key.parts() == 0 && accepts_any_gpu(key.need)) {

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "scheduler/policy/round/quotas.h"
 #include "scheduler/policy/round/rights.h"
 #include "scheduler/policy/round/room.h"
 
@@ -32,6 +33,7 @@ class VictimSearch {
     const PreemptionRights& rights;
     const Guarantees& guarantees;
     const Claims& claims;
+    const UseOfHolder& used;  // of the job's limits
   };
 
   // The job's time limit ends at until_ms. After `most_offers` it tries no further combinations.

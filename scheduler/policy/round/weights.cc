@@ -71,17 +71,19 @@ WeightedSums::WeightedSums(const View& view, const FairTree& tree, int64_t now_m
       now_ms_(now_ms),
       fair_shares_(view, tree, now_ms) {
   for (const auto& [name, host] : view.hosts().hosts()) {
-    all_cpus_ += host.total.cpus;
+    all_cpus_ += host.joined ? host.total.cpus : 0;
     all_hosts_ += host.joined ? 1 : 0;
   }
   for (const auto& [id, qos] : view.rules().all_qos())
     top_qos_priority_ = std::max<double>(top_qos_priority_, qos->priority);
   for (const auto& [id, record] : view.queues())
     top_queue_factor_ = std::max<double>(top_queue_factor_, record.queue.priority_factor);
-  if (view.rules().has_preempting_qos()) find_ceilings();
+  find_ceilings();
 }
 
 void WeightedSums::find_ceilings() {
+  ceilings_.clear();
+  if (!view_.rules().has_preempting_qos()) return;
   // The longest chains of preemptions come first, so that each QOS has its own ceiling by then.
   std::map<std::tuple<int64_t, int64_t, NameId>, int64_t> lowest;
   for (const auto& [line, heads] : view_.ready().lines()) {

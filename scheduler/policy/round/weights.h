@@ -57,11 +57,12 @@ class WeightedSums {
   // the highest priority with which it does.
   int64_t ceiling_of(const Line& line) const;
   void rank_again(const Member& who) { fair_shares_.rank_again(who); }
+  // Reads the waiting jobs that may preempt. Call it again after they or their sums have changed.
+  void find_ceilings();
 
  private:
   Factors with_job(Factors factors, uint64_t nodes, uint64_t cpus, int64_t eligible_ms) const;
   int64_t sum_of(const Factors& factors) const;
-  void find_ceilings();
 
   const View& view_;
   const PriorityWeights& weights_;

@@ -63,16 +63,18 @@ uint64_t amount_ppm(const SiteRules& rules, const Guarantee& guarantee) {
   return amount * kWholeDevicePpm;
 }
 
-const GuaranteedSizes::Allowed& GuaranteedSizes::allowed_for(const ClassKey& key) const {
+const GuaranteedSizes::Allowed& GuaranteedSizes::allowed_for(const ClassKey& key,
+                                                             uint32_t part) const {
   constexpr size_t kMostCached = 10'000;
   const std::pair now(hosts_.changes(), rules_.index());
   if (std::exchange(allowed_at_, now) != now || allowed_.size() > kMostCached) allowed_.clear();
   const bool chooses =
       key.terms && (key.terms->choice || !key.terms->reservation.empty() || key.parts() != 0);
-  const auto [it, is_new] = allowed_.try_emplace({key.queue, chooses ? key.terms->number : 0});
+  const auto [it, is_new] = allowed_.try_emplace({key.queue, chooses ? key.terms->number : 0, part});
   Allowed& allowed = it->second;
   if (!is_new) return allowed;
-  const Where where = where_of(rules_, hosts_, key, nullptr);
+  Where where = where_of(rules_, hosts_, key, nullptr);
+  if (key.parts() != 0) where = where.of_part(part);
   std::map<uint32_t, std::pair<uint64_t, uint64_t>> racks;
   std::set<std::pair<uint32_t, uint32_t>> kinds_in_racks;
   for (const auto& [name, host] : hosts_.hosts()) {
@@ -122,18 +124,19 @@ uint64_t GuaranteedSizes::on_kind_ppm(const Demand& key, const Allowed& allowed,
 }
 
 uint64_t GuaranteedSizes::largest_ppm(const ClassKey& key, uint32_t held_hosts) const {
-  const Allowed& allowed = allowed_for(key);
-  uint32_t most_hosts = allowed.hosts;
-  if (key.shape() != nullptr)
-    most_hosts = std::min(most_hosts, std::max(held_hosts, host_limit_of(rules_, key)));
-  const auto most_ppm = [&](const Demand& asks) {
+  const auto most_ppm = [&](const Demand& asks, uint32_t part) {
+    const Allowed& allowed = allowed_for(key, part);
+    uint32_t most_hosts = allowed.hosts;
+    if (key.shape() != nullptr)
+      most_hosts = std::min(most_hosts, std::max(held_hosts, host_limit_of(rules_, key)));
     uint64_t ppm = 0;
     for (const uint32_t kind : allowed.kinds)
       ppm = std::max(ppm, on_kind_ppm(asks, allowed, kind, most_hosts));
     return ppm == 0 ? UINT64_MAX : ppm;
   };
-  uint64_t sum_ppm = key.parts() == 0 ? most_ppm(key) : 0;
-  for (size_t i = 0; i < key.parts(); ++i) sum_ppm = saturating_add(sum_ppm, most_ppm(key.part(i)));
+  uint64_t sum_ppm = key.parts() == 0 ? most_ppm(key, 0) : 0;
+  for (uint32_t part = 0; part < key.parts(); ++part)
+    sum_ppm = saturating_add(sum_ppm, most_ppm(key.part(part), part));
   return sum_ppm;
 }
 

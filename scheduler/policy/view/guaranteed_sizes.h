@@ -53,7 +53,7 @@ class GuaranteedSizes {
     uint32_t hosts = 0;
     std::map<uint32_t, std::pair<uint64_t, uint64_t>> largest_racks;  // CPUs and GPUs, by kind
   };
-  const Allowed& allowed_for(const ClassKey& key) const;
+  const Allowed& allowed_for(const ClassKey& key, uint32_t part) const;
   uint64_t on_kind_ppm(const Demand& key, const Allowed& allowed, uint32_t kind,
                        uint32_t most_hosts) const;
   // A running job can hold more hosts than a limit that was lowered after its start.
@@ -62,7 +62,8 @@ class GuaranteedSizes {
   const SiteRules& rules_;
   const HostPool& hosts_;
   bool only_gpus_ = false;
-  mutable std::map<std::pair<NameId, uint64_t>, Allowed> allowed_;  // by queue and terms
+  // By queue, terms and part.
+  mutable std::map<std::tuple<NameId, uint64_t, uint32_t>, Allowed> allowed_;
   mutable std::pair<uint64_t, Index> allowed_at_;  // HostPool::changes() and SiteRules::index()
 };
 

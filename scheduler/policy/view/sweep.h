@@ -7,10 +7,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "model/types/command.h"
+#include "scheduler/policy/hosts/host_pool.h"
 #include "scheduler/policy/hosts/need.h"
 #include "scheduler/policy/shares/fair_share.h"
 #include "scheduler/policy/shares/lookup_map.h"
@@ -25,11 +28,20 @@ struct JobInQueueHash {
   size_t operator()(const JobInQueue& job) const { return job.first * 1'000'003 + job.second; }
 };
 
+// Valid only while the sweep is not outdated.
+struct KeptPromise {
+  std::vector<Share> hosts;
+  std::vector<const HostSlot*> vacated;
+  std::vector<JobId> victims;
+  int64_t time_ms = 0, start_ms = 0;
+};
+
 // What is set aside for a job. Later rounds check it again, but need not search for it.
 struct KeptClaims {
   Booking room;         // from victims; without hosts if it has none
   int64_t time_ms = 0;  // at which they may be preempted
   std::vector<JobId> victims;
+  std::vector<KeptPromise> promises;
   std::vector<uint32_t> promised_hosts;  // their numbers
   bool has_licenses = false;             // until an unknown time
   std::shared_ptr<const JobUse> part_of_limits;
@@ -57,8 +69,11 @@ struct Sweep {
 
   bool is_open = false;
   uint64_t news = 0;  // View::news() when it began
+  std::optional<uint64_t> news_of_restart;  // if it replaces one: see SweepPart::restart()
   LookupMap<JobInQueue, Outcome, JobInQueueHash> visited;
   std::map<JobInQueue, KeptClaims> kept;
+  std::map<JobInQueue, size_t> places;  // in the order of their turns, of the jobs not passed
+  std::set<JobId> started;
   std::vector<FreeRoom> refused_room;   // that the passed jobs could not use, by HostSlot::number
   Amounts refused_licenses;             // likewise
   std::map<Holder, Use> refusing_uses;  // of the limits that they wait for

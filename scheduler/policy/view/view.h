@@ -49,10 +49,7 @@ class View {
     jobs_.remove_jobs(first, tasks, revision);
     ++news_;
   }
-  void put_host(const Host& host) {
-    if (pool_hosts_.put(host, seen_)) hosts_.put(host, seen_);
-    ++news_;
-  }
+  void put_host(const Host& host);
   void remove_host(const std::string& name, Index revision = 0) {
     pool_hosts_.remove(name, revision);
     hosts_.remove(name);
@@ -68,7 +65,7 @@ class View {
   void remove_reservation(const std::string& name, Index revision) {
     changed_rules().remove_reservation(name, revision);
   }
-  void put_policy(const Policy& policy) { changed_rules().put_policy(policy); }
+  void put_policy(const Policy& policy);
   void remove_policy(const Policy& policy, Index revision) {
     changed_rules().remove_policy(policy, revision);
   }
@@ -114,10 +111,14 @@ class View {
   Bookings& bookings() { return bookings_; }
   Bookings& pool_bookings() { return pool_bookings_; }
   Sweep& sweep() { return sweep_; }
+  // Whether the job's start is not confirmed, or belongs to a sweep that is paused and not outdated.
+  bool is_just_started(const JobRecord& job) const {
+    return job.planned || (sweep_.news == news_ && sweep_.started.count(job.id) != 0);
+  }
   // The time of the rounds. An end whose time is not known is taken to be then.
   void set_now(int64_t now_ms);
   // Jobs whose retry time has come are ready again, and unconfirmed evictions are given up.
-  void release_parked(int64_t now_ms) { jobs_.release_parked(now_ms); }
+  void release_parked(int64_t now_ms);
   // A reason with this hash was sent for the job.
   void set_reason(JobId id, Why why, uint64_t hash, int64_t now_ms) {
     jobs_.set_reason(id, why, hash, now_ms);
