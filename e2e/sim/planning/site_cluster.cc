@@ -346,8 +346,10 @@ bool SiteCluster::run_pool(Exemptions* exemptions) {
     }
     send(change);
     if (starts && state_.hosts().count(change.host) == 0) {
-      findings_.push_back({"start of a host refused", change.host});
-      return false;
+      // An earlier change of this plan can have made the pool back off.
+      if (state_.policies().at("pool " + change.pool).pool->status.retry_ms <= now_ms_)
+        findings_.push_back({"start of a host refused", change.host});
+      continue;
     }
     if (starts) boots_ms_[change.host] = now_ms_ + kTickMs * (1 + change.host.back() % 3);
     if (starts || change.action == InstanceAction::kRelease) continue;

@@ -210,6 +210,15 @@ Refusal Schedule::with_true_keeper(const Candidate& job, const Where& where, Ref
 void Schedule::start(const Candidate& job, const Selection& hosts) {
   later_room_.note(job, {hosts, {}, now_ms_, now_ms_});
   claims_.remove(job.id);
+  // The rest of a new host costs nothing more.
+  const auto leaves_cheap_room = [&job](const Share& share) {
+    const Need need = job.key->of(share);
+    return price_rank_of(*share.host) != 0 && !need.exclusive && need.cpus < share.host->free.cpus;
+  };
+  if (!lowest_ranks_.empty() &&
+      std::any_of(hosts.hosts.begin(), hosts.hosts.end(), leaves_cheap_room)) {
+    lowest_ranks_.clear();
+  }
   promised_limits_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
   sweep_.note_start(*job.key, hosts.hosts);
   if (first_claim_ == job.id) first_claim_ = 0;
