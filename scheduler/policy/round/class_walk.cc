@@ -9,8 +9,8 @@
 namespace xce::sched {
 namespace {
 
-// With more entries, one start moves a factor of fair share too little to matter.
-constexpr size_t kMostRankedAgain = 256;
+// Computing a standing costs as much as sketching this number of classes.
+constexpr size_t kSketchesPerStanding = 8;
 
 bool is_sketched_later(const Sketch& a, const Sketch& b) { return b < a; }
 
@@ -137,13 +137,14 @@ bool ClassWalk::begin_line(Entry* line) {
   };
   if (std::all_of(heads->second.begin(), heads->second.end(), is_left_out)) return false;
   line->rest = &sketches_.emplace_back(ranking_.sketch(line->line, heads->second));
+  line->weighting = ranking_.weighting_of(line->line);
   heads_ += line->rest->size();
   std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
   return true;
 }
 
-// Gives the first class of the line an entry of its own, or all of them.
-void ClassWalk::open(Entry* line, bool all) {
+// Gives the first class of the line an entry of its own.
+void ClassWalk::open(Entry* line) {
   if (line->rest == nullptr && !begin_line(line)) return;
   std::vector<Sketch>& rest = *line->rest;
   const bool full = is_full(line->line);
@@ -157,13 +158,11 @@ void ClassWalk::open(Entry* line, bool all) {
     if (rest.empty()) return;
     std::make_heap(rest.begin(), rest.end(), is_sketched_later);
   }
-  do {
-    std::pop_heap(rest.begin(), rest.end(), is_sketched_later);
-    Entry entry = *line;
-    entry.cls = rest.back().head.cls;
-    push(std::move(entry), rest.back().head.id, rest.back().head.eligible_ms);
-    rest.pop_back();
-  } while (all && !rest.empty());
+  std::pop_heap(rest.begin(), rest.end(), is_sketched_later);
+  Entry entry = *line;
+  entry.cls = rest.back().head.cls;
+  push(std::move(entry), rest.back().head.id, rest.back().head.eligible_ms);
+  rest.pop_back();
   if (rest.empty()) return;
   set_bound(line, rest.front());
   push(line);
@@ -193,17 +192,85 @@ void ClassWalk::move_on(const Entry& entry) {
   push(std::move(following), head, entry.cls->waiting.begin()->second.eligible_ms);
 }
 
-void ClassWalk::rank_all_again() {
-  if (waiting_.size() > kMostRankedAgain) return;
-  if (view_.ready().size() <= kMostRankedAgain) ranking_.refresh();
-  for (Entry* const entry : std::exchange(waiting_, {})) {
-    if (entry->cls == nullptr) {
-      open(entry, /*all=*/true);
-    } else {
-      rank(entry);
-      push(entry);
+void ClassWalk::rank_line(Entry* line, bool has_new_room) {
+  if (line->rest == nullptr) {
+    const auto heads = view_.ready().lines().find(line->line);
+    if (heads == view_.ready().lines().end()) return;
+    if (const std::optional<Sketch> first = ranking_.first_sketch(line->line, heads->second)) {
+      set_bound(line, *first);
+    }
+    return;
+  }
+  const std::pair<double, int64_t> weighting = ranking_.weighting_of(line->line);
+  if (std::exchange(line->weighting, weighting) != weighting || has_new_room) {
+    ranking_.sketch_again(line->line, line->rest);
+    std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
+    ranked_again_ += line->rest->size() / kSketchesPerStanding;
+  }
+  set_bound(line, line->rest->front());
+}
+
+bool ClassWalk::has_fallen(Entry* entry) {
+  if (!changed_) return false;
+  const Standing before = entry->standing;
+  if (entry->cls != nullptr) {
+    rank(entry);
+  } else if (view_.order().weights.any()) {
+    rank_line(entry, /*has_new_room=*/false);
+  }
+  ++ranked_again_;
+  return before < entry->standing;
+}
+
+void ClassWalk::raise_all(int64_t priority) {
+  changed_ = true;
+  for (Entry* const entry : waiting_) {
+    entry->standing.negated_priority -= priority;
+    entry->standing.size -= static_cast<double>(priority);
+  }
+  for (Entry* const entry : deferred_) entry->standing.negated_priority -= priority;
+}
+
+// Where a guarantee has gained room, classes are no longer in the order of their positions.
+void ClassWalk::dissolve_cursors() {
+  for (Entry* const cursor : Heap(waiting_)) {
+    if (!cursor->is_cursor || cursor->follower) continue;
+    const auto line = view_.ready().lines().find(cursor->line);
+    if (line == view_.ready().lines().end()) continue;
+    const JobIndex::Heads& heads = line->second;
+    if (!ranking_.first_sketch(cursor->line, heads)) continue;
+    cursor->is_cursor = false;
+    auto next = heads.upper_bound({cursor->cls->key->negated_priority, cursor->arrival});
+    for (; next != heads.end(); ++next) {
+      if (next->second.cls == cursor->cls) continue;
+      Entry entry = *cursor;
+      entry.cls = next->second.cls;
+      push(std::move(entry), next->second.id, next->second.eligible_ms);
     }
   }
+}
+
+void ClassWalk::rank_claims_again(const Ranking::Rise& rise, Heap* heap) {
+  const auto has_new_keeper = [&](const Entry& entry) {
+    bool found = false;
+    view_.rules().accounts().each_up(entry.line.member, [&](const Member& who, const Association*) {
+      found = found || rise.new_keepers.count(who.account) != 0;
+    });
+    return found;
+  };
+  const size_t before = ranked_again_;
+  for (Entry* const entry : *heap) {
+    if (!rise.has_new_room && !(entry->standing.is_behind_keeper && has_new_keeper(*entry))) {
+      continue;
+    }
+    ++ranked_again_;
+    if (entry->cls != nullptr) {
+      rank(entry);
+    } else {
+      rank_line(entry, rise.has_new_room);
+    }
+  }
+  if (ranked_again_ != before) std::make_heap(heap->begin(), heap->end(), is_later);
 }
 
 ClassWalk::Heap* ClassWalk::next_heap() {
@@ -217,16 +284,30 @@ ClassWalk::Heap* ClassWalk::next_heap() {
 }
 
 const JobClass* ClassWalk::next() {
-  if (std::exchange(has_risen_, false)) rank_all_again();
+  const Ranking::Rise rise = ranking_.take_rise();
+  if (rise.priority != 0) raise_all(rise.priority);
   // Only now: what was decided about the last job moved the heads of its line.
   if (last_ != nullptr) move_on(*std::exchange(last_, nullptr));
+  if (rise.has_new_room) dissolve_cursors();
+  if (rise.has_new_room || !rise.new_keepers.empty()) {
+    rank_claims_again(rise, &waiting_);
+    rank_claims_again(rise, &deferred_);
+  }
+  return take_first();
+}
+
+const JobClass* ClassWalk::take_first() {
   while (Heap* const heap = next_heap()) {
     std::pop_heap(heap->begin(), heap->end(), is_later);
     Entry* const entry = heap->back();
     heap->pop_back();
     if (dropped_queues_.count(entry->line.queue) != 0) continue;
     if (entry->cls == nullptr) {
-      open(entry, /*all=*/false);
+      if (has_fallen(entry)) {
+        push(entry);
+      } else {
+        open(entry);
+      }
       continue;
     }
     // It may have started in another turn.
@@ -238,13 +319,9 @@ const JobClass* ClassWalk::next() {
       move_on(*entry);
       continue;
     }
-    if (changed_) {
-      const Standing before = entry->standing;
-      rank(entry);
-      if (before < entry->standing) {
-        push(entry);
-        continue;
-      }
+    if (has_fallen(entry)) {
+      push(entry);
+      continue;
     }
     if (!entry->deferred) entry->turn = ++turns_;
     last_ = entry;
@@ -279,17 +356,18 @@ void ClassWalk::defer() {
 
 void ClassWalk::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
   ranking_.charge(key, allocs);
-  changed_ = view_.usage().fair_share().on() || view_.rules().has_guarantees();
-  has_risen_ = (view_.usage().fair_share().on() && view_.order().weights.fair_share != 0) ||
-               (view_.order().weights.any() && view_.rules().has_preempting_qos() &&
-                view_.ready().size() <= kMostRankedAgain);
-  note_guarantees();
+  changed_ = view_.usage().fair_share().on() || view_.rules().has_guarantees() ||
+             (view_.order().weights.any() && view_.rules().has_preempting_qos());
 }
 
-void ClassWalk::note_guarantees() {
-  if (!view_.rules().has_guarantees()) return;
-  changed_ = true;
-  has_risen_ = has_risen_ || view_.ready().size() <= kMostRankedAgain;
+void ClassWalk::note_booking(const ClassKey& key) {
+  ranking_.note_booking(key.account);
+  changed_ = changed_ || view_.rules().has_guarantees();
+}
+
+void ClassWalk::note_release() {
+  ranking_.note_release();
+  changed_ = changed_ || view_.rules().has_guarantees();
 }
 
 }  // namespace xce::sched

@@ -1,4 +1,8 @@
 // Walks over all classes of ready jobs in the order of ranking.h. PURE.
+//
+// Decisions change the order during a walk, which follows them exactly. Each entry of its heaps has
+// a standing that its jobs do not beat, and is ranked again when it is first. So a fall costs
+// nothing at once. If sums have risen, all entries rise by the same amount, which keeps the heaps.
 #ifndef XCE_SCHEDULER_POLICY_ROUND_CLASS_WALK_H_
 #define XCE_SCHEDULER_POLICY_ROUND_CLASS_WALK_H_
 
@@ -6,6 +10,7 @@
 #include <deque>
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "scheduler/policy/round/candidate.h"
@@ -33,7 +38,9 @@ class ClassWalk {
   // Whether the class was put off by defer().
   bool is_deferred() const { return last_->deferred; }
   Ranking& ranking() { return ranking_; }
-  size_t work() const { return entries_.size() + heads_ / 8; }
+  size_t work() const { return entries_.size() + (heads_ + reordering_work()) / 8; }
+  // Of following the decisions, in standings computed.
+  size_t reordering_work() const { return ranked_again_ + ranking_.work(); }
 
   // Leaves out the rest of the queue of the last class.
   void drop_queue() { dropped_queues_.insert(last_->line.queue); }
@@ -61,16 +68,19 @@ class ClassWalk {
   void resume() { resuming_ = true; }
   // A job of this class starts on these hosts. Call it before the view knows.
   void charge(const ClassKey& key, const std::vector<Alloc>& allocs);
-  // What the accounts use of their guarantees has changed.
-  void note_guarantees();
+  // Room is made for a job of this class.
+  void note_booking(const ClassKey& key);
+  // Jobs are being stopped, or room is no longer made for one.
+  void note_release();
 
  private:
   struct Entry {
     Standing standing;
     Arrival arrival;
     Line line;
-    const JobClass* cls = nullptr;        // null: it represents the other classes of the line,
-    std::vector<Sketch>* rest = nullptr;  // which are in this heap once one has had its turn
+    const JobClass* cls = nullptr;         // null: it represents the other classes of the line,
+    std::vector<Sketch>* rest = nullptr;   // which are in this heap once one has had its turn
+    std::pair<double, int64_t> weighting;  // with which `rest` was sketched
     JobId id = 0;
     int64_t eligible_ms = 0;
     Claim claim;
@@ -79,7 +89,7 @@ class ClassWalk {
     bool is_cursor = false;
     bool follower = false, deferred = false;
     bool is_repeated = false;  // by repeat_turns(), beside the entries of its line
-    uint8_t sifted_for = 0;  // the number of causes for which classes were left out of `rest`
+    uint8_t sifted_for = 0;    // the number of causes for which classes were left out of `rest`
   };
   using Heap = std::vector<Entry*>;
 
@@ -92,18 +102,23 @@ class ClassWalk {
   bool is_full(const Line& line) const;
   bool is_skipped(const Head& head, const Line& line, bool is_full) const;
   bool begin_line(Entry* line);
-  void open(Entry* line, bool all);
+  void open(Entry* line);
   void move_on(const Entry& entry);
-  void rank_all_again();
+  void rank_line(Entry* line, bool has_new_room);
+  bool has_fallen(Entry* entry);
+  void raise_all(int64_t priority);
+  void dissolve_cursors();
+  void rank_claims_again(const Ranking::Rise& rise, Heap* heap);
   Heap* next_heap();
+  const JobClass* take_first();
 
   const View& view_;
   Ranking ranking_;
   const int64_t overdue_ms_;  // jobs that were eligible by then are overdue
   bool changed_ = false;      // so standings may have fallen
-  bool has_risen_ = false;    // and others may have risen
   bool resuming_ = false;
   size_t heads_ = 0;  // that were sketched
+  size_t ranked_again_ = 0;
   Turn turns_ = kBeforeAll;
   std::deque<Entry> entries_;
   std::deque<std::vector<Sketch>> sketches_;

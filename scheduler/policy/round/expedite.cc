@@ -11,8 +11,8 @@
 namespace xce::sched {
 namespace {
 
-// Jobs per round. Each costs a look at every host; the others wait in the ordinary order.
-constexpr size_t kMaxExpeditedPerRound = 64;
+// A rule of the manual. Each costs a look at every host; the others wait in the ordinary order.
+constexpr size_t kMaxExpedited = 64;
 
 // Of a replacement in a rack in which the job has lost a host, and in any other.
 constexpr int64_t kCostNear = 1;
@@ -23,7 +23,7 @@ std::vector<const JobRecord*> ready_expedited(const View& view) {
   for (const auto& [id, expedited] : view.expedited()) {
     const JobRecord* const job = view.find(id);
     if (job->place == Place::kReady && !limit_of(view, job->key)) jobs.push_back(job);
-    if (jobs.size() == kMaxExpeditedPerRound) break;
+    if (jobs.size() == kMaxExpedited) break;
   }
   return jobs;
 }
@@ -128,8 +128,10 @@ std::vector<const JobRecord*> jobs_keeping_hosts(const View& view, int64_t now_m
 
 ExpeditedStarts::ExpeditedStarts(View* view, int64_t now_ms, bool starts)
     : view_(*view), now_ms_(now_ms), starts_(starts) {
-  for (const JobRecord* const job : ready_expedited(view_))
+  const std::vector<const JobRecord*> jobs = ready_expedited(view_);
+  for (const JobRecord* const job : jobs)
     if (!limit_of(view_, job->key)) place(*job, view_.expedited().at(job->id));
+  has_more_ = jobs.size() == kMaxExpedited && !dispatches_.empty();
 }
 
 ExpeditedStarts::~ExpeditedStarts() {

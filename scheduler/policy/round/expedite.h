@@ -34,6 +34,8 @@ class ExpeditedStarts {
 
   // The jobs that were started in the view.
   std::vector<Dispatch> take_dispatches() { return std::move(dispatches_); }
+  // Whether these starts have made further jobs the first ones, which no other job may pass.
+  bool has_more() const { return has_more_; }
 
  private:
   void place(const JobRecord& job, const Expedited& expedited);
@@ -42,6 +44,7 @@ class ExpeditedStarts {
   View& view_;
   const int64_t now_ms_;
   const bool starts_;
+  bool has_more_ = false;
   std::vector<Dispatch> dispatches_;
   std::vector<std::pair<std::string, JobId>> holds_;
 };

@@ -41,7 +41,6 @@ class Guarantees {
     int most_depth(const LineBounds& line) const;
   };
   Rooms rooms_of(NameId account) const;
-  uint64_t room_ppm(const Guarantee& guarantee) const;
   // Whether the guarantee would cover the job if the account ran nothing, but does not now.
   bool awaits(const ClassKey& key, const Guarantee& guarantee) const;
   // Room is made for the job. If that happens only `later`, other jobs keep their claims for the
@@ -75,6 +74,7 @@ class Guarantees {
  private:
   // The accounts with a guarantee, from this one upwards.
   const std::vector<Claim>& guarantors_of(NameId account) const;
+  uint64_t room_ppm(const Guarantee& guarantee) const;
   // Whether the guarantee of a sub-account of `ancestor` covers the waiting job.
   bool is_covered_below(const ClassKey& key, NameId ancestor) const;
 

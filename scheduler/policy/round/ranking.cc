@@ -1,16 +1,17 @@
 #include "scheduler/policy/round/ranking.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 #include <vector>
 
 #include "scheduler/policy/round/backlog.h"
-#include "scheduler/policy/round/idle_cluster.h"
+#include "scheduler/policy/round/quotas.h"
 
 namespace xce::sched {
 namespace {
 
-constexpr size_t kMostLooksForKeepers = 100'000;
+constexpr size_t kLooksPerStanding = 16;
 
 // Leaves out each size that covers another one.
 std::vector<HostSize> smallest_of(std::vector<HostSize> sizes) {
@@ -37,10 +38,11 @@ Ranking::Ranking(const View& view, int64_t now_ms, std::map<Member, double> char
       now_ms_(now_ms),
       tree_(view.fair_tree(now_ms)),
       charges_(std::move(charges)),
-      guarantees_(view) {
+      guarantees_(view),
+      idle_check_(view) {
   for (const auto& [who, unit_s] : charges_) tree_.charge(who, unit_s);
   if (view.order().smallest_first) backlog_ms_ = backlog_ms(view, now_ms);
-  if (view.order().weights.any()) sums_.emplace(view, tree_, now_ms);
+  if (view.order().weights.any()) sums_.emplace(view, tree_, now_ms, charges_);
 }
 
 bool Ranking::is_ranked_by_size(int64_t eligible_ms) const {
@@ -80,7 +82,9 @@ Standing Ranking::standing(const ClassKey& key, JobId id, int64_t eligible_ms, C
   Standing standing = plain_standing(key, eligible_ms);
   if (!view_.rules().has_guarantees()) return standing;
   const Claim own = guarantees_.claim_of(key, [&](const Guarantee& guarantee) {
-    return is_kept_from(guarantee, standing, key.requeued.arrival(id));
+    const bool is_kept = is_kept_from(guarantee, standing, key.requeued.arrival(id));
+    standing.is_behind_keeper = standing.is_behind_keeper || is_kept;
+    return is_kept;
   });
   standing.negated_claim_depth = -own.depth;
   if (claim != nullptr) *claim = own;
@@ -150,23 +154,41 @@ std::optional<Sketch> Ranking::first_sketch(const Line& line, const JobIndex::He
 }
 
 std::vector<Sketch> Ranking::sketch(const Line& line, const JobIndex::Heads& heads) const {
-  Guarantees::Rooms rooms = guarantees_.rooms_of(line.member.account);
-  if (!rooms.levels.empty() && rooms.most_depth(bounds_of(heads)) == 0) rooms.levels.clear();
-  const Factors of_line = sums_ ? sums_->line_factors(line) : Factors();
-  const int64_t ceiling = sums_ ? sums_->ceiling_of(line) : 0;
   std::vector<Sketch> all;
   all.reserve(heads.size());
   for (const auto& [position, head] : heads) {
-    Sketch one{-rooms.most_depth(head), position.negated_priority, 0, position.arrival, head};
+    all.push_back({0, position.negated_priority, 0, position.arrival, head});
+  }
+  Guarantees::Rooms rooms = guarantees_.rooms_of(line.member.account);
+  if (!rooms.levels.empty() && rooms.most_depth(bounds_of(heads)) == 0) rooms.levels.clear();
+  complete(line, rooms, &all);
+  return all;
+}
+
+void Ranking::sketch_again(const Line& line, std::vector<Sketch>* sketches) const {
+  for (Sketch& one : *sketches) one.negated_priority = one.head.cls->key->negated_priority;
+  complete(line, guarantees_.rooms_of(line.member.account), sketches);
+}
+
+// Each sketch comes with its job's own priority.
+void Ranking::complete(const Line& line, const Guarantees::Rooms& rooms,
+                       std::vector<Sketch>* sketches) const {
+  const Factors of_line = sums_ ? sums_->line_factors(line) : Factors();
+  const int64_t ceiling = sums_ ? sums_->ceiling_of(line) : 0;
+  for (Sketch& one : *sketches) {
+    one.negated_claim_depth = -rooms.most_depth(one.head);
     if (sums_) {
-      const int64_t sum = sums_->sum(of_line, head) - position.negated_priority;
+      const int64_t sum = sums_->sum(of_line, one.head) - one.negated_priority;
       one.negated_priority = -std::min(sum, ceiling);
       one.size = -static_cast<double>(sum);
     }
-    if (is_ranked_by_size(head.eligible_ms)) one.size = size_of(*head.cls->key);
-    all.push_back(one);
+    if (is_ranked_by_size(one.head.eligible_ms)) one.size = size_of(*one.head.cls->key);
   }
-  return all;
+}
+
+std::pair<double, int64_t> Ranking::weighting_of(const Line& line) const {
+  if (!sums_) return {};
+  return {sums_->line_factors(line).fair_share, sums_->ceiling_of(line)};
 }
 
 Standing Ranking::bound_of(const Line& line, const Sketch& sketch) const {
@@ -175,11 +197,6 @@ Standing Ranking::bound_of(const Line& line, const Sketch& sketch) const {
   bound.negated_priority = sketch.negated_priority;
   bound.size = sketch.size;
   return bound;
-}
-
-bool Ranking::could_start_on_idle_hosts(const ClassKey& key) const {
-  return looks_ <= kMostLooksForKeepers &&
-         fits_idle_cluster(view_, key, view_.where(key, &looks_), &looks_);
 }
 
 // Calls each(position, head) for the overdue classes of the account and its sub-accounts.
@@ -197,7 +214,9 @@ void Ranking::each_overdue(NameId account, const Each& each) const {
       const auto heads = view_.ready().lines().find(line);
       if (heads == view_.ready().lines().end()) continue;
       for (const auto& [position, head] : heads->second) {
-        if (head.eligible_ms <= overdue_ms) each(position, head);
+        if (head.eligible_ms > overdue_ms) continue;
+        ++overdue_read_;
+        each(position, head);
       }
     }
   }
@@ -205,17 +224,33 @@ void Ranking::each_overdue(NameId account, const Each& each) const {
 
 const std::optional<Ranking::Place>& Ranking::keeper_of(const Guarantee& guarantee) const {
   const auto [it, is_new] = keepers_.try_emplace(guarantee);
-  std::optional<Place>& keeper = it->second.place;
-  const uint64_t room_ppm = guarantees_.room_ppm(guarantee);
-  if (std::exchange(it->second.room_ppm, room_ppm) == room_ppm && !is_new) return keeper;
-  keeper.reset();
+  Keeper& keeper = it->second;
+  if (!is_new) return keeper.place;
   each_overdue(guarantee.account, [&](const Position& position, const Head& head) {
     const ClassKey& key = *head.cls->key;
     if (guarantees_.is_booked(head.id) || !guarantees_.awaits(key, guarantee)) return;
     Place place(plain_standing(key, head.eligible_ms), position.arrival);
-    if ((!keeper || place < *keeper) && could_start_on_idle_hosts(key)) keeper = std::move(place);
+    if ((!keeper.place || place < *keeper.place) && idle_check_.fits(key)) {
+      keeper = {&key, std::move(place)};
+    }
   });
-  return keeper;
+  return keeper.place;
+}
+
+// Forgets what a decision for a job of the account, or a change of the sums, may have outdated.
+void Ranking::forget_keepers(NameId account, bool has_new_order) {
+  for (auto it = keepers_.begin(); it != keepers_.end();) {
+    const bool exists = it->second.place.has_value();
+    const bool is_outdated =
+        (exists && has_new_order) || guarantees_.is_within(account, it->first.account);
+    if (is_outdated && exists) rise_.new_keepers.insert(it->first.account);
+    it = is_outdated ? keepers_.erase(it) : std::next(it);
+  }
+  // Another job may be first in its class now, or have lost its claim.
+  for (auto it = unclaimed_overdue_.begin(); it != unclaimed_overdue_.end();) {
+    const bool is_outdated = has_new_order || guarantees_.is_within(account, it->first);
+    it = is_outdated ? unclaimed_overdue_.erase(it) : std::next(it);
+  }
 }
 
 std::vector<Candidate> Ranking::take_overdue_before(const Candidate& job) {
@@ -248,25 +283,51 @@ double Ranking::length_ms(const ClassKey& key) const {
   return view_.usage().run_times().expected_ms(key.user, view_.time_limit_s(key));
 }
 
-void Ranking::refresh() {
-  if (sums_) sums_->find_ceilings();
+void Ranking::note_release() {
+  if (!view_.rules().has_guarantees()) return;
   keepers_.clear();
   unclaimed_overdue_.clear();
+  first_rooms_ = decltype(first_rooms_)();
+  idle_check_.forget_failures();
+  rise_.has_new_room = true;
+}
+
+Ranking::Rise Ranking::take_rise() {
+  if (!std::exchange(has_started_, false)) return std::exchange(rise_, {});
+  if (const std::optional<int64_t> rise = sums_ ? sums_->find_ceilings_again() : std::nullopt) {
+    rise_.priority = std::max(rise_.priority, *rise);
+    forget_keepers(0, /*has_new_order=*/true);
+  }
+  // A job of another account can use up a limit that a keeper needs.
+  std::vector<NameId> limited;
+  for (const auto& [guarantee, keeper] : keepers_) {
+    if (keeper.key != nullptr && is_under_limits(view_, *keeper.key) &&
+        !idle_check_.fits(*keeper.key)) {
+      limited.push_back(guarantee.account);
+    }
+  }
+  for (const NameId account : limited) forget_keepers(account, /*has_new_order=*/false);
+  return std::exchange(rise_, {});
+}
+
+size_t Ranking::work() const {
+  return overdue_read_ + idle_check_.looks() / kLooksPerStanding + (sums_ ? sums_->work() : 0);
 }
 
 void Ranking::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
-  // The start may leave another job first in its class, or take another job's claim.
-  for (auto it = unclaimed_overdue_.begin(); it != unclaimed_overdue_.end();) {
-    it = guarantees_.is_within(key.account, it->first) ? unclaimed_overdue_.erase(it) : std::next(it);
-  }
+  has_started_ = true;
+  forget_keepers(key.account,
+                 view_.usage().fair_share().on() && view_.order().weights.fair_share != 0);
   if (!view_.usage().fair_share().on()) return;
   const Member who{key.user, key.account};
   const std::vector<Alloc> footprint = footprint_of(allocs, key.exclusivity(), view_.hosts());
-  const double unit_s = double{kChargeAtStartS} * view_.usage().units(key, allocs, footprint);
+  // A whole number, so that the sum that the next round charges is exact.
+  const double unit_s =
+      std::ceil(double{kChargeAtStartS} * view_.usage().units(key, allocs, footprint));
   tree_.charge(who, unit_s);
   charges_[who] += unit_s;
   if (!ranks_.empty()) ranks_ = decltype(ranks_)();  // clear() would visit every bucket again
-  if (sums_) sums_->rank_again(who);
+  if (sums_) rise_.priority += sums_->rank_again(who);
 }
 
 }  // namespace xce::sched

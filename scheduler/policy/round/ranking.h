@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "absl/container/btree_map.h"
 #include "scheduler/policy/round/candidate.h"
 #include "scheduler/policy/round/guarantees.h"
+#include "scheduler/policy/round/idle_check.h"
 #include "scheduler/policy/round/weights.h"
 #include "scheduler/policy/shares/lookup_map.h"
 #include "scheduler/policy/view/view.h"
@@ -31,6 +33,7 @@ struct Standing {
   int64_t negated_priority = 0;
   FairTree::Rank rank;
   double size = 0;
+  bool is_behind_keeper = false;  // of a guarantee that would cover it; this is not compared
 
   // The part that administrators and users set.
   auto level() const {
@@ -71,6 +74,10 @@ class Ranking {
   const LineBounds& bounds_of(const JobIndex::Heads& heads) const;
   // The classes of the line, in no order.
   std::vector<Sketch> sketch(const Line& line, const JobIndex::Heads& heads) const;
+  // Brings sketches of the line up to date.
+  void sketch_again(const Line& line, std::vector<Sketch>* sketches) const;
+  // The line's factor of fair share and its ceiling. Its sums change only with them.
+  std::pair<double, int64_t> weighting_of(const Line& line) const;
   // A standing that the sketched class does not beat.
   Standing bound_of(const Line& line, const Sketch& sketch) const;
   // False once the job has waited for as long as the backlog takes.
@@ -81,8 +88,21 @@ class Ranking {
   double length_ms(const ClassKey& key) const;
   // A job starts, which counts at once against its user.
   void charge(const ClassKey& key, const std::vector<Alloc>& allocs);
-  // Forgets what it has derived from the standings of waiting jobs.
-  void refresh();
+  // Room is made for a job of this account.
+  void note_booking(NameId account) { forget_keepers(account, /*has_new_order=*/false); }
+  // Guarantees may have gained room.
+  void note_release();
+
+  // How far standings have risen by those three. They can fall by any amount.
+  struct Rise {
+    int64_t priority = 0;          // of any job, at most
+    std::set<NameId> new_keepers;  // jobs behind the keepers of these accounts may have a claim now
+    bool has_new_room = false;     // any job may have one
+  };
+  // Since the last call. The view must know the starts by now.
+  Rise take_rise();
+  // Of keeping standings up to date, in standings computed.
+  size_t work() const;
   const std::map<Member, double>& charges() const { return charges_; }
   // The overdue jobs of the account of the job's claim that it passes only by that claim, in their
   // order. Each is returned once between two starts.
@@ -95,11 +115,13 @@ class Ranking {
 
   double size_of(const ClassKey& key) const;
   const Guarantees::Rooms& first_rooms_of(NameId account) const;
+  void complete(const Line& line, const Guarantees::Rooms& rooms,
+                std::vector<Sketch>* sketches) const;
   Standing line_standing(const Line& line) const;
   Standing plain_standing(const ClassKey& key, int64_t eligible_ms) const;
+  void forget_keepers(NameId account, bool has_new_order);
   const std::optional<Place>& keeper_of(const Guarantee& guarantee) const;
   bool is_kept_from(const Guarantee& guarantee, const Standing& plain, Arrival arrival) const;
-  bool could_start_on_idle_hosts(const ClassKey& key) const;
   template <typename Each>
   void each_overdue(NameId account, const Each& each) const;
 
@@ -111,16 +133,19 @@ class Ranking {
   int64_t backlog_ms_ = 0;  // only with OrderSettings::smallest_first
   std::optional<WeightedSums> sums_;
   mutable LookupMap<Member, FairTree::Rank, MemberHash> ranks_;
-  mutable LookupMap<NameId, Guarantees::Rooms> first_rooms_;  // when the walk began
+  mutable LookupMap<NameId, Guarantees::Rooms> first_rooms_;  // at least their room
   // The first overdue job that waits for a guarantee to have room. Later jobs have no claim on it.
   struct Keeper {
-    uint64_t room_ppm = 0;  // that the guarantee had
+    const ClassKey* key = nullptr;
     std::optional<Place> place;
   };
   mutable std::map<Guarantee, Keeper> keepers_;
   mutable std::map<NameId, std::vector<Line>> lines_by_account_;
   std::map<NameId, std::multimap<Place, Candidate>> unclaimed_overdue_;  // by account
-  mutable size_t looks_ = 0;
+  mutable IdleCheck idle_check_;
+  Rise rise_;
+  bool has_started_ = false;  // since take_rise()
+  mutable size_t overdue_read_ = 0;
 };
 
 }  // namespace xce::sched

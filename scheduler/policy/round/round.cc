@@ -21,7 +21,7 @@ namespace xce::sched {
 namespace {
 
 // What other work costs, in looks at a host.
-constexpr size_t kLooksOfTry = 8, kLooksOfEntry = 4, kLooksOfOffer = 16;
+constexpr size_t kLooksOfTry = 8, kLooksOfEntry = 4, kLooksOfOffer = 16, kLooksOfStanding = 2;
 // The shortest go first only among the first classes: this many times RoundLimits::max_candidates.
 constexpr size_t kClassesPerCandidate = 10;
 
@@ -164,10 +164,13 @@ class Round {
   // They should reach the controllers without waiting for the rest of the sweep.
   bool has_enough_decisions() const {
     constexpr size_t kShareOfStarts = 8;
+    const bool has_worked_long =
+        looks_of_starts_ > limits_.max_looks / kShareOfStarts ||
+        ((!result_.dispatches.empty() || preemptors_ != 0) &&
+         walk_.reordering_work() > limits_.max_looks / kLooksOfStanding);
     return each_ == nullptr &&
            (result_.dispatches.size() >= limits_.max_dispatches ||
-            preemptors_ >= limits_.max_evictors ||
-            (looks_of_starts_ > limits_.max_looks / kShareOfStarts && !limits_.starts_preemptors));
+            preemptors_ >= limits_.max_evictors || (has_worked_long && !limits_.starts_preemptors));
   }
 
   bool may_preempt() const {
@@ -603,7 +606,7 @@ class Round {
       result_.evictions.push_back(Eviction{victim->id, victim->attempt, reason, job.id});
       view_.evict_locally(victim->id, now_ms_ + limits_.eviction_ms);
     }
-    walk_.note_guarantees();
+    if (!way.victims.empty()) walk_.note_release();
   }
 
   // The job has found room in another of its queues.
@@ -618,7 +621,7 @@ class Round {
   void claim(const Candidate& job, const Proposal& way) {
     schedule_.claim(job, way);
     guarantees_.book(job.id, *job.key, /*later=*/way.time_ms > now_ms_);
-    walk_.note_guarantees();
+    walk_.note_booking(*job.key);
     claimed_[job.id] = {way.time_ms > now_ms_ ? Refusal::kMinRunTime : Refusal::kRoomIsMade, 0, {},
                         way.time_ms};
   }
@@ -632,7 +635,10 @@ class Round {
     if (schedule_.has_waiting_jobs()) ++result_.backfilled;
     schedule_.start(job, hosts);
     guarantees_.cancel(job.id, key);
-    if (claimed_.erase(job.id) != 0) spare_victims_of(job.id);
+    if (claimed_.erase(job.id) != 0) {
+      spare_victims_of(job.id);
+      walk_.note_release();
+    }
     drop_booking(job.id);
     walk_.charge(key, allocs);
     view_.start_locally(job.id, std::move(allocs), now_ms_, key.queue);
@@ -679,7 +685,9 @@ RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits) {
   RoundLimits rest = limits;
   rest.max_dispatches -= std::min(rest.max_dispatches, first.size());
   RoundResult result;
-  if (has_work(*view, limits)) {
+  if (expedited.has_more()) {
+    result.more = true;
+  } else if (has_work(*view, limits)) {
     result = Round(view, now_ms, rest, nullptr).run();
   } else {
     result.evictions = std::exchange(view->sweep(), {}).held_evictions;

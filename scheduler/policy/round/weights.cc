@@ -6,8 +6,19 @@
 namespace xce::sched {
 namespace {
 
-// With more users, a charge leaves the places of the account's other users approximate.
-constexpr size_t kMostUsersRankedAgain = 256;
+// Exceeds the difference between any two priorities.
+constexpr int64_t kAllPriorities = int64_t{1} << 36;
+// Computing a rank costs as much as reading this number of members, lines or classes.
+constexpr size_t kReadsPerRank = 16;
+
+Member top_level_of(const Accounts& accounts, const Member& who) {
+  if (accounts.empty()) return {who.user, 0};
+  Member top = who;
+  accounts.each_up(who, [&top](const Member& each, const Association* association) {
+    if (association == nullptr || !association->parent_shares) top = each;
+  });
+  return top;
+}
 
 double part_of(double amount, double whole) {
   return whole > 0 ? std::clamp(amount / whole, 0.0, 1.0) : 0;
@@ -16,48 +27,59 @@ double part_of(double amount, double whole) {
 }  // namespace
 
 // Everybody counts who has shares, has used anything or waits.
-FairShareOrder::FairShareOrder(const View& view, const FairTree& tree, int64_t now_ms)
+FairShareOrder::FairShareOrder(const View& view, const FairTree& tree, int64_t now_ms,
+                               const std::map<Member, double>& charges)
     : tree_(tree) {
   view.rules().accounts().each([&](const Member& who, const Association&) {
-    if (who.user != 0) ranks_.try_emplace(ranks_.end(), who);
+    if (who.user != 0) members_.try_emplace(members_.end(), who);
   });
   view.usage().fair_share().each(now_ms,
-                                 [&](const Member& who, double) { ranks_.try_emplace(who); });
-  for (const auto& [line, heads] : view.ready().lines()) ranks_.try_emplace(line.member);
-  rank_all();
+                                 [&](const Member& who, double) { members_.try_emplace(who); });
+  for (const auto& [line, heads] : view.ready().lines()) members_.try_emplace(line.member);
+  for (const auto& [who, unit_s] : charges) members_.try_emplace(who);
+  sorted_.reserve(members_.size());
+  for (auto& [who, member] : members_) {
+    member = {who, top_level_of(view.rules().accounts(), who), tree.rank(who)};
+    sorted_.push_back(&member);
+  }
+  std::sort(sorted_.begin(), sorted_.end(), is_before);
+  assign_places();
 }
 
-void FairShareOrder::rank_all() {
-  sorted_.clear();
-  sorted_.reserve(ranks_.size());
-  for (auto& [who, rank] : ranks_) sorted_.push_back(rank = tree_.rank(who));
-  std::sort(sorted_.begin(), sorted_.end());
+size_t FairShareOrder::assign_places() {
+  size_t most_gained = 0, place = 0;
+  for (size_t i = 0; i < sorted_.size(); ++i) {
+    Ranked& member = *sorted_[i];
+    if (member.rank != sorted_[place]->rank) place = i;
+    most_gained = std::max(most_gained, member.place - std::min(member.place, place));
+    member.place = place;
+  }
+  return most_gained;
 }
 
 double FairShareOrder::factor_of(const Member& who) const {
-  const auto known = ranks_.find(who);
-  if (known == ranks_.end()) return 1;
-  // A charge also moves the other users of the account.
-  const auto place = std::lower_bound(sorted_.begin(), sorted_.end(),
-                                      is_charged_ ? tree_.rank(who) : known->second);
-  return static_cast<double>(std::max<std::ptrdiff_t>(sorted_.end() - place, 1)) /
+  const auto known = members_.find(who);
+  if (known == members_.end()) return 1;
+  return static_cast<double>(sorted_.size() - known->second.place) /
          static_cast<double>(sorted_.size());
 }
 
 std::map<Member, double> FairShareOrder::factors() const {
   std::map<Member, double> all;
-  for (const auto& [who, rank] : ranks_) all.emplace_hint(all.end(), who, factor_of(who));
+  for (const auto& [who, member] : members_) all.emplace_hint(all.end(), who, factor_of(who));
   return all;
 }
 
-void FairShareOrder::rank_again(const Member& who) {
-  const auto known = ranks_.find(who);
-  if (known == ranks_.end()) return;
-  if (ranks_.size() <= kMostUsersRankedAgain) return rank_all();
-  is_charged_ = true;
-  const auto old = std::lower_bound(sorted_.begin(), sorted_.end(), known->second);
-  *old = known->second = tree_.rank(who);
-  std::rotate(old, old + 1, std::lower_bound(old + 1, sorted_.end(), *old));
+double FairShareOrder::rank_again(const Member& who) {
+  const auto known = members_.find(who);
+  if (known == members_.end()) return 0;
+  const auto stays = [top = known->second.top](const Ranked* one) { return !(one->top == top); };
+  const auto moved = std::stable_partition(sorted_.begin(), sorted_.end(), stays);
+  std::for_each(moved, sorted_.end(), [this](Ranked* one) { one->rank = tree_.rank(one->who); });
+  work_ += static_cast<size_t>(sorted_.end() - moved) + sorted_.size() / kReadsPerRank;
+  std::sort(moved, sorted_.end(), is_before);
+  std::inplace_merge(sorted_.begin(), moved, sorted_.end(), is_before);
+  return static_cast<double>(assign_places()) / static_cast<double>(sorted_.size());
 }
 
 std::map<Member, double> fair_shares(const View& view, int64_t now_ms) {
@@ -65,11 +87,12 @@ std::map<Member, double> fair_shares(const View& view, int64_t now_ms) {
   return FairShareOrder(view, tree, now_ms).factors();
 }
 
-WeightedSums::WeightedSums(const View& view, const FairTree& tree, int64_t now_ms)
+WeightedSums::WeightedSums(const View& view, const FairTree& tree, int64_t now_ms,
+                           const std::map<Member, double>& charges)
     : view_(view),
       weights_(view.order().weights),
       now_ms_(now_ms),
-      fair_shares_(view, tree, now_ms) {
+      fair_shares_(view, tree, now_ms, charges) {
   for (const auto& [name, host] : view.hosts().hosts()) {
     all_cpus_ += host.joined ? host.total.cpus : 0;
     all_hosts_ += host.joined ? 1 : 0;
@@ -81,14 +104,35 @@ WeightedSums::WeightedSums(const View& view, const FairTree& tree, int64_t now_m
   find_ceilings();
 }
 
-void WeightedSums::find_ceilings() {
-  ceilings_.clear();
-  if (!view_.rules().has_preempting_qos()) return;
+int64_t WeightedSums::rank_again(const Member& who) {
+  if (weights_.fair_share == 0) return 0;
+  const double rise = weights_.fair_share * fair_shares_.rank_again(who);
+  return rise == 0 ? 0 : static_cast<int64_t>(rise) + 1;  // sums are rounded down
+}
+
+std::optional<int64_t> WeightedSums::find_ceilings_again() {
+  // No further job begins to wait during a walk.
+  if (ceilings_.empty()) return std::nullopt;
+  const auto before = std::exchange(ceilings_, {});
+  work_ += find_ceilings() / kReadsPerRank;
+  if (ceilings_ == before) return std::nullopt;
+  int64_t rise = 0;
+  for (const auto& [key, old] : before) {
+    const auto now = ceilings_.find(key);
+    rise = std::max(rise, now == ceilings_.end() ? kAllPriorities : now->second - old);
+  }
+  return rise;
+}
+
+size_t WeightedSums::find_ceilings() {
+  if (!view_.rules().has_preempting_qos()) return 0;
+  size_t reads = view_.ready().lines().size();
   // The longest chains of preemptions come first, so that each QOS has its own ceiling by then.
   std::map<std::tuple<int64_t, int64_t, NameId>, int64_t> lowest;
   for (const auto& [line, heads] : view_.ready().lines()) {
     const Precedence precedence = view_.precedence(line.queue, line.qos);
     if (precedence.negated_qos_height == 0) continue;
+    reads += heads.size();
     const Factors of_line = line_factors(line);
     const std::tuple key(precedence.negated_qos_height, precedence.negated_queue_priority,
                          line.qos);
@@ -107,6 +151,7 @@ void WeightedSums::find_ceilings() {
       ceiling = std::min(ceiling, below);
     }
   }
+  return reads;
 }
 
 int64_t WeightedSums::ceiling_of(const Line& line) const {

@@ -2,12 +2,13 @@
 #ifndef XCE_SCHEDULER_POLICY_ROUND_WEIGHTS_H_
 #define XCE_SCHEDULER_POLICY_ROUND_WEIGHTS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "scheduler/policy/view/view.h"
 
 namespace xce::sched {
@@ -20,22 +21,33 @@ struct Factors {
 // The users in each account, in the order of fair share.
 class FairShareOrder {
  public:
-  // The tree must outlive it.
-  FairShareOrder(const View& view, const FairTree& tree, int64_t now_ms);
+  // The tree must outlive it. `charges` are those that it has had.
+  FairShareOrder(const View& view, const FairTree& tree, int64_t now_ms,
+                 const std::map<Member, double>& charges = {});
 
   // 1 for the first, and less, but above 0, for those who have used more for their shares.
   double factor_of(const Member& who) const;
   std::map<Member, double> factors() const;
-  // The tree has charged this member.
-  void rank_again(const Member& who);
+  // The tree has charged this member. Returns the most by which a factor has risen.
+  double rank_again(const Member& who);
+  size_t work() const { return work_; }  // of rank_again(), in ranks computed
 
  private:
-  void rank_all();
+  struct Ranked {
+    Member who;
+    Member top;  // its highest level in the tree: only charges below that change its rank
+    FairTree::Rank rank;
+    size_t place = 0;  // the number of members with a smaller rank
+  };
+
+  static bool is_before(const Ranked* a, const Ranked* b) { return a->rank < b->rank; }
+  // Returns the most places that a member has gained.
+  size_t assign_places();
 
   const FairTree& tree_;
-  absl::btree_map<Member, FairTree::Rank> ranks_;
-  std::vector<FairTree::Rank> sorted_;
-  bool is_charged_ = false;
+  std::map<Member, Ranked> members_;
+  std::vector<Ranked*> sorted_;
+  size_t work_ = 0;
 };
 
 // The factor of each user in each account. Without fair share all have 1.
@@ -44,7 +56,8 @@ std::map<Member, double> fair_shares(const View& view, int64_t now_ms);
 class WeightedSums {
  public:
   // The view and the tree must outlive it.
-  WeightedSums(const View& view, const FairTree& tree, int64_t now_ms);
+  WeightedSums(const View& view, const FairTree& tree, int64_t now_ms,
+               const std::map<Member, double>& charges);
 
   Factors factors(const Line& line, const ClassKey& key, int64_t eligible_ms) const;
   // Without the job's own priority.
@@ -56,13 +69,17 @@ class WeightedSums {
   // A job stays behind the waiting jobs that may preempt it, or it would take their room. This is
   // the highest priority with which it does.
   int64_t ceiling_of(const Line& line) const;
-  void rank_again(const Member& who) { fair_shares_.rank_again(who); }
-  // Reads the waiting jobs that may preempt. Call it again after they or their sums have changed.
-  void find_ceilings();
+  // The tree has charged this member. No sum has risen by more than the result.
+  int64_t rank_again(const Member& who);
+  // Reads the waiting jobs that may preempt, after they or their sums have changed. Returns the
+  // most by which a ceiling has risen, or nothing if none has changed.
+  std::optional<int64_t> find_ceilings_again();
+  size_t work() const { return fair_shares_.work() + work_; }  // of those two
 
  private:
   Factors with_job(Factors factors, uint64_t nodes, uint64_t cpus, int64_t eligible_ms) const;
   int64_t sum_of(const Factors& factors) const;
+  size_t find_ceilings();  // returns the number of lines and classes that it has read
 
   const View& view_;
   const PriorityWeights& weights_;
@@ -70,6 +87,7 @@ class WeightedSums {
   FairShareOrder fair_shares_;
   double all_cpus_ = 0, all_hosts_ = 0, top_qos_priority_ = 0, top_queue_factor_ = 0;
   std::map<std::pair<int64_t, NameId>, int64_t> ceilings_;  // by the queue's priority, and QOS
+  size_t work_ = 0;
 };
 
 }  // namespace xce::sched

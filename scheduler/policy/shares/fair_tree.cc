@@ -1,6 +1,7 @@
 #include "scheduler/policy/shares/fair_tree.h"
 
 #include <algorithm>
+#include <cmath>
 
 namespace xce::sched {
 
@@ -16,10 +17,16 @@ void FairTree::add(const Member& who, double unit_s) {
 
 void FairTree::charge(const Member& who, double unit_s) {
   if (!usage_.on()) return;
-  if (accounts_.empty())
+  if (accounts_.empty()) {
     used_[Member{who.user, 0}] += unit_s;
-  else
-    add(who, unit_s);
+    return;
+  }
+  // Whole numbers add up exactly in such steps, so one charge gives the same rank as its parts.
+  constexpr double kStepsPerUnit = 1024;
+  accounts_.each_up(who, [&](const Member& each, const Association*) {
+    double& used = used_[each];
+    if (unit_s != 0) used = std::round(used * kStepsPerUnit) / kStepsPerUnit + unit_s;
+  });
 }
 
 double FairTree::used(const Member& who) const {
