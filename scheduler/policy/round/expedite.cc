@@ -7,12 +7,13 @@
 
 #include "scheduler/policy/round/quotas.h"
 #include "scheduler/policy/round/schedule.h"
+#include "scheduler/policy/round/sieve.h"
 
 namespace xce::sched {
 namespace {
 
-// A rule of the manual. Each costs a look at every host; the others wait in the ordinary order.
-constexpr size_t kMaxExpedited = 64;
+// The next round continues with the other jobs.
+constexpr size_t kMaxStartsPerRound = 64;
 
 // Of a replacement in a rack in which the job has lost a host, and in any other.
 constexpr int64_t kCostNear = 1;
@@ -23,7 +24,6 @@ std::vector<const JobRecord*> ready_expedited(const View& view) {
   for (const auto& [id, expedited] : view.expedited()) {
     const JobRecord* const job = view.find(id);
     if (job->place == Place::kReady && !limit_of(view, job->key)) jobs.push_back(job);
-    if (jobs.size() == kMaxExpedited) break;
   }
   return jobs;
 }
@@ -128,10 +128,13 @@ std::vector<const JobRecord*> jobs_keeping_hosts(const View& view, int64_t now_m
 
 ExpeditedStarts::ExpeditedStarts(View* view, int64_t now_ms, bool starts)
     : view_(*view), now_ms_(now_ms), starts_(starts) {
-  const std::vector<const JobRecord*> jobs = ready_expedited(view_);
-  for (const JobRecord* const job : jobs)
-    if (!limit_of(view_, job->key)) place(*job, view_.expedited().at(job->id));
-  has_more_ = jobs.size() == kMaxExpedited && !dispatches_.empty();
+  for (const JobRecord* const job : ready_expedited(view_)) {
+    has_more_ = dispatches_.size() == kMaxStartsPerRound;
+    if (has_more_) return;
+    // Without free room there is nothing to start or to keep.
+    if (limit_of(view_, job->key) || lacks_free_room(view_.hosts(), job->key)) continue;
+    place(*job, view_.expedited().at(job->id));
+  }
 }
 
 ExpeditedStarts::~ExpeditedStarts() {

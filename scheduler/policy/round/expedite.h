@@ -34,7 +34,7 @@ class ExpeditedStarts {
 
   // The jobs that were started in the view.
   std::vector<Dispatch> take_dispatches() { return std::move(dispatches_); }
-  // Whether these starts have made further jobs the first ones, which no other job may pass.
+  // Whether it has paused before some jobs, which no other job may pass.
   bool has_more() const { return has_more_; }
 
  private:

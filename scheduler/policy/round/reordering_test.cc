@@ -155,13 +155,37 @@ TEST_P(KeeperTest, AnOverdueJobKeepsAGuaranteeBehindABacklogThatFitsNoHost) {
 
 INSTANTIATE_TEST_SUITE_P(TinyBounds, KeeperTest, testing::Bool());
 
-class ManyExpeditedTest : public Scenario {};
+class FreedGuaranteeTest : public Scenario, public testing::WithParamInterface<bool> {};
 
-TEST_F(ManyExpeditedTest, AllRestartBeforeAnOlderJob) {
-  s.host("h1", 70);
-  const JobId older = submit({1}).id;
-  for (int i = 0; i < 70; ++i) {
-    Job& job = submit({1});
+TEST_P(FreedGuaranteeTest, AJobThatGainsAClaimByAPreemptionGoesBeforeLaterJobs) {
+  if (GetParam()) limits = tiny_bounds();
+  limits.backfill = Backfill::kEasy;
+  s.host("h1", 4);
+  s.host("h2", 2);
+  s.host("h3", 2);
+  s.queue("high").priority = 10;
+  s.queue("top").priority = 20;
+  s.tell_queues();
+  account("b", [](Association& a) { a.guaranteed_cpus = 2; });
+  run({4, kDay, "low", "b"}, "h1");
+  run({2, kDay, "low"}, "h2");
+  run({2, kDay}, "h3");
+  submit({2, kHour, "top"}).spec.nodes = 3;  // its promise takes all hosts
+  submit({4, kHour, "high"});
+  const JobId later = submit({2, kHour, "high"}).id;
+  const JobId guaranteed = submit({2, kHour, "low", "b"}).id;
+  settle();
+  EXPECT_EQ(s.view.bookings().count(later), 0U);
+  release_victims();
+  EXPECT_TRUE(runs(guaranteed));
+}
+
+INSTANTIATE_TEST_SUITE_P(TinyBounds, FreedGuaranteeTest, testing::Bool());
+
+class ManyExpeditedTest : public Scenario {
+ protected:
+  JobId submit_expedited(uint32_t cpus) {
+    Job& job = submit({cpus});
     job.attempt = 1;
     Recovery recovery;
     recovery.expedite = true;
@@ -173,10 +197,26 @@ TEST_F(ManyExpeditedTest, AllRestartBeforeAnOlderJob) {
     last.host_count = 1;
     last.end_ms = s.now_ms;
     job.attempts = std::move(log);
+    return job.id;
   }
+};
+
+TEST_F(ManyExpeditedTest, AllRestartBeforeAnOlderJob) {
+  s.host("h1", 70);
+  const JobId older = submit({1}).id;
+  for (int i = 0; i < 70; ++i) submit_expedited(1);
   settle();
   EXPECT_EQ(s.running(), 70U);
   EXPECT_FALSE(runs(older));
+}
+
+TEST_F(ManyExpeditedTest, OneRestartsFirstAlthoughManyBeforeItMustWait) {
+  s.host("h1", 1);
+  submit({1});
+  for (int i = 0; i < 70; ++i) submit_expedited(2);
+  const JobId last = submit_expedited(1);
+  settle();
+  EXPECT_TRUE(runs(last));
 }
 
 }  // namespace

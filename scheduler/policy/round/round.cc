@@ -55,13 +55,12 @@ class Round {
     if (each_ == nullptr) result_.evictions = std::exchange(view_.sweep().held_evictions, {});
     if (sweep_.is_undisturbed()) walk_.repeat_turns(sweep_.past());
     read_bookings();
-    for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) wait_first(*job);
-    while (goes_on()) {
-      if (has_enough_decisions()) {
-        result_.more = true;
-        sweep_.pause();
-        break;
-      }
+    for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) {
+      if (pauses_for_decisions()) break;
+      wait_first(*job);
+    }
+    has_freed_guarantee_ = false;  // no job has had its turn yet
+    while (goes_on() && !pauses_for_decisions()) {
       if (walk_.deferred() >= limits_.max_candidates || is_past_candidates()) walk_.resume();
       if (sweep_.skips()) walk_.skip_passed(sweep_.past());
       const JobClass* const cls = walk_.next();
@@ -71,6 +70,7 @@ class Round {
       } else if (!sweep_.is_paused() && sweep_.begin_turn(walk_.candidate(), walk_.is_deferred())) {
         give_turn(*cls);
       }
+      begin_again_for_new_claims();
     }
     return finish();
   }
@@ -103,6 +103,15 @@ class Round {
         walk_.sift(&sieve_);
       }
     }
+  }
+
+  // A victim has left room in a guarantee, so jobs that were passed or sifted out may be first now.
+  void begin_again_for_new_claims() {
+    if (!std::exchange(has_freed_guarantee_, false) || sweep_.is_paused()) return;
+    result_.more = is_stopped_ = true;
+    const auto may_be_spared = [this](const Eviction& each) { return can_spare(each); };
+    const std::vector<Eviction>& all = result_.evictions;
+    if (std::any_of(all.begin(), all.end(), may_be_spared) || !sweep_.restart()) sweep_.pause();
   }
 
   // Whether the start has cost a job its promise. Another job may then be the first on its hosts.
@@ -150,13 +159,17 @@ class Round {
     return std::move(result_);
   }
 
+  // Whether its job may still find free room in another queue.
+  bool can_spare(const Eviction& eviction) const {
+    const JobRecord* const job = view_.find(eviction.for_job);
+    return job != nullptr && job->queue_keys && job->place == Place::kReady;
+  }
+
   // A bound must not cost a victim that the rest of the sweep would spare (spare_victims_of()).
   void hold_evictions() {
     std::vector<Eviction> due;
     for (Eviction& eviction : result_.evictions) {
-      const JobRecord* const job = view_.find(eviction.for_job);
-      const bool may_be_spared = job != nullptr && job->queue_keys && job->place == Place::kReady;
-      (may_be_spared ? view_.sweep().held_evictions : due).push_back(std::move(eviction));
+      (can_spare(eviction) ? view_.sweep().held_evictions : due).push_back(std::move(eviction));
     }
     result_.evictions = std::move(due);
   }
@@ -171,6 +184,13 @@ class Round {
     return each_ == nullptr &&
            (result_.dispatches.size() >= limits_.max_dispatches ||
             preemptors_ >= limits_.max_evictors || (has_worked_long && !limits_.starts_preemptors));
+  }
+
+  bool pauses_for_decisions() {
+    if (!has_enough_decisions()) return false;
+    result_.more = true;
+    sweep_.pause();
+    return true;
   }
 
   bool may_preempt() const {
@@ -604,6 +624,7 @@ class Round {
                                    ? code::kPreemptedForLimit(job.id)
                                    : rights_.reason(job, rights_.right_of(job, victim->key));
       result_.evictions.push_back(Eviction{victim->id, victim->attempt, reason, job.id});
+      has_freed_guarantee_ = has_freed_guarantee_ || guarantees_.falls_short_without(*victim);
       view_.evict_locally(victim->id, now_ms_ + limits_.eviction_ms);
     }
     if (!way.victims.empty()) walk_.note_release();
@@ -665,7 +686,7 @@ class Round {
   std::map<const ClassKey*, size_t> claims_of_;
   size_t preemptors_ = 0;             // for which it has preempted jobs
   size_t offers_of_promises_ = 0, looks_of_starts_ = 0;
-  bool no_more_rights_ = false, is_stopped_ = false;
+  bool no_more_rights_ = false, is_stopped_ = false, has_freed_guarantee_ = false;
   RoundResult result_;
 };
 

@@ -2,7 +2,8 @@
 //
 // A turn has an effect only if the job starts, preempts, gets a promise or keeps a part of a limit.
 // The room that is free, the hosts that are open to a promise and the rights of a job only shrink
-// during a round. A class that is ruled out once therefore needs no turn later in that round.
+// during a round. A class that is ruled out once therefore needs no turn later in that round. A
+// preemption that leaves room in a guarantee would add rights, so it ends the round.
 //
 // It compares only CPUs and memory, so it judges only plain classes (ClassKey::is_plain()).
 #ifndef XCE_SCHEDULER_POLICY_ROUND_SIEVE_H_
