@@ -271,7 +271,27 @@ class DemandFinder {
     if (std::none_of(hosts.begin(), hosts.end(), is_new)) return;
     Booking booking = booking_of(key, {hosts});
     booking.waits_for_ends = true;
+    const auto earlier = view_.pool_bookings().find(id);
+    if (earlier != view_.pool_bookings().end() && is_as_good(earlier->second, booking) &&
+        still_suits(id, earlier->second)) {
+      booking = earlier->second;
+    }
     demand_.bookings.emplace(id, std::move(booking));
+  }
+
+  // Whether two bookings differ only in busy hosts. The first must then stay, see keep_bookings().
+  bool is_as_good(const Booking& earlier, const Booking& booking) const {
+    const auto new_or_idle = [this](const Booking& one) {
+      std::set<std::string> names;
+      for (const auto& [name, tasks] : one.hosts) {
+        const auto slot = view_.hosts().hosts().find(name);
+        const bool is_idle = slot != view_.hosts().hosts().end() && slot->second.idle();
+        if (is_idle || trial_.is_imagined(name)) names.insert(name);
+      }
+      return names;
+    };
+    return earlier.waits_for_ends && earlier.queue == booking.queue &&
+           new_or_idle(earlier) == new_or_idle(booking);
   }
 
   // A booking changes which other jobs the trial places, and so which hosts look busy and which job

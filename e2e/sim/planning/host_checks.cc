@@ -95,7 +95,8 @@ void check_counted_reservations(const Situation& now, Findings* findings) {
     // A pool starts a reserved host when a job needs it.
     const auto works = [&](const std::string& host) { return now.with_pool.find(host) != nullptr; };
     const auto working = static_cast<size_t>(absl::c_count_if(reservation->hosts, works));
-    const size_t possible = std::min<size_t>(reservation->host_count, now.with_pool.machines.size());
+    const size_t possible =
+        std::min<size_t>(reservation->host_count, now.with_pool.machines.size());
     if (reservation->hosts.size() != reservation->host_count ||
         (!reservation->maintenance && working != possible)) {
       findings->push_back({"reservation lacks hosts", reservation->name});

@@ -89,6 +89,47 @@ TEST(Planning, RareSingleSitesFollowTheManual) {
       {86000632, 1},  // a pool stops the hosts of a promise
       {86000642, 3},  // a charge moves the account's other users
       {86000667, 2},  // a job preempts for a limit
+      {86000262, 0},  // a start on a pool's host does not outdate the sweep
+      {86000456, 4},  // maintenance outlasts the reservation that a job names
+      {86000533, 3},  // a job's tasks need CPUs that are reserved for others
+      {86000717, 3},  // a new search on a promise's hosts finds a later time
+      {86000763, 3},  // a start changes which hosts look best for a promise
+      {86001025, 2},  // the only free card is claimed by a promise
+      {86001075, 4},  // a promise on a reserved host keeps its part of a limit
+      {86001178, 3},  // the only host that a job's limits cover is reserved
+      {86001216, 0},  // a charge puts a job with a promise behind others
+      {86001220, 3},  // victims without a grace period leave during a sweep of an estimate
+      {86001328, 4},  // a host that is booting does not count for the factor of size
+      {86001344, 4},  // a reservation gets a host that its pool has not started
+      {86001432, 0},  // another host of an exclusive rack is reserved
+      {86001790, 3},  // a job could preempt one that the same sweep has started
+      {86001841, 2},  // a limit covers none of the free cards
+      {86001880, 0},  // a start leaves an overdue job waiting for its guarantee
+      {86002006, 3},  // reserved CPUs keep an exclusive job off a host
+      {86002012, 4},  // the first part takes the light host that the second one needs
+      {86002033, 0},  // a part counts only with the hosts that have its features
+      {86002146, 2},  // an earlier job of a conservative plan moves to other hosts
+      {86002382, 3},  // a range of hosts takes all hosts of a pool
+      {86002411, 1},  // a limit covers more hosts of a spread job if they are smaller
+      {86002515, 4},  // the lightest host has a covered type of GPU beside another
+      {86003281, 2},  // two preemptors share a limit on a type of GPU
+      {86003689, 0},  // a job starts in the round that makes room for an earlier one
+      {86003776, 4},  // a job is overtaken in only one of its queues
+      {86003780, 0},  // a start fills the limit of the job with the promise
+      {86004077, 3},  // a pool's plan has two jobs for one new host
+      {86004174, 3},  // the first job cannot use a suitable host, because of its rack
+      {86004185, 3},  // a charge lowers the sum of a job that may preempt
+      {86004325, 0},  // a plan stops a host, and its pool backs off before the next start
+      {86004401, 3},  // running jobs have reserved the budget of an overdue job
+      {86004647, 4},  // another reservation covers a part of the one that a job names
+      {86005275, 4},  // a preemptor's host fails
+      {86005303, 2},  // a victim also frees another host for its preemptor
+      {86005620, 3},  // a victim lets its preemptor use room that another job has claimed
+      {86006577, 0},  // the first preemptible job starts before the turn of a higher queue
+      {86010034, 0},  // an overdue job keeps a limit from a job within their guarantee
+      {86010807, 0},  // a job whose victims are stopping also waits for its turn to backfill
+      {86011020, 4},  // a booking could alternate between two busy hosts
+      {86011293, 0},  // a paused sweep holds back the victims of a job with several queues
   };
   for (const auto& [seed, index] : sites) {
     for (const Finding& finding : run_site(sites_of(seed).at(index)).findings) {

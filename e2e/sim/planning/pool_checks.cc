@@ -30,8 +30,8 @@ void check_prices(const Situation& now, const std::vector<InstanceChange>& chang
   for (const InstanceChange& change : changes)
     if (change.action == InstanceAction::kStart) ++started[prices.at(change.host)];
   const JobOptions& options = job.spec().options;
-  const bool takes_all = options.spread || (dealt_count_of(job.spec()) == 0 &&
-                                            options.max_nodes > job.spec().nodes);
+  const bool takes_all =
+      options.spread || (dealt_count_of(job.spec()) == 0 && options.max_nodes > job.spec().nodes);
   const auto highest_price = [](const auto& counts) {
     return absl::c_find_if(counts, [](const auto& each) { return each.second != 0; });
   };

@@ -182,7 +182,9 @@ int64_t preemption_time_ms(const Situation& now, const Waiter& job) {
 
 void PreemptionChecks::check_rights(const Situation& now, const std::vector<Eviction>& evictions) {
   // The victims of other jobs can bring an account back within its guarantee.
-  const auto is_for_other = [&](const Eviction& each) { return each.for_job != evictions[0].for_job; };
+  const auto is_for_other = [&](const Eviction& each) {
+    return each.for_job != evictions[0].for_job;
+  };
   if (now.exempts(Exemption::kLaterStart, absl::c_any_of(evictions, is_for_other))) return;
   const Waiter* const job = now.waiter(evictions[0].for_job);
   if (job == nullptr) return;
@@ -246,6 +248,21 @@ void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Evic
   for (const auto& [id, own] : victims) {
     preemptors_.insert(id);
     with_room_.insert(id);
+    for (const Tenant* const victim : own) {
+      for (const Alloc& alloc : victim->placement) hosts_of_victims_.emplace(id, alloc.host);
+    }
+  }
+}
+
+void PreemptionChecks::on_lost_host(const Situation& now, const std::string& host) {
+  for (const JobId id : std::set(preemptors_)) {
+    const JobSpec& spec = now.state.job(id)->spec;
+    // A wider job may also have counted on free hosts.
+    const bool is_wide = spec.nodes > 1 || dealt_count_of(spec) > 1 ||
+                         !spec.options->parts.empty() || spec.options->exclusive_racks;
+    if (now.exempts(Exemption::kRoomIsMade, is_wide || hosts_of_victims_.count({id, host}) != 0)) {
+      preemptors_.erase(id);
+    }
   }
 }
 

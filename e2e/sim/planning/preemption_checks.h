@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "e2e/sim/planning/rivals.h"
@@ -25,8 +27,10 @@ class PreemptionChecks {
                     bool follows_starts);
   void on_start(const Situation& now, const Tenant& started);
   void on_settled(const Situation& now);
-  // A new scheduler does not know for whom room was made, and a host that is lost takes it away.
-  void forget_preemptors() { preemptors_.clear(); }
+  // A new scheduler does not know for whom room was made.
+  void on_restart() { preemptors_.clear(); }
+  // The host has failed or is drained, so the room that was made there is gone.
+  void on_lost_host(const Situation& now, const std::string& host);
   const Claimants& claimants() const { return with_room_; }
 
  private:
@@ -37,7 +41,8 @@ class PreemptionChecks {
   void check_tasks(const Situation& now, const Waiter& job);
 
   Findings& findings_;
-  std::set<JobId> preemptors_;  // that have not started
+  std::set<std::pair<JobId, std::string>> hosts_of_victims_;  // by their preemptor
+  std::set<JobId> preemptors_;                                // that have not started
   Claimants with_room_;         // the same, with those whose room others may have taken
   bool was_protected_ = false;  // at check_rights()
   JobId owed_job_ = 0;          // the first job, while it has a right to room

@@ -182,7 +182,8 @@ void check_conservative_plan(const Situation& now, const Tenant& started, Findin
   for (const Waiter& job : now.line) {
     if (job.usable_hosts.none()) continue;
     if (job.job == started.job ||
-        now.exempts(Exemption::kComplexPlan, jobs.size() == kMostJobs || !needs_only_hosts(now, job)))
+        now.exempts(Exemption::kComplexPlan,
+                    jobs.size() == kMostJobs || !needs_only_hosts(now, job)))
       break;
     jobs.push_back(&job);
   }

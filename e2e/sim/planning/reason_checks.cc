@@ -38,8 +38,12 @@ bool is_limited_on_free_room(const Situation& now, const Waiter& job) {
 
 // A job with tasks can wait for room on fewer hosts. Its reason must say so, unless they are reserved.
 bool waits_for_fewer_hosts(const Situation& now, const Waiter& job) {
+  const auto is_covered = [&](const Placement& placement) {
+    return now.rules.broken_limit(now.world, job, placement, 10).empty();
+  };
   return dealt_count_of(job.spec()) != 0 && !job.is_limited &&
-         (job.job->why == Why::kReservation ||
+         ((job.job->why == Why::kReservation &&
+           absl::c_any_of(placements(now.world.without_reservations(), job), is_covered)) ||
           absl::StrContains(job.job->reason.text(), "its limits allow at most")) &&
          is_limited_on_free_room(now, job);
 }
@@ -110,8 +114,14 @@ void LatestStarts::drop_overtaken(const Situation& now) {
       return &other < job && other.usable_hosts.any() &&
              known.count({other.id, other.queue->name}) == 0;
     };
+    // A guarantee puts the job ahead of an overdue one, but not of that job's part of a limit.
+    const auto keeps_limit = [&](const Waiter& other) {
+      return &other > job && other.job != job->job && now.rules.has_guarantee(*job) &&
+             now.is_maybe_overdue(other) && now.rules.share_a_limit(other, *job);
+    };
     if (job == nullptr || job->may_be_limited || now.has_leaving_jobs() ||
-        absl::c_any_of(now.line, is_new))
+        absl::c_any_of(now.line, is_new) ||
+        now.exempts(Exemption::kKeptLimit, absl::c_any_of(now.line, keeps_limit)))
       promised_.erase(JobId{id});
   }
 }

@@ -31,16 +31,18 @@ constexpr int kMostRoundsOfSweep = 100;  // with tight bounds
 constexpr int64_t kQuietMs = 400'000;    // without a running job, after which a run ends
 constexpr int64_t kLongestRunMs = 86'400'000;
 
-// Whether the round has made room for an earlier job, of which the state shows nothing yet.
-bool follows_preemption(const Situation& now, const Tenant& started,
-                        const std::vector<Eviction>& evictions) {
-  for (const Waiter& job : now.line) {
+// The round's preemptions for earlier jobs came before the start, but the state does not show them.
+void note_earlier_evictions(const Tenant& started, const std::vector<Eviction>& evictions,
+                            Situation* now, Claimants* claimants) {
+  for (const Waiter& job : now->line) {
     if (job.job == started.job && job.queue == started.queue) break;
     for (const Eviction& eviction : evictions) {
-      if (now.state.job(eviction.for_job) == job.job) return true;
+      if (now->state.job(eviction.for_job) != job.job) continue;
+      claimants->insert(eviction.for_job);
+      for (Tenant& tenant : now->world.tenants) tenant.is_leaving |= tenant.id == eviction.job;
     }
   }
-  return false;
+  now->with_pool.tenants = now->world.tenants;
 }
 
 class SiteRun {
@@ -53,11 +55,11 @@ class SiteRun {
     for (int64_t busy_ms = kBeginningMs; cluster_.now_ms() < busy_ms + kQuietMs;) {
       cluster_.tick();
       if (has_changes()) latest_starts_.clear();
-      if (loses_host()) preemptions_.forget_preemptors();
+      note_lost_hosts();
       if (cluster_.now_ms() == site_.restart_ms) {
         bills_.round_usage();
         cluster_.restart_scheduler(bills_.usage());
-        preemptions_.forget_preemptors();
+        preemptions_.on_restart();
       }
       if (!settle() || cluster_.now_ms() > kBeginningMs + kLongestRunMs) {
         found_.push_back({"never settles", ""});
@@ -94,11 +96,13 @@ class SiteRun {
            absl::c_any_of(site_.time_changes, is_now) || absl::c_any_of(site_.jobs, loses_limit);
   }
 
-  bool loses_host() const {
-    return absl::c_any_of(site_.host_changes, [this](const HostChange& change) {
-      return change.time_ms == cluster_.now_ms() &&
-             (change.kind == HostChange::kFail || change.kind == HostChange::kDrain);
-    });
+  void note_lost_hosts() {
+    for (const HostChange& change : site_.host_changes) {
+      if (change.time_ms == cluster_.now_ms() &&
+          (change.kind == HostChange::kFail || change.kind == HostChange::kDrain)) {
+        preemptions_.on_lost_host(situation({}), site_.hosts.at(change.host).name);
+      }
+    }
   }
 
   void take_findings() {
@@ -120,11 +124,12 @@ class SiteRun {
     const int most_rounds = kMostRounds * (site_.has_tight_bounds ? kMostRoundsOfSweep : 1);
     for (int rounds = 0; rounds < most_rounds; ++rounds) {
       std::vector<LineEntry> line = cluster_.line();
+      has_hidden_changes_ = has_hidden_changes_ || cluster_.holds_evictions();
       const sched::RoundResult round = cluster_.run_round();
       if (!carry_out(round, std::move(line))) return false;
       take_findings();
-      is_charged_ = site_.order.fair_share && (round.more || round.is_unfinished) &&
-                    (is_charged_ || !round.dispatches.empty());
+      has_hidden_changes_ = site_.order.fair_share && (round.more || round.is_unfinished) &&
+                            (has_hidden_changes_ || !round.dispatches.empty());
       const bool goes_on = round.more || round.is_unfinished || !round.dispatches.empty() ||
                            !round.evictions.empty();
       if (awaits_rounds(site_) && (goes_on || cluster_.end_due_jobs())) continue;
@@ -140,7 +145,7 @@ class SiteRun {
     size_t sent = 0;
     for (; sent < round.dispatches.size() && !cluster_.is_round_outdated(); ++sent) {
       const Dispatch& dispatch = round.dispatches[sent];
-      if (checks_) check_start(line, dispatch, sent == 0 && !is_charged_, round.evictions);
+      if (checks_) check_start(line, dispatch, sent == 0 && !has_hidden_changes_, round.evictions);
       ++result_.starts;
       if (!cluster_.start(dispatch)) {
         found_.push_back({"start refused", absl::StrCat("job ", dispatch.job)});
@@ -153,7 +158,7 @@ class SiteRun {
     } else if (!round.evictions.empty()) {
       if (checks_)
         preemptions_.on_evictions(situation(line), round.evictions,
-                                  is_charged_ || !round.dispatches.empty());
+                                  has_hidden_changes_ || !round.dispatches.empty());
       result_.preemptions += round.evictions.size();
       cluster_.evict(round.evictions);
     }
@@ -189,18 +194,26 @@ class SiteRun {
     const bool is_in_turn = !now.exempts(Exemption::kLaterStart, !is_first) &&
                             !now.exempts(Exemption::kRoomIsMade, is_claimant(claimants, *job));
     if (is_in_turn && !site_.is_large) check_order(now, bills_.usage(), &found_);
-    if (is_in_turn &&
-        !now.exempts(Exemption::kRoomIsMade, follows_preemption(now, started, evictions))) {
-      check_passing(now, started, &found_);
-      check_kept_limits(now, started, &found_);
-      check_promises(now, started, claimants, &found_);
-      check_conservative_plan(now, started, &found_);
-      check_choice_of_hosts(now, started, claimants, &found_);
-      kept_pools_.on_start(now, started, &found_);
+    if (is_in_turn && evictions.empty()) {
+      check_turn(now, started, claimants);
+    } else if (is_in_turn) {
+      Situation evicted = situation(line);
+      Claimants more = claimants;
+      note_earlier_evictions(started, evictions, &evicted, &more);
+      check_turn(evicted, started, more);
     }
     latest_starts_.on_start(now, dispatch.job);
     preemptions_.on_start(now, started);
     check_estimate(dispatch.job);
+  }
+
+  void check_turn(const Situation& now, const Tenant& started, const Claimants& claimants) {
+    check_passing(now, started, &found_);
+    check_kept_limits(now, started, &found_);
+    check_promises(now, started, claimants, &found_);
+    check_conservative_plan(now, started, &found_);
+    check_choice_of_hosts(now, started, claimants, &found_);
+    kept_pools_.on_start(now, started, &found_);
   }
 
   // A job that a reservation keeps off some hosts, but not off all, also waits for the others.
@@ -283,7 +296,8 @@ class SiteRun {
   KeptPools kept_pools_;
   Bills bills_;
   std::set<std::string> kinds_;
-  bool is_charged_ = false;  // starts in an unfinished sweep count a minute for fair share
+  // An unfinished sweep has charged starts to fair share, or holds preemptions back.
+  bool has_hidden_changes_ = false;
   bool has_estimated_ = false, has_asked_why_ = false;
   std::map<JobId, int64_t> estimates_;  // of the jobs that have not started since
   SiteResult result_;
@@ -312,7 +326,8 @@ void check_outdated_sweeps(Site site, std::string* trace, SiteResult* result) {
   SiteResult own = SiteRun(site, trace, /*checks=*/true).run();
   result->count(own);
   for (Finding& finding : own.findings) {
-    result->findings.push_back({finding.kind + " in an outdated sweep", std::move(finding.details)});
+    result->findings.push_back(
+        {finding.kind + " in an outdated sweep", std::move(finding.details)});
   }
 }
 

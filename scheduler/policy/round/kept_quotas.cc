@@ -18,9 +18,9 @@ bool limits_a_sum(const View& view, const Holder& holder, const Quota& quota) {
 
 // Running jobs that end early also return what they have reserved of a budget.
 bool may_pass(const Limit& limit) {
-  return limit.passes_with_time() || (limit.of == Limit::kBudget && limit.needed_s != 0 &&
-                                      saturating_add(limit.used_s, limit.needed_s) <=
-                                          saturating_multiply(limit.most, 60));
+  return limit.passes_with_time() ||
+         (limit.of == Limit::kBudget && limit.needed_s != 0 &&
+          saturating_add(limit.used_s, limit.needed_s) <= saturating_multiply(limit.most, 60));
 }
 
 const Use& nothing_runs(const Holder& /*holder*/, Use* scratch) { return *scratch; }
@@ -43,6 +43,11 @@ std::shared_ptr<const JobUse> KeptQuotas::part_for(const Candidate& job) {
   const ClassKey& key = *job.key;
   const std::vector<Limit> limits = limits_of(view_, key);
   if (!std::all_of(limits.begin(), limits.end(), may_pass)) return {};
+  // A budget alone keeps nothing.
+  if (!limits.empty() &&
+      std::none_of(limits.begin(), limits.end(), std::mem_fn(&Limit::passes_with_time))) {
+    return {};
+  }
   // A job that waits for a reservation to end could not use its part until then.
   const Selection hosts = fit_on({nothing_runs}, view_, key, view_.where(key), &looks_).hosts;
   if (hosts.hosts.empty()) return {};

@@ -104,7 +104,8 @@ LaterRoom::Answer LaterRoom::propose(const Candidate& job, const Where& where) {
   if (where.most_hosts() != 0 && where.most_hosts() != view_.where(*job.key).most_hosts()) {
     const Where packed = where.with_most_hosts(view_.where(*job.key).most_hosts()).packed();
     Answer other = first_way(job, *job.key, packed);
-    if (!other.refusal && (answer.refusal || other.way.start_ms < answer.way.start_ms)) return other;
+    if (!other.refusal && (answer.refusal || other.way.start_ms < answer.way.start_ms))
+      return other;
   }
   if (answer.refusal.rule != Refusal::kLimit) return answer;
   return within_limits(job, where, std::move(answer));

@@ -28,7 +28,7 @@ bool may_lose_hosts(const View& view, const std::vector<Share>& hosts) {
 
 // Whether other reservations keep the job off these hosts until its own one is over.
 bool misses_reservation(const View& view, const ClassKey& key, const Selection& hosts,
-                          int64_t now_ms) {
+                        int64_t now_ms) {
   const HostReservation* const named = view.reservation(key);
   return named != nullptr &&
          named->times.is_over(unreserved_ms(hosts, key, now_ms, view.duration_ms(key)));

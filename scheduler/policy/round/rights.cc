@@ -10,9 +10,15 @@ namespace xce::sched {
 
 PreemptionRights::PreemptionRights(const View& view, const Guarantees& guarantees)
     : view_(view), guarantees_(guarantees) {
-  for (const auto& [id, record] : view.queues())
-    if (record.queue.preemptible && view.running().of({Holder::kQueue, id}).jobs > 0)
+  // Those can put a job ahead of the higher queues, so that it starts before their turn.
+  const bool may_go_first = view.rules().has_guarantees() || !view.rules().reservations().empty();
+  for (const auto& [id, record] : view.queues()) {
+    if (!record.queue.preemptible) continue;
+    const auto line = view.ready().lines().lower_bound(Line{id});
+    const bool has_waiting_jobs = line != view.ready().lines().end() && line->first.queue == id;
+    if (view.running().of({Holder::kQueue, id}).jobs > 0 || (may_go_first && has_waiting_jobs))
       lowest_queue_ = std::min(lowest_queue_.value_or(INT32_MAX), record.queue.priority);
+  }
 }
 
 bool PreemptionRights::any() const {

@@ -286,8 +286,8 @@ class Round {
     if (all && !way) way = limit_room_.confirm(job, hosts);
     if (sweep_.is_paused()) return;
     if (!way) return drop_booking(job.id);
-    if (each_ != nullptr ||
-        !(limits_.starts_preemptors || (is_within_limits && is_free(job, way->hosts))))
+    const bool may_start = is_within_limits && !sweep_.repeats(job);
+    if (each_ != nullptr || !(limits_.starts_preemptors || (may_start && is_free(job, way->hosts))))
       return claim(job, *way);
     // The tasks of a record start in their order, so the first one takes this task's room.
     Candidate first = job;

@@ -116,7 +116,7 @@ void SweepPart::remember_turns() {
     if (open_.count(job) != 0) continue;
     if (const auto kept = kept_.find(job); kept != kept_.end()) {
       sweep_.kept[job] = kept->second;
-      outcome = Outcome::kKeeps;
+      if (outcome == Outcome::kPassed) outcome = Outcome::kKeeps;
     } else {
       sweep_.kept.erase(job);
     }

@@ -70,7 +70,8 @@ const GuaranteedSizes::Allowed& GuaranteedSizes::allowed_for(const ClassKey& key
   if (std::exchange(allowed_at_, now) != now || allowed_.size() > kMostCached) allowed_.clear();
   const bool chooses =
       key.terms && (key.terms->choice || !key.terms->reservation.empty() || key.parts() != 0);
-  const auto [it, is_new] = allowed_.try_emplace({key.queue, chooses ? key.terms->number : 0, part});
+  const auto [it, is_new] =
+      allowed_.try_emplace({key.queue, chooses ? key.terms->number : 0, part});
   Allowed& allowed = it->second;
   if (!is_new) return allowed;
   Where where = where_of(rules_, hosts_, key, nullptr);

@@ -36,7 +36,7 @@ struct KeptPromise {
   int64_t time_ms = 0, start_ms = 0;
 };
 
-// What is set aside for a job. Later rounds check it again, but need not search for it.
+// What is set aside for a job. Later rounds need not search for it.
 struct KeptClaims {
   Booking room;         // from victims; without hosts if it has none
   int64_t time_ms = 0;  // at which they may be preempted
@@ -68,7 +68,7 @@ struct Sweep {
   }
 
   bool is_open = false;
-  uint64_t news = 0;  // View::news() when it began
+  uint64_t news = 0;                        // View::news() when it began
   std::optional<uint64_t> news_of_restart;  // if it replaces one: see SweepPart::restart()
   LookupMap<JobInQueue, Outcome, JobInQueueHash> visited;
   std::map<JobInQueue, KeptClaims> kept;
