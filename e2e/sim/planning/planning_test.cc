@@ -130,6 +130,11 @@ TEST(Planning, RareSingleSitesFollowTheManual) {
       {86010807, 0},  // a job whose victims are stopping also waits for its turn to backfill
       {86011020, 4},  // a booking could alternate between two busy hosts
       {86011293, 0},  // a paused sweep holds back the victims of a job with several queues
+      {86020244, 4},  // an overdue job's tasks need CPUs that are reserved for others
+      {86022524, 4},  // a preemptor starts elsewhere, after another job has preempted
+      {86022709, 3},  // a host joins the exclusive rack in which room is being made
+      {86022810, 1},  // a start leaves a spread job more hosts than its limits cover
+      {86022828, 0},  // the turn that serves a booking has no other effect
   };
   for (const auto& [seed, index] : sites) {
     for (const Finding& finding : run_site(sites_of(seed).at(index)).findings) {

@@ -181,6 +181,7 @@ int64_t preemption_time_ms(const Situation& now, const Waiter& job) {
 }
 
 void PreemptionChecks::check_rights(const Situation& now, const std::vector<Eviction>& evictions) {
+  has_started_claimant_ = false;
   // The victims of other jobs can bring an account back within its guarantee.
   const auto is_for_other = [&](const Eviction& each) {
     return each.for_job != evictions[0].for_job;
@@ -242,7 +243,9 @@ void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Evic
     if (victims.size() == 1 && was_protected_ && is_protected(now, *job, own))
       findings_.push_back({"preempts protected jobs", absl::StrCat("job ", id)});
     // Within a round, earlier jobs are rivals anyway, and later ones have no claim yet.
-    if (!now.exempts(Exemption::kPromisedHosts, !is_in_order(*job)))
+    // A claimant that has started elsewhere may have had its room until after the preemption.
+    if (!now.exempts(Exemption::kPromisedHosts, !is_in_order(*job)) &&
+        !now.exempts(Exemption::kRoomIsMade, has_started_claimant_ && now.has_leaving_jobs()))
       check_victims(now, id, own, with_room_);
   }
   for (const auto& [id, own] : victims) {
@@ -267,6 +270,7 @@ void PreemptionChecks::on_lost_host(const Situation& now, const std::string& hos
 }
 
 void PreemptionChecks::on_start(const Situation& now, const Tenant& started) {
+  has_started_claimant_ = has_started_claimant_ || is_claimant(with_room_, *started.job);
   const auto own = absl::c_find_if(
       preemptors_, [&](JobId id) { return are_alike(*now.state.job(id), *started.job); });
   if (own != preemptors_.end()) preemptors_.erase(own);

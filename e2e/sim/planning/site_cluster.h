@@ -39,7 +39,7 @@ class SiteCluster {
   // Takes back the starts from `first` on, and the preemptions.
   void withdraw(const sched::RoundResult& round, size_t first);
   void evict(const std::vector<Eviction>& evictions);
-  bool end_due_jobs();                              // true: some have ended
+  bool end_due_jobs();  // true: some have ended
   // Whether the scheduler counts on preemptions that it has not sent yet.
   bool holds_evictions() const { return !view_->sweep().held_evictions.empty(); }
   bool run_pool(Exemptions* exemptions = nullptr);  // true: it has changed something

@@ -52,9 +52,15 @@ IdleFit fit_on(const IdleCluster& cluster, const View& view, const ClassKey& key
       cluster.has_reservations ? reserved_racks(view, key, until_ms) : std::set<uint32_t>();
   const OfferOf offer_of = [&](const HostSlot& host, const Demand& asks) -> Offer {
     if (where.network() != nullptr && reserved.count(host.rack) != 0) return {};
-    if (cluster.has_reservations && host.excludes_if_idle(asks.need, now_ms, until_ms)) return {};
-    return {&host, asks.tasks_in(host.total, host.total, true), host.total.cpus,
-            cluster.cost_of ? cluster.cost_of(host) : 0};
+    uint32_t tasks = asks.tasks_in(host.total, host.total, true);
+    if (cluster.has_reservations && !host.kept.empty()) {
+      if (host.excludes_if_idle(asks.need, now_ms, until_ms)) return {};
+      const auto is_unreserved = [&](uint32_t count) {
+        return !host.excludes_if_idle(asks.of(count), now_ms, until_ms);
+      };
+      if (asks.shape() != nullptr) tasks = largest(tasks, is_unreserved);
+    }
+    return {&host, tasks, host.total.cpus, cluster.cost_of ? cluster.cost_of(host) : 0};
   };
   const auto select = [&](const Where& some) {
     if (!cluster.cost_of && takes_any_hosts(key, some)) {

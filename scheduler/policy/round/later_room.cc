@@ -99,14 +99,14 @@ LaterRoom::Answer LaterRoom::within_limits(const Candidate& job, const Where& wh
 }
 
 LaterRoom::Answer LaterRoom::propose(const Candidate& job, const Where& where) {
-  Answer answer = first_way(job, *job.key, where);
-  // Its limits may cover more hosts if those are smaller, as for a start (spread_on_free_hosts()).
-  if (where.most_hosts() != 0 && where.most_hosts() != view_.where(*job.key).most_hosts()) {
+  // A job that spreads starts as soon as its limits cover any hosts (spread_on_free_hosts()), so it
+  // claims the fewest.
+  const Shape* const shape = job.key->shape();
+  if (shape != nullptr && shape->spread && shape->tasks != 0 && where.allowance() != nullptr) {
     const Where packed = where.with_most_hosts(view_.where(*job.key).most_hosts()).packed();
-    Answer other = first_way(job, *job.key, packed);
-    if (!other.refusal && (answer.refusal || other.way.start_ms < answer.way.start_ms))
-      return other;
+    if (Answer answer = first_way(job, *job.key, packed); !answer.refusal) return answer;
   }
+  Answer answer = first_way(job, *job.key, where);
   if (answer.refusal.rule != Refusal::kLimit) return answer;
   return within_limits(job, where, std::move(answer));
 }

@@ -263,6 +263,7 @@ class Round {
     };
     const auto served = std::stable_partition(unserved_.begin(), unserved_.end(), waits);
     if (served == unserved_.end()) return false;
+    sweep_.keep(next);  // so that later rounds serve them at the same place
     const std::vector<Candidate> jobs(served, unserved_.end());
     unserved_.erase(served, unserved_.end());
     for (Candidate job : jobs) {

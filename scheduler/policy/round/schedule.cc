@@ -1,6 +1,7 @@
 #include "scheduler/policy/round/schedule.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "scheduler/policy/placement/cheapest.h"
@@ -9,6 +10,22 @@
 #include "scheduler/policy/round/idle_cluster.h"
 
 namespace xce::sched {
+namespace {
+
+// Hosts can join an exclusive rack after it was booked.
+void add_rest_of_racks(const HostPool& pool, std::vector<const HostSlot*>* vacated) {
+  if (vacated->empty()) return;
+  const std::set<const HostSlot*> known(vacated->begin(), vacated->end());
+  std::set<uint32_t> racks;
+  for (const HostSlot* const host : known) racks.insert(host->rack);
+  for (const auto& [name, host] : pool.hosts()) {
+    if (host.usable() && racks.count(host.rack) != 0 && known.count(&host) == 0) {
+      vacated->push_back(&host);
+    }
+  }
+}
+
+}  // namespace
 
 Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits, SweepPart* sweep,
                    FindLaterVictims find_victims)
@@ -311,6 +328,7 @@ Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking
   }
   for (const std::string& name : booking.vacated)
     if (const HostSlot* const host = usable(name)) hosts.vacated.push_back(host);
+  add_rest_of_racks(view.hosts(), &hosts.vacated);
   return hosts;
 }
 
