@@ -191,7 +191,13 @@ void add_placements(const Search& search, const std::string& type, std::vector<P
     Placement placement;
     for (size_t i = 0; i < shares.size(); ++i)
       if ((chosen >> i & 1) != 0) placement.push_back(shares[i]);
-    if (completes(search.world, spec, &placement)) all->push_back(std::move(placement));
+    // Which host gets the most GPUs decides what the job counts against the limits on their types.
+    const uint32_t orders = spec.options->total_gpus.empty() ? 1 : hosts;
+    for (uint32_t first = 0; first < orders; ++first) {
+      Placement dealt_out = placement;
+      std::rotate(dealt_out.begin(), dealt_out.begin() + first, dealt_out.end());
+      if (completes(search.world, spec, &dealt_out)) all->push_back(std::move(dealt_out));
+    }
   }
 }
 

@@ -134,7 +134,9 @@ TEST(Planning, RareSingleSitesFollowTheManual) {
       {86022524, 4},  // a preemptor starts elsewhere, after another job has preempted
       {86022709, 3},  // a host joins the exclusive rack in which room is being made
       {86022810, 1},  // a start leaves a spread job more hosts than its limits cover
-      {86022828, 0},  // the turn that serves a booking has no other effect
+      {86022828, 0},  // a booking is served before a turn that has no other effect
+      {86021336, 4},  // only one way to deal out a total of GPUs meets a limit
+      {86021608, 0},  // an estimate's minimum run time begins in a paused sweep
   };
   for (const auto& [seed, index] : sites) {
     for (const Finding& finding : run_site(sites_of(seed).at(index)).findings) {

@@ -211,6 +211,7 @@ int64_t ForwardRun::next_reordering_ms() {
 void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& each) {
   size_t reordering_work = 0;
   bool has_settled = true;
+  std::vector<JobId> started;  // since the rounds last settled
   while (now_ms_ < until_ms && work_ < limits_.max_work && view_.waiting() != 0) {
     view_.set_now(now_ms_);
     // Rounds follow each other faster than victims can leave.
@@ -220,6 +221,7 @@ void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& 
     work_ += round.work + kLooksOfRound;
     for (const Dispatch& dispatch : round.dispatches) {
       quiet_steps_ = 0;
+      if (view_.rules().has_min_run_times()) started.push_back(dispatch.job);
       PlannedStart start = confirm_start(dispatch.job);
       // Nobody knows when the hosts join that a pool is starting for the job.
       const bool is_known = now_ms_ == first_ms_ || view_.starting_hosts(dispatch.job) == 0;
@@ -229,7 +231,12 @@ void ForwardRun::run(int64_t until_ms, const std::function<bool(PlannedStart)>& 
     for (const Eviction& eviction : round.evictions) confirm_eviction(eviction.job);
     has_settled =
         !round.more && !round.is_unfinished && round.dispatches.empty() && round.evictions.empty();
-    if (!has_settled || (!ends_.empty() && ends_.begin()->first <= now_ms_)) continue;
+    if (!has_settled) continue;
+    // Until their sweep has ended, their minimum run times have not begun.
+    for (const JobId id : std::exchange(started, {})) {
+      timers_ms_.insert(preemptible_ms(view_, *view_.find(id)));
+    }
+    if (!ends_.empty() && ends_.begin()->first <= now_ms_) continue;
     if (quiet_steps_ != 0) reordering_work += round.work;
     if (++quiet_steps_ > kMostQuietSteps && ends_.empty()) return;
     int64_t next_ms = std::min(next_end_ms(round.work), next_timer_ms());

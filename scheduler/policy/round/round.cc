@@ -257,18 +257,19 @@ class Round {
     limit_claim(&next);
     const size_t starts = result_.dispatches.size();
     const auto waits = [&](const Candidate& job) {
+      if (sweep_.has_served(job)) return false;
       const bool is_protected =
           job.claim.account != 0 && !guarantees_.is_within(next.key->account, job.claim.account);
       return !is_protected && rights_.right_of(next, *job.key) != PreemptionRights::kNone;
     };
     const auto served = std::stable_partition(unserved_.begin(), unserved_.end(), waits);
     if (served == unserved_.end()) return false;
-    sweep_.keep(next);  // so that later rounds serve them at the same place
     const std::vector<Candidate> jobs(served, unserved_.end());
     unserved_.erase(served, unserved_.end());
     for (Candidate job : jobs) {
       job.turn = next.turn;
       if (result_.dispatches.size() < limits_.max_dispatches) serve_booking(job);
+      if (claimed_.count(job.id) != 0) sweep_.note_served(job);
     }
     return result_.dispatches.size() != starts || view_.rules().has_guarantees();
   }

@@ -61,6 +61,11 @@ class SweepPart {
   void spend(Work work, size_t amount) { spent_[work] += amount; }
   // The job affects later ones, so each round of the sweep gives it its turn.
   KeptClaims& keep(const Candidate& job) { return kept_[key_of(job)]; }
+  // The job has got its booked room. While the sweep is undisturbed, it gets it before all turns.
+  void note_served(const Candidate& job) { sweep_.kept.try_emplace(key_of(job)); }
+  bool has_served(const Candidate& job) const {
+    return is_undisturbed() && sweep_.kept.count(key_of(job)) != 0;
+  }
   // Some work for the job was not done, so its turn does not count.
   void leave_open(const Candidate& job) { open_.insert(key_of(job)); }
 
