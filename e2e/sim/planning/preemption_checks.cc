@@ -181,10 +181,12 @@ int64_t preemption_time_ms(const Situation& now, const Waiter& job) {
 }
 
 void PreemptionChecks::check_rights(const Situation& now, const std::vector<Eviction>& evictions) {
+  has_started_claimant_ = false;
   // The victims of other jobs can bring an account back within its guarantee.
-  if (absl::c_any_of(evictions,
-                     [&](const Eviction& each) { return each.for_job != evictions[0].for_job; }))
-    return;
+  const auto is_for_other = [&](const Eviction& each) {
+    return each.for_job != evictions[0].for_job;
+  };
+  if (now.exempts(Exemption::kLaterStart, absl::c_any_of(evictions, is_for_other))) return;
   const Waiter* const job = now.waiter(evictions[0].for_job);
   if (job == nullptr) return;
   Victims victims;
@@ -241,16 +243,34 @@ void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Evic
     if (victims.size() == 1 && was_protected_ && is_protected(now, *job, own))
       findings_.push_back({"preempts protected jobs", absl::StrCat("job ", id)});
     // Within a round, earlier jobs are rivals anyway, and later ones have no claim yet.
-    if (!now.exempts(Exemption::kPromisedHosts, !is_in_order(*job)))
+    // A claimant that has started elsewhere may have had its room until after the preemption.
+    if (!now.exempts(Exemption::kPromisedHosts, !is_in_order(*job)) &&
+        !now.exempts(Exemption::kRoomIsMade, has_started_claimant_ && now.has_leaving_jobs()))
       check_victims(now, id, own, with_room_);
   }
   for (const auto& [id, own] : victims) {
     preemptors_.insert(id);
     with_room_.insert(id);
+    for (const Tenant* const victim : own) {
+      for (const Alloc& alloc : victim->placement) hosts_of_victims_.emplace(id, alloc.host);
+    }
+  }
+}
+
+void PreemptionChecks::on_lost_host(const Situation& now, const std::string& host) {
+  for (const JobId id : std::set(preemptors_)) {
+    const JobSpec& spec = now.state.job(id)->spec;
+    // A wider job may also have counted on free hosts.
+    const bool is_wide = spec.nodes > 1 || dealt_count_of(spec) > 1 ||
+                         !spec.options->parts.empty() || spec.options->exclusive_racks;
+    if (now.exempts(Exemption::kRoomIsMade, is_wide || hosts_of_victims_.count({id, host}) != 0)) {
+      preemptors_.erase(id);
+    }
   }
 }
 
 void PreemptionChecks::on_start(const Situation& now, const Tenant& started) {
+  has_started_claimant_ = has_started_claimant_ || is_claimant(with_room_, *started.job);
   const auto own = absl::c_find_if(
       preemptors_, [&](JobId id) { return are_alike(*now.state.job(id), *started.job); });
   if (own != preemptors_.end()) preemptors_.erase(own);
@@ -323,7 +343,7 @@ void PreemptionChecks::check_tasks(const Situation& now, const Waiter& job) {
         return now.rules.has_guarantee(*victim) ||
                now.rules.preemptible_ms(*victim) > now.world.time_ms;
       });
-  if (is_plain && !candidates.empty() &&
+  if (!candidates.empty() && !now.exempts(Exemption::kComplexJob, !is_plain) &&
       tasks_that_fit(now, job, {}) < tasks_that_fit(now, job, candidates))
     findings_.push_back({"preempts for one task at a time", absl::StrCat("job ", job.id)});
 }
@@ -343,7 +363,7 @@ void PreemptionChecks::on_settled(const Situation& now) {
     }
   }
   for (const Waiter& job : now.line)
-    if (job.is_examined) check_owed_room(now, job);
+    if (!now.exempts(Exemption::kNotExamined, !job.is_examined)) check_owed_room(now, job);
   int64_t horizon_ms = 0;
   const Waiter* const first = now.first_for_hosts(&horizon_ms);
   const bool is_owed =

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -35,6 +36,14 @@ Expense expense_of(const Selection& selection) {
     highest = std::max(highest, {selection.cost, host.price_micros, host.extra_weight});
   }
   return highest;
+}
+
+bool is_better_than(const Selection& found, const Selection& best) {
+  return !found.hosts.empty() && (best.hosts.empty() || expense_of(found) < expense_of(best));
+}
+
+bool cannot_be_beaten(const Selection& best) {
+  return !best.hosts.empty() && expense_of(best) == Expense();
 }
 
 // One job on the hosts of one way of its Where.
@@ -192,6 +201,19 @@ HostPool::ByFree::const_iterator skip_kind(const HostPool::ByFree& hosts,
                             host->price_micros, host->extra_weight + 1});
 }
 
+// From this host on, skips each number of free CPUs with which no host has that much memory free.
+HostPool::ByFree::const_iterator skip_without_memory(const HostPool& pool,
+                                                     const HostPool::ByFree& hosts,
+                                                     HostPool::ByFree::const_iterator host,
+                                                     uint64_t memory_mb, size_t* looks) {
+  while (host != hosts.end() && pool.most_free_memory_mb(host->free_cpus) < memory_mb) {
+    ++*looks;
+    if (host->free_cpus == UINT32_MAX) return hosts.end();
+    host = hosts.lower_bound({host->free_cpus + 1});
+  }
+  return host;
+}
+
 // Walks over the hosts from the tightest fit upwards, and looks at no more than `best` of each kind.
 // Nothing beats a tight host without GPUs, price or weight, so the walk ends with enough of those.
 Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, size_t best,
@@ -204,8 +226,13 @@ Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, 
   size_t of_kind = 0;
   size_t without_gpus = 0;
   uint32_t most_cpus = UINT32_MAX;
+  std::optional<uint32_t> checked_cpus;  // with which some host has the memory
   for (auto it = hosts.lower_bound({asks.need.cpus}); it != hosts.end();) {
-    if (it->free_cpus > most_cpus) break;
+    if (checked_cpus != it->free_cpus) {
+      it = skip_without_memory(pool, hosts, it, asks.need.memory_mb, looks);
+      if (it == hosts.end() || it->free_cpus > most_cpus) break;
+      checked_cpus = it->free_cpus;
+    }
     ++*looks;
     const HostSlot& host = *it->slot;
     const uint32_t tasks = asks.tasks_in(host.free, host.total, host.idle());
@@ -233,14 +260,28 @@ Offers offers_now(const HostPool& pool, const Demand& asks, const Where& where, 
   return offers;
 }
 
+// An early part may take the light hosts that a later one needs more.
+Selection select_lightest_parts(const Demand& asks, const Where& where, const Supply& supply) {
+  Selection best = select_parts(asks, where, supply);
+  while (true) {
+    const auto [cost, price_micros, weight] = expense_of(best);
+    if (price_micros == 0 && weight == 0) return best;
+    const auto is_lighter = [most = std::pair(price_micros, weight)](const HostSlot& host) {
+      return std::pair(host.price_micros, host.extra_weight) < most;
+    };
+    Selection lighter = select_parts(asks, where.only(is_lighter), supply);
+    if (!is_better_than(lighter, best)) return best;
+    best = std::move(lighter);
+  }
+}
+
 Selection select_by_cost(const Demand& asks, const Where& where, const Supply& supply) {
-  if (asks.parts() != 0) return select_parts(asks, where, supply);
+  if (asks.parts() != 0) return select_lightest_parts(asks, where, supply);
   Selection best;
   where.each_way([&](const Where& way) {
-    if (!best.hosts.empty() && expense_of(best) == Expense()) return;
+    if (cannot_be_beaten(best)) return;
     Selection found = Search(asks, way, supply).run();
-    if (!found.hosts.empty() && (best.hosts.empty() || expense_of(found) < expense_of(best)))
-      best = std::move(found);
+    if (is_better_than(found, best)) best = std::move(found);
   });
   return best;
 }
@@ -254,11 +295,13 @@ bool is_within_allowance(const Where& where, const Selection& found) {
 Selection select_by_gpu_type(const Demand& asks, const Where& where, const Supply& supply) {
   if (where.mixed_gpu_types() == nullptr || asks.parts() != 0 || !accepts_any_gpu(asks.need))
     return {};
+  Selection best;
   for (const std::string& type : *where.mixed_gpu_types()) {
     Selection found = select_hosts(asks.with_gpu_type(type), where.with_gpu_type(&type), supply);
-    if (is_within_allowance(where, found)) return found;
+    if (is_within_allowance(where, found) && is_better_than(found, best)) best = std::move(found);
+    if (cannot_be_beaten(best)) break;
   }
-  return {};
+  return best;
 }
 
 }  // namespace
@@ -285,7 +328,10 @@ Selection select_hosts(const Demand& asks, const Where& where, const Supply& sup
   Selection best = select_by_cost(asks, unlimited, supply);
   if (best.hosts.empty() || is_within_allowance(where, best)) return best;
   Selection covered = select_covered(asks, unlimited, supply, *where.allowance());
-  if (covered.hosts.empty()) covered = select_by_gpu_type(asks, where, supply);
+  if (covered.hosts.empty() || expense_of(best) < expense_of(covered)) {
+    Selection typed = select_by_gpu_type(asks, where, supply);
+    if (is_better_than(typed, covered)) covered = std::move(typed);
+  }
   return covered.hosts.empty() ? best : covered;
 }
 
@@ -353,7 +399,8 @@ int64_t unreserved_ms(const Selection& selection, const Demand& asks, int64_t no
                       int64_t duration_ms) {
   int64_t time_ms = now_ms;
   for (const Share& share : selection.hosts)
-    time_ms = std::max(time_ms, unreserved_ms(*share.host, asks.need, now_ms, duration_ms));
+    if (!share.host->kept.empty())
+      time_ms = std::max(time_ms, unreserved_ms(*share.host, asks.of(share), now_ms, duration_ms));
   for (const HostSlot* const host : selection.vacated)
     time_ms = std::max(time_ms, unreserved_ms(*host, asks.vacancy(), now_ms, duration_ms));
   return time_ms;

@@ -4,11 +4,13 @@
 #include <iterator>
 #include <utility>
 
+#include "scheduler/policy/round/sieve.h"
+
 namespace xce::sched {
 namespace {
 
-// With more entries, one start moves a factor of fair share too little to matter.
-constexpr size_t kMostRankedAgain = 256;
+// Computing a standing costs as much as sketching this number of classes.
+constexpr size_t kSketchesPerStanding = 8;
 
 bool is_sketched_later(const Sketch& a, const Sketch& b) { return b < a; }
 
@@ -56,7 +58,33 @@ void ClassWalk::set_bound(Entry* line, const Sketch& first) const {
 void ClassWalk::rank(Entry* entry) {
   const ClassKey& key = *entry->cls->key;
   entry->standing = ranking_.standing(key, entry->id, entry->eligible_ms, &entry->claim);
-  if (entry->deferred) entry->standing.size = ranking_.length_ms(key);
+  if (entry->deferred) {
+    entry->standing.size = ranking_.length_ms(key);
+  } else if (places_ != nullptr) {
+    const auto place = places_->find({entry->id, key.queue});
+    if (place == places_->end()) return;
+    entry->standing = {/*outside_reservations=*/false, /*negated_claim_depth=*/INT32_MIN};
+    entry->standing.size = static_cast<double>(place->second);
+  }
+}
+
+void ClassWalk::repeat_turns(const Sweep& sweep) {
+  places_ = &sweep.places;
+  for (const auto& [job, place] : sweep.places) {
+    const JobRecord* const record = view_.find(job.first);
+    if (record == nullptr || record->place != Place::kReady || sweep.has_passed(job)) continue;
+    record->each_key([this, id = job.first, queue = job.second](const ClassKey& key) {
+      if (key.queue != queue) return;
+      Entry entry;
+      entry.line = line_of(key);
+      const JobIndex::Heads& heads = view_.ready().lines().at(entry.line);
+      const auto head = heads.find({key.negated_priority, key.requeued.arrival(id)});
+      if (head == heads.end()) return;  // it comes by follow()
+      entry.cls = head->second.cls;
+      entry.is_repeated = true;
+      push(std::move(entry), id, head->second.eligible_ms);
+    });
+  }
 }
 
 void ClassWalk::push(Entry* entry) {
@@ -78,9 +106,26 @@ bool ClassWalk::is_full(const Line& line) const {
          (full_accounts_.count(line.member.account) != 0 || full_lines_.count(line) != 0);
 }
 
-bool ClassWalk::is_skipped(JobId id, int64_t eligible_ms, const Line& line, bool is_full) const {
-  return (is_full && eligible_ms > overdue_ms_) ||
-         (sweep_ != nullptr && sweep_->has_passed({id, line.queue}));
+bool ClassWalk::is_skipped(const Head& head, const Line& line, bool is_full) const {
+  return (is_full && head.eligible_ms > overdue_ms_) ||
+         (sweep_ != nullptr && sweep_->has_passed({head.id, line.queue})) ||
+         (places_ != nullptr && places_->count({head.id, line.queue}) != 0) ||
+         (sieve_ != nullptr && sieve_->rules_out(*head.cls->key, head.eligible_ms));
+}
+
+void ClassWalk::sift(Sieve* sieve) {
+  sieve_ = sieve;
+  ++sieves_;
+  const auto is_ruled_out = [this](const Entry* entry) {
+    if (entry->follower || (entry->cls != nullptr && !entry->is_cursor)) return false;
+    const auto line = view_.ready().lines().find(entry->line);
+    if (line == view_.ready().lines().end()) return false;
+    const ClassKey& key = *line->second.begin()->second.cls->key;
+    return key.is_plain() && sieve_->rules_out(key, ranking_.bounds_of(line->second));
+  };
+  heads_ += waiting_.size();
+  waiting_.erase(std::remove_if(waiting_.begin(), waiting_.end(), is_ruled_out), waiting_.end());
+  std::make_heap(waiting_.begin(), waiting_.end(), is_later);
 }
 
 // Sketches the classes of the line. False: none of them gets a turn.
@@ -88,37 +133,36 @@ bool ClassWalk::begin_line(Entry* line) {
   const auto heads = view_.ready().lines().find(line->line);
   if (heads == view_.ready().lines().end()) return false;
   const auto is_left_out = [this, line, full = is_full(line->line)](const auto& entry) {
-    return is_skipped(entry.second.id, entry.second.eligible_ms, line->line, full);
+    return is_skipped(entry.second, line->line, full);
   };
   if (std::all_of(heads->second.begin(), heads->second.end(), is_left_out)) return false;
   line->rest = &sketches_.emplace_back(ranking_.sketch(line->line, heads->second));
+  line->weighting = ranking_.weighting_of(line->line);
   heads_ += line->rest->size();
   std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
   return true;
 }
 
-// Gives the first class of the line an entry of its own, or all of them.
-void ClassWalk::open(Entry* line, bool all) {
+// Gives the first class of the line an entry of its own.
+void ClassWalk::open(Entry* line) {
   if (line->rest == nullptr && !begin_line(line)) return;
   std::vector<Sketch>& rest = *line->rest;
   const bool full = is_full(line->line);
   const auto is_left_out = [&](const Sketch& one) {
-    return is_skipped(one.head.id, one.head.eligible_ms, line->line, full);
+    return is_skipped(one.head, line->line, full);
   };
   // Sifting takes a look at each class, so it is done once for each cause.
-  const auto causes = static_cast<uint8_t>((full ? 1 : 0) + (sweep_ != nullptr ? 1 : 0));
+  const auto causes = static_cast<uint8_t>((full ? 1 : 0) + (sweep_ != nullptr ? 1 : 0) + sieves_);
   if (std::exchange(line->sifted_for, causes) != causes) {
     rest.erase(std::remove_if(rest.begin(), rest.end(), is_left_out), rest.end());
     if (rest.empty()) return;
     std::make_heap(rest.begin(), rest.end(), is_sketched_later);
   }
-  do {
-    std::pop_heap(rest.begin(), rest.end(), is_sketched_later);
-    Entry entry = *line;
-    entry.cls = rest.back().head.cls;
-    push(std::move(entry), rest.back().head.id, rest.back().head.eligible_ms);
-    rest.pop_back();
-  } while (all && !rest.empty());
+  std::pop_heap(rest.begin(), rest.end(), is_sketched_later);
+  Entry entry = *line;
+  entry.cls = rest.back().head.cls;
+  push(std::move(entry), rest.back().head.id, rest.back().head.eligible_ms);
+  rest.pop_back();
   if (rest.empty()) return;
   set_bound(line, rest.front());
   push(line);
@@ -126,17 +170,14 @@ void ClassWalk::open(Entry* line, bool all) {
 
 // The turn is over. If its job has started, the next one of its class gets a turn.
 void ClassWalk::move_on(const Entry& entry) {
-  if (entry.follower) return;
+  if (entry.follower || (entry.is_repeated && !entry.deferred)) return;
   if (entry.is_cursor) {
     const auto line = view_.ready().lines().find(entry.line);
     if (line == view_.ready().lines().end()) return;
     // A class whose head has started has its next head after it.
     auto next = line->second.upper_bound({entry.cls->key->negated_priority, entry.arrival});
     const bool full = is_full(entry.line);
-    while (next != line->second.end() &&
-           is_skipped(next->second.id, next->second.eligible_ms, entry.line, full)) {
-      ++next;
-    }
+    while (next != line->second.end() && is_skipped(next->second, entry.line, full)) ++next;
     if (next == line->second.end()) return;
     const Head* const head = &next->second;
     Entry following = entry;
@@ -144,20 +185,92 @@ void ClassWalk::move_on(const Entry& entry) {
     return push(std::move(following), head->id, head->eligible_ms);
   }
   const JobId head = head_of(*entry.cls);
-  if (head != 0 && head != entry.id)
-    push(entry, head, entry.cls->waiting.begin()->second.eligible_ms);
+  if (head == 0 || head == entry.id) return;
+  // It needs a turn of its own, or the promises of the jobs in between would not bind it.
+  Entry following = entry;
+  following.deferred = following.is_repeated = false;
+  push(std::move(following), head, entry.cls->waiting.begin()->second.eligible_ms);
 }
 
-void ClassWalk::rank_all_again() {
-  if (waiting_.size() > kMostRankedAgain) return;
-  for (Entry* const entry : std::exchange(waiting_, {})) {
-    if (entry->cls == nullptr) {
-      open(entry, /*all=*/true);
-    } else {
-      rank(entry);
-      push(entry);
+void ClassWalk::rank_line(Entry* line, bool has_new_room) {
+  if (line->rest == nullptr) {
+    const auto heads = view_.ready().lines().find(line->line);
+    if (heads == view_.ready().lines().end()) return;
+    if (const std::optional<Sketch> first = ranking_.first_sketch(line->line, heads->second)) {
+      set_bound(line, *first);
+    }
+    return;
+  }
+  const std::pair<double, int64_t> weighting = ranking_.weighting_of(line->line);
+  if (std::exchange(line->weighting, weighting) != weighting || has_new_room) {
+    ranking_.sketch_again(line->line, line->rest);
+    std::make_heap(line->rest->begin(), line->rest->end(), is_sketched_later);
+    ranked_again_ += line->rest->size() / kSketchesPerStanding;
+  }
+  set_bound(line, line->rest->front());
+}
+
+bool ClassWalk::has_fallen(Entry* entry) {
+  if (!changed_) return false;
+  const Standing before = entry->standing;
+  if (entry->cls != nullptr) {
+    rank(entry);
+  } else if (view_.order().weights.any()) {
+    rank_line(entry, /*has_new_room=*/false);
+  }
+  ++ranked_again_;
+  return before < entry->standing;
+}
+
+void ClassWalk::raise_all(int64_t priority) {
+  changed_ = true;
+  for (Entry* const entry : waiting_) {
+    entry->standing.negated_priority -= priority;
+    entry->standing.size -= static_cast<double>(priority);
+  }
+  for (Entry* const entry : deferred_) entry->standing.negated_priority -= priority;
+}
+
+// Where a guarantee has gained room, classes are no longer in the order of their positions.
+void ClassWalk::dissolve_cursors() {
+  for (Entry* const cursor : Heap(waiting_)) {
+    if (!cursor->is_cursor || cursor->follower) continue;
+    const auto line = view_.ready().lines().find(cursor->line);
+    if (line == view_.ready().lines().end()) continue;
+    const JobIndex::Heads& heads = line->second;
+    if (!ranking_.first_sketch(cursor->line, heads)) continue;
+    cursor->is_cursor = false;
+    auto next = heads.upper_bound({cursor->cls->key->negated_priority, cursor->arrival});
+    for (; next != heads.end(); ++next) {
+      if (next->second.cls == cursor->cls) continue;
+      Entry entry = *cursor;
+      entry.cls = next->second.cls;
+      push(std::move(entry), next->second.id, next->second.eligible_ms);
     }
   }
+}
+
+void ClassWalk::rank_claims_again(const Ranking::Rise& rise, Heap* heap) {
+  const auto has_new_keeper = [&](const Entry& entry) {
+    bool found = false;
+    view_.rules().accounts().each_up(entry.line.member, [&](const Member& who, const Association*) {
+      found = found || rise.new_keepers.count(who.account) != 0;
+    });
+    return found;
+  };
+  const size_t before = ranked_again_;
+  for (Entry* const entry : *heap) {
+    if (!rise.has_new_room && !(entry->standing.is_behind_keeper && has_new_keeper(*entry))) {
+      continue;
+    }
+    ++ranked_again_;
+    if (entry->cls != nullptr) {
+      rank(entry);
+    } else {
+      rank_line(entry, rise.has_new_room);
+    }
+  }
+  if (ranked_again_ != before) std::make_heap(heap->begin(), heap->end(), is_later);
 }
 
 ClassWalk::Heap* ClassWalk::next_heap() {
@@ -171,33 +284,44 @@ ClassWalk::Heap* ClassWalk::next_heap() {
 }
 
 const JobClass* ClassWalk::next() {
-  if (std::exchange(has_risen_, false)) rank_all_again();
+  const Ranking::Rise rise = ranking_.take_rise();
+  if (rise.priority != 0) raise_all(rise.priority);
   // Only now: what was decided about the last job moved the heads of its line.
   if (last_ != nullptr) move_on(*std::exchange(last_, nullptr));
+  if (rise.has_new_room) dissolve_cursors();
+  if (rise.has_new_room || !rise.new_keepers.empty()) {
+    rank_claims_again(rise, &waiting_);
+    rank_claims_again(rise, &deferred_);
+  }
+  return take_first();
+}
+
+const JobClass* ClassWalk::take_first() {
   while (Heap* const heap = next_heap()) {
     std::pop_heap(heap->begin(), heap->end(), is_later);
     Entry* const entry = heap->back();
     heap->pop_back();
     if (dropped_queues_.count(entry->line.queue) != 0) continue;
     if (entry->cls == nullptr) {
-      open(entry, /*all=*/false);
+      if (has_fallen(entry)) {
+        push(entry);
+      } else {
+        open(entry);
+      }
       continue;
     }
     // It may have started in another turn.
-    if (entry->follower ? view_.find(entry->id)->place != Place::kReady
-                        : head_of(*entry->cls) != entry->id ||
-                              (!entry->deferred && is_skipped(entry->id, entry->eligible_ms,
-                                                              entry->line, is_full(entry->line)))) {
+    const bool is_left_out =
+        !entry->follower && !entry->deferred && !entry->is_repeated &&
+        is_skipped({entry->cls, entry->id, entry->eligible_ms}, entry->line, is_full(entry->line));
+    if (is_left_out || (entry->follower ? view_.find(entry->id)->place != Place::kReady
+                                        : head_of(*entry->cls) != entry->id)) {
       move_on(*entry);
       continue;
     }
-    if (changed_) {
-      const Standing before = entry->standing;
-      rank(entry);
-      if (before < entry->standing) {
-        push(entry);
-        continue;
-      }
+    if (has_fallen(entry)) {
+      push(entry);
+      continue;
     }
     if (!entry->deferred) entry->turn = ++turns_;
     last_ = entry;
@@ -232,8 +356,18 @@ void ClassWalk::defer() {
 
 void ClassWalk::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
   ranking_.charge(key, allocs);
-  changed_ = view_.usage().fair_share().on() || view_.rules().has_guarantees();
-  has_risen_ = view_.usage().fair_share().on() && view_.order().weights.fair_share != 0;
+  changed_ = view_.usage().fair_share().on() || view_.rules().has_guarantees() ||
+             (view_.order().weights.any() && view_.rules().has_preempting_qos());
+}
+
+void ClassWalk::note_booking(const ClassKey& key) {
+  ranking_.note_booking(key.account);
+  changed_ = changed_ || view_.rules().has_guarantees();
+}
+
+void ClassWalk::note_release() {
+  ranking_.note_release();
+  changed_ = changed_ || view_.rules().has_guarantees();
 }
 
 }  // namespace xce::sched

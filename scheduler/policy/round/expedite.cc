@@ -7,12 +7,13 @@
 
 #include "scheduler/policy/round/quotas.h"
 #include "scheduler/policy/round/schedule.h"
+#include "scheduler/policy/round/sieve.h"
 
 namespace xce::sched {
 namespace {
 
-// Jobs per round. Each costs a look at every host; the others wait in the ordinary order.
-constexpr size_t kMaxExpeditedPerRound = 64;
+// The next round continues with the other jobs.
+constexpr size_t kMaxStartsPerRound = 64;
 
 // Of a replacement in a rack in which the job has lost a host, and in any other.
 constexpr int64_t kCostNear = 1;
@@ -23,7 +24,6 @@ std::vector<const JobRecord*> ready_expedited(const View& view) {
   for (const auto& [id, expedited] : view.expedited()) {
     const JobRecord* const job = view.find(id);
     if (job->place == Place::kReady && !limit_of(view, job->key)) jobs.push_back(job);
-    if (jobs.size() == kMaxExpeditedPerRound) break;
   }
   return jobs;
 }
@@ -128,8 +128,13 @@ std::vector<const JobRecord*> jobs_keeping_hosts(const View& view, int64_t now_m
 
 ExpeditedStarts::ExpeditedStarts(View* view, int64_t now_ms, bool starts)
     : view_(*view), now_ms_(now_ms), starts_(starts) {
-  for (const JobRecord* const job : ready_expedited(view_))
-    if (!limit_of(view_, job->key)) place(*job, view_.expedited().at(job->id));
+  for (const JobRecord* const job : ready_expedited(view_)) {
+    has_more_ = dispatches_.size() == kMaxStartsPerRound;
+    if (has_more_) return;
+    // Without free room there is nothing to start or to keep.
+    if (limit_of(view_, job->key) || lacks_free_room(view_.hosts(), job->key)) continue;
+    place(*job, view_.expedited().at(job->id));
+  }
 }
 
 ExpeditedStarts::~ExpeditedStarts() {
@@ -151,11 +156,10 @@ void ExpeditedStarts::place(const JobRecord& job, const Expedited& expedited) {
     if (found.hosts.empty()) too_few = supply.offers(key, where, 0);
     return found;
   };
-  Fit fit = schedule.fit(candidate, anywhere, {select, std::nullopt, now_ms_});
-  if (view_.awaited_host(fit.selection.hosts) != nullptr) {
-    const auto has_joined = [this](const HostSlot& host) { return view_.has_joined_primary(host); };
-    fit = schedule.fit(candidate, anywhere.only(has_joined), {select, std::nullopt, now_ms_});
-  }
+  Fit fit = fit_on_joined_hosts(view_, anywhere, [&](const Where& where) {
+    return schedule.fit(candidate, where, {select, std::nullopt, now_ms_});
+  });
+  if (view_.awaited_host(fit.selection.hosts) != nullptr) fit = {{}, {Refusal::kHosts}};
   if (fit.refusal.rule == Refusal::kHosts && still_keeps(expedited, now_ms_))
     keep(job, std::move(too_few), expedited);
   if (!starts_ || fit.refusal) return;

@@ -46,6 +46,7 @@ class Guarantees {
   // Room is made for the job. If that happens only `later`, other jobs keep their claims for the
   // order, but cannot preempt with the job's part of the guarantee.
   void book(JobId id, const ClassKey& key, bool later);
+  bool is_booked(JobId id) const { return jobs_.count(id) != 0; }
   bool has_later_bookings() const { return !later_ppm_.empty(); }
   bool is_needed_later(const Guarantee& guarantee, const ClassKey& key) const;
   void cancel(JobId id, const ClassKey& key);

@@ -56,7 +56,7 @@ LaterRoom::Answer LaterRoom::check(const Candidate& job, const Where& where, Pro
   const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
   if (is_dated &&
       !are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
-                               {schedule_.claims(), job.id, way.time_ms, until_ms, {}})) {
+                               {schedule_.claims(), job.id, way.time_ms, until_ms, {}}, {})) {
     return {{}, {Refusal::kLimit}};
   }
   return {std::move(way), {}};
@@ -99,6 +99,13 @@ LaterRoom::Answer LaterRoom::within_limits(const Candidate& job, const Where& wh
 }
 
 LaterRoom::Answer LaterRoom::propose(const Candidate& job, const Where& where) {
+  // A job that spreads starts as soon as its limits cover any hosts (spread_on_free_hosts()), so it
+  // claims the fewest.
+  const Shape* const shape = job.key->shape();
+  if (shape != nullptr && shape->spread && shape->tasks != 0 && where.allowance() != nullptr) {
+    const Where packed = where.with_most_hosts(view_.where(*job.key).most_hosts()).packed();
+    if (Answer answer = first_way(job, *job.key, packed); !answer.refusal) return answer;
+  }
   Answer answer = first_way(job, *job.key, where);
   if (answer.refusal.rule != Refusal::kLimit) return answer;
   return within_limits(job, where, std::move(answer));

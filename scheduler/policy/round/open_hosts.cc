@@ -12,6 +12,12 @@ bool chooses_hosts(const ClassKey& key) {
                               terms->worker.version != 0 || !terms->parts.empty());
 }
 
+// A rack with fewer suitable hosts is of no use to the job.
+uint32_t least_hosts_in_rack(const ClassKey& key) {
+  if (key.racks.max_racks == 1 && key.racks.max_racks_until_ms == 0) return key.nodes;
+  return std::clamp<uint32_t>(key.racks.segment, 1, key.nodes);
+}
+
 }  // namespace
 
 OpenHosts::Kind OpenHosts::kind_of(const ClassKey& key) {
@@ -38,11 +44,22 @@ void OpenHosts::close(const std::vector<uint32_t>& numbers) {
 void OpenHosts::take(const ClassKey& key, const Where& where, int64_t from_ms, int64_t until_ms) {
   std::vector<bool>& taken = taken_[kind_of(key)];
   taken.resize(view_.hosts().numbers());
+  const uint32_t least = where.binds_racks(key) ? least_hosts_in_rack(key) : 1;
+  std::map<uint32_t, std::vector<uint32_t>> by_rack;
   for (const auto& [name, host] : view_.hosts().hosts()) {
-    if (where.allows(host) && host.could_fit(key.need) &&
-        (host.kept.empty() || host.excludes(key.need, from_ms, until_ms) == nullptr)) {
-      taken[host.number] = true;
+    if (!where.allows(host) || !host.could_fit(key.need) ||
+        (!host.kept.empty() && host.excludes(key.need, from_ms, until_ms) != nullptr)) {
+      continue;
     }
+    if (least == 1) {
+      taken[host.number] = true;
+    } else if (host.usable()) {
+      by_rack[host.rack].push_back(host.number);
+    }
+  }
+  for (const auto& [rack, numbers] : by_rack) {
+    if (numbers.size() < least) continue;
+    for (const uint32_t number : numbers) taken[number] = true;
   }
   open_.clear();
 }
@@ -56,8 +73,8 @@ Where OpenHosts::narrow(const ClassKey& key, const Where& where) {
       [this, &taken = taken_[kind_of(key)]](const HostSlot& host) { return is_open(taken, host); });
 }
 
-const OpenHosts::BySize& OpenHosts::hosts_for(const ClassKey& key, size_t* looks) {
-  const Kind kind = kind_of(key);
+const OpenHosts::BySize& OpenHosts::hosts_in_queue(const ClassKey& key, const Kind& kind,
+                                                   size_t* looks) {
   const auto [of_queue, is_new] = open_.try_emplace({key.spans_queues() ? 0 : key.queue, kind, 0});
   if (is_new) {
     const Where where = view_.where(key);
@@ -69,11 +86,25 @@ const OpenHosts::BySize& OpenHosts::hosts_for(const ClassKey& key, size_t* looks
     }
     *looks += view_.hosts().hosts().size();
   }
-  if (!chooses_hosts(key) || of_queue->second.empty()) return of_queue->second;
+  return of_queue->second;
+}
+
+std::vector<HostSize> OpenHosts::sizes(const ClassKey& key, size_t* looks) {
+  std::vector<HostSize> sizes;
+  for (const auto& [size, hosts] : hosts_in_queue(key, kind_of(key), looks)) {
+    sizes.push_back({hosts.front()->total.cpus, hosts.front()->total.memory_mb});
+  }
+  return sizes;
+}
+
+const OpenHosts::BySize& OpenHosts::hosts_for(const ClassKey& key, size_t* looks) {
+  const Kind kind = kind_of(key);
+  const BySize& of_queue = hosts_in_queue(key, kind, looks);
+  if (!chooses_hosts(key) || of_queue.empty()) return of_queue;
   const auto [chosen, is_first] = open_.try_emplace({key.queue, kind, key.terms->number});
   if (!is_first) return chosen->second;
   const Where where = view_.where(key);
-  for (const auto& [size, hosts] : of_queue->second) {
+  for (const auto& [size, hosts] : of_queue) {
     *looks += hosts.size();
     for (const HostSlot* const host : hosts) {
       if (where.allows(*host)) chosen->second[size].push_back(host);

@@ -10,9 +10,15 @@ namespace xce::sched {
 
 PreemptionRights::PreemptionRights(const View& view, const Guarantees& guarantees)
     : view_(view), guarantees_(guarantees) {
-  for (const auto& [id, record] : view.queues())
-    if (record.queue.preemptible && view.running().of({Holder::kQueue, id}).jobs > 0)
+  // Those can put a job ahead of the higher queues, so that it starts before their turn.
+  const bool may_go_first = view.rules().has_guarantees() || !view.rules().reservations().empty();
+  for (const auto& [id, record] : view.queues()) {
+    if (!record.queue.preemptible) continue;
+    const auto line = view.ready().lines().lower_bound(Line{id});
+    const bool has_waiting_jobs = line != view.ready().lines().end() && line->first.queue == id;
+    if (view.running().of({Holder::kQueue, id}).jobs > 0 || (may_go_first && has_waiting_jobs))
       lowest_queue_ = std::min(lowest_queue_.value_or(INT32_MAX), record.queue.priority);
+  }
 }
 
 bool PreemptionRights::any() const {
@@ -32,8 +38,9 @@ int64_t preemptible_ms(const View& view, const JobRecord& victim) {
       std::max(queue == nullptr ? 0 : queue->min_run_s, qos == nullptr ? 0 : qos->min_run_s);
   // A start that is not confirmed yet is left alone until it is.
   const int64_t soon_ms = view.now_ms() + 1;
-  if (min_run_s == 0) return victim.planned ? soon_ms : victim.spared_until_ms;
-  const int64_t since_ms = victim.planned || victim.running_ms == 0 ? soon_ms : victim.running_ms;
+  const bool is_new = view.is_just_started(victim);
+  if (min_run_s == 0) return is_new ? soon_ms : victim.spared_until_ms;
+  const int64_t since_ms = is_new || victim.running_ms == 0 ? soon_ms : victim.running_ms;
   return std::max(victim.spared_until_ms, since_ms + min_run_s * 1000);
 }
 

@@ -14,13 +14,14 @@
 #include "scheduler/policy/round/limit_room.h"
 #include "scheduler/policy/round/preempt.h"
 #include "scheduler/policy/round/schedule.h"
+#include "scheduler/policy/round/sieve.h"
 #include "scheduler/policy/round/sweep_part.h"
 
 namespace xce::sched {
 namespace {
 
 // What other work costs, in looks at a host.
-constexpr size_t kLooksOfTry = 8, kLooksOfEntry = 4, kLooksOfOffer = 16;
+constexpr size_t kLooksOfTry = 8, kLooksOfEntry = 4, kLooksOfOffer = 16, kLooksOfStanding = 2;
 // The shortest go first only among the first classes: this many times RoundLimits::max_candidates.
 constexpr size_t kClassesPerCandidate = 10;
 
@@ -47,22 +48,20 @@ class Round {
                     return find_later_victims(job, where, before_ms, looks);
                   }),
         room_maker_(*view, rights_, guarantees_, &schedule_, now_ms),
-        limit_room_(view, &rights_, &guarantees_, &schedule_) {}
+        limit_room_(view, &rights_, &guarantees_, &schedule_),
+        sieve_(view, limits, rights_, guarantees_, &schedule_) {}
 
   RoundResult run() {
     if (each_ == nullptr) result_.evictions = std::exchange(view_.sweep().held_evictions, {});
+    if (sweep_.is_undisturbed()) walk_.repeat_turns(sweep_.past());
     read_bookings();
-    for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) wait_first(*job);
-    while (goes_on()) {
-      if (has_enough_decisions()) {
-        result_.more = true;
-        sweep_.pause();
-        break;
-      }
-      if (walk_.deferred() >= limits_.max_candidates ||
-          sweep_.position() >= kClassesPerCandidate * limits_.max_candidates) {
-        walk_.resume();
-      }
+    for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) {
+      if (pauses_for_decisions()) break;
+      wait_first(*job);
+    }
+    has_freed_guarantee_ = false;  // no job has had its turn yet
+    while (goes_on() && !pauses_for_decisions()) {
+      if (walk_.deferred() >= limits_.max_candidates || is_past_candidates()) walk_.resume();
       if (sweep_.skips()) walk_.skip_passed(sweep_.past());
       const JobClass* const cls = walk_.next();
       if (cls == nullptr) break;
@@ -71,6 +70,7 @@ class Round {
       } else if (!sweep_.is_paused() && sweep_.begin_turn(walk_.candidate(), walk_.is_deferred())) {
         give_turn(*cls);
       }
+      begin_again_for_new_claims();
     }
     return finish();
   }
@@ -89,13 +89,57 @@ class Round {
     const size_t looks = schedule_.looks() - before;
     if (outcome == Outcome::kStarted) {
       looks_of_starts_ += looks;
+      if (!sweep_.is_paused() && has_voided_promise(job) && sweep_.restart()) {
+        result_.more = is_stopped_ = true;
+      }
     } else if (outcome == Outcome::kDeferred) {
       sweep_.end_turn(job, Sweep::Outcome::kDeferred, looks);
     } else {
       // A follower has not been tried, and may become the first of its class.
       const bool keeps = is_follower || claimed_.count(job.id) != 0;
       sweep_.end_turn(job, keeps ? Sweep::Outcome::kKeeps : Sweep::Outcome::kPassed, looks);
+      if (may_sift() && sieve_.note_futile_turn(*job.key) && schedule_.settle_promises()) {
+        sieve_.measure();
+        walk_.sift(&sieve_);
+      }
     }
+  }
+
+  // A victim has left room in a guarantee, so jobs that were passed or sifted out may be first now.
+  void begin_again_for_new_claims() {
+    if (!std::exchange(has_freed_guarantee_, false) || sweep_.is_paused()) return;
+    result_.more = is_stopped_ = true;
+    const auto may_be_spared = [this](const Eviction& each) { return can_spare(each); };
+    const std::vector<Eviction>& all = result_.evictions;
+    if (std::any_of(all.begin(), all.end(), may_be_spared) || !sweep_.restart()) sweep_.pause();
+  }
+
+  // Whether the start has cost a job its promise. Another job may then be the first on its hosts.
+  bool has_voided_promise(const Candidate& started) {
+    const bool uses_limit = is_under_limits(view_, *started.key);
+    const auto is_void = [&](const Candidate& job) {
+      if (job.id == started.id || (uses_limit && limit_of(view_, *job.key))) return true;
+      if (job.claim.account == 0 || !guarantees_.is_within(started.key->account, job.claim.account) ||
+          guarantees_.is_booked(job.id)) {
+        return false;
+      }
+      Claim claim;
+      walk_.ranking().standing(*job.key, job.id, job.eligible_ms, &claim);
+      return claim.depth < job.claim.depth;
+    };
+    const std::vector<Candidate>& jobs = schedule_.promised_jobs();
+    return std::any_of(jobs.begin(), jobs.end(), is_void);
+  }
+
+  bool is_past_candidates() const {
+    return sweep_.position() >= kClassesPerCandidate * limits_.max_candidates;
+  }
+
+  // Any turn can also serve a booking, count towards the candidates, or close the schedule.
+  bool may_sift() const {
+    return each_ == nullptr && !sweep_.is_paused() && unserved_.empty() &&
+           limits_.backfill != Backfill::kNone &&
+           (limits_.backfill != Backfill::kShortest || is_past_candidates());
   }
 
   RoundResult finish() {
@@ -104,21 +148,28 @@ class Round {
     note_keeper(schedule_.closed_by());
     result_.held_back = result_.held_back || sweep_.past().has_held_back;
     const bool has_decisions = !result_.dispatches.empty() || !result_.evictions.empty();
-    result_.is_unfinished = sweep_.finish(
-        {has_decisions, result_.backfilled != 0, result_.held_back, walk_.ranking().charges()});
+    std::vector<JobId> started;
+    started.reserve(result_.dispatches.size());
+    for (const Dispatch& dispatch : result_.dispatches) started.push_back(dispatch.job);
+    result_.is_unfinished = sweep_.finish({has_decisions, result_.backfilled != 0, result_.held_back,
+                                           walk_.ranking().charges(), std::move(started)});
     if (each_ == nullptr && sweep_.is_paused() && !limits_.starts_preemptors) hold_evictions();
     result_.work = schedule_.work() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
                    kLooksOfOffer * (room_maker_.offers() + offers_of_promises_);
     return std::move(result_);
   }
 
+  // Whether its job may still find free room in another queue.
+  bool can_spare(const Eviction& eviction) const {
+    const JobRecord* const job = view_.find(eviction.for_job);
+    return job != nullptr && job->queue_keys && job->place == Place::kReady;
+  }
+
   // A bound must not cost a victim that the rest of the sweep would spare (spare_victims_of()).
   void hold_evictions() {
     std::vector<Eviction> due;
     for (Eviction& eviction : result_.evictions) {
-      const JobRecord* const job = view_.find(eviction.for_job);
-      const bool may_be_spared = job != nullptr && job->queue_keys && job->place == Place::kReady;
-      (may_be_spared ? view_.sweep().held_evictions : due).push_back(std::move(eviction));
+      (can_spare(eviction) ? view_.sweep().held_evictions : due).push_back(std::move(eviction));
     }
     result_.evictions = std::move(due);
   }
@@ -126,10 +177,20 @@ class Round {
   // They should reach the controllers without waiting for the rest of the sweep.
   bool has_enough_decisions() const {
     constexpr size_t kShareOfStarts = 8;
+    const bool has_worked_long =
+        looks_of_starts_ > limits_.max_looks / kShareOfStarts ||
+        ((!result_.dispatches.empty() || preemptors_ != 0) &&
+         walk_.reordering_work() > limits_.max_looks / kLooksOfStanding);
     return each_ == nullptr &&
            (result_.dispatches.size() >= limits_.max_dispatches ||
-            preemptors_ >= limits_.max_evictors ||
-            (looks_of_starts_ > limits_.max_looks / kShareOfStarts && !limits_.starts_preemptors));
+            preemptors_ >= limits_.max_evictors || (has_worked_long && !limits_.starts_preemptors));
+  }
+
+  bool pauses_for_decisions() {
+    if (!has_enough_decisions()) return false;
+    result_.more = true;
+    sweep_.pause();
+    return true;
   }
 
   bool may_preempt() const {
@@ -196,6 +257,7 @@ class Round {
     limit_claim(&next);
     const size_t starts = result_.dispatches.size();
     const auto waits = [&](const Candidate& job) {
+      if (sweep_.has_served(job)) return false;
       const bool is_protected =
           job.claim.account != 0 && !guarantees_.is_within(next.key->account, job.claim.account);
       return !is_protected && rights_.right_of(next, *job.key) != PreemptionRights::kNone;
@@ -207,6 +269,7 @@ class Round {
     for (Candidate job : jobs) {
       job.turn = next.turn;
       if (result_.dispatches.size() < limits_.max_dispatches) serve_booking(job);
+      if (claimed_.count(job.id) != 0) sweep_.note_served(job);
     }
     return result_.dispatches.size() != starts || view_.rules().has_guarantees();
   }
@@ -225,8 +288,8 @@ class Round {
     if (all && !way) way = limit_room_.confirm(job, hosts);
     if (sweep_.is_paused()) return;
     if (!way) return drop_booking(job.id);
-    if (each_ != nullptr ||
-        !(limits_.starts_preemptors || (is_within_limits && is_free(job, way->hosts))))
+    const bool may_start = is_within_limits && !sweep_.repeats(job);
+    if (each_ != nullptr || !(limits_.starts_preemptors || (may_start && is_free(job, way->hosts))))
       return claim(job, *way);
     // The tasks of a record start in their order, so the first one takes this task's room.
     Candidate first = job;
@@ -274,10 +337,12 @@ class Round {
     const Where where = schedule_.where_of(job);
     const bool is_early = awaits_later_pool(job.id);
     if (!refusal) {
-      const bool tries = !walk_.is_follower() && !is_early;
+      const bool tries = !walk_.is_follower() && !is_early &&
+                         (claimed == claimed_.end() || !sweep_.repeats(job));
       const std::optional<Where> other = tries ? schedule_.where_now(job, where) : std::nullopt;
       const Where& now = other ? *other : where;
-      Fit fit = tries ? fit_on_joined_hosts(job, now) : Fit{{}, {Refusal::kHosts}};
+      const auto fit_on = [&](const Where& some) { return fit_now(job, some); };
+      Fit fit = tries ? fit_on_joined_hosts(view_, now, fit_on) : Fit{{}, {Refusal::kHosts}};
       if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
       if (sweep_.is_paused()) return Outcome::kWaits;
       refusal = std::move(fit.refusal);
@@ -382,15 +447,6 @@ class Round {
     return fit.refusal ? schedule_.fit_now(job, where) : fit;
   }
 
-  // Includes hosts that have not joined the primary only if the job needs them.
-  Fit fit_on_joined_hosts(const Candidate& job, const Where& where) {
-    Fit fit = fit_now(job, where);
-    if (view_.awaited_host(fit.selection.hosts) == nullptr) return fit;
-    Fit joined = fit_now(
-        job, where.only([this](const HostSlot& host) { return view_.has_joined_primary(host); }));
-    return joined.refusal ? fit : joined;
-  }
-
   // The job keeps its room until those hosts have joined or are unreachable.
   Outcome waits_for_joins(const JobClass& cls, const Candidate& job, const Selection& hosts) {
     if (claimed_.count(job.id) == 0) {
@@ -411,7 +467,11 @@ class Round {
       if (room) return waits(cls, refusal);
     }
     if (limit.passes_with_time()) sweep_.note_limit(limit.holder);
-    if (refusal.rule == Refusal::kKeptLimit) return waits(cls, refusal);
+    if (refusal.rule == Refusal::kKeptLimit) {
+      // The keepers of a trial must not depend on whether the sieve has left out such a job.
+      const bool is_moot = limits_.starts_preemptors && lacks_free_room(view_.hosts(), *job.key);
+      return waits(cls, is_moot ? Refusal{Refusal::kHosts} : refusal);
+    }
     const HostReservation* const named = view_.reservation(*job.key);
     if (named != nullptr && limit.why == Why::kReservation &&
         awaited_reservations_.insert(named).second) {
@@ -566,9 +626,10 @@ class Round {
                                    ? code::kPreemptedForLimit(job.id)
                                    : rights_.reason(job, rights_.right_of(job, victim->key));
       result_.evictions.push_back(Eviction{victim->id, victim->attempt, reason, job.id});
+      has_freed_guarantee_ = has_freed_guarantee_ || guarantees_.falls_short_without(*victim);
       view_.evict_locally(victim->id, now_ms_ + limits_.eviction_ms);
     }
-    walk_.note_guarantees();
+    if (!way.victims.empty()) walk_.note_release();
   }
 
   // The job has found room in another of its queues.
@@ -583,7 +644,7 @@ class Round {
   void claim(const Candidate& job, const Proposal& way) {
     schedule_.claim(job, way);
     guarantees_.book(job.id, *job.key, /*later=*/way.time_ms > now_ms_);
-    walk_.note_guarantees();
+    walk_.note_booking(*job.key);
     claimed_[job.id] = {way.time_ms > now_ms_ ? Refusal::kMinRunTime : Refusal::kRoomIsMade, 0, {},
                         way.time_ms};
   }
@@ -597,7 +658,10 @@ class Round {
     if (schedule_.has_waiting_jobs()) ++result_.backfilled;
     schedule_.start(job, hosts);
     guarantees_.cancel(job.id, key);
-    if (claimed_.erase(job.id) != 0) spare_victims_of(job.id);
+    if (claimed_.erase(job.id) != 0) {
+      spare_victims_of(job.id);
+      walk_.note_release();
+    }
     drop_booking(job.id);
     walk_.charge(key, allocs);
     view_.start_locally(job.id, std::move(allocs), now_ms_, key.queue);
@@ -615,6 +679,7 @@ class Round {
   Schedule schedule_;
   RoomMaker room_maker_;
   LimitRoomMaker limit_room_;
+  Sieve sieve_;
   std::deque<ClassKey> keys_;
   std::vector<Candidate> unserved_;   // the jobs of the view's bookings
   std::map<JobId, Refusal> claimed_;  // the jobs that have room in this round
@@ -623,7 +688,7 @@ class Round {
   std::map<const ClassKey*, size_t> claims_of_;
   size_t preemptors_ = 0;             // for which it has preempted jobs
   size_t offers_of_promises_ = 0, looks_of_starts_ = 0;
-  bool no_more_rights_ = false, is_stopped_ = false;
+  bool no_more_rights_ = false, is_stopped_ = false, has_freed_guarantee_ = false;
   RoundResult result_;
 };
 
@@ -643,7 +708,9 @@ RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits) {
   RoundLimits rest = limits;
   rest.max_dispatches -= std::min(rest.max_dispatches, first.size());
   RoundResult result;
-  if (has_work(*view, limits)) {
+  if (expedited.has_more()) {
+    result.more = true;
+  } else if (has_work(*view, limits)) {
     result = Round(view, now_ms, rest, nullptr).run();
   } else {
     result.evictions = std::exchange(view->sweep(), {}).held_evictions;

@@ -1,6 +1,7 @@
 #include "scheduler/policy/round/schedule.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "scheduler/policy/placement/cheapest.h"
@@ -9,6 +10,22 @@
 #include "scheduler/policy/round/idle_cluster.h"
 
 namespace xce::sched {
+namespace {
+
+// Hosts can join an exclusive rack after it was booked.
+void add_rest_of_racks(const HostPool& pool, std::vector<const HostSlot*>* vacated) {
+  if (vacated->empty()) return;
+  const std::set<const HostSlot*> known(vacated->begin(), vacated->end());
+  std::set<uint32_t> racks;
+  for (const HostSlot* const host : known) racks.insert(host->rack);
+  for (const auto& [name, host] : pool.hosts()) {
+    if (host.usable() && racks.count(host.rack) != 0 && known.count(&host) == 0) {
+      vacated->push_back(&host);
+    }
+  }
+}
+
+}  // namespace
 
 Schedule::Schedule(const View& view, int64_t now_ms, const RoundLimits& limits, SweepPart* sweep,
                    FindLaterVictims find_victims)
@@ -67,7 +84,8 @@ JobId Schedule::blocker_on(const Candidate& job, const Source& source, const Hos
   // A job that preempts has no choice of cards.
   const FreedRoom freed{claims_, job.id, newcomer.from_ms, ends_ms == 0 ? kNever : ends_ms,
                         victims};
-  const auto cards = victims.empty() ? std::nullopt : freed_cards(freed, host, need);
+  const bool preempts = !victims.empty() || (source.taken_ms && source.wait == Source::kNone);
+  const auto cards = preempts ? freed_cards(freed, host, need) : std::nullopt;
   if (!cards) return claims_.blocker_on(host, need, newcomer);
   Need typed = need;
   typed.gres = normal_gres(*cards);
@@ -160,7 +178,9 @@ void Schedule::note_futile_looks(size_t looks) {
   futile_looks_ += looks;
   if (futile_looks_ <= (free_sizes_ ? 4 : 1) * view_.hosts().usable_hosts()) return;
   futile_looks_ = 0;
-  free_sizes_.emplace(view_.hosts(), claims_);
+  free_sizes_.emplace(view_.hosts(), [this](const HostSlot& host) {
+    return !claims_.on(host).empty() || sweep_.has_new_room(host);
+  });
 }
 
 Fit Schedule::fit_now(const Candidate& job, const Where& where) {
@@ -207,6 +227,15 @@ Refusal Schedule::with_true_keeper(const Candidate& job, const Where& where, Ref
 void Schedule::start(const Candidate& job, const Selection& hosts) {
   later_room_.note(job, {hosts, {}, now_ms_, now_ms_});
   claims_.remove(job.id);
+  // The rest of a new host costs nothing more.
+  const auto leaves_cheap_room = [&job](const Share& share) {
+    const Need need = job.key->of(share);
+    return price_rank_of(*share.host) != 0 && !need.exclusive && need.cpus < share.host->free.cpus;
+  };
+  if (!lowest_ranks_.empty() &&
+      std::any_of(hosts.hosts.begin(), hosts.hosts.end(), leaves_cheap_room)) {
+    lowest_ranks_.clear();
+  }
   promised_limits_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
   sweep_.note_start(*job.key, hosts.hosts);
   if (first_claim_ == job.id) first_claim_ = 0;
@@ -215,11 +244,14 @@ void Schedule::start(const Candidate& job, const Selection& hosts) {
 
 void Schedule::claim(const Candidate& job, const Proposal& way) {
   const std::vector<Share>& hosts = way.hosts.hosts;
+  const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
+  std::optional<JobUse> use = use_of_freed_cards(
+      view_, *job.key, hosts, {claims_, job.id, way.time_ms, until_ms, way.victims});
   later_room_.note(job, way);
   claims_.add(job, way, /*is_firm=*/true);
   promised_limits_.claim(*job.key, hosts, view_.latest_end_ms(*job.key, way.start_ms));
   promises_.book_licenses(job);
-  kept_quotas_.book(job, use_on(view_, *job.key, hosts));
+  kept_quotas_.book(job, use ? *std::move(use) : use_on(view_, *job.key, hosts));
   sweep_.keep(job);
   if (limits_.backfill == Backfill::kNone && first_claim_ == 0) first_claim_ = job.id;
 }
@@ -274,6 +306,13 @@ bool Schedule::promise(const Candidate& job, const Where& where) {
   return false;
 }
 
+std::vector<HostSize> Schedule::sizes_open_to_promise(const ClassKey& key) {
+  if (limits_.backfill == Backfill::kConservative && promises_.size() >= limits_.max_reservations) {
+    return {};
+  }
+  return promises_.open_sizes(key, &other_work_);
+}
+
 Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking, bool* all) {
   const auto usable = [&](const std::string& name) -> const HostSlot* {
     const auto host = view.hosts().hosts().find(name);
@@ -289,6 +328,7 @@ Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking
   }
   for (const std::string& name : booking.vacated)
     if (const HostSlot* const host = usable(name)) hosts.vacated.push_back(host);
+  add_rest_of_racks(view.hosts(), &hosts.vacated);
   return hosts;
 }
 

@@ -3,7 +3,8 @@
 // A *sweep* gives every class of waiting jobs its turn, in their order. Usually it takes one round.
 // A bound of RoundLimits only pauses it: no later job starts, and the next round resumes the sweep.
 // That round skips the jobs for which nothing was set aside, and renews the claims of the others
-// without searching. Each round serves at least one further job, whatever that costs.
+// in the same order and without searching. Each round serves at least one further job, whatever that
+// costs.
 //
 // If the cluster has changed meanwhile, the sweep is *outdated*. Half of each round's work then
 // goes to the first jobs again, so that they get freed room at once. Jobs behind skipped ones get
@@ -37,6 +38,8 @@ class SweepPart {
   SweepPart& operator=(const SweepPart&) = delete;
 
   const Sweep& past() const { return sweep_; }
+  // Whether it resumes a sweep, and only that sweep's own decisions have changed the cluster.
+  bool is_undisturbed() const { return sweep_.is_open && !is_outdated_; }
   // Whether the walk should skip the jobs that have been passed.
   bool skips() const;
   // About how many classes have had their turn.
@@ -44,6 +47,8 @@ class SweepPart {
 
   // False: the round ends before the job's turn.
   bool begin_turn(const Candidate& job, bool is_deferred);
+  // Whether the job has had its turn, and nothing has disturbed the sweep since.
+  bool repeats(const Candidate& job) const { return is_undisturbed() && is_visited(job); }
   // Whether an earlier round has deferred the job, which need not be tried again until it is due.
   bool was_deferred(const Candidate& job) const;
   // The job did not start.
@@ -56,6 +61,11 @@ class SweepPart {
   void spend(Work work, size_t amount) { spent_[work] += amount; }
   // The job affects later ones, so each round of the sweep gives it its turn.
   KeptClaims& keep(const Candidate& job) { return kept_[key_of(job)]; }
+  // The job has got its booked room. While the sweep is undisturbed, it gets it before all turns.
+  void note_served(const Candidate& job) { sweep_.kept.try_emplace(key_of(job)); }
+  bool has_served(const Candidate& job) const {
+    return is_undisturbed() && sweep_.kept.count(key_of(job)) != 0;
+  }
   // Some work for the job was not done, so its turn does not count.
   void leave_open(const Candidate& job) { open_.insert(key_of(job)); }
 
@@ -63,14 +73,20 @@ class SweepPart {
   bool was_refused(const HostSlot& host, const Need& need) const;
   // The same for the licenses and the parts of limits that it would get on these hosts.
   bool was_refused(const ClassKey& key, const std::vector<Share>& hosts) const;
+  // Whether the host has free CPUs or memory that the skipped jobs were not offered.
+  bool has_new_room(const HostSlot& host) const;
   void note_limit(const Holder& holder) { refusing_.insert(holder); }  // that a job waits for
   void note_start(const ClassKey& key, const std::vector<Share>& hosts);
 
+  // Ends the sweep with this round, so that the first jobs get a new turn. False: the last sweep has
+  // ended that way too, and a stream of events must not keep the later jobs from theirs.
+  bool restart();
   void pause() { is_paused_ = true; }
   bool is_paused() const { return is_paused_; }
   struct Results {
     bool has_decisions = false, has_backfilled = false, has_held_back = false;
     std::map<Member, double> charges;
+    std::vector<JobId> started;
   };
   // Ends the round, and the sweep unless it is paused. True: a further round may decide more, even
   // if nothing changes.
@@ -98,7 +114,7 @@ class SweepPart {
   std::map<JobInQueue, KeptClaims> kept_;
   std::set<JobInQueue> open_;
   std::set<Holder> refusing_;
-  bool is_paused_ = false;
+  bool is_paused_ = false, restarts_ = false;
 };
 
 }  // namespace xce::sched
