@@ -137,6 +137,7 @@ TEST(Planning, RareSingleSitesFollowTheManual) {
       {86022828, 0},  // a booking is served before a turn that has no other effect
       {86021336, 4},  // only one way to deal out a total of GPUs meets a limit
       {86021608, 0},  // an estimate's minimum run time begins in a paused sweep
+      {86030446, 3},  // a job is ahead in the line only until a preemptor of its account starts
   };
   for (const auto& [seed, index] : sites) {
     for (const Finding& finding : run_site(sites_of(seed).at(index)).findings) {

@@ -133,6 +133,8 @@ void LatestStarts::on_settled(const Situation& now, Findings* findings) {
   for (const auto& [id, promised] : promised_)
     if (promised.time_ms <= now.world.time_ms)
       findings->push_back({"starts after its latest time", absl::StrCat("job ", id)});
+  // The line does not show whose guarantee the room that is being made has used up.
+  if (now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs())) return;
   Promised next;
   for (const Waiter& job : now.line) {
     const std::string& text = job.job->reason.text();
