@@ -77,8 +77,17 @@ TEST(Planning, RareSitesOfEveryKindFollowTheManual) {
         ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
 }
 
+// Each is given by its seed and its place among that seed's sites.
+void check_single_sites(const std::vector<std::pair<uint64_t, size_t>>& sites) {
+  for (const auto& [seed, index] : sites) {
+    for (const Finding& finding : run_site(sites_of(seed).at(index)).findings) {
+      ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
+    }
+  }
+}
+
 TEST(Planning, RareSingleSitesFollowTheManual) {
-  const std::vector<std::pair<uint64_t, size_t>> sites = {
+  check_single_sites({
       {86000005, 3},  // the tasks of an exclusive job share a host
       {86000024, 4},  // a sweep becomes outdated after a start was charged
       {86000046, 4},  // a job starts in time, and is preempted at once
@@ -89,6 +98,11 @@ TEST(Planning, RareSingleSitesFollowTheManual) {
       {86000632, 1},  // a pool stops the hosts of a promise
       {86000642, 3},  // a charge moves the account's other users
       {86000667, 2},  // a job preempts for a limit
+  });
+}
+
+TEST(Planning, VeryRareSingleSitesFollowTheManual) {
+  check_single_sites({
       {86000262, 0},  // a start on a pool's host does not outdate the sweep
       {86000456, 4},  // maintenance outlasts the reservation that a job names
       {86000533, 3},  // a job's tasks need CPUs that are reserved for others
@@ -138,12 +152,7 @@ TEST(Planning, RareSingleSitesFollowTheManual) {
       {86021336, 4},  // only one way to deal out a total of GPUs meets a limit
       {86021608, 0},  // an estimate's minimum run time begins in a paused sweep
       {86030446, 3},  // a job is ahead in the line only until a preemptor of its account starts
-  };
-  for (const auto& [seed, index] : sites) {
-    for (const Finding& finding : run_site(sites_of(seed).at(index)).findings) {
-      ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
-    }
-  }
+  });
 }
 
 }  // namespace
