@@ -45,8 +45,8 @@ struct RoleTimes {  // CPU time so far, in microseconds
 struct Throughput {
   double cpu_us = 0;  // per job, without the command's own
   double per_s = 0;
-  std::string shares;     // of the CPU time
-  std::string peer = {};  // its name; empty for XCE
+  std::string shares;          // of the CPU time
+  bool is_standalone = false;  // of HyperQueue; only then is a ratio fair
 };
 
 // The CPU time to start `true` and wait for it.
@@ -117,10 +117,8 @@ std::optional<Throughput> run_on_peer(Run* run, const std::string& id, const cha
 
 std::optional<Throughput> run_on_python_hyperqueue(Run* run, const char* shape, int count,
                                                    double command_us) {
-  auto peer = run_on_peer(run, "cost-hq", "bench/hyperqueue_cost.py", {shape, absl::StrCat(count)},
-                          command_us);
-  if (peer) peer->peer = "HyperQueue inside Python (slower than its standalone program)";
-  return peer;
+  return run_on_peer(run, "cost-hq", "bench/hyperqueue_cost.py", {shape, absl::StrCat(count)},
+                     command_us);
 }
 
 // Separate jobs have no such measurement: hq starts a process for each, and XCE's clients do not.
@@ -129,14 +127,19 @@ std::optional<Throughput> run_array_on_hyperqueue(Run* run, int count, double co
     return run_on_python_hyperqueue(run, "array", count, command_us);
   auto peer = run_on_peer(run, "cost-hq", "bench/hyperqueue_standalone.py", {absl::StrCat(count)},
                           command_us);
-  if (peer) peer->peer = "standalone HyperQueue";
+  if (peer) peer->is_standalone = true;
   return peer;
+}
+
+const char* name_of(const Throughput& hyperqueue) {
+  return hyperqueue.is_standalone ? "standalone HyperQueue"
+                                  : "HyperQueue inside Python (slower than its standalone program)";
 }
 
 void compare_rate(Row* row, const std::optional<Throughput>& hyperqueue) {
   if (!hyperqueue) return;
-  row->beside = absl::StrFormat("%s, %.0f /s", hyperqueue->peer, hyperqueue->per_s);
-  row->ratio = row->value / hyperqueue->per_s;
+  row->beside = absl::StrFormat("%s, %.0f /s", name_of(*hyperqueue), hyperqueue->per_s);
+  if (hyperqueue->is_standalone) row->ratio = row->value / hyperqueue->per_s;
 }
 
 void add_cost_row(Run* run, Row row, const Throughput& ours,
@@ -144,10 +147,11 @@ void add_cost_row(Run* run, Row row, const Throughput& ours,
   row.value = ours.cpu_us;
   row.unit = "us";
   row.detail = absl::StrFormat("%s; without the command's %.0f", ours.shares, command_us);
-  if (hyperqueue) {
+  if (hyperqueue)
+    row.beside = absl::StrFormat("%s, %.0f us", name_of(*hyperqueue), hyperqueue->cpu_us);
+  if (hyperqueue && hyperqueue->is_standalone) {
     absl::StrAppendFormat(&row.detail, "; with it %.2f x the peer",
                           (ours.cpu_us + command_us) / (hyperqueue->cpu_us + command_us));
-    row.beside = absl::StrFormat("%s, %.0f us", hyperqueue->peer, hyperqueue->cpu_us);
     row.ratio = ours.cpu_us / hyperqueue->cpu_us;
     row.target = "<= 0.7 x";
     row.met = *row.ratio <= 0.7;
