@@ -28,7 +28,7 @@ struct WaitingPush {
 class PushBacklog {
  public:
   static constexpr size_t kBytesPerTurn = size_t{1} << 20;
-  static constexpr size_t kConnectionsPerTurn = 128;
+  static constexpr size_t kConnectionsPerTurn = 16;
 
   bool empty() const { return pushes_.empty(); }
   void add(push::ConnId conn, WaitingPush push) {
