@@ -15,7 +15,7 @@ using consensus::ProposalResult;
 constexpr size_t kMaxEntryBytes = 512 * 1024;  // unless a single command has more
 constexpr uint64_t kMaxEntryUs = 2000;         // to apply; the same
 constexpr size_t kMaxUnderWayBytes = 64 * 1024 * 1024;
-constexpr uint64_t kMaxUnderWayUs = 2000;  // to apply: everybody's next write waits for it
+constexpr uint64_t kMaxUnderWayUs = 4000;  // to apply: everybody's next write waits for it
 constexpr size_t kMaxWaitingBytes = 16 * 1024 * 1024;   // of one sender
 constexpr size_t kMaxWaitingInAll = 256 * 1024 * 1024;  // the more wait, the less each may have
 
