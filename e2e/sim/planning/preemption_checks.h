@@ -41,7 +41,7 @@ class PreemptionChecks {
   void check_tasks(const Situation& now, const Waiter& job);
 
   Findings& findings_;
-  bool has_started_claimant_ = false;  // in the round of the evictions
+  bool has_started_claimant_ = false;                         // in the round of the evictions
   std::set<std::pair<JobId, std::string>> hosts_of_victims_;  // by their preemptor
   std::set<JobId> preemptors_;                                // that have not started
   Claimants with_room_;         // the same, with those whose room others may have taken
