@@ -332,7 +332,9 @@ TEST_F(Disk, ThatIsSmallFillsUp) {
   const bool may = run("/usr/bin/unshare", {"-r", "-m", "/bin/sh", "-c", mount, probe}).code == 0;
   remove_tree(probe);
   if (!may) GTEST_SKIP() << "no file system may be mounted here";
-  start({});
+  ClusterOptions options;
+  options.controller_args = {"--snapshot-log-bytes", "0"};  // so that the log fills the disk
+  start(options);
   submit(3);
   const int node = cluster_->wait_primary(-1, milliseconds(10000));
   ASSERT_GE(node, 0);
