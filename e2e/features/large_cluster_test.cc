@@ -142,16 +142,26 @@ TEST_F(LargeCluster, AFailoverNeedsNoHandshake) {
 
 TEST_F(LargeCluster, AWorkerDoesNotFollowARevokedControllerOverASpareConnection) {
   const int successor = (primary_ + 1) % 3, other = (primary_ + 2) % 3;
-  const auto rejects = [this](int node) {
-    return worker_logs(absl::StrCat("no connection to ", cluster_->address(node),
-                                    ": the peer's certificate is not accepted: it was revoked"));
+  const auto rejection = [this](int node) {
+    return absl::StrCat("no connection to ", cluster_->address(node),
+                        ": the peer's certificate is not accepted: it was revoked");
   };
   for (const int node : {successor, other})
     ASSERT_TRUE(net::pki_revoke(worker_pki(), {Role::kController, absl::StrCat(node + 1)}).ok());
-  // A handshake with the other standby shows when the worker has read the list.
-  cluster_->controller(other).kill9();
-  ASSERT_EQ(cluster_->start_controller(other), absl::OkStatus());
-  ASSERT_TRUE(rejects(other));
+  // A handshake with the other standby shows when the worker has read the list. The worker reads it
+  // periodically, so the first handshakes may still succeed.
+  const std::string spare = "spare connection to the standby " + cluster_->address(other);
+  size_t from = 0;
+  const auto has_rejected = [&] {
+    const std::string log = cluster_->log("worker");
+    if (absl::StrContains(log, rejection(other))) return true;
+    if (log.find(spare, from) == std::string::npos) return false;
+    from = log.size();
+    cluster_->controller(other).kill9();
+    EXPECT_EQ(cluster_->start_controller(other), absl::OkStatus());
+    return false;
+  };
+  ASSERT_TRUE(wait_until(has_rejected, kPatience));
 
   const ClientTls root = cluster_->certificate("user", "root");
   const Finished transfer =
@@ -159,7 +169,7 @@ TEST_F(LargeCluster, AWorkerDoesNotFollowARevokedControllerOverASpareConnection)
           {"--masters", cluster_->masters(), "--tls-ca", root.ca, "--tls-cert", root.cert,
            "--tls-key", root.key, "cluster", "transfer", "--to", absl::StrCat(successor + 1)});
   ASSERT_EQ(transfer.code, 0) << transfer.err;
-  EXPECT_TRUE(rejects(successor));
+  EXPECT_TRUE(worker_logs(rejection(successor)));
   EXPECT_FALSE(absl::StrContains(cluster_->log("worker"), joined_line(successor)));
 }
 
