@@ -27,6 +27,7 @@
 #include "libxce/client/access.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
+#include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
 #include "model/codes/service.h"
 #include "model/codes/site.h"
@@ -78,7 +79,7 @@ int unsupported(const Setting& setting, const std::string& why = "") {
 // Reports this thread's last write, if it failed. Returns the exit code. call: as Slurm names it.
 int report_write(const std::string& call, const Op& op, const absl::Status& status) {
   if (status.ok()) return 0;
-  Why why = last_refusal();
+  Why why = coded_text_of(status).is(code::kNoSuchQueue) ? Why::kBadQueue : last_refusal();
   if (why == Why::kNone && absl::IsNotFound(status))
     why = std::holds_alternative<QueueControl>(op)         ? Why::kBadQueue
           : std::holds_alternative<HostControl>(op)        ? Why::kBadHost

@@ -108,6 +108,13 @@ def requeue_of_a_task_named_twice(folder: pathlib.Path) -> None:
     cases.sh(f"scancel {array}", folder)
 
 
+def unknown_partition(folder: pathlib.Path) -> None:
+    job = submit(folder, "-H --wrap true")
+    said = cases.sh(f"scontrol update job={job} Partition=nope", folder, code=1)
+    assert "Invalid partition name specified" in said, said
+    cases.sh(f"scancel {job}", folder)
+
+
 def running_tasks(folder: pathlib.Path) -> None:
     (folder / "job.sh").write_text(
         '#!/bin/sh\n[ "$SLURM_ARRAY_TASK_ID" != 1 ] || srun sh -c '
@@ -132,6 +139,7 @@ ALL = [
     requeue_beside_a_refusal,
     requeue_in_the_given_order,
     requeue_of_a_task_named_twice,
+    unknown_partition,
     running_tasks,
 ]
 
