@@ -338,7 +338,7 @@ std::string sheet_of(const Job& job, int64_t now_ms) {
     add_gpu_identities(alloc, &sheet);
   }
   add_timeline(job, now_ms, &sheet);
-  if (job.usage->wall_ms != 0 || job.usage->cpu_ms != 0) {
+  if (job.usage->wall_ms != 0 || job.usage->cpu_ms != 0 || job.usage->peak_memory_kb != 0) {
     sheet.line(
         "Used",
         absl::StrCat(long_duration(static_cast<int64_t>(job.usage->cpu_ms)), " CPU time, ",
