@@ -17,7 +17,9 @@ PING = "\\377" * 8  # its sequence number, as strace shows it
 
 def run_counted(folder: pathlib.Path, command: str, code: int = 0, refusals: int = 0) -> list[str]:
     """Returns the command's lines, after checking how many requests it has sent."""
-    said = cases.sh(f"strace -f -qq -s 80 -e trace=sendto -o sent {command}", folder, code=code)
+    # LeakSanitizer refuses to run in a traced process.
+    traced = f"LSAN_OPTIONS=detect_leaks=0 strace -f -qq -s 80 -e trace=sendto -o sent {command}"
+    said = cases.sh(traced, folder, code=code)
     sent = (folder / "sent").read_text().splitlines()
     requests = sum("sendto(" in line and PING not in line for line in sent)
     if not 0 < requests <= MAX_REQUESTS + refusals:
