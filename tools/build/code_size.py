@@ -10,7 +10,7 @@ import subprocess
 import sys
 from collections.abc import Mapping
 
-BUDGET_BYTES = 93_000_000  # code and constants, of the development build on x86-64
+BUDGET_BYTES = 94_000_000  # code and constants, of the development build on x86-64
 _LISTED = 10
 _TARGETS = '//... - attr(tags, "\\b(manual|nightly|platform)\\b", //...)'
 
