@@ -34,8 +34,9 @@ Connection::Connection(uv_loop_t* loop, ConnectionOwner* owner, const Limits* li
   phase_since_ms_ = uv_now(loop);
 }
 
-int Connection::accept(uv_stream_t* server) {
-  int rc = uv_accept(server, stream());
+int Connection::accept(uv_stream_t* server, std::optional<int> socket) {
+  int rc = socket ? uv_tcp_open(&tcp_, *socket) : uv_accept(server, stream());
+  if (rc != 0 && socket) ::close(*socket);
   if (rc != 0) return rc;
   uv_tcp_nodelay(&tcp_, 1);
   uv_tcp_keepalive(&tcp_, 1, kKeepAliveS);

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,8 +70,9 @@ class Connection {
   Connection(uv_loop_t* loop, ConnectionOwner* owner, const Limits* limits, push::ConnId id,
              std::shared_ptr<net::TlsSession> tls);
 
+  // Takes over `socket`, or else the one that libuv has accepted.
   // 0, or a libuv error; either way on_closed comes when close() was called.
-  int accept(uv_stream_t* server);
+  int accept(uv_stream_t* server, std::optional<int> socket);
 
   // Queues a frame with this payload. Over the limit of unsent bytes: closes, as the other side
   // does not read.

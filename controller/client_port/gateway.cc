@@ -1,5 +1,6 @@
 #include "controller/client_port/gateway.h"
 
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -116,12 +117,25 @@ void Gateway::stop() {
 void Gateway::on_connection(uv_stream_t* server, int status) {
   auto* const self = static_cast<Gateway*>(server->data);
   if (status == 0)
-    self->accept();
+    self->accept_waiting();
   else
     self->on_complaint(absl::StrCat("cannot accept connections: ", uv_strerror(status)));
 }
 
-void Gateway::accept() {
+// libuv 1.45 and later accept one connection per turn. The others would wait in the kernel, oldest
+// first, where admit_handshake() cannot choose among them.
+void Gateway::accept_waiting() {
+  accept(std::nullopt);
+  uv_os_fd_t listener = -1;
+  if (uv_fileno(reinterpret_cast<uv_handle_t*>(&listener_), &listener) != 0) return;
+  for (int accepted = 0; accepted < kBacklog; ++accepted) {
+    const int socket = accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (socket < 0) return;  // libuv meets and handles a lasting error itself
+    accept(socket);
+  }
+}
+
+void Gateway::accept(std::optional<int> socket) {
   const ConnId id = ++last_id_;
   std::shared_ptr<net::TlsSession> session;
   if (tls_ != nullptr) {
@@ -134,7 +148,7 @@ void Gateway::accept() {
                                             id, std::move(session));
   Connection* connection = owned.get();
   connections_[id] = std::move(owned);
-  if (connection->accept(reinterpret_cast<uv_stream_t*>(&listener_)) != 0) {
+  if (connection->accept(reinterpret_cast<uv_stream_t*>(&listener_), socket) != 0) {
     connection->close();
     return;
   }

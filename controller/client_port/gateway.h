@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <thread>
@@ -65,7 +66,8 @@ class Gateway : private ConnectionOwner {
 
   void run();
   static void on_connection(uv_stream_t* server, int status);
-  void accept();
+  void accept_waiting();
+  void accept(std::optional<int> socket);
   bool let_in(Connection* connection);
   bool counts(const Connection& connection) const;
   bool drop_oldest(std::set<ConnId>* greeting);

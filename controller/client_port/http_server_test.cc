@@ -55,7 +55,9 @@ class HttpServerTest : public ::testing::Test {
     std::string out;
     char buffer[4096];
     ssize_t n;
-    while ((n = ::recv(fd, buffer, sizeof buffer, 0)) > 0) out.append(buffer, n);
+    // The end of an io_uring, which libuv 1.45 and later use, interrupts a call with a timeout.
+    while ((n = TEMP_FAILURE_RETRY(::recv(fd, buffer, sizeof buffer, 0))) > 0)
+      out.append(buffer, n);
     ::close(fd);
     return n == 0 ? out : out + "<no end>";
   }

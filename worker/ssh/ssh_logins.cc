@@ -111,7 +111,7 @@ void SshLogins::serve(int fd) {
       peer.pid == 0)
     return;
   std::string request(kSshMaxPacket, '\0');
-  const ssize_t received = recv(fd, request.data(), request.size(), 0);
+  const ssize_t received = TEMP_FAILURE_RETRY(recv(fd, request.data(), request.size(), 0));
   if (received <= 0) return;
   request.resize(static_cast<size_t>(received));
   const absl::StatusOr<Packets> settings = answer(request, peer.pid);
