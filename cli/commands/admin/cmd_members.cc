@@ -102,13 +102,13 @@ void register_members(Registry* registry, CLI::App* cluster) {
     command.app->add_option(operand, controller, about)->required();
   };
   change("add", "add a controller that was started with --join",
-         "  xce cluster add 4=node4.example:9990", "ID=HOST:PORT",
-         "ID and address of the new controller", MemberControl::kAdd);
+         "  xce cluster add 4=node4.example:9990", "CONTROLLER",
+         "the new controller, as ID=HOST:PORT", MemberControl::kAdd);
   change("remove", "remove a controller; if it is the primary, another takes over first",
          "  xce cluster remove 4", "ID", "ID of the controller", MemberControl::kRemove);
   change("replace", "re-add a controller that was restarted with an empty data directory",
-         "  xce cluster replace 2\n  xce cluster replace 2=newhost.example:9990", "ID[=HOST:PORT]",
-         "ID of the controller, and its new address if that has changed", MemberControl::kReplace);
+         "  xce cluster replace 2\n  xce cluster replace 2=newhost.example:9990", "CONTROLLER",
+         "its ID, or ID=HOST:PORT if its address has changed", MemberControl::kReplace);
   register_backup(registry, cluster);
 }
 
