@@ -60,7 +60,7 @@ func shows(op huma.Operation, schema *huma.Schema) huma.Operation {
 func (s *Server) learn(registry huma.Registry) {
 	text, err := s.backend.Schemas()
 	if err == nil {
-		err = json.Unmarshal(text, &s.schemas)
+		s.schemas, err = parseSchemas(text)
 	}
 	if err != nil {
 		panic(err) // this program and its libxce are built together

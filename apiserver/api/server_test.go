@@ -74,7 +74,10 @@ func (*fake) PrivacyFilter(person *model.Person, access json.RawMessage) (model.
 
 var schemas = sync.OnceValue(func() (all map[string]*huma.Schema) {
 	text, err := backend.Check("schemas", nil)
-	if err != nil || json.Unmarshal(text, &all) != nil {
+	if err == nil {
+		all, err = parseSchemas(text)
+	}
+	if err != nil {
 		panic(err)
 	}
 	return all
