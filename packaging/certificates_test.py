@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """The chart's certificate job, with the real commands and with secrets in memory."""
 
 import argparse

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Compares two binary interfaces of libxce with libabigail's abidiff.
 
 The library is compiled without type information. Each interface is therefore compared through a

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Binaries built against release 0.3 or later work with this build of libxce.so."""
 
 import shutil

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """What the generator of the C++ model makes of a schema, as capnp itself prints it."""
 
 import subprocess

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The lists of what older daemons cannot honour follow from the schema, and are complete."""
 
 import sys

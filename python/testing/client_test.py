@@ -1,9 +1,10 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """The typed client, and the values of settings."""
 
 import datetime
 import os
 import pwd
+import sys
 import unittest
 from unittest import mock
 
@@ -106,7 +107,7 @@ class ClientTest(ClusterTest):
             "    checkpoint.save('model'); checkpoint.progress(); sys.exit(1)\n"
             "print(checkpoint.latest())"
         )
-        command = ["/usr/bin/python3", "-B", "-c", source]
+        command = [sys.executable, "-B", "-c", source]
         job_id = self.client.submit(command, retries=1, work_dir=self.scratch)
         self.assertEqual(self.client.wait(job_id, TIMEOUT_S).state, "COMPLETED")
         self.assertEqual(self.client.output(job_id), f"{self.scratch}/model\n")
@@ -114,7 +115,7 @@ class ClientTest(ClusterTest):
     def test_a_retry_gets_more_memory(self):
         source = "import time; data = b'x' * (60 << 20); time.sleep(3)"
         job_id = self.client.submit(
-            ["/usr/bin/python3", "-c", source], memory="40M", retries=1, retry_memory_percent=200
+            [sys.executable, "-c", source], memory="40M", retries=1, retry_memory_percent=200
         )
         job = self.client.wait(job_id, TIMEOUT_S)
         self.assertEqual((job.state, job.fields["memory_mb"]), ("COMPLETED", 120))

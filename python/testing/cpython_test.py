@@ -1,16 +1,18 @@
-#!/usr/bin/python3 -B
-"""CPython's own tests of concurrent.futures, from libpython3.11-testsuite, against xce.Executor.
+#!/usr/bin/env -S python3 -B
+"""CPython's own tests of concurrent.futures, from Debian's package, against xce.Executor.
 
 They run with a job per call (-k OwnJobs) and with max_workers (-k Pool). xce.JobFailed stands for
 BrokenProcessPool. Left out are FutureTests, which use no executor, and the classes for
 ThreadPoolExecutor only.
 """
 
+import importlib
+import sys
 import unittest
 
 import cloudpickle
 from fixture import ClusterTest, xce
-from test import test_concurrent_futures as cpython
+from test import test_concurrent_futures
 
 _PRINTS = "expects a call to print to its caller's terminal; futures_test.py checks the waiting"
 _PRIVATE = "reads private attributes of ProcessPoolExecutor"
@@ -41,17 +43,31 @@ NOT_APPLICABLE = {
     "test_error_during_result_unpickle_in_result_handler": _UNPICKLING,
     "test_exit_during_result_unpickle_in_result_handler": _UNPICKLING,
 }
-SUITES = (
-    cpython.InitializerMixin,
-    cpython.ProcessPoolShutdownTest,
-    cpython.WaitTests,
-    cpython.AsCompletedTests,
-    cpython.ProcessPoolExecutorTest,
-    cpython.ExecutorDeadlockTest,
-)
-cpython.BrokenProcessPool = xce.JobFailed
-# The tests time their calls, so a job must not have to import the whole test suite.
-cloudpickle.register_pickle_by_value(cpython)
+if sys.version_info >= (3, 13):
+    NOT_APPLICABLE["test_gh105829_should_not_deadlock_if_wakeup_pipe_full"] = _PRIVATE
+    NOT_APPLICABLE["test_python_finalization_error"] = _PRIVATE
+
+# Python 3.11.2 has one module. Later releases have a package.
+PARTS = ["executor", "util", "test_init", "test_shutdown", "test_wait", "test_as_completed"]
+PARTS += ["test_process_pool", "test_deadlock"]
+MODULES = [test_concurrent_futures]
+if hasattr(test_concurrent_futures, "__path__"):
+    MODULES = [importlib.import_module(f"test.test_concurrent_futures.{part}") for part in PARTS]
+for module in MODULES:
+    module.BrokenProcessPool = xce.JobFailed
+    # The tests time their calls, so a job must not have to import the whole test suite.
+    cloudpickle.register_pickle_by_value(module)
+SUITES = [
+    next(getattr(module, name) for module in MODULES if hasattr(module, name))
+    for name in (
+        "InitializerMixin",
+        "ProcessPoolShutdownTest",
+        "WaitTests",
+        "AsCompletedTests",
+        "ProcessPoolExecutorTest",
+        "ExecutorDeadlockTest",
+    )
+]
 
 
 class Adapter(ClusterTest):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Generated programs give the same results as with ProcessPoolExecutor, and run no call twice.
 
 For a longer run on new programs, after `./dev build`:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Functions as jobs: chunks, errors, output, settings, and where the data is stored."""
 
 import contextlib

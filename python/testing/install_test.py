@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Installs the package with pip, outside the checkout, and uses it with `xce up`."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Ctrl-C and other exceptions leave no job behind in silence."""
 
 import concurrent.futures

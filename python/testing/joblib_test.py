@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """The joblib backend, with the real joblib and scikit-learn."""
 
 import importlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Exceptions, enumerations and annotations arrive as they were."""
 
 import sys

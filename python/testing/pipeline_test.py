@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Futures as arguments and dependencies, and one future per item."""
 
 import concurrent.futures as cf

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Executor(max_workers=...): separate calls in warm interpreters."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """The user's script and modules in a job: names, classes, snapshots and tracebacks."""
 
 import os

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """A keyed run that began with the package of release 0.4 or 0.5 resumes with today's."""
 
 import sys

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Fails if C++ units include each other in a cycle. A unit is a header with its source file.
 
 Bazel refuses a cycle between libraries, but does not look into one.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Each rule of tiers_check.py rejects a test that breaks it."""
 
 import contextlib

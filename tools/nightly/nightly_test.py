@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Runs .ci/soak in a tree whose ./dev and programs are stand-ins."""
 
 import contextlib

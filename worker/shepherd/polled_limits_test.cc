@@ -145,7 +145,8 @@ TEST_F(PolledLimits, TheOtherProcessesOfItsUserDoNotCountAgainstAJob) {
 
 TEST_F(PolledLimits, ThreadsCountAgainstAJob) {
   spec_.max_processes = 3;
-  spec_.args = {"/usr/bin/python3", "-c",
+  spec_.env = {std::string("PATH=") + std::getenv("PATH")};
+  spec_.args = {"python3", "-c",
                 "import threading\nfor _ in range(3): threading.Timer(600, int).start()"};
   const StatusExit exit = run();
   EXPECT_NE(exit.message.text().find("limit of 3 processes"), std::string::npos) << exit.message;

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Opens what release 0.1 wrote (record_0_1.py) with the current programs."""
 
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """The example programs, command lines and REST calls of every release work with this build."""
 
 import contextlib

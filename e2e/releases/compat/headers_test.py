@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Source code written for the C headers of any release compiles with today's, without warnings."""
 
 import subprocess
@@ -13,9 +13,9 @@ HEADERS = Path("libxce/include")
 COMPILERS = [
     "gcc -x c -std=c99",
     "gcc -x c -std=c17",
-    "clang-14 -x c -std=c11",
+    "clang-22 -x c -std=c11",
     "g++ -x c++ -std=c++20",
-    "clang++-14 -x c++ -std=c++20",
+    "clang++-22 -x c++ -std=c++20",
 ]
 WARNINGS = "-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wundef -Wmissing-braces -Werror"
 # Only the library fills in this struct. Releases 0.2 and 0.3 inserted members before its last one.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """The runner of each release's own tests lets no failure pass."""
 
 import contextlib

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """A value is Slurm's or the last release's. Any other fails."""
 
 import unittest
