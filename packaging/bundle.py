@@ -14,11 +14,17 @@ import subprocess
 import sys
 from pathlib import Path
 
-from licenses.notices import Component, debian_component, debian_owner, output_of, render
+from licenses.notices import (
+    Component,
+    conda_licenses,
+    debian_component,
+    debian_owner,
+    output_of,
+    render,
+)
 
 # The system provides these. PAM and PMIx load plug-ins that must match them.
 SYSTEM_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|util|pthread|resolv|pam|pmix))\.so.*")
-STATIC_FROM_CONDA = {"libabseil-static", "sysroot_linux-64"}
 LICENSES = "share/doc/xce/third-party-licenses.txt"
 
 
@@ -63,21 +69,17 @@ def replace_prefix(file: Path, toolchain: Path) -> None:
 
 
 def conda_components(libraries: list[Path], toolchain: Path) -> list[Component]:
-    """Describes the conda packages that installed these libraries, or are linked statically."""
+    """Describes the conda packages that installed these libraries."""
     components = []
     unowned = set(libraries)
     for record in sorted(toolchain.glob("conda-meta/*.json")):
         about = json.loads(record.read_text())
         owned = unowned & {toolchain / name for name in about["files"]}
-        if not owned and about["name"] not in STATIC_FROM_CONDA:
+        if not owned:
             continue
         unowned -= owned
-        texts = [*(toolchain / "licenses" / about["name"]).rglob("*")]
-        if about["name"] in {"libgcc", "libstdcxx"}:  # they contain only their exception
-            texts = [Path("/usr/share/common-licenses/GPL-3")]
-            texts += toolchain.glob("share/licenses/gcc/*")
         title = f"conda-forge's {about['name']} {about['version']}: {about['license']}"
-        components.append(Component(title, tuple(sorted(filter(Path.is_file, texts)))))
+        components.append(Component(title, conda_licenses(toolchain, about["name"])))
     if unowned:
         sys.exit(f"bundle.py: {min(unowned)} does not come from the portable toolchain")
     return components
@@ -104,7 +106,7 @@ def main() -> None:
             relative = os.path.relpath(directory, file.parent)
             subprocess.run(["patchelf", "--set-rpath", f"$ORIGIN/{relative}", file], check=True)
     if toolchain:
-        heading = "From conda-forge, bundled or compiled in instead of Debian's build"
+        heading = "Bundled libraries from conda-forge"
         components = conda_components(list(libraries.values()), toolchain)
     else:
         heading = "Bundled libraries"

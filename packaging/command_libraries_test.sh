@@ -11,6 +11,10 @@ loaded_by() { # COMMAND...: prints the libraries that it loads, also after its s
   LD_DEBUG=files "$@" 2>&1 >/dev/null | sed -n 's|.*calling init: .*/\(.*\)\.so.*|\1|p' | sort -u
 }
 
+# OpenSSL may need others, such as zlib.
+openssl=$(ldd cli/xce | sed -n 's|.*libcrypto\.so.* => \(\S*\) .*|\1|p')
+allowed+=$(ldd "$openssl" | sed -n 's/^\s*\(lib.*\)\.so\S* =>.*/|\1/p' | tr -d '\n')
+
 for command in "cli/xce version" "slurm/xce-slurm sbatch --version"; do
   # shellcheck disable=SC2086  # the words of the command
   loaded=$(loaded_by $command)

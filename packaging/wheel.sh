@@ -71,7 +71,7 @@ printf '[bdist_wheel]\nplat_name = manylinux_2_%s_%s\n' "$glibc" "${XCE_MACHINE:
 
 [ -z "$license" ] || cp "$license" "$lib/NOTICE"
 cd "$scratch"
-/usr/bin/python3 -c 'import sys, setuptools.build_meta as b; b.build_wheel(sys.argv[1])' "$out" \
+PATH=${XCE_TOOLCHAIN:+$XCE_TOOLCHAIN/programs/bin:}/usr/bin python3 -c 'import sys, setuptools.build_meta as b; b.build_wheel(sys.argv[1])' "$out" \
   >log 2>&1 || {
   tail -n 40 log >&2
   fail "the wheel could not be built"

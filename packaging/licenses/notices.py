@@ -24,6 +24,8 @@ under the name and version given here.
 """
 # The root that has the libraries. A cross build has its own (tools/arm64/toolchain.sh).
 SYSROOT = Path(os.environ.get("XCE_SYSROOT", "/"))
+# A portable toolchain, if the libraries come from one (tools/portable/toolchain.sh).
+TOOLCHAIN = os.environ.get("XCE_TOOLCHAIN")
 LICENSE_FILE = re.compile(r"(LICEN[CS]E|COPYING|NOTICE|PATENTS).*", re.IGNORECASE)
 COMMON_LICENSE = re.compile(r"/usr/share/common-licenses/([\w.-]*\w)")
 
@@ -44,6 +46,22 @@ RUNTIME = [
     ("GNU C Library, static in xce_shepherd", "LGPL-2.1-or-later", "libc6"),
     ("libstdc++ and libgcc", "GPL-3.0-or-later with the GCC runtime exception", "libstdc++6"),
 ]
+# By Debian package: the portable toolchain's package or source.
+IN_TOOLCHAIN = {
+    "libabsl-dev": "libabseil-static",
+    "libc6": "sysroot_linux-64",
+    "libcapnp-dev": "capnproto",
+    "libcli11-dev": "cli11",
+    "libfmt-dev": "fmt",
+    "libraft-dev": "raft",
+    "libspdlog-dev": "spdlog",
+    "libstdc++6": "libstdcxx",
+    "libtomlplusplus-dev": "tomlplusplus",
+    "libuv1-dev": "libuv",
+    "libxxhash-dev": "xxhash",
+    "libyaml-cpp-dev": "yaml-cpp",
+    "nlohmann-json3-dev": "nlohmann_json",
+}
 # These are separate files. A package that bundles one appends its text (packaging/bundle.py).
 SHARED = {
     "edit": [("libedit", "BSD-3-Clause")],
@@ -95,6 +113,27 @@ def debian_component(package: str, description: str = "", root: Path = SYSROOT) 
         f"{description} ({title})" if description else title,
         (root / "usr/share/doc" / package.split(":")[0] / "copyright",),
     )
+
+
+def conda_licenses(environment: Path, name: str) -> tuple[Path, ...]:
+    """Returns the license files of a package in the portable toolchain's conda environment."""
+    texts = [*(environment / "licenses" / name).rglob("*")]
+    if name in {"libgcc", "libstdcxx"}:  # they contain only their exception
+        texts = [*environment.glob("share/licenses/gcc/*")]
+        texts.append(environment / "licenses/ld_impl_linux-64/COPYING3")
+    return tuple(sorted(filter(Path.is_file, texts)))
+
+
+def toolchain_component(toolchain: Path, name: str, description: str) -> Component:
+    """Describes a library of the portable toolchain."""
+    source = toolchain / "sources" / name
+    if source.exists():
+        version = (source / "version").read_text().strip()
+        return Component(f"{description} (Debian's source {name} {version})", license_files(source))
+    records = [json.loads(path.read_text()) for path in toolchain.glob("conda/conda-meta/*.json")]
+    [version] = [record["version"] for record in records if record["name"] == name]
+    title = f"{description} (conda-forge's {name} {version})"
+    return Component(title, conda_licenses(toolchain / "conda", name))
 
 
 def debian_owner(path: Path, root: Path = SYSROOT) -> str:
@@ -157,7 +196,10 @@ def main() -> None:
         sys.exit(f"notices.py: add the license of third_party/{unknown[0]} to this file")
     compiled = [entry for name in libraries for entry in COMPILED_IN.get(name, [])] + RUNTIME
     components = [
-        debian_component(package, f"{name}: {terms}") for name, terms, package in compiled
+        toolchain_component(Path(TOOLCHAIN), IN_TOOLCHAIN[package], f"{name}: {terms}")
+        if TOOLCHAIN
+        else debian_component(package, f"{name}: {terms}")
+        for name, terms, package in compiled
     ]
     npm = {
         m[0] for label in labels if (m := re.match(r"third_party/npm/node_modules/[^/]+", label))
