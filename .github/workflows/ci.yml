@@ -31,11 +31,11 @@ jobs:
           apt-get -qq install --no-install-recommends bzip2 ca-certificates curl git python3 zstd
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
 
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the linters and the compatibility tests read earlier releases
 
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/xce
           key: xce-push-${{ github.run_id }}
@@ -43,9 +43,13 @@ jobs:
 
       - run: .ci/run
 
+      - name: Run govulncheck
+        run: ./dev lint --vulnerabilities
+
       - name: Trim the cache to fit GitHub's limits
         run: |
-          python3 tools/dev/trim_cache.py ~/.cache/xce/bazel $((5 << 30))
+          python3 tools/dev/trim_cache.py ~/.cache/xce/bazel $((4 << 30))
+          python3 tools/dev/trim_cache.py ~/.cache/xce/go/build $((1 << 30))
           CCACHE_DIR=~/.cache/xce/ccache ccache --cleanup
 
   plan:
@@ -56,7 +60,7 @@ jobs:
     outputs:
       jobs: ${{ steps.select.outputs.jobs }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
 
       - id: select
         env:
@@ -94,7 +98,7 @@ jobs:
           apt-get -qq install --no-install-recommends bzip2 ca-certificates curl git python3 zstd
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
 
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
 
@@ -103,20 +107,20 @@ jobs:
 
       - if: matrix.job == 'fuzz'
         name: Continue from the inputs of earlier searches
-        uses: actions/cache@v5
+        uses: actions/cache@v6
         with:
           path: ~/.cache/xce/fuzz
           key: fuzz-${{ github.run_id }}
           restore-keys: fuzz-
 
       - name: Keep the builds of earlier releases
-        uses: actions/cache@v5
+        uses: actions/cache@v6
         with:
           path: ~/.cache/xce/release-*
           key: releases-${{ matrix.job }}-${{ hashFiles('e2e/releases/compat/history.py') }}
 
       - name: Install micromamba, for the portable packages, Kubernetes, MPI and Python
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba # on the tests' PATH
@@ -128,7 +132,7 @@ jobs:
         run: .ci/soak --job "$JOB" --minutes 165
 
       - if: failure()
-        uses: actions/upload-artifact@v6
+        uses: actions/upload-artifact@v7
         with:
           name: soak-evidence-${{ matrix.job }}
           path: soak-evidence

@@ -24,18 +24,15 @@ jobs:
           apt-get -qq install --no-install-recommends ca-certificates curl git python3
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
 
-      - uses: actions/checkout@v5
-
-      # Debian 12's Go no longer gets security fixes.
-      - uses: actions/setup-go@v6
-        with:
-          go-version: stable
-          cache: false
+      - uses: actions/checkout@v7
 
       # Without a cache, so that nothing from another run gets into a release.
       - run: packaging/release.sh "$GITHUB_REF_NAME" release
 
-      - uses: actions/upload-artifact@v6
+      - name: Run govulncheck
+        run: ./dev lint --vulnerabilities
+
+      - uses: actions/upload-artifact@v7
         with:
           name: xce-${{ github.ref_name }}
           path: release
