@@ -1,6 +1,11 @@
 workspace(name = "xce")
 
-# Everything that Bazel needs lies in this tree or comes from Debian: no rule downloads anything.
+# Everything that Bazel needs lies in this tree or is installed by tools/setup.sh: no rule downloads
+# anything.
+
+load("//tools/build:installed.bzl", "installed_libraries")
+
+installed_libraries(name = "installed")
 
 # Bazel's own packages load these three. Debian ships a Bazel without them; the stubs re-export the native rules.
 local_repository(

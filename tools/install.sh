@@ -2,6 +2,8 @@
 # Installs what has been built: daemons, tools, libxce with headers and xce.pc. "tools/install.sh --help" tells more.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# shellcheck disable=SC1091  # on some systems, only the set-up has a recent Python
+[ ! -e .setup/variables.sh ] || . .setup/variables.sh
 
 usage() {
   cat <<'TEXT'

@@ -1,9 +1,9 @@
 #!/bin/bash
-# How setup.sh and the arm64 toolchain install backports, with stand-ins for apt that contact no server.
+# How the set-up and the arm64 toolchain install backports, with stand-ins for apt that contact no server.
 set -euo pipefail
 # shellcheck source=backports.sh
 . tools/backports.sh
-eval "$(sed -n '/^backports() {/,/^}/p' tools/setup.sh)"
+eval "$(sed -n '/^backports() {/,/^}/p' tools/setup/debian.sh)"
 eval "$(sed -n '/^apt_for() {/,/^}/p' tools/arm64/toolchain.sh)"
 cd "$TEST_TMPDIR"
 

@@ -9,7 +9,8 @@ def _units_impl(ctx):
     arguments = ctx.actions.args()
     arguments.add_all(["-I", "-S", ctx.file._script]).add(ctx.attr.header).add_all(ctx.files.srcs).add("--").add_all(units)
     ctx.actions.run(
-        executable = "/usr/bin/python3",
+        executable = "python3",
+        use_default_shell_env = True,
         arguments = [arguments],
         inputs = ctx.files.srcs + [ctx.file._script],
         outputs = units,

@@ -182,7 +182,7 @@ def xce_capnp_library(name, srcs, deps = [], **kwargs):
         srcs = srcs + [":" + name + ".schemas"],
         outs = [src + ext for src in srcs for ext in [".h", ".c++"]],
         cmd = " && ".join([
-            "/usr/bin/capnp compile -o/usr/bin/capnpc-c++:$(GENDIR) " + " ".join(["$(location %s)" % src for src in srcs]),
+            "capnp compile -oc++:$(GENDIR) " + " ".join(["$(location %s)" % src for src in srcs]),
         ]),
         message = "Compiling Cap'n Proto schemas",
         visibility = ["//visibility:private"],

@@ -31,6 +31,7 @@ class Request:
     tiers: list[str] = field(default_factory=list)
     patterns: list[str] = field(default_factory=list)  # one that starts with "-" is subtracted
     options: list[str] = field(default_factory=list)
+    has_debian: bool = True  # false with conda-forge's toolchain
 
     @property
     def sanitized(self) -> bool:
@@ -68,6 +69,7 @@ def tier_of(tags: set[str]) -> str:
 def select(request: Request, found: Tests, named: Tests) -> tuple[Tests, str]:
     """Returns the tests to run, and a line that counts the others by reason."""
     chosen, omitted = {}, Counter[str]()
+    debian_only = []
     for label, tags in found.items():
         if label in named:
             chosen[label] = tags
@@ -77,6 +79,8 @@ def select(request: Request, found: Tests, named: Tests) -> tuple[Tests, str]:
             omitted[tier_of(tags)] += 1
         elif request.sanitized and "no-sanitizer" in tags:
             omitted["no-sanitizer"] += 1
+        elif not request.has_debian and "needs-debian" in tags:
+            debian_only.append(label)
         else:
             chosen[label] = tags
     others = [tier for tier in TIERS if tier not in request.tiers]
@@ -84,6 +88,8 @@ def select(request: Request, found: Tests, named: Tests) -> tuple[Tests, str]:
     lines = [f"tiers not run: {', '.join(counts)}"] if others and found != named else []
     if omitted["no-sanitizer"]:
         lines.append(f"tests that cannot run with a sanitizer: {omitted['no-sanitizer']}")
+    if debian_only:
+        lines.append(f"not run, because conda-forge lacks what they need: {' '.join(debian_only)}")
     return chosen, "; ".join(lines)
 
 
@@ -136,6 +142,7 @@ def _run(request: Request, tests: Tests, events: Path) -> int:
 def main(arguments: Sequence[str]) -> int:
     """Returns 0 if at least one test ran, and none failed."""
     request = parse(arguments)
+    request.has_debian = "XCE_TOOLCHAIN" not in os.environ
     if "platform" in request.tiers:
         print("the tier platform runs as suites: ./dev test host, kubernetes and arm64")
         print("0 passed, 1 failed")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Which tests ./dev test selects, and what it says about the others."""
 
 import contextlib
@@ -22,6 +22,14 @@ def selected(line, named=()):
 
 
 class SelectionTest(unittest.TestCase):
+    def test_without_debian_the_tests_that_need_it_are_named(self):
+        request, found = parse([]), {"//:unit": set(), "//:browser": {"needs-debian"}}
+        self.assertEqual(list(select(request, found, {})[0]), list(found))
+        request.has_debian = False
+        tests, note = select(request, found, {})
+        self.assertEqual(list(tests), ["//:unit"])
+        self.assertIn("conda-forge lacks what they need: //:browser", note)
+
     def test_the_default_tiers_run_and_the_others_are_named(self):
         note = "tiers not run: system (1), nightly (1), platform"
         self.assertEqual(selected(""), (["//:unit", "//:go"], note))

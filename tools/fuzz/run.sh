@@ -59,8 +59,7 @@ save() {
 
 # NAME: searches, or replays $input. Go reads and writes inputs only in the package's testdata/.
 run_go() {
-  local go package inputs file
-  go=$({ ls /usr/local/go/bin/go; printf '%s\n' /usr/lib/go-*/bin/go | sort -rV | xargs ls; command -v go; } 2>/dev/null | sed -n 1p) || true
+  local go=$XCE_GO package inputs file
   package=$(dirname "$(grep -l "^func $1(" apiserver/*/*_test.go)")
   inputs=$package/testdata/fuzz/$1
   local flags=(-run='^$' -fuzz="^$1\$" -fuzztime="${seconds}s")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Runs ./dev fuzz in a tree whose Bazel, Go and fuzzer are stand-ins."""
 
 import re
@@ -9,7 +9,6 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).absolute().parents[2]
-SYSTEM_GO = "/usr/local/go/bin/go"
 # Both fuzzers find the input "bad", and fail when they replay it.
 LIBFUZZER = """#!/bin/bash
 echo "$*" >calls
@@ -29,11 +28,10 @@ TARGETS = ("frame", "FuzzFile")
 class Fuzz(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        script = (ROOT / "tools/fuzz/run.sh").read_text()
-        self.assertIn(SYSTEM_GO, script)
         for name, text in {
             "dev": (ROOT / "dev").read_text(),
-            "tools/fuzz/run.sh": script.replace(SYSTEM_GO, f"{self.root}/bin/go"),
+            "tools/fuzz/run.sh": (ROOT / "tools/fuzz/run.sh").read_text(),
+            ".setup/variables.sh": f"export XCE_GO={self.root}/bin/go\n",
             "tools/setup.sh": "#!/bin/sh\n",
             "bin/bazel": "#!/bin/sh\n",
             "bin/go": GO,

@@ -60,7 +60,9 @@ first_failure() { # LABEL: the first test case that failed, from the test's log
 row() { printf '%-24s %-9s %s\n' "$1" "$2" "$3"; }
 table=()
 bad=0
-cd "$tree" && tools/setup.sh || exit 2
+cd "$tree" && XCE_SYSTEM=${XCE_BUILT_ON%-*} tools/setup.sh || exit 2
+# shellcheck disable=SC1091
+. .setup/variables.sh
 for name in "${names[@]}"; do
   git checkout -q --force HEAD -- . || exit 2
   if ! git apply --recount "$root/tools/mutants/$name.patch"; then

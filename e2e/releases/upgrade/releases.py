@@ -79,12 +79,15 @@ def _export(version: str, tree: Path) -> None:
     npm = tree / "third_party/npm"
     _run(npm, "npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline")
     shutil.copy(npm / "package-lock.json", npm / "node_modules/installed.json")
+    _run(tree / "apiserver", os.environ.get("XCE_GO", "go"), "mod", "download", "-modcacherw")
 
 
 def build_earlier(version: str) -> Release:
     """Builds a release from the git history, unless its programs are already in the cache."""
     cached = _CACHE / f"release-{version}-{COMMITS[version][:8]}"
     if not cached.exists():
+        if os.environ.get("XCE_BUILT_ON", "debian-12") != "debian-12":
+            raise Unavailable(f"release {version} builds only on Debian 12; pass it with --old-bin")
         print(f"upgrade: building release {version} into {cached}", flush=True)
         _CACHE.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=_CACHE) as scratch:
