@@ -27,8 +27,11 @@ bool is_in_accounts(const World& world, const Request& request,
   return false;
 }
 
-bool admits(const World& world, const Request& request, const Reservation& reservation) {
-  const Reservation* const named = named_reservation(world, request);
+// The reservation that a job names gives it no rights on the other hosts of an exclusive rack.
+bool admits(const World& world, const Request& request, const Reservation& reservation,
+            const Machine& host) {
+  const Reservation* named = named_reservation(world, request);
+  if (named != nullptr && !covers_host(*named, host.name)) named = nullptr;
   if (named == &reservation) return is_member(world, request, reservation);
   if (named != nullptr && named->maintenance) return true;
   return !reservation.maintenance &&
@@ -84,13 +87,15 @@ uint32_t unreserved_cpus(const World& world, const Request& request, const Machi
   int64_t cpus = host.cpus;
   for (const Reservation* const reservation : world.reservations) {
     if (!covers_host(*reservation, host.name) ||
-        !is_in_force(*reservation, world.time_ms, end_ms) || admits(world, request, *reservation))
+        !is_in_force(*reservation, world.time_ms, end_ms) ||
+        admits(world, request, *reservation, host))
       continue;
     if (reservation->cpus == 0) return 0;
     int64_t left = int64_t{host.cpus} - reservation->cpus;
     for (const Tenant& tenant : world.tenants)
       for (const Alloc& alloc : tenant.placement)
-        if (alloc.host == host.name && !admits(world, tenant, *reservation)) left -= alloc.cpus;
+        if (alloc.host == host.name && !admits(world, tenant, *reservation, host))
+          left -= alloc.cpus;
     cpus = std::min(cpus, left);
   }
   return static_cast<uint32_t>(std::max<int64_t>(cpus, 0));
