@@ -153,6 +153,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86021608, 0},  // an estimate's minimum run time begins in a paused sweep
       {86030446, 3},  // a job is ahead in the line only until a preemptor of its account starts
       {86031322, 3},  // another window covers the rest of an exclusive rack
+      {86032861, 2},  // a job is ahead in the line only until its victim has left
   });
 }
 

@@ -25,6 +25,8 @@ class LatestStarts {
     drop_overtaken(now);
     promised_.erase(id);
   }
+  // Call it before each preemption too, which can put the preemptor behind the job again.
+  void drop_overtaken(const Situation& now);
   void on_settled(const Situation& now, Findings* findings);
   // Hosts or time limits have changed.
   void clear() { promised_.clear(); }
@@ -35,7 +37,6 @@ class LatestStarts {
     std::set<std::pair<JobId, std::string>> ahead;  // the jobs that were before it, by queue
   };
 
-  void drop_overtaken(const Situation& now);
 
   std::map<JobId, Promised> promised_;
 };

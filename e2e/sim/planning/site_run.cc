@@ -140,8 +140,11 @@ class SiteRun {
 
   // False: a start was refused.
   bool carry_out(const sched::RoundResult& round, std::vector<LineEntry> line) {
-    if (checks_ && !round.evictions.empty())
-      preemptions_.check_rights(situation(line), round.evictions);
+    if (checks_ && !round.evictions.empty()) {
+      const Situation now = situation(line);
+      preemptions_.check_rights(now, round.evictions);
+      latest_starts_.drop_overtaken(now);
+    }
     size_t sent = 0;
     for (; sent < round.dispatches.size() && !cluster_.is_round_outdated(); ++sent) {
       const Dispatch& dispatch = round.dispatches[sent];
