@@ -154,6 +154,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86030446, 3},  // a job is ahead in the line only until a preemptor of its account starts
       {86031322, 3},  // another window covers the rest of an exclusive rack
       {86032861, 2},  // a job is ahead in the line only until its victim has left
+      {86033430, 0},  // a limit leaves a job only a host that is reserved for others
   });
 }
 

@@ -58,6 +58,15 @@ int64_t promised_ms(const Situation& now, const Waiter& job, const OwedRoom& roo
                           });
 }
 
+// Whether its limits cover hosts that it could get at once if they were idle.
+bool has_unreserved_hosts(const Situation& now, const Waiter& job) {
+  if (job.reserved_until_ms != now.world.time_ms) return false;
+  return !job.may_be_limited ||
+         absl::c_any_of(placements(now.world.without_tenants(), job), [&](const Placement& hosts) {
+           return now.rules.covers(now.world, job, hosts);
+         });
+}
+
 // Returns what the start takes from the job, or null.
 const char* broken_promise(const Situation& now, const Waiter& job, const OwedRoom& room,
                            const Tenant& started) {
@@ -161,8 +170,7 @@ void check_promises(const Situation& now, const Tenant& started, const Claimants
     if (job.job == started.job && job.queue == started.queue) break;
     if (job.job == started.job) continue;
     const std::optional<OwedRoom> room = room_owed_to(now, job, claimants);
-    if (!room ||
-        now.exempts(Exemption::kBehindReservation, job.reserved_until_ms != now.world.time_ms))
+    if (!room || now.exempts(Exemption::kBehindReservation, !has_unreserved_hosts(now, job)))
       continue;
     if (const char* const kind = broken_promise(now, job, *room, started))
       findings->push_back({kind, absl::StrCat("job ", started.id, " passes job ", job.id)});
