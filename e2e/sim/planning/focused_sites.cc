@@ -186,6 +186,41 @@ class FocusedSiteMaker : Dice {
     return std::move(site_);
   }
 
+  // Limits on several types leave a job only some mixes of a host's cards.
+  Site with_three_types_of_gpu() {
+    add_hosts(pick({1, 1, 2}));
+    for (HostAttrs& host : site_.hosts) {
+      host.cpus = 8;
+      host.gres.clear();
+      uint32_t card = 0;
+      for (const char* const name : {"gpu:a", "gpu:b", "gpu:c"}) {
+        Gres& type = host.gres.emplace_back(Gres{name, between(1, 2)});
+        while (type.indices.size() < type.count) type.indices.push_back(card++);
+      }
+    }
+    add_preemptible_queue();
+    add_account("a");
+    std::vector<Gres>& limits = site_.policies.front().association.max_gres;
+    for (const char* const name : {"gpu:a", "gpu:b", "gpu:c"})
+      if (one_in(2)) limits.push_back({name, pick({0, 1, 1, 2})});
+    add_account("b");
+    for (int64_t tick = 0; tick < 8; ++tick) {
+      const bool is_low = tick < 3 || one_in(3);
+      JobSpec& spec = add_job(tick, is_low ? 120 : 30);
+      spec.queue = is_low ? "low" : "mid";
+      spec.account = is_low ? "b" : "a";
+      constexpr const char* kOfLowJobs[] = {"gpu", "gpu:b", "gpu:c"};
+      const Gres gpus = is_low ? Gres{kOfLowJobs[below(3)], 1} : Gres{"gpu", between(1, 4)};
+      JobOptions options;
+      if (!is_low && one_in(4)) options.total_gpus = {gpus};
+      if (options.total_gpus.empty()) spec.gres = std::vector<Gres>{gpus};
+      spec.options = std::move(options);
+      give_grace_period(&spec);
+    }
+    choose_order();
+    return std::move(site_);
+  }
+
   // Hosts go out of service and return, also those of a reservation for a number of hosts.
   Site with_drained_hosts() {
     add_hosts(pick({3, 4}));
@@ -494,6 +529,7 @@ std::vector<Site> sites_of(uint64_t seed) {
   sites.push_back(generate_mixed_site(seed));
   if (seed % 8 == 6) sites.push_back(FocusedSiteMaker(seed).with_a_reservation());
   if (seed % 16 == 15) sites.push_back(FocusedSiteMaker(seed).with_a_scavenger());
+  if (seed % 8 == 2) sites.push_back(FocusedSiteMaker(seed).with_three_types_of_gpu());
   return sites;
 }
 

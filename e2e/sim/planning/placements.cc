@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -52,20 +53,31 @@ Vacancies vacancies_of(const World& world) {
   return all;
 }
 
-// The first free cards, up to the number that is asked for. `type`, unless empty, replaces "gpu".
-std::vector<Gres> cards_for(const Gres& asked, const std::string& type, const Machine& host,
+// The cards of a job that accepts any GPU. If both are empty, it gets the first free ones.
+struct CardChoice {
+  std::string type;              // of all
+  std::vector<std::string> mix;  // the type of each, sorted
+  friend bool operator<(const CardChoice& a, const CardChoice& b) {
+    return std::tie(a.type, a.mix) < std::tie(b.type, b.mix);
+  }
+};
+
+// The first free cards that suit the job, up to the number that is asked for.
+std::vector<Gres> cards_for(const Gres& asked, const CardChoice& choice, const Machine& host,
                             const Vacancy& left) {
   const bool shards = asked.name == "shard";
   if (shards && !host.has_shards) return {};
-  const std::string& wanted = shards || asked.name == "gpu" ? type : asked.name;
+  const std::string& wanted = shards || asked.name == "gpu" ? choice.type : asked.name;
   const auto fraction_ppm =
       static_cast<uint32_t>(shards ? asked.count * kOne / kShardsPerCard : asked.fraction_ppm);
   const size_t count = shards ? 1 : asked.count;
+  std::multiset<std::string> mix(choice.mix.begin(), choice.mix.end());
   std::vector<Gres> cards;
   for (uint32_t card = 0; card < host.cards && cards.size() < count; ++card) {
+    const std::string& type = host.card_types[card];
     if (left.cards_ppm[card] >= (fraction_ppm == 0 ? kOne : fraction_ppm) &&
-        (wanted.empty() || wanted == host.card_types[card]))
-      cards.push_back({host.card_types[card], 1, {card}, fraction_ppm});
+        (wanted.empty() || wanted == type) && (choice.mix.empty() || mix.extract(type)))
+      cards.push_back({type, 1, {card}, fraction_ppm});
   }
   return cards;
 }
@@ -97,7 +109,7 @@ bool is_allowed_on(const Search& search, const Machine& host) {
 }
 
 // The most that the host can give the job; Alloc::tasks is the number of tasks.
-std::optional<Alloc> share_of(const Search& search, const Machine& host, const std::string& type) {
+std::optional<Alloc> share_of(const Search& search, const Machine& host, const CardChoice& choice) {
   const JobSpec& spec = search.request.spec();
   if (!is_allowed_on(search, host)) return {};
   Vacancy left = search.vacancies.at(host.name);
@@ -113,16 +125,16 @@ std::optional<Alloc> share_of(const Search& search, const Machine& host, const s
   if (spec.options->tasks_per_host != 0)
     share.tasks = std::min<uint32_t>(share.tasks, spec.options->tasks_per_host);
   for (const Gres& asked : spec.gres) {
-    const std::vector<Gres> cards = cards_for(asked, type, host, left);
+    const std::vector<Gres> cards = cards_for(asked, choice, host, left);
     if (cards.size() < (asked.name == "shard" ? 1 : asked.count)) return {};
     share.gres.insert(share.gres.end(), cards.begin(), cards.end());
   }
   for (const Gres& total : spec.options->total_gpus) {
-    share.gres = cards_for(total, type, host, left);
+    share.gres = cards_for(total, choice, host, left);
     share.tasks = share.gres.size();
     if (const uint32_t each = spec.options->cpus_per_gpu; each != 0)
       share.tasks = std::min<uint32_t>(share.tasks, left.cpus / each);
-    if (share.tasks == 0) return {};
+    if (share.tasks == 0 || share.tasks < choice.mix.size()) return {};
   }
   return share;
 }
@@ -148,13 +160,24 @@ bool completes(const World& world, const JobSpec& spec, Placement* shares) {
   return more == 0;
 }
 
-// A job for any type gets the first cards of each host, or else only cards of one type.
-std::set<std::string> choices_of_type(const World& world) {
-  std::set<std::string> types = {""};
-  for (const Machine* const host : world.machines)
-    if (host->cards != 0 && host->card_types.front() != host->card_types.back())
-      types.insert(host->card_types.begin(), host->card_types.end());
-  return types;
+// All hosts of a job get the first cards, or cards of one type, or the same mix of types.
+std::set<CardChoice> choices_of_cards(const World& world, const JobSpec& spec) {
+  const std::vector<Gres>& asked =
+      spec.options->total_gpus.empty() ? spec.gres.get() : spec.options->total_gpus;
+  std::set<CardChoice> choices = {{}};
+  if (asked.empty()) return choices;
+  for (const Machine* const host : world.machines) {
+    if (host->cards == 0 || host->card_types.front() == host->card_types.back()) continue;
+    for (const std::string& type : host->card_types) choices.insert({type, {}});
+    for (uint32_t cards = 1; asked[0].name == "gpu" && cards < 1U << host->cards; ++cards) {
+      if (static_cast<uint32_t>(__builtin_popcount(cards)) != asked[0].count) continue;
+      std::vector<std::string> mix;
+      for (uint32_t card = 0; card < host->cards; ++card)
+        if ((cards >> card & 1) != 0) mix.push_back(host->card_types[card]);
+      if (mix.front() != mix.back()) choices.insert({"", std::move(mix)});
+    }
+  }
+  return choices;
 }
 
 void add_some_placements(const World& world, const JobSpec& spec, std::vector<Alloc> shares,
@@ -174,17 +197,18 @@ void add_some_placements(const World& world, const JobSpec& spec, std::vector<Al
   }
 }
 
-void add_placements(const Search& search, const std::string& type, std::vector<Placement>* all) {
+void add_placements(const Search& search, const CardChoice& choice, std::vector<Placement>* all) {
   const JobSpec& spec = search.request.spec();
   std::vector<Alloc> shares;
   for (const Machine* const host : search.world.machines)
-    if (std::optional<Alloc> share = share_of(search, *host, type))
+    if (std::optional<Alloc> share = share_of(search, *host, choice))
       shares.push_back(*std::move(share));
   if (shares.size() < spec.nodes) return;
   if (shares.size() > kMostCombinedHosts)
     return add_some_placements(search.world, spec, std::move(shares), all);
   const uint32_t dealt = dealt_count_of(spec);
-  const uint32_t most_hosts = dealt != 0 ? dealt : std::max(spec.nodes, spec.options->max_nodes);
+  uint32_t most_hosts = dealt != 0 ? dealt : std::max(spec.nodes, spec.options->max_nodes);
+  if (!choice.mix.empty() && !spec.options->total_gpus.empty()) most_hosts = 1;  // it is the total
   for (uint32_t chosen = 1; chosen < 1U << shares.size(); ++chosen) {
     const auto hosts = static_cast<uint32_t>(__builtin_popcount(chosen));
     if (hosts < spec.nodes || hosts > most_hosts) continue;
@@ -344,7 +368,8 @@ std::vector<Placement> placements(const World& world, const Request& request, in
   const Search search{world, request, vacancies_of(world),
                       plus(world.time_ms + delay_ms, request.limit_ms())};
   std::vector<Placement> all;
-  for (const std::string& type : choices_of_type(world)) add_placements(search, type, &all);
+  for (const CardChoice& choice : choices_of_cards(world, request.spec()))
+    add_placements(search, choice, &all);
   return all;
 }
 

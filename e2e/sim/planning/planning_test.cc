@@ -155,6 +155,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86031322, 3},  // another window covers the rest of an exclusive rack
       {86032861, 2},  // a job is ahead in the line only until its victim has left
       {86033430, 0},  // a limit leaves a job only a host that is reserved for others
+      {86011513, 2},  // a free card and one of a victim make a mix that the limit covers
+      {10, 4},  // only a mix that leaves out some of the first cards meets the limits
   });
 }
 

@@ -160,9 +160,17 @@ Where Where::with_allowance(std::shared_ptr<const Allowance> allowance) const {
   return limited;
 }
 
-Where Where::with_gpu_type(const std::string* type) const {
+// A job that deals out its GPUs can get a mix only if it gets all of them on one host.
+std::vector<const GpuChoice*> Where::gpu_choices(const Demand& asks) const {
+  if (!has_gpu_choices(asks)) return {};
+  if (!asks.deals_out_gpus()) return gpu_choices_->of(gpus_in(asks.need.gres));
+  return gpu_choices_->of(asks.nodes == 1 ? asks.gpus() : 0);
+}
+
+Where Where::with_gpu_choice(const Demand& asks, const GpuChoice* choice) const {
   Where typed = *this;
-  typed.gpu_type_ = type;
+  typed.gpu_choice_ = choice;
+  if (choice != nullptr && !choice->mix.empty() && asks.deals_out_gpus()) typed.most_hosts_ = 1;
   return typed;
 }
 
@@ -222,7 +230,7 @@ Where HostPool::where(const Demand& asks, const Judged* job, const Judged* queue
     shared_gpu_mix_ = std::move(mix);
   }
   where.gpu_mix_ = shared_gpu_mix_;
-  if (!mixed_gpu_types_.empty()) where.mixed_gpu_types_ = &mixed_gpu_types_;
+  if (!gpu_choices_.empty()) where.gpu_choices_ = &gpu_choices_;
   return where;
 }
 
@@ -432,10 +440,9 @@ void HostPool::put(const Host& host, uint32_t seen) {
   slot.has_guaranteed_gpus = has_any_of(guaranteed_gpu_types_, slot);
   for (size_t i = 0; is_other_kind && i < slot.total.gres.size(); ++i) {
     const std::string& name = slot.total.gres[i].name;
-    if (!is_gpu(name)) continue;
-    gpu_types_.insert(name);
-    if (name != "gpu" && slot.has_mixed_gpus()) mixed_gpu_types_.insert(name);
+    if (is_gpu(name)) gpu_types_.insert(name);
   }
+  if (is_other_kind && slot.has_mixed_gpus()) gpu_choices_.add_host(slot.total.gres);
   const auto chosen_by = [](const HostAttrs& a) {
     return std::tie(a.features, a.tmp_mb, a.cpus, a.sockets, a.cores, a.threads, a.version,
                     a.memory_mb, a.gres, a.lacks_container_runtime);

@@ -23,6 +23,7 @@
 #include "model/accounting/footprint.h"
 #include "model/types/host.h"
 #include "model/types/job.h"
+#include "scheduler/policy/hosts/gpu_choice.h"
 #include "scheduler/policy/hosts/gpu_mix.h"
 #include "scheduler/policy/hosts/host_reservation.h"
 #include "scheduler/policy/hosts/need.h"
@@ -113,7 +114,7 @@ struct Share {
   const HostSlot* host = nullptr;
   uint32_t tasks = 1;
   uint32_t part = 0;
-  const std::string* gpu_type = nullptr;  // that was chosen for a job that accepts any
+  const GpuChoice* gpu_choice = nullptr;  // for a job that accepts any GPU
 };
 
 // What is left of a job's limits and budgets.
@@ -153,11 +154,16 @@ class Where {
   // Null: the job's limits do not depend on the choice among these hosts.
   const Allowance* allowance() const { return allowance_.get(); }
   Where with_allowance(std::shared_ptr<const Allowance> allowance) const;
-  // The types that share a host with another type. Null: there are none.
-  const std::set<std::string>* mixed_gpu_types() const { return mixed_gpu_types_; }
+  // Whether some host has several types of GPU.
+  bool has_mixed_gpus() const { return gpu_choices_ != nullptr; }
+  // Whether the job can still be restricted to particular cards on such hosts, and the ways to.
+  bool has_gpu_choices(const Demand& asks) const {
+    return has_mixed_gpus() && asks.parts() == 0 && accepts_any_gpu(asks.need);
+  }
+  std::vector<const GpuChoice*> gpu_choices(const Demand& asks) const;
   // The one of them to which the job is restricted, or null.
-  const std::string* gpu_type() const { return gpu_type_; }
-  Where with_gpu_type(const std::string* type) const;
+  const GpuChoice* gpu_choice() const { return gpu_choice_; }
+  Where with_gpu_choice(const Demand& asks, const GpuChoice* choice) const;
 
   // The same, but only on the hosts for which `filter` is true.
   Where only(std::function<bool(const HostSlot&)> filter) const;
@@ -204,8 +210,8 @@ class Where {
   std::shared_ptr<const std::vector<std::vector<bool>>> ways_;
   const std::vector<bool>* way_ = nullptr;  // in ways_; null: any
   std::shared_ptr<const Allowance> allowance_;
-  const std::set<std::string>* mixed_gpu_types_ = nullptr;  // the pool's
-  const std::string* gpu_type_ = nullptr;
+  const GpuChoices* gpu_choices_ = nullptr;  // the pool's
+  const GpuChoice* gpu_choice_ = nullptr;
   uint32_t most_hosts_ = 0;
   bool is_packed_ = false;
 };
@@ -215,7 +221,7 @@ RackRules rack_rules(const Demand& asks, uint32_t hosts, int64_t time_ms, const 
 
 inline Need Demand::of(const Share& share) const {
   Need all = parts() == 0 ? of(share.tasks) : part(share.part).need;
-  if (share.gpu_type != nullptr) set_gpu_type(*share.gpu_type, &all.gres);
+  if (share.gpu_choice != nullptr) share.gpu_choice->apply_to(&all.gres);
   return all;
 }
 
@@ -336,7 +342,7 @@ class HostPool : public HostInventory {
   GpuMix gpu_mix_;
   FreeGpus free_gpus_ppm_;
   std::set<std::string> gpu_types_;  // that any host has had
-  std::set<std::string> mixed_gpu_types_;  // those of them that have shared a host
+  GpuChoices gpu_choices_;
   std::set<std::string> guaranteed_gpu_types_;
   std::map<std::string, uint64_t> prices_micros_;  // by host; none is 0
   bool gpu_jobs_seen_ = false;

@@ -105,11 +105,6 @@ bool accepts_any_gpu(const fit::HostNeed& need) {
   return any;
 }
 
-void set_gpu_type(const std::string& type, std::vector<Gres>* gres) {
-  for (Gres& each : *gres)
-    if (each.name == "gpu") each.name = type;
-}
-
 Demand demand_of(const JobSpec& spec, std::optional<Shape>* shape) {
   const JobOptions& more = spec.options.get();
   Demand out;
@@ -152,14 +147,18 @@ uint32_t Demand::tasks_of(const Alloc& alloc) const {
   return std::max(deals_gpus ? static_cast<uint32_t>(gpus_in(alloc.gres)) : alloc.tasks, 1U);
 }
 
-Demand Demand::with_gpu_type(const std::string& type) const {
+Demand Demand::with_gpu_choice(const GpuChoice& choice) const {
   Demand typed = *this;
-  set_gpu_type(type, &typed.need.gres);
-  if (shape() == nullptr) return typed;
+  choice.apply_to(&typed.need.gres);
+  if (shape() == nullptr || !choice.mix.empty()) return typed;  // a mix is not per task
   auto own = std::make_shared<Terms>(*terms);
-  set_gpu_type(type, &own->shape->gres);
+  choice.apply_to(&own->shape->gres);
   typed.terms = std::move(own);
   return typed;
+}
+
+bool Demand::deals_out_gpus() const {
+  return shape() != nullptr && shape()->tasks != 0 && gpus_in(shape()->gres) != 0;
 }
 
 Need Demand::vacancy() const {

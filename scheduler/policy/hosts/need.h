@@ -16,6 +16,7 @@
 #include "model/types/host_choice.h"
 #include "model/types/job.h"
 #include "model/types/daemon_release.h"
+#include "scheduler/policy/hosts/gpu_choice.h"
 #include "scheduler/policy/hosts/host_reservation.h"
 
 namespace xce::sched {
@@ -40,8 +41,6 @@ bool share_a_resource(const Need& a, const Need& b);
 
 // Whether it asks for GPUs, and accepts any type for all of them.
 bool accepts_any_gpu(const fit::HostNeed& need);
-// Restricts such a request to one type.
-void set_gpu_type(const std::string& type, std::vector<Gres>* gres);
 
 // Tasks that hosts may have unequal numbers of.
 struct Shape : fit::TaskNeed {
@@ -153,8 +152,10 @@ struct Demand {
   Demand in_equal_shares(uint32_t tasks, uint32_t hosts) const {
     return {of(tasks), hosts, nullptr, racks};
   }
-  // The same job, if accepts_any_gpu(need), with GPUs of one type.
-  Demand with_gpu_type(const std::string& type) const;
+  // The same job, if accepts_any_gpu(need), with these cards.
+  Demand with_gpu_choice(const GpuChoice& choice) const;
+  // Whether the number of its GPUs on a host depends on the tasks that the host gets.
+  bool deals_out_gpus() const;
   // What each host of its racks must offer, if it has them to itself.
   Need vacancy() const;
   // How many of its tasks a host has room for, as has_room. Without a shape: need.tasks or 0.

@@ -67,7 +67,7 @@ class CoveredSearch {
       if (shape != nullptr) offer.tasks = std::min(offer.tasks, std::max(shape->tasks, 1U));
       offer.wanted = shape != nullptr && where.wants(*offer.host);
       const uint32_t units = shape != nullptr ? offer.tasks : 1;
-      const double load = allowance_.load_of({offer.host, offer.tasks, part, where.gpu_type()});
+      const double load = allowance_.load_of({offer.host, offer.tasks, part, where.gpu_choice()});
       std::string resources;
       for (const Gres& gres : offer.host->total.gres) resources.append(gres.name).push_back(',');
       options_.push_back({offer, part, units, load / units, std::move(resources)});
@@ -136,7 +136,7 @@ class CoveredSearch {
         std::vector<Share> hosts = taken;
         for (size_t i = 0; i < count; ++i) {
           const Offer& offer = options_[places[i]].offer;
-          hosts.push_back({offer.host, offer.tasks, 0, where_.gpu_type()});
+          hosts.push_back({offer.host, offer.tasks, 0, where_.gpu_choice()});
         }
         if (allowance_.looks != nullptr) *allowance_.looks += hosts.size();
         return hosts;

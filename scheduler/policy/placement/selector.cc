@@ -59,7 +59,7 @@ class Search {
     const Offers taken = asks_.shape() == nullptr ? take_equal(asks_) : take_shaped();
     selection.hosts.reserve(taken.size());
     for (const Offer& offer : taken) {
-      selection.hosts.push_back({offer.host, offer.tasks, 0, where_.gpu_type()});
+      selection.hosts.push_back({offer.host, offer.tasks, 0, where_.gpu_choice()});
       selection.cost = std::max(selection.cost, offer.cost);
     }
     for (size_t i = 0; !vacant_.empty() && i < taken.size(); ++i) {
@@ -292,12 +292,11 @@ bool is_within_allowance(const Where& where, const Selection& found) {
 }
 
 // A host with several types of GPU gives a job the first ones, unless the job names a type.
-Selection select_by_gpu_type(const Demand& asks, const Where& where, const Supply& supply) {
-  if (where.mixed_gpu_types() == nullptr || asks.parts() != 0 || !accepts_any_gpu(asks.need))
-    return {};
+Selection select_by_gpu_choice(const Demand& asks, const Where& where, const Supply& supply) {
   Selection best;
-  for (const std::string& type : *where.mixed_gpu_types()) {
-    Selection found = select_hosts(asks.with_gpu_type(type), where.with_gpu_type(&type), supply);
+  for (const GpuChoice* const choice : where.gpu_choices(asks)) {
+    Selection found =
+        select_hosts(asks.with_gpu_choice(*choice), where.with_gpu_choice(asks, choice), supply);
     if (is_within_allowance(where, found) && is_better_than(found, best)) best = std::move(found);
     if (cannot_be_beaten(best)) break;
   }
@@ -329,7 +328,7 @@ Selection select_hosts(const Demand& asks, const Where& where, const Supply& sup
   if (best.hosts.empty() || is_within_allowance(where, best)) return best;
   Selection covered = select_covered(asks, unlimited, supply, *where.allowance());
   if (covered.hosts.empty() || expense_of(best) < expense_of(covered)) {
-    Selection typed = select_by_gpu_type(asks, where, supply);
+    Selection typed = select_by_gpu_choice(asks, where, supply);
     if (is_better_than(typed, covered)) covered = std::move(typed);
   }
   return covered.hosts.empty() ? best : covered;
@@ -359,7 +358,7 @@ Selection select_free(const HostPool& pool, const Demand& asks, const Where& whe
     has_other_cards = has_other_cards || (!may && host.has_mixed_gpus());
     return may;
   };
-  const Permits asked = where.mixed_gpu_types() != nullptr ? Permits(noting) : Permits();
+  const Permits asked = where.has_mixed_gpus() ? Permits(noting) : Permits();
   const auto offers = [&](const Demand& part, const Where& way, size_t best) {
     return offers_now(pool, part, way, best, asked ? asked : permits, &looked);
   };
@@ -367,7 +366,7 @@ Selection select_free(const HostPool& pool, const Demand& asks, const Where& whe
   supply.equal_first = true;
   Selection selection = select_hosts(asks, where, supply);
   if (selection.hosts.empty() && has_other_cards)
-    selection = select_by_gpu_type(asks, where, supply);
+    selection = select_by_gpu_choice(asks, where, supply);
   if (looks != nullptr) *looks += looked;
   return selection;
 }
@@ -419,7 +418,7 @@ std::vector<Share> select_fewer(const Demand& asks, const Where& where, int64_t 
   Supply supply{offers, now_ms};
   supply.all_idle = true;
   supply.most_hosts = std::max(count, 1U);
-  return select_hosts(asks, where.with_gpu_type(hosts.front().gpu_type), supply).hosts;
+  return select_hosts(asks, where.with_gpu_choice(asks, hosts.front().gpu_choice), supply).hosts;
 }
 
 }  // namespace xce::sched

@@ -86,10 +86,8 @@ LaterRoom::Answer LaterRoom::within_limits(const Candidate& job, const Where& wh
       best = std::move(other);
     }
   };
-  if (where.mixed_gpu_types() != nullptr && key.parts() == 0 && accepts_any_gpu(key.need)) {
-    for (const std::string& type : *where.mixed_gpu_types()) {
-      consider(first_way(job, key.with_gpu_type(type), where.with_gpu_type(&type)));
-    }
+  for (const GpuChoice* const choice : where.gpu_choices(key)) {
+    consider(first_way(job, key.with_gpu_choice(*choice), where.with_gpu_choice(key, choice)));
   }
   IdleCluster idle;
   idle.has_reservations = false;

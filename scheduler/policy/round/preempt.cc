@@ -57,13 +57,15 @@ std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& wh
                                              Proposal way) {
   way.start_ms = vacated_ms(view_.rules(), way);
   if (holds(job, where, way)) return way;
-  // A booking does not say which type of GPU was chosen for the job.
-  if (where.mixed_gpu_types() == nullptr || job.key->parts() != 0 ||
-      !accepts_any_gpu(job.key->need))
-    return std::nullopt;
-  for (const std::string& type : *where.mixed_gpu_types()) {
-    for (Share& share : way.hosts.hosts) share.gpu_type = &type;
-    if (holds(job, where, way)) return way;
+  // A booking does not say which cards were chosen for the job.
+  const ClassKey& key = *job.key;
+  for (const GpuChoice* const choice : where.gpu_choices(key)) {
+    bool suits = true;
+    for (Share& share : way.hosts.hosts) {
+      share.gpu_choice = choice;
+      suits = suits && choice->suits(gpus_in(key.of(share.tasks).gres));
+    }
+    if (suits && holds(job, where, way)) return way;
   }
   return std::nullopt;
 }

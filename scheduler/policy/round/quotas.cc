@@ -347,14 +347,9 @@ bool limits_an_amount(const View& view, const ClassKey& key) {
   return limits;
 }
 
-// Whether the type of the job's GPUs can still be chosen on a host that has several.
-bool chooses_gpu_type(const ClassKey& key, const Where& where) {
-  return where.mixed_gpu_types() != nullptr && key.parts() == 0 && accepts_any_gpu(key.need);
-}
-
 Where within_limits(const View& view, const ClassKey& key, const Where& where, size_t* looks,
                     const UseOfHolder& used = {}) {
-  const bool by_type = chooses_gpu_type(key, where);
+  const bool by_type = where.has_gpu_choices(key);
   const auto verdicts =
       std::make_shared<std::map<std::tuple<uint32_t, uint32_t, uint32_t>, bool>>();
   const auto is_within = [&view, &key, looks, used, by_type, verdicts](const HostSlot& host,
@@ -442,7 +437,7 @@ Where under_limits(const View& view, const ClassKey& key, const Where& where, si
   Where some = by_host ? within_limits(view, key, where, looks, used) : where;
   const bool has_choices = key.shape() != nullptr
                                ? limits_an_amount(view, key)
-                               : by_host && (key.nodes > 1 || chooses_gpu_type(key, where));
+                               : by_host && (key.nodes > 1 || where.has_gpu_choices(key));
   return has_choices ? some.with_allowance(allowance_of(view, key, used, looks)) : some;
 }
 

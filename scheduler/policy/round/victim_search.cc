@@ -196,25 +196,35 @@ std::optional<Victims> VictimSearch::for_demand(const Demand& demand, const Wher
   return found;
 }
 
+std::optional<Victims> VictimSearch::with_cheapest_cards(const Where& where,
+                                                         const RoomPermits& permits,
+                                                         const Spared& spared) {
+  const ClassKey& key = *job_.key;
+  const auto cost = [](const Victims& some) { return std::pair(some.hosts.cost, some.jobs.size()); };
+  std::optional<Victims> best;
+  for (const GpuChoice* const choice : where.gpu_choices(key)) {
+    std::optional<Victims> found = for_demand(key.with_gpu_choice(*choice),
+                                              where.with_gpu_choice(key, choice), permits, spared);
+    if (found && (!best || cost(*found) < cost(*best))) best = std::move(found);
+  }
+  return best;
+}
+
 std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPermits& permits,
                                               const Spared& spared) {
   const ClassKey& key = *job_.key;
   std::optional<Victims> found = for_demand(key, where, permits, spared);
-  if (!found || where.mixed_gpu_types() == nullptr ||
+  if (!found || !where.has_mixed_gpus() ||
       are_freed_cards_covered(context_.view, key, found->hosts.hosts,
                               {context_.claims, job_.id, time_ms_, until_ms_, found->jobs},
                               context_.used))
     return found;
   const std::vector<const JobRecord*> cheapest = found->jobs;
-  if (key.parts() == 0 && accepts_any_gpu(key.need)) {
-    for (const std::string& type : *where.mixed_gpu_types()) {
-      found = for_demand(key.with_gpu_type(type), where.with_gpu_type(&type), permits, spared);
-      if (found) return found;
-    }
-  }
+  found = with_cheapest_cards(where, permits, spared);
+  if (found) return found;
   const auto has_one_type = [](const HostSlot& host) { return !host.has_mixed_gpus(); };
   found = for_demand(key, where.only(has_one_type), permits, spared);
-  // Other victims may free a mix of cards that the limits cover.
+  // With other victims, each host may give a mix of its own that the limits cover.
   for (size_t i = 0; !found && i < cheapest.size() && offers_ <= most_offers_; ++i) {
     Spared more = spared;
     more.jobs.insert(cheapest[i]->id);
@@ -261,14 +271,14 @@ Victims VictimSearch::with_fewest(const Where& where, const RoomPermits& permits
 }
 
 // Each host has only victims that it needs, but a victim may also make room on other hosts, and
-// other hosts may need none. A mix of cards may need fewer victims than cards of one type.
+// other hosts may need none. Other cards may need fewer victims, too.
 Victims VictimSearch::without_needless(const Where& where, const RoomPermits& permits,
                                        Victims found) {
   const auto is_wide = [](const JobRecord* job) { return job->footprint().size() > 1; };
   const bool prefers_racks = where.network() != nullptr && found.hosts.hosts.size() > 1;
   if (found.jobs.size() < 2 ||
       (job_.key->has_equal_shares() && !prefers_racks && !where.binds_racks(*job_.key) &&
-       where.mixed_gpu_types() == nullptr &&
+       !where.has_mixed_gpus() &&
        std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
     return found;
   if (found.jobs.size() > kMostVictimsToSpare)

@@ -74,6 +74,8 @@ class VictimSearch {
                  const RoomPermits& permits);
   std::optional<Victims> for_demand(const Demand& demand, const Where& where,
                                     const RoomPermits& permits, const Spared& spared);
+  std::optional<Victims> with_cheapest_cards(const Where& where, const RoomPermits& permits,
+                                             const Spared& spared);
   std::optional<Victims> on_hosts(const Where& where, const RoomPermits& permits,
                                   const Spared& spared);
   std::optional<Victims> with_only(const Where& where, const RoomPermits& permits,
