@@ -52,8 +52,20 @@ Loss VictimSearch::loss_of(const JobRecord& victim) const {
 Room::LossOf VictimSearch::losses(const Spared& spared) {
   return [this, &spared](const JobRecord& victim) -> std::optional<Loss> {
     if (spared.spares(victim) || !may_preempt(victim)) return std::nullopt;
-    return loss_of(victim);
+    const Loss loss = loss_of(victim);
+    const Level level(loss.queue_priority, loss.harm);
+    lowest_level_ = std::min(lowest_level_, level);
+    return spared.from_level && level >= *spared.from_level ? std::nullopt : std::optional(loss);
   };
+}
+
+VictimSearch::Level VictimSearch::highest_level(const Victims& victims) const {
+  Level highest(INT32_MIN, 0);
+  for (const JobRecord* const job : victims.jobs) {
+    const Loss loss = loss_of(*job);
+    highest = std::max(highest, Level(loss.queue_priority, loss.harm));
+  }
+  return highest;
 }
 
 template <typename Attempt>
@@ -309,6 +321,16 @@ std::optional<Victims> VictimSearch::run(const Where& where, const RoomPermits& 
   }
   std::optional<Victims> found = without_protected({}, /*of_one_host=*/false, attempt);
   if (!found) return found;
+  // A host is priced for all the tasks that it could take, and limits outrank that price. Fewer
+  // tasks or other hosts may need only cheaper victims.
+  const bool is_priced_exactly = job_.key->has_equal_shares() && where.allowance() == nullptr;
+  while (!is_priced_exactly && highest_level(*found) > lowest_level_) {
+    Spared higher;
+    higher.from_level = highest_level(*found);
+    std::optional<Victims> lower = without_protected(higher, /*of_one_host=*/false, attempt);
+    if (!lower) break;
+    found = std::move(lower);
+  }
   // Fewer racks are not worth more victims. Too many to spare one by one may still be needless.
   if (found->jobs.size() > kMostVictimsToSpare && where.network() != nullptr &&
       !where.binds_racks(*job_.key)) {

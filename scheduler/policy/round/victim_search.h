@@ -51,15 +51,19 @@ class VictimSearch {
   std::set<int64_t> take_protected_until_ms() { return std::move(protected_until_ms_); }
 
  private:
+  // The queue's priority and the harm of a victim, which count before its lost work.
+  using Level = std::pair<int32_t, int64_t>;
+
   struct Spared {
     bool spares(const JobRecord& job) const;
-    auto tied() const { return std::tie(jobs, accounts, all, except); }
+    auto tied() const { return std::tie(jobs, accounts, all, except, from_level); }
     friend bool operator<(const Spared& a, const Spared& b) { return a.tied() < b.tied(); }
 
     std::set<JobId> jobs;
     std::set<NameId> accounts;
     bool all = false;
     std::set<JobId> except;  // from `accounts` and `all`
+    std::optional<Level> from_level;  // applied by losses()
   };
 
   template <typename Attempt>
@@ -67,6 +71,7 @@ class VictimSearch {
                                            const Attempt& attempt);
   bool may_preempt(const JobRecord& victim);
   Loss loss_of(const JobRecord& victim) const;
+  Level highest_level(const Victims& victims) const;
   Room::LossOf losses(const Spared& spared);
   std::optional<Victims> on_host(const Room& room, const Need& need, const Spared& spared);
   int64_t cost_of(const HostSlot& host, const Victims& victims, uint32_t tasks);
@@ -88,6 +93,7 @@ class VictimSearch {
   const int64_t time_ms_, until_ms_;
   const size_t most_offers_;
   size_t offers_ = 0;
+  Level lowest_level_{INT32_MAX, 0};  // of the possible victims that it has seen
   // Whether the job has a right to jobs of a queue, QOS and account, with and without GPUs.
   std::map<std::tuple<NameId, NameId, NameId, bool>, bool> rights_;
   std::set<int64_t> protected_until_ms_;
