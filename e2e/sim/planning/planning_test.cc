@@ -158,6 +158,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86011513, 2},  // a free card and one of a victim make a mix that the limit covers
       {10, 4},  // only a mix that leaves out some of the first cards meets the limits
       {86031861, 3},  // a host takes some tasks without the victim of a higher queue
+      {86032351, 3},  // a promise needs both a victim and a license that is in use
   });
 }
 

@@ -43,7 +43,8 @@ bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& 
     };
     return is_permitted(*job.key, way.hosts, allowed, has_room) ? way.hosts : Selection();
   };
-  return !schedule_.fit(job, where, {select, way.time_ms, way.start_ms}).refusal &&
+  const Source source{select, way.time_ms, way.start_ms, Source::kNone, awaits_licenses_};
+  return !schedule_.fit(job, where, source).refusal &&
          are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
                                  {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
                                  schedule_.kept_quotas().use_beside(job));
@@ -93,7 +94,8 @@ std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& wh
   // The job starts only after the grace periods of its victims, which are not known beforehand.
   constexpr int kMostSearches = 3;
   for (int i = 0; i < kMostSearches; ++i) {
-    Fit fit = schedule_.fit(job, where, {search, time_ms, way.start_ms});
+    Fit fit =
+        schedule_.fit(job, where, {search, time_ms, way.start_ms, Source::kNone, awaits_licenses_});
     obstacles->refusal = fit.refusal.rule;
     if (fit.refusal) break;
     way.hosts = std::move(fit.selection);
@@ -141,8 +143,16 @@ std::optional<Proposal> RoomMaker::propose_before(const Candidate& job, const Wh
   }
   if (times_ms.empty()) return std::nullopt;
   times_ms.insert(last_ms);
+  if (job.key->licenses() != nullptr) {
+    for (const auto& [id, hold] : view_.hosts().licenses().holds) {
+      if (hold.ends_ms > now_ms_ && hold.ends_ms < before_ms) times_ms.insert(hold.ends_ms);
+    }
+  }
   offers_of_others_ = offers_;
-  return propose_later(job, where, std::move(times_ms));
+  awaits_licenses_ = true;
+  std::optional<Proposal> way = propose_later(job, where, std::move(times_ms));
+  awaits_licenses_ = false;
+  return way;
 }
 
 Failures& RoomMaker::failures_of(const Candidate& job) {

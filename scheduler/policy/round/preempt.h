@@ -64,6 +64,7 @@ class RoomMaker {
   // What has found no way with the same rights: by the account, its claim, the QOS and the queue.
   std::map<std::tuple<NameId, NameId, NameId, Precedence>, Failures> failures_;
   size_t offers_ = 0, offers_of_others_ = 0;
+  bool awaits_licenses_ = false;  // during propose_before()
 };
 
 }  // namespace xce::sched

@@ -12,6 +12,14 @@
 namespace xce::sched {
 namespace {
 
+bool are_released_by(const HostSlot& licenses, const Need& need, int64_t time_ms) {
+  Amounts free = licenses.total;
+  for (const auto& [id, hold] : licenses.holds) {
+    if (hold.ends_ms == 0 || hold.ends_ms > time_ms) free.take(hold.alloc);
+  }
+  return free.fits(need);
+}
+
 // Hosts can join an exclusive rack after it was booked.
 void add_rest_of_racks(const HostPool& pool, std::vector<const HostSlot*>* vacated) {
   if (vacated->empty()) return;
@@ -50,10 +58,14 @@ Refusal Schedule::check_licenses(const Candidate& job, const Source& source, int
   const Need* const licenses = job.key->licenses();
   if (licenses == nullptr || source.wait == Source::kUnknown) return {};
   const HostSlot& all = view_.hosts().licenses();
-  const bool needs_free_ones = source.wait == Source::kNone;
-  if (needs_free_ones && !all.fits_now(*licenses)) return {Refusal::kLicenses};
+  const bool waits = source.wait != Source::kNone;
+  const bool needs_free_ones = !waits && all.fits_now(*licenses);
+  if (!waits && !needs_free_ones &&
+      !(source.awaits_licenses && are_released_by(all, *licenses, *source.taken_ms))) {
+    return {Refusal::kLicenses};
+  }
   if (!settle_promises()) return {Refusal::kHosts};
-  JobId blocker = needs_free_ones ? promises_.keeper_of_licenses(job) : 0;
+  JobId blocker = waits ? 0 : promises_.keeper_of_licenses(job);
   if (blocker == 0 && !claims_.on(all).empty()) {
     looks_ += all.holds.size();
     const int64_t from_ms = needs_free_ones ? now_ms_ : source.start_ms;

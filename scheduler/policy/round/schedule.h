@@ -42,6 +42,7 @@ struct Source {
     kEnds,     // for the time limits of running jobs
     kUnknown,  // for jobs without one, so only the limits can be checked
   } wait = kNone;
+  bool awaits_licenses = false;  // with kNone: it counts on those that are released by taken_ms
 };
 
 class Schedule {
