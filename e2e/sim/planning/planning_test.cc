@@ -159,6 +159,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {10, 4},  // only a mix that leaves out some of the first cards meets the limits
       {86031861, 3},  // a host takes some tasks without the victim of a higher queue
       {86032351, 3},  // a promise needs both a victim and a license that is in use
+      {86032159, 3},  // an exclusive rack would block an awaited reservation
   });
 }
 

@@ -423,9 +423,19 @@ class Round {
           is_reservation_member(*kept, job.key->need.owner))
         avoided.insert(kept);
     if (avoided.empty()) return schedule_.fit_now(job, where);
-    Fit fit = schedule_.fit_now(job, where.only([&avoided](const HostSlot& host) {
-      return std::none_of(host.kept.begin(), host.kept.end(),
-                          [&](const auto& kept) { return avoided.count(kept.get()) != 0; });
+    const auto is_avoided = [&avoided](const HostSlot& host) {
+      return std::any_of(host.kept.begin(), host.kept.end(),
+                         [&](const auto& kept) { return avoided.count(kept.get()) != 0; });
+    };
+    std::set<uint32_t> racks;  // in which the job would block such a host
+    if (job.key->racks.exclusive) {
+      schedule_.looks() += view_.hosts().hosts().size();
+      for (const auto& [name, host] : view_.hosts().hosts()) {
+        if (host.usable() && is_avoided(host)) racks.insert(host.rack);
+      }
+    }
+    Fit fit = schedule_.fit_now(job, where.only([&](const HostSlot& host) {
+      return !is_avoided(host) && racks.count(host.rack) == 0;
     }));
     return fit.refusal ? schedule_.fit_now(job, where) : fit;
   }
