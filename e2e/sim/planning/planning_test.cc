@@ -160,6 +160,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86031861, 3},  // a host takes some tasks without the victim of a higher queue
       {86032351, 3},  // a promise needs both a victim and a license that is in use
       {86032159, 3},  // an exclusive rack would block an awaited reservation
+      {86032447, 3},  // a job no longer needs the host that is booting for it
   });
 }
 

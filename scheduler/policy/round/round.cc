@@ -452,9 +452,13 @@ class Round {
       const Host* const of_pool = view_.pool_hosts().find(host.name);
       return is_booked(host) || of_pool == nullptr || !of_pool->instance_of_pool->starting();
     };
+    const auto is_of_pool = [this](const Share& share) {
+      return view_.pool_hosts().find(share.host->name) != nullptr;
+    };
     Fit fit = schedule_.fit_now(job, where.only(is_booked));
-    if (fit.refusal) fit = schedule_.fit_now(job, where.only(is_booked_or_up));
-    return fit.refusal ? schedule_.fit_now(job, where) : fit;
+    if (std::any_of(fit.selection.hosts.begin(), fit.selection.hosts.end(), is_of_pool)) return fit;
+    fit = fit_beside_reservations(job, where.only(is_booked_or_up));
+    return fit.refusal ? fit_beside_reservations(job, where) : fit;
   }
 
   // The job keeps its room until those hosts have joined or are unreachable.
