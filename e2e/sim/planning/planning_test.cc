@@ -161,6 +161,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86032351, 3},  // a promise needs both a victim and a license that is in use
       {86032159, 3},  // an exclusive rack would block an awaited reservation
       {86032447, 3},  // a job no longer needs the host that is booting for it
+      {86030104, 4},  // a host becomes free while the others of a job boot
+      {390, 3},  // a pool's plan has given a job's free host to a later one
   });
 }
 

@@ -364,7 +364,7 @@ class Round {
     if (room.rule != Refusal::kRoomIsMade) {
       const auto booking = view_.pool_bookings().find(job.id);
       if (!room && booking != view_.pool_bookings().end() && booking->second.queue == job.key->queue) {
-        schedule_.claim_with_pool(job, booking->second);
+        schedule_.claim_with_pool(job, where, booking->second);
         follows = true;
       }
       const bool is_booked = follows;
@@ -404,14 +404,7 @@ class Round {
   bool awaits_later_pool(JobId id) const {
     if (!limits_.starts_preemptors) return false;
     const auto booking = view_.pool_bookings().find(id);
-    if (booking == view_.pool_bookings().end()) return false;
-    const auto is_to_come = [this](const auto& booked) {
-      const Host* const host = view_.pool_hosts().find(booked.first);
-      const auto slot = view_.hosts().hosts().find(booked.first);
-      return host != nullptr && host->instance_of_pool->starting() && !host->drained &&
-             (slot == view_.hosts().hosts().end() || !slot->second.usable());
-    };
-    return std::any_of(booking->second.hosts.begin(), booking->second.hosts.end(), is_to_come);
+    return booking != view_.pool_bookings().end() && starting_hosts_in(view_, booking->second) != 0;
   }
 
   // The users of a reservation leave its hosts to the jobs that wait for it, if they can.

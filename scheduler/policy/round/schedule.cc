@@ -8,6 +8,7 @@
 #include "scheduler/policy/round/allowance.h"
 #include "scheduler/policy/round/freed_cards.h"
 #include "scheduler/policy/round/idle_cluster.h"
+#include "scheduler/policy/round/substitutes.h"
 
 namespace xce::sched {
 namespace {
@@ -274,12 +275,34 @@ void Schedule::claim_later(const Candidate& job, const Where& where, const Propo
   if (way.start_ms != kNever) promised_limits_.add(job, where, way.hosts, way.time_ms);
 }
 
-void Schedule::claim_with_pool(const Candidate& job, const Booking& booking) {
+std::optional<Selection> Schedule::free_substitutes(const Candidate& job, const Where& where,
+                                                    const Selection& booked) {
+  const ClassKey& key = *job.key;
+  const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
+  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
+    return !is_reserved(host, need, {}, until_ms);
+  };
+  const auto is_unclaimed = [&](const HostSlot& host, const Need& need) {
+    return settle_promises() &&
+           blocker_on(job, {}, host, need, view_.latest_end_ms(key, now_ms_)) == 0;
+  };
+  return with_free_substitutes(view_.hosts(), key, where, booked, is_unreserved, is_unclaimed,
+                               &looks_);
+}
+
+void Schedule::claim_with_pool(const Candidate& job, const Where& where, const Booking& booking) {
   const ClassKey& key = *job.key;
   bool all = true;
-  const Selection hosts = hosts_of(view_, key, booking, &all);
+  Selection hosts = hosts_of(view_, key, booking, &all);
+  bool waits_for_ends = booking.waits_for_ends;
+  if (!all && hosts.hosts.size() + starting_hosts_in(view_, booking) == booking.hosts.size()) {
+    if (std::optional<Selection> free = free_substitutes(job, where, hosts)) {
+      hosts = *std::move(free);
+      waits_for_ends = false;
+    }
+  }
   int64_t from_ms = now_ms_;
-  for (size_t i = 0; booking.waits_for_ends && i < hosts.hosts.size(); ++i) {
+  for (size_t i = 0; waits_for_ends && i < hosts.hosts.size(); ++i) {
     const Share& share = hosts.hosts[i];
     from_ms =
         std::max(from_ms, earliest_on(*share.host, key.of(share), now_ms_, view_.duration_ms(key)));
@@ -342,6 +365,16 @@ Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking
     if (const HostSlot* const host = usable(name)) hosts.vacated.push_back(host);
   add_rest_of_racks(view.hosts(), &hosts.vacated);
   return hosts;
+}
+
+size_t starting_hosts_in(const View& view, const Booking& booking) {
+  const auto is_to_come = [&view](const auto& booked) {
+    const Host* const host = view.pool_hosts().find(booked.first);
+    const auto slot = view.hosts().hosts().find(booked.first);
+    return host != nullptr && host->instance_of_pool->starting() && !host->drained &&
+           (slot == view.hosts().hosts().end() || !slot->second.usable());
+  };
+  return std::count_if(booking.hosts.begin(), booking.hosts.end(), is_to_come);
 }
 
 Booking booking_of(const ClassKey& key, const Selection& hosts) {

@@ -76,7 +76,7 @@ class Schedule {
   // The same for a promise.
   void claim_later(const Candidate& job, const Where& where, const Proposal& way);
   // The job also needs these hosts of the cluster, while a pool starts others for it.
-  void claim_with_pool(const Candidate& job, const Booking& booking);
+  void claim_with_pool(const Candidate& job, const Where& where, const Booking& booking);
   // The job waits for hosts or licenses. True: the next job of its class should get a place too.
   bool promise(const Candidate& job, const Where& where);
   // Makes the promises that fit() would make when it needs them. False: the round is paused.
@@ -112,6 +112,8 @@ class Schedule {
  private:
   Fit fit_anywhere(const Candidate& job, const Where& where, const Source& source);
   Fit fit_beside_kept_parts(const Candidate& job, const Where& where, const Source& source);
+  std::optional<Selection> free_substitutes(const Candidate& job, const Where& where,
+                                            const Selection& booked);
   void note_futile_looks(size_t looks);
   void close_for(const Candidate& job, const Where& where);
   Refusal check_licenses(const Candidate& job, const Source& source, int64_t ends_ms);
@@ -156,6 +158,8 @@ Fit fit_on_joined_hosts(const View& view, const Where& where, const FitOn& fit) 
 
 // The hosts of a booking that are usable. `all` becomes false if some are not.
 Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking, bool* all);
+// The number of the others that a pool is starting.
+size_t starting_hosts_in(const View& view, const Booking& booking);
 Booking booking_of(const ClassKey& key, const Selection& hosts);
 // The numbers of the hosts, including the vacated ones, and `where` narrowed to such numbers.
 std::vector<uint32_t> numbers_of(const Selection& hosts);

@@ -1,0 +1,70 @@
+#include "scheduler/policy/round/substitutes.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <vector>
+
+namespace xce::sched {
+namespace {
+
+// Whether the job's rules for hosts and racks still hold if the share moves to that host.
+bool can_move(const Demand& asks, const Where& where, const Share& share, const HostSlot& host) {
+  if (where.wants(*share.host) || (where.binds_racks(asks) && host.rack != share.host->rack)) {
+    return false;
+  }
+  if (asks.parts() != 0) return where.of_part(share.part).allows(host);
+  bool is_allowed = where.allows(host);
+  where.each_way([&](const Where& way) {
+    is_allowed = is_allowed && (way.allows(host) || !way.allows(*share.host));
+  });
+  return is_allowed;
+}
+
+bool is_preferred(const HostSlot* a, const HostSlot* b) {
+  return std::tie(a->price_micros, a->extra_weight, a->free.cpus) <
+         std::tie(b->price_micros, b->extra_weight, b->free.cpus);
+}
+
+}  // namespace
+
+std::optional<Selection> with_free_substitutes(const HostPool& pool, const Demand& asks,
+                                               const Where& where, Selection booked,
+                                               const Permits& is_unreserved, const Permits& permits,
+                                               size_t* looks) {
+  const auto has_room = [&](const HostSlot& host, const Need& need) {
+    return host.fits_now(need) && is_unreserved(host, need);
+  };
+  std::vector<Share*> busy;
+  std::set<const HostSlot*> kept;
+  for (Share& share : booked.hosts) {
+    if (has_room(*share.host, asks.of(share))) {
+      kept.insert(share.host);
+    } else {
+      busy.push_back(&share);
+    }
+  }
+  // Exclusive racks and contiguous hosts cannot be replaced one by one.
+  if (busy.empty() || asks.racks.exclusive || (asks.shape() != nullptr && asks.shape()->contiguous)) {
+    return std::nullopt;
+  }
+  std::vector<const HostSlot*> others;
+  for (const auto& [name, host] : pool.hosts()) {
+    if (host.usable() && host.free.cpus != 0 && kept.count(&host) == 0) others.push_back(&host);
+  }
+  *looks += pool.hosts().size();
+  std::stable_sort(others.begin(), others.end(), is_preferred);
+  for (Share* const share : busy) {
+    const Need need = asks.of(*share);
+    const auto other = std::find_if(others.begin(), others.end(), [&](const HostSlot* host) {
+      ++*looks;
+      return has_room(*host, need) && can_move(asks, where, *share, *host) && permits(*host, need);
+    });
+    if (other == others.end()) return std::nullopt;
+    share->host = *other;
+    others.erase(other);
+  }
+  return booked;
+}
+
+}  // namespace xce::sched
