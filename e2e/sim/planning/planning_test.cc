@@ -163,6 +163,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86032447, 3},  // a job no longer needs the host that is booting for it
       {86030104, 4},  // a host becomes free while the others of a job boot
       {390, 3},  // a pool's plan has given a job's free host to a later one
+      {86033777, 3},  // a job that became eligible late has a lower ID than one of its kind
   });
 }
 

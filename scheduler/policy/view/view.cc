@@ -42,7 +42,7 @@ void View::set_order(const OrderSettings& order) {
     jobs_.count_again();
     for (const auto& [line, heads] : ready().lines()) heads.bounds.reset();
   }
-  if (ready().size() == 0) jobs_.waiting().set_by_age(order.weights.age != 0);
+  if (ready().size() == 0) jobs_.waiting().set_by_age(order.weights.age != 0 || order.smallest_first);
 }
 
 void View::put_job(const Job& job) {
