@@ -164,6 +164,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86030104, 4},  // a host becomes free while the others of a job boot
       {390, 3},  // a pool's plan has given a job's free host to a later one
       {86033777, 3},  // a job that became eligible late has a lower ID than one of its kind
+      {86034206, 0},  // an overdue job is within its guarantee in only one of its queues
   });
 }
 

@@ -101,8 +101,9 @@ Claim Ranking::claim_to_preempt(const ClassKey& key, JobId id, int64_t eligible_
 
 bool Ranking::is_kept_from(const Guarantee& guarantee, const Standing& plain,
                            Arrival arrival) const {
-  const std::optional<Place>& keeper = keeper_of(guarantee);
-  return keeper && *keeper < Place(plain, arrival);
+  const auto& [first, of_first] = keepers_of(guarantee);
+  const Keeper& keeper = first.place.second == arrival ? of_first : first;
+  return keeper.key != nullptr && keeper.place < Place(plain, arrival);
 }
 
 const LineBounds& Ranking::bounds_of(const JobIndex::Heads& heads) const {
@@ -222,25 +223,37 @@ void Ranking::each_overdue(NameId account, const Each& each) const {
   }
 }
 
-const std::optional<Ranking::Place>& Ranking::keeper_of(const Guarantee& guarantee) const {
-  const auto [it, is_new] = keepers_.try_emplace(guarantee);
-  Keeper& keeper = it->second;
-  if (!is_new) return keeper.place;
+Ranking::Keeper Ranking::find_keeper(const Guarantee& guarantee, JobId except) const {
+  Keeper keeper;
   each_overdue(guarantee.account, [&](const Position& position, const Head& head) {
     const ClassKey& key = *head.cls->key;
-    if (guarantees_.is_booked(head.id) || !guarantees_.awaits(key, guarantee)) return;
+    if (head.id == except || guarantees_.is_booked(head.id) ||
+        !guarantees_.awaits(key, guarantee)) {
+      return;
+    }
     Place place(plain_standing(key, head.eligible_ms), position.arrival);
-    if ((!keeper.place || place < *keeper.place) && idle_check_.fits(key)) {
-      keeper = {&key, std::move(place)};
+    if ((keeper.key == nullptr || place < keeper.place) && idle_check_.fits(key)) {
+      keeper = {&key, head.id, std::move(place)};
     }
   });
-  return keeper.place;
+  return keeper;
+}
+
+const Ranking::Keepers& Ranking::keepers_of(const Guarantee& guarantee) const {
+  const auto [it, is_new] = keepers_.try_emplace(guarantee);
+  Keepers& keepers = it->second;
+  if (!is_new) return keepers;
+  keepers.first = find_keeper(guarantee, 0);
+  if (keepers.first.key != nullptr && view_.find(keepers.first.id)->queue_keys) {
+    keepers.of_first = find_keeper(guarantee, keepers.first.id);
+  }
+  return keepers;
 }
 
 // Forgets what a decision for a job of the account, or a change of the sums, may have outdated.
 void Ranking::forget_keepers(NameId account, bool has_new_order) {
   for (auto it = keepers_.begin(); it != keepers_.end();) {
-    const bool exists = it->second.place.has_value();
+    const bool exists = it->second.first.key != nullptr;
     const bool is_outdated =
         (exists && has_new_order) || guarantees_.is_within(account, it->first.account);
     if (is_outdated && exists) rise_.new_keepers.insert(it->first.account);
@@ -300,9 +313,12 @@ Ranking::Rise Ranking::take_rise() {
   }
   // A job of another account can use up a limit that a keeper needs.
   std::vector<NameId> limited;
-  for (const auto& [guarantee, keeper] : keepers_) {
-    if (keeper.key != nullptr && is_under_limits(view_, *keeper.key) &&
-        !idle_check_.fits(*keeper.key)) {
+  const auto is_refused = [this](const Keeper& keeper) {
+    return keeper.key != nullptr && is_under_limits(view_, *keeper.key) &&
+           !idle_check_.fits(*keeper.key);
+  };
+  for (const auto& [guarantee, keepers] : keepers_) {
+    if (is_refused(keepers.first) || is_refused(keepers.of_first)) {
       limited.push_back(guarantee.account);
     }
   }

@@ -112,6 +112,16 @@ class Ranking {
 
  private:
   using Place = std::pair<Standing, Arrival>;
+  // The first overdue job that waits for a guarantee to have room. Later jobs have no claim on it.
+  struct Keeper {
+    const ClassKey* key = nullptr;  // null: there is none
+    JobId id = 0;
+    Place place;
+  };
+  struct Keepers {
+    Keeper first;
+    Keeper of_first;  // for that job in its other queues, where it is not behind itself
+  };
 
   double size_of(const ClassKey& key) const;
   const Guarantees::Rooms& first_rooms_of(NameId account) const;
@@ -120,7 +130,8 @@ class Ranking {
   Standing line_standing(const Line& line) const;
   Standing plain_standing(const ClassKey& key, int64_t eligible_ms) const;
   void forget_keepers(NameId account, bool has_new_order);
-  const std::optional<Place>& keeper_of(const Guarantee& guarantee) const;
+  Keeper find_keeper(const Guarantee& guarantee, JobId except) const;
+  const Keepers& keepers_of(const Guarantee& guarantee) const;
   bool is_kept_from(const Guarantee& guarantee, const Standing& plain, Arrival arrival) const;
   template <typename Each>
   void each_overdue(NameId account, const Each& each) const;
@@ -134,12 +145,7 @@ class Ranking {
   std::optional<WeightedSums> sums_;
   mutable LookupMap<Member, FairTree::Rank, MemberHash> ranks_;
   mutable LookupMap<NameId, Guarantees::Rooms> first_rooms_;  // at least their room
-  // The first overdue job that waits for a guarantee to have room. Later jobs have no claim on it.
-  struct Keeper {
-    const ClassKey* key = nullptr;
-    std::optional<Place> place;
-  };
-  mutable std::map<Guarantee, Keeper> keepers_;
+  mutable std::map<Guarantee, Keepers> keepers_;
   mutable std::map<NameId, std::vector<Line>> lines_by_account_;
   std::map<NameId, std::multimap<Place, Candidate>> unclaimed_overdue_;  // by account
   mutable IdleCheck idle_check_;
