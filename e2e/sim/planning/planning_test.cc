@@ -165,6 +165,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {390, 3},  // a pool's plan has given a job's free host to a later one
       {86033777, 3},  // a job that became eligible late has a lower ID than one of its kind
       {86034206, 0},  // an overdue job is within its guarantee in only one of its queues
+      {86031801, 3},  // a booking is served after the turn of a job that could preempt it
+      {86033628, 3},  // a paused sweep repeats turns from before a preemption
   });
 }
 

@@ -257,7 +257,9 @@ class Round {
     limit_claim(&next);
     const size_t starts = result_.dispatches.size();
     const auto waits = [&](const Candidate& job) {
-      if (sweep_.has_served(job)) return false;
+      if (const std::optional<bool> is_due = sweep_.was_served_before(job, next)) {
+        return !*is_due && !walk_.is_deferred();
+      }
       const bool is_protected =
           job.claim.account != 0 && !guarantees_.is_within(next.key->account, job.claim.account);
       return !is_protected && rights_.right_of(next, *job.key) != PreemptionRights::kNone;
@@ -569,6 +571,7 @@ class Round {
       if (!way->victims.empty() && !keeps_bookings()) {
         Booking& booking = view_.bookings()[job.id] = booking_of(*job.key, way->hosts);
         booking.due_ms = job.room_due_ms = way->start_ms;
+        sweep_.note_served(job);
       }
       preemptors_ += preempts ? 1 : 0;
       claim(job, {way->hosts, {}, way->time_ms, way->start_ms});

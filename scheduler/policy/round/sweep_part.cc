@@ -67,6 +67,14 @@ bool SweepPart::allows(const Candidate& job, Work work) {
   return false;
 }
 
+std::optional<bool> SweepPart::was_served_before(const Candidate& job,
+                                                 const Candidate& next) const {
+  const auto served = sweep_.served.find(key_of(job));
+  if (!is_undisturbed() || served == sweep_.served.end()) return std::nullopt;
+  const auto place = sweep_.places.find(key_of(next));
+  return place == sweep_.places.end() || place->second >= served->second;
+}
+
 bool SweepPart::was_refused(const HostSlot& host, const Need& need) const {
   if (!guards_room()) return true;
   if (host.number >= sweep_.refused_room.size()) return false;
@@ -109,7 +117,9 @@ void SweepPart::note_start(const ClassKey& key, const std::vector<Share>& hosts)
 
 void SweepPart::remember_turns() {
   bool has_passed = false;
+  std::vector<size_t> places_before;  // by turn
   for (auto [job, outcome] : turns_) {
+    places_before.push_back(sweep_.places.size());
     if (outcome != Outcome::kPassed || open_.count(job) != 0 || kept_.count(job) != 0) {
       sweep_.places.try_emplace(job, sweep_.places.size());
     }
@@ -123,6 +133,8 @@ void SweepPart::remember_turns() {
     sweep_.visited[job] = outcome;
     has_passed = has_passed || outcome == Outcome::kPassed;
   }
+  places_before.push_back(sweep_.places.size());
+  for (const auto& [job, turn] : served_) sweep_.served.try_emplace(job, places_before[turn]);
   for (const Holder& holder : refusing_) {
     sweep_.refusing_uses.try_emplace(holder, view_.running().of(holder));
   }

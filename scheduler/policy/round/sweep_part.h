@@ -61,11 +61,11 @@ class SweepPart {
   void spend(Work work, size_t amount) { spent_[work] += amount; }
   // The job affects later ones, so each round of the sweep gives it its turn.
   KeptClaims& keep(const Candidate& job) { return kept_[key_of(job)]; }
-  // The job has got its booked room. While the sweep is undisturbed, it gets it before all turns.
-  void note_served(const Candidate& job) { sweep_.kept.try_emplace(key_of(job)); }
-  bool has_served(const Candidate& job) const {
-    return is_undisturbed() && sweep_.kept.count(key_of(job)) != 0;
-  }
+  // The job has got its booked room, before the present turn.
+  void note_served(const Candidate& job) { served_.try_emplace(key_of(job), turns_.size()); }
+  // While the sweep is undisturbed, it gets that room between the same turns in each round. Returns
+  // whether that is before the turn of `next`, or nothing if it has not had the room yet.
+  std::optional<bool> was_served_before(const Candidate& job, const Candidate& next) const;
   // Some work for the job was not done, so its turn does not count.
   void leave_open(const Candidate& job) { open_.insert(key_of(job)); }
 
@@ -112,6 +112,7 @@ class SweepPart {
   std::optional<JobInQueue> first_new_;  // no bound applies to it
   std::vector<std::pair<JobInQueue, Sweep::Outcome>> turns_;
   std::map<JobInQueue, KeptClaims> kept_;
+  std::map<JobInQueue, size_t> served_;  // after this number of turns_
   std::set<JobInQueue> open_;
   std::set<Holder> refusing_;
   bool is_paused_ = false, restarts_ = false;

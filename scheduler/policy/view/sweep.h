@@ -73,6 +73,7 @@ struct Sweep {
   LookupMap<JobInQueue, Outcome, JobInQueueHash> visited;
   std::map<JobInQueue, KeptClaims> kept;
   std::map<JobInQueue, size_t> places;  // in the order of their turns, of the jobs not passed
+  std::map<JobInQueue, size_t> served;  // the first place after a job has got its booked room
   std::set<JobId> started;
   std::vector<FreeRoom> refused_room;   // that the passed jobs could not use, by HostSlot::number
   Amounts refused_licenses;             // likewise
