@@ -16,7 +16,6 @@
 namespace xce::sched {
 namespace {
 
-constexpr size_t kMaxClassesForOverdue = 100, kMaxHopefulJobs = 100;
 constexpr int64_t kLongestHostWaitMs = 3'600'000;
 
 bool is_name_taken(const View& view, const std::string& name) {
@@ -246,7 +245,7 @@ class DemandFinder {
   // The hosts that the job would get if no other job ran, with as few new ones as possible.
   std::vector<Share> hosts_if_idle(const ClassKey& key,
                                    const std::set<std::string>* among = nullptr) const {
-    if (is_held_back(key)) return {};
+    if (trial_.is_cancelled() || is_held_back(key)) return {};
     IdleCluster idle;
     idle.gives_fewest_hosts = false;
     idle.cost_of = [this](const HostSlot& host) -> int64_t {
@@ -328,9 +327,8 @@ class DemandFinder {
     for (const JobId id : started_for) {
       const JobRecord* const job = view_.find(id);
       if (job == nullptr || job->place != Place::kReady) continue;
-      const bool is_judged = demand_.hopeful.size() < kMaxHopefulJobs;
-      const std::vector<Share> hosts = is_judged ? hosts_if_idle(job->key) : std::vector<Share>();
-      if (!is_judged || !hosts.empty())
+      const std::vector<Share> hosts = hosts_if_idle(job->key);
+      if (!hosts.empty())
         demand_.hopeful.insert(id);
       else if (surprised_.count(id) != 0 && !is_held_back(job->key))
         demand_.thwarted.insert(id);
@@ -348,11 +346,9 @@ class DemandFinder {
 
   // A promise in the trial has kept new hosts from other jobs. It must then hold in real rounds too.
   void book_for_keepers() {
-    size_t judged = 0;
     for (const JobId id : trial_.keepers()) {
       const JobRecord* const job = view_.find(id);
       if (job == nullptr || job->place != Place::kReady || !needs_several_hosts(job->key)) continue;
-      if (++judged > kMaxHopefulJobs) return;
       job->each_key([&](const ClassKey& key) {
         if (demand_.bookings.count(id) == 0) book(id, key, hosts_if_idle(key));
       });
@@ -370,9 +366,7 @@ class DemandFinder {
       });
     };
     ClassWalk walk(view_, now_ms_);
-    for (size_t classes = 0; classes < kMaxClassesForOverdue; ++classes) {
-      const JobClass* const cls = walk.next();
-      if (cls == nullptr) return;
+    while (const JobClass* const cls = walk.next()) {
       if (!needs_several_hosts(*cls->key) || !view_.is_overdue(walk.id(), now_ms_)) continue;
       const std::vector<Share> hosts = hosts_if_idle(*cls->key);
       book(walk.id(), *cls->key, hosts);

@@ -38,10 +38,8 @@ class Trial {
   // The jobs for which another has had to wait, in any run.
   const std::set<JobId>& keepers() const { return keepers_; }
   // Whether it has placed as many jobs as it may, or is cancelled.
-  bool is_full() const {
-    return placed_.size() >= options_.max_jobs ||
-           (options_.is_cancelled && options_.is_cancelled());
-  }
+  bool is_full() const { return placed_.size() >= options_.max_jobs || is_cancelled(); }
+  bool is_cancelled() const { return options_.is_cancelled && options_.is_cancelled(); }
   // Where a host that has not been started is taken to be.
   const std::string& location_of(const std::string& host);
 
