@@ -6,6 +6,15 @@
 #include "absl/strings/str_cat.h"
 
 namespace xce::planning {
+namespace {
+
+double billing_units(const Tenant& job, const std::map<std::string, uint64_t>& prices,
+                     uint64_t gpu_price) {
+  const uint64_t gpu_ppm = job.queue->billing_weights.empty() ? prices.at("gres/gpu") : 0;
+  return static_cast<double>(prices.at("billing") + gpu_ppm * gpu_price) / kOne;
+}
+
+}  // namespace
 
 uint64_t gpu_price(const state::State& state) {
   uint64_t cpus = 0, cards = 0;
@@ -28,10 +37,22 @@ void Bills::add_tick(const Situation& now) {
     for (const Association* const account : now.rules.accounts_of(tenant))
       for (const auto& [resource, ppm] : prices)
         owed_s_[{account->account, resource}] += static_cast<double>(ppm) / kOne * kTickS;
-    const uint64_t gpu_ppm = tenant.queue->billing_weights.empty() ? prices.at("gres/gpu") : 0;
     usage_[{tenant.spec().account, tenant.spec().user}] +=
-        static_cast<double>(prices.at("billing") + gpu_ppm * price) / kOne * decayed_tick_s;
+        billing_units(tenant, prices, price) * decayed_tick_s;
   }
+}
+
+void Bills::charge_start(const Situation& now, const Tenant& started) {
+  constexpr double kMinuteS = 60;
+  const double units = billing_units(started, prices_ppm(now.world, started, started.placement),
+                                     gpu_price(now.state));
+  charges_[{started.spec().account, started.spec().user}] += std::ceil(kMinuteS * units);
+}
+
+ShareUsage Bills::usage_with_charges() const {
+  ShareUsage all = usage_;
+  for (const auto& [who, charge] : charges_) all[who] += charge;
+  return all;
 }
 
 void Bills::round_usage() {

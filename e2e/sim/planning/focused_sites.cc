@@ -451,7 +451,7 @@ class FocusedSiteMaker : Dice {
   void choose_order() {
     site_.order.backfill = static_cast<SiteOrder::Backfill>(pick({0, 1, 2, 2, 3}));
     site_.order.preempt_least_harm = one_in(2);
-    site_.starts_one_by_one = one_in(2);
+    site_.interrupts_sweeps = one_in(2);
     if (one_in(4)) tighten_bounds(&site_);
   }
 

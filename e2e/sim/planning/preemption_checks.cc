@@ -166,8 +166,13 @@ uint32_t tasks_that_fit(const Situation& now, const Waiter& job, const Victims& 
   return tasks;
 }
 
-bool is_protected(const Situation& now, const Waiter& job, const Victims& victims) {
-  return now.rules.protects_any(now.world, job, now.least_size_ppm(job), victims);
+std::map<JobId, Victims> victims_by_preemptor(const Situation& now,
+                                              const std::vector<Eviction>& evictions) {
+  std::map<JobId, Victims> victims;
+  for (const Eviction& eviction : evictions)
+    for (const Tenant& tenant : now.world.tenants)
+      if (tenant.id == eviction.job) victims[eviction.for_job].push_back(&tenant);
+  return victims;
 }
 
 bool are_alike(const Job& a, const Job& b) {
@@ -181,18 +186,9 @@ int64_t preemption_time_ms(const Situation& now, const Waiter& job) {
 }
 
 void PreemptionChecks::check_rights(const Situation& now, const std::vector<Eviction>& evictions) {
-  has_started_claimant_ = false;
-  // The victims of other jobs can bring an account back within its guarantee.
-  const auto is_for_other = [&](const Eviction& each) {
-    return each.for_job != evictions[0].for_job;
-  };
-  if (now.exempts(Exemption::kLaterStart, absl::c_any_of(evictions, is_for_other))) return;
   const Waiter* const job = now.waiter(evictions[0].for_job);
   if (job == nullptr) return;
-  Victims victims;
-  for (const Eviction& eviction : evictions)
-    for (const Tenant& tenant : now.world.tenants)
-      if (tenant.id == eviction.job) victims.push_back(&tenant);
+  const Victims victims = victims_by_preemptor(now, evictions)[evictions[0].for_job];
   for (const Tenant* const victim : victims) {
     // A job in several queues may preempt in any of them.
     const bool has_right = absl::c_any_of(now.line, [&](const Waiter& each) {
@@ -208,49 +204,38 @@ void PreemptionChecks::check_rights(const Situation& now, const std::vector<Evic
       findings_.push_back({"preempts without a right",
                            absl::StrCat("job ", job->id, " preempts job ", victim->id)});
   }
-  was_protected_ = is_protected(now, *job, victims);
+  if (now.rules.protects_any(now.world, *job, now.least_size_ppm(*job), victims))
+    findings_.push_back({"preempts protected jobs", absl::StrCat("job ", job->id)});
 }
 
-void PreemptionChecks::check_victims(const Situation& now, JobId id, const Victims& victims,
-                                     const Claimants& claimants) {
+void PreemptionChecks::check_victims_of(const Situation& now, JobId id, const Victims& victims) {
   const Waiter& first = *now.waiter(id);
   // The earlier tasks of an array go first.
   if (now.exempts(Exemption::kPromisedHosts, first.id != id)) return;
   const char* kind = nullptr;
   for (const Waiter& job : now.line) {
     if (job.job != first.job) continue;
-    kind = fault_of_victims(now, job, victims, claimants);
+    kind = fault_of_victims(now, job, victims, with_room_);
     if (kind == nullptr) return;
   }
   findings_.push_back({kind, absl::StrCat("job ", id, " preempts ", victims.size(), " jobs")});
 }
 
-void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Eviction>& evictions,
-                                    bool follows_starts) {
-  std::map<JobId, Victims> victims;
-  for (const Eviction& eviction : evictions)
-    for (const Tenant& tenant : now.world.tenants)
-      if (tenant.id == eviction.job) victims[eviction.for_job].push_back(&tenant);
-  // A start changes the order by fair share, and by using up the guarantee of a job.
-  const auto is_in_order = [&](const Waiter& job) {
-    return !follows_starts || (!now.site.order.fair_share &&
-                               (!now.rules.has_guarantee(job) || now.sure_claim(job) != nullptr));
-  };
+void PreemptionChecks::check_victims(const Situation& now, const std::vector<Eviction>& evictions) {
+  const std::map<JobId, Victims> victims = victims_by_preemptor(now, evictions);
   for (const auto& [id, own] : victims) {
-    const Waiter* const job = now.waiter(id);
-    if (job == nullptr) return findings_.push_back({"preempts for no job", absl::StrCat(id)});
-    // The round's starts can have come before or after the preemption.
-    if (victims.size() == 1 && was_protected_ && is_protected(now, *job, own))
-      findings_.push_back({"preempts protected jobs", absl::StrCat("job ", id)});
-    // Within a round, earlier jobs are rivals anyway, and later ones have no claim yet.
-    // A claimant that has started elsewhere may have had its room until after the preemption.
-    if (!now.exempts(Exemption::kPromisedHosts, !is_in_order(*job)) &&
-        !now.exempts(Exemption::kRoomIsMade, has_started_claimant_ && now.has_leaving_jobs()))
-      check_victims(now, id, own, with_room_);
+    if (now.waiter(id) == nullptr)
+      return findings_.push_back({"preempts for no job", absl::StrCat(id)});
+    check_victims_of(now, id, own);
   }
-  for (const auto& [id, own] : victims) {
+  for (const auto& [id, own] : victims) with_room_.insert(id);
+}
+
+void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Eviction>& evictions) {
+  for (const auto& [id, own] : victims_by_preemptor(now, evictions)) {
+    if (now.waiter(id) == nullptr)
+      return findings_.push_back({"preempts for no job", absl::StrCat(id)});
     preemptors_.insert(id);
-    with_room_.insert(id);
     for (const Tenant* const victim : own) {
       for (const Alloc& alloc : victim->placement) hosts_of_victims_.emplace(id, alloc.host);
     }
@@ -270,7 +255,6 @@ void PreemptionChecks::on_lost_host(const Situation& now, const std::string& hos
 }
 
 void PreemptionChecks::on_start(const Situation& now, const Tenant& started) {
-  has_started_claimant_ = has_started_claimant_ || is_claimant(with_room_, *started.job);
   const auto own = absl::c_find_if(
       preemptors_, [&](JobId id) { return are_alike(*now.state.job(id), *started.job); });
   if (own != preemptors_.end()) preemptors_.erase(own);

@@ -20,13 +20,10 @@ void check_reasons(const Situation& now, Findings* findings);
 // A job starts by the latest time that its reason names, unless a further job comes before it.
 class LatestStarts {
  public:
-  // Call it before each start. The job has kept its time, even if it is preempted at once.
-  void on_start(const Situation& now, JobId id) {
-    drop_overtaken(now);
-    promised_.erase(id);
-  }
-  // Call it before each preemption too, which can put the preemptor behind the job again.
+  // Call it before each start and each preemption.
   void drop_overtaken(const Situation& now);
+  // The job has kept its time, even if it is preempted at once.
+  void on_start(JobId id) { promised_.erase(id); }
   void on_settled(const Situation& now, Findings* findings);
   // Hosts or time limits have changed.
   void clear() { promised_.clear(); }

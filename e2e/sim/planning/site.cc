@@ -36,7 +36,7 @@ class SiteMaker : Dice {
       add_job(time_ms);
     }
     if (one_in(6)) site_.restart_ms = kBeginningMs + between(1, 15) * kTickMs;
-    site_.starts_one_by_one = one_in(2);
+    site_.interrupts_sweeps = one_in(2);
     site_.is_predictable = uses_whole_limits_ && !uses_pool_;
     if (is_varied_) vary();
     if (one_in(4)) tighten_bounds(&site_);

@@ -62,8 +62,9 @@ struct Site {
   std::vector<HostWeight> weights;  // of one host each
   SiteOrder order;
   int64_t restart_ms = 0;          // of the scheduler; 0: never
-  bool starts_one_by_one = false;  // a round starts one job, so that each start can be checked
-  bool has_tight_bounds = false;   // every bound on the work of a round is 2
+  bool interrupts_sweeps = false;  // victims stop and pools plan after each round of a sweep
+  bool has_whole_rounds = false;   // otherwise a round makes one decision, which can be checked
+  bool has_tight_bounds = false;   // every other bound on the work of a round is 2
   bool outdates_sweeps = false;    // another event follows each start
   bool awaits_rounds = false;      // victims stop and pools plan only once the rounds have settled
   bool is_large = false;           // too large to try every set of hosts, or to check every job

@@ -42,7 +42,6 @@ SiteCluster::SiteCluster(const Site* site, std::string* trace, Findings* finding
     limits_.max_dispatches = limits_.max_evictors = limits_.max_offers = 2;
     limits_.max_tries = limits_.max_looks = limits_.max_promise_looks = 2;
   }
-  if (site_.starts_one_by_one) limits_.max_dispatches = 1;
   Entry first;
   first.time_ms = now_ms_;
   first.version = own_version();
@@ -279,7 +278,9 @@ bool SiteCluster::has_arrivals() const {
 
 sched::RoundResult SiteCluster::run_round() {
   round_index_ = index_;
-  return sched::run_round(view_, now_ms_, limits_);
+  sched::RoundLimits limits = limits_;
+  if (!site_.has_whole_rounds) limits.max_dispatches = limits.max_evictors = 1;
+  return sched::run_round(view_, now_ms_, limits);
 }
 
 bool SiteCluster::is_round_outdated() const {
@@ -312,7 +313,6 @@ void SiteCluster::evict(const std::vector<Eviction>& evictions) {
   apply(Role::kScheduler, "s", Dispatches{state_.scheduler().epoch, {}, evictions});
   for (const Eviction& one : evictions)
     decisions_.emplace(now_ms_, absl::StrCat("job ", one.for_job, " preempts job ", one.job));
-  if (!awaits_rounds(site_)) end_due_jobs();
 }
 
 void SiteCluster::obey_stops() {
@@ -383,9 +383,24 @@ std::vector<LineEntry> SiteCluster::line() {
   view_->set_now(now_ms_);  // as a round does; a host that has joined can enlarge a running job
   view_->release_parked(now_ms_);
   std::vector<LineEntry> entries;
-  for (const sched::InLine& job : sched::first_in_line(*view_, now_ms_, SIZE_MAX))
+  for (const sched::InLine& job :
+       sched::first_in_line(*view_, now_ms_, SIZE_MAX, view_->sweep().charges))
     entries.push_back({job.id, view_->name(job.key->queue)});
   return entries;
+}
+
+std::vector<LineEntry> SiteCluster::in_order_of_turns(std::vector<LineEntry> line) const {
+  const sched::Sweep& sweep = view_->sweep();
+  if (sweep.charges.empty() || sweep.news != view_->news()) return line;
+  std::map<std::pair<JobId, std::string>, size_t> places;
+  for (const auto& [job, place] : sweep.places) places[{job.first, view_->name(job.second)}] = place;
+  const auto place_of = [&places](const LineEntry& entry) {
+    const auto place = places.find({entry.id, entry.queue});
+    return place == places.end() ? SIZE_MAX : place->second;
+  };
+  absl::c_stable_sort(
+      line, [&](const LineEntry& a, const LineEntry& b) { return place_of(a) < place_of(b); });
+  return line;
 }
 
 sched::EstimateLimits SiteCluster::estimate_limits() const {

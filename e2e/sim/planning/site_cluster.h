@@ -40,11 +40,14 @@ class SiteCluster {
   void withdraw(const sched::RoundResult& round, size_t first);
   void evict(const std::vector<Eviction>& evictions);
   bool end_due_jobs();  // true: some have ended
-  // Whether the scheduler counts on preemptions that it has not sent yet.
-  bool holds_evictions() const { return !view_->sweep().held_evictions.empty(); }
+  bool is_sweep_paused() const { return view_->sweep().is_open; }
+  // The preemptions on which the scheduler counts, but which it has not sent yet.
+  const std::vector<Eviction>& held_evictions() const { return view_->sweep().held_evictions; }
   bool run_pool(Exemptions* exemptions = nullptr);  // true: it has changed something
   void publish_reasons();
-  std::vector<LineEntry> line();
+  std::vector<LineEntry> line();  // with the charges for the starts of a paused sweep
+  // Those charges do not take back the turns that other jobs have had, so these jobs come first.
+  std::vector<LineEntry> in_order_of_turns(std::vector<LineEntry> line) const;
   std::map<JobId, int64_t> estimates();
   // The answer of `xce why` about a job's ID or a submission, without the ID.
   std::string why(const std::string& subject);

@@ -10,6 +10,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/check.h"
 #include "common/base/json_parse.h"
 #include "e2e/sim/planning/bills.h"
 #include "e2e/sim/planning/host_checks.h"
@@ -26,23 +27,25 @@
 namespace xce::planning {
 namespace {
 
-constexpr int kMostRounds = 200;         // within one tick
-constexpr int kMostRoundsOfSweep = 100;  // with tight bounds
+constexpr int kMostSweeps = 200, kMostRounds = 20'000;  // within one tick
 constexpr int64_t kQuietMs = 400'000;    // without a running job, after which a run ends
 constexpr int64_t kLongestRunMs = 86'400'000;
 
-// The round's preemptions for earlier jobs came before the start, but the state does not show them.
-void note_earlier_evictions(const Tenant& started, const std::vector<Eviction>& evictions,
-                            Situation* now, Claimants* claimants) {
-  for (const Waiter& job : now->line) {
-    if (job.job == started.job && job.queue == started.queue) break;
-    for (const Eviction& eviction : evictions) {
-      if (now->state.job(eviction.for_job) != job.job) continue;
-      claimants->insert(eviction.for_job);
-      for (Tenant& tenant : now->world.tenants) tenant.is_leaving |= tenant.id == eviction.job;
-    }
-  }
+// What the scheduler sees at the beginning of a round.
+struct Outset {
+  std::vector<LineEntry> line, turns;  // see SiteCluster::in_order_of_turns()
+  std::vector<Eviction> held;
+};
+
+// The state does not show these preemptions yet.
+void note_held(const std::vector<Eviction>& held, Situation* now) {
+  for (const Eviction& eviction : held)
+    for (Tenant& tenant : now->world.tenants) tenant.is_leaving |= tenant.id == eviction.job;
   now->with_pool.tenants = now->world.tenants;
+}
+
+bool is_same_entry(const LineEntry& a, const LineEntry& b) {
+  return a.id == b.id && a.queue == b.queue;
 }
 
 class SiteRun {
@@ -66,12 +69,13 @@ class SiteRun {
         return finish();
       }
       if (checks_) check_settled();
-      bills_.add_tick(situation({}));
+      if (checks_ || site_.order.fair_share) bills_.add_tick(situation({}));
       take_findings();
       const bool is_busy = cluster_.state().stats().running != 0 || cluster_.has_arrivals();
       if (is_busy) busy_ms = cluster_.now_ms();
       if (!is_busy && cluster_.state().stats().pending == 0) break;
     }
+    if (!checks_) return finish();
     check_unstarted_estimates();
     check_usage();
     if (site_.is_large && cluster_.state().stats().pending != 0)
@@ -121,92 +125,88 @@ class SiteRun {
   }
 
   bool settle() {
-    const int most_rounds = kMostRounds * (site_.has_tight_bounds ? kMostRoundsOfSweep : 1);
-    for (int rounds = 0; rounds < most_rounds; ++rounds) {
-      std::vector<LineEntry> line = cluster_.line();
-      has_hidden_changes_ = has_hidden_changes_ || cluster_.holds_evictions();
+    bool has_evicted = false;
+    for (int rounds = 0, sweeps = 0; rounds < kMostRounds && sweeps < kMostSweeps; ++rounds) {
+      const Outset outset = checks_ ? read_outset() : Outset();
       const sched::RoundResult round = cluster_.run_round();
-      if (!carry_out(round, std::move(line))) return false;
+      if (checks_) check_decision(outset, round);
+      if (!carry_out(round)) return false;
       take_findings();
-      has_hidden_changes_ = site_.order.fair_share && (round.more || round.is_unfinished) &&
-                            (has_hidden_changes_ || !round.dispatches.empty());
+      const bool is_paused = cluster_.is_sweep_paused();
+      if (!is_paused) bills_.end_sweep();
+      sweeps += is_paused ? 0 : 1;
+      has_evicted = has_evicted || !round.evictions.empty();
       const bool goes_on = round.more || round.is_unfinished || !round.dispatches.empty() ||
                            !round.evictions.empty();
-      if (awaits_rounds(site_) && (goes_on || cluster_.end_due_jobs())) continue;
+      if (awaits_rounds(site_) ? goes_on || cluster_.end_due_jobs()
+                               : is_paused && !site_.interrupts_sweeps)
+        continue;
+      if (std::exchange(has_evicted, false)) cluster_.end_due_jobs();
       if (!cluster_.run_pool(&result_.exemptions) && !goes_on) return true;
     }
     return false;
   }
 
+  Outset read_outset() {
+    std::vector<LineEntry> line = cluster_.line();
+    return {line, cluster_.in_order_of_turns(line), cluster_.held_evictions()};
+  }
+
   // False: a start was refused.
-  bool carry_out(const sched::RoundResult& round, std::vector<LineEntry> line) {
-    if (checks_ && !round.evictions.empty()) {
-      const Situation now = situation(line);
-      preemptions_.check_rights(now, round.evictions);
-      latest_starts_.drop_overtaken(now);
-    }
+  bool carry_out(const sched::RoundResult& round) {
     size_t sent = 0;
     for (; sent < round.dispatches.size() && !cluster_.is_round_outdated(); ++sent) {
-      const Dispatch& dispatch = round.dispatches[sent];
-      if (checks_) check_start(line, dispatch, sent == 0 && !has_hidden_changes_, round.evictions);
       ++result_.starts;
-      if (!cluster_.start(dispatch)) {
-        found_.push_back({"start refused", absl::StrCat("job ", dispatch.job)});
+      if (!cluster_.start(round.dispatches[sent])) {
+        found_.push_back({"start refused", absl::StrCat("job ", round.dispatches[sent].job)});
         return false;
       }
-      line = line_without(line, dispatch.job);
     }
     if (sent < round.dispatches.size()) {
       cluster_.withdraw(round, sent);
     } else if (!round.evictions.empty()) {
-      if (checks_)
-        preemptions_.on_evictions(situation(line), round.evictions,
-                                  has_hidden_changes_ || !round.dispatches.empty());
       result_.preemptions += round.evictions.size();
       cluster_.evict(round.evictions);
     }
     return true;
   }
 
-  // The rest of an array keeps its place.
-  std::vector<LineEntry> line_without(const std::vector<LineEntry>& line, JobId started) const {
-    const Job* const next = cluster_.state().job(started + 1);
-    const bool goes_on = next != nullptr && next->state == JobState::kPending &&
-                         next->array_id != 0 &&
-                         next->array_id == cluster_.state().job(started)->array_id &&
-                         std::none_of(line.begin(), line.end(),
-                                      [&](const LineEntry& entry) { return entry.id == next->id; });
-    std::vector<LineEntry> rest;
-    for (LineEntry entry : line)
-      if (entry.id != started || (goes_on && ++entry.id != 0)) rest.push_back(std::move(entry));
-    return rest;
+  // The round has started one job, or preempted for one, or neither.
+  void check_decision(const Outset& outset, const sched::RoundResult& round) {
+    std::vector<Eviction> decided;
+    for (const std::vector<Eviction>* const some : {&round.evictions, &cluster_.held_evictions()}) {
+      absl::c_copy_if(*some, std::back_inserter(decided), [&](const Eviction& one) {
+        return absl::c_none_of(outset.held, [&](const auto& held) { return held.job == one.job; });
+      });
+    }
+    XCE_CHECK(round.dispatches.size() + (decided.empty() ? 0 : 1) <= 1);
+    if (round.dispatches.empty() && round.evictions.empty() && decided.empty()) return;
+    Situation now = situation(outset.line);
+    note_held(outset.held, &now);
+    if (!site_.is_large) check_order(now, bills_.usage_with_charges(), &found_);
+    latest_starts_.drop_overtaken(now);
+    if (!absl::c_equal(outset.line, outset.turns, is_same_entry)) now.set_line(outset.turns);
+    if (!round.dispatches.empty()) check_start(now, round.dispatches[0]);
+    if (!decided.empty()) {
+      preemptions_.check_rights(now, decided);
+      preemptions_.check_victims(now, decided);
+    }
+    preemptions_.on_evictions(now, round.evictions);
   }
 
-  // Only the first start of a round has the line that the scheduler saw.
-  void check_start(const std::vector<LineEntry>& line, const Dispatch& dispatch, bool is_first,
-                   const std::vector<Eviction>& evictions) {
-    const Claimants& claimants = preemptions_.claimants();
-    const bool needs_line = !site_.is_large || is_first || !claimants.empty();
-    const Situation now = situation(needs_line ? line : std::vector<LineEntry>());
+  void check_start(const Situation& now, const Dispatch& dispatch) {
     const Job* const job = now.state.job(dispatch.job);
     const std::string& queue = dispatch.queue.empty() ? job->spec.queue : dispatch.queue;
     Tenant started{{job, &now.state.queues().at(queue), dispatch.job}, dispatch.allocs};
     started.end_ms = plus(now.world.time_ms, started.longest_ms());
     check_limits(now, started, &found_);
     check_allocation(now, started, &found_);
-    const bool is_in_turn = !now.exempts(Exemption::kLaterStart, !is_first) &&
-                            !now.exempts(Exemption::kRoomIsMade, is_claimant(claimants, *job));
-    if (is_in_turn && !site_.is_large) check_order(now, bills_.usage(), &found_);
-    if (is_in_turn && evictions.empty()) {
+    const Claimants& claimants = preemptions_.claimants();
+    if (!now.exempts(Exemption::kRoomIsMade, is_claimant(claimants, *job)))
       check_turn(now, started, claimants);
-    } else if (is_in_turn) {
-      Situation evicted = situation(line);
-      Claimants more = claimants;
-      note_earlier_evictions(started, evictions, &evicted, &more);
-      check_turn(evicted, started, more);
-    }
-    latest_starts_.on_start(now, dispatch.job);
+    latest_starts_.on_start(dispatch.job);
     preemptions_.on_start(now, started);
+    bills_.charge_start(now, started);
     check_estimate(dispatch.job);
   }
 
@@ -299,8 +299,6 @@ class SiteRun {
   KeptPools kept_pools_;
   Bills bills_;
   std::set<std::string> kinds_;
-  // An unfinished sweep has charged starts to fair share, or holds preemptions back.
-  bool has_hidden_changes_ = false;
   bool has_estimated_ = false, has_asked_why_ = false;
   std::map<JobId, int64_t> estimates_;  // of the jobs that have not started since
   SiteResult result_;
@@ -309,9 +307,11 @@ class SiteRun {
 void compare_with_default_bounds(Site site, const SiteCluster& bounded, std::string* trace,
                                  Findings* findings) {
   site.has_tight_bounds = false;
+  site.has_whole_rounds = true;
   if (trace != nullptr) absl::StrAppend(trace, "With the default bounds:\n");
   SiteRun twin(site, trace, /*checks=*/false);
-  twin.run();
+  for (Finding& finding : twin.run().findings)
+    findings->push_back({finding.kind + " with the default bounds", std::move(finding.details)});
   std::vector<std::pair<int64_t, std::string>> others;
   absl::c_set_symmetric_difference(bounded.decisions(), twin.cluster().decisions(),
                                    std::back_inserter(others));
@@ -348,9 +348,9 @@ SiteResult run_site(const Site& site, std::string* trace) {
   if (site.follows_suggestions) return follow_suggestions(site, trace);
   SiteRun run(site, trace, /*checks=*/true);
   SiteResult result = run.run();
-  if (site.has_tight_bounds)
+  if (awaits_rounds(site) || !site.interrupts_sweeps)
     compare_with_default_bounds(site, run.cluster(), trace, &result.findings);
-  if (site.has_tight_bounds && site.starts_one_by_one) check_outdated_sweeps(site, trace, &result);
+  if (site.has_tight_bounds && site.interrupts_sweeps) check_outdated_sweeps(site, trace, &result);
   return result;
 }
 

@@ -19,7 +19,8 @@ struct SiteResult {
   void count(const SiteResult& other);
 };
 
-// A site with tight bounds also runs with the default ones, and must get the same decisions.
+// Each round makes one decision, which is checked. Unless events interrupt its sweeps, the site also
+// runs with the default bounds, and must get the same decisions.
 // `trace`, unless null, receives a line for each event.
 SiteResult run_site(const Site& site, std::string* trace = nullptr);
 

@@ -54,7 +54,7 @@ std::string site_text(const Site& site) {
       "backfill=", kModes[order.backfill], " fair_share=", order.fair_share,
       " smallest_first=", order.smallest_first, " weights=", order.has_weights(),
       " overdue_after_s=", order.overdue_after_s, " restart=", text_of(site.restart_ms),
-      " one_by_one=", site.starts_one_by_one, " tight_bounds=", site.has_tight_bounds, "\n");
+      " interrupts=", site.interrupts_sweeps, " tight_bounds=", site.has_tight_bounds, "\n");
   const auto add = [&text](const auto& records) {
     for (const auto& record : records) absl::StrAppend(&text, text_of(record), "\n");
   };

@@ -18,8 +18,7 @@ void check_limits(const Situation& now, const Tenant& started, Findings* finding
                   int64_t charged_s = 0);
 // A start leaves an overdue job its part of a limit. Call it as check_passing().
 void check_kept_limits(const Situation& now, const Tenant& started, Findings* findings);
-// A start passes the first job only as the backfill mode allows. Call it before the start, and
-// only if the line is still that of the scheduler.
+// A start passes the first job only as the backfill mode allows. Call it before the start.
 void check_passing(const Situation& now, const Tenant& started, Findings* findings);
 
 }  // namespace xce::planning

@@ -80,8 +80,9 @@ class Rows {
 
 }  // namespace
 
-std::vector<InLine> first_in_line(const View& view, int64_t now_ms, size_t most) {
-  ClassWalk walk(view, now_ms);
+std::vector<InLine> first_in_line(const View& view, int64_t now_ms, size_t most,
+                                  const std::map<Member, double>& charges) {
+  ClassWalk walk(view, now_ms, charges);
   std::vector<InLine> out;
   while (out.size() < most) {
     const JobClass* const cls = walk.next();

@@ -3,6 +3,7 @@
 #define XCE_SCHEDULER_POLICY_ROUND_ORDER_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -18,8 +19,9 @@ struct InLine {  // a record of jobs
   Factors factors;  // with priority weights
 };
 // The first `most` records that could start, in scheduling order. A job with several queues comes
-// once for each.
-std::vector<InLine> first_in_line(const View& view, int64_t now_ms, size_t most);
+// once for each. `charges` are those of a sweep.
+std::vector<InLine> first_in_line(const View& view, int64_t now_ms, size_t most,
+                                  const std::map<Member, double>& charges = {});
 
 struct ShareRow {
   std::string account, user, parent;  // user "": the account itself

@@ -275,8 +275,10 @@ void PlanChecks::check_order(const Dispatches& decisions) {
   if (!started) {
     scene_.report.coverage.count(Situation::kOrderChecked);
     planning::PreemptionChecks checks(&found);
-    checks.check_rights(now, decisions.evictions);
-    checks.on_evictions(now, decisions.evictions, /*follows_starts=*/false);
+    // The victims of other jobs can bring an account back within its guarantee.
+    if (absl::c_all_of(decisions.evictions, [id](const auto& one) { return one.for_job == id; }))
+      checks.check_rights(now, decisions.evictions);
+    checks.check_victims(now, decisions.evictions);
   } else if (!now.might_preempt(*started) && preemptors_.count(id) == 0 &&
              !started->spec().recovery->expedite) {
     scene_.report.coverage.count(Situation::kOrderChecked);
