@@ -56,7 +56,8 @@ size_t RoomMaker::offers_left() const {
 
 std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& where,
                                              Proposal way) {
-  way.start_ms = vacated_ms(view_.rules(), way);
+  const std::optional<int64_t> claimed_ms = schedule_.sweep().claimed_start_ms(job);
+  way.start_ms = claimed_ms ? std::max(*claimed_ms, way.time_ms) : vacated_ms(view_.rules(), way);
   if (holds(job, where, way)) return way;
   // A booking does not say which cards were chosen for the job.
   const ClassKey& key = *job.key;

@@ -271,7 +271,7 @@ class Round {
     for (Candidate job : jobs) {
       job.turn = next.turn;
       if (result_.dispatches.size() < limits_.max_dispatches) serve_booking(job);
-      if (claimed_.count(job.id) != 0) sweep_.note_served(job);
+      if (claimed_.count(job.id) != 0) sweep_.note_served(job, next);
     }
     return result_.dispatches.size() != starts || view_.rules().has_guarantees();
   }
@@ -571,7 +571,7 @@ class Round {
       if (!way->victims.empty() && !keeps_bookings()) {
         Booking& booking = view_.bookings()[job.id] = booking_of(*job.key, way->hosts);
         booking.due_ms = job.room_due_ms = way->start_ms;
-        sweep_.note_served(job);
+        sweep_.note_served(job, job);
       }
       preemptors_ += preempts ? 1 : 0;
       claim(job, {way->hosts, {}, way->time_ms, way->start_ms});

@@ -266,6 +266,7 @@ void Schedule::claim(const Candidate& job, const Proposal& way) {
   promises_.book_licenses(job);
   kept_quotas_.book(job, use ? *std::move(use) : use_on(view_, *job.key, hosts));
   sweep_.keep(job);
+  sweep_.note_claim(job, way.start_ms);
   if (limits_.backfill == Backfill::kNone && first_claim_ == 0) first_claim_ = job.id;
 }
 

@@ -101,6 +101,7 @@ class Schedule {
   // Whether no further job may start or preempt.
   bool is_closed() const { return closed_by_ != 0 && (!has_other_queues_ || next_waiting_ != 0); }
   JobId closed_by() const { return closed_by_; }
+  const SweepPart& sweep() const { return sweep_; }
   const Claims& claims() const { return claims_; }
   const KeptQuotas& kept_quotas() const { return kept_quotas_; }
   LaterRoom& later_room() { return later_room_; }

@@ -67,6 +67,20 @@ bool SweepPart::allows(const Candidate& job, Work work) {
   return false;
 }
 
+void SweepPart::note_served(const Candidate& job, const Candidate& next) {
+  if (const auto place = sweep_.places.find(key_of(next)); place != sweep_.places.end()) {
+    sweep_.served.try_emplace(key_of(job), place->second);
+  } else {
+    served_.try_emplace(key_of(job), turns_.size());
+  }
+}
+
+std::optional<int64_t> SweepPart::claimed_start_ms(const Candidate& job) const {
+  const auto start = sweep_.claimed_starts_ms.find(key_of(job));
+  if (!is_undisturbed() || start == sweep_.claimed_starts_ms.end()) return std::nullopt;
+  return start->second;
+}
+
 std::optional<bool> SweepPart::was_served_before(const Candidate& job,
                                                  const Candidate& next) const {
   const auto served = sweep_.served.find(key_of(job));
@@ -135,6 +149,7 @@ void SweepPart::remember_turns() {
   }
   places_before.push_back(sweep_.places.size());
   for (const auto& [job, turn] : served_) sweep_.served.try_emplace(job, places_before[turn]);
+  sweep_.claimed_starts_ms.merge(claimed_starts_ms_);
   for (const Holder& holder : refusing_) {
     sweep_.refusing_uses.try_emplace(holder, view_.running().of(holder));
   }

@@ -61,11 +61,18 @@ class SweepPart {
   void spend(Work work, size_t amount) { spent_[work] += amount; }
   // The job affects later ones, so each round of the sweep gives it its turn.
   KeptClaims& keep(const Candidate& job) { return kept_[key_of(job)]; }
-  // The job has got its booked room, before the present turn.
-  void note_served(const Candidate& job) { served_.try_emplace(key_of(job), turns_.size()); }
+  // The job has got its booked room, before the turn of `next`.
+  void note_served(const Candidate& job, const Candidate& next);
   // While the sweep is undisturbed, it gets that room between the same turns in each round. Returns
   // whether that is before the turn of `next`, or nothing if it has not had the room yet.
   std::optional<bool> was_served_before(const Candidate& job, const Candidate& next) const;
+  // The job claims room, and is to start by that time.
+  void note_claim(const Candidate& job, int64_t start_ms) {
+    claimed_starts_ms_.try_emplace(key_of(job), start_ms);
+  }
+  // That time, if it is from an earlier round and the sweep is undisturbed. The promises that the
+  // sweep renews count on it, although later preemptions on those hosts would give another.
+  std::optional<int64_t> claimed_start_ms(const Candidate& job) const;
   // Some work for the job was not done, so its turn does not count.
   void leave_open(const Candidate& job) { open_.insert(key_of(job)); }
 
@@ -113,6 +120,7 @@ class SweepPart {
   std::vector<std::pair<JobInQueue, Sweep::Outcome>> turns_;
   std::map<JobInQueue, KeptClaims> kept_;
   std::map<JobInQueue, size_t> served_;  // after this number of turns_
+  std::map<JobInQueue, int64_t> claimed_starts_ms_;
   std::set<JobInQueue> open_;
   std::set<Holder> refusing_;
   bool is_paused_ = false, restarts_ = false;

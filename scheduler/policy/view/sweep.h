@@ -74,6 +74,7 @@ struct Sweep {
   std::map<JobInQueue, KeptClaims> kept;
   std::map<JobInQueue, size_t> places;  // in the order of their turns, of the jobs not passed
   std::map<JobInQueue, size_t> served;  // the first place after a job has got its booked room
+  std::map<JobInQueue, int64_t> claimed_starts_ms;
   std::set<JobId> started;
   std::vector<FreeRoom> refused_room;   // that the passed jobs could not use, by HostSlot::number
   Amounts refused_licenses;             // likewise
