@@ -207,7 +207,11 @@ Fit Schedule::fit_now(const Candidate& job, const Where& where) {
       is_refused = is_refused || !may;
       return may;
     };
-    if (free_sizes_ && !free_sizes_->may_fit(key.need, allowed, std::cref(noting), &looks_)) {
+    // A claim may refuse the first cards of a host, but leave others.
+    const auto may_permit = [&](const HostSlot& host, const Need& need) {
+      return noting(host, need) || (allowed.has_gpu_choices(key) && host.has_mixed_gpus());
+    };
+    if (free_sizes_ && !free_sizes_->may_fit(key.need, allowed, std::cref(may_permit), &looks_)) {
       return Selection();
     }
     const size_t before = looks_;
