@@ -168,6 +168,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86031801, 3},  // a booking is served after the turn of a job that could preempt it
       {86033628, 3},  // a paused sweep repeats turns from before a preemption
       {86100626, 4},  // a promise leaves a job only other cards than the first
+      {86100085, 3},  // a charge puts a job within a guarantee ahead of an overdue one
   });
 }
 

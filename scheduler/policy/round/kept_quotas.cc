@@ -86,6 +86,15 @@ void KeptQuotas::add(const Candidate& job, const Limit& limit, NameId passing_ac
   }
 }
 
+void KeptQuotas::release(NameId passing_account) {
+  const auto is_released = [passing_account](const Kept& one) {
+    return one.passing_account == passing_account;
+  };
+  for (auto& [holder, kept] : kept_) {
+    kept.erase(std::remove_if(kept.begin(), kept.end(), is_released), kept.end());
+  }
+}
+
 bool KeptQuotas::is_behind_overdue_job(const Candidate& job) const {
   const auto is_earlier = [&job](const Kept& kept) {
     return kept.is_overdue && kept.job != job.id && kept.turn <= job.turn;

@@ -25,6 +25,8 @@ class KeptQuotas {
   // The job does not start, because of `limit` or for lack of room. Call it in the order of the jobs.
   // Before its turn, it keeps its part only from the jobs that pass it by `passing_account`'s claim.
   void add(const Candidate& job, const Limit& limit, NameId passing_account = 0);
+  // Takes back what add() has kept from the jobs of that account, because their order has changed.
+  void release(NameId passing_account);
   // False: add() would keep nothing for a job of this class that has been eligible since then.
   bool may_add(const ClassKey& key, int64_t eligible_ms) const {
     return !free_holders(key, eligible_ms, 0).empty();

@@ -266,10 +266,15 @@ void Ranking::forget_keepers(NameId account, bool has_new_order) {
   }
 }
 
-std::vector<Candidate> Ranking::take_overdue_before(const Candidate& job) {
+Ranking::Overdue Ranking::take_overdue_before(const Candidate& job) {
   const auto [it, is_new] = unclaimed_overdue_.try_emplace(job.claim.account);
-  std::multimap<Place, Candidate>& overdue = it->second;
-  if (is_new) {
+  std::multimap<Place, Candidate>& overdue = it->second.rest;
+  const Place own(plain_standing(*job.key, job.eligible_ms), job.key->requeued.arrival(job.id));
+  // A repeated or deferred turn need not be in the present order.
+  Overdue before{is_new || own < it->second.taken_until};
+  it->second.taken_until = own;
+  if (before.is_complete) {
+    overdue.clear();
     each_overdue(job.claim.account, [&](const Position& position, const Head& head) {
       Candidate other{head.id, head.cls->key, kBeforeAll, {}, head.eligible_ms};
       standing(*other.key, head.id, head.eligible_ms, &other.claim);
@@ -277,12 +282,8 @@ std::vector<Candidate> Ranking::take_overdue_before(const Candidate& job) {
       overdue.emplace(Place(plain_standing(*other.key, head.eligible_ms), position.arrival), other);
     });
   }
-  std::vector<Candidate> before;
-  if (overdue.empty()) return before;
-  const Place own(plain_standing(*job.key, job.eligible_ms), job.key->requeued.arrival(job.id));
   for (; !overdue.empty() && overdue.begin()->first < own; overdue.erase(overdue.begin())) {
-    before.push_back(overdue.begin()->second);
-    before.back().turn = job.turn;
+    before.jobs.emplace_back(overdue.begin()->second).turn = job.turn;
   }
   return before;
 }

@@ -104,9 +104,12 @@ class Ranking {
   // Of keeping standings up to date, in standings computed.
   size_t work() const;
   const std::map<Member, double>& charges() const { return charges_; }
-  // The overdue jobs of the account of the job's claim that it passes only by that claim, in their
-  // order. Each is returned once between two starts.
-  std::vector<Candidate> take_overdue_before(const Candidate& job);
+  // The overdue jobs of the account of the job's claim that it passes only by that claim.
+  struct Overdue {
+    bool is_complete = false;  // otherwise it also passes those of the last calls for that account
+    std::vector<Candidate> jobs;  // in their order
+  };
+  Overdue take_overdue_before(const Candidate& job);
 
   Guarantees& guarantees() { return guarantees_; }
 
@@ -147,7 +150,11 @@ class Ranking {
   mutable LookupMap<NameId, Guarantees::Rooms> first_rooms_;  // at least their room
   mutable std::map<Guarantee, Keepers> keepers_;
   mutable std::map<NameId, std::vector<Line>> lines_by_account_;
-  std::map<NameId, std::multimap<Place, Candidate>> unclaimed_overdue_;  // by account
+  struct Unclaimed {
+    Place taken_until;
+    std::multimap<Place, Candidate> rest;
+  };
+  std::map<NameId, Unclaimed> unclaimed_overdue_;  // by account
   mutable IdleCheck idle_check_;
   Rise rise_;
   bool has_started_ = false;  // since take_rise()

@@ -379,9 +379,9 @@ class Round {
 
   // A guarantee puts a job ahead of its account's larger jobs, but not of their part of a limit.
   void keep_limits_of_passed_jobs(const Candidate& job) {
-    for (const Candidate& overdue : walk_.ranking().take_overdue_before(job)) {
-      schedule_.keep_limits(overdue, {}, job.claim.account);
-    }
+    const Ranking::Overdue passed = walk_.ranking().take_overdue_before(job);
+    if (passed.is_complete) schedule_.release_limits_kept_from(job.claim.account);
+    for (const Candidate& each : passed.jobs) schedule_.keep_limits(each, {}, job.claim.account);
   }
 
   Outcome defer() {

@@ -92,6 +92,7 @@ class Schedule {
     kept_quotas_.add(job, limit, passing_account);
   }
 
+  void release_limits_kept_from(NameId passing_account) { kept_quotas_.release(passing_account); }
   // Whether the job cannot run without hosts on which an earlier job is first.
   bool is_behind(const Candidate& job, const Where& where) {
     return promises_.is_behind(*job.key, where);
