@@ -169,6 +169,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86033628, 3},  // a paused sweep repeats turns from before a preemption
       {86100626, 4},  // a promise leaves a job only other cards than the first
       {86100085, 3},  // a charge puts a job within a guarantee ahead of an overdue one
+      {86100223, 0},  // after their charges, two accounts differ only by the decay of their usage
   });
 }
 

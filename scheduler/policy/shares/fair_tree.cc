@@ -1,37 +1,31 @@
 #include "scheduler/policy/shares/fair_tree.h"
 
 #include <algorithm>
-#include <cmath>
 
 namespace xce::sched {
 
 FairTree::FairTree(const FairShare& usage, const Accounts& accounts, int64_t now_ms)
     : usage_(usage), accounts_(accounts), now_ms_(now_ms) {
   if (accounts_.empty()) return;
-  usage_.each(now_ms_, [this](const Member& who, double unit_s) { add(who, unit_s); });
-}
-
-void FairTree::add(const Member& who, double unit_s) {
-  accounts_.each_up(who, [&](const Member& each, const Association*) { used_[each] += unit_s; });
+  usage_.each(now_ms_, [this](const Member& who, double unit_s) {
+    accounts_.each_up(
+        who, [&](const Member& each, const Association*) { used_[each].decayed_s += unit_s; });
+  });
 }
 
 void FairTree::charge(const Member& who, double unit_s) {
   if (!usage_.on()) return;
   if (accounts_.empty()) {
-    used_[Member{who.user, 0}] += unit_s;
+    used_[Member{who.user, 0}].charged_s += unit_s;
     return;
   }
-  // Whole numbers add up exactly in such steps, so one charge gives the same rank as its parts.
-  constexpr double kStepsPerUnit = 1024;
-  accounts_.each_up(who, [&](const Member& each, const Association*) {
-    double& used = used_[each];
-    if (unit_s != 0) used = std::round(used * kStepsPerUnit) / kStepsPerUnit + unit_s;
-  });
+  accounts_.each_up(
+      who, [&](const Member& each, const Association*) { used_[each].charged_s += unit_s; });
 }
 
 double FairTree::used(const Member& who) const {
   const auto it = used_.find(who);
-  return it == used_.end() ? 0 : it->second;
+  return it == used_.end() ? 0 : it->second.decayed_s + it->second.charged_s;
 }
 
 FairTree::Rank FairTree::rank(const Member& who) const {

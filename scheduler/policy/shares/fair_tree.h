@@ -30,12 +30,15 @@ class FairTree {
   double used(const Member& who) const;
 
  private:
-  void add(const Member& who, double unit_s);
+  struct Used {
+    double decayed_s = 0;
+    double charged_s = 0;  // whole numbers, so that one charge gives the same rank as its parts
+  };
 
   const FairShare& usage_;
   const Accounts& accounts_;
   const int64_t now_ms_;
-  LookupMap<Member, double, MemberHash> used_;  // without accounts: only what was charged, by user
+  LookupMap<Member, Used, MemberHash> used_;  // without accounts: only what was charged, by user
 };
 
 }  // namespace xce::sched
