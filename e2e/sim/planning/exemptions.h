@@ -48,7 +48,7 @@ inline constexpr std::array kExemptionTexts = {
     "a job also pays for hosts that were started for it",
     "(limit of the checker) the job is far back in a large site",
     "(limit of the checker) sums per host do not describe the conservative plan",
-    "(limit of the checker) the check covers only simpler jobs, orders or sites",
+    "(limit of the checker) a check of prices or tasks covers only simpler jobs",
 };
 static_assert(kExemptionTexts.size() == static_cast<size_t>(Exemption::kComplexJob) + 1);
 

@@ -101,6 +101,12 @@ class Ranker {
     return all;
   }
 
+  // Whether the first job would surely go first if there were no guarantees.
+  bool is_before_without_guarantees(Place first, Place second) const {
+    first.guarantee = second.guarantee = {};
+    return misplacing_key(second, first) != nullptr;
+  }
+
   // Returns the key by which the jobs are in the wrong order, or null.
   const char* misplacing_key(const Place& first, const Place& second) const {
     const Waiter &a = *first.job, &b = *second.job;
@@ -337,12 +343,44 @@ class Ranker {
   Range backlog_ms_;
 };
 
+// Whether the job is overdue, and could use its account's guarantee if no other job ran.
+bool keeps_guarantee(const Situation& now, const Waiter& job) {
+  if (!now.rules.has_guarantee(job) || !now.is_surely_overdue(job) || job.may_be_limited ||
+      !job.competes())
+    return false;
+  const Association& account = *now.rules.accounts_of(job).back();
+  return job.spec().account.get() == account.account &&
+         now.most_size_ppm(job) <= Rules::guarantee_ppm(job, account) &&
+         !placements(now.world.without_tenants(), job).empty();
+}
+
+// The account's later jobs must not use up the guarantee that an overdue job needs.
+void check_kept_guarantees(const Situation& now, const Ranker& ranker,
+                           const std::vector<Place>& places, Findings* findings) {
+  for (auto kept = places.begin(); kept != places.end(); ++kept) {
+    const Waiter& large = *kept->job;
+    if (!keeps_guarantee(now, large)) continue;
+    if (now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs())) return;
+    const Association& account = *now.rules.accounts_of(large).back();
+    for (auto ahead = places.begin(); ahead != kept; ++ahead) {
+      const Waiter& small = *ahead->job;
+      if (small.job != large.job && small.spec().account == large.spec().account &&
+          Rules::guaranteed_resource(small, account) ==
+              Rules::guaranteed_resource(large, account) &&
+          ranker.is_before_without_guarantees(*kept, *ahead))
+        findings->push_back({"later jobs take an overdue job's guarantee",
+                             absl::StrCat("job ", small.id, " is before job ", large.id)});
+    }
+  }
+}
+
 }  // namespace
 
 void check_order(const Situation& now, const ShareUsage& usage, Findings* findings) {
   if (now.line.size() < 2) return;
   const Ranker ranker(now, usage);
   const std::vector<Place> places = ranker.places();
+  check_kept_guarantees(now, ranker, places, findings);
   for (size_t second = 1; second < places.size(); ++second) {
     for (size_t first = 0; first < second; ++first) {
       const char* const key = ranker.misplacing_key(places[first], places[second]);

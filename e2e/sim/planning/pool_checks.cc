@@ -12,8 +12,7 @@ namespace xce::planning {
 
 void check_prices(const Situation& now, const std::vector<InstanceChange>& changes,
                   Findings* findings) {
-  if (now.exempts(Exemption::kComplexJob, now.line.size() != 1 || now.line[0].job->tasks != 1 ||
-                                              now.line[0].may_be_limited))
+  if (now.exempts(Exemption::kComplexJob, now.line.size() != 1 || now.line[0].job->tasks != 1))
     return;
   const Waiter& job = now.line[0];
   std::map<std::string, uint64_t> prices;  // of the hosts that could start
@@ -36,6 +35,7 @@ void check_prices(const Situation& now, const std::vector<InstanceChange>& chang
     return absl::c_find_if(counts, [](const auto& each) { return each.second != 0; });
   };
   for (const Placement& placement : placements(now.with_pool, job)) {
+    if (!now.rules.covers(now.with_pool, job, placement)) continue;
     auto needed = none;
     std::string hosts;
     for (const Alloc& share : placement) {

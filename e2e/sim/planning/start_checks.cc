@@ -76,36 +76,6 @@ bool is_later_of_same_kind(const Request& job, const Request& other) {
          a.options->reservation == b.options->reservation;
 }
 
-// The account's later jobs must not use up the guarantee that an overdue job needs.
-void check_kept_guarantees(const Situation& now, Findings* findings) {
-  const SiteOrder& order = now.site.order;
-  for (const Waiter& large : now.line) {
-    if (!now.rules.has_guarantee(large) || !now.is_surely_overdue(large) || large.may_be_limited ||
-        !large.competes() || large.reserved_until_ms != now.world.time_ms)
-      continue;
-    if (now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs()) ||
-        now.exempts(Exemption::kComplexJob,
-                    order.has_weights() || order.smallest_first || now.has_pool))
-      return;
-    const Association& account = *now.rules.accounts_of(large).back();
-    const uint64_t guarantee_ppm = Rules::guarantee_ppm(large, account);
-    if (large.spec().account.get() != account.account ||
-        Rules::most_size_ppm(now.world, large) > guarantee_ppm)
-      continue;
-    for (const Waiter& small : now.line) {
-      if (&small == &large) break;
-      if (is_later_of_same_kind(small, large) &&
-          Rules::guaranteed_resource(small, account) ==
-              Rules::guaranteed_resource(large, account) &&
-          now.rules.used_ppm(now.world, large, account) + Rules::least_size_ppm(now.world, small) +
-                  Rules::least_size_ppm(now.world, large) >
-              guarantee_ppm)
-        findings->push_back({"later jobs take an overdue job's guarantee",
-                             absl::StrCat("job ", small.id, " is before job ", large.id)});
-    }
-  }
-}
-
 // Whether the job needs only hosts that are free now, or are booting for it.
 bool awaits_its_hosts(const Situation& now, const Waiter& job, World world) {
   std::deque<Machine> booting;
@@ -149,7 +119,6 @@ void check_line(const Situation& now, Findings* findings) {
   for (const Job* const job : now.pending)
     if (is_surely_eligible(now, *job) && now.waiter(job->id) == nullptr)
       findings->push_back({"missing from the line", absl::StrCat("job ", job->id)});
-  check_kept_guarantees(now, findings);
 }
 
 void check_limits(const Situation& now, const Tenant& started, Findings* findings,
