@@ -11,7 +11,7 @@ void check_promises(const Situation& now, const Tenant& started, const Claimants
                     Findings* findings);
 
 // With conservative backfill, the first jobs can still start as early as before, one after the
-// other. It tries every plan for up to four jobs that need only hosts.
+// other. It tries every plan for up to four jobs that need only hosts and licenses.
 void check_conservative_plan(const Situation& now, const Tenant& started, Findings* findings);
 
 }  // namespace xce::planning
