@@ -601,6 +601,34 @@ TEST_F(PlannerTest, SmallJobsCannotStarveALargeOne) {
   EXPECT_EQ(round(), std::vector<JobId>{2});
 }
 
+TEST_F(PlannerTest, ServesAnOverdueJobBehindAnyNumberOfClasses) {
+  constexpr JobId kLarge = 300;
+  pool("a", 3);
+  queue("default").max_time_s = 100;
+  job(1, 4).spec.time_limit_s = 100;
+  ASSERT_EQ(plan(), "start a-1");
+  join_all();
+  round();
+  for (JobId id = 2; id < kLarge; ++id) job(id, 4 + id);  // each is too large for the pool
+  job(kLarge, 4).spec.nodes = 3;
+  EXPECT_EQ(plan(), "");
+  now_ms += 100'000;
+  EXPECT_EQ(plan(), "start a-2, start a-3");
+}
+
+TEST_F(PlannerTest, JudgesEveryJobWhoseHostsHaveStarted) {
+  constexpr JobId kJobs = 120;
+  pool("a", 2 * kJobs);
+  for (JobId id = 1; id <= kJobs; ++id) job(id, 4).spec.nodes = 2;
+  plan();
+  // Now only one job fits at a time, and the last one never does.
+  for (JobId id = 1; id <= kJobs; ++id) jobs.at(id).spec.nodes = 2 * kJobs + (id == kJobs ? 1 : 0);
+  tell();
+  const HostDemand found = demand();
+  EXPECT_EQ(found.hopeful.count(kJobs - 1), 1U);
+  EXPECT_EQ(found.hopeful.count(kJobs), 0U);
+}
+
 TEST_F(PlannerTest, StartsNoHostsThatWouldWaitForHours) {
   OrderSettings order;
   order.overdue_after_s = 60;
