@@ -170,6 +170,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86100626, 4},  // a promise leaves a job only other cards than the first
       {86100085, 3},  // a charge puts a job within a guarantee ahead of an overdue one
       {86100223, 0},  // after their charges, two accounts differ only by the decay of their usage
+      {86101471, 2},  // a job waits for a limit that a stopping job frees, and a later one preempts
   });
 }
 

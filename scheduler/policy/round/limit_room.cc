@@ -185,6 +185,12 @@ std::optional<Proposal> LimitRoomMaker::propose(const Candidate& job) {
   return way;
 }
 
+std::optional<Proposal> LimitRoomMaker::recall(const Candidate& job, const KeptClaims& kept) {
+  bool all = true;
+  const Selection hosts = hosts_of(view_, *job.key, kept.room, &all);
+  return all && kept.time_ms <= view_.now_ms() ? confirm(job, hosts) : std::nullopt;
+}
+
 std::optional<Proposal> LimitRoomMaker::confirm(const Candidate& job, const Selection& hosts) {
   if (!view_.order().preempt_for_limits || !schedule_.settle_promises()) return std::nullopt;
   const Absence absent(&view_, sharers_of(*job.key));

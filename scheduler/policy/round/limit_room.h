@@ -26,6 +26,8 @@ class LimitRoomMaker {
   std::optional<Proposal> propose(const Candidate& job);
   // Checks the hosts of an earlier round, whose victims are still stopping.
   std::optional<Proposal> confirm(const Candidate& job, const Selection& hosts);
+  // The same for a claim of this sweep.
+  std::optional<Proposal> recall(const Candidate& job, const KeptClaims& kept);
 
  private:
   using Jobs = std::vector<const JobRecord*>;

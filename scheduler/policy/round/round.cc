@@ -599,6 +599,7 @@ class Round {
     if (const KeptClaims* const kept = sweep_.recall(job, SweepPart::kOffers)) {
       if (kept->room.hosts.empty()) return std::nullopt;
       if (where != nullptr) way = room_maker_.recall(job, *where, *kept);
+      if (!way) way = limit_room_.recall(job, *kept);
     }
     if (!way) way = search_victims(job, where);
     if (!way || sweep_.is_paused()) return std::nullopt;
