@@ -28,6 +28,8 @@ class LaterRoom {
   Answer propose(const Candidate& job, const Where& where);
   // The job starts or claims in this way. Call it before the claims know.
   void note(const Candidate& job, const Proposal& way);
+  // Running jobs will end at other times, because they are preempted.
+  void note_new_ends() { plan_.reset(); }
 
  private:
   Proposal search(const Candidate& job, const Demand& asks, const Where& where, int64_t from_ms);

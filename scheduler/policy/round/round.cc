@@ -640,7 +640,9 @@ class Round {
       has_freed_guarantee_ = has_freed_guarantee_ || guarantees_.falls_short_without(*victim);
       view_.evict_locally(victim->id, now_ms_ + limits_.eviction_ms);
     }
-    if (!way.victims.empty()) walk_.note_release();
+    if (way.victims.empty()) return;
+    walk_.note_release();
+    schedule_.later_room().note_new_ends();
   }
 
   // The job has found room in another of its queues.
