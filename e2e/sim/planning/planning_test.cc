@@ -172,6 +172,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86100223, 0},  // after their charges, two accounts differ only by the decay of their usage
       {86101471, 2},  // a job waits for a limit that a stopping job frees, and a later one preempts
       {86101260, 3},  // a preemption frees room for later places of a conservative plan
+      {86101330, 4},  // a total of GPUs gets other types from a victim than from a free host
   });
 }
 

@@ -59,6 +59,17 @@ void GpuChoices::add_host(const std::vector<Gres>& total) {
   hosts_.insert(std::move(cards));
 }
 
+const GpuChoice* GpuChoices::giving(const std::vector<Gres>& resources) const {
+  GpuChoice choice;
+  for (const Gres& gres : resources) {
+    if (gres.name == kAnyGpu) return nullptr;
+    if (is_gpu(gres.name)) choice.mix.emplace_back(gres.name, gres.count);
+  }
+  if (choice.mix.empty()) return nullptr;
+  if (choice.mix.size() == 1) choice = {choice.mix[0].first, {}};
+  return &*others_.insert(std::move(choice)).first;
+}
+
 std::vector<const GpuChoice*> GpuChoices::of(uint64_t gpus) const {
   std::set<CardCounts> mixes;
   for (const CardCounts& host : hosts_) {
@@ -69,7 +80,7 @@ std::vector<const GpuChoice*> GpuChoices::of(uint64_t gpus) const {
   std::vector<const GpuChoice*> all;
   all.reserve(types_.size() + mixes.size());
   for (const GpuChoice& type : types_) all.push_back(&type);
-  for (const CardCounts& mix : mixes) all.push_back(&*mixes_.insert({"", mix}).first);
+  for (const CardCounts& mix : mixes) all.push_back(&*others_.insert({"", mix}).first);
   return all;
 }
 

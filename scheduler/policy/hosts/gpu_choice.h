@@ -42,11 +42,13 @@ class GpuChoices {
   // Each type, and then each mix of this number of cards that some host could give, up to 256 per
   // kind of host. The choices live as long as this object.
   std::vector<const GpuChoice*> of(uint64_t gpus) const;
+  // The choice that gives exactly the GPUs among these resources. Null if one has no type.
+  const GpuChoice* giving(const std::vector<Gres>& resources) const;
 
  private:
   std::set<CardCounts> hosts_;  // that the cluster has had
   std::set<GpuChoice> types_;
-  mutable std::set<GpuChoice> mixes_;
+  mutable std::set<GpuChoice> others_;  // that have been returned
 };
 
 }  // namespace xce::sched

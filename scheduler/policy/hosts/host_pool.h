@@ -255,6 +255,7 @@ class HostPool : public HostInventory {
   // The hosts need not exist.
   void set_price(const std::vector<std::string>& names, uint64_t price_micros);
   void set_guaranteed_gpu_types(std::set<std::string> types);
+  const GpuChoices& gpu_choices() const { return gpu_choices_; }
   // Removes hosts that were not seen in this retake.
   void remove_unseen(uint32_t seen);
   void hold(JobId job, Hold hold);  // on hold.alloc.host; "": licences

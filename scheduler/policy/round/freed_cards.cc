@@ -25,6 +25,18 @@ std::optional<std::vector<Gres>> freed_cards(const FreedRoom& freed, const HostS
   return room.choose(need);
 }
 
+void choose_freed_cards(const View& view, const ClassKey& key, const FreedRoom& freed,
+                        std::vector<Share>* hosts) {
+  if (view.hosts().gpu_choices().empty() || !has_limits_by_type(view, key)) return;
+  for (Share& share : *hosts) {
+    const Need need = key.of(share);
+    if (!accepts_any_gpu(need)) continue;
+    if (const std::optional<std::vector<Gres>> cards = freed_cards(freed, *share.host, need)) {
+      share.gpu_choice = view.hosts().gpu_choices().giving(*cards);
+    }
+  }
+}
+
 std::optional<JobUse> use_of_freed_cards(const View& view, const ClassKey& key,
                                          const std::vector<Share>& hosts, const FreedRoom& freed) {
   const auto is_mixed = [](const Share& share) { return share.host->has_mixed_gpus(); };

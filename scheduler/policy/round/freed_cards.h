@@ -29,6 +29,9 @@ bool has_limits_by_type(const View& view, const ClassKey& key);
 std::optional<std::vector<Gres>> freed_cards(const FreedRoom& freed, const HostSlot& host,
                                              const Need& need);
 
+// Restricts each share that has no choice of cards yet to those, if the job's limits depend on them.
+void choose_freed_cards(const View& view, const ClassKey& key, const FreedRoom& freed,
+                        std::vector<Share>* hosts);
 // What the job counts with those. Empty unless that matters, and the selector has assumed others.
 std::optional<JobUse> use_of_freed_cards(const View& view, const ClassKey& key,
                                          const std::vector<Share>& hosts, const FreedRoom& freed);

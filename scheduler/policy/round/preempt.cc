@@ -58,9 +58,12 @@ std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& wh
                                              Proposal way) {
   const std::optional<int64_t> claimed_ms = schedule_.sweep().claimed_start_ms(job);
   way.start_ms = claimed_ms ? std::max(*claimed_ms, way.time_ms) : vacated_ms(view_.rules(), way);
-  if (holds(job, where, way)) return way;
   // A booking does not say which cards were chosen for the job.
   const ClassKey& key = *job.key;
+  const int64_t until_ms = later(way.start_ms, view_.duration_ms(key));
+  choose_freed_cards(view_, key, {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
+                     &way.hosts.hosts);
+  if (holds(job, where, way)) return way;
   for (const GpuChoice* const choice : where.gpu_choices(key)) {
     bool suits = true;
     for (Share& share : way.hosts.hosts) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -181,16 +182,44 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
 
 std::optional<Victims> VictimSearch::for_demand(const Demand& demand, const Where& where,
                                                 const RoomPermits& permits, const Spared& spared) {
-  const ClassKey& key = *job_.key;
   Supply supply =
       each_host(context_.view.hosts(), time_ms_, [&](const HostSlot& host, const Demand& asks) {
         return offer_of(host, asks, spared, permits);
       });
   supply.most_hosts = 1;
-  Victims found{select_hosts(demand, where, supply)};
-  if (found.hosts.hosts.empty() ||
-      (where.allowance() != nullptr && !where.allowance()->covers(found.hosts.hosts)))
-    return std::nullopt;
+  const Allowance* const allowance = where.allowance();
+  Where judged = where;
+  if (allowance != nullptr && where.has_mixed_gpus()) {
+    // What the job counts against its limits depends on the cards of its victims.
+    Allowance by_cards = *allowance;
+    by_cards.covers = [&](const std::vector<Share>& hosts) {
+      const std::optional<Victims> found = on_selection({hosts}, permits, spared);
+      return found && allowance->covers(found->hosts.hosts);
+    };
+    judged = where.with_allowance(std::make_shared<const Allowance>(std::move(by_cards)));
+  }
+  Selection hosts = select_hosts(demand, judged, supply);
+  if (hosts.hosts.empty()) return std::nullopt;
+  return on_selection(std::move(hosts), permits, spared);
+}
+
+bool VictimSearch::is_covered(const Where& where, const Victims& found) const {
+  const View& view = context_.view;
+  const ClassKey& key = *job_.key;
+  const std::vector<Share>& hosts = found.hosts.hosts;
+  if (where.allowance() != nullptr && !where.allowance()->covers(hosts)) return false;
+  const auto has_choice = [](const Share& share) { return share.gpu_choice != nullptr; };
+  if (std::any_of(hosts.begin(), hosts.end(), has_choice) &&
+      limit_for(view, key, use_on(view, key, hosts), context_.used))
+    return false;
+  return are_freed_cards_covered(
+      view, key, hosts, {context_.claims, job_.id, time_ms_, until_ms_, found.jobs}, context_.used);
+}
+
+std::optional<Victims> VictimSearch::on_selection(Selection hosts, const RoomPermits& permits,
+                                                  const Spared& spared) {
+  const ClassKey& key = *job_.key;
+  Victims found{std::move(hosts)};
   const auto make_room = [&](const HostSlot& host, const Need& need) {
     Room room(host, context_.claims, job_.id, time_ms_, until_ms_);
     for (const JobRecord* const job : found.jobs) room.remove(job->id);
@@ -205,6 +234,8 @@ std::optional<Victims> VictimSearch::for_demand(const Demand& demand, const Wher
     if (!make_room(*share.host, key.of(share))) return std::nullopt;
   std::sort(found.jobs.begin(), found.jobs.end(),
             [](const JobRecord* a, const JobRecord* b) { return a->id < b->id; });
+  choose_freed_cards(context_.view, key, {context_.claims, job_.id, time_ms_, until_ms_, found.jobs},
+                     &found.hosts.hosts);
   return found;
 }
 
@@ -217,7 +248,9 @@ std::optional<Victims> VictimSearch::with_cheapest_cards(const Where& where,
   for (const GpuChoice* const choice : where.gpu_choices(key)) {
     std::optional<Victims> found = for_demand(key.with_gpu_choice(*choice),
                                               where.with_gpu_choice(key, choice), permits, spared);
-    if (found && (!best || cost(*found) < cost(*best))) best = std::move(found);
+    if (found && (!best || cost(*found) < cost(*best)) && is_covered(where, *found)) {
+      best = std::move(found);
+    }
   }
   return best;
 }
@@ -226,16 +259,18 @@ std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPerm
                                               const Spared& spared) {
   const ClassKey& key = *job_.key;
   std::optional<Victims> found = for_demand(key, where, permits, spared);
-  if (!found || !where.has_mixed_gpus() ||
-      are_freed_cards_covered(context_.view, key, found->hosts.hosts,
-                              {context_.claims, job_.id, time_ms_, until_ms_, found->jobs},
-                              context_.used))
-    return found;
+  if (!found || is_covered(where, *found)) return found;
+  if (!where.has_mixed_gpus()) return std::nullopt;
+  const auto is_mixed = [](const Share& share) { return share.host->has_mixed_gpus(); };
+  const bool has_other_cards =
+      std::any_of(found->hosts.hosts.begin(), found->hosts.hosts.end(), is_mixed);
   const std::vector<const JobRecord*> cheapest = found->jobs;
   found = with_cheapest_cards(where, permits, spared);
   if (found) return found;
   const auto has_one_type = [](const HostSlot& host) { return !host.has_mixed_gpus(); };
   found = for_demand(key, where.only(has_one_type), permits, spared);
+  if (found && !is_covered(where, *found)) found.reset();
+  if (!has_other_cards) return found;
   // With other victims, each host may give a mix of its own that the limits cover.
   for (size_t i = 0; !found && i < cheapest.size() && offers_ <= most_offers_; ++i) {
     Spared more = spared;

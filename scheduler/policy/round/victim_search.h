@@ -79,6 +79,9 @@ class VictimSearch {
                  const RoomPermits& permits);
   std::optional<Victims> for_demand(const Demand& demand, const Where& where,
                                     const RoomPermits& permits, const Spared& spared);
+  bool is_covered(const Where& where, const Victims& found) const;  // by the job's limits
+  std::optional<Victims> on_selection(Selection hosts, const RoomPermits& permits,
+                                      const Spared& spared);
   std::optional<Victims> with_cheapest_cards(const Where& where, const RoomPermits& permits,
                                              const Spared& spared);
   std::optional<Victims> on_hosts(const Where& where, const RoomPermits& permits,
