@@ -346,10 +346,12 @@ class DemandFinder {
 
   // A promise in the trial has kept new hosts from other jobs. It must then hold in real rounds too.
   void book_for_keepers() {
-    for (const JobId id : trial_.keepers()) {
+    for (const auto& keeper : trial_.keepers()) {
+      const JobId id = keeper.first;
       const JobRecord* const job = view_.find(id);
       if (job == nullptr || job->place != Place::kReady || !needs_several_hosts(job->key)) continue;
       job->each_key([&](const ClassKey& key) {
+        if (demand_.bookings.count(id) == 0) book(id, key, hosts_if_idle(key, &keeper.second));
         if (demand_.bookings.count(id) == 0) book(id, key, hosts_if_idle(key));
       });
     }

@@ -49,7 +49,8 @@ void Trial::run() {
     for (Eviction& eviction : round.evictions)
       evicted_.emplace_back(placed_.size(), std::move(eviction));
     more = view_.sweep().is_open || (round.more && !round.dispatches.empty());
-    keepers_.merge(round.keepers);
+    round.keepers.merge(keepers_);
+    keepers_ = std::move(round.keepers);
     std::move(round.dispatches.begin(), round.dispatches.end(), std::back_inserter(placed_));
   }
 }

@@ -35,8 +35,8 @@ class Trial {
   // Takes back all but the first `count` placements, which must be where a run() began.
   void undo_to(size_t count);
   const std::vector<Dispatch>& placed() const { return placed_; }
-  // The jobs for which another has had to wait, in any run.
-  const std::set<JobId>& keepers() const { return keepers_; }
+  // The jobs for which another has had to wait, in any run, with their last promises.
+  const Keepers& keepers() const { return keepers_; }
   // Whether it has placed as many jobs as it may, or is cancelled.
   bool is_full() const { return placed_.size() >= options_.max_jobs || is_cancelled(); }
   bool is_cancelled() const { return options_.is_cancelled && options_.is_cancelled(); }
@@ -50,7 +50,7 @@ class Trial {
   std::vector<Dispatch> placed_;
   std::vector<std::pair<size_t, Eviction>> evicted_;  // with the placements before its round
   std::set<std::string> imagined_;
-  std::set<JobId> keepers_;
+  Keepers keepers_;
   Sweep real_sweep_;                              // the view's, while the trial has its own
   std::map<std::string, std::string> locations_;  // from the topology, once one is needed
 };

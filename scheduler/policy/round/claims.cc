@@ -127,6 +127,20 @@ const std::list<RoomClaim>& Claims::on(const HostSlot& host) const {
   return found == claims_.end() ? *kNone : found->second;
 }
 
+std::set<std::string> Claims::promised_hosts_of(JobId id) const {
+  const auto is_promise = [id](const RoomClaim& claim) { return claim.job == id && !claim.is_firm; };
+  std::set<std::string> names;
+  const auto hosts = hosts_of_.find(id);
+  if (hosts == hosts_of_.end()) return names;
+  for (const HostSlot* const host : hosts->second) {
+    const std::list<RoomClaim>& all = on(*host);
+    if (!host->name.empty() && std::any_of(all.begin(), all.end(), is_promise)) {
+      names.insert(host->name);
+    }
+  }
+  return names;
+}
+
 bool Claims::has_firm_claim_on(const HostSlot& host) const {
   const std::list<RoomClaim>& all = on(host);
   return std::any_of(all.begin(), all.end(), std::mem_fn(&RoomClaim::is_firm));

@@ -11,6 +11,7 @@
 #include <functional>
 #include <list>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -75,6 +76,7 @@ class Claims {
   bool has(JobId id) const { return hosts_of_.count(id) != 0; }
   // Its elements stay in place when claims are added.
   const std::list<RoomClaim>& on(const HostSlot& host) const;
+  std::set<std::string> promised_hosts_of(JobId id) const;
   bool has_firm_claim_on(const HostSlot& host) const;
   // The hosts over time, less the claims that bind this job.
   Future future_for(const Candidate& job) const;

@@ -146,6 +146,7 @@ class Round {
     // The next round must know which jobs have a promise.
     if (sweep_.is_paused() && each_ == nullptr) schedule_.settle_promises();
     note_keeper(schedule_.closed_by());
+    for (auto& [id, hosts] : result_.keepers) hosts = schedule_.claims().promised_hosts_of(id);
     result_.held_back = result_.held_back || sweep_.past().has_held_back;
     const bool has_decisions = !result_.dispatches.empty() || !result_.evictions.empty();
     std::vector<JobId> started;
@@ -513,7 +514,7 @@ class Round {
 
   void note_keeper(JobId id) {
     result_.held_back = result_.held_back || id != 0;
-    if (id != 0 && limits_.starts_preemptors) result_.keepers.insert(id);
+    if (id != 0 && limits_.starts_preemptors) result_.keepers.try_emplace(id);
   }
 
   Outcome waits(const JobClass& cls, const Refusal& refusal) {

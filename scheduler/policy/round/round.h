@@ -9,7 +9,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "model/types/command.h"
@@ -19,13 +21,16 @@
 
 namespace xce::sched {
 
+// Waiting jobs, with the hosts of their promises.
+using Keepers = std::map<JobId, std::set<std::string>>;
+
 struct RoundResult {
   std::vector<Dispatch> dispatches;  // already started in the view
   std::vector<Eviction> evictions;   // already noted in the view
   bool more = false;                 // a budget is used up: ask again at once
   bool is_unfinished = false;        // further rounds may decide more (sweep_part.h)
   bool held_back = false;            // a job waits only for an earlier one
-  std::set<JobId> keepers;           // those earlier jobs; only in a trial
+  Keepers keepers;                   // those earlier jobs; only in a trial
   size_t backfilled = 0;             // dispatches that passed a job which waits for hosts
   size_t tries = 0;                  // kinds of jobs looked at
   size_t work = 0;                   // in looks at a host
