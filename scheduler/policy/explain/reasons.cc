@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -374,7 +375,11 @@ class Pass {
     size_t place = 0;
     const auto each = [&](const JobClass& cls, JobId id, const Refusal& refusal) {
       may_be_passed_ = may_be_passed_ || (!has_first_in_line_ && goes_first(*cls.key, refusal));
-      if (cls.key->other_queue) return true;
+      if (cls.key->other_queue) {
+        const bool is_skipped = refusal.rule == Refusal::kLimit || refusal.rule == Refusal::kKeptLimit;
+        if (!has_first_in_line_ && !is_skipped) ahead_in_other_queues_.insert(id);
+        return true;
+      }
       // One kind of job must not use up the room of all others.
       const size_t most = std::min({limits_.max_jobs - jobs_, std::max<size_t>(limits_.max_jobs / 4, 1),
                                     cls.waiting.size()});
@@ -442,7 +447,8 @@ class Pass {
     if (is_first) {
       has_first_in_line_ = true;
       Reason first = reason;
-      if (refusal.rule == Refusal::kHosts && !may_be_passed_)
+      ahead_in_other_queues_.erase(head);
+      if (refusal.rule == Refusal::kHosts && !may_be_passed_ && ahead_in_other_queues_.empty())
         first.words = with_remark(first.words, latest_start_words(view_, key, promised_ms_(head)));
       first = with_starting_hosts(view_, head, first);
       if (!offer(head, first, is_about_pools(first))) return false;
@@ -465,6 +471,7 @@ class Pass {
   std::map<NameId, QueueFront> fronts_;
   bool has_first_in_line_ = false;
   bool may_be_passed_ = false;  // by an earlier job, see goes_first()
+  std::set<JobId> ahead_in_other_queues_;  // they may yet choose the first job's hosts
   size_t jobs_ = 0, looks_ = 0;
   std::vector<PendReason> items_;
 };
