@@ -175,6 +175,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86101330, 4},  // a total of GPUs gets other types from a victim than from a free host
       {86101308, 0},  // a promise in a pool's plan has more new hosts than the job needs on an idle cluster
       {86102226, 0},  // an earlier job waits for the same hosts in another of its queues
+      {86102459, 0},  // an earlier job without a time limit has a promise in an exclusive rack
   });
 }
 

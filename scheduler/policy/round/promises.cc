@@ -1,6 +1,7 @@
 #include "scheduler/policy/round/promises.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "scheduler/policy/round/idle_cluster.h"
@@ -111,12 +112,21 @@ bool Promises::plan(const Candidate& job, const Where& where) {
 Where Promises::open_to(const Candidate& job, const Where& where) {
   if (first_ == 0) return where;
   const int64_t ends_ms = view_.latest_end_ms(*job.key, now_ms_);
-  return open_hosts_.narrow(*job.key, where).only([this, job, ends_ms](const HostSlot& host) {
+  const auto leaves_in_time = [this, job, ends_ms](const HostSlot& host) {
     const auto& claims = schedule_.claims().on(host);
     return std::all_of(claims.begin(), claims.end(), std::mem_fn(&RoomClaim::is_firm)) ||
            schedule_.claims().blocker_on(host, job.key->need, {job, now_ms_, ends_ms, false, {}}) ==
                0;
-  });
+  };
+  if (!job.key->racks.exclusive) return open_hosts_.narrow(*job.key, where).only(leaves_in_time);
+  // The job needs all hosts of its racks.
+  const Where open = open_hosts_.narrow(*job.key, Where()).only(leaves_in_time);
+  std::set<uint32_t> closed;
+  for (const auto& [name, host] : view_.hosts().hosts()) {
+    if (host.usable() && !open.allows(host)) closed.insert(host.rack);
+  }
+  return where.only(
+      [closed = std::move(closed)](const HostSlot& host) { return closed.count(host.rack) == 0; });
 }
 
 bool Promises::make(const Waiting& waiting, const Where& among) {
