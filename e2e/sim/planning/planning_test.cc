@@ -156,13 +156,13 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86032861, 2},  // a job is ahead in the line only until its victim has left
       {86033430, 0},  // a limit leaves a job only a host that is reserved for others
       {86011513, 2},  // a free card and one of a victim make a mix that the limit covers
-      {10, 4},  // only a mix that leaves out some of the first cards meets the limits
+      {10, 4},        // only a mix that leaves out some of the first cards meets the limits
       {86031861, 3},  // a host takes some tasks without the victim of a higher queue
       {86032351, 3},  // a promise needs both a victim and a license that is in use
       {86032159, 3},  // an exclusive rack would block an awaited reservation
       {86032447, 3},  // a job no longer needs the host that is booting for it
       {86030104, 4},  // a host becomes free while the others of a job boot
-      {390, 3},  // a pool's plan has given a job's free host to a later one
+      {390, 3},       // a pool's plan has given a job's free host to a later one
       {86033777, 3},  // a job that became eligible late has a lower ID than one of its kind
       {86034206, 0},  // an overdue job is within its guarantee in only one of its queues
       {86031801, 3},  // a booking is served after the turn of a job that could preempt it
@@ -173,7 +173,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86101471, 2},  // a job waits for a limit that a stopping job frees, and a later one preempts
       {86101260, 3},  // a preemption frees room for later places of a conservative plan
       {86101330, 4},  // a total of GPUs gets other types from a victim than from a free host
-      {86101308, 0},  // a promise in a pool's plan has more new hosts than the job needs on an idle cluster
+      {86101308,
+       0},  // a promise in a pool's plan has more new hosts than the job needs on an idle cluster
       {86102226, 0},  // an earlier job waits for the same hosts in another of its queues
       {86102459, 0},  // an earlier job without a time limit has a promise in an exclusive rack
   });

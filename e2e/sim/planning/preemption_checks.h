@@ -42,9 +42,9 @@ class PreemptionChecks {
   Findings& findings_;
   std::set<std::pair<JobId, std::string>> hosts_of_victims_;  // by their preemptor
   std::set<JobId> preemptors_;                                // that have not started
-  Claimants with_room_;         // the same, with those whose room others may have taken
-  JobId owed_job_ = 0;          // the first job, while it has a right to room
-  int64_t owed_ms_ = 0;         // by when it must start
+  Claimants with_room_;  // the same, with those whose room others may have taken
+  JobId owed_job_ = 0;   // the first job, while it has a right to room
+  int64_t owed_ms_ = 0;  // by when it must start
 };
 
 }  // namespace xce::planning

@@ -121,8 +121,8 @@ bool is_overbooked_at(const World& world, const std::vector<Booked>& plan, int64
 
 bool can_add(const World& world, std::vector<Booked> plan, const Booked& one) {
   plan.push_back(one);
-  return absl::c_none_of(plan,
-                         [&](const Booked& each) { return is_overbooked_at(world, plan, each.start_ms); });
+  return absl::c_none_of(
+      plan, [&](const Booked& each) { return is_overbooked_at(world, plan, each.start_ms); });
 }
 
 // Whether some plan that gives each of the jobs its earliest time leaves room for `started`.
@@ -157,7 +157,8 @@ bool is_described_by_sums(const World& world, const Request& job) {
     return host->cards != 0 && host->card_types.front() != host->card_types.back();
   });
   const auto needs_certain_cards = [has_mixed_hosts](const Gres& gres) {
-    return gres.fraction_ppm != 0 || gres.name == "shard" || (has_mixed_hosts && gres.name != "gpu");
+    return gres.fraction_ppm != 0 || gres.name == "shard" ||
+           (has_mixed_hosts && gres.name != "gpu");
   };
   return absl::c_none_of(job.spec().gres.get(), needs_certain_cards);
 }

@@ -34,7 +34,6 @@ class LatestStarts {
     std::set<std::pair<JobId, std::string>> ahead;  // the jobs that were before it, by queue
   };
 
-
   std::map<JobId, Promised> promised_;
 };
 

@@ -393,7 +393,8 @@ std::vector<LineEntry> SiteCluster::in_order_of_turns(std::vector<LineEntry> lin
   const sched::Sweep& sweep = view_->sweep();
   if (sweep.charges.empty() || sweep.news != view_->news()) return line;
   std::map<std::pair<JobId, std::string>, size_t> places;
-  for (const auto& [job, place] : sweep.places) places[{job.first, view_->name(job.second)}] = place;
+  for (const auto& [job, place] : sweep.places)
+    places[{job.first, view_->name(job.second)}] = place;
   const auto place_of = [&places](const LineEntry& entry) {
     const auto place = places.find({entry.id, entry.queue});
     return place == places.end() ? SIZE_MAX : place->second;

@@ -28,7 +28,7 @@ namespace xce::planning {
 namespace {
 
 constexpr int kMostSweeps = 200, kMostRounds = 20'000;  // within one tick
-constexpr int64_t kQuietMs = 400'000;    // without a running job, after which a run ends
+constexpr int64_t kQuietMs = 400'000;  // without a running job, after which a run ends
 constexpr int64_t kLongestRunMs = 86'400'000;
 
 // What the scheduler sees at the beginning of a round.

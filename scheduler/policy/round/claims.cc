@@ -128,7 +128,9 @@ const std::list<RoomClaim>& Claims::on(const HostSlot& host) const {
 }
 
 std::set<std::string> Claims::promised_hosts_of(JobId id) const {
-  const auto is_promise = [id](const RoomClaim& claim) { return claim.job == id && !claim.is_firm; };
+  const auto is_promise = [id](const RoomClaim& claim) {
+    return claim.job == id && !claim.is_firm;
+  };
   std::set<std::string> names;
   const auto hosts = hosts_of_.find(id);
   if (hosts == hosts_of_.end()) return names;

@@ -45,7 +45,8 @@ std::optional<Selection> with_free_substitutes(const HostPool& pool, const Deman
     }
   }
   // Exclusive racks and contiguous hosts cannot be replaced one by one.
-  if (busy.empty() || asks.racks.exclusive || (asks.shape() != nullptr && asks.shape()->contiguous)) {
+  if (busy.empty() || asks.racks.exclusive ||
+      (asks.shape() != nullptr && asks.shape()->contiguous)) {
     return std::nullopt;
   }
   std::vector<const HostSlot*> others;

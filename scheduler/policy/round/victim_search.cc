@@ -234,7 +234,8 @@ std::optional<Victims> VictimSearch::on_selection(Selection hosts, const RoomPer
     if (!make_room(*share.host, key.of(share))) return std::nullopt;
   std::sort(found.jobs.begin(), found.jobs.end(),
             [](const JobRecord* a, const JobRecord* b) { return a->id < b->id; });
-  choose_freed_cards(context_.view, key, {context_.claims, job_.id, time_ms_, until_ms_, found.jobs},
+  choose_freed_cards(context_.view, key,
+                     {context_.claims, job_.id, time_ms_, until_ms_, found.jobs},
                      &found.hosts.hosts);
   return found;
 }
@@ -243,7 +244,9 @@ std::optional<Victims> VictimSearch::with_cheapest_cards(const Where& where,
                                                          const RoomPermits& permits,
                                                          const Spared& spared) {
   const ClassKey& key = *job_.key;
-  const auto cost = [](const Victims& some) { return std::pair(some.hosts.cost, some.jobs.size()); };
+  const auto cost = [](const Victims& some) {
+    return std::pair(some.hosts.cost, some.jobs.size());
+  };
   std::optional<Victims> best;
   for (const GpuChoice* const choice : where.gpu_choices(key)) {
     std::optional<Victims> found = for_demand(key.with_gpu_choice(*choice),
@@ -325,8 +328,7 @@ Victims VictimSearch::without_needless(const Where& where, const RoomPermits& pe
   const bool prefers_racks = where.network() != nullptr && found.hosts.hosts.size() > 1;
   if (found.jobs.size() < 2 ||
       (job_.key->has_equal_shares() && !prefers_racks && !where.binds_racks(*job_.key) &&
-       !where.has_mixed_gpus() &&
-       std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
+       !where.has_mixed_gpus() && std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
     return found;
   if (found.jobs.size() > kMostVictimsToSpare)
     found = with_fewest(where, permits, std::move(found));

@@ -62,7 +62,7 @@ class VictimSearch {
     std::set<JobId> jobs;
     std::set<NameId> accounts;
     bool all = false;
-    std::set<JobId> except;  // from `accounts` and `all`
+    std::set<JobId> except;           // from `accounts` and `all`
     std::optional<Level> from_level;  // applied by losses()
   };
 
