@@ -177,6 +177,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
        0},  // a promise in a pool's plan has more new hosts than the job needs on an idle cluster
       {86102226, 0},  // an earlier job waits for the same hosts in another of its queues
       {86102459, 0},  // an earlier job without a time limit has a promise in an exclusive rack
+      {86104310, 3},  // a job that has lost a host returns to the queue after an estimate
   });
 }
 

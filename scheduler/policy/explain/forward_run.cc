@@ -124,9 +124,11 @@ void ForwardRun::charge_budgets(const JobRecord& job) {
 
 void ForwardRun::requeue(JobId id) {
   view_.jobs().rewrite(id, [this](JobRecord* job) {
-    const bool in_vain = job->running_ms == 0 || is_in_vain(now_ms_ - job->running_ms);
+    const bool is_victim = job->preempted;  // otherwise it has lost a host
+    const bool in_vain =
+        is_victim && (job->running_ms == 0 || is_in_vain(now_ms_ - job->running_ms));
     job->vain_preemptions = in_vain ? std::min(job->vain_preemptions + 1, int{UINT8_MAX}) : 0;
-    job->preemptions = std::min<uint8_t>(job->preemptions + 1, kManyPreemptions);
+    job->preemptions = std::min<uint8_t>(job->preemptions + (is_victim ? 1 : 0), kManyPreemptions);
     job->retry_ms = restart_time_ms(job->vain_preemptions, now_ms_, now_ms_);
     job->state = JobState::kPending;
     job->stopping = job->preempted = job->paused = job->in_epilog = false;
@@ -134,7 +136,7 @@ void ForwardRun::requeue(JobId id) {
     job->held_s = job->suspended_s = job->evicted = 0;
     job->allocs.clear();
     if (job->queue_keys) job->key = job->queue_keys->front();
-    if (!job->loses_place) return;
+    if (!is_victim || !job->loses_place) return;
     lose_place(job, view_.jobs().last_id());
     job->eligible_ms = now_ms_;
   });
@@ -148,9 +150,9 @@ void ForwardRun::end_due_jobs() {
     work_ += kLooksOfChange * job.allocs.size();
     quiet_steps_ = 0;
     charge_budgets(job);
-    const bool is_stopped = is_cut_short || (job.stopping && !job.preempted) ||
-                            end_ms < view_.jobs().latest_end_ms(job);
-    if (is_cut_short && job.restarts)
+    const bool is_ordered = is_cut_short || (job.stopping && !job.preempted);
+    const bool is_stopped = is_ordered || end_ms < view_.jobs().latest_end_ms(job);
+    if (is_ordered && job.restarts)
       requeue(id);
     else
       view_.jobs().end(id, is_stopped ? JobState::kKilled : JobState::kCompleted);
@@ -175,6 +177,7 @@ void ForwardRun::end_past_reservations() {
     } else if (!job.key.outlasts_reservation && !is_leaving(job)) {
       view_.jobs().rewrite(id, [this](JobRecord* stopped) {
         stopped->stopping = true;
+        stopped->restarts = false;
         stopped->preempted_ms = now_ms_;
       });
     }

@@ -134,7 +134,9 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   record->preempted = record->stopping && job.why == Why::kPreempted;
   if (record->stopping && !is_evicted(*record) && record->preempted_ms < record->placed_ms)
     record->preempted_ms = now_ms;
-  record->restarts = !spec.options->never_again;
+  const bool is_lost = job.attempts->stop == StopCause::kHostLost && spec.requeue;
+  record->restarts =
+      !spec.options->never_again && (!record->stopping || record->preempted || is_lost);
   record->loses_place = spec.options->slurm && !spec.recovery->expedite;
   const auto is_preempted = [](const Attempt& each) { return each.stop == StopCause::kPreempted; };
   record->preemptions = static_cast<uint8_t>(std::min<ptrdiff_t>(
