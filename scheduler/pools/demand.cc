@@ -278,19 +278,20 @@ class DemandFinder {
     demand_.bookings.emplace(id, std::move(booking));
   }
 
+  std::set<std::string> new_or_idle_hosts(const Booking& booking) const {
+    std::set<std::string> names;
+    for (const auto& [name, tasks] : booking.hosts) {
+      const auto slot = view_.hosts().hosts().find(name);
+      const bool is_idle = slot != view_.hosts().hosts().end() && slot->second.idle();
+      if (is_idle || trial_.is_imagined(name)) names.insert(name);
+    }
+    return names;
+  }
+
   // Whether two bookings differ only in busy hosts. The first must then stay, see keep_bookings().
   bool is_as_good(const Booking& earlier, const Booking& booking) const {
-    const auto new_or_idle = [this](const Booking& one) {
-      std::set<std::string> names;
-      for (const auto& [name, tasks] : one.hosts) {
-        const auto slot = view_.hosts().hosts().find(name);
-        const bool is_idle = slot != view_.hosts().hosts().end() && slot->second.idle();
-        if (is_idle || trial_.is_imagined(name)) names.insert(name);
-      }
-      return names;
-    };
     return earlier.waits_for_ends && earlier.queue == booking.queue &&
-           new_or_idle(earlier) == new_or_idle(booking);
+           new_or_idle_hosts(earlier) == new_or_idle_hosts(booking);
   }
 
   // A booking changes which other jobs the trial places, and so which hosts look busy and which job
@@ -344,6 +345,36 @@ class DemandFinder {
     book_for_keepers();
   }
 
+  // The promise itself depends on the last plan's bookings. So that two plans cannot alternate, it
+  // replaces the job's booking only if it has more new hosts, or a further idle one.
+  void book_promise(JobId id, const ClassKey& key, const std::set<std::string>& promised) {
+    const std::vector<Share> hosts = hosts_if_idle(key, &promised);
+    const auto new_and_idle = [this](const Booking& booking) {
+      std::pair<size_t, std::set<std::string>> found;
+      for (const std::string& name : new_or_idle_hosts(booking)) {
+        if (trial_.is_imagined(name)) {
+          ++found.first;
+        } else {
+          found.second.insert(name);
+        }
+      }
+      return found;
+    };
+    const auto earlier = view_.pool_bookings().find(id);
+    if (earlier != view_.pool_bookings().end() && earlier->second.waits_for_ends &&
+        earlier->second.queue == key.queue) {
+      const auto [had_new, had_idle] = new_and_idle(earlier->second);
+      const auto [has_new, has_idle] = new_and_idle(booking_of(key, {hosts}));
+      if (had_new != 0 && had_new >= has_new &&
+          std::includes(had_idle.begin(), had_idle.end(), has_idle.begin(), has_idle.end()) &&
+          still_suits(id, earlier->second)) {
+        demand_.bookings.insert(*earlier);
+        return;
+      }
+    }
+    book(id, key, hosts);
+  }
+
   // A promise in the trial has kept new hosts from other jobs. It must then hold in real rounds too.
   void book_for_keepers() {
     for (const auto& keeper : trial_.keepers()) {
@@ -351,7 +382,7 @@ class DemandFinder {
       const JobRecord* const job = view_.find(id);
       if (job == nullptr || job->place != Place::kReady || !needs_several_hosts(job->key)) continue;
       job->each_key([&](const ClassKey& key) {
-        if (demand_.bookings.count(id) == 0) book(id, key, hosts_if_idle(key, &keeper.second));
+        if (demand_.bookings.count(id) == 0) book_promise(id, key, keeper.second);
         if (demand_.bookings.count(id) == 0) book(id, key, hosts_if_idle(key));
       });
     }

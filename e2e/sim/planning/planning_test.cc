@@ -179,6 +179,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86102459, 0},  // an earlier job without a time limit has a promise in an exclusive rack
       {86104310, 3},  // a job that has lost a host returns to the queue after an estimate
       {86104605, 3},  // an overdue job is behind another one only by a guarantee
+      {86104885, 0},  // a promise in a pool's plan changes with the booking that it has caused
   });
 }
 
