@@ -16,7 +16,6 @@
 namespace xce::sched {
 namespace {
 
-constexpr size_t kMaxClassesForOverdue = 100, kMaxHopefulJobs = 100;
 constexpr int64_t kLongestHostWaitMs = 3'600'000;
 
 bool is_name_taken(const View& view, const std::string& name) {
@@ -246,7 +245,7 @@ class DemandFinder {
   // The hosts that the job would get if no other job ran, with as few new ones as possible.
   std::vector<Share> hosts_if_idle(const ClassKey& key,
                                    const std::set<std::string>* among = nullptr) const {
-    if (is_held_back(key)) return {};
+    if (trial_.is_cancelled() || is_held_back(key)) return {};
     IdleCluster idle;
     idle.gives_fewest_hosts = false;
     idle.cost_of = [this](const HostSlot& host) -> int64_t {
@@ -279,19 +278,20 @@ class DemandFinder {
     demand_.bookings.emplace(id, std::move(booking));
   }
 
+  std::set<std::string> new_or_idle_hosts(const Booking& booking) const {
+    std::set<std::string> names;
+    for (const auto& [name, tasks] : booking.hosts) {
+      const auto slot = view_.hosts().hosts().find(name);
+      const bool is_idle = slot != view_.hosts().hosts().end() && slot->second.idle();
+      if (is_idle || trial_.is_imagined(name)) names.insert(name);
+    }
+    return names;
+  }
+
   // Whether two bookings differ only in busy hosts. The first must then stay, see keep_bookings().
   bool is_as_good(const Booking& earlier, const Booking& booking) const {
-    const auto new_or_idle = [this](const Booking& one) {
-      std::set<std::string> names;
-      for (const auto& [name, tasks] : one.hosts) {
-        const auto slot = view_.hosts().hosts().find(name);
-        const bool is_idle = slot != view_.hosts().hosts().end() && slot->second.idle();
-        if (is_idle || trial_.is_imagined(name)) names.insert(name);
-      }
-      return names;
-    };
     return earlier.waits_for_ends && earlier.queue == booking.queue &&
-           new_or_idle(earlier) == new_or_idle(booking);
+           new_or_idle_hosts(earlier) == new_or_idle_hosts(booking);
   }
 
   // A booking changes which other jobs the trial places, and so which hosts look busy and which job
@@ -328,9 +328,8 @@ class DemandFinder {
     for (const JobId id : started_for) {
       const JobRecord* const job = view_.find(id);
       if (job == nullptr || job->place != Place::kReady) continue;
-      const bool is_judged = demand_.hopeful.size() < kMaxHopefulJobs;
-      const std::vector<Share> hosts = is_judged ? hosts_if_idle(job->key) : std::vector<Share>();
-      if (!is_judged || !hosts.empty())
+      const std::vector<Share> hosts = hosts_if_idle(job->key);
+      if (!hosts.empty())
         demand_.hopeful.insert(id);
       else if (surprised_.count(id) != 0 && !is_held_back(job->key))
         demand_.thwarted.insert(id);
@@ -346,14 +345,44 @@ class DemandFinder {
     book_for_keepers();
   }
 
+  // The promise itself depends on the last plan's bookings. So that two plans cannot alternate, it
+  // replaces the job's booking only if it has more new hosts, or a further idle one.
+  void book_promise(JobId id, const ClassKey& key, const std::set<std::string>& promised) {
+    const std::vector<Share> hosts = hosts_if_idle(key, &promised);
+    const auto new_and_idle = [this](const Booking& booking) {
+      std::pair<size_t, std::set<std::string>> found;
+      for (const std::string& name : new_or_idle_hosts(booking)) {
+        if (trial_.is_imagined(name)) {
+          ++found.first;
+        } else {
+          found.second.insert(name);
+        }
+      }
+      return found;
+    };
+    const auto earlier = view_.pool_bookings().find(id);
+    if (earlier != view_.pool_bookings().end() && earlier->second.waits_for_ends &&
+        earlier->second.queue == key.queue) {
+      const auto [had_new, had_idle] = new_and_idle(earlier->second);
+      const auto [has_new, has_idle] = new_and_idle(booking_of(key, {hosts}));
+      if (had_new != 0 && had_new >= has_new &&
+          std::includes(had_idle.begin(), had_idle.end(), has_idle.begin(), has_idle.end()) &&
+          still_suits(id, earlier->second)) {
+        demand_.bookings.insert(*earlier);
+        return;
+      }
+    }
+    book(id, key, hosts);
+  }
+
   // A promise in the trial has kept new hosts from other jobs. It must then hold in real rounds too.
   void book_for_keepers() {
-    size_t judged = 0;
-    for (const JobId id : trial_.keepers()) {
+    for (const auto& keeper : trial_.keepers()) {
+      const JobId id = keeper.first;
       const JobRecord* const job = view_.find(id);
       if (job == nullptr || job->place != Place::kReady || !needs_several_hosts(job->key)) continue;
-      if (++judged > kMaxHopefulJobs) return;
       job->each_key([&](const ClassKey& key) {
+        if (demand_.bookings.count(id) == 0) book_promise(id, key, keeper.second);
         if (demand_.bookings.count(id) == 0) book(id, key, hosts_if_idle(key));
       });
     }
@@ -370,9 +399,7 @@ class DemandFinder {
       });
     };
     ClassWalk walk(view_, now_ms_);
-    for (size_t classes = 0; classes < kMaxClassesForOverdue; ++classes) {
-      const JobClass* const cls = walk.next();
-      if (cls == nullptr) return;
+    while (const JobClass* const cls = walk.next()) {
       if (!needs_several_hosts(*cls->key) || !view_.is_overdue(walk.id(), now_ms_)) continue;
       const std::vector<Share> hosts = hosts_if_idle(*cls->key);
       book(walk.id(), *cls->key, hosts);

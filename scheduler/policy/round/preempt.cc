@@ -43,7 +43,8 @@ bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& 
     };
     return is_permitted(*job.key, way.hosts, allowed, has_room) ? way.hosts : Selection();
   };
-  return !schedule_.fit(job, where, {select, way.time_ms, way.start_ms}).refusal &&
+  const Source source{select, way.time_ms, way.start_ms, Source::kNone, awaits_licenses_};
+  return !schedule_.fit(job, where, source).refusal &&
          are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
                                  {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
                                  schedule_.kept_quotas().use_beside(job));
@@ -55,15 +56,21 @@ size_t RoomMaker::offers_left() const {
 
 std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& where,
                                              Proposal way) {
-  way.start_ms = vacated_ms(view_.rules(), way);
+  const std::optional<int64_t> claimed_ms = schedule_.sweep().claimed_start_ms(job);
+  way.start_ms = claimed_ms ? std::max(*claimed_ms, way.time_ms) : vacated_ms(view_.rules(), way);
+  // A booking does not say which cards were chosen for the job.
+  const ClassKey& key = *job.key;
+  const int64_t until_ms = later(way.start_ms, view_.duration_ms(key));
+  choose_freed_cards(view_, key, {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
+                     &way.hosts.hosts);
   if (holds(job, where, way)) return way;
-  // A booking does not say which type of GPU was chosen for the job.
-  if (where.mixed_gpu_types() == nullptr || job.key->parts() != 0 ||
-      !accepts_any_gpu(job.key->need))
-    return std::nullopt;
-  for (const std::string& type : *where.mixed_gpu_types()) {
-    for (Share& share : way.hosts.hosts) share.gpu_type = &type;
-    if (holds(job, where, way)) return way;
+  for (const GpuChoice* const choice : where.gpu_choices(key)) {
+    bool suits = true;
+    for (Share& share : way.hosts.hosts) {
+      share.gpu_choice = choice;
+      suits = suits && choice->suits(gpus_in(key.of(share.tasks).gres));
+    }
+    if (suits && holds(job, where, way)) return way;
   }
   return std::nullopt;
 }
@@ -91,7 +98,8 @@ std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& wh
   // The job starts only after the grace periods of its victims, which are not known beforehand.
   constexpr int kMostSearches = 3;
   for (int i = 0; i < kMostSearches; ++i) {
-    Fit fit = schedule_.fit(job, where, {search, time_ms, way.start_ms});
+    Fit fit =
+        schedule_.fit(job, where, {search, time_ms, way.start_ms, Source::kNone, awaits_licenses_});
     obstacles->refusal = fit.refusal.rule;
     if (fit.refusal) break;
     way.hosts = std::move(fit.selection);
@@ -139,8 +147,16 @@ std::optional<Proposal> RoomMaker::propose_before(const Candidate& job, const Wh
   }
   if (times_ms.empty()) return std::nullopt;
   times_ms.insert(last_ms);
+  if (job.key->licenses() != nullptr) {
+    for (const auto& [id, hold] : view_.hosts().licenses().holds) {
+      if (hold.ends_ms > now_ms_ && hold.ends_ms < before_ms) times_ms.insert(hold.ends_ms);
+    }
+  }
   offers_of_others_ = offers_;
-  return propose_later(job, where, std::move(times_ms));
+  awaits_licenses_ = true;
+  std::optional<Proposal> way = propose_later(job, where, std::move(times_ms));
+  awaits_licenses_ = false;
+  return way;
 }
 
 Failures& RoomMaker::failures_of(const Candidate& job) {

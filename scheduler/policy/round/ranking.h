@@ -104,14 +104,27 @@ class Ranking {
   // Of keeping standings up to date, in standings computed.
   size_t work() const;
   const std::map<Member, double>& charges() const { return charges_; }
-  // The overdue jobs of the account of the job's claim that it passes only by that claim, in their
-  // order. Each is returned once between two starts.
-  std::vector<Candidate> take_overdue_before(const Candidate& job);
+  // The overdue jobs of the account of the job's claim that it passes only by that claim.
+  struct Overdue {
+    bool is_complete = false;  // otherwise it also passes those of the last calls for that account
+    std::vector<Candidate> jobs;  // in their order
+  };
+  Overdue take_overdue_before(const Candidate& job);
 
   Guarantees& guarantees() { return guarantees_; }
 
  private:
   using Place = std::pair<Standing, Arrival>;
+  // The first overdue job that waits for a guarantee to have room. Later jobs have no claim on it.
+  struct Keeper {
+    const ClassKey* key = nullptr;  // null: there is none
+    JobId id = 0;
+    Place place;
+  };
+  struct Keepers {
+    Keeper first;
+    Keeper of_first;  // for that job in its other queues, where it is not behind itself
+  };
 
   double size_of(const ClassKey& key) const;
   const Guarantees::Rooms& first_rooms_of(NameId account) const;
@@ -120,7 +133,8 @@ class Ranking {
   Standing line_standing(const Line& line) const;
   Standing plain_standing(const ClassKey& key, int64_t eligible_ms) const;
   void forget_keepers(NameId account, bool has_new_order);
-  const std::optional<Place>& keeper_of(const Guarantee& guarantee) const;
+  Keeper find_keeper(const Guarantee& guarantee, JobId except) const;
+  const Keepers& keepers_of(const Guarantee& guarantee) const;
   bool is_kept_from(const Guarantee& guarantee, const Standing& plain, Arrival arrival) const;
   template <typename Each>
   void each_overdue(NameId account, const Each& each) const;
@@ -134,14 +148,13 @@ class Ranking {
   std::optional<WeightedSums> sums_;
   mutable LookupMap<Member, FairTree::Rank, MemberHash> ranks_;
   mutable LookupMap<NameId, Guarantees::Rooms> first_rooms_;  // at least their room
-  // The first overdue job that waits for a guarantee to have room. Later jobs have no claim on it.
-  struct Keeper {
-    const ClassKey* key = nullptr;
-    std::optional<Place> place;
-  };
-  mutable std::map<Guarantee, Keeper> keepers_;
+  mutable std::map<Guarantee, Keepers> keepers_;
   mutable std::map<NameId, std::vector<Line>> lines_by_account_;
-  std::map<NameId, std::multimap<Place, Candidate>> unclaimed_overdue_;  // by account
+  struct Unclaimed {
+    Place taken_until;
+    std::multimap<Place, Candidate> rest;
+  };
+  std::map<NameId, Unclaimed> unclaimed_overdue_;  // by account
   mutable IdleCheck idle_check_;
   Rise rise_;
   bool has_started_ = false;  // since take_rise()

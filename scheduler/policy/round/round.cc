@@ -146,6 +146,7 @@ class Round {
     // The next round must know which jobs have a promise.
     if (sweep_.is_paused() && each_ == nullptr) schedule_.settle_promises();
     note_keeper(schedule_.closed_by());
+    for (auto& [id, hosts] : result_.keepers) hosts = schedule_.claims().promised_hosts_of(id);
     result_.held_back = result_.held_back || sweep_.past().has_held_back;
     const bool has_decisions = !result_.dispatches.empty() || !result_.evictions.empty();
     std::vector<JobId> started;
@@ -257,7 +258,9 @@ class Round {
     limit_claim(&next);
     const size_t starts = result_.dispatches.size();
     const auto waits = [&](const Candidate& job) {
-      if (sweep_.has_served(job)) return false;
+      if (const std::optional<bool> is_due = sweep_.was_served_before(job, next)) {
+        return !*is_due && !walk_.is_deferred();
+      }
       const bool is_protected =
           job.claim.account != 0 && !guarantees_.is_within(next.key->account, job.claim.account);
       return !is_protected && rights_.right_of(next, *job.key) != PreemptionRights::kNone;
@@ -269,7 +272,7 @@ class Round {
     for (Candidate job : jobs) {
       job.turn = next.turn;
       if (result_.dispatches.size() < limits_.max_dispatches) serve_booking(job);
-      if (claimed_.count(job.id) != 0) sweep_.note_served(job);
+      if (claimed_.count(job.id) != 0) sweep_.note_served(job, next);
     }
     return result_.dispatches.size() != starts || view_.rules().has_guarantees();
   }
@@ -364,7 +367,7 @@ class Round {
     if (room.rule != Refusal::kRoomIsMade) {
       const auto booking = view_.pool_bookings().find(job.id);
       if (!room && booking != view_.pool_bookings().end() && booking->second.queue == job.key->queue) {
-        schedule_.claim_with_pool(job, booking->second);
+        schedule_.claim_with_pool(job, where, booking->second);
         follows = true;
       }
       const bool is_booked = follows;
@@ -377,9 +380,9 @@ class Round {
 
   // A guarantee puts a job ahead of its account's larger jobs, but not of their part of a limit.
   void keep_limits_of_passed_jobs(const Candidate& job) {
-    for (const Candidate& overdue : walk_.ranking().take_overdue_before(job)) {
-      schedule_.keep_limits(overdue, {}, job.claim.account);
-    }
+    const Ranking::Overdue passed = walk_.ranking().take_overdue_before(job);
+    if (passed.is_complete) schedule_.release_limits_kept_from(job.claim.account);
+    for (const Candidate& each : passed.jobs) schedule_.keep_limits(each, {}, job.claim.account);
   }
 
   Outcome defer() {
@@ -404,14 +407,7 @@ class Round {
   bool awaits_later_pool(JobId id) const {
     if (!limits_.starts_preemptors) return false;
     const auto booking = view_.pool_bookings().find(id);
-    if (booking == view_.pool_bookings().end()) return false;
-    const auto is_to_come = [this](const auto& booked) {
-      const Host* const host = view_.pool_hosts().find(booked.first);
-      const auto slot = view_.hosts().hosts().find(booked.first);
-      return host != nullptr && host->instance_of_pool->starting() && !host->drained &&
-             (slot == view_.hosts().hosts().end() || !slot->second.usable());
-    };
-    return std::any_of(booking->second.hosts.begin(), booking->second.hosts.end(), is_to_come);
+    return booking != view_.pool_bookings().end() && starting_hosts_in(view_, booking->second) != 0;
   }
 
   // The users of a reservation leave its hosts to the jobs that wait for it, if they can.
@@ -423,9 +419,19 @@ class Round {
           is_reservation_member(*kept, job.key->need.owner))
         avoided.insert(kept);
     if (avoided.empty()) return schedule_.fit_now(job, where);
-    Fit fit = schedule_.fit_now(job, where.only([&avoided](const HostSlot& host) {
-      return std::none_of(host.kept.begin(), host.kept.end(),
-                          [&](const auto& kept) { return avoided.count(kept.get()) != 0; });
+    const auto is_avoided = [&avoided](const HostSlot& host) {
+      return std::any_of(host.kept.begin(), host.kept.end(),
+                         [&](const auto& kept) { return avoided.count(kept.get()) != 0; });
+    };
+    std::set<uint32_t> racks;  // in which the job would block such a host
+    if (job.key->racks.exclusive) {
+      schedule_.looks() += view_.hosts().hosts().size();
+      for (const auto& [name, host] : view_.hosts().hosts()) {
+        if (host.usable() && is_avoided(host)) racks.insert(host.rack);
+      }
+    }
+    Fit fit = schedule_.fit_now(job, where.only([&](const HostSlot& host) {
+      return !is_avoided(host) && racks.count(host.rack) == 0;
     }));
     return fit.refusal ? schedule_.fit_now(job, where) : fit;
   }
@@ -442,9 +448,13 @@ class Round {
       const Host* const of_pool = view_.pool_hosts().find(host.name);
       return is_booked(host) || of_pool == nullptr || !of_pool->instance_of_pool->starting();
     };
+    const auto is_of_pool = [this](const Share& share) {
+      return view_.pool_hosts().find(share.host->name) != nullptr;
+    };
     Fit fit = schedule_.fit_now(job, where.only(is_booked));
-    if (fit.refusal) fit = schedule_.fit_now(job, where.only(is_booked_or_up));
-    return fit.refusal ? schedule_.fit_now(job, where) : fit;
+    if (std::any_of(fit.selection.hosts.begin(), fit.selection.hosts.end(), is_of_pool)) return fit;
+    fit = fit_beside_reservations(job, where.only(is_booked_or_up));
+    return fit.refusal ? fit_beside_reservations(job, where) : fit;
   }
 
   // The job keeps its room until those hosts have joined or are unreachable.
@@ -504,7 +514,7 @@ class Round {
 
   void note_keeper(JobId id) {
     result_.held_back = result_.held_back || id != 0;
-    if (id != 0 && limits_.starts_preemptors) result_.keepers.insert(id);
+    if (id != 0 && limits_.starts_preemptors) result_.keepers.try_emplace(id);
   }
 
   Outcome waits(const JobClass& cls, const Refusal& refusal) {
@@ -562,6 +572,7 @@ class Round {
       if (!way->victims.empty() && !keeps_bookings()) {
         Booking& booking = view_.bookings()[job.id] = booking_of(*job.key, way->hosts);
         booking.due_ms = job.room_due_ms = way->start_ms;
+        sweep_.note_served(job, job);
       }
       preemptors_ += preempts ? 1 : 0;
       claim(job, {way->hosts, {}, way->time_ms, way->start_ms});
@@ -589,6 +600,7 @@ class Round {
     if (const KeptClaims* const kept = sweep_.recall(job, SweepPart::kOffers)) {
       if (kept->room.hosts.empty()) return std::nullopt;
       if (where != nullptr) way = room_maker_.recall(job, *where, *kept);
+      if (!way) way = limit_room_.recall(job, *kept);
     }
     if (!way) way = search_victims(job, where);
     if (!way || sweep_.is_paused()) return std::nullopt;
@@ -629,7 +641,9 @@ class Round {
       has_freed_guarantee_ = has_freed_guarantee_ || guarantees_.falls_short_without(*victim);
       view_.evict_locally(victim->id, now_ms_ + limits_.eviction_ms);
     }
-    if (!way.victims.empty()) walk_.note_release();
+    if (way.victims.empty()) return;
+    walk_.note_release();
+    schedule_.later_room().note_new_ends();
   }
 
   // The job has found room in another of its queues.

@@ -8,9 +8,18 @@
 #include "scheduler/policy/round/allowance.h"
 #include "scheduler/policy/round/freed_cards.h"
 #include "scheduler/policy/round/idle_cluster.h"
+#include "scheduler/policy/round/substitutes.h"
 
 namespace xce::sched {
 namespace {
+
+bool are_released_by(const HostSlot& licenses, const Need& need, int64_t time_ms) {
+  Amounts free = licenses.total;
+  for (const auto& [id, hold] : licenses.holds) {
+    if (hold.ends_ms == 0 || hold.ends_ms > time_ms) free.take(hold.alloc);
+  }
+  return free.fits(need);
+}
 
 // Hosts can join an exclusive rack after it was booked.
 void add_rest_of_racks(const HostPool& pool, std::vector<const HostSlot*>* vacated) {
@@ -50,10 +59,14 @@ Refusal Schedule::check_licenses(const Candidate& job, const Source& source, int
   const Need* const licenses = job.key->licenses();
   if (licenses == nullptr || source.wait == Source::kUnknown) return {};
   const HostSlot& all = view_.hosts().licenses();
-  const bool needs_free_ones = source.wait == Source::kNone;
-  if (needs_free_ones && !all.fits_now(*licenses)) return {Refusal::kLicenses};
+  const bool waits = source.wait != Source::kNone;
+  const bool needs_free_ones = !waits && all.fits_now(*licenses);
+  if (!waits && !needs_free_ones &&
+      !(source.awaits_licenses && are_released_by(all, *licenses, *source.taken_ms))) {
+    return {Refusal::kLicenses};
+  }
   if (!settle_promises()) return {Refusal::kHosts};
-  JobId blocker = needs_free_ones ? promises_.keeper_of_licenses(job) : 0;
+  JobId blocker = waits ? 0 : promises_.keeper_of_licenses(job);
   if (blocker == 0 && !claims_.on(all).empty()) {
     looks_ += all.holds.size();
     const int64_t from_ms = needs_free_ones ? now_ms_ : source.start_ms;
@@ -194,7 +207,11 @@ Fit Schedule::fit_now(const Candidate& job, const Where& where) {
       is_refused = is_refused || !may;
       return may;
     };
-    if (free_sizes_ && !free_sizes_->may_fit(key.need, allowed, std::cref(noting), &looks_)) {
+    // A claim may refuse the first cards of a host, but leave others.
+    const auto may_permit = [&](const HostSlot& host, const Need& need) {
+      return noting(host, need) || (allowed.has_gpu_choices(key) && host.has_mixed_gpus());
+    };
+    if (free_sizes_ && !free_sizes_->may_fit(key.need, allowed, std::cref(may_permit), &looks_)) {
       return Selection();
     }
     const size_t before = looks_;
@@ -253,6 +270,7 @@ void Schedule::claim(const Candidate& job, const Proposal& way) {
   promises_.book_licenses(job);
   kept_quotas_.book(job, use ? *std::move(use) : use_on(view_, *job.key, hosts));
   sweep_.keep(job);
+  sweep_.note_claim(job, way.start_ms);
   if (limits_.backfill == Backfill::kNone && first_claim_ == 0) first_claim_ = job.id;
 }
 
@@ -262,12 +280,34 @@ void Schedule::claim_later(const Candidate& job, const Where& where, const Propo
   if (way.start_ms != kNever) promised_limits_.add(job, where, way.hosts, way.time_ms);
 }
 
-void Schedule::claim_with_pool(const Candidate& job, const Booking& booking) {
+std::optional<Selection> Schedule::free_substitutes(const Candidate& job, const Where& where,
+                                                    const Selection& booked) {
+  const ClassKey& key = *job.key;
+  const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
+  const auto is_unreserved = [&](const HostSlot& host, const Need& need) {
+    return !is_reserved(host, need, {}, until_ms);
+  };
+  const auto is_unclaimed = [&](const HostSlot& host, const Need& need) {
+    return settle_promises() &&
+           blocker_on(job, {}, host, need, view_.latest_end_ms(key, now_ms_)) == 0;
+  };
+  return with_free_substitutes(view_.hosts(), key, where, booked, is_unreserved, is_unclaimed,
+                               &looks_);
+}
+
+void Schedule::claim_with_pool(const Candidate& job, const Where& where, const Booking& booking) {
   const ClassKey& key = *job.key;
   bool all = true;
-  const Selection hosts = hosts_of(view_, key, booking, &all);
+  Selection hosts = hosts_of(view_, key, booking, &all);
+  bool waits_for_ends = booking.waits_for_ends;
+  if (!all && hosts.hosts.size() + starting_hosts_in(view_, booking) == booking.hosts.size()) {
+    if (std::optional<Selection> free = free_substitutes(job, where, hosts)) {
+      hosts = *std::move(free);
+      waits_for_ends = false;
+    }
+  }
   int64_t from_ms = now_ms_;
-  for (size_t i = 0; booking.waits_for_ends && i < hosts.hosts.size(); ++i) {
+  for (size_t i = 0; waits_for_ends && i < hosts.hosts.size(); ++i) {
     const Share& share = hosts.hosts[i];
     from_ms =
         std::max(from_ms, earliest_on(*share.host, key.of(share), now_ms_, view_.duration_ms(key)));
@@ -330,6 +370,16 @@ Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking
     if (const HostSlot* const host = usable(name)) hosts.vacated.push_back(host);
   add_rest_of_racks(view.hosts(), &hosts.vacated);
   return hosts;
+}
+
+size_t starting_hosts_in(const View& view, const Booking& booking) {
+  const auto is_to_come = [&view](const auto& booked) {
+    const Host* const host = view.pool_hosts().find(booked.first);
+    const auto slot = view.hosts().hosts().find(booked.first);
+    return host != nullptr && host->instance_of_pool->starting() && !host->drained &&
+           (slot == view.hosts().hosts().end() || !slot->second.usable());
+  };
+  return std::count_if(booking.hosts.begin(), booking.hosts.end(), is_to_come);
 }
 
 Booking booking_of(const ClassKey& key, const Selection& hosts) {

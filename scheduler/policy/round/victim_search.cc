@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
@@ -52,8 +53,20 @@ Loss VictimSearch::loss_of(const JobRecord& victim) const {
 Room::LossOf VictimSearch::losses(const Spared& spared) {
   return [this, &spared](const JobRecord& victim) -> std::optional<Loss> {
     if (spared.spares(victim) || !may_preempt(victim)) return std::nullopt;
-    return loss_of(victim);
+    const Loss loss = loss_of(victim);
+    const Level level(loss.queue_priority, loss.harm);
+    lowest_level_ = std::min(lowest_level_, level);
+    return spared.from_level && level >= *spared.from_level ? std::nullopt : std::optional(loss);
   };
+}
+
+VictimSearch::Level VictimSearch::highest_level(const Victims& victims) const {
+  Level highest(INT32_MIN, 0);
+  for (const JobRecord* const job : victims.jobs) {
+    const Loss loss = loss_of(*job);
+    highest = std::max(highest, Level(loss.queue_priority, loss.harm));
+  }
+  return highest;
 }
 
 template <typename Attempt>
@@ -169,16 +182,44 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
 
 std::optional<Victims> VictimSearch::for_demand(const Demand& demand, const Where& where,
                                                 const RoomPermits& permits, const Spared& spared) {
-  const ClassKey& key = *job_.key;
   Supply supply =
       each_host(context_.view.hosts(), time_ms_, [&](const HostSlot& host, const Demand& asks) {
         return offer_of(host, asks, spared, permits);
       });
   supply.most_hosts = 1;
-  Victims found{select_hosts(demand, where, supply)};
-  if (found.hosts.hosts.empty() ||
-      (where.allowance() != nullptr && !where.allowance()->covers(found.hosts.hosts)))
-    return std::nullopt;
+  const Allowance* const allowance = where.allowance();
+  Where judged = where;
+  if (allowance != nullptr && where.has_mixed_gpus()) {
+    // What the job counts against its limits depends on the cards of its victims.
+    Allowance by_cards = *allowance;
+    by_cards.covers = [&](const std::vector<Share>& hosts) {
+      const std::optional<Victims> found = on_selection({hosts}, permits, spared);
+      return found && allowance->covers(found->hosts.hosts);
+    };
+    judged = where.with_allowance(std::make_shared<const Allowance>(std::move(by_cards)));
+  }
+  Selection hosts = select_hosts(demand, judged, supply);
+  if (hosts.hosts.empty()) return std::nullopt;
+  return on_selection(std::move(hosts), permits, spared);
+}
+
+bool VictimSearch::is_covered(const Where& where, const Victims& found) const {
+  const View& view = context_.view;
+  const ClassKey& key = *job_.key;
+  const std::vector<Share>& hosts = found.hosts.hosts;
+  if (where.allowance() != nullptr && !where.allowance()->covers(hosts)) return false;
+  const auto has_choice = [](const Share& share) { return share.gpu_choice != nullptr; };
+  if (std::any_of(hosts.begin(), hosts.end(), has_choice) &&
+      limit_for(view, key, use_on(view, key, hosts), context_.used))
+    return false;
+  return are_freed_cards_covered(
+      view, key, hosts, {context_.claims, job_.id, time_ms_, until_ms_, found.jobs}, context_.used);
+}
+
+std::optional<Victims> VictimSearch::on_selection(Selection hosts, const RoomPermits& permits,
+                                                  const Spared& spared) {
+  const ClassKey& key = *job_.key;
+  Victims found{std::move(hosts)};
   const auto make_room = [&](const HostSlot& host, const Need& need) {
     Room room(host, context_.claims, job_.id, time_ms_, until_ms_);
     for (const JobRecord* const job : found.jobs) room.remove(job->id);
@@ -193,28 +234,47 @@ std::optional<Victims> VictimSearch::for_demand(const Demand& demand, const Wher
     if (!make_room(*share.host, key.of(share))) return std::nullopt;
   std::sort(found.jobs.begin(), found.jobs.end(),
             [](const JobRecord* a, const JobRecord* b) { return a->id < b->id; });
+  choose_freed_cards(context_.view, key,
+                     {context_.claims, job_.id, time_ms_, until_ms_, found.jobs},
+                     &found.hosts.hosts);
   return found;
+}
+
+std::optional<Victims> VictimSearch::with_cheapest_cards(const Where& where,
+                                                         const RoomPermits& permits,
+                                                         const Spared& spared) {
+  const ClassKey& key = *job_.key;
+  const auto cost = [](const Victims& some) {
+    return std::pair(some.hosts.cost, some.jobs.size());
+  };
+  std::optional<Victims> best;
+  for (const GpuChoice* const choice : where.gpu_choices(key)) {
+    std::optional<Victims> found = for_demand(key.with_gpu_choice(*choice),
+                                              where.with_gpu_choice(key, choice), permits, spared);
+    if (found && (!best || cost(*found) < cost(*best)) && is_covered(where, *found)) {
+      best = std::move(found);
+    }
+  }
+  return best;
 }
 
 std::optional<Victims> VictimSearch::on_hosts(const Where& where, const RoomPermits& permits,
                                               const Spared& spared) {
   const ClassKey& key = *job_.key;
   std::optional<Victims> found = for_demand(key, where, permits, spared);
-  if (!found || where.mixed_gpu_types() == nullptr ||
-      are_freed_cards_covered(context_.view, key, found->hosts.hosts,
-                              {context_.claims, job_.id, time_ms_, until_ms_, found->jobs},
-                              context_.used))
-    return found;
+  if (!found || is_covered(where, *found)) return found;
+  if (!where.has_mixed_gpus()) return std::nullopt;
+  const auto is_mixed = [](const Share& share) { return share.host->has_mixed_gpus(); };
+  const bool has_other_cards =
+      std::any_of(found->hosts.hosts.begin(), found->hosts.hosts.end(), is_mixed);
   const std::vector<const JobRecord*> cheapest = found->jobs;
-  if (key.parts() == 0 && accepts_any_gpu(key.need)) {
-    for (const std::string& type : *where.mixed_gpu_types()) {
-      found = for_demand(key.with_gpu_type(type), where.with_gpu_type(&type), permits, spared);
-      if (found) return found;
-    }
-  }
+  found = with_cheapest_cards(where, permits, spared);
+  if (found) return found;
   const auto has_one_type = [](const HostSlot& host) { return !host.has_mixed_gpus(); };
   found = for_demand(key, where.only(has_one_type), permits, spared);
-  // Other victims may free a mix of cards that the limits cover.
+  if (found && !is_covered(where, *found)) found.reset();
+  if (!has_other_cards) return found;
+  // With other victims, each host may give a mix of its own that the limits cover.
   for (size_t i = 0; !found && i < cheapest.size() && offers_ <= most_offers_; ++i) {
     Spared more = spared;
     more.jobs.insert(cheapest[i]->id);
@@ -261,15 +321,14 @@ Victims VictimSearch::with_fewest(const Where& where, const RoomPermits& permits
 }
 
 // Each host has only victims that it needs, but a victim may also make room on other hosts, and
-// other hosts may need none. A mix of cards may need fewer victims than cards of one type.
+// other hosts may need none. Other cards may need fewer victims, too.
 Victims VictimSearch::without_needless(const Where& where, const RoomPermits& permits,
                                        Victims found) {
   const auto is_wide = [](const JobRecord* job) { return job->footprint().size() > 1; };
   const bool prefers_racks = where.network() != nullptr && found.hosts.hosts.size() > 1;
   if (found.jobs.size() < 2 ||
       (job_.key->has_equal_shares() && !prefers_racks && !where.binds_racks(*job_.key) &&
-       where.mixed_gpu_types() == nullptr &&
-       std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
+       !where.has_mixed_gpus() && std::none_of(found.jobs.begin(), found.jobs.end(), is_wide)))
     return found;
   if (found.jobs.size() > kMostVictimsToSpare)
     found = with_fewest(where, permits, std::move(found));
@@ -299,6 +358,16 @@ std::optional<Victims> VictimSearch::run(const Where& where, const RoomPermits& 
   }
   std::optional<Victims> found = without_protected({}, /*of_one_host=*/false, attempt);
   if (!found) return found;
+  // A host is priced for all the tasks that it could take, and limits outrank that price. Fewer
+  // tasks or other hosts may need only cheaper victims.
+  const bool is_priced_exactly = job_.key->has_equal_shares() && where.allowance() == nullptr;
+  while (!is_priced_exactly && highest_level(*found) > lowest_level_) {
+    Spared higher;
+    higher.from_level = highest_level(*found);
+    std::optional<Victims> lower = without_protected(higher, /*of_one_host=*/false, attempt);
+    if (!lower) break;
+    found = std::move(lower);
+  }
   // Fewer racks are not worth more victims. Too many to spare one by one may still be needless.
   if (found->jobs.size() > kMostVictimsToSpare && where.network() != nullptr &&
       !where.binds_racks(*job_.key)) {
