@@ -33,8 +33,8 @@ install_capnproto() {
 }
 
 install_tomlplusplus() {
-  printf '#define TOML_HEADER_ONLY 0\n#define TOML_IMPLEMENTATION\n#include <toml++/toml.h>\n' >toml.cc
-  static_library "$top/lib/libtomlplusplus.a" g++ -std=c++17 toml.cc
+  static_library "$top/lib/libtomlplusplus.a" g++ "-std=c++17 -DTOML_HEADER_ONLY=0" \
+    "$here/../../third_party/tomlplusplus/implementation.cc"
 }
 
 # With the options of Debian's build. third_party/raft/pin.sh checks the header.
