@@ -1,6 +1,7 @@
 #include "common/base/settings_file.h"
 
 #include <CLI/Config.hpp>
+#include <CLI/Formatter.hpp>
 #include <algorithm>
 #include <cstdlib>
 #include <functional>
@@ -16,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "common/base/settings_layout.h"
 #include "common/base/toml_file.h"
 #include "common/base/usage_errors.h"
@@ -184,9 +186,20 @@ class Table final : public CLI::Config {
   const OnMistake on_mistake_ = [this](const TomlError& mistake) { tolerate(mistake); };
 };
 
+// Shows a default as "=VALUE" with every version of CLI11. Newer ones write " [VALUE] ".
+class Help : public CLI::Formatter {
+ public:
+  std::string make_option_opts(const CLI::Option* option) const override {
+    const std::string value = option->get_default_str();
+    return absl::StrReplaceAll(CLI::Formatter::make_option_opts(option),
+                               {{" [" + value + "] ", "=" + value}});
+  }
+};
+
 }  // namespace
 
 void use_settings_file(CLI::App* app, const std::string& table, Masters masters) {
+  app->formatter(std::make_shared<Help>());
   app->config_formatter(std::make_shared<Table>(app, table, masters));
   app->set_config("--config", kFile,
                   "settings file, from which the [" + table +
