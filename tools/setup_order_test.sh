@@ -64,7 +64,7 @@ expect_refusal "needs Debian's packages" system
 set_up
 [[ -e home/conda && ! -e home/apt ]] || fail "another system does not get conda-forge's toolchain"
 mkdir -p home/toolchain/bazel/bin
-stand_in home/toolchain/bazel/bin/bazel 'echo chosen'
+stand_in home/toolchain/bazel/bin/bazel-real 'echo chosen'
 stand_in bin/bazel 'echo "of the user"'
 [ "$(. "$tree/.setup/variables.sh" && bazel)" = chosen ] || fail "the user's Bazel is used"
 

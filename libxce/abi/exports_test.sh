@@ -23,5 +23,8 @@ others=$(nm -D --defined-only "$lib" | awk '$2 != "T" && !($2 == "A" && $3 ~ /^X
 [ -z "$others" ] || fail "exports more than functions: $others"
 
 readelf -d "$lib" | grep -q 'SONAME.*\[libxce.so.0\]' || fail "the SONAME is not libxce.so.0"
-! readelf -d "$lib" | grep -qE 'RPATH|RUNPATH' || fail "has a search path of its own"
+# A build with conda-forge's toolchain loads its libraries from there.
+for folder in $(readelf -d "$lib" | sed -nE 's/.*(RPATH|RUNPATH).*\[(.*)\]/\2/p' | tr : ' '); do
+  [[ -n ${XCE_TOOLCHAIN:-} && $folder = "$XCE_TOOLCHAIN/conda/lib" ]] || fail "has a search path of its own: $folder"
+done
 printf '%s functions, SONAME libxce.so.0\n' "$(printf '%s\n' "$exported" | wc -l)"

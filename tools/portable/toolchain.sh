@@ -82,7 +82,8 @@ write_wrappers() {
   write_clang "$top/bin/clang" "$top/programs/bin/"{ccache,clang-22} --no-default-config "--target=$triple" \
     "--sysroot=$conda/$triple/sysroot" "--gcc-install-dir=$(echo "$conda/lib/gcc/$triple"/*)" "$(compiler_options)"
   write_wrapper capnp "'$conda/bin/capnp'" "--import-path='$conda/include'"
-  for name in capnpc-c++ capnpc-capnp pkg-config; do write_wrapper "$name" "'$conda/bin/$name'"; done
+  for name in capnpc-c++ capnpc-capnp; do write_wrapper "$name" "'$conda/bin/$name'"; done
+  write_wrapper pkg-config "'$conda/bin/pkg-config.bin'" # its own wrapper would replace each prefix
 }
 
 step() { # FUNCTION HELPER...: runs it in a scratch folder, unless this text of them has been run
