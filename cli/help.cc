@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -138,8 +139,17 @@ class HelpFormatter : public CLI::Formatter {
     return absl::StrCat("Usage: ", name, " [OPTIONS] ", tail_, "\n");
   }
 
+  // Only some versions of CLI11 put an empty line before the footer.
+  std::string make_help(const CLI::App* app, std::string name,
+                        CLI::AppFormatMode mode) const override {
+    const std::string body = CLI::Formatter::make_help(app, std::move(name), mode);
+    return absl::StrCat(absl::StripTrailingAsciiWhitespace(body), "\n\n", footer_of(app));
+  }
+
+  std::string make_footer(const CLI::App*) const override { return ""; }
+
   // Indented lines are examples, which keep their layout.
-  std::string make_footer(const CLI::App* app) const override {
+  static std::string footer_of(const CLI::App* app) {
     std::string text;
     for (const absl::string_view line : absl::StrSplit(app->get_footer(), '\n')) {
       text += absl::StartsWith(line, " ") ? absl::StrCat(line, "\n")
@@ -235,7 +245,7 @@ std::string full_help(const CLI::App& root) {
   const HelpFormatter formatter;
   return absl::StrCat(help_heading(root), command_sections(root, false),
                       formatter.make_groups(&root, CLI::AppFormatMode::Normal), "\n",
-                      formatter.make_footer(&root));
+                      HelpFormatter::footer_of(&root));
 }
 
 }  // namespace xce::cli
