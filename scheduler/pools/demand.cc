@@ -296,13 +296,14 @@ class DemandFinder {
 
   // A booking changes which other jobs the trial places, and so which hosts look busy and which job
   // is the first overdue one. If that ended the booking, two plans would alternate.
-  void keep_bookings() {
-    const auto is_starting = [this](const auto& host) {
-      return trial_.is_imagined(host.first) && offered_.count(host.first) == 0;
+  void keep_bookings(bool of_starting_hosts) {
+    const auto is_awaited = [&](const auto& host) {
+      return trial_.is_imagined(host.first) &&
+             (!of_starting_hosts || offered_.count(host.first) == 0);
     };
     for (const auto& [id, booking] : view_.pool_bookings()) {
       if (!booking.waits_for_ends || demand_.bookings.count(id) != 0 ||
-          std::none_of(booking.hosts.begin(), booking.hosts.end(), is_starting))
+          std::none_of(booking.hosts.begin(), booking.hosts.end(), is_awaited))
         continue;
       if (still_suits(id, booking)) demand_.bookings.emplace(id, booking);
     }
@@ -341,8 +342,9 @@ class DemandFinder {
         demand_.bookings.insert(*earlier);
     }
     serve_first_overdue_job(awaited);
-    keep_bookings();
+    keep_bookings(/*of_starting_hosts=*/true);
     book_for_keepers();
+    keep_bookings(/*of_starting_hosts=*/false);
   }
 
   // The promise itself depends on the last plan's bookings. So that two plans cannot alternate, it
