@@ -1,6 +1,8 @@
 #include "e2e/sim/planning/situation.h"
 
 #include <algorithm>
+#include <deque>
+#include <set>
 
 #include "absl/algorithm/container.h"
 #include "common/base/check.h"
@@ -8,6 +10,31 @@
 #include "model/configuration/pool_rules.h"
 
 namespace xce::planning {
+namespace {
+
+// On an idle host, a job gets the first cards. Other jobs may hold those that its limits refuse.
+bool is_covered_without_a_type(const World& world, const Rules& rules, const Waiter& job) {
+  std::set<std::string> types;
+  for (const Machine* const host : world.machines)
+    if (host->cards != 0 && host->card_types.front() != host->card_types.back())
+      types.insert(host->card_types.begin(), host->card_types.end());
+  return absl::c_any_of(types, [&](const std::string& type) {
+    std::deque<Machine> hosts;
+    World rest = world.without_tenants();
+    for (const Machine*& host : rest.machines) {
+      Machine& fewer = hosts.emplace_back(*host);
+      std::vector<std::string>& cards = fewer.card_types;
+      cards.erase(std::remove(cards.begin(), cards.end(), type), cards.end());
+      fewer.cards = cards.size();
+      host = &fewer;
+    }
+    return absl::c_any_of(placements(rest, job), [&](const Placement& placement) {
+      return rules.covers(world, job, placement);
+    });
+  });
+}
+
+}  // namespace
 
 Situation::Situation(const state::State& state, const Site& site,
                      const std::vector<LineEntry>& entries, Exemptions* exemptions)
@@ -128,6 +155,7 @@ void Situation::examine(Waiter* job) const {
   judge(with_pool);
   // The further hosts of a pool would make a rack larger.
   if (has_pool && job->may_be_limited) judge(world);
+  job->is_limited = job->is_limited && !is_covered_without_a_type(world, rules, *job);
 }
 
 const Waiter* Situation::waiter(JobId id) const {
