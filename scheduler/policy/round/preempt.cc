@@ -175,7 +175,8 @@ std::optional<Proposal> RoomMaker::recall(const Candidate& job, const Where& whe
     }
   }
   if (!all || (!way.victims.empty() && kept.time_ms <= now_ms_)) return std::nullopt;
-  if (!way.victims.empty()) way.time_ms = kept.time_ms;
+  // A later claim can also be for room that running jobs leave by then.
+  if (!way.victims.empty() || kept.victims.empty()) way.time_ms = std::max(kept.time_ms, now_ms_);
   return confirm(job, where, std::move(way));
 }
 
