@@ -177,7 +177,12 @@ std::optional<Proposal> RoomMaker::recall(const Candidate& job, const Where& whe
   if (!all || (!way.victims.empty() && kept.time_ms <= now_ms_)) return std::nullopt;
   // A later claim can also be for room that running jobs leave by then.
   if (!way.victims.empty() || kept.victims.empty()) way.time_ms = std::max(kept.time_ms, now_ms_);
-  return confirm(job, where, std::move(way));
+  // Within one round, the decisions for later jobs never take such a claim back either.
+  const std::optional<int64_t> claimed_ms = schedule_.sweep().claimed_start_ms(job);
+  if (!claimed_ms || kept.time_ms <= now_ms_) return confirm(job, where, std::move(way));
+  way.time_ms = kept.time_ms;
+  way.start_ms = std::max(*claimed_ms, way.time_ms);
+  return way;
 }
 
 std::optional<Proposal> RoomMaker::propose(const Candidate& job, const Where& where,
