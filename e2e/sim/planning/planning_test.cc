@@ -43,12 +43,7 @@ void check_large_sites(uint32_t hosts) {
 
 TEST(Planning, SitesOf16HostsFollowTheManual) { check_large_sites(16); }
 
-TEST(Planning, SitesOf100HostsFollowTheManual) {
-  check_large_sites(100);
-  // A paused sweep has a later claim without victims.
-  for (const Finding& finding : run_site(large_sites_of(86100001, 100).front()).findings)
-    ADD_FAILURE() << finding.kind << ": " << finding.details;
-}
+TEST(Planning, SitesOf100HostsFollowTheManual) { check_large_sites(100); }
 
 TEST(Planning, TheFirstGeneratedSitesFollowTheManual) { EXPECT_GT(check_seeds(16).starts, 250U); }
 

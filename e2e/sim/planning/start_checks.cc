@@ -142,10 +142,10 @@ void check_kept_limits(const Situation& now, const Tenant& started, Findings* fi
         (!order.has_weights() && !order.smallest_first && is_later_of_same_kind(started, *large))))
     return;
   // An overdue job keeps its own part from one that passes it only by a guarantee.
-  if (now.exempts(Exemption::kKeptLimit,
-                  now.rules.has_guarantee(*large) && now.is_maybe_overdue(started) &&
-                      started.queue->priority >= large->queue->priority &&
-                      !is_later_of_same_kind(started, *large)))
+  if (now.exempts(Exemption::kKeptLimit, now.rules.has_guarantee(*large) &&
+                                             now.is_maybe_overdue(started) &&
+                                             started.queue->priority >= large->queue->priority &&
+                                             !is_later_of_same_kind(started, *large)))
     return;
   const World idle = now.world.without_tenants();
   World kept = now.world;
