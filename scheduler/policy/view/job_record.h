@@ -91,7 +91,7 @@ struct JobRecord {
   bool singleton = false;            // waits for others of its name and user
   bool serial_tasks = false;         // and for the earlier tasks of its own array
   bool waits_for_resources = false;  // KeptMeaning::kWaitsForResources
-  bool restarts = true;              // after a preemption
+  bool restarts = true;              // after a preemption, or after the stop that is under way
   bool loses_place = false;          // in the queue, by a preemption
   uint8_t preemptions = 0;           // of its earlier attempts, counted up to kManyPreemptions
   uint8_t vain_preemptions = 0;      // see restart_delay.h
