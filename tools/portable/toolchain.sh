@@ -18,7 +18,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 triple=x86_64-conda-linux-gnu
 # Bazel does not track system headers, so other versions need another directory.
-top=$(realpath -m "$cache/portable-$(cat "$here"/{packages.lock,sources.txt,string_h.py,malloc.h.in} | sha256sum | cut -c1-12)")
+inputs=("$here"/{packages.lock,sources.txt,string_h.py,malloc.h.in,../../third_party/tomlplusplus/implementation.cc})
+top=$(realpath -m "$cache/portable-$(cat "${inputs[@]}" | sha256sum | cut -c1-12)")
 conda=$top/conda
 
 create_environment() { # NAME
