@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # What the parts of the set-up share.
 
+# shellcheck disable=SC2034  # for the scripts that include this one
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/xce
 
 say() { printf 'setup: %s\n' "$*" >&2; }
