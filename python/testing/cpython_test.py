@@ -7,7 +7,10 @@ ThreadPoolExecutor only.
 """
 
 import importlib
+import os
 import sys
+import tempfile
+import time
 import unittest
 
 import cloudpickle
@@ -70,6 +73,21 @@ SUITES = [
 ]
 
 
+class FileEvent:
+    """An event that a test shares with its jobs."""
+
+    def __init__(self):
+        self.path = os.path.join(tempfile.mkdtemp(dir=os.environ["TEST_TMPDIR"]), "set")
+
+    def set(self):
+        os.makedirs(self.path, exist_ok=True)
+
+    def wait(self):
+        while not os.path.exists(self.path):
+            time.sleep(0.01)
+        return True
+
+
 class Adapter(ClusterTest):
     """Takes the place of CPython's ExecutorMixin."""
 
@@ -80,6 +98,9 @@ class Adapter(ClusterTest):
     def setUp(self):
         super().setUp()
         self.executor = self.executor_type(self.worker_count)
+
+    def create_event(self):
+        return FileEvent()
 
     def get_context(self):
         return None
