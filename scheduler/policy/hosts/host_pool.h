@@ -65,10 +65,11 @@ struct HostSlot {
   HostState state = HostState::kUp;
   bool drained = false;
   std::string drain_reason;
-  bool joined = false;  // false: only known from jobs that hold it
-  uint64_t joined_term = 0;  // see View::has_joined_primary()
+  bool joined = false;                // false: only known from jobs that hold it
+  uint64_t joined_term = 0;           // see View::has_joined_primary()
   uint32_t rack = Racks::kUnlocated;  // its number
-  uint64_t gpu_state = 0;  // equal for hosts with the same GPUs and the same room; 0: it has no GPUs
+  uint64_t gpu_state =
+      0;  // equal for hosts with the same GPUs and the same room; 0: it has no GPUs
   Amounts total;
   uint32_t kind = 0;  // equal for hosts with the same total; see HostPool::total_of()
   // Of a host that a pool could start: the pool's place in the order of prices, from 1. Otherwise 0.
@@ -158,7 +159,7 @@ class Where {
   bool has_mixed_gpus() const { return gpu_choices_ != nullptr; }
   // Whether the job can still be restricted to particular cards on such hosts, and the ways to.
   bool has_gpu_choices(const Demand& asks) const {
-    return has_mixed_gpus() && asks.parts() == 0 && accepts_any_gpu(asks.need);
+    return has_mixed_gpus() && asks.has_untyped_gpus();
   }
   std::vector<const GpuChoice*> gpu_choices(const Demand& asks) const;
   // The one of them to which the job is restricted, or null.
@@ -221,7 +222,9 @@ RackRules rack_rules(const Demand& asks, uint32_t hosts, int64_t time_ms, const 
 
 inline Need Demand::of(const Share& share) const {
   Need all = parts() == 0 ? of(share.tasks) : part(share.part).need;
-  if (share.gpu_choice != nullptr) share.gpu_choice->apply_to(&all.gres);
+  if (share.gpu_choice != nullptr && (parts() == 0 || accepts_any_gpu(all))) {
+    share.gpu_choice->apply_to(&all.gres);
+  }
   return all;
 }
 
@@ -267,7 +270,8 @@ class HostPool : public HostInventory {
   void remove_reservation(const HostReservation& reservation);
 
   // Those on a host of that name, which need not exist.
-  std::vector<std::shared_ptr<const HostReservation>> reservations_of(const std::string& host) const;
+  std::vector<std::shared_ptr<const HostReservation>> reservations_of(
+      const std::string& host) const;
 
   // Licences are what a host without a name has. It is none of hosts().
   void set_licenses(std::vector<Gres> all);
@@ -354,7 +358,7 @@ class HostPool : public HostInventory {
   uint32_t numbers_ = 0;
   std::vector<Amounts> totals_ = {Amounts()};  // by kind
   std::map<std::string, uint32_t> kinds_;      // by a text that describes the total
-  std::vector<uint32_t> free_numbers_;  // of slots that were erased
+  std::vector<uint32_t> free_numbers_;         // of slots that were erased
 };
 
 }  // namespace xce::sched

@@ -1,5 +1,7 @@
 #include "scheduler/policy/hosts/need.h"
 
+#include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -47,10 +49,10 @@ Part host_group(const JobSpec& part, uint32_t tasks, uint32_t hosts, const std::
   Part group{fit::host_need_of(part, tasks), hosts, part.options->features};
   const fit::HostNeed& need = group.need;
   group.queue = queue;
-  group.key = absl::StrCat(need.tasks, " ", need.cpus, " ", need.memory_mb, " ",
-                           need.memory_per_cpu_mb, " ", need.exclusive, need.all_memory,
-                           need.whole_host, " ", group.features, "\n", part.options->wanted_hosts,
-                           "\n", queue, "\n");
+  group.key =
+      absl::StrCat(need.tasks, " ", need.cpus, " ", need.memory_mb, " ", need.memory_per_cpu_mb,
+                   " ", need.exclusive, need.all_memory, need.whole_host, " ", group.features, "\n",
+                   part.options->wanted_hosts, "\n", queue, "\n");
   for (const Gres& gres : need.gres) absl::StrAppend(&group.key, gres.name, "=", gres.count, ",");
   return group;
 }
@@ -122,8 +124,9 @@ Demand demand_of(const JobSpec& spec, std::optional<Shape>* shape) {
     out.need.memory_mb = 0;
     out.need.all_memory = false;
   }
-  out.racks = {more.max_racks,       more.segment,              0,
-               more.spread_segments, more.consolidate_segments, more.exclusive_racks};
+  out.racks = {
+      more.max_racks,      more.segment, 0, more.spread_segments, more.consolidate_segments,
+      more.exclusive_racks};
   return out;
 }
 
@@ -147,8 +150,22 @@ uint32_t Demand::tasks_of(const Alloc& alloc) const {
   return std::max(deals_gpus ? static_cast<uint32_t>(gpus_in(alloc.gres)) : alloc.tasks, 1U);
 }
 
+bool Demand::has_untyped_gpus() const {
+  if (parts() == 0) return accepts_any_gpu(need);
+  return std::any_of(terms->parts.begin(), terms->parts.end(),
+                     [](const Part& one) { return accepts_any_gpu(one.need); });
+}
+
 Demand Demand::with_gpu_choice(const GpuChoice& choice) const {
   Demand typed = *this;
+  if (parts() != 0) {
+    auto own = std::make_shared<Terms>(*terms);
+    for (Part& one : own->parts) {
+      if (accepts_any_gpu(one.need)) choice.apply_to(&one.need.gres);
+    }
+    typed.terms = std::move(own);
+    return typed;
+  }
   choice.apply_to(&typed.need.gres);
   if (shape() == nullptr || !choice.mix.empty()) return typed;  // a mix is not per task
   auto own = std::make_shared<Terms>(*terms);

@@ -23,7 +23,7 @@ Selection one_after_the_other(const Demand& asks, const Where& where, const Supp
     if (one.hosts.empty() || one.cost != 0) return {};
     for (const Share& share : one.hosts) {
       taken.insert(share.host->number);
-      all.hosts.push_back({share.host, share.tasks, part});
+      all.hosts.push_back({share.host, share.tasks, part, where.gpu_choice()});
     }
   }
   return all;
@@ -133,6 +133,7 @@ Selection select_parts(const Demand& asks, const Where& where, const Supply& sup
       high = middle;
     }
   }
+  for (Share& share : best.hosts) share.gpu_choice = where.gpu_choice();
   return best;
 }
 
