@@ -182,6 +182,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86104885, 0},  // a promise in a pool's plan changes with the booking that it has caused
       {86110009, 0},  // a job keeps others from a pool only while it has no booking
       {86110050, 4},  // other jobs hold the cards that a limit refuses, on several hosts
+      {86130396, 3},  // a later job's victim lets a repeated turn use free room
+      {86022828, 4},  // a start changes the backlog of smallest_first in a paused sweep
       {86120102, 3},  // a limit refuses the first cards of a job with parts
   });
 }

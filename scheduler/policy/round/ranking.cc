@@ -23,6 +23,12 @@ std::vector<HostSize> smallest_of(std::vector<HostSize> sizes) {
   return smallest;
 }
 
+// A pause must not change which jobs are ranked by their size.
+int64_t backlog_of_sweep_ms(const View& view, int64_t now_ms) {
+  const Sweep& sweep = view.sweep();
+  return sweep.is_open && sweep.news == view.news() ? sweep.backlog_ms : backlog_ms(view, now_ms);
+}
+
 }  // namespace
 
 int Standing::compare(const Standing& other) const {
@@ -41,7 +47,7 @@ Ranking::Ranking(const View& view, int64_t now_ms, std::map<Member, double> char
       guarantees_(view),
       idle_check_(view) {
   for (const auto& [who, unit_s] : charges_) tree_.charge(who, unit_s);
-  if (view.order().smallest_first) backlog_ms_ = backlog_ms(view, now_ms);
+  if (view.order().smallest_first) backlog_ms_ = backlog_of_sweep_ms(view, now_ms);
   if (view.order().weights.any()) sums_.emplace(view, tree_, now_ms, charges_);
 }
 

@@ -104,6 +104,8 @@ class Ranking {
   // Of keeping standings up to date, in standings computed.
   size_t work() const;
   const std::map<Member, double>& charges() const { return charges_; }
+  // See backlog.h. 0 without `smallest_first`.
+  int64_t backlog_ms() const { return backlog_ms_; }
   // The overdue jobs of the account of the job's claim that it passes only by that claim.
   struct Overdue {
     bool is_complete = false;  // otherwise it also passes those of the last calls for that account

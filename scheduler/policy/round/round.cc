@@ -42,11 +42,11 @@ class Round {
         walk_(*view, now_ms, sweep_.past().charges),
         guarantees_(walk_.ranking().guarantees()),
         rights_(*view, guarantees_),
-        schedule_(*view, now_ms, limits, &sweep_,
-                  [this](const Candidate& job, const Where& where, int64_t before_ms,
-                         size_t* looks) {
-                    return find_later_victims(job, where, before_ms, looks);
-                  }),
+        schedule_(
+            *view, now_ms, limits, &sweep_,
+            [this](const Candidate& job, const Where& where, int64_t before_ms, size_t* looks) {
+              return find_later_victims(job, where, before_ms, looks);
+            }),
         room_maker_(*view, rights_, guarantees_, &schedule_, now_ms),
         limit_room_(view, &rights_, &guarantees_, &schedule_),
         sieve_(view, limits, rights_, guarantees_, &schedule_) {}
@@ -95,9 +95,10 @@ class Round {
     } else if (outcome == Outcome::kDeferred) {
       sweep_.end_turn(job, Sweep::Outcome::kDeferred, looks);
     } else {
-      // A follower has not been tried, and may become the first of its class.
-      const bool keeps = is_follower || claimed_.count(job.id) != 0;
-      sweep_.end_turn(job, keeps ? Sweep::Outcome::kKeeps : Sweep::Outcome::kPassed, looks);
+      Sweep::Outcome result = Sweep::Outcome::kPassed;
+      if (claimed_.count(job.id) != 0) result = Sweep::Outcome::kKeeps;
+      if (is_follower) result = Sweep::Outcome::kFollows;  // it may become the first of its class
+      sweep_.end_turn(job, result, looks);
       if (may_sift() && sieve_.note_futile_turn(*job.key) && schedule_.settle_promises()) {
         sieve_.measure();
         walk_.sift(&sieve_);
@@ -119,7 +120,8 @@ class Round {
     const bool uses_limit = is_under_limits(view_, *started.key);
     const auto is_void = [&](const Candidate& job) {
       if (job.id == started.id || (uses_limit && limit_of(view_, *job.key))) return true;
-      if (job.claim.account == 0 || !guarantees_.is_within(started.key->account, job.claim.account) ||
+      if (job.claim.account == 0 ||
+          !guarantees_.is_within(started.key->account, job.claim.account) ||
           guarantees_.is_booked(job.id)) {
         return false;
       }
@@ -152,8 +154,9 @@ class Round {
     std::vector<JobId> started;
     started.reserve(result_.dispatches.size());
     for (const Dispatch& dispatch : result_.dispatches) started.push_back(dispatch.job);
-    result_.is_unfinished = sweep_.finish({has_decisions, result_.backfilled != 0, result_.held_back,
-                                           walk_.ranking().charges(), std::move(started)});
+    result_.is_unfinished = sweep_.finish({has_decisions, result_.backfilled != 0,
+                                           result_.held_back, walk_.ranking().charges(),
+                                           std::move(started), walk_.ranking().backlog_ms()});
     if (each_ == nullptr && sweep_.is_paused() && !limits_.starts_preemptors) hold_evictions();
     result_.work = schedule_.work() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
                    kLooksOfOffer * (room_maker_.offers() + offers_of_promises_);
@@ -178,10 +181,9 @@ class Round {
   // They should reach the controllers without waiting for the rest of the sweep.
   bool has_enough_decisions() const {
     constexpr size_t kShareOfStarts = 8;
-    const bool has_worked_long =
-        looks_of_starts_ > limits_.max_looks / kShareOfStarts ||
-        ((!result_.dispatches.empty() || preemptors_ != 0) &&
-         walk_.reordering_work() > limits_.max_looks / kLooksOfStanding);
+    const bool has_worked_long = looks_of_starts_ > limits_.max_looks / kShareOfStarts ||
+                                 ((!result_.dispatches.empty() || preemptors_ != 0) &&
+                                  walk_.reordering_work() > limits_.max_looks / kLooksOfStanding);
     return each_ == nullptr &&
            (result_.dispatches.size() >= limits_.max_dispatches ||
             preemptors_ >= limits_.max_evictors || (has_worked_long && !limits_.starts_preemptors));
@@ -241,9 +243,9 @@ class Round {
       }
       if (unserved_.size() == before) drop_booking(id);
     }
-    std::stable_sort(unserved_.begin(), unserved_.end(), [](const Candidate& a, const Candidate& b) {
-      return a.room_due_ms < b.room_due_ms;
-    });
+    std::stable_sort(
+        unserved_.begin(), unserved_.end(),
+        [](const Candidate& a, const Candidate& b) { return a.room_due_ms < b.room_due_ms; });
   }
 
   bool keeps_bookings() const { return each_ != nullptr || limits_.starts_preemptors; }
@@ -340,12 +342,17 @@ class Round {
     const Where where = schedule_.where_of(job);
     const bool is_early = awaits_later_pool(job.id);
     if (!refusal) {
-      const bool tries = !walk_.is_follower() && !is_early &&
-                         (claimed == claimed_.end() || !sweep_.repeats(job));
+      const bool tries =
+          !walk_.is_follower() && !is_early && (claimed == claimed_.end() || !sweep_.repeats(job));
       const std::optional<Where> other = tries ? schedule_.where_now(job, where) : std::nullopt;
       const Where& now = other ? *other : where;
       const auto fit_on = [&](const Where& some) { return fit_now(job, some); };
       Fit fit = tries ? fit_on_joined_hosts(view_, now, fit_on) : Fit{{}, {Refusal::kHosts}};
+      // Room that a later job's victims have opened is given out by the next sweep.
+      if (!fit.refusal && sweep_.has_refused(job) &&
+          view_.awaited_host(fit.selection.hosts) == nullptr) {
+        fit = {{}, {Refusal::kHosts}};
+      }
       if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
       if (sweep_.is_paused()) return Outcome::kWaits;
       refusal = std::move(fit.refusal);
@@ -366,7 +373,8 @@ class Round {
     bool follows = static_cast<bool>(room);
     if (room.rule != Refusal::kRoomIsMade) {
       const auto booking = view_.pool_bookings().find(job.id);
-      if (!room && booking != view_.pool_bookings().end() && booking->second.queue == job.key->queue) {
+      if (!room && booking != view_.pool_bookings().end() &&
+          booking->second.queue == job.key->queue) {
         schedule_.claim_with_pool(job, where, booking->second);
         follows = true;
       }
@@ -400,7 +408,8 @@ class Round {
   // If free hosts are kept for another job, that says more than when this one could preempt.
   const Refusal& clearer_of(const Refusal& of_room, const Refusal& of_hosts) const {
     if (of_hosts.rule == Refusal::kLimit && view_.order().preempt_for_limits) return of_hosts;
-    return of_room.rule == Refusal::kRoomIsMade || (of_room && of_hosts.job == 0) ? of_room : of_hosts;
+    return of_room.rule == Refusal::kRoomIsMade || (of_room && of_hosts.job == 0) ? of_room
+                                                                                  : of_hosts;
   }
 
   // A plan for pools adds the starting hosts pool by pool. Whether some of the job's are to come.
@@ -566,7 +575,8 @@ class Round {
     }
     if (!way->victims.empty()) job.turn = kBeforeAll;
     evict(job, *way);
-    if (limits_.starts_preemptors && view_.find(job.id)->id == job.id && !view_.keeps_hosts(job.id)) {
+    if (limits_.starts_preemptors && view_.find(job.id)->id == job.id &&
+        !view_.keeps_hosts(job.id)) {
       start(job, way->hosts);
     } else {
       if (!way->victims.empty() && !keeps_bookings()) {
@@ -594,13 +604,27 @@ class Round {
     return way;
   }
 
-  // A job that has had its search in this sweep keeps the result, as long as that still fits.
+  // An earlier job that has waited for its turn to backfill may have taken the claimed room. Within
+  // one round the claim then remains, and the job searches again in the next sweep.
+  std::optional<Proposal> renew_unchecked(const Candidate& job, const KeptClaims& kept) const {
+    const std::optional<int64_t> start_ms = sweep_.claimed_start_ms(job);
+    if (!start_ms || !kept.victims.empty() || limits_.starts_preemptors) return std::nullopt;
+    bool all = true;
+    Selection hosts = hosts_of(view_, *job.key, kept.room, &all);
+    if (!all) return std::nullopt;
+    const int64_t time_ms = std::max(kept.time_ms, now_ms_);
+    return Proposal{std::move(hosts), {}, time_ms, std::max(*start_ms, time_ms)};
+  }
+
+  // A job that has had its search in this sweep keeps the result. If the sweep is outdated, that
+  // must still fit.
   std::optional<Proposal> find_victims(const Candidate& job, const Where* where) {
     std::optional<Proposal> way;
     if (const KeptClaims* const kept = sweep_.recall(job, SweepPart::kOffers)) {
       if (kept->room.hosts.empty()) return std::nullopt;
       if (where != nullptr) way = room_maker_.recall(job, *where, *kept);
       if (!way) way = limit_room_.recall(job, *kept);
+      if (!way) way = renew_unchecked(job, *kept);
     }
     if (!way) way = search_victims(job, where);
     if (!way || sweep_.is_paused()) return std::nullopt;
@@ -613,7 +637,7 @@ class Round {
 
   // For a promise, which can be made in the middle of another job's search.
   std::optional<Proposal> find_later_victims(Candidate job, const Where& where, int64_t before_ms,
-                                            size_t* looks) {
+                                             size_t* looks) {
     if (!limits_.preempt || limits_.backfill == Backfill::kNone || !rights_.any() ||
         claimed_.count(job.id) != 0)
       return std::nullopt;
@@ -649,8 +673,8 @@ class Round {
   // The job has found room in another of its queues.
   void spare_victims_of(JobId id) {
     std::vector<Eviction>& all = result_.evictions;
-    const auto own = std::stable_partition(all.begin(), all.end(),
-                                           [id](const Eviction& each) { return each.for_job != id; });
+    const auto own = std::stable_partition(
+        all.begin(), all.end(), [id](const Eviction& each) { return each.for_job != id; });
     for (auto it = own; it != all.end(); ++it) view_.undo_eviction(it->job, it->attempt);
     all.erase(own, all.end());
   }
@@ -659,8 +683,8 @@ class Round {
     schedule_.claim(job, way);
     guarantees_.book(job.id, *job.key, /*later=*/way.time_ms > now_ms_);
     walk_.note_booking(*job.key);
-    claimed_[job.id] = {way.time_ms > now_ms_ ? Refusal::kMinRunTime : Refusal::kRoomIsMade, 0, {},
-                        way.time_ms};
+    claimed_[job.id] = {
+        way.time_ms > now_ms_ ? Refusal::kMinRunTime : Refusal::kRoomIsMade, 0, {}, way.time_ms};
   }
 
   void start(const Candidate& job, const Selection& hosts) {
@@ -700,7 +724,7 @@ class Round {
   std::set<NameId> full_queues_;
   std::set<const HostReservation*> awaited_reservations_;  // whose start a job waits for
   std::map<const ClassKey*, size_t> claims_of_;
-  size_t preemptors_ = 0;             // for which it has preempted jobs
+  size_t preemptors_ = 0;  // for which it has preempted jobs
   size_t offers_of_promises_ = 0, looks_of_starts_ = 0;
   bool no_more_rights_ = false, is_stopped_ = false, has_freed_guarantee_ = false;
   RoundResult result_;

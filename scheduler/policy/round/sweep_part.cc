@@ -29,6 +29,10 @@ bool SweepPart::is_visited(const Candidate& job) const {
   return found != sweep_.visited.end() && found->second != Outcome::kDeferred;
 }
 
+bool SweepPart::has_refused(const Candidate& job) const {
+  return repeats(job) && sweep_.visited.find(key_of(job))->second != Outcome::kFollows;
+}
+
 bool SweepPart::was_deferred(const Candidate& job) const {
   const auto found = sweep_.visited.find(key_of(job));
   return found != sweep_.visited.end() && found->second == Outcome::kDeferred && skips();
@@ -176,7 +180,10 @@ bool SweepPart::finish(Results results) {
     return needs_another;
   }
   remember_turns();
-  if (!std::exchange(sweep_.is_open, true)) sweep_.news = view_.news();
+  if (!std::exchange(sweep_.is_open, true)) {
+    sweep_.news = view_.news();
+    sweep_.backlog_ms = results.backlog_ms;
+  }
   sweep_.has_decisions = sweep_.has_decisions || results.has_decisions;
   sweep_.has_backfilled = sweep_.has_backfilled || results.has_backfilled;
   if (!is_outdated_) sweep_.started.insert(results.started.begin(), results.started.end());

@@ -49,6 +49,8 @@ class SweepPart {
   bool begin_turn(const Candidate& job, bool is_deferred);
   // Whether the job has had its turn, and nothing has disturbed the sweep since.
   bool repeats(const Candidate& job) const { return is_undisturbed() && is_visited(job); }
+  // The same, and the job was tried in that turn.
+  bool has_refused(const Candidate& job) const;
   // Whether an earlier round has deferred the job, which need not be tried again until it is due.
   bool was_deferred(const Candidate& job) const;
   // The job did not start.
@@ -94,6 +96,7 @@ class SweepPart {
     bool has_decisions = false, has_backfilled = false, has_held_back = false;
     std::map<Member, double> charges;
     std::vector<JobId> started;
+    int64_t backlog_ms = 0;
   };
   // Ends the round, and the sweep unless it is paused. True: a further round may decide more, even
   // if nothing changes.

@@ -56,6 +56,7 @@ struct Sweep {
     kPassed,    // the job waits, and nothing is set aside for it
     kDeferred,  // it has room, but waits for its turn to backfill
     kKeeps,     // it waits, and affects later jobs
+    kFollows,   // the same, but behind another job of its class, so it has not been tried
   };
   struct FreeRoom {
     Amounts amounts;
@@ -81,6 +82,7 @@ struct Sweep {
   std::map<Holder, Use> refusing_uses;  // of the limits that they wait for
   std::map<Member, double> charges;     // see Ranking::charge()
   int64_t charged_ms = 0;               // when the first of them was made
+  int64_t backlog_ms = 0;               // when it began; its own decisions change that
   // For jobs with several queues, whose turn in a later one may find free room. Noted in the view.
   std::vector<Eviction> held_evictions;
   bool has_decisions = false, has_backfilled = false, has_held_back = false;

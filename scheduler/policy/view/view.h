@@ -111,6 +111,7 @@ class View {
   Bookings& bookings() { return bookings_; }
   Bookings& pool_bookings() { return pool_bookings_; }
   Sweep& sweep() { return sweep_; }
+  const Sweep& sweep() const { return sweep_; }
   // Whether the job's start is not confirmed, or belongs to a sweep that is paused and not outdated.
   bool is_just_started(const JobRecord& job) const {
     return job.planned || (sweep_.news == news_ && sweep_.started.count(job.id) != 0);
@@ -183,7 +184,9 @@ class View {
   const Queue* queue(NameId id) const { return rules_.queue(id); }
   const HostReservation* reservation(const ClassKey& key) const { return rules_.reservation(key); }
   int64_t duration_ms(const ClassKey& key) const { return rules_.duration_ms(key); }
-  ClassKey class_of(const JobSpec& spec, bool heard) { return jobs_.reader().class_of(spec, heard); }
+  ClassKey class_of(const JobSpec& spec, bool heard) {
+    return jobs_.reader().class_of(spec, heard);
+  }
   size_t records() const { return jobs_.records().size(); }
   size_t waiting() const { return jobs_.waiting().size(); }
   uint32_t time_limit_s(const ClassKey& key) const { return rules_.time_limit_s(key); }
