@@ -275,9 +275,11 @@ void PlanChecks::check_order(const Dispatches& decisions) {
   if (!started) {
     scene_.report.coverage.count(Situation::kOrderChecked);
     planning::PreemptionChecks checks(&found);
-    // The victims of other jobs can bring an account back within its guarantee.
-    if (absl::c_all_of(decisions.evictions, [id](const auto& one) { return one.for_job == id; }))
-      checks.check_rights(now, decisions.evictions);
+    // The first job's victims can bring another job's account back within its guarantee.
+    std::vector<Eviction> first;
+    for (const Eviction& eviction : decisions.evictions)
+      if (eviction.for_job == id) first.push_back(eviction);
+    checks.check_rights(now, first);
     checks.check_victims(now, decisions.evictions);
   } else if (!now.might_preempt(*started) && preemptors_.count(id) == 0 &&
              !started->spec().recovery->expedite) {
