@@ -24,7 +24,7 @@ class InstallTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.home = Path(cls.enterClassContext(tempfile.TemporaryDirectory(dir="/tmp")))
-        cls.env = {"HOME": str(cls.home), "PATH": "/usr/bin:/bin"}
+        cls.env = {"HOME": str(cls.home), "PATH": os.environ["PATH"]}
         daemons = [BUILT / name for name in ("controller", "scheduler", "worker", "apiserver")]
         up = subprocess.Popen(
             [BUILT / "cli/xce", "up"],

@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -66,7 +67,7 @@ class Nightly(unittest.TestCase):
         done = subprocess.run(
             ["/bin/bash", "-ec", line],
             cwd=self.root,
-            env={"PATH": f"{self.root}/bin:/usr/bin:/bin", **variables},
+            env={"PATH": f"{self.root}/bin:{os.environ['PATH']}", **variables},
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
