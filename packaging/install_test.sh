@@ -26,10 +26,10 @@ printf '[worker]\ncpu = 4\n' > "$TEST_TMPDIR/wrong.toml"
 ! "$root$prefix/sbin/xcecd" --config "$TEST_TMPDIR/wrong.toml" 2> "$TEST_TMPDIR/said" || fail "an unknown setting is taken"
 grep -q "wrong.toml: line 2: \[worker\] has no setting 'cpu'" "$TEST_TMPDIR/said" || fail "$(cat "$TEST_TMPDIR/said")"
 
-# Each provider runs from where the scheduler looks for it.
+# Each provider runs from where the scheduler looks for it. Only Debian surely has /usr/bin/python3.
 request='{"pool": "p", "key_prefix": "k", "settings": {"typo": ""}, "shape": {}, "deadline": 0, "instances": []}'
 for provider in ec2 ipmi kubernetes scripts slurm; do
-  answer=$("$root$prefix/sbin/../libexec/xce/providers/$provider" list <<< "$request")
+  answer=$(${XCE_TOOLCHAIN:+python3} "$root$prefix/sbin/../libexec/xce/providers/$provider" list <<< "$request")
   [[ $answer = *"unknown setting 'typo'"* ]] || fail "the provider $provider answers $answer"
 done
 

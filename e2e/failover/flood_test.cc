@@ -78,7 +78,7 @@ class EventStream {
   EventStream(const Http& http, const std::string& filter, const std::string& dir)
       : file_(absl::StrCat(dir, "/events-", filter)) {
     const std::string url = http.url("/api/v1/events?" + filter);
-    EXPECT_TRUE(curl_.start({"/usr/bin/curl", "-sN", url}, file_).ok());
+    EXPECT_TRUE(curl_.start({"/usr/bin/env", "curl", "-sN", url}, file_).ok());
     EXPECT_TRUE(wait_until([this] { return has("stream of changes"); }, milliseconds(30000)));
   }
   bool has(const char* text) const { return absl::StrContains(read_file(file_), text); }

@@ -7,7 +7,7 @@
 namespace xce::e2e {
 
 std::vector<std::string> Http::curl_args() const {
-  std::vector<std::string> args = {"-sS"};
+  std::vector<std::string> args = {"curl", "-sS"};
   if (!token_.empty()) args.insert(args.end(), {"-H", "Authorization: Bearer " + token_});
   return args;
 }
@@ -21,7 +21,7 @@ HttpAnswer Http::call(const std::string& method, const std::string& path, const 
     args.insert(args.end(), {"-H", "Content-Type: application/json", "--data-binary", body});
   if (!key.empty()) args.insert(args.end(), {"-H", "Idempotency-Key: " + key});
   args.push_back(url(path));
-  const Finished finished = run("/usr/bin/curl", args);
+  const Finished finished = run("/usr/bin/env", args);
   HttpAnswer answer;
   answer.curl = finished.code;
   const size_t last = finished.out.rfind('\n');

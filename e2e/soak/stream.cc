@@ -44,7 +44,7 @@ void StreamReader::run() {
 void StreamReader::follow(int number) {
   const std::string file = absl::StrCat(dir_, "/stream-", number);
   std::vector<std::string> args = http_.curl_args();
-  args.insert(args.begin(), "/usr/bin/curl");
+  args.insert(args.begin(), "/usr/bin/env");
   args.insert(args.end(), {"-N", "-i", "--connect-timeout", absl::StrCat(kConnectS)});
   if (!last_id_.empty()) args.insert(args.end(), {"-H", "Last-Event-ID: " + last_id_});
   args.push_back(http_.url("/api/v1/events"));
