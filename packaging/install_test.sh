@@ -60,8 +60,10 @@ install -D /bin/true "$TEST_TMPDIR/real$prefix/bin/srun"
 ! tools/install.sh --built . --destdir "$TEST_TMPDIR/real" --slurm-compat "$prefix" || fail "a real srun was replaced"
 
 # The licenses cover static libraries, Go modules and the dashboard, with their texts.
+origin=Debian
+[ -z "${XCE_TOOLCHAIN:-}" ] || origin=conda-forge
 for part in 'libraft (cowsql): LGPL-3.0' 'GNU LESSER GENERAL PUBLIC LICENSE' 'Go module go.uber.org/zap' 'Uber Technologies' \
-  'uplot 1.' 'Leon Sorokin' 'RocksDB: Apache-2.0' "libuv: MIT (Debian's" "yaml-cpp: MIT (Debian's"; do
+  'uplot 1.' 'Leon Sorokin' 'RocksDB: Apache-2.0' "libuv: MIT ($origin's" "yaml-cpp: MIT ($origin's"; do
   grep -qF "$part" "$root$prefix/share/doc/xce/third-party-licenses.txt" || fail "the licenses lack '$part'"
 done
 printf 'installed %s files\n' "$(find "$root" -type f | wc -l)"

@@ -77,7 +77,7 @@ class FileEvent:
     """An event that a test shares with its jobs."""
 
     def __init__(self):
-        self.path = os.path.join(tempfile.mkdtemp(dir=os.environ["TEST_TMPDIR"]), "set")
+        self.path = os.path.join(tempfile.mkdtemp(), "set")
 
     def set(self):
         os.makedirs(self.path, exist_ok=True)

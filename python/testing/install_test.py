@@ -25,6 +25,7 @@ class InstallTest(unittest.TestCase):
     def setUpClass(cls):
         cls.home = Path(cls.enterClassContext(tempfile.TemporaryDirectory(dir="/tmp")))
         cls.env = {"HOME": str(cls.home), "PATH": os.environ["PATH"]}
+        cls.env["XCE_TOOLCHAIN"] = os.environ.get("XCE_TOOLCHAIN", "")  # for wheel.sh
         daemons = [BUILT / name for name in ("controller", "scheduler", "worker", "apiserver")]
         up = subprocess.Popen(
             [BUILT / "cli/xce", "up"],
