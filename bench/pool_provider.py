@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -IS
+#!/usr/bin/env -S python3 -IS
 """The provider of `./dev bench --only pools`: one xce_hollow process for each call of start.
 
 Its settings are `dir` and `program`, the path of xce_hollow. DIR/started gets a line `TIME KEY` for

@@ -91,7 +91,7 @@ def environment(home: pathlib.Path, built: pathlib.Path) -> dict[str, str]:
     folders = [built / name for name in ("cli", "controller", "scheduler", "worker", "apiserver")]
     return {
         "HOME": str(home),
-        "PATH": ":".join([*map(str, folders), str(home / "bin"), "/usr/bin", "/bin"]),
+        "PATH": ":".join([*map(str, folders), str(home / "bin"), os.environ["PATH"]]),
         "LD_LIBRARY_PATH": str(built / "libxce/abi"),
         "PKG_CONFIG_PATH": str(home / "lib"),
         "PYTHONPATH": str(pathlib.Path("python").absolute()),
