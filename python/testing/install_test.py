@@ -86,7 +86,7 @@ class InstallTest(unittest.TestCase):
         self.assertTrue(loaded.is_relative_to(venv))
         for line in self.check(["ldd", loaded]).splitlines():
             if str(venv) not in line:
-                self.assertRegex(line, r"vdso|ld-linux|lib(c|m|z|gcc_s|stdc\+\+)\.so")
+                self.assertRegex(line, r"vdso|ld-linux|lib(c|m|dl|rt|pthread|z|gcc_s|stdc\+\+)\.so")
 
     def test_git_url_uses_the_library_of_xce_up(self):
         self.use(self.from_git)

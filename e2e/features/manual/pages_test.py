@@ -245,6 +245,7 @@ def main() -> int:
     pages = options.pages or [page for page in candidates if examples(page.read_text())]
     if not pages:
         sys.exit("no page has a console block; run this from the root of the repository")
+    pathlib.Path(os.environ.get("TEST_SHARD_STATUS_FILE", os.devnull)).write_text("")  # for Bazel 8
     shard = int(os.environ.get("TEST_SHARD_INDEX", "0"))
     pages = pages[shard :: int(os.environ.get("TEST_TOTAL_SHARDS", "1"))]
     results = [check(page, options.built.absolute(), options.update) for page in pages]
