@@ -349,7 +349,8 @@ def archived_failures(folder: pathlib.Path) -> None:
     (folder / "large.sh").write_bytes(b"#!/bin/sh\nexit\n" + filler)
     cases.sh(f"xce submit --wait --array 1-{ARCHIVING_JOBS} -o /dev/null large.sh", folder)
     failed = "xce jobs --all --name test --state failed"
-    eventually(folder, f"{failed} --json 2>/dev/null | grep -c array_index", "0")
+    write = "xce submit --wait -- true >/dev/null 2>&1"  # each log entry archives only some jobs
+    eventually(folder, f"{write}; {failed} --json 2>/dev/null | grep -c array_index", "0")
     expect_match(folder, "squeue -h -t all -n test -o %i:%T", f"^{array}_1:FAILED")
     expect_match(folder, "xce jobs --name test --json", f'"id":{array},')
     expect_match(folder, "xce jobs --name early", "early .* COMPLETED")
