@@ -28,13 +28,8 @@ Racks::Member as_member(const HostSlot& host) {
 }
 
 HostPool::Listed as_listed(const HostSlot& host) {
-  return {host.free.cpus,
-          host.idle() ? host.rack : 0,
-          host.gpu_state,
-          host.price_micros,
-          host.extra_weight,
-          host.name,
-          &host};
+  return {host.free.cpus, host.idle() ? host.rack : 0, host.gpu_state, host.price_micros,
+          host.extra_weight, host.name, &host};
 }
 
 bool has_any_of(const std::set<std::string>& types, const HostSlot& host) {
@@ -61,8 +56,7 @@ uint64_t gpu_state_of(const HostSlot& host) {
   for (const Gres& g : free.gres) hash = mixed(mixed(hash, fnv1a(g.name)), g.count);
   uint64_t rests = 0;  // in any order
   for (const Card& card : free.cards) {
-    if (card.free_ppm % kWholeDevicePpm != 0)
-      rests += mixed(mixed(1, card.resource), card.free_ppm);
+    if (card.free_ppm % kWholeDevicePpm != 0) rests += mixed(mixed(1, card.resource), card.free_ppm);
   }
   return mixed(hash, rests) | 1;
 }
@@ -97,8 +91,7 @@ bool HostSlot::has_mixed_gpus() const {
 }
 
 bool HostSlot::runs_jobs() const {
-  return std::any_of(holds.begin(), holds.end(),
-                     [](const auto& each) { return !each.second.fence; });
+  return std::any_of(holds.begin(), holds.end(), [](const auto& each) { return !each.second.fence; });
 }
 
 const HostReservation* HostSlot::excludes(const Need& need, int64_t from_ms,
@@ -207,16 +200,14 @@ Where Where::of_part(uint32_t part) const {
   Where one = *this;
   one.way_ = &ways_->at(part);
   if (!part_filter_) return one;
-  return one.only(
-      [filter = part_filter_, part](const HostSlot& host) { return (*filter)(host, part); });
+  return one.only([filter = part_filter_, part](const HostSlot& host) { return (*filter)(host, part); });
 }
 
 void HostPool::learn(const fit::HostNeed& need, const std::string& features) {
   constexpr size_t kMostTypes = 8;
   if (!uses_gpus(need)) return;
   std::vector<std::string> types;
-  for (const absl::string_view feature :
-       absl::StrSplit(features, absl::MaxSplits('|', kMostTypes - 1), absl::SkipEmpty()))
+  for (const absl::string_view feature : absl::StrSplit(features, absl::MaxSplits('|', kMostTypes - 1), absl::SkipEmpty()))
     types.push_back(absl::StrCat("gpu:", feature));
   const auto is_known = [this](const std::string& type) { return gpu_types_.count(type) != 0; };
   if (std::none_of(types.begin(), types.end(), is_known)) types.clear();

@@ -65,11 +65,10 @@ struct HostSlot {
   HostState state = HostState::kUp;
   bool drained = false;
   std::string drain_reason;
-  bool joined = false;                // false: only known from jobs that hold it
-  uint64_t joined_term = 0;           // see View::has_joined_primary()
+  bool joined = false;  // false: only known from jobs that hold it
+  uint64_t joined_term = 0;  // see View::has_joined_primary()
   uint32_t rack = Racks::kUnlocated;  // its number
-  uint64_t gpu_state =
-      0;  // equal for hosts with the same GPUs and the same room; 0: it has no GPUs
+  uint64_t gpu_state = 0;  // equal for hosts with the same GPUs and the same room; 0: it has no GPUs
   Amounts total;
   uint32_t kind = 0;  // equal for hosts with the same total; see HostPool::total_of()
   // Of a host that a pool could start: the pool's place in the order of prices, from 1. Otherwise 0.
@@ -270,8 +269,7 @@ class HostPool : public HostInventory {
   void remove_reservation(const HostReservation& reservation);
 
   // Those on a host of that name, which need not exist.
-  std::vector<std::shared_ptr<const HostReservation>> reservations_of(
-      const std::string& host) const;
+  std::vector<std::shared_ptr<const HostReservation>> reservations_of(const std::string& host) const;
 
   // Licences are what a host without a name has. It is none of hosts().
   void set_licenses(std::vector<Gres> all);
@@ -358,7 +356,7 @@ class HostPool : public HostInventory {
   uint32_t numbers_ = 0;
   std::vector<Amounts> totals_ = {Amounts()};  // by kind
   std::map<std::string, uint32_t> kinds_;      // by a text that describes the total
-  std::vector<uint32_t> free_numbers_;         // of slots that were erased
+  std::vector<uint32_t> free_numbers_;  // of slots that were erased
 };
 
 }  // namespace xce::sched

@@ -49,10 +49,10 @@ Part host_group(const JobSpec& part, uint32_t tasks, uint32_t hosts, const std::
   Part group{fit::host_need_of(part, tasks), hosts, part.options->features};
   const fit::HostNeed& need = group.need;
   group.queue = queue;
-  group.key =
-      absl::StrCat(need.tasks, " ", need.cpus, " ", need.memory_mb, " ", need.memory_per_cpu_mb,
-                   " ", need.exclusive, need.all_memory, need.whole_host, " ", group.features, "\n",
-                   part.options->wanted_hosts, "\n", queue, "\n");
+  group.key = absl::StrCat(need.tasks, " ", need.cpus, " ", need.memory_mb, " ",
+                           need.memory_per_cpu_mb, " ", need.exclusive, need.all_memory,
+                           need.whole_host, " ", group.features, "\n", part.options->wanted_hosts,
+                           "\n", queue, "\n");
   for (const Gres& gres : need.gres) absl::StrAppend(&group.key, gres.name, "=", gres.count, ",");
   return group;
 }
@@ -124,9 +124,8 @@ Demand demand_of(const JobSpec& spec, std::optional<Shape>* shape) {
     out.need.memory_mb = 0;
     out.need.all_memory = false;
   }
-  out.racks = {
-      more.max_racks,      more.segment, 0, more.spread_segments, more.consolidate_segments,
-      more.exclusive_racks};
+  out.racks = {more.max_racks,       more.segment,              0,
+               more.spread_segments, more.consolidate_segments, more.exclusive_racks};
   return out;
 }
 

@@ -44,10 +44,10 @@ bool accepts_any_gpu(const fit::HostNeed& need);
 
 // Tasks that hosts may have unequal numbers of.
 struct Shape : fit::TaskNeed {
-  uint32_t nodes = 1, max_nodes = 1;            // hosts
-  uint32_t tasks = 0;                           // 0: one a host, on as many hosts as are free
-  uint32_t wanted = 0;                          // hosts that must be among them
-  bool spread = false;                          // over many hosts instead of few
+  uint32_t nodes = 1, max_nodes = 1;  // hosts
+  uint32_t tasks = 0;                 // 0: one a host, on as many hosts as are free
+  uint32_t wanted = 0;                // hosts that must be among them
+  bool spread = false;                // over many hosts instead of few
   bool contiguous = false, fill_hosts = false;  // see placement/deal.cc
   bool deals_gpus = false;  // its tasks are the shares of model/fit/total_gpus.h
 };
@@ -55,7 +55,7 @@ struct Shape : fit::TaskNeed {
 // Which hosts may run a job at all, whatever is free there.
 enum class Verdict : uint8_t { kRefused, kAllowed, kWanted };
 struct Judged {
-  uint64_t when = 0;                                  // HostPool::changes()
+  uint64_t when = 0;  // HostPool::changes()
   std::shared_ptr<const std::vector<Verdict>> hosts;  // by HostSlot::number; in any way
   // For each way of a HostChoice with several, or for each part: whether it allows a host.
   // Otherwise null.
@@ -123,7 +123,7 @@ struct Demand {
   // Of each host. With a shape: of a host that has one of its tasks. With parts: only what they all
   // need in any case.
   Need need;
-  uint32_t nodes = 1;                  // at least
+  uint32_t nodes = 1;  // at least
   std::shared_ptr<const Terms> terms;  // null: none
   RackOptions racks = {};
 
