@@ -33,7 +33,8 @@ int64_t vacated_ms(const SiteRules& rules, const Proposal& way) {
 
 }  // namespace
 
-bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& way) {
+bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& way,
+                      Licenses licenses) {
   const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
   const auto select = [&](const Where& allowed, const RoomPermits& permits) {
     const auto has_room = [&](const HostSlot& host, const Need& need) {
@@ -43,7 +44,8 @@ bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& 
     };
     return is_permitted(*job.key, way.hosts, allowed, has_room) ? way.hosts : Selection();
   };
-  const Source source{select, way.time_ms, way.start_ms, Source::kNone, awaits_licenses_};
+  const Source source{select, way.time_ms, way.start_ms, Source::kNone,
+                      licenses == Licenses::kReleased};
   return !schedule_.fit(job, where, source).refusal &&
          are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
                                  {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
@@ -76,7 +78,8 @@ std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& wh
 }
 
 std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& where,
-                                             int64_t time_ms, Obstacles* obstacles) {
+                                             int64_t time_ms, Licenses licenses,
+                                             Obstacles* obstacles) {
   Proposal way{{}, {}, time_ms, time_ms};
   const auto search = [&](const Where& allowed, const RoomPermits& permits) {
     const auto noting = [&](const HostSlot& host, const Need& need,
@@ -98,30 +101,30 @@ std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& wh
   // The job starts only after the grace periods of its victims, which are not known beforehand.
   constexpr int kMostSearches = 3;
   for (int i = 0; i < kMostSearches; ++i) {
-    Fit fit =
-        schedule_.fit(job, where, {search, time_ms, way.start_ms, Source::kNone, awaits_licenses_});
+    Fit fit = schedule_.fit(
+        job, where, {search, time_ms, way.start_ms, Source::kNone, licenses == Licenses::kReleased});
     obstacles->refusal = fit.refusal.rule;
     if (fit.refusal) break;
     way.hosts = std::move(fit.selection);
     const int64_t assumed_ms = std::exchange(way.start_ms, vacated_ms(view_.rules(), way));
-    if (way.start_ms <= assumed_ms || holds(job, where, way)) return way;
+    if (way.start_ms <= assumed_ms || holds(job, where, way, licenses)) return way;
   }
   return std::nullopt;
 }
 
 // The first time at which the job could preempt. Jobs that end before then also make room.
 std::optional<Proposal> RoomMaker::propose_later(const Candidate& job, const Where& where,
-                                                   std::set<int64_t> times_ms) {
+                                                   std::set<int64_t> times_ms, Licenses licenses) {
   const int64_t last_ms = *times_ms.rbegin();
   for (const auto& [name, host] : view_.hosts().hosts())
     for (const auto& [id, hold] : host.holds)
       if (hold.ends_ms > now_ms_ && hold.ends_ms < last_ms) times_ms.insert(hold.ends_ms);
   const std::vector<int64_t> times(times_ms.begin(), times_ms.end());
   Obstacles ignored;
-  std::optional<Proposal> best = attempt(job, where, last_ms, &ignored);
+  std::optional<Proposal> best = attempt(job, where, last_ms, licenses, &ignored);
   for (size_t low = 0, high = times.size() - 1; best && low < high && offers_left() != 0;) {
     const size_t middle = low + (high - low) / 2;
-    if (std::optional<Proposal> earlier = attempt(job, where, times[middle], &ignored)) {
+    if (std::optional<Proposal> earlier = attempt(job, where, times[middle], licenses, &ignored)) {
       best = std::move(earlier);
       high = middle;
     } else {
@@ -153,10 +156,7 @@ std::optional<Proposal> RoomMaker::propose_before(const Candidate& job, const Wh
     }
   }
   offers_of_others_ = offers_;
-  awaits_licenses_ = true;
-  std::optional<Proposal> way = propose_later(job, where, std::move(times_ms));
-  awaits_licenses_ = false;
-  return way;
+  return propose_later(job, where, std::move(times_ms), Licenses::kReleased);
 }
 
 Failures& RoomMaker::failures_of(const Candidate& job) {
@@ -192,11 +192,11 @@ std::optional<Proposal> RoomMaker::propose(const Candidate& job, const Where& wh
   if (failures.covers(key)) return std::nullopt;
   offers_of_others_ = offers_;
   Obstacles obstacles;
-  if (std::optional<Proposal> way = attempt(job, where, now_ms_, &obstacles)) return way;
+  if (auto way = attempt(job, where, now_ms_, Licenses::kFreeNow, &obstacles)) return way;
   const bool lacks_room = obstacles.refusal == Refusal::kHosts;
   *held_back = *held_back || !lacks_room;
   if (!obstacles.protected_until_ms.empty())
-    return propose_later(job, where, std::move(obstacles.protected_until_ms));
+    return propose_later(job, where, std::move(obstacles.protected_until_ms), Licenses::kFreeNow);
   // An equal job of another user may be allowed more hosts.
   if (lacks_room && !obstacles.has_refused_host && !where.is_filtered() &&
       where.most_hosts() == 0 && where.allowance() == nullptr)

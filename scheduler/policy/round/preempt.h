@@ -47,14 +47,18 @@ class RoomMaker {
     std::set<int64_t> protected_until_ms;  // the ends of the minimum run times of possible victims
   };
 
+  // Whether a way may count on licenses that running jobs release by its time.
+  enum class Licenses : uint8_t { kFreeNow, kReleased };
+
   // Whether the schedule lets the job start in this way.
-  bool holds(const Candidate& job, const Where& where, const Proposal& way);
+  bool holds(const Candidate& job, const Where& where, const Proposal& way,
+             Licenses licenses = Licenses::kFreeNow);
   Failures& failures_of(const Candidate& job);
   size_t offers_left() const;  // for the current job
   std::optional<Proposal> attempt(const Candidate& job, const Where& where, int64_t time_ms,
-                                    Obstacles* obstacles);
+                                    Licenses licenses, Obstacles* obstacles);
   std::optional<Proposal> propose_later(const Candidate& job, const Where& where,
-                                          std::set<int64_t> times_ms);
+                                          std::set<int64_t> times_ms, Licenses licenses);
 
   const View& view_;
   const PreemptionRights& rights_;
@@ -64,7 +68,6 @@ class RoomMaker {
   // What has found no way with the same rights: by the account, its claim, the QOS and the queue.
   std::map<std::tuple<NameId, NameId, NameId, Precedence>, Failures> failures_;
   size_t offers_ = 0, offers_of_others_ = 0;
-  bool awaits_licenses_ = false;  // during propose_before()
 };
 
 }  // namespace xce::sched

@@ -51,9 +51,13 @@ std::optional<Selection> with_free_substitutes(const HostPool& pool, const Deman
   }
   std::vector<const HostSlot*> others;
   for (const auto& [name, host] : pool.hosts()) {
-    if (host.usable() && host.free.cpus != 0 && kept.count(&host) == 0) others.push_back(&host);
+    // Each share needs at least asks.need, so the search below passes over few hosts.
+    if (host.usable() && kept.count(&host) == 0 && where.allows(host) && host.fits_now(asks.need)) {
+      others.push_back(&host);
+    }
   }
   *looks += pool.hosts().size();
+  if (others.size() < busy.size()) return std::nullopt;
   std::stable_sort(others.begin(), others.end(), is_preferred);
   for (Share* const share : busy) {
     const Need need = asks.of(*share);
