@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/container/inlined_vector.h"
+#include "scheduler/policy/hosts/unreserved_cpus.h"
 
 namespace xce::sched {
 namespace {
@@ -87,7 +88,6 @@ bool HostProfile::fits(const Step& step, const Need& need, size_t card) const {
 }
 
 uint32_t HostProfile::tasks_at(const Demand& asks, int64_t from_ms, int64_t duration_ms) const {
-  const int64_t until_ms = later(from_ms, duration_ms);
   const int64_t gone_ms = later(from_ms, held_ms(asks.need, duration_ms));
   uint32_t tasks = UINT32_MAX;
   for (size_t i = index_at(from_ms); i < steps_.size() && tasks > 0; ++i) {
@@ -101,15 +101,28 @@ uint32_t HostProfile::tasks_at(const Demand& asks, int64_t from_ms, int64_t dura
   }
   if (host_->kept.empty()) return tasks;
   return largest(tasks, [&](uint32_t number) {
-    return host_->excludes(asks.of(number), from_ms, until_ms) == nullptr;
+    return excluder(asks.of(number), from_ms, duration_ms) == nullptr;
   });
 }
 
-int64_t HostProfile::last_change_ms() const {
-  int64_t last_ms = steps_.back().from_ms;
-  for (const auto& kept : host_->kept)
-    last_ms = std::max(last_ms, kept->times.next(steps_.back().from_ms).end_ms);
-  return last_ms;
+const HostReservation* HostProfile::excluder(const Need& need, int64_t from_ms,
+                                             int64_t duration_ms) const {
+  const int64_t until_ms = later(from_ms, duration_ms);
+  if (const HostReservation* const kept = host_->excludes(need, from_ms, until_ms)) return kept;
+  const int64_t gone_ms = later(from_ms, held_ms(need, duration_ms));
+  for (const PlannedCpus& other : planned_) {
+    if (other.until_ms <= from_ms || gone_ms <= other.from_ms) continue;
+    const int64_t time_ms = std::max(from_ms, other.from_ms);
+    UnreservedCpus left(*host_, need.owner, time_ms, std::max(until_ms, other.until_ms));
+    for (const auto& [id, hold] : host_->holds) {
+      if (hold.ends_ms == 0 || hold.ends_ms > time_ms) left.take(hold.owner, hold.alloc.cpus);
+    }
+    for (const PlannedCpus& each : planned_) {
+      if (each.from_ms <= time_ms && time_ms < each.until_ms) left.take(each.owner, each.cpus);
+    }
+    if (const HostReservation* const kept = left.excluder(need.owner, need.cpus)) return kept;
+  }
+  return nullptr;
 }
 
 size_t HostProfile::index_at(int64_t time_ms) const {
@@ -122,7 +135,7 @@ int64_t HostProfile::earliest(const Need& need, int64_t from_ms, int64_t duratio
   while (true) {
     const int64_t start_ms = earliest_free(need, from_ms, duration_ms);
     if (start_ms == kNever || host_->kept.empty()) return start_ms;
-    const HostReservation* kept = host_->excludes(need, start_ms, later(start_ms, duration_ms));
+    const HostReservation* kept = excluder(need, start_ms, duration_ms);
     if (kept == nullptr) return start_ms;
     if (kept->times.repeats()) {
       // Several repeating reservations may leave no common gap, so the search needs an end.
@@ -161,13 +174,15 @@ size_t HostProfile::split(int64_t time_ms) {
   if (steps_[i].from_ms >= time_ms) return i;
   Step step = steps_[i];
   step.from_ms = time_ms;
+  step.is_planned_start = false;
   steps_.insert(steps_.begin() + static_cast<int64_t>(i) + 1, std::move(step));
   return i + 1;
 }
 
 void HostProfile::reserve(const Need& need, int64_t from_ms, int64_t until_ms) {
   const size_t first = split(from_ms);
-  if (first != 0) grows_until_ms_ = std::min(grows_until_ms_, from_ms);
+  steps_[first].is_planned_start = true;
+  if (!host_->kept.empty()) planned_.push_back({need.owner, need.cpus, from_ms, until_ms});
   const size_t end = until_ms == kNever ? steps_.size() : split(until_ms);
   const size_t card = steps_[first].free.card_for(need);
   for (size_t i = first; i < end; ++i) {

@@ -32,6 +32,13 @@ int64_t soonest_on(const HostSlot& host, const Need& need, int64_t now_ms);
 
 class HostProfile {
  public:
+  struct Step {  // until the next one begins
+    int64_t from_ms = 0;
+    Amounts free;
+    bool idle = true;
+    bool is_planned_start = false;  // otherwise it has at least the room of the step before it
+  };
+
   // From now on, by the holds that the host has. One that is overdue is about to be stopped; one
   // without a time limit never ends.
   HostProfile(const HostSlot& host, int64_t now_ms);
@@ -44,24 +51,19 @@ class HostProfile {
   uint32_t tasks_at(const Demand& asks, int64_t from_ms, int64_t duration_ms) const;
   // What is free at that time.
   const Amounts& free_at(int64_t time_ms) const { return steps_[index_at(time_ms)].free; }
-  // Tells of each change of what is free: the time, and the free cpus from then on.
-  template <typename Each>
-  void each_step(Each each) const {
-    for (const Step& step : steps_) each(step.from_ms, step.free.cpus);
-  }
-  // When the last of what is known here changes.
-  int64_t last_change_ms() const;
-  // The first reservation of a need that begins after now, or kNever.
-  int64_t grows_until_ms() const { return grows_until_ms_; }
+  const std::vector<Step>& steps() const { return steps_; }
   // The need is taken from from_ms until until_ms (kNever: for ever).
   void reserve(const Need& need, int64_t from_ms, int64_t until_ms);
 
  private:
-  struct Step {  // until the next one begins
-    int64_t from_ms = 0;
-    Amounts free;
-    bool idle = true;
+  struct PlannedCpus {
+    Owner owner;
+    uint32_t cpus = 0;
+    int64_t from_ms = 0, until_ms = 0;
   };
+
+  // Like HostSlot::excludes(), but the planned jobs also use the CPUs beside a reservation.
+  const HostReservation* excluder(const Need& need, int64_t from_ms, int64_t duration_ms) const;
   bool fits(const Step& step, const Need& need, size_t card = kNoCard) const;
   int64_t earliest_free(const Need& need, int64_t from_ms, int64_t duration_ms) const;
   size_t index_at(int64_t time_ms) const;
@@ -69,7 +71,7 @@ class HostProfile {
 
   const HostSlot* host_;
   std::vector<Step> steps_;  // by time, never empty
-  int64_t grows_until_ms_ = kNever;
+  std::vector<PlannedCpus> planned_;  // only on a host with reservations
 };
 
 }  // namespace xce::sched

@@ -1,7 +1,5 @@
 #include "scheduler/policy/hosts/unreserved_cpus.h"
 
-#include <algorithm>
-
 namespace xce::sched {
 
 UnreservedCpus::UnreservedCpus(const HostSlot& host, const Owner& job, int64_t from_ms,
@@ -19,10 +17,11 @@ void UnreservedCpus::take(const Owner& job, int64_t cpus) {
     if (!host_->admits(*kept, job)) left -= cpus;
 }
 
-bool UnreservedCpus::has_room(const Owner& job, uint32_t cpus) const {
-  return std::all_of(left_.begin(), left_.end(), [&](const auto& each) {
-    return cpus <= each.second || host_->admits(*each.first, job);
-  });
+const HostReservation* UnreservedCpus::excluder(const Owner& job, uint32_t cpus) const {
+  for (const auto& [kept, left] : left_) {
+    if (cpus > left && !host_->admits(*kept, job)) return kept;
+  }
+  return nullptr;
 }
 
 }  // namespace xce::sched

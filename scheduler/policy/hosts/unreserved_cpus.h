@@ -19,7 +19,9 @@ class UnreservedCpus {
   // Any job takes CPUs, or returns them if the number is negative. A reservation's own jobs do not
   // count against it.
   void take(const Owner& job, int64_t cpus);
-  bool has_room(const Owner& job, uint32_t cpus) const;
+  // The reservation that leaves too few CPUs, or null.
+  const HostReservation* excluder(const Owner& job, uint32_t cpus) const;
+  bool has_room(const Owner& job, uint32_t cpus) const { return excluder(job, cpus) == nullptr; }
 
  private:
   const HostSlot* host_ = nullptr;

@@ -1,25 +1,31 @@
 #include "scheduler/policy/placement/plan.h"
 
 #include <algorithm>
-#include <iterator>
 #include <string>
 #include <utility>
+
+#include "scheduler/policy/placement/start_times.h"
 
 namespace xce::sched {
 namespace {
 
-// The last moments at which a job can start before the next reservations, and their ends.
-std::set<int64_t> edges_of(const std::set<const HostReservation*>& reservations, int64_t from_ms,
-                           int64_t held_ms) {
-  constexpr size_t kMostEdges = 4;
-  std::set<int64_t> times;
-  for (const HostReservation* const kept : reservations) {
-    const Occurrence next = kept->times.next(from_ms);
-    if (next.start_ms - from_ms > held_ms) times.insert(next.start_ms - held_ms);
-    if (next.end_ms > from_ms) times.insert(next.end_ms);
-    while (times.size() > kMostEdges) times.erase(std::prev(times.end()));
+// A promise needs the very first time: one that depends on which times are tried could move further
+// off in every round.
+Plan::Slot first_among(const Stretch& times, const std::function<Plan::Slot(int64_t)>& hosts_at) {
+  Plan::Slot slot = hosts_at(times.front());  // which has room unless racks or limits refuse it
+  if (slot.starts_ms != kNever || times.size() == 1) return slot;
+  slot = hosts_at(times.back());
+  for (size_t low = 1, high = times.size() - 1; slot.starts_ms != kNever && low < high;) {
+    const size_t middle = low + (high - low) / 2;
+    Plan::Slot earlier = hosts_at(times[middle]);
+    if (earlier.starts_ms == kNever) {
+      low = middle + 1;
+    } else {
+      slot = std::move(earlier);
+      high = middle;
+    }
   }
-  return times;
+  return slot;
 }
 
 }  // namespace
@@ -36,8 +42,7 @@ Plan::Plan(const Future& future, const Where& among)
   for (const auto& [name, host] : future.pool.hosts()) {
     if (!host.usable() || !among.allows(host)) continue;
     places_[host.number] = static_cast<uint32_t>(profiles_.size());
-    const HostProfile& profile = profiles_.emplace_back(future.profile_of(host));
-    grows_until_ms_ = std::min(grows_until_ms_, profile.grows_until_ms());
+    profiles_.push_back(future.profile_of(host));
   }
 }
 
@@ -76,83 +81,17 @@ Plan::Slot Plan::find_hosts(const Demand& asks, const Where& where, int64_t dura
       return Offer{&profile.host(), profile.tasks_at(part, time_ms, duration_ms), free.cpus, 0,
                    &free};
     };
+    looks_ += profiles_.size();
     Selection found = select_hosts(asks, where, supply(time_ms, offer));
     if (found.hosts.empty() ||
         (where.allowance() != nullptr && !where.allowance()->covers(found.hosts)))
       return Slot();
     return Slot{time_ms, std::move(found.hosts), std::move(found.vacated)};
   };
-  if (Slot slot = hosts_at(from_ms); slot.starts_ms != kNever) return slot;
-  std::set<int64_t> times;
-  if (asks.racks.max_racks_until_ms > from_ms) times.insert(asks.racks.max_racks_until_ms);
-  where.each_way(
-      [&](const Where& way) { times.merge(times_to_try(asks, way, duration_ms, from_ms)); });
-  // For a job that starts by this time, room only grows.
-  const int64_t last_ms =
-      grows_until_ms_ == kNever ? kNever : grows_until_ms_ - held_ms(asks.need, duration_ms);
-  if (last_ms > from_ms) times.insert(last_ms);
-  times.erase(kNever);
-  for (const int64_t time_ms : times) {
-    Slot slot = hosts_at(time_ms);
-    if (slot.starts_ms == kNever) continue;
-    return time_ms <= last_ms ? bisect(std::move(slot), from_ms, hosts_at) : slot;
+  for (const Stretch& times : start_times(profiles_, asks, where, duration_ms, from_ms)) {
+    if (Slot slot = first_among(times, hosts_at); slot.starts_ms != kNever) return slot;
   }
   return {};
-}
-
-// The first slot after from_ms, given a later one. A promise needs the very first: a time that
-// depends on which times are tried could move further off in every round.
-Plan::Slot Plan::bisect(Slot slot, int64_t from_ms,
-                        const std::function<Slot(int64_t)>& hosts_at) const {
-  std::vector<int64_t> times;
-  for (const HostProfile& profile : profiles_) {
-    profile.each_step([&](int64_t time_ms, uint32_t /*free_cpus*/) {
-      if (from_ms < time_ms && time_ms < slot.starts_ms) times.push_back(time_ms);
-    });
-  }
-  std::sort(times.begin(), times.end());
-  times.erase(std::unique(times.begin(), times.end()), times.end());
-  // The given slot often is the first, so the search begins just before it.
-  for (size_t low = 0, high = times.size(); low < high;) {
-    const size_t middle = high == times.size() ? high - 1 : low + (high - low) / 2;
-    Slot earlier = hosts_at(times[middle]);
-    if (earlier.starts_ms == kNever) {
-      low = middle + 1;
-    } else {
-      slot = std::move(earlier);
-      high = middle;
-    }
-  }
-  return slot;
-}
-
-// For unequal shares: when there is room for equal shares on the fewest hosts that can do, or on
-// two or four times as many; around reservations; and when all that runs has ended.
-std::set<int64_t> Plan::times_to_try(const Demand& asks, const Where& where, int64_t duration_ms,
-                                     int64_t from_ms) const {
-  const Shape& shape = *asks.shape();
-  uint64_t room = 0;  // on the largest host
-  int64_t last_ms = from_ms;
-  std::set<const HostReservation*> reservations;
-  for (const HostProfile& profile : profiles_) {
-    const HostSlot& host = profile.host();
-    for (const auto& kept : host.kept) reservations.insert(kept.get());
-    last_ms = std::max(last_ms, profile.last_change_ms());
-    if (where.allows(host))
-      room = std::max<uint64_t>(room, asks.tasks_in(host.total, host.total, true));
-  }
-  if (room == 0) return {};
-  const uint64_t tasks = std::max(shape.tasks, shape.nodes);
-  const uint64_t least = std::max<uint64_t>(shape.nodes, (tasks + room - 1) / room);
-  std::set<int64_t> times = edges_of(reservations, from_ms, held_ms(asks.need, duration_ms));
-  times.insert(last_ms);
-  for (uint64_t nodes = least; nodes <= 4 * least; nodes *= 2) {
-    if (nodes > std::min<uint64_t>(shape.max_nodes, profiles_.size())) break;
-    const auto each = static_cast<uint32_t>((tasks + nodes - 1) / nodes);
-    const Demand equal = asks.in_equal_shares(each, static_cast<uint32_t>(nodes));
-    times.insert(earliest_equal(equal, where, duration_ms, from_ms).starts_ms);
-  }
-  return times;
 }
 
 // A host's cost is its delay. Hosts that have room early may lose it again before the last one has
@@ -186,7 +125,6 @@ void Plan::reserve(const Slot& slot, const Demand& asks, int64_t duration_ms) {
   for (const HostSlot* host : slot.vacated)
     profile_of(*host).reserve(asks.vacancy(), slot.starts_ms, until_ms);
   if (asks.licenses() != nullptr) licenses_.reserve(*asks.licenses(), slot.starts_ms, until_ms);
-  if (slot.starts_ms != now_ms_) grows_until_ms_ = std::min(grows_until_ms_, slot.starts_ms);
 }
 
 Plan::Slot Plan::hosts_to_drain(const Demand& asks, const Where& where,
@@ -225,7 +163,6 @@ void Plan::drain(const Slot& slot, const Demand& asks) {
   for (const HostSlot* host : slot.vacated) {
     profile_of(*host).reserve(everything, slot.starts_ms, kNever);
   }
-  if (slot.starts_ms != now_ms_) grows_until_ms_ = std::min(grows_until_ms_, slot.starts_ms);
 }
 
 }  // namespace xce::sched

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <set>
 #include <vector>
 
 #include "scheduler/policy/hosts/host_profile.h"
@@ -33,8 +32,7 @@ class Plan {
     std::vector<const HostSlot*> vacated = {};  // see Selection
   };
   // The first time, not before from_ms, at which there is room for duration_ms (kNever: no limit),
-  // and those hosts. For tasks with unequal shares it can be a later time, once a job is planned
-  // for the future.
+  // and those hosts.
   Slot find(const Demand& asks, const Where& where, int64_t duration_ms, int64_t from_ms = 0) const;
   // The same, whether or not its licences are free.
   Slot find_hosts(const Demand& asks, const Where& where, int64_t duration_ms,
@@ -45,22 +43,21 @@ class Plan {
   // from which they should take nothing more, so that later jobs do not starve it.
   Slot hosts_to_drain(const Demand& asks, const Where& where, int64_t duration_ms) const;
   void drain(const Slot& slot, const Demand& asks);
+  // At hosts, of all searches for unequal shares. Their number depends on the plan.
+  size_t looks() const { return looks_; }
 
  private:
   template <typename MakeOffer>
   Supply supply(int64_t time_ms, MakeOffer offer) const;
   Slot earliest_equal(const Demand& asks, const Where& where, int64_t duration_ms,
                       int64_t from_ms) const;
-  std::set<int64_t> times_to_try(const Demand& asks, const Where& where, int64_t duration_ms,
-                                 int64_t from_ms) const;
-  Slot bisect(Slot slot, int64_t from_ms, const std::function<Slot(int64_t)>& hosts_at) const;
   HostProfile& profile_of(const HostSlot& host) { return profiles_[places_[host.number]]; }
 
   const int64_t now_ms_;
   std::vector<HostProfile> profiles_;  // of the usable hosts, by name
   std::vector<uint32_t> places_;       // in profiles_, by HostSlot::number
   HostProfile licenses_;
-  int64_t grows_until_ms_ = kNever;  // the first start that is planned for the future
+  mutable size_t looks_ = 0;
 };
 
 }  // namespace xce::sched

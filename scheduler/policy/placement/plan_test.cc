@@ -61,6 +61,44 @@ TEST(Plan, SeveralHostsMustBeFreeAtOneTime) {
   EXPECT_EQ(plan.find({cpus(4), 4}, {}, 1).starts_ms, kNever);
 }
 
+TEST(Plan, UnequalSharesGetTheFirstGapBetweenPlannedJobs) {
+  Story s;
+  s.host("h1", 4);
+  s.host("h2", 2);
+  Plan plan({s.view.hosts(), s.now_ms});
+  const std::vector<Share> h1 = {{&s.view.hosts().hosts().at("h1"), 1}};
+  for (const int64_t start_ms : {10'000, 40'000, 1'000'000}) {
+    plan.reserve({s.now_ms + start_ms, h1}, {cpus(1), 1}, 10'000);
+  }
+  const Job& job = s.options(1, 1, [](JobOptions& options) { options.tasks = 6; });
+  const ClassKey key = s.view.class_of(job.spec, false);
+  const auto delay_ms = [&](int64_t duration_ms) {
+    return plan.find(key, {}, duration_ms).starts_ms - s.now_ms;
+  };
+  EXPECT_EQ(delay_ms(10'000), 0);
+  EXPECT_EQ(delay_ms(20'000), 20'000);
+  EXPECT_EQ(delay_ms(20'001), 50'000);
+  EXPECT_EQ(delay_ms(kNever), 1'010'000);
+}
+
+TEST(HostProfile, PlannedJobsUseTheCpusBesideAReservation) {
+  Story s;
+  s.host("h1", 2);
+  Reservation reservation;
+  reservation.name = "exam";
+  reservation.hosts = {"h1"};
+  reservation.cpus = 1;
+  reservation.users = {"bob"};
+  reservation.start_ms = s.now_ms;
+  reservation.end_ms = s.now_ms + 1'000'000;
+  s.view.set_now(s.now_ms);
+  s.view.put_reservation(reservation);
+  HostProfile profile(s.view.hosts().hosts().at("h1"), s.now_ms);
+  profile.reserve(cpus(1), s.now_ms + 10'000, s.now_ms + 20'000);
+  EXPECT_EQ(profile.earliest(cpus(1), s.now_ms, 10'000), s.now_ms);
+  EXPECT_EQ(profile.earliest(cpus(1), s.now_ms, 10'001), s.now_ms + 20'000);
+}
+
 // Job 3 is the head; job 4 would be delayed by job 5, which delays job 3 not at all.
 TEST(Backfill, ConservativeProtectsEveryJobEasyOnlyTheFirst) {
   for (const Backfill backfill :

@@ -82,6 +82,7 @@ void Claims::add(const Candidate& job, const Proposal& way, bool is_firm) {
   claim.until_ms = later(way.start_ms, view_.duration_ms(key));
   claim.ends_ms = later(way.start_ms, held_ms(key.need, view_.duration_ms(key)));
   claim.is_firm = is_firm;
+  claim.queue = key.queue;
   if (!is_firm) claim.due_ms = way.start_ms;
   if (is_firm && job.room_due_ms != 0) claim.due_ms = std::max(job.room_due_ms, now_ms_) + kDelayMs;
   const bool by_type = !key.need.gres.empty() && has_limits_by_type(view_, key);
@@ -171,7 +172,7 @@ bool Claims::still_fits(const RoomClaim& claim, const HostSlot& host, const Need
   const int64_t time_ms = std::max({claim.from_ms, newcomer.from_ms, now_ms_});
   const SomeClaims beside = claims_beside(claim, on(host), newcomer.job, time_ms);
   Amounts free = host.total;
-  UnreservedCpus unreserved(host, claim.need.owner, claim.from_ms, claim.until_ms);
+  UnreservedCpus unreserved(host, claim.need.owner, time_ms, claim.until_ms);
   for (const auto& [id, hold] : host.holds) {
     if (leaves_in_time(hold, claim, time_ms) || is_victim(id, beside, newcomer)) continue;
     free.take(hold.alloc);

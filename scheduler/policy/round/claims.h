@@ -41,6 +41,7 @@ struct RoomClaim {
   int64_t ends_ms = kNever;   // and its grace period
   bool is_firm = true;
   std::vector<JobId> victims;  // on this host, and not yet asked to stop
+  NameId queue = 0;            // in which the job is to start
 };
 
 // Like Permits, for a job that takes the place of its victims.

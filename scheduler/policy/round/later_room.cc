@@ -33,7 +33,9 @@ Proposal LaterRoom::search(const Candidate& job, const Demand& asks, const Where
   std::optional<Plan> own;
   std::optional<Plan>& plan = plans_many_ && !claims.has(job.id) ? plan_ : own;
   if (!plan) plan.emplace(claims.future_for(job));
+  const size_t looks = plan->looks();
   Plan::Slot slot = plan->find(asks, where, duration_ms, from_ms);
+  if (plans_many_) schedule_.looks() += plan->looks() - looks;
   const int64_t start_ms = slot.starts_ms;
   if (start_ms == kNever && from_ms == now_ms_)
     slot = plan->hosts_to_drain(asks, where, duration_ms);
