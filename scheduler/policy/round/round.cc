@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -33,26 +34,29 @@ bool has_free_cpus(const View& view) {
 class Round {
  public:
   // With `each`, nothing starts or stops.
-  Round(View* view, int64_t now_ms, const RoundLimits& limits, const EachRefusal* each)
+  Round(View* view, int64_t now_ms, const RoundLimits& limits, const EachRefusal* each,
+        SeesClaims before_start = {})
       : view_(*view),
         now_ms_(now_ms),
         limits_(limits),
         each_(each),
+        before_start_(std::move(before_start)),
         sweep_(*view, limits, each == nullptr ? &view->sweep() : nullptr),
         walk_(*view, now_ms, sweep_.past().charges),
         guarantees_(walk_.ranking().guarantees()),
         rights_(*view, guarantees_),
-        schedule_(
-            *view, now_ms, limits, &sweep_,
-            [this](const Candidate& job, const Where& where, int64_t before_ms, size_t* looks) {
-              return find_later_victims(job, where, before_ms, looks);
-            }),
+        schedule_(*view, now_ms, limits, &sweep_,
+                  [this](const Candidate& job, const Where& where, int64_t before_ms,
+                         size_t* looks) {
+                    return find_later_victims(job, where, before_ms, looks);
+                  }),
         room_maker_(*view, rights_, guarantees_, &schedule_, now_ms),
         limit_room_(view, &rights_, &guarantees_, &schedule_),
         sieve_(view, limits, rights_, guarantees_, &schedule_) {}
 
   RoundResult run() {
     if (each_ == nullptr) result_.evictions = std::exchange(view_.sweep().held_evictions, {});
+    if (!keeps_bookings() && !sweep_.past().is_open) view_.kept_from().clear();
     if (sweep_.is_undisturbed()) walk_.repeat_turns(sweep_.past());
     read_bookings();
     for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) {
@@ -120,8 +124,7 @@ class Round {
     const bool uses_limit = is_under_limits(view_, *started.key);
     const auto is_void = [&](const Candidate& job) {
       if (job.id == started.id || (uses_limit && limit_of(view_, *job.key))) return true;
-      if (job.claim.account == 0 ||
-          !guarantees_.is_within(started.key->account, job.claim.account) ||
+      if (job.claim.account == 0 || !guarantees_.is_within(started.key->account, job.claim.account) ||
           guarantees_.is_booked(job.id)) {
         return false;
       }
@@ -181,9 +184,10 @@ class Round {
   // They should reach the controllers without waiting for the rest of the sweep.
   bool has_enough_decisions() const {
     constexpr size_t kShareOfStarts = 8;
-    const bool has_worked_long = looks_of_starts_ > limits_.max_looks / kShareOfStarts ||
-                                 ((!result_.dispatches.empty() || preemptors_ != 0) &&
-                                  walk_.reordering_work() > limits_.max_looks / kLooksOfStanding);
+    const bool has_worked_long =
+        looks_of_starts_ > limits_.max_looks / kShareOfStarts ||
+        ((!result_.dispatches.empty() || preemptors_ != 0) &&
+         walk_.reordering_work() > limits_.max_looks / kLooksOfStanding);
     return each_ == nullptr &&
            (result_.dispatches.size() >= limits_.max_dispatches ||
             preemptors_ >= limits_.max_evictors || (has_worked_long && !limits_.starts_preemptors));
@@ -197,8 +201,11 @@ class Round {
   }
 
   bool may_preempt() const {
-    return limits_.preempt && rights_.any() && !no_more_rights_ &&
-           (each_ == nullptr || preemptors_ < limits_.max_evictors);
+    return limits_.preempt && rights_.any() && !no_more_rights_ && !judges_no_more_preemptors();
+  }
+
+  bool judges_no_more_preemptors() const {
+    return each_ != nullptr && preemptors_ >= limits_.max_evictors;
   }
 
   bool goes_on() const {
@@ -243,9 +250,9 @@ class Round {
       }
       if (unserved_.size() == before) drop_booking(id);
     }
-    std::stable_sort(
-        unserved_.begin(), unserved_.end(),
-        [](const Candidate& a, const Candidate& b) { return a.room_due_ms < b.room_due_ms; });
+    std::stable_sort(unserved_.begin(), unserved_.end(), [](const Candidate& a, const Candidate& b) {
+      return a.room_due_ms < b.room_due_ms;
+    });
   }
 
   bool keeps_bookings() const { return each_ != nullptr || limits_.starts_preemptors; }
@@ -342,8 +349,8 @@ class Round {
     const Where where = schedule_.where_of(job);
     const bool is_early = awaits_later_pool(job.id);
     if (!refusal) {
-      const bool tries =
-          !walk_.is_follower() && !is_early && (claimed == claimed_.end() || !sweep_.repeats(job));
+      const bool tries = !walk_.is_follower() && !is_early &&
+                         (claimed == claimed_.end() || !sweep_.repeats(job));
       const std::optional<Where> other = tries ? schedule_.where_now(job, where) : std::nullopt;
       const Where& now = other ? *other : where;
       const auto fit_on = [&](const Where& some) { return fit_now(job, some); };
@@ -352,6 +359,13 @@ class Round {
       if (!fit.refusal && sweep_.has_refused(job) &&
           view_.awaited_host(fit.selection.hosts) == nullptr) {
         fit = {{}, {Refusal::kHosts}};
+      }
+      if (!fit.refusal && (sweep_.has_left_out_work() || judges_no_more_preemptors())) {
+        const auto kept = view_.kept_from().find({job.id, job.key->queue});
+        if (kept != view_.kept_from().end()) return waits(cls, *kept->second);
+      }
+      if (fit.refusal.job != 0 && !keeps_bookings()) {
+        view_.kept_from()[{job.id, job.key->queue}] = std::make_shared<const Refusal>(fit.refusal);
       }
       if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
       if (sweep_.is_paused()) return Outcome::kWaits;
@@ -408,8 +422,7 @@ class Round {
   // If free hosts are kept for another job, that says more than when this one could preempt.
   const Refusal& clearer_of(const Refusal& of_room, const Refusal& of_hosts) const {
     if (of_hosts.rule == Refusal::kLimit && view_.order().preempt_for_limits) return of_hosts;
-    return of_room.rule == Refusal::kRoomIsMade || (of_room && of_hosts.job == 0) ? of_room
-                                                                                  : of_hosts;
+    return of_room.rule == Refusal::kRoomIsMade || (of_room && of_hosts.job == 0) ? of_room : of_hosts;
   }
 
   // A plan for pools adds the starting hosts pool by pool. Whether some of the job's are to come.
@@ -575,8 +588,7 @@ class Round {
     }
     if (!way->victims.empty()) job.turn = kBeforeAll;
     evict(job, *way);
-    if (limits_.starts_preemptors && view_.find(job.id)->id == job.id &&
-        !view_.keeps_hosts(job.id)) {
+    if (limits_.starts_preemptors && view_.find(job.id)->id == job.id && !view_.keeps_hosts(job.id)) {
       start(job, way->hosts);
     } else {
       if (!way->victims.empty() && !keeps_bookings()) {
@@ -637,7 +649,7 @@ class Round {
 
   // For a promise, which can be made in the middle of another job's search.
   std::optional<Proposal> find_later_victims(Candidate job, const Where& where, int64_t before_ms,
-                                             size_t* looks) {
+                                            size_t* looks) {
     if (!limits_.preempt || limits_.backfill == Backfill::kNone || !rights_.any() ||
         claimed_.count(job.id) != 0)
       return std::nullopt;
@@ -673,8 +685,8 @@ class Round {
   // The job has found room in another of its queues.
   void spare_victims_of(JobId id) {
     std::vector<Eviction>& all = result_.evictions;
-    const auto own = std::stable_partition(
-        all.begin(), all.end(), [id](const Eviction& each) { return each.for_job != id; });
+    const auto own = std::stable_partition(all.begin(), all.end(),
+                                           [id](const Eviction& each) { return each.for_job != id; });
     for (auto it = own; it != all.end(); ++it) view_.undo_eviction(it->job, it->attempt);
     all.erase(own, all.end());
   }
@@ -683,8 +695,8 @@ class Round {
     schedule_.claim(job, way);
     guarantees_.book(job.id, *job.key, /*later=*/way.time_ms > now_ms_);
     walk_.note_booking(*job.key);
-    claimed_[job.id] = {
-        way.time_ms > now_ms_ ? Refusal::kMinRunTime : Refusal::kRoomIsMade, 0, {}, way.time_ms};
+    claimed_[job.id] = {way.time_ms > now_ms_ ? Refusal::kMinRunTime : Refusal::kRoomIsMade, 0, {},
+                        way.time_ms};
   }
 
   void start(const Candidate& job, const Selection& hosts) {
@@ -694,6 +706,7 @@ class Round {
     for (const Share& share : hosts.hosts)
       allocs.push_back(HostPool::likely_alloc_of(key.of(share), *share.host));
     if (schedule_.has_waiting_jobs()) ++result_.backfilled;
+    if (before_start_) before_start_(schedule_.claims());
     schedule_.start(job, hosts);
     guarantees_.cancel(job.id, key);
     if (claimed_.erase(job.id) != 0) {
@@ -710,6 +723,7 @@ class Round {
   const int64_t now_ms_;
   const RoundLimits& limits_;
   const EachRefusal* const each_;
+  const SeesClaims before_start_;
   SweepPart sweep_;
   ClassWalk walk_;
   Guarantees& guarantees_;
@@ -724,7 +738,7 @@ class Round {
   std::set<NameId> full_queues_;
   std::set<const HostReservation*> awaited_reservations_;  // whose start a job waits for
   std::map<const ClassKey*, size_t> claims_of_;
-  size_t preemptors_ = 0;  // for which it has preempted jobs
+  size_t preemptors_ = 0;             // for which it has preempted jobs
   size_t offers_of_promises_ = 0, looks_of_starts_ = 0;
   bool no_more_rights_ = false, is_stopped_ = false, has_freed_guarantee_ = false;
   RoundResult result_;
@@ -738,7 +752,8 @@ bool has_work(const View& view, const RoundLimits& limits) {
 
 }  // namespace
 
-RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits) {
+RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits,
+                      const SeesClaims& before_start) {
   view->set_now(now_ms);
   view->release_parked(now_ms);
   ExpeditedStarts expedited(view, now_ms);
@@ -749,7 +764,7 @@ RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits) {
   if (expedited.has_more()) {
     result.more = true;
   } else if (has_work(*view, limits)) {
-    result = Round(view, now_ms, rest, nullptr).run();
+    result = Round(view, now_ms, rest, nullptr, before_start).run();
   } else {
     result.evictions = std::exchange(view->sweep(), {}).held_evictions;
   }

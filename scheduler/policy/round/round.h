@@ -36,8 +36,13 @@ struct RoundResult {
   size_t work = 0;                   // in looks at a host
 };
 
-// Starts in the view whatever can start, and returns it.
-RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits = {});
+class Claims;
+using SeesClaims = std::function<void(const Claims&)>;
+
+// Starts in the view whatever can start, and returns it. `before_start`, unless it is empty, sees
+// what is set aside for waiting jobs before each start in the order of the round.
+RoundResult run_round(View* view, int64_t now_ms, const RoundLimits& limits = {},
+                      const SeesClaims& before_start = {});
 
 // The same round, but nothing starts or stops. Calls each(class, its first job, the rule that refuses
 // it) in the order of the round, until that returns false. Returns the work.

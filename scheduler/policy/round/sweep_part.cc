@@ -67,7 +67,7 @@ bool SweepPart::allows(const Candidate& job, Work work) {
       is_known(job)) {
     return true;
   }
-  is_paused_ = is_paused_ || decides_;
+  (decides_ ? is_paused_ : has_left_out_work_) = true;
   return false;
 }
 

@@ -60,6 +60,8 @@ class SweepPart {
   const KeptClaims* recall(const Candidate& job, Work work) const;
   // Whether it may be. Otherwise the round is paused.
   bool allows(const Candidate& job, Work work);
+  // Whether a round that decides nothing has gone on without such work.
+  bool has_left_out_work() const { return has_left_out_work_; }
   void spend(Work work, size_t amount) { spent_[work] += amount; }
   // The job affects later ones, so each round of the sweep gives it its turn.
   KeptClaims& keep(const Candidate& job) { return kept_[key_of(job)]; }
@@ -126,7 +128,7 @@ class SweepPart {
   std::map<JobInQueue, int64_t> claimed_starts_ms_;
   std::set<JobInQueue> open_;
   std::set<Holder> refusing_;
-  bool is_paused_ = false, restarts_ = false;
+  bool is_paused_ = false, restarts_ = false, has_left_out_work_ = false;
 };
 
 }  // namespace xce::sched

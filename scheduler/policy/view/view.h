@@ -112,6 +112,7 @@ class View {
   Bookings& pool_bookings() { return pool_bookings_; }
   Sweep& sweep() { return sweep_; }
   const Sweep& sweep() const { return sweep_; }
+  KeptFrom& kept_from() { return kept_from_; }
   // Whether the job's start is not confirmed, or belongs to a sweep that is paused and not outdated.
   bool is_just_started(const JobRecord& job) const {
     return job.planned || (sweep_.news == news_ && sweep_.started.count(job.id) != 0);
@@ -184,9 +185,7 @@ class View {
   const Queue* queue(NameId id) const { return rules_.queue(id); }
   const HostReservation* reservation(const ClassKey& key) const { return rules_.reservation(key); }
   int64_t duration_ms(const ClassKey& key) const { return rules_.duration_ms(key); }
-  ClassKey class_of(const JobSpec& spec, bool heard) {
-    return jobs_.reader().class_of(spec, heard);
-  }
+  ClassKey class_of(const JobSpec& spec, bool heard) { return jobs_.reader().class_of(spec, heard); }
   size_t records() const { return jobs_.records().size(); }
   size_t waiting() const { return jobs_.waiting().size(); }
   uint32_t time_limit_s(const ClassKey& key) const { return rules_.time_limit_s(key); }
@@ -227,6 +226,7 @@ class View {
   std::map<JobId, uint32_t> starting_hosts_;
   Bookings bookings_, pool_bookings_;
   Sweep sweep_;
+  KeptFrom kept_from_;
   uint64_t news_ = 0;
   size_t next_worded_ = 0;
   std::set<JobId> keeping_;  // see hold_kept()
