@@ -1,5 +1,5 @@
-// The reasons for which a check is left out: the rules of the manual that
-// docs/internals/scheduler.md cites, and then the limits of the checker itself. PURE.
+// The reasons for which a check is left out. All but the last are rules of the manual, which
+// docs/internals/scheduler.md cites. PURE.
 #ifndef XCE_E2E_SIM_PLANNING_EXEMPTIONS_H_
 #define XCE_E2E_SIM_PLANNING_EXEMPTIONS_H_
 
@@ -26,8 +26,6 @@ enum class Exemption : uint8_t {
   kCostOfVictims,
   kPoolCharges,
   kNotExamined,
-  kComplexPlan,
-  kComplexJob,
 };
 
 inline constexpr std::array kExemptionTexts = {
@@ -46,11 +44,9 @@ inline constexpr std::array kExemptionTexts = {
     "a job stays with the hosts that were started for it",
     "prices, weights or a guarantee also choose the victims",
     "a job also pays for hosts that were started for it",
-    "(limit of the checker) the job is far back in a large site",
-    "(limit of the checker) sums per host do not describe the conservative plan",
-    "(limit of the checker) a check of prices or tasks covers only simpler jobs",
+    "a large site has only the cheap checks for jobs behind the first two of a queue",
 };
-static_assert(kExemptionTexts.size() == static_cast<size_t>(Exemption::kComplexJob) + 1);
+static_assert(kExemptionTexts.size() == static_cast<size_t>(Exemption::kNotExamined) + 1);
 
 // How often each applied.
 using Exemptions = std::array<uint64_t, kExemptionTexts.size()>;

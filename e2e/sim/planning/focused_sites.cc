@@ -338,7 +338,7 @@ class FocusedSiteMaker : Dice {
     return std::move(site_);
   }
 
-  // Jobs need only hosts, so that every plan for them can be tried.
+  // Many jobs wait at once, and only for hosts.
   Site with_a_conservative_plan() {
     add_hosts(pick({2, 3, 4}));
     site_.queues.emplace_back().name = "mid";

@@ -17,14 +17,6 @@ namespace {
 constexpr uint32_t kShardsPerCard = 4;
 constexpr size_t kMostCombinedHosts = 12;
 
-struct Vacancy {
-  uint64_t cpus = 0, memory_mb = 0;
-  std::vector<uint64_t> cards_ppm;
-  bool is_idle = true, is_closed = false;
-};
-
-using Vacancies = std::map<std::string_view, Vacancy>;
-
 void take_from(const Tenant& tenant, const Alloc& alloc, Vacancy* left) {
   left->is_idle = false;
   left->is_closed = left->is_closed || tenant.spec().exclusive;
@@ -34,23 +26,6 @@ void take_from(const Tenant& tenant, const Alloc& alloc, Vacancy* left) {
     if (absl::StartsWith(gres.name, "gpu"))
       for (const uint32_t card : gres.indices)
         left->cards_ppm.at(card) -= gres.fraction_ppm == 0 ? kOne : gres.fraction_ppm;
-}
-
-Vacancies vacancies_of(const World& world) {
-  Vacancies all;
-  for (const Machine* const host : world.machines)
-    all[host->name] = {host->cpus, host->memory_mb, std::vector<uint64_t>(host->cards, kOne)};
-  for (const Tenant& tenant : world.tenants) {
-    for (const Alloc& alloc : tenant.placement) {
-      const auto left = all.find(alloc.host);
-      if (left == all.end()) continue;
-      take_from(tenant, alloc, &left->second);
-      if (!tenant.spec().options->exclusive_racks) continue;
-      for (const Machine* const host : world.machines)
-        if (host->rack == world.find(alloc.host)->rack) all[host->name].is_closed = true;
-    }
-  }
-  return all;
 }
 
 // The cards of a job that accepts any GPU. If both are empty, it gets the first free ones.
@@ -86,7 +61,7 @@ std::vector<Gres> cards_for(const Gres& asked, const CardChoice& choice, const M
 struct Search {
   const World& world;
   const Request& request;
-  Vacancies vacancies;
+  const Vacancies& vacancies;
   int64_t end_ms = 0;  // of the job
 };
 
@@ -113,9 +88,11 @@ std::optional<Alloc> share_of(const Search& search, const Machine& host, const C
   const JobSpec& spec = search.request.spec();
   if (!is_allowed_on(search, host)) return {};
   Vacancy left = search.vacancies.at(host.name);
-  const uint32_t unreserved = unreserved_cpus(search.world, search.request, host, search.end_ms);
+  const uint32_t unreserved = unreserved_cpus(search.world, search.request, host,
+                                              std::max(search.end_ms, left.planned_until_ms));
   if (spec.exclusive && unreserved != host.cpus) return {};
-  left.cpus = std::min<uint64_t>(left.cpus, unreserved);
+  const uint64_t planned = unreserved == host.cpus ? 0 : left.planned_cpus;
+  left.cpus = std::min(left.cpus, unreserved - std::min<uint64_t>(unreserved, planned));
   const uint32_t cpus = std::max(spec.cpus, spec.options->min_cpus);
   if (left.is_closed || (spec.exclusive && !left.is_idle) || left.cpus < cpus ||
       left.memory_mb < spec.memory_mb)
@@ -226,14 +203,14 @@ void add_placements(const Search& search, const CardChoice& choice, std::vector<
 }
 
 // Every way to give each part hosts of its own.
-std::vector<Placement> placements_of_parts(const World& world, const Request& request,
-                                           int64_t delay_ms) {
+std::vector<Placement> placements_of_parts(const Vacancies& room, const World& world,
+                                           const Request& request, int64_t delay_ms) {
   const auto is_on_same_host = [](const Alloc& a, const Alloc& b) { return a.host == b.host; };
   std::vector<Placement> all = {{}};
   for (const Job& part : parts_alone(*request.job)) {
     std::vector<Placement> longer;
     for (const Placement& own :
-         placements(world, request_of_part(world, request, part), delay_ms)) {
+         placements_in(room, world, request_of_part(world, request, part), delay_ms)) {
       if (own.size() != part.spec.nodes) continue;  // a part's tasks do not spread further
       for (Placement before : all) {
         if (absl::c_find_first_of(before, own, is_on_same_host) != before.end()) continue;
@@ -363,10 +340,33 @@ World World::at(int64_t later_ms) const {
   return later;
 }
 
+Vacancies vacancies_of(const World& world) {
+  Vacancies all;
+  for (const Machine* const host : world.machines)
+    all[host->name] = {host->cpus, host->memory_mb, std::vector<uint64_t>(host->cards, kOne)};
+  for (const Tenant& tenant : world.tenants) {
+    for (const Alloc& alloc : tenant.placement) {
+      const auto left = all.find(alloc.host);
+      if (left == all.end()) continue;
+      take_from(tenant, alloc, &left->second);
+      if (!tenant.spec().options->exclusive_racks) continue;
+      for (const Machine* const host : world.machines)
+        if (host->rack == world.find(alloc.host)->rack) all[host->name].is_closed = true;
+    }
+  }
+  return all;
+}
+
 std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms) {
-  if (!request.spec().options->parts.empty()) return placements_of_parts(world, request, delay_ms);
-  const Search search{world, request, vacancies_of(world),
-                      plus(world.time_ms + delay_ms, request.limit_ms())};
+  return placements_in(vacancies_of(world), world, request, delay_ms);
+}
+
+std::vector<Placement> placements_in(const Vacancies& room, const World& world,
+                                     const Request& request, int64_t delay_ms) {
+  if (!request.spec().options->parts.empty()) {
+    return placements_of_parts(room, world, request, delay_ms);
+  }
+  const Search search{world, request, room, plus(world.time_ms + delay_ms, request.limit_ms())};
   std::vector<Placement> all;
   for (const CardChoice& choice : choices_of_cards(world, request.spec()))
     add_placements(search, choice, &all);

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "e2e/sim/planning/site.h"
@@ -83,9 +84,24 @@ Request request_of_part(const World& world, const Request& whole, const Job& par
 
 bool is_in_queue(const Queue& queue, const std::string& host);
 
+// What is free on a host.
+struct Vacancy {
+  uint64_t cpus = 0, memory_mb = 0;
+  std::vector<uint64_t> cards_ppm;
+  bool is_idle = true, is_closed = false;
+  // What waiting jobs may take of the CPUs beside a reservation, and until when.
+  uint64_t planned_cpus = 0;
+  int64_t planned_until_ms = 0;
+};
+using Vacancies = std::map<std::string_view, Vacancy>;
+Vacancies vacancies_of(const World& world);
+
 // Every set of hosts on which the job could start. It ends `delay_ms` later than its time limit
 // says. Among more than 12 hosts with room, it tries one host of each kind, or one set of hosts.
 std::vector<Placement> placements(const World& world, const Request& request, int64_t delay_ms = 0);
+// The same within this room.
+std::vector<Placement> placements_in(const Vacancies& room, const World& world,
+                                     const Request& request, int64_t delay_ms = 0);
 bool has_licenses(const World& world, const Request& request);
 // The first time at which it has hosts and licenses, if nothing else starts; or kNoTime.
 int64_t earliest_start_ms(const World& world, const Request& request);

@@ -2,50 +2,84 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "model/configuration/pool_rules.h"
 
 namespace xce::planning {
 
-void check_prices(const Situation& now, const std::vector<InstanceChange>& changes,
-                  Findings* findings) {
-  if (now.exempts(Exemption::kComplexJob, now.line.size() != 1 || now.line[0].job->tasks != 1))
-    return;
-  const Waiter& job = now.line[0];
-  std::map<std::string, uint64_t> prices;  // of the hosts that could start
-  // By price, the highest first, so that the comparison of two maps is that of their costs.
-  std::map<uint64_t, uint32_t, std::greater<>> none;
-  for (const auto& [key, policy] : now.state.policies()) {
-    if (policy.kind != PolicyKind::kPool) continue;
-    if (policy.pool->status.retry_ms > now.world.time_ms) return;
-    none[policy.pool->price_micros] = 0;
-    for (const std::string& name : host_names_of(policy.pool))
-      if (now.state.hosts().count(name) == 0) prices[name] = policy.pool->price_micros;
+namespace {
+
+// By price, the highest first, so that the comparison of two maps is that of their costs.
+using HostCounts = std::map<uint64_t, uint32_t, std::greater<>>;
+
+uint64_t highest_price(const HostCounts& counts) {
+  return counts.empty() ? 0 : counts.begin()->first;
+}
+
+// The hosts that other jobs may use instead of the task. `own` are started for it.
+HostSet hosts_of_others(const Situation& now, const Waiter& job, const std::set<std::string>& own,
+                        const std::set<std::string>& started) {
+  HostSet earlier, any;
+  for (const Waiter& other : now.line) {
+    if (other.job != job.job || job.job->tasks > 1) any |= other.usable_hosts;
+    if (other.job != job.job && &other < &job) earlier |= other.usable_hosts;
   }
-  auto started = none;
-  for (const InstanceChange& change : changes)
-    if (change.action == InstanceAction::kStart) ++started[prices.at(change.host)];
+  HostSet hosts;
+  for (const Machine* const host : now.with_pool.machines) {
+    const bool is_unused = now.state.hosts().count(host->name) + started.count(host->name) == 0;
+    hosts[host->number] = own.count(host->name) == 0 && (is_unused ? earlier : any)[host->number];
+  }
+  return hosts;
+}
+
+void check_prices_of(const Situation& now, const Waiter& job, const std::set<std::string>& own,
+                     const std::set<std::string>& started, Findings* findings) {
+  const auto shares_a_limit = [&](const Waiter& other) {
+    return (other.job != job.job || job.job->tasks > 1) && now.rules.share_a_limit(other, job);
+  };
+  const World owed = now.with_pool.avoiding(hosts_of_others(now, job, own, started));
+  if (now.exempts(Exemption::kKeptLimit, absl::c_any_of(now.line, shares_a_limit))) return;
+  now.exempts(Exemption::kPromisedHosts, (owed.avoided & job.usable_hosts).any());
+  HostCounts paid;
+  for (const std::string& name : own) ++paid[owed.find(name)->price_micros];
   const JobOptions& options = job.spec().options;
   const bool takes_all =
       options.spread || (dealt_count_of(job.spec()) == 0 && options.max_nodes > job.spec().nodes);
-  const auto highest_price = [](const auto& counts) {
-    return absl::c_find_if(counts, [](const auto& each) { return each.second != 0; });
-  };
-  for (const Placement& placement : placements(now.with_pool, job)) {
-    if (!now.rules.covers(now.with_pool, job, placement)) continue;
-    auto needed = none;
+  for (const Placement& placement : placements(owed, job)) {
+    if (!now.rules.covers(owed, job, placement)) continue;
+    HostCounts needed;
     std::string hosts;
     for (const Alloc& share : placement) {
-      if (prices.count(share.host) != 0) ++needed[prices.at(share.host)];
+      if (now.state.hosts().count(share.host) == 0) ++needed[owed.find(share.host)->price_micros];
       absl::StrAppend(&hosts, " ", share.host);
     }
-    const bool needs_same_pool = highest_price(needed) != needed.end() &&
-                                 highest_price(needed)->first == highest_price(started)->first;
-    if (needed < started && !now.exempts(Exemption::kHostRange, takes_all && needs_same_pool))
+    const bool needs_same_pool = !needed.empty() && highest_price(needed) == highest_price(paid);
+    if (needed < paid && !now.exempts(Exemption::kHostRange, takes_all && needs_same_pool)) {
       return findings->push_back({"cheaper hosts fit", absl::StrCat("job ", job.id, " on", hosts)});
+    }
+  }
+}
+
+}  // namespace
+
+void check_prices(const Situation& now, const std::vector<InstanceChange>& changes,
+                  Findings* findings) {
+  const auto backs_off = [&](const auto& each) {
+    return each.second.pool->status.retry_ms > now.world.time_ms;
+  };
+  if (absl::c_any_of(now.state.policies(), backs_off)) return;
+  std::map<JobId, std::set<std::string>> by_task;
+  std::set<std::string> started;
+  for (const InstanceChange& change : changes) {
+    if (change.action != InstanceAction::kStart) continue;
+    by_task[change.owner_job].insert(change.host);
+    started.insert(change.host);
+  }
+  for (const auto& [id, own] : by_task) {
+    if (const Waiter* const job = now.waiter(id)) check_prices_of(now, *job, own, started, findings);
   }
 }
 

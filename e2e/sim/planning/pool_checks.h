@@ -8,8 +8,8 @@
 
 namespace xce::planning {
 
-// A job that waits alone gets as few hosts as possible of the most expensive pool, then of the next
-// one, and so on. `now` is the situation before the changes.
+// Each job gets as few hosts as possible of the most expensive pool, then of the next one, and so on.
+// `now` is the situation before the changes.
 void check_prices(const Situation& now, const std::vector<InstanceChange>& changes,
                   Findings* findings);
 

@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "e2e/sim/planning/site_text.h"
 
 namespace xce::planning {
 namespace {
@@ -76,7 +77,7 @@ struct BorrowerSearch {
 };
 
 bool can_make_room(const Situation& now, const World& world, const Waiter& job,
-                   const Victims& candidates) {
+                   const Victims& candidates, std::optional<uint64_t> size_ppm = std::nullopt) {
   constexpr int64_t kDelayMs = kLongestGraceMs + kLongestMinRunMs;
   Victims unprotected, borrowers;
   HostSet useful;
@@ -95,7 +96,8 @@ bool can_make_room(const Situation& now, const World& world, const Waiter& job,
         placements(without(left, victims), job, kDelayMs),
         [&](const Placement& hosts) { return now.rules.covers(world, job, hosts); });
   };
-  return BorrowerSearch{now, job, fits, now.most_size_ppm(job)}.succeeds({}, std::move(borrowers));
+  const BorrowerSearch search{now, job, fits, size_ppm ? *size_ppm : now.most_size_ppm(job)};
+  return search.succeeds({}, std::move(borrowers));
 }
 
 Victims preemptible_at(const Situation& now, const Victims& candidates, int64_t time_ms) {
@@ -148,23 +150,45 @@ const char* fault_of_victims(const Situation& now, const Waiter& job, const Vict
   return has_room(now, without(room->world, lower), job) ? "a lower queue has victims" : nullptr;
 }
 
-// How many tasks of the job could start if these victims left.
-uint32_t tasks_that_fit(const Situation& now, const Waiter& job, const Victims& victims) {
-  World room = without(now.world, victims), counted = now.world;
-  const Association* const claim = now.sure_claim(job);
-  const uint64_t size_ppm = now.most_size_ppm(job);
-  uint32_t tasks = 0;
-  for (; tasks < job.job->tasks; ++tasks) {
-    const std::vector<Placement> all = placements(room, job, kLongestGraceMs);
-    if (all.empty() || !has_licenses(counted, job) ||
-        !now.rules.broken_limit(counted, job, all[0], -10).empty() ||
-        (claim != nullptr && now.rules.claim_of(now.world, job, (tasks + 1) * size_ppm) != claim))
-      break;
-    room.tenants.push_back({job, all[0]});
-    counted.tenants.push_back({job, all[0]});
+// Whether the room without further victims can hold tasks of the job such that no other task of it
+// is left, or could preempt.
+class TaskSearch {
+ public:
+  TaskSearch(const Situation& now, const Waiter& job)
+      : now_(now),
+        job_(job),
+        claim_(now.sure_claim(job)),
+        size_ppm_(now.most_size_ppm(job)),
+        candidates_(preemptible_at(now, candidates_of(now, job, now.claim_to_preempt(job)),
+                                   now.world.time_ms)) {}
+
+  bool succeeds(const World& world, const std::multiset<std::string>& taken) {
+    const uint64_t tasks = world.tenants.size() - now_.world.tenants.size();
+    const uint64_t sum_ppm = (tasks + 1) * size_ppm_;
+    if (tasks == job_.job->tasks || !has_licenses(world, job_) ||
+        now_.exempts(Exemption::kGuarantee,
+                     now_.rules.claim_of(now_.world, job_, sum_ppm) != claim_) ||
+        !can_make_room(now_, world, job_, candidates_, sum_ppm)) {
+      return true;
+    }
+    return absl::c_any_of(placements(without(world, {}), job_), [&](const Placement& hosts) {
+      std::multiset<std::string> more = taken;
+      more.insert(placement_text(hosts));
+      if (!seen_.insert(more).second) return false;
+      World fuller = world;
+      fuller.tenants.push_back({job_, hosts});
+      return succeeds(fuller, more);
+    });
   }
-  return tasks;
-}
+
+ private:
+  const Situation& now_;
+  const Waiter& job_;
+  const Association* const claim_;
+  const uint64_t size_ppm_;
+  const Victims candidates_;
+  std::set<std::multiset<std::string>> seen_;
+};
 
 std::map<JobId, Victims> victims_by_preemptor(const Situation& now,
                                               const std::vector<Eviction>& evictions) {
@@ -314,21 +338,7 @@ void PreemptionChecks::check_owed_room(const Situation& now, const Waiter& job) 
 
 // Room is made for all tasks at once.
 void PreemptionChecks::check_tasks(const Situation& now, const Waiter& job) {
-  const JobSpec& spec = job.spec();
-  const Victims candidates = candidates_of(now, job, now.claim_to_preempt(job));
-  const bool is_plain =
-      spec.nodes == 1 && dealt_count_of(spec) == 0 && !spec.exclusive &&
-      !spec.options->exclusive_racks && !now.has_pool &&
-      absl::c_none_of(now.rules.scopes_of(job),
-                      [](const Scope& scope) {
-                        return scope.quota.max_hosts != 0 || !scope.max_gres.empty();
-                      }) &&
-      absl::c_none_of(candidates, [&](const Tenant* victim) {
-        return now.rules.has_guarantee(*victim) ||
-               now.rules.preemptible_ms(*victim) > now.world.time_ms;
-      });
-  if (!candidates.empty() && !now.exempts(Exemption::kComplexJob, !is_plain) &&
-      tasks_that_fit(now, job, {}) < tasks_that_fit(now, job, candidates))
+  if (!TaskSearch(now, job).succeeds(now.world, {}))
     findings_.push_back({"preempts for one task at a time", absl::StrCat("job ", job.id)});
 }
 

@@ -1,4 +1,4 @@
-// A start delays no earlier job that has a promise. Call these before the start. PURE.
+// A start delays no earlier job that has a promise. Call it before the start. PURE.
 #ifndef XCE_E2E_SIM_PLANNING_PROMISE_CHECKS_H_
 #define XCE_E2E_SIM_PLANNING_PROMISE_CHECKS_H_
 
@@ -9,10 +9,6 @@ namespace xce::planning {
 // For each set of hosts, the first waiting job keeps its time, its victims and its limits.
 void check_promises(const Situation& now, const Tenant& started, const Claimants& claimants,
                     Findings* findings);
-
-// With conservative backfill, the first jobs can still start as early as before, one after the
-// other. It tries every plan for up to four jobs that need only hosts and licenses.
-void check_conservative_plan(const Situation& now, const Tenant& started, Findings* findings);
 
 }  // namespace xce::planning
 

@@ -13,11 +13,13 @@
 #include "controller/service/reads/dry_runs.h"
 #include "controller/state/compat/rules.h"
 #include "e2e/sim/planning/pool_checks.h"
+#include "e2e/sim/planning/site_text.h"
 #include "model/configuration/pool_rules.h"
 #include "model/json/trial_job.h"
 #include "scheduler/pipeline/job_questions.h"
 #include "scheduler/policy/explain/estimate.h"
 #include "scheduler/policy/explain/reasons.h"
+#include "scheduler/policy/round/claims.h"
 #include "scheduler/policy/round/order.h"
 #include "scheduler/pools/planner.h"
 
@@ -29,6 +31,23 @@ std::string trace_line(const Job& job) {
   return absl::StrCat("job ", job.id, job.tasks > 1 ? absl::StrCat("+", job.tasks - 1) : "", " ",
                       name_of(job.state), " ", job.spec.queue, " ",
                       absl::StrJoin(job.allocs, ",", host), " ", job.reason.text());
+}
+
+Places places_of(const sched::View& view, const sched::Claims& claims) {
+  static_assert(kNoTime == sched::kNever);
+  Places places;
+  const auto add = [&](const sched::HostSlot& host) {
+    for (const sched::RoomClaim& claim : claims.on(host)) {
+      const sched::Need& need = claim.need;
+      places.push_back({claim.job, view.name(claim.queue),
+                        Alloc{host.name, need.cpus, need.memory_mb, need.gres}, need.exclusive,
+                        claim.is_firm, claim.from_ms, claim.is_firm ? kNoTime : claim.due_ms,
+                        claim.ends_ms, claim.victims});
+    }
+  };
+  for (const auto& [name, host] : view.hosts().hosts()) add(host);
+  add(view.hosts().licenses());
+  return places;
 }
 
 }  // namespace
@@ -280,7 +299,13 @@ sched::RoundResult SiteCluster::run_round() {
   round_index_ = index_;
   sched::RoundLimits limits = limits_;
   if (!site_.has_whole_rounds) limits.max_dispatches = limits.max_evictors = 1;
-  return sched::run_round(view_, now_ms_, limits);
+  if (limits.backfill != sched::Backfill::kConservative || site_.has_whole_rounds) {
+    return sched::run_round(view_, now_ms_, limits);
+  }
+  return sched::run_round(view_, now_ms_, limits, [this](const sched::Claims& claims) {
+    places_ = places_of(*view_, claims);
+    if (trace_ != nullptr) absl::StrAppend(trace_, places_text(places_));
+  });
 }
 
 bool SiteCluster::is_round_outdated() const {

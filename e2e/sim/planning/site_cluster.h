@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "e2e/sim/planning/bills.h"
+#include "e2e/sim/planning/places.h"
 #include "e2e/sim/planning/situation.h"
 #include "scheduler/pipeline/decision.h"
 #include "scheduler/policy/explain/outlook.h"
@@ -43,6 +44,8 @@ class SiteCluster {
   bool is_sweep_paused() const { return view_->sweep().is_open; }
   // The preemptions on which the scheduler counts, but which it has not sent yet.
   const std::vector<Eviction>& held_evictions() const { return view_->sweep().held_evictions; }
+  // With conservative backfill, what was set aside just before the last start.
+  const Places& places() const { return places_; }
   bool run_pool(Exemptions* exemptions = nullptr);  // true: it has changed something
   void publish_reasons();
   std::vector<LineEntry> line();  // with the charges for the starts of a paused sweep
@@ -89,6 +92,7 @@ class SiteCluster {
   std::vector<JobId> ids_;           // by place in Site::jobs; 0: it was refused
   std::map<JobId, int64_t> run_ms_;  // by the first ID of each submission
   std::map<JobId, Run> runs_;
+  Places places_;
   std::map<std::string, int64_t> boots_ms_;
   std::multiset<std::pair<int64_t, std::string>> decisions_;
 };

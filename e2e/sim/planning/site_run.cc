@@ -13,6 +13,7 @@
 #include "common/base/check.h"
 #include "common/base/json_parse.h"
 #include "e2e/sim/planning/bills.h"
+#include "e2e/sim/planning/conservative_checks.h"
 #include "e2e/sim/planning/host_checks.h"
 #include "e2e/sim/planning/order_checks.h"
 #include "e2e/sim/planning/pool_checks.h"
@@ -214,7 +215,7 @@ class SiteRun {
     check_passing(now, started, &found_);
     check_kept_limits(now, started, &found_);
     check_promises(now, started, claimants, &found_);
-    check_conservative_plan(now, started, &found_);
+    check_conservative_plan(now, cluster_.places(), started, &found_);
     check_choice_of_hosts(now, started, claimants, &found_);
     kept_pools_.on_start(now, started, &found_);
   }

@@ -76,6 +76,19 @@ std::string site_text(const Site& site) {
   return text;
 }
 
+std::string placement_text(const Placement& placement) { return text_of(placement); }
+
+std::string places_text(const Places& places) {
+  const auto time = [](int64_t ms) { return ms == kNoTime ? "never" : text_of(ms); };
+  std::string text;
+  for (const SetAside& place : places) {
+    absl::StrAppend(&text, place.is_firm ? "  claim" : "  place", " of job ", place.job, " in ",
+                    place.queue, " from ", time(place.from_ms), " until ", time(place.end_ms),
+                    place.is_exclusive ? " exclusive " : " ", text_of(place.share), "\n");
+  }
+  return text;
+}
+
 std::string exemptions_text(const Exemptions& exemptions) {
   std::string text;
   for (size_t i = 0; i < exemptions.size(); ++i)

@@ -5,12 +5,15 @@
 #include <string>
 
 #include "e2e/sim/planning/exemptions.h"
+#include "e2e/sim/planning/places.h"
 #include "e2e/sim/planning/site.h"
 
 namespace xce::planning {
 
 // One line per record, with the fields that differ from their defaults.
 std::string site_text(const Site& site);
+std::string placement_text(const Placement& placement);
+std::string places_text(const Places& places);
 
 // One line per exemption, with its count.
 std::string exemptions_text(const Exemptions& exemptions);
