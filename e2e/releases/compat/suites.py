@@ -12,7 +12,7 @@ _LEFT_OUT = {
     r"(tools|third_party|bench)\b.*": "they test the release's build tools and benchmarks",
     r"e2e/slurm:(compare|answer)_test": "they test the test harness",
     r"e2e/(compat|formats):.*|libxce/abi:(abi|exports)_test": "today's versions cover each release",
-    r"apiserver/e2e:sign_on_test": "it is a test in Go, which links the release's internals",
+    r"apiserver/e2e:(sign_on|browser|webhook)_test": "their Go code links the release's internals",
     r"packaging:.*": "they test the release's packaging files",
     r"python/testing:upgrade_test": "today's version covers it, and it needs 0.4's package",
 }
