@@ -113,14 +113,17 @@ const HostReservation* HostProfile::excluder(const Need& need, int64_t from_ms,
   for (const PlannedCpus& other : planned_) {
     if (other.until_ms <= from_ms || gone_ms <= other.from_ms) continue;
     const int64_t time_ms = std::max(from_ms, other.from_ms);
-    UnreservedCpus left(*host_, need.owner, time_ms, std::max(until_ms, other.until_ms));
-    for (const auto& [id, hold] : host_->holds) {
-      if (hold.ends_ms == 0 || hold.ends_ms > time_ms) left.take(hold.owner, hold.alloc.cpus);
+    // Both jobs must still get their CPUs.
+    for (UnreservedCpus left : {UnreservedCpus(*host_, need.owner, time_ms, until_ms),
+                                UnreservedCpus(*host_, other.owner, time_ms, other.until_ms)}) {
+      for (const auto& [id, hold] : host_->holds) {
+        if (hold.ends_ms == 0 || hold.ends_ms > time_ms) left.take(hold.owner, hold.alloc.cpus);
+      }
+      for (const PlannedCpus& each : planned_) {
+        if (each.from_ms <= time_ms && time_ms < each.until_ms) left.take(each.owner, each.cpus);
+      }
+      if (const HostReservation* const kept = left.excluder(need.owner, need.cpus)) return kept;
     }
-    for (const PlannedCpus& each : planned_) {
-      if (each.from_ms <= time_ms && time_ms < each.until_ms) left.take(each.owner, each.cpus);
-    }
-    if (const HostReservation* const kept = left.excluder(need.owner, need.cpus)) return kept;
   }
   return nullptr;
 }
@@ -182,7 +185,10 @@ size_t HostProfile::split(int64_t time_ms) {
 void HostProfile::reserve(const Need& need, int64_t from_ms, int64_t until_ms) {
   const size_t first = split(from_ms);
   steps_[first].is_planned_start = true;
-  if (!host_->kept.empty()) planned_.push_back({need.owner, need.cpus, from_ms, until_ms});
+  const auto counts_cpus = [](const auto& kept) { return kept->record.cpus != 0; };
+  if (std::any_of(host_->kept.begin(), host_->kept.end(), counts_cpus)) {
+    planned_.push_back({need.owner, need.cpus, from_ms, until_ms});
+  }
   const size_t end = until_ms == kNever ? steps_.size() : split(until_ms);
   const size_t card = steps_[first].free.card_for(need);
   for (size_t i = first; i < end; ++i) {

@@ -71,7 +71,7 @@ class HostProfile {
 
   const HostSlot* host_;
   std::vector<Step> steps_;  // by time, never empty
-  std::vector<PlannedCpus> planned_;  // only on a host with reservations
+  std::vector<PlannedCpus> planned_;  // only if a reservation has some of the CPUs
 };
 
 }  // namespace xce::sched

@@ -12,7 +12,7 @@ namespace {
 // A promise needs the very first time: one that depends on which times are tried could move further
 // off in every round.
 Plan::Slot first_among(const Stretch& times, const std::function<Plan::Slot(int64_t)>& hosts_at) {
-  Plan::Slot slot = hosts_at(times.front());  // which has room unless racks or limits refuse it
+  Plan::Slot slot = hosts_at(times.front());  // which mostly has room
   if (slot.starts_ms != kNever || times.size() == 1) return slot;
   slot = hosts_at(times.back());
   for (size_t low = 1, high = times.size() - 1; slot.starts_ms != kNever && low < high;) {
@@ -88,6 +88,10 @@ Plan::Slot Plan::find_hosts(const Demand& asks, const Where& where, int64_t dura
       return Slot();
     return Slot{time_ms, std::move(found.hosts), std::move(found.vacated)};
   };
+  if (from_ms != now_ms_) {  // a search that continues often has room at once
+    if (Slot slot = hosts_at(from_ms); slot.starts_ms != kNever) return slot;
+  }
+  for (const HostProfile& profile : profiles_) looks_ += profile.steps().size();
   for (const Stretch& times : start_times(profiles_, asks, where, duration_ms, from_ms)) {
     if (Slot slot = first_among(times, hosts_at); slot.starts_ms != kNever) return slot;
   }

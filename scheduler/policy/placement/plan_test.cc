@@ -81,6 +81,27 @@ TEST(Plan, UnequalSharesGetTheFirstGapBetweenPlannedJobs) {
   EXPECT_EQ(delay_ms(kNever), 1'010'000);
 }
 
+TEST(Plan, UnequalSharesFindTheOnlyLongGapOfARepeatingReservation) {
+  constexpr int64_t kHourMs = 3'600'000, kMondayMs = 4 * 24 * kHourMs;
+  Story s;
+  s.now_ms = kMondayMs + 10 * kHourMs;
+  s.host("h1", 4);
+  s.host("h2", 2);
+  Reservation reservation;
+  reservation.name = "lectures";
+  reservation.all_hosts = true;
+  reservation.users = {"bob"};
+  reservation.repeat = Repetition::kWeekday;
+  reservation.start_ms = kMondayMs + 8 * kHourMs;
+  reservation.end_ms = kMondayMs + 18 * kHourMs;
+  s.view.set_now(s.now_ms);
+  s.view.put_reservation(reservation);
+  const Job& job = s.options(1, 1, [](JobOptions& options) { options.tasks = 6; });
+  const Plan plan({s.view.hosts(), s.now_ms});
+  EXPECT_EQ(plan.find(s.view.class_of(job.spec, false), {}, 48 * kHourMs).starts_ms,
+            kMondayMs + (4 * 24 + 18) * kHourMs);
+}
+
 TEST(HostProfile, PlannedJobsUseTheCpusBesideAReservation) {
   Story s;
   s.host("h1", 2);

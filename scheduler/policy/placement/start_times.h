@@ -15,8 +15,8 @@ namespace xce::sched {
 using Stretch = std::vector<int64_t>;  // ascending, and not empty
 
 // In ascending order, from from_ms on. Times at which all hosts together lack room are left out. It
-// looks at four occurrences of a repeating reservation from the first time and from the last change
-// of the hosts, and at the beginnings of 64 in all.
+// looks at eight gaps between a host's reservations that are long enough, both from the first time and
+// from the last change of the hosts, and at the ends of 64 gaps in all.
 std::vector<Stretch> start_times(const std::vector<HostProfile>& profiles, const Demand& asks,
                                  const Where& where, int64_t duration_ms, int64_t from_ms);
 
