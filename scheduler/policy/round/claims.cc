@@ -32,9 +32,18 @@ SomeClaims claims_beside(const RoomClaim& claim, const std::list<RoomClaim>& all
     // A firm claim of a later turn may have used up what a promise had left.
     const bool counts =
         binds(other, job) || (other.is_firm && !claim.is_firm && other.job != job.id);
-    if (&other == &claim ||
-        (counts && other.job != claim.job && other.from_ms <= time_ms && time_ms < other.ends_ms)) {
+    if (&other != &claim && !(counts && other.job != claim.job && other.from_ms <= time_ms &&
+                              time_ms < other.ends_ms)) {
+      continue;
+    }
+    // A job can have several claims, but uses only one.
+    const auto same = std::find_if(beside.begin(), beside.end(), [&other](const RoomClaim* one) {
+      return one->job == other.job;
+    });
+    if (same == beside.end()) {
       beside.push_back(&other);
+    } else if (other.need.exclusive || other.need.cpus > (*same)->need.cpus) {
+      *same = &other;
     }
   }
   return beside;

@@ -92,7 +92,12 @@ JobId Schedule::blocker_on(const Candidate& job, const Source& source, const Hos
     if (const JobId id = claims_.blocker_of_rack(rack, ends_ms, job); id != 0) return id;
   }
   if (claims_.on(host).empty()) return 0;
-  const Newcomer newcomer{job, source.taken_ms.value_or(now_ms_), ends_ms, !source.taken_ms,
+  // A fraction that needs no victim gets the same card as in a start on free room.
+  const bool takes_free_room =
+      !source.taken_ms ||
+      (source.wait == Source::kNone && *source.taken_ms <= now_ms_ && victims.empty() &&
+       host.total.fraction_ppm_for(need) != 0 && host.fits_now(need));
+  const Newcomer newcomer{job, source.taken_ms.value_or(now_ms_), ends_ms, takes_free_room,
                           victims};
   // A job that preempts has no choice of cards.
   const FreedRoom freed{claims_, job.id, newcomer.from_ms, ends_ms == 0 ? kNever : ends_ms,

@@ -249,7 +249,7 @@ std::optional<Victims> VictimSearch::with_cheapest_cards(const Where& where,
   };
   std::optional<Victims> best;
   for (const GpuChoice* const choice : where.gpu_choices(key)) {
-    if (!choice->mix.empty() && offers_ > most_offers_) break;  // the types come first
+    if (best && offers_ > most_offers_) break;
     std::optional<Victims> found = for_demand(key.with_gpu_choice(*choice),
                                               where.with_gpu_choice(key, choice), permits, spared);
     if (found && (!best || cost(*found) < cost(*best)) && is_covered(where, *found)) {
