@@ -56,7 +56,7 @@ class Round {
 
   RoundResult run() {
     if (each_ == nullptr) result_.evictions = std::exchange(view_.sweep().held_evictions, {});
-    if (!keeps_bookings() && !sweep_.past().is_open) view_.kept_from().clear();
+    if (!keeps_bookings() && !sweep_.past().is_open) view_.past_refusals().begin_sweep();
     if (sweep_.is_undisturbed()) walk_.repeat_turns(sweep_.past());
     read_bookings();
     for (const JobRecord* const job : jobs_keeping_hosts(view_, now_ms_)) {
@@ -360,12 +360,8 @@ class Round {
           view_.awaited_host(fit.selection.hosts) == nullptr) {
         fit = {{}, {Refusal::kHosts}};
       }
-      if (!fit.refusal && (sweep_.has_left_out_work() || judges_no_more_preemptors())) {
-        const auto kept = view_.kept_from().find({job.id, job.key->queue});
-        if (kept != view_.kept_from().end()) return waits(cls, *kept->second);
-      }
-      if (fit.refusal.job != 0 && !keeps_bookings()) {
-        view_.kept_from()[{job.id, job.key->queue}] = std::make_shared<const Refusal>(fit.refusal);
+      if (const Refusal* const past = fit.refusal ? nullptr : refusal_beyond_bounds(job)) {
+        return waits(cls, *past);
       }
       if (!fit.refusal) return take_turn(cls, job, where, fit.selection);
       if (sweep_.is_paused()) return Outcome::kWaits;
@@ -398,6 +394,15 @@ class Round {
     }
     if (follows && (!room || ++claims_of_[job.key] < limits_.max_claims)) walk_.follow();
     return waits(cls, clearer_of(room, refusal));
+  }
+
+  // For a job that may have room only because this round has left out claims. Otherwise null.
+  const Refusal* refusal_beyond_bounds(const Candidate& job) {
+    if (!sweep_.has_left_out_work() && !judges_no_more_preemptors()) return nullptr;
+    const Refusal* const past = view_.past_refusals().of({job.id, job.key->queue});
+    if (past == nullptr) return nullptr;
+    const JobRecord* const keeper = view_.find(past->job != 0 ? past->job : job.id);
+    return keeper != nullptr && keeper->place == Place::kReady ? past : nullptr;
   }
 
   // A guarantee puts a job ahead of its account's larger jobs, but not of their part of a limit.
@@ -541,6 +546,10 @@ class Round {
 
   Outcome waits(const JobClass& cls, const Refusal& refusal) {
     note_keeper(refusal.job);
+    if (!keeps_bookings() && (refusal.job != 0 || refusal.rule == Refusal::kRoomIsMade)) {
+      view_.past_refusals().note({walk_.id(), cls.key->queue},
+                                 std::make_shared<const Refusal>(refusal));
+    }
     if (each_ != nullptr && !walk_.is_follower()) is_stopped_ = !(*each_)(cls, walk_.id(), refusal);
     return Outcome::kWaits;
   }

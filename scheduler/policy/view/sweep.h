@@ -47,11 +47,6 @@ struct KeptClaims {
   std::shared_ptr<const JobUse> part_of_limits;
 };
 
-// The jobs that had room in the last sweep, but not beside the claims of earlier ones. Pending reasons
-// leave out the claims that exceed their bounds, and would otherwise find no cause for these jobs.
-struct Refusal;
-using KeptFrom = std::map<JobInQueue, std::shared_ptr<const Refusal>>;
-
 // What a start counts for its user's fair share, per unit, in the sweep that makes it: so that one
 // sweep over an empty cluster does not give all of it to one user.
 inline constexpr int64_t kChargeAtStartS = 60;

@@ -25,6 +25,7 @@
 #include "scheduler/policy/view/job_table.h"
 #include "scheduler/policy/view/names.h"
 #include "scheduler/policy/view/order_settings.h"
+#include "scheduler/policy/view/past_refusals.h"
 #include "scheduler/policy/view/pool_hosts.h"
 #include "scheduler/policy/view/site_rules.h"
 #include "scheduler/policy/view/sweep.h"
@@ -112,7 +113,7 @@ class View {
   Bookings& pool_bookings() { return pool_bookings_; }
   Sweep& sweep() { return sweep_; }
   const Sweep& sweep() const { return sweep_; }
-  KeptFrom& kept_from() { return kept_from_; }
+  PastRefusals& past_refusals() { return past_refusals_; }
   // Whether the job's start is not confirmed, or belongs to a sweep that is paused and not outdated.
   bool is_just_started(const JobRecord& job) const {
     return job.planned || (sweep_.news == news_ && sweep_.started.count(job.id) != 0);
@@ -226,7 +227,7 @@ class View {
   std::map<JobId, uint32_t> starting_hosts_;
   Bookings bookings_, pool_bookings_;
   Sweep sweep_;
-  KeptFrom kept_from_;
+  PastRefusals past_refusals_;
   uint64_t news_ = 0;
   size_t next_worded_ = 0;
   std::set<JobId> keeping_;  // see hold_kept()
