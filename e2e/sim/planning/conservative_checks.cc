@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "e2e/sim/planning/reservations.h"
 
 namespace xce::planning {
 namespace {
@@ -60,9 +61,11 @@ class PlanCheck {
     }
     const int64_t start_ms = start_of(own);
     const std::string who = absl::StrCat("job ", started_.id, " passes job ", id);
-    if (start_ms != kNoTime && keeps_place(job, own, now_.world) &&
+    if (start_ms != kNoTime &&
+        !now_.exempts(Exemption::kBehindReservation, misses_window(job, start_ms)) &&
         !keeps_place(job, own, after_start())) {
-      findings_.push_back({"delays the conservative plan", who});
+      const bool had_room = keeps_place(job, own, now_.world);
+      findings_.push_back({had_room ? "delays the conservative plan" : "a place has no room", who});
     }
     if (now_.exempts(Exemption::kKeptLimit, may_wait_for_others(job))) return false;
     if (has_place_before(start_ms, job, id)) {
@@ -71,12 +74,19 @@ class PlanCheck {
     return true;
   }
 
+  // A job keeps its promise even if its reservation ends before that time.
+  bool misses_window(const Waiter& job, int64_t start_ms) const {
+    const Reservation* const named = named_reservation(now_.world, job);
+    return named != nullptr && !is_in_force(*named, start_ms, start_ms + 1);
+  }
+
   bool is_skipped(const Waiter& job) const {
     const World idle = now_.world.without_tenants().without_reservations();
     const auto is_covered = [&](const Placement& hosts) {
       return now_.rules.covers(now_.world, job, hosts);
     };
-    return job.is_limited || (job.may_be_limited && absl::c_none_of(placements(idle, job), is_covered));
+    return job.is_limited ||
+           (job.may_be_limited && absl::c_none_of(placements(idle, job), is_covered));
   }
 
   bool may_wait_for_others(const Waiter& job) const {

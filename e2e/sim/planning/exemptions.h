@@ -25,6 +25,7 @@ enum class Exemption : uint8_t {
   kStartedHosts,
   kCostOfVictims,
   kPoolCharges,
+  kBackOff,
   kNotExamined,
 };
 
@@ -44,6 +45,7 @@ inline constexpr std::array kExemptionTexts = {
     "a job stays with the hosts that were started for it",
     "prices, weights or a guarantee also choose the victims",
     "a job also pays for hosts that were started for it",
+    "a pool backs off after a failed start",
     "a large site has only the cheap checks for jobs behind the first two of a queue",
 };
 static_assert(kExemptionTexts.size() == static_cast<size_t>(Exemption::kNotExamined) + 1);

@@ -79,8 +79,12 @@ std::vector<Placement> placements_beside(const World& world, const Request& job,
     World later = world.at(time_ms);
     std::map<std::string, std::vector<const SetAside*>> by_host;
     for (const SetAside& place : places) {
-      if (place.from_ms <= time_ms && time_ms < place.end_ms) {
-        by_host[place.share.host].push_back(&place);
+      if (time_ms < place.from_ms || place.end_ms <= time_ms) continue;
+      // A job uses only one of its places.
+      std::vector<const SetAside*>& there = by_host[place.share.host];
+      const auto is_own = [&place](const SetAside* other) { return other->job == place.job; };
+      if (assumed == Case::kWorst || std::none_of(there.begin(), there.end(), is_own)) {
+        there.push_back(&place);
       }
     }
     for (const SetAside* const place : by_host[""]) {

@@ -101,6 +101,22 @@ TEST(Planning, RareSingleSitesFollowTheManual) {
   });
 }
 
+TEST(Planning, RareConservativePlansFollowTheManual) {
+  for (const auto& [seed, index] : std::vector<std::pair<uint64_t, size_t>>{
+           {86300020, 2},  // a total of GPUs fits between two places
+           {86300023, 0},  // tasks fit long before a reservation ends
+           {86300096, 4},  // an earlier place has the CPUs beside a reservation
+           {86301192, 4},  // a job is overtaken in another queue than its own
+           {86301674, 3},  // a job leaves a free host to an awaited reservation
+       }) {
+    Site site = sites_of(seed).at(index);
+    site.order.backfill = SiteOrder::kConservative;
+    for (const Finding& finding : run_site(site).findings) {
+      ADD_FAILURE() << seed << ": " << finding.kind << ": " << finding.details;
+    }
+  }
+}
+
 TEST(Planning, VeryRareSingleSitesFollowTheManual) {
   check_single_sites({
       {86000262, 0},  // a start on a pool's host does not outdate the sweep
@@ -185,6 +201,9 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86130396, 3},  // a later job's victim lets a repeated turn use free room
       {86022828, 4},  // a start changes the backlog of smallest_first in a paused sweep
       {86120102, 3},  // a limit refuses the first cards of a job with parts
+      {86201152, 0},  // a fraction has free room, but on the card of a promise
+      {86201431, 4},  // a job has both a booking and a promise on one host
+      {86202274, 4},  // victims free another mix of cards on each host
   });
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "e2e/sim/planning/reservations.h"
 
 namespace xce::planning {
 
@@ -29,6 +30,12 @@ HostSet hosts_of_others(const Situation& now, const Waiter& job, const std::set<
   }
   HostSet hosts;
   for (const Machine* const host : now.with_pool.machines) {
+    // The users of a reservation leave its hosts to the jobs that wait for it.
+    any[host->number] =
+        any[host->number] || absl::c_any_of(now.line, [&](const Waiter& other) {
+          const Reservation* const named = named_reservation(now.world, other);
+          return other.job != job.job && named != nullptr && covers_host(*named, host->name);
+        });
     const bool is_unused = now.state.hosts().count(host->name) + started.count(host->name) == 0;
     hosts[host->number] = own.count(host->name) == 0 && (is_unused ? earlier : any)[host->number];
   }
@@ -70,7 +77,7 @@ void check_prices(const Situation& now, const std::vector<InstanceChange>& chang
   const auto backs_off = [&](const auto& each) {
     return each.second.pool->status.retry_ms > now.world.time_ms;
   };
-  if (absl::c_any_of(now.state.policies(), backs_off)) return;
+  if (now.exempts(Exemption::kBackOff, absl::c_any_of(now.state.policies(), backs_off))) return;
   std::map<JobId, std::set<std::string>> by_task;
   std::set<std::string> started;
   for (const InstanceChange& change : changes) {
@@ -79,7 +86,8 @@ void check_prices(const Situation& now, const std::vector<InstanceChange>& chang
     started.insert(change.host);
   }
   for (const auto& [id, own] : by_task) {
-    if (const Waiter* const job = now.waiter(id)) check_prices_of(now, *job, own, started, findings);
+    if (const Waiter* const job = now.waiter(id))
+      check_prices_of(now, *job, own, started, findings);
   }
 }
 

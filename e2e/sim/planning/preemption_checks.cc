@@ -174,7 +174,9 @@ class TaskSearch {
     return absl::c_any_of(placements(without(world, {}), job_), [&](const Placement& hosts) {
       std::multiset<std::string> more = taken;
       more.insert(placement_text(hosts));
-      if (!seen_.insert(more).second) return false;
+      if (!seen_.insert(more).second || !now_.rules.broken_limit(world, job_, hosts, 10).empty()) {
+        return false;
+      }
       World fuller = world;
       fuller.tenants.push_back({job_, hosts});
       return succeeds(fuller, more);

@@ -110,9 +110,13 @@ void LatestStarts::drop_overtaken(const Situation& now) {
   for (auto it = promised_.begin(); it != promised_.end();) {
     const auto& [id, promised] = *it++;
     const Waiter* const job = in_own_queue(now, id);
-    const auto is_new = [&, &known = promised.ahead](const Waiter& other) {
-      return &other < job && other.usable_hosts.any() &&
-             known.count({other.id, other.queue->name}) == 0;
+    const auto is_overtaken = [&, &ahead = promised.ahead](const Waiter& own) {
+      if (own.job != job->job || &own > job) return false;
+      const auto known = ahead.find(own.queue->name);
+      return known == ahead.end() || absl::c_any_of(now.line, [&](const Waiter& other) {
+               return &other < &own && other.usable_hosts.any() &&
+                      known->second.count({other.id, other.queue->name}) == 0;
+             });
     };
     // A guarantee puts the job ahead of an overdue one, but not of that job's part of a limit.
     const auto keeps_limit = [&](const Waiter& other) {
@@ -120,7 +124,7 @@ void LatestStarts::drop_overtaken(const Situation& now) {
              now.is_maybe_overdue(other) && now.rules.share_a_limit(other, *job);
     };
     if (job == nullptr || job->may_be_limited || now.has_leaving_jobs() ||
-        absl::c_any_of(now.line, is_new) ||
+        absl::c_any_of(now.line, is_overtaken) ||
         now.exempts(Exemption::kKeptLimit, absl::c_any_of(now.line, keeps_limit)))
       promised_.erase(JobId{id});
   }
@@ -135,10 +139,13 @@ void LatestStarts::on_settled(const Situation& now, Findings* findings) {
       findings->push_back({"starts after its latest time", absl::StrCat("job ", id)});
   // The line does not show whose guarantee the room that is being made has used up.
   if (now.exempts(Exemption::kRoomIsMade, now.has_leaving_jobs())) return;
-  Promised next;
+  Entries ahead;
+  std::map<JobId, Promised> next_by_job;
   for (const Waiter& job : now.line) {
+    Promised& next = next_by_job[job.id];
     const std::string& text = job.job->reason.text();
     const size_t at = text.find(kBefore);
+    if (at != std::string::npos) next.ahead[job.queue->name] = ahead;
     const std::string clock = at == std::string::npos ? "" : text.substr(at + kBefore.size());
     if (clock.size() > 3 && clock[2] == ':' && &job == in_own_queue(now, job.id)) {
       next.time_ms = now.world.time_ms / kDayMs * kDayMs +
@@ -147,7 +154,7 @@ void LatestStarts::on_settled(const Situation& now, Findings* findings) {
     }
     // A job that waits for a limit or a reservation is skipped, and arrives later like a new one.
     if (!job.may_be_limited && job.reserved_until_ms == now.world.time_ms)
-      next.ahead.emplace(job.id, job.queue->name);
+      ahead.emplace(job.id, job.queue->name);
   }
 }
 

@@ -29,9 +29,10 @@ class LatestStarts {
   void clear() { promised_.clear(); }
 
  private:
+  using Entries = std::set<std::pair<JobId, std::string>>;  // jobs with their queues
   struct Promised {
     int64_t time_ms = 0;
-    std::set<std::pair<JobId, std::string>> ahead;  // the jobs that were before it, by queue
+    std::map<std::string, Entries> ahead;  // of it, in each of its queues up to its own
   };
 
   std::map<JobId, Promised> promised_;

@@ -21,6 +21,7 @@
 #include "e2e/sim/planning/promise_checks.h"
 #include "e2e/sim/planning/reason_checks.h"
 #include "e2e/sim/planning/site_cluster.h"
+#include "e2e/sim/planning/site_text.h"
 #include "e2e/sim/planning/start_checks.h"
 #include "e2e/sim/planning/suggestion_run.h"
 #include "model/json/json.h"
@@ -187,6 +188,7 @@ class SiteRun {
     if (!site_.is_large) check_order(now, bills_.usage_with_charges(), &found_);
     latest_starts_.drop_overtaken(now);
     if (!absl::c_equal(outset.line, outset.turns, is_same_entry)) now.set_line(outset.turns);
+    if (trace_ != nullptr && !site_.is_large) absl::StrAppend(trace_, line_text(outset.turns));
     if (!round.dispatches.empty()) check_start(now, round.dispatches[0]);
     if (!decided.empty()) {
       preemptions_.check_rights(now, decided);

@@ -76,6 +76,12 @@ std::string site_text(const Site& site) {
   return text;
 }
 
+std::string line_text(const std::vector<LineEntry>& line) {
+  std::string text = "  line:";
+  for (const LineEntry& entry : line) absl::StrAppend(&text, " ", entry.id, "/", entry.queue);
+  return text + "\n";
+}
+
 std::string placement_text(const Placement& placement) { return text_of(placement); }
 
 std::string places_text(const Places& places) {

@@ -7,11 +7,13 @@
 #include "e2e/sim/planning/exemptions.h"
 #include "e2e/sim/planning/places.h"
 #include "e2e/sim/planning/site.h"
+#include "e2e/sim/planning/situation.h"
 
 namespace xce::planning {
 
 // One line per record, with the fields that differ from their defaults.
 std::string site_text(const Site& site);
+std::string line_text(const std::vector<LineEntry>& line);
 std::string placement_text(const Placement& placement);
 std::string places_text(const Places& places);
 

@@ -1,10 +1,10 @@
 #include "e2e/sim/planning/situation.h"
 
 #include <algorithm>
-#include <deque>
 #include <set>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "common/base/check.h"
 #include "e2e/sim/planning/reservations.h"
 #include "model/configuration/pool_rules.h"
@@ -12,26 +12,57 @@
 namespace xce::planning {
 namespace {
 
-// On an idle host, a job gets the first cards. Other jobs may hold those that its limits refuse.
-bool is_covered_without_a_type(const World& world, const Rules& rules, const Waiter& job) {
-  std::set<std::string> types;
-  for (const Machine* const host : world.machines)
-    if (host->cards != 0 && host->card_types.front() != host->card_types.back())
-      types.insert(host->card_types.begin(), host->card_types.end());
-  return absl::c_any_of(types, [&](const std::string& type) {
-    std::deque<Machine> hosts;
-    World rest = world.without_tenants();
-    for (const Machine*& host : rest.machines) {
-      Machine& fewer = hosts.emplace_back(*host);
-      std::vector<std::string>& cards = fewer.card_types;
-      cards.erase(std::remove(cards.begin(), cards.end(), type), cards.end());
-      fewer.cards = cards.size();
-      host = &fewer;
+// Whether the limits cover the hosts from `first` on, if each gives the job any of its cards.
+bool is_covered_with_some_cards(const World& world, const Rules& rules, const Waiter& job,
+                                Placement hosts, size_t first) {
+  if (first == hosts.size()) return rules.covers(world, job, hosts);
+  const Machine& host = *world.find(hosts[first].host);
+  std::vector<Gres>& cards = hosts[first].gres;
+  if (cards.empty()) return is_covered_with_some_cards(world, rules, job, hosts, first + 1);
+  std::set<std::vector<std::string>> mixes;
+  for (uint32_t chosen = 1; chosen < 1U << host.cards; ++chosen) {
+    std::vector<std::string> mix;
+    for (uint32_t card = 0; card < host.cards; ++card) {
+      if ((chosen >> card & 1) != 0) mix.push_back(host.card_types[card]);
     }
-    return absl::c_any_of(placements(rest, job), [&](const Placement& placement) {
-      return rules.covers(world, job, placement);
-    });
+    if (mix.size() == cards.size()) mixes.insert(std::move(mix));
+  }
+  return absl::c_any_of(mixes, [&](const std::vector<std::string>& mix) {
+    for (size_t i = 0; i < mix.size(); ++i) cards[i].name = mix[i];
+    return is_covered_with_some_cards(world, rules, job, hosts, first + 1);
   });
+}
+
+// On an idle host, a job gets the first cards. Other jobs may hold those that its limits refuse.
+bool is_covered_with_other_cards(const World& world, const Rules& rules, const Waiter& job) {
+  const auto is_mixed = [](const Machine* host) {
+    return host->cards != 0 && host->card_types.front() != host->card_types.back();
+  };
+  const auto accepts_any = [](const Job& part) {
+    const std::vector<Gres>& total = part.spec.options->total_gpus;
+    const std::vector<Gres>& asked = total.empty() ? part.spec.gres.get() : total;
+    return !asked.empty() && !absl::StrContains(asked[0].name, ':');
+  };
+  if (absl::c_none_of(world.machines, is_mixed) ||
+      absl::c_none_of(parts_alone(*job.job), accepts_any)) {
+    return false;
+  }
+  // A total of GPUs is dealt out in other numbers if a host has fewer free.
+  const World idle = world.without_tenants();
+  uint32_t cards = 0;
+  for (const Machine* const host : world.machines) cards = std::max(cards, host->cards);
+  for (uint32_t most = job.spec().options->total_gpus.empty() ? cards : 1; most <= cards; ++most) {
+    Vacancies room = vacancies_of(idle);
+    for (auto& [name, left] : room) {
+      for (size_t card = most; card < left.cards_ppm.size(); ++card) left.cards_ppm[card] = 0;
+    }
+    if (absl::c_any_of(placements_in(room, idle, job), [&](const Placement& hosts) {
+          return is_covered_with_some_cards(world, rules, job, hosts, 0);
+        })) {
+      return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -155,7 +186,7 @@ void Situation::examine(Waiter* job) const {
   judge(with_pool);
   // The further hosts of a pool would make a rack larger.
   if (has_pool && job->may_be_limited) judge(world);
-  job->is_limited = job->is_limited && !is_covered_without_a_type(world, rules, *job);
+  job->is_limited = job->is_limited && !is_covered_with_other_cards(world, rules, *job);
 }
 
 const Waiter* Situation::waiter(JobId id) const {
