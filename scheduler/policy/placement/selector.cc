@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "scheduler/policy/hosts/host_profile.h"
+#include "scheduler/policy/placement/cards_per_host.h"
 #include "scheduler/policy/placement/covered.h"
 #include "scheduler/policy/placement/in_racks.h"
 #include "scheduler/policy/placement/packing.h"
@@ -330,6 +331,9 @@ Selection select_hosts(const Demand& asks, const Where& where, const Supply& sup
   if (covered.hosts.empty() || expense_of(best) < expense_of(covered)) {
     Selection typed = select_by_gpu_choice(asks, where, supply);
     if (is_better_than(typed, covered)) covered = std::move(typed);
+  }
+  if (covered.hosts.empty()) {
+    covered = select_cards_per_host(asks, unlimited, supply, *where.allowance());
   }
   return covered.hosts.empty() ? best : covered;
 }
