@@ -16,6 +16,20 @@ Proposal proposal_of(Plan::Slot slot, int64_t start_ms) {
   return {{std::move(slot.hosts), 0, std::move(slot.vacated)}, {}, slot.starts_ms, start_ms};
 }
 
+// When the running jobs leave the job room, or now if one of them has no time limit. Its start can
+// still be unknown, behind the claim of a job without a time limit.
+int64_t timed_room_ms(const Selection& hosts, const Demand& asks, int64_t now_ms) {
+  int64_t time_ms = now_ms;
+  const auto add = [&](const HostSlot& host, const Need& need) {
+    const auto is_timed = [](const auto& entry) { return entry.second.ends_ms != 0; };
+    const bool has_times = std::all_of(host.holds.begin(), host.holds.end(), is_timed);
+    time_ms = has_times ? std::max(time_ms, soonest_on(host, need, now_ms)) : kNever;
+  };
+  for (const Share& share : hosts.hosts) add(*share.host, asks.of(share));
+  for (const HostSlot* const host : hosts.vacated) add(*host, asks.vacancy());
+  return time_ms == kNever ? now_ms : time_ms;
+}
+
 }  // namespace
 
 Proposal LaterRoom::search(const Candidate& job, const Demand& asks, const Where& where,
@@ -26,7 +40,10 @@ Proposal LaterRoom::search(const Candidate& job, const Demand& asks, const Where
     Plan::Slot slot = first_slot(claims.future_for(job), asks, where, duration_ms);
     const int64_t start_ms = slot.starts_ms;
     Proposal way = proposal_of(std::move(slot), start_ms);
-    if (start_ms == kNever) way.time_ms = unreserved_ms(way.hosts, asks, now_ms_, duration_ms);
+    if (start_ms == kNever) {
+      way.time_ms = std::max(unreserved_ms(way.hosts, asks, now_ms_, duration_ms),
+                             timed_room_ms(way.hosts, asks, now_ms_));
+    }
     return way;
   }
   // A job's own claims are not in its way.

@@ -93,9 +93,7 @@ class Round {
     const size_t looks = schedule_.looks() - before;
     if (outcome == Outcome::kStarted) {
       looks_of_starts_ += looks;
-      if (!sweep_.is_paused() && has_voided_promise(job) && sweep_.restart()) {
-        result_.more = is_stopped_ = true;
-      }
+      begin_again_for_voided_promise(job);
     } else if (outcome == Outcome::kDeferred) {
       sweep_.end_turn(job, Sweep::Outcome::kDeferred, looks);
     } else {
@@ -117,6 +115,12 @@ class Round {
     const auto may_be_spared = [this](const Eviction& each) { return can_spare(each); };
     const std::vector<Eviction>& all = result_.evictions;
     if (std::any_of(all.begin(), all.end(), may_be_spared) || !sweep_.restart()) sweep_.pause();
+  }
+
+  void begin_again_for_voided_promise(const Candidate& started) {
+    if (!sweep_.is_paused() && has_voided_promise(started) && sweep_.restart()) {
+      result_.more = is_stopped_ = true;
+    }
   }
 
   // Whether the start has cost a job its promise. Another job may then be the first on its hosts.
@@ -280,7 +284,9 @@ class Round {
     unserved_.erase(served, unserved_.end());
     for (Candidate job : jobs) {
       job.turn = next.turn;
-      if (result_.dispatches.size() < limits_.max_dispatches) serve_booking(job);
+      const size_t before = result_.dispatches.size();
+      if (before < limits_.max_dispatches) serve_booking(job);
+      if (result_.dispatches.size() != before) begin_again_for_voided_promise(job);
       if (claimed_.count(job.id) != 0) sweep_.note_served(job, next);
     }
     return result_.dispatches.size() != starts || view_.rules().has_guarantees();
