@@ -242,7 +242,7 @@ uint32_t Usage::gpu_price() const {
   if (std::exchange(gpu_price_of_, hosts_.changes()) == hosts_.changes()) return gpu_price_;
   uint64_t cpus = 0, gpus = 0;
   for (const auto& [name, host] : hosts_.hosts()) {
-    const uint32_t here = host.total.gres_count("gpu");
+    const uint32_t here = host.joined ? host.total.gres_count("gpu") : 0;
     gpus += here;
     if (here != 0) cpus += host.total.cpus;
   }
