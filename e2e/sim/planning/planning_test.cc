@@ -204,6 +204,12 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86201152, 0},  // a fraction has free room, but on the card of a promise
       {86201431, 4},  // a job has both a booking and a promise on one host
       {86202274, 4},  // victims free another mix of cards on each host
+      {86204302, 3},  // a job waits behind the distant promise of one without a time limit
+      {86204449, 3},  // only a host that a pool could start spares a job a reservation
+      {86204874, 4},  // equal hosts give other types of cards if a total is dealt out otherwise
+      {86205107, 4},  // a preemptor's start takes an earlier job out of their guarantee
+      {86206404, 4},  // an overdue job waits for the part of a limit that an earlier one keeps
+      {86206678, 3},  // the loss of a host with jobs changes the price of a GPU
   });
 }
 

@@ -61,7 +61,7 @@ int64_t promised_ms(const Situation& now, const Waiter& job, const OwedRoom& roo
 // Whether its limits cover hosts that it could get at once if they were idle.
 bool has_unreserved_hosts(const Situation& now, const Waiter& job) {
   if (job.reserved_until_ms != now.world.time_ms) return false;
-  return !job.may_be_limited ||
+  return (!job.may_be_limited && !now.has_pool) ||
          absl::c_any_of(placements(now.world.without_tenants(), job), [&](const Placement& hosts) {
            return now.rules.covers(now.world, job, hosts);
          });

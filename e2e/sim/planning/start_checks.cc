@@ -141,6 +141,11 @@ void check_kept_limits(const Situation& now, const Tenant& started, Findings* fi
       !(now.waiter(started.id) > &*large ||
         (!order.has_weights() && !order.smallest_first && is_later_of_same_kind(started, *large))))
     return;
+  const auto keeps_its_limit = [&](const Waiter& other) {
+    return &other < &*large && other.usable_hosts.any() && now.is_maybe_overdue(other) &&
+           now.rules.share_a_limit(other, *large);
+  };
+  if (now.exempts(Exemption::kKeptLimit, absl::c_any_of(now.line, keeps_its_limit))) return;
   // An overdue job keeps its own part from one that passes it only by a guarantee.
   if (now.exempts(Exemption::kKeptLimit, now.rules.has_guarantee(*large) &&
                                              now.is_maybe_overdue(started) &&
@@ -192,7 +197,9 @@ void check_passing(const Situation& now, const Tenant& started, Findings* findin
     findings->push_back(
         {horizon_ms == kNoTime ? "delays the first job" : "delays a job behind a distant promise",
          who});
-  } else if (!is_within_limits(now, after.at(promised_ms), *first)) {
+  } else if (!is_within_limits(now, after.at(promised_ms), *first) &&
+             !now.exempts(Exemption::kBehindReservation,
+                          placements(now.world.without_tenants(), *first).empty())) {
     findings->push_back({"uses up the first job's limit", who});
   }
 }
