@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "scheduler/policy/round/expedite.h"
@@ -160,11 +161,11 @@ void ForwardRun::end_due_jobs() {
 }
 
 void ForwardRun::end_past_reservations() {
-  const auto& reservations = view_.rules().reservations();
-  const auto past =
-      std::count_if(reservations.begin(), reservations.end(),
-                    [this](const auto& each) { return each.second->times.is_over(now_ms_); });
-  if (std::exchange(past_reservations_, past) == past) return;
+  std::vector<std::string> past;
+  for (const auto& [name, reservation] : view_.rules().reservations()) {
+    if (reservation->times.is_over(now_ms_)) past.push_back(name);
+  }
+  if (past.empty()) return;
   std::vector<JobId> ids;
   for (const auto& [id, job] : view_.jobs().records()) {
     const HostReservation* const named = view_.reservation(job.key);
@@ -182,6 +183,7 @@ void ForwardRun::end_past_reservations() {
       });
     }
   }
+  for (const std::string& name : past) view_.remove_reservation(name, 0);
 }
 
 // Groups enough ends into one round that the work covers all running jobs.

@@ -60,7 +60,6 @@ class ForwardRun {
   std::map<JobId, int64_t> own_ends_ms_;  // of the running jobs, if they are not preempted
   std::set<int64_t> timers_ms_;
   size_t work_ = 0;
-  std::ptrdiff_t past_reservations_ = 0;
   int quiet_steps_ = 0;  // since the last start or end
 };
 

@@ -242,7 +242,8 @@ uint32_t Usage::gpu_price() const {
   if (std::exchange(gpu_price_of_, hosts_.changes()) == hosts_.changes()) return gpu_price_;
   uint64_t cpus = 0, gpus = 0;
   for (const auto& [name, host] : hosts_.hosts()) {
-    const uint32_t here = host.joined ? host.total.gres_count("gpu") : 0;
+    if (!host.joined && host.modify_index == 0) continue;  // removed, but a job still holds it
+    const uint32_t here = host.total.gres_count("gpu");
     gpus += here;
     if (here != 0) cpus += host.total.cpus;
   }
