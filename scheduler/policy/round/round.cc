@@ -93,12 +93,15 @@ class Round {
     const size_t looks = schedule_.looks() - before;
     if (outcome == Outcome::kStarted) {
       looks_of_starts_ += looks;
-      begin_again_for_voided_promise(job);
+      begin_again_after_start(job);
     } else if (outcome == Outcome::kDeferred) {
       sweep_.end_turn(job, Sweep::Outcome::kDeferred, looks);
     } else {
       Sweep::Outcome result = Sweep::Outcome::kPassed;
-      if (claimed_.count(job.id) != 0) result = Sweep::Outcome::kKeeps;
+      if (claimed_.count(job.id) != 0) {
+        result = Sweep::Outcome::kKeeps;
+        schedule_.note_turn_of_claimant(job.id);
+      }
       if (is_follower) result = Sweep::Outcome::kFollows;  // it may become the first of its class
       sweep_.end_turn(job, result, looks);
       if (may_sift() && sieve_.note_futile_turn(*job.key) && schedule_.settle_promises()) {
@@ -117,8 +120,11 @@ class Round {
     if (std::any_of(all.begin(), all.end(), may_be_spared) || !sweep_.restart()) sweep_.pause();
   }
 
-  void begin_again_for_voided_promise(const Candidate& started) {
-    if (!sweep_.is_paused() && has_voided_promise(started) && sweep_.restart()) {
+  // A start can change what an earlier job may keep.
+  void begin_again_after_start(const Candidate& started) {
+    if (!sweep_.is_paused() &&
+        (passed_keepers_.count(started.id) != 0 || has_voided_promise(started)) &&
+        sweep_.restart()) {
       result_.more = is_stopped_ = true;
     }
   }
@@ -127,7 +133,7 @@ class Round {
   bool has_voided_promise(const Candidate& started) {
     const bool uses_limit = is_under_limits(view_, *started.key);
     const auto is_void = [&](const Candidate& job) {
-      if (job.id == started.id || (uses_limit && limit_of(view_, *job.key))) return true;
+      if (job.id == started.id || (uses_limit && exceeds_limits(job))) return true;
       if (job.claim.account == 0 || !guarantees_.is_within(started.key->account, job.claim.account) ||
           guarantees_.is_booked(job.id)) {
         return false;
@@ -138,6 +144,16 @@ class Round {
     };
     const std::vector<Candidate>& jobs = schedule_.promised_jobs();
     return std::any_of(jobs.begin(), jobs.end(), is_void);
+  }
+
+  // Whether they refuse a job with a promise, on any hosts or on the promised ones.
+  bool exceeds_limits(const Candidate& job) {
+    const std::vector<KeptPromise>& promises = sweep_.keep(job).promises;
+    return limit_of(view_, *job.key) ||
+           std::any_of(promises.begin(), promises.end(), [&](const KeptPromise& promise) {
+             std::vector<Share> hosts = promise.hosts;
+             return static_cast<bool>(limit_on(view_, *job.key, &hosts));
+           });
   }
 
   bool is_past_candidates() const {
@@ -239,6 +255,7 @@ class Round {
     const Candidate job = out_of_turn(record.id, record.key);
     const Where where = schedule_.where_of(job);
     if (make_room(job, &where).rule != Refusal::kRoomIsMade) schedule_.promise(job, where);
+    if (claimed_.count(job.id) != 0) schedule_.note_turn_of_claimant(job.id);
   }
 
   void read_bookings() {
@@ -286,7 +303,7 @@ class Round {
       job.turn = next.turn;
       const size_t before = result_.dispatches.size();
       if (before < limits_.max_dispatches) serve_booking(job);
-      if (result_.dispatches.size() != before) begin_again_for_voided_promise(job);
+      if (result_.dispatches.size() != before) begin_again_after_start(job);
       if (claimed_.count(job.id) != 0) sweep_.note_served(job, next);
     }
     return result_.dispatches.size() != starts || view_.rules().has_guarantees();
@@ -511,6 +528,7 @@ class Round {
     }
     if (limit.passes_with_time()) sweep_.note_limit(limit.holder);
     if (refusal.rule == Refusal::kKeptLimit) {
+      if (job.claim.account != 0 && passed_keepers_.insert(refusal.job).second) sweep_.keep(job);
       // The keepers of a trial must not depend on whether the sieve has left out such a job.
       const bool is_moot = limits_.starts_preemptors && lacks_free_room(view_.hosts(), *job.key);
       return waits(cls, is_moot ? Refusal{Refusal::kHosts} : refusal);
@@ -751,6 +769,8 @@ class Round {
   std::vector<Candidate> unserved_;   // the jobs of the view's bookings
   std::map<JobId, Refusal> claimed_;  // the jobs that have room in this round
   std::set<NameId> full_queues_;
+  // They keep a part of a limit from a job within a guarantee, which keeps its own once they run.
+  std::set<JobId> passed_keepers_;
   std::set<const HostReservation*> awaited_reservations_;  // whose start a job waits for
   std::map<const ClassKey*, size_t> claims_of_;
   size_t preemptors_ = 0;             // for which it has preempted jobs

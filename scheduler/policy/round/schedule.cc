@@ -146,8 +146,8 @@ Refusal Schedule::check_hosts(const Candidate& job, const Source& source,
     return refusal;
   }
   // Without backfill, later jobs may still make room for themselves while an earlier one does.
-  JobId blocker =
-      closed_by_ != 0 || source.taken_ms || job.turn == kBeforeAll ? closed_by_ : first_claim_;
+  const bool passes_claimants = source.taken_ms || job.turn == kBeforeAll || claimants_.empty();
+  JobId blocker = closed_by_ != 0 || passes_claimants ? closed_by_ : claimants_.front();
   if (blocker == job.id) blocker = next_waiting_;
   return blocker == 0 || blocker == job.id ? Refusal() : Refusal{Refusal::kKeptHosts, blocker};
 }
@@ -260,7 +260,7 @@ void Schedule::start(const Candidate& job, const Selection& hosts) {
   }
   promised_limits_.use(*job.key, hosts.hosts, view_.latest_end_ms(*job.key, now_ms_));
   sweep_.note_start(*job.key, hosts.hosts);
-  if (first_claim_ == job.id) first_claim_ = 0;
+  claimants_.erase(std::remove(claimants_.begin(), claimants_.end(), job.id), claimants_.end());
   if (closed_by_ == job.id) closed_by_ = 0;
 }
 
@@ -276,7 +276,10 @@ void Schedule::claim(const Candidate& job, const Proposal& way) {
   kept_quotas_.book(job, use ? *std::move(use) : use_on(view_, *job.key, hosts));
   sweep_.keep(job);
   sweep_.note_claim(job, way.start_ms);
-  if (limits_.backfill == Backfill::kNone && first_claim_ == 0) first_claim_ = job.id;
+}
+
+void Schedule::note_turn_of_claimant(JobId id) {
+  if (limits_.backfill == Backfill::kNone) claimants_.push_back(id);
 }
 
 void Schedule::claim_later(const Candidate& job, const Where& where, const Proposal& way) {

@@ -77,6 +77,8 @@ class Schedule {
   void claim_later(const Candidate& job, const Where& where, const Proposal& way);
   // The job also needs these hosts of the cluster, while a pool starts others for it.
   void claim_with_pool(const Candidate& job, const Where& where, const Booking& booking);
+  // A job with a claim has had its turn. Without backfill, no later job starts.
+  void note_turn_of_claimant(JobId id);
   // The job waits for hosts or licenses. True: the next job of its class should get a place too.
   bool promise(const Candidate& job, const Where& where);
   // Makes the promises that fit() would make when it needs them. False: the round is paused.
@@ -141,9 +143,11 @@ class Schedule {
   size_t futile_looks_ = 0;  // of selections that failed, since that was made
   // No host below this price rank has room for the class. Room only shrinks during a round.
   std::map<const ClassKey*, uint32_t> lowest_ranks_;
-  // Without backfill: the first job that waits for hosts, and the first for which room is made.
-  JobId closed_by_ = 0, first_claim_ = 0;
-  // The former may still start in another of its queues, until a further job waits before it there.
+  // Without backfill: the jobs for which room is made, by their turns, and the first job that waits
+  // for hosts.
+  std::vector<JobId> claimants_;
+  JobId closed_by_ = 0;
+  // The latter may still start in another of its queues, until a further job waits before it there.
   bool has_other_queues_ = false;
   JobId next_waiting_ = 0;
 };
