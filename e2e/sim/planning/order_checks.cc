@@ -302,8 +302,14 @@ class Ranker {
       cpu_ms += asked.cpus * static_cast<double>(time_ms);
       gpu_ms += asked.gpus * static_cast<double>(time_ms) * (dealt_count_of(job.spec()) + 1);
     };
-    for (const Tenant& job : now_.world.tenants)
-      add(job, job.end_ms - now_.world.time_ms, !job.is_leaving && now_.world.closed.empty());
+    for (const Tenant& job : now_.world.tenants) {
+      // A sweep keeps the backlog of its beginning, when its own starts had no grace period yet.
+      const bool is_new = job.job->placed_ms == now_.world.time_ms && job.end_ms != kNoTime;
+      const int64_t grace_ms = is_new ? job.longest_ms() - job.limit_ms() : 0;
+      add(job, job.end_ms - now_.world.time_ms - grace_ms,
+          !job.is_leaving && now_.world.closed.empty());
+      add(job, grace_ms, /*is_sure=*/false);
+    }
     for (const Waiter& job : now_.line)
       add(job, job.limit_ms() == kNoTime ? 0 : job.limit_ms() * job.job->tasks,
           job.spec().options->queues.empty());

@@ -210,6 +210,12 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86205107, 4},  // a preemptor's start takes an earlier job out of their guarantee
       {86206404, 4},  // an overdue job waits for the part of a limit that an earlier one keeps
       {86206678, 3},  // the loss of a host with jobs changes the price of a GPU
+      {86209109, 3},  // a job within a guarantee has waited for the start of a later, overdue one
+      {86209365, 0},  // a reservation ends during an estimate, and so does a right to preempt
+      {86210112, 4},  // a start uses up a limit on the type of GPU that a promise needs
+      {86210496, 0},  // the grace period of a start would change the backlog of its sweep
+      {86212587, 0},  // the hosts that a pool is starting count for the price of a GPU
+      {86212756, 3},  // without backfill, two tasks swap their bookings behind a waiting job
   });
 }
 

@@ -48,7 +48,8 @@ bool is_covered_with_other_cards(const World& world, const Rules& rules, const W
     return false;
   }
   // A total of GPUs is dealt out in other numbers if a host has fewer free.
-  const World idle = world.without_tenants();
+  World idle = world.without_tenants();
+  if (job.spec().options->reservation.empty()) idle.reservations.clear();
   uint32_t cards = 0;
   for (const Machine* const host : world.machines) cards = std::max(cards, host->cards);
   for (uint32_t most = job.spec().options->total_gpus.empty() ? cards : 1; most <= cards; ++most) {
@@ -186,7 +187,7 @@ void Situation::examine(Waiter* job) const {
   judge(with_pool);
   // The further hosts of a pool would make a rack larger.
   if (has_pool && job->may_be_limited) judge(world);
-  job->is_limited = job->is_limited && !is_covered_with_other_cards(world, rules, *job);
+  job->is_limited = job->is_limited && !is_covered_with_other_cards(with_pool, rules, *job);
 }
 
 const Waiter* Situation::waiter(JobId id) const {
