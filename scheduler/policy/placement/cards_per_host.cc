@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <vector>
 
@@ -35,12 +36,13 @@ class CardSearch {
   Selection extend(size_t first) {
     if (is_complete()) return ranked();
     const uint32_t part = asks_.part_of_rank(shares_.size());
+    Tried tried;
     for (size_t i = first; i < options_.size() && has_room_for_more(); ++i) {
       const Offer& offer = options_[i].offer;
       if (options_[i].part != part || share_on(*offer.host) != nullptr) continue;
       const uint32_t most = deals() ? std::min(offer.tasks, tasks_left()) : offer.tasks;
       for (uint32_t tasks = most; tasks >= (deals() ? 1 : most); --tasks) {
-        Selection found = extend_with({offer.host, tasks, part}, i + 1);
+        Selection found = extend_with({offer.host, tasks, part}, i + 1, &tried);
         if (!found.hosts.empty()) return found;
       }
     }
@@ -52,6 +54,9 @@ class CardSearch {
     Offer offer;
     uint32_t part = 0;
   };
+
+  // The shares that have failed at one rank, by the host's kind and rack, the tasks and the cards.
+  using Tried = std::set<std::tuple<uint32_t, uint32_t, uint32_t, const GpuChoice*>>;
 
   Where where_of(uint32_t part) const { return asks_.parts() == 0 ? where_ : where_.of_part(part); }
   bool deals() const { return asks_.shape() != nullptr && asks_.shape()->tasks != 0; }
@@ -86,20 +91,24 @@ class CardSearch {
     return offers.empty() ? std::nullopt : std::optional(offers[0].cost);
   }
 
-  Selection extend_with(Share share, size_t next) {
+  Selection extend_with(Share share, size_t next, Tried* tried) {
+    const HostSlot& host = *share.host;
     std::vector<const GpuChoice*> choices;
-    if (share.host->has_mixed_gpus()) choices = where_.gpu_choices({asks_.of(share), 1});
+    if (host.has_mixed_gpus()) choices = where_.gpu_choices({asks_.of(share), 1});
     if (choices.empty()) choices.push_back(nullptr);
+    const uint32_t rack = where_.binds_racks(asks_) ? host.rack : 0;
     for (size_t i = 0; i < choices.size() && failures_ < kMostFailures; ++i) {
       share.gpu_choice = choices[i];
-      if (!share.host->could_fit(asks_.of(share))) continue;
-      shares_.push_back(share);
-      if (allowance_.looks != nullptr) *allowance_.looks += shares_.size();
-      if (allowance_.covers(shares_) && cost_of(share)) {
-        Selection found = extend(next);
+      const Tried::value_type like(host.kind, rack, share.tasks, share.gpu_choice);
+      if (tried->count(like) != 0 || !host.could_fit(asks_.of(share))) continue;
+      if (cost_of(share)) {
+        tried->insert(like);
+        shares_.push_back(share);
+        if (allowance_.looks != nullptr) *allowance_.looks += shares_.size();
+        Selection found = allowance_.covers(shares_) ? extend(next) : Selection();
         if (!found.hosts.empty()) return found;
+        shares_.pop_back();
       }
-      shares_.pop_back();
       ++failures_;
     }
     return {};

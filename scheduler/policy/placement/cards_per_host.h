@@ -1,5 +1,5 @@
 // Chooses the cards of a job host by host, if its limits cover no choice that is the same on all.
-// PURE. Only the selector calls it.
+// PURE.
 #ifndef XCE_SCHEDULER_POLICY_PLACEMENT_CARDS_PER_HOST_H_
 #define XCE_SCHEDULER_POLICY_PLACEMENT_CARDS_PER_HOST_H_
 

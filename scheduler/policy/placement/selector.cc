@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -422,7 +423,11 @@ std::vector<Share> select_fewer(const Demand& asks, const Where& where, int64_t 
   Supply supply{offers, now_ms};
   supply.all_idle = true;
   supply.most_hosts = std::max(count, 1U);
-  return select_hosts(asks, where.with_gpu_choice(asks, hosts.front().gpu_choice), supply).hosts;
+  std::map<const HostSlot*, const GpuChoice*> choices;
+  for (const Share& share : hosts) choices.emplace(share.host, share.gpu_choice);
+  std::vector<Share> fewer = select_hosts(asks, where, supply).hosts;
+  for (Share& share : fewer) share.gpu_choice = choices.at(share.host);
+  return fewer;
 }
 
 }  // namespace xce::sched

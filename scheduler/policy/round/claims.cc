@@ -37,9 +37,9 @@ SomeClaims claims_beside(const RoomClaim& claim, const std::list<RoomClaim>& all
       continue;
     }
     // A job can have several claims, but uses only one.
-    const auto same = std::find_if(beside.begin(), beside.end(), [&other](const RoomClaim* one) {
-      return one->job == other.job;
-    });
+    const auto is_same_job = [&other](const RoomClaim* one) { return one->job == other.job; };
+    const auto same =
+        other.is_further ? std::find_if(beside.begin(), beside.end(), is_same_job) : beside.end();
     if (same == beside.end()) {
       beside.push_back(&other);
     } else if (other.need.exclusive || other.need.cpus > (*same)->need.cpus) {
@@ -91,6 +91,7 @@ void Claims::add(const Candidate& job, const Proposal& way, bool is_firm) {
   claim.until_ms = later(way.start_ms, view_.duration_ms(key));
   claim.ends_ms = later(way.start_ms, held_ms(key.need, view_.duration_ms(key)));
   claim.is_firm = is_firm;
+  claim.is_further = has(job.id);
   claim.queue = key.queue;
   if (!is_firm) claim.due_ms = way.start_ms;
   if (is_firm && job.room_due_ms != 0) claim.due_ms = std::max(job.room_due_ms, now_ms_) + kDelayMs;

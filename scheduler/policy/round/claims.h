@@ -41,6 +41,7 @@ struct RoomClaim {
   int64_t ends_ms = kNever;   // and its grace period
   bool is_firm = true;
   std::vector<JobId> victims;  // on this host, and not yet asked to stop
+  bool is_further = false;     // the job has an earlier claim
   NameId queue = 0;            // in which the job is to start
 };
 

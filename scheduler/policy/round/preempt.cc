@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "scheduler/policy/placement/cards_per_host.h"
 #include "scheduler/policy/round/freed_cards.h"
 #include "scheduler/policy/round/victim_search.h"
 
@@ -74,7 +75,29 @@ std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& wh
     }
     if (suits && holds(job, where, way)) return way;
   }
-  return std::nullopt;
+  way.hosts = with_cards_per_host(job, where, way);
+  if (way.hosts.hosts.empty() || !holds(job, where, way)) return std::nullopt;
+  return way;
+}
+
+Selection RoomMaker::with_cards_per_host(const Candidate& job, const Where& where,
+                                         const Proposal& way) const {
+  const ClassKey& key = *job.key;
+  if (where.allowance() == nullptr || !where.has_gpu_choices(key)) return {};
+  const int64_t until_ms = later(way.start_ms, view_.duration_ms(key));
+  std::map<const HostSlot*, uint32_t> tasks_on;
+  for (const HostSlot* const host : way.hosts.vacated) tasks_on[host] = 0;
+  for (const Share& share : way.hosts.hosts) tasks_on[share.host] = share.tasks;
+  const auto offer = [&](const HostSlot& host, const Demand& asks) -> Offer {
+    const auto own = tasks_on.find(&host);
+    if (own == tasks_on.end()) return {};
+    const uint32_t tasks = asks.shape() != nullptr ? own->second : asks.need.tasks;
+    Room room(host, schedule_.claims(), job.id, way.time_ms, until_ms);
+    for (const JobRecord* const victim : way.victims) room.remove(victim->id);
+    return tasks != 0 && room.fits(asks.of(tasks)) ? Offer{&host, tasks} : Offer();
+  };
+  return select_cards_per_host(key, where.with_allowance(nullptr),
+                               each_host(view_.hosts(), way.time_ms, offer), *where.allowance());
 }
 
 std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& where,

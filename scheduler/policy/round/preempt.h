@@ -53,6 +53,8 @@ class RoomMaker {
   // Whether the schedule lets the job start in this way.
   bool holds(const Candidate& job, const Where& where, const Proposal& way,
              Licenses licenses = Licenses::kFreeNow);
+  // The way's hosts, each with cards of its own that the limits cover. Empty if there are none.
+  Selection with_cards_per_host(const Candidate& job, const Where& where, const Proposal& way) const;
   Failures& failures_of(const Candidate& job);
   size_t offers_left() const;  // for the current job
   std::optional<Proposal> attempt(const Candidate& job, const Where& where, int64_t time_ms,

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "model/codes/order.h"
@@ -28,6 +29,10 @@ constexpr size_t kClassesPerCandidate = 10;
 
 bool has_free_cpus(const View& view) {
   return view.hosts().most_free_cpus() >= std::max<uint32_t>(view.ready().least_cpus(), 1);
+}
+
+bool is_due_earlier(const Candidate& a, const Candidate& b) {
+  return std::tie(a.room_due_ms, a.id) < std::tie(b.room_due_ms, b.id);
 }
 
 // One round's work.
@@ -133,7 +138,7 @@ class Round {
   bool has_voided_promise(const Candidate& started) {
     const bool uses_limit = is_under_limits(view_, *started.key);
     const auto is_void = [&](const Candidate& job) {
-      if (job.id == started.id || (uses_limit && exceeds_limits(job))) return true;
+      if (job.id == started.id || (uses_limit && exceeds_limits(job, *started.key))) return true;
       if (job.claim.account == 0 || !guarantees_.is_within(started.key->account, job.claim.account) ||
           guarantees_.is_booked(job.id)) {
         return false;
@@ -146,14 +151,23 @@ class Round {
     return std::any_of(jobs.begin(), jobs.end(), is_void);
   }
 
-  // Whether they refuse a job with a promise, on any hosts or on the promised ones.
-  bool exceeds_limits(const Candidate& job) {
+  // Whether they refuse a job with a promise on any hosts, or no longer cover its promised GPUs.
+  bool exceeds_limits(const Candidate& job, const ClassKey& started) {
+    if (limit_of(view_, *job.key)) return true;
+    bool shares_gpus = false;
+    view_.each_holder(started, [&](const Holder& holder, const Quota& /*quota*/) {
+      if (started.gpus() == 0 || view_.rules().gres_limits(holder).empty()) return;
+      view_.each_holder(*job.key, [&](const Holder& own, const Quota& /*quota*/) {
+        shares_gpus = shares_gpus || !(own < holder || holder < own);
+      });
+    });
+    if (!shares_gpus) return false;
     const std::vector<KeptPromise>& promises = sweep_.keep(job).promises;
-    return limit_of(view_, *job.key) ||
-           std::any_of(promises.begin(), promises.end(), [&](const KeptPromise& promise) {
-             std::vector<Share> hosts = promise.hosts;
-             return static_cast<bool>(limit_on(view_, *job.key, &hosts));
-           });
+    return std::any_of(promises.begin(), promises.end(), [&](const KeptPromise& promise) {
+      std::vector<Share> hosts = promise.hosts;
+      looks_of_starts_ += hosts.size();
+      return static_cast<bool>(limit_on(view_, *job.key, &hosts));
+    });
   }
 
   bool is_past_candidates() const {
@@ -271,9 +285,7 @@ class Round {
       }
       if (unserved_.size() == before) drop_booking(id);
     }
-    std::stable_sort(unserved_.begin(), unserved_.end(), [](const Candidate& a, const Candidate& b) {
-      return a.room_due_ms < b.room_due_ms;
-    });
+    std::stable_sort(unserved_.begin(), unserved_.end(), is_due_earlier);
   }
 
   bool keeps_bookings() const { return each_ != nullptr || limits_.starts_preemptors; }
@@ -297,19 +309,22 @@ class Round {
     };
     const auto served = std::stable_partition(unserved_.begin(), unserved_.end(), waits);
     if (served == unserved_.end()) return false;
-    const std::vector<Candidate> jobs(served, unserved_.end());
+    std::deque<Candidate> jobs(served, unserved_.end());
     unserved_.erase(served, unserved_.end());
-    for (Candidate job : jobs) {
+    while (!jobs.empty()) {
+      Candidate job = jobs.front();
+      jobs.pop_front();
       job.turn = next.turn;
       const size_t before = result_.dispatches.size();
-      if (before < limits_.max_dispatches) serve_booking(job);
+      if (before < limits_.max_dispatches) serve_booking(job, &jobs);
       if (result_.dispatches.size() != before) begin_again_after_start(job);
       if (claimed_.count(job.id) != 0) sweep_.note_served(job, next);
     }
     return result_.dispatches.size() != starts || view_.rules().has_guarantees();
   }
 
-  void serve_booking(Candidate job) {
+  // A task that gets another task's booking instead returns to `due`, at the place of that booking.
+  void serve_booking(Candidate job, std::deque<Candidate>* due) {
     const auto booking = view_.bookings().find(job.id);
     if (booking == view_.bookings().end() || view_.find(job.id)->place != Place::kReady) return;
     bool all = true;
@@ -341,7 +356,7 @@ class Round {
     view_.find(job.id)->each_key([&](const ClassKey& key) {
       if (key.queue == queue) job.key = &keys_.emplace_back(key);
     });
-    if (result_.dispatches.size() < limits_.max_dispatches) serve_booking(job);
+    due->insert(std::upper_bound(due->begin(), due->end(), job, is_due_earlier), job);
   }
 
   // Whether the job can start there now, without delaying one whose room is due earlier.
