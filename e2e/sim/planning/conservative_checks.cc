@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -25,6 +26,14 @@ int64_t start_of(const Places& own) {
   int64_t start_ms = kNoTime;
   for (const SetAside& place : own) start_ms = std::min(start_ms, place.start_ms);
   return start_ms;
+}
+
+World only_on(const Places& places, World world) {
+  for (const Machine* const host : world.machines) {
+    const auto is_there = [host](const SetAside& one) { return one.share.host == host->name; };
+    world.avoided[host->number] = absl::c_none_of(places, is_there);
+  }
+  return world;
 }
 
 class PlanCheck {
@@ -68,7 +77,7 @@ class PlanCheck {
       findings_.push_back({had_room ? "delays the conservative plan" : "a place has no room", who});
     }
     if (now_.exempts(Exemption::kKeptLimit, may_wait_for_others(job))) return false;
-    if (has_place_before(start_ms, job, id)) {
+    if (has_place_before(start_ms, job, id, own)) {
       findings_.push_back({"a place of the conservative plan is late", who});
     }
     return true;
@@ -118,10 +127,7 @@ class PlanCheck {
     const int64_t start_ms = start_of(own);
     const auto is_own = [&](const SetAside& place) { return place.start_ms == start_ms; };
     const Places first = those_of(own, is_own);
-    for (const Machine* const host : world.machines) {
-      const auto is_there = [host](const SetAside& one) { return one.share.host == host->name; };
-      world.avoided[host->number] = absl::c_none_of(first, is_there);
-    }
+    world = only_on(first, std::move(world));
     for (Tenant& tenant : world.tenants) {
       for (const Places* const some : {&first, &ahead_}) {
         for (const SetAside& place : *some) {
@@ -135,7 +141,10 @@ class PlanCheck {
                 .empty();
   }
 
-  bool has_place_before(int64_t start_ms, const Waiter& job, JobId id) const {
+  bool has_place_before(int64_t start_ms, const Waiter& job, JobId id, const Places& own) const {
+    const bool keeps_hosts =
+        now_.exempts(Exemption::kOutdatedSweep, now_.site.outdates_sweeps && !own.empty());
+    const World world = keeps_hosts ? only_on(own, now_.world) : now_.world;
     Places others = those_of(places_, [](const SetAside& place) { return place.is_firm; });
     absl::c_copy_if(ahead_, std::back_inserter(others),
                     [id](const SetAside& place) { return !place.is_firm && place.job != id; });
@@ -145,7 +154,7 @@ class PlanCheck {
       return now_.rules.covers(now_.world, job, hosts);
     };
     return std::any_of(times.begin(), times.lower_bound(start_ms), [&](int64_t time_ms) {
-      return absl::c_any_of(placements_beside(now_.world.at(time_ms), job, others, Case::kWorst),
+      return absl::c_any_of(placements_beside(world.at(time_ms), job, others, Case::kWorst),
                             is_covered);
     });
   }

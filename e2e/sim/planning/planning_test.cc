@@ -216,6 +216,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86210496, 0},  // the grace period of a start would change the backlog of its sweep
       {86212587, 0},  // the hosts that a pool is starting count for the price of a GPU
       {86212756, 3},  // without backfill, two tasks swap their bookings behind a waiting job
+      {86225204, 3},  // a task gets a booking that is due with that of an earlier job
+      {86225778, 2},  // an outdated sweep keeps the hosts of a conservative place
   });
 }
 
