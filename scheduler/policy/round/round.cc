@@ -151,17 +151,17 @@ class Round {
     return std::any_of(jobs.begin(), jobs.end(), is_void);
   }
 
-  // Whether they refuse a job with a promise on any hosts, or no longer cover its promised GPUs.
+  // Whether they refuse a job with a promise on any hosts, or after that start on the promised ones.
   bool exceeds_limits(const Candidate& job, const ClassKey& started) {
     if (limit_of(view_, *job.key)) return true;
-    bool shares_gpus = false;
-    view_.each_holder(started, [&](const Holder& holder, const Quota& /*quota*/) {
-      if (started.gpus() == 0 || view_.rules().gres_limits(holder).empty()) return;
+    bool shares_a_limit = false;
+    view_.each_holder(started, [&](const Holder& holder, const Quota& quota) {
+      if (!is_limited(view_, holder, quota)) return;
       view_.each_holder(*job.key, [&](const Holder& own, const Quota& /*quota*/) {
-        shares_gpus = shares_gpus || !(own < holder || holder < own);
+        shares_a_limit = shares_a_limit || !(own < holder || holder < own);
       });
     });
-    if (!shares_gpus) return false;
+    if (!shares_a_limit || !may_exceed_limits_on_hosts(view_, *job.key)) return false;
     const std::vector<KeptPromise>& promises = sweep_.keep(job).promises;
     return std::any_of(promises.begin(), promises.end(), [&](const KeptPromise& promise) {
       std::vector<Share> hosts = promise.hosts;
