@@ -370,10 +370,16 @@ void check_kept_guarantees(const Situation& now, const Ranker& ranker,
     const Association& account = *now.rules.accounts_of(large).back();
     for (auto ahead = places.begin(); ahead != kept; ++ahead) {
       const Waiter& small = *ahead->job;
+      // In another of its queues, that job may be the first overdue one.
+      const auto keeps_it_first = [&](const Place& own) {
+        return own.job->job == small.job && now.is_maybe_overdue(small) &&
+               !ranker.is_before_without_guarantees(*kept, own);
+      };
       if (small.job != large.job && small.spec().account == large.spec().account &&
           Rules::guaranteed_resource(small, account) ==
               Rules::guaranteed_resource(large, account) &&
-          ranker.is_before_without_guarantees(*kept, *ahead))
+          ranker.is_before_without_guarantees(*kept, *ahead) &&
+          !now.exempts(Exemption::kGuarantee, absl::c_any_of(places, keeps_it_first)))
         findings->push_back({"later jobs take an overdue job's guarantee",
                              absl::StrCat("job ", small.id, " is before job ", large.id)});
     }

@@ -218,6 +218,11 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86212756, 3},  // without backfill, two tasks swap their bookings behind a waiting job
       {86225204, 3},  // a task gets a booking that is due with that of an earlier job
       {86225778, 2},  // an outdated sweep keeps the hosts of a conservative place
+      {86226665, 3},  // a job uses the guarantee that it keeps in another of its queues
+      {86230115, 4},  // a host is kept for a booking that does not fit yet, although it has room
+      {86230421, 0},  // a start frees the jobs that stayed behind its QOS
+      {86230787, 0},  // an earlier job waits for a limit that is kept for a later one
+      {86231534, 1},  // a start uses up a limit on the GPUs that an exclusive promise blocks
   });
 }
 

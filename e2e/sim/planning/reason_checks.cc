@@ -153,7 +153,8 @@ void LatestStarts::on_settled(const Situation& now, Findings* findings) {
       promised_.try_emplace(job.id, next);
     }
     // A job that waits for a limit or a reservation is skipped, and arrives later like a new one.
-    if (!job.may_be_limited && job.reserved_until_ms == now.world.time_ms)
+    if (!job.may_be_limited && job.reserved_until_ms == now.world.time_ms &&
+        !now.may_be_kept_from(job))
       ahead.emplace(job.id, job.queue->name);
   }
 }

@@ -416,7 +416,9 @@ std::vector<LineEntry> SiteCluster::line() {
 
 std::vector<LineEntry> SiteCluster::in_order_of_turns(std::vector<LineEntry> line) const {
   const sched::Sweep& sweep = view_->sweep();
-  if (sweep.charges.empty() || sweep.news != view_->news()) return line;
+  // With weights, a start also frees the jobs that stayed behind its QOS.
+  const bool is_reordered = !sweep.charges.empty() || site_.order.has_weights();
+  if (!is_reordered || sweep.news != view_->news()) return line;
   std::map<std::pair<JobId, std::string>, size_t> places;
   for (const auto& [job, place] : sweep.places)
     places[{job.first, view_->name(job.second)}] = place;
