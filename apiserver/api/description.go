@@ -26,6 +26,8 @@ type description struct {
 
 func (s *Server) registerDescription(mux *http.ServeMux) {
 	s.description.rendered = map[[2]string][]byte{}
+	// huma leaves out a schema that nothing refers to. Generated clients have a type for this one.
+	s.document.Extensions = map[string]any{"x-selected-job-fields": schemaOf("SelectedJobFields")}
 	for path, format := range map[string]struct {
 		syntax string
 		render func() ([]byte, error)

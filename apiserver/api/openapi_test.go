@@ -198,6 +198,7 @@ func TestTheTypeOfAJobFollowsTheCompatibilitySetting(t *testing.T) {
 	hasUnion := func(path string) bool {
 		w := s.do("GET", path, "")
 		require.Equal(t, 200, w.Code, path)
+		require.Contains(t, w.Body.String(), `"SelectedJobFields":{`, path)
 		return strings.Contains(w.Body.String(), union)
 	}
 	for _, setting := range []string{"0.4", "0.5", "0.4", "0.5"} {
