@@ -1,11 +1,11 @@
 # shellcheck shell=bash
-# shellcheck disable=SC2154  # tools/setup.sh sets root, cache and system_name
+# shellcheck disable=SC2154  # tools/setup.sh sets root, cache, choice and system_name
 # The set-up from conda-forge, for any x86-64 Linux. It needs no root, and writes only to caches.
 
 check_system() { # PURPOSE
   local glibc program
   [[ $1 =~ ^(run|test)$ ]] ||
-    refuse "'$1' needs Debian's packages. With conda-forge's, XCE builds, runs, and runs its default tests."
+    refuse "this command needs Debian's packages. With conda-forge's, XCE builds, runs, and runs its default tests."
   [ "$(uname -sm)" = 'Linux x86_64' ] ||
     refuse "on $(uname -sm), XCE needs Debian 12 or 13. Other systems must be x86-64 Linux."
   glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) || refuse "XCE needs glibc, which $system_name lacks."
@@ -15,8 +15,10 @@ check_system() { # PURPOSE
   for program in awk find flock; do
     command -v "$program" >/dev/null || refuse "XCE needs the system's '$program', which is not on PATH."
   done
+  local cause="on $system_name"
+  [ "$choice" != conda ] || cause="with XCE_SYSTEM=conda"
   command -v micromamba >/dev/null || "$root/tools/portable/toolchain.sh" --exists ||
-    refuse "on $system_name, XCE takes its compilers and libraries from conda-forge, and needs micromamba for that.
+    refuse "$cause, XCE takes its compilers and libraries from conda-forge, and needs micromamba for that.
 It is a single file, and needs no root. Put it on PATH, as described at
 https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html"
 }
