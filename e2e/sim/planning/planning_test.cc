@@ -223,6 +223,9 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86230421, 0},  // a start frees the jobs that stayed behind its QOS
       {86230787, 0},  // an earlier job waits for a limit that is kept for a later one
       {86231534, 1},  // a start uses up a limit on the GPUs that an exclusive promise blocks
+      {86232018, 4},  // a booking would get other cards after a pause
+      {86232405, 0},  // a start takes the guarantee of a job that has a booking
+      {86233310, 3},  // a booting host takes over the part that has lost its host
   });
 }
 

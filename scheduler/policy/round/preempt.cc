@@ -64,6 +64,7 @@ std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& wh
   // A booking does not say which cards were chosen for the job.
   const ClassKey& key = *job.key;
   const int64_t until_ms = later(way.start_ms, view_.duration_ms(key));
+  schedule_.sweep().restore_cards(job, &way.hosts.hosts);
   choose_freed_cards(view_, key, {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
                      &way.hosts.hosts);
   if (holds(job, where, way)) return way;

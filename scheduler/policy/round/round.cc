@@ -749,6 +749,7 @@ class Round {
 
   void start(const Candidate& job, const Selection& hosts) {
     const ClassKey& key = *job.key;
+    const NameId account = key.account;  // the start may remove its class
     std::vector<Alloc> allocs;
     allocs.reserve(hosts.hosts.size());
     for (const Share& share : hosts.hosts)
@@ -765,6 +766,12 @@ class Round {
     walk_.charge(key, allocs);
     view_.start_locally(job.id, std::move(allocs), now_ms_, key.queue);
     result_.dispatches.push_back(*view_.find(job.id)->planned);
+    // The start may have used up the guarantee that protects a booking.
+    for (Candidate& booked : unserved_) {
+      if (booked.claim.account == 0 || !guarantees_.is_within(account, booked.claim.account)) continue;
+      booked.claim = {};
+      walk_.ranking().standing(*booked.key, booked.id, booked.eligible_ms, &booked.claim);
+    }
   }
 
   View& view_;

@@ -279,7 +279,7 @@ void Schedule::claim(const Candidate& job, const Proposal& way) {
   promises_.book_licenses(job);
   kept_quotas_.book(job, use ? *std::move(use) : use_on(view_, *job.key, hosts));
   sweep_.keep(job);
-  sweep_.note_claim(job, way.start_ms);
+  sweep_.note_claim(job, hosts, way.start_ms);
 }
 
 void Schedule::note_turn_of_claimant(JobId id) {
@@ -293,6 +293,7 @@ void Schedule::claim_later(const Candidate& job, const Where& where, const Propo
 }
 
 std::optional<Selection> Schedule::free_substitutes(const Candidate& job, const Where& where,
+                                                    const Booking& booking,
                                                     const Selection& booked) {
   const ClassKey& key = *job.key;
   const int64_t until_ms = later(now_ms_, view_.duration_ms(key));
@@ -303,8 +304,15 @@ std::optional<Selection> Schedule::free_substitutes(const Candidate& job, const 
     return settle_promises() &&
            blocker_on(job, {}, host, need, view_.latest_end_ms(key, now_ms_)) == 0;
   };
-  return with_free_substitutes(view_.hosts(), key, where, booked, is_unreserved, is_unclaimed,
-                               &looks_);
+  std::vector<Share> booting;
+  for (size_t rank = 0; key.parts() != 0 && rank < booking.hosts.size(); ++rank) {
+    const auto& [name, tasks] = booking.hosts[rank];
+    const auto host = view_.hosts().hosts().find(name);
+    if (host == view_.hosts().hosts().end() || host->second.usable()) continue;
+    booting.push_back({&host->second, tasks, key.part_of_rank(rank)});
+  }
+  return with_free_substitutes(view_.hosts(), key, where, booked, std::move(booting), is_unreserved,
+                               is_unclaimed, &looks_);
 }
 
 void Schedule::claim_with_pool(const Candidate& job, const Where& where, const Booking& booking) {
@@ -313,7 +321,7 @@ void Schedule::claim_with_pool(const Candidate& job, const Where& where, const B
   Selection hosts = hosts_of(view_, key, booking, &all);
   bool waits_for_ends = booking.waits_for_ends;
   if (!all && hosts.hosts.size() + starting_hosts_in(view_, booking) == booking.hosts.size()) {
-    if (std::optional<Selection> free = free_substitutes(job, where, hosts)) {
+    if (std::optional<Selection> free = free_substitutes(job, where, booking, hosts)) {
       hosts = *std::move(free);
       waits_for_ends = false;
     }

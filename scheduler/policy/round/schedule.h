@@ -117,7 +117,7 @@ class Schedule {
   Fit fit_anywhere(const Candidate& job, const Where& where, const Source& source);
   Fit fit_beside_kept_parts(const Candidate& job, const Where& where, const Source& source);
   std::optional<Selection> free_substitutes(const Candidate& job, const Where& where,
-                                            const Selection& booked);
+                                            const Booking& booking, const Selection& booked);
   void note_futile_looks(size_t looks);
   void close_for(const Candidate& job, const Where& where);
   Refusal check_licenses(const Candidate& job, const Source& source, int64_t ends_ms);

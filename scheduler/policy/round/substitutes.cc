@@ -30,6 +30,7 @@ bool is_preferred(const HostSlot* a, const HostSlot* b) {
 
 std::optional<Selection> with_free_substitutes(const HostPool& pool, const Demand& asks,
                                                const Where& where, Selection booked,
+                                               std::vector<Share> booting,
                                                const Permits& is_unreserved, const Permits& permits,
                                                size_t* looks) {
   const auto has_room = [&](const HostSlot& host, const Need& need) {
@@ -59,15 +60,31 @@ std::optional<Selection> with_free_substitutes(const HostPool& pool, const Deman
   *looks += pool.hosts().size();
   if (others.size() < busy.size()) return std::nullopt;
   std::stable_sort(others.begin(), others.end(), is_preferred);
-  for (Share* const share : busy) {
+  const auto moves = [&](Share* share) {
     const Need need = asks.of(*share);
     const auto other = std::find_if(others.begin(), others.end(), [&](const HostSlot* host) {
       ++*looks;
       return has_room(*host, need) && can_move(asks, where, *share, *host) && permits(*host, need);
     });
-    if (other == others.end()) return std::nullopt;
+    if (other == others.end()) return false;
     share->host = *other;
     others.erase(other);
+    return true;
+  };
+  for (Share* const share : busy) {
+    if (moves(share)) continue;
+    const Share lost = *share;
+    const auto takes_over = [&](Share own) {
+      if (own.part == lost.part || !own.host->could_fit(asks.of(lost)) ||
+          !can_move(asks, where, lost, *own.host) || !moves(&own)) {
+        return false;
+      }
+      *share = own;
+      return true;
+    };
+    const auto host = std::find_if(booting.begin(), booting.end(), takes_over);
+    if (host == booting.end()) return std::nullopt;
+    booting.erase(host);
   }
   return booked;
 }

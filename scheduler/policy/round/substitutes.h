@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <vector>
 
 #include "scheduler/policy/placement/selector.h"
 
@@ -14,9 +15,11 @@ namespace xce::sched {
 
 // `booked` has the job's usable hosts. Each that lacks room now gives its share to another host of
 // `where` that has room, and that `permits` accepts. Empty if that is needless or impossible. Adds
-// the work to `looks`. Room counts only if `is_unreserved`.
+// the work to `looks`. Room counts only if `is_unreserved`. A `booting` host can take over a part, and
+// leave its own to the substitute.
 std::optional<Selection> with_free_substitutes(const HostPool& pool, const Demand& asks,
                                                const Where& where, Selection booked,
+                                               std::vector<Share> booting,
                                                const Permits& is_unreserved, const Permits& permits,
                                                size_t* looks);
 

@@ -1,5 +1,6 @@
 #include "scheduler/policy/round/sweep_part.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace xce::sched {
@@ -80,9 +81,19 @@ void SweepPart::note_served(const Candidate& job, const Candidate& next) {
 }
 
 std::optional<int64_t> SweepPart::claimed_start_ms(const Candidate& job) const {
-  const auto start = sweep_.claimed_starts_ms.find(key_of(job));
-  if (!is_undisturbed() || start == sweep_.claimed_starts_ms.end()) return std::nullopt;
-  return start->second;
+  const auto claim = sweep_.first_claims.find(key_of(job));
+  if (!is_undisturbed() || claim == sweep_.first_claims.end()) return std::nullopt;
+  return claim->second.start_ms;
+}
+
+void SweepPart::restore_cards(const Candidate& job, std::vector<Share>* hosts) const {
+  const auto claim = sweep_.first_claims.find(key_of(job));
+  if (!is_undisturbed() || claim == sweep_.first_claims.end()) return;
+  const std::vector<Share>& first = claim->second.hosts;
+  const auto is_same = [](const Share& a, const Share& b) {
+    return a.host == b.host && a.tasks == b.tasks;
+  };
+  if (std::equal(first.begin(), first.end(), hosts->begin(), hosts->end(), is_same)) *hosts = first;
 }
 
 std::optional<bool> SweepPart::was_served_before(const Candidate& job,
@@ -153,7 +164,7 @@ void SweepPart::remember_turns() {
   }
   places_before.push_back(sweep_.places.size());
   for (const auto& [job, turn] : served_) sweep_.served.try_emplace(job, places_before[turn]);
-  sweep_.claimed_starts_ms.merge(claimed_starts_ms_);
+  sweep_.first_claims.merge(first_claims_);
   for (const Holder& holder : refusing_) {
     sweep_.refusing_uses.try_emplace(holder, view_.running().of(holder));
   }

@@ -71,12 +71,14 @@ class SweepPart {
   // whether that is before the turn of `next`, or nothing if it has not had the room yet.
   std::optional<bool> was_served_before(const Candidate& job, const Candidate& next) const;
   // The job claims room, and is to start by that time.
-  void note_claim(const Candidate& job, int64_t start_ms) {
-    claimed_starts_ms_.try_emplace(key_of(job), start_ms);
+  void note_claim(const Candidate& job, const std::vector<Share>& hosts, int64_t start_ms) {
+    first_claims_.try_emplace(key_of(job), FirstClaim{hosts, start_ms});
   }
   // That time, if it is from an earlier round and the sweep is undisturbed. The promises that the
   // sweep renews count on it, although later preemptions on those hosts would give another.
   std::optional<int64_t> claimed_start_ms(const Candidate& job) const;
+  // Likewise, gives these shares the cards of that claim, if it was for the same hosts.
+  void restore_cards(const Candidate& job, std::vector<Share>* hosts) const;
   // Some work for the job was not done, so its turn does not count.
   void leave_open(const Candidate& job) { open_.insert(key_of(job)); }
 
@@ -125,7 +127,7 @@ class SweepPart {
   std::vector<std::pair<JobInQueue, Sweep::Outcome>> turns_;
   std::map<JobInQueue, KeptClaims> kept_;
   std::map<JobInQueue, size_t> served_;  // after this number of turns_
-  std::map<JobInQueue, int64_t> claimed_starts_ms_;
+  std::map<JobInQueue, FirstClaim> first_claims_;
   std::set<JobInQueue> open_;
   std::set<Holder> refusing_;
   bool is_paused_ = false, restarts_ = false, has_left_out_work_ = false;

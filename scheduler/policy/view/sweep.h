@@ -36,6 +36,12 @@ struct KeptPromise {
   int64_t time_ms = 0, start_ms = 0;
 };
 
+// The first claim of a job in a sweep. Likewise.
+struct FirstClaim {
+  std::vector<Share> hosts;
+  int64_t start_ms = 0;
+};
+
 // What is set aside for a job. Later rounds need not search for it.
 struct KeptClaims {
   Booking room;         // from victims; without hosts if it has none
@@ -75,7 +81,7 @@ struct Sweep {
   std::map<JobInQueue, KeptClaims> kept;
   std::map<JobInQueue, size_t> places;  // in the order of their turns, of the jobs not passed
   std::map<JobInQueue, size_t> served;  // the first place after a job has got its booked room
-  std::map<JobInQueue, int64_t> claimed_starts_ms;
+  std::map<JobInQueue, FirstClaim> first_claims;
   std::set<JobId> started;
   std::vector<FreeRoom> refused_room;   // that the passed jobs could not use, by HostSlot::number
   Amounts refused_licenses;             // likewise
