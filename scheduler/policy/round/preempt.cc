@@ -35,7 +35,7 @@ int64_t vacated_ms(const SiteRules& rules, const Proposal& way) {
 }  // namespace
 
 bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& way,
-                      Licenses licenses) {
+                      Purpose purpose) {
   const int64_t until_ms = later(way.start_ms, view_.duration_ms(*job.key));
   const auto select = [&](const Where& allowed, const RoomPermits& permits) {
     const auto has_room = [&](const HostSlot& host, const Need& need) {
@@ -46,7 +46,7 @@ bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& 
     return is_permitted(*job.key, way.hosts, allowed, has_room) ? way.hosts : Selection();
   };
   const Source source{select, way.time_ms, way.start_ms, Source::kNone,
-                      licenses == Licenses::kReleased};
+                      purpose == Purpose::kPromise};
   return !schedule_.fit(job, where, source).refusal &&
          are_freed_cards_covered(view_, *job.key, way.hosts.hosts,
                                  {schedule_.claims(), job.id, way.time_ms, until_ms, way.victims},
@@ -102,7 +102,7 @@ Selection RoomMaker::with_cards_per_host(const Candidate& job, const Where& wher
 }
 
 std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& where,
-                                             int64_t time_ms, Licenses licenses,
+                                             int64_t time_ms, Purpose purpose,
                                              Obstacles* obstacles) {
   Proposal way{{}, {}, time_ms, time_ms};
   const auto search = [&](const Where& allowed, const RoomPermits& permits) {
@@ -126,29 +126,29 @@ std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& wh
   constexpr int kMostSearches = 3;
   for (int i = 0; i < kMostSearches; ++i) {
     Fit fit = schedule_.fit(
-        job, where, {search, time_ms, way.start_ms, Source::kNone, licenses == Licenses::kReleased});
+        job, where, {search, time_ms, way.start_ms, Source::kNone, purpose == Purpose::kPromise});
     obstacles->refusal = fit.refusal.rule;
     if (fit.refusal) break;
     way.hosts = std::move(fit.selection);
     const int64_t assumed_ms = std::exchange(way.start_ms, vacated_ms(view_.rules(), way));
-    if (way.start_ms <= assumed_ms || holds(job, where, way, licenses)) return way;
+    if (way.start_ms <= assumed_ms || holds(job, where, way, purpose)) return way;
   }
   return std::nullopt;
 }
 
 // The first time at which the job could preempt. Jobs that end before then also make room.
 std::optional<Proposal> RoomMaker::propose_later(const Candidate& job, const Where& where,
-                                                   std::set<int64_t> times_ms, Licenses licenses) {
+                                                   std::set<int64_t> times_ms, Purpose purpose) {
   const int64_t last_ms = *times_ms.rbegin();
   for (const auto& [name, host] : view_.hosts().hosts())
     for (const auto& [id, hold] : host.holds)
       if (hold.ends_ms > now_ms_ && hold.ends_ms < last_ms) times_ms.insert(hold.ends_ms);
   const std::vector<int64_t> times(times_ms.begin(), times_ms.end());
   Obstacles ignored;
-  std::optional<Proposal> best = attempt(job, where, last_ms, licenses, &ignored);
+  std::optional<Proposal> best = attempt(job, where, last_ms, purpose, &ignored);
   for (size_t low = 0, high = times.size() - 1; best && low < high && offers_left() != 0;) {
     const size_t middle = low + (high - low) / 2;
-    if (std::optional<Proposal> earlier = attempt(job, where, times[middle], licenses, &ignored)) {
+    if (std::optional<Proposal> earlier = attempt(job, where, times[middle], purpose, &ignored)) {
       best = std::move(earlier);
       high = middle;
     } else {
@@ -161,9 +161,10 @@ std::optional<Proposal> RoomMaker::propose_later(const Candidate& job, const Whe
 std::optional<Proposal> RoomMaker::propose_before(const Candidate& job, const Where& where,
                                                     int64_t before_ms) {
   int64_t last_ms = now_ms_;
-  std::set<int64_t> times_ms;
+  std::set<int64_t> times_ms, unreserved;
   for (const auto& [name, host] : view_.hosts().hosts()) {
     if (!host.usable() || !(job.key->racks.exclusive || where.allows(host))) continue;
+    unreserved.insert(unreserved_ms(host, job.key->need, now_ms_, view_.duration_ms(*job.key)));
     for (const auto& [id, hold] : host.holds) {
       if (hold.ends_ms < before_ms) last_ms = std::max(last_ms, hold.ends_ms);
       if (hold.job == nullptr || rights_.right_of(job, hold.job->key) == PreemptionRights::kNone)
@@ -174,13 +175,14 @@ std::optional<Proposal> RoomMaker::propose_before(const Candidate& job, const Wh
   }
   if (times_ms.empty()) return std::nullopt;
   times_ms.insert(last_ms);
+  times_ms.insert(unreserved.upper_bound(now_ms_), unreserved.lower_bound(std::max(before_ms, now_ms_ + 1)));
   if (job.key->licenses() != nullptr) {
     for (const auto& [id, hold] : view_.hosts().licenses().holds) {
       if (hold.ends_ms > now_ms_ && hold.ends_ms < before_ms) times_ms.insert(hold.ends_ms);
     }
   }
   offers_of_others_ = offers_;
-  return propose_later(job, where, std::move(times_ms), Licenses::kReleased);
+  return propose_later(job, where, std::move(times_ms), Purpose::kPromise);
 }
 
 Failures& RoomMaker::failures_of(const Candidate& job) {
@@ -216,11 +218,11 @@ std::optional<Proposal> RoomMaker::propose(const Candidate& job, const Where& wh
   if (failures.covers(key)) return std::nullopt;
   offers_of_others_ = offers_;
   Obstacles obstacles;
-  if (auto way = attempt(job, where, now_ms_, Licenses::kFreeNow, &obstacles)) return way;
+  if (auto way = attempt(job, where, now_ms_, Purpose::kPreemption, &obstacles)) return way;
   const bool lacks_room = obstacles.refusal == Refusal::kHosts;
   *held_back = *held_back || !lacks_room;
   if (!obstacles.protected_until_ms.empty())
-    return propose_later(job, where, std::move(obstacles.protected_until_ms), Licenses::kFreeNow);
+    return propose_later(job, where, std::move(obstacles.protected_until_ms), Purpose::kPreemption);
   // An equal job of another user may be allowed more hosts.
   if (lacks_room && !obstacles.has_refused_host && !where.is_filtered() &&
       where.most_hosts() == 0 && where.allowance() == nullptr)

@@ -47,20 +47,20 @@ class RoomMaker {
     std::set<int64_t> protected_until_ms;  // the ends of the minimum run times of possible victims
   };
 
-  // Whether a way may count on licenses that running jobs release by its time.
-  enum class Licenses : uint8_t { kFreeNow, kReleased };
+  // A promise also counts on the licenses that are released, and the reservations that end, by then.
+  enum class Purpose : uint8_t { kPreemption, kPromise };
 
   // Whether the schedule lets the job start in this way.
   bool holds(const Candidate& job, const Where& where, const Proposal& way,
-             Licenses licenses = Licenses::kFreeNow);
+             Purpose purpose = Purpose::kPreemption);
   // The way's hosts, each with cards of its own that the limits cover. Empty if there are none.
   Selection with_cards_per_host(const Candidate& job, const Where& where, const Proposal& way) const;
   Failures& failures_of(const Candidate& job);
   size_t offers_left() const;  // for the current job
   std::optional<Proposal> attempt(const Candidate& job, const Where& where, int64_t time_ms,
-                                    Licenses licenses, Obstacles* obstacles);
+                                    Purpose purpose, Obstacles* obstacles);
   std::optional<Proposal> propose_later(const Candidate& job, const Where& where,
-                                          std::set<int64_t> times_ms, Licenses licenses);
+                                          std::set<int64_t> times_ms, Purpose purpose);
 
   const View& view_;
   const PreemptionRights& rights_;

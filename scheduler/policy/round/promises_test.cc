@@ -31,6 +31,25 @@ class PromisesTest : public Scenario {
   }
 };
 
+TEST_F(PromisesTest, APromiseCountsOnVictimsAfterAReservation) {
+  s.host("n1", 8);
+  s.host("n2", 8);
+  run({4, 9 * kHour, "low"}, "n1");
+  run({8, 9 * kHour, "low"}, "n2");
+  Reservation reservation;
+  reservation.name = "r";
+  reservation.hosts = {"n2"};
+  reservation.users = {"bob"};
+  reservation.start_ms = s.now_ms + int64_t{kHour} * 1000;
+  reservation.end_ms = s.now_ms + int64_t{3} * kHour * 1000;
+  s.view.put_reservation(reservation);
+  submit({8, 5 * kHour}).spec.nodes = 2;
+  const JobId longer = submit({4, 6 * kHour}).id, shorter = submit({4, 2 * kHour}).id;
+  settle();
+  EXPECT_FALSE(runs(longer));
+  EXPECT_TRUE(runs(shorter));
+}
+
 TEST_F(PromisesTest, ALaterJobTakesTheCardsThatAreNotPromised) {
   s.host("n1", 8, 1000, {{"gpu:a100", 2}, {"gpu:t4", 2}});
   const JobId brief = run({1, kMinute, "default", "", {{"gpu:a100", 1}}});

@@ -62,7 +62,7 @@ Refusal Schedule::check_licenses(const Candidate& job, const Source& source, int
   const bool waits = source.wait != Source::kNone;
   const bool needs_free_ones = !waits && all.fits_now(*licenses);
   if (!waits && !needs_free_ones &&
-      !(source.awaits_licenses && are_released_by(all, *licenses, *source.taken_ms))) {
+      !(source.is_promise && are_released_by(all, *licenses, *source.taken_ms))) {
     return {Refusal::kLicenses};
   }
   if (!settle_promises()) return {Refusal::kHosts};
@@ -80,7 +80,8 @@ bool Schedule::is_reserved(const HostSlot& host, const Need& need, const Source&
                            int64_t until_ms) const {
   if (host.kept.empty()) return false;
   if (!source.taken_ms) return host.excludes_now(need, now_ms_, until_ms);
-  const int64_t from_ms = source.wait == Source::kNone ? now_ms_ : source.start_ms;
+  int64_t from_ms = source.wait == Source::kNone ? now_ms_ : source.start_ms;
+  if (source.is_promise) from_ms = *source.taken_ms;
   return host.excludes_if_idle(need, from_ms, until_ms);
 }
 

@@ -42,7 +42,9 @@ struct Source {
     kEnds,     // for the time limits of running jobs
     kUnknown,  // for jobs without one, so only the limits can be checked
   } wait = kNone;
-  bool awaits_licenses = false;  // with kNone: it counts on those that are released by taken_ms
+  // With kNone: it counts on the licenses that are released, and the reservations that end, by
+  // taken_ms.
+  bool is_promise = false;
 };
 
 class Schedule {
