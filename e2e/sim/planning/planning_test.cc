@@ -226,6 +226,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86232018, 4},  // a booking would get other cards after a pause
       {86232405, 0},  // a start takes the guarantee of a job that has a booking
       {86233310, 3},  // a booting host takes over the part that has lost its host
+      {86232989, 3},  // the host on which room was made fails just as the victim has left
+      {86232966, 3},  // two overdue jobs keep a limit, one within a guarantee and one from it
   });
 }
 

@@ -269,6 +269,7 @@ void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Evic
 }
 
 void PreemptionChecks::on_lost_host(const Situation& now, const std::string& host) {
+  owed_job_ = 0;  // its time is computed again, for the remaining hosts
   for (const JobId id : std::set(preemptors_)) {
     const JobSpec& spec = now.state.job(id)->spec;
     // A wider job may also have counted on free hosts.

@@ -29,6 +29,8 @@ const Use& nothing_runs(const Holder& /*holder*/, Use* scratch) { return *scratc
 
 bool KeptQuotas::has_overdue_job(const Holder& holder, NameId passing_account) const {
   const auto is_overdue = [passing_account](const Kept& one) {
+    // A job within that guarantee may itself have passed the one that asks.
+    if (passing_account != 0 && one.claimed_account == passing_account) return false;
     return one.is_overdue && (one.passing_account == 0 || one.passing_account == passing_account);
   };
   const auto kept = kept_.find(holder);
@@ -82,7 +84,7 @@ void KeptQuotas::add(const Candidate& job, const Limit& limit, NameId passing_ac
   for (const Holder& holder : holders) {
     std::vector<Kept>& kept = kept_[holder];
     kept.erase(std::remove_if(kept.begin(), kept.end(), is_replaced), kept.end());
-    kept.push_back({job.id, job.turn, part, true, passing_account});
+    kept.push_back({job.id, job.turn, part, true, passing_account, job.claim.account});
   }
 }
 

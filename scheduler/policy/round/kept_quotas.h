@@ -48,6 +48,7 @@ class KeptQuotas {
     std::shared_ptr<const JobUse> use;
     bool is_overdue;
     NameId passing_account = 0;
+    NameId claimed_account = 0;  // whose guarantee covers the job
   };
   bool binds(const Kept& kept, const Candidate& job) const;
   bool has_overdue_job(const Holder& holder, NameId passing_account) const;
