@@ -228,6 +228,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86233310, 3},  // a booting host takes over the part that has lost its host
       {86232989, 3},  // the host on which room was made fails just as the victim has left
       {86232966, 3},  // two overdue jobs keep a limit, one within a guarantee and one from it
+      {86242554, 3},  // the only host fails while room is made on it, and returns later
   });
 }
 

@@ -803,7 +803,9 @@ class Round {
 
 bool has_rights(const View& view) { return PreemptionRights(view, Guarantees(view)).any(); }
 
-bool has_work(const View& view, const RoundLimits& limits) {
+// Only a round drops a booking that has lost its hosts or its job.
+bool has_work(View& view, const RoundLimits& limits) {
+  if (!view.bookings().empty()) return true;
   return view.ready().size() != 0 && (has_free_cpus(view) || (limits.preempt && has_rights(view)));
 }
 
