@@ -344,7 +344,9 @@ void SiteCluster::obey_stops() {
   for (auto& [id, run] : runs_) {
     const Job& job = *state_.job(id);
     const int64_t end_ms = now_ms_ + int64_t{job.spec.recovery->grace_s} * 1000;
-    if (job.desired == Desired::kKill && end_ms < run.end_ms) run = {end_ms, JobState::kKilled};
+    // A victim may still finish its work, but a job that has lost a host or a reservation cannot.
+    if (job.desired == Desired::kKill && (end_ms < run.end_ms || job.why != Why::kPreempted))
+      run = {std::min(end_ms, run.end_ms), JobState::kKilled};
   }
 }
 

@@ -186,7 +186,11 @@ void Situation::examine(Waiter* job) const {
   };
   judge(with_pool);
   // The further hosts of a pool would make a rack larger.
-  if (has_pool && job->may_be_limited) judge(world);
+  for (World fewer = with_pool;
+       job->may_be_limited && fewer.machines.size() > world.machines.size();) {
+    fewer.machines.pop_back();
+    judge(fewer);
+  }
   job->is_limited = job->is_limited && !is_covered_with_other_cards(with_pool, rules, *job);
 }
 
