@@ -229,6 +229,9 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86232989, 3},  // the host on which room was made fails just as the victim has left
       {86232966, 3},  // two overdue jobs keep a limit, one within a guarantee and one from it
       {86242554, 3},  // the only host fails while room is made on it, and returns later
+      {86262128, 4},  // a job loses a host just as it reaches its time limit
+      {86262789, 3},  // a limit covers an exclusive rack with only some of a pool's hosts
+      {86263549, 3},  // the start of one booking uses up the guarantee of the next
   });
 }
 

@@ -315,12 +315,26 @@ class Round {
       Candidate job = jobs.front();
       jobs.pop_front();
       job.turn = next.turn;
-      const size_t before = result_.dispatches.size();
-      if (before < limits_.max_dispatches) serve_booking(job, &jobs);
-      if (result_.dispatches.size() != before) begin_again_after_start(job);
+      serve_booking(job, &jobs);
       if (claimed_.count(job.id) != 0) sweep_.note_served(job, next);
+      if (result_.dispatches.size() == starts) continue;
+      // The start can change which job is next, and which bookings are protected from it.
+      const auto returned = unserved_.insert(unserved_.end(), jobs.begin(), jobs.end());
+      std::inplace_merge(unserved_.begin(), returned, unserved_.end(), is_due_earlier);
+      update_claims_of_bookings(job.key->account);
+      begin_again_after_start(job);
+      return true;
     }
-    return result_.dispatches.size() != starts || view_.rules().has_guarantees();
+    return view_.rules().has_guarantees();
+  }
+
+  // A start in this account may have used up the guarantee that protects a booking.
+  void update_claims_of_bookings(NameId account) {
+    for (Candidate& booked : unserved_) {
+      if (booked.claim.account == 0 || !guarantees_.is_within(account, booked.claim.account)) continue;
+      booked.claim = {};
+      walk_.ranking().standing(*booked.key, booked.id, booked.eligible_ms, &booked.claim);
+    }
   }
 
   // A task that gets another task's booking instead returns to `due`, at the place of that booking.
@@ -766,12 +780,7 @@ class Round {
     walk_.charge(key, allocs);
     view_.start_locally(job.id, std::move(allocs), now_ms_, key.queue);
     result_.dispatches.push_back(*view_.find(job.id)->planned);
-    // The start may have used up the guarantee that protects a booking.
-    for (Candidate& booked : unserved_) {
-      if (booked.claim.account == 0 || !guarantees_.is_within(account, booked.claim.account)) continue;
-      booked.claim = {};
-      walk_.ranking().standing(*booked.key, booked.id, booked.eligible_ms, &booked.claim);
-    }
+    update_claims_of_bookings(account);
   }
 
   View& view_;
