@@ -120,6 +120,7 @@ class PlanCheck {
   World after_start() const {
     World after = now_.world;
     after.tenants.push_back(started_);
+    after.tenants.back().end_ms = std::min(started_.end_ms, end_with_reservation_ms(after, started_));
     return after;
   }
 
@@ -136,7 +137,10 @@ class PlanCheck {
         }
       }
     }
-    const auto is_other = [&](const SetAside& place) { return place.job != own.front().job; };
+    // The start ends the job's places in its other queues.
+    const auto is_other = [&](const SetAside& place) {
+      return place.job != own.front().job && place.job != started_.id;
+    };
     return !placements_beside(world.at(start_ms), job, those_of(ahead_, is_other), Case::kBest)
                 .empty();
   }

@@ -75,6 +75,13 @@ const Reservation* named_reservation(const World& world, const Request& request)
   return found == world.reservations.end() ? nullptr : *found;
 }
 
+int64_t end_with_reservation_ms(const World& world, const Request& request) {
+  const Reservation* const named = named_reservation(world, request);
+  if (named == nullptr) return kNoTime;
+  return plus(named->end_ms + shift_of_occurrence_ms(*named, world.time_ms),
+              int64_t{request.spec().recovery->grace_s} * 1000);
+}
+
 bool is_in_named_reservation(const World& world, const Request& request, const std::string& host) {
   if (request.spec().options->reservation.empty()) return true;
   const Reservation* const named = named_reservation(world, request);

@@ -16,6 +16,8 @@ bool covers_host(const Reservation& reservation, const std::string& host);
 bool is_member(const World& world, const Request& request, const Reservation& reservation);
 // Null if the job names none, or it has been deleted.
 const Reservation* named_reservation(const World& world, const Request& request);
+// By when a job that starts now is gone because its reservation ends. kNoTime if it names none.
+int64_t end_with_reservation_ms(const World& world, const Request& request);
 
 // True also if the job names none.
 bool is_in_named_reservation(const World& world, const Request& request, const std::string& host);
