@@ -18,7 +18,7 @@ Where cheapest_hosts(const Demand& asks, const Where& where, const Selection& fo
                      const std::function<Selection(const Where&)>& select) {
   const Shape* const shape = asks.shape();
   const bool takes_all = shape != nullptr && (shape->spread || shape->tasks == 0);
-  const size_t least_hosts = takes_all ? found.hosts.size() : 1;
+  size_t least_hosts = takes_all ? found.hosts.size() : 1;
   Where narrowest = where;
   Selection best = found;
   for (uint32_t rank = highest_price_rank(found); rank > 0; --rank) {
@@ -40,16 +40,21 @@ Where cheapest_hosts(const Demand& asks, const Where& where, const Selection& fo
                                             asks.tasks_in(host.free, host.total, host.idle()) != 0);
         });
         Selection cheaper = select(fewer);
-        if (cheaper.hosts.size() < least_hosts || cheaper.cost > found.cost) return false;
+        // A job that takes all free hosts does so only in the pools that it needs.
+        const size_t least = count == hosts.size() ? 1 : least_hosts;
+        if (cheaper.hosts.size() < least || cheaper.cost > found.cost) return false;
+        least_hosts = std::min(least_hosts, cheaper.hosts.size());
         best = std::move(cheaper);
         narrowest = std::move(fewer);
         return true;
       };
-      if (!can_spare(1)) continue;
-      // The last call that succeeds spares the most.
-      const uint32_t more = largest(static_cast<uint32_t>(hosts.size()) - 1,
-                                    [&](uint32_t count) { return can_spare(1 + count); });
-      for (size_t i = hosts.size() - 1 - more; i < hosts.size(); ++i) kept.erase(hosts[i]);
+      auto spared = static_cast<uint32_t>(hosts.size());
+      if (!takes_all || !can_spare(spared)) {
+        if (!can_spare(1)) continue;
+        // The last call that succeeds spares the most.
+        spared = 1 + largest(spared - 1, [&](uint32_t count) { return can_spare(1 + count); });
+      }
+      for (size_t i = hosts.size() - spared; i < hosts.size(); ++i) kept.erase(hosts[i]);
     }
   }
   return narrowest;
