@@ -232,6 +232,11 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86262128, 4},  // a job loses a host just as it reaches its time limit
       {86262789, 3},  // a limit covers an exclusive rack with only some of a pool's hosts
       {86263549, 3},  // the start of one booking uses up the guarantee of the next
+      {86270264, 4},  // a job ends with its reservation, before the place of an earlier one
+      {86270355, 0},  // a start turns an overdue job's wait for a budget into one for a limit
+      {86271415, 4},  // a range of hosts needs no pool, but waits behind a job that does
+      {86272076, 4},  // a job starts in one queue, and has had a place in another
+      {86272949, 0},  // a fraction waits for its victim beside a free part of a claimed card
   });
 }
 

@@ -38,8 +38,10 @@ bool KeptQuotas::has_overdue_job(const Holder& holder, NameId passing_account) c
 }
 
 // Null if the job could not use it.
-std::shared_ptr<const JobUse> KeptQuotas::part_for(const Candidate& job) {
-  if (const KeptClaims* const kept = sweep_.recall(job, SweepPart::kLooks)) {
+std::shared_ptr<const JobUse> KeptQuotas::part_for(const Candidate& job, bool is_passed) {
+  // A job is judged again when another one passes it, because starts may have filled its limit.
+  const KeptClaims* const kept = sweep_.recall(job, SweepPart::kLooks);
+  if (kept != nullptr && (kept->part_of_limits != nullptr || !is_passed)) {
     return kept->part_of_limits;
   }
   const ClassKey& key = *job.key;
@@ -75,7 +77,8 @@ std::vector<Holder> KeptQuotas::free_holders(const ClassKey& key, int64_t eligib
 void KeptQuotas::add(const Candidate& job, const Limit& limit, NameId passing_account) {
   if (limit && !may_pass(limit)) return;
   const std::vector<Holder> holders = free_holders(*job.key, job.eligible_ms, passing_account);
-  const std::shared_ptr<const JobUse> part = holders.empty() ? nullptr : part_for(job);
+  const std::shared_ptr<const JobUse> part =
+      holders.empty() ? nullptr : part_for(job, passing_account != 0);
   if (part == nullptr) return;
   sweep_.keep(job).part_of_limits = part;
   const auto is_replaced = [&](const Kept& one) {

@@ -54,7 +54,7 @@ class KeptQuotas {
   bool has_overdue_job(const Holder& holder, NameId passing_account) const;
   std::vector<Holder> free_holders(const ClassKey& key, int64_t eligible_ms,
                                    NameId passing_account) const;
-  std::shared_ptr<const JobUse> part_for(const Candidate& job);
+  std::shared_ptr<const JobUse> part_for(const Candidate& job, bool is_passed);
 
   const View& view_;
   const int64_t now_ms_;

@@ -93,14 +93,15 @@ JobId Schedule::blocker_on(const Candidate& job, const Source& source, const Hos
     if (const JobId id = claims_.blocker_of_rack(rack, ends_ms, job); id != 0) return id;
   }
   if (claims_.on(host).empty()) return 0;
-  // Without a victim, the job must start on free room. A fraction does not wait for another card.
+  // Without a victim, the job must start on free room. A fraction waits for another card only if
+  // that has been booked for it.
   const auto is_leaving_now = [this](const auto& entry) {
     return is_gone_by(entry.second, now_ms_);
   };
   const bool takes_free_room =
       !source.taken_ms || (source.wait == Source::kNone && *source.taken_ms <= now_ms_ &&
                            victims.empty() && host.fits_now(need) &&
-                           (host.total.fraction_ppm_for(need) != 0 ||
+                           ((host.total.fraction_ppm_for(need) != 0 && job.room_due_ms == 0) ||
                             std::none_of(host.holds.begin(), host.holds.end(), is_leaving_now)));
   const Newcomer newcomer{job, source.taken_ms.value_or(now_ms_), ends_ms, takes_free_room,
                           victims};
