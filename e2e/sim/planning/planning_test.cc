@@ -237,6 +237,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86271415, 4},  // a range of hosts needs no pool, but waits behind a job that does
       {86272076, 4},  // a job starts in one queue, and has had a place in another
       {86272949, 0},  // a fraction waits for its victim beside a free part of a claimed card
+      {86273036, 4},  // a job without a promised time cannot use the only free CPU, which is reserved
   });
 }
 

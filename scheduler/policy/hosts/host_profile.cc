@@ -31,6 +31,11 @@ void walk_back(const HostSlot& host, int64_t now_ms, Each each) {
   each(now_ms, free, ends.empty());
 }
 
+bool has_reserved_cpus(const HostSlot& host) {
+  return std::any_of(host.kept.begin(), host.kept.end(),
+                     [](const auto& kept) { return kept->record.cpus != 0; });
+}
+
 }  // namespace
 
 int64_t unreserved_ms(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms) {
@@ -70,7 +75,9 @@ int64_t soonest_on(const HostSlot& host, const Need& need, int64_t now_ms) {
     soonest_ms = time_ms;
     return true;
   });
-  return soonest_ms;
+  if (!has_reserved_cpus(host)) return soonest_ms;
+  const int64_t beside_ms = HostProfile(timed, now_ms).earliest(need, soonest_ms, 1);
+  return beside_ms == kNever ? soonest_ms : beside_ms;
 }
 
 HostProfile::HostProfile(const HostSlot& host, int64_t now_ms) : host_(&host) {
@@ -185,10 +192,7 @@ size_t HostProfile::split(int64_t time_ms) {
 void HostProfile::reserve(const Need& need, int64_t from_ms, int64_t until_ms) {
   const size_t first = split(from_ms);
   steps_[first].is_planned_start = true;
-  const auto counts_cpus = [](const auto& kept) { return kept->record.cpus != 0; };
-  if (std::any_of(host_->kept.begin(), host_->kept.end(), counts_cpus)) {
-    planned_.push_back({need.owner, need.cpus, from_ms, until_ms});
-  }
+  if (has_reserved_cpus(*host_)) planned_.push_back({need.owner, need.cpus, from_ms, until_ms});
   const size_t end = until_ms == kNever ? steps_.size() : split(until_ms);
   const size_t card = steps_[first].free.card_for(need);
   for (size_t i = first; i < end; ++i) {

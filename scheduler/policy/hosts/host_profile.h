@@ -27,7 +27,8 @@ int64_t unreserved_ms(const HostSlot& host, const Need& need, int64_t now_ms, in
 
 // Like HostProfile::earliest() from now, but cheaper for a single question.
 int64_t earliest_on(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms);
-// When it has room if the jobs without a time limit end now. Ignores reservations.
+// When it has room if the jobs without a time limit end now. Reservations count only on a host that
+// has reserved CPUs.
 int64_t soonest_on(const HostSlot& host, const Need& need, int64_t now_ms);
 
 class HostProfile {
