@@ -67,7 +67,7 @@ const GpuChoice* GpuChoices::giving(const std::vector<Gres>& resources) const {
   }
   if (choice.mix.empty()) return nullptr;
   if (choice.mix.size() == 1) choice = {choice.mix[0].first, {}};
-  return &*others_.insert(std::move(choice)).first;
+  return keep(std::move(choice));
 }
 
 std::vector<const GpuChoice*> GpuChoices::of(uint64_t gpus) const {
@@ -80,7 +80,7 @@ std::vector<const GpuChoice*> GpuChoices::of(uint64_t gpus) const {
   std::vector<const GpuChoice*> all;
   all.reserve(types_.size() + mixes.size());
   for (const GpuChoice& type : types_) all.push_back(&type);
-  for (const CardCounts& mix : mixes) all.push_back(&*others_.insert({"", mix}).first);
+  for (const CardCounts& mix : mixes) all.push_back(keep({"", mix}));
   return all;
 }
 

@@ -61,7 +61,7 @@ std::optional<Proposal> RoomMaker::confirm(const Candidate& job, const Where& wh
                                              Proposal way) {
   const std::optional<int64_t> claimed_ms = schedule_.sweep().claimed_start_ms(job);
   way.start_ms = claimed_ms ? std::max(*claimed_ms, way.time_ms) : vacated_ms(view_.rules(), way);
-  // A booking does not say which cards were chosen for the job.
+  // The cards may not have been chosen yet, or may no longer do.
   const ClassKey& key = *job.key;
   const int64_t until_ms = later(way.start_ms, view_.duration_ms(key));
   schedule_.sweep().restore_cards(job, &way.hosts.hosts);

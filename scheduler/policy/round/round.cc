@@ -654,8 +654,8 @@ class Round {
       start(job, way->hosts);
     } else {
       if (!way->victims.empty() && !keeps_bookings()) {
-        Booking& booking = view_.bookings()[job.id] = booking_of(*job.key, way->hosts);
-        booking.due_ms = job.room_due_ms = way->start_ms;
+        view_.bookings()[job.id] = booking_with_victims(*job.key, *way);
+        job.room_due_ms = way->start_ms;
         sweep_.note_served(job, job);
       }
       preemptors_ += preempts ? 1 : 0;

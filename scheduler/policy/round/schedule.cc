@@ -385,8 +385,15 @@ Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking
   Selection hosts;
   for (size_t rank = 0; rank < booking.hosts.size(); ++rank) {
     const auto& [name, tasks] = booking.hosts[rank];
-    if (const HostSlot* const host = usable(name))
-      hosts.hosts.push_back({host, tasks, key.part_of_rank(rank)});
+    const HostSlot* const host = usable(name);
+    if (host == nullptr) continue;
+    Share& share = hosts.hosts.emplace_back(Share{host, tasks, key.part_of_rank(rank)});
+    const auto cards = booking.cards.find(rank);
+    if (cards == booking.cards.end()) continue;
+    const Need need = key.of(share);  // the job may have been changed
+    if (accepts_any_gpu(need) && cards->second.suits(gpus_in(need.gres))) {
+      share.gpu_choice = view.hosts().gpu_choices().keep(cards->second);
+    }
   }
   for (const std::string& name : booking.vacated)
     if (const HostSlot* const host = usable(name)) hosts.vacated.push_back(host);
@@ -408,6 +415,16 @@ Booking booking_of(const ClassKey& key, const Selection& hosts) {
   Booking booking{key.queue};
   for (const Share& share : hosts.hosts) booking.hosts.emplace_back(share.host->name, share.tasks);
   for (const HostSlot* const host : hosts.vacated) booking.vacated.push_back(host->name);
+  return booking;
+}
+
+Booking booking_with_victims(const ClassKey& key, const Proposal& way) {
+  Booking booking = booking_of(key, way.hosts);
+  booking.due_ms = way.start_ms;
+  for (size_t rank = 0; rank < way.hosts.hosts.size(); ++rank) {
+    const GpuChoice* const choice = way.hosts.hosts[rank].gpu_choice;
+    if (choice != nullptr) booking.cards.emplace(rank, *choice);
+  }
   return booking;
 }
 

@@ -169,6 +169,7 @@ Selection hosts_of(const View& view, const ClassKey& key, const Booking& booking
 // The number of the others that a pool is starting.
 size_t starting_hosts_in(const View& view, const Booking& booking);
 Booking booking_of(const ClassKey& key, const Selection& hosts);
+Booking booking_with_victims(const ClassKey& key, const Proposal& way);
 // The numbers of the hosts, including the vacated ones, and `where` narrowed to such numbers.
 std::vector<uint32_t> numbers_of(const Selection& hosts);
 Where only_on(const std::vector<uint32_t>& numbers, const Where& where);

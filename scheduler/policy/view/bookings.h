@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "model/types/types.h"
+#include "scheduler/policy/hosts/gpu_choice.h"
 #include "scheduler/policy/hosts/host_reservation.h"
 
 namespace xce::sched {
@@ -21,6 +22,7 @@ struct Booking {
   std::vector<std::string> vacated;                     // see Selection
   bool waits_for_ends = false;  // of running jobs, so that others may backfill
   int64_t due_ms = 0;           // by which its victims have left; 0: it has none
+  std::map<size_t, GpuChoice> cards;  // by rank, for which its victims were chosen
 
   friend bool operator==(const Booking& a, const Booking& b) {
     return std::tie(a.queue, a.hosts, a.vacated, a.waits_for_ends) ==
