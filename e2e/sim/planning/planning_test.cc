@@ -239,6 +239,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86272949, 0},  // a fraction waits for its victim beside a free part of a claimed card
       {86273036, 4},  // a job without a promised time cannot use the only free CPU, which is reserved
       {86280050, 4},  // a booking that is due first could take the limit of an earlier one
+      {86282732, 0},  // a host becomes free that can replace a booked one which has not started
   });
 }
 

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "model/codes/order.h"
+#include "scheduler/policy/placement/cheapest.h"
 #include "scheduler/policy/round/expedite.h"
 #include "scheduler/policy/round/idle_cluster.h"
 #include "scheduler/policy/round/limit_room.h"
@@ -531,7 +532,10 @@ class Round {
       return view_.pool_hosts().find(share.host->name) != nullptr;
     };
     Fit fit = schedule_.fit_now(job, where.only(is_booked));
-    if (std::any_of(fit.selection.hosts.begin(), fit.selection.hosts.end(), is_of_pool)) return fit;
+    if (highest_price_rank(fit.selection) == 0 &&  // none is still to be started
+        std::any_of(fit.selection.hosts.begin(), fit.selection.hosts.end(), is_of_pool)) {
+      return fit;
+    }
     fit = fit_beside_reservations(job, where.only(is_booked_or_up));
     return fit.refusal ? fit_beside_reservations(job, where) : fit;
   }
