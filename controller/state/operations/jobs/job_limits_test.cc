@@ -170,6 +170,20 @@ TEST_F(JobLimits, DenyOnLimitRefusesAJobThatCouldNeverStart) {
   EXPECT_EQ(refusal(in_queue("gpu", 3, 60)), "job_exceeds_account_limit");
 }
 
+TEST_F(JobLimits, AllMemoryCountsAsThatOfTheSmallestHostForDenyOnLimit) {
+  change("qos normal", [](Policy& of) {
+    of.qos.deny_on_limit = true;
+    of.qos.each_user.max_memory_mb = 3000;
+  });
+  JobSpec all = with([](JobOptions& options) { options.all_memory = true; }, in_queue("gpu"));
+  join_host("large", 4, 16'000);
+  EXPECT_EQ(refusal(all), "job_exceeds_qos_limit");
+  join_host("small", 4, 2000);
+  EXPECT_EQ(refusal(all), "");
+  all.nodes = 2;
+  EXPECT_EQ(refusal(all), "job_exceeds_qos_limit");
+}
+
 TEST_F(JobLimits, LimitsInAQueueReplaceTheUsersOwnAndCountApart) {
   change("account physics", [](Policy& of) { of.association.user_defaults.max_job_cpus = 4; });
   change(kAlice, [](Policy& of) {

@@ -278,7 +278,7 @@ Result settle_account(const Tables& tables, const Identity& who, size_t tasks, J
                                .of(spec, tables.counts_footprints());
   for (const QuotaHolder& holder : holders)
     if (Result r = check_bounded(holder, billed, spec); r.status) return r;
-  return deny_on_limit(policies, holders, queue, spec);
+  return deny_on_limit(tables, holders, queue, spec);
 }
 
 }  // namespace xce::state

@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/numeric/int128.h"
+#include "controller/state/operations/site/possible_hosts.h"
 #include "model/accounting/budget.h"
 #include "model/accounting/quota.h"
 #include "model/codes/job_limits.h"
@@ -15,6 +17,7 @@
 #include "model/fit/parts.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/host_choice.h"
+#include "model/types/host_names.h"
 
 namespace xce::state {
 namespace {
@@ -25,11 +28,28 @@ struct LeastUse {
   std::vector<Gres> gres;
 };
 
-LeastUse least_use_of(const Queue& queue, const JobSpec& spec) {
-  const fit::Totals totals = least_totals_of(spec);
+LeastUse least_use_of(const Queue& queue, const JobSpec& spec, uint64_t host_memory_mb = 0) {
+  fit::Totals totals = least_totals_of(spec);
+  totals.memory_mb =
+      std::max(totals.memory_mb, saturating_multiply(host_memory_mb, std::max(spec.nodes, 1U)));
   const auto weights = BillingWeights::parse(queue.billing_weights).value_or(BillingWeights());
   return {weights.exactly(totals.cpus, totals.memory_mb, std::max(spec.nodes, 1U), totals.gres),
           totals.gres};
+}
+
+// What a job that asks for all memory gets at least on each host. 0 if that is unknown.
+uint64_t least_host_memory_mb(const Tables& tables, const Queue& queue, const JobSpec& spec) {
+  if (!spec.options->all_memory || fit::has_parts(spec) || !tables.counts_footprints()) return 0;
+  const HostNames of_queue = HostNames::parse(queue.hosts).value_or(HostNames());
+  std::optional<uint64_t> least_mb;
+  each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
+    spend_on_search(tables, of_queue.search_work());
+    if (!of_queue.empty() && !of_queue.contains(host.name)) return Look::kUnsuitable;
+    least_mb = std::min(least_mb.value_or(host.memory_mb), host.memory_mb);
+    return Look::kSuitable;
+  });
+  const bool has_seen_all = spend_on_search(tables, 1);
+  return has_seen_all ? least_mb.value_or(0) : 0;
 }
 
 Resources::Kind kind_of_budget(const TimeBudget& budget) {
@@ -140,14 +160,14 @@ Result settle_job_budgets(const std::vector<QuotaHolder>& holders, const Queue& 
   return {};
 }
 
-Result deny_on_limit(const PolicyTable& policies, const std::vector<QuotaHolder>& holders,
+Result deny_on_limit(const Tables& tables, const std::vector<QuotaHolder>& holders,
                      const Queue& queue, const JobSpec& spec) {
   std::vector<const Qos*> all_qos;
   for (const std::string* const name : {&spec.options->qos, &queue.limits_qos})
-    if (const Qos* const qos = name->empty() ? nullptr : policies.qos(*name))
+    if (const Qos* const qos = name->empty() ? nullptr : tables.policies.qos(*name))
       all_qos.push_back(qos);
   if (absl::c_none_of(all_qos, [](const Qos* qos) { return qos->deny_on_limit; })) return {};
-  const LeastUse use = least_use_of(queue, spec);
+  const LeastUse use = least_use_of(queue, spec, least_host_memory_mb(tables, queue, spec));
   for (const QuotaHolder& holder : holders)
     if (Result r = deny_for_holder(holder, use, spec); r.status != 0) return r;
   if (spec.account.empty()) return {};

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controller/state/operations/site/quota_holder.h"
+#include "controller/state/tables/tables.h"
 #include "model/fit/parts.h"
 
 namespace xce::state {
@@ -16,7 +17,7 @@ Result settle_job_budgets(const std::vector<QuotaHolder>& holders, const Queue& 
                           JobSpec& spec);
 
 // Refuses a job that could never start, if its QOS or that of its queue has deny_on_limit.
-Result deny_on_limit(const PolicyTable& policies, const std::vector<QuotaHolder>& holders,
+Result deny_on_limit(const Tables& tables, const std::vector<QuotaHolder>& holders,
                      const Queue& queue, const JobSpec& spec);
 
 // Unlike fit::totals_of(), this includes the job's minimum of CPUs per host.
