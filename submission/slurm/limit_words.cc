@@ -1,6 +1,9 @@
 #include "submission/slurm/limit_words.h"
 
+#include <string_view>
+
 #include "model/codes/coded_status.h"
+#include "model/codes/host_choice.h"
 #include "model/codes/job_limits.h"
 #include "model/codes/oversized.h"
 #include "model/codes/site.h"
@@ -31,6 +34,11 @@ std::string refusing_limit_word(const absl::Status& status) {
                        {code::kQosJobTimeLimit, "QOSMaxWallDurationPerJobLimit"}};
   for (const auto& limit : kPerJobLimits)
     if (refusal.is(limit.refusal)) return limit.word;
+  if (refusal.is(code::kJobBelowMinimum)) {
+    const std::string_view resource = argument_of(refusal, "resource");
+    if (resource == "hosts") return "QOSMinNode";
+    return resource == "CPUs" ? "QOSMinCpuNotSatisfied" : "QOSMinGRES";
+  }
   const char* const word = refusal.is(code::kAccountJobBudget)            ? "AssocMax{job_budget}"
                            : refusal.is(code::kQosJobBudget)              ? "QOSMax{job_budget}"
                            : refusal.is(code::kJobExceedsAccountBudget)   ? "AssocGrp{budget}"

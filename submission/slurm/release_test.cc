@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "model/codes/coded_status.h"
+#include "model/codes/host_choice.h"
 #include "model/codes/oversized.h"
 #include "model/codes/site.h"
 #include "submission/layout/step_layout.h"
@@ -183,6 +184,10 @@ TEST(LimitWords, NameTheLimitAndWhoseItIs) {
   EXPECT_FALSE(is_final_refusal(full));
   EXPECT_EQ(refusing_limit_word(status_of(code::kQosJobTimeLimit("few", "", "", 60, 120))),
             "QOSMaxWallDurationPerJobLimit");
+  EXPECT_EQ(refusing_limit_word(status_of(code::kJobBelowMinimum("big", 6, "CPUs", 4))),
+            "QOSMinCpuNotSatisfied");
+  EXPECT_EQ(refusing_limit_word(status_of(code::kJobBelowMinimum("big", 1, "GPUs", 0))),
+            "QOSMinGRES");
   EXPECT_EQ(refusing_limit_word(absl::ResourceExhaustedError("busy")), "");
 }
 
