@@ -1,6 +1,7 @@
 #include "e2e/sim/planning/rules.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -213,11 +214,13 @@ uint64_t Rules::size_ppm(const World& world, const Request& request, const Place
 
 namespace {
 
-// The sizes of one task, or of one host's share, on each host that could ever have it.
-std::vector<uint64_t> sizes_per_host_ppm(const World& world, const Request& request, Job job) {
+// The sizes of so many tasks, or of one host's share, on each host that could ever have them.
+std::map<std::string, uint64_t> sizes_by_host_ppm(const World& world, const Request& request,
+                                                  Job job, uint32_t tasks) {
   JobOptions options = job.spec.options;
-  options.tasks = options.max_nodes = options.segment = 0;
-  for (Gres& total : options.total_gpus) total.count = 1;
+  options.max_nodes = options.segment = 0;
+  options.tasks = tasks > 1 && options.total_gpus.empty() ? tasks : 0;
+  for (Gres& total : options.total_gpus) total.count = tasks;
   job.spec.options = std::move(options);
   job.spec.nodes = 1;
   std::vector<Reservation> open;
@@ -233,10 +236,44 @@ std::vector<uint64_t> sizes_per_host_ppm(const World& world, const Request& requ
   World idle = world.without_tenants().without_reservations();
   for (const Reservation& reservation : open) idle.reservations.push_back(&reservation);
   const Request part = request_of_part(world, request, job);
-  std::vector<uint64_t> sizes;
-  for (const Placement& placement : placements(idle, part))
-    sizes.push_back(Rules::size_ppm(idle, part, placement));
+  std::map<std::string, uint64_t> sizes;
+  for (const Placement& placement : placements(idle, part)) {
+    if (placement.size() == 1) sizes[placement[0].host] = Rules::size_ppm(idle, part, placement);
+  }
   return sizes;
+}
+
+std::vector<uint64_t> sizes_per_host_ppm(const World& world, const Request& request,
+                                         const Job& job) {
+  std::vector<uint64_t> sizes;
+  for (const auto& [host, ppm] : sizes_by_host_ppm(world, request, job, 1)) sizes.push_back(ppm);
+  return sizes;
+}
+
+// The most that the job's tasks count if they fill as few equal hosts as they can.
+uint64_t packed_size_ppm(const World& world, const Tenant& job) {
+  const uint32_t tasks = dealt_count_of(job.spec());
+  std::map<std::string, std::vector<uint64_t>> sizes;  // of 1, 2, ... tasks
+  for (uint32_t count = 1; count <= tasks; ++count) {
+    for (const auto& [host, ppm] : sizes_by_host_ppm(world, job, *job.job, count))
+      sizes[host].push_back(ppm);
+  }
+  uint64_t most_ppm = sizes.empty() ? UINT64_MAX : 0;
+  for (const auto& [host, ppm] : sizes) {
+    const size_t hosts = std::max<size_t>(job.spec().nodes, (tasks + ppm.size() - 1) / ppm.size());
+    const size_t each = tasks / hosts, larger = tasks % hosts;
+    most_ppm = std::max(most_ppm,
+                        (hosts - larger) * ppm[each - 1] + (larger == 0 ? 0 : larger * ppm[each]));
+  }
+  return most_ppm;
+}
+
+uint64_t running_size_ppm(const World& world, const Tenant& job) {
+  const uint64_t ppm = Rules::size_ppm(world, job, job.placement);
+  const JobOptions& options = job.spec().options;
+  const bool packs = dealt_count_of(job.spec()) >= job.placement.size() && !options.spread &&
+                     !options.exclusive_racks && job.placement.size() > 1;
+  return packs ? std::min(ppm, packed_size_ppm(world, job)) : ppm;
 }
 
 }  // namespace
@@ -273,7 +310,7 @@ uint64_t Rules::used_ppm(const World& world, const Request& like,
   for (const Tenant& tenant : world.tenants)
     if (!tenant.is_leaving && is_in(tenant, account) &&
         guaranteed_resource(tenant, account) == guaranteed_resource(like, account))
-      ppm += size_ppm(world, tenant, tenant.placement);
+      ppm += running_size_ppm(world, tenant);
   return ppm;
 }
 
@@ -309,7 +346,7 @@ bool Rules::is_spared(const World& world, const Tenant& job, const Association& 
     return absl::c_count_if(one.job->attempts->earlier, is_preempted) >= 3 && !one.is_leaving &&
            is_in(one, account) &&
            guaranteed_resource(one, account) == guaranteed_resource(job, account) &&
-           size_ppm(world, one, one.placement) <= guarantee_ppm(one, account);
+           running_size_ppm(world, one) <= guarantee_ppm(one, account);
   };
   return qualifies(job) && absl::c_none_of(world.tenants, [&](const Tenant& other) {
            return other.id < job.id && qualifies(other);
@@ -327,14 +364,14 @@ bool Rules::protects_any(const World& world, const Request& job, uint64_t job_pp
       for (const Tenant* const other : victims)
         if (other != victim && is_in(*other, *account) &&
             guaranteed_resource(*other, *account) == guaranteed_resource(*victim, *account))
-          ppm -= size_ppm(world, *other, other->placement);
+          ppm -= running_size_ppm(world, *other);
       const Association* const claim = claim_of(world, job, job_ppm);
       const std::vector<const Association*>& upwards = accounts_of(job);
       const bool has_lower_claim = absl::c_find(upwards, claim) < absl::c_find(upwards, account);
       const bool takes_their_place =
           is_in(job, *account) &&
           guaranteed_resource(job, *account) == guaranteed_resource(*victim, *account) &&
-          (has_lower_claim || ppm - size_ppm(world, *victim, victim->placement) + job_ppm <=
+          (has_lower_claim || ppm - running_size_ppm(world, *victim) + job_ppm <=
                                   guarantee_ppm(*victim, *account));
       if (ppm <= guarantee_ppm(*victim, *account) && !takes_their_place) return true;
     }
