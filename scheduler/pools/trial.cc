@@ -43,6 +43,9 @@ void Trial::forget(const std::string& name) {
 
 void Trial::run() {
   view_.sweep() = {};  // it was made on other hosts
+  // The jobs are in the same order as in the rest of the real sweep.
+  view_.sweep().charges = real_sweep_.charges;
+  view_.sweep().charged_ms = real_sweep_.charged_ms;
   for (bool more = true; more && !is_full();) {
     options_.round.max_dispatches = options_.max_jobs - placed_.size();
     RoundResult round = run_round(&view_, now_ms_, options_.round);

@@ -240,6 +240,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86273036, 4},  // a job without a promised time cannot use the only free CPU, which is reserved
       {86280050, 4},  // a booking that is due first could take the limit of an earlier one
       {86282732, 0},  // a host becomes free that can replace a booked one which has not started
+      {86283171, 4},  // a total of GPUs is within its guarantee, and starts on unequal hosts
+      {86284428, 4},  // a pool plans after the charges of a paused sweep have changed the order
   });
 }
 
