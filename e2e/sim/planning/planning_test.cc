@@ -242,6 +242,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86282732, 0},  // a host becomes free that can replace a booked one which has not started
       {86283171, 4},  // a total of GPUs is within its guarantee, and starts on unequal hosts
       {86284428, 4},  // a pool plans after the charges of a paused sweep have changed the order
+      {86287017, 3},  // a pool is kept for a job that also needs a reserved host
   });
 }
 
