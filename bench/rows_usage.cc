@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "bench/bench.h"
 #include "bench/year_of_usage.h"
+#include "common/base/json_parse.h"
 #include "common/base/status_macros.h"
 #include "controller/consensus/snapshots/backup_file.h"
 #include "controller/history/store.h"
@@ -64,7 +65,7 @@ absl::Status restart_with_ledger(Cluster* cluster, const state::Ledger& ledger) 
 }
 
 bool report_has_totals(const std::string& text, uint64_t jobs, uint64_t cpu_s) {
-  auto report = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  auto report = try_parse_json<nlohmann::json>(text);
   return report.is_object() && report["total"]["jobs"] == jobs &&
          report["total"]["used_s"]["cpu"] == cpu_s;
 }

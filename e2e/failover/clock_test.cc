@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/json_parse.h"
 #include "e2e/framework/fixture.h"
 #include "e2e/framework/run.h"
 
@@ -122,7 +123,7 @@ class ClockCorrections : public Clocks {
     args.emplace_back("--json");
     const Finished done = xce(std::move(args));
     EXPECT_EQ(done.code, 0) << done.err;
-    return nlohmann::json::parse(done.out, nullptr, false);
+    return try_parse_json<nlohmann::json>(done.out);
   }
   std::string submit(std::vector<std::string> args, const std::string& command) {
     args.insert(args.begin(), {"submit", "--quiet", "--output", "/dev/null"});

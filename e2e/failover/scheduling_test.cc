@@ -12,6 +12,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/base/json_parse.h"
 #include "e2e/framework/fixture.h"
 #include "e2e/framework/run.h"
 
@@ -51,11 +52,11 @@ class Scheduling : public ClusterTest {
     args.insert(args.end(), {"--", "/bin/sh", "-c", command});
     const Finished done = xce(args);
     EXPECT_EQ(done.code, 0) << done.err;
-    const json answer = json::parse(done.out, nullptr, false);
+    const json answer = try_parse_json<json>(done.out);
     return answer.is_discarded() ? 0 : answer.value("id", uint64_t{0});
   }
   json job(uint64_t id) {
-    return json::parse(xce({"job", "--json", absl::StrCat(id)}).out, nullptr, false);
+    return try_parse_json<json>(xce({"job", "--json", absl::StrCat(id)}).out);
   }
   bool reaches(uint64_t id, xce_job_state_t state, int limit_ms = 20000) {
     return wait_until(
@@ -203,7 +204,7 @@ TEST_F(Scheduling, QueuesByCommandLine) {
   EXPECT_EQ(xce({"queue", "modify", "high"}).code, 2) << "nothing to change";
   EXPECT_EQ(xce({"queue", "show", "none"}).code, 3);
   EXPECT_TRUE(absl::StrContains(xce({"queue", "show", "high"}).out, "Queue high\n  Open "));
-  const json shown = json::parse(xce({"queue", "show", "high", "--json"}).out, nullptr, false);
+  const json shown = try_parse_json<json>(xce({"queue", "show", "high", "--json"}).out);
   EXPECT_EQ(shown.value("priority", 0), 5);
   EXPECT_EQ(shown.value("max_time_s", 0), 3600);
 
@@ -242,7 +243,7 @@ TEST_F(Scheduling, QueuesByCommandLine) {
 // wait.
 TEST_F(Scheduling, ReservationsKeepHostsOverAFailover) {
   start_whole(1);
-  const json hosts = json::parse(xce({"hosts", "--json"}).out, nullptr, false);
+  const json hosts = try_parse_json<json>(xce({"hosts", "--json"}).out);
   const std::string host = hosts["hosts"][0].value("name", "");
   expect_ok({"reservation", "create", "exam", "--hosts", host, "--duration", "1h", "--users",
              "somebody-else", "--comment", "the exam"});
@@ -266,7 +267,7 @@ TEST_F(Scheduling, ReservationsKeepHostsOverAFailover) {
       wait_until([&] { return !job(waits_too).value("reason", "").empty(); }, milliseconds(15000)));
   EXPECT_EQ(client_->jobs().at(waits).attempt, 0u);
   EXPECT_EQ(client_->jobs().at(waits_too).attempt, 0u);
-  const json listed = json::parse(xce({"reservation", "list", "--json"}).out, nullptr, false);
+  const json listed = try_parse_json<json>(xce({"reservation", "list", "--json"}).out);
   ASSERT_EQ(listed["reservations"].size(), 1u);
   EXPECT_EQ(listed["reservations"][0].value("comment", ""), "the exam");
   EXPECT_TRUE(absl::StrContains(xce({"reservation", "list"}).out, "somebody-else"));

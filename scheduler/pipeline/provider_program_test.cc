@@ -11,7 +11,10 @@
 #include <csignal>
 #include <fstream>
 #include <nlohmann/json.hpp>
+#include <sstream>
 #include <string>
+
+#include "common/base/json_parse.h"
 
 namespace xce::sched {
 namespace {
@@ -37,6 +40,11 @@ class ProviderProgramTest : public ::testing::Test {
                              [](const ProviderInstance& one) { return "secret of " + one.key; });
     return provider.call(call_, stop_);
   }
+  nlohmann::json last_request() const {
+    std::ostringstream text;
+    text << std::ifstream(dir_ + "/request").rdbuf();
+    return parse_json<nlohmann::json>(text.str());
+  }
 
   const std::string dir_ = ::testing::TempDir();
   ProviderCall call_;
@@ -49,7 +57,7 @@ TEST_F(ProviderProgramTest, PassesTheRequestAndReadsTheAnswer) {
   ASSERT_EQ(answer.instances.size(), 1U) << answer.error;
   EXPECT_EQ(answer.instances[0].state, InstanceState::kRunning);
   EXPECT_EQ(answer.instances[0].id, "start");
-  const nlohmann::json request = nlohmann::json::parse(std::ifstream(dir_ + "/request"));
+  const nlohmann::json request = last_request();
   EXPECT_EQ(request["settings"]["tags"], "a=b \"c\"");
   EXPECT_EQ(request["instances"][0]["credential"], "secret of k1");
   EXPECT_EQ(request["instances"][0]["job"], 7);
@@ -60,7 +68,7 @@ TEST_F(ProviderProgramTest, ReadsARequestForAnotherCall) {
   const ProviderAnswer answer =
       run(R"(cat >request; echo '{"instances":[{"key":"k1","state":"failed","retry":true}]}')");
   EXPECT_TRUE(answer.instances.at(0).retry);
-  EXPECT_EQ(nlohmann::json::parse(std::ifstream(dir_ + "/request"))["failures"], 3);
+  EXPECT_EQ(last_request()["failures"], 3);
 }
 
 TEST_F(ProviderProgramTest, ChildrenEndEvenIfTheSchedulerDiesOrIsPaused) {

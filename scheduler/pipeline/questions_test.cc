@@ -8,6 +8,7 @@
 #include <set>
 #include <thread>
 
+#include "common/base/json_parse.h"
 #include "model/json/json.h"
 #include "scheduler/pipeline/fake_port_testutil.h"
 
@@ -52,7 +53,7 @@ class QuestionsTest : public testing::Test {
       std::this_thread::sleep_for(std::chrono::milliseconds(1));
     return port_.answers().at(before);
   }
-  Json answer(const std::string& command) { return Json::parse(ask(command).data); }
+  Json answer(const std::string& command) { return parse_json<Json>(ask(command).data); }
   ~QuestionsTest() override {
     questions_.stop();
     thread_.join();
@@ -129,7 +130,7 @@ TEST_F(QuestionsTest, ThePlanNamesTheHostsAndTimesOfWaitingJobs) {
   std::vector<PlannedStart> planned;
   estimate_starts(gather_outlook(shared_.view, 1'000'000, {}), {}, &planned);
   plan_.set(planned);
-  EXPECT_EQ(answer("plan")["starts"], Json::parse(R"([
+  EXPECT_EQ(answer("plan")["starts"], parse_json<Json>(R"([
       {"job": 1, "start_ms": 1000000, "end_ms": 1100000, "hosts": ["n1"]},
       {"job": 2, "start_ms": 1100000, "end_ms": 1200000, "hosts": ["n1"]}])"));
 }
@@ -168,7 +169,7 @@ TEST_F(QuestionsTest, SharesComeInPagesThatFitAReply) {
   for (std::string question = "shares";;) {
     const std::string text = ask(question).data;
     EXPECT_LT(text.size(), size_t{1} << 20);
-    const Json page = Json::parse(text);
+    const Json page = parse_json<Json>(text);
     for (const Json& row : page["shares"]) accounts.insert(row["account"].get<std::string>());
     if (page["more"] == false) break;
     question = "shares after " + page["next"].get<std::string>();

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "cli/commands/setup/pool_host.h"
+#include "common/base/json_parse.h"
 #include "common/base/new_file.h"
 #include "model/json/json.h"
 #include "common/net/exchange.h"
@@ -156,7 +157,7 @@ TEST_F(AuthorityTest, ATokenLastsAsRequestedUpToTheLimit) {
     const std::vector<std::string> parts = absl::StrSplit(token, '.');
     std::string text;
     EXPECT_TRUE(absl::WebSafeBase64Unescape(parts.at(1), &text));
-    const Json claims = Json::parse(text);
+    const Json claims = parse_json<Json>(text);
     return claims.at("exp").get<int64_t>() - claims.at("iat").get<int64_t>();
   };
   EXPECT_EQ(lifetime_s(0), 12 * 3600);

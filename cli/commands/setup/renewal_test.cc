@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/enrollment.h"
+#include "common/base/json_parse.h"
 #include "common/net/exchange.h"
 #include "common/net/key_pair.h"
 #include "common/net/records.h"
@@ -205,7 +206,7 @@ TEST_F(RenewalTest, DoesNotSendAListThatTheHostHas) {
 TEST_F(RenewalTest, GivesAWorkerOfRelease03AListThatItCanRead) {
   ASSERT_EQ(join(), absl::OkStatus());
   const auto list_in = [](const std::string& line) {
-    return Json::parse(line).at("revoked").get<std::string>();
+    return parse_json<Json>(line).at("revoked").get<std::string>();
   };
   const net::TlsFiles stolen = net::pki_issue(ca_, {Role::kController, "2"}).value();
   ASSERT_TRUE(net::pki_revoke(ca_, {Role::kController, "2"}).ok());

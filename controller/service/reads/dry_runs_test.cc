@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "common/base/json_parse.h"
 #include "controller/state/testing/attempts_testutil.h"
 #include "model/json/trial_job.h"
 
@@ -48,7 +49,7 @@ TEST_F(DryRuns, TheSchedulerGetsTheJobThatASubmissionCreates) {
     const std::string text = R"({"command": ["true"], )" + fields + "}";
     const Result made = c.run(alice, read_submission(parse_request(text.c_str())));
     ASSERT_EQ(made.status, 0) << fields;
-    Json asked = Json::parse(command.substr(command.find('{')));
+    Json asked = parse_json<Json>(command.substr(command.find('{')));
     EXPECT_EQ(asked["time_limit_s"], 3600) << fields;
     asked.erase(kTrialCompatibility);
     EXPECT_EQ(asked, trial_job_json(c.job(made.job).spec));
@@ -70,7 +71,7 @@ TEST_F(DryRuns, RefusesWhatASubmissionWouldRefuse) {
 TEST_F(DryRuns, AJobThatASubmitFilterMightMakeValidIsNotRefused) {
   has_filter = true;
   ASSERT_EQ(ask(R"("time_limit_s": 3601)").message, "");
-  EXPECT_EQ(Json::parse(command.substr(command.find('{')))["time_limit_s"], 3601);
+  EXPECT_EQ(parse_json<Json>(command.substr(command.find('{')))["time_limit_s"], 3601);
   Viewer viewer;
   viewer.user = "alice";
   viewer.hides_usage = true;
