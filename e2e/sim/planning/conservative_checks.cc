@@ -120,7 +120,8 @@ class PlanCheck {
   World after_start() const {
     World after = now_.world;
     after.tenants.push_back(started_);
-    after.tenants.back().end_ms = std::min(started_.end_ms, end_with_reservation_ms(after, started_));
+    after.tenants.back().end_ms =
+        std::min(started_.end_ms, end_with_reservation_ms(after, started_));
     return after;
   }
 

@@ -51,8 +51,9 @@ using Placement = std::vector<Alloc>;
 
 struct Tenant : Request {
   Placement placement;
-  int64_t end_ms = kNoTime;  // at the latest
-  bool is_leaving = false;   // it has been preempted
+  int64_t end_ms = kNoTime;            // at the latest
+  bool is_leaving = false;             // it has been preempted
+  bool is_late_for_scheduler = false;  // which was started after the job's time limit
 };
 
 // The cluster at some time.

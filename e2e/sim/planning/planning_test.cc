@@ -237,12 +237,14 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86271415, 4},  // a range of hosts needs no pool, but waits behind a job that does
       {86272076, 4},  // a job starts in one queue, and has had a place in another
       {86272949, 0},  // a fraction waits for its victim beside a free part of a claimed card
-      {86273036, 4},  // a job without a promised time cannot use the only free CPU, which is reserved
+      {86273036,
+       4},  // a job without a promised time cannot use the only free CPU, which is reserved
       {86280050, 4},  // a booking that is due first could take the limit of an earlier one
       {86282732, 0},  // a host becomes free that can replace a booked one which has not started
       {86283171, 4},  // a total of GPUs is within its guarantee, and starts on unequal hosts
       {86284428, 4},  // a pool plans after the charges of a paused sweep have changed the order
       {86287017, 3},  // a pool is kept for a job that also needs a reserved host
+      {86287126, 0},  // a new scheduler reserves a whole grace period of a budget
   });
 }
 

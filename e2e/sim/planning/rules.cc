@@ -166,7 +166,8 @@ std::string Rules::broken_limit(const World& world, const Request& request,
     for (const Tenant& tenant : world.tenants) {
       // A job that changes after its time limit may get a new grace period.
       const int64_t overrun_ms = world.time_ms - plus(tenant.job->placed_ms, tenant.limit_ms());
-      const bool may_overrun = slack_s < 0 && tenant.is_leaving && overrun_ms > 0;
+      const bool may_overrun =
+          slack_s < 0 && (tenant.is_leaving || tenant.is_late_for_scheduler) && overrun_ms > 0;
       for (const Scope& other : scopes_of(tenant))
         if (other.name == scope.name)
           all.add(world, tenant, tenant.placement, may_overrun ? overrun_ms : 0);
@@ -371,8 +372,8 @@ bool Rules::protects_any(const World& world, const Request& job, uint64_t job_pp
       const bool takes_their_place =
           is_in(job, *account) &&
           guaranteed_resource(job, *account) == guaranteed_resource(*victim, *account) &&
-          (has_lower_claim || ppm - running_size_ppm(world, *victim) + job_ppm <=
-                                  guarantee_ppm(*victim, *account));
+          (has_lower_claim ||
+           ppm - running_size_ppm(world, *victim) + job_ppm <= guarantee_ppm(*victim, *account));
       if (ppm <= guarantee_ppm(*victim, *account) && !takes_their_place) return true;
     }
   }

@@ -119,6 +119,8 @@ void Situation::read_jobs() {
     Tenant tenant{{job, &state.queues().at(job->spec.queue), id}, job->allocs};
     tenant.end_ms = plus(job->placed_ms, tenant.longest_ms());
     tenant.is_leaving = job->desired == Desired::kKill;
+    tenant.is_late_for_scheduler = plus(job->placed_ms, tenant.limit_ms()) < site.restart_ms &&
+                                   site.restart_ms <= world.time_ms;
     world.tenants.push_back(std::move(tenant));
   }
 }

@@ -45,7 +45,9 @@ class GpuChoices {
   // The choice that gives exactly the GPUs among these resources. Null if one has no type.
   const GpuChoice* giving(const std::vector<Gres>& resources) const;
   // An equal choice that lives as long as this object.
-  const GpuChoice* keep(GpuChoice choice) const { return &*others_.insert(std::move(choice)).first; }
+  const GpuChoice* keep(GpuChoice choice) const {
+    return &*others_.insert(std::move(choice)).first;
+  }
 
  private:
   std::set<CardCounts> hosts_;  // that the cluster has had

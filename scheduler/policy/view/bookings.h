@@ -20,8 +20,8 @@ struct Booking {
   NameId queue = 0;
   std::vector<std::pair<std::string, uint32_t>> hosts;  // in the order of ranks, with their tasks
   std::vector<std::string> vacated;                     // see Selection
-  bool waits_for_ends = false;  // of running jobs, so that others may backfill
-  int64_t due_ms = 0;           // by which its victims have left; 0: it has none
+  bool waits_for_ends = false;        // of running jobs, so that others may backfill
+  int64_t due_ms = 0;                 // by which its victims have left; 0: it has none
   std::map<size_t, GpuChoice> cards;  // by rank, for which its victims were chosen
 
   friend bool operator==(const Booking& a, const Booking& b) {
