@@ -32,6 +32,27 @@ int64_t vacated_ms(const SiteRules& rules, const Proposal& way) {
   return time_ms;
 }
 
+// The first occurrences of the reservations that exclude the job from some of its hosts.
+std::vector<Occurrence> reserved_times(const HostPool& pool, const ClassKey& key,
+                                       const Where& where, int64_t now_ms) {
+  constexpr int kMostOccurrences = 16;  // of each
+  std::set<const HostReservation*> known;
+  std::vector<Occurrence> all;
+  for (const auto& [name, host] : pool.hosts()) {
+    if (host.kept.empty() || !host.usable() || !(key.racks.exclusive || where.allows(host))) {
+      continue;
+    }
+    for (const auto& kept : host.kept) {
+      if (host.admits(*kept, key.need.owner) || !known.insert(kept.get()).second) continue;
+      int64_t time_ms = now_ms;
+      for (int i = 0; i < kMostOccurrences && !kept->times.is_over(time_ms); ++i) {
+        time_ms = all.emplace_back(kept->times.next(time_ms)).end_ms;
+      }
+    }
+  }
+  return all;
+}
+
 }  // namespace
 
 bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& way,
@@ -144,9 +165,24 @@ std::optional<Proposal> RoomMaker::propose_later(const Candidate& job, const Whe
     for (const auto& [id, hold] : host.holds)
       if (hold.ends_ms > now_ms_ && hold.ends_ms < last_ms) times_ms.insert(hold.ends_ms);
   const std::vector<int64_t> times(times_ms.begin(), times_ms.end());
+  // Room only grows with time until the job would reach into a reservation, so each stretch between
+  // such times is searched on its own.
+  std::set<size_t> stretch_ends = {times.size()};
+  for (const Occurrence& reserved : reserved_times(view_.hosts(), *job.key, where, now_ms_)) {
+    const int64_t latest_ms = reserved.start_ms - view_.duration_ms(*job.key);
+    stretch_ends.insert(std::upper_bound(times.begin(), times.end(), latest_ms) - times.begin());
+  }
   Obstacles ignored;
-  std::optional<Proposal> best = attempt(job, where, last_ms, purpose, &ignored);
-  for (size_t low = 0, high = times.size() - 1; best && low < high && offers_left() != 0;) {
+  std::optional<Proposal> best;
+  size_t low = 0, high = 0;
+  for (const size_t end : stretch_ends) {
+    if (end == low || (end != times.size() && offers_left() == 0)) continue;
+    high = end - 1;
+    best = attempt(job, where, times[high], purpose, &ignored);
+    if (best) break;
+    low = end;
+  }
+  while (best && low < high && offers_left() != 0) {
     const size_t middle = low + (high - low) / 2;
     if (std::optional<Proposal> earlier = attempt(job, where, times[middle], purpose, &ignored)) {
       best = std::move(earlier);
@@ -175,6 +211,11 @@ std::optional<Proposal> RoomMaker::propose_before(const Candidate& job, const Wh
   }
   if (times_ms.empty()) return std::nullopt;
   times_ms.insert(last_ms);
+  for (const Occurrence& reserved : reserved_times(view_.hosts(), *job.key, where, now_ms_)) {
+    if (reserved.start_ms < later(last_ms, view_.duration_ms(*job.key))) {
+      unreserved.insert(reserved.end_ms);
+    }
+  }
   times_ms.insert(unreserved.upper_bound(now_ms_), unreserved.lower_bound(std::max(before_ms, now_ms_ + 1)));
   if (job.key->licenses() != nullptr) {
     for (const auto& [id, hold] : view_.hosts().licenses().holds) {

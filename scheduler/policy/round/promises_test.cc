@@ -22,6 +22,16 @@ class PromisesTest : public Scenario {
     reservation.end_ms = s.now_ms + int64_t{30} * kDay * 1000;
     s.view.put_reservation(reservation);
   }
+  void reserve_host(uint32_t from_s, uint32_t until_s, Repetition repeat = Repetition::kNone) {
+    Reservation reservation;
+    reservation.name = "r";
+    reservation.hosts = {"n1"};
+    reservation.users = {"bob"};
+    reservation.start_ms = s.now_ms + int64_t{from_s} * 1000;
+    reservation.end_ms = s.now_ms + int64_t{until_s} * 1000;
+    reservation.repeat = repeat;
+    s.view.put_reservation(reservation);
+  }
   // Whether `waiting` starts when `running` has ended.
   bool starts_after(JobId running, JobId waiting) {
     settle();
@@ -99,6 +109,30 @@ class BackfillModesTest : public PromisesTest, public testing::WithParamInterfac
 };
 INSTANTIATE_TEST_SUITE_P(Promises, BackfillModesTest,
                          testing::Values(Backfill::kShortest, Backfill::kConservative));
+
+TEST_P(BackfillModesTest, APromiseCountsOnVictimsBeforeAReservation) {
+  s.host("n1", 8);
+  reserve_host(48 * kHour, 56 * kHour);
+  run({4, 47 * kHour, "low"});
+  const JobId brief = run({2, kMinute});
+  const JobId first = submit({8, kDay}).id;
+  submit({2, 30 * kHour});
+  EXPECT_TRUE(starts_after(brief, first));
+}
+
+TEST_P(BackfillModesTest, APromiseCountsOnVictimsInALaterGapOfAReservation) {
+  s.host("n1", 8);
+  s.host("n2", 8);
+  run({8, 5 * kDay, "low"}, "n1");
+  run({4, 5 * kDay, "low"}, "n2");
+  run({2, 3 * kHour}, "n2");
+  reserve_host(2 * kHour, 4 * kHour, Repetition::kDaily);
+  submit({8}).spec.nodes = 2;
+  const JobId longer = submit({2, 5 * kHour}).id;
+  settle();
+  EXPECT_FALSE(runs(longer));
+  run({2, 3 * kHour + 30 * kMinute});
+}
 
 TEST_P(BackfillModesTest, APromiseCountsOnPreemption) {
   s.host("n1", 8);
