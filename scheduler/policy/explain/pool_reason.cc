@@ -36,9 +36,9 @@ class TermsJudge {
 };
 
 // How many hosts of the pool could take a share of the job, or of only one part, counted up to
-// `most`. `*in_the_way` receives a reservation that keeps the job off a host that would otherwise suit.
+// `most`. `*reserved` receives the first host that would suit without its reservations.
 size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, const Part* only,
-                      size_t most, const HostReservation** in_the_way, size_t* looks) {
+                      size_t most, std::optional<HostSlot>* reserved, size_t* looks) {
   HostAttrs host = shape_of(pool, "");
   const Amounts total = Amounts::of(host);
   if (key.tasks_in(total, total, true) == 0) return 0;
@@ -63,17 +63,18 @@ size_t suitable_hosts(const View& view, const Pool& pool, const ClassKey& key, c
     if (looks != nullptr) *looks += 1 + of_job.take_work() + of_queue.take_work();
     if (!allowed) continue;
     slot.kept = view.hosts().reservations_of(name);
-    if (const HostReservation* const kept = slot.excludes(key.need, view.now_ms(), until_ms))
-      *in_the_way = kept;
-    else
+    if (slot.excludes(key.need, view.now_ms(), until_ms) == nullptr) {
       ++count;
+    } else if (!*reserved) {
+      reserved->emplace(slot).name = name;
+    }
   }
   return count;
 }
 
 // Whether the job's tasks would fit on as many hosts as it may have, if the pools started theirs.
 bool could_fit_tasks(const View& view, const ClassKey& key, const Where& where,
-                     const HostReservation** in_the_way, size_t* looks) {
+                     std::optional<HostSlot>* reserved, size_t* looks) {
   const Shape* const shape = key.shape();
   if (shape == nullptr || shape->tasks == 0) return true;
   uint32_t hosts_left = where.most_hosts_of(*shape);
@@ -81,7 +82,7 @@ bool could_fit_tasks(const View& view, const ClassKey& key, const Where& where,
   for (const Pool* const pool : view.rules().pools()) {
     const Amounts total = Amounts::of(shape_of(*pool, ""));
     hosts_by_tasks[key.tasks_in(total, total, true)] += suitable_hosts(
-        view, *pool, key, nullptr, std::min(pool->max_hosts, hosts_left), in_the_way, looks);
+        view, *pool, key, nullptr, std::min(pool->max_hosts, hosts_left), reserved, looks);
   }
   if (looks != nullptr) *looks += view.hosts().hosts().size();
   for (const auto& [name, host] : view.hosts().hosts())
@@ -98,10 +99,10 @@ bool could_fit_tasks(const View& view, const ClassKey& key, const Where& where,
 
 // Whether the job, and each of its parts, would have enough hosts if the pools started all theirs.
 bool could_have_enough_hosts(const View& view, const ClassKey& key,
-                             const HostReservation** in_the_way, size_t* looks) {
+                             std::optional<HostSlot>* reserved, size_t* looks) {
   const auto has_enough = [&](const Demand& asks, const Where& where, const Part* only) {
     size_t hosts = 0;
-    const HostReservation* ignored = nullptr;
+    std::optional<HostSlot> ignored;
     for (const Pool* const pool : view.rules().pools())
       hosts += suitable_hosts(view, *pool, key, only, std::min(pool->max_hosts, asks.nodes),
                               &ignored, looks);
@@ -118,7 +119,7 @@ bool could_have_enough_hosts(const View& view, const ClassKey& key,
   for (uint32_t i = 0; i < key.parts(); ++i)
     if (!has_enough(key.part(i), where.of_part(i), &key.terms->parts[i])) return false;
   return has_enough(key, where, nullptr) &&
-         could_fit_tasks(view, key, where.with_most_hosts(0), in_the_way, looks);
+         could_fit_tasks(view, key, where.with_most_hosts(0), reserved, looks);
 }
 
 // Adds to the reason that the hosts give why the pools do not help either.
@@ -142,11 +143,11 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
   const Pool* backing_off = nullptr;
   const Pool* crowded = nullptr;
   const Pool* without_money = nullptr;
-  const HostReservation* in_the_way = nullptr;
+  std::optional<HostSlot> reserved;
   size_t hosts = 0, suitable_there = 0;
   for (const Pool* const pool : view.rules().pools()) {
     const size_t most = std::min(pool->max_hosts, key.nodes);
-    const size_t suitable = suitable_hosts(view, *pool, key, nullptr, most, &in_the_way, looks);
+    const size_t suitable = suitable_hosts(view, *pool, key, nullptr, most, &reserved, looks);
     if (suitable == 0) continue;
     hosts += suitable;
     const uint32_t paid = allowance_to_start(*pool, view.now_ms()).hosts;
@@ -160,9 +161,9 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
     }
   }
   if (hosts == 0 ||
-      (reason.why == Why::kNoHost && !could_have_enough_hosts(view, key, &in_the_way, looks))) {
+      (reason.why == Why::kNoHost && !could_have_enough_hosts(view, key, &reserved, looks))) {
     if (reason.why == Why::kResources) return reason;
-    if (in_the_way != nullptr) return {Why::kReservation, kept_words(*in_the_way, view.now_ms())};
+    if (reserved) return {Why::kReservation, kept_words(view, key, *reserved)};
     return {reason.why, without_pools(view, key, reason.words)};
   }
   if (backing_off != nullptr) {
@@ -187,7 +188,7 @@ Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, s
   if (const Limit limit = limit_for(view, key, on_new_host))
     return {limit.why, limit_reason(view, limit)};
   if (const Where where = view.where(key);
-      where.most_hosts() != 0 && !could_fit_tasks(view, key, where, &in_the_way, looks)) {
+      where.most_hosts() != 0 && !could_fit_tasks(view, key, where, &reserved, looks)) {
     const CodedText words = code::kNoPoolSuits();
     return {Why::kResources, words.with_text(words.text() + " within its limit on hosts")};
   }

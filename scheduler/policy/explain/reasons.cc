@@ -20,6 +20,7 @@
 #include "scheduler/policy/explain/pool_reason.h"
 #include "scheduler/policy/explain/queue_choice.h"
 #include "scheduler/policy/explain/rack_reason.h"
+#include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/hosts/unreserved_cpus.h"
 #include "scheduler/policy/placement/selector.h"
 #include "scheduler/policy/round/idle_cluster.h"
@@ -80,9 +81,10 @@ struct Survey {  // of the usable hosts
   size_t capable_but_away = 0;
   size_t fenced = 0;    // capable hosts without jobs, in a rack that a job has to itself
   size_t reserved = 0;  // capable hosts, free or busy, that are wholly reserved for others
-  const HostReservation* reserved_by = nullptr;
+  const HostSlot* reserved_host = nullptr;  // one of them
   size_t of_queue = 0, usable_of_queue = 0;
   const HostReservation* kept = nullptr;  // what keeps the job off a host that is free
+  const HostSlot* kept_host = nullptr;    // that host
   Amounts largest;                        // totals, each the largest of any usable host
   Amounts largest_free;                   // of capable hosts
   bool needs_card = false, has_card = false;  // for its fraction or its shards
@@ -156,7 +158,7 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
         host.kept.empty() ? nullptr : host.excludes(need, now_ms, until_ms);
     if (kept != nullptr && kept->record.cpus == 0) {
       ++s.reserved;
-      s.reserved_by = kept;
+      s.reserved_host = &host;
     }
     if (tasks == 0) continue;
     if (kept == nullptr) {
@@ -165,7 +167,9 @@ Survey survey(const HostPool& pool, const Demand& asks, const Where& where, int6
     } else if (s.kept == nullptr ||
                kept->times.next(now_ms).end_ms < s.kept->times.next(now_ms).end_ms) {
       if (!useful_tasks) useful_tasks = least_useful_tasks(pool, asks, where);
-      if (could >= *useful_tasks) s.kept = kept;
+      if (could < *useful_tasks) continue;
+      s.kept = kept;
+      s.kept_host = &host;
     }
   }
   return s;
@@ -256,6 +260,27 @@ CodedText limit_words(const View& view, const ClassKey& key, const Limit& limit,
   const int64_t start_ms = in->times.next(now_ms).start_ms;
   return start_ms > now_ms ? code::kWaitingForReservation(name, utc_words(start_ms, now_ms))
                            : code::kJobReservationOver(name);
+}
+
+// The limit may refuse only the hosts or cards that are free. The job then starts as soon as others
+// are.
+Reason limit_on_free_room(const View& view, const ClassKey& key, const Limit& limit,
+                          size_t* looks) {
+  const Reason reason{limit.why, limit_words(view, key, limit, view.now_ms())};
+  if (!may_exceed_limits_on_hosts(view, key) || limit_of(view, key)) return reason;
+  IdleCluster idle;
+  idle.has_reservations = false;
+  if (fit_on(idle, view, key, view.where(key, looks), looks).hosts.hosts.empty()) return reason;
+  return {reason.why, with_remark(reason.words,
+                                  "; it also waits for other hosts or GPUs that its limits cover")};
+}
+
+CodedText reservation_words(const HostReservation& kept, int64_t now_ms) {
+  const Occurrence next = kept.times.next(now_ms);
+  const std::string start = utc_words(next.start_ms, now_ms), end = utc_words(next.end_ms, now_ms);
+  if (kept.maintenance) return code::kHostsReservedForMaintenance(start, end, kept.record.name);
+  if (next.start_ms <= now_ms) return code::kHostsReservedUntil(end, kept.record.name);
+  return code::kHostsReservedFrom(start, kept.record.name);
 }
 
 // Some licences are not free.
@@ -577,11 +602,13 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
     const std::string remark = "; it can preempt other jobs at " + utc_words(refusal.time_ms, now_ms);
     return {Why::kResources, with_remark(busy_hosts(), remark)};
   }
-  if (const Limit limit = busy ? limit_if_idle(view, key, where) : limit_on(view, key, &likely))
+  if (const Limit limit = limit_on(view, key, &likely))
+    return limit_on_free_room(view, key, limit, looks);
+  if (const Limit limit = busy ? limit_if_idle(view, key, where) : Limit())
     return {limit.why, limit_words(view, key, limit, now_ms)};
-  if (busy && s.kept != nullptr) return {Why::kReservation, kept_words(*s.kept, now_ms)};
-  if (s.reserved_by != nullptr && s.capable - s.reserved < key.nodes)
-    return {Why::kReservation, kept_words(*s.reserved_by, now_ms)};
+  if (busy && s.kept != nullptr) return {Why::kReservation, kept_words(view, key, *s.kept_host)};
+  if (s.reserved_host != nullptr && s.capable - s.reserved < key.nodes)
+    return {Why::kReservation, kept_words(view, key, *s.reserved_host)};
   if (busy) {
     const CodedText for_racks = rack_reason(view.hosts(), key, where, now_ms);
     return {Why::kResources, for_racks.empty() ? busy_hosts() : with_obstacles(for_racks, s, key, where)};
@@ -643,8 +670,7 @@ void mention_other_queue(const View& view, const ClassKey& key, size_t* looks, R
 Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& refusal, size_t* looks) {
   switch (refusal.rule) {
     case Refusal::kNone: return {};
-    case Refusal::kLimit:
-      return {refusal.limit.why, limit_words(view, key, refusal.limit, view.now_ms())};
+    case Refusal::kLimit: return limit_on_free_room(view, key, refusal.limit, looks);
     case Refusal::kKeptLimit: return {Why::kPriority, kept_limit_reason(view, refusal)};
     case Refusal::kLicenses:
       return {Why::kLicense, license_words(view.hosts().licenses(), *key.licenses())};
@@ -673,12 +699,14 @@ Reason explain_unreserved_hosts(const View& view, const ClassKey& key) {
   return {Why::kResources, busy_words(survey(view.hosts(), key, where, now_ms, until_ms), key)};
 }
 
-CodedText kept_words(const HostReservation& kept, int64_t now_ms) {
-  const Occurrence next = kept.times.next(now_ms);
-  const std::string start = utc_words(next.start_ms, now_ms), end = utc_words(next.end_ms, now_ms);
-  if (kept.maintenance) return code::kHostsReservedForMaintenance(start, end, kept.record.name);
-  if (next.start_ms <= now_ms) return code::kHostsReservedUntil(end, kept.record.name);
-  return code::kHostsReservedFrom(start, kept.record.name);
+CodedText kept_words(const View& view, const ClassKey& key, const HostSlot& host) {
+  const int64_t now_ms = view.now_ms(), duration_ms = view.duration_ms(key);
+  const CodedText words =
+      reservation_words(*host.excludes(key.need, now_ms, later(now_ms, duration_ms)), now_ms);
+  const int64_t gap_ms = unreserved_ms(host, key.need, now_ms, duration_ms);
+  if (!host.excludes_if_idle(key.need, gap_ms, later(gap_ms, duration_ms))) return words;
+  return with_remark(
+      words, "; the job fits no gap between the repeating reservations of host " + host.name);
 }
 
 std::string utc_words(int64_t time_ms, int64_t now_ms) {

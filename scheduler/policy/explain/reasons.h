@@ -45,8 +45,8 @@ Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& ref
 // For a job that a reservation keeps off free hosts: what it waits for on the others, if they suit
 // it.
 Reason explain_unreserved_hosts(const View& view, const ClassKey& key);
-// Why a job waits although hosts are free: they are reserved for others.
-CodedText kept_words(const HostReservation& kept, int64_t now_ms);
+// Why a job waits although the host is free. A reservation must exclude the job from it.
+CodedText kept_words(const View& view, const ClassKey& key, const HostSlot& host);
 // A time rounded up to a minute: "10:32 UTC", with the date when it is not within a day from now.
 std::string utc_words(int64_t time_ms, int64_t now_ms);
 // Why a held, blocked or refused job waits.

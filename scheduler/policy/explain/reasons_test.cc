@@ -9,12 +9,14 @@
 #include "scheduler/policy/policy_testutil.h"
 #include "scheduler/policy/round/order.h"
 #include "scheduler/policy/round/round.h"
+#include "scheduler/policy/scenario_testutil.h"
 
 namespace xce::sched {
 namespace {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
+using testing::Not;
 
 TEST(Reasons, NoHost) {
   Story s;
@@ -296,6 +298,65 @@ TEST(Reasons, EveryWaitingJobIsToldOne) {
         if (!item.reason.empty()) told.insert(item.job);
     EXPECT_EQ(told.size(), waiting);
   }
+}
+
+class ObstaclesTest : public Scenario {
+ protected:
+  // The lab's only A100 and the only T4 are in use.
+  void expect_limit_and_busy_cards() {
+    account("lab", [](Association& lab) { lab.max_gres = {{"gpu:a100", 1}}; });
+    run({1, kDay, "default", "lab", {{"gpu:a100", 1}}});
+    run({1, kHour, "default", "", {{"gpu:t4", 1}}});
+    const JobId any = submit({1, kHour, "default", "lab", {{"gpu", 1}}}).id;
+    const JobId typed = submit({1, kHour, "default", "lab", {{"gpu:a100", 1}}}).id;
+    settle();
+    const std::string limit =
+        "with this job added, running jobs would exceed the limit of gres/gpu:a100=1 for account "
+        "'lab' (1 requested)";
+    EXPECT_EQ(s.reason(any),
+              limit + "; it also waits for other hosts or GPUs that its limits cover");
+    EXPECT_EQ(s.reason(typed), limit);
+  }
+
+  void reserve_daily(const std::string& name, uint32_t from_s, uint32_t until_s) {
+    Reservation reservation;
+    reservation.name = name;
+    reservation.hosts = {"n1"};
+    reservation.users = {"bob"};
+    reservation.start_ms = s.now_ms + int64_t{from_s} * 1000;
+    reservation.end_ms = s.now_ms + int64_t{until_s} * 1000;
+    reservation.repeat = Repetition::kDaily;
+    s.view.put_reservation(reservation);
+  }
+
+  std::string reason_with_time_limit(uint32_t time_s) {
+    const JobId id = submit({1, time_s}).id;
+    settle();
+    return s.reason(id);
+  }
+};
+
+TEST_F(ObstaclesTest, ALimitOnOneTypeMentionsTheCardsOfOtherHosts) {
+  s.host("n1", 8, 1000, {{"gpu:a100", 2}});
+  s.host("n2", 8, 1000, {{"gpu:t4", 1}});
+  expect_limit_and_busy_cards();
+}
+
+TEST_F(ObstaclesTest, ALimitOnOneTypeMentionsTheOtherCardsOfAHost) {
+  s.host("n1", 8, 1000, {{"gpu:a100", 2}, {"gpu:t4", 1}});
+  expect_limit_and_busy_cards();
+}
+
+TEST_F(ObstaclesTest, SaysThatATimeLimitFitsNoGapBetweenReservations) {
+  const std::string remark = "; the job fits no gap between the repeating reservations of host n1";
+  s.host("n1", 8);
+  reserve_daily("night", 2 * kHour, 10 * kHour);
+  EXPECT_THAT(reason_with_time_limit(16 * kHour), Not(HasSubstr(remark)));
+  EXPECT_THAT(reason_with_time_limit(17 * kHour), HasSubstr(remark));
+  EXPECT_THAT(reason_with_time_limit(0), HasSubstr(remark));
+  reserve_daily("noon", 17 * kHour, 18 * kHour);
+  EXPECT_THAT(reason_with_time_limit(7 * kHour), Not(HasSubstr(remark)));
+  EXPECT_THAT(reason_with_time_limit(9 * kHour), HasSubstr(remark));
 }
 
 }  // namespace
