@@ -205,6 +205,37 @@ TEST_F(JobLimits, LimitsInAQueueReplaceTheUsersOwnAndCountApart) {
   EXPECT_NE(run(alice(), move).status, 0);
 }
 
+TEST_F(JobLimits, PartsDoNotBypassTheUsersLimitsInTheirQueues) {
+  const auto limit = [this](const Quota& own, const std::vector<QueueQuota>& in_queues) {
+    const auto edit = [&](Policy& of) {
+      of.association.quota = own;
+      of.association.queue_limits = in_queues;
+    };
+    EXPECT_EQ(change(kAlice, edit), "");
+  };
+  const JobSpec spec = with([](JobOptions& options) {
+    options.parts.resize(2);
+    options.parts[0].queue = "small";
+    options.parts[1].queue = "gpu";
+  });
+  Quota of_sum, of_waiting, per_job;
+  of_sum.max_gpus = of_waiting.max_submitted = per_job.max_job_cpus = 100;
+  limit({}, {{"gpu", of_sum}});
+  EXPECT_EQ(admitted(spec).queue, "gpu");
+  limit({}, {{"gpu", of_waiting}});
+  EXPECT_EQ(admitted(spec).queue, "gpu");
+  limit(of_sum, {{"small", per_job}});
+  EXPECT_EQ(admitted(spec).queue, "gpu");
+  limit(of_sum, {{"gpu", of_sum}});
+  EXPECT_EQ(refusal(spec), "part_queues_conflict");
+
+  // Each queue checks the limits per job, and queues without an entry count together.
+  limit({}, {{"gpu", per_job}});
+  EXPECT_EQ(admitted(spec).queue, "small");
+  limit(of_sum, {{"default", of_sum}});
+  EXPECT_EQ(admitted(spec).queue, "small");
+}
+
 TEST_F(JobLimits, OnlyAUserHasLimitsPerQueueAndAnOlderClientKeepsThem) {
   const auto in_gpu = [](Policy& of) { of.association.queue_limits.push_back({"gpu", {1}}); };
   EXPECT_EQ(change("account lab", in_gpu), "queue_limits_set_on_account");

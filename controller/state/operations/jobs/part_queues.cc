@@ -6,9 +6,13 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/tables/tables.h"
 #include "model/accounting/budget.h"
+#include "model/accounting/inheritance.h"
+#include "model/accounting/queue_limits.h"
+#include "model/accounting/quota.h"
 #include "model/codes/jobs.h"
 #include "model/codes/parts.h"
 #include "model/fit/part_queues.h"
@@ -52,6 +56,19 @@ const char* bypassed_setting(const Queue& own, const Queue& other, const JobSpec
   return nullptr;
 }
 
+// Whether the user's jobs in `other` count against limits that those in `own` do not count against.
+bool bypasses_user_limits(const PolicyTable& policies, const JobSpec& spec, const std::string& own,
+                          const std::string& other) {
+  const std::string account =
+      spec.account.empty() ? policies.default_account(spec.user) : spec.account.get();
+  const Association* const member = policies.member(account, spec.user);
+  if (member == nullptr || queue_quota(*member, own) == queue_quota(*member, other)) return false;
+  const Quota quota = user_quota(account_chain(policies.all(), account, spec.user), other);
+  const auto is_set = [&quota](QuotaField field) { return quota_limit(quota, field).has_value(); };
+  return absl::c_any_of(kRunningQuotaFields, is_set) || is_set(&Quota::max_pending) ||
+         is_set(&Quota::max_submitted);
+}
+
 // Why the job cannot count in the queue `own`, or nothing. All these queues must exist.
 CodedText conflict_of_queues(const Tables& tables, const JobSpec& spec, const std::string& own,
                              const std::vector<std::string>& all) {
@@ -61,6 +78,8 @@ CodedText conflict_of_queues(const Tables& tables, const JobSpec& spec, const st
     if (const char* const setting =
             bypassed_setting(tables.queues.at(own), tables.queues.at(other), spec))
       return code::kPartQueuesConflict(own, other, setting);
+    if (bypasses_user_limits(tables.policies, spec, own, other))
+      return code::kPartQueuesConflict(own, other, "user's limits");
   }
   return {};
 }
