@@ -10,6 +10,7 @@
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
 #include "frontend/launch/tasks.h"
+#include "frontend/session/caller.h"
 #include "frontend/text/labels.h"
 #include "model/failures/failures.h"
 
@@ -77,6 +78,20 @@ JobSpec copy_of(JobSpec spec, const JobControl& control) {
   options.append = true;  // like a later attempt
   spec.options = std::move(options);
   return spec;
+}
+
+// A user's submission is always their own, so a copy would run the owner's script or environment
+// with the caller's rights. A daemon's certificate names no user, and its copies keep their owner.
+absl::Status check_caller_owns(Session& session, const std::vector<Job>& jobs) {
+  ASSIGN_OR_RETURN(const AccessInfo access, read_access(session));
+  const std::string& caller = access.viewer.user;
+  for (const Job& job : jobs) {
+    if (caller.empty() || job.spec.user == caller) continue;
+    return absl::PermissionDeniedError(absl::StrCat(
+        "cannot resubmit job ", id_of(job), ": it belongs to ", printable(job.spec.user),
+        ", but a copy would run as you; run this as its owner"));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<JobId> resubmit_part(Session& session, const ArchivedPart& part,
@@ -150,6 +165,7 @@ std::string archived_words(const std::vector<Job>& archived) {
 absl::Status resubmit(Session& session, const std::vector<Job>& archived, const JobControl& control,
                       const std::string& key, std::vector<Resubmission>* made,
                       const NewScript* script) {
+  RETURN_IF_ERROR(check_caller_owns(session, archived));
   for (const ArchivedPart& part : archived_parts(archived)) {
     ASSIGN_OR_RETURN(const JobId id, resubmit_part(session, part, control, key, script));
     made->push_back({id, part.text()});

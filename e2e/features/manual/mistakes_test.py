@@ -256,6 +256,16 @@ class MistakesTest(messages_test.ShellTest):
             other = self.submit(f"{options} -- true")
             self.assertIn(message, self.sh(f"xce requeue {other} --script fix.sh", succeeds=False))
 
+    def test_an_administrator_does_not_become_the_owner_of_a_copy(self) -> None:
+        body = json.dumps({"user": "daemon", "hold": True, "script": "#!/bin/sh\n"})
+        headers = '-H "Authorization: Bearer $(xce login)" -H "Content-Type: application/json"'
+        job = json.loads(self.sh(f"curl -sSf {headers} -d '{body}' $API/api/v1/jobs"))["id"]
+        self.sh(f"xce kill {job}")
+        self.assertEqual(self.json_of(f"job {job}")["user"], "daemon")
+        (self.home / "other.sh").write_text("#!/bin/sh\ntrue\n")
+        said = self.sh(f"xce requeue --hold {job} --script other.sh", succeeds=False)
+        self.assertIn("it belongs to daemon", said)
+
     def test_a_task_is_not_refunded_again_with_its_array(self) -> None:
         for first, second in (("", "_2"), ("_2", "")):
             job = self.submit("--wait --array 1-2 -- sleep 2")
