@@ -128,25 +128,34 @@ class Round {
 
   // A start can change what an earlier job may keep.
   void begin_again_after_start(const Candidate& started) {
+    const auto is_affected = [&](const auto& passed) {
+      return passed.first == started.id || loses_claim(passed.second, started);
+    };
     if (!sweep_.is_paused() &&
-        (passed_keepers_.count(started.id) != 0 || has_voided_promise(started)) &&
+        (std::any_of(passed_keepers_.begin(), passed_keepers_.end(), is_affected) ||
+         has_voided_promise(started)) &&
         sweep_.restart()) {
       result_.more = is_stopped_ = true;
     }
+  }
+
+  // Whether the start has used up the guarantee that put the job in its place.
+  bool loses_claim(const Candidate& job, const Candidate& started) {
+    if (job.claim.account == 0 || !guarantees_.is_within(started.key->account, job.claim.account) ||
+        guarantees_.is_booked(job.id)) {
+      return false;
+    }
+    Claim claim;
+    walk_.ranking().standing(*job.key, job.id, job.eligible_ms, &claim);
+    return claim.depth < job.claim.depth;
   }
 
   // Whether the start has cost a job its promise. Another job may then be the first on its hosts.
   bool has_voided_promise(const Candidate& started) {
     const bool uses_limit = is_under_limits(view_, *started.key);
     const auto is_void = [&](const Candidate& job) {
-      if (job.id == started.id || (uses_limit && exceeds_limits(job, *started.key))) return true;
-      if (job.claim.account == 0 || !guarantees_.is_within(started.key->account, job.claim.account) ||
-          guarantees_.is_booked(job.id)) {
-        return false;
-      }
-      Claim claim;
-      walk_.ranking().standing(*job.key, job.id, job.eligible_ms, &claim);
-      return claim.depth < job.claim.depth;
+      return job.id == started.id || (uses_limit && exceeds_limits(job, *started.key)) ||
+             loses_claim(job, started);
     };
     const std::vector<Candidate>& jobs = schedule_.promised_jobs();
     return std::any_of(jobs.begin(), jobs.end(), is_void);
@@ -561,7 +570,10 @@ class Round {
     }
     if (limit.passes_with_time()) sweep_.note_limit(limit.holder);
     if (refusal.rule == Refusal::kKeptLimit) {
-      if (job.claim.account != 0 && passed_keepers_.insert(refusal.job).second) sweep_.keep(job);
+      if (job.claim.account != 0 && passed_keepers_.count(refusal.job) == 0) {
+        passed_keepers_.emplace(refusal.job, job).first->second.key = &keys_.emplace_back(*job.key);
+        sweep_.keep(job);
+      }
       // The keepers of a trial must not depend on whether the sieve has left out such a job.
       const bool is_moot = limits_.starts_preemptors && lacks_free_room(view_.hosts(), *job.key);
       return waits(cls, is_moot ? Refusal{Refusal::kHosts} : refusal);
@@ -805,7 +817,7 @@ class Round {
   std::map<JobId, Refusal> claimed_;  // the jobs that have room in this round
   std::set<NameId> full_queues_;
   // They keep a part of a limit from a job within a guarantee, which keeps its own once they run.
-  std::set<JobId> passed_keepers_;
+  std::map<JobId, Candidate> passed_keepers_;  // with the first such job
   std::set<const HostReservation*> awaited_reservations_;  // whose start a job waits for
   std::map<const ClassKey*, size_t> claims_of_;
   size_t preemptors_ = 0;             // for which it has preempted jobs
