@@ -220,6 +220,15 @@ func TestABodyMayBeginWithAByteOrderMark(t *testing.T) {
 	require.Equal(t, plain.Code, s.do("POST", "/api/v1/jobs", "\ufeff"+body).Code)
 }
 
+func TestTheLastValueOfARepeatedKeyCounts(t *testing.T) {
+	s := newServer(t)
+	w := s.do("POST", "/api/v1/jobs", `{"command": ["x"], "cpus": 1, "cpus": 2, "env": {"A": "1", "A": "2"}}`)
+	require.Equal(t, 201, w.Code, w.Body.String())
+	require.Equal(t, 2.0, s.fake.specs[0]["cpus"])
+	require.Equal(t, []any{"A=2"}, s.fake.specs[0]["env"])
+	require.Equal(t, 400, s.do("POST", "/api/v1/jobs", `{"command": ["x"], "cpus": 1, "cpus": "2"}`).Code)
+}
+
 func TestSelectedFieldsMatchTheDescription(t *testing.T) {
 	s := sampled(t)
 	for path, route := range map[string]string{"/api/v1/jobs/1": "/api/v1/jobs/{id}", "/api/v1/jobs": "/api/v1/jobs", "/api/v1/history": "/api/v1/history"} {

@@ -299,10 +299,11 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, status, state)
 }
 
-// jsonFormat skips the byte order mark that some editors put at the start of a file.
+// jsonFormat skips the byte order mark that some editors put at the start of a file. It accepts a
+// repeated key, as release 0.6 did and huma's own format does not.
 var jsonFormat = huma.Format{
 	Marshal: huma.DefaultJSONFormat.Marshal,
 	Unmarshal: func(data []byte, value any) error {
-		return huma.DefaultJSONFormat.Unmarshal(bytes.TrimPrefix(data, []byte("\ufeff")), value)
+		return json.Unmarshal(bytes.TrimPrefix(data, []byte("\ufeff")), value)
 	},
 }
