@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
-	"slices"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/go-jose/go-jose/v4"
 )
+
+// go-jose's default of 4,096 would lock out the users of a provider with a larger key.
+func init() { jose.MaxRSAModulusBits = 16384 }
 
 // provider is a discovered OpenID provider, with the verifiers of its tokens.
 type provider struct {
@@ -45,7 +47,8 @@ func (p *provider) accessClaim(ctx context.Context, token, subject, name string)
 }
 
 // keySetTransport removes the keys that cannot be parsed from a key set, as RFC 7517 asks in
-// section 5. go-oidc 3.15 would refuse the whole set.
+// section 5. go-oidc would refuse the whole set for a malformed one. The other keys lose their
+// optional "alg", because go-oidc ignores a key with an unknown value there, such as "RSA".
 type keySetTransport struct{}
 
 func (keySetTransport) RoundTrip(request *http.Request) (*http.Response, error) {
@@ -59,10 +62,15 @@ func (keySetTransport) RoundTrip(request *http.Request) (*http.Response, error) 
 	if err := json.NewDecoder(response.Body).Decode(&set); err != nil {
 		return nil, err
 	}
-	set.Keys = slices.DeleteFunc(set.Keys, func(key json.RawMessage) bool {
-		return new(jose.JSONWebKey).UnmarshalJSON(key) != nil
-	})
-	body, err := json.Marshal(set)
+	var usable jose.JSONWebKeySet
+	for _, text := range set.Keys {
+		var key jose.JSONWebKey
+		if key.UnmarshalJSON(text) == nil {
+			key.Algorithm = ""
+			usable.Keys = append(usable.Keys, key)
+		}
+	}
+	body, err := json.Marshal(usable)
 	if err != nil {
 		return nil, err
 	}

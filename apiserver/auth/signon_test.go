@@ -3,6 +3,7 @@ package auth
 import (
 	"crypto/ed25519"
 	"encoding/json"
+	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -20,6 +21,7 @@ const testVerifier = "of the browser"
 
 // mockProvider signs ann on. A test changes its fields before that.
 type mockProvider struct {
+	keyAlg      string // of its own key in the key set
 	otherKeys   []any
 	accessToken jwt.MapClaims
 	accessKey   ed25519.PrivateKey // nil: the provider's own
@@ -44,7 +46,7 @@ func (p mockProvider) serve(t *testing.T) (issuer string) {
 	if p.accessKey == nil {
 		p.accessKey = private
 	}
-	ownKey := map[string]string{"kty": "OKP", "crv": "Ed25519", "x": new(jwt.Token).EncodeSegment(public)}
+	ownKey := map[string]string{"kty": "OKP", "crv": "Ed25519", "alg": p.keyAlg, "x": new(jwt.Token).EncodeSegment(public)}
 	answers = map[string]any{
 		"/.well-known/openid-configuration": map[string]any{"issuer": issuer, "token_endpoint": issuer + "/token",
 			"jwks_uri": issuer + "/keys", "id_token_signing_alg_values_supported": []string{"EdDSA"}},
@@ -93,6 +95,22 @@ func TestAKeyOfAnUnknownTypeIsSkipped(t *testing.T) {
 		map[string]string{"kty": "RSA"},
 	}}.callBack(t, "", "code=c")
 	require.Equal(t, "ann as user", outcome)
+}
+
+func TestAKeyMayNameAnUnknownAlgorithm(t *testing.T) {
+	outcome, _ := mockProvider{keyAlg: "OKP"}.callBack(t, "", "code=c")
+	require.Equal(t, "ann as user", outcome)
+}
+
+func TestAnRSAKeyOf8192BitsIsKept(t *testing.T) {
+	modulus := new(jwt.Token).EncodeSegment([]byte(strings.Repeat("\xff", 8192/8)))
+	issuer := mockProvider{otherKeys: []any{map[string]string{"kty": "RSA", "n": modulus, "e": "AQAB"}}}.serve(t)
+	reply, err := (&http.Client{Transport: keySetTransport{}}).Get(issuer + "/keys")
+	require.NoError(t, err)
+	defer reply.Body.Close()
+	keys, err := io.ReadAll(reply.Body)
+	require.NoError(t, err)
+	require.Contains(t, string(keys), modulus)
 }
 
 func TestGroupsMayComeFromTheUsersSignedAccessToken(t *testing.T) {
