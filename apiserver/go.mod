@@ -2,6 +2,9 @@ module xce.example/apiserver
 
 go 1.27.0
 
+// Beyond Go's limit, a query would seem to have no parameters. MaxHeaderBytes bounds its length.
+godebug urlmaxqueryparams=0
+
 require (
 	github.com/chromedp/cdproto v0.0.0-20260714215040-dc233986426f
 	github.com/chromedp/chromedp v0.16.0

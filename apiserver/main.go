@@ -198,7 +198,7 @@ func backendConfig(settings *config.Config) *backend.Config {
 // newServer makes the HTTP server, and what serves with it: HTTPS when there is a certificate.
 func newServer(settings *config.Config, handler http.Handler, log *zap.Logger) (*http.Server, func(net.Listener) error, error) {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute,
-		MaxHeaderBytes: 64 << 10, ErrorLog: zap.NewStdLog(log.Named("http"))}
+		MaxHeaderBytes: 64 << 10, MaxHeaderValueCount: 64 << 10, ErrorLog: zap.NewStdLog(log.Named("http"))}
 	if settings.HTTPS.Cert == "" {
 		return server, server.Serve, nil
 	}

@@ -10,8 +10,11 @@ import (
 	"encoding/pem"
 	"io"
 	"math/big"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -83,6 +86,24 @@ func pair(t *testing.T, dir string, serial int64) (cert, key string) {
 	require.NoError(t, os.WriteFile(cert, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o644))
 	require.NoError(t, os.WriteFile(key, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), 0o600))
 	return cert, key
+}
+
+func TestOnlyTheSizeOfTheHeadersIsLimited(t *testing.T) {
+	server, _, err := newServer(&config.Config{}, http.NotFoundHandler(), zap.NewNop())
+	require.NoError(t, err)
+	running := httptest.NewUnstartedServer(nil)
+	running.Config = server
+	running.Start()
+	defer running.Close()
+	for headers, status := range map[int]int{1000: 404, 20000: 431} {
+		request, err := http.NewRequest("GET", running.URL, nil)
+		require.NoError(t, err)
+		request.Header["X-A"] = slices.Repeat([]string{"b"}, headers)
+		response, err := running.Client().Do(request)
+		require.NoError(t, err)
+		require.NoError(t, response.Body.Close())
+		require.Equal(t, status, response.StatusCode)
+	}
 }
 
 func TestAnHTTPSCertificateIsRenewedWithoutARestart(t *testing.T) {

@@ -229,6 +229,11 @@ func TestTheLastValueOfARepeatedKeyCounts(t *testing.T) {
 	require.Equal(t, 400, s.do("POST", "/api/v1/jobs", `{"command": ["x"], "cpus": 1, "cpus": "2"}`).Code)
 }
 
+func TestAnUnknownParameterIsRefusedAmongVeryMany(t *testing.T) {
+	w := newServer(t).do("GET", "/api/v1/jobs?colour=red"+strings.Repeat("&", 20000), "")
+	require.Equal(t, 400, w.Code, w.Body.String())
+}
+
 func TestSelectedFieldsMatchTheDescription(t *testing.T) {
 	s := sampled(t)
 	for path, route := range map[string]string{"/api/v1/jobs/1": "/api/v1/jobs/{id}", "/api/v1/jobs": "/api/v1/jobs", "/api/v1/history": "/api/v1/history"} {
