@@ -8,7 +8,7 @@ if [ "$(id -u)" != 0 ]; then
   isolate+=(--map-current-user --keep-caps)
   as_before=(setpriv --inh-caps=-all --ambient-caps=-all)
 fi
-if "${isolate[@]}" ip link set lo up 2>/dev/null; then
+if "${isolate[@]}" sh -ec 'ip link set lo up; exec "$@"' sh "${as_before[@]}" true 2>/dev/null; then
   # Every address is local there, including the one that this machine's name resolves to.
   exec "${isolate[@]}" sh -ec 'ip link set lo up; ip route add local default dev lo; exec "$@"' \
     sh "${as_before[@]}" "$@"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""trim_cache.py FOLDER MAX_BYTES: deletes the least recently used files of Bazel's disk cache.
+"""trim_cache.py FOLDER MAX_BYTES: deletes the least recently used files of Bazel's or Go's cache.
 
-Bazel 4 never evicts, and every change to libxce adds gigabytes of linked programs. Bazel treats a
+Bazel 4 never evicts, and every change to libxce adds gigabytes of linked programs. Both treat a
 missing file as a cache miss, so this is safe while a build runs.
 """
 
@@ -19,9 +19,9 @@ class Entry(NamedTuple):
 
 
 def entries(folder: Path) -> Iterator[Entry]:
-    """The cache's results and their contents. Other files are not Bazel's, or are being written."""
-    for part in ("ac", "cas"):
-        for path in (folder / part).glob("??/*"):
+    """The cache's results and their contents. Other files are not its own, or are being written."""
+    for pattern in ("ac/??/*", "cas/??/*", "??/*-[ad]"):
+        for path in filter(Path.is_file, folder.glob(pattern)):
             with contextlib.suppress(FileNotFoundError):  # Another run has deleted it.
                 status = path.stat()
                 yield Entry(max(status.st_atime, status.st_mtime), status.st_size, path)

@@ -32,6 +32,15 @@ class TrimCacheTest(unittest.TestCase):
         trim(self.folder, 29)
         self.assertEqual(self.left(), ["read", "written"])
 
+    def test_trims_the_build_cache_of_go(self):
+        self.add("00/old-a", read=1, written=1)
+        self.add("00/old-d", read=2, written=2)
+        self.add("01/new-d", read=3, written=3)
+        self.add("02/kept-d/program", read=1, written=1)
+        self.add("README", read=1, written=1)
+        trim(self.folder, 10)
+        self.assertEqual(self.left(), ["README", "new-d", "program"])
+
     def test_leaves_other_files_alone(self):
         self.add("notes/00/mine", read=1, written=1)
         self.add("cas/00/cached", read=2, written=2)
