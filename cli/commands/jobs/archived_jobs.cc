@@ -11,6 +11,7 @@
 #include "common/text/words.h"
 #include "frontend/launch/tasks.h"
 #include "frontend/session/caller.h"
+#include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "model/failures/failures.h"
 
@@ -82,15 +83,19 @@ JobSpec copy_of(JobSpec spec, const JobControl& control) {
 
 // A user's submission is always their own, so a copy would run the owner's script or environment
 // with the caller's rights. A daemon's certificate names no user, and its copies keep their owner.
-absl::Status check_caller_owns(Session& session, const std::vector<Job>& jobs) {
+// Release 0.6 accepts --resubmit for another user's job, so that gets only a warning.
+absl::Status check_caller_owns(Session& session, const std::vector<Job>& jobs, bool only_warns) {
   ASSIGN_OR_RETURN(const AccessInfo access, read_access(session));
   const std::string& caller = access.viewer.user;
-  for (const Job& job : jobs) {
-    if (caller.empty() || job.spec.user == caller) continue;
-    return absl::PermissionDeniedError(absl::StrCat(
-        "cannot resubmit job ", id_of(job), ": it belongs to ", printable(job.spec.user),
-        ", but a copy would run as you; run this as its owner"));
+  const auto other = std::find_if(jobs.begin(), jobs.end(),
+                                  [&](const Job& job) { return job.spec.user != caller; });
+  if (caller.empty() || other == jobs.end()) return absl::OkStatus();
+  const std::string owner =
+      absl::StrCat("job ", id_of(*other), " belongs to ", printable(other->spec.user));
+  if (!only_warns) {
+    return absl::PermissionDeniedError(owner + ", but a copy would run as you; run this as its owner");
   }
+  complain("warning: " + owner + ", but its copy runs as you, with that user's script");
   return absl::OkStatus();
 }
 
@@ -165,7 +170,7 @@ std::string archived_words(const std::vector<Job>& archived) {
 absl::Status resubmit(Session& session, const std::vector<Job>& archived, const JobControl& control,
                       const std::string& key, std::vector<Resubmission>* made,
                       const NewScript* script) {
-  RETURN_IF_ERROR(check_caller_owns(session, archived));
+  RETURN_IF_ERROR(check_caller_owns(session, archived, /*only_warns=*/script == nullptr));
   for (const ArchivedPart& part : archived_parts(archived)) {
     ASSIGN_OR_RETURN(const JobId id, resubmit_part(session, part, control, key, script));
     made->push_back({id, part.text()});

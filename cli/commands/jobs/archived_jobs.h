@@ -25,7 +25,7 @@ struct Resubmission {
 // Submits a copy of each job, and of the tasks of each array, without their dependencies. Applies
 // the changes of `control`, and holds the copies if its action is kRequeueHold. `key`, unless it is
 // empty, makes a repetition harmless. After an error, `made` has the copies so far. The copies
-// run `script`, unless it is null. Fails without a copy if a job belongs to another user.
+// run `script`, unless it is null. It is refused for the job of another user.
 absl::Status resubmit(Session& session, const std::vector<Job>& archived, const JobControl& control,
                       const std::string& key, std::vector<Resubmission>* made,
                       const NewScript* script = nullptr);

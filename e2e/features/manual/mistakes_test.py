@@ -264,7 +264,7 @@ class MistakesTest(messages_test.ShellTest):
         self.assertEqual(self.json_of(f"job {job}")["user"], "daemon")
         (self.home / "other.sh").write_text("#!/bin/sh\ntrue\n")
         said = self.sh(f"xce requeue --hold {job} --script other.sh", succeeds=False)
-        self.assertIn("it belongs to daemon", said)
+        self.assertIn("belongs to daemon", said)
 
     def test_a_task_is_not_refunded_again_with_its_array(self) -> None:
         for first, second in (("", "_2"), ("_2", "")):
