@@ -246,6 +246,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86287017, 3},  // a pool is kept for a job that also needs a reserved host
       {86287126, 0},  // a new scheduler reserves a whole grace period of a budget
       {86288147, 0},  // a start takes the guarantee of a job that waits for a passed one
+      {86291431, 0},  // a limit on hosts would not cover the reserved host either
   });
 }
 

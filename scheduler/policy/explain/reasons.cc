@@ -549,6 +549,18 @@ PartReasons explain_parts(const View& view, const ClassKey& key, const Where& wh
   return found;
 }
 
+// The best free hosts, preferably ones that the job's limits cover.
+std::vector<Share> likely_hosts(const View& view, const ClassKey& key, const Where& where,
+                                const Permits& permits, size_t* looks) {
+  std::vector<Share> likely = select_now(view.hosts(), key, where, view.now_ms(), permits, looks);
+  if (std::vector<Share> best = likely; limit_on(view, key, &best)) {
+    const Where limited = under_limits(view, key, where, looks);
+    best = select_now(view.hosts(), key, limited, view.now_ms(), permits, looks);
+    if (!best.empty()) return best;
+  }
+  return likely;
+}
+
 Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refusal, size_t* looks) {
   const int64_t now_ms = view.now_ms();
   if (looks != nullptr) *looks += view.hosts().hosts().size();
@@ -588,14 +600,8 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
   if (refusal.rule == Refusal::kRoomIsMade)
     return {Why::kResources, with_remark(busy_hosts(), "; other jobs are being stopped for it")};
   std::vector<Share> likely;
-  const Permits is_unreserved = unreserved_between(now_ms, until_ms);
   if (s.free >= key.nodes || shape != nullptr)
-    likely = select_now(view.hosts(), key, where, now_ms, is_unreserved, looks);
-  if (std::vector<Share> best = likely; limit_on(view, key, &best)) {
-    const Where limited = under_limits(view, key, where, looks);
-    best = select_now(view.hosts(), key, limited, now_ms, is_unreserved, looks);
-    if (!best.empty()) likely = std::move(best);
-  }
+    likely = likely_hosts(view, key, where, unreserved_between(now_ms, until_ms), looks);
   const bool busy = likely.empty();
   if (!busy && refusal.job != 0) return {Why::kPriority, code::kWaitingBehindJob(refusal.job)};
   if (busy && refusal.rule == Refusal::kMinRunTime) {
@@ -606,7 +612,16 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
     return limit_on_free_room(view, key, limit, looks);
   if (const Limit limit = busy ? limit_if_idle(view, key, where) : Limit())
     return {limit.why, limit_words(view, key, limit, now_ms)};
-  if (busy && s.kept != nullptr) return {Why::kReservation, kept_words(view, key, *s.kept_host)};
+  if (busy && s.kept != nullptr) {
+    // The reservation is not in the way if the job's limits would not cover its hosts.
+    if (may_exceed_limits_on_hosts(view, key)) {
+      const auto any_host = [](const HostSlot&, const Need&) { return true; };
+      std::vector<Share> reserved = likely_hosts(view, key, where, any_host, looks);
+      if (const Limit limit = limit_on(view, key, &reserved))
+        return limit_on_free_room(view, key, limit, looks);
+    }
+    return {Why::kReservation, kept_words(view, key, *s.kept_host)};
+  }
   if (s.reserved_host != nullptr && s.capable - s.reserved < key.nodes)
     return {Why::kReservation, kept_words(view, key, *s.reserved_host)};
   if (busy) {
