@@ -244,12 +244,11 @@ class DemandFinder {
 
   // The hosts that the job would get if no other job ran, with as few new ones as possible.
   std::vector<Share> hosts_if_idle(const ClassKey& key,
-                                   const std::set<std::string>* among = nullptr,
-                                   bool has_reservations = true) const {
+                                   const std::set<std::string>* among = nullptr) const {
     if (trial_.is_cancelled() || is_held_back(key)) return {};
     IdleCluster idle;
     idle.gives_fewest_hosts = false;
-    idle.has_reservations = has_reservations;
+    idle.has_reservations = among == nullptr;  // a promise may begin at the end of one
     idle.cost_of = [this](const HostSlot& host) -> int64_t {
       const auto offered = offered_.find(host.name);
       if (offered != offered_.end()) return 2 + static_cast<int64_t>(offered->second);
@@ -352,8 +351,7 @@ class DemandFinder {
   // The promise itself depends on the last plan's bookings. So that two plans cannot alternate, it
   // replaces the job's booking only if it has more new hosts, or a further idle one.
   void book_promise(JobId id, const ClassKey& key, const std::set<std::string>& promised) {
-    // The promise may begin at the end of a reservation.
-    const std::vector<Share> hosts = hosts_if_idle(key, &promised, /*has_reservations=*/false);
+    const std::vector<Share> hosts = hosts_if_idle(key, &promised);
     const auto new_and_idle = [this](const Booking& booking) {
       std::pair<size_t, std::set<std::string>> found;
       for (const std::string& name : new_or_idle_hosts(booking)) {

@@ -247,6 +247,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86287126, 0},  // a new scheduler reserves a whole grace period of a budget
       {86288147, 0},  // a start takes the guarantee of a job that waits for a passed one
       {86291431, 0},  // a limit on hosts would not cover the reserved host either
+      {86291853, 3},  // a booking of a reserved host could alternate with none
   });
 }
 
