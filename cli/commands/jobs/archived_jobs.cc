@@ -93,7 +93,8 @@ absl::Status check_caller_owns(Session& session, const std::vector<Job>& jobs, b
   const std::string owner =
       absl::StrCat("job ", id_of(*other), " belongs to ", printable(other->spec.user));
   if (!only_warns) {
-    return absl::PermissionDeniedError(owner + ", but a copy would run as you; run this as its owner");
+    return absl::PermissionDeniedError(owner +
+                                       ", but a copy would run as you; run this as its owner");
   }
   complain("warning: " + owner + ", but its copy runs as you, with that user's script");
   return absl::OkStatus();

@@ -248,6 +248,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86288147, 0},  // a start takes the guarantee of a job that waits for a passed one
       {86291431, 0},  // a limit on hosts would not cover the reserved host either
       {86291853, 3},  // a booking of a reserved host could alternate with none
+      {86294275, 4},  // a job's limits would not cover a reserved host, which is also busy
   });
 }
 

@@ -613,14 +613,10 @@ Reason explain_hosts(const View& view, const ClassKey& key, const Refusal& refus
   if (const Limit limit = busy ? limit_if_idle(view, key, where) : Limit())
     return {limit.why, limit_words(view, key, limit, now_ms)};
   if (busy && s.kept != nullptr) {
-    // The reservation is not in the way if the job's limits would not cover its hosts.
-    if (may_exceed_limits_on_hosts(view, key)) {
-      const auto any_host = [](const HostSlot&, const Need&) { return true; };
-      std::vector<Share> reserved = likely_hosts(view, key, where, any_host, looks);
-      if (const Limit limit = limit_on(view, key, &reserved))
-        return limit_on_free_room(view, key, limit, looks);
-    }
-    return {Why::kReservation, kept_words(view, key, *s.kept_host)};
+    // The reservation is not in the way if the job's limits would not cover its host.
+    std::vector<Share> least = {{s.kept_host, 1}};
+    if (key.parts() != 0 || !limit_on(view, key, &least))
+      return {Why::kReservation, kept_words(view, key, *s.kept_host)};
   }
   if (s.reserved_host != nullptr && s.capable - s.reserved < key.nodes)
     return {Why::kReservation, kept_words(view, key, *s.reserved_host)};
