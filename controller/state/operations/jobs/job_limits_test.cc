@@ -182,6 +182,11 @@ TEST_F(JobLimits, AllMemoryCountsAsThatOfTheSmallestHostForDenyOnLimit) {
   EXPECT_EQ(refusal(all), "");
   all.nodes = 2;
   EXPECT_EQ(refusal(all), "job_exceeds_qos_limit");
+  change("qos normal", [](Policy& of) { of.qos.each_user.max_memory_mb = 0; });
+  EXPECT_EQ(refusal(all), "");
+  change("account physics",
+         [](Policy& of) { of.association.user_defaults.max_job_memory_mb = 3000; });
+  EXPECT_EQ(refusal(all), "account_job_memory_limit");
 }
 
 TEST_F(JobLimits, LimitsInAQueueReplaceTheUsersOwnAndCountApart) {

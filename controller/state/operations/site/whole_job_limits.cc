@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,21 +36,6 @@ LeastUse least_use_of(const Queue& queue, const JobSpec& spec, uint64_t host_mem
   const auto weights = BillingWeights::parse(queue.billing_weights).value_or(BillingWeights());
   return {weights.exactly(totals.cpus, totals.memory_mb, std::max(spec.nodes, 1U), totals.gres),
           totals.gres};
-}
-
-// What a job that asks for all memory gets at least on each host. 0 if that is unknown.
-uint64_t least_host_memory_mb(const Tables& tables, const Queue& queue, const JobSpec& spec) {
-  if (!spec.options->all_memory || fit::has_parts(spec) || !tables.counts_footprints()) return 0;
-  const HostNames of_queue = HostNames::parse(queue.hosts).value_or(HostNames());
-  std::optional<uint64_t> least_mb;
-  each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
-    spend_on_search(tables, of_queue.search_work());
-    if (!of_queue.empty() && !of_queue.contains(host.name)) return Look::kUnsuitable;
-    least_mb = std::min(least_mb.value_or(host.memory_mb), host.memory_mb);
-    return Look::kSuitable;
-  });
-  const bool has_seen_all = spend_on_search(tables, 1);
-  return has_seen_all ? least_mb.value_or(0) : 0;
 }
 
 Resources::Kind kind_of_budget(const TimeBudget& budget) {
@@ -109,6 +95,11 @@ Result deny_for_holder(const QuotaHolder& holder, const LeastUse& use, const Job
     return holder.refusal(code::kAccountJobCpuLimit, code::kQosJobCpuLimit,
                           holder.quota.max_job_cpus, cpus);
   }
+  if (const uint64_t memory_mb = use.rates[Resources::kMemory];
+      exceeds(holder.quota, &Quota::max_job_memory_mb, memory_mb)) {
+    return holder.refusal(code::kAccountJobMemoryLimit, code::kQosJobMemoryLimit,
+                          holder.quota.max_job_memory_mb, memory_mb);
+  }
   if (holder.budgets == nullptr) return {};
   for (const TimeBudget& budget : *holder.budgets) {
     // The scheduler reserves the grace period too.
@@ -120,6 +111,42 @@ Result deny_for_holder(const QuotaHolder& holder, const LeastUse& use, const Job
     }
   }
   return {};
+}
+
+Result deny_use(const std::vector<QuotaHolder>& holders, const std::vector<const Qos*>& all_qos,
+                const LeastUse& use, const JobSpec& spec) {
+  for (const QuotaHolder& holder : holders) {
+    if (Result r = deny_for_holder(holder, use, spec); r.status != 0) return r;
+  }
+  if (spec.account.empty()) return {};
+  for (const Qos* const qos : all_qos) {
+    if (const auto over = exceeded_limit(qos->each_account, qos->max_gres_per_account, use)) {
+      return refuse(code::kJobExceedsLimitPerAccount(qos->name, spec.account.get(), over->resource,
+                                                     over->limit, over->requested));
+    }
+  }
+  return {};
+}
+
+// The refusal for the memory of the queue's smallest host. The search ends at the first host that
+// passes, so that admitting many jobs stays cheap.
+Result deny_on_every_host(const Tables& tables, const Queue& queue,
+                          const std::function<Result(uint64_t)>& deny_with) {
+  constexpr uint64_t kHugeMb = uint64_t{1} << 32;
+  if (deny_with(kHugeMb).status == 0) return {};  // no limit depends on memory
+  const HostNames of_queue = HostNames::parse(queue.hosts).value_or(HostNames());
+  uint64_t least_mb = UINT64_MAX;
+  Result result;
+  each_possible_host(tables, [&](const HostAttrs& host, std::string_view /*location*/) {
+    spend_on_search(tables, of_queue.search_work());
+    if (!of_queue.empty() && !of_queue.contains(host.name)) return Look::kUnsuitable;
+    if (host.memory_mb >= least_mb) return Look::kSuitable;
+    least_mb = host.memory_mb;
+    result = deny_with(least_mb);
+    return result.status == 0 ? Look::kDone : Look::kSuitable;
+  });
+  const bool has_seen_all = spend_on_search(tables, 1);
+  return has_seen_all ? result : Result();
 }
 
 }  // namespace
@@ -167,17 +194,15 @@ Result deny_on_limit(const Tables& tables, const std::vector<QuotaHolder>& holde
     if (const Qos* const qos = name->empty() ? nullptr : tables.policies.qos(*name))
       all_qos.push_back(qos);
   if (absl::c_none_of(all_qos, [](const Qos* qos) { return qos->deny_on_limit; })) return {};
-  const LeastUse use = least_use_of(queue, spec, least_host_memory_mb(tables, queue, spec));
-  for (const QuotaHolder& holder : holders)
-    if (Result r = deny_for_holder(holder, use, spec); r.status != 0) return r;
-  if (spec.account.empty()) return {};
-  for (const Qos* const qos : all_qos) {
-    if (const auto over = exceeded_limit(qos->each_account, qos->max_gres_per_account, use)) {
-      return refuse(code::kJobExceedsLimitPerAccount(qos->name, spec.account.get(), over->resource,
-                                                     over->limit, over->requested));
-    }
+  const auto deny_with = [&](uint64_t host_memory_mb) {
+    return deny_use(holders, all_qos, least_use_of(queue, spec, host_memory_mb), spec);
+  };
+  Result result = deny_with(0);
+  if (result.status != 0 || !spec.options->all_memory || fit::has_parts(spec) ||
+      !tables.counts_footprints()) {
+    return result;
   }
-  return {};
+  return deny_on_every_host(tables, queue, deny_with);
 }
 
 }  // namespace xce::state
