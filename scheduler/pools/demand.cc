@@ -244,11 +244,12 @@ class DemandFinder {
 
   // The hosts that the job would get if no other job ran, with as few new ones as possible.
   std::vector<Share> hosts_if_idle(const ClassKey& key,
-                                   const std::set<std::string>* among = nullptr) const {
+                                   const std::set<std::string>* among = nullptr,
+                                   bool has_reservations = true) const {
     if (trial_.is_cancelled() || is_held_back(key)) return {};
     IdleCluster idle;
     idle.gives_fewest_hosts = false;
-    idle.has_reservations = among == nullptr;  // a promise may begin at the end of one
+    idle.has_reservations = has_reservations;
     idle.cost_of = [this](const HostSlot& host) -> int64_t {
       const auto offered = offered_.find(host.name);
       if (offered != offered_.end()) return 2 + static_cast<int64_t>(offered->second);
@@ -266,11 +267,13 @@ class DemandFinder {
   }
 
   // A promise does not cover a job for which the cluster is too small, so its hosts would be refilled.
-  void book(JobId id, const ClassKey& key, const std::vector<Share>& hosts) {
+  void book(JobId id, const ClassKey& key, const std::vector<Share>& hosts,
+            bool awaits_reservation = false) {
     const auto is_new = [this](const Share& share) { return trial_.is_imagined(share.host->name); };
     if (std::none_of(hosts.begin(), hosts.end(), is_new)) return;
     Booking booking = booking_of(key, {hosts});
     booking.waits_for_ends = true;
+    booking.awaits_reservation = awaits_reservation;
     const auto earlier = view_.pool_bookings().find(id);
     if (earlier != view_.pool_bookings().end() && is_as_good(earlier->second, booking) &&
         still_suits(id, earlier->second)) {
@@ -318,7 +321,8 @@ class DemandFinder {
     for (const auto& [name, tasks] : booking.hosts) names.insert(name);
     bool suits = false;
     job->each_key([&](const ClassKey& key) {
-      if (key.queue == booking.queue) suits = hosts_if_idle(key, &names).size() == names.size();
+      if (key.queue != booking.queue) return;
+      suits = hosts_if_idle(key, &names, !booking.awaits_reservation).size() == names.size();
     });
     return suits;
   }
@@ -351,7 +355,9 @@ class DemandFinder {
   // The promise itself depends on the last plan's bookings. So that two plans cannot alternate, it
   // replaces the job's booking only if it has more new hosts, or a further idle one.
   void book_promise(JobId id, const ClassKey& key, const std::set<std::string>& promised) {
-    const std::vector<Share> hosts = hosts_if_idle(key, &promised);
+    std::vector<Share> hosts = hosts_if_idle(key, &promised);
+    const bool awaits_reservation = hosts.empty();
+    if (awaits_reservation) hosts = hosts_if_idle(key, &promised, /*has_reservations=*/false);
     const auto new_and_idle = [this](const Booking& booking) {
       std::pair<size_t, std::set<std::string>> found;
       for (const std::string& name : new_or_idle_hosts(booking)) {
@@ -375,7 +381,7 @@ class DemandFinder {
         return;
       }
     }
-    book(id, key, hosts);
+    book(id, key, hosts, awaits_reservation);
   }
 
   // A promise in the trial has kept new hosts from other jobs. It must then hold in real rounds too.

@@ -174,9 +174,11 @@ std::optional<Proposal> RoomMaker::propose_later(const Candidate& job, const Whe
   }
   Obstacles ignored;
   std::optional<Proposal> best;
-  size_t low = 0, high = 0;
+  constexpr size_t kMostStretches = 16;  // before the last one
+  size_t low = 0, high = 0, stretches = 0;
   for (const size_t end : stretch_ends) {
-    if (end == low || (end != times.size() && offers_left() == 0)) continue;
+    if (end == low) continue;
+    if (end != times.size() && (offers_left() == 0 || ++stretches > kMostStretches)) continue;
     high = end - 1;
     best = attempt(job, where, times[high], purpose, &ignored);
     if (best) break;

@@ -21,6 +21,7 @@ struct Booking {
   std::vector<std::pair<std::string, uint32_t>> hosts;  // in the order of ranks, with their tasks
   std::vector<std::string> vacated;                     // see Selection
   bool waits_for_ends = false;        // of running jobs, so that others may backfill
+  bool awaits_reservation = false;    // it was promised for the time after one
   int64_t due_ms = 0;                 // by which its victims have left; 0: it has none
   std::map<size_t, GpuChoice> cards;  // by rank, for which its victims were chosen
 
