@@ -249,6 +249,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86291431, 0},  // a limit on hosts would not cover the reserved host either
       {86291853, 3},  // a booking of a reserved host could alternate with none
       {86294275, 4},  // a job's limits would not cover a reserved host, which is also busy
+      {86297687, 4},  // an earlier job gets its promise only once the first one has started
   });
 }
 

@@ -448,7 +448,14 @@ class Pass {
     return !limit_if_idle(view_, key, view_.where(key));
   }
 
+  // A job whose reason is a reservation is still first in line on the other hosts that suit it.
+  void note_reserved(const ClassKey& key, Why why) {
+    if (why != Why::kReservation || has_first_in_line_ || may_be_passed_) return;
+    may_be_passed_ = fits_idle_cluster(view_, key, view_.where(key), &looks_);
+  }
+
   void pass_over(const JobRecord& job) {
+    note_reserved(job.key, job.why);
     fronts_[job.key.queue].reason_of(job, {job.why, {}});
     has_first_in_line_ = has_first_in_line_ || job.why == Why::kResources;
   }
@@ -468,6 +475,7 @@ class Pass {
   bool word(const JobClass& cls, JobId head, const Refusal& refusal, size_t most) {
     const ClassKey& key = *cls.key;
     const Reason reason = explain_refusal(view_, key, refusal, &looks_);
+    note_reserved(key, reason.why);
     const bool is_first = !has_first_in_line_ && reason.why == Why::kResources;
     if (is_first) {
       has_first_in_line_ = true;
