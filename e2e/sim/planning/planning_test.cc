@@ -250,6 +250,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86291853, 3},  // a booking of a reserved host could alternate with none
       {86294275, 4},  // a job's limits would not cover a reserved host, which is also busy
       {86297687, 4},  // an earlier job gets its promise only once the first one has started
+      {86299611, 2},  // a shorter job fills the limit of an overdue one that waits to backfill
   });
 }
 

@@ -585,8 +585,7 @@ class Round {
     }
     const bool of_queue = limit.holder.kind == Holder::kQueue && limit.holder.user == 0;
     // Only the first job of a full queue keeps limits, also while the others get their reasons.
-    if (!walk_.is_deferred() && full_queues_.count(job.key->queue) == 0)
-      schedule_.keep_limits(job, limit);
+    if (full_queues_.count(job.key->queue) == 0) schedule_.keep_limits(job, limit);
     const bool is_stopped = limit.why == Why::kQueueStopped && limit.holder.name == job.key->queue;
     if (is_stopped || (of_queue && limit.of == Limit::kJobs)) {
       full_queues_.insert(job.key->queue);
