@@ -251,6 +251,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86294275, 4},  // a job's limits would not cover a reserved host, which is also busy
       {86297687, 4},  // an earlier job gets its promise only once the first one has started
       {86299611, 2},  // a shorter job fills the limit of an overdue one that waits to backfill
+      {86400466, 0},  // a job starts in its booked room, on which an earlier one has a place
   });
 }
 

@@ -133,10 +133,23 @@ class Round {
     };
     if (!sweep_.is_paused() &&
         (std::any_of(passed_keepers_.begin(), passed_keepers_.end(), is_affected) ||
-         has_voided_promise(started)) &&
+         has_voided_promise(started) || (started.room_due_ms != 0 && outlasts_promise(started))) &&
         sweep_.restart()) {
       result_.more = is_stopped_ = true;
     }
+  }
+
+  // A job gets its booked room whatever has been promised there.
+  bool outlasts_promise(const Candidate& started) const {
+    const int64_t ends_ms = view_.latest_end_ms(*started.key, now_ms_);
+    const auto is_outlasted = [ends_ms](const RoomClaim& claim) {
+      return !claim.is_firm && (ends_ms == 0 || claim.from_ms < ends_ms);
+    };
+    const std::vector<Alloc>& allocs = result_.dispatches.back().allocs;
+    return std::any_of(allocs.begin(), allocs.end(), [&](const Alloc& alloc) {
+      const auto& claims = schedule_.claims().on(view_.hosts().hosts().at(alloc.host));
+      return std::any_of(claims.begin(), claims.end(), is_outlasted);
+    });
   }
 
   // Whether the start has used up the guarantee that put the job in its place.
