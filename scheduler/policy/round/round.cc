@@ -637,8 +637,10 @@ class Round {
 
   Outcome take_turn(const JobClass& cls, const Candidate& job, const Where& where,
                     const Selection& hosts) {
+    // Shorter jobs must not take an overdue job's part of a limit.
     if (limits_.backfill == Backfill::kShortest && !walk_.is_deferred() &&
-        schedule_.is_behind(job, where)) {
+        schedule_.is_behind(job, where) &&
+        !schedule_.kept_quotas().may_add(*job.key, job.eligible_ms)) {
       return defer();
     }
     if (view_.awaited_host(hosts.hosts) != nullptr) return waits_for_joins(cls, job, hosts);
