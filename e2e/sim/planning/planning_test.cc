@@ -253,6 +253,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86299611, 2},  // a shorter job fills the limit of an overdue one that waits to backfill
       {86400466, 0},  // a job starts in its booked room, on which an earlier one has a place
       {86301955, 0},  // shorter jobs would take the limit of an overdue one that can backfill
+      {86401307, 0},  // a job can have the booting host of one that has started elsewhere
   });
 }
 

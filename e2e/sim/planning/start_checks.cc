@@ -76,12 +76,17 @@ bool is_later_of_same_kind(const Request& job, const Request& other) {
          a.options->reservation == b.options->reservation;
 }
 
-// Whether the job needs only hosts that are free now, or are booting for it.
-bool awaits_its_hosts(const Situation& now, const Waiter& job, World world) {
+// Whether the job needs only hosts that are free now, or are booting for it. With `takes_spare`, it
+// also gets those that are booting for a job that has started elsewhere.
+bool awaits_its_hosts(const Situation& now, const Waiter& job, World world, bool takes_spare) {
+  const auto has_started = [&now](JobId id) {
+    return absl::c_any_of(now.world.tenants, [id](const Tenant& each) { return each.id == id; });
+  };
   std::deque<Machine> booting;
   for (const auto& [name, host] : now.state.hosts()) {
     const Instance& instance = host.instance_of_pool;
-    if (!instance.starting() || instance.for_job != job.id) continue;
+    if (!instance.starting()) continue;
+    if (instance.for_job != job.id && !(takes_spare && has_started(instance.for_job))) continue;
     world.machines.push_back(&booting.emplace_back(machine_of(host.attrs, host.location)));
   }
   return !booting.empty() && has_licenses(world, job) && !placements(world, job).empty();
@@ -182,8 +187,8 @@ void check_passing(const Situation& now, const Tenant& started, Findings* findin
   after.tenants.push_back(started);
   // A new scheduler does not know in its first round which hosts go with those of a pool.
   if (horizon_ms == kNoTime && now.world.time_ms != now.site.restart_ms &&
-      !now.might_preempt(*first) && awaits_its_hosts(now, *first, now.world) &&
-      !awaits_its_hosts(now, *first, after))
+      !now.might_preempt(*first) && awaits_its_hosts(now, *first, now.world, false) &&
+      !awaits_its_hosts(now, *first, after, true))
     return findings->push_back({"hosts of a pool are taken from their job", who});
   const int64_t promised_ms = earliest_start_ms(now.world, *first);
   if (now.exempts(Exemption::kNoTimeLimit, promised_ms == kNoTime) ||
