@@ -66,6 +66,16 @@ bool is_victim(JobId id, const SomeClaims& claims, const Newcomer& newcomer) {
                      [id](const JobRecord* victim) { return victim->id == id; });
 }
 
+// The card that a claimed fraction gets at its start, if `need` starts now.
+size_t first_card(const RoomClaim& claim, const HostSlot& host, const Need& need) {
+  Amounts free = host.total;
+  for (const auto& [id, hold] : host.holds) {
+    if (!is_gone_by(hold, claim.from_ms)) free.take(hold.alloc);
+  }
+  free.take(HostPool::alloc_of(need, host));
+  return free.card_for(claim.need);
+}
+
 }  // namespace
 
 bool is_gone_by(const Hold& hold, int64_t time_ms) {
@@ -193,7 +203,13 @@ bool Claims::still_fits(const RoomClaim& claim, const HostSlot& host, const Need
   if (has_cards) free.take(HostPool::alloc_of(need, host));
   for (const RoomClaim* const each : beside) {
     if (!has_room(each->need, free, host.total, false)) return false;
-    free.take(each->need);
+    // A fraction that has begun earlier cannot move to the newcomer's card.
+    const bool stays = has_cards && each->from_ms < time_ms && each->victims.empty() &&
+                       host.total.fraction_ppm_for(need) != 0 &&
+                       host.total.fraction_ppm_for(each->need) != 0;
+    const size_t card = stays ? first_card(*each, host, need) : kNoCard;
+    if (stays && !free.fits(each->need, card)) return false;
+    free.take(each->need, card);
     unreserved.take(each->need.owner, each->need.cpus);
   }
   return (has_cards || has_room(need, free, host.total, false)) &&
