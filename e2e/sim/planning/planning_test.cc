@@ -255,6 +255,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86301955, 0},  // shorter jobs would take the limit of an overdue one that can backfill
       {86401307, 0},  // a job can have the booting host of one that has started elsewhere
       {86500769, 0},  // a fraction would fill the card on which a planned one is to stay
+      {86500273, 3},  // a budget is charged for a boot between two starts of a sweep
   });
 }
 

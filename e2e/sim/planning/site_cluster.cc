@@ -321,6 +321,11 @@ void SiteCluster::withdraw(const sched::RoundResult& round, size_t first) {
     view_->undo_eviction(eviction.job, eviction.attempt);
 }
 
+void SiteCluster::end_sweep() {
+  for (const Eviction& held : std::exchange(view_->sweep(), {}).held_evictions)
+    view_->undo_eviction(held.job, held.attempt);
+}
+
 bool SiteCluster::start(const Dispatch& dispatch) {
   const Dispatches one{state_.scheduler().epoch, {dispatch}};
   if (apply(Role::kScheduler, "s", one).item_status.at(0) != 0) return false;

@@ -41,6 +41,7 @@ class SiteCluster {
   void withdraw(const sched::RoundResult& round, size_t first);
   void evict(const std::vector<Eviction>& evictions);
   bool end_due_jobs();  // true: some have ended
+  void end_sweep();
   bool is_sweep_paused() const { return view_->sweep().is_open; }
   // The preemptions on which the scheduler counts, but which it has not sent yet.
   const std::vector<Eviction>& held_evictions() const { return view_->sweep().held_evictions; }

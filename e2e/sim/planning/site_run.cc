@@ -170,6 +170,8 @@ class SiteRun {
       result_.preemptions += round.evictions.size();
       cluster_.evict(round.evictions);
     }
+    // A whole round decides again after such a charge, so a paused one does too.
+    if (cluster_.is_round_outdated()) cluster_.end_sweep();
     return true;
   }
 
