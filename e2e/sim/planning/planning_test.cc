@@ -256,6 +256,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86401307, 0},  // a job can have the booting host of one that has started elsewhere
       {86500769, 0},  // a fraction would fill the card on which a planned one is to stay
       {86500273, 3},  // a budget is charged for a boot between two starts of a sweep
+      {86602023, 0},  // the only host that a job's limits cover is both reserved and busy
   });
 }
 

@@ -41,9 +41,13 @@ bool waits_for_fewer_hosts(const Situation& now, const Waiter& job) {
   const auto is_covered = [&](const Placement& placement) {
     return now.rules.broken_limit(now.world, job, placement, 10).empty();
   };
+  const auto lacks_only_reserved = [&](const World& world) {
+    return absl::c_none_of(placements(world, job), is_covered) &&
+           absl::c_any_of(placements(world.without_reservations(), job), is_covered);
+  };
   return dealt_count_of(job.spec()) != 0 && !job.is_limited &&
          ((job.job->why == Why::kReservation &&
-           absl::c_any_of(placements(now.world.without_reservations(), job), is_covered)) ||
+           (lacks_only_reserved(now.world) || lacks_only_reserved(now.world.without_tenants()))) ||
           absl::StrContains(job.job->reason.text(), "its limits allow at most")) &&
          is_limited_on_free_room(now, job);
 }
