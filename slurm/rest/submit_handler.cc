@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
+#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/client/change_checks.h"
 #include "model/types/job_queues.h"
@@ -54,7 +55,7 @@ absl::StatusOr<JobSpec> spec_of_request(Call& call, JobRequest job) {
                      call.session().read<std::vector<Queue>>("cannot list queues", client::queues));
   }
   job.around.release = call.release();
-  job.around.may_keep_total_gpus = true;
+  job.around.may_keep_total_gpus = cli::as_in_slurm();
   Why why = Why::kNone;
   auto asked = submission_of(job.given, job.around, std::move(job.program), &why);
   if (!asked.ok() && why == Why::kNone) return call.reject(std::string(asked.status().message()));

@@ -20,6 +20,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -394,7 +395,7 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   if (given->has("immediate") && given->text("immediate").empty() && given->has("hold"))
     return complain(call + ": Job is in held state, pending scheduler release");
   Surroundings around = surroundings();
-  around.may_keep_total_gpus = true;
+  around.may_keep_total_gpus = cli::as_in_slurm();
   if (const absl::Status read = add_cluster(*given, &around); !read.ok())
     return say_refused(call, {}, read, why);
   auto asked = submission_of(*given, around, program, &why);

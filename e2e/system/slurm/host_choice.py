@@ -4,6 +4,7 @@
 The site has four hosts, of which n3 and n4 have two GPUs each.
 """
 
+import os
 import pathlib
 import sys
 
@@ -56,6 +57,7 @@ def minimum_sizes(folder: pathlib.Path) -> None:
 
 
 def total_of_gpus(folder: pathlib.Path) -> None:
+    os.environ["XCE_AS_IN_SLURM"] = "1"
     other = submit(folder, "-w n3 --gres=gpu:1 --wrap 'sleep 300'")
     await_state(folder, other, "RUNNING")
     for options in ("-N1-2 --gpus=3", "-N1-2 -n3 --gpus=3", "-N1-2 --gpus=3 --cpus-per-gpu=1"):

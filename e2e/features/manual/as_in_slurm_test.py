@@ -1,0 +1,36 @@
+#!/usr/bin/env python3
+"""Slurm's commands keep the meanings of release 0.6, unless XCE_AS_IN_SLURM selects Slurm's."""
+
+import json
+import unittest
+from typing import Any
+
+import messages_test
+
+AS_IN_SLURM = "XCE_AS_IN_SLURM=1"
+
+
+class AsInSlurmTest(messages_test.ShellTest):
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        (cls.home / "bin").mkdir()
+        for name in ("sbatch", "scancel", "scontrol", "sacctmgr", "scrontab"):
+            (cls.home / "bin" / name).symlink_to(messages_test.BUILT / "slurm/xce-slurm")
+        cls.enterClassContext(messages_test.pages_test.worker(cls.env, "g1", "--gres=gpu:4"))
+
+    def json_of(self, command: str) -> Any:
+        return json.loads(self.sh(f"xce {command} --json"))
+
+    def test_gpus_on_a_range_of_nodes_stay_a_total_only_on_request(self) -> None:
+        self.addCleanup(self.sh, "scancel -n range")
+        self.sh("until xce hosts | grep -q '^g1 .*UP'; do sleep 0.1; done")
+        command = "sbatch --parsable -H -J range -N1-2 --gpus=4 --wrap true"
+        for variable in ("", "XCE_AS_IN_SLURM=0"):
+            job = self.json_of(f"job $({variable} {command})")
+            self.assertEqual((job["gres"], job.get("total_gpus") or {}), ({"gpu": 4}, {}))
+        self.assertEqual(self.json_of(f"job $({AS_IN_SLURM} {command})")["total_gpus"], {"gpu": 4})
+
+
+if __name__ == "__main__":
+    unittest.main()
