@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "common/base/status_macros.h"
 #include "common/text/parse.h"
@@ -35,7 +35,7 @@ class ReservationEditor {
       return key.size() >= 3 && absl::StartsWithIgnoreCase(name, key);
     };
     if (is("Users"))
-      return take_members(sign, login_names(value), &made_.users, &made_.denied_users);
+      return take_members(sign, value, &made_.users, &made_.denied_users, /*are_users=*/true);
     if (is("Accounts")) return take_members(sign, value, &made_.accounts, &made_.denied_accounts);
     if (is("Nodes")) return take_hosts(sign, value);
     if (is("Flags")) return take_flags(sign, value);
@@ -102,19 +102,9 @@ class ReservationEditor {
     return list->size() != before;
   }
 
-  // "0,-ann" becomes "root,-ann".
-  static std::string login_names(const std::string& list) {
-    NameList names = cli::split_commas(list);
-    for (std::string& name : names) {
-      const size_t sign = is_sign(name.front()) ? 1 : 0;
-      name = name.substr(0, sign) + UserName::typed(name.substr(sign)).text();
-    }
-    return absl::StrJoin(names, ",");
-  }
-
   // A minus removes a listed name, and excludes any other. A plus undoes either.
   static absl::Status take_members(char sign, const std::string& value, NameList* allowed,
-                                   NameList* denied) {
+                                   NameList* denied, bool are_users = false) {
     if (sign == '=' && (value.empty() || !is_sign(value.front()))) {
       allowed->clear();
       denied->clear();
@@ -123,6 +113,9 @@ class ReservationEditor {
     for (std::string name : cli::split_commas(value)) {
       const bool adds = take_sign(&name, sign) != '-';
       if (name.empty()) return absl::InvalidArgumentError("a name is missing");
+      // A list can hold a UID as it was typed, and that entry must remain removable.
+      if (are_users && !absl::c_linear_search(adds ? *denied : *allowed, name))
+        name = UserName::typed(name).text();
       const bool was_allowed = erase_name(name, allowed);
       erase_name(name, denied);
       if (adds && !only_excludes) allowed->push_back(name);

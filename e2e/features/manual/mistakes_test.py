@@ -59,6 +59,13 @@ class MistakesTest(messages_test.ShellTest):
             self.assertIn(f"job {job} (nightly) was recurring on the schedule '@yearly'", said)
             self.assertEqual(said.count("series"), 1)
 
+    def test_a_uid_that_a_reservation_lists_can_be_removed(self) -> None:
+        self.sh("xce reservation create old --hosts n1 --start +9d --duration 1h --users 0,ann")
+        self.addCleanup(self.sh, "xce reservation delete old")
+        for change, users in (("-=0", "ann"), ("+=0", "ann,root"), ("-=0", "ann")):
+            self.sh(f"scontrol update ReservationName=old Users{change}")
+            self.assertIn(f" Users={users} ", self.sh("scontrol show reservation old"))
+
     def test_a_new_schedule_leaves_one_series_that_stays_paused(self) -> None:
         self.addCleanup(self.sh, "xce kill --name paused")
         job = self.submit("--name paused --hold --env A=b --calendar @yearly -- printenv A")
