@@ -16,6 +16,7 @@
 #include "common/base/user_database.h"
 #include "common/text/script.h"
 #include "frontend/launch/tasks.h"
+#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/crontab.h"
@@ -261,6 +262,11 @@ absl::Status serve_crontab(const Given& given) {
     }
   }
   if (given.has("list")) {
+    // Scripts test for a crontab in order to install their entries again.
+    if (installed.jobs.empty() && !installed.table.empty() && !cli::as_in_slurm()) {
+      cli::complain("your last crontab has no entries left; 'scrontab -e' opens its text");
+      installed.table.clear();
+    }
     cli::print(installed.table);
     return installed.table.empty() ? absl::NotFoundError("no crontab for " + user)
                                    : absl::OkStatus();

@@ -15,7 +15,7 @@ class AsInSlurmTest(messages_test.ShellTest):
     def setUpClass(cls) -> None:
         super().setUpClass()
         (cls.home / "bin").mkdir()
-        for name in ("sbatch", "scancel", "scontrol", "sacctmgr", "scrontab"):
+        for name in ("sbatch", "scancel", "scontrol", "sacctmgr"):
             (cls.home / "bin" / name).symlink_to(messages_test.BUILT / "slurm/xce-slurm")
         cls.enterClassContext(messages_test.pages_test.worker(cls.env, "g1", "--gres=gpu:4"))
 
