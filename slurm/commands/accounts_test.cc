@@ -179,17 +179,27 @@ TEST(Accounts, TheDefaultQosLeavesTheListAlone) {
             (Names{"high", "normal"}));
 }
 
-TEST(Accounts, AnAddedQosReachesOnlyTheListsThatExtendTheAccounts) {
+TEST(Accounts, AnAddedQosReachesAllListsBelowAndNamesTheNarrowerOnes) {
   std::vector<Policy> records = {member("lab", ""), member("lab", "ann"), member("lab", "bob"),
                                  quality("high"),   quality("low"),       quality("normal")};
   records[0].association.qos = {"normal"};
   records[1].association.qos = {"normal", "low"};
   records[2].association.qos = {"low"};
-  const auto made = changed(request_of("account lab set qos+=high"), AccountChange::kModify, records);
+  std::vector<std::string> warnings;
+  const auto made =
+      changed(request_of("account lab set qos+=high"), AccountChange::kModify, records, &warnings);
   ASSERT_TRUE(made.ok()) << made.status();
-  ASSERT_EQ(made->size(), 2U);
-  EXPECT_EQ(made->back().association.user, "ann");
-  EXPECT_EQ(made->back().association.qos, (std::vector<std::string>{"normal", "low", "high"}));
+  ASSERT_EQ(made->size(), 3U);
+  EXPECT_EQ(made->at(1).association.qos, (std::vector<std::string>{"normal", "low", "high"}));
+  EXPECT_EQ(made->at(2).association.qos, (std::vector<std::string>{"low", "high"}));
+  EXPECT_THAT(warnings, testing::ElementsAre(HasSubstr("account lab user bob also gets")));
+  AccountRequest request = request_of("account lab set qos+=high");
+  request.as_in_slurm = true;
+  const auto fewer = changed(request, AccountChange::kModify, records);
+  ASSERT_TRUE(fewer.ok()) << fewer.status();
+  ASSERT_EQ(fewer->size(), 2U);
+  EXPECT_EQ(fewer->back().association.user, "ann");
+  EXPECT_EQ(fewer->back().association.qos, (std::vector<std::string>{"normal", "low", "high"}));
 }
 
 TEST(Accounts, TheUsersOfAnAccountGoFirst) {
@@ -245,7 +255,8 @@ TEST(Accounts, SettingsOfAnotherPartitionAreNeverDropped) {
 class ChangedAccounts : public testing::Test {
  protected:
   void apply(AccountChange change, const std::string& text) {
-    const AccountRequest request = request_of(text);
+    AccountRequest request = request_of(text);
+    request.as_in_slurm = as_in_slurm_;
     const auto records = changed(request, change, stored_);
     ASSERT_TRUE(records.ok()) << text << ": " << records.status();
     for (const Policy& record : *records) {
@@ -262,11 +273,31 @@ class ChangedAccounts : public testing::Test {
   }
 
   std::vector<Policy> stored_ = all();
+  bool as_in_slurm_ = false;
 };
+
+TEST_F(ChangedAccounts, PartitionsShareAUsersLimitsUntilOneGetsOthers) {
+  const auto dan = [this] { return stored_.back().association; };
+  apply(AccountChange::kAdd, "user dan account=lab partition=a,b MaxJobs=2");
+  apply(AccountChange::kAdd, "user dan account=lab partition=c");
+  apply(AccountChange::kAdd, "user dan account=lab partition=d MaxJobs=2");
+  apply(AccountChange::kModify, "user dan set MaxSubmit=9");
+  EXPECT_EQ(dan().queues.size(), 4U);
+  EXPECT_EQ(dan().quota.max_running, 2U);
+  EXPECT_EQ(dan().quota.max_submitted, 9U);
+  EXPECT_TRUE(dan().queue_limits.empty());
+  apply(AccountChange::kAdd, "user dan account=lab partition=e MaxJobs=1");
+  apply(AccountChange::kModify, "user dan where partition=a set MaxJobs=3");
+  apply(AccountChange::kModify, "user dan set MaxSubmit=8");
+  EXPECT_EQ(show("assoc user=dan format=part,maxjobs,maxsubmit"),
+            "a|3|8\nb|2|8\nc|2|8\nd|2|8\ne|1|8\n");
+  EXPECT_EQ(dan().queue_limits.size(), 2U);
+}
 
 // Slurm 22.05 has printed these rows after the same commands.
 TEST_F(ChangedAccounts, EachPartitionOfAUserHasItsOwnLimits) {
   const auto rows = [this] { return show("assoc user=dan format=part,maxjobs,maxsubmit,maxtresmins"); };
+  as_in_slurm_ = true;
   apply(AccountChange::kModify, "account lab set MaxJobs=7 MaxTRESMins=cpu=99");
   apply(AccountChange::kAdd, "user dan account=lab partition=normal,short MaxJobs=2");
   apply(AccountChange::kAdd, "user dan account=lab partition=mm");

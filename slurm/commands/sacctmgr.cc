@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/review/review.h"
+#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -189,6 +190,7 @@ absl::StatusOr<int> answer(const Given& given) {
                    session->read<std::vector<Policy>>("cannot list accounts", client::policies));
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
   request.access = access.policy;
+  request.as_in_slurm = cli::as_in_slurm();
   if (request.entity != nullptr) request.use_stored_names(all);
   if (verb != nullptr) return apply(*session, given, *verb, request, all, access);
   if (is("dump")) return dump_accounts(words, all, access);

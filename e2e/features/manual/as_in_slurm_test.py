@@ -31,6 +31,29 @@ class AsInSlurmTest(messages_test.ShellTest):
             self.assertEqual((job["gres"], job.get("total_gpus") or {}), ({"gpu": 4}, {}))
         self.assertEqual(self.json_of(f"job $({AS_IN_SLURM} {command})")["total_gpus"], {"gpu": 4})
 
+    def test_partitions_share_the_limits_that_are_set_for_all(self) -> None:
+        self.sh("sacctmgr -i add account lab")
+        self.addCleanup(self.sh, "sacctmgr -i delete account lab")
+        for variable, user, own_limits in (("", "ann", 0), (AS_IN_SLURM, "bob", 3)):
+            for change in (
+                f"add user {user} account=lab partition=a,b MaxJobs=2",
+                f"add user {user} account=lab partition=c",
+                f"modify user {user} set MaxSubmit=9",
+            ):
+                self.sh(f"{variable} sacctmgr -i {change}")
+            records = self.json_of("account list")["accounts"]
+            member = next(one for one in records if one["user"] == user)
+            self.assertEqual(len(member.get("queue_limits") or ()), own_limits)
+
+    def test_an_added_qos_reaches_a_narrower_list(self) -> None:
+        self.sh("sacctmgr -i add qos low,high,top; sacctmgr -i add account dept qos=normal,low")
+        self.addCleanup(self.sh, "sacctmgr -i delete account dept")
+        self.sh("sacctmgr -i add user cyd account=dept qos=low")
+        said = self.sh("sacctmgr -i modify account dept set qos+=high")
+        self.sh(f"{AS_IN_SLURM} sacctmgr -i modify account dept set qos+=top")
+        self.assertEqual(self.sh("sacctmgr -nP show assoc user=cyd format=qos"), "high,low\n")
+        self.assertIn("user cyd also gets", said)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -24,7 +24,8 @@ def answer(command: str) -> str:
         words = ["env", "HOME=/", "setpriv", f"--reuid={USER}", *command.split()]
         code = subprocess.run(words, cwd="/", capture_output=True, check=False).returncode
         return {0: "accepted", 1: "refused"}.get(code, f"exit code {code}")
-    output = subprocess.run(command.split(), capture_output=True, text=True, check=False).stdout
+    words = ["env", "XCE_AS_IN_SLURM=1", *command.split()]
+    output = subprocess.run(words, capture_output=True, text=True, check=False).stdout
     # Slurm's exit code also says whether a value was there already. The queries show the effect.
     return "" if command.startswith("sacctmgr -i") else " ".join(sorted(output.split()))
 
