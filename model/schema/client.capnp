@@ -1237,7 +1237,7 @@ struct Queue $model $outOfLine {
   maxMemoryPerCpuMb @36 :UInt32 $since("0.7") $anyDaemon $json("none")
       $description("maximum memory per CPU; a job that asks for more gets more CPUs");
   exclusive @37 :Bool $since("0.7") $anyDaemon $description("whether each job gets whole hosts");
-  # set by the controllers; see model/meanings/grace_time.h
+  # never cleared; see model/meanings/grace_time.h
   graceTimeIsNotice @38 :Bool $since("0.7") $anyDaemon $json("hidden");
 }
 

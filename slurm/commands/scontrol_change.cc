@@ -16,6 +16,7 @@
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
 #include "frontend/review/review.h"
+#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/job_records.h"
@@ -31,6 +32,7 @@
 #include "model/codes/reasons.h"
 #include "model/codes/service.h"
 #include "model/codes/site.h"
+#include "model/meanings/grace_time.h"
 #include "model/meanings/kept_meanings.h"
 #include "model/review/doubtful_values.h"
 #include "model/settings/settings.h"
@@ -558,6 +560,17 @@ Words doubts_about_partition(const Settings& settings) {
   return doubts;
 }
 
+absl::Status settle_grace_time(Session& session, cli::QueueSettings* given) {
+  if ((given->mask & bit_of(QueueChange::grace_s)) == 0) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto queues,
+                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
+  bool is_notice = cli::as_in_slurm();
+  for (const Queue& queue : queues)
+    is_notice |= queue.name == given->queue.name && !grace_time_is_grace_period(queue);
+  if (is_notice) take_grace_time_as_notice(&given->queue, &given->mask);
+  return absl::OkStatus();
+}
+
 int put_queue(QueueAction action, const std::string& name, Settings settings) {
   cli::QueueSettings queue;
   const auto take_settings = [&] {
@@ -576,6 +589,7 @@ int put_queue(QueueAction action, const std::string& name, Settings settings) {
     RETURN_IF_ERROR(use_stored_names(session, &settings));
     const cli::SettingsReview review(session, /*quiet=*/false);
     int code = take_settings();
+    RETURN_IF_ERROR(settle_grace_time(session, &queue));
     const bool first = action == QueueAction::kCreate || queue.mask != 0;
     if (code == 0 && first)
       code = change(session, call, QueueControl{action, queue.queue, queue.mask});

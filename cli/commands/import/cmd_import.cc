@@ -15,6 +15,7 @@
 #include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
 #include "frontend/review/review.h"
+#include "frontend/session/as_in_slurm.h"
 #include "common/base/files.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
@@ -210,7 +211,7 @@ absl::Status set_scheduler_settings(const std::string& path, const ImportReport&
 
 absl::StatusOr<int> run_import(const Context& context, const ImportOptions& options) {
   const std::string& config = options.scheduler_config;
-  SlurmImport import(options.accept_wider, !config.empty());
+  SlurmImport import(options.accept_wider, !config.empty(), as_in_slurm());
   RETURN_IF_ERROR(find_site_release(options.slurm_release, &import));
   RETURN_IF_ERROR(import.read(options.files, read_file));
   read_topology(options.files.conf, &import);

@@ -19,6 +19,7 @@
 #include "common/base/status_macros.h"
 #include "frontend/text/slurm_keys.h"
 #include "model/configuration/record_name.h"
+#include "model/meanings/grace_time.h"
 #include "common/text/parse.h"
 
 namespace xce::cli {
@@ -34,6 +35,7 @@ constexpr size_t kMaxConfigFiles = 1000;
 constexpr char kFirstQueue[] = "default";  // of a new cluster
 constexpr char kSavedQueueKey[] = "XceQueue";  // replaces kSavedQueueComment
 constexpr char kByDefault[] = "Slurm's default";  // the place of a setting that the file omits
+constexpr char kAsInSlurm[] = "import with XCE_AS_IN_SLURM=1";
 constexpr char kWholeHosts[] = "select/linear";
 constexpr auto kMade = ImportReport::kMade, kByHand = ImportReport::kByHand,
                kMissing = ImportReport::kMissing, kNoEffect = ImportReport::kNoEffect;
@@ -310,8 +312,15 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
   // Slurm ignores a Deny list beside an Allow list.
   if (!made.allowed_accounts.empty()) made.denied_accounts.clear();
   if (!made.allowed_qos.empty()) made.denied_qos.clear();
-  made.grace_s = kill_wait_s_;
-  if (names_kill_wait_) queue->mask |= bit_of(QueueChange::grace_s);
+  if (report_.as_in_slurm) take_grace_time_as_notice(&made, &queue->mask);
+  if (made.grace_s != 0)
+    report_.add(kByHand, absl::StrCat("GraceTime=", made.grace_s),
+                absl::StrCat("imported as the grace period of queue ", made.name,
+                             "; to warn a preempted job's steps before its script, ", kAsInSlurm));
+  if (kill_wait_s_ > made.grace_s) {
+    made.grace_s = kill_wait_s_;
+    if (names_kill_wait_) queue->mask |= bit_of(QueueChange::grace_s);
+  }
   if (made.allow_sub_accounts && release_ < "23.02")
     report_.add(kByHand, "AllowAccounts=" + absl::StrJoin(made.allowed_accounts, ","),
                 "XCE also allows sub-accounts, unlike Slurm 22.05; to exclude them, run: xce queue "
@@ -335,11 +344,11 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
 }
 
 bool SlurmImport::complete_saved_queue(const Settings& comment, QueueSettings* queue) {
-  queue->mask = kAllChanges<QueueChange>;
-  // Up to 0.6, GraceTime was the grace period. Later files also have GraceSeconds.
+  // Only a queue whose GraceTime is its notice is saved with GraceSeconds.
   const auto is_grace = [](const Setting& each) { return same_word(each.key, "GraceSeconds"); };
-  if (std::none_of(comment.begin(), comment.end(), is_grace))
-    queue->queue.grace_s = std::exchange(queue->queue.preempt_notice_s, 0);
+  if (std::any_of(comment.begin(), comment.end(), is_grace))
+    take_grace_time_as_notice(&queue->queue, &queue->mask);
+  queue->mask = kAllChanges<QueueChange>;
   bool closed = false;
   for (const Setting& setting : comment)
     if (const absl::Status taken = take_saved_setting(setting, &queue->queue); !taken.ok())
@@ -463,7 +472,7 @@ void SlurmImport::take_kill_wait(const Setting& setting) {
   // In a queue, 0 would mean the default.
   kill_wait_s_ = static_cast<uint32_t>(std::clamp<int64_t>(*seconds, 1, kLongestGraceS));
   report_.add(kMade, text_of(setting),
-              absl::StrCat("a grace period of ", kill_wait_s_, " s in each queue"));
+              absl::StrCat("a grace period of ", kill_wait_s_, " s in each queue", report_.as_in_slurm ? "" : " without a longer GraceTime"));
 }
 
 void SlurmImport::take_queue_default(const Setting& setting) {

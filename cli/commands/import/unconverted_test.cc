@@ -119,8 +119,8 @@ TEST(SlurmImport, TheClustersDefaultsForStepsBecomeThoseOfItsQueues) {
   EXPECT_TRUE(first.kill_on_bad_exit);
   EXPECT_EQ(first.wait_time_s, 600U);
   EXPECT_EQ(first.grace_s, 60U);
-  EXPECT_EQ(std::get<QueueControl>(changes.at(1).op).queue.grace_s, 60U);
-  EXPECT_EQ(std::get<QueueControl>(changes.at(1).op).queue.preempt_notice_s, 90U);
+  EXPECT_EQ(std::get<QueueControl>(changes.at(1).op).queue.grace_s, 90U);
+  EXPECT_EQ(std::get<QueueControl>(changes.at(1).op).queue.preempt_notice_s, 0U);
   EXPECT_FALSE(import_of("WaitTime=long\nPartitionName=a Nodes=ALL")->report().any_closed);
 }
 

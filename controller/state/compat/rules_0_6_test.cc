@@ -58,18 +58,22 @@ TEST_F(GraceTimeOf06, CanBeSetToZero) {
   update(queue(), bit_of(QueueChange::preempt_notice_s));
   EXPECT_EQ(grace_time_s(queue()), 0U);
   Queue given = queue();
-  given.grace_time_is_notice = false;  // clients do not set it
+  given.grace_time_is_notice = false;  // as from an older client
   replace(given);
   EXPECT_EQ(grace_time_s(queue()), 0U);
   EXPECT_EQ(queue().grace_s, 60U);
 }
 
-TEST_F(GraceTimeOf06, IsNotTheGracePeriodOfANewQueue) {
+TEST_F(GraceTimeOf06, IsTheGracePeriodOfANewQueueUnlessItAsksForANotice) {
   Queue given;
   given.name = "new";
   given.grace_s = 30;
   ASSERT_EQ(c.run(root(), QueueControl{QueueAction::kCreate, given}).message, "");
-  EXPECT_EQ(grace_time_s(c.state.queues().at("new")), 0U);
+  EXPECT_EQ(grace_time_s(c.state.queues().at("new")), 30U);
+  given.name = "noticed";
+  given.grace_time_is_notice = true;
+  ASSERT_EQ(c.run(root(), QueueControl{QueueAction::kCreate, given}).message, "");
+  EXPECT_EQ(grace_time_s(c.state.queues().at("noticed")), 0U);
 }
 
 }  // namespace

@@ -54,6 +54,30 @@ class AsInSlurmTest(messages_test.ShellTest):
         self.assertEqual(self.sh("sacctmgr -nP show assoc user=cyd format=qos"), "high,low\n")
         self.assertIn("user cyd also gets", said)
 
+    def grace_of(self, queue: str) -> tuple[int, ...]:
+        """Returns the grace period, the notice, and the GraceTime that scontrol shows."""
+        record = self.json_of(f"queue show {queue}")
+        shown = self.sh(f"scontrol show partition {queue} | grep -oP 'GraceTime=\\K\\d+'")
+        return record["grace_s"] or 0, record["preempt_notice_s"] or 0, int(shown)
+
+    def test_grace_time_is_the_grace_period_until_a_queue_has_a_notice(self) -> None:
+        update = "scontrol update PartitionName=spare GraceTime"
+        for command, expected in (
+            ("scontrol create PartitionName=spare GraceTime=60", (60, 0, 60)),
+            ("xce queue modify spare --grace 7", (7, 0, 7)),
+            (f"{update}=600", (600, 0, 600)),
+            (f"{AS_IN_SLURM} {update}=20", (600, 20, 20)),
+            (f"{update}=0", (600, 0, 0)),
+        ):
+            self.sh(command)
+            self.assertEqual(self.grace_of("spare"), expected, command)
+
+    def test_an_import_makes_grace_time_a_notice_only_on_request(self) -> None:
+        for variable, queue, expected in (("", "g", (90, 0, 90)), (AS_IN_SLURM, "n", (60, 90, 90))):
+            (self.home / "conf").write_text(f"KillWait=60\nPartitionName={queue} GraceTime=90\n")
+            self.sh(f"{variable} xce import conf --slurm-release 22.05 --apply")
+            self.assertEqual(self.grace_of(queue), expected)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -116,7 +116,7 @@ def the_configuration_follows_the_settings(folder: pathlib.Path) -> None:
     cases.sh("xce limits set --all jobs=123456", folder)
     expect_match(folder, config, r"^MaxJobCount += 123456$")
     for queue in cases.sh("sinfo -h -o %R", folder).split():
-        cases.sh(f"xce queue modify {queue} --grace 7", folder)
+        cases.sh(f"xce queue modify {queue} --grace 7 --preempt-notice 1", folder)
         cases.sh(f"scontrol update partitionname={queue} gracetime=9", folder)
         expect_match(folder, f"scontrol show partition {queue}", r" GraceTime=9 ")
     expect_match(folder, config, r"^KillWait += 7 sec$")

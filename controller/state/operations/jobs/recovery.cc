@@ -120,7 +120,7 @@ void set_retry_memory_limit(uint64_t limit_mb, JobSpec* spec) {
   spec->recovery = std::move(recovery);
 }
 
-// Up to 0.6, Slurm's GraceTime set the grace period, so jobs may still ask for that much.
+// Slurm's GraceTime can stand for either setting, and jobs may ask for that much.
 uint32_t max_grace_s(const Queue& queue) {
   return std::max(queue.grace_s != 0 ? queue.grace_s : kDefaultMaxGraceS, queue.preempt_notice_s);
 }

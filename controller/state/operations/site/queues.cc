@@ -98,7 +98,8 @@ Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t 
   if (Result r = check(to); r.status) return r;
   if (Result r = check_limits_qos(context.tables, to); r.status) return r;
   if (context.tables.follows(rule::kGraceTimeIsNotice))
-    to.grace_time_is_notice = grace_time_becomes_notice(queue, to, mask);
+    to.grace_time_is_notice =
+        given.grace_time_is_notice || grace_time_becomes_notice(queue, to, mask);
   queue = std::move(to);
   if ((mask & bit_of(QueueChange::is_default)) && given.is_default) make_default(context, queue);
   context.touch(queue);

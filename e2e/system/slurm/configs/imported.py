@@ -43,7 +43,7 @@ def import_into_cluster(
         launcher = Launcher(pathlib.Path(folder), built, {"HOME": folder})
 
         def run(program: str, command: str) -> str:
-            env = {**launcher.env, "XCE_MASTERS": launcher.masters}
+            env = {**launcher.env, "XCE_MASTERS": launcher.masters, "XCE_AS_IN_SLURM": "1"}
             words = [str(built / program), *command.split()]
             done = subprocess.run(
                 words, cwd=folder, env=env, capture_output=True, text=True, check=False
