@@ -142,7 +142,15 @@ bool SlurmImport::has_slurm_partitions() const {
 
 void SlurmImport::take_omitted_settings() {
   report_.where = kByDefault;
-  for (const Setting& setting : omitted_cluster_settings(globals_, release_)) take_global(setting);
+  for (const Setting& setting : omitted_cluster_settings(globals_, release_)) {
+    const bool changes_queues =
+        setting.key == "JobRequeue" || setting.key == "KillWait" || setting.value == kWholeHosts;
+    if (changes_queues && !report_.as_in_slurm)
+      report_.add(kByHand, text_of(setting),
+                  absl::StrCat("not applied; add this line to the file, or ", kAsInSlurm));
+    else
+      take_global(setting);
+  }
 }
 
 void SlurmImport::report_memory_limits(const ReadFile& read_file) {
@@ -326,7 +334,8 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
                 "XCE also allows sub-accounts, unlike Slurm 22.05; to exclude them, run: xce queue "
                 "modify " +
                     made.name + " --allow-sub-accounts no");
-  if (made.preemptible && !same_word(value_of(globals_, "PreemptType"), "preempt/partition_prio")) {
+  const bool by_partition = same_word(value_of(globals_, "PreemptType"), "preempt/partition_prio");
+  if (made.preemptible && (report_.as_in_slurm ? !by_partition : priorities_.preempts_by_qos())) {
     made.preemptible = false;
     report_.add(kNoEffect, "PreemptMode=REQUEUE",
                 "only PreemptType=preempt/partition_prio preempts by partition");

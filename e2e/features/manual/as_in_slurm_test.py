@@ -78,6 +78,28 @@ class AsInSlurmTest(messages_test.ShellTest):
             self.sh(f"{variable} xce import conf --slurm-release 22.05 --apply")
             self.assertEqual(self.grace_of(queue), expected)
 
+    def test_an_import_applies_slurms_defaults_only_on_request(self) -> None:
+        keys = ("requeue", "grace_s", "exclusive", "preemptible")
+        for variable, name, expected in (
+            ("", "kept", [False, False, False, True]),
+            (AS_IN_SLURM, "slurms", [True, True, True, False]),
+        ):
+            (self.home / "conf").write_text(f"PartitionName={name} PreemptMode=REQUEUE\n")
+            said = self.sh(f"{variable} xce import conf --slurm-release 22.05 --apply")
+            queue = self.json_of(f"queue show {name}")
+            self.assertEqual([bool(queue[key]) for key in keys], expected)
+            self.assertEqual(said.count("not applied"), 0 if variable else 3)
+
+    def test_an_import_gives_all_partitions_the_strictest_limits(self) -> None:
+        user = "User - 'dan':Partition="
+        dump = f"Account - 'site'\nParent - 'site'\n{user}'a':MaxJobs=8\n{user}'b':MaxJobs=1\n"
+        (self.home / "dump").write_text(dump)
+        self.addCleanup(self.sh, "sacctmgr -i delete account site")
+        for variable, expected in (("", "a|1\nb|1\n"), (AS_IN_SLURM, "a|8\nb|1\n")):
+            self.sh(f"{variable} xce import /dev/null --accounts dump --apply")
+            shown = self.sh("sacctmgr -nP show assoc user=dan format=partition,maxjobs")
+            self.assertEqual(shown, expected)
+
 
 if __name__ == "__main__":
     unittest.main()
