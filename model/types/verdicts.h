@@ -23,6 +23,14 @@ inline bool has_own_time_limit(const JobSpec& step) {
   return step.step->own_time_limit_s == step.time_limit_s;
 }
 
+// The run time before which a step does not time out. The limit that it has inherited may be
+// outdated, so a step of a script keeps only its own until the script is out of time.
+inline uint32_t earliest_timeout_s(const Job& step) {
+  if (!step.by_verdict || step.attempts->stopping_ms != 0) return 0;
+  const uint32_t own_s = step.spec.step->own_time_limit_s;
+  return own_s != 0 ? own_s : UINT32_MAX;
+}
+
 }  // namespace xce
 
 #endif  // XCE_MODEL_TYPES_VERDICTS_H_

@@ -158,13 +158,17 @@ void Lifecycle::take_in(const Job& job, LocalJob* local) {
   // In other cases, the controllers stop the steps only after the script, so srun must pass the
   // SIGTERM on. See stop_steps_with_script().
   local->stops_with_steps = !job.spec.step && local->cause != StopCause::kNone &&
+                            !job.reason.is(code::kBeingKilledTimeLimit) &&
                             (local->own_grace || job.reason.is(code::kBeingKilledByUser));
   local->fault = {job.attempts->lost_host, job.reason.is(code::kBeingKilledGpuFailed)};
   local->wanted = job.desired;
   local->wanted_signal = job.kill_signal;
   local->wanted_notice_s = job.attempts->notice_s;
   local->wanted_limit_s = job.spec.time_limit_s;
-  if (job.spec.step != nullptr) local->own_limit = has_own_time_limit(job.spec);
+  if (job.spec.step != nullptr && local->earliest_s != earliest_timeout_s(job)) {
+    local->earliest_s = earliest_timeout_s(job);
+    local->ordered_limit_s.reset();
+  }
   local->wanted_stops = {finished_pauses_s(job), is_paused(job)};
   lenders_.erase({job.id, job.attempt});
   if (!job.attempts->lent_cpus.empty()) lenders_.insert({job.id, job.attempt});
@@ -359,7 +363,7 @@ void Lifecycle::align_limit(Key key, LocalJob* local, Actions* out) {
   order.control = Control::kLimit;
   order.time_limit_s = local->wanted_limit_s;
   order.stops = local->wanted_stops;
-  order.own_limit = local->own_limit;
+  order.earliest_s = local->earliest_s;
   order.restore_id = local->restore_id;
   out->push_back(order);
 }

@@ -156,7 +156,7 @@ struct Order {  // to the job's shepherd
   bool with_steps = false;  // the job's steps get an order of their own
   uint64_t restore_id = 0;  // of kSignal: numbers count again after each restore
   uint32_t notice_s = 0;    // of kKill: see AttemptLog::notice_s
-  std::optional<bool> own_limit = {};  // of a step's kLimit: see has_own_time_limit()
+  std::optional<uint32_t> earliest_s = {};  // of a step's kLimit: see earliest_timeout_s()
 };
 struct Remove {  // the job's directory is of no more use
   Key key;
@@ -183,7 +183,7 @@ struct LocalJob {
   uint32_t ordered_signal = 0;
   uint32_t wanted_notice_s = 0, ordered_notice_s = 0;
   ClockStops wanted_stops, ordered_stops;
-  std::optional<bool> own_limit;  // see Order
+  std::optional<uint32_t> earliest_s;  // see Order
   uint32_t wanted_limit_s = 0;
   std::optional<uint32_t> ordered_limit_s;    // nullopt: what its shepherd has is not known here
   uint32_t signals = 0, ordered_signals = 0;  // so many were sent to it; the last one:

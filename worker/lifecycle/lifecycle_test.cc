@@ -352,6 +352,20 @@ TEST_F(Story, TheTimeLimitIsChanged) {
   EXPECT_EQ(tell(Observed{j}), "");
 }
 
+TEST_F(Story, AStepsLimitIsOrderedAgainWhenItsScriptIsOutOfTime) {
+  Job step = job(JobState::kStarting);
+  step.spec.step = std::make_shared<const Step>(Step{16, {"n1"}, 1});
+  step.spec.time_limit_s = 60;
+  step.by_verdict = true;
+  ASSERT_EQ(tell(Observed{step}), "launch 17.1");
+  ASSERT_EQ(started(), "report start");
+  AttemptLog log;
+  log.stopping_ms = kNow;
+  step.attempts = log;
+  EXPECT_EQ(tell(Observed{step}), "limit 60");
+  EXPECT_EQ(tell(Observed{step}), "");
+}
+
 TEST_F(Story, TheTimeLimitAfterARestartIsToldAnew) {
   EXPECT_EQ(tell(Found{k17, Phase::kRunning, true, false, "/o", "/e"}), "");
   EXPECT_EQ(tell(Observed{job(JobState::kRunning)}), "limit 0");

@@ -34,7 +34,7 @@ std::string encode_order(const Order& order) {
     case Control::kSuspend: return "suspend\n";
     case Control::kResume: return "resume\n";
     case Control::kLimit:
-      return (order.own_limit ? absl::StrCat("own-limit ", *order.own_limit ? 1 : 0, "\n") : "") +
+      return (order.earliest_s ? absl::StrCat("earliest ", *order.earliest_s, "\n") : "") +
              encode_limit(order.time_limit_s, order.stops, order.restore_id);
   }
   return "";

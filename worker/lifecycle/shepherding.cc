@@ -53,7 +53,7 @@ void record_end(ShepherdedJob* job, const Status& records) {
 Shepherding::Shepherding(ShepherdSpec spec, ShepherdedJob* job, const Clocks* clocks)
     : spec_(std::move(spec)), job_(job), clocks_(clocks), start_ms_(now_ms()) {
   lease_.epoch = spec_.lease_epoch;
-  own_limit_ = spec_.job.spec.step != nullptr && has_own_time_limit(spec_.job.spec);
+  if (spec_.job.spec.step != nullptr) earliest_s_ = earliest_timeout_s(spec_.job);
   set_limit(spec_.job.spec.time_limit_s);
   if (job_->needs_polling()) measure_at_ = start_ms_ + kLookMs;
   if (spec_.step_tasks() > 1) sample_at_ = start_ms_ + kLookMs;
@@ -252,11 +252,12 @@ void Shepherding::set_limit(uint32_t seconds) {
   limit_changed_ = limit_changed_ || (changed && started_);
   limit_at_ = warn_at_ = kNever;
   if (seconds == 0 || terminating_ || clock_stopped_) return;
-  limit_at_ = start_ms_ + (int64_t{seconds} + clock_stopped_s_) * 1000;
+  const int64_t end_ms = start_ms_ + (int64_t{seconds} + clock_stopped_s_) * 1000;
+  limit_at_ = end_ms + std::max<int64_t>(int64_t{earliest_s_} - seconds, 0) * 1000;
   if (spec_.job.spec.warn_signal == 0 || warned_) return;
   // A program that starts inside the warning period would die before it could handle the signal.
   if (seconds <= spec_.job.spec.warn_before_s && !limit_changed_) return;
-  warn_at_ = std::max(start_ms_, limit_at_ - int64_t{spec_.job.spec.warn_before_s} * 1000);
+  warn_at_ = std::max(start_ms_, end_ms - int64_t{spec_.job.spec.warn_before_s} * 1000);
 }
 
 // ---- leases -------------------------------------------------------------------------------------
@@ -342,8 +343,8 @@ void Shepherding::obey(const std::string& order) {
     with_steps_ = true;
   } else if (verb == "notice") {
     notice_s_ = argument;
-  } else if (verb == "own-limit") {
-    own_limit_ = argument != 0;
+  } else if (verb == "earliest") {
+    earliest_s_ = argument;
   } else if (verb == "only-gpu") {
     fault_.only_gpu = true;
   } else if (verb == "cause") {
@@ -445,7 +446,8 @@ stream::StopKind Shepherding::stop_kind() const {
   if (verdict_ == Verdict::kNone) return stream::StopKind::kOther;
   if (cause_ == StopCause::kHostLost && (spec.step == nullptr || !spec.recovery->no_kill))
     return stream::StopKind::kHostLost;
-  return course_.timed_out && !own_limit_ ? stream::StopKind::kTimeLimit : stream::StopKind::kOther;
+  return course_.timed_out && spec.step == nullptr ? stream::StopKind::kTimeLimit
+                                                   : stream::StopKind::kOther;
 }
 
 // To be called after poll_script(), and before the first signal of a stop. It does not wait for the

@@ -184,7 +184,7 @@ class Shepherding {
   bool paused_ = false;              // its short lease has expired: nothing may continue it
   bool abandoned_ = false;   // another attempt may start soon, which shortens the grace period
   bool with_steps_ = false;  // the job's steps have their own order to stop
-  bool own_limit_ = false;   // this is a step, and its time limit is not its job's
+  uint32_t earliest_s_ = 0;  // see earliest_timeout_s()
   uint32_t notice_s_ = 0;    // of the next order to kill
   Verdict verdict_ = Verdict::kNone;
   StopCause cause_ = StopCause::kNone;

@@ -274,6 +274,21 @@ TEST(Verdict, FollowsARequestFromSrunButNotAQuestion) {
   }
 }
 
+TEST(Verdict, AStepOfAScriptKeepsOnlyItsOwnLimitUntilItsJobIsOutOfTime) {
+  for (const uint32_t own_limit_s : {0U, 90U}) {
+    ShepherdSpec spec = step_spec(own_limit_s);
+    spec.job.by_verdict = true;
+    spec.job.spec.warn_signal = 10;
+    spec.job.spec.warn_before_s = 20;
+    FakeJob job;
+    job.script[200'000] = [&] { job.orders = "earliest 0\nlimit 60\n"; };
+    supervise(spec, &job);
+    EXPECT_EQ(job.signals, own_limit_s != 0 ? "10@40000 15@90000 9@95000 "
+                                            : "10@40000 15@200000 9@205000 ");
+    EXPECT_EQ(job.outcome, "TIMEOUT");
+  }
+}
+
 TEST(Verdict, ANoticeDelaysTheSignalsUntilItsEndOrAnotherOrder) {
   for (const uint32_t second_notice_s : {25U, 0U}) {
     FakeJob job;
@@ -307,9 +322,8 @@ StopKind mark_after(const ShepherdSpec& spec, const std::string& orders, bool sh
 }
 
 TEST(Verdict, AStepsMarkSaysWhetherItsJobMustStop) {
-  EXPECT_EQ(mark_after(step_spec(0), ""), StopKind::kTimeLimit);
+  EXPECT_EQ(mark_after(step_spec(0), ""), StopKind::kOther);
   EXPECT_EQ(mark_after(step_spec(60), ""), StopKind::kOther);
-  EXPECT_EQ(mark_after(step_spec(0), "own-limit 1\nlimit 5\n"), StopKind::kOther);
   EXPECT_EQ(mark_after(step_spec(0), "kill 0\n"), StopKind::kOther);
   EXPECT_EQ(mark_after(step_spec(0), "", /*shutdown=*/true), StopKind::kHostLost);
   EXPECT_EQ(mark_after(step_spec(0, /*no_kill=*/true), "", /*shutdown=*/true), StopKind::kOther);

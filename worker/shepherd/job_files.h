@@ -7,8 +7,8 @@
 //             "limit 60"; "kill 10 3 1": signal 10, the third that was sent, to the script alone;
 //             "cause 4 1 n2" before a kill: its StopCause, 1 if the attempt has been abandoned, and
 //             the lost host; then "only-gpu" if just a GPU of that host has failed;
-//             "notice 25" before a kill: SIGTERM follows after 25 s; "own-limit 1": a step's time
-//             limit is not its job's)
+//             "notice 25" before a kill: SIGTERM follows after 25 s; "earliest 90" before a
+//             step's limit: it does not time out in its first 90 s)
 //   status    records by the shepherd, append-only: started, suspended, resumed, stopping, exit.
 //             It exists exactly when the attempt was launched, and its shepherd holds a lock
 //             (flock) on it for as long as it lives.

@@ -164,7 +164,8 @@ bool Shepherd::run(bool reusable) {
   // Read and write, so that it never reads as closed while no worker runs.
   control_.reset(open((job_dir_ + "/" + kControlFifo).c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
   if (const CodedText fault = enter_cgroup(); !fault.empty()) return fail({fault, 0, true});
-  if (spec_.job.by_verdict && spec_.job.spec.options->launch == Launch::kProgram)
+  if (spec_.job.by_verdict && spec_.job.spec.step == nullptr &&
+      spec_.job.spec.options->launch == Launch::kProgram)
     requests_ = stream::StopSocket::listen({spec_.cluster_id, spec_.job.id, spec_.job.attempt},
                                            spec_.run_as ? spec_.uid : getuid());
   earlier_cpu_ms_ = own_cpu_ms();

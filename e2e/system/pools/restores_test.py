@@ -335,7 +335,8 @@ class RestoreTest(DisasterCase):
         self.assertEqual(len(self.cluster.lines("runs")), 2)
 
     def test_a_time_limit_that_was_raised_after_the_backup_stays(self) -> None:
-        job_id = self.start(f"trap 'echo >> signals' USR1; {RUNS_UNTIL_GO}", "--time=10s")
+        step = "xce run --job $XCE_JOB_ID -- sleep 3"  # it inherits 1 s
+        job_id = self.start(f"trap 'echo >> signals' USR1; {RUNS_UNTIL_GO}; {step}", "--time=10s")
         self.await_lines("pid", 1)
         self.back_up()
         self.xce("modify", job_id, "--time=1h")

@@ -21,6 +21,7 @@ while :; do sleep 1 & wait; done
 """
 SRUN = "srun -N1 -n1 -w n2"
 SCRIPT = "echo $PPID > script_shepherd; trap : TERM"
+UNTIL_GO = "until [ -e go ]; do sleep 0.1; done"
 
 
 def pid_in(name: str) -> list[int]:
@@ -100,14 +101,34 @@ class StoppedStepTest(VerdictCase):
         self.reaches(job_id, "COMPLETED")
         self.assertIn("returned 143", output(job_id))
 
-    def test_an_inherited_time_limit_is_the_jobs(self) -> None:
-        job_id = self.start("-t 10", f"{SRUN} sh task")
-        shepherd = self.freeze_script_shepherd()
-        run("xce", "modify", job_id, "--time", "3s")
-        wait_for("the step has timed out", lambda: sacct(job_id, "state")[-1] == "TIMEOUT")
+    def test_a_step_outlasts_a_time_limit_that_was_raised_without_its_worker(self) -> None:
+        task = f"{SRUN} sh -c 'echo up; sleep 10; echo finished'"
+        job_id = self.submit("--hosts n1,n2 --nodes 2 --time 8s", task)
+        self.prints(job_id, "up")
+        self.faults.pause_worker("n2")
+        run("xce", "modify", job_id, "--time", "10m")
+        self.prints(job_id, "finished")
+        self.faults.repair()
+        self.reaches(job_id, "COMPLETED")
+
+    def test_a_time_limit_ends_the_steps_while_the_script_is_in_its_grace_period(self) -> None:
+        command = "xce run --job $XCE_JOB_ID --host n2 -- sh task & echo $! > client"
+        job_id = self.start("-t 10 --grace=100", f"{command}; {UNTIL_GO}")
+        send(pid_in("client"), signal.SIGKILL)  # so that it cannot pass on the SIGTERM
+        run("xce", "modify", job_id, "--time", "1s")
+        wait_for("the step has timed out", lambda: sacct(job_id, "state")[2:] == ["TIMEOUT"])
         self.assertNotIn("returned", output(job_id))
-        send(shepherd, signal.SIGCONT)
+        pathlib.Path("go").touch()
         self.reaches(job_id, "TIMEOUT")
+
+    def test_a_handler_can_start_a_step_after_the_time_limit(self) -> None:
+        job_id = self.start("-t 10 --grace=100", f"{SRUN} sh task; {UNTIL_GO}; {SRUN} echo cleaned")
+        run("xce", "modify", job_id, "--time", "1s")
+        wait_for("the verdict", lambda: job(job_id)["desired"] == "kill")
+        self.prints(job_id, "saved\n")
+        pathlib.Path("go").touch()
+        self.reaches(job_id, "TIMEOUT")
+        self.assertIn("cleaned\n", output(job_id))
 
     def test_its_own_time_limit_only_fails_the_step(self) -> None:
         job_id = self.start("-t 10", "xce run --job $XCE_JOB_ID --tasks 1 --time 3s -- sh task")
@@ -137,7 +158,7 @@ class OrderTest(VerdictCase):
         self.restarts(job_id, "preempted")
 
     def test_a_script_that_has_exited_completes_however_late_that_is_seen(self) -> None:
-        wait = "until [ -e go ]; do sleep 0.1; done; echo $$ > script"
+        wait = f"{UNTIL_GO}; echo $$ > script"
         job_id = self.start("--requeue --grace=9", f"{SRUN} sh task & {wait}")
         shepherd = self.freeze_script_shepherd()
         pathlib.Path("go").touch()

@@ -14,6 +14,7 @@
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/step_room.h"
+#include "controller/state/operations/jobs/verdicts.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/tables/roles.h"
@@ -35,7 +36,7 @@ constexpr size_t kMaxWaitingLooks = 100;  // at steps that wait, whenever one ha
 
 bool takes_steps(const Job& job) {
   if (job.by_verdict && script_has_ended(job)) return false;
-  return job.desired == Desired::kRun || job.attempts->notice_s != 0;
+  return job.desired == Desired::kRun || job.attempts->notice_s != 0 || is_out_of_time(job);
 }
 
 // A refusal would reveal an order to the script before its shepherd has it. So a step that is
@@ -347,6 +348,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   std::string foreign;  // find_owner has looked
   const std::vector<size_t> places = places_of(*spec.step, owner, &foreign);
   const bool never_starts = waits_for_verdict(owner, *spec.step);
+  const bool is_from_script = spec.step->attempt != 0 && lacks_verdict(owner);
   context.tables.count_progress(owner.allocs.size());
   fill_from(context, owner, places, spec);
   context.tables.count_progress(owner.allocs.size());
@@ -355,6 +357,7 @@ Result add_steps(ApplyContext& context, const Identity& who, JobSpec spec) {
   job.compatibility = owner.compatibility;
   job.slurm_rules = owner.slurm_rules;
   job.kept_meanings = owner.kept_meanings;
+  job.by_verdict = is_from_script;
   job.spec = spec;
   if (context.tables.follows(rule::kStepRecords))
     job.spec.step = std::make_shared<const Step>(packed(*spec.step));

@@ -6,6 +6,7 @@
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lost_steps_0_6.h"
 #include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/verdicts.h"
 #include "model/codes/reasons.h"
 #include "model/codes/steps.h"
 #include "model/types/verdicts.h"
@@ -45,7 +46,7 @@ void stop_steps(ApplyContext& context, const Job& job) {
 
 void stop_steps_with_script(ApplyContext& context, const Job& job) {
   const bool at_once = job.kill_signal == kSigkill || job.attempts->stop == StopCause::kCancelled;
-  if (job.attempts->notice_s == 0 &&
+  if (job.attempts->notice_s == 0 && !is_out_of_time(job) &&
       (job.spec.recovery->grace_s != 0 || (at_once && job.attempts->stopping_ms != 0)))
     stop_steps(context, job);
 }

@@ -32,7 +32,21 @@ void stop_for_host(ApplyContext& context, Job& job, const std::string& named) {
   });
 }
 
+// See earliest_timeout_s().
+void let_steps_time_out(ApplyContext& context, const Job& job) {
+  for (const JobId id : context.tables.jobs.steps_of(job.id)) {
+    Job& step = context.tables.jobs.at(id);
+    edit_attempts(step, [&job](AttemptLog& log) { log.stopping_ms = job.attempts->stopping_ms; });
+    context.touch(step);
+  }
+}
+
 }  // namespace
+
+bool is_out_of_time(const Job& job) {
+  return job.attempts->stop == StopCause::kTimeLimit && job.kill_signal == 0 &&
+         job.reason.is(code::kBeingKilledTimeLimit);
+}
 
 void record_verdict(ApplyContext& context, Job& job, const Report& report, int64_t time_ms) {
   const bool is_first = job.attempts->stopping_ms == 0;
@@ -48,14 +62,16 @@ void record_verdict(ApplyContext& context, Job& job, const Report& report, int64
   }
   if (job.attempts->notice_s != 0)
     warn_steps(context, job, SIGTERM);
+  else if (is_out_of_time(job))
+    let_steps_time_out(context, job);
   else if (job.desired == Desired::kKill)  // a restore may have lost the order
     stop_steps_with_script(context, job);
 }
 
 void stop_at_inherited_limit(ApplyContext& context, const Job& step) {
   Job* const job = running_owner(context.tables, step);
-  if (job != nullptr && job->by_verdict && job->desired != Desired::kKill &&
-      !script_has_ended(*job) && !has_own_time_limit(step.spec))
+  if (job != nullptr && step.by_verdict && job->desired != Desired::kKill &&
+      !script_has_ended(*job) && step.spec.step->own_time_limit_s == 0)
     stop_at_time_limit(context, *job);
 }
 

@@ -129,14 +129,48 @@ TEST_F(Verdicts, AStopThatSrunHasRequestedNamesTheHostAndKeepsItsSigterm) {
   EXPECT_EQ(state_after(JobState::kLost), JobState::kPending);
 }
 
-TEST_F(Verdicts, OnlyAnInheritedTimeLimitOfAStepStopsItsJob) {
+// As a worker before 0.7 reports it, which does not await the verdict.
+TEST_F(Verdicts, OnlyAnInheritedTimeLimitOfAScriptsStepStopsItsJob) {
   start();
   c.end(request_step(1, /*time_limit_s=*/5).job, JobState::kTimeout);
+  c.end(request_step(1, /*time_limit_s=*/900).job, JobState::kTimeout);
+  c.end(request_step(/*attempt=*/0).job, JobState::kTimeout);
   EXPECT_EQ(c.job(id).desired, Desired::kRun);
-  c.end(step + 1, JobState::kTimeout);
+  c.end(request_step().job, JobState::kTimeout);
+  EXPECT_EQ(c.job(id).desired, Desired::kKill);
   stopping(StopCause::kTimeLimit);
   EXPECT_EQ(state_after(JobState::kKilled), JobState::kTimeout);
   EXPECT_EQ(c.job(id).reason, code::kEndedAtTimeLimit(600U));
+}
+
+TEST_F(Verdicts, OnlyTheScriptsStepsAwaitTheVerdictOnItsTimeLimit) {
+  start();
+  const JobId inside = request_step().job;
+  EXPECT_TRUE(c.job(inside).by_verdict);
+  EXPECT_FALSE(c.job(request_step(/*attempt=*/0).job).by_verdict);
+  EXPECT_EQ(c.job(inside).attempts->stopping_ms, 0);
+  stopping(StopCause::kTimeLimit);
+  EXPECT_NE(c.job(inside).attempts->stopping_ms, 0);
+  id = c.start(a_job(), {"old", "n1"});
+  EXPECT_FALSE(c.job(request_step().job).by_verdict);
+}
+
+TEST_F(Verdicts, AScriptCanStartStepsAfterItsTimeLimitUntilItIsCancelled) {
+  start();
+  c.time_ms += 600'000;
+  const JobId before_report = request_step().job;
+  stopping(StopCause::kTimeLimit);
+  const JobId after_report = request_step().job;
+  ASSERT_NE(after_report, 0U);
+  stopping(StopCause::kTimeLimit);  // a restarted worker repeats it
+  for (const JobId each : {before_report, after_report}) {
+    EXPECT_EQ(c.job(each).state, JobState::kStarting);
+    EXPECT_EQ(c.job(each).desired, Desired::kRun);
+    EXPECT_EQ(c.job(each).spec.time_limit_s, 1U);
+  }
+  c.order(alice(), JobAction::kKill, id);
+  EXPECT_EQ(c.job(after_report).desired, Desired::kKill);
+  EXPECT_EQ(request_step().message, code::kStepJobBeingKilled(id));
 }
 
 TEST_F(Verdicts, ANoticeSignalsTheStepsOnceAndAllowsNewOnes) {

@@ -17,6 +17,7 @@
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
 #include "model/types/reservation.h"
+#include "model/types/verdicts.h"
 #include "xce/errnox.h"
 
 namespace xce::sim {
@@ -64,6 +65,10 @@ void check_step_limit(Scene& scene, const Job& step) {
   if (step.spec.name == kShortStepName && (limit_s == 0 || limit_s > kShortStepLimitS))
     scene.findings.broken(Rule::kTimeLimit, "step ", step.id, " asked for ", kShortStepLimitS,
                           " s, but has a limit of ", limit_s, " s");
+  const Job* const job = scene.state.job(step.spec.step->job);
+  if (step.state == JobState::kTimeout && step.by_verdict && step.spec.step->own_time_limit_s == 0 &&
+      job != nullptr && job->attempt == step.spec.step->attempt && lacks_verdict(*job))
+    scene.findings.broken(Rule::kHealthyJob, "step ", step.id, " times out before its script");
 }
 
 // A recurring job whose attempt has just ended has a successor, unless a user has killed it.

@@ -147,6 +147,13 @@ std::string needless_stop(const Scene& scene, const AttemptFacts& attempt,
       now - attempt.placed + attempt.clock_stops * (kSecond + kDelay) <
           at_least(attempt.shortest_limit_s * kSecond + attempt.clock_stopped_for))
     return "its pauses do not count towards its time limit";
+  const JobFacts& job = scene.history.jobs.at(attempt.job);
+  if (recorded.state == JobState::kTimeout && !attempt.reservation_ended &&
+      job.changed + kDelay < attempt.stop_ordered &&
+      now - attempt.placed < at_least(job.record.spec.time_limit_s * kSecond) &&
+      !scene.troubles.any(Trouble::kControllers, "", job.changed) &&
+      !scene.troubles.any_on(attempt.hosts[0], job.changed))
+    return "its first host knows that its time limit was raised";
   if (recorded.state == JobState::kFailed && script == nullptr && !attempt.signalled &&
       undisturbed(scene, attempt, attempt.placed))
     return "it was never started";
