@@ -283,8 +283,8 @@ TEST(Verdict, AStepOfAScriptKeepsOnlyItsOwnLimitUntilItsJobIsOutOfTime) {
     FakeJob job;
     job.script[200'000] = [&] { job.orders = "earliest 0\nlimit 60\n"; };
     supervise(spec, &job);
-    EXPECT_EQ(job.signals, own_limit_s != 0 ? "10@40000 15@90000 9@95000 "
-                                            : "10@40000 15@200000 9@205000 ");
+    EXPECT_EQ(job.signals,
+              own_limit_s != 0 ? "10@40000 15@90000 9@95000 " : "10@40000 15@200000 9@205000 ");
     EXPECT_EQ(job.outcome, "TIMEOUT");
   }
 }

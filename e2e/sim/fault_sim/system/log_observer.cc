@@ -66,8 +66,9 @@ void check_step_limit(Scene& scene, const Job& step) {
     scene.findings.broken(Rule::kTimeLimit, "step ", step.id, " asked for ", kShortStepLimitS,
                           " s, but has a limit of ", limit_s, " s");
   const Job* const job = scene.state.job(step.spec.step->job);
-  if (step.state == JobState::kTimeout && step.by_verdict && step.spec.step->own_time_limit_s == 0 &&
-      job != nullptr && job->attempt == step.spec.step->attempt && lacks_verdict(*job))
+  if (step.state == JobState::kTimeout && step.by_verdict &&
+      step.spec.step->own_time_limit_s == 0 && job != nullptr &&
+      job->attempt == step.spec.step->attempt && lacks_verdict(*job))
     scene.findings.broken(Rule::kHealthyJob, "step ", step.id, " times out before its script");
 }
 
