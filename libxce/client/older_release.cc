@@ -18,8 +18,10 @@ namespace {
 bool drop_newer_queue_settings(wire::QueueCtrl::Builder control, ClusterVersion version) {
   // Such a cluster would still show the grace period as GraceTime.
   if (grace_time_becomes_notice(Queue(), Queue(), control.getMask())) return false;
+  const bool dropped =
+      control.hasQueue() && wire::clear_if_newer(control.getQueue(), "graceTimeIsNotice", version);
   const uint32_t known = control.getMask() & queue_changes_at(version);
-  if (known == 0 || known == control.getMask()) return false;
+  if (known == 0 || known == control.getMask()) return dropped;
   control.setMask(known);
   return true;
 }

@@ -133,9 +133,9 @@ absl::StatusOr<std::optional<Policy>> added_again(const Policy& wanted,
   Association& of = there.association;
   const Words partitions = partitions_of(of), asked_partitions = partitions_of(asked);
   const auto is_new = [&](const std::string& name) { return !is_listed_in(partitions, name); };
-  const bool has_new_partition =
-      std::any_of(asked_partitions.begin(), asked_partitions.end(), is_new);
-  const Policy old = with_partition(there, asked_partitions.front());
+  const auto first_new = std::find_if(asked_partitions.begin(), asked_partitions.end(), is_new);
+  const bool has_new_partition = first_new != asked_partitions.end();
+  const Policy old = with_partition(there, has_new_partition ? *first_new : asked_partitions[0]);
   Policy merged = old;
   RETURN_IF_ERROR(apply_settings(settings, table, &merged));
   merged.association.queues = old.association.queues;
@@ -160,8 +160,9 @@ absl::StatusOr<std::optional<Policy>> added_again(const Policy& wanted,
   shared.job_budgets = of.job_budgets;
   if (!share_all_but_limits(shared, asked))
     warnings->push_back(key_of(there) + " has the same QOS and budgets in all partitions");
-  Association extended = of;
-  add_partitions(asked, &extended);
+  Association extended = of, further = asked;
+  if (!as_in_slurm) further.quota = merged.association.quota;  // it keeps the limits not named
+  add_partitions(further, &extended);
   if (has_own_limits) of = extended;
   of.queues = extended.queues;
   of.is_default = of.is_default || asked.is_default;
@@ -198,9 +199,9 @@ absl::StatusOr<std::vector<Policy>> added(const AccountRequest& request, const A
         out.push_back(std::move(policy));
         continue;
       }
-      ASSIGN_OR_RETURN(
-          std::optional<Policy> more,
-          added_again(policy, settings, table, table.all().at(key_of(policy)), request.as_in_slurm, warnings));
+      ASSIGN_OR_RETURN(std::optional<Policy> more,
+                       added_again(policy, settings, table, table.all().at(key_of(policy)),
+                                   request.as_in_slurm, warnings));
       if (more) out.push_back(*std::move(more));
     }
   }
@@ -266,8 +267,8 @@ absl::StatusOr<std::vector<Policy>> modified(const AccountRequest& request,
   }
   for (Policy& policy : records) {
     const auto change = [&](Policy* one) { return apply_settings(request.settings, table, one); };
-    RETURN_IF_ERROR(
-        change_partitions(selected_partitions(request, policy.association), request.as_in_slurm, change, &policy));
+    RETURN_IF_ERROR(change_partitions(selected_partitions(request, policy.association),
+                                      request.as_in_slurm, change, &policy));
     for (const Setting& setting : request.settings)
       if (has_key(setting, "DefaultAccount", 8) &&
           !table.is_stored(association_key(setting.value, policy.association.user)))

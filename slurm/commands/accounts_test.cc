@@ -292,6 +292,10 @@ TEST_F(ChangedAccounts, PartitionsShareAUsersLimitsUntilOneGetsOthers) {
   EXPECT_EQ(show("assoc user=dan format=part,maxjobs,maxsubmit"),
             "a|3|8\nb|2|8\nc|2|8\nd|2|8\ne|1|8\n");
   EXPECT_EQ(dan().queue_limits.size(), 2U);
+  apply(AccountChange::kAdd, "user dan account=lab partition=e,f");
+  apply(AccountChange::kAdd, "user dan account=lab partition=g MaxSubmit=5");
+  EXPECT_THAT(show("assoc user=dan format=part,maxjobs,maxsubmit"),
+              testing::EndsWith("f|2|8\ng|2|5\n"));
 }
 
 // Slurm 22.05 has printed these rows after the same commands.

@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -114,9 +113,10 @@ class ReservationEditor {
       const bool adds = take_sign(&name, sign) != '-';
       if (name.empty()) return absl::InvalidArgumentError("a name is missing");
       // A list can hold a UID as it was typed, and that entry must remain removable.
-      if (are_users && !absl::c_linear_search(adds ? *denied : *allowed, name))
-        name = UserName::typed(name).text();
-      const bool was_allowed = erase_name(name, allowed);
+      bool was_allowed = erase_name(name, allowed);
+      erase_name(name, denied);
+      if (are_users) name = UserName::typed(name).text();
+      was_allowed = erase_name(name, allowed) || was_allowed;
       erase_name(name, denied);
       if (adds && !only_excludes) allowed->push_back(name);
       if (!adds && !was_allowed) denied->push_back(name);

@@ -205,20 +205,14 @@ void AccountImport::take_association(Association of, const Settings& settings) {
     merge(of, &record->second.association);
 }
 
-// Slurm has an association for each partition of a user, and XCE has one for all of them. It gets
-// the strictest of their budgets, lists of QOS and limits, or with `as_in_slurm` limits per queue.
+// Slurm has an association for each partition of a user, and XCE has one with limits per queue. It
+// gets the strictest of their budgets and lists of QOS.
 void AccountImport::merge(const Association& other, Association* to) {
   const std::vector<std::string> allowed = allowed_qos(chain(other));
   const bool are_alike = allowed == allowed_qos(chain(*to)) && other.budgets.empty() &&
                          to->budgets.empty() &&
                          settings_hash(other.job_budgets) == settings_hash(to->job_budgets);
-  Quota strictest = user_quota(chain(*to));
-  tighten(user_quota(chain(other)), &strictest);
   add_partitions(other, to);
-  if (!report_->as_in_slurm) {
-    to->quota = strictest;
-    to->queue_limits.clear();
-  }
   tighten(other.budgets, &to->budgets);
   if (!are_alike) {
     to->job_budgets = job_budgets(chain(*to));
@@ -239,9 +233,7 @@ void AccountImport::merge(const Association& other, Association* to) {
       set_quota_limit(&entry.quota, &Quota::max_submitted, 0);
   }
   to->is_default = to->is_default || other.is_default;
-  if (!report_->as_in_slurm)
-    report_->rows.back().xce += " (per-partition records are merged, using the strictest limits)";
-  else if (!are_alike)
+  if (!are_alike)
     report_->rows.back().xce += " (all partitions share the strictest budgets and list of QOS)";
 }
 

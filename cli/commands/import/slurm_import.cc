@@ -36,6 +36,8 @@ constexpr char kFirstQueue[] = "default";  // of a new cluster
 constexpr char kSavedQueueKey[] = "XceQueue";  // replaces kSavedQueueComment
 constexpr char kByDefault[] = "Slurm's default";  // the place of a setting that the file omits
 constexpr char kAsInSlurm[] = "import with XCE_AS_IN_SLURM=1";
+constexpr uint32_t kGraceChanges =
+    bit_of(QueueChange::grace_s) | bit_of(QueueChange::preempt_notice_s);
 constexpr char kWholeHosts[] = "select/linear";
 constexpr auto kMade = ImportReport::kMade, kByHand = ImportReport::kByHand,
                kMissing = ImportReport::kMissing, kNoEffect = ImportReport::kNoEffect;
@@ -143,9 +145,9 @@ bool SlurmImport::has_slurm_partitions() const {
 void SlurmImport::take_omitted_settings() {
   report_.where = kByDefault;
   for (const Setting& setting : omitted_cluster_settings(globals_, release_)) {
-    const bool changes_queues =
-        setting.key == "JobRequeue" || setting.key == "KillWait" || setting.value == kWholeHosts;
-    if (changes_queues && !report_.as_in_slurm)
+    const bool affects_jobs = setting.key == "JobRequeue" || setting.key == "KillWait" ||
+                              setting.value == kWholeHosts || setting.value == "priority/basic";
+    if (affects_jobs && !report_.as_in_slurm)
       report_.add(kByHand, text_of(setting),
                   absl::StrCat("not applied; add this line to the file, or ", kAsInSlurm));
     else
@@ -481,7 +483,8 @@ void SlurmImport::take_kill_wait(const Setting& setting) {
   // In a queue, 0 would mean the default.
   kill_wait_s_ = static_cast<uint32_t>(std::clamp<int64_t>(*seconds, 1, kLongestGraceS));
   report_.add(kMade, text_of(setting),
-              absl::StrCat("a grace period of ", kill_wait_s_, " s in each queue", report_.as_in_slurm ? "" : " without a longer GraceTime"));
+              absl::StrCat("a grace period of ", kill_wait_s_, " s in each queue",
+                           report_.as_in_slurm ? "" : " without a longer GraceTime"));
 }
 
 void SlurmImport::take_queue_default(const Setting& setting) {
@@ -569,6 +572,7 @@ std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string
     const bool there = queues.count(name) != 0;
     QueueControl control{there ? QueueAction::kUpdate : QueueAction::kCreate, settings.queue,
                          there ? settings.mask : 0};
+    if (there && (settings.mask & kGraceChanges) == 0) control.queue.grace_time_is_notice = false;
     if (!there || settings.mask != 0) out.push_back({"queue " + name, control});
     for (const QueueAction action : settings.actions)
       out.push_back({"queue " + name, QueueControl{action, settings.queue, 0}});

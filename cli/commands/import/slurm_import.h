@@ -29,7 +29,8 @@ class SlurmImport {
   using ReadFile = std::function<absl::StatusOr<std::string>(const std::string& path)>;
 
   // ImportReport documents the arguments.
-  explicit SlurmImport(bool accept_wider = false, bool sets_scheduler = false, bool as_in_slurm = false) {
+  explicit SlurmImport(bool accept_wider = false, bool sets_scheduler = false,
+                       bool as_in_slurm = false) {
     report_.as_in_slurm = as_in_slurm;
     report_.accept_wider = accept_wider;
     report_.sets_scheduler = sets_scheduler;

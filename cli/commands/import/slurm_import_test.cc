@@ -387,7 +387,7 @@ TEST(SlurmImport, AnythingCanBeRead) {
 }
 
 TEST(SlurmImport, KeepsMemoryPerCpuFlagsAndLimitsPerJobAndPartition) {
-  ImportAsInSlurm import;
+  SlurmImport import;
   ASSERT_TRUE(read(&import, {{"slurm.conf",
                               "MaxMemPerCPU=4000 DefMemPerCPU=3000\n"
                               "PartitionName=cpu Nodes=ALL\n"

@@ -77,6 +77,9 @@ class AsInSlurmTest(messages_test.ShellTest):
             (self.home / "conf").write_text(f"KillWait=60\nPartitionName={queue} GraceTime=90\n")
             self.sh(f"{variable} xce import conf --slurm-release 22.05 --apply")
             self.assertEqual(self.grace_of(queue), expected)
+        (self.home / "conf").write_text("PartitionName=g MaxTime=60\n")
+        self.sh(f"{AS_IN_SLURM} xce import conf --slurm-release 22.05 --apply")
+        self.assertEqual(self.grace_of("g"), (90, 0, 90))
 
     def test_an_import_applies_slurms_defaults_only_on_request(self) -> None:
         keys = ("requeue", "grace_s", "exclusive", "preemptible")
@@ -88,17 +91,16 @@ class AsInSlurmTest(messages_test.ShellTest):
             said = self.sh(f"{variable} xce import conf --slurm-release 22.05 --apply")
             queue = self.json_of(f"queue show {name}")
             self.assertEqual([bool(queue[key]) for key in keys], expected)
-            self.assertEqual(said.count("not applied"), 0 if variable else 3)
+            self.assertEqual(said.count("not applied"), 0 if variable else 4)
 
-    def test_an_import_gives_all_partitions_the_strictest_limits(self) -> None:
-        user = "User - 'dan':Partition="
-        dump = f"Account - 'site'\nParent - 'site'\n{user}'a':MaxJobs=8\n{user}'b':MaxJobs=1\n"
-        (self.home / "dump").write_text(dump)
+    def test_a_dump_and_an_import_keep_the_limits_of_each_partition(self) -> None:
+        self.sh("sacctmgr -i add account site")
         self.addCleanup(self.sh, "sacctmgr -i delete account site")
-        for variable, expected in (("", "a|1\nb|1\n"), (AS_IN_SLURM, "a|8\nb|1\n")):
-            self.sh(f"{variable} xce import /dev/null --accounts dump --apply")
-            shown = self.sh("sacctmgr -nP show assoc user=dan format=partition,maxjobs")
-            self.assertEqual(shown, expected)
+        self.sh("sacctmgr -i add user dan account=site partition=a MaxJobs=8")
+        self.sh("sacctmgr -i add user dan account=site partition=b MaxJobs=1")
+        self.sh("sacctmgr dump file=dump; xce import /dev/null --accounts dump --apply")
+        shown = self.sh("sacctmgr -nP show assoc user=dan format=partition,maxjobs")
+        self.assertEqual(shown, "a|8\nb|1\n")
 
 
 if __name__ == "__main__":
