@@ -40,7 +40,9 @@ std::string words(const Action& action) {
   }
   if (auto* o = std::get_if<Order>(&action)) {
     if (o->control == Control::kKill) return "kill " + std::to_string(o->signal);
-    if (o->control == Control::kLimit) return "limit " + std::to_string(o->time_limit_s);
+    if (o->control == Control::kLimit)
+      return "limit " + std::to_string(o->time_limit_s) +
+             (o->earliest_s.value_or(0) != 0 ? " or later" : "");
     if (o->control == Control::kSignal)
       return "signal " + std::to_string(o->signal) + " (" + std::to_string(o->number) + ")";
     return o->control == Control::kSuspend ? "suspend" : "resume";
@@ -359,10 +361,12 @@ TEST_F(Story, AStepsLimitIsOrderedAgainWhenItsScriptIsOutOfTime) {
   step.by_verdict = true;
   ASSERT_EQ(tell(Observed{step}), "launch 17.1");
   ASSERT_EQ(started(), "report start");
+  step.spec.time_limit_s = 50;
+  EXPECT_EQ(tell(Observed{step}), "limit 50 or later");
   AttemptLog log;
   log.stopping_ms = kNow;
   step.attempts = log;
-  EXPECT_EQ(tell(Observed{step}), "limit 60");
+  EXPECT_EQ(tell(Observed{step}), "limit 50");
   EXPECT_EQ(tell(Observed{step}), "");
 }
 

@@ -122,13 +122,14 @@ class StoppedStepTest(VerdictCase):
         self.reaches(job_id, "TIMEOUT")
 
     def test_a_handler_can_start_a_step_after_the_time_limit(self) -> None:
-        job_id = self.start("-t 10 --grace=100", f"{SRUN} sh task; {UNTIL_GO}; {SRUN} echo cleaned")
+        job_id = self.start("-t 10 --grace=100", f"{SRUN} sh task; {UNTIL_GO}; {SRUN} true")
         run("xce", "modify", job_id, "--time", "1s")
         wait_for("the verdict", lambda: job(job_id)["desired"] == "kill")
         self.prints(job_id, "saved\n")
         pathlib.Path("go").touch()
         self.reaches(job_id, "TIMEOUT")
-        self.assertIn("cleaned\n", output(job_id))
+        # It has only one second, as any step after the limit.
+        self.assertIn(sacct(job_id, "state")[3:], (["COMPLETED"], ["TIMEOUT"]))
 
     def test_its_own_time_limit_only_fails_the_step(self) -> None:
         job_id = self.start("-t 10", "xce run --job $XCE_JOB_ID --tasks 1 --time 3s -- sh task")

@@ -404,7 +404,9 @@ void control_steps(const Request& request, const Job& job) {
                 : request.control.signal == 0 && !lacks_verdict(job))
           kill(request, step);
         break;
-      case JobAction::kSuspend: orders(request).suspend(request, step); break;
+      case JobAction::kSuspend:  // which is refused for a job that is being stopped
+        if (!job.by_verdict || job.desired != Desired::kKill) orders(request).suspend(request, step);
+        break;
       case JobAction::kResume: orders(request).resume(request, step); break;
       default: break;
     }

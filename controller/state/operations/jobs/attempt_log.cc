@@ -14,11 +14,14 @@ Job* running_owner(Tables& tables, const Job& step) {
   return &tables.jobs.at(job->id);
 }
 
+bool knows_verdicts(const Tables& tables, const Job& job) {
+  const auto* const first = tables.hosts.find(job.allocs.front().host);
+  return first != nullptr && rule::kVerdicts.holds_at(version_of(first->attrs.version));
+}
+
 void begin_attempt(ApplyContext& context, Job& job) {
   if (!job.attempts->avoided.empty()) context.tables.jobs.set_avoided(job, {});
-  const HostAttrs& first = context.tables.hosts.find(job.allocs.front().host)->attrs;
-  job.by_verdict = context.tables.follows(rule::kVerdicts) &&
-                   rule::kVerdicts.holds_at(version_of(first.version));
+  job.by_verdict = context.tables.follows(rule::kVerdicts) && knows_verdicts(context.tables, job);
   if (!is_expedited(job.spec)) return;
   uint32_t lease_ms = 0;
   for (const Alloc& alloc : job.allocs) {

@@ -19,6 +19,9 @@ void edit_attempts(Job& job, const Edit& edit) {
 // The job of a step, if the step's attempt still has its hosts; otherwise null.
 Job* running_owner(Tables& tables, const Job& step);
 
+// Whether the worker on the first host of this job or step has a release with verdicts.
+bool knows_verdicts(const Tables& tables, const Job& job);
+
 // The job has just been given hosts.
 void begin_attempt(ApplyContext& context, Job& job);
 // Call after a requeue or a preemption. Slurm treats these as a new submission, so a job from a

@@ -425,6 +425,14 @@ void start_waiting_steps(ApplyContext& context) {
   for (const JobId id : context.freed) start_steps(context, context.tables.jobs.at(id));
 }
 
+void end_time_of_step(const ApplyContext& context, Job& step) {
+  const int64_t ran_s =
+      step.start_ms == 0 ? 0
+                         : (context.now_ms - step.start_ms) / 1000 - paused_s(step, context.now_ms);
+  step.spec.time_limit_s = shorter_limit_s(
+      step.spec.time_limit_s, static_cast<uint32_t>(std::clamp<int64_t>(ran_s, 1, UINT32_MAX)));
+}
+
 void limit_steps(ApplyContext& context, const Job& job) {
   for (const JobId id : context.tables.jobs.steps_of(job.id)) {
     Job& step = context.tables.jobs.at(id);

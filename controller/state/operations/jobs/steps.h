@@ -38,6 +38,8 @@ void start_steps(ApplyContext& context, const Job& job);
 void start_waiting_steps(ApplyContext& context);
 // The time limit of a running job was changed: no step may go on beyond it.
 void limit_steps(ApplyContext& context, const Job& job);
+// Lowers the time limit of a step that has started to the time that it has run.
+void end_time_of_step(const ApplyContext& context, Job& step);
 
 }  // namespace xce::state
 

@@ -5,6 +5,7 @@
 
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/notices.h"
+#include "controller/state/operations/jobs/steps.h"
 #include "controller/state/operations/jobs/stopping.h"
 #include "model/codes/reasons.h"
 #include "model/types/verdicts.h"
@@ -32,11 +33,12 @@ void stop_for_host(ApplyContext& context, Job& job, const std::string& named) {
   });
 }
 
-// See earliest_timeout_s().
+// See earliest_timeout_s(). A step may know of a raise that the script's host has missed.
 void let_steps_time_out(ApplyContext& context, const Job& job) {
   for (const JobId id : context.tables.jobs.steps_of(job.id)) {
     Job& step = context.tables.jobs.at(id);
     edit_attempts(step, [&job](AttemptLog& log) { log.stopping_ms = job.attempts->stopping_ms; });
+    if (is_out_of_time(job) && has_hosts(step.state)) end_time_of_step(context, step);
     context.touch(step);
   }
 }
@@ -60,18 +62,17 @@ void record_verdict(ApplyContext& context, Job& job, const Report& report, int64
     if (report.stop_cause == StopCause::kTimeLimit) stop_at_time_limit(context, job);
     if (report.stop_cause == StopCause::kHostLost) stop_for_host(context, job, report.stop_host);
   }
-  if (job.attempts->notice_s != 0)
-    warn_steps(context, job, SIGTERM);
-  else if (is_out_of_time(job))
-    let_steps_time_out(context, job);
-  else if (job.desired == Desired::kKill)  // a restore may have lost the order
+  if (job.attempts->notice_s != 0) return warn_steps(context, job, SIGTERM);
+  let_steps_time_out(context, job);
+  if (job.desired == Desired::kKill)  // a restore may have lost the order
     stop_steps_with_script(context, job);
 }
 
 void stop_at_inherited_limit(ApplyContext& context, const Job& step) {
   Job* const job = running_owner(context.tables, step);
   if (job != nullptr && step.by_verdict && job->desired != Desired::kKill &&
-      !script_has_ended(*job) && step.spec.step->own_time_limit_s == 0)
+      !script_has_ended(*job) && !has_own_time_limit(step.spec) &&
+      !knows_verdicts(context.tables, step))
     stop_at_time_limit(context, *job);
 }
 

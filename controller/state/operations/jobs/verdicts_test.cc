@@ -1,4 +1,6 @@
 // Attempts whose script's shepherd decides whether they were stopped.
+#include "model/types/verdicts.h"
+
 #include <csignal>
 
 #include "controller/state/testing/attempts_testutil.h"
@@ -19,12 +21,12 @@ class Verdicts : public testing::Test {
     c.worker_release = release;
     c.boot(name, id);
   }
-  void start(uint32_t grace_s = 10) {
+  void start(uint32_t grace_s = 10, const std::vector<std::string>& hosts = {"n1", "n2"}) {
     Recovery recovery;
     recovery.grace_s = grace_s;
     JobSpec spec = AttemptCluster::job_with(true, recovery);
     spec.time_limit_s = 600;
-    id = c.start(spec);
+    id = c.start(spec, hosts);
     step = c.start_step(id);
   }
   void stopping(StopCause cause, bool in_notice = false, const std::string& host = "") {
@@ -34,10 +36,11 @@ class Verdicts : public testing::Test {
     item.stop_host = host;
     c.notify("n1", {item});
   }
-  Result request_step(uint32_t attempt = 1, uint32_t time_limit_s = 0) {
+  Result request_step(uint32_t attempt = 1, uint32_t time_limit_s = 0,
+                      const std::vector<std::string>& hosts = {}) {
     JobSpec spec = a_job();
     spec.time_limit_s = time_limit_s;
-    spec.step = std::make_shared<const Step>(Step{id, {}, attempt});
+    spec.step = std::make_shared<const Step>(Step{id, hosts, attempt});
     return c.run(alice(), spec);
   }
   JobState state_after(JobState outcome) {
@@ -129,14 +132,13 @@ TEST_F(Verdicts, AStopThatSrunHasRequestedNamesTheHostAndKeepsItsSigterm) {
   EXPECT_EQ(state_after(JobState::kLost), JobState::kPending);
 }
 
-// As a worker before 0.7 reports it, which does not await the verdict.
-TEST_F(Verdicts, OnlyAnInheritedTimeLimitOfAScriptsStepStopsItsJob) {
-  start();
-  c.end(request_step(1, /*time_limit_s=*/5).job, JobState::kTimeout);
-  c.end(request_step(1, /*time_limit_s=*/900).job, JobState::kTimeout);
-  c.end(request_step(/*attempt=*/0).job, JobState::kTimeout);
+TEST_F(Verdicts, OnlyAnInheritedTimeLimitOnAnOldWorkerStopsTheJob) {
+  start(10, {"n1", "old"});
+  c.end(request_step(1, /*time_limit_s=*/5, {"old"}).job, JobState::kTimeout);
+  c.end(request_step(/*attempt=*/0, 0, {"old"}).job, JobState::kTimeout);
+  c.end(request_step(1, 0, {"n1"}).job, JobState::kTimeout);  // at a limit that it had itself
   EXPECT_EQ(c.job(id).desired, Desired::kRun);
-  c.end(request_step().job, JobState::kTimeout);
+  c.end(request_step(1, /*time_limit_s=*/900, {"old"}).job, JobState::kTimeout);
   EXPECT_EQ(c.job(id).desired, Desired::kKill);
   stopping(StopCause::kTimeLimit);
   EXPECT_EQ(state_after(JobState::kKilled), JobState::kTimeout);
@@ -153,6 +155,24 @@ TEST_F(Verdicts, OnlyTheScriptsStepsAwaitTheVerdictOnItsTimeLimit) {
   EXPECT_NE(c.job(inside).attempts->stopping_ms, 0);
   id = c.start(a_job(), {"old", "n1"});
   EXPECT_FALSE(c.job(request_step().job).by_verdict);
+}
+
+TEST_F(Verdicts, TheStepsTimeOutWithAScriptThatHasMissedARaise) {
+  start();
+  c.time_ms += 60'000;
+  stopping(StopCause::kTimeLimit);
+  EXPECT_LE(c.job(step).spec.time_limit_s, 60U);
+  c.order(root(), JobAction::kSuspend, id);
+  EXPECT_EQ(c.job(step).desired, Desired::kRun);
+}
+
+TEST_F(Verdicts, AnyStopLetsTheStepsReachTheirTimeLimit) {
+  start(/*grace_s=*/0);
+  step = request_step().job;
+  c.preempt(id);
+  stopping(StopCause::kPreempted);
+  EXPECT_EQ(earliest_timeout_s(c.job(step)), 0U);
+  EXPECT_EQ(c.job(step).spec.time_limit_s, 600U);
 }
 
 TEST_F(Verdicts, AScriptCanStartStepsAfterItsTimeLimitUntilItIsCancelled) {
