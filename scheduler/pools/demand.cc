@@ -298,16 +298,20 @@ class DemandFinder {
            new_or_idle_hosts(earlier) == new_or_idle_hosts(booking);
   }
 
+  bool awaits_boot(const Booking& booking) const {
+    return std::any_of(booking.hosts.begin(), booking.hosts.end(), [this](const auto& host) {
+      return trial_.is_imagined(host.first) && offered_.count(host.first) == 0;
+    });
+  }
+
   // A booking changes which other jobs the trial places, and so which hosts look busy and which job
   // is the first overdue one. If that ended the booking, two plans would alternate.
   void keep_bookings(bool of_starting_hosts) {
-    const auto is_awaited = [&](const auto& host) {
-      return trial_.is_imagined(host.first) &&
-             (!of_starting_hosts || offered_.count(host.first) == 0);
-    };
+    const auto is_new = [this](const auto& host) { return trial_.is_imagined(host.first); };
     for (const auto& [id, booking] : view_.pool_bookings()) {
       if (!booking.waits_for_ends || demand_.bookings.count(id) != 0 ||
-          std::none_of(booking.hosts.begin(), booking.hosts.end(), is_awaited))
+          !(of_starting_hosts ? awaits_boot(booking)
+                              : std::any_of(booking.hosts.begin(), booking.hosts.end(), is_new)))
         continue;
       if (still_suits(id, booking)) demand_.bookings.emplace(id, booking);
     }
@@ -340,10 +344,11 @@ class DemandFinder {
       else if (surprised_.count(id) != 0 && !is_held_back(job->key))
         demand_.thwarted.insert(id);
       book(id, job->key, hosts);
-      // The limit may make way for the job before the next plan.
+      // Before the next plan, a limit may make way, or a job that has passed it may start elsewhere.
       const auto earlier = view_.pool_bookings().find(id);
       if (earlier != view_.pool_bookings().end() && earlier->second.queue == job->key.queue &&
-          limit_of(view_, job->key))
+          (limit_of(view_, job->key) ||
+           (awaits_boot(earlier->second) && still_suits(id, earlier->second))))
         demand_.bookings.insert(*earlier);
     }
     serve_first_overdue_job(awaited);

@@ -257,6 +257,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86500769, 0},  // a fraction would fill the card on which a planned one is to stay
       {86500273, 3},  // a budget is charged for a boot between two starts of a sweep
       {86602023, 0},  // the only host that a job's limits cover is both reserved and busy
+      {86603527, 4},  // an earlier job is booked on the hosts of a later one, and starts elsewhere
+      {86700573, 3},  // reserved CPUs leave no room for a job, but for an equal one of their user
   });
 }
 

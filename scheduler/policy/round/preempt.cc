@@ -53,6 +53,15 @@ std::vector<Occurrence> reserved_times(const HostPool& pool, const ClassKey& key
   return all;
 }
 
+bool are_cpus_reserved_from(const HostPool& pool, const Owner& owner) {
+  for (const auto& [name, host] : pool.hosts()) {
+    for (const auto& kept : host.kept) {
+      if (kept->record.cpus != 0 && !host.admits(*kept, owner)) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& way,
@@ -266,9 +275,10 @@ std::optional<Proposal> RoomMaker::propose(const Candidate& job, const Where& wh
   *held_back = *held_back || !lacks_room;
   if (!obstacles.protected_until_ms.empty())
     return propose_later(job, where, std::move(obstacles.protected_until_ms), Purpose::kPreemption);
-  // An equal job of another user may be allowed more hosts.
+  // An equal job of another user may be allowed more hosts, or more of their CPUs.
   if (lacks_room && !obstacles.has_refused_host && !where.is_filtered() &&
-      where.most_hosts() == 0 && where.allowance() == nullptr)
+      where.most_hosts() == 0 && where.allowance() == nullptr &&
+      !are_cpus_reserved_from(view_.hosts(), key.need.owner))
     failures.note(key, where);
   return std::nullopt;
 }
