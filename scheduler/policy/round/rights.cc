@@ -10,6 +10,10 @@ namespace xce::sched {
 
 PreemptionRights::PreemptionRights(const View& view, const Guarantees& guarantees)
     : view_(view), guarantees_(guarantees) {
+  if (const Sweep& sweep = view.sweep(); sweep.is_open && sweep.news == view.news()) {
+    lowest_queue_ = sweep.lowest_queue;
+    return;
+  }
   // Those can put a job ahead of the higher queues, so that it starts before their turn.
   const bool may_go_first = view.rules().has_guarantees() || !view.rules().reservations().empty();
   for (const auto& [id, record] : view.queues()) {

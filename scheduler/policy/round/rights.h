@@ -26,6 +26,8 @@ class PreemptionRights {
   // These two are cheap, and may wrongly say yes.
   bool any() const;
   bool can_preempt(const Candidate& job) const;
+  // The lowest priority of a preemptible queue that had jobs when the sweep began.
+  std::optional<int32_t> lowest_queue() const { return lowest_queue_; }
 
   // Ignores minimum run times and the protection of guarantees.
   Right right_of(const Candidate& job, const ClassKey& victim) const;
@@ -36,7 +38,7 @@ class PreemptionRights {
  private:
   const View& view_;
   const Guarantees& guarantees_;
-  std::optional<int32_t> lowest_queue_;  // the lowest priority of a preemptible queue with jobs
+  std::optional<int32_t> lowest_queue_;
 };
 
 }  // namespace xce::sched

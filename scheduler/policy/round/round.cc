@@ -216,7 +216,8 @@ class Round {
     for (const Dispatch& dispatch : result_.dispatches) started.push_back(dispatch.job);
     result_.is_unfinished = sweep_.finish({has_decisions, result_.backfilled != 0,
                                            result_.held_back, walk_.ranking().charges(),
-                                           std::move(started), walk_.ranking().backlog_ms()});
+                                           std::move(started), walk_.ranking().backlog_ms(),
+                                           rights_.lowest_queue()});
     if (each_ == nullptr && sweep_.is_paused() && !limits_.starts_preemptors) hold_evictions();
     result_.work = schedule_.work() + kLooksOfTry * result_.tries + kLooksOfEntry * walk_.work() +
                    kLooksOfOffer * (room_maker_.offers() + offers_of_promises_);

@@ -194,6 +194,7 @@ bool SweepPart::finish(Results results) {
   if (!std::exchange(sweep_.is_open, true)) {
     sweep_.news = view_.news();
     sweep_.backlog_ms = results.backlog_ms;
+    sweep_.lowest_queue = results.lowest_queue;
   }
   sweep_.has_decisions = sweep_.has_decisions || results.has_decisions;
   sweep_.has_backfilled = sweep_.has_backfilled || results.has_backfilled;

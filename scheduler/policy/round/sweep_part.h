@@ -101,6 +101,7 @@ class SweepPart {
     std::map<Member, double> charges;
     std::vector<JobId> started;
     int64_t backlog_ms = 0;
+    std::optional<int32_t> lowest_queue;
   };
   // Ends the round, and the sweep unless it is paused. True: a further round may decide more, even
   // if nothing changes.

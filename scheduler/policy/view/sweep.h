@@ -89,6 +89,7 @@ struct Sweep {
   std::map<Member, double> charges;     // see Ranking::charge()
   int64_t charged_ms = 0;               // when the first of them was made
   int64_t backlog_ms = 0;               // when it began; its own decisions change that
+  std::optional<int32_t> lowest_queue;  // likewise; see PreemptionRights
   // For jobs with several queues, whose turn in a later one may find free room. Noted in the view.
   std::vector<Eviction> held_evictions;
   bool has_decisions = false, has_backfilled = false, has_held_back = false;
