@@ -260,6 +260,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86603527, 4},  // an earlier job is booked on the hosts of a later one, and starts elsewhere
       {86700573, 3},  // reserved CPUs leave no room for a job, but for an equal one of their user
       {86700716, 3},  // a sweep starts the only preemptible job, and then pauses
+      {86701271, 0},  // a job needs only one victim on another host, and that alone is protected
   });
 }
 

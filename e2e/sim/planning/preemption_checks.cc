@@ -52,14 +52,16 @@ Victims without_one(Victims victims, const Tenant* spared) {
 struct BorrowerSearch {
   const Situation& now;
   const Waiter& job;
-  Fits fits;
+  Fits fits, fits_on_any_hosts;
   uint64_t size_ppm = 0;
 
   bool succeeds(Victims chosen, Victims rest) const {
     const bool is_protected = now.rules.protects_any(now.world, job, size_ppm, chosen);
     if (fits(chosen))
       return !is_protected && absl::c_none_of(chosen, [&](const Tenant* spared) {
-        return fits(without_one(chosen, spared));
+        const Victims fewer = without_one(chosen, spared);
+        return fits(fewer) || (now.rules.protects_any(now.world, job, size_ppm, fewer) &&
+                               fits_on_any_hosts(fewer));
       });
     // Further victims end a protection only if the job takes their place in its own guarantee.
     const auto is_related = [this](const Tenant* victim) {
@@ -91,12 +93,17 @@ bool can_make_room(const Situation& now, const World& world, const Waiter& job,
       borrowers.push_back(other);
   }
   const World left = without(world, unprotected);
-  const auto fits = [&](const Victims& victims) {
-    return absl::c_any_of(
-        placements(without(left, victims), job, kDelayMs),
-        [&](const Placement& hosts) { return now.rules.covers(world, job, hosts); });
+  const auto fits_without = [&](const HostSet& avoided) {
+    return [&, avoided](const Victims& victims) {
+      World rest = without(left, victims);
+      rest.avoided = avoided;
+      return absl::c_any_of(placements(rest, job, kDelayMs), [&](const Placement& hosts) {
+        return now.rules.covers(world, job, hosts);
+      });
+    };
   };
-  const BorrowerSearch search{now, job, fits, size_ppm ? *size_ppm : now.most_size_ppm(job)};
+  const BorrowerSearch search{now, job, fits_without(world.avoided), fits_without({}),
+                              size_ppm ? *size_ppm : now.most_size_ppm(job)};
   return search.succeeds({}, std::move(borrowers));
 }
 
