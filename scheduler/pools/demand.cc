@@ -347,8 +347,7 @@ class DemandFinder {
       // Before the next plan, a limit may make way, or a job that has passed it may start elsewhere.
       const auto earlier = view_.pool_bookings().find(id);
       if (earlier != view_.pool_bookings().end() && earlier->second.queue == job->key.queue &&
-          (limit_of(view_, job->key) ||
-           (awaits_boot(earlier->second) && still_suits(id, earlier->second))))
+          (limit_of(view_, job->key) || (!hosts.empty() && awaits_boot(earlier->second))))
         demand_.bookings.insert(*earlier);
     }
     serve_first_overdue_job(awaited);

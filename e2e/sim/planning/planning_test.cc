@@ -261,6 +261,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86700573, 3},  // reserved CPUs leave no room for a job, but for an equal one of their user
       {86700716, 3},  // a sweep starts the only preemptible job, and then pauses
       {86701271, 0},  // a job needs only one victim on another host, and that alone is protected
+      {86705235, 4},  // tasks that were passed come first again while one of their hosts boots
   });
 }
 

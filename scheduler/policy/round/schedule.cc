@@ -307,14 +307,24 @@ std::optional<Selection> Schedule::free_substitutes(const Candidate& job, const 
            blocker_on(job, {}, host, need, view_.latest_end_ms(key, now_ms_)) == 0;
   };
   std::vector<Share> booting;
-  for (size_t rank = 0; key.parts() != 0 && rank < booking.hosts.size(); ++rank) {
+  for (size_t rank = 0; !key.has_equal_shares() && rank < booking.hosts.size(); ++rank) {
     const auto& [name, tasks] = booking.hosts[rank];
     const auto host = view_.hosts().hosts().find(name);
     if (host == view_.hosts().hosts().end() || host->second.usable()) continue;
     booting.push_back({&host->second, tasks, key.part_of_rank(rank)});
   }
-  return with_free_substitutes(view_.hosts(), key, where, booked, std::move(booting), is_unreserved,
-                               is_unclaimed, &looks_);
+  const auto is_free = [&](const Share& share) {
+    return share.host->fits_now(key.of(share)) && is_unreserved(*share.host, key.of(share));
+  };
+  if (std::all_of(booked.hosts.begin(), booked.hosts.end(), is_free)) return std::nullopt;
+  if (auto hosts = with_free_substitutes(view_.hosts(), key, where, booked, booting, is_unreserved,
+                                         is_unclaimed, &looks_)) {
+    return hosts;
+  }
+  const auto permits = [&](const HostSlot& host, const Need& need) {
+    return is_unreserved(host, need) && is_unclaimed(host, need);
+  };
+  return with_tasks_dealt_again(view_.hosts(), key, where, booting, permits, &looks_);
 }
 
 void Schedule::claim_with_pool(const Candidate& job, const Where& where, const Booking& booking) {

@@ -28,6 +28,43 @@ bool is_preferred(const HostSlot* a, const HostSlot* b) {
 
 }  // namespace
 
+std::optional<Selection> with_tasks_dealt_again(const HostPool& pool, const Demand& asks,
+                                                const Where& where,
+                                                const std::vector<Share>& booting,
+                                                const Permits& permits, size_t* looks) {
+  const Shape* const shape = asks.shape();
+  if (shape == nullptr || shape->wanted != 0 || shape->contiguous || where.binds_racks(asks)) {
+    return std::nullopt;
+  }
+  uint32_t left = shape->tasks;
+  for (const Share& share : booting) {
+    left -= std::min(left, asks.tasks_in(share.host->total, share.host->total, /*idle=*/true));
+  }
+  std::vector<Share> free;
+  *looks += pool.hosts().size();
+  for (const auto& entry : pool.hosts()) {
+    const HostSlot& host = entry.second;
+    if (!host.usable() || !where.allows(host)) continue;
+    const uint32_t most = std::min(left, asks.tasks_in(host.free, host.total, host.idle()));
+    const uint32_t tasks = largest(most, [&](uint32_t count) {
+      return host.fits_now(asks.of(count)) && permits(host, asks.of(count));
+    });
+    if (tasks != 0) free.push_back({&host, tasks});
+  }
+  std::stable_sort(free.begin(), free.end(), [](const Share& a, const Share& b) {
+    return a.tasks != b.tasks ? a.tasks > b.tasks : is_preferred(a.host, b.host);
+  });
+  Selection dealt;
+  for (auto share = free.begin(); share != free.end() && left != 0; ++share) {
+    left -= dealt.hosts.emplace_back(Share{share->host, std::min(share->tasks, left)}).tasks;
+  }
+  const size_t hosts = dealt.hosts.size() + booting.size();
+  if (left != 0 || dealt.hosts.empty() || hosts < shape->nodes || hosts > shape->max_nodes) {
+    return std::nullopt;
+  }
+  return dealt;
+}
+
 std::optional<Selection> with_free_substitutes(const HostPool& pool, const Demand& asks,
                                                const Where& where, Selection booked,
                                                std::vector<Share> booting,
@@ -46,8 +83,7 @@ std::optional<Selection> with_free_substitutes(const HostPool& pool, const Deman
     }
   }
   // Exclusive racks and contiguous hosts cannot be replaced one by one.
-  if (busy.empty() || asks.racks.exclusive ||
-      (asks.shape() != nullptr && asks.shape()->contiguous)) {
+  if (asks.racks.exclusive || (asks.shape() != nullptr && asks.shape()->contiguous)) {
     return std::nullopt;
   }
   std::vector<const HostSlot*> others;

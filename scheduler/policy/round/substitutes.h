@@ -14,7 +14,7 @@
 namespace xce::sched {
 
 // `booked` has the job's usable hosts. Each that lacks room now gives its share to another host of
-// `where` that has room, and that `permits` accepts. Empty if that is needless or impossible. Adds
+// `where` that has room, and that `permits` accepts. Empty if that is impossible. Adds
 // the work to `looks`. Room counts only if `is_unreserved`. A `booting` host can take over a part, and
 // leave its own to the substitute.
 std::optional<Selection> with_free_substitutes(const HostPool& pool, const Demand& asks,
@@ -22,6 +22,13 @@ std::optional<Selection> with_free_substitutes(const HostPool& pool, const Deman
                                                std::vector<Share> booting,
                                                const Permits& is_unreserved, const Permits& permits,
                                                size_t* looks);
+
+// For a job with tasks: the fewest hosts whose free room holds those that the `booting` hosts cannot
+// take. Empty if there are none, or if the job has rules for particular hosts or racks.
+std::optional<Selection> with_tasks_dealt_again(const HostPool& pool, const Demand& asks,
+                                                const Where& where,
+                                                const std::vector<Share>& booting,
+                                                const Permits& permits, size_t* looks);
 
 }  // namespace xce::sched
 
