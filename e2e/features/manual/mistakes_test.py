@@ -60,7 +60,7 @@ class MistakesTest(messages_test.ShellTest):
             self.assertEqual(said.count("series"), 1)
 
     def test_a_uid_that_a_reservation_lists_can_be_removed(self) -> None:
-        self.sh("xce reservation create old --hosts n1 --start +9d --duration 1h --users 0,ann")
+        self.sh("xce reservation create old --all-hosts --start +9d --duration 1h --users 0,ann")
         self.addCleanup(self.sh, "xce reservation delete old")
         for change, users in (("-=0", "ann"), ("+=0", "ann,root"), ("-=0", "ann")):
             self.sh(f"scontrol update ReservationName=old Users{change}")
