@@ -262,6 +262,8 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86700716, 3},  // a sweep starts the only preemptible job, and then pauses
       {86701271, 0},  // a job needs only one victim on another host, and that alone is protected
       {86705235, 4},  // tasks that were passed come first again while one of their hosts boots
+      {86706485, 3},  // a limit on hosts covers a job with parts only beside a running job
+      {86706787, 4},  // a job gets the booting host of a small one that has started elsewhere
   });
 }
 

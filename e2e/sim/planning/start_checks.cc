@@ -86,7 +86,9 @@ bool awaits_its_hosts(const Situation& now, const Waiter& job, World world, bool
   for (const auto& [name, host] : now.state.hosts()) {
     const Instance& instance = host.instance_of_pool;
     if (!instance.starting()) continue;
-    if (instance.for_job != job.id && !(takes_spare && has_started(instance.for_job))) continue;
+    const bool is_spare =
+        has_started(instance.for_job != 0 ? instance.for_job : instance.owner_job);
+    if (instance.for_job != job.id && !(takes_spare && is_spare)) continue;
     world.machines.push_back(&booting.emplace_back(machine_of(host.attrs, host.location)));
   }
   return !booting.empty() && has_licenses(world, job) && !placements(world, job).empty();

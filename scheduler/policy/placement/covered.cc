@@ -151,15 +151,21 @@ class CoveredSearch {
     return !found.hosts.empty() && allowance_.covers(found.hosts) ? found : Selection();
   }
 
-  // Any covered selection gives less to one of the hosts of an uncovered one.
+  // Any covered selection gives less to one of the hosts of an uncovered one, and costs no less.
   Selection withhold_shares() const {
     std::vector<Units> open = {first_units(UINT32_MAX)};
     std::set<Units> seen;
+    Selection best;
     for (size_t left = kLooksOfWithholding / options_.size(); left > 0 && !open.empty(); --left) {
       const Units units = std::move(open.back());
       open.pop_back();
       Selection found = select(units);
-      if (!found.hosts.empty() && allowance_.covers(found.hosts)) return found;
+      if (found.hosts.empty() || (!best.hosts.empty() && found.cost >= best.cost)) continue;
+      if (allowance_.covers(found.hosts)) {
+        best = std::move(found);
+        if (best.cost == 0) break;
+        continue;
+      }
       std::map<size_t, uint32_t> taken;  // the heaviest is withheld first
       for (const Share& share : found.hosts)
         taken[places_.at({share.host->number, share.part})] = share.tasks;
@@ -169,7 +175,7 @@ class CoveredSearch {
         if (seen.insert(fewer).second) open.push_back(std::move(fewer));
       }
     }
-    return {};
+    return best;
   }
 
   const Demand& asks_;
