@@ -116,7 +116,7 @@ class StoppedStepTest(VerdictCase):
         job_id = self.start("-t 10 --grace=100", f"{command}; {UNTIL_GO}")
         send(pid_in("client"), signal.SIGKILL)  # so that it cannot pass on the SIGTERM
         run("xce", "modify", job_id, "--time", "1s")
-        wait_for("the step has timed out", lambda: sacct(job_id, "state")[2:] == ["TIMEOUT"])
+        wait_for("the step has timed out", lambda: job(job_id + 1)["state"] == "TIMEOUT")
         self.assertNotIn("returned", output(job_id))
         pathlib.Path("go").touch()
         self.reaches(job_id, "TIMEOUT")
