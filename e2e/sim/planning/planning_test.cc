@@ -264,6 +264,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86705235, 4},  // tasks that were passed come first again while one of their hosts boots
       {86706485, 3},  // a limit on hosts covers a job with parts only beside a running job
       {86706787, 4},  // a job gets the booting host of a small one that has started elsewhere
+      {86711026, 3},  // an exclusive rack has CPUs in a repeating reservation
   });
 }
 

@@ -1,6 +1,7 @@
 #include "scheduler/policy/round/later_room.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -30,11 +31,28 @@ int64_t timed_room_ms(const Selection& hosts, const Demand& asks, int64_t now_ms
   return time_ms == kNever ? now_ms : time_ms;
 }
 
+// A job that fits no gap of a repeating reservation must not keep the rest of that rack idle.
+Where in_racks_with_gaps(const HostPool& pool, const Demand& asks, const Where& where,
+                         int64_t now_ms, int64_t duration_ms) {
+  if (!asks.racks.exclusive) return where;
+  const Need vacancy = asks.vacancy();
+  std::set<uint32_t> closed;
+  for (const auto& [name, host] : pool.hosts()) {
+    if (host.usable() && host.excludes_repeatedly(vacancy.owner) &&
+        earliest_on(host, vacancy, now_ms, duration_ms) == kNever) {
+      closed.insert(host.rack);
+    }
+  }
+  if (closed.empty()) return where;
+  return where.only([closed](const HostSlot& host) { return closed.count(host.rack) == 0; });
+}
+
 }  // namespace
 
-Proposal LaterRoom::search(const Candidate& job, const Demand& asks, const Where& where,
+Proposal LaterRoom::search(const Candidate& job, const Demand& asks, const Where& allowed,
                            int64_t from_ms) {
   const int64_t duration_ms = view_.duration_ms(*job.key);
+  const Where where = in_racks_with_gaps(view_.hosts(), asks, allowed, now_ms_, duration_ms);
   const Claims& claims = schedule_.claims();
   if (!plans_many_ && from_ms == now_ms_) {
     Plan::Slot slot = first_slot(claims.future_for(job), asks, where, duration_ms);

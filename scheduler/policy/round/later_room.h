@@ -32,7 +32,7 @@ class LaterRoom {
   void note_new_ends() { plan_.reset(); }
 
  private:
-  Proposal search(const Candidate& job, const Demand& asks, const Where& where, int64_t from_ms);
+  Proposal search(const Candidate& job, const Demand& asks, const Where& allowed, int64_t from_ms);
   Answer check(const Candidate& job, const Where& where, Proposal way);
   Answer first_way(const Candidate& job, const Demand& asks, const Where& where);
   Answer within_limits(const Candidate& job, const Where& where, Answer refused);
