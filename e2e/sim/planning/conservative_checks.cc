@@ -109,12 +109,21 @@ class PlanCheck {
       return &other != &job && (&other < &job || now_.rules.has_guarantee(job)) &&
              now_.is_maybe_overdue(other) && shares_a_limit(&other);
     };
-    const auto is_booked = [&](const SetAside& place) {
-      const Waiter* const other = place.is_firm ? now_.waiter(place.job) : nullptr;
+    const auto is_rival = [&](JobId id) {
+      const Waiter* const other = now_.waiter(id);
       return other != nullptr && (shares_a_limit(other) || keeps_licenses(other));
     };
+    const auto is_booked = [&](const SetAside& place) {
+      return place.is_firm && is_rival(place.job);
+    };
+    // A booking has no place until one of its hosts has joined.
+    const auto boots_for_rival = [&](const auto& host) {
+      const Instance& instance = host.second.instance_of_pool;
+      return instance.starting() && instance.for_job != job.id && is_rival(instance.for_job);
+    };
     return absl::c_any_of(with_place_, shares_a_limit) || absl::c_any_of(now_.line, is_overdue) ||
-           absl::c_any_of(without_time_, keeps_licenses) || absl::c_any_of(places_, is_booked);
+           absl::c_any_of(without_time_, keeps_licenses) || absl::c_any_of(places_, is_booked) ||
+           absl::c_any_of(now_.state.hosts(), boots_for_rival);
   }
 
   World after_start() const {

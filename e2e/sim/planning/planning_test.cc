@@ -265,6 +265,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86706485, 3},  // a limit on hosts covers a job with parts only beside a running job
       {86706787, 4},  // a job gets the booting host of a small one that has started elsewhere
       {86711026, 3},  // an exclusive rack has CPUs in a repeating reservation
+      {86714734, 0},  // a job keeps its part of a limit while all of its hosts boot
   });
 }
 
