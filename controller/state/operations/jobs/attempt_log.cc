@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "model/codes/reasons.h"
 #include "model/types/precedence.h"
 
 namespace xce::state {
@@ -17,6 +18,11 @@ Job* running_owner(Tables& tables, const Job& step) {
 bool knows_verdicts(const Tables& tables, const Job& job) {
   const auto* const first = tables.hosts.find(job.allocs.front().host);
   return first != nullptr && rule::kVerdicts.holds_at(version_of(first->attrs.version));
+}
+
+bool is_out_of_time(const Job& job) {
+  return job.attempts->stop == StopCause::kTimeLimit && job.kill_signal == 0 &&
+         job.reason.is(code::kBeingKilledTimeLimit);
 }
 
 void begin_attempt(ApplyContext& context, Job& job) {

@@ -21,6 +21,9 @@ Job* running_owner(Tables& tables, const Job& step);
 
 // Whether the worker on the first host of this job or step has a release with verdicts.
 bool knows_verdicts(const Tables& tables, const Job& job);
+// Whether the job is being stopped only for its time limit. Its steps then get no order before the
+// script has ended, because they have limits too, and the script can start new ones.
+bool is_out_of_time(const Job& job);
 
 // The job has just been given hosts.
 void begin_attempt(ApplyContext& context, Job& job);

@@ -14,7 +14,6 @@
 #include "controller/state/operations/jobs/attempt_log.h"
 #include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/jobs/step_room.h"
-#include "controller/state/operations/jobs/verdicts.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/limits.h"
 #include "controller/state/tables/roles.h"

@@ -6,7 +6,6 @@
 #include "controller/state/operations/jobs/holds.h"
 #include "controller/state/operations/jobs/lost_steps_0_6.h"
 #include "controller/state/operations/jobs/moves.h"
-#include "controller/state/operations/jobs/verdicts.h"
 #include "model/codes/reasons.h"
 #include "model/codes/steps.h"
 #include "model/types/verdicts.h"

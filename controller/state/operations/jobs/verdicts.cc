@@ -45,11 +45,6 @@ void let_steps_time_out(ApplyContext& context, const Job& job) {
 
 }  // namespace
 
-bool is_out_of_time(const Job& job) {
-  return job.attempts->stop == StopCause::kTimeLimit && job.kill_signal == 0 &&
-         job.reason.is(code::kBeingKilledTimeLimit);
-}
-
 void record_verdict(ApplyContext& context, Job& job, const Report& report, int64_t time_ms) {
   const bool is_first = job.attempts->stopping_ms == 0;
   if (!job.by_verdict || (!is_first && report.in_notice)) return;

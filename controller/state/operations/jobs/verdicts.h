@@ -12,9 +12,6 @@ namespace xce::state {
 
 // Applies a report of the kind `stopping`, which may be a repetition.
 void record_verdict(ApplyContext& context, Job& job, const Report& report, int64_t time_ms);
-// Whether the job is being stopped only for its time limit. Its steps then get no order before the
-// script has ended, because they have limits too, and the script can start new ones.
-bool is_out_of_time(const Job& job);
 // Call when a step has ended as TIMEOUT. A worker before 0.7 enforces an inherited limit without
 // the verdict. The job is then stopped too, because its script would continue without that work.
 void stop_at_inherited_limit(ApplyContext& context, const Job& step);
