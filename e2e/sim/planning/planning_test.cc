@@ -266,6 +266,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86706787, 4},  // a job gets the booting host of a small one that has started elsewhere
       {86711026, 3},  // an exclusive rack has CPUs in a repeating reservation
       {86714734, 0},  // a job keeps its part of a limit while all of its hosts boot
+      {86718697, 3},  // a victim returns to the queue after its reservation has ended
   });
 }
 

@@ -141,6 +141,9 @@ void ForwardRun::requeue(JobId id) {
     lose_place(job, view_.jobs().last_id());
     job->eligible_ms = now_ms_;
   });
+  const ClassKey& key = view_.find(id)->key;
+  if (key.need.owner.reservation != 0 && view_.reservation(key) == nullptr)
+    view_.jobs().hold_back(id);
 }
 
 void ForwardRun::end_due_jobs() {
