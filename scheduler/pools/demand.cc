@@ -272,6 +272,8 @@ class DemandFinder {
     const auto is_new = [this](const Share& share) { return trial_.is_imagined(share.host->name); };
     if (std::none_of(hosts.begin(), hosts.end(), is_new)) return;
     Booking booking = booking_of(key, {hosts});
+    for (size_t i = 0; key.racks.exclusive && i < hosts.size(); ++i)
+      booking.vacated.push_back(hosts[i].host->name);
     booking.waits_for_ends = true;
     booking.awaits_reservation = awaits_reservation;
     const auto earlier = view_.pool_bookings().find(id);
@@ -322,11 +324,19 @@ class DemandFinder {
     const JobRecord* const job = view_.find(id);
     if (job == nullptr || job->place != Place::kReady) return false;
     std::set<std::string> names;
-    for (const auto& [name, tasks] : booking.hosts) names.insert(name);
+    uint64_t all_tasks = 0;
+    for (const auto& [name, tasks] : booking.hosts) {
+      names.insert(name);
+      all_tasks += tasks;
+    }
     bool suits = false;
     job->each_key([&](const ClassKey& key) {
       if (key.queue != booking.queue) return;
-      suits = hosts_if_idle(key, &names, !booking.awaits_reservation).size() == names.size();
+      const size_t needed = hosts_if_idle(key, &names, !booking.awaits_reservation).size();
+      // Tasks that were dealt out beside running jobs need fewer idle hosts.
+      const bool has_its_tasks =
+          !booking.waits_for_ends && key.shape() != nullptr && key.shape()->tasks == all_tasks;
+      suits = needed == names.size() || (needed != 0 && has_its_tasks);
     });
     return suits;
   }
@@ -347,7 +357,8 @@ class DemandFinder {
       // Before the next plan, a limit may make way, or a job that has passed it may start elsewhere.
       const auto earlier = view_.pool_bookings().find(id);
       if (earlier != view_.pool_bookings().end() && earlier->second.queue == job->key.queue &&
-          (limit_of(view_, job->key) || (!hosts.empty() && awaits_boot(earlier->second))))
+          (limit_of(view_, job->key) ||
+           (awaits_boot(earlier->second) && still_suits(id, earlier->second))))
         demand_.bookings.insert(*earlier);
     }
     serve_first_overdue_job(awaited);

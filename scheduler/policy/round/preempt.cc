@@ -53,15 +53,6 @@ std::vector<Occurrence> reserved_times(const HostPool& pool, const ClassKey& key
   return all;
 }
 
-bool are_cpus_reserved_from(const HostPool& pool, const Owner& owner) {
-  for (const auto& [name, host] : pool.hosts()) {
-    for (const auto& kept : host.kept) {
-      if (kept->record.cpus != 0 && !host.admits(*kept, owner)) return true;
-    }
-  }
-  return false;
-}
-
 }  // namespace
 
 bool RoomMaker::holds(const Candidate& job, const Where& where, const Proposal& way,
@@ -147,6 +138,7 @@ std::optional<Proposal> RoomMaker::attempt(const Candidate& job, const Where& wh
                          later(way.start_ms, view_.duration_ms(*job.key)), offers_left());
     std::optional<Victims> found = victims.run(allowed, noting);
     offers_ += victims.offers();
+    obstacles->has_refused_host = obstacles->has_refused_host || victims.has_met_reserved_cpus();
     obstacles->protected_until_ms.merge(victims.take_protected_until_ms());
     if (!found) return Selection();
     way.victims = std::move(found->jobs);
@@ -277,8 +269,7 @@ std::optional<Proposal> RoomMaker::propose(const Candidate& job, const Where& wh
     return propose_later(job, where, std::move(obstacles.protected_until_ms), Purpose::kPreemption);
   // An equal job of another user may be allowed more hosts, or more of their CPUs.
   if (lacks_room && !obstacles.has_refused_host && !where.is_filtered() &&
-      where.most_hosts() == 0 && where.allowance() == nullptr &&
-      !are_cpus_reserved_from(view_.hosts(), key.need.owner))
+      where.most_hosts() == 0 && where.allowance() == nullptr)
     failures.note(key, where);
   return std::nullopt;
 }

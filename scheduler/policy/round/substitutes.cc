@@ -33,13 +33,15 @@ std::optional<Selection> with_tasks_dealt_again(const HostPool& pool, const Dema
                                                 const std::vector<Share>& booting,
                                                 const Permits& permits, size_t* looks) {
   const Shape* const shape = asks.shape();
-  if (shape == nullptr || shape->wanted != 0 || shape->contiguous || where.binds_racks(asks)) {
+  if (shape == nullptr || shape->wanted != 0 || shape->contiguous || where.binds_racks(asks) ||
+      where.ways() > 1) {
     return std::nullopt;
   }
   uint32_t left = shape->tasks;
   for (const Share& share : booting) {
     left -= std::min(left, asks.tasks_in(share.host->total, share.host->total, /*idle=*/true));
   }
+  if (left == 0) return std::nullopt;
   std::vector<Share> free;
   *looks += pool.hosts().size();
   for (const auto& entry : pool.hosts()) {
@@ -59,7 +61,7 @@ std::optional<Selection> with_tasks_dealt_again(const HostPool& pool, const Dema
     left -= dealt.hosts.emplace_back(Share{share->host, std::min(share->tasks, left)}).tasks;
   }
   const size_t hosts = dealt.hosts.size() + booting.size();
-  if (left != 0 || dealt.hosts.empty() || hosts < shape->nodes || hosts > shape->max_nodes) {
+  if (left != 0 || hosts < shape->nodes || hosts > where.most_hosts_of(*shape)) {
     return std::nullopt;
   }
   return dealt;

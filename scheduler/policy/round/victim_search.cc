@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "scheduler/policy/hosts/unreserved_cpus.h"
 #include "scheduler/policy/round/freed_cards.h"
 
 namespace xce::sched {
@@ -161,6 +162,10 @@ Offer VictimSearch::offer_of(const HostSlot& host, const Demand& asks, const Spa
     return {};
   }
   offers_ += gives_way ? 1 : 0;
+  if (UnreservedCpus(host, asks.need.owner, time_ms_, until_ms_)
+          .excluder(asks.need.owner, host.total.cpus) != nullptr) {
+    has_met_reserved_cpus_ = true;
+  }
   const Room room(host, context_.claims, job_.id, time_ms_, until_ms_);
   const Shape* const shape = asks.shape();
   if (shape == nullptr) {

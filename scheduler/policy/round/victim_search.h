@@ -46,6 +46,8 @@ class VictimSearch {
         most_offers_(most_offers) {}
 
   std::optional<Victims> run(const Where& where, const RoomPermits& permits);
+  // Whether a host that could have had room has CPUs that are reserved for others.
+  bool has_met_reserved_cpus() const { return has_met_reserved_cpus_; }
   size_t offers() const { return offers_; }  // of hosts with possible victims
   // When the minimum run times end that have kept it from a victim.
   std::set<int64_t> take_protected_until_ms() { return std::move(protected_until_ms_); }
@@ -95,6 +97,7 @@ class VictimSearch {
   const Candidate& job_;
   const int64_t time_ms_, until_ms_;
   const size_t most_offers_;
+  bool has_met_reserved_cpus_ = false;
   size_t offers_ = 0;
   Level lowest_level_{INT32_MAX, 0};  // of the possible victims that it has seen
   // Whether the job has a right to jobs of a queue, QOS and account, with and without GPUs.
