@@ -260,7 +260,7 @@ std::vector<InstanceChange> plan_for_demand(View* view, int64_t now_ms, const Pl
   for (const PoolRoom& room : rooms)
     PoolPlan(*view, room, demand, now_ms, options.connected_ms, &changes)
         .run(hosts[room.pool.name]);
-  view->pool_bookings() = std::move(demand.bookings);
+  view->set_pool_bookings(std::move(demand.bookings));
   view->set_starting_hosts(std::move(demand.starting));
   return changes;
 }

@@ -662,10 +662,11 @@ TEST_F(PlannerTest, ABookingOfABootingHostLastsWhileItSuitsTheJobInAnyOfItsQueue
   ASSERT_EQ(plan(), "start a-1");
   options(3, 4, [](JobOptions& asked) { asked.queues = {"default", "cloud"}; }).spec.nodes = 2;
   tell(3);
-  Booking& booking = view.pool_bookings()[3];
+  Booking booking;
   booking.queue = view.find(2)->key.queue;
   booking.hosts = {{"h1", 1}, {"a-1", 1}};
   booking.waits_for_ends = true;
+  view.set_pool_bookings({{3, booking}});
   plan();
   EXPECT_EQ(view.pool_bookings().count(3), 1U);
   jobs[3].spec.cpus = 8;
@@ -893,7 +894,7 @@ TEST(PlannerTrialTest, LeavesNoTraceInTheView) {
       }
       next += tasks;
       plan_pools(&planned.view, planned.now_ms, {});
-      planned.view.pool_bookings().clear();  // which are a result of the plan
+      planned.view.set_pool_bookings({});  // which are a result of the plan
       ASSERT_EQ(planned.view.records(), untouched.view.records()) << seed;
       ASSERT_EQ(planned.view.waiting(), untouched.view.waiting()) << seed;
       ASSERT_EQ(planned.view.hosts().hosts().size(), 2U) << seed;

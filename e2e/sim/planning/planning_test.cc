@@ -268,6 +268,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86714734, 0},  // a job keeps its part of a limit while all of its hosts boot
       {86718697, 3},  // a victim returns to the queue after its reservation has ended
       {86721047, 0},  // a job waits for an exclusive rack of busy and of booting hosts
+      {86723186, 0},  // a plan changes a booking during a paused sweep
   });
 }
 

@@ -110,7 +110,11 @@ class View {
   bool keeps_hosts(JobId id) const { return keeping_.count(id) != 0; }
   // The hosts for which jobs have been preempted, and those that pools add their hosts to.
   Bookings& bookings() { return bookings_; }
-  Bookings& pool_bookings() { return pool_bookings_; }
+  const Bookings& pool_bookings() const { return pool_bookings_; }
+  void set_pool_bookings(Bookings bookings) {
+    news_ += bookings == pool_bookings_ ? 0 : 1;
+    pool_bookings_ = std::move(bookings);
+  }
   Sweep& sweep() { return sweep_; }
   const Sweep& sweep() const { return sweep_; }
   PastRefusals& past_refusals() { return past_refusals_; }
