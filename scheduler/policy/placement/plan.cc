@@ -138,12 +138,14 @@ Plan::Slot Plan::hosts_to_drain(const Demand& asks, const Where& where,
   const auto offer = [&](const HostProfile& profile, const Demand& part) {
     const HostSlot& host = profile.host();
     // A job that fits no gap of a repeating reservation must not keep the host idle.
-    if (host.excludes_repeatedly(part.need.owner) &&
-        profile.earliest(part.need, now_ms_, duration_ms) == kNever) {
-      return Offer{};
+    uint32_t tasks = part.tasks_in(host.total, host.total, true);
+    if (host.excludes_repeatedly(part.need.owner)) {
+      tasks = largest(tasks, [&](uint32_t count) {
+        return profile.earliest(part.of(count), now_ms_, duration_ms) != kNever;
+      });
     }
     const int64_t reserved_ms = unreserved_ms(host, part.need, now_ms_, duration_ms) - now_ms_;
-    return Offer{&host, part.tasks_in(host.total, host.total, true), 0,
+    return Offer{&host, tasks, 0,
                  int64_t{UINT32_MAX} - host.free.cpus + (reserved_ms != 0 ? UINT32_MAX + reserved_ms : 0)};
   };
   Supply most_free = supply(now_ms_, offer);
