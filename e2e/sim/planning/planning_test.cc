@@ -270,6 +270,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86721047, 0},  // a job waits for an exclusive rack of busy and of booting hosts
       {86723186, 0},  // a plan changes a booking during a paused sweep
       {86726874, 3},  // a repeating reservation leaves room for only some tasks of a job
+      {86731407, 0},  // a possible preemptor has a lower sum than an older one of its kind
   });
 }
 

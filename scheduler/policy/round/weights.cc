@@ -138,9 +138,16 @@ size_t WeightedSums::find_ceilings() {
                          line.qos);
     int64_t& least = lowest.try_emplace(key, INT64_MAX).first->second;
     // Users can lower their own priorities, which must not lower those of others.
-    for (const auto& [position, head] : heads)
-      least =
-          std::min(least, sum(of_line, head) + std::max<int64_t>(-position.negated_priority, 0));
+    for (const auto& [position, head] : heads) {
+      Head youngest = head;
+      if (weights_.age != 0) {
+        reads += head.cls->waiting.size();
+        for (const auto& [id, waiter] : head.cls->waiting)
+          youngest.eligible_ms = std::max(youngest.eligible_ms, waiter.eligible_ms);
+      }
+      least = std::min(least,
+                       sum(of_line, youngest) + std::max<int64_t>(-position.negated_priority, 0));
+    }
   }
   for (const auto& [key, least] : lowest) {
     const auto [height, queue, qos] = key;
