@@ -271,6 +271,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86723186, 0},  // a plan changes a booking during a paused sweep
       {86726874, 3},  // a repeating reservation leaves room for only some tasks of a job
       {86731407, 0},  // a possible preemptor has a lower sum than an older one of its kind
+      {86732837, 0},  // starts leave a job with a place only the part of a limit that another keeps
   });
 }
 

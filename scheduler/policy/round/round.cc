@@ -176,7 +176,7 @@ class Round {
 
   // Whether they refuse a job with a promise on any hosts, or after that start on the promised ones.
   bool exceeds_limits(const Candidate& job, const ClassKey& started) {
-    if (limit_of(view_, *job.key)) return true;
+    if (schedule_.check_limits(job)) return true;
     bool shares_a_limit = false;
     view_.each_holder(started, [&](const Holder& holder, const Quota& quota) {
       if (!is_limited(view_, holder, quota)) return;
