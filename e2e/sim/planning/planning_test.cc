@@ -272,6 +272,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86726874, 3},  // a repeating reservation leaves room for only some tasks of a job
       {86731407, 0},  // a possible preemptor has a lower sum than an older one of its kind
       {86732837, 0},  // starts leave a job with a place only the part of a limit that another keeps
+      {86736075, 4},  // a reservation replaces a drained host with that of a preemptor's victim
   });
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "e2e/sim/planning/reservations.h"
 #include "e2e/sim/planning/site_text.h"
 
 namespace xce::planning {
@@ -277,12 +278,21 @@ void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Evic
 
 void PreemptionChecks::on_lost_host(const Situation& now, const std::string& host) {
   owed_job_ = 0;  // its time is computed again, for the remaining hosts
+  // A reservation with a number of hosts has taken another one.
+  const auto is_replacement_for = [&](JobId id) {
+    return absl::c_any_of(now.state.reservations(), [&](const auto& each) {
+      return each.second.host_count != 0 && absl::c_any_of(hosts_of_victims_, [&](const auto& own) {
+               return own.first == id && covers_host(each.second, own.second);
+             });
+    });
+  };
   for (const JobId id : std::set(preemptors_)) {
     const JobSpec& spec = now.state.job(id)->spec;
     // A wider job may also have counted on free hosts.
     const bool is_wide = spec.nodes > 1 || dealt_count_of(spec) > 1 ||
                          !spec.options->parts.empty() || spec.options->exclusive_racks;
-    if (now.exempts(Exemption::kRoomIsMade, is_wide || hosts_of_victims_.count({id, host}) != 0)) {
+    if (now.exempts(Exemption::kRoomIsMade, is_wide || hosts_of_victims_.count({id, host}) != 0 ||
+                                                is_replacement_for(id))) {
       preemptors_.erase(id);
     }
   }
