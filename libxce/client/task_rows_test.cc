@@ -48,8 +48,11 @@ TEST(TaskRows, ListEachTaskOnceWithAnySizeOfPage) {
       do {
         JobPage page;
         ASSERT_EQ(read_task_rows(read, filter, &page), 0);
-        if (limit == 0) EXPECT_EQ(page.total, all.size());
-        if (limit != 0) EXPECT_LE(page.jobs.size(), limit);
+        if (limit == 0) {
+          EXPECT_EQ(page.total, all.size());
+        } else {
+          EXPECT_LE(page.jobs.size(), limit);
+        }
         for (const Job& task : page.jobs) listed.push_back(task.id);
         filter.after_id = page.next_after_id;
       } while (filter.after_id != 0);
