@@ -273,6 +273,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86731407, 0},  // a possible preemptor has a lower sum than an older one of its kind
       {86732837, 0},  // starts leave a job with a place only the part of a limit that another keeps
       {86736075, 4},  // a reservation replaces a drained host with that of a preemptor's victim
+      {86739349, 0},  // a booking for a later time would overlap the place of an earlier job
   });
 }
 

@@ -169,21 +169,36 @@ bool Claims::has_firm_claim_on(const HostSlot& host) const {
   return std::any_of(all.begin(), all.end(), std::mem_fn(&RoomClaim::is_firm));
 }
 
+void Claims::add_to(Future* future, const HostSlot& host, const Candidate& job) const {
+  if (future->claimed.count(&host) != 0) return;
+  for (const RoomClaim& claim : on(host)) {
+    if (!binds(claim, job) || claim.ends_ms <= now_ms_) continue;
+    future->claimed.try_emplace(&host, host, now_ms_)
+        .first->second.reserve(claim.need, std::max(claim.from_ms, now_ms_), claim.ends_ms);
+  }
+}
+
 Future Claims::future_for(const Candidate& job) const {
   Future future{view_.hosts(), now_ms_};
-  const auto add_host = [&](const HostSlot& host) {
-    for (const RoomClaim& claim : on(host)) {
-      if (!binds(claim, job) || claim.ends_ms <= now_ms_) continue;
-      future.claimed.try_emplace(&host, host, now_ms_)
-          .first->second.reserve(claim.need, std::max(claim.from_ms, now_ms_), claim.ends_ms);
-    }
-  };
   for (const auto& [id, hosts] : hosts_of_) {
-    for (const HostSlot* const host : hosts) {
-      if (future.claimed.find(host) == future.claimed.end()) add_host(*host);
-    }
+    for (const HostSlot* const host : hosts) add_to(&future, *host, job);
   }
   return future;
+}
+
+int64_t Claims::first_time_on(const std::vector<Share>& hosts, const Candidate& job) const {
+  Future future{view_.hosts(), now_ms_};
+  for (const Share& share : hosts) add_to(&future, *share.host, job);
+  int64_t time_ms = now_ms_;
+  for (int64_t tried_ms = kNever; time_ms != tried_ms;) {
+    tried_ms = time_ms;
+    for (const Share& share : hosts) {
+      time_ms = future.profile_of(*share.host)
+                    .earliest(job.key->of(share), time_ms, view_.duration_ms(*job.key));
+      if (time_ms == kNever) return kNever;
+    }
+  }
+  return time_ms;
 }
 
 bool Claims::still_fits(const RoomClaim& claim, const HostSlot& host, const Need& need,

@@ -82,6 +82,8 @@ class Claims {
   bool has_firm_claim_on(const HostSlot& host) const;
   // The hosts over time, less the claims that bind this job.
   Future future_for(const Candidate& job) const;
+  // When all these hosts have room for the job beside those claims, or kNever.
+  int64_t first_time_on(const std::vector<Share>& hosts, const Candidate& job) const;
 
   // The job whose claim would no longer fit if the newcomer got this need, or 0. The host may be
   // HostPool::licenses().
@@ -90,6 +92,7 @@ class Claims {
   JobId blocker_of_rack(const std::string& location, int64_t ends_ms, const Candidate& job) const;
 
  private:
+  void add_to(Future* future, const HostSlot& host, const Candidate& job) const;
   bool still_fits(const RoomClaim& claim, const HostSlot& host, const Need& need,
                   const Newcomer& newcomer) const;
 

@@ -338,12 +338,7 @@ void Schedule::claim_with_pool(const Candidate& job, const Where& where, const B
       waits_for_ends = false;
     }
   }
-  int64_t from_ms = now_ms_;
-  for (size_t i = 0; waits_for_ends && i < hosts.hosts.size(); ++i) {
-    const Share& share = hosts.hosts[i];
-    from_ms =
-        std::max(from_ms, earliest_on(*share.host, key.of(share), now_ms_, view_.duration_ms(key)));
-  }
+  int64_t from_ms = waits_for_ends ? claims_.first_time_on(hosts.hosts, job) : now_ms_;
   if (from_ms == kNever) from_ms = now_ms_;
   const Proposal way{hosts, {}, from_ms, from_ms};
   later_room_.note(job, way);
