@@ -259,6 +259,8 @@ inline constexpr Rule kDoubtfulRequests{kVersion07};
 inline constexpr Rule kVerdicts{kVersion07};
 // A reservation can ask for a number of hosts (counted_reservations.h).
 inline constexpr Rule kCountedReservations{kVersion07};
+// A stray instance is recorded under the name of its host, and drained if that has joined.
+inline constexpr Rule kNamedStrays{kVersion07};
 
 }  // namespace rule
 

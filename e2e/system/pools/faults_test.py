@@ -109,6 +109,7 @@ class RestoreTest(PoolCase):
         self.cluster.restore("backup")
         wait_for("the strays have stopped", lambda: len(pool.hosts("stop")) == 2)
         self.assertCountEqual(pool.hosts("stop"), ["p-2", "p-3"])
+        wait_for("their names are free", lambda: list(self.cluster.host_states()) == ["p-1"])
         self.assertEqual(self.assert_completes(self.cluster.sbatch("true")), ["p-2"])
         self.let_jobs_end()
         self.assertEqual(self.assert_completes(older), ["p-1"])

@@ -145,6 +145,30 @@ Result exhaust_pool(ApplyContext& context, const InstanceChange& change) {
   return {};
 }
 
+Host& add_host(ApplyContext& context, const Pool& shape, const std::string& name,
+               const InstanceChange& change) {
+  Host& host = context.tables.hosts.add(shape_of(shape, name));
+  host.state = HostState::kGone;
+  locate_host(context, host);
+  attach_instance(context, host, change, InstancePhase::kStarting);
+  return host;
+}
+
+void attach_running_instance(ApplyContext& context, Host& host, const InstanceChange& change) {
+  attach_instance(context, host, change, InstancePhase::kRunning);
+  confirm_start(context, host, change.provider_id);
+  edit_instance(context, host, [](Instance& instance) { instance.host_key = kOwnCertificate; });
+}
+
+// A worker without a credential of its instance joins like any other. So a stray is recorded under
+// its host's name if possible: that keeps the worker out, or lets its jobs end before the stop.
+const std::string& name_of_stray(const Tables& tables, const InstanceChange& change) {
+  const Host* const host = tables.hosts.find(change.host);
+  const bool is_free = tables.policies.hosts_of_pool(change.pool).count(change.host) != 0 &&
+                       (host == nullptr || host->instance_of_pool.empty());
+  return is_free && tables.follows(rule::kNamedStrays) ? change.host : change.key;
+}
+
 // InstanceAction::kStart and kStray. A stray exists already, so no limit can refuse it.
 Result add_instance(ApplyContext& context, const InstanceChange& change) {
   Tables& tables = context.tables;
@@ -152,37 +176,37 @@ Result add_instance(ApplyContext& context, const InstanceChange& change) {
   if (pool == nullptr) return refuse(code::kPoolNotDefined(change.pool));
   if (!is_key_of(*pool, change.key)) return refuse(code::kInstanceKeyInvalid(change.host));
   const bool is_stray = change.action == InstanceAction::kStray;
-  const std::string& name = is_stray ? change.key : change.host;
-  if (change.provider_hash != provider_hash(*pool) || tables.hosts.find(name) != nullptr)
+  const std::string& name = is_stray ? name_of_stray(tables, change) : change.host;
+  Host* const joined = tables.hosts.find(name);
+  if (change.provider_hash != provider_hash(*pool) ||
+      (joined != nullptr && (!is_stray || name == change.key)))
     return refuse(code::kInstanceChangeOutdated(name));
-  if (tables.hosts.all().size() >= kMaxHosts) return refuse(code::kClusterHostLimit(kMaxHosts));
+  if (joined == nullptr && tables.hosts.all().size() >= kMaxHosts)
+    return refuse(code::kClusterHostLimit(kMaxHosts));
   if (is_stray) {
     for (const auto& [known, host] : tables.hosts.all())
       if (host.instance_of_pool->key == change.key)
         return refuse(code::kInstanceChangeOutdated(known));
-  } else if (tables.policies.hosts_of_pool(change.pool).count(name) == 0) {
-    return refuse(code::kHostNotNamedByPool(name, change.pool));
-  } else if (pool->status.hosts >= pool->max_hosts) {
-    return refuse(code::kPoolIsFull(change.pool, pool->max_hosts));
-  } else if (pool->status.hosts >= allowance_to_start(*pool, context.now_ms).hosts) {
-    return refuse(code::kPoolCannotPay(change.pool));
-  } else if (tables.follows(rule::kPoolProgress) && is_backing_off(pool->status, context.now_ms)) {
-    // The scheduler can plan after it has seen a failed host go, but before it sees the back-off.
-    return refuse(code::kInstanceChangeOutdated(name));
-  } else if (change.owner_job != 0 &&
-             (change.planned_share.size() != 1 || !is_pending(tables, change.owner_job))) {
-    return refuse(code::kInstanceChangeOutdated(name));
-  }
-  Host& host = tables.hosts.add(shape_of(is_stray ? Pool() : *pool, name));
-  host.state = HostState::kGone;
-  locate_host(context, host);
-  attach_instance(context, host, change, InstancePhase::kStarting);
-  if (!is_stray) {
-    if (change.owner_job != 0) take_owner(context, host, change);
+    if (joined != nullptr) attach_running_instance(context, *joined, change);
+    Host& host = joined != nullptr ? *joined : add_host(context, Pool(), name, change);
+    confirm_start(context, host, change.provider_id);
+    begin_drain(context, host, code::kPoolHostIsStray());
     return {};
   }
-  confirm_start(context, host, change.provider_id);
-  begin_stop(context, host, code::kPoolHostIsStray());
+  if (tables.policies.hosts_of_pool(change.pool).count(name) == 0)
+    return refuse(code::kHostNotNamedByPool(name, change.pool));
+  if (pool->status.hosts >= pool->max_hosts)
+    return refuse(code::kPoolIsFull(change.pool, pool->max_hosts));
+  if (pool->status.hosts >= allowance_to_start(*pool, context.now_ms).hosts)
+    return refuse(code::kPoolCannotPay(change.pool));
+  // The scheduler can plan after it has seen a failed host go, but before it sees the back-off.
+  if (tables.follows(rule::kPoolProgress) && is_backing_off(pool->status, context.now_ms))
+    return refuse(code::kInstanceChangeOutdated(name));
+  if (change.owner_job != 0 &&
+      (change.planned_share.size() != 1 || !is_pending(tables, change.owner_job)))
+    return refuse(code::kInstanceChangeOutdated(name));
+  Host& host = add_host(context, *pool, name, change);
+  if (change.owner_job != 0) take_owner(context, host, change);
   return {};
 }
 
@@ -197,9 +221,8 @@ Result adopt_host(ApplyContext& context, Host& host, InstanceChange change) {
     return refuse(code::kPoolIsFull(change.pool, pool->max_hosts));
   change.key = absl::StrCat(adopted_key_prefix_of(*pool), context.index, "-", pool->status.started);
   change.for_job = 0;
-  attach_instance(context, host, change, InstancePhase::kRunning);
-  confirm_start(context, host, "");
-  edit_instance(context, host, [](Instance& instance) { instance.host_key = kOwnCertificate; });
+  change.provider_id.clear();
+  attach_running_instance(context, host, change);
   return {};
 }
 

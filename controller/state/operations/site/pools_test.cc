@@ -243,6 +243,44 @@ TEST_F(PoolsTest, RecordsAStrayBeyondTheMaximumButNeverAKnownKey) {
   EXPECT_EQ(send(stray), "STALE");
 }
 
+class StraysTest : public PoolsTest {
+ protected:
+  StraysTest() : PoolsTest(since(kVersion07)) {}
+
+  std::string find_stray(const std::string& name) {
+    InstanceChange stray = intent(name);
+    stray.action = Action::kStray;
+    EXPECT_EQ(send(stray), "ok");
+    return stray.key;
+  }
+};
+
+TEST_F(StraysTest, ItsWorkerCannotJoinWithoutACredential) {
+  find_stray("p-1");
+  EXPECT_EQ(join("p-1", ""), "pool_host_is_stopping");
+}
+
+TEST_F(StraysTest, OneThatHasJoinedIsStoppedOnlyAfterItsJobs) {
+  boot("p-1");
+  const JobId id = start(a_job(), {"p-1"});
+  find_stray("p-1");
+  ASSERT_TRUE(instance("p-1").draining());
+  EXPECT_EQ(step(Action::kStop, "p-1"), "STALE");
+  end(id, JobState::kCompleted);
+  EXPECT_EQ(step(Action::kStop, "p-1"), "ok");
+  EXPECT_EQ(step(Action::kGone, "p-1"), "ok");
+  EXPECT_EQ(pool().status.hosts, 0U);
+}
+
+TEST_F(StraysTest, LeavesOtherInstancesAndTheSitesHostsAlone) {
+  bring_up("p-1");
+  boot("n1");
+  for (const char* const name : {"p-1", "n1"}) {
+    EXPECT_TRUE(instance(find_stray(name)).stopping());
+    EXPECT_FALSE(host(name).drained);
+  }
+}
+
 TEST_F(PoolsTest, TouchesOnlyHostsThatItStartedOrWasGiven) {
   boot("p-1");
   EXPECT_EQ(send({Action::kStop, "p-1"}), "STALE");
