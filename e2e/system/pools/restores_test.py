@@ -302,6 +302,21 @@ class RestoreTest(DisasterCase):
         self.reach(job_id, "COMPLETED")
         self.assertEqual(self.cluster.lines("runs"), ["1", "2", "1002"])
 
+    def test_a_job_that_its_host_stopped_in_the_outage_is_requeued_and_held(self) -> None:
+        script = f"{COUNTS_ATTEMPTS}; echo $PPID > shepherd; {RUNS_UNTIL_GO}"
+        job_id = self.start(script, "--requeue")
+        self.await_lines("pid", 1)
+        self.back_up()
+        self.cluster.daemons["c1"].send_signal(signal.SIGSTOP)
+        os.kill(int(self.cluster.lines("shepherd")[0]), signal.SIGTERM)
+        wait_for("the script is stopped", lambda: not self.is_alive())
+        self.cluster.restore("backup")
+        self.reach(job_id, "HELD")
+        self.go()
+        self.xce("release", "--restored")
+        self.reach(job_id, "COMPLETED")
+        self.assertEqual(self.cluster.lines("runs"), ["1", "1002"])
+
     def test_signals_arrive_once_after_each_restore_of_one_backup(self) -> None:
         job_id = self.start(f"trap 'echo >> signals' USR1; {RUNS_UNTIL_GO}")
         self.await_lines("pid", 1)

@@ -156,7 +156,8 @@ Restart decide_restart(const Job& job, JobState outcome, Why why, bool requested
   Restart restart;
   if (job.attempts->stop == StopCause::kCancelled || job.spec.options->never_again) return restart;
   const bool interrupted =
-      (outcome == JobState::kLost && job.spec.requeue && !is_restored(job)) || why == Why::kHung;
+      (outcome == JobState::kLost && job.spec.requeue && !may_have_completed(job)) ||
+      why == Why::kHung;
   restart.retry = outcome == JobState::kFailed && asks_for_retry(job, why);
   if (!requested && !interrupted && !restart.retry) return restart;
   if (job.attempts->unfenced) {

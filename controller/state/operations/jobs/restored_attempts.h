@@ -12,6 +12,12 @@ namespace xce::state {
 
 inline bool is_restored(const Job& job) { return job.attempts->restored_ms != 0; }
 
+// Whether the lost cluster may have seen the script of a LOST attempt complete. It has not if the
+// shepherd has stopped the script, as when its lease expired during the outage.
+inline bool may_have_completed(const Job& job) {
+  return is_restored(job) && job.attempts->stopping_ms == 0;
+}
+
 // The AttemptLog::restored_ms of an attempt that is known to have ended before the restore. No step
 // of the clock or correction of the attempt's times puts its end after this.
 inline constexpr int64_t kEndedBeforeRestoreMs = int64_t{1} << 42;
