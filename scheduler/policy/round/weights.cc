@@ -140,11 +140,8 @@ size_t WeightedSums::find_ceilings() {
     // Users can lower their own priorities, which must not lower those of others.
     for (const auto& [position, head] : heads) {
       Head youngest = head;
-      if (weights_.age != 0) {
-        reads += head.cls->waiting.size();
-        for (const auto& [id, waiter] : head.cls->waiting)
-          youngest.eligible_ms = std::max(youngest.eligible_ms, waiter.eligible_ms);
-      }
+      // By ClassKey::late_s, the IDs of a class are in the order of their ages.
+      if (weights_.age != 0) youngest.eligible_ms = head.cls->waiting.rbegin()->second.eligible_ms;
       least = std::min(least,
                        sum(of_line, youngest) + std::max<int64_t>(-position.negated_priority, 0));
     }
