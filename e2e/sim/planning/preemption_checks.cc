@@ -13,6 +13,12 @@
 namespace xce::planning {
 namespace {
 
+size_t counted_reservations_on(const Situation& now, const std::string& host) {
+  return absl::c_count_if(now.state.reservations(), [&host](const auto& each) {
+    return each.second.host_count != 0 && covers_host(each.second, host);
+  });
+}
+
 using Victims = std::vector<const Tenant*>;
 
 using Fits = std::function<bool(const Victims&)>;
@@ -271,7 +277,9 @@ void PreemptionChecks::on_evictions(const Situation& now, const std::vector<Evic
       return findings_.push_back({"preempts for no job", absl::StrCat(id)});
     preemptors_.insert(id);
     for (const Tenant* const victim : own) {
-      for (const Alloc& alloc : victim->placement) hosts_of_victims_.emplace(id, alloc.host);
+      for (const Alloc& alloc : victim->placement) {
+        hosts_of_victims_[{id, alloc.host}] = counted_reservations_on(now, alloc.host);
+      }
     }
   }
 }
@@ -280,10 +288,8 @@ void PreemptionChecks::on_lost_host(const Situation& now, const std::string& hos
   owed_job_ = 0;  // its time is computed again, for the remaining hosts
   // A reservation with a number of hosts has taken another one.
   const auto is_replacement_for = [&](JobId id) {
-    return absl::c_any_of(now.state.reservations(), [&](const auto& each) {
-      return each.second.host_count != 0 && absl::c_any_of(hosts_of_victims_, [&](const auto& own) {
-               return own.first == id && covers_host(each.second, own.second);
-             });
+    return absl::c_any_of(hosts_of_victims_, [&](const auto& own) {
+      return own.first.first == id && counted_reservations_on(now, own.first.second) > own.second;
     });
   };
   for (const JobId id : std::set(preemptors_)) {

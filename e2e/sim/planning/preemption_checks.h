@@ -40,7 +40,8 @@ class PreemptionChecks {
   void check_tasks(const Situation& now, const Waiter& job);
 
   Findings& findings_;
-  std::set<std::pair<JobId, std::string>> hosts_of_victims_;  // by their preemptor
+  // By their preemptor, with how many reservations of a number of hosts had each at the eviction.
+  std::map<std::pair<JobId, std::string>, size_t> hosts_of_victims_;
   std::set<JobId> preemptors_;                                // that have not started
   Claimants with_room_;  // the same, with those whose room others may have taken
   JobId owed_job_ = 0;   // the first job, while it has a right to room
