@@ -274,6 +274,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86732837, 0},  // starts leave a job with a place only the part of a limit that another keeps
       {86736075, 4},  // a reservation replaces a drained host with that of a preemptor's victim
       {86739349, 0},  // a booking for a later time would overlap the place of an earlier job
+      {86741860, 4},  // a task that keeps its part of a limit starts in another of its queues
   });
 }
 

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "scheduler/policy/round/candidate.h"
@@ -38,6 +39,8 @@ class KeptQuotas {
   Refusal refusal_of(const Candidate& job, const std::vector<Share>& hosts = {}) const;
   // The running jobs, and the parts that are kept from this one. The job must outlive the result.
   UseOfHolder use_beside(const Candidate& job) const;
+  // Whether the job has kept a part since one of its turns.
+  bool has(JobId id) const { return keepers_.count(id) != 0; }
   // Whether an earlier, overdue job keeps a part of one of its limits.
   bool is_behind_overdue_job(const Candidate& job) const;
 
@@ -61,6 +64,7 @@ class KeptQuotas {
   SweepPart& sweep_;
   size_t& looks_;
   std::map<Holder, std::vector<Kept>> kept_;
+  std::set<JobId> keepers_;
 };
 
 }  // namespace xce::sched

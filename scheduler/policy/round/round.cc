@@ -133,7 +133,8 @@ class Round {
     };
     if (!sweep_.is_paused() &&
         (std::any_of(passed_keepers_.begin(), passed_keepers_.end(), is_affected) ||
-         has_voided_promise(started) || (started.room_due_ms != 0 && outlasts_promise(started))) &&
+         schedule_.kept_quotas().has(started.id) || has_voided_promise(started) ||
+         (started.room_due_ms != 0 && outlasts_promise(started))) &&
         sweep_.restart()) {
       result_.more = is_stopped_ = true;
     }
