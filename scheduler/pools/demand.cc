@@ -266,14 +266,29 @@ class DemandFinder {
     return select(cheapest_hosts(key, allowed, select(allowed), select)).hosts;
   }
 
+  // These hosts, and the existing ones in their racks.
+  std::vector<std::string> names_in_racks_of(const std::vector<Share>& hosts) const {
+    std::set<uint32_t> racks;
+    std::set<const HostSlot*> own;
+    for (const Share& share : hosts) {
+      racks.insert(share.host->rack);
+      own.insert(share.host);
+    }
+    std::vector<std::string> names;
+    for (const auto& [name, host] : view_.hosts().hosts()) {
+      const bool exists = host.usable() && !trial_.is_imagined(name);
+      if (own.count(&host) != 0 || (exists && racks.count(host.rack) != 0)) names.push_back(name);
+    }
+    return names;
+  }
+
   // A promise does not cover a job for which the cluster is too small, so its hosts would be refilled.
   void book(JobId id, const ClassKey& key, const std::vector<Share>& hosts,
             bool awaits_reservation = false) {
     const auto is_new = [this](const Share& share) { return trial_.is_imagined(share.host->name); };
     if (std::none_of(hosts.begin(), hosts.end(), is_new)) return;
     Booking booking = booking_of(key, {hosts});
-    for (size_t i = 0; key.racks.exclusive && i < hosts.size(); ++i)
-      booking.vacated.push_back(hosts[i].host->name);
+    if (key.racks.exclusive) booking.vacated = names_in_racks_of(hosts);
     booking.waits_for_ends = true;
     booking.awaits_reservation = awaits_reservation;
     const auto earlier = view_.pool_bookings().find(id);

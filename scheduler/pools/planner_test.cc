@@ -150,6 +150,71 @@ TEST_F(PlannerTest, AJobForWhichAPoolIsKeptEmptyAlsoGetsTheClustersHosts) {
   EXPECT_EQ(round(), std::vector<JobId>{2});
 }
 
+// Job 1 fills n1 for 100 s. Job 3 is booked on that, on the idle n2 and on a host that is to come.
+class BookingTest : public PlannerTest {
+ protected:
+  BookingTest() {
+    host("n1", 4);
+    job(1, 4).spec.time_limit_s = 100;
+    tell();
+    round();
+    host("n2", 4);
+    options(2, 4, [](JobOptions& asked) { asked.wanted_hosts = "n1"; }).spec.time_limit_s = 1000;
+    job(3, 4).spec.nodes = 3;
+    booking_.hosts = {{"n1", 1}, {"n2", 1}, {"a-1", 1}};
+  }
+
+  bool backfills(uint32_t time_limit_s, Backfill backfill = Backfill::kEasy) {
+    job(4).spec.time_limit_s = time_limit_s;
+    tell();
+    booking_.queue = view.find(3)->key.queue;
+    booking_.waits_for_ends = true;
+    view.set_pool_bookings({{3, booking_}});
+    RoundLimits limits;
+    limits.backfill = backfill;
+    return round(limits) == std::vector<JobId>{4};
+  }
+
+  Booking booking_;
+};
+
+TEST_F(BookingTest, BeginsAfterThePromiseOfAnEarlierJob) {
+  job(5, 2).spec.time_limit_s = 100;  // so that job 3 finds no room, and asks for no promises
+  tell(5);
+  ASSERT_EQ(round(), std::vector<JobId>{5});
+  EXPECT_FALSE(backfills(1200));
+  EXPECT_TRUE(backfills(500));
+}
+
+TEST_F(BookingTest, BehindAJobWithoutALimitBeginsWhenTheRunningJobsEnd) {
+  jobs[2].spec.time_limit_s = 0;
+  EXPECT_FALSE(backfills(200, Backfill::kConservative));
+  EXPECT_TRUE(backfills(50, Backfill::kConservative));
+}
+
+TEST_F(BookingTest, OfAnExclusiveRackBeginsWhenAllItsHostsAreFree) {
+  options(3, 4, [](JobOptions& asked) { asked.exclusive_racks = true; }).spec.nodes = 2;
+  booking_.hosts.erase(booking_.hosts.begin());
+  booking_.vacated = {"n2", "a-1"};
+  options(3, 4, [](JobOptions& asked) { asked.refused_hosts = "n1"; });
+  EXPECT_FALSE(backfills(1200));
+  EXPECT_TRUE(backfills(500));
+}
+
+TEST_F(PlannerTest, AnExclusiveJobOnNewHostsAlsoBooksTheRestOfTheirRack) {
+  host("n1", 1);
+  pool("a", 2);
+  queue("default").max_time_s = 100;
+  job(1).spec.time_limit_s = 100;
+  tell();
+  round();
+  options(2, 4, [](JobOptions& asked) { asked.exclusive_racks = true; }).spec.nodes = 2;
+  tell();
+  now_ms += 100'000;
+  plan();
+  EXPECT_EQ(view.pool_bookings().at(2).vacated, (std::vector<std::string>{"a-1", "a-2", "n1"}));
+}
+
 TEST_F(PlannerTest, StartsAsManyHostsAsTheJobsFillAndOnlyOnce) {
   pool("a");
   array(1, 9);

@@ -79,12 +79,6 @@ bool HostSlot::admits(const HostReservation& reservation, const Owner& job) cons
   return reservation_admits(reservation, named, job);
 }
 
-bool HostSlot::excludes_repeatedly(const Owner& job) const {
-  return std::any_of(kept.begin(), kept.end(), [&](const auto& each) {
-    return each->times.repeats() && !admits(*each, job);
-  });
-}
-
 bool HostSlot::has_mixed_gpus() const {
   return std::count_if(total.gres.begin(), total.gres.end(),
                        [](const Gres& gres) { return is_gpu(gres.name); }) > 1;

@@ -105,8 +105,6 @@ struct HostSlot {
   const HostReservation* excluder_if_idle(const Need& need, int64_t from_ms,
                                           int64_t until_ms) const;
   bool admits(const HostReservation& reservation, const Owner& job) const;
-  // Whether a repeating reservation is in the job's way.
-  bool excludes_repeatedly(const Owner& job) const;
 };
 
 // A host that a job gets, and how many of its tasks run there.

@@ -8,6 +8,9 @@
 namespace xce::sched {
 namespace {
 
+// Several repeating reservations may leave no common gap, so a search needs an end.
+constexpr int64_t kHorizonMs = int64_t{35} * 86'400'000;
+
 int64_t planned_end(const Hold& hold, int64_t now_ms) {
   return hold.ends_ms == 0 ? kNever : std::max(hold.ends_ms, now_ms + 1);
 }
@@ -37,6 +40,22 @@ bool has_reserved_cpus(const HostSlot& host) {
 }
 
 }  // namespace
+
+bool has_gap(absl::Span<const HostNeed> hosts, int64_t now_ms, int64_t duration_ms) {
+  int64_t time_ms = now_ms;
+  for (int64_t tried_ms = kNever; time_ms != tried_ms && time_ms - now_ms <= kHorizonMs;) {
+    tried_ms = time_ms;
+    for (const auto& [host, need] : hosts) {
+      const HostReservation* const kept =
+          host->excluder_if_idle(need, time_ms, later(time_ms, duration_ms));
+      if (kept == nullptr) continue;
+      if (kept->times.repeats() && duration_ms > kept->times.longest_gap_ms()) return false;
+      time_ms = kept->times.next(time_ms).end_ms;
+      if (!kept->times.repeats()) now_ms = time_ms;
+    }
+  }
+  return time_ms - now_ms <= kHorizonMs;
+}
 
 int64_t unreserved_ms(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms) {
   constexpr int kMostOccurrences = 64;  // repeating reservations may leave no gap
@@ -148,8 +167,6 @@ int64_t HostProfile::earliest(const Need& need, int64_t from_ms, int64_t duratio
     const HostReservation* kept = excluder(need, start_ms, duration_ms);
     if (kept == nullptr) return start_ms;
     if (kept->times.repeats()) {
-      // Several repeating reservations may leave no common gap, so the search needs an end.
-      constexpr int64_t kHorizonMs = int64_t{35} * 86'400'000;
       const bool too_long = kept->record.cpus == 0 && duration_ms > kept->times.longest_gap_ms();
       if (too_long || start_ms - steps_.front().from_ms > kHorizonMs) return kNever;
     }

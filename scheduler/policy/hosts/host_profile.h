@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "scheduler/policy/hosts/host_pool.h"
 
 namespace xce::sched {
@@ -20,6 +21,18 @@ inline int64_t later(int64_t from_ms, int64_t duration_ms) {
 // How long a job with this time limit may hold its hosts. Reservations go by the limit alone.
 inline int64_t held_ms(const Need& need, int64_t duration_ms) {
   return later(int64_t{need.grace_s} * 1000, duration_ms);
+}
+
+struct HostNeed {
+  const HostSlot* host;
+  Need need;
+};
+
+// Whether repeating reservations ever let a job start on all these hosts, if they are idle. A job
+// that fits no such gap must not keep them idle.
+bool has_gap(absl::Span<const HostNeed> hosts, int64_t now_ms, int64_t duration_ms);
+inline bool has_gap(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms) {
+  return host.kept.empty() || has_gap({HostNeed{&host, need}}, now_ms, duration_ms);
 }
 
 // The first time from now at which reservations let the job start there, if the host is idle.

@@ -39,7 +39,7 @@ class SlotSearch {
     const int64_t start_ms = claimed == future_.claimed.end()
                                  ? earliest_on(host, need, now_ms, duration_ms_)
                                  : claimed->second.earliest(need, now_ms, duration_ms_);
-    if (start_ms == kNever && host.excludes_repeatedly(need.owner)) return {};
+    if (start_ms == kNever && !has_gap(host, need, now_ms, duration_ms_)) return {};
     const uint32_t missing_cpus = need.cpus - std::min(need.cpus, host.free.cpus);
     return {&host, need.tasks, missing_cpus, start_ms == kNever ? kNever : start_ms - now_ms};
   }
@@ -81,11 +81,8 @@ class SlotSearch {
   Plan::Slot first_planned() const {
     Plan::Slot slot = plan().find_hosts(asks_, where_, duration_ms_, future_.now_ms);
     if (slot.starts_ms != kNever) return slot;
-    // A job that fits no gap of a repeating reservation must not keep its hosts idle.
     Selection idle = select_hosts(asks_, where_, idle_hosts(future_.pool));
-    for (const Share& share : idle.hosts) {
-      if (share.host->excludes_repeatedly(asks_.need.owner)) return {};
-    }
+    if (!has_gap(needs_on(idle, asks_), future_.now_ms, duration_ms_)) return {};
     return {kNever, std::move(idle.hosts), std::move(idle.vacated)};
   }
 

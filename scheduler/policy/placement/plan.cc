@@ -137,11 +137,10 @@ Plan::Slot Plan::hosts_to_drain(const Demand& asks, const Where& where,
   if (asks.licenses() != nullptr && !licenses_.host().fits_now(*asks.licenses())) return {};
   const auto offer = [&](const HostProfile& profile, const Demand& part) {
     const HostSlot& host = profile.host();
-    // A job that fits no gap of a repeating reservation must not keep the host idle.
     uint32_t tasks = part.tasks_in(host.total, host.total, true);
-    if (host.excludes_repeatedly(part.need.owner)) {
+    if (!host.kept.empty()) {
       tasks = largest(tasks, [&](uint32_t count) {
-        return profile.earliest(part.of(count), now_ms_, duration_ms) != kNever;
+        return has_gap(host, part.of(count), now_ms_, duration_ms);
       });
     }
     const int64_t reserved_ms = unreserved_ms(host, part.need, now_ms_, duration_ms) - now_ms_;
@@ -152,12 +151,12 @@ Plan::Slot Plan::hosts_to_drain(const Demand& asks, const Where& where,
   most_free.all_idle = true;
   most_free.most_hosts = 1;
   const Selection found = select_hosts(asks, where, most_free);
-  if (found.hosts.empty()) return {};  // can never run: nothing is kept for it
-  const Need everything = asks.vacancy();
+  const std::vector<HostNeed> needs = needs_on(found, asks);
+  if (needs.empty() || !has_gap(needs, now_ms_, duration_ms)) return {};  // it can never run
   int64_t from_ms = unreserved_ms(found, asks, now_ms_, duration_ms);
-  for (const Share& share : found.hosts)
-    from_ms = std::max(from_ms, soonest_on(*share.host, asks.of(share), now_ms_));
-  for (const HostSlot* host : found.vacated) from_ms = std::max(from_ms, soonest_on(*host, everything, now_ms_));
+  for (const auto& [host, need] : needs) {
+    from_ms = std::max(from_ms, soonest_on(*host, need, now_ms_));
+  }
   return {from_ms, found.hosts, found.vacated};
 }
 

@@ -399,6 +399,14 @@ std::vector<Share> select_among_idle(const std::vector<Share>& hosts, const Dema
   return select_hosts(asks, where, supply).hosts;
 }
 
+std::vector<HostNeed> needs_on(const Selection& selection, const Demand& asks) {
+  std::vector<HostNeed> needs;
+  needs.reserve(selection.hosts.size() + selection.vacated.size());
+  for (const Share& share : selection.hosts) needs.push_back({share.host, asks.of(share)});
+  for (const HostSlot* const host : selection.vacated) needs.push_back({host, asks.vacancy()});
+  return needs;
+}
+
 int64_t unreserved_ms(const Selection& selection, const Demand& asks, int64_t now_ms,
                       int64_t duration_ms) {
   int64_t time_ms = now_ms;

@@ -15,6 +15,7 @@
 #include <functional>
 #include <vector>
 
+#include "scheduler/policy/hosts/host_profile.h"
 #include "scheduler/policy/placement/offer.h"
 
 namespace xce::sched {
@@ -68,6 +69,8 @@ std::vector<Share> select_if_idle(const HostPool& pool, const Demand& asks, cons
 // The same among the hosts of an earlier selection.
 std::vector<Share> select_among_idle(const std::vector<Share>& hosts, const Demand& asks,
                                      const Where& where);
+// What the job needs on each of them, including the vacated ones.
+std::vector<HostNeed> needs_on(const Selection& selection, const Demand& asks);
 // Until when reservations keep the job off one of these hosts; now_ms if none does.
 int64_t unreserved_ms(const Selection& selection, const Demand& asks, int64_t now_ms,
                       int64_t duration_ms);

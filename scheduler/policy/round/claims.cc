@@ -186,15 +186,18 @@ Future Claims::future_for(const Candidate& job) const {
   return future;
 }
 
-int64_t Claims::first_time_on(const std::vector<Share>& hosts, const Candidate& job) const {
+int64_t Claims::first_time_on(const Selection& hosts, const Candidate& job) const {
+  const std::vector<HostNeed> needs = needs_on(hosts, *job.key);
   Future future{view_.hosts(), now_ms_};
-  for (const Share& share : hosts) add_to(&future, *share.host, job);
+  for (const auto& [host, need] : needs) {
+    add_to(&future, *host, job);
+    future.claimed.try_emplace(host, *host, now_ms_);
+  }
   int64_t time_ms = now_ms_;
   for (int64_t tried_ms = kNever; time_ms != tried_ms;) {
     tried_ms = time_ms;
-    for (const Share& share : hosts) {
-      time_ms = future.profile_of(*share.host)
-                    .earliest(job.key->of(share), time_ms, view_.duration_ms(*job.key));
+    for (const auto& [host, need] : needs) {
+      time_ms = future.claimed.at(host).earliest(need, time_ms, view_.duration_ms(*job.key));
       if (time_ms == kNever) return kNever;
     }
   }

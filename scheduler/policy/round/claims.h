@@ -83,7 +83,7 @@ class Claims {
   // The hosts over time, less the claims that bind this job.
   Future future_for(const Candidate& job) const;
   // When all these hosts have room for the job beside those claims, or kNever.
-  int64_t first_time_on(const std::vector<Share>& hosts, const Candidate& job) const;
+  int64_t first_time_on(const Selection& hosts, const Candidate& job) const;
 
   // The job whose claim would no longer fit if the newcomer got this need, or 0. The host may be
   // HostPool::licenses().

@@ -21,14 +21,12 @@ Proposal proposal_of(Plan::Slot slot, int64_t start_ms) {
 // still be unknown, behind the claim of a job without a time limit.
 int64_t timed_room_ms(const Selection& hosts, const Demand& asks, int64_t now_ms) {
   int64_t time_ms = now_ms;
-  const auto add = [&](const HostSlot& host, const Need& need) {
+  for (const auto& [host, need] : needs_on(hosts, asks)) {
     const auto is_timed = [](const auto& entry) { return entry.second.ends_ms != 0; };
-    const bool has_times = std::all_of(host.holds.begin(), host.holds.end(), is_timed);
-    time_ms = has_times ? std::max(time_ms, soonest_on(host, need, now_ms)) : kNever;
-  };
-  for (const Share& share : hosts.hosts) add(*share.host, asks.of(share));
-  for (const HostSlot* const host : hosts.vacated) add(*host, asks.vacancy());
-  return time_ms == kNever ? now_ms : time_ms;
+    if (!std::all_of(host->holds.begin(), host->holds.end(), is_timed)) return now_ms;
+    time_ms = std::max(time_ms, soonest_on(*host, need, now_ms));
+  }
+  return time_ms;
 }
 
 // A job that fits no gap of a repeating reservation must not keep the rest of that rack idle.
@@ -38,10 +36,7 @@ Where in_racks_with_gaps(const HostPool& pool, const Demand& asks, const Where& 
   const Need vacancy = asks.vacancy();
   std::set<uint32_t> closed;
   for (const auto& [name, host] : pool.hosts()) {
-    if (host.usable() && host.excludes_repeatedly(vacancy.owner) &&
-        earliest_on(host, vacancy, now_ms, duration_ms) == kNever) {
-      closed.insert(host.rack);
-    }
+    if (host.usable() && !has_gap(host, vacancy, now_ms, duration_ms)) closed.insert(host.rack);
   }
   if (closed.empty()) return where;
   return where.only([closed](const HostSlot& host) { return closed.count(host.rack) == 0; });

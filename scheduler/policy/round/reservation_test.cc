@@ -189,6 +189,25 @@ TEST_F(ReservationTest, AJobThatFitsNoGapDoesNotBlockOthers) {
   EXPECT_THAT(s.reason(1), HasSubstr("reserved for maintenance"));
 }
 
+TEST_P(ReservationBackfillTest, AHostDrainsForAJobThatFitsItsGaps) {
+  for (const uint32_t tasks : {0, 12}) {
+    Story site;
+    Reservation daily{"exam", {"h1"}, 0, site.now_ms, site.now_ms + 100'000};
+    daily.users = {"bob"};
+    daily.cpus = 2;
+    daily.repeat = Repetition::kDaily;
+    site.view.put_reservation(daily);
+    site.host("h1", 16);
+    site.job(1, 8);
+    site.options(2, tasks == 0 ? 12 : 1, [tasks](JobOptions& asked) { asked.tasks = tasks; });
+    site.job(3);
+    site.tell();
+    RoundLimits limits;
+    limits.backfill = GetParam();
+    EXPECT_THAT(site.round(limits), ElementsAre(1)) << tasks;
+  }
+}
+
 TEST_F(ReservationTest, FollowsTheAccountTree) {
   s.host("h1", 4);
   Reservation ours{"ours", {"h1"}, 0, s.now_ms, s.now_ms + 100'000};

@@ -338,7 +338,10 @@ void Schedule::claim_with_pool(const Candidate& job, const Where& where, const B
       waits_for_ends = false;
     }
   }
-  int64_t from_ms = waits_for_ends ? claims_.first_time_on(hosts.hosts, job) : now_ms_;
+  if (waits_for_ends && !settle_promises()) return;
+  int64_t from_ms = waits_for_ends ? claims_.first_time_on(hosts, job) : now_ms_;
+  // Behind a claim without an end, it has room at the earliest when the running jobs leave it.
+  if (from_ms == kNever) from_ms = Claims(view_, now_ms_).first_time_on(hosts, job);
   if (from_ms == kNever) from_ms = now_ms_;
   const Proposal way{hosts, {}, from_ms, from_ms};
   later_room_.note(job, way);
