@@ -13,11 +13,12 @@
 #include <atomic>
 #include <cstring>
 #include <mutex>
-#include <regex>
 #include <set>
 #include <thread>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "e2e/framework/fixture.h"
 
 namespace xce::e2e {
@@ -729,11 +730,12 @@ TEST_F(ClientFunctions, DoWhatTheirDocumentationSays) {
   if (HasFailure()) return;
 
   const std::string exported = read_file("libxce/abi/libxce.map");
-  const std::regex name("\n +(xce[a-z_]+);");
   int functions = 0;
-  for (std::sregex_iterator it(exported.begin(), exported.end(), name), end; it != end; ++it) {
+  for (const auto word : absl::StrSplit(exported, absl::ByAnyChar(" \n"))) {
+    if (!absl::StartsWith(word, "xce") || !absl::EndsWith(word, ";")) continue;
     ++functions;
-    EXPECT_TRUE(called.count((*it)[1])) << (*it)[1] << " is not called by this test";
+    const std::string name(word.substr(0, word.size() - 1));
+    EXPECT_TRUE(called.count(name)) << name << " is not called by this test";
   }
   EXPECT_GT(functions, 50);
 }
