@@ -109,10 +109,21 @@ class RestoreTest(PoolCase):
         self.cluster.restore("backup")
         wait_for("the strays have stopped", lambda: len(pool.hosts("stop")) == 2)
         self.assertCountEqual(pool.hosts("stop"), ["p-2", "p-3"])
-        wait_for("their names are free", lambda: list(self.cluster.host_states()) == ["p-1"])
         self.assertEqual(self.assert_completes(self.cluster.sbatch("true")), ["p-2"])
         self.let_jobs_end()
         self.assertEqual(self.assert_completes(older), ["p-1"])
+
+    def test_a_stray_leaves_a_host_of_the_site_with_its_name_alone(self) -> None:
+        pool = self.add_pool("p", 1)
+        self.cluster.run("xce", "cluster", "backup", "backup")
+        self.wait_until_running(self.cluster.sbatch(UNTIL_END))
+        pool.set_fault("list", "lose-reply")
+        self.cluster.restore("backup")
+        self.cluster.start_worker("p-1")
+        self.wait_until_running(self.cluster.sbatch(UNTIL_END))
+        pool.clear_faults()
+        wait_for("the stray has stopped", lambda: pool.hosts("stop"))
+        self.assertEqual(self.cluster.host_states()["p-1"], "UP")
 
     def test_nothing_starts_until_a_list_has_shown_the_strays(self) -> None:
         pool = self.add_pool("p", 1)

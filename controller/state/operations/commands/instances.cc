@@ -160,8 +160,8 @@ void attach_running_instance(ApplyContext& context, Host& host, const InstanceCh
   edit_instance(context, host, [](Instance& instance) { instance.host_key = kOwnCertificate; });
 }
 
-// A worker without a credential of its instance joins like any other. So a stray is recorded under
-// its host's name if possible: that keeps the worker out, or lets its jobs end before the stop.
+// Without TLS, a stray's worker joins like any other. So the stray is recorded under its host's name
+// if possible: that keeps the worker out, or lets its jobs end before the stop.
 const std::string& name_of_stray(const Tables& tables, const InstanceChange& change) {
   const Host* const host = tables.hosts.find(change.host);
   const bool is_free = tables.policies.hosts_of_pool(change.pool).count(change.host) != 0 &&
@@ -188,7 +188,8 @@ Result add_instance(ApplyContext& context, const InstanceChange& change) {
       if (host.instance_of_pool->key == change.key)
         return refuse(code::kInstanceChangeOutdated(known));
     if (joined != nullptr) attach_running_instance(context, *joined, change);
-    Host& host = joined != nullptr ? *joined : add_host(context, Pool(), name, change);
+    const Pool shape = name == change.key ? Pool() : *pool;
+    Host& host = joined != nullptr ? *joined : add_host(context, shape, name, change);
     confirm_start(context, host, change.provider_id);
     begin_drain(context, host, code::kPoolHostIsStray());
     return {};

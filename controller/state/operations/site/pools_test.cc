@@ -258,6 +258,7 @@ class StraysTest : public PoolsTest {
 TEST_F(StraysTest, ItsWorkerCannotJoinWithoutACredential) {
   find_stray("p-1");
   EXPECT_EQ(join("p-1", ""), "pool_host_is_stopping");
+  EXPECT_EQ(host("p-1").attrs.cpus, pool().cpus) << "jobs can still ask for that name";
 }
 
 TEST_F(StraysTest, OneThatHasJoinedIsStoppedOnlyAfterItsJobs) {
