@@ -275,6 +275,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86736075, 4},  // a reservation replaces a drained host with that of a preemptor's victim
       {86739349, 0},  // a booking for a later time would overlap the place of an earlier job
       {86741860, 4},  // a task that keeps its part of a limit starts in another of its queues
+      {86745987, 4},  // a pool backs off, and the free CPUs are on more hosts than a limit allows
   });
 }
 

@@ -42,10 +42,10 @@ class PreemptionChecks {
   Findings& findings_;
   // By their preemptor, with how many reservations of a number of hosts had each at the eviction.
   std::map<std::pair<JobId, std::string>, size_t> hosts_of_victims_;
-  std::set<JobId> preemptors_;                                // that have not started
-  Claimants with_room_;  // the same, with those whose room others may have taken
-  JobId owed_job_ = 0;   // the first job, while it has a right to room
-  int64_t owed_ms_ = 0;  // by when it must start
+  std::set<JobId> preemptors_;  // that have not started
+  Claimants with_room_;         // the same, with those whose room others may have taken
+  JobId owed_job_ = 0;          // the first job, while it has a right to room
+  int64_t owed_ms_ = 0;         // by when it must start
 };
 
 }  // namespace xce::planning

@@ -13,6 +13,7 @@
 #include "common/base/version.h"
 #include "model/codes/parts.h"
 #include "model/codes/placement.h"
+#include "model/codes/pools.h"
 #include "model/codes/scheduler.h"
 #include "model/fit/containers.h"
 #include "model/types/gpu_fractions.h"
@@ -238,6 +239,11 @@ CodedText busy_words(const Survey& s, const Demand& asks) {
   return code::kWaitingForAllResources(need_words(need));
 }
 
+std::string host_limit_remark(const Demand& asks, const Where& where) {
+  if (where.most_hosts() == 0) return "";
+  return "; its limits allow at most " + plural(std::max(where.most_hosts(), asks.nodes), "host");
+}
+
 // Adds why hosts that look free do not help.
 CodedText with_obstacles(const CodedText& busy, const Survey& s, const Demand& asks,
                          const Where& where) {
@@ -245,10 +251,7 @@ CodedText with_obstacles(const CodedText& busy, const Survey& s, const Demand& a
   if (s.fenced != 0)
     absl::StrAppend(&remark, "; ", plural(s.fenced, "idle host"), " ", is_or_are(s.fenced),
                     " in exclusive racks of other jobs");
-  if (where.most_hosts() != 0)
-    absl::StrAppend(&remark, "; its limits allow at most ",
-                    plural(std::max(where.most_hosts(), asks.nodes), "host"));
-  return with_remark(busy, remark);
+  return with_remark(busy, remark + host_limit_remark(asks, where));
 }
 
 CodedText limit_words(const View& view, const ClassKey& key, const Limit& limit, int64_t now_ms) {
@@ -702,7 +705,13 @@ Reason explain_refusal(const View& view, const ClassKey& key, const Refusal& ref
     if (key.terms->worker.version != 0) mention_old_workers(view.hosts(), key.terms->worker, &reason);
     if (key.terms->container) mention_missing_runtime(view.hosts(), &reason);
   }
-  return view.rules().has_pools() ? with_pools(view, key, reason, looks) : reason;
+  if (!view.rules().has_pools()) return reason;
+  reason = with_pools(view, key, reason, looks);
+  if (reason.words.is(code::kWaitingForPoolRetry, code::kWaitingForPoolLimit)) {
+    const Where where = with_covered_spread(view, key, view.where(key, looks), looks);
+    reason.words = with_remark(reason.words, host_limit_remark(key, where));
+  }
+  return reason;
 }
 
 Reason explain_unreserved_hosts(const View& view, const ClassKey& key) {
