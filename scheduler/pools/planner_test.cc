@@ -182,6 +182,8 @@ TEST_F(BookingTest, BeginsAfterThePromiseOfAnEarlierJob) {
   job(5, 2).spec.time_limit_s = 100;  // so that job 3 finds no room, and asks for no promises
   tell(5);
   ASSERT_EQ(round(), std::vector<JobId>{5});
+  for (int i = 0; i < 200; ++i) host("small" + std::to_string(i), 1);  // nor does the sieve
+  options(4, 1, [](JobOptions& asked) { asked.wanted_hosts = "n2"; });
   EXPECT_FALSE(backfills(1200));
   EXPECT_TRUE(backfills(500));
 }

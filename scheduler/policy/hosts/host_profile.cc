@@ -42,8 +42,12 @@ bool has_reserved_cpus(const HostSlot& host) {
 }  // namespace
 
 bool has_gap(absl::Span<const HostNeed> hosts, int64_t now_ms, int64_t duration_ms) {
-  int64_t time_ms = now_ms;
-  for (int64_t tried_ms = kNever; time_ms != tried_ms && time_ms - now_ms <= kHorizonMs;) {
+  const auto is_reserved = [](const HostNeed& each) { return !each.host->kept.empty(); };
+  if (std::none_of(hosts.begin(), hosts.end(), is_reserved)) return true;
+  int64_t from_ms = now_ms;
+  for (const auto& [host, need] : hosts) from_ms = std::max(from_ms, soonest_on(*host, need, now_ms));
+  int64_t time_ms = from_ms;
+  for (int64_t tried_ms = kNever; time_ms != tried_ms && time_ms - from_ms <= kHorizonMs;) {
     tried_ms = time_ms;
     for (const auto& [host, need] : hosts) {
       const HostReservation* const kept =
@@ -51,10 +55,10 @@ bool has_gap(absl::Span<const HostNeed> hosts, int64_t now_ms, int64_t duration_
       if (kept == nullptr) continue;
       if (kept->times.repeats() && duration_ms > kept->times.longest_gap_ms()) return false;
       time_ms = kept->times.next(time_ms).end_ms;
-      if (!kept->times.repeats()) now_ms = time_ms;
+      if (!kept->times.repeats()) from_ms = time_ms;
     }
   }
-  return time_ms - now_ms <= kHorizonMs;
+  return time_ms - from_ms <= kHorizonMs;
 }
 
 int64_t unreserved_ms(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms) {

@@ -28,8 +28,8 @@ struct HostNeed {
   Need need;
 };
 
-// Whether repeating reservations ever let a job start on all these hosts, if they are idle. A job
-// that fits no such gap must not keep them idle.
+// Whether repeating reservations ever let a job start on all these hosts, once the running jobs have
+// left it room (soonest_on()). A job that fits no such gap must not keep the hosts idle.
 bool has_gap(absl::Span<const HostNeed> hosts, int64_t now_ms, int64_t duration_ms);
 inline bool has_gap(const HostSlot& host, const Need& need, int64_t now_ms, int64_t duration_ms) {
   return host.kept.empty() || has_gap({HostNeed{&host, need}}, now_ms, duration_ms);

@@ -16,6 +16,10 @@ class SlotSearch {
   Plan::Slot run() const {
     Plan::Slot found = asks_.shape() != nullptr ? first_planned() : first_equal();
     if (asks_.shape() == nullptr && is_taken_by_then(found)) found = first_planned();
+    if (found.starts_ms == kNever &&
+        !has_gap(needs_on({found.hosts, 0, found.vacated}, asks_), future_.now_ms, duration_ms_)) {
+      return {};
+    }
     if (found.hosts.empty() || asks_.licenses() == nullptr) return found;
     const int64_t from_ms = found.starts_ms == kNever ? future_.now_ms : found.starts_ms;
     const int64_t free_ms =
@@ -82,7 +86,6 @@ class SlotSearch {
     Plan::Slot slot = plan().find_hosts(asks_, where_, duration_ms_, future_.now_ms);
     if (slot.starts_ms != kNever) return slot;
     Selection idle = select_hosts(asks_, where_, idle_hosts(future_.pool));
-    if (!has_gap(needs_on(idle, asks_), future_.now_ms, duration_ms_)) return {};
     return {kNever, std::move(idle.hosts), std::move(idle.vacated)};
   }
 

@@ -208,6 +208,40 @@ TEST_P(ReservationBackfillTest, AHostDrainsForAJobThatFitsItsGaps) {
   }
 }
 
+TEST_P(ReservationBackfillTest, NoHostDrainsForAJobThatFitsNoCommonGap) {
+  for (const int half : {0, 1}) {
+    const std::string name = half == 0 ? "h1" : "h2";
+    const int64_t from_ms = s.now_ms + half * 43'200'000;
+    Reservation daily{name, {name}, 0, from_ms, from_ms + 43'200'000};
+    daily.users = {"bob"};
+    daily.repeat = Repetition::kDaily;
+    s.view.put_reservation(daily);
+    s.host(name, 4);
+  }
+  job(1, 0, "bob");
+  job(2, 60, "ann", 4).spec.nodes = 2;
+  job(3, 0, "bob");
+  s.tell();
+  RoundLimits limits;
+  limits.backfill = GetParam();
+  EXPECT_THAT(s.round(limits), ElementsAre(1, 3));
+}
+
+TEST_P(ReservationBackfillTest, NoHostDrainsForAGapThatEndsBeforeTheRunningJobs) {
+  Reservation hourly{"check", {"h1"}, 0, s.now_ms + 20'000'000, s.now_ms + 20'100'000};
+  hourly.users = {"bob"};
+  hourly.repeat = Repetition::kHourly;
+  s.view.put_reservation(hourly);
+  s.host("h1", 4);
+  job(1, 15'000);
+  job(2, 10'000, "ann", 4);
+  job(3, 16'000);
+  s.tell();
+  RoundLimits limits;
+  limits.backfill = GetParam();
+  EXPECT_THAT(s.round(limits), ElementsAre(1, 3));
+}
+
 TEST_F(ReservationTest, FollowsTheAccountTree) {
   s.host("h1", 4);
   Reservation ours{"ours", {"h1"}, 0, s.now_ms, s.now_ms + 100'000};

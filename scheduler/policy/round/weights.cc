@@ -140,7 +140,7 @@ size_t WeightedSums::find_ceilings() {
     // Users can lower their own priorities, which must not lower those of others.
     for (const auto& [position, head] : heads) {
       Head youngest = head;
-      // By ClassKey::late_s, the IDs of a class are in the order of their ages.
+      // By ClassKey::late_s, the IDs of a class are in the order of their ages, to a second.
       if (weights_.age != 0) youngest.eligible_ms = head.cls->waiting.rbegin()->second.eligible_ms;
       least = std::min(least,
                        sum(of_line, youngest) + std::max<int64_t>(-position.negated_priority, 0));
