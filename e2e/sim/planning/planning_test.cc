@@ -276,6 +276,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86739349, 0},  // a booking for a later time would overlap the place of an earlier job
       {86741860, 4},  // a task that keeps its part of a limit starts in another of its queues
       {86745987, 4},  // a pool backs off, and the free CPUs are on more hosts than a limit allows
+      {86747674, 3},  // a start uses up the guarantee of a job that may preempt only later
   });
 }
 

@@ -47,6 +47,8 @@ class Guarantees {
   // order, but cannot preempt with the job's part of the guarantee.
   void book(JobId id, const ClassKey& key, bool later);
   bool is_booked(JobId id) const { return jobs_.count(id) != 0; }
+  // Whether its part is also safe from other jobs' starts.
+  bool is_booked_now(JobId id) const { return is_booked(id) && !jobs_.at(id).later; }
   bool has_later_bookings() const { return !later_ppm_.empty(); }
   bool is_needed_later(const Guarantee& guarantee, const ClassKey& key) const;
   void cancel(JobId id, const ClassKey& key);

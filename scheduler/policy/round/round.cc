@@ -156,7 +156,7 @@ class Round {
   // Whether the start has used up the guarantee that put the job in its place.
   bool loses_claim(const Candidate& job, const Candidate& started) {
     if (job.claim.account == 0 || !guarantees_.is_within(started.key->account, job.claim.account) ||
-        guarantees_.is_booked(job.id)) {
+        guarantees_.is_booked_now(job.id)) {
       return false;
     }
     Claim claim;
