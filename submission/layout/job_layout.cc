@@ -264,9 +264,7 @@ class JobSettler {
   // Whether the scheduler can divide the total among at least `least` and at most `most` hosts.
   bool keeps_total_gpus(uint32_t least, uint32_t most) const {
     const bool has_shards = shards_in(r_.other_gres) != 0;
-    // Without a range of hosts, a script can rely on equal GPUs per host, as in release 0.6.
-    const bool has_range = r_.max_nodes > nodes() && most > 1 && least != total();
-    if (!r_.may_keep_total_gpus || r_.gpus->size() != 1 || !has_range ||
+    if (!r_.may_keep_total_gpus || r_.gpus->size() != 1 || most == 1 || least == total() ||
         total() > fit::kMaxTotalGpus || has_shards || r_.overcommit ||
         (r_.tasks_per_node | r_.tasks_per_socket) != 0 ||
         r_.distribution.hosts == Distribution::kArbitrary) {

@@ -141,13 +141,11 @@ TEST(JobLayout, ATotalOfGpusIsLeftToTheSchedulerUnlessTheClusterIsTooOld) {
   Request request;
   request.gpus = std::vector{Gres{"gpu", 6}};
   request.cpus_per_gpu = 2;
-  request.may_keep_total_gpus = true;
   JobSpec spec;
   JobOptions options;
   ASSERT_TRUE(lay_out_job(request, 4, &spec, &options).ok());
-  EXPECT_TRUE(options.total_gpus.empty());  // without a range of hosts
-  request.min_nodes = 1;
-  request.max_nodes = 6;
+  EXPECT_TRUE(options.total_gpus.empty());
+  request.may_keep_total_gpus = true;
   spec = {};
   options = {};
   ASSERT_TRUE(lay_out_job(request, 4, &spec, &options).ok());

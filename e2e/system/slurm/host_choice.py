@@ -60,7 +60,7 @@ def total_of_gpus(folder: pathlib.Path) -> None:
     os.environ["XCE_AS_IN_SLURM"] = "1"
     other = submit(folder, "-w n3 --gres=gpu:1 --wrap 'sleep 300'")
     await_state(folder, other, "RUNNING")
-    for options in ("-N1-2 --gpus=3", "-N1-2 -n3 --gpus=3", "-N1-2 --gpus=3 --cpus-per-gpu=1"):
+    for options in ("-N1-2 --gpus=3", "-N2 -G3", "-G3", "-n3 -G3", "-G3 --cpus-per-gpu=1"):
         expect_match(folder, f"srun --quiet {options} {GPUS}", r"\An3 1\nn4 ")
     expect(folder, f"salloc -Q -N1-2 --gpus=3 --mem-per-gpu=100M srun {GPUS}", "n3 1\nn4 0,1")
     run = "xce run --quiet --total-gpus 3 --label -- printenv CUDA_VISIBLE_DEVICES"
