@@ -277,6 +277,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86741860, 4},  // a task that keeps its part of a limit starts in another of its queues
       {86745987, 4},  // a pool backs off, and the free CPUs are on more hosts than a limit allows
       {86747674, 3},  // a start uses up the guarantee of a job that may preempt only later
+      {86750461, 3},  // a start moves a passed job ahead of the promise that has refused it
   });
 }
 

@@ -438,6 +438,13 @@ std::vector<LineEntry> SiteCluster::in_order_of_turns(std::vector<LineEntry> lin
   return line;
 }
 
+bool SiteCluster::has_passed(const LineEntry& job) const {
+  return absl::c_any_of(view_->queues(), [&](const auto& queue) {
+    return view_->name(queue.first) == job.queue &&
+           view_->sweep().has_passed({job.id, queue.first});
+  });
+}
+
 sched::EstimateLimits SiteCluster::estimate_limits() const {
   sched::EstimateLimits limits;
   limits.round = limits_;

@@ -16,6 +16,7 @@
 #include "e2e/sim/planning/conservative_checks.h"
 #include "e2e/sim/planning/host_checks.h"
 #include "e2e/sim/planning/order_checks.h"
+#include "e2e/sim/planning/passed_jobs.h"
 #include "e2e/sim/planning/pool_checks.h"
 #include "e2e/sim/planning/preemption_checks.h"
 #include "e2e/sim/planning/promise_checks.h"
@@ -134,6 +135,7 @@ class SiteRun {
       if (checks_) check_decision(outset, round);
       if (!carry_out(round)) return false;
       take_findings();
+      if (site_.outdates_sweeps) passed_.note(outset.line, cluster_);
       const bool is_paused = cluster_.is_sweep_paused();
       if (!is_paused) bills_.end_sweep();
       sweeps += is_paused ? 0 : 1;
@@ -151,7 +153,11 @@ class SiteRun {
 
   Outset read_outset() {
     std::vector<LineEntry> line = cluster_.line();
-    return {line, cluster_.in_order_of_turns(line), cluster_.held_evictions()};
+    std::vector<LineEntry> turns = cluster_.in_order_of_turns(line);
+    if (passed_.keep_behind(&turns)) {
+      ++result_.exemptions[static_cast<size_t>(Exemption::kOutdatedSweep)];
+    }
+    return {line, turns, cluster_.held_evictions()};
   }
 
   // False: a start was refused.
@@ -302,6 +308,7 @@ class SiteRun {
   PreemptionChecks preemptions_{&found_};
   LatestStarts latest_starts_;
   KeptPools kept_pools_;
+  PassedJobs passed_;
   Bills bills_;
   std::set<std::string> kinds_;
   bool has_estimated_ = false, has_asked_why_ = false;
