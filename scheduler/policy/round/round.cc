@@ -584,11 +584,8 @@ class Round {
       if (room) return waits(cls, refusal);
     }
     if (limit.passes_with_time()) sweep_.note_limit(limit.holder);
+    note_passed_keeper(job, refusal);
     if (refusal.rule == Refusal::kKeptLimit) {
-      if (job.claim.account != 0 && passed_keepers_.count(refusal.job) == 0) {
-        passed_keepers_.emplace(refusal.job, job).first->second.key = &keys_.emplace_back(*job.key);
-        sweep_.keep(job);
-      }
       // The keepers of a trial must not depend on whether the sieve has left out such a job.
       const bool is_moot = limits_.starts_preemptors && lacks_free_room(view_.hosts(), *job.key);
       return waits(cls, is_moot ? Refusal{Refusal::kHosts} : refusal);
@@ -610,6 +607,15 @@ class Round {
       drop_jobs_under(limit.holder);
     }
     return waits(cls, refusal);
+  }
+
+  // A repeated turn has the keeper of the first one, even if starts have since filled another limit.
+  void note_passed_keeper(const Candidate& job, const Refusal& refusal) {
+    JobId keeper = refusal.rule == Refusal::kKeptLimit && job.claim.account != 0 ? refusal.job : 0;
+    if (sweep_.has_refused(job)) keeper = sweep_.recall(job, SweepPart::kLooks)->limit_keeper;
+    if (keeper == 0 || passed_keepers_.count(keeper) != 0) return;
+    passed_keepers_.emplace(keeper, job).first->second.key = &keys_.emplace_back(*job.key);
+    sweep_.keep(job).limit_keeper = keeper;
   }
 
   // The holder runs as many jobs as it may, so its other classes need no turn.

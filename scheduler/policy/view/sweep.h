@@ -51,6 +51,7 @@ struct KeptClaims {
   std::vector<uint32_t> promised_hosts;  // their numbers
   bool has_licenses = false;             // until an unknown time
   std::shared_ptr<const JobUse> part_of_limits;
+  JobId limit_keeper = 0;  // whose part of a limit has refused it, although it has a guarantee
 };
 
 // What a start counts for its user's fair share, per unit, in the sweep that makes it: so that one
