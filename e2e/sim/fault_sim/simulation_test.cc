@@ -180,6 +180,10 @@ TEST_F(SimulationTest, AJobThatCompletesWhileTheDiskHangsDoesNotRunAgain) {
   EXPECT_EQ(simulate_pools(20270101000053).wrong, "");
 }
 
+TEST_F(SimulationTest, ATotalOfGpusIsOwedNoHostsOfAPoolWithoutGpus) {
+  EXPECT_EQ(simulate_pools(20270105000151).wrong, "");
+}
+
 TEST_F(SimulationTest, AJobThatStartsWhileItsWorkerIsDownIsChargedNoMore) {
   EXPECT_EQ(simulate_system(20270101000676).wrong, "");
 }

@@ -66,7 +66,7 @@ std::set<std::string> unusable_for(const Scene& scene, const JobSpec& spec,
   const JobSpec largest = fit::with_largest_part(spec);
   for (const PoolPlan& plan : scene.setup.pools) {
     const bool fits = std::max(largest.cpus, largest.options->min_cpus) <= plan.cpus &&
-                      (plan.has_gpus || largest.gres.empty());
+                      (plan.has_gpus || (largest.gres.empty() && spec.options->total_gpus.empty()));
     const int usable = fits ? static_cast<int>(final_maximum(scene, plan)) : 0;
     for (int number = first_pooled_host(scene, plan) + usable; number <= plan.last_host; ++number)
       dead.insert(host_named(number));
