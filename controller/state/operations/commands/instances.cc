@@ -187,8 +187,8 @@ Result add_instance(ApplyContext& context, const InstanceChange& change) {
     for (const auto& [known, host] : tables.hosts.all())
       if (host.instance_of_pool->key == change.key)
         return refuse(code::kInstanceChangeOutdated(known));
+    const Pool shape = name == change.key ? Pool() : *pool;  // a copy: its status changes here
     if (joined != nullptr) attach_running_instance(context, *joined, change);
-    const Pool shape = name == change.key ? Pool() : *pool;
     Host& host = joined != nullptr ? *joined : add_host(context, shape, name, change);
     confirm_start(context, host, change.provider_id);
     begin_drain(context, host, code::kPoolHostIsStray());
