@@ -223,7 +223,8 @@ class Nightly(unittest.TestCase):
 
     def test_each_failure_has_the_command_that_repeats_it(self):
         cases = """
-          sim*) echo "  again: ./dev sim --seeds 1 --seed 7 --trace"; exit 1 ;;
+          sim*) echo "  again: ./dev sim --seeds 1 --seed 7 --trace"
+                echo "  again: ./dev sim --seeds 1 --seed 7 --trace --events 1"; exit 1 ;;
           *tsan*) printf '//e2e:a_test: FAILED\\n//b:b_test: 2 skipped\\n9 passed, 1 failed\\n' ;;
           mutants*) printf 'a  caught x\\nb  SURVIVED not seen\\nc  BROKEN stale\\n'; exit 1 ;;
           test-host) printf 'FAILED reboot (3 s): no\\n4 passed, 1 failed\\n'; exit 1 ;;

@@ -116,7 +116,8 @@ def _linearizability(settings: Settings, minutes: float) -> Stages:
 def _sim(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _SIM_SEEDS_PER_DAY
     line = f"./dev sim --seeds {_SIM_SEEDS_PER_DAY} --seed {seed} --minutes {minutes:g}"
-    return [[Command("sim", line, each_failure=(r"\s*again: (\./dev sim .*)", "{}"))]]
+    each = (r"\s*again: (\./dev sim (?!.*--events).*)", "{}")  # not the same seed, once shrunk
+    return [[Command("sim", line, each_failure=each)]]
 
 
 def _planning(settings: Settings, minutes: float) -> Stages:
