@@ -52,6 +52,11 @@ class Rules(unittest.TestCase):
         self.assertEqual(kinds(query, slurm, "00:00.200|00:00:09\n"), [])
         self.assertEqual(kinds(query, slurm, "|00:00:00\n"), ["sacct usercpu", "sacct elapsed"])
 
+    def test_a_fair_share_level_is_any_number(self):
+        query, shares = Query(("GET",), form="json"), '{"shares": {"fairshare": {"level": %s}}}'
+        self.assertEqual(kinds(query, shares % "0.5", shares % "1.7976931348623157e+308"), [])
+        self.assertEqual(len(kinds(query, shares % "0.5", shares % '"inf"')), 1)
+
     def test_a_value_that_overflows_its_column_is_compared_by_itself(self):
         for command, field, value in (
             ("sacct", "suspended", "00:00:01"),

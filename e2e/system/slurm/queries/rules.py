@@ -97,7 +97,7 @@ VARYING = (
     Rule("usage", r"\w+ (tresusagein(ave|max|tot)|grptresraw)", "^cpu=.*", "<amounts>"),
     Rule("usage", "sshare rawusage|sreport used|sprio fairshare", _NUMBER, "<number>"),
     Rule("usage", r"json .*time\.(user|system|total)\.(micro)?seconds", _NUMBER, "<number>"),
-    Rule("usage", r"json shares.*(usage.*|fairshare.*)", r"^([\d.e-]+|true|false)$", "<number>"),
+    Rule("usage", r"json shares.*(usage.*|fairshare.*)", r"^([\d.e+-]+|true|false)$", "<number>"),
     # Slurm computes these every five minutes, and leaves them empty or zero until then.
     Rule("usage", _SHARES, r"^(\d+\.\d+|inf|)$", "<fraction>"),
     # Slurm's accounting has a job's reason only if the job was sent there at the right moment.
