@@ -261,6 +261,8 @@ inline constexpr Rule kVerdicts{kVersion07};
 inline constexpr Rule kCountedReservations{kVersion07};
 // A stray instance is recorded under the name of its host, and drained if that has joined.
 inline constexpr Rule kNamedStrays{kVersion07};
+// A retry does not avoid the host of an attempt that ran until the warning of its time limit.
+inline constexpr Rule kWarnedAttempts{kVersion07};
 
 }  // namespace rule
 

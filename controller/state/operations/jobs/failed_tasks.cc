@@ -31,9 +31,19 @@ bool record_failure(ApplyContext& context, const Job& step, TaskFailure failure)
   return true;
 }
 
-// The host on which the attempt failed, or "". More memory is the remedy for a lack of it.
-std::string suspect_host(const Attempt& attempt) {
+// Whether the attempt lasted into the second in which the warning of its time limit was due.
+bool ran_until_warning(const JobSpec& spec, const Attempt& attempt) {
+  if (spec.warn_signal == 0 || spec.time_limit_s <= spec.warn_before_s || attempt.start_ms == 0)
+    return false;
+  const int64_t run_ms =
+      attempt.end_ms - attempt.start_ms - static_cast<int64_t>(attempt.suspended_ms);
+  return (run_ms + 999) / 1000 >= spec.time_limit_s - spec.warn_before_s;
+}
+
+// The host on which the attempt failed, or "". A lack of memory or time is not a host's fault.
+std::string suspect_host(const Tables& tables, const JobSpec& spec, const Attempt& attempt) {
   if (attempt.state != JobState::kFailed || attempt.why == Why::kMemory) return "";
+  if (tables.follows(rule::kWarnedAttempts) && ran_until_warning(spec, attempt)) return "";
   if (!attempt.first_failure.empty()) return attempt.first_failure->host;
   return attempt.host_count == 1 ? attempt.hosts : "";
 }
@@ -95,12 +105,12 @@ void avoid_failed_hosts(ApplyContext& context, Job& job) {
   const Tables& tables = context.tables;
   const std::vector<Attempt>& earlier = job.attempts->earlier;
   if (!tables.follows(rule::kFailedTasks) || earlier.empty() ||
-      suspect_host(earlier.back()).empty())
+      suspect_host(tables, job.spec, earlier.back()).empty())
     return;
   std::vector<std::string> excluded = unusable_hosts(tables, job.spec);
   std::vector<std::string> avoided;
   for (auto attempt = earlier.rbegin(); attempt != earlier.rend(); ++attempt) {
-    const std::string host = suspect_host(*attempt);
+    const std::string host = suspect_host(tables, job.spec, *attempt);
     if (tables.hosts.find(host) == nullptr ||
         std::count(avoided.begin(), avoided.end(), host) != 0) {
       continue;

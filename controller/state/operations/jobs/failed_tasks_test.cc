@@ -1,5 +1,6 @@
 #include "controller/state/operations/jobs/failed_tasks.h"
 
+#include <csignal>
 #include <string>
 #include <vector>
 
@@ -122,6 +123,24 @@ TEST_F(FailedTasks, ALackOfMemoryIsNotTheHostsFault) {
   c.start_again(id, {"n1"});
   c.end(id, JobState::kFailed, 1);
   EXPECT_EQ(avoided(id), "n1");
+}
+
+TEST(WarnedAttempts, AnExitAfterTheWarningOfTheTimeLimitIsNotTheHostsFault) {
+  AttemptCluster c(4, since(kVersion07));
+  Recovery recovery;
+  recovery.retries = 5;
+  JobSpec spec = AttemptCluster::job_with(false, recovery);
+  spec.time_limit_s = 60;
+  spec.warn_signal = SIGUSR1;
+  spec.warn_before_s = 50;
+  const JobId id = c.start(spec, {"n1"});
+  c.time_ms += 10'000;
+  c.end(id, JobState::kFailed, 75);
+  EXPECT_EQ(c.job(id).attempts->avoided->hosts, "");
+  c.start_again(id, {"n2"});
+  c.time_ms += 8000;
+  c.end(id, JobState::kFailed, 75);
+  EXPECT_EQ(c.job(id).attempts->avoided->hosts, "n2");
 }
 
 TEST_F(FailedTasks, ASheetDoesNotPushItsOwnTasksIntoTheArchive) {
