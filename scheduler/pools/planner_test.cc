@@ -337,6 +337,15 @@ TEST_F(PlannerTest, SaysWhyNoPoolHelps) {
             "no host has 16 cpus (the largest has 1); no pool can start the hosts that it needs");
 }
 
+TEST_F(PlannerTest, DoesNotSayThatAJobWithTooManyRequiredHostsWaitsForAPool) {
+  pool("a");
+  host("n1", 4);
+  host("n2", 4);
+  options(1, 1, [](JobOptions& asked) { asked.wanted_hosts = "n[1-2]"; });
+  EXPECT_EQ(plan(), "");
+  EXPECT_EQ(coded_reason(1).code(), "required_hosts_exceed_maximum");
+}
+
 TEST_F(PlannerTest, SaysThatNoPoolHasRoomForAllTasks) {
   pool("a", 2);
   options(1, 1, [](JobOptions& asked) { asked.tasks = 9; });

@@ -140,6 +140,8 @@ CodedText without_pools(const View& view, const ClassKey& key, const CodedText& 
 
 Reason with_pools(const View& view, const ClassKey& key, const Reason& reason, size_t* looks) {
   if (reason.why != Why::kNoHost && reason.why != Why::kResources) return reason;
+  if (const Shape* const shape = key.shape(); shape != nullptr && shape->wanted > shape->max_nodes)
+    return {Why::kNoHost, code::kRequiredHostsExceedMaximum(shape->max_nodes)};
   const Pool* backing_off = nullptr;
   const Pool* crowded = nullptr;
   const Pool* without_money = nullptr;
