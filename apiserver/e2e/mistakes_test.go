@@ -38,6 +38,8 @@ func TestEachKindOfChangeNamesItsLikelyMistakes(t *testing.T) {
 		{"PUT", "accounts/lab", `{"quota": {"max_running": 0, "zero_limits": 1}}`, ""},
 		{"PUT", "accounts/lab/users/nousr", `{"queues": ["q"]}`, "has no user 'nousr'"},
 		{"DELETE", "accounts/lab/users/nousr", "", ""},
+		{"PUT", "accounts/lab/users/root", `{"queue_limits": [{"queue": "q", "quota": {"max_gpus": 0}}]}`, "quota.max_gpus 0 means no limit"},
+		{"DELETE", "accounts/lab/users/root", "", ""},
 		{"PUT", "qos/low", `{"each_user": {"max_cpus": 0}}`, "each_user.max_cpus 0 means no limit"},
 		{"POST", "reservations", `{"name": "r", "users": ["nousr"], ` + window + `}`, "has no user 'nousr'"},
 		{"PATCH", "limits?user=nousr", `{"jobs": 1}`, "has no user 'nousr'"},

@@ -1,5 +1,6 @@
 #include "libxce/client/json_mistakes.h"
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 #include <variant>
@@ -65,6 +66,13 @@ void add_doubt(SettingType type, const std::string& name, const char* text, Line
 // A record that was read from the cluster has null instead, so it can be sent back in silence.
 void check_zero_limits(const JsonRequest& request, const RecordSettings& settings, Lines* lines) {
   for (const RecordSetting& setting : settings) {
+    if (setting.type == SettingType::kQueueLimits) {
+      const JsonRequest* const given = json_member(&request, json_key_of(setting));
+      std::vector<QueueQuota>& entries = *setting.value<std::vector<QueueQuota>>();
+      const size_t count = given != nullptr && given->is_array() ? given->size() : 0;
+      for (size_t i = 0; i < std::min(count, entries.size()); ++i)
+        check_zero_limits(given->at(i), settings_of(&entries[i]), lines);
+    }
     if (!is_limit(setting.type)) continue;
     const char* const key = json_key_of(setting);
     const auto* const limit = std::get_if<QuotaLimit>(&setting.field);

@@ -135,7 +135,8 @@ const RecordSetting* setting_of_option(const RecordSettings& settings, const std
 }
 
 // "gpu:max-running=1,max-gpus=4,debug:none". The other limits and queues stay.
-absl::Status read_queue_limits(const std::string& list, std::vector<QueueQuota>* entries) {
+absl::Status read_queue_limits(const std::string& list, std::vector<QueueQuota>* entries,
+                               std::vector<std::string>* doubts = nullptr) {
   absl::Status invalid = absl::InvalidArgumentError(
       absl::StrCat("invalid list '", printable(list),
                    "'; expected QUEUE:LIMIT=VALUE,... as in gpu:max-running=1, or QUEUE:none"));
@@ -158,6 +159,8 @@ absl::Status read_queue_limits(const std::string& list, std::vector<QueueQuota>*
     if (setting == nullptr || limit.second.empty()) return invalid;
     RETURN_IF_ERROR(read_option(*setting, limit.second));
     add_queue_quota(queue, entries) = entry.quota;
+    if (doubts != nullptr)
+      doubts->push_back(doubt_about_value(setting->type, queue + ":" + limit.first, limit.second));
   }
   return split_commas(list).empty() ? invalid : absl::OkStatus();
 }
@@ -271,10 +274,12 @@ std::vector<std::string> doubtful_options(const GivenOptions& given,
   std::vector<std::string> warnings;
   for (const GivenOption& option : given) {
     const RecordSetting* const setting = setting_of_option(settings, option.name);
-    std::string doubt =
-        setting == nullptr ? "" : doubt_about_value(setting->type, option.name, option.text);
-    if (!doubt.empty()) warnings.push_back(std::move(doubt));
+    if (setting == nullptr) continue;
+    warnings.push_back(doubt_about_value(setting->type, option.name, option.text));
+    if (std::vector<QueueQuota> unused; setting->type == SettingType::kQueueLimits)
+      read_queue_limits(option.text, &unused, &warnings).IgnoreError();  // apply_options() tells
   }
+  warnings.erase(std::remove(warnings.begin(), warnings.end(), ""), warnings.end());
   return warnings;
 }
 
