@@ -74,7 +74,7 @@ const COLUMNS = [
   allocation("CPUs", (host) => [host.used_cpus, host.cpus]),
   allocation("Memory", (host) => [host.used_memory_mb, host.memory_mb], memory),
   allocation("GPUs", (host) => [gpusOf(host.used_gres), gpusOf(host.gres)]),
-  { name: "Features", cell: (host) => tagsOf(host).join(", ") },
+  { name: "GPU types and features", cell: (host) => tagsOf(host).join(", ") },
 ];
 
 /** Whether each word is somewhere in the host's texts. @param {Resource} host @param {string[]} words */
