@@ -63,10 +63,15 @@ TEST_F(JobLimits, TooMuchMemoryPerCpuMultipliesTheCpus) {
   EXPECT_EQ(admitted(per_cpu(2500, in_queue("gpu", 2))).cpus, 2U);
 }
 
-TEST_F(JobLimits, TooMuchMemoryPerHostRaisesTheMinimumOfCpus) {
+TEST_F(JobLimits, TooMuchMemoryPerHostAddsCpusButNoTasks) {
   JobSpec spec = in_queue("small");
   spec.memory_mb = 2500;
-  EXPECT_EQ(admitted(spec).options->min_cpus, 3U);
+  const JobSpec one_task = admitted(spec);
+  EXPECT_EQ(one_task.cpus, 3U);
+  EXPECT_EQ(one_task.options->min_cpus, 0U);
+  const JobSpec two_tasks = admitted(with([](JobOptions& options) { options.tasks = 2; }, spec));
+  EXPECT_EQ(two_tasks.cpus, 1U);
+  EXPECT_EQ(two_tasks.options->min_cpus, 3U);
   spec.memory_mb = uint64_t{1} << 50U;
   EXPECT_EQ(refusal(spec), "memory_needs_too_many_cpus");
   EXPECT_TRUE(

@@ -19,6 +19,12 @@ uint64_t quotient_rounded_up(uint64_t amount, uint64_t divisor) {
   return amount / divisor + (amount % divisor != 0 ? 1 : 0);
 }
 
+// Without a number of tasks, srun would start a task for each multiple of the CPUs per task. So such
+// a job's added CPUs must go to its one task, and not to the host's minimum.
+bool has_one_task_per_host(const JobOptions& job, const JobPart& part) {
+  return (part.tasks | job.tasks_per_host | job.tasks_per_socket | job.cpus_per_gpu) == 0;
+}
+
 Result raise_cpus_of_part(const Queue& queue, const JobOptions& job, JobPart& part, bool* whole) {
   const uint32_t most_mb = queue.max_memory_per_cpu_mb;
   if (most_mb == 0) return {};
@@ -33,7 +39,9 @@ Result raise_cpus_of_part(const Queue& queue, const JobOptions& job, JobPart& pa
     if (added.factor != 1)
       part.memory_per_cpu_mb = static_cast<uint32_t>(quotient_rounded_up(per_cpu_mb, added.factor));
     cpus *= added.factor;
-    min_cpus = std::max(min_cpus * added.factor, added.min_cpus);
+    min_cpus *= added.factor;
+    if (added.min_cpus > min_cpus)
+      (has_one_task_per_host(job, part) ? cpus : min_cpus) = added.min_cpus;
   }
   if (std::max(cpus, min_cpus) > UINT32_MAX)
     return refuse(code::kMemoryNeedsTooManyCpus(queue.name, most_mb));
