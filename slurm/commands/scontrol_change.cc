@@ -640,6 +640,16 @@ absl::Status create_plain_reservation(Session& session, ReservationControl contr
   return absl::OkStatus();
 }
 
+// As in Slurm, NodeCnt without PartitionName takes hosts on which a plain sbatch can run.
+absl::Status choose_from_default_queue(Session& session, Reservation* made) {
+  if (made->host_count == 0 || !made->hosts_from.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto queues,
+                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
+  for (const Queue& queue : queues)
+    if (queue.is_default) made->hosts_from = queue.name;
+  return absl::OkStatus();
+}
+
 int create_reservation(const std::string& name, const Settings& settings) {
   constexpr char kCall[] = "slurm_create_reservation";
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
@@ -651,6 +661,7 @@ int create_reservation(const std::string& name, const Settings& settings) {
     Settings spelled = settings;
     RETURN_IF_ERROR(use_stored_names(session, &spelled));
     ASSIGN_OR_RETURN(made, with_settings(made, spelled, now_ms));
+    RETURN_IF_ERROR(choose_from_default_queue(session, &made));
     const cli::SettingsReview review(session, /*quiet=*/false);
     absl::Status status = session.write("cannot create it", control).status();
     if (coded_text_of(status).is(code::kPrimaryTooOld, code::kFeatureNeedsRelease,

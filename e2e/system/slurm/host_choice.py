@@ -46,6 +46,18 @@ def counted_reservation(folder: pathlib.Path) -> None:
     cases.sh("xce reservation modify lab --host-count 2 --hosts-from normal", folder)
     expect_match(folder, "scontrol -o show reservation lab", r"Nodes=n\[1,4\] ")
     cases.sh("xce reservation delete lab", folder)
+    cases.sh("scontrol update PartitionName=whole Default=YES", folder)
+    cases.sh(f"{create}lab NodeCnt=1", folder)
+    expect_match(folder, "scontrol -o show reservation lab", "Nodes=n4 .*PartitionName=whole")
+    cases.sh("scontrol update PartitionName=normal Default=YES; xce reservation delete lab", folder)
+
+
+def cpus_for_memory(folder: pathlib.Path) -> None:
+    cases.sh("scontrol create PartitionName=small Nodes=n[1-2] MaxMemPerCPU=4000", folder)
+    program = "'srun -c $SLURM_CPUS_PER_TASK printenv SLURM_CPUS_PER_TASK'"
+    for options, printed in (("-c4", "9"), ("-N2 -c4", "9 9"), ("-N1 -n2 -c2", "2 2")):
+        sbatch = f"sbatch -Q -W -p small --mem=32G -o out {options} --wrap {program}"
+        expect(folder, f"{sbatch} > /dev/null; xargs < out", printed)
 
 
 def minimum_sizes(folder: pathlib.Path) -> None:
@@ -77,6 +89,7 @@ def in_order(folder: pathlib.Path) -> None:
     weights(folder)
     whole_hosts(folder)
     counted_reservation(folder)
+    cpus_for_memory(folder)
     minimum_sizes(folder)
     total_of_gpus(folder)
 
