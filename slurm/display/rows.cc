@@ -411,8 +411,12 @@ uint32_t limit_s(const Job& job) {
 int64_t expected_end_ms(const Job& job) {
   if (is_ended(job.state)) return job.end_ms;
   const int64_t start = start_time_ms(job);
-  if (start == 0 || limit_s(job) == 0) return 0;
-  return start + (int64_t{limit_s(job)} + finished_pauses_s(job)) * 1000;
+  const int64_t by_limit = start == 0 || limit_s(job) == 0
+                               ? 0
+                               : start + (int64_t{limit_s(job)} + finished_pauses_s(job)) * 1000;
+  if (job.attempts->notice_s == 0 || preempt_time_ms(job) == 0) return by_limit;
+  const int64_t by_notice = preempt_time_ms(job) + int64_t{job.attempts->notice_s} * 1000;
+  return by_limit == 0 ? by_notice : std::min(by_limit, by_notice);
 }
 
 JobSpec largest_request(const Job& job) {

@@ -104,6 +104,19 @@ TEST(JobRows, TasksThatWaitAreOneLineWithTheirIndices) {
   EXPECT_EQ(queue_text("%i %A %F %K", one), "40_5 45 40 5\n");
 }
 
+TEST(JobRows, APreemptedJobEndsWithItsNoticeOrItsLimit) {
+  Job preempted = job(1, "a", JobState::kRunning);
+  AttemptLog log;
+  log.stop = StopCause::kPreempted;
+  log.stopping_ms = kNow;
+  log.notice_s = 40;
+  preempted.attempts = log;
+  for (const auto& [limit_s, left_s] : {std::pair(1800U, 40), {0U, 40}, {310U, 10}}) {
+    preempted.spec.time_limit_s = limit_s;
+    EXPECT_EQ(expected_end_ms(preempted), kNow + int64_t{left_s} * 1000) << limit_s;
+  }
+}
+
 TEST(JobRows, AJobWithoutALimitIsUnlimited) {
   Job endless = job(17, "x", JobState::kRunning);
   endless.spec.time_limit_s = kUnlimitedS;
