@@ -220,7 +220,7 @@ void PowerImport::group_nodes(const NodeLine& line) {
   const std::string weight = value_of(line.settings, "Weight");
   if (!weight.empty())
     report_->add(ImportReport::kByHand, "NodeName=" + line.names + " Weight=" + weight,
-                 "orders the starts only within a pool; among pools, the cheapest is used first: "
+                 "does not decide which node is started; among pools, the cheapest is used first: "
                  "xce pool modify POOL --price AMOUNT");
   for (const auto& [name, times] : nodes) {
     const Pool pool = pool_for(*shape, times);
