@@ -55,7 +55,13 @@ def counted_reservation(folder: pathlib.Path) -> None:
 def cpus_for_memory(folder: pathlib.Path) -> None:
     cases.sh("scontrol create PartitionName=small Nodes=n[1-2] MaxMemPerCPU=4000", folder)
     program = "'srun -c $SLURM_CPUS_PER_TASK printenv SLURM_CPUS_PER_TASK'"
-    for options, printed in (("-c4", "9"), ("-N2 -c4", "9 9"), ("-N1 -n2 -c2", "2 2")):
+    for options, printed in (
+        ("-c4", "9"),
+        ("-N2 -c4", "9 9"),
+        ("-N1 -n2 -c2", "2 2"),
+        ("-N1-2 --ntasks-per-node=2 -c2", "2 2 2 2"),
+        ("--exclusive -c8", "8 8"),
+    ):
         sbatch = f"sbatch -Q -W -p small --mem=32G -o out {options} --wrap {program}"
         expect(folder, f"{sbatch} > /dev/null; xargs < out", printed)
 

@@ -72,6 +72,9 @@ TEST_F(JobLimits, TooMuchMemoryPerHostAddsCpusButNoTasks) {
   const JobSpec two_tasks = admitted(with([](JobOptions& options) { options.tasks = 2; }, spec));
   EXPECT_EQ(two_tasks.cpus, 1U);
   EXPECT_EQ(two_tasks.options->min_cpus, 3U);
+  EXPECT_EQ(admitted(with([](JobOptions& options) { options.min_cpus = 2; }, spec)).cpus, 1U);
+  spec.exclusive = true;
+  EXPECT_EQ(admitted(spec).cpus, 1U);
   spec.memory_mb = uint64_t{1} << 50U;
   EXPECT_EQ(refusal(spec), "memory_needs_too_many_cpus");
   EXPECT_TRUE(

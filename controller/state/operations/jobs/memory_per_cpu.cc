@@ -20,9 +20,10 @@ uint64_t quotient_rounded_up(uint64_t amount, uint64_t divisor) {
 }
 
 // Without a number of tasks, srun would start a task for each multiple of the CPUs per task. So such
-// a job's added CPUs must go to its one task, and not to the host's minimum.
-bool has_one_task_per_host(const JobOptions& job, const JobPart& part) {
-  return (part.tasks | job.tasks_per_host | job.tasks_per_socket | job.cpus_per_gpu) == 0;
+// a job's added CPUs must go to its one task, unless it has asked for more CPUs than that needs.
+bool has_one_task_per_host(const JobOptions& job, const JobPart& part, bool whole) {
+  return (part.tasks | job.tasks_per_host | job.tasks_per_socket | job.cpus_per_gpu) == 0 &&
+         part.min_cpus <= part.cpus && !whole;
 }
 
 Result raise_cpus_of_part(const Queue& queue, const JobOptions& job, JobPart& part, bool* whole) {
@@ -41,7 +42,7 @@ Result raise_cpus_of_part(const Queue& queue, const JobOptions& job, JobPart& pa
     cpus *= added.factor;
     min_cpus *= added.factor;
     if (added.min_cpus > min_cpus)
-      (has_one_task_per_host(job, part) ? cpus : min_cpus) = added.min_cpus;
+      (has_one_task_per_host(job, part, *whole) ? cpus : min_cpus) = added.min_cpus;
   }
   if (std::max(cpus, min_cpus) > UINT32_MAX)
     return refuse(code::kMemoryNeedsTooManyCpus(queue.name, most_mb));
