@@ -126,7 +126,8 @@ enum class Moment {
   kStopping,
   kEnded,
   kHostStarts,
-  kHostStops
+  kHostStops,
+  kStepStarted
 };
 
 // What most jobs of a run compete for. Without a focus, such jobs rarely meet.

@@ -226,8 +226,8 @@ std::unique_ptr<Program> Programs::execute(const Job& job, ComputeHost* host, Ex
   if (step == nullptr) {
     ++scene_.report.attempts;
     if (attempt.number > 1) ++scene_.report.restarts;
-    scene_.on_moment(Moment::kStarted, id);
   }
+  scene_.on_moment(step == nullptr ? Moment::kStarted : Moment::kStepStarted, id);
   return std::make_unique<JobProgram>(scene_, checks_, attempt, execution, host, std::move(exit));
 }
 
