@@ -176,6 +176,15 @@ def _has_other_victims(decisive: list[_Value], old: dict[str, Any], new: dict[st
     return sides == {(True, False), (False, True)} and len({a.get("queue") for a, _ in pairs}) == 1
 
 
+def _yields_to_jobs_behind_reservation(decisive: list[_Value], new: dict[str, Any]) -> bool:
+    """Whether jobs without a time limit wait for promises, of which a reservation delays several."""
+    delayed = [job for job in new["jobs"].values() if job.get("why") == "reservation"]
+    jobs = [_job_at(path, new) for path, _, _ in decisive]
+    return len(delayed) > 1 and all(
+        job.get("why") == "priority" and not job.get("time_limit_s") for job in jobs
+    )
+
+
 def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -> str | None:
     """Names a case that an accepted difference must distinguish by the jobs, not the command."""
     jobs = [_job_at(path, old) for path, _, _ in decisive]
@@ -194,6 +203,8 @@ def _case_of(decisive: list[_Value], old: dict[str, Any], new: dict[str, Any]) -
         job.get("why") == "reservation" and job.get("reservation") for job in old["jobs"].values()
     ):
         return "unexplained wait behind a job for a reservation"
+    if "jobs" in new and _yields_to_jobs_behind_reservation(decisive, new):
+        return "unlimited job after several that a reservation delays"
     return None
 
 

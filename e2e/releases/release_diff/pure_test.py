@@ -229,6 +229,18 @@ class CompareTest(unittest.TestCase):
         self.assertEqual(path(waiting), "jobs[].state")
         self.assertEqual(path(waiting | {"why": "resources"}, "exam"), "jobs[].state")
 
+    def test_only_an_unlimited_job_yields_to_several_that_a_reservation_delays(self) -> None:
+        def is_case(delayed: int, change: dict[str, Any]) -> bool:
+            jobs = {str(i): {"why": "reservation"} for i in range(delayed)}
+            waiting = {"state": "PENDING", "why": "priority"} | change
+            runs = ([{"jobs": jobs | {"9": job}}] for job in ({"state": "RUNNING"}, waiting))
+            return "unlimited job" in compared(*runs)[0]
+
+        self.assertTrue(is_case(2, {}))
+        self.assertFalse(is_case(1, {}))
+        self.assertFalse(is_case(2, {"time_limit_s": 60}))
+        self.assertFalse(is_case(2, {"why": "resources"}))
+
     def test_a_dependency_explains_a_wait_only_while_its_job_has_not_ended(self) -> None:
         for state, is_case in (("COMPLETED", True), ("RUNNING", False)):
             job = {"why": "dependency", "dependencies": [{"kind": "afterok", "job_id": 1}]}
