@@ -118,11 +118,13 @@ void add_pool_bursts(Random& random, Plan* plan) {
 
 // Only the shutdown of a step's shepherd makes srun ask for its job's stop, and a fault at a random
 // time almost never hits one.
-void add_step_burst(Random& random, Plan* plan) {
+void add_step_bursts(Random& random, Plan* plan) {
   if (!plan->setup.has(Feature::kSteps) || !random.one_in(2)) return;
-  Burst burst{kPlanStart, Moment::kStepStarted, random.next(), {}};
-  burst.events.push_back({0, EventKind::kKillShepherd, random.next(), random.below(200 * kMs)});
-  plan->bursts.push_back(std::move(burst));
+  for (uint64_t time = kPlanStart; time < plan->end; time += 2 * kSecond) {
+    Burst burst{time, Moment::kStepStarted, random.next(), {}};
+    burst.events.push_back({0, EventKind::kKillShepherd, random.next(), random.below(200 * kMs)});
+    plan->bursts.push_back(std::move(burst));
+  }
 }
 
 void add_roles(Setup* setup) {
@@ -215,7 +217,7 @@ Plan make_plan(Random random, Extra extra) {
   if (extra == Extra::kRoles) add_access_bursts(random, &plan);
   std::stable_sort(plan.bursts.begin(), plan.bursts.end(),
                    [](const Burst& a, const Burst& b) { return a.time < b.time; });
-  if (extra == Extra::kNone) add_step_burst(random, &plan);
+  if (extra == Extra::kNone) add_step_bursts(random, &plan);
   for (Burst& burst : plan.bursts)
     for (PlannedEvent& event : burst.events) event.number = plan.events++;
   return plan;
