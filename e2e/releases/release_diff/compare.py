@@ -177,7 +177,7 @@ def _has_other_victims(decisive: list[_Value], old: dict[str, Any], new: dict[st
 
 
 def _yields_to_jobs_behind_reservation(decisive: list[_Value], new: dict[str, Any]) -> bool:
-    """Whether jobs without a time limit wait for promises, of which a reservation delays several."""
+    """Whether jobs without a time limit wait behind several jobs that a reservation delays."""
     delayed = [job for job in new["jobs"].values() if job.get("why") == "reservation"]
     jobs = [_job_at(path, new) for path, _, _ in decisive]
     return len(delayed) > 1 and all(
