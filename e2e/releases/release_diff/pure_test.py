@@ -232,8 +232,8 @@ class CompareTest(unittest.TestCase):
     def test_only_an_unlimited_job_yields_to_several_that_a_reservation_delays(self) -> None:
         def is_case(delayed: int, change: dict[str, Any]) -> bool:
             jobs = {str(i): {"why": "reservation"} for i in range(delayed)}
-            waiting = {"state": "PENDING", "why": "priority"} | change
-            runs = ([{"jobs": jobs | {"9": job}}] for job in ({"state": "RUNNING"}, waiting))
+            job = {"why": "priority", "slurm_variables": False, "starts": 0} | change
+            runs = ([{"jobs": jobs | {"9": job | {"state": s}}}] for s in ("RUNNING", "PENDING"))
             return "unlimited job" in compared(*runs)[0]
 
         self.assertTrue(is_case(2, {}))
