@@ -194,6 +194,9 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   all.release = around.release.number();
   all.last_step_host = around.last_step_host;
   if (!own_job) inherit_cpus_per_task(around.environment, typed, &all);
+  // CPUs that a queue or a submit filter has added to each task are not room for further tasks.
+  if (own_job && all.cpus_per_task != 0)
+    all.cpus_per_task = std::max(all.cpus_per_task, job.spec.cpus / all.threads_per_cpu);
   ASSIGN_OR_RETURN(layout::StepLayout placed, own_job ? layout::lay_out_only_step(all, job)
                                                       : layout::lay_out_step(all, typed, job));
   ASSIGN_OR_RETURN(std::string gpus, gpu_binding_of(given));

@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <cstdlib>
 
+#include "model/fit/parts.h"
 #include "model/types/host_choice.h"
+#include "submission/hetjob/variables.h"
 #include "submission/layout/job_variables.h"
 
 namespace xce::worker {
@@ -68,17 +70,8 @@ void refresh_memory(const JobSpec& request, uint64_t threads, NumericVariables* 
   }
 }
 
-}  // namespace
-
-void refresh_request_variables(const JobSpec& request, std::vector<std::string>* env) {
-  if (!request.options->slurm || request.step != nullptr) return;
-  if (!request.options->parts.empty()) return;  // whose resources cannot change
+void refresh_cpus_and_memory(const JobSpec& request, std::vector<std::string>* env) {
   NumericVariables variables(env);
-  if (request.options->tasks != 0) {
-    variables.set("SLURM_NTASKS", request.options->tasks);
-    variables.set("SLURM_NPROCS", request.options->tasks);
-  }
-
   // With one thread per core, Slurm's variables count cores, while the request counts threads.
   const uint64_t task_threads = variables.get("XCE_CPUS_PER_TASK");
   if (task_threads != 0 && variables.get("SLURM_CPUS_PER_GPU") != 0) {  // the ratio is unknown
@@ -92,6 +85,44 @@ void refresh_request_variables(const JobSpec& request, std::vector<std::string>*
   variables.update("SLURM_CPUS_PER_TASK", cpus);
   variables.update("XCE_CPUS_PER_TASK", request.cpus);
   refresh_memory(request, threads, &variables);
+}
+
+// Changes only values: which variables a part has depends on the imitated release of Slurm.
+void refresh_part(const JobSpec& part, size_t number, std::vector<std::string>* env) {
+  std::vector<std::string> suffixes = hetjob::names_for_part("", number);
+  std::vector<std::string> submitted;  // without the suffix
+  for (const std::string& entry : *env) {
+    const size_t at = entry.find(suffixes.front() + "=");
+    if (at < entry.find('='))
+      submitted.push_back(std::string(entry).erase(at, suffixes.front().size()));
+  }
+  std::vector<std::string> refreshed = submitted;
+  refresh_cpus_and_memory(part, &refreshed);
+  if (number == 0) suffixes.emplace_back();  // the plain names describe the first part
+  for (const std::string& before : submitted) {
+    const size_t equals = before.find('=');
+    for (const std::string& after : refreshed) {
+      if (after == before || after.compare(0, equals + 1, before, 0, equals + 1) != 0) continue;
+      for (const std::string& suffix : suffixes)
+        std::replace(env->begin(), env->end(), std::string(before).insert(equals, suffix),
+                     std::string(after).insert(equals, suffix));
+    }
+  }
+}
+
+}  // namespace
+
+void refresh_request_variables(const JobSpec& request, std::vector<std::string>* env) {
+  if (!request.options->slurm || request.step != nullptr) return;
+  const std::vector<JobSpec> parts = fit::parts_of(request);
+  for (size_t number = 0; number < parts.size(); ++number) refresh_part(parts[number], number, env);
+  if (!parts.empty()) return;
+  if (request.options->tasks != 0) {
+    NumericVariables variables(env);
+    variables.set("SLURM_NTASKS", request.options->tasks);
+    variables.set("SLURM_NPROCS", request.options->tasks);
+  }
+  refresh_cpus_and_memory(request, env);
 }
 
 }  // namespace xce::worker

@@ -1,5 +1,5 @@
 // Slurm's commands describe a job's request in its environment when they submit it. An update, a
-// submit filter or a retry with more memory can change that request later. PURE.
+// submit filter, a queue or a retry with more memory can change that request later. PURE.
 #ifndef XCE_WORKER_AGENT_REQUEST_VARIABLES_H_
 #define XCE_WORKER_AGENT_REQUEST_VARIABLES_H_
 

@@ -64,6 +64,19 @@ def cpus_for_memory(folder: pathlib.Path) -> None:
     ):
         sbatch = f"sbatch -Q -W -p small --mem=32G -o out {options} --wrap {program}"
         expect(folder, f"{sbatch} > /dev/null; xargs < out", printed)
+    show = "printenv SLURM_CPUS_PER_TASK"
+    for options, printed in (
+        ("-c4 --mem=32G", "9"),
+        ("-c1 --mem-per-cpu=8G", "3"),
+        ("-c4 --mem=32G : -p small -c1 --mem=20G", "6 9"),
+    ):
+        expect(folder, f"srun -Q -p small {options} {show} | sort | xargs", printed)
+    expect(folder, f"salloc -Q -p small -c4 --mem=32G sh -c {program}", "9")
+    parts = "-p small -c4 --mem-per-cpu=5G : -p small -c1 --mem-per-cpu=8G"
+    memory = "printenv SLURM_MEM_PER_CPU SLURM_MEM_PER_CPU_HET_GROUP_1"
+    (folder / "parts").write_text(f"#!/bin/sh\nsrun {show}\nsrun --het-group=1 {show}\n{memory}\n")
+    for command in (f"sbatch -Q -W -o out {parts} parts >&2", f"salloc -Q {parts} sh parts > out"):
+        expect(folder, f"XCE_SLURM_RELEASE=24.11 {command}; xargs < out", "8 3 2560 2731")
 
 
 def minimum_sizes(folder: pathlib.Path) -> None:
