@@ -113,6 +113,17 @@ void add_option_variables(const Given& given, const layout::Request& request, bo
   put_variable(absl::StrCat("SLURM_MEM_PER_", kUnits[request.memory], "=", request.memory_mb), env);
 }
 
+// Without a number of tasks, srun starts as many as its CPUs allow. But the CPUs that a queue or a
+// submit filter has added to each task are not room for further tasks.
+void take_added_cpus(const JobSpec& granted, layout::Request* request) {
+  const uint32_t cpus = granted.cpus / request->threads_per_cpu;
+  if (request->tasks != 0 || request->cpus_per_task == 0 || cpus <= request->cpus_per_task) return;
+  request->cpus_per_task = cpus;
+  const uint32_t per_thread_mb = granted.options->memory_per_cpu_mb;
+  if (request->memory == layout::Request::kPerCpu && per_thread_mb != 0)
+    request->memory_mb = per_thread_mb * request->threads_per_cpu;
+}
+
 // How many GPUs each task has for itself; 0 if tasks share them or are bound in another way. Every
 // release of xce_step can do this kind of binding.
 uint32_t own_gpus_per_task(const layout::StepLayout& placed) {
@@ -194,9 +205,7 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   all.release = around.release.number();
   all.last_step_host = around.last_step_host;
   if (!own_job) inherit_cpus_per_task(around.environment, typed, &all);
-  // CPUs that a queue or a submit filter has added to each task are not room for further tasks.
-  if (own_job && all.cpus_per_task != 0)
-    all.cpus_per_task = std::max(all.cpus_per_task, job.spec.cpus / all.threads_per_cpu);
+  if (own_job) take_added_cpus(job.spec, &all);
   ASSIGN_OR_RETURN(layout::StepLayout placed, own_job ? layout::lay_out_only_step(all, job)
                                                       : layout::lay_out_step(all, typed, job));
   ASSIGN_OR_RETURN(std::string gpus, gpu_binding_of(given));

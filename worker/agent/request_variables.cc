@@ -87,15 +87,26 @@ void refresh_cpus_and_memory(const JobSpec& request, std::vector<std::string>* e
   refresh_memory(request, threads, &variables);
 }
 
+// The variables of one part that refresh_cpus_and_memory() uses, without their suffix.
+std::vector<std::string> sizes_of_part(const std::string& suffix,
+                                       const std::vector<std::string>& env) {
+  std::vector<std::string> sizes;
+  for (const std::string name :
+       {"SLURM_CPUS_PER_TASK", "XCE_CPUS_PER_TASK", "SLURM_CPUS_PER_GPU", "SLURM_TRES_PER_TASK",
+        "SLURM_MEM_PER_NODE", "SLURM_MEM_PER_CPU", "SLURM_MEM_PER_GPU"}) {
+    const std::string prefix = name + suffix + "=";
+    const auto last = std::find_if(env.rbegin(), env.rend(), [&prefix](const std::string& entry) {
+      return entry.rfind(prefix, 0) == 0;
+    });
+    if (last != env.rend()) sizes.push_back(name + last->substr(prefix.size() - 1));
+  }
+  return sizes;
+}
+
 // Changes only values: which variables a part has depends on the imitated release of Slurm.
 void refresh_part(const JobSpec& part, size_t number, std::vector<std::string>* env) {
   std::vector<std::string> suffixes = hetjob::names_for_part("", number);
-  std::vector<std::string> submitted;  // without the suffix
-  for (const std::string& entry : *env) {
-    const size_t at = entry.find(suffixes.front() + "=");
-    if (at < entry.find('='))
-      submitted.push_back(std::string(entry).erase(at, suffixes.front().size()));
-  }
+  const std::vector<std::string> submitted = sizes_of_part(suffixes.front(), *env);
   std::vector<std::string> refreshed = submitted;
   refresh_cpus_and_memory(part, &refreshed);
   if (number == 0) suffixes.emplace_back();  // the plain names describe the first part

@@ -71,12 +71,25 @@ def cpus_for_memory(folder: pathlib.Path) -> None:
         ("-c4 --mem=32G : -p small -c1 --mem=20G", "6 9"),
     ):
         expect(folder, f"srun -Q -p small {options} {show} | sort | xargs", printed)
+    expect(folder, f"srun -Q -p small -c1 --mem-per-cpu=8G {show} SLURM_MEM_PER_CPU", "3\n2731")
     expect(folder, f"salloc -Q -p small -c4 --mem=32G sh -c {program}", "9")
     parts = "-p small -c4 --mem-per-cpu=5G : -p small -c1 --mem-per-cpu=8G"
     memory = "printenv SLURM_MEM_PER_CPU SLURM_MEM_PER_CPU_HET_GROUP_1"
     (folder / "parts").write_text(f"#!/bin/sh\nsrun {show}\nsrun --het-group=1 {show}\n{memory}\n")
     for command in (f"sbatch -Q -W -o out {parts} parts >&2", f"salloc -Q {parts} sh parts > out"):
         expect(folder, f"XCE_SLURM_RELEASE=24.11 {command}; xargs < out", "8 3 2560 2731")
+
+
+def unraised_requests(folder: pathlib.Path) -> None:
+    held = "srun -Q -H -J held -n4 -c1 echo ran > out &"
+    find = 'until id=$(squeue -h -n held -o %i); [ -n "$id" ]; do :; done'
+    update = "scontrol update JobId=$id NumTasks=1 CPUsPerTask=4; scontrol release $id"
+    expect(folder, f"{held} {find}; {update}; wait $!; xargs < out", "ran ran ran ran")
+    tasks, cpus = "SLURM_NTASKS_HET_GROUP_1", "SLURM_CPUS_PER_TASK_HET_GROUP_1"
+    (folder / "exported").write_text(f"PATH=/usr/bin\0{tasks}=2\0{cpus}=2\0")
+    (folder / "parts").write_text(f"#!/bin/sh\nprintenv {tasks} {cpus}\n")
+    sbatch = "sbatch -Q -W -o out --export-file=exported -n1 : -n3 -c4 parts"
+    expect(folder, f"{sbatch} > /dev/null; xargs < out", "3 4")
 
 
 def minimum_sizes(folder: pathlib.Path) -> None:
@@ -109,6 +122,7 @@ def in_order(folder: pathlib.Path) -> None:
     whole_hosts(folder)
     counted_reservation(folder)
     cpus_for_memory(folder)
+    unraised_requests(folder)
     minimum_sizes(folder)
     total_of_gpus(folder)
 
