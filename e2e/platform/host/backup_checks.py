@@ -15,8 +15,8 @@ OVERRIDE = "/run/systemd/system/xce-backup.service.d"
 
 
 def _commands(section: str, machine: str = "ctl1") -> list[str]:
-    """Returns the commands that a section of the page gives for one machine."""
-    text = PAGE.read_text().split(f"\n## {section}\n")[1].split("\n## ")[0]
+    """Returns the commands for one machine between a heading of the page and the next."""
+    text = PAGE.read_text().split(f"## {section}\n")[1].split("\n##")[0]
     commands = re.findall(rf"^ *{machine}# (.+)$", text, re.MULTILINE)
     if not commands:
         raise CheckError(f"found no commands for {machine} under '{section}' in {PAGE}")
@@ -41,7 +41,7 @@ def restore(host: Host) -> None:
     host.configure()
     job = host.start()
     try:
-        for command in _commands("Back up"):
+        for command in _commands("Nightly backups"):
             host.sh(command.replace("/FILE", "/*.backup"))
         _check_failures_are_visible(host)
 
