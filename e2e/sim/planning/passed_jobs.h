@@ -25,6 +25,7 @@ class PassedJobs {
       if (cluster.has_passed(entry)) {
         ahead_.try_emplace(key, others);
       } else {
+        ahead_.erase(key);
         others.insert(key);
       }
     }

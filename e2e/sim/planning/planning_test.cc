@@ -278,6 +278,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86745987, 4},  // a pool backs off, and the free CPUs are on more hosts than a limit allows
       {86747674, 3},  // a start uses up the guarantee of a job that may preempt only later
       {86750461, 3},  // a start moves a passed job ahead of the promise that has refused it
+      {20270105006478, 3},  // and so one that waits for its turn to backfill
       {86753209, 3},  // a queue fills during a paused sweep, whose first job waits for a kept limit
   });
 }

@@ -439,9 +439,12 @@ std::vector<LineEntry> SiteCluster::in_order_of_turns(std::vector<LineEntry> lin
 }
 
 bool SiteCluster::has_passed(const LineEntry& job) const {
+  using Outcome = sched::Sweep::Outcome;
+  const auto& turns = view_->sweep().visited;
   return absl::c_any_of(view_->queues(), [&](const auto& queue) {
-    return view_->name(queue.first) == job.queue &&
-           view_->sweep().has_passed({job.id, queue.first});
+    const auto turn = turns.find({job.id, queue.first});
+    return view_->name(queue.first) == job.queue && turn != turns.end() &&
+           (turn->second == Outcome::kPassed || turn->second == Outcome::kDeferred);
   });
 }
 

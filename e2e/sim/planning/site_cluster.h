@@ -52,7 +52,8 @@ class SiteCluster {
   std::vector<LineEntry> line();  // with the charges for the starts of a paused sweep
   // Those charges do not take back the turns that other jobs have had, so these jobs come first.
   std::vector<LineEntry> in_order_of_turns(std::vector<LineEntry> line) const;
-  bool has_passed(const LineEntry& job) const;  // a paused sweep
+  // Whether a paused sweep has refused the job, or left it to the shortest-first backfill.
+  bool has_passed(const LineEntry& job) const;
   std::map<JobId, int64_t> estimates();
   // The answer of `xce why` about a job's ID or a submission, without the ID.
   std::string why(const std::string& subject);
