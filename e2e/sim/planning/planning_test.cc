@@ -279,6 +279,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86747674, 3},  // a start uses up the guarantee of a job that may preempt only later
       {86750461, 3},  // a start moves a passed job ahead of the promise that has refused it
       {20270105006478, 3},  // and so one that waits for its turn to backfill
+      {20270105008088, 0},  // a job passes one that keeps a limit, and its promise is made late
       {86753209, 3},  // a queue fills during a paused sweep, whose first job waits for a kept limit
   });
 }

@@ -81,7 +81,7 @@ void KeptQuotas::add(const Candidate& job, const Limit& limit, NameId passing_ac
       holders.empty() ? nullptr : part_for(job, passing_account != 0);
   if (part == nullptr) return;
   sweep_.keep(job).part_of_limits = part;
-  if (passing_account == 0) keepers_.insert(job.id);
+  (passing_account == 0 ? keepers_ : passed_keepers_).insert(job.id);
   const auto is_replaced = [&](const Kept& one) {
     return passing_account == 0 && one.passing_account != 0 && one.job == job.id;
   };

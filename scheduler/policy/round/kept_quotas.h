@@ -41,6 +41,8 @@ class KeptQuotas {
   UseOfHolder use_beside(const Candidate& job) const;
   // Whether the job has kept a part since one of its turns.
   bool has(JobId id) const { return keepers_.count(id) != 0; }
+  // The jobs that have kept a part from jobs that passed them.
+  const std::set<JobId>& passed_keepers() const { return passed_keepers_; }
   // Whether an earlier, overdue job keeps a part of one of its limits.
   bool is_behind_overdue_job(const Candidate& job) const;
 
@@ -64,7 +66,7 @@ class KeptQuotas {
   SweepPart& sweep_;
   size_t& looks_;
   std::map<Holder, std::vector<Kept>> kept_;
-  std::set<JobId> keepers_;
+  std::set<JobId> keepers_, passed_keepers_;
 };
 
 }  // namespace xce::sched

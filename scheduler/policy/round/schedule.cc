@@ -376,6 +376,18 @@ bool Schedule::promise(const Candidate& job, const Where& where) {
   return false;
 }
 
+// A passed job's part binds the promises of the jobs that have passed it. Those promises must be made
+// before that part is replaced or released.
+void Schedule::keep_limits(const Candidate& job, const Limit& limit, NameId passing_account) {
+  if (passing_account == 0 && kept_quotas_.passed_keepers().count(job.id) != 0) settle_promises();
+  kept_quotas_.add(job, limit, passing_account);
+}
+
+void Schedule::release_limits_kept_from(NameId passing_account) {
+  if (!kept_quotas_.passed_keepers().empty()) settle_promises();
+  kept_quotas_.release(passing_account);
+}
+
 std::vector<HostSize> Schedule::sizes_open_to_promise(const ClassKey& key) {
   if (limits_.backfill == Backfill::kConservative && promises_.size() >= limits_.max_reservations) {
     return {};

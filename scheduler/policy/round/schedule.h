@@ -92,11 +92,8 @@ class Schedule {
     return settle_promises() ? promises_.latest_start_ms(id) : 0;
   }
   // The job waits, and keeps its part of the limits if it is overdue.
-  void keep_limits(const Candidate& job, const Limit& limit, NameId passing_account = 0) {
-    kept_quotas_.add(job, limit, passing_account);
-  }
-
-  void release_limits_kept_from(NameId passing_account) { kept_quotas_.release(passing_account); }
+  void keep_limits(const Candidate& job, const Limit& limit, NameId passing_account = 0);
+  void release_limits_kept_from(NameId passing_account);
   // Whether the job cannot run without hosts on which an earlier job is first.
   bool is_behind(const Candidate& job, const Where& where) {
     return promises_.is_behind(*job.key, where);
