@@ -117,7 +117,8 @@ void add_option_variables(const Given& given, const layout::Request& request, bo
 // submit filter has added to each task are not room for further tasks.
 void take_added_cpus(const JobSpec& granted, layout::Request* request) {
   const uint32_t cpus = granted.cpus / request->threads_per_cpu;
-  if (request->tasks != 0 || request->cpus_per_task == 0 || cpus <= request->cpus_per_task) return;
+  if (request->tasks != 0 || request->tasks_per_node != 0) return;
+  if (request->cpus_per_task == 0 || cpus <= request->cpus_per_task) return;
   request->cpus_per_task = cpus;
   const uint32_t per_thread_mb = granted.options->memory_per_cpu_mb;
   if (request->memory == layout::Request::kPerCpu && per_thread_mb != 0)

@@ -81,10 +81,11 @@ def cpus_for_memory(folder: pathlib.Path) -> None:
 
 
 def unraised_requests(folder: pathlib.Path) -> None:
-    held = "srun -Q -H -J held -n4 -c1 echo ran > out &"
     find = 'until id=$(squeue -h -n held -o %i); [ -n "$id" ]; do :; done'
     update = "scontrol update JobId=$id NumTasks=1 CPUsPerTask=4; scontrol release $id"
-    expect(folder, f"{held} {find}; {update}; wait $!; xargs < out", "ran ran ran ran")
+    for size in ("-n4", "-N1 --ntasks-per-node=4"):
+        held = f"srun -Q -H -J held {size} -c1 echo ran > out &"
+        expect(folder, f"{held} {find}; {update}; wait $!; xargs < out", "ran ran ran ran")
     tasks, cpus = "SLURM_NTASKS_HET_GROUP_1", "SLURM_CPUS_PER_TASK_HET_GROUP_1"
     (folder / "exported").write_text(f"PATH=/usr/bin\0{tasks}=2\0{cpus}=2\0")
     (folder / "parts").write_text(f"#!/bin/sh\nprintenv {tasks} {cpus}\n")
