@@ -37,13 +37,15 @@ def time_limit_stands_still(folder: pathlib.Path) -> None:
     eventually(folder, "wc -l < up", "2")
     cases.sh(f"scontrol suspend {job}", folder)
     sacct = f"sacct -nXP -j {job} -o"
-    ran_s = int(cases.sh(f"{sacct} elapsedraw", folder))
+    # sacct counts from the placement, and the time limit from the script's start.
+    elapsed_s = int(cases.sh(f"{sacct} elapsedraw", folder))
+    ran_s = int(cases.sh(f"squeue -h -j {job} -o %M", folder).removeprefix("0:"))
     cases.sh(f"xce modify {job} --time {ran_s + 6}s", folder)
     cases.wait_for(
         "a pause beyond the limit",
         lambda: cases.sh(f"{sacct} suspended", folder).strip() >= "00:00:08",
     )
-    expect(folder, f"{sacct} state,elapsedraw", f"SUSPENDED|{ran_s}")
+    expect(folder, f"{sacct} state,elapsedraw", f"SUSPENDED|{elapsed_s}")
     expect(folder, f"squeue -h -j {job} -o %L", "0:06")
     expect_match(folder, f"scontrol show job {job}", rf"SuspendTime=2\S+ SecsPreSuspend={ran_s} ")
     expect_match(folder, f"xce job {job}", r"^ *Suspended +for ")
