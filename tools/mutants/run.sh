@@ -2,17 +2,20 @@
 # run.sh [--all] [NAME...]: applies each named fault (tools/mutants/NAME.patch; default: every one) to the last commit, in
 # a worktree of its own, and shows which test catches it. The tests that should are named in the patch; they run in that
 # order until one fails, or with --all every one. Exit code 1 when a fault survives, does not apply or does not build.
-# run.sh --check: only says which faults do not apply to the files as they are, or name tests that do not exist.
+# run.sh --check: only says which faults do not apply to the files as they are, lack a header, or name tests that do not exist.
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/../.."
 root=$PWD every=no names=()
 
 field() { sed -n "s/^# $1: //p" "$root/tools/mutants/$2.patch"; }
 check_all() {
-  local f label package bad=0
+  local f line label package bad=0
   for f in tools/mutants/*.patch; do
     git apply --check --recount "$f" 2>/dev/null || { echo "$f: does not apply any more: make it anew"; bad=1; }
     f=${f##*/}
+    for line in Fault Tests; do
+      [ -n "$(field "$line" "${f%.patch}")" ] || { echo "tools/mutants/$f: the line '# $line: ...' is missing"; bad=1; }
+    done
     for label in $(field Tests "${f%.patch}"); do
       package=${label%:*}
       grep -qs "\"${label#*:}\"" "${package#//}/BUILD.bazel" && continue
