@@ -12,10 +12,11 @@ _MINUTES = {
     "release-e2e-tests": 6,
     "release-unit-tests": 24,
     "asan": 35,
-    "asan-e2e-tests": 13,  # with the simulator
+    "asan-clusters-tests": 8,
+    "asan-simulators-tests": 7,
     "asan-unit-tests": 28,
     "tsan": 30,
-    "tsan-e2e-tests": 11,  # with the simulator
+    "tsan-e2e-tests": 7,
     "tsan-unit-tests": 24,
     "fuzzers": 30,
     "portable": 30,

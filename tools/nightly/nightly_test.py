@@ -28,7 +28,8 @@ ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", 
 ROOT_PARTS += ["releases", "citations", "slurm-queries", "slurm-timelines", "kubernetes"]
 ROOT_PARTS += ["slurm-sequences"]
 ROOT_PARTS += [f"release-diff-{release}" for release in ("0.4", "0.5", "0.6")]
-ROOT_PARTS += [f"{a}-{b}" for a in ("release", "asan", "tsan") for b in ("e2e", "unit")]
+ROOT_PARTS += [f"{a}-{b}" for a in ("release", "tsan") for b in ("e2e", "unit")]
+ROOT_PARTS += ["asan-clusters", "asan-simulators", "asan-unit"]
 PLATFORMS = ["test-host", "portable", "debian-11", "debian-13", "kubernetes", "arm64"]
 NAMES_IN_0_6 = """soak soak-hosts sim fixed-seeds planning upgrade releases release-diff bench
   asan-e2e asan-unit slurm-diff slurm-queries fuzz tsan-e2e tsan-unit mutants slurm-schema
@@ -148,8 +149,15 @@ class Nightly(unittest.TestCase):
 
     def test_the_names_of_release_0_6_still_select_parts(self):
         self.assertEqual(self.soak(f"{' '.join(NAMES_IN_0_6.split())} --list"), 0, self.output)
-        self.assertEqual(set(NAMES_IN_0_6.split()) - set(self.listed), {"release-diff"})
+        self.assertEqual(set(NAMES_IN_0_6.split()) - set(self.listed), {"release-diff", "asan-e2e"})
         self.assertIn("release-diff-0.4", self.listed)
+
+    def test_asan_e2e_runs_the_simulators_apart_from_the_other_tests(self):
+        self.assertEqual(self.soak("asan-e2e"), 0, self.output)
+        self.assertCountEqual(
+            [call.split(" -- ")[1] for call in self.calls],
+            ["//e2e/... -//e2e/sim/...", "//e2e/sim/..."],
+        )
 
     def test_each_history_has_its_own_seed_and_is_repeated_alone(self):
         self.assertEqual(self.soak("linearizability", "*2027013101) exit 1 ;;"), 1)
@@ -166,7 +174,7 @@ class Nightly(unittest.TestCase):
         self.assertEqual({call.split()[0] for call in self.calls}, expected)
         every_tier = [call.split()[1] for call in self.calls if "cluster system nightly" in call]
         self.assertCountEqual(
-            every_tier, ["--config=release", "--config=asan", "--config=tsan"] * 2
+            every_tier, ["--config=release", "--config=tsan"] * 2 + ["--config=asan"] * 3
         )
         self.assertEqual(self.total, f"{len(self.calls) - 2} passed, 0 failed")
 

@@ -21,7 +21,9 @@ _UPGRADE_FROM = ("0.5", "0.6")
 _COMPARED_RELEASES = ("0.4", "0.5", "0.6")
 _BUILD_SEEDS_PER_MINUTE = 40
 _TIERS = "unit cluster system nightly"  # the tier platform has parts of its own
-_TARGETS = {"e2e": "//e2e/...", "unit": "//... -//e2e/..."}
+_UNIT_TESTS = "//... -//e2e/..."
+_SIMULATOR_TESTS = "//e2e/sim/..."
+_CLUSTER_TESTS = f"//e2e/... -{_SIMULATOR_TESTS}"
 _ROOT = ("root",)
 _ROOT_AND_MAMBA = ("root", "micromamba")
 _PYTHON_VERSIONS = ("3.9", "3.14")  # the oldest and the newest that the package supports
@@ -178,9 +180,9 @@ def _mutants(settings: Settings, minutes: float) -> Stages:
     return [[Command("mutants", f"./dev mutants {' '.join(names)}", each_failure=each)]]
 
 
-def _tests(config: str, half: str, minutes: float, *more_builds: str) -> Part:
-    name, test = f"{config}-{half}", f"./dev test --config={config}"
-    line = f"{test} --nocache_test_results {_TIERS} -- {_TARGETS[half]}"
+def _tests(config: str, kind: str, targets: str, minutes: float, *more_builds: str) -> Part:
+    name, test = f"{config}-{kind}", f"./dev test --config={config}"
+    line = f"{test} --nocache_test_results {_TIERS} -- {targets}"
     command = Command(name, line, each_failure=(r"(//\S+): [A-Z][A-Z_ ]+", test + " {}"))
     builds = (config, f"{name}-tests", *more_builds)
     return Part(name, minutes, 0, lambda _settings, _minutes: [[command]], builds, _ROOT)
@@ -289,17 +291,18 @@ PARTS = [
     Part("bench", 16, 0, _bench, ("release", *_UPGRADE_FROM)),
     Part("builds", 15, 5, _builds, _BOTH_SIMULATORS),
     # Only these two run the nightly tier on the build that is released.
-    _tests("release", "e2e", 60, "release-simulator"),
-    _tests("release", "unit", 40),
-    _tests("asan", "e2e", 45),
-    _tests("asan", "unit", 35),
+    _tests("release", "e2e", "//e2e/...", 60, "release-simulator"),
+    _tests("release", "unit", _UNIT_TESTS, 40),
+    _tests("asan", "clusters", _CLUSTER_TESTS, 35),
+    _tests("asan", "simulators", _SIMULATOR_TESTS, 60),
+    _tests("asan", "unit", _UNIT_TESTS, 35),
     Part("slurm-diff", 3, 15, _slurm_diff, _SLURM, _ROOT),
     Part("slurm-queries", 3, 4, _slurm_queries, _SLURM, _ROOT),
     Part("slurm-sequences", 2, 4, _slurm_sequences, _SLURM, _ROOT),
     Part("slurm-timelines", 10, 12, _slurm_timelines, _SLURM, _ROOT),
     Part("fuzz", 15, 20, _fuzz, ("fuzzers", "development")),
-    _tests("tsan", "e2e", 40),
-    _tests("tsan", "unit", 35),
+    _tests("tsan", "e2e", _CLUSTER_TESTS, 40),  # the simulators have only one real thread
+    _tests("tsan", "unit", _UNIT_TESTS, 35),
     Part("mutants", 3, 40, _mutants, (*_SIMULATOR, "release-e2e-tests", "release-unit-tests")),
     Part("test-host", 60, 0, _test_host, ("release", "0.3", "machine-image")),
     Part("portable", 25, 0, _portable, ("portable",), _ROOT_AND_MAMBA),
@@ -321,6 +324,7 @@ _EXCERPTS = [
 EVERYTHING = "all"
 _GROUPS = {
     "release-diff": [*(part.name for part in _RELEASE_DIFFS), "citations"],
+    "asan-e2e": ["asan-clusters", "asan-simulators"],
     EVERYTHING: [part.name for part in PARTS],
 }
 NAMES = [*(part.name for part in PARTS + _EXCERPTS), *_GROUPS]
