@@ -10,14 +10,20 @@ _count = transition(
 )
 
 def _counted_impl(ctx):
-    return [cc_common.merge_cc_infos(cc_infos = [dep[CcInfo] for dep in ctx.attr.deps])]
+    # A test is compiled in the ordinary configuration, and finds that one's generated headers first.
+    headers = [CcInfo(compilation_context = dep[CcInfo].compilation_context) for dep in ctx.attr.headers]
+    return [cc_common.merge_cc_infos(cc_infos = [dep[CcInfo] for dep in ctx.attr.deps] + headers)]
 
-counted = rule(
+_counted = rule(
     implementation = _counted_impl,
-    doc = "What its deps are, with everything beneath them compiled to count steps (controller/service/testing/cost.h).",
     attrs = {
         "deps": attr.label_list(cfg = _count, providers = [CcInfo]),
+        "headers": attr.label_list(providers = [CcInfo]),
         "_allowlist_function_transition": attr.label(default = "@bazel_tools//tools/allowlists/function_transition_allowlist"),
     },
     provides = [CcInfo],
 )
+
+def counted(name, deps, **kwargs):
+    """What its deps are, with everything beneath them compiled to count steps (controller/service/testing/cost.h)."""
+    _counted(name = name, deps = deps, headers = deps, **kwargs)
