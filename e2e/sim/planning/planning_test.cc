@@ -13,9 +13,9 @@
 namespace xce::planning {
 namespace {
 
-SiteResult check_seeds(uint64_t count) {
+SiteResult check_seeds(uint64_t first, uint64_t last) {
   SiteResult total;
-  for (uint64_t seed = 1; seed <= count; ++seed) {
+  for (uint64_t seed = first; seed <= last; ++seed) {
     for (const Site& site : sites_of(seed)) {
       const SiteResult result = run_site(site);
       for (const Finding& finding : result.findings)
@@ -45,15 +45,24 @@ TEST(Planning, SitesOf16HostsFollowTheManual) { check_large_sites(16); }
 
 TEST(Planning, SitesOf100HostsFollowTheManual) { check_large_sites(100); }
 
-TEST(Planning, TheFirstGeneratedSitesFollowTheManual) { EXPECT_GT(check_seeds(16).starts, 250U); }
+TEST(Planning, TheFirstGeneratedSitesFollowTheManual) {
+  EXPECT_GT(check_seeds(1, 16).starts, 250U);
+}
 
-TEST(Planning, GeneratedSitesFollowTheManual) {
-  const SiteResult total = check_seeds(600);
+// A sanitizer needs several seconds for each seed, so a case has only as many as fit into a shard.
+void check_200_seeds(uint64_t first) {
+  const SiteResult total = check_seeds(first, first + 199);
   EXPECT_GT(total.suggestions, 100U);
   EXPECT_GT(total.starts, 5000U);
   EXPECT_GT(total.preemptions, 100U);
   EXPECT_GT(total.estimates, 500U);
 }
+
+TEST(Planning, GeneratedSitesFrom1FollowTheManual) { check_200_seeds(1); }
+
+TEST(Planning, GeneratedSitesFrom201FollowTheManual) { check_200_seeds(201); }
+
+TEST(Planning, GeneratedSitesFrom401FollowTheManual) { check_200_seeds(401); }
 
 // Rare combinations: a cycle of preemptions, victims in racks, a full queue, and the end of a
 // reservation in an estimate, among others.
