@@ -100,7 +100,6 @@ class LargeCluster : public ::testing::Test {
  protected:
   static void SetUpTestSuite() {
     bench = new Bench;
-    bench->pass(1000);  // for the cluster to reach this release's version
     for (uint32_t i = 1; i <= kHosts; ++i)
       workers.push_back(
           bench->connect(Role::kWorker, StrCat("n", i), "", 0, {"a", StrCat("f", i % 64)}));

@@ -12,7 +12,6 @@
 #include "controller/history/record.h"
 #include "controller/saved_state/saved_check.h"
 #include "controller/saved_state/state_codec.h"
-#include "common/base/version.h"
 #include "common/net/frame.h"
 #include "model/wire/codec.h"
 #include "xce/errnox.h"
@@ -72,7 +71,8 @@ Bench::Bench()
   archive_.later = replica_.later;
   replica_.on_keep_alive = [this] { end_silence(); };
   replica_.apply = [this](Index index, std::string_view entry) { apply(index, entry); };
-  service_.role_changed(replica_.view);  // the cluster's version rises with the first write
+  service_.role_changed(replica_.view);
+  pass(0);  // raises the cluster's version; a worker that joined earlier would get no jobs
 }
 
 ConnId Bench::connect(Role role, const std::string& name, const std::string& user, uint32_t uid,
@@ -99,7 +99,7 @@ ConnId Bench::connect(Role role, const std::string& name, const std::string& use
     auto join = request.initOp().initJoin();
     join.setRole(static_cast<wire::Role>(role));
     join.setInstance(7);
-    join.setShortLeases(role == Role::kWorker && state_.version() == own_version());
+    join.setShortLeases(role == Role::kWorker);
     auto host = join.initHost();
     host.setName(name);
     host.setCpus(64);
