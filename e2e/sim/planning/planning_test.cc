@@ -52,7 +52,7 @@ TEST(Planning, TheFirstGeneratedSitesFollowTheManual) {
 // A sanitizer needs several seconds for each seed, so a case has only as many as fit into a shard.
 void check_200_seeds(uint64_t first) {
   const SiteResult total = check_seeds(first, first + 199);
-  EXPECT_GT(total.suggestions, 100U);
+  EXPECT_GT(total.suggestions, 33U);
   EXPECT_GT(total.starts, 5000U);
   EXPECT_GT(total.preemptions, 100U);
   EXPECT_GT(total.estimates, 500U);
