@@ -17,6 +17,8 @@ thread_local int newer_peers = 0;
 // Of one set of dispatches. Items may share one list in the message, but not in memory.
 constexpr size_t kMaxDispatchedHosts = 131072;
 
+int64_t possible_time(int64_t ms) { return std::clamp(ms, -kLastClockMs, kLastClockMs); }
+
 struct OpWriter {
   Op::Builder to;
 
@@ -274,9 +276,9 @@ xce::Entry decode_entry(std::string_view bytes) {
   read_message(bytes, [&entry](capnp::MessageReader& message) {
     auto root = message.getRoot<Entry>();
     entry.version = root.getVersion();
-    entry.time_ms = root.getTimeMs();
-    entry.clock_offset_ms = root.getClockOffsetMs();
-    entry.serving_since_ms = root.getServingSinceMs();
+    entry.time_ms = possible_time(root.getTimeMs());
+    entry.clock_offset_ms = possible_time(root.getClockOffsetMs());
+    entry.serving_since_ms = possible_time(root.getServingSinceMs());
     entry.cluster_id = root.getClusterId();
     read_value(root.getInitialCompatibility(), &entry.initial_compatibility, "compatibility");
     read_value(root.getInitialBaseRelease(), &entry.initial_base_release, "base release");

@@ -61,8 +61,12 @@ xce::Push read_push(Event::Reader from, Index revision);
 void write_op(const xce::Op& from, Op::Builder to);
 xce::Op read_op(Op::Reader from);
 
+// No clock shows a later time: it is some thousand years from now.
+inline constexpr int64_t kLastClockMs = int64_t{1} << 47;
+
 // The bytes of a log entry (a multiple of 8), and back. decode_entry throws CodecError on anything
-// malformed.
+// malformed. A committed entry must be applied, so an impossible time of the entry is not refused.
+// It is limited to kLastClockMs in either direction, which keeps sums of times from overflowing.
 std::string encode_entry(const xce::Entry& entry);
 xce::Entry decode_entry(std::string_view bytes);
 

@@ -173,5 +173,16 @@ TEST(Fields, OfThePolicyInAWriteSurviveAtEveryDepth) {
   EXPECT_EQ(policy.getAssociation().getBudgets()[0].getMinutes(), 60u);
 }
 
+TEST(EntryTimes, AreLimitedToWhatAClockCanShow) {
+  xce::Entry entry;
+  entry.time_ms = INT64_MAX;
+  entry.clock_offset_ms = INT64_MIN;
+  entry.serving_since_ms = kLastClockMs + 1;
+  const xce::Entry decoded = decode_entry(encode_entry(entry));
+  EXPECT_EQ(decoded.time_ms, kLastClockMs);
+  EXPECT_EQ(decoded.clock_offset_ms, -kLastClockMs);
+  EXPECT_EQ(decoded.serving_since_ms, kLastClockMs);
+}
+
 }  // namespace
 }  // namespace xce::wire

@@ -16,7 +16,6 @@ namespace xce::consensus {
 namespace {
 
 constexpr size_t kMaxText = 512;
-constexpr int64_t kLastClockMs = int64_t{1} << 47;  // some thousand years from now
 
 void append_frame_of(capnp::MessageBuilder& message, std::string* out) {
   const kj::Array<capnp::word> words = capnp::messageToFlatArray(message);
@@ -209,7 +208,8 @@ absl::Status read_message(wire::PeerMessage::Reader in, PeerMessage* out) {
     case wire::PeerMessage::PING:
       out->kind = PeerMessage::kPing;
       out->clock_ms = in.getPing();
-      if (out->clock_ms < 0 || out->clock_ms > kLastClockMs) return invalid("impossible clock");
+      if (out->clock_ms < 0 || out->clock_ms > wire::kLastClockMs)
+        return invalid("impossible clock");
       return absl::OkStatus();
     default: out->kind = PeerMessage::kUnknown; return absl::OkStatus();
   }
