@@ -149,7 +149,6 @@ class LargeCluster : public ::testing::Test {
 
 TEST(PrivateJobs, AListCostsWhatItsCallerMaySee) {
   Bench bench;
-  bench.pass(1000);
   const auto send = [&bench](ConnId from, const Op& op) {
     const auto fill = [&op](wire::Request::Builder to) { wire::write_op(op, to.initOp()); };
     ASSERT_EQ(bench.call(from, fill).message, "");

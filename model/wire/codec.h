@@ -66,7 +66,7 @@ inline constexpr int64_t kLastClockMs = int64_t{1} << 47;
 
 // The bytes of a log entry (a multiple of 8), and back. decode_entry throws CodecError on anything
 // malformed. A committed entry must be applied, so an impossible time of the entry is not refused.
-// It is limited to kLastClockMs in either direction, which keeps sums of times from overflowing.
+// It is limited to kLastClockMs in either direction, so that two such times can be added.
 std::string encode_entry(const xce::Entry& entry);
 xce::Entry decode_entry(std::string_view bytes);
 

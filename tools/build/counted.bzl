@@ -25,5 +25,5 @@ _counted = rule(
 )
 
 def counted(name, deps, **kwargs):
-    """What its deps are, with everything beneath them compiled to count steps (controller/service/testing/cost.h)."""
+    """These libraries and their deps, compiled to count steps (controller/service/testing/cost.h)."""
     _counted(name = name, deps = deps, headers = deps, **kwargs)
