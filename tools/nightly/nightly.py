@@ -192,7 +192,7 @@ class Run:
 def _describe_jobs() -> str:
     lines = ["jobs, with their minutes on two cores from empty caches:"]
     for name, job in JOBS.items():
-        lines.append(f"  {name:15}{job.schedule:8}{job.minutes:4g}  {' '.join(job.part_names)}")
+        lines.append(f"  {name:16}{job.schedule:8}{job.minutes:4g}  {' '.join(job.part_names)}")
     return "\n".join(lines)
 
 
