@@ -34,12 +34,13 @@ void ClusterClock::follow(int64_t time_ms, uint64_t now_ms) {
   ahead_ms_ = ahead_ms;
 }
 
-void ClusterClock::agree(std::vector<int64_t> clocks, size_t voters, uint64_t now_ms) {
+void ClusterClock::agree(std::vector<int64_t> clocks, size_t voters, uint64_t now_ms,
+                         int64_t expected_ms) {
   majority_.reset();
   if (clocks.size() <= voters / 2) return;
   std::sort(clocks.begin(), clocks.end());
   const int64_t low = clocks[(clocks.size() - 1) / 2], high = clocks[clocks.size() / 2];
-  follow(std::clamp(time_ms(now_ms), low, high), now_ms);
+  follow(std::clamp(std::max(time_ms(now_ms), expected_ms), low, high), now_ms);
   agreed_ = true;
   const auto now = static_cast<int64_t>(now_ms);
   majority_ = {low - now, high - now};

@@ -24,8 +24,9 @@ class ClusterClock {
   // Another primary's entry says what time it is.
   void follow(int64_t time_ms, uint64_t now_ms);
   // clocks: of the voting controllers that are heard, this one included; voters: how many there
-  // are. Fewer than a majority change nothing.
-  void agree(std::vector<int64_t> clocks, size_t voters, uint64_t now_ms);
+  // are. Fewer than a majority change nothing. The time catches up with expected_ms if the clocks
+  // allow that, because an entry or a clock reading that came late has left it behind.
+  void agree(std::vector<int64_t> clocks, size_t voters, uint64_t now_ms, int64_t expected_ms = 0);
   // A majority's clocks were known at least once, and no old entry has set the time back since.
   bool agreed() const { return agreed_; }
   // Whether the last call of agree() had a majority, whose clocks show about this time now.

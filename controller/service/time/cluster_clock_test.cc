@@ -28,6 +28,17 @@ TEST(ClusterClock, OfTwoClocksTheTimeUntilNowDecides) {
   EXPECT_EQ(clock.time_ms(700), kNoon);
 }
 
+TEST(ClusterClock, CatchesUpWithTheExpectedTimeAsFarAsTheClocksAllow) {
+  ClusterClock clock(kNoon, 0);
+  clock.follow(kNoon - 4000, 0);  // an entry that is applied late
+  clock.agree({kNoon - kDay, kNoon}, 3, 0, kNoon);
+  EXPECT_EQ(clock.time_ms(0), kNoon);
+  clock.agree({kNoon - kDay, kNoon - 4000}, 3, 0, kNoon);  // a delayed reading
+  EXPECT_EQ(clock.time_ms(0), kNoon - 4000);
+  clock.agree({kNoon - kDay, kNoon}, 3, 0, kNoon);
+  EXPECT_EQ(clock.time_ms(0), kNoon);
+}
+
 TEST(ClusterClock, AMinorityIsNotBelievedNotEvenAboutItself) {
   ClusterClock clock(kNoon, 0);
   clock.agree({kNoon + kDay}, 3, 0);

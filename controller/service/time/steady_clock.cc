@@ -15,6 +15,10 @@ constexpr uint64_t kNoticeMs = 3000;  // daemons ask for the time at least once 
 
 }  // namespace
 
+int64_t SteadyClock::expected_ms(uint64_t now_ms) const {
+  return leads_ && anchor_ms_ ? *anchor_ms_ + static_cast<int64_t>(now_ms) + offset_ms_ : 0;
+}
+
 bool SteadyClock::has_just_stepped(uint64_t now_ms) const {
   return behind_since_ms_ || (stepped_at_ms_ && now_ms - *stepped_at_ms_ < kNoticeMs);
 }

@@ -20,6 +20,8 @@ class SteadyClock {
   // These two are for the primary's entries: see log.capnp.
   int64_t offset_ms() const { return offset_ms_; }
   int64_t serving_since_ms() const { return serving_since_ms_; }
+  // The primary's cluster time if the clocks have not stepped again; 0 if it is unknown.
+  int64_t expected_ms(uint64_t now_ms) const;
   // The size of a step back that awaits confirmation, or 0. Until then, cluster time ignores it.
   int64_t unconfirmed_ms() const { return leads_ && behind_since_ms_ ? behind_ms_ : 0; }
   // Whether the clock has stepped so recently that daemons may not have noticed it.

@@ -36,6 +36,15 @@ TEST(SteadyClock, NeitherDriftNorADelayedReadingIsAStep) {
   EXPECT_EQ(clock.offset_ms(), -5000) << "this one has lasted";
 }
 
+TEST(SteadyClock, APrimaryExpectsSteadyTimeAndTheLoggedSteps) {
+  SteadyClock clock;
+  clock.follow(kLoggedMs, true, 0);
+  clock.follow(kLoggedMs + 100, true, 4000);  // applied late
+  EXPECT_EQ(clock.expected_ms(4000), 0);
+  clock.lead(kLoggedMs + 100 + kOneDayMs, kOneDayMs);
+  EXPECT_EQ(clock.expected_ms(4000), kLoggedMs + 4000 + kOneDayMs);
+}
+
 TEST(SteadyClock, TimeRunsOnWhileAStepBackAwaitsConfirmation) {
   SteadyClock clock;
   clock.lead(kLoggedMs, 0);

@@ -32,7 +32,7 @@ void Timekeeper::compare_clocks() {
     known.push_back({node.id, clock_ms});
     if (node.voter) clocks.push_back(clock_ms);
   }
-  cluster_clock_.agree(std::move(clocks), voters, now_ms());
+  cluster_clock_.agree(std::move(clocks), voters, now_ms(), steady_.expected_ms(now_ms()));
   const int64_t offset_ms = steady_.offset_ms();
   const int64_t shown_ms = cluster_clock_.time_ms(now_ms());
   if (cluster_clock_.is_present(shown_ms, now_ms())) steady_.measure(shown_ms, now_ms());

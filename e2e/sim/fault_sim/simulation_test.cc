@@ -228,6 +228,10 @@ TEST_F(SimulationTest, AJobWaitsOverItsUsersTimeLimitInAQueue) {
   EXPECT_EQ(simulate_system(85004679).wrong, "");
 }
 
+TEST_F(SimulationTest, AnEntryThatIsAppliedLateDoesNotSetTimeBackBetweenTwoClocks) {
+  EXPECT_EQ(simulate_roles(20270108000105).wrong, "");
+}
+
 void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,
