@@ -273,7 +273,10 @@ Hub::Consumer& Hub::put(ConnId conn, Role role, std::string_view host, std::shar
   consumer.flow = std::move(flow);
   consumer.restriction = std::move(restriction);
   consumer.next = end_position();
-  if (consumer.worker()) workers_[consumer.host] = conn;
+  if (consumer.worker()) {
+    end(worker_of(consumer.host));  // it would get no more events
+    workers_[consumer.host] = conn;
+  }
   due_.emplace(conn, &consumer);
   return consumer;
 }

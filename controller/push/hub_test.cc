@@ -40,6 +40,15 @@ TEST(Hub, EverySubscriberGetsTheSameBatch) {
   EXPECT_TRUE(hub.flush().deliveries.empty());
 }
 
+TEST(Hub, ASecondWorkerOfAHostEndsTheFirst) {
+  Hub hub;
+  hub.join(1, Role::kWorker, "n1", flow(), nullptr);
+  hub.join(2, Role::kWorker, "n1", flow(), nullptr);
+  hub.join(2, Role::kWorker, "n1", flow(), nullptr);
+  EXPECT_FALSE(hub.subscribed(1));
+  EXPECT_EQ(hub.flush().finished, std::vector<ConnId>{1});
+}
+
 TEST(Hub, ServesManyWorkersOverSeveralFlushesAndStarvesNone) {
   HubOptions options;
   options.queues_per_flush = 2;

@@ -39,6 +39,17 @@ void HostMonitor::on_request(const Request& request, uint64_t now_ms) {
     liveness_.heard(request.who->name, now_ms);
 }
 
+void HostMonitor::on_joined(const std::string& host, uint64_t now_ms) {
+  liveness_.heard(host, now_ms);
+  // A later command of the same entry may have lost or removed the host. on_events() has seen that
+  // before the worker had a subscription to end.
+  const auto found = state_->hosts().find(host);
+  if (found == state_->hosts().end() || found->second.state >= HostState::kUnreachable)
+    hub_->end(hub_->worker_of(host));
+  else
+    joined_.insert(host);
+}
+
 void HostMonitor::on_refused(const std::string& host, uint64_t now_ms) {
   if (hub_->worker_of(host) != 0) return;  // another worker of that name has joined
   joined_.erase(host);

@@ -50,10 +50,7 @@ class HostMonitor {
   // A silent one is disconnected, and must join again if it returns.
   bool admit(const Request& join, uint64_t now_ms);
   // A worker's join was applied.
-  void on_joined(const std::string& host, uint64_t now_ms) {
-    joined_.insert(host);
-    liveness_.heard(host, now_ms);
-  }
+  void on_joined(const std::string& host, uint64_t now_ms);
   // A worker does not join because it has seen a newer state. Its host becomes unreachable, but is
   // alive, so outdated controllers must neither fence it nor restart its jobs.
   void on_refused(const std::string& host, uint64_t now_ms);
