@@ -159,6 +159,37 @@ TEST_F(Leading, ARestartedLeaderContinuesTheTimeOfItsLog) {
   EXPECT_EQ(service_.agreed_time_ms(), kLogMs);
 }
 
+// Without logged steps, steady time may have missed one, so the log's time decides.
+TEST_F(Leading, ANewPrimaryCatchesUpWithSteadyTimeOnlyIfStepsAreLogged) {
+  constexpr int64_t kLogMs = 1'700'000'000'000;
+  add_controller(2);
+  add_controller(3);
+  replica_.statuses[1].clock_ms = 1;
+  for (const bool logs_steps : {true, false}) {
+    int64_t passed_ms = 0;
+    Timekeeper time({[&] { return passed_ms * 1000; }, [&] { return kLogMs + passed_ms; }}, 1,
+                    &replica_);
+    time.compare_clocks(logs_steps);
+    time.follow_entry(kLogMs, 0, 0);
+    passed_ms = 4000;
+    time.follow_entry(kLogMs + 100, 0, 4000);
+    time.steady().lead(kLogMs + 100, 0);
+    for (; passed_ms < 8000; passed_ms += 200) time.compare_clocks(logs_steps);
+    EXPECT_EQ(time.time_ms() - kLogMs, logs_steps ? 8000 : 4100);
+  }
+}
+
+// A primary that has rebooted can mistake an outage for a step forward.
+TEST_F(Leading, AStandbyTakesSteadyTimeFromACurrentEntryEvenIfItsAnchorIsAhead) {
+  constexpr int64_t kLogMs = 1'700'000'000'000;
+  Timekeeper time({[] { return 0; }, [] { return kLogMs; }, [] { return kLogMs; }}, 1, &replica_);
+  time.compare_clocks(true);
+  time.follow_entry(kLogMs, 60'000, 0);
+  time.steady().lead(kLogMs, 60'000);
+  time.compare_clocks(true);
+  EXPECT_EQ(time.steady().offset_ms(), 60'000);
+}
+
 // A new primary, a scheduler and a pending job. No worker has joined this primary yet.
 class NewPrimary : public Leading {
  protected:
@@ -176,7 +207,7 @@ class NewPrimary : public Leading {
     write(kApiServer, Role::kApiserver, "a", OpCode::kJobSubmit, spec);
     EXPECT_EQ(answers(kApiServer).back().status, 0) << answers(kApiServer).back().message;
   }
-  void write(ConnId conn, Role role, const std::string& name, OpCode ask, Op op) {
+  Request request_for(ConnId conn, Role role, const std::string& name, OpCode ask, Op op) {
     Request request;
     request.conn = conn;
     request.seq = request.op_seq = ++seq_;
@@ -184,7 +215,10 @@ class NewPrimary : public Leading {
     request.ask = ask;
     request.who = who(role, name);
     request.what = std::move(op);
-    service_.take({request});
+    return request;
+  }
+  void write(ConnId conn, Role role, const std::string& name, OpCode ask, Op op) {
+    service_.take({request_for(conn, role, name, ask, std::move(op))});
     settle();
   }
   void settle() {
@@ -369,6 +403,31 @@ TEST_F(NewPrimary, ShowsAWorkerWithANewerStateAsUnreachableButNeverGivesItUp) {
     pass(1);
   }
   EXPECT_EQ(state_.hosts().at("n1").state, HostState::kUnreachable);
+}
+
+TEST_F(NewPrimary, AWorkerMustJoinAgainIfTheEntryOfItsJoinAlsoLosesItsHost) {
+  Join join{Role::kWorker};
+  join.host.cpus = 1;
+  hello(kWorker, Role::kWorker, "n1");
+  hello(kOtherWorker, Role::kWorker, "n2");
+  settle();
+  // The second join only keeps a place in the entry.
+  replica_.apply = [this](Index index, std::string_view bytes) {
+    Entry entry = wire::decode_entry(bytes);
+    ASSERT_EQ(entry.commands.size(), 2U);
+    entry.commands[1].who.role = Role::kController;
+    entry.commands[1].op = HostLost{"n1"};
+    service_.apply(index, wire::encode_entry(entry));
+  };
+  service_.take({request_for(kWorker, Role::kWorker, "n1", OpCode::kJoin, join),
+                 request_for(kOtherWorker, Role::kWorker, "n2", OpCode::kJoin, join)});
+  settle();
+  ASSERT_TRUE(std::holds_alternative<Joined>(answers(kWorker).back().body));
+  ASSERT_EQ(state_.hosts().at("n1").state, HostState::kUnreachable);
+  EXPECT_TRUE(std::any_of(outgoing_.begin(), outgoing_.end(), [](const Outgoing& each) {
+    const auto* const close = std::get_if<CloseConn>(&each);
+    return close != nullptr && close->conn == kWorker;
+  }));
 }
 
 TEST_F(NewPrimary, ARefusedNamesakeDoesNotKeepJobsFromAHost) {

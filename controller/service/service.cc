@@ -489,7 +489,7 @@ void Service::role_changed(const RoleInfo& role) {
   node_.set_role(role, now_ms);
   if (!was_serving && serving()) {
     time_.steady().lead(state_->now_ms(), state_->ledger().head().clock_offset_ms);
-    time_.compare_clocks();
+    time_.compare_clocks(logs_steps(*state_));
     spdlog::info("this node is the primary in term {}; the log is applied up to entry {}",
                  role.term, state_->applied());
     hosts_.restart(now_ms);
@@ -557,7 +557,7 @@ void Service::tick() {
   replica_->report_alarms(alarms_.list());
   connections_.announce_members();
   if (std::exchange(has_new_certificates_, false)) connections_.close_revoked();
-  time_.compare_clocks();
+  time_.compare_clocks(logs_steps(*state_));
   writer_.update_common_version();
   if (hosts_.scan_due(now_ms)) {
     reach_.check(now_ms);

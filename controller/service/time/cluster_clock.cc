@@ -10,6 +10,7 @@ namespace {
 
 // What clocks that are kept by NTP never differ by, nor what a message on its way adds.
 constexpr int64_t kWrongMs = 10'000;
+constexpr int64_t kDelayMs = 1000;  // of an entry or a clock reading that counts as current
 
 // "30 days": whole ones of the largest unit, so that the words stay the same for a while.
 std::string amount(int64_t ms) {
@@ -47,10 +48,14 @@ void ClusterClock::agree(std::vector<int64_t> clocks, size_t voters, uint64_t no
 }
 
 bool ClusterClock::is_present(int64_t time_ms, uint64_t now_ms) const {
-  constexpr int64_t kDelayMs = 1000;
   const int64_t ahead_ms = time_ms - static_cast<int64_t>(now_ms);
   return majority_ && ahead_ms >= majority_->low_ms - kDelayMs &&
          ahead_ms <= majority_->high_ms + kDelayMs;
+}
+
+bool ClusterClock::is_latest(int64_t time_ms, uint64_t now_ms) const {
+  return majority_ &&
+         std::abs(time_ms - static_cast<int64_t>(now_ms) - majority_->high_ms) <= kDelayMs;
 }
 
 std::string wrong_clocks(const std::vector<NodeClock>& clocks, int64_t time_ms) {

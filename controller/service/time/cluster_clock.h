@@ -3,7 +3,7 @@
 // No machine's clock is believed by itself. The time runs on evenly, on the monotonic clock of
 // the leader, within what a majority of the controllers' clocks say: with three of them that is
 // the middle one, so a wrong one does not count. Of two that disagree nobody can tell which is
-// right, and the time runs on between them as it did before. docs/internals/consensus.md
+// right, and the time runs on evenly between them. docs/internals/consensus.md
 #ifndef XCE_CONTROLLER_SERVICE_TIME_CLUSTER_CLOCK_H_
 #define XCE_CONTROLLER_SERVICE_TIME_CLUSTER_CLOCK_H_
 
@@ -31,6 +31,8 @@ class ClusterClock {
   bool agreed() const { return agreed_; }
   // Whether the last call of agree() had a majority, whose clocks show about this time now.
   bool is_present(int64_t time_ms, uint64_t now_ms) const;
+  // As is_present(), but of two clocks that disagree, only the later one counts.
+  bool is_latest(int64_t time_ms, uint64_t now_ms) const;
 
  private:
   int64_t ahead_ms_ = 0;  // of the monotonic clock

@@ -32,6 +32,7 @@ class SteadyClock {
 
   // Another primary's entry has been applied. fresh: it was written just now.
   void follow(int64_t steady_ms, bool fresh, uint64_t now_ms);
+  void drop_anchor() { anchor_ms_.reset(); }
   // This controller has become the primary. The arguments are those of the log's last entry.
   void lead(int64_t time_ms, int64_t offset_ms);
   void step_down() { leads_ = false; }

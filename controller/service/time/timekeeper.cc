@@ -17,11 +17,13 @@ Timekeeper::Timekeeper(Clock clock, uint64_t node_id, const consensus::Replica* 
       saved_anchor_ms_(steady_.anchor_ms()) {}
 
 void Timekeeper::follow_entry(int64_t time_ms, int64_t clock_offset_ms, uint64_t now_ms) {
+  // Such an entry is not late, so its steady time holds even if the anchor is ahead of it.
+  if (cluster_clock_.is_latest(time_ms, now_ms)) steady_.drop_anchor();
   steady_.follow(time_ms - clock_offset_ms, cluster_clock_.is_present(time_ms, now_ms), now_ms);
   follow(time_ms, now_ms);
 }
 
-void Timekeeper::compare_clocks() {
+void Timekeeper::compare_clocks(bool logs_steps) {
   std::vector<NodeClock> known;
   std::vector<int64_t> clocks;
   size_t voters = 0;
@@ -32,10 +34,11 @@ void Timekeeper::compare_clocks() {
     known.push_back({node.id, clock_ms});
     if (node.voter) clocks.push_back(clock_ms);
   }
-  cluster_clock_.agree(std::move(clocks), voters, now_ms(), steady_.expected_ms(now_ms()));
+  const uint64_t now = now_ms();
+  cluster_clock_.agree(std::move(clocks), voters, now, logs_steps ? steady_.expected_ms(now) : 0);
   const int64_t offset_ms = steady_.offset_ms();
-  const int64_t shown_ms = cluster_clock_.time_ms(now_ms());
-  if (cluster_clock_.is_present(shown_ms, now_ms())) steady_.measure(shown_ms, now_ms());
+  const int64_t shown_ms = cluster_clock_.time_ms(now);
+  if (cluster_clock_.is_present(shown_ms, now)) steady_.measure(shown_ms, now);
   if (const int64_t step_s = (steady_.offset_ms() - offset_ms) / 1000; step_s != 0) {
     spdlog::warn(
         "the controllers' clocks were set {} by {} seconds; the times of jobs move with them",
