@@ -232,6 +232,26 @@ TEST_F(SimulationTest, AnEntryThatIsAppliedLateDoesNotSetTimeBackBetweenTwoClock
   EXPECT_EQ(simulate_roles(20270108000105).wrong, "");
 }
 
+TEST_F(SimulationTest, AHostReturnsIfOneEntryHasItsJoinAndItsLoss) {
+  EXPECT_EQ(simulate_system(20270108000669).wrong, "");
+}
+
+TEST_F(SimulationTest, ASlowHostClockLowersTheBillOfALongAttempt) {
+  EXPECT_EQ(simulate_system(20270108000636).wrong, "");
+}
+
+TEST_F(SimulationTest, AForgottenHostThatHasJoinedAgainLosesItsJobsWithItsPower) {
+  EXPECT_EQ(simulate_pools(20270108002801).wrong, "");
+}
+
+TEST_F(SimulationTest, APoolStopsADrainingHostWithItsJobsWhileManyHostsAreSilent) {
+  EXPECT_EQ(simulate_pools(20270108001835).wrong, "");
+}
+
+TEST_F(SimulationTest, AStandbyAdoptsTheSteadyTimeOfAPrimaryThatHasMissedAnOutage) {
+  EXPECT_EQ(simulate_pools(20270108003683).wrong, "");
+}
+
 void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,

@@ -26,14 +26,14 @@ class Clock {
   uint64_t true_duration(int64_t ns) const {
     return ns <= 0 ? 0 : static_cast<uint64_t>((ns / rate_percent_ + 1) * 100);
   }
+  // How far the monotonic clock advances in that true duration.
+  int64_t scaled(uint64_t ns) const { return static_cast<int64_t>(ns) * rate_percent_ / 100; }
 
   void reboot() { booted_at_ = world_->now(); }
   void set_wall_offset_ms(int64_t offset_ms) { wall_offset_ms_ = offset_ms; }
 
  private:
   static constexpr int64_t kUptimeAtBootNs = 20'000'000'000;
-
-  int64_t scaled(uint64_t ns) const { return static_cast<int64_t>(ns) * rate_percent_ / 100; }
 
   const World* const world_;
   const int64_t rate_percent_;

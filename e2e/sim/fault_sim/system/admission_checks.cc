@@ -384,7 +384,8 @@ void check_charge(Scene& scene, const std::vector<const AttemptFacts*>& released
     const uint64_t until = script == nullptr || script->alive()
                                ? attempt->decided
                                : std::min(attempt->decided, script->ended);
-    const uint64_t held = earlier(earlier(until, attempt->placed), attempt->uncharged);
+    const uint64_t held =
+        earlier(billable(scene, *attempt, earlier(until, attempt->placed)), attempt->uncharged);
     least_s += attempt->cpus * (earlier(held, kRounding) / kSecond);
   }
   if (cpu_s < least_s)

@@ -96,8 +96,9 @@ void clean_up_as_administrator(Scene& scene, const std::set<std::string>& dead) 
         requests.emplace_back(PoolControl{0, {{InstanceAction::kDrain, name}}});
       if (host.drained || host.reboot->waiting() || host.reboot->failed())
         requests.emplace_back(HostControl{HostAction::kResume, name, ""});
-      if (dead.count(name) == 0 && !may_be_pooled(scene.setup, name) &&
-          is_refused_and_empty(scene, host))
+      const bool is_left_by_pool = scene.pooled.count(name) != 0 && host.instance_of_pool.empty();
+      if (is_left_by_pool || (dead.count(name) == 0 && !may_be_pooled(scene.setup, name) &&
+                              is_refused_and_empty(scene, host)))
         requests.emplace_back(HostControl{HostAction::kRemoveLost, name, ""});
     }
     for (const auto& [id, job] : scene.history.jobs)

@@ -215,11 +215,22 @@ void Cloud::take_machine_from(const std::string& key) {
   notice_commands_.erase(key);
 }
 
+// A forgotten instance's host can be on record too: a worker without a credential joins again.
+void Cloud::cut_power(const std::string& key) {
+  const InstanceFacts& instance = instances_.at(key);
+  if (instance.has_machine && stored_host(scene_, instance.host) != nullptr)
+    scene_.troubles.at(scene_.troubles.begin(Trouble::kPowerOff, instance.host)).ends_with_record =
+        true;
+  take_machine_from(key);
+}
+
 void Cloud::terminate(const std::string& key) {
   InstanceFacts& instance = instances_.at(key);
   if (!instance.exists()) return;
   scene_.world.tell(absl::StrCat("instance ", key, " of ", instance.host, " ends"));
   instance.ended = scene_.world.now();
+  // PoolChecks has checked whether the pool may stop this host with its jobs.
+  if (!scene_.state.work_on(instance.host).empty()) cut_power(key);
   take_machine_from(key);
 }
 
@@ -240,7 +251,7 @@ void Cloud::applied(const state::Applied& applied) {
   // A request to forget a host came so late that it hit the next instance of that name.
   for (const auto& [key, instance] : instances_)
     if (instance.stray_since != 0 && instance.has_machine)
-      scene_.world.after(0, [this, key = key] { take_machine_from(key); });
+      scene_.world.after(0, [this, key = key] { cut_power(key); });
 }
 
 // ---- faults -------------------------------------------------------------------------------------
@@ -283,9 +294,7 @@ std::string Cloud::reclaim(const std::string& key, Random& random) {
   scene_.world.after(delay, [this, key] {
     const InstanceFacts& reclaimed = instances_.at(key);
     if (!reclaimed.exists() || scene_.peace) return;
-    if (reclaimed.has_machine && reclaimed.stray_since == 0)
-      scene_.troubles.at(scene_.troubles.begin(Trouble::kPowerOff, reclaimed.host))
-          .ends_with_record = true;
+    if (reclaimed.stray_since == 0) cut_power(key);
     terminate(key);
   });
   return absl::StrCat("the provider reclaims ", instance.host, " in ", delay / kMs, " ms",

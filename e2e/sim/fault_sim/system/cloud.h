@@ -46,6 +46,8 @@ class Cloud final : public sched::Provider {
   std::vector<sched::InstanceReport> list(const Pool& pool);
   void boot(const std::string& key, const PoolPlan& plan);
   void take_machine_from(const std::string& key);
+  // As take_machine_from(), but as a fault, which may lose the host's jobs.
+  void cut_power(const std::string& key);
   void terminate(const std::string& key);
 
   std::string choose_instance(Random& random, JobId job) const;

@@ -168,8 +168,8 @@ void LedgerChecker::note_true_time(const AttemptFacts& attempt) {
       troubles.any(Trouble::kControllers, "", earlier(attempt.placed, kSecond)) ||
       std::any_of(attempt.hosts.begin(), attempt.hosts.end(), troubled))
     return;
-  holding->second.ran_s =
-      earlier(script->ended - script->started, attempt.uncharged + kRounding) / kSecond;
+  const uint64_t ran = billable(scene_, attempt, script->ended - script->started);
+  holding->second.ran_s = earlier(ran, attempt.uncharged + kRounding) / kSecond;
 }
 
 void LedgerChecker::compare() {

@@ -74,6 +74,12 @@ struct Scene {
 
 inline std::string host_named(int number) { return absl::StrCat("n", number); }
 
+// Of a true duration, an attempt pays only what the clock of its first host has measured.
+inline uint64_t billable(const Scene& scene, const AttemptFacts& attempt, uint64_t duration) {
+  const Clock& clock = scene.hosts.at(attempt.hosts.front())->clock();
+  return std::min(duration, static_cast<uint64_t>(clock.scaled(duration)));
+}
+
 template <typename T, size_t kSize>
 const T& one_of(Random& random, const T (&choices)[kSize]) {
   return choices[random.below(kSize)];
