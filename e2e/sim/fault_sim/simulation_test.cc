@@ -252,6 +252,10 @@ TEST_F(SimulationTest, AStandbyAdoptsTheSteadyTimeOfAPrimaryThatHasMissedAnOutag
   EXPECT_EQ(simulate_pools(20270108003683).wrong, "");
 }
 
+TEST_F(SimulationTest, ARetryPreemptsInsteadOfReturningToAHostOnWhichItFailed) {
+  EXPECT_EQ(simulate_pools(20270108004404).wrong, "");
+}
+
 void expect_the_same_run(uint64_t seed) {
   for (const auto simulate :
        {simulate_controllers, simulate_system, simulate_pools, simulate_roles,

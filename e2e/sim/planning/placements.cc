@@ -10,6 +10,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "e2e/sim/planning/reservations.h"
+#include "model/types/host_names.h"
 
 namespace xce::planning {
 namespace {
@@ -65,11 +66,18 @@ struct Search {
   int64_t end_ms = 0;  // of the job
 };
 
+// A retry stays away from the hosts on which it has failed.
+bool has_failed_on(const Job& job, const std::string& host) {
+  const auto& avoided = job.attempts->avoided;
+  return !avoided.empty() && HostNames::parse(avoided->hosts)->contains(host);
+}
+
 bool is_allowed_on(const Search& search, const Machine& host) {
   const Request& request = search.request;
   const JobOptions& options = request.spec().options;
   const Queue& queue = request.queue_of_hosts != nullptr ? *request.queue_of_hosts : *request.queue;
   if (search.world.avoided[host.number] || !is_in_queue(queue, host.name) ||
+      has_failed_on(*request.job, host.name) ||
       (!options.wanted_hosts.empty() && options.wanted_hosts != host.name) ||
       (!options.features.empty() && !absl::c_linear_search(host.features, options.features)) ||
       !is_in_named_reservation(search.world, request, host.name))
