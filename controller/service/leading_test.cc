@@ -179,17 +179,6 @@ TEST_F(Leading, ANewPrimaryCatchesUpWithSteadyTimeOnlyIfStepsAreLogged) {
   }
 }
 
-// A primary that has rebooted can mistake an outage for a step forward.
-TEST_F(Leading, AStandbyTakesSteadyTimeFromACurrentEntryEvenIfItsAnchorIsAhead) {
-  constexpr int64_t kLogMs = 1'700'000'000'000;
-  Timekeeper time({[] { return 0; }, [] { return kLogMs; }, [] { return kLogMs; }}, 1, &replica_);
-  time.compare_clocks(true);
-  time.follow_entry(kLogMs, 60'000, 0);
-  time.steady().lead(kLogMs, 60'000);
-  time.compare_clocks(true);
-  EXPECT_EQ(time.steady().offset_ms(), 60'000);
-}
-
 // A new primary, a scheduler and a pending job. No worker has joined this primary yet.
 class NewPrimary : public Leading {
  protected:
@@ -428,6 +417,50 @@ TEST_F(NewPrimary, AWorkerMustJoinAgainIfTheEntryOfItsJoinAlsoLosesItsHost) {
     const auto* const close = std::get_if<CloseConn>(&each);
     return close != nullptr && close->conn == kWorker;
   }));
+}
+
+// This controller is a standby, and knows steady time from an entry.
+class SteadyStandby : public NewPrimary {
+ protected:
+  static constexpr int64_t kLogMs = 1'700'000'000'000, kHourMs = 3'600'000;
+
+  SteadyStandby() {
+    is(NodeRole::kFollower, 2);
+    add_controller(2);
+    add_controller(3);
+    set_clocks(kLogMs);
+    commit_at(kLogMs, 0);
+  }
+  void set_clocks(int64_t time_ms) {
+    replica_.statuses[1].clock_ms = replica_.statuses[2].clock_ms = time_ms;
+    service_.tick();
+  }
+  void commit_at(int64_t time_ms, int64_t clock_offset_ms) {
+    Entry entry;
+    entry.time_ms = time_ms;
+    entry.clock_offset_ms = clock_offset_ms;
+    commit(entry);
+  }
+  int64_t offset_ms_as_primary() {
+    is(NodeRole::kLeader, 1);
+    join("n1");
+    return state_.ledger().head().clock_offset_ms;
+  }
+};
+
+TEST_F(SteadyStandby, FollowsAPrimaryThatHasTakenAnOutageForAStepForward) {
+  now_ms_ += kHourMs;
+  set_clocks(kLogMs + kHourMs);
+  commit_at(kLogMs + kHourMs, kHourMs);
+  EXPECT_EQ(offset_ms_as_primary(), kHourMs);
+}
+
+TEST_F(SteadyStandby, DoesNotTakeAReplayedEntryForACurrentOneAfterAStepBack) {
+  now_ms_ += 30'000;
+  set_clocks(kLogMs + 30'000 - kHourMs);
+  replica_.apply = [this](Index index, std::string_view entry) { service_.replay(index, entry); };
+  commit_at(kLogMs + 30'000 - kHourMs, 0);
+  EXPECT_EQ(offset_ms_as_primary(), -kHourMs);
 }
 
 TEST_F(NewPrimary, ARefusedNamesakeDoesNotKeepJobsFromAHost) {

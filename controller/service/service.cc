@@ -412,6 +412,7 @@ void Service::apply(Index index, std::string_view bytes, bool skip) {
   if (applied.digest) digest_ = applied.digest;
   if (serving()) reader_.start_waits().observe(node_.role().term, *entry, applied.results, *state_);
   if (serving()) hosts_.on_applied(*entry, applied, time_.now_ms());
+  if (!serving()) time_.on_new_entry(entry->time_ms, begin_us / 1000);
   connections_.follow_rights();
   has_new_certificates_ = has_new_certificates_ || records_certificates(*entry);
   const bool archives_many = applied.departed.size() > kEventsPerPiece;

@@ -17,10 +17,12 @@ Timekeeper::Timekeeper(Clock clock, uint64_t node_id, const consensus::Replica* 
       saved_anchor_ms_(steady_.anchor_ms()) {}
 
 void Timekeeper::follow_entry(int64_t time_ms, int64_t clock_offset_ms, uint64_t now_ms) {
-  // Such an entry is not late, so its steady time holds even if the anchor is ahead of it.
-  if (cluster_clock_.is_latest(time_ms, now_ms)) steady_.drop_anchor();
   steady_.follow(time_ms - clock_offset_ms, cluster_clock_.is_present(time_ms, now_ms), now_ms);
   follow(time_ms, now_ms);
+}
+
+void Timekeeper::on_new_entry(int64_t time_ms, uint64_t now_ms) {
+  if (cluster_clock_.is_latest(time_ms, now_ms)) steady_.drop_anchor();
 }
 
 void Timekeeper::compare_clocks(bool logs_steps) {

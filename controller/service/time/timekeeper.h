@@ -40,6 +40,9 @@ class Timekeeper {
   void follow(int64_t time_ms, uint64_t now_ms) { cluster_clock_.follow(time_ms, now_ms); }
   // As follow(), and also adopts the entry's steady time.
   void follow_entry(int64_t time_ms, int64_t clock_offset_ms, uint64_t now_ms);
+  // If the clocks show that the entry is not late, the next follow_entry() may lower steady time by
+  // any amount. Not for replayed entries: after a step back, an old one can look current.
+  void on_new_entry(int64_t time_ms, uint64_t now_ms);
   const SteadyClock& steady() const { return steady_; }
   SteadyClock& steady() { return steady_; }
   // Adjusts the cluster time and the warning to the clocks that the controllers report.
