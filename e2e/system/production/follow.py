@@ -27,8 +27,7 @@ for unit in "${@:2}"; do
   state=$(said StateDirectory)
   mode=$(said StateDirectoryMode)
   [ -z "$state" ] || install -d -o "${user:-root}" -m "${mode:-0755}" "/var/lib/$state"
-  setsid setpriv --reuid "${user:-root}" --regid "${user:-root}" --init-groups $(said ExecStart) < /dev/null > /var/log/$unit.log 2>&1 &
-  echo $! > /run/$unit
+  python3 /usr/local/sbin/start_unit.py $unit setpriv --reuid "${user:-root}" --regid "${user:-root}" --init-groups $(said ExecStart) || exit
 done
 """
 
@@ -53,6 +52,7 @@ class Host:
         others = "".join(f"10.78.0.{n} {each}\n" for each, n in names.items() if each != name)
         self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {name}\n{others}")  # as Debian's installer writes it
         self.write("/usr/local/sbin/systemctl", SYSTEMCTL, 0o755)
+        shutil.copy(f"{os.path.dirname(__file__)}/start_unit.py", f"{self.root}/usr/local/sbin")
         self.write("/usr/local/sbin/apt", "#!/bin/sh\n", 0o755)
         shutil.rmtree(f"{self.root}/etc/xce", ignore_errors=True)
         # It keeps the namespaces.
