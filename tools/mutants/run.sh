@@ -78,7 +78,7 @@ for name in "${names[@]}"; do
   for label in $(field Tests "$name"); do
     # With its parts, in every tier.
     mapfile -t parts < <(bazel query "filter('^$label(\.(?!alone).*)?\$', tests(${label%:*}:all))" 2>/dev/null)
-    bazel test --config=release --test_output=errors --test_env=XCE_ALL_SEEDS=1 --test_tag_filters= "${parts[@]}" >"$scratch/log" 2>&1
+    bazel test --config=release --test_output=errors --notest_keep_going --test_env=XCE_ALL_SEEDS=1 --test_tag_filters= "${parts[@]}" >"$scratch/log" 2>&1
     case $? in
       0) survived+=("$label") ;;
       3) caught+=("$label ($(first_failure "$label"))"); [ $every = yes ] || break ;;
