@@ -3,9 +3,9 @@
 set -euo pipefail
 failed=0
 
-expect() { # FILE WHAT PATTERN: the pattern is looked for in the ELF headers and dynamic symbols
+expect() { # FILE WHAT PATTERN: the pattern is looked for in the ELF headers and symbols
   local headers
-  headers=$(readelf --wide --file-header --program-headers --dynamic --dyn-syms "$1")
+  headers=$(readelf --wide --file-header --program-headers --dynamic --syms "$1")
   grep -qE "$3" <<<"$headers" && return
   echo "$1 lacks $2"
   failed=1
