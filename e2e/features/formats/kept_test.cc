@@ -12,6 +12,7 @@
 #include "e2e/framework/fixture.h"
 #include "e2e/framework/run.h"
 #include "e2e/features/formats/answers.h"
+#include "e2e/features/formats/cluster_version.h"
 #include "e2e/features/formats/conversation.h"
 #include "common/base/supported_daemons.h"
 #include "libxce/client/operations.h"
@@ -160,14 +161,7 @@ TEST_P(Kept, ABackupIsRestored) {
 TEST_P(Kept, ClientsAreAnsweredAsBefore) {
   std::filesystem::remove_all(dir_ + "/c1");
   ASSERT_NO_FATAL_FAILURE(go_on(0));
-  // Until then a new cluster asks for a retry, which libxce makes and this replay cannot.
-  e2e::Client observer(cluster_->masters());
-  const auto has_own_version = [&] {
-    ClusterStatus status;
-    return client::cluster_status(observer.ctx(), &status) >= 0 &&
-           status.version == version_text(own_version());
-  };
-  ASSERT_TRUE(wait_until(has_own_version, kLimit));
+  ASSERT_TRUE(await_own_version(cluster_->masters()));
   const std::string address = cluster_->address(0);
   const auto port = static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
   std::map<uint64_t, std::unique_ptr<service::testing::TestClient>> clients;

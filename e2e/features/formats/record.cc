@@ -15,6 +15,7 @@
 #include "e2e/framework/cluster.h"
 #include "e2e/framework/run.h"
 #include "e2e/features/formats/answers.h"
+#include "e2e/features/formats/cluster_version.h"
 #include "e2e/features/formats/conversation.h"
 #include "e2e/features/formats/schema.h"
 #include "common/base/version.h"
@@ -367,7 +368,7 @@ void site_operations(xcecli_ctx_t admin) {
   client::write(admin, PoolControl{0, {{InstanceAction::kDrain, "absent"}}});
 }
 
-// A token, a correction of the ledger, and the audit log.
+// A token, a revoked certificate, a correction of the ledger, and the audit log.
 void access_operations(xcecli_ctx_t admin, xcecli_ctx_t api) {
   TokenControl issue;
   issue.action = TokenAction::kIssue;
@@ -379,6 +380,12 @@ void access_operations(xcecli_ctx_t admin, xcecli_ctx_t api) {
   DO(client::write(admin, issue));
   std::vector<ApiToken> tokens;
   DO(client::tokens(admin, "*", &tokens));
+  CertificateControl revocation;
+  CertificateRecord& revoked = revocation.records.emplace_back();
+  revoked.serial = "0A1B";
+  revoked.revoked_s = absl::ToUnixSeconds(absl::Now());
+  DO(client::write(admin, revocation));
+  DO(client::certificates(admin, &revocation.records));
   AccessInfo access;
   DO(client::access_info(admin, ApiToken(), &access));
   LedgerCorrection correction;
@@ -516,6 +523,7 @@ void run_for_real(Cluster* cluster) {
 // Everything that the protocol has, with a new cluster, and a backup of it.
 void make_state(const std::string& data, const e2e::ClusterOptions& options) {
   const auto cluster = start(options);
+  check(await_own_version(cluster->masters()), "the cluster did not reach its version");
   Tape tape;
   {
     e2e::Proxy proxy;
