@@ -63,12 +63,16 @@ TEST_F(RankingTest, AnOverdueJobKeepsNoQuotaFromAnEarlierJobThatBackfills) {
   job(2, 4, 1000);
   JobOptions options;
   options.qos = "single";
-  job(3, 1, 10).spec.options = options;
   job(4, 4, 1000).spec.options = options;
   s.tell();
   order.overdue_after_s = 1;
   s.view.set_order(order);
   s.now_ms += 2000;
+  // It is not overdue itself, so it waits for the shorter jobs, and job 4 has its turn meanwhile.
+  Job& released = job(3, 1, 10);
+  released.spec.options = options;
+  released.eligible_ms = s.now_ms;
+  s.tell();
   EXPECT_THAT(s.round(), ElementsAre(1, 3));
 }
 
