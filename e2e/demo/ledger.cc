@@ -26,21 +26,9 @@ void Ledger::acknowledged(uint64_t first, uint32_t count, const std::string& out
     if (!acknowledged_.emplace(id, Expected{outcome, requeue}).second) ++given_twice_;
 }
 
-void Ledger::reset_gap() {
-  std::lock_guard<std::mutex> lock(mutex_);
-  last_ = {};
-}
-
 size_t Ledger::count() const {
   std::lock_guard<std::mutex> lock(mutex_);
   return acknowledged_.size();
-}
-
-std::vector<uint64_t> Ledger::ids() const {
-  std::lock_guard<std::mutex> lock(mutex_);
-  std::vector<uint64_t> out;
-  for (const auto& [id, expected] : acknowledged_) out.push_back(id);
-  return out;
 }
 
 // Lines are "job.attempt" at a begin and "job.attempt-" at an end, in the order of the writes.

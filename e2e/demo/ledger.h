@@ -47,11 +47,7 @@ class Ledger {
     std::lock_guard<std::mutex> lock(mutex_);
     ++failed_calls_;
   }
-  // Starts a new stretch of writes: the time before it counts as no gap.
-  void reset_gap();
   size_t count() const;
-  // The ids that were acknowledged.
-  std::vector<uint64_t> ids() const;
   // The shell lines that make a script sign the run file with its job id and attempt, at its begin
   // and, if it likes, at its end.
   std::string signature() const {

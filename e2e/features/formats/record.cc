@@ -380,8 +380,8 @@ void access_operations(xcecli_ctx_t admin, xcecli_ctx_t api) {
   DO(client::write(admin, issue));
   std::vector<ApiToken> tokens;
   DO(client::tokens(admin, "*", &tokens));
-  CertificateControl revocation;
-  CertificateRecord& revoked = revocation.records.emplace_back();
+  CertificateControl revocation{std::vector<CertificateRecord>(1)};
+  CertificateRecord& revoked = revocation.records[0];
   revoked.serial = "0A1B";
   revoked.revoked_s = absl::ToUnixSeconds(absl::Now());
   DO(client::write(admin, revocation));
