@@ -72,6 +72,19 @@ class StoppedStepTest(VerdictCase):
         self.faults.repair()
         self.reaches(job_id, "LOST")
 
+    def test_srun_returns_only_after_the_verdict(self) -> None:
+        job_id = self.start("", f"{SRUN} sh task")
+        shepherd = self.freeze_script_shepherd()
+        self.faults.pause_worker("n2")
+        send(pid_in("step_shepherd"), signal.SIGTERM)
+        self.prints(job_id, "saved\n")
+        self.host_is("n2", "UNREACHABLE")
+        self.assertNotIn("returned", output(job_id))
+        send(shepherd, signal.SIGCONT)
+        self.prints(job_id, "returned 143")
+        self.faults.repair()
+        self.reaches(job_id, "LOST")
+
     def test_a_shutdown_that_ends_the_task_before_its_shepherd_acts(self) -> None:
         job_id = self.start("", f"{SRUN} sh task")
         shepherd = pid_in("step_shepherd")
