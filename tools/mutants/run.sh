@@ -54,10 +54,9 @@ trap 'exit 130' INT TERM
 git worktree add -q --detach "$tree" HEAD || exit 2
 git diff --quiet HEAD || echo "mutants: what is not committed takes no part" >&2
 
-first_failure() { # LABEL: the first test case that failed, from the test's log
-  local log=bazel-testlogs/${1#//}
-  log=${log/://}
-  sed -nE -e 's/^\[  FAILED  \] ([A-Za-z0-9_/]+\.[A-Za-z0-9_/]+).*/\1/p' -e 's/^ *--- FAIL: ([^ ]+).*/\1/p' "$log"{,.*}/{,shard_*/}test.log 2>/dev/null | head -n 1
+first_failure() { # prints the first test case that failed in the last run
+  sed -nE -e 's/^\[  FAILED  \] ([A-Za-z0-9_/]+\.[A-Za-z0-9_/]+).*/\1/p' -e 's/^ *--- FAIL: ([^ ]+).*/\1/p' \
+    -e 's/^FAIL: (test_[^ ]+).*/\1/p' "$scratch/log" | head -n 1
 }
 
 row() { printf '%-24s %-9s %s\n' "$1" "$2" "$3"; }
@@ -81,7 +80,7 @@ for name in "${names[@]}"; do
     bazel test --config=release --test_output=errors --notest_keep_going --test_env=XCE_ALL_SEEDS=1 --test_tag_filters= "${parts[@]}" >"$scratch/log" 2>&1
     case $? in
       0) survived+=("$label") ;;
-      3) caught+=("$label ($(first_failure "$label"))"); [ $every = yes ] || break ;;
+      3) caught+=("$label ($(first_failure))"); [ $every = yes ] || break ;;
       *) broken=$label; tail -n 25 "$scratch/log" >&2; break ;;
     esac
   done
