@@ -16,6 +16,7 @@ for file; do
   expect "$file" "read-only relocations" 'GNU_RELRO'
   expect "$file" "immediate binding" 'BIND_NOW'
   expect "$file" "a stack that is not executable" 'GNU_STACK.* RW +0x'
+  # A static program always has this symbol, but it is compiled with the others' flags.
   expect "$file" "the stack protector" '__stack_chk_fail'
 done
 # Not every program calls a function that _FORTIFY_SOURCE replaces.
