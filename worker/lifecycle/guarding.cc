@@ -24,7 +24,8 @@ class Guard {
     seen_ = true;
     if (lease && lease->epoch == spec_.lease_epoch) lease_ = *lease;
     if (lease && lease->epoch != spec_.lease_epoch) replaced_ = true;
-    return std::min(keep_ordinary_lease(), keep_short_lease());
+    const int64_t short_ms = keep_short_lease();  // both send signals, so their order is fixed
+    return std::min(short_ms, keep_ordinary_lease());
   }
 
  private:
