@@ -29,7 +29,6 @@ class CuttingProxy {
   void cut_after(Way way, size_t bytes) { proxy_.cut_after(way == Way::kToClient, bytes); }
   // Whether that has happened.
   bool was_cut() const { return proxy_.was_cut(); }
-  void stop_cutting() { proxy_.stop_cutting(); }
   // Bytes relayed in that direction, ever.
   size_t relayed(Way way) const { return way == Way::kToMaster ? to_master_ : to_client_; }
 

@@ -126,10 +126,6 @@ void Proxy::cut_after(bool answer, size_t bytes) {
   });
 }
 
-void Proxy::stop_cutting() {
-  change([&] { cut_side_ = -1; });
-}
-
 bool Proxy::was_cut() const {
   const std::lock_guard<std::mutex> lock(mutex_);
   return was_cut_;

@@ -56,7 +56,6 @@ class Proxy {
   void set_tap(Tap tap);
   // Ends a connection when more than `bytes` further bytes would pass in that direction. Once.
   void cut_after(bool answer, size_t bytes);
-  void stop_cutting();
   // Whether the last cut_after() has ended a connection.
   bool was_cut() const;
 
