@@ -15,7 +15,6 @@
 #include "e2e/features/formats/cluster_version.h"
 #include "e2e/features/formats/conversation.h"
 #include "common/base/supported_daemons.h"
-#include "libxce/client/operations.h"
 #include "common/net/frame.h"
 #include "model/wire/codec.h"
 
