@@ -9,9 +9,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "e2e/framework/cluster_version.h"
 #include "e2e/framework/fixture.h"
 #include "e2e/framework/run.h"
-#include "common/base/version.h"
 
 namespace xce::e2e {
 namespace {
@@ -28,21 +28,12 @@ class Step : public ClusterTest {
     cluster.schedulers = 1;
     ASSERT_NO_FATAL_FAILURE(start(cluster));
     ASSERT_TRUE(cluster_->wait_hosts(2, kLimit));
-    ASSERT_TRUE(wait_until([this] { return is_of_this_release(); }, kLimit));
+    ASSERT_TRUE(await_own_version(Client(cluster_->masters()).ctx()));
     options.insert(options.begin(), {"submit", "-N", "2", "--workdir", work(), "--env", "OWN=1"});
     options.insert(options.end(), {"--", "sh", "-c", "while [ ! -e stop ]; do sleep 0.02; done"});
     const Finished submitted = xce(options);
     ASSERT_EQ(submitted.code, 0) << submitted.err;
     ASSERT_TRUE(reaches(1, XCE_JOB_RUNNING)) << xce({"job", "1"}).out;
-  }
-  // A new cluster is one of the release before until all controllers have met.
-  bool is_of_this_release() const {
-    Client client(cluster_->masters());
-    xce_cluster_status_t* status = nullptr;
-    if (xcecli_clusterstatus(client.ctx(), &status) < 0) return false;
-    const bool is = status->version == version_text(own_version());
-    xce_free_cluster_status(status);
-    return is;
   }
   std::vector<std::string> environment() const {
     return {"XCE_MASTERS=" + cluster_->masters(), "NO_COLOR=1"};

@@ -28,9 +28,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "e2e/framework/cluster.h"
+#include "e2e/framework/cluster_version.h"
 #include "e2e/framework/run.h"
 #include "e2e/framework/site_control.h"
-#include "common/base/version.h"
 #include "libxce/client/operations.h"
 #include "model/types/command.h"
 
@@ -102,15 +102,8 @@ void write_settings(const std::string& etc, const Cluster& cluster, const Client
 
 // Queues and accounts.
 absl::Status furnish(xcecli_ctx_t ctx) {
-  // What is new in this release is refused until all controllers have met.
-  const bool met = wait_until(
-      [ctx] {
-        ClusterStatus status;
-        return client::cluster_status(ctx, &status) >= 0 &&
-               status.version == version_text(own_version());
-      },
-      kLimit);
-  if (!met) return absl::DeadlineExceededError("the controllers do not agree on a version");
+  if (!await_own_version(ctx))
+    return absl::DeadlineExceededError("the controllers do not agree on a version");
   QueueControl normal, quick, old;
   normal.queue.name = "normal";
   normal.queue.is_default = true;

@@ -9,10 +9,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "controller/service/testing/test_client.h"
+#include "e2e/framework/cluster_version.h"
 #include "e2e/framework/fixture.h"
 #include "e2e/framework/run.h"
 #include "e2e/features/formats/answers.h"
-#include "e2e/features/formats/cluster_version.h"
 #include "e2e/features/formats/conversation.h"
 #include "common/base/supported_daemons.h"
 #include "common/net/frame.h"
@@ -160,7 +160,7 @@ TEST_P(Kept, ABackupIsRestored) {
 TEST_P(Kept, ClientsAreAnsweredAsBefore) {
   std::filesystem::remove_all(dir_ + "/c1");
   ASSERT_NO_FATAL_FAILURE(go_on(0));
-  ASSERT_TRUE(await_own_version(cluster_->masters()));
+  ASSERT_TRUE(e2e::await_own_version(e2e::Client(cluster_->masters()).ctx()));
   const std::string address = cluster_->address(0);
   const auto port = static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
   std::map<uint64_t, std::unique_ptr<service::testing::TestClient>> clients;

@@ -13,9 +13,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "e2e/framework/cluster.h"
+#include "e2e/framework/cluster_version.h"
 #include "e2e/framework/run.h"
 #include "e2e/features/formats/answers.h"
-#include "e2e/features/formats/cluster_version.h"
 #include "e2e/features/formats/conversation.h"
 #include "e2e/features/formats/schema.h"
 #include "common/base/version.h"
@@ -523,7 +523,8 @@ void run_for_real(Cluster* cluster) {
 // Everything that the protocol has, with a new cluster, and a backup of it.
 void make_state(const std::string& data, const e2e::ClusterOptions& options) {
   const auto cluster = start(options);
-  check(await_own_version(cluster->masters()), "the cluster did not reach its version");
+  check(e2e::await_own_version(e2e::Client(cluster->masters()).ctx()),
+        "the cluster did not reach its version");
   Tape tape;
   {
     e2e::Proxy proxy;
