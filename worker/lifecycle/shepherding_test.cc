@@ -541,5 +541,16 @@ TEST(Guarding, KillsTheJobOfAShepherdThatWaitsForADisk) {
   EXPECT_EQ(job.signals, "9@35100 ");
 }
 
+TEST(Guarding, StopsAJobBeforeKillingItIfBothLeasesHaveExpired) {
+  ShepherdSpec spec = leased_spec();
+  AttemptLog log;
+  log.lease_ms = 1000;
+  spec.job.attempts = log;
+  FakeJob job;
+  job.now_ms = 40'000;
+  guard_shepherd(spec, &job, job);
+  EXPECT_EQ(job.signals, "19@40000 9@40000 ");
+}
+
 }  // namespace
 }  // namespace xce::worker
