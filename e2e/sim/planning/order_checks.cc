@@ -305,7 +305,7 @@ class Ranker {
     for (const Tenant& job : now_.world.tenants) {
       // A sweep keeps the backlog of its beginning, when its own starts had no grace period yet.
       const bool is_new = job.job->placed_ms == now_.world.time_ms && job.end_ms != kNoTime;
-      const int64_t grace_ms = is_new ? job.longest_ms() - job.limit_ms() : 0;
+      const int64_t grace_ms = is_new ? job.grace_ms() : 0;
       add(job, job.end_ms - now_.world.time_ms - grace_ms,
           !job.is_leaving && now_.world.closed.empty());
       add(job, grace_ms, /*is_sure=*/false);

@@ -316,9 +316,9 @@ int64_t Request::limit_ms() const {
   return limit_s == 0 ? kNoTime : limit_s * 1000;
 }
 
-int64_t Request::longest_ms() const {
-  return plus(limit_ms(), int64_t{spec().recovery->grace_s} * 1000);
-}
+int64_t Request::longest_ms() const { return plus(limit_ms(), grace_ms()); }
+
+int64_t Request::grace_ms() const { return int64_t{spec().recovery->grace_s} * 1000; }
 
 uint32_t Request::licenses() const {
   return spec().options->licenses.empty() ? 0 : spec().options->licenses[0].count;

@@ -44,6 +44,7 @@ struct Request {
   // The time limit, and that with the grace period. kNoTime: there is none.
   int64_t limit_ms() const;
   int64_t longest_ms() const;
+  int64_t grace_ms() const;
   uint32_t licenses() const;
 };
 

@@ -289,6 +289,7 @@ TEST(Planning, VeryRareSingleSitesFollowTheManual) {
       {86750461, 3},  // a start moves a passed job ahead of the promise that has refused it
       {20270105006478, 3},  // and so one that waits for its turn to backfill
       {20270105008088, 0},  // a job passes one that keeps a limit, and its promise is made late
+      {20270108003010, 3},  // the grace period of a victim would push a job into a reservation
       {86753209, 3},  // a queue fills during a paused sweep, whose first job waits for a kept limit
   });
 }

@@ -19,9 +19,10 @@ using IsVictim = std::function<bool(const Tenant&)>;
 using Accepts = std::function<bool(const World&, const Placement&)>;
 
 // The first time at which the job has licenses and accepted hosts, if it preempts these jobs.
+// It starts only after their grace periods, which must not push it into a reservation.
 int64_t earliest_room_ms(const Situation& now, const World& world, const Waiter& job,
                          const IsVictim& is_victim, const Accepts& accepts) {
-  std::set<int64_t> times = times_of_ends(world);
+  std::set<int64_t> times = times_of_ends(world), delays_ms = {0};
   std::map<JobId, int64_t> preemptible_ms;
   for (const Tenant& other : world.tenants) {
     if (!is_victim(other)) continue;
@@ -29,17 +30,20 @@ int64_t earliest_room_ms(const Situation& now, const World& world, const Waiter&
     const int64_t time_ms =
         now.rules.preemptible_ms(other) + (starts_now ? world.time_ms - other.job->start_ms : 0);
     times.insert(preemptible_ms[other.id] = std::max(world.time_ms, time_ms));
+    delays_ms.insert(other.grace_ms());
   }
   for (const int64_t time_ms : times) {
     const World later = world.at(time_ms);
-    World left = later.without_tenants();
-    for (const Tenant& other : later.tenants)
-      if (const auto due = preemptible_ms.find(other.id);
-          due == preemptible_ms.end() || due->second > time_ms)
-        left.tenants.push_back(other);
+    if (!has_licenses(later, job)) continue;
     const auto is_accepted = [&](const Placement& hosts) { return accepts(later, hosts); };
-    if (has_licenses(later, job) && absl::c_any_of(placements(left, job), is_accepted))
-      return time_ms;
+    for (const int64_t delay_ms : delays_ms) {
+      World left = later.without_tenants();
+      for (const Tenant& other : later.tenants)
+        if (const auto due = preemptible_ms.find(other.id);
+            due == preemptible_ms.end() || due->second > time_ms || other.grace_ms() > delay_ms)
+          left.tenants.push_back(other);
+      if (absl::c_any_of(placements(left, job, delay_ms), is_accepted)) return time_ms;
+    }
   }
   return kNoTime;
 }

@@ -78,8 +78,7 @@ const Reservation* named_reservation(const World& world, const Request& request)
 int64_t end_with_reservation_ms(const World& world, const Request& request) {
   const Reservation* const named = named_reservation(world, request);
   if (named == nullptr) return kNoTime;
-  return plus(named->end_ms + shift_of_occurrence_ms(*named, world.time_ms),
-              int64_t{request.spec().recovery->grace_s} * 1000);
+  return plus(named->end_ms + shift_of_occurrence_ms(*named, world.time_ms), request.grace_ms());
 }
 
 bool is_in_named_reservation(const World& world, const Request& request, const std::string& host) {
