@@ -10,11 +10,10 @@
 
 namespace xce::client {
 
-// The caller's rights, and the state of `token` unless its ID is empty. Controllers before 0.6 have
-// no roles: the answer is then that of an ordinary user from whom nothing is hidden.
+// The caller's rights, and the state of `token` unless its ID is empty.
 int access_info(xcecli_ctx_t ctx, const ApiToken& token, AccessInfo* out);
-// The user for whom the controllers take the caller, which a certificate may name. Controllers
-// before 0.6 do not tell, so it is then the process's user.
+// The user for whom the controllers take the caller, which a certificate may name. If `access` is
+// empty, because it could not be read, this is the process's user.
 std::string caller_name(const AccessInfo& access);
 // The unexpired tokens of a user; "": of the caller; "*": of all users.
 int tokens(xcecli_ctx_t ctx, const std::string& user, std::vector<ApiToken>* out);

@@ -179,7 +179,7 @@ int xcecli_jobsub_with(xcecli_ctx_t ctx, const xce_job_spec_t* spec, const xce_f
     return refuse(-EINVAL, bad.reason());
   }
   xce::Result result;
-  const int rc = submit_job(ctx, merged, requested_fields(merged), &result);
+  const int rc = xce::client::write(ctx, merged, &result);
   if (rc >= 0 && out != nullptr) *out = {result.job, result.count, result.existing};
   return rc;
 }

@@ -53,7 +53,6 @@ int xce_viewer_new(const char* access, const char* user, bool admin, xce_viewer_
   } catch (const xce::BadRequest& bad) {
     return xce::client::refuse(-EINVAL, bad.reason());
   }
-  // Controllers before 0.6 name neither.
   made->viewer.user = user;
   if (admin) made->viewer.role = xce::SiteRole::kAdministrator;
   *out = made.release();

@@ -1,5 +1,4 @@
 #include "libxce/client/c_values.h"
-#include "model/types/compatibility.h"
 
 #include <cstring>
 
@@ -88,6 +87,12 @@ struct EventFiller {
   }
 };
 
+bool is_same_step(const Step& a, const Step& b) {
+#define XCE_IS_SAME(member, Name) &&a.member == b.member
+  return true XCE_STEP_FIELDS(XCE_IS_SAME);
+#undef XCE_IS_SAME
+}
+
 template <typename C>
 C zeroed() {
   C value;
@@ -115,12 +120,13 @@ xce_job_t job_to_c(const Job& from, Arena* arena, LastStep* last_step) {
   auto to = zeroed<xce_job_t>();
   to_c(from, &to, arena);
   to_c(from.spec, &to.spec, arena);
-  to.admin_hold = shown_admin_hold(from);
   if (from.spec.step != nullptr && is_packed(*from.spec.step)) {
     LastStep own;
     LastStep& last = last_step != nullptr ? *last_step : own;
-    const auto before = std::exchange(last.plain, last.unpacker.unpack(from.spec.step));
-    if (last.plain != before) to_c(last.plain, &last.in_c, arena);
+    if (last.packed == nullptr || !is_same_step(*last.packed, *from.spec.step)) {
+      last.packed = from.spec.step;
+      to_c(unpacked(last.packed), &last.in_c, arena);
+    }
     to.spec.step = last.in_c;
   }
   list_to_c(from.spec.array.get(), &to.spec.array, arena);

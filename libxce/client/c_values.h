@@ -133,8 +133,7 @@ inline bool is_readable(const xce_job_spec_t& spec) {
 }
 // The C form of the last packed step, which the rows of that step in one arena share.
 struct LastStep {
-  StepUnpacker unpacker;
-  std::shared_ptr<const Step> plain;
+  std::shared_ptr<const Step> packed;
   xce_step_t in_c = {};
 };
 xce_job_t job_to_c(const Job& from, Arena* arena, LastStep* last_step = nullptr);

@@ -224,8 +224,7 @@ int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) 
   if (forked()) return fail(op, error, -E_XCE_FORKED);
   if (loop_->is_callback()) return fail(op, error, -EDEADLK);
   const std::shared_lock<std::shared_mutex> inside(calling_);
-  const uint32_t implicit = implicit_ & ~op->requested;
-  auto call = new_call({}, implicit);
+  const auto call = new_call();
   const int given_ms = options.deadline_ms > 0 ? options.deadline_ms : config_.call_deadline_ms;
   call->what.category = op->category;
   call->what.started_ms = steady_ms();
@@ -243,71 +242,20 @@ int Context::run(Operation* op, const CallOptions& options, xce_error_t* error) 
   const int rc = sent ? 0 : loop_->run(call);
   if (rc < 0) return fail(op, error, rc, rc == -EINVAL ? code::kContextNotStarted() : CodedText());
   if (op->category != Category::kConnect) ++calls_;
-  if (!sent) call = resend_to_older_cluster(std::move(call), implicit);
   *error = {};  // the hook may have left some of its own
   if (!sent) return finish(op, *call, error);
   error->attempts = 1;
   return 0;
 }
 
-std::shared_ptr<Loop::Call> Context::new_call(const NewCall& what, uint32_t implicit) {
+std::shared_ptr<Loop::Call> Context::new_call() {
   auto call = std::make_shared<Loop::Call>();
-  call->what = what;
   // Daemons are not refused: they work without the fields that an older primary ignores.
   if (role() == HostRole_worker || role() == HostRole_scheduler) return call;
-  call->what.fit_to_older = [implicit, message = &call->message](const std::string& release) {
-    return fit_to_primary(message->getRoot<wire::Request>().getOp(), implicit, release);
+  call->what.check_older = [message = &call->message](const std::string& release) {
+    return too_new_for(message->getRoot<wire::Request>().getOp().asReader(), release);
   };
   return call;
-}
-
-// An upgraded primary refuses newer fields until the cluster version rises, and hello does not
-// report that version. So after a refusal, this asks for it and resends the write without the
-// implicit fields that are too new. Returns the call whose result counts.
-std::shared_ptr<Loop::Call> Context::resend_to_older_cluster(std::shared_ptr<Loop::Call> refused,
-                                                             uint32_t implicit) {
-  if (refused->result.status != -E_XCE_INVALID || !refused->result.answered ||
-      refused->what.category != Category::kWrite || !refused->what.fit_to_older ||
-      look([](const Engine& engine) { return engine.primary_release(); }).empty())
-    return refused;
-  auto request = refused->message.getRoot<wire::Request>();
-  auto again = new_call(refused->what, implicit);
-  again->message.setRoot(request.asReader());
-  const bool has_implicit = drop_implicit(request.getOp(), implicit, kFirstVersion);
-  const ClusterVersion version = has_implicit ? ask_cluster_version(refused->what) : 0;
-  if (version == 0 ||
-      !drop_implicit(again->message.getRoot<wire::Request>().getOp(), implicit, version) ||
-      loop_->run(again) < 0)
-    return refused;
-  return again;
-}
-
-// Returns 0 if no controller reports the version before the deadline of `within`.
-ClusterVersion Context::ask_cluster_version(const NewCall& within) {
-  const auto call = new_call({Category::kAnyNode, within.started_ms, within.deadline_ms}, 0);
-  ClusterVersion version = 0;
-  Operation op;
-  op.encode = [](wire::Op::Builder to) { to.setClusterStatus(); };
-  op.accept = [&version](wire::Reply::Reader reply) {
-    if (reply.getBody().isCluster())
-      version = version_of(absl::StrCat(reply.getBody().getCluster().getVersion().cStr(), ".0"));
-    return 0;
-  };
-  encode(&op, {}, &call->message);
-  xce_error_t ignored = {};
-  if (loop_->run(call) == 0) finish(&op, *call, &ignored);
-  return version;
-}
-
-void Context::set_implicit(ImplicitField field, bool implicit) {
-  if (implicit)
-    implicit_ |= field;
-  else
-    implicit_ &= ~uint32_t{field};
-}
-
-void set_implicit(xcecli_ctx_t ctx, ImplicitField field, bool implicit) {
-  ctx->set_implicit(field, implicit);
 }
 
 // Reads the answer, if there is one, and says how the call went.
@@ -461,19 +409,6 @@ int Context::more_patience_ms() {
 
 std::string Context::current_master() {
   return look([](const Engine& engine) { return engine.primary(); });
-}
-
-BaseSetting Context::base_setting() {
-  return look([](const Engine& engine) {
-    if (engine.primary_connection() == 0) return BaseSetting();
-    return BaseSetting{engine.base_release(), engine.compatibility()};
-  });
-}
-
-BaseSetting Context::earlier_base_setting() {
-  return look([](const Engine& engine) {
-    return BaseSetting{engine.earlier_base_release(), engine.earlier_compatibility()};
-  });
 }
 
 std::string Context::slurm_release() {

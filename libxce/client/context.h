@@ -19,10 +19,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "common/base/version.h"
-#include "libxce/client/implicit_fields.h"
 #include "libxce/failover/loop.h"
-#include "model/meanings/base_release.h"
 #include "model/types/access.h"
 #include "model/types/coded_text.h"
 #include "model/types/host.h"
@@ -69,7 +66,6 @@ struct Operation {
   std::function<int(wire::Reply::Reader)> accept;
   std::string after;  // of a list: the name behind which it is to begin
   bool stale_ok = false;
-  uint32_t requested = 0;  // the ImplicitField bits that this request must not lose
   // Of a write; set by run() before it calls encode.
   std::optional<xce_op_id_t> chosen;  // its caller's own operation id
   uint64_t number = 0;                // that no other write of this client, or of that id, has
@@ -106,15 +102,12 @@ class Context {
   // Runs a call of this context that goes by way of `other`: stopping this one stops both.
   int call_by(Context* other, const std::function<int()>& call);
 
-  void set_implicit(ImplicitField field, bool implicit);  // see implicit_fields.h
-  void set_load(const HostLoad& load);                    // for later hellos
+  void set_load(const HostLoad& load);  // for later hellos
 
   uint64_t generation();
   int more_patience_ms();
   std::string current_master();
-  BaseSetting base_setting();          // unset without a connection to the primary
-  BaseSetting earlier_base_setting();  // see HelloReply
-  std::string slurm_release();         // likewise
+  std::string slurm_release();  // see HelloReply
   std::string stats_json();
   const uint64_t* client_id() const { return client_id_; }
   const char* name() const { return config_.name; }
@@ -134,10 +127,7 @@ class Context {
   Engine::Settings engine_settings();
   Driver::Callbacks callbacks();
   void encode(Operation* op, const CallOptions& options, capnp::MessageBuilder* message);
-  std::shared_ptr<Loop::Call> new_call(const NewCall& what, uint32_t implicit);
-  std::shared_ptr<Loop::Call> resend_to_older_cluster(std::shared_ptr<Loop::Call> refused,
-                                                      uint32_t implicit);
-  ClusterVersion ask_cluster_version(const NewCall& within);
+  std::shared_ptr<Loop::Call> new_call();
   int finish(Operation* op, const Loop::Call& call, xce_error_t* error);
   int take_answer(Operation* op, const Loop::Call& call);
   int fail(Operation* op, xce_error_t* error, int status, const CodedText& message = {});
@@ -163,7 +153,6 @@ class Context {
   uint64_t client_id_[2];
   std::string user_;
   std::atomic<uint64_t> calls_{0}, failures_{0}, next_number_{1};
-  std::atomic<uint32_t> implicit_{kImplicitByDefault};
   std::shared_mutex calling_;  // shared by the threads in run()
 
   mutable std::mutex load_mutex_;

@@ -57,7 +57,7 @@ int list(JsonCall* call, const char* name, int (*ask)(xcecli_ctx_t, std::vector<
   return 0;
 }
 
-// Programs of earlier releases search these records for limits, so pools have their own list.
+// Pools have their own list.
 int policies_but_pools(xcecli_ctx_t ctx, std::vector<Policy>* out) {
   const int rc = policies(ctx, out);
   const auto is_pool = [](const Policy& policy) { return policy.kind == PolicyKind::kPool; };
@@ -194,15 +194,6 @@ int cluster(JsonCall* call) {
   return rc;
 }
 
-int cluster_compatibility(JsonCall* call) {
-  read_nothing(call->request);
-  if (call->ctx == nullptr) return 0;
-  Compatibility value = Compatibility::kUnset;
-  const int rc = compatibility(call->ctx, &value);
-  if (rc >= 0) call->answer["compatibility"] = name_of(value);
-  return rc;
-}
-
 int workload_sums(JsonCall* call) {
   read_nothing(call->request);
   if (call->ctx == nullptr) return 0;
@@ -304,7 +295,6 @@ int submit(JsonCall* call) {
   JobSpec spec = read_job_to_submit(call->request, &warnings);
   // Defaults differ between releases, but a repeated request must have the same hash in all.
   spec.body_hash = body_hash(spec);
-  const uint32_t requested = requested_fields(spec);
   if (call->request.value("create_output_dirs", JsonRequest()).is_null())
     cli::create_output_dirs(&spec);
   if (call->ctx == nullptr) {
@@ -312,7 +302,7 @@ int submit(JsonCall* call) {
     return 0;
   }
   Result result;
-  const int rc = submit_job(call->ctx, spec, requested, &result);
+  const int rc = write(call->ctx, spec, &result);
   Submitted made{result.job, result.count, result.existing};
   if (rc == -E_XCE_DUP_JOB && last_error()->same_body) {  // the same submission again
     made = {last_error()->job, 1, true};
@@ -380,7 +370,6 @@ const struct {
     {"why", why_job_waits},
     {"dryrun", dry_run},
     {"clusterstatus", cluster},
-    {"compatibility", cluster_compatibility},
     {"parse_submission",
      [](JsonCall* c) {
        c->answer = parse_submission(c->request);

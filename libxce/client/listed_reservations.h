@@ -9,12 +9,10 @@
 
 namespace xce::client {
 
-// As reservations(). Under the meanings of 0.4, which had no `all_hosts`, a reservation of all hosts
-// also names the current ones. The controllers refuse such a record, so do not send it back.
+// As reservations(), but a reservation of all hosts also names the current ones. The controllers
+// refuse such a record, so do not send it back.
 inline int listed_reservations(xcecli_ctx_t ctx, std::vector<Reservation>* out) {
-  const auto lacks_names = [](const Reservation& one) {
-    return one.all_hosts && one.compatibility == Compatibility::k04;
-  };
+  const auto lacks_names = [](const Reservation& one) { return one.all_hosts; };
   const int rc = reservations(ctx, out);
   if (rc < 0 || std::none_of(out->begin(), out->end(), lacks_names)) return rc;
   std::vector<Host> current;

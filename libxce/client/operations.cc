@@ -6,19 +6,15 @@
 #include <cinttypes>
 #include <cstdio>
 #include <cstdlib>
-#include <string_view>
 #include <thread>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "libxce/client/ops.h"
-#include "libxce/client/task_rows.h"
 #include "model/codes/client.h"
 #include "model/codes/old_texts.h"
 #include "model/codes/steps.h"
-#include "model/meanings/kept_meanings.h"
-#include "model/types/compatibility.h"
 #include "model/wire/by_fields.h"
 
 namespace xce::client {
@@ -74,8 +70,7 @@ uint32_t own_attempt_of(JobId job) {
 
 // *too_early: the request came from inside a job that the controllers still count as STARTING, and
 // may be sent again.
-int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Result* result,
-                bool* too_early) {
+int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, Result* result, bool* too_early) {
   if (spec.body != nullptr && spec.body->script.size() > XCE_MAX_SCRIPT_BYTES)
     return refuse(-E_XCE_INVALID,
                   code::kScriptTooLargeToSend(spec.body->script.size(), XCE_MAX_SCRIPT_BYTES));
@@ -85,7 +80,6 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Resul
   Result made;
   Operation op;
   op.category = Category::kWrite;
-  op.requested = requested;
   op.encode = [&](OpBuilder to) {
     auto job = to.initJobSubmit();
     wire::write_spec(spec, wire::Detail::kFull, job);
@@ -115,43 +109,26 @@ int submit_once(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Resul
   return rc;
 }
 
-void add_compatibility(xcecli_ctx_t ctx, Job* job) {
-  if (job == nullptr || job->compatibility != Compatibility::kUnset) return;
-  const BaseSetting earlier = ctx->earlier_base_setting();
-  job->compatibility = earlier.compatibility;
-  job->kept_meanings = meanings_of_earlier_job(earlier.release);
+// A script runs before the controllers have the report of its start, so its first step waits.
+int submit_job(xcecli_ctx_t ctx, const JobSpec& spec, Result* result) {
+  constexpr int kFirstPauseMs = 4, kLastPauseMs = 4096;
+  for (int pause_ms = kFirstPauseMs;; pause_ms *= 2) {
+    bool too_early = false;
+    const int rc = submit_once(ctx, spec, result, &too_early);
+    if (!too_early || pause_ms > kLastPauseMs) return rc;
+    std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
+  }
 }
 
-// Only for schedulers. Other clients may send the record back, which an older cluster would refuse.
-void add_compatibility(xcecli_ctx_t ctx, Reservation* reservation) {
-  if (reservation != nullptr && reservation->compatibility == Compatibility::kUnset &&
-      ctx->role() == HostRole_scheduler)
-    reservation->compatibility = ctx->earlier_base_setting().compatibility;
-}
-
-int take_page(xcecli_ctx_t ctx, Reply reply, JobPage* out) {
+int take_page(Reply reply, JobPage* out) {
   if (!reply.getBody().isJobs()) return kWrongAnswer;
   const auto page = reply.getBody().getJobs();
   JobPage taken{reply.getIndex(), page.getNextAfterId(), page.getTotal(), {}};
   taken.jobs.reserve(wire::bounded(page.getJobs(), wire::kMostItems<Job>, "jobs"));
   for (const auto job : page.getJobs()) taken.jobs.push_back(wire::read_job(job));
-  for (Job& job : taken.jobs) {
-    add_codes(&job);
-    add_compatibility(ctx, &job);
-  }
+  for (Job& job : taken.jobs) add_codes(&job);
   *out = std::move(taken);
   return 0;
-}
-
-// A page of a list of jobs, with the rows that the program's environment asks for.
-int read_rows(xcecli_ctx_t ctx, const ReadRecords& records, const JobFilter& filter, JobPage* out) {
-  const char* const rows = std::getenv("XCE_ARRAY_ROWS");
-  if (rows == nullptr || *rows == '\0' || ctx == nullptr || ctx->role() == HostRole_worker ||
-      ctx->role() == HostRole_scheduler)
-    return records(filter, out);
-  if (std::string_view(rows) != "tasks")
-    return refuse(-EINVAL, code::kInvalidJsonValue("XCE_ARRAY_ROWS", "must be tasks, or empty"));
-  return read_task_rows(records, filter, out);
 }
 
 // Puts what an answer holds into *out.
@@ -202,28 +179,9 @@ uint64_t body_hash(JobSpec spec) {
   return canonical_hash(root.asReader());
 }
 
-uint32_t requested_fields(const JobSpec& spec) {
-  uint32_t requested = 0;
-  if (spec.options->create_output_dirs) requested |= kImplicitOutputDirs;
-  if (!spec.options->resource_limits.empty()) requested |= kImplicitLimits;
-  if (spec.options->fill_hosts || spec.options->whole_hosts) requested |= kImplicitLayout;
-  return requested;
-}
-
-// A script runs before the controllers have the report of its start, so its first step waits.
-int submit_job(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Result* result) {
-  constexpr int kFirstPauseMs = 4, kLastPauseMs = 4096;
-  for (int pause_ms = kFirstPauseMs;; pause_ms *= 2) {
-    bool too_early = false;
-    const int rc = submit_once(ctx, spec, requested, result, &too_early);
-    if (!too_early || pause_ms > kLastPauseMs) return rc;
-    std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
-  }
-}
-
 int write(xcecli_ctx_t ctx, const Op& op, Result* result) {
   if (ctx == nullptr) return -EINVAL;
-  if (const auto* spec = std::get_if<JobSpec>(&op)) return submit_job(ctx, *spec, 0, result);
+  if (const auto* spec = std::get_if<JobSpec>(&op)) return submit_job(ctx, *spec, result);
   return call(
       ctx, std::holds_alternative<Notify>(op) ? Category::kFireAndForget : Category::kWrite,
       [&](OpBuilder to) { wire::write_op(op, to); },
@@ -231,27 +189,21 @@ int write(xcecli_ctx_t ctx, const Op& op, Result* result) {
 }
 
 int jobs(xcecli_ctx_t ctx, const JobFilter& filter, JobPage* out, bool stale_ok) {
-  const ReadRecords records = [ctx, stale_ok](const JobFilter& asked, JobPage* page) {
-    return read(
-        ctx, [&](OpBuilder to) { wire::write_fields(asked, to.initJobList()); },
-        [&](Reply reply) { return take_page(ctx, reply, page); }, stale_ok);
-  };
-  return read_rows(ctx, records, filter, out);
+  return read(
+      ctx, [&](OpBuilder to) { wire::write_fields(filter, to.initJobList()); },
+      [&](Reply reply) { return take_page(reply, out); }, stale_ok);
 }
 
 int history(xcecli_ctx_t ctx, const JobFilter& filter, JobPage* out, bool stale_ok) {
-  const ReadRecords records = [ctx, stale_ok](const JobFilter& asked, JobPage* page) {
-    return read(
-        ctx, [&](OpBuilder to) { wire::write_fields(asked, to.initJobHist()); },
-        [&](Reply reply) { return take_page(ctx, reply, page); }, stale_ok);
-  };
-  return read_rows(ctx, records, filter, out);
+  return read(
+      ctx, [&](OpBuilder to) { wire::write_fields(filter, to.initJobHist()); },
+      [&](Reply reply) { return take_page(reply, out); }, stale_ok);
 }
 
 int job(xcecli_ctx_t ctx, JobId id, JobPage* out) {
   return read(
       ctx, [&](OpBuilder to) { to.setJobInfo(id); },
-      [&](Reply reply) { return take_page(ctx, reply, out); });
+      [&](Reply reply) { return take_page(reply, out); });
 }
 
 // Takes the body of that kind; false: it is another one.
@@ -270,11 +222,8 @@ int queues(xcecli_ctx_t ctx, std::vector<Queue>* out) {
       ctx, out, [](OpBuilder to) { to.setQueueList(); }, XCE_TAKE(Queues));
 }
 int reservations(xcecli_ctx_t ctx, std::vector<Reservation>* out) {
-  const int rc = read_all(
+  return read_all(
       ctx, out, [](OpBuilder to) { to.setReservationList(); }, XCE_TAKE(Reservations));
-  if (rc < 0) return rc;
-  for (Reservation& reservation : *out) add_compatibility(ctx, &reservation);
-  return rc;
 }
 int policies(xcecli_ctx_t ctx, std::vector<Policy>* out) {
   return read_all(
@@ -299,30 +248,8 @@ int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out) {
 }
 
 int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out) {
-  const int rc = ask_any(
+  return ask_any(
       ctx, [](OpBuilder to) { to.setClusterStatus(); }, into(out, XCE_TAKE(Cluster)));
-  if (rc < 0) return rc;
-  const ClusterVersion version = version_of(out->version + ".0");
-  if (out->compatibility == Compatibility::kUnset) out->compatibility = compatibility_at(version);
-  if (out->base_release == BaseRelease::kUnset) out->base_release = base_release_at(version);
-  return rc;
-}
-
-int base_setting(xcecli_ctx_t ctx, BaseSetting* out) {
-  if (ctx == nullptr) return -EINVAL;
-  *out = ctx->base_setting();
-  if (out->compatibility != Compatibility::kUnset) return 0;
-  ClusterStatus status;
-  if (const int rc = cluster_status(ctx, &status); rc < 0) return rc;
-  *out = {status.base_release, status.compatibility};
-  return 0;
-}
-
-int compatibility(xcecli_ctx_t ctx, Compatibility* out) {
-  BaseSetting setting;
-  const int rc = base_setting(ctx, &setting);
-  if (rc >= 0) *out = setting.compatibility;
-  return rc;
 }
 
 std::string slurm_release(xcecli_ctx_t ctx) { return ctx == nullptr ? "" : ctx->slurm_release(); }
@@ -360,13 +287,11 @@ int send_estimates(xcecli_ctx_t ctx, const EstimateList& estimates) {
 
 void set_push_handler(xcecli_ctx_t ctx, PushHandler handler) {
   if (handler == nullptr) return ctx->set_push_handler(nullptr);
-  ctx->set_push_handler([ctx, handler = std::move(handler)](uint64_t revision, auto event) {
+  ctx->set_push_handler([handler = std::move(handler)](uint64_t revision, auto event) {
     const wire::NewerPeer newer;
     Push push = wire::read_push(event, revision);
     Event* const change = std::get_if<Event>(&push);
     if (Job* const job = std::get_if<Job>(change)) add_codes(job);
-    add_compatibility(ctx, std::get_if<Job>(change));
-    add_compatibility(ctx, std::get_if<Reservation>(change));
     handler(revision, std::move(push));
   });
 }

@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "model/meanings/base_release.h"
 #include "model/types/command.h"
 #include "model/types/ledger.h"
 #include "model/types/push.h"
@@ -60,10 +59,6 @@ int ledger(xcecli_ctx_t ctx, const LedgerQuery& query, LedgerPage* out);
 // Any controller answers these for itself, without a primary.
 int cluster_conf(xcecli_ctx_t ctx, ClusterConf* out);
 int cluster_status(xcecli_ctx_t ctx, ClusterStatus* out);
-// The cluster's base release, and its compatibility alone, which are never unset. They cost no
-// request while the context is connected to the primary.
-int base_setting(xcecli_ctx_t ctx, BaseSetting* out);
-int compatibility(xcecli_ctx_t ctx, Compatibility* out);
 // The cluster's setting as of the last hello, such as "24.11", or "". It costs no request.
 std::string slurm_release(xcecli_ctx_t ctx);
 int output(xcecli_ctx_t ctx, const OutputRequest& request, OutputChunk* out);  // of a job

@@ -59,11 +59,6 @@ inline int fire_and_forget(xcecli_ctx_t ctx, Encode encode) {
   return call(ctx, Category::kFireAndForget, std::move(encode));
 }
 
-// The ImplicitField bits of what a caller of the JSON or C interface has set in `spec`.
-uint32_t requested_fields(const JobSpec& spec);
-// As write(), but fails if the controllers are too old for one of the `requested` fields.
-int submit_job(xcecli_ctx_t ctx, const JobSpec& spec, uint32_t requested, Result* result);
-
 }  // namespace xce::client
 
 #endif  // XCE_LIBXCE_CLIENT_OPS_H_

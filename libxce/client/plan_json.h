@@ -7,8 +7,7 @@
 
 namespace xce::client {
 
-// Asks the active scheduler, and returns 0 or the error of xcecli_schedadmin. The plan of a
-// scheduler before release 0.6 is empty.
+// Asks the active scheduler, and returns 0 or the error of xcecli_schedadmin.
 int read_plan(xcecli_ctx_t ctx, Json* plan);
 
 }  // namespace xce::client

@@ -82,8 +82,6 @@ int configuration(xcecli_ctx_t ctx, ConfigPage* out) {
       const auto page = wire::read<ConfigPage>(body.getConfig());
       changed = changed || (whole.digest != 0 && whole.digest != page.digest);
       whole.digest = page.digest;
-      whole.configuration.compatibility = page.configuration.compatibility;
-      whole.configuration.base_release = page.configuration.base_release;
       whole.configuration.slurm_release = page.configuration.slurm_release;
       if (!page.configuration.access.empty())
         whole.configuration.access = page.configuration.access;
@@ -168,12 +166,9 @@ int access_info(xcecli_ctx_t ctx, const ApiToken& token, AccessInfo* out) {
     if (body.isAccess()) *out = wire::read<AccessInfo>(body.getAccess());
     return body.isAccess();
   };
-  const int rc = read_site_pages(
+  return read_site_pages(
       ctx, [&token](wire::Op::Builder to) { wire::write_fields(token, to.initAccessRead()); },
       take);
-  if (rc >= 0 || !last_failure(rc).is(code::kPrimaryTooOld, code::kOperationUnsupported)) return rc;
-  *out = {};
-  return 0;
 }
 
 int tokens(xcecli_ctx_t ctx, const std::string& user, std::vector<ApiToken>* out) {

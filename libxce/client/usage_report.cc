@@ -17,10 +17,6 @@ namespace {
 
 constexpr size_t kMaxReportedJobs = 5'000'000;  // per listing
 
-bool cluster_is_too_old(int rc) {
-  return rc < 0 && last_failure(rc).is(code::kPrimaryTooOld, code::kFeatureNeedsRelease);
-}
-
 // The controllers can filter by one name.
 std::string sole_name(const std::vector<std::string>& names) {
   return names.size() == 1 ? names[0] : "";
@@ -30,12 +26,7 @@ int each_reported_job(xcecli_ctx_t ctx, decltype(&jobs) list, JobFilter filter,
                       const std::function<void(const Job&)>& each) {
   for (size_t count = 0; count < kMaxReportedJobs;) {
     JobPage page;
-    const int rc = list(ctx, filter, &page, false);
-    if (cluster_is_too_old(rc) && filter.submitted_until_ms != 0) {
-      filter.submitted_until_ms = 0;  // it only saves work
-      continue;
-    }
-    if (rc < 0) return rc;
+    if (const int rc = list(ctx, filter, &page, false); rc < 0) return rc;
     for (const Job& one : page.jobs) each(one);
     if (page.next_after_id == 0) return 0;
     filter.after_id = page.next_after_id;
@@ -105,7 +96,7 @@ int usage_of_jobs(xcecli_ctx_t ctx, const report::Query& query, int64_t ended_be
 int usage_report(xcecli_ctx_t ctx, const report::Query& query, int64_t now_ms,
                  report::Report* out) {
   std::vector<Policy> accounts;
-  if (const int rc = policies(ctx, &accounts); rc < 0 && !cluster_is_too_old(rc)) return rc;
+  if (const int rc = policies(ctx, &accounts); rc < 0) return rc;
   report::Builder builder(query, report::AccountTree(accounts));
   report::Period covered{query.period.since_ms, std::min(query.period.until_ms, now_ms)};
   if (covered.since_ms >= covered.until_ms) {
@@ -114,23 +105,19 @@ int usage_report(xcecli_ctx_t ctx, const report::Query& query, int64_t now_ms,
   }
 
   LedgerPage page;
-  const int ledger_rc = read_ledger_period(ctx, query, now_ms, &page);
-  const bool has_ledger = ledger_rc >= 0;
-  if (!has_ledger && !cluster_is_too_old(ledger_rc)) return ledger_rc;
-  if (has_ledger) {
-    covered = {page.since_ms, page.until_ms};
-    now_ms = std::min(now_ms, page.now_ms);
-    for (const LedgerRow& row : page.rows) builder.add(row);
-  }
+  if (const int rc = read_ledger_period(ctx, query, now_ms, &page); rc < 0) return rc;
+  covered = {page.since_ms, page.until_ms};
+  now_ms = std::min(now_ms, page.now_ms);
+  for (const LedgerRow& row : page.rows) builder.add(row);
 
   std::vector<CodedText> notices;
   report::Query before = query;
   before.period = covered;
-  if (has_ledger) before.period.until_ms = std::min(covered.until_ms, page.began_ms);
+  before.period.until_ms = std::min(covered.until_ms, page.began_ms);
   if (before.period.since_ms < before.period.until_ms) {
     notices.push_back(code::kReportFromHistory(report::utc_text(before.period.until_ms)));
     const auto add = [&builder](const LedgerRow& row) { builder.add(row); };
-    const int rc = usage_of_jobs(ctx, before, has_ledger ? page.began_ms : 0, add, &notices);
+    const int rc = usage_of_jobs(ctx, before, page.began_ms, add, &notices);
     if (rc < 0) return rc;
   }
   *out = builder.finish(covered, now_ms);

@@ -9,6 +9,7 @@
 #include "libxce/client/access.h"
 #include "libxce/client/operations.h"
 #include "libxce/client/ops.h"
+#include "model/codes/client.h"
 #include "model/codes/jobs.h"
 #include "model/codes/scheduler.h"
 #include "model/json/trial_job.h"
@@ -20,9 +21,9 @@ int ask_why(xcecli_ctx_t ctx, const std::string& subject, Json* answer) {
   constexpr size_t kMaxAnswerBytes = size_t{1} << 20;
   std::string text(kMaxAnswerBytes + 1, '\0');
   const int rc = xcecli_schedadmin(ctx, ("why " + subject).c_str(), text.data(), text.size());
-  if (rc < 0 && !last_failure(rc).is(code::kUnknownSchedulerCommand)) return rc;
+  if (rc < 0) return rc;
   *answer = try_parse_json<Json>(text.c_str());
-  return answer->contains("obstacles") ? 0 : refuse(-E_XCE_INVALID, code::kSchedulerCannotSayWhy());
+  return answer->contains("obstacles") ? 0 : refuse(kWrongAnswer, code::kUnexpectedReply());
 }
 
 // Only the controllers know who has held a job.

@@ -124,9 +124,9 @@ void Engine::send(CallId id, ConnectionId connection) {
   Call& call = calls_.at(id);
   if (call.what.category == Category::kConnect) return end(id, 0);
   if (now_ms_ >= call.state.deadline_ms) return time_is_up(id);  // the hook took that long
-  if (link_.is_older && connection == link_.id && call.what.fit_to_older) {
+  if (link_.is_older && connection == link_.id && call.what.check_older) {
     ReplyHeader refusal;
-    refusal.message = call.what.fit_to_older(link_.release);
+    refusal.message = call.what.check_older(link_.release);
     if (!refusal.message.empty()) return end(id, -E_XCE_INVALID, &refusal);
   }
   Envelope envelope;
@@ -314,21 +314,13 @@ void Engine::describe_failure(const Call& call, int status, const ReplyHeader* r
 
 // ---- events -------------------------------------------------------------------------------------
 
-void Engine::learn_compatibility(const ReplyHeader& hello) {
-  compatibility_ = hello.compatibility;
-  earlier_compatibility_ = hello.earlier_compatibility;
-  base_release_ = hello.base_release;
-  earlier_base_release_ = hello.earlier_base_release;
-  slurm_release_ = hello.slurm_release;
-}
-
 void Engine::received(ConnectionId id, const ReplyHeader& reply, int64_t now_ms) {
   now_ms_ = now_ms;
   if (reply.spread_ms != 0) spread_ms_ = reply.spread_ms;
   if (reply.seq != kHelloSeq && is_spare(id)) return;
   if (reply.seq == kHelloSeq && id != link_.id) consider_spare(id, reply);
   if (id == link_.id) {
-    if (reply.seq == kHelloSeq && reply.status == 0) learn_compatibility(reply);
+    if (reply.seq == kHelloSeq && reply.status == 0) slurm_release_ = reply.slurm_release;
     if (reply.seq == kHelloSeq || !spares_planned_) {
       learn(reply.members);  // they may have changed
       plan_spares();

@@ -72,7 +72,7 @@ struct NewCall {
   uint64_t session_start_index = 0;
   // Called before each sending to a primary that is older than this client, with its release.
   // Returns why the request must not be sent to it, or nothing. Null: it is always sent.
-  std::function<CodedText(const std::string& release)> fit_to_older = nullptr;
+  std::function<CodedText(const std::string& release)> check_older = nullptr;
 };
 
 // What a request says beside its operation; the fields of client.capnp's Request.
@@ -98,10 +98,6 @@ struct ReplyHeader {
   uint64_t node = 0;      // of hello: the controller's id
   std::string release = {};  // of hello: the controller's; "": it names none
   bool is_older = false;     // that release, than this client's
-  Compatibility compatibility = Compatibility::kUnset;  // of hello, with the next three
-  Compatibility earlier_compatibility = Compatibility::kUnset;
-  BaseRelease base_release = BaseRelease::kUnset;
-  BaseRelease earlier_base_release = BaseRelease::kUnset;
   std::string slurm_release = {};  // of hello
 };
 
@@ -190,12 +186,7 @@ class Engine {
 
   ConnectionId primary_connection() const { return link_.serving ? link_.id : 0; }
   std::string primary() const;  // "host:port", or "" without a connection
-  const std::string& primary_release() const { return link_.release; }  // "": not known
-  // As the last primary reported them in its HelloReply; unset before the first connection.
-  Compatibility compatibility() const { return compatibility_; }
-  Compatibility earlier_compatibility() const { return earlier_compatibility_; }
-  BaseRelease base_release() const { return base_release_; }
-  BaseRelease earlier_base_release() const { return earlier_base_release_; }
+  // As the last primary reported it in its HelloReply; "" before the first connection.
   const std::string& slurm_release() const { return slurm_release_; }
   // Before it hands in a reply on a spare, the driver checks that it would still accept that
   // controller's certificate. If not, it closes the connection and calls closed().
@@ -309,15 +300,10 @@ class Engine {
   void plan_spares();
   void tend_spares();
   void consider_spare(ConnectionId id, const ReplyHeader& hello);
-  void learn_compatibility(const ReplyHeader& hello);
   void follow_successor();
   void release(ConnectionId id);  // hangs up, unless it is a spare
 
   const std::vector<Address> candidates_;
-  Compatibility compatibility_ = Compatibility::kUnset;
-  Compatibility earlier_compatibility_ = Compatibility::kUnset;
-  BaseRelease base_release_ = BaseRelease::kUnset;
-  BaseRelease earlier_base_release_ = BaseRelease::kUnset;
   std::string slurm_release_;
   const FailoverConfig config_;
   const std::function<double()> random_;

@@ -105,7 +105,7 @@ void Engine::hello_answered(ConnectionId id, const Target& target, const ReplyHe
   link_.node = reply.node;
   link_.release = reply.release;
   link_.is_older = reply.is_older;
-  learn_compatibility(reply);
+  slurm_release_ = reply.slurm_release;
   spares_.remove(id, /*refused=*/false, now_ms_);
   plan_spares();
   hook_call_ = *waiting_.begin();

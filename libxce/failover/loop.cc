@@ -7,11 +7,11 @@
 
 #include "common/base/check.h"
 #include "common/base/standard_files.h"
+#include "common/base/supported_releases.h"
 #include "common/base/version.h"
 #include "libxce/failover/client_log.h"
+#include "model/codes/client.h"
 #include "model/codes/old_texts.h"
-#include "model/meanings/base_release.h"
-#include "model/types/compatibility.h"
 #include "model/wire/codec.h"
 
 namespace xce::client {
@@ -24,14 +24,6 @@ CodedText refusal_of(wire::Reply::Reader from) {
   } catch (const wire::CodecError&) {
     return from.getMessage().cStr();
   }
-}
-
-Compatibility known(wire::Compatibility value) {
-  return value == wire::Compatibility::RELEASE04 ? Compatibility::k04 : Compatibility::k05;
-}
-
-BaseRelease known(wire::BaseRelease value) {
-  return static_cast<BaseRelease>(std::min(value, wire::BaseRelease::RELEASE06));
 }
 
 }  // namespace
@@ -56,16 +48,12 @@ ReplyHeader read_reply(wire::Reply::Reader from) {
     if (const ClusterVersion version = version_of(hello.getVersion().cStr()); version != 0) {
       reply.release = hello.getVersion().cStr();
       reply.is_older = version < own_version();
-      reply.compatibility = reply.earlier_compatibility = compatibility_at(version);
-      reply.base_release = reply.earlier_base_release = base_release_at(version);
-    }
-    if (hello.getCompatibility() != wire::Compatibility::UNSET) {
-      reply.compatibility = known(hello.getCompatibility());
-      reply.earlier_compatibility = known(hello.getEarlierCompatibility());
-    }
-    if (hello.getBaseRelease() != wire::BaseRelease::UNSET) {
-      reply.base_release = known(hello.getBaseRelease());
-      reply.earlier_base_release = known(hello.getEarlierBaseRelease());
+      if (reply.status == 0 && is_unsupported(version)) {
+        // The engine treats this as a refused hello, so it sends that primary nothing.
+        reply.status = E_XCE_INVALID;
+        reply.message = code::kPrimaryReleaseUnsupported(reply.release, kRelease,
+                                                         version_text(oldest_supported_version()));
+      }
     }
     reply.slurm_release = hello.getSlurmRelease().cStr();
     for (const auto node : hello.getMembers())

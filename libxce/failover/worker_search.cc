@@ -11,13 +11,6 @@ constexpr int64_t kRedialMs = 750;
 constexpr int64_t kStaggerMs = 250;  // plus a quarter of the spread; see engine_connections.cc
 constexpr int64_t kClientBackoffCapMs = FailoverConfig{}.max_delay_ms;
 
-// The worker may have asked the primary just too early. It then finishes its pass over the other
-// controllers, whose pauses add up to one back-off, and backs off once more. In both passes, two
-// silent controllers of five each delay the next dial by the engine's stagger.
-int64_t search_ms(int64_t backoff_cap_ms, int64_t spread_ms) {
-  return std::max(2 * backoff_cap_ms, spread_ms) + 4 * kStaggerMs + spread_ms;
-}
-
 }  // namespace
 
 FailoverConfig worker_retry() {
@@ -33,12 +26,12 @@ int worker_backoff_cap_ms(int64_t spread_ms) {
 
 int64_t worker_redial_ms(int64_t spread_ms) { return kRedialMs + spread_ms; }
 
+// The worker may have asked the primary just too early. It then finishes its pass over the other
+// controllers, whose pauses add up to one back-off, and backs off once more. In both passes, two
+// silent controllers of five each delay the next dial by the engine's stagger.
 int64_t worker_search_ms(int64_t spread_ms) {
-  return search_ms(worker_backoff_cap_ms(spread_ms), spread_ms);
-}
-
-int64_t old_worker_search_ms(int64_t spread_ms) {
-  return search_ms(kClientBackoffCapMs, spread_ms);
+  const int64_t backoff_cap_ms = worker_backoff_cap_ms(spread_ms);
+  return std::max(2 * backoff_cap_ms, spread_ms) + 4 * kStaggerMs + spread_ms;
 }
 
 }  // namespace xce::client

@@ -26,9 +26,6 @@ int64_t worker_redial_ms(int64_t spread_ms);
 // connected, not counting network delays.
 int64_t worker_search_ms(int64_t spread_ms);
 
-// The same for a worker of release 0.4, which backs off like any other client.
-int64_t old_worker_search_ms(int64_t spread_ms);
-
 }  // namespace xce::client
 
 #endif  // XCE_LIBXCE_FAILOVER_WORKER_SEARCH_H_

@@ -19,7 +19,6 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "libxce/client/access.h"
-#include "libxce/client/implicit_fields.h"
 #include "model/types/attempts.h"
 #include "slurm/commands.h"
 #include "slurm/display/accounting_rules.h"
@@ -317,7 +316,6 @@ absl::Status show(cli::Session& session, const Question& question, Facts* facts,
     RETURN_IF_ERROR(read_jobs(session, filter, question.refs, false, keep));
     facts->array_heirs = heirs_of_named_arrays(question, alive);
   } else {
-    client::set_implicit(session.ctx(), client::kImplicitSubmitBound, true);  // only saves work
     filter.submitted_until_ms = question.window.until_ms + 1;
     filter.states = kAliveStates;
     RETURN_IF_ERROR(read_jobs(session, filter, {}, false, keep));

@@ -30,7 +30,6 @@
 #include "common/base/user_database.h"
 #include "libxce/client/access.h"
 #include "libxce/client/change_checks.h"
-#include "libxce/client/implicit_fields.h"
 #include "model/codes/client.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/racks.h"
@@ -419,7 +418,6 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   if (!given->has("quiet")) warn_on_terminal(doubts);
   if (status.ok()) status = use_stored_names(**session, &job);
   if (!status.ok()) return say_refused(call, job, status, why);
-  client::set_implicit((*session)->ctx(), client::kImplicitLimits, !given->has("propagate"));
   const auto unknown = unknown_queue(**session, asked->queues);
   if (!unknown.ok()) return say_refused(call, job, unknown.status(), why);
   if (!unknown->empty()) asked->queues = {*unknown};

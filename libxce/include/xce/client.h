@@ -165,7 +165,7 @@ typedef struct {
   int status;            /* what the call returned */
   xce_outcome_t outcome; /* whether a write was applied */
   int attempts;
-  XCE_JOB_MEMBER;    /* with -E_XCE_DUP_JOB: the existing job */
+  uint64_t job;      /* with -E_XCE_DUP_JOB: the existing job */
   bool same_body;    /* with -E_XCE_DUP_JOB: its submission was identical */
   char message[512]; /* for users */
   char trail[1024];  /* each attempt's address, result and time */

@@ -13,27 +13,6 @@
 
 #include "xce/config.h"
 
-/* A job id member: one uint64_t named both `job` and `job_id` (its name in release 0.1). The names
- * share an anonymous union. -Wmissing-braces is turned off, because it would reject positional
- * initializers such as {id, 1}. Define XCE_NO_JOB_ID to get a plain `job` member and keep that
- * warning. cgo cannot access anonymous unions and always gets the plain member. */
-#if defined(XCE_NO_JOB_ID) || defined(GO_CGO_GOSTRING_TYPEDEF)
-#define XCE_JOB_MEMBER uint64_t job
-#elif defined(__GNUC__)
-#pragma GCC diagnostic ignored "-Wmissing-braces"
-#define XCE_JOB_MEMBER  \
-  __extension__ union { \
-    uint64_t job;       \
-    uint64_t job_id;    \
-  }
-#else
-#define XCE_JOB_MEMBER \
-  union {              \
-    uint64_t job;      \
-    uint64_t job_id;   \
-  }
-#endif
-
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -148,14 +127,14 @@ typedef struct {
 } xce_gres_t;
 typedef struct {
   xce_dependency_kind_t kind;
-  XCE_JOB_MEMBER;
+  uint64_t job;
   uint32_t delay_s; /* wait this long after the dependency is met */
 } xce_dependency_t;
 
 /* The running job in which a step runs. If `job` is 0, the submission is not a step. The
  * controllers fill in all members except `job` and `hosts`. */
 typedef struct {
-  XCE_JOB_MEMBER;
+  uint64_t job;
   /* In a submission, each of these hosts gets a step: "*" means all the job's hosts, and none means
    * its first. In a result, these are all the job's hosts. */
   const char* const* hosts;
@@ -496,31 +475,31 @@ typedef struct {
   bool active;
 } xce_joined_t;
 typedef struct {
-  XCE_JOB_MEMBER;
+  uint64_t job;
   uint32_t count;
   bool existing;
 } xce_submitted_t;
 
 typedef struct {
-  XCE_JOB_MEMBER;
+  uint64_t job;
   uint32_t attempt;
   const xce_alloc_t* allocs;
   size_t nallocs;
 } xce_dispatch_t;
 typedef struct {
-  XCE_JOB_MEMBER;
+  uint64_t job;
   const char* reason;
   bool hopeless; /* a dependency can never be met: the job is ended with that reason */
   xce_why_t why;
   uint32_t tasks; /* tasks of its record, starting at `job`; 0: all */
 } xce_pend_reason_t;
 typedef struct { /* preempts a running job */
-  XCE_JOB_MEMBER;
+  uint64_t job;
   uint32_t attempt;
   const char* reason;
 } xce_eviction_t;
 typedef struct {
-  XCE_JOB_MEMBER;
+  uint64_t job;
   int64_t start_ms; /* milliseconds since the epoch; 0: not known any more */
 } xce_estimate_t;
 
@@ -535,7 +514,7 @@ typedef enum {
 typedef struct {          /* a worker's report about a job */
   uint64_t outbox_seq;    /* rises by one per report of a host, also across restarts */
   xce_notify_kind_t kind; /* set by xcecli_notify_* */
-  XCE_JOB_MEMBER;
+  uint64_t job;
   uint32_t attempt;
   int32_t exit_code;
   uint32_t exit_signal;
