@@ -82,11 +82,11 @@ RecordKind kind_of_record(std::string_view record) {
     const auto is_valid = [](wire::Compatibility value) {
       return value == wire::Compatibility::RELEASE04 || value == wire::Compatibility::RELEASE05;
     };
+    if (totals.getSlurmRelease().size() == 5)
+      kind.names.slurm_release = totals.getSlurmRelease().cStr();
     if (!is_valid(totals.getCompatibility()) || !is_valid(totals.getEarlierCompatibility())) return;
     kind.names.compatibility = totals.getCompatibility();
     kind.names.earlier_compatibility = totals.getEarlierCompatibility();
-    if (totals.getSlurmRelease().size() == 5)
-      kind.names.slurm_release = totals.getSlurmRelease().cStr();
     const auto [older, newer] =
         std::minmax({totals.getBaseRelease(), totals.getEarlierBaseRelease()});
     if (older == wire::BaseRelease::UNSET || newer > wire::BaseRelease::RELEASE06) return;

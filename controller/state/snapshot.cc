@@ -93,7 +93,8 @@ void StateBuilder::totals(const SavedTotals& totals) {
   tables.scheduler = totals.scheduler;
   tables.lineage = totals.lineage;
   // Totals that were salvaged may lack the setting.
-  if (tables.follows(rule::kCompatibility)) tables.meanings = totals.meanings.at(totals.version);
+  if (tables.follows(rule::kCompatibility) && !tables.follows(rule::kOneBehavior))
+    tables.meanings = totals.meanings.at(totals.version);
   if (!tables.follows(rule::kBaseRelease))
     tables.meanings.base = tables.meanings.earlier_base = BaseRelease::kUnset;
   tables.slurm_release = totals.slurm_release;

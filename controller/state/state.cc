@@ -45,6 +45,7 @@
 #include "controller/state/tables/roles.h"
 #include "controller/state/tables/tables.h"
 #include "controller/state/upgrade_0_1.h"
+#include "controller/state/upgrade_0_8.h"
 #include "model/codes/site.h"
 
 namespace xce::state {
@@ -281,6 +282,28 @@ void remember(Tables& tables, const Command& command, const Result& result) {
   tables.sessions.record(command, result, most, tables.limits.all().sessions);
 }
 
+// Converts what is stored, for the rules that begin with the entry's version. Returns what to log.
+std::vector<std::string> begin_rules(ApplyContext& context, const Entry& entry) {
+  Tables& tables = context.tables;
+  const auto begins = [&](Rule rule) {
+    return !tables.follows(rule) && rule.holds_at(entry.version);
+  };
+  if (begins(rule::kHoldFlags)) convert_holds_of_04(context);
+  if (begins(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
+  if (begins(rule::kAdminTimeLimit)) keep_time_limits_of_04(context);
+  if (begins(rule::kLedger)) begin_ledger(context);
+  if (begins(rule::kPoolSpending)) meter_all_hosts(tables, context.now_ms);
+  if (begins(rule::kCompatibility))
+    tables.meanings.begin_compatibility(tables.version, entry.initial_compatibility);
+  if (begins(rule::kBaseRelease)) {
+    const bool is_first_choice = begins(rule::kCompatibility);  // a cluster of 0.6 has made it
+    tables.meanings.begin_base(tables.version,
+                               is_first_choice ? entry.initial_base_release : BaseRelease::kUnset);
+  }
+  if (begins(rule::kOneBehavior)) return upgrade_to_0_8(context);
+  return {};
+}
+
 }  // namespace
 
 State::State() : impl_(std::make_unique<StateImpl>()) {
@@ -308,13 +331,18 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
   Tables& tables = impl_->tables;
   // Applying twice would do acknowledged work twice.
   if (index <= tables.applied) abort_because("a log entry was about to be applied twice");
-  tables.applied = index;
+  const bool is_first = std::exchange(tables.applied, index) == 0;
   if (entry.cluster_id != 0) tables.lineage.cluster_id = entry.cluster_id;
   const int64_t second_before = tables.now_ms / 1000;
   tables.on_progress = on_progress;
   tables.progress = 0;
   ApplyContext context{tables, index, tables.now_ms};
   follow_clock(context, entry);
+  if (is_first && rule::kOneBehavior.holds_at(entry.version)) {
+    // A new cluster starts at its own version. Older logs applied their first entry as 0.2.
+    begin_rules(context, entry);
+    tables.version = entry.version;
+  }
   Applied applied;
   applied.results.reserve(entry.commands.size());
   for (const Command& command : entry.commands) {
@@ -342,21 +370,7 @@ Applied State::apply(Index index, const Entry& entry, bool skip, bool with_event
       keep_to(tables.version, job != nullptr ? job : &tables.jobs.at(id));
     });
   }
-  const auto begins = [&](Rule rule) {
-    return !tables.follows(rule) && rule.holds_at(entry.version);
-  };
-  if (begins(rule::kHoldFlags)) convert_holds_of_04(context);
-  if (begins(rule::kWordingIsFree)) tables.sessions.use_fixed_message_size();
-  if (begins(rule::kAdminTimeLimit)) keep_time_limits_of_04(context);
-  if (begins(rule::kLedger)) begin_ledger(context);
-  if (begins(rule::kPoolSpending)) meter_all_hosts(tables, context.now_ms);
-  if (begins(rule::kCompatibility))
-    tables.meanings.begin_compatibility(tables.version, entry.initial_compatibility);
-  if (begins(rule::kBaseRelease)) {
-    const bool is_first_choice = begins(rule::kCompatibility);  // a cluster of 0.6 has made it
-    tables.meanings.begin_base(tables.version,
-                               is_first_choice ? entry.initial_base_release : BaseRelease::kUnset);
-  }
+  if (entry.version > tables.version) applied.migration = begin_rules(context, entry);
   tables.ledger.compact(ledger_time(tables.now_ms));
   applied.departed = depart(context);
   if (with_events) applied.events = events_of(context);
@@ -483,13 +497,13 @@ State::Stats State::stats() const {
 const State::Scheduler& State::scheduler() const { return impl_->tables.scheduler; }
 const Lineage& State::lineage() const { return impl_->tables.lineage; }
 Meanings State::meanings() const { return impl_->tables.meanings.at(version()); }
-bool State::keeps(const Job& job, KeptMeaning meaning) const {
-  return impl_->tables.keeps(job, meaning);
-}
 const std::string& State::slurm_release() const { return impl_->tables.slurm_release; }
 int64_t State::now_ms() const { return impl_->tables.now_ms; }
 Index State::applied() const { return impl_->tables.applied; }
-ClusterVersion State::version() const { return impl_->tables.version; }
+ClusterVersion State::version() const {
+  const Tables& tables = impl_->tables;
+  return tables.applied == 0 && tables.version == kFirstVersion ? own_version() : tables.version;
+}
 uint64_t State::outbox_applied(const std::string& host) const {
   return impl_->tables.hosts.outbox_applied(host);
 }

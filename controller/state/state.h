@@ -53,7 +53,6 @@
 #include "controller/state/tables/token_table.h"
 #include "common/base/state_digest.h"
 #include "common/base/version.h"
-#include "model/meanings/kept_meanings.h"
 #include "model/types/command.h"
 #include "model/types/event.h"
 #include "model/types/reply.h"
@@ -78,6 +77,8 @@ struct Applied {
   // After the first entry in each second of the cluster's time, unless the entry is replayed or the
   // cluster's version is not this release's.
   std::optional<StateDigest> digest;
+  // What the migration to a new version has changed, for the controller's log.
+  std::vector<std::string> migration;
   // For the audit log; see queries/changes.h. Null if no command has any.
   std::shared_ptr<Changes> changes;
 };
@@ -168,8 +169,7 @@ class State {
   using Scheduler = ActiveScheduler;
   const Scheduler& scheduler() const;
   const Lineage& lineage() const;
-  Meanings meanings() const;  // no value is unset
-  bool keeps(const Job& job, KeptMeaning meaning) const;  // see Tables::keeps()
+  Meanings meanings() const;  // for programs of 0.7; no value is unset
   const std::string& slurm_release() const;  // empty if it is not set
 
   // The cluster's time, since the epoch: that of the newest entry. Where that would go back by no

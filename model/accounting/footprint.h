@@ -16,10 +16,6 @@ namespace xce {
 // What a job does not share.
 enum class Exclusivity : uint8_t { kNone, kHosts, kRacks };
 Exclusivity exclusivity_of(const JobSpec& spec);
-// What it pays for. With KeptMeaning::kPaysForAllocation, only exclusive racks cost extra.
-constexpr Exclusivity paid_exclusivity(Exclusivity own, bool pays_for_allocation) {
-  return pays_for_allocation && own == Exclusivity::kHosts ? Exclusivity::kNone : own;
-}
 
 // The cluster's hosts, each as an allocation of all that it has.
 class HostInventory {

@@ -22,10 +22,6 @@ inline constexpr QuotaField kQuotaFields[] = {XCE_QUOTA_FIELDS(XCE_QUOTA_MEMBER)
 inline constexpr QuotaField kRunningQuotaFields[] = {&Quota::max_running, &Quota::max_cpus,
                                                      &Quota::max_gpus, &Quota::max_hosts,
                                                      &Quota::max_memory_mb};
-// The limits that counted otherwise before 0.6.
-inline constexpr QuotaField kExactQuotaFields[] = {&Quota::max_gpus, &Quota::max_hosts,
-                                                   &Quota::max_memory_mb, &Quota::max_job_gpus,
-                                                   &Quota::max_job_memory_mb};
 
 // False for the bit masks.
 inline bool is_limit_field(QuotaField field) {
@@ -38,7 +34,8 @@ inline uint32_t zero_bit(QuotaField field) {
   return 1U << place;
 }
 
-// Whether the limit counts footprints (footprint.h), fractions of GPUs, and each host once.
+// For the replay of logs before 0.8: whether the limit counts footprints (footprint.h), fractions of
+// GPUs, and each host once. Since then, every limit does.
 inline bool is_exact(const Quota& quota, QuotaField field) {
   return quota.exact_limits != 0 && (quota.exact_limits & zero_bit(field)) != 0;
 }

@@ -20,7 +20,7 @@ struct HostNeed {
   bool exclusive = false;
   bool all_memory = false;
   bool whole_host = false;         // with `exclusive`: also all generic resources
-  bool loose_shards = false;       // shards that exceed one card are only counted, as in 0.4
+  bool loose_shards = false;       // to replay old logs: shards beyond one card are only counted
   uint32_t memory_per_cpu_mb = 0;  // with `whole_host`: for each CPU of the host
   uint32_t tasks = 1;              // of the job, that run there; or its shares (total_gpus.h)
   uint32_t tasks_per_share = 1;

@@ -14,13 +14,11 @@ namespace xce::fit {
 // When a job without a time limit gets its queue's default at its start.
 enum class DefaultTime : uint8_t { kNever, kUnderMaximum, kAlways };
 
-// `stays_unlimited`: the job has KeptMeaning::kUnlimitedTime.
-inline DefaultTime default_time_of(const Job& job, bool stays_unlimited) {
+inline DefaultTime default_time_of(const Job& job) {
   if (job.spec.time_limit_s != 0 || job.spec.step || !is_waiting(job.state))
     return DefaultTime::kNever;
   if (waits_in_queues(job)) return DefaultTime::kAlways;
-  return stays_unlimited || job.attempts->admin_time_limit ? DefaultTime::kNever
-                                                           : DefaultTime::kUnderMaximum;
+  return job.attempts->admin_time_limit ? DefaultTime::kNever : DefaultTime::kUnderMaximum;
 }
 
 // 0: the job stays unlimited.

@@ -97,7 +97,8 @@ TEST(Json, HasEveryFieldOfTheSchema) {
   expect_every_field<wire::Reservation>({"compatibility"}, as_json<Reservation>);
   expect_every_field<wire::User>({}, as_json<User>);
   expect_every_field<wire::LimitUse>({}, as_json<LimitUse>);
-  expect_every_field<wire::ClusterStatus>({"founderId", "restoredMs"}, as_json<ClusterStatus>);
+  expect_every_field<wire::ClusterStatus>({"founderId", "restoredMs", "compatibility", "baseRelease"},
+                                          as_json<ClusterStatus>);
 }
 
 // ---- the schemas --------------------------------------------------------------------------------

@@ -8,10 +8,6 @@
 
 namespace xce {
 
-// The keys for Job::compatibility and Job::kept_meanings, which only a controller adds.
-inline constexpr const char* kTrialCompatibility = "compatibility";
-inline constexpr const char* kTrialKeptMeanings = "kept_meanings";
-
 // Without the job's script and environment. An array is represented by its first task.
 inline Json trial_job_json(JobSpec spec) {
   spec.body = std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n", {}, {}});  // any will do

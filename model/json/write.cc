@@ -7,7 +7,6 @@
 #include "model/fit/parts.h"
 #include "model/json/forms.h"
 #include "model/types/attempts.h"
-#include "model/types/compatibility.h"
 
 namespace xce {
 namespace {
@@ -126,7 +125,6 @@ Json json_of(const Job& job, bool full) {
   write_attempts(job, full, &out);
   write_fields(job.spec, &out);
   if (full) write_fields(job.spec.body == nullptr ? JobBody{} : *job.spec.body, &out);
-  out["admin_hold"] = shown_admin_hold(job);
   if (job.array_id == 0) out["array_index"] = nullptr;
   if (!ended_after_running(job)) out["exit_code"] = nullptr;
   if (!is_ended(job.state) || job.exit_signal == 0) out["exit_signal"] = nullptr;

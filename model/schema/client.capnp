@@ -892,22 +892,21 @@ struct Job $model $outOfLine {
       $description("whether the job waits until an earlier run is known to have stopped");
   # when its newest attempt was given hosts; 0: not known
   placedMs @37 :Int64 $since("0.5") $public $description("time at which the current attempt was given its hosts");
-  # the cluster's when it was submitted; unset: before 0.6
+  # These four are for the replay of logs before 0.8 (controller/state/compat/meanings.h)
   compatibility @39 :Compatibility $since("0.6") $public $json("hidden");
   slurmRules @40 :Bool $since("0.6") $public $json("hidden");  # it follows Slurm where that differs from 0.4
   behindOthers @41 :Bool $since("0.6") $public $json("hidden");  # with Why.resources: Slurm's reason is Priority
-  # the bits of KeptMeaning (model/types/base_release.h)
   keptMeanings @42 :UInt32 $since("0.7") $public $cxxType("uint8_t") $json("hidden");
   # the script's shepherd decides whether the current attempt was stopped (e2e/sim/verdict/README.md)
   byVerdict @43 :Bool $since("0.7") $public $json("hidden");
 }
 
-# The release whose meanings a cluster has. A later release adds no value.
+# In data from before 0.8: the release whose meanings a cluster had.
 enum BaseRelease $model {
   unset @0; release04 @1 $cxxName("k04"); release05 @2 $cxxName("k05"); release06 @3 $cxxName("k06");
 }
 
-# Which release's meaning applies where 0.4 and 0.5 disagree.
+# Likewise, where 0.4 and 0.5 disagreed.
 enum Compatibility $model { unset @0; release04 @1 $cxxName("k04"); release05 @2 $cxxName("k05"); }
 
 # Why a job waits, why it ended, or why a request was refused.
@@ -1237,7 +1236,7 @@ struct Queue $model $outOfLine {
   maxMemoryPerCpuMb @36 :UInt32 $since("0.7") $anyDaemon $json("none")
       $description("maximum memory per CPU; a job that asks for more gets more CPUs");
   exclusive @37 :Bool $since("0.7") $anyDaemon $description("whether each job gets whole hosts");
-  # never cleared; see model/meanings/grace_time.h
+  # for the replay of logs of 0.7 (controller/state/compat/grace_time.h)
   graceTimeIsNotice @38 :Bool $since("0.7") $anyDaemon $json("hidden");
 }
 
@@ -1341,7 +1340,7 @@ struct Reservation $model {
   # decides on which day of the week an occurrence starts
   utcOffsetS @16 :Int32 $since("0.5") $anyDaemon
       $description("offset from UTC that decides which days are weekdays, in seconds");
-  # the cluster's when it was made; set by the controllers
+  # for the replay of logs before 0.8
   compatibility @17 :Compatibility $since("0.6") $anyDaemon $json("hidden");
   # the controllers then fill in `hosts`
   hostCount @18 :UInt32 $since("0.7") $anyDaemon $json("none")
@@ -1409,10 +1408,8 @@ struct Quota $model $hasEmpty {
   maxMemoryMb @11 :UInt32 $since("0.4") $json("none") $description("maximum memory in use, in MiB");
   maxJobMemoryMb @12 :UInt32 $since("0.4") $json("none")
       $description("maximum memory per job, in MiB");
-  # maintained by the controllers; ignored in a change
-  exactLimits @13 :UInt32 $since("0.6") $anyDaemon
-      $description("bit mask like zero_limits, of the limits that count fractions, distinct hosts and all that a job "
-                   "blocks; read-only");
+  # for the replay of logs before 0.8, and for schedulers of 0.7: see is_exact(). Ignored in a change
+  exactLimits @13 :UInt32 $since("0.6") $anyDaemon $json("hidden");
 }
 # A limit on a resource multiplied by time. Resources: cpu, mem (MiB), node, gres/gpu, billing, wall (1 per job).
 struct TimeBudget $model {
@@ -1550,13 +1547,11 @@ struct Configuration $model $outOfLine {
   reservations @5 :List(Reservation);
   topology @6 :Topology $since("0.5") $rare $json("none");
   pools @7 :List(Pool) $since("0.5") $scheduler("pools");
-  # unset: unchanged. It cannot be removed
-  compatibility @8 :Compatibility $since("0.6") $anyDaemon $description("see Cluster; empty: unchanged");
+  compatibility @8 :Compatibility $since("0.6") $anyDaemon $json("hidden");  # for the replay of logs before 0.8
   slurmRelease @9 :Text $since("0.6") $anyDaemon $description("see Cluster; empty: unchanged");
   # in a change: the entries to add to its lists, or to remove from them
   access @10 :AccessPolicy $since("0.6") $anyDaemon $rare $json("none");
-  # unset: unchanged. It also sets `compatibility`, unless that is given. It cannot be removed
-  baseRelease @11 :BaseRelease $since("0.7") $anyDaemon $description("see Cluster; empty: unchanged");
+  baseRelease @11 :BaseRelease $since("0.7") $anyDaemon $json("hidden");  # for the replay of logs of 0.7
   # in a change: hosts that it does not name keep their weights, and removed ones get the default
   hostWeights @12 :List(HostWeight) $since("0.7") $scheduler("host weights") $rare;
 }
@@ -1888,10 +1883,10 @@ struct HelloReply $model {
   # the controllers as of now: where else to look for a primary
   members @8 :List(Node) $cxxType("std::vector<HostPort>");
   leaseMs @9 :UInt32;  # of a joined worker: its jobs with requeue may run so long after this hello was sent
-  compatibility @10 :Compatibility $since("0.6");  # the cluster's; the answer is sent again when it changes
+  compatibility @10 :Compatibility $since("0.6");  # for programs of 0.7, like the next one and the base releases
   earlierCompatibility @11 :Compatibility $since("0.6");  # of the jobs and reservations that have none
   slurmRelease @12 :Text $since("0.6");  # the cluster's; the answer is sent again when it changes
-  baseRelease @13 :BaseRelease $since("0.7");  # likewise
+  baseRelease @13 :BaseRelease $since("0.7");
   earlierBaseRelease @14 :BaseRelease $since("0.7");  # of the jobs that have no compatibility
 }
 struct BackupPart $model {  # of the bytes of a backup; the answer to `backup` has none
@@ -1959,9 +1954,9 @@ struct ClusterStatus $model $outOfLine {
   founderId @23 :UInt64 $since("0.6") $json("hidden");  # the ID that the cluster had before any restore
   restoredMs @24 :Int64 $since("0.6") $json("hidden");  # when it was last restored from a backup; 0: never
   alarms @22 :List(Alarm) $since("0.6") $description("conditions that need an administrator");
-  compatibility @25 :Compatibility $since("0.6") $description("release whose meanings apply where 0.4 and 0.5 differ");
-  baseRelease @27 :BaseRelease $since("0.7") $description("release whose meanings the cluster has");
-  slurmRelease @26 :Text $since("0.6") $description("release that the Slurm commands imitate, such as 24.11; empty: 22.05");
+  compatibility @25 :Compatibility $since("0.6") $noMember;  # reserved
+  baseRelease @27 :BaseRelease $since("0.7") $noMember;  # reserved
+  slurmRelease @26 :Text $since("0.6") $description("release that the Slurm commands report, such as 25.11; empty: 24.11");
   # the cluster's, "0.2": see docs/internals/storage.md
   version @21 :Text $description("cluster version; every controller must run this release or a newer one");
 }

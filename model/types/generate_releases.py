@@ -15,7 +15,7 @@ ROOTS = {
     "worker": ("JobSpec",),
     "scheduler": ("JobSpec", "Queue", "Association", "Policy", "Reservation", "Configuration"),
 }
-SUPPORTED_RELEASES = 2  # before the current one; see common/base/supported_daemons.h
+SUPPORTED_RELEASES = 1  # before the current one; see common/base/supported_releases.h
 
 
 @dataclass(frozen=True)

@@ -28,8 +28,8 @@ class GenerateReleasesTest(unittest.TestCase):
             'plain @2 :Bool $since("0.6") $anyDaemon(void)',
             'placed @3 :Text $since("0.6") $scheduler("racks; all of them")',
         )
-        self.assertEqual(generator.unclassified(fields, 6), ["JobSpec.options.forgotten"])
-        self.assertEqual(generator.unclassified(fields, 7), [])
+        self.assertEqual(generator.unclassified(fields, 5), ["JobSpec.options.forgotten"])
+        self.assertEqual(generator.unclassified(fields, 6), [])
 
     def test_the_fields_of_a_new_struct_are_new(self):
         fields = schema("inner @0 :Bool", since="0.6")

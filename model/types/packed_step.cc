@@ -18,15 +18,8 @@ namespace {
 
 constexpr size_t kFewestPackedHosts = 4;
 constexpr size_t kMostPackedHosts = 100'000;  // as in any other list of a message
-constexpr size_t kBytesPerHost = 96;
 
 constexpr std::array kCountLists = {&Step::gpus, &Step::tasks, &Step::memory_mb};
-
-bool is_same_step(const Step& a, const Step& b) {
-#define XCE_IS_SAME(member, Name) &&a.member == b.member
-  return true XCE_STEP_FIELDS(XCE_IS_SAME);
-#undef XCE_IS_SAME
-}
 
 }  // namespace
 
@@ -99,20 +92,6 @@ bool reserves_gpus(const Step& step) {
   if (!is_packed(step)) return !step.gpus.empty();
   const absl::string_view counts = step.packed_counts.get();
   return !absl::StartsWith(counts.substr(counts.find(';') + 1), ";");
-}
-
-size_t bytes_to_unpack(const Job& job) {
-  const Step* const step = job.spec.step.get();
-  return step != nullptr && is_packed(*step) ? job_hosts_of(*step) * kBytesPerHost : 0;
-}
-
-std::shared_ptr<const Step> StepUnpacker::unpack(const std::shared_ptr<const Step>& step) {
-  if (step == nullptr || !is_packed(*step)) return step;
-  if (packed_ == nullptr || !is_same_step(*packed_, *step)) {
-    packed_ = step;
-    plain_ = unpacked(step);
-  }
-  return plain_;
 }
 
 }  // namespace xce

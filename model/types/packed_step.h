@@ -33,17 +33,6 @@ std::shared_ptr<const Step> unpacked(const std::shared_ptr<const Step>& step);
 // These take constant time, whether or not the step is packed.
 size_t job_hosts_of(const Step& step);
 bool reserves_gpus(const Step& step);
-// About how many bytes unpacking adds to the job in a message.
-size_t bytes_to_unpack(const Job& job);
-
-// Unpacks the rows of one step, which arrive one after another, only once.
-class StepUnpacker {
- public:
-  std::shared_ptr<const Step> unpack(const std::shared_ptr<const Step>& step);
-
- private:
-  std::shared_ptr<const Step> packed_, plain_;
-};
 
 }  // namespace xce
 

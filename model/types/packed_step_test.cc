@@ -69,14 +69,5 @@ TEST(PackedStep, MalformedCountsGiveNoLists) {
   }
 }
 
-TEST(PackedStep, RowsOfOneStepAreUnpackedOnce) {
-  Step step = packed(step_on(20));
-  StepUnpacker unpacker;
-  const auto first = unpacker.unpack(shared_step(step));
-  EXPECT_EQ(unpacker.unpack(shared_step(step)), first);
-  step.number = 1;
-  EXPECT_EQ(unpacker.unpack(shared_step(step))->number, 1);
-}
-
 }  // namespace
 }  // namespace xce

@@ -26,23 +26,6 @@ const char* name_of(JobState state) { return pick(kStateNames, state); }
 const char* name_of(HostState state) { return pick(kHostNames, state); }
 const char* name_of(InstancePhase phase) { return schema_name(phase); }
 const char* name_of(InstanceAction action) { return schema_name(action); }
-const char* name_of(Compatibility value) {
-  switch (value) {
-    case Compatibility::kUnset: return "";
-    case Compatibility::k04: return "0.4";
-    case Compatibility::k05: return "0.5";
-  }
-  return "?";
-}
-const char* name_of(BaseRelease value) {
-  switch (value) {
-    case BaseRelease::kUnset: return "";
-    case BaseRelease::k04: return "0.4";
-    case BaseRelease::k05: return "0.5";
-    case BaseRelease::k06: return "0.6";
-  }
-  return "?";
-}
 const char* name_of(Role role) { return schema_name(role); }
 const char* name_of(DependencyKind kind) { return pick(kDependencyNames, kind); }
 const char* name_of(StopCause cause) { return schema_name(cause); }

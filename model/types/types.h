@@ -58,8 +58,6 @@ const char* name_of(JobState state);
 const char* name_of(HostState state);
 const char* name_of(InstancePhase phase);    // "starting"
 const char* name_of(InstanceAction action);  // "stop_failed"
-const char* name_of(Compatibility value);    // "0.4"; "" if it is unset
-const char* name_of(BaseRelease value);      // likewise
 const char* name_of(Role role);
 const char* name_of(DependencyKind kind);
 const char* name_of(StopCause cause);

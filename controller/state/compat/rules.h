@@ -25,6 +25,7 @@ inline constexpr ClusterVersion kVersion04 = 4;
 inline constexpr ClusterVersion kVersion05 = 5;
 inline constexpr ClusterVersion kVersion06 = 6;
 inline constexpr ClusterVersion kVersion07 = 7;
+inline constexpr ClusterVersion kVersion08 = 8;
 
 // Operations ask Tables::follows() for a rule by its name, and never compare versions themselves.
 struct Rule {
@@ -67,9 +68,9 @@ inline constexpr Rule kSignalsAreEvents{kSlurmVersion};
 inline constexpr Rule kHoldWhileRunning{kSlurmVersion};
 // Steps are numbered within their job, which can have 10,000 of them at a time.
 inline constexpr Rule kNumberedSteps{kSlurmVersion};
-// The bits of JobChange that each release added. For queues: model/meanings/queue_changes.h.
+// The bits of JobChange that each release added. For queues: queue_changes.h.
 inline constexpr Rule kJobChangesOf03{kSlurmVersion}, kJobChangesOf04{kVersion04};
-// model/meanings/grace_time.h.
+// grace_time.h.
 inline constexpr Rule kGraceTimeIsNotice{kVersion07};
 
 // attempts.h and lost_hosts.h.
@@ -263,6 +264,10 @@ inline constexpr Rule kCountedReservations{kVersion07};
 inline constexpr Rule kNamedStrays{kVersion07};
 // A retry does not avoid the host of an attempt that ran until the warning of its time limit.
 inline constexpr Rule kWarnedAttempts{kVersion07};
+
+// No record has the meanings of an earlier release (upgrade_0_8.h). A closed queue does not hold a
+// job's automatic restart, and more shards than one GPU has are refused.
+inline constexpr Rule kOneBehavior{kVersion08};
 
 }  // namespace rule
 

@@ -3,7 +3,7 @@
 
 #include "controller/state/tables/bounds.h"
 #include "controller/state/testing/state_testutil.h"
-#include "model/meanings/grace_time.h"
+#include "controller/state/compat/grace_time.h"
 
 namespace xce::state {
 namespace {

@@ -14,7 +14,6 @@
 #include <variant>
 #include <vector>
 
-#include "model/meanings/base_release.h"
 #include "model/types/command.h"
 
 namespace xce::state {
@@ -24,7 +23,6 @@ struct Tables;
 // The settings that are in no other record.
 struct ClusterSettings {
   AccessPolicy access;
-  BaseSetting base;
   std::string slurm_release, default_queue;
   std::vector<HostWeight> host_weights = {};
 };

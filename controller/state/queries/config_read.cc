@@ -108,8 +108,6 @@ ConfigPage read_configuration(const Tables& tables, PolicyHashes* hashes, const 
   hashes->fill(tables);
   ConfigPage page;
   page.digest = digest_with(tables, hashes->sum());
-  page.configuration.compatibility = tables.meanings.current;
-  page.configuration.base_release = tables.meanings.base;
   page.configuration.slurm_release = tables.slurm_release;
   if (after.empty()) page.configuration.access = tables.access;
   if (after.empty()) page.configuration.host_weights = tables.host_weights.lists();

@@ -36,7 +36,7 @@
 #include "controller/state/tables/unfenced_index.h"
 #include "controller/state/tables/work_budget.h"
 #include "model/configuration/host_weights.h"
-#include "model/meanings/kept_meanings.h"
+#include "model/fit/time_limit.h"
 
 namespace xce::state {
 
@@ -87,19 +87,26 @@ struct Tables {
     if (on_progress) on_progress();
   }
   bool follows(Rule rule) const { return rule.holds_at(version); }
-  // As in model/types/compatibility.h, for a job or a reservation of any release.
+  // For the replay of old logs (compat/meanings.h): whether a job or a reservation has the meanings
+  // of 0.4, and whether a job has those that 0.5 adopted from Slurm.
   template <typename Record>
   bool follows_04(const Record& record) const {
+    if (follows(rule::kOneBehavior)) return false;
     const bool is_set = record.compatibility != Compatibility::kUnset;
     return (is_set ? record.compatibility : meanings.at(version).earlier) == Compatibility::k04;
   }
   bool follows_slurm(const Job& job) const { return !follows_04(job) || job.slurm_rules; }
-  // Likewise for those in model/meanings/kept_meanings.h that are bits of Job::kept_meanings.
   bool keeps(const Job& job, KeptMeaning meaning) const {
     const uint8_t kept = job.compatibility != Compatibility::kUnset
                              ? job.kept_meanings
                              : meanings_of_earlier_job(meanings.at(version).earlier_base);
     return (kept & mask_of(meaning)) != 0;
+  }
+  fit::DefaultTime default_time_of(const Job& job) const {
+    const fit::DefaultTime when = fit::default_time_of(job);
+    const bool stays_unlimited =
+        when == fit::DefaultTime::kUnderMaximum && keeps(job, KeptMeaning::kUnlimitedTime);
+    return stays_unlimited ? fit::DefaultTime::kNever : when;
   }
   // Whether new jobs and limits count footprints (model/accounting/footprint.h).
   bool counts_footprints() const {

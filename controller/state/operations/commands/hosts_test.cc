@@ -1,6 +1,6 @@
 // Hosts, what their workers report, and queues.
 #include "controller/state/testing/state_testutil.h"
-#include "model/meanings/queue_changes.h"
+#include "controller/state/compat/queue_changes.h"
 
 namespace xce::state {
 namespace {

@@ -252,7 +252,7 @@ void complete_job(const Tables& tables, int64_t now_ms, Job& job) {
   wait_for_calendar(now_ms, spec);
   job.compatibility = tables.meanings.current;
   job.slurm_rules = job.compatibility == Compatibility::k04 && spec.options->slurm;
-  job.kept_meanings = meanings_to_keep(tables.meanings.base, follows_slurm(job));
+  job.kept_meanings = meanings_to_keep(tables.meanings.base, tables.follows_slurm(job));
 }
 
 // job: nothing but its spec is set.

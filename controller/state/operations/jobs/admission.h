@@ -7,13 +7,14 @@
 //   kRequeue   refuses        count        refuses (*)                    refused
 //   kRelease   refuses (*)    -            refuses (*)                    refused; stays held
 //   kModify    if it moves    where new    see control.cc                 refused
-//   kRepeat    refuses        -            is lowered                     held, or refused
+//   kRepeat    refuses (**)   -            is lowered                     held, or refused
 //   kRestart   -              -            is lowered                     held
 //
 // (*) Unless an administrator asks. Access rules and the limits on a job's size apply to all routes.
+// (**) Unless the job restarts automatically.
 //
-// A job with the compatibility 0.4 keeps the terms of its submission: a closed queue still runs it,
-// and unless it follows Slurm, only kRequeue checks its time limit and needs its reservation.
+// In old logs, a job with the compatibility 0.4 keeps the terms of its submission: a closed queue
+// still runs it, and unless it follows Slurm, only kRequeue checks its time limit and reservation.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ADMISSION_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_ADMISSION_H_
 

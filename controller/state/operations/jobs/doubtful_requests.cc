@@ -9,10 +9,10 @@
 #include "controller/state/compat/rules.h"
 #include "controller/state/operations/jobs/host_search.h"
 #include "controller/state/operations/jobs/job_shape.h"
+#include "controller/state/operations/jobs/shards.h"
 #include "controller/state/operations/site/possible_hosts.h"
 #include "model/codes/fractions.h"
 #include "model/codes/racks.h"
-#include "model/fit/host_need.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/host_choice.h"
 #include "model/types/rack_rules.h"
@@ -56,13 +56,11 @@ CodedText rack_warning(const Tables& tables, const JobSpec& spec, const HostChoi
   return code::kRequiredHostsBreakRackRules(named.size());
 }
 
-// With the compatibility 0.5, such a job does not fit on that host at all.
+// Only in old logs does such a job fit on that host.
 CodedText shard_warning(const Tables& tables, const JobSpec& spec, const HostChoice& choice) {
   if (tables.meanings.current != Compatibility::k04) return {};
-  const uint32_t tasks = (std::max(spec.options->tasks, 1U) - 1) / most_hosts(spec) + 1;
-  const fit::HostNeed need = fit::host_need_of(spec, tasks);  // at least, on its fullest host
-  const uint32_t shards = shards_in(need.gres);
-  if (shards == 0 || fit::gpus_in(need.gres) != 0 || need.whole_host) return {};
+  const uint32_t shards = shards_on_one_gpu(spec);
+  if (shards == 0) return {};
   HostSearch search(tables, choice, spec);
   const bool uses_only_named = !choice.wanted().empty() && most_hosts(spec) == 1;
   CodedText warning;

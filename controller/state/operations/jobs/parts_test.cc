@@ -3,7 +3,7 @@
 
 #include "controller/state/testing/attempts_testutil.h"
 #include "model/fit/parts.h"
-#include "model/meanings/queue_changes.h"
+#include "controller/state/compat/queue_changes.h"
 #include "model/types/size.h"
 
 namespace xce::state {

@@ -10,6 +10,7 @@
 #include "controller/state/operations/jobs/job_shape.h"
 #include "controller/state/operations/jobs/memory_per_cpu.h"
 #include "controller/state/operations/jobs/recovery.h"
+#include "controller/state/operations/jobs/shards.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/minimum_sizes.h"
 #include "controller/state/operations/site/queues.h"
@@ -83,6 +84,8 @@ bool skips_limits(const Tables& tables, const Admission& admission, const JobSpe
 
 bool needs_open_queue(const Tables& tables, const Admission& admission, const JobSpec& spec) {
   if (admission.job != nullptr && tables.follows_04(*admission.job)) return false;
+  if (admission.job != nullptr && admission.automatic && tables.follows(rule::kOneBehavior))
+    return false;
   return is_new_to_queue(admission, spec) || admission.route == Route::kRepeat ||
          (admission.route == Route::kRelease && !is_privileged(admission.who));
 }
@@ -217,6 +220,9 @@ Result admit_sized(const Tables& tables, const Admission& admission, const Queue
   const bool awaits_reservation =
       keeps_terms_of_04(tables, admission) && named_reservation(tables, spec) == nullptr;
   if (Result r = check_reservation(tables, spec); r.status && !awaits_reservation) return r;
+  if (is_new || (route == Route::kModify &&
+                 shards_on_one_gpu(spec) > shards_on_one_gpu(*admission.before)))
+    if (Result r = check_shards(tables, spec); r.status) return r;
   if (is_new) return check_hosts(tables, spec, spec.options->must_fit);
   // The other routes may take many jobs at once, and searching the hosts for each is too slow.
   return route == Route::kModify ? check_changed_hosts(tables, *admission.before, spec) : Result();

@@ -20,8 +20,7 @@ const Queue* outlasted_queue(const Tables& tables, const JobSpec& spec) {
 }  // namespace
 
 void default_time_limit(ApplyContext& context, Job& job) {
-  const fit::DefaultTime when =
-      fit::default_time_of(job, context.tables.keeps(job, KeptMeaning::kUnlimitedTime));
+  const fit::DefaultTime when = context.tables.default_time_of(job);
   if (!context.tables.follows(rule::kAdminTimeLimit) || when == fit::DefaultTime::kNever) return;
   const auto queue = context.tables.queues.find(job.spec.queue);
   if (queue == context.tables.queues.end()) return;

@@ -1,5 +1,5 @@
 // What happens to the jobs that name a reservation when it ends or is deleted. A job that does not
-// follow Slurm (model/types/compatibility.h) keeps running or waiting. PURE.
+// follow Slurm (compat/meanings.h) keeps running or waiting. PURE.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_RESERVATION_ENDS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_RESERVATION_ENDS_H_
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "controller/state/testing/attempts_testutil.h"
-#include "model/meanings/queue_changes.h"
+#include "controller/state/compat/queue_changes.h"
 #include "model/types/job_queues.h"
 
 namespace xce::state {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "controller/state/compat/grace_time.h"
 #include "controller/state/operations/site/config_check.h"
 #include "controller/state/operations/site/counted_reservations.h"
 #include "controller/state/operations/site/locations.h"
@@ -17,7 +18,6 @@
 #include "model/codes/compatibility.h"
 #include "model/codes/site.h"
 #include "model/configuration/records.h"
-#include "model/meanings/grace_time.h"
 
 namespace xce::state {
 namespace {
@@ -27,7 +27,7 @@ void store_record(ApplyContext& context, const Queue& given) {
   Queue next = given;
   next.pending = queue.pending;
   next.running = queue.running;
-  if (context.tables.follows(rule::kGraceTimeIsNotice))
+  if (context.tables.follows(rule::kGraceTimeIsNotice) && !context.tables.follows(rule::kOneBehavior))
     next.grace_time_is_notice = grace_time_becomes_notice(queue, next, /*mask=*/0);
   context.touch(queue = std::move(next));
 }
@@ -109,6 +109,10 @@ Result change_config(ApplyContext& context, const Command& command, const Config
   if (change.remove.compatibility != Compatibility::kUnset ||
       change.remove.base_release != BaseRelease::kUnset)
     return refuse(code::kCompatibilityNotRemovable());
+  if (context.tables.follows(rule::kOneBehavior) &&
+      (change.put.compatibility != Compatibility::kUnset ||
+       change.put.base_release != BaseRelease::kUnset))
+    return refuse(code::kBaseReleaseRemoved());
   const std::string& slurm_release = change.put.slurm_release;
   if (!slurm_release.empty() && !has_form_of_slurm_release(slurm_release))
     return refuse(code::kInvalidSlurmRelease());

@@ -49,8 +49,9 @@ class StoredHosts : public HostInventory {
 std::vector<Alloc> billed_allocs(const Tables& tables, const Job& job,
                                  const std::vector<Alloc>& allocs) {
   if (!tables.follows(rule::kFootprints)) return allocs;
-  const Exclusivity paid = paid_exclusivity(exclusivity_of(job.spec),
-                                            tables.keeps(job, KeptMeaning::kPaysForAllocation));
+  Exclusivity paid = exclusivity_of(job.spec);
+  if (paid == Exclusivity::kHosts && tables.keeps(job, KeptMeaning::kPaysForAllocation))
+    paid = Exclusivity::kNone;
   std::vector<Alloc> billed = footprint_of(allocs, paid, StoredHosts(tables));
   if (billed.size() == allocs.size()) return billed;
   std::set<std::string_view> lost;

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "controller/state/compat/grace_time.h"
+#include "controller/state/compat/queue_changes.h"
 #include "controller/state/operations/site/preemption_rights.h"
 #include "model/accounting/budget.h"
 #include "model/codes/job_limits.h"
@@ -11,8 +13,6 @@
 #include "model/codes/rights.h"
 #include "model/codes/site.h"
 #include "model/configuration/records.h"
-#include "model/meanings/grace_time.h"
-#include "model/meanings/queue_changes.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
 
@@ -97,7 +97,7 @@ Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t 
   Queue to = merged(queue, given, mask);
   if (Result r = check(to); r.status) return r;
   if (Result r = check_limits_qos(context.tables, to); r.status) return r;
-  if (context.tables.follows(rule::kGraceTimeIsNotice))
+  if (context.tables.follows(rule::kGraceTimeIsNotice) && !context.tables.follows(rule::kOneBehavior))
     to.grace_time_is_notice =
         given.grace_time_is_notice || grace_time_becomes_notice(queue, to, mask);
   queue = std::move(to);

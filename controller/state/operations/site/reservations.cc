@@ -211,8 +211,7 @@ bool reservations_permit(const Tables& tables, const Job& job, const std::vector
   uint32_t limit_s = job.spec.time_limit_s;
   if (const auto queue = tables.queues.find(job.spec.queue);
       limit_s == 0 && queue != tables.queues.end() && tables.follows(rule::kSharedFit))
-    limit_s = fit::default_time_s(
-        queue->second, fit::default_time_of(job, tables.keeps(job, KeptMeaning::kUnlimitedTime)));
+    limit_s = fit::default_time_s(queue->second, tables.default_time_of(job));
   const int64_t limit_ms = int64_t{limit_s} * 1000;
   const int64_t until_ms =
       limit_ms == 0 ? INT64_MAX

@@ -32,13 +32,19 @@ Result check_limited_resources(const std::vector<Gres>& limits) {
   return {};
 }
 
-void settle_counting(const Quota& old, bool counts_footprints, Quota* quota) {
-  quota->exact_limits = 0;
+// The limits that counted otherwise before 0.6.
+constexpr QuotaField kExactQuotaFields[] = {&Quota::max_gpus, &Quota::max_hosts,
+                                            &Quota::max_memory_mb, &Quota::max_job_gpus,
+                                            &Quota::max_job_memory_mb};
+
+bool settle_counting(const Quota& old, bool counts_footprints, Quota* quota) {
+  const uint32_t given = std::exchange(quota->exact_limits, 0);
   for (const QuotaField field : kExactQuotaFields) {
     const bool changed = quota_limit(old, field) != quota_limit(*quota, field);
     if (quota_limit(*quota, field) && (changed ? counts_footprints : is_exact(old, field)))
       quota->exact_limits |= zero_bit(field);
   }
+  return quota->exact_limits != given;
 }
 
 }  // namespace
@@ -74,17 +80,21 @@ void keep_resource_limits(const Policy& old, Policy* policy) {
   policy->pool = std::move(pool);
 }
 
-void settle_counting(const Tables& tables, const Policy* old, Policy* policy) {
+bool settle_counting(const Tables& tables, const Policy* old, Policy* policy) {
   static const auto* const kNone = new Policy;
   const Policy& before = old != nullptr ? *old : *kNone;
-  const bool exact = tables.counts_footprints();
-  settle_counting(before.association.quota, exact, &policy->association.quota);
-  settle_counting(before.association.user_defaults, exact, &policy->association.user_defaults);
+  bool changed = false;
+  const auto settle = [&](const Quota& old_quota, Quota* quota) {
+    changed |= settle_counting(old_quota, tables.counts_footprints(), quota);
+  };
+  settle(before.association.quota, &policy->association.quota);
+  settle(before.association.user_defaults, &policy->association.user_defaults);
   for (QueueQuota& entry : policy->association.queue_limits)
-    settle_counting(quota_in_queue(before.association, entry.queue), exact, &entry.quota);
-  settle_counting(before.qos.all, exact, &policy->qos.all);
-  settle_counting(before.qos.each_user, exact, &policy->qos.each_user);
-  settle_counting(before.qos.each_account, exact, &policy->qos.each_account);
+    settle(quota_in_queue(before.association, entry.queue), &entry.quota);
+  settle(before.qos.all, &policy->qos.all);
+  settle(before.qos.each_user, &policy->qos.each_user);
+  settle(before.qos.each_account, &policy->qos.each_account);
+  return changed;
 }
 
 }  // namespace xce::state

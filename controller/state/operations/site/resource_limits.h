@@ -14,7 +14,8 @@ Result check_resource_limits(const Policy& policy);
 void keep_resource_limits(const Policy& old, Policy* policy);
 // Sets Quota::exact_limits: a new or changed limit counts footprints, and any other keeps its way of
 // counting. `old` is null for a new record.
-void settle_counting(const Tables& tables, const Policy* old, Policy* policy);
+// Returns whether that has changed `policy`.
+bool settle_counting(const Tables& tables, const Policy* old, Policy* policy);
 
 }  // namespace xce::state
 

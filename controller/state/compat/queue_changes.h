@@ -1,12 +1,12 @@
 // The bits of QueueControl::mask that each release knows. PURE.
-#ifndef XCE_MODEL_MEANINGS_QUEUE_CHANGES_H_
-#define XCE_MODEL_MEANINGS_QUEUE_CHANGES_H_
+#ifndef XCE_CONTROLLER_STATE_COMPAT_QUEUE_CHANGES_H_
+#define XCE_CONTROLLER_STATE_COMPAT_QUEUE_CHANGES_H_
 
 #include <cstdint>
 
 #include "model/types/command.h"
 
-namespace xce {
+namespace xce::state {
 
 constexpr uint32_t queue_changes_before(QueueChange first) { return bit_of(first) - 1; }
 
@@ -20,6 +20,6 @@ constexpr uint32_t queue_changes_at(uint16_t version) {
   return kAllChanges<QueueChange>;
 }
 
-}  // namespace xce
+}  // namespace xce::state
 
-#endif  // XCE_MODEL_MEANINGS_QUEUE_CHANGES_H_
+#endif  // XCE_CONTROLLER_STATE_COMPAT_QUEUE_CHANGES_H_

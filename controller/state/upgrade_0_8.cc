@@ -1,0 +1,179 @@
+#include "controller/state/upgrade_0_8.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "controller/state/compat/file_patterns.h"
+#include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/site/reservations.h"
+#include "controller/state/operations/site/resource_limits.h"
+#include "model/types/reservation.h"
+
+namespace xce::state {
+namespace {
+
+// The records that one kind of change has affected.
+class Affected {
+ public:
+  explicit Affected(std::string_view change) : change_(change) {}
+
+  template <typename Name>
+  void add(const Name& name) {
+    if (count_++ < kMaxNamed) names_.push_back(absl::StrCat(name));
+  }
+  void report(std::vector<std::string>* lines) const {
+    if (count_ == 0) return;
+    std::string& line = lines->emplace_back(absl::StrCat(change_, ": ", absl::StrJoin(names_, ", ")));
+    if (count_ > kMaxNamed) absl::StrAppend(&line, " and ", count_ - kMaxNamed, " more");
+  }
+
+ private:
+  static constexpr size_t kMaxNamed = 100;
+
+  std::string_view change_;
+  std::vector<std::string> names_;
+  size_t count_ = 0;
+};
+
+bool is_singleton(const JobSpec& spec) {
+  return std::any_of(spec.dependencies.begin(), spec.dependencies.end(),
+                     [](const Dependency& each) { return each.kind == DependencyKind::kSingleton; });
+}
+
+// A job's remaining time is at most its limit, unless it is paused.
+bool may_outlast(const Job& job, const Reservation& reservation, int64_t now_ms) {
+  if (job.spec.time_limit_s == 0 || job.state != JobState::kRunning) return true;
+  const int64_t limit_ms = int64_t{job.spec.time_limit_s} * 1000;
+  return now_ms + limit_ms >= Timetable(reservation).next(job.placed_ms).end_ms;
+}
+
+// Call while the old meanings still apply.
+void protect_jobs(ApplyContext& context, std::vector<std::string>* lines) {
+  Tables& tables = context.tables;
+  Affected serial("singleton arrays that got a limit of 1 running task");
+  Affected outlasting("running jobs that left their reservation, so that its end cannot stop them");
+  Affected escaped("jobs in whose file names %b or %r was escaped");
+  JobId last_array = 0;
+  for (const auto& record : tables.jobs.all()) {
+    context.count_progress();
+    const JobId id = record.first;
+    if (record.second == nullptr || is_ended(record.second->state)) continue;
+    Job& job = *record.second;
+    if (job.spec.step) continue;
+    JobSpec spec = job.spec;
+    bool changed = false;
+    if (job.array_id != 0 && is_singleton(spec) && spec.array_limit != 1 &&
+        !tables.follows_slurm(job)) {
+      spec.array_limit = 1;
+      changed = true;
+      if (std::exchange(last_array, job.array_id) != job.array_id) serial.add(job.array_id);
+    }
+    if (const Reservation* const named = named_reservation(tables, spec);
+        named != nullptr && has_hosts(job.state) && !tables.follows_slurm(job) &&
+        may_outlast(job, *named, context.now_ms)) {
+      JobOptions options = spec.options;
+      options.reservation.clear();
+      spec.options = std::move(options);
+      changed = true;
+      outlasting.add(id);
+    }
+    if (spec.options->slurm && tables.keeps(job, KeptMeaning::kPlainPatterns) &&
+        escape_slurm_patterns(&spec)) {
+      changed = true;
+      escaped.add(id);
+    }
+    if (!changed) continue;
+    tables.jobs.set_spec(job, std::move(spec));
+    context.touch(job);
+  }
+  for (const Affected* const affected : {&serial, &outlasting, &escaped}) affected->report(lines);
+}
+
+bool stores_meanings(const Job& job) {
+  return job.compatibility != Compatibility::kUnset || job.slurm_rules || job.kept_meanings != 0 ||
+         job.behind_others;
+}
+
+void clear_jobs(ApplyContext& context, std::vector<std::string>* lines) {
+  JobTable& jobs = context.tables.jobs;
+  std::vector<JobId> with_meanings, without_reservation;
+  for (const auto& record : jobs.all()) {
+    context.count_progress();
+    const Job& job = record.second != nullptr ? *record.second : jobs.step_with(record.first)->common();
+    if (stores_meanings(job)) with_meanings.push_back(record.first);
+    if (is_waiting(job.state) && !job.spec.step && !job.spec.options->reservation.empty() &&
+        named_reservation(context.tables, job.spec) == nullptr)
+      without_reservation.push_back(record.first);
+  }
+  for (const JobId id : with_meanings) {
+    Job& job = jobs.at(id);
+    if (job.behind_others && job.why == Why::kResources) job.why = Why::kPriority;
+    job.compatibility = Compatibility::kUnset;
+    job.slurm_rules = job.behind_others = false;
+    job.kept_meanings = 0;
+    context.touch(job);
+  }
+  if (!with_meanings.empty())
+    lines->push_back(absl::StrCat("cleared the meanings of ", with_meanings.size(), " job records"));
+  Affected held("jobs that were held, because their reservation no longer exists");
+  for (const JobId id : without_reservation) {
+    hold_if_reservation_is_gone(context, jobs.at(id));
+    held.add(id);
+  }
+  held.report(lines);
+}
+
+// Call while the old meanings still apply.
+void clear_reservations(ApplyContext& context, std::vector<std::string>* lines) {
+  Affected widened("reservations that now also admit the sub-accounts of their accounts");
+  for (auto& [name, reservation] : context.tables.reservations) {
+    if (!reservation.accounts.empty() && context.tables.follows_04(reservation)) widened.add(name);
+    if (std::exchange(reservation.compatibility, Compatibility::kUnset) != Compatibility::kUnset)
+      context.touch(reservation);
+  }
+  widened.report(lines);
+}
+
+void count_footprints_in_limits(ApplyContext& context, std::vector<std::string>* lines) {
+  PolicyTable& policies = context.tables.policies;
+  std::vector<Policy> changed;
+  for (const auto& [key, old] : policies.all()) {
+    context.count_progress();
+    Policy policy = old;
+    if (settle_counting(context.tables, /*old=*/nullptr, &policy))
+      changed.push_back(std::move(policy));
+  }
+  Affected recounted("limits on GPUs, hosts or memory that now count all that their jobs block");
+  for (Policy& policy : changed) {
+    recounted.add(key_of(policy));
+    context.touch(policies.put(std::move(policy), [&context] { context.count_progress(); }));
+  }
+  recounted.report(lines);
+}
+
+}  // namespace
+
+std::vector<std::string> upgrade_to_0_8(ApplyContext& context) {
+  Tables& tables = context.tables;
+  std::vector<std::string> lines;
+  protect_jobs(context, &lines);
+  clear_reservations(context, &lines);
+  if (const Meanings old = std::exchange(tables.meanings, {}); !(old == Meanings().at(kVersion08)))
+    lines.emplace_back("cleared the cluster's base release, which was not the default");
+  tables.version = kVersion08;
+  clear_jobs(context, &lines);
+  count_footprints_in_limits(context, &lines);
+  for (auto& [name, queue] : tables.queues)
+    if (std::exchange(queue.grace_time_is_notice, false)) context.touch(queue);
+  if (!tables.slurm_release.empty() && tables.slurm_release < "24.11") {
+    lines.push_back(absl::StrCat("Slurm's commands now report release 24.11 instead of ",
+                                 std::exchange(tables.slurm_release, {})));
+  }
+  return lines;
+}
+
+}  // namespace xce::state
