@@ -4,12 +4,9 @@
 #include <CLI/Formatter.hpp>
 #include <algorithm>
 #include <cstdlib>
-#include <functional>
-#include <iostream>
 #include <istream>
 #include <memory>
 #include <set>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -39,27 +36,14 @@ std::string flag_of(std::string key) {
   return key;
 }
 
-// Of two spellings of a key, the one with underscores applies.
-bool is_respelled(const toml::table& table, const std::string& key) {
-  return std::any_of(table.begin(), table.end(), [&key](const auto& entry) {
-    const std::string other(std::string_view(entry.first));
-    return other > key && flag_of(other) == flag_of(key);
-  });
-}
-
 bool is_flag_only(const std::string& flag) {
   return flag == "config" || flag == "check-config" || flag == "help" || flag == "version";
 }
 
-// Gets the mistakes in spite of which a daemon starts.
-using OnMistake = std::function<void(const TomlError&)>;
-
-std::string text_of(const toml::node& node, const CLI::Option& option, const std::string& what,
-                    const OnMistake& on_mistake) {
+std::string text_of(const toml::node& node, const CLI::Option& option, const std::string& what) {
   if (const auto text = node.value_exact<std::string>()) return *text;
   if (const auto truth = node.value_exact<bool>()) {
-    if (option.get_expected_min() != 0)
-      on_mistake(TomlError(node, what + " cannot be true or false"));
+    if (option.get_expected_min() != 0) throw TomlError(node, what + " cannot be true or false");
     return *truth ? "true" : "false";
   }
   if (!node.is_number())
@@ -71,12 +55,11 @@ std::string text_of(const toml::node& node, const CLI::Option& option, const std
 }
 
 std::vector<std::string> inputs_of(const toml::node& node, const CLI::Option& option,
-                                   const std::string& flag, const std::string& what,
-                                   const OnMistake& on_mistake) {
+                                   const std::string& flag, const std::string& what) {
   const toml::array* const list = node.as_array();
-  if (list == nullptr) return {text_of(node, option, what, on_mistake)};
+  if (list == nullptr) return {text_of(node, option, what)};
   std::vector<std::string> inputs;
-  for (const toml::node& value : *list) inputs.push_back(text_of(value, option, what, on_mistake));
+  for (const toml::node& value : *list) inputs.push_back(text_of(value, option, what));
   if (takes_commas(flag)) return {absl::StrJoin(inputs, ",")};
   if (inputs.size() != 1 && option.get_items_expected_max() <= 1)
     throw TomlError(node, what + " takes one value, not a list");
@@ -124,14 +107,6 @@ class Table final : public CLI::Config {
                             "; correct the file");
   }
 
-  // Release 0.4 started with such a file, so only --check-config refuses it.
-  void tolerate(const TomlError& mistake) const {
-    if (app_->count(kCheckFlag) != 0) throw TomlError(mistake);
-    std::cerr << absl::StrCat(app_->get_name(), ": warning: ",
-                              app_->get_config_ptr()->as<std::string>(), ": line ", mistake.line(),
-                              ": ", mistake.what(), "\n");
-  }
-
   // Null if this daemon has no such setting.
   CLI::Option* option_of(const std::string& flag) const {
     return is_flag_only(flag) ? nullptr : app_->get_option_no_throw("--" + flag);
@@ -143,7 +118,7 @@ class Table final : public CLI::Config {
       const CLI::Option* const option = option_of(flag_of(key));
       return option != nullptr && option->get_group() == app_->get_config_ptr()->get_group();
     };
-    check_settings_layout(file, name_, is_own_key, on_mistake_);
+    check_settings_layout(file, name_, is_own_key);
     std::vector<CLI::ConfigItem> items;
     std::set<std::string> flags;
     if (const toml::table* const own = file[name_].as_table()) {
@@ -152,8 +127,8 @@ class Table final : public CLI::Config {
         if (option_of(flag) == nullptr)
           throw TomlError(*node, absl::StrCat("[", name_, "] has no setting '", key, "' (",
                                               app_->get_name(), " --help lists its flags)"));
-        if (!flags.insert(flag).second) tolerate(TomlError(*node, what + " is set twice"));
-        if (!is_respelled(*own, key)) take(flag, what, *node, &items);
+        if (!flags.insert(flag).second) throw TomlError(*node, what + " is set twice");
+        take(flag, what, *node, &items);
       }
     }
     if (const toml::node* const node = file.get("masters");
@@ -169,12 +144,7 @@ class Table final : public CLI::Config {
     item.name = flag;
     const char* const variable = std::getenv(option->get_envname().c_str());
     const bool has_variable = variable != nullptr && variable[0] != '\0';
-    try {
-      item.inputs = inputs_of(node, *option, flag, what, on_mistake_);
-    } catch (const TomlError& mistake) {
-      if (!has_variable && option->empty()) throw;
-      tolerate(mistake);  // the value is overridden
-    }
+    item.inputs = inputs_of(node, *option, flag, what);
     if (item.inputs.empty() || has_variable) return;
     try_value(item, node, what, option);
     items->push_back(std::move(item));
@@ -183,7 +153,6 @@ class Table final : public CLI::Config {
   CLI::App* const app_;
   const std::string name_;
   const Masters masters_;
-  const OnMistake on_mistake_ = [this](const TomlError& mistake) { tolerate(mistake); };
 };
 
 // Shows a default as "=VALUE" with every version of CLI11. Newer ones write " [VALUE] ".

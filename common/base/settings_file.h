@@ -19,10 +19,8 @@ enum class Masters { kArePeers, kAreForOthers };
 
 // Adds the flags --config and --check-config, and reads from the file what neither the command line
 // nor the environment sets. Call it after adding the other flags. Parsing then throws
-// CLI::ConfigError, with the file and line, for invalid TOML, a bad value, or an unknown key in
-// the daemon's table. Other mistakes, such as an unknown table, are errors only with --check-config,
-// and otherwise warnings on standard error. A missing file is an error only with one of the two
-// flags.
+// CLI::ConfigError, with the file and line, for invalid TOML, a bad value, or a table or key that no
+// program reads. A missing file is an error only with one of the two flags.
 void use_settings_file(CLI::App* app, const std::string& table, Masters masters);
 
 // After parsing: "" unless --check-config was given. In that case the daemon must validate its

@@ -82,7 +82,7 @@ TEST_F(SettingsFileTest, MistakesAreNamedWithTheFileAndTheWayOut) {
   EXPECT_THAT(parse("[worker]\ncpus = 'many'\n"), HasSubstr("many"));
 }
 
-TEST_F(SettingsFileTest, TheCheckRefusesWhatNoProgramWouldRead) {
+TEST_F(SettingsFileTest, TheStartAndTheCheckRefuseWhatNoProgramWouldRead) {
   const std::pair<std::string, const char*> kCases[] = {
       {"\n[workers]\ncpus = 4\n", "line 2: unknown table [workers]"},
       {"[Worker]\n", "unknown table [Worker]"},
@@ -111,27 +111,15 @@ TEST_F(SettingsFileTest, TheCheckRefusesWhatNoProgramWouldRead) {
       {"[worker]\nlimit_cpus = 'perhaps'\n", "line 2: [worker] limit_cpus: 'perhaps' is not true or"},
       {"\xff\xfe[", "save it as UTF-8"},
       {std::string(2 << 20, '\n'), "larger than 1 MiB"}};
-  for (const auto& [file, error] : kCases)
+  for (const auto& [file, error] : kCases) {
+    EXPECT_THAT(parse(file), testing::HasSubstr(error));
     EXPECT_THAT(parse(file, {"--check-config"}), testing::HasSubstr(error));
+  }
 }
 
-TEST_F(SettingsFileTest, ADaemonStartsWithAWarningAboutEachEntryThatNoProgramReads) {
-  testing::internal::CaptureStderr();
-  const std::string error = parse(
-      "cpus = 1\ncontroller = 2\n[site]\ncontact = 'ann'\n[scheduler]\nfeatures = 'ib'\n"
-      "[worker]\ndata_dir = 'a'\ndata-dir = 'b'\ncpus = 4\nmemory_mb = [1, 2]\n",
-      {"--memory-mb=8"});
-  const std::string warnings = testing::internal::GetCapturedStderr();
-  EXPECT_EQ(error, "");
-  for (const char* warning :
-       {"line 1: 'cpus' belongs", "line 2: controller must be", "line 3: unknown table [site]",
-        "line 6: 'features' belongs", "line 9: [worker] data-dir is set twice", "line 11: "}) {
-    EXPECT_THAT(warnings, testing::HasSubstr(warning));
-  }
-  EXPECT_EQ(cpus_, 4);
-  EXPECT_EQ(data_dir_, "a");
-  EXPECT_EQ(features_, "");
-  EXPECT_EQ(memory_mb_, 8U);
+TEST_F(SettingsFileTest, AFlagDoesNotExcuseAListInPlaceOfOneValue) {
+  EXPECT_THAT(parse("[worker]\nmemory_mb = [1, 2]\n", {"--memory-mb=8"}),
+              testing::HasSubstr("line 2: [worker] memory_mb takes one value, not a list"));
 }
 
 TEST_F(SettingsFileTest, AListMayBeAnArray) {

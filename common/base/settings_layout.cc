@@ -68,40 +68,36 @@ std::string top_value_mistake(const std::string& key, const toml::node& value) {
 }  // namespace
 
 void check_settings_layout(const toml::table& file, const std::string& own_table,
-                           const std::function<bool(const std::string&)>& is_own_key,
-                           const std::function<void(const TomlError&)>& on_unread) {
+                           const std::function<bool(const std::string&)>& is_own_key) {
   for (const auto& [name, node] : entries_of(file)) {
     const toml::table* const table = node->as_table();
     if (is_listed_in(kTables, name) && table == nullptr) {
-      const std::string mistake =
-          absl::StrCat(name, " must be a table: write [", name, "] on a line of its own");
-      if (name == own_table) throw TomlError(*node, mistake);
-      on_unread(TomlError(*node, mistake));
-      continue;
+      throw TomlError(
+          *node, absl::StrCat(name, " must be a table: write [", name, "] on a line of its own"));
     }
     if (table == nullptr && !node->is_array_of_tables()) {
       const std::string mistake =
           is_listed_in(kTopKeys, name)
               ? top_value_mistake(name, *node)
               : top_key_mistake(name, own_table, is_own_key(with_underscores(name)));
-      if (!mistake.empty()) on_unread(TomlError(*node, mistake));
+      if (!mistake.empty()) throw TomlError(*node, mistake);
       continue;
     }
     if (!is_listed_in(kTables, name)) {
-      on_unread(TomlError(*node, absl::StrCat("unknown table [", name,
-                                              "]; the tables are [controller], [scheduler] and "
-                                              "[worker]")));
-      continue;
+      throw TomlError(*node, absl::StrCat("unknown table [", name,
+                                          "]; the tables are [controller], [scheduler] and "
+                                          "[worker]"));
     }
     for (const auto& [written, value] : entries_of(*table)) {
       const std::string key = with_underscores(written);
       if (is_listed_in(kCommonKeys, key)) continue;
       if (is_listed_in(kTopKeys, key)) {
-        on_unread(TomlError(*value, absl::StrCat("'", written, "' belongs before the first table, ",
-                                                 "not under [", name, "]")));
-      } else if (name != own_table && is_own_key(key)) {
-        on_unread(TomlError(*value, absl::StrCat("'", written, "' belongs under [", own_table,
-                                                 "], not under [", name, "]")));
+        throw TomlError(*value, absl::StrCat("'", written, "' belongs before the first table, ",
+                                             "not under [", name, "]"));
+      }
+      if (name != own_table && is_own_key(key)) {
+        throw TomlError(*value, absl::StrCat("'", written, "' belongs under [", own_table,
+                                             "], not under [", name, "]"));
       }
     }
   }

@@ -11,11 +11,10 @@ namespace xce {
 
 // Checks the file from the view of the daemon that reads `own_table`, except for unknown keys in
 // the daemons' tables, which only their own daemons can recognize. is_own_key(key) says whether a
-// key, spelled with underscores, is one of this daemon's settings. Reports each entry that no
-// program reads to `on_unread`. Throws TomlError if `own_table` is not a table.
+// key, spelled with underscores, is one of this daemon's settings. Throws TomlError for the first
+// entry that no program reads.
 void check_settings_layout(const toml::table& file, const std::string& own_table,
-                           const std::function<bool(const std::string&)>& is_own_key,
-                           const std::function<void(const TomlError&)>& on_unread);
+                           const std::function<bool(const std::string&)>& is_own_key);
 
 }  // namespace xce
 
