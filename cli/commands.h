@@ -91,7 +91,6 @@ void register_topology(Registry* registry);      // topology show import clear
 void register_pools(Registry* registry);         // pools, pool add modify ...
 void register_cluster(Registry* registry);       // hosts drain undrain host cluster
 void register_members(Registry* registry, CLI::App* cluster);  // add remove replace backup
-void register_base_release(Registry* registry, CLI::App* cluster);
 void register_host_weight(Registry* registry, CLI::App* host);
 void register_slurm_release(Registry* registry, CLI::App* cluster);
 void register_pki(Registry* registry);                         // pki init, pki issue
@@ -155,11 +154,11 @@ absl::StatusOr<int> change_each(const Context& context, const char* key,
                                 const std::function<Change(const std::string& name)>& change);
 
 // Prints a list that the controllers hold: a table, or in JSON the list `key`. read: an operation
-// of libxce/client/operations.h.
+// of libxce/client/operations.h. optional_column: the title of one that is left out if empty.
 template <typename T, typename Read, typename Row>
 absl::StatusOr<int> show_list(const Context& context, const char* key, const Read& read,
                               std::vector<Column> columns, const Row& row, const char* none = "",
-                              const char* column_of_0_5 = "") {
+                              const char* optional_column = "") {
   ASSIGN_OR_RETURN(auto session, Session::open(context.connection));
   ASSIGN_OR_RETURN(const std::vector<T> items,
                    session->read<std::vector<T>>(std::string("cannot list ") + key, read));
@@ -171,10 +170,7 @@ absl::StatusOr<int> show_list(const Context& context, const char* key, const Rea
   }
   Table table(std::move(columns));
   for (const T& item : items) table.add_row(row(item));
-  if (*column_of_0_5 != '\0') {
-    ASSIGN_OR_RETURN(const Compatibility compatibility, session->compatibility());
-    if (compatibility == Compatibility::k04) table.remove_if_empty(column_of_0_5);
-  }
+  if (*optional_column != '\0') table.remove_if_empty(optional_column);
   print(table.render(terminal_width(), use_colour()));
   if (items.empty() && *none != '\0') complain(none);
   return kOk;

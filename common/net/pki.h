@@ -74,8 +74,6 @@ absl::StatusOr<int> pki_revoke(const std::string& dir, const CertIdentity& ident
 absl::Status pki_refresh_revocations(const std::string& dir, int64_t now_s);
 // Whether `list` has every entry of `other`. Both are revocation lists in PEM, or empty.
 bool pki_list_includes(const std::string& list, const std::string& other);
-// A signed list, in PEM, with only the controllers' entries of DIR/ca.crl.
-absl::StatusOr<std::string> pki_revoked_controllers(const std::string& dir);
 
 }  // namespace xce::net
 

@@ -169,14 +169,6 @@ bool pki_list_includes(const std::string& list, const std::string& other) {
                      [&listed](const auto& entry) { return listed.count(entry.first) != 0; });
 }
 
-absl::StatusOr<std::string> pki_revoked_controllers(const std::string& dir) {
-  ASSIGN_OR_RETURN(const Revocations listed, read_list(dir));
-  Revocations controllers;
-  for (const std::string& serial : issued_serials(dir, Role::kController, ""))
-    if (const auto entry = listed.find(serial); entry != listed.end()) controllers.insert(*entry);
-  return sign_list(dir, controllers);
-}
-
 bool pki_has_issued(const std::string& dir, const CertIdentity& identity,
                     const std::string& open_key) {
   if (identity.name.empty()) return false;

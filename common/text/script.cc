@@ -154,8 +154,7 @@ void warn_of_lines(std::string_view name, const std::vector<int>& lines, std::st
                                    lines.size() == 1 ? "" : " (also on " + more + ")"));
 }
 
-absl::StatusOr<Directives> read_directives(std::string_view name, std::string_view bytes,
-                                           DirectiveForms forms) {
+absl::StatusOr<Directives> read_directives(std::string_view name, std::string_view bytes) {
   Directives out;
   for (const MarkedLine& marked : find_marks(bytes, "#XCE")) {
     const auto invalid = [&](const auto&... parts) {
@@ -167,11 +166,6 @@ absl::StatusOr<Directives> read_directives(std::string_view name, std::string_vi
     const bool run_together = first == 0 && !absl::StartsWith(text, "--");  // "#XCE-c2"
     if (!marked.in_head || marked.misspelled || run_together) {
       (marked.in_head ? out.misspelled : out.ignored).push_back(marked.line);
-      continue;
-    }
-    const bool is_plain = !marked.indented && marked.rest.find_first_of(" \t\r") == 0;
-    if (forms == DirectiveForms::kPlainOnly && !is_plain) {
-      if (first != std::string::npos) out.loose.push_back(marked.line);
       continue;
     }
     if (marked.rest.find('\r') < marked.rest.find_last_not_of(" \t\r") &&

@@ -53,17 +53,11 @@ struct Directives {
   std::vector<Directive> lines;
   std::vector<int> ignored;  // those below the first command
   std::vector<int> misspelled;
-  std::vector<int> loose;  // those that were skipped because of kPlainOnly
 };
-
-// A plain line begins with #XCE and a space or tab. Release 0.4 took the others for comments, such as
-// indented lines and those with no-break spaces.
-enum class DirectiveForms { kAny, kPlainOnly };
 
 inline constexpr size_t kMaxDirectives = 1000;  // lines
 // The #XCE lines in the head of a script. InvalidArgument names a line that cannot be split.
-absl::StatusOr<Directives> read_directives(std::string_view name, std::string_view bytes,
-                                           DirectiveForms forms = DirectiveForms::kAny);
+absl::StatusOr<Directives> read_directives(std::string_view name, std::string_view bytes);
 
 }  // namespace xce::cli
 

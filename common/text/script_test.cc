@@ -89,22 +89,6 @@ TEST(Directives, SurviveBeingCopiedFromAWebPage) {
   EXPECT_FALSE(read_directives("job.sh", "#!/bin/sh\n#XCE --hold\r#XCE --time 5\n").ok());
 }
 
-TEST(Directives, PlainOnlySkipsTheLinesThatWereComments) {
-  const auto read = read_directives("job.sh",
-                                    "#!/bin/sh\n"
-                                    "#XCE\t--hold\n"
-                                    "  #XCE --cpus 64 (for Ann's cluster)\n"
-                                    "#XCE\u00a0--name=a\n"
-                                    "#XCE--exclusive\n"
-                                    "  #XCE\n"
-                                    "#XCE\n",
-                                    DirectiveForms::kPlainOnly);
-  ASSERT_TRUE(read.ok()) << read.status();
-  ASSERT_EQ(read->lines.size(), 1U);
-  EXPECT_EQ(read->lines[0].line, 2);
-  EXPECT_EQ(read->loose, (std::vector<int>{3, 4, 5}));
-}
-
 TEST(Directives, AnOpenQuoteNamesItsLine) {
   const auto read = read_directives("job.sh", "#!/bin/sh\n#XCE --name 'x\n");
   ASSERT_FALSE(read.ok());

@@ -3,7 +3,6 @@
 #include <csignal>
 #include <utility>
 
-#include "common/stream/turn.h"
 #include "frontend/launch/task_records.h"
 #include "model/types/verdicts.h"
 
@@ -34,10 +33,6 @@ TaskStops::TaskStops(const Job& job) : job_(job) {
   if (job.spec.options->launch == Launch::kProgram) script_ = OwnScript::of(job.id);
 }
 
-bool TaskStops::needs_records() const {
-  return !job_.by_verdict && job_.spec.recovery->grace_s != 0;
-}
-
 void TaskStops::note_signal(int taken) {
   if (TaskSignals::without_marks(taken) != SIGTERM) return;
   got_sigterm_ = true;
@@ -62,24 +57,10 @@ void TaskStops::note_missing_ends(const Job& record, bool was_linked, const std:
     script_->request_stop({StopKind::kHostLost, host});
 }
 
-void TaskStops::await_sigterm(TaskSignals* signals, int wait_ms) {
-  const int64_t until_ms = stream::steady_ms() + wait_ms;
-  while (!got_sigterm_ && stream::steady_ms() < until_ms) {
-    stream::Turn turn;
-    turn.add(signals->fd(), POLLIN, [&] {
-      for (const int taken : signals->take()) note_signal(taken);
-    });
-    turn.until(until_ms);
-    turn.run();
-  }
-}
-
 // A script that is stopped by order or at its time limit gets the tasks' own code, so that its
 // handler can tell whether they have saved their state.
 int TaskStops::finish(Session& session, TaskSignals* signals, int tasks_code) {
   if (owes_verdict_) script_->await_verdict(session);
-  if (script_ && !job_.by_verdict && !got_sigterm_)
-    await_sigterm(signals, old_pause_.length_ms(session, job_));
   for (const int taken : signals->take()) note_signal(taken);
   if (tasks_code != 0) return tasks_code;
   const bool is_unfinished =

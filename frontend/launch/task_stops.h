@@ -8,7 +8,6 @@
 
 #include "frontend/launch/task_terminal.h"
 #include "frontend/session/own_script.h"
-#include "frontend/session/stops_0_6.h"
 
 namespace xce::cli {
 
@@ -19,17 +18,15 @@ class TaskStops {
  public:
   explicit TaskStops(const Job& job);
 
-  // Whether the job's script decides by verdict, and this command runs inside it.
-  bool is_in_script() const { return script_ && job_.by_verdict; }
-  // Whether the command should read the step's final records before it returns.
-  bool needs_records() const;
-  // The same without a timeout: the shepherd is on another host, so the controllers must stop it.
+  // Whether this command runs inside the job's script.
+  bool is_in_script() const { return script_.has_value(); }
+  // Whether the command must await the step's final records without a timeout: the shepherd is on
+  // another host, so the controllers must stop it.
   bool relies_on_controllers() const { return relies_on_controllers_; }
   bool got_sigterm() const { return got_sigterm_; }
 
   // `taken` is from TaskSignals::take().
   void note_signal(int taken);
-  void note_record(const Job& record) { old_pause_.note(record); }
   // A task has ended with this mark.
   void note_mark(stream::StopKind kind, const std::string& host);
   // Only a host's record says that its tasks have ended. `was_linked`: xce_step had connected.
@@ -40,11 +37,8 @@ class TaskStops {
   int finish(Session& session, TaskSignals* signals, int tasks_code);
 
  private:
-  void await_sigterm(TaskSignals* signals, int wait_ms);
-
   const Job job_;
   std::optional<OwnScript> script_;
-  LostStepPause old_pause_;
   bool got_sigterm_ = false, got_stop_ = false;  // the latter from a shepherd
   bool is_marked_ = false, is_cut_short_ = false;
   bool owes_verdict_ = false, relies_on_controllers_ = false;

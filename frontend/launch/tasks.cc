@@ -112,8 +112,8 @@ class TaskRunner {
     int64_t record_ms = 0;
     bool placed = false;   // the controllers have started it there
     bool stopped = false;  // it has stopped its tasks for a cause that stops the job
-    bool lacks_marks = false;  // only its record says whether it has stopped its tasks
-    bool may_shut_down = false;  // so its record is awaited without a timeout
+    // Only its record says whether it has stopped its tasks, so that is awaited without a timeout.
+    bool may_shut_down = false;
   };
   struct Input {
     int fd = -1;
@@ -420,16 +420,14 @@ void TaskRunner::hear(uint32_t host, const Message& message) {
   }
 }
 
-// An xce_step before 0.7 sends no marks, and a shutdown that signals all processes at once can end
-// a task before its shepherd has marked it.
+// A shutdown that signals all processes at once can end a task before its shepherd has marked it.
 // A returning host stops a step that was cancelled meanwhile as if it had lost that step.
 void TaskRunner::take_mark(uint32_t place, const std::string& bytes) {
   Host& host = hosts_[place];
   auto kind = stream::stop_kind_of(bytes.empty() ? 0 : static_cast<uint8_t>(bytes.front()));
   if (kind == stream::StopKind::kNone && bytes.size() > 1 && bytes[1] != 0)
     host.may_shut_down = true;
-  host.lacks_marks = bytes.empty() || host.may_shut_down;
-  if (host.lacks_marks) kind = std::max(kind, mark_from_record(host.record));
+  if (host.may_shut_down) kind = std::max(kind, mark_from_record(host.record));
   if (host.record && host.record->state == JobState::kKilled) {
     kind = std::min(kind, stream::StopKind::kOther);
     stops_->note_missing_ends(*host.record, /*was_linked=*/true, host.name);
@@ -509,7 +507,6 @@ void TaskRunner::take_records() {
     Host& host = hosts_[job.id - first_];
     if (host.record && is_missing(job)) continue;
     if (host.record && is_missing(*host.record) && host.left != 0) host.record.reset();
-    stops_->note_record(job);
     if (job.spec.step)
       step_name_ = StrCat("StepId=", job.spec.step->job, ".", job.spec.step->number);
     if (!job.allocs.empty() && !std::exchange(host.placed, true)) {
@@ -525,7 +522,7 @@ void TaskRunner::take_records() {
     if (!is_ended(job.state)) continue;
     if (!host.record) host.record_ms = stream::steady_ms();
     host.record = std::move(job);
-    if (host.lacks_marks) take_mark(host.record->id - first_, "");
+    if (host.may_shut_down) take_mark(host.record->id - first_, "");
   }
 }
 
@@ -644,9 +641,7 @@ void TaskRunner::take_signal(int taken) {
 bool TaskRunner::over() const {
   if (left_ != 0 || !output_->empty()) return false;
   // Until the controllers have recorded the end, the job's next step would avoid these hosts.
-  const bool awaits_records =
-      run_.allocation == nullptr &&
-      (stops_->needs_records() || (run_.job && run_.job->allocs.size() > 1));
+  const bool awaits_records = run_.allocation == nullptr && run_.job && run_.job->allocs.size() > 1;
   bool busy = false;
   for (uint32_t place = 0; place < hosts_.size(); ++place) {
     const Host& host = hosts_[place];

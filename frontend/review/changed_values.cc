@@ -13,7 +13,6 @@
 #include "frontend/text/labels.h"
 #include "model/configuration/records.h"
 #include "model/settings/setting_syntax.h"
-#include "model/types/compatibility.h"
 #include "model/types/host_names.h"
 #include "model/types/reservation.h"
 
@@ -141,9 +140,7 @@ ShownValues cluster_values(const Configuration& all) {
   const auto append_weight = [](std::string* out, const HostWeight& list) {
     absl::StrAppend(out, list.hosts, "=", list.weight);
   };
-  return {{"base_release", name_of(all.base_release)},
-          {"compatibility", name_of(all.compatibility)},
-          {"slurm_release", all.slurm_release.empty() ? "default" : all.slurm_release},
+  return {{"slurm_release", all.slurm_release.empty() ? "default" : all.slurm_release},
           {"host_weights", or_none(absl::StrJoin(all.host_weights, " ", append_weight))},
           {"block_sizes", or_none(absl::StrJoin(all.topology->block_sizes, ","))}};
 }

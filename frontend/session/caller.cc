@@ -1,7 +1,5 @@
 #include "frontend/session/caller.h"
 
-#include <unistd.h>
-
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
 #include "libxce/client/access.h"
@@ -23,12 +21,7 @@ absl::StatusOr<AccessInfo> read_access(Session& session) {
   });
 }
 
-bool knows_roles(const AccessInfo& access) {
-  return !access.viewer.user.empty() || access.viewer.role != SiteRole::kUser;
-}
-
 bool may_do_all(const AccessInfo& access, authz::Right right) {
-  if (!knows_roles(access)) return getuid() == 0;
   return authz::scope_of(access.viewer.role, right) == authz::Scope::kAll;
 }
 

@@ -13,9 +13,6 @@ namespace xce::cli {
 
 absl::StatusOr<AccessInfo> read_access(Session& session);
 
-// Whether the answer comes from controllers that have roles, which those before 0.6 do not.
-bool knows_roles(const AccessInfo& access);
-
 // Whether the caller has a right over the whole cluster. It is for choosing a default or a message:
 // the controllers decide each request.
 bool may_do_all(const AccessInfo& access, authz::Right right);

@@ -69,13 +69,6 @@ absl::StatusOr<std::string> log_in(const std::string& address, const net::TlsFil
   const absl::StatusOr<Json> answer =
       authority::ask(address, authority::kLogin, std::move(context), request);
   if (!answer.ok()) return answer.status();
-  if (seconds != 0 && authority::text_of(*answer, "seconds").empty()) {
-    return absl::FailedPreconditionError(
-        "controllers before release 0.6 need a lifetime of whole hours, such as 3600 seconds");
-  }
-  if (hours != 0 && authority::text_of(*answer, "hours").empty()) {
-    return absl::FailedPreconditionError("--hours requires controllers of release 0.4 or later");
-  }
   return authority::text_of(*answer, "token");
 }
 

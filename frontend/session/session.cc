@@ -18,7 +18,6 @@
 #include "frontend/session/caller.h"
 #include "frontend/session/exit_code.h"
 #include "frontend/session/own_script.h"
-#include "frontend/session/stops_0_6.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "frontend/text/labels.h"
@@ -30,7 +29,6 @@
 #include "model/codes/code.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/oversized.h"
-#include "model/codes/steps.h"
 #include "common/text/words.h"
 
 namespace xce::cli {
@@ -272,10 +270,6 @@ absl::StatusOr<int> Session::write(const std::string& what, const Op& op, Result
   if (done.ok() && result != nullptr && !result->message.empty())
     for (const absl::string_view line : absl::StrSplit(result->message.text(), '\n'))
       complain(printable(std::string(line)));
-  const auto* const spec = std::get_if<JobSpec>(&op);
-  if (!done.ok() && spec != nullptr && spec->step != nullptr &&
-      coded_text_of(done.status()).is(code::kStepJobBeingKilled))
-    pause_after_refused_step(*this, spec->step->job);
   return done;
 }
 

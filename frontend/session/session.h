@@ -69,10 +69,6 @@ class Session {
     if (!rc.ok()) return rc.status();
     return value;
   }
-  // The cluster's setting, for the few cases in which releases 0.4 and 0.5 disagree.
-  absl::StatusOr<Compatibility> compatibility() {
-    return read<Compatibility>("cannot read the cluster's settings", client::compatibility);
-  }
   // The release that the Slurm commands imitate, such as "24.11". Empty if none is set.
   std::string slurm_release() const { return client::slurm_release(ctx_); }
   // One write; gives how many jobs a control has changed. Prints the notices that come with an

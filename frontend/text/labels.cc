@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "model/codes/reasons.h"
-#include "model/codes/scheduler.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/pauses.h"
 #include "common/text/parse.h"
@@ -101,16 +100,7 @@ bool needs_release(const Job& job) {
 bool is_stuck(const Job& job) {
   if (job.state == JobState::kHeld) return true;
   if (job.state != JobState::kPending) return false;
-  if (job.why == Why::kNoHost || job.why == Why::kNeverDependency) return true;
-  // Controllers before release 0.3 report no `why`.
-  return job.reason.is(
-      code::kNoHostJoined, code::kNoHostAcceptingJobs, code::kRequestedHostsUnavailable,
-      code::kNoHostMatches, code::kNoHostHasCpus, code::kNoHostHasMemory, code::kNoHostHasGres,
-      code::kNoHostHasAllResources, code::kNoHostHasWorkerRelease, code::kTooFewSuitableHosts,
-      code::kDependencyJobUnknown, code::kDependencyJobCompleted, code::kDependencyJobFailed,
-      code::kDependencyTaskFailed, code::kDependencyJobKilled, code::kDependencyTaskKilled,
-      code::kDependencyJobTimedOut, code::kDependencyTaskTimedOut, code::kDependencyJobLost,
-      code::kDependencyTaskLost);
+  return job.why == Why::kNoHost || job.why == Why::kNeverDependency;
 }
 
 bool is_unreachable(const Job& job) {

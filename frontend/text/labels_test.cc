@@ -74,12 +74,6 @@ TEST(Labels, AJobIsStuckIfNoHostCanRunIt) {
   Job job = job_in(JobState::kPending);
   job.reason = code::kWaitingForIdleHost().with_text("no host has any meaning here");
   EXPECT_FALSE(is_stuck(job));
-  for (const char* old : {"no host has joined yet", "no host has 8 cpus (the largest has 4)",
-                          "no host is as it asks for, by name, features and queue",
-                          "dependency can never be met: job 3 failed"}) {
-    job.reason = with_code(old);
-    EXPECT_TRUE(is_stuck(job)) << old;
-  }
   job.reason = code::kRequiredHostsExceedMaximum(2);
   job.why = Why::kNoHost;
   EXPECT_TRUE(is_stuck(job));
@@ -87,7 +81,7 @@ TEST(Labels, AJobIsStuckIfNoHostCanRunIt) {
 
 TEST(Labels, AWaitForAnEarlierRunNeedsNoRelease) {
   Job job = job_in(JobState::kHeld);
-  EXPECT_TRUE(needs_release(job)) << "controllers before 0.5 send no flags";
+  EXPECT_TRUE(needs_release(job));
   job.awaits_earlier_run = true;
   EXPECT_FALSE(needs_release(job));
   job.user_hold = true;

@@ -94,9 +94,8 @@ void warn_of_other_schedulers(const std::string& name, const std::string& bytes,
 }  // namespace
 
 absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes,
-                                                std::vector<std::string>* warnings,
-                                                DirectiveForms forms) {
-  ASSIGN_OR_RETURN(const Directives directives, read_directives(name, bytes, forms));
+                                                std::vector<std::string>* warnings) {
+  ASSIGN_OR_RETURN(const Directives directives, read_directives(name, bytes));
   SubmitOptions all;
   std::vector<std::string> parts;  // of all lines; for other options, the last line counts
   for (const Directive& line : directives.lines) {

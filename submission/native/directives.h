@@ -14,8 +14,7 @@ namespace xce::cli {
 // InvalidArgument names the file and the line. Lines that look like options but have no effect are
 // reported in `warnings`, unless that is null.
 absl::StatusOr<SubmitOptions> options_of_script(const std::string& name, const std::string& bytes,
-                                                std::vector<std::string>* warnings = nullptr,
-                                                DirectiveForms forms = DirectiveForms::kAny);
+                                                std::vector<std::string>* warnings = nullptr);
 
 }  // namespace xce::cli
 

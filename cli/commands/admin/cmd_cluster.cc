@@ -38,8 +38,7 @@ Table host_limits_table(const std::vector<Host>& hosts) {
   return table;
 }
 
-Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>& maintenance,
-                  Compatibility compatibility) {
+Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>& maintenance) {
   Table table({{"HOST", Align::kLeft, 40},
                {"STATE"},
                {"POOL"},
@@ -50,8 +49,7 @@ Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>
                {"LOCATION", Align::kLeft, 0, 3},
                {"JOBS", Align::kRight, 0, 1},
                {"REASON"}});
-  // Scripts for 0.4 read the reason as it was given.
-  const bool with_author = compatibility == Compatibility::k05 || terminal_width() != 0;
+  const bool with_author = terminal_width() != 0;  // scripts read the reason as it was given
   for (const Host& host : hosts) {
     std::string reason = host_reason_words(host, with_author);
     // Scripts take any reason for a sign of trouble.
@@ -72,9 +70,8 @@ Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>
     table.add_row(std::move(row));
   }
   table.remove_if_empty("POOL");
-  if (compatibility == Compatibility::k05) return table;
   table.remove_if_empty("LOCATION");
-  // Scripts find 0.4's columns in their places. On a terminal, the reason stays last and can wrap.
+  // For scripts, the other columns keep their places. On a terminal, the reason is last and can wrap.
   if (terminal_width() == 0)
     for (const char* title : {"LOCATION", "POOL"}) table.move_to_end(title);
   return table;
@@ -94,10 +91,8 @@ absl::StatusOr<int> run_hosts(const Context& context, const HostListOptions& opt
     print_json(Json{{"hosts", list}});
     return kOk;
   }
-  ASSIGN_OR_RETURN(const Compatibility compatibility, session->compatibility());
-  const Table table = options.limits
-                          ? host_limits_table(hosts)
-                          : hosts_table(hosts, read_maintenance(*session), compatibility);
+  const Table table =
+      options.limits ? host_limits_table(hosts) : hosts_table(hosts, read_maintenance(*session));
   print(table.render(terminal_width(), use_colour()));
   if (!hosts.empty()) return kOk;
   complain(read_possible_hosts(*session).value_or(hosts).empty()
@@ -409,7 +404,6 @@ void register_cluster(Registry* registry) {
   add_parsed(transfer.app, "--to", &to, number<uint64_t>(1, INT64_MAX),
              "ID of the controller to make primary (default: chosen automatically)", "ID");
   register_members(registry, cluster.app);
-  register_base_release(registry, cluster.app);
   register_slurm_release(registry, cluster.app);
   register_roles(registry, cluster.app);
 }

@@ -32,16 +32,9 @@ const char* role_name(SiteRole role) {
   return kNames.at(std::min(static_cast<size_t>(role), kNames.size() - 1));
 }
 
-absl::StatusOr<AccessInfo> read_roles(Session& session) {
-  ASSIGN_OR_RETURN(AccessInfo access, read_access(session));
-  if (knows_roles(access)) return access;
-  return absl::FailedPreconditionError(
-      "roles and privacy need controllers of release 0.6 or later");
-}
-
 absl::StatusOr<int> run_role_show(const Context& context) {
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const AccessInfo access, read_roles(*session));
+  ASSIGN_OR_RETURN(const AccessInfo access, read_access(*session));
   ASSIGN_OR_RETURN(const auto policies,
                    session->read<std::vector<Policy>>("cannot list accounts", client::policies));
   const Viewer& viewer = access.viewer;
@@ -165,7 +158,7 @@ absl::StatusOr<int> change_role(const Context& context, const RoleOptions& optio
                                                  : "--account applies only to coordinators");
   ASSIGN_OR_RETURN(const RoleHolders names, named_holders(options));
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const AccessInfo access, read_roles(*session));
+  ASSIGN_OR_RETURN(const AccessInfo access, read_access(*session));
   const std::string title =
       absl::StrCat(options.role, of_account ? " of account " : "", printable(options.account));
   const auto list = options.role == role_name(SiteRole::kOperator) ? &AccessPolicy::operators
@@ -201,7 +194,7 @@ absl::StatusOr<int> run_privacy(const Context& context, const std::string& wante
   if (hidden.private_data.empty() && !wanted.empty() && wanted != "none")
     return absl::InvalidArgumentError("specify jobs, usage, accounts or none");
   ASSIGN_OR_RETURN(const auto session, Session::open(context.connection));
-  ASSIGN_OR_RETURN(const AccessInfo access, read_roles(*session));
+  ASSIGN_OR_RETURN(const AccessInfo access, read_access(*session));
   AccessPolicy policy = access.policy;
   if (!wanted.empty()) {
     AccessPolicy shown;

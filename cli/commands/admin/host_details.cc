@@ -75,7 +75,7 @@ std::string host_sheet(const Host& host, const std::vector<Reservation>& mainten
     std::string words = absl::StrCat(load.cpu_percent, "% of the machine's CPUs, and ",
                                      memory_words(load.used_memory_mb), " of its ",
                                      memory_words(load.total_memory_mb), " of memory");
-    if (load.boot_ms != 0)  // older workers report neither
+    if (load.boot_ms != 0)  // 0 if the worker cannot read /proc/stat
       absl::StrAppendFormat(&words, "; load average %.2f, up since %s",
                             load.load_average_percent / 100.0, at(load.boot_ms));
     sheet.line("Load", words);

@@ -10,8 +10,6 @@
 #include "model/access/roles.h"
 #include "model/configuration/host_weights.h"
 #include "model/configuration/records.h"
-#include "model/meanings/base_release.h"
-#include "model/types/compatibility.h"
 #include "submission/slurm/release.h"
 
 namespace xce::cli {
@@ -57,10 +55,6 @@ class ConfigReader {
         read_limits(*node);
       else if (name == "topology")
         read_record(Topology(), *node);
-      else if (name == "base_release")
-        read_base_release(*node, root);
-      else if (name == "compatibility")
-        read_compatibility(*node);
       else if (name == "slurm_release")
         read_slurm_release(*node);
       else if (name == kAccessTable)
@@ -69,6 +63,9 @@ class ConfigReader {
         read_host_weights(*node);
       else if (name == "undefined")
         read_undefined(*node);
+      else if (node->is_value())
+        throw TomlError(*node, absl::StrCat("unknown key '", name,
+                                            "'; remove it, or move it into its table"));
       else
         throw TomlError(*node,
                         absl::StrCat("unknown table '", name,
@@ -179,22 +176,6 @@ class ConfigReader {
     }
   }
 
-  void read_base_release(const toml::node& node, const toml::table& root) {
-    const auto value = base_setting_named(node.value_exact<std::string>().value_or(""));
-    if (!value)
-      throw TomlError(node, absl::StrCat("base_release: expected ", kBaseSettings, ", in quotes"));
-    if (root.contains("compatibility"))
-      throw TomlError(node, "base_release replaces compatibility; remove that key");
-    file_->configuration.base_release = value->release;
-    file_->configuration.compatibility = value->compatibility;
-  }
-
-  void read_compatibility(const toml::node& node) {
-    const auto value = compatibility_named(node.value_exact<std::string>().value_or(""));
-    if (!value) throw TomlError(node, R"(compatibility: expected "0.4" or "0.5", in quotes)");
-    file_->configuration.compatibility = *value;
-  }
-
   void read_slurm_release(const toml::node& node) {
     const std::optional<std::string> name = node.value_exact<std::string>();
     if (!name)
@@ -281,12 +262,6 @@ absl::StatusOr<ConfigFile> read_config_file(const std::string& path, std::string
 absl::StatusOr<std::string> write_config_file(const Configuration& configuration) {
   std::string text;
   absl::Status status;
-  // With the meanings of 0.6, the file stays one that 0.6 can read.
-  const BaseSetting base{configuration.base_release, configuration.compatibility};
-  if (base.release == BaseRelease::k04 || base.release == BaseRelease::k05)
-    text = absl::StrCat("base_release = \"", text_of(base), "\"\n");
-  else if (base.compatibility == Compatibility::k05)
-    text = "compatibility = \"0.5\"\n";
   if (!configuration.slurm_release.empty())
     absl::StrAppend(&text, "slurm_release = \"", configuration.slurm_release, "\"\n");
   const auto add_table = [&](const std::string& name, const std::string& header,

@@ -93,6 +93,7 @@ TEST(ConfigFile, AUsersTableAloneDoesNotDefineTheAccount) {
 TEST(ConfigFile, EachMistakeNamesItsLine) {
   const std::pair<const char*, const char*> kCases[] = {
       {"\n[queue.a]\n", "f:2: unknown table 'queue'"},
+      {"base = '0.6'\n", "f:1: unknown key 'base'; remove it"},
       {"[[queues]]\n", "f:1: expected a table: write [queues.NAME]"},
       {"[queues]\nmax_time = 1\n", "f:2: expected a table"},
       {"[queues.a]\n\nmax_tim = 1\n", "f:3: [queues.a] has no key 'max_tim' (did you mean"},

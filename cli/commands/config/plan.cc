@@ -15,7 +15,6 @@
 #include "model/accounting/inheritance.h"
 #include "model/configuration/pool_rules.h"
 #include "model/configuration/records.h"
-#include "model/meanings/base_release.h"
 #include "model/types/reservation.h"
 #include "model/types/size.h"
 
@@ -71,7 +70,7 @@ class ConfigPlanner {
     if (!prune_) keep_other_records();
     RETURN_IF_ERROR(choose_default_queue());
     RETURN_IF_ERROR(choose_default_accounts());
-    compare_cluster_settings();
+    compare_slurm_release();
     compare_access();
     compare_host_weights();
     each_record_list([this](auto list) { compare(current_.*list, wanted_.*list); });
@@ -246,30 +245,17 @@ class ConfigPlanner {
     return absl::OkStatus();
   }
 
-  // A file without one of these keys leaves it unchanged, even with --prune.
-  void compare_cluster_settings() {
-    const auto differs = [this](const char* key, const std::string& now,
-                                const std::string& wanted) {
-      if (wanted.empty() || wanted == now) return false;
-      const auto keys_with = [key](const std::string& value) {
-        return value.empty() ? WrittenKeys() : WrittenKeys{{key, absl::StrCat("\"", value, "\"")}};
-      };
-      plan_.differences.push_back(
-          {ConfigDifference::kChange, key, "", keys_with(now), keys_with(wanted)});
-      return true;
+  // A file without this key leaves it unchanged, even with --prune.
+  void compare_slurm_release() {
+    static constexpr char kKey[] = "slurm_release";
+    const std::string &now = current_.slurm_release, &wanted = wanted_.slurm_release;
+    if (wanted.empty() || wanted == now) return;
+    const auto keys_with = [](const std::string& value) {
+      return value.empty() ? WrittenKeys() : WrittenKeys{{kKey, absl::StrCat("\"", value, "\"")}};
     };
-    BaseSetting now{current_.base_release, current_.compatibility};
-    if (now.release == BaseRelease::kUnset && now.compatibility != Compatibility::kUnset)
-      now.release = BaseRelease::k06;  // a cluster of 0.6
-    const BaseSetting wanted{wanted_.base_release, wanted_.compatibility};
-    if (wanted.release != BaseRelease::kUnset
-            ? differs("base_release", text_of(now), text_of(wanted))
-            : differs("compatibility", name_of(now.compatibility), name_of(wanted.compatibility))) {
-      if (wanted.release != now.release) plan_.change.put.base_release = wanted.release;
-      plan_.change.put.compatibility = wanted.compatibility;
-    }
-    if (differs("slurm_release", current_.slurm_release, wanted_.slurm_release))
-      plan_.change.put.slurm_release = wanted_.slurm_release;
+    plan_.differences.push_back(
+        {ConfigDifference::kChange, kKey, "", keys_with(now), keys_with(wanted)});
+    plan_.change.put.slurm_release = wanted;
   }
 
   void compare_access() {

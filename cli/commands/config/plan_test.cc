@@ -44,33 +44,6 @@ TEST(ConfigPlan, AnExportDiffersInNothingAndRecreatesEverything) {
   }
 }
 
-TEST(ConfigPlan, ChangesTheCompatibilityOnlyIfTheFileHasIt) {
-  Configuration cluster = cluster_with("");
-  cluster.compatibility = Compatibility::k05;
-  const std::string exported = write_config_file(cluster).value();
-  EXPECT_EQ(read_config_file("f", exported)->configuration.compatibility, Compatibility::k05);
-  EXPECT_EQ(plan_for(cluster, exported, /*prune=*/true), "");
-  EXPECT_EQ(plan_for(cluster, kDefaultQueue, /*prune=*/true), "");
-  EXPECT_EQ(plan_for(cluster, "compatibility = '0.4'"),
-            "-compatibility = \"0.5\"\n+compatibility = \"0.4\"\n");
-  EXPECT_EQ(read_config_file("f", "compatibility = 0.4").status().message(),
-            "f:1: compatibility: expected \"0.4\" or \"0.5\", in quotes");
-}
-
-TEST(ConfigPlan, ChangesTheBaseReleaseOnlyIfTheFileHasIt) {
-  Configuration cluster = cluster_with("");
-  cluster.base_release = BaseRelease::k05;
-  cluster.compatibility = Compatibility::k05;
-  const std::string exported = write_config_file(cluster).value();
-  EXPECT_EQ(read_config_file("f", exported)->configuration.base_release, BaseRelease::k05);
-  for (const std::string& same : {exported, std::string("compatibility = '0.5'")})
-    EXPECT_EQ(plan_for(cluster, same), "");
-  EXPECT_EQ(plan_for(cluster, "base_release = '0.6+0.5'"),
-            "-base_release = \"0.5\"\n+base_release = \"0.6+0.5\"\n");
-  EXPECT_FALSE(read_config_file("f", "base_release = '0.7'").ok());
-  EXPECT_FALSE(read_config_file("f", "compatibility = '0.5'\nbase_release = '0.6'").ok());
-}
-
 TEST(ConfigPlan, ATableOfWeightsReplacesAllWeights) {
   const Configuration cluster = cluster_with("[host_weights]\n'big[1-2]' = 10\n");
   EXPECT_EQ(plan_for(cluster, "[host_weights]\nbig1 = 10\nbig2 = 10\n"), "");

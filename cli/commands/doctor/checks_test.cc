@@ -199,7 +199,6 @@ TEST(Doctor, FindsClusterFaults) {
   const auto enforcing = [](const Enforcement& how) {
     return [how](MachineFacts&, ClusterFacts& c) { c.hosts[0].attrs.enforces = how; };
   };
-  expect_finding("isolation", kFail, "older than 0.4", enforcing({}));
   expect_finding("isolation", kWarn, "memory", enforcing({"polling", "", "cpuset", "cgroup"}));
   expect_finding("isolation", kWarn, "mpirun", enforcing({"cgroup", "", "affinity", "cgroup"}));
   expect_finding("isolation", kWarn, "GPUs", enforcing({"cgroup", "", "cpuset", "environment"}));

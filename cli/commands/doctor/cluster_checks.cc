@@ -165,14 +165,6 @@ void check_slurm_release(const ClusterFacts& cluster, Check check) {
 
 void check_isolation(const ClusterFacts& cluster, Check check) {
   if (hosts_where(cluster, [](const Host&) { return true; }).empty()) return;
-  const std::string old =
-      hosts_where(cluster, [](const Host& host) { return host.attrs.enforces.empty(); });
-  if (!old.empty()) {
-    check.problem(StrCat("these hosts run a worker older than 0.4, which has known problems with "
-                         "restarts, reboots and GPUs: ",
-                         old),
-                  "upgrade the controllers, then xce-worker on these hosts");
-  }
   const auto warn = [&](const char* message,
                         const std::function<bool(const Host&, const Enforcement&)>& weak) {
     const std::string names = hosts_where(cluster, [&](const Host& host) {

@@ -230,7 +230,7 @@ absl::Status read_cluster(const cli::Connection& connection, ClusterFacts* facts
   ASSIGN_OR_RETURN(const int64_t now_ms, session->now_ms());
   for (const Pool& pool : facts->pools)
     facts->pools_at_limit[pool.name] = cli::spending_limit_words(pool, now_ms);
-  // Older controllers, and some certificates, do not allow these reads.
+  // Some certificates do not allow these reads.
   facts->likely_mistakes = cli::read_likely_mistakes(*session).value_or(std::vector<std::string>());
   return absl::OkStatus();
 }

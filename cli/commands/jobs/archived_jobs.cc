@@ -83,21 +83,15 @@ JobSpec copy_of(JobSpec spec, const JobControl& control) {
 
 // A user's submission is always their own, so a copy would run the owner's script or environment
 // with the caller's rights. A daemon's certificate names no user, and its copies keep their owner.
-// Release 0.6 accepts --resubmit for another user's job, so that gets only a warning.
-absl::Status check_caller_owns(Session& session, const std::vector<Job>& jobs, bool only_warns) {
+absl::Status check_caller_owns(Session& session, const std::vector<Job>& jobs) {
   ASSIGN_OR_RETURN(const AccessInfo access, read_access(session));
   const std::string& caller = access.viewer.user;
   const auto other = std::find_if(jobs.begin(), jobs.end(),
                                   [&](const Job& job) { return job.spec.user != caller; });
   if (caller.empty() || other == jobs.end()) return absl::OkStatus();
-  const std::string owner =
-      absl::StrCat("job ", id_of(*other), " belongs to ", printable(other->spec.user));
-  if (!only_warns) {
-    return absl::PermissionDeniedError(owner +
-                                       ", but a copy would run as you; run this as its owner");
-  }
-  complain("warning: " + owner + ", but its copy runs as you, with that user's script");
-  return absl::OkStatus();
+  return absl::PermissionDeniedError(
+      absl::StrCat("job ", id_of(*other), " belongs to ", printable(other->spec.user),
+                   ", but a copy would run as you; run this as its owner"));
 }
 
 absl::StatusOr<JobId> resubmit_part(Session& session, const ArchivedPart& part,
@@ -171,7 +165,7 @@ std::string archived_words(const std::vector<Job>& archived) {
 absl::Status resubmit(Session& session, const std::vector<Job>& archived, const JobControl& control,
                       const std::string& key, std::vector<Resubmission>* made,
                       const NewScript* script) {
-  RETURN_IF_ERROR(check_caller_owns(session, archived, /*only_warns=*/script == nullptr));
+  RETURN_IF_ERROR(check_caller_owns(session, archived));
   for (const ArchivedPart& part : archived_parts(archived)) {
     ASSIGN_OR_RETURN(const JobId id, resubmit_part(session, part, control, key, script));
     made->push_back({id, part.text()});

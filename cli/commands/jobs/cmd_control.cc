@@ -20,7 +20,6 @@
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
-#include "common/base/version.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/jobs.h"
 #include "model/codes/site.h"
@@ -142,9 +141,7 @@ absl::StatusOr<std::vector<Job>> search(Session& session, JobFilter filter, cons
   std::vector<Job> records;
   std::set<JobId> ids;
   const auto add = [&](const Job& record) {
-    // Older controllers ignore some criteria, which must not widen the selection.
-    if (matches(record, filter) && has_cause(record, causes) && ids.insert(record.id).second)
-      records.push_back(record);
+    if (has_cause(record, causes) && ids.insert(record.id).second) records.push_back(record);
     return true;
   };
   RETURN_IF_ERROR(session.all_jobs(filter, add));
@@ -208,7 +205,7 @@ absl::StatusOr<Selection> select(Session& session, const Connection& connection,
 }
 
 // Checks a requeue with changes before any job is requeued.
-absl::Status check_changed_requeue(Session& session, const ControlOptions& options,
+absl::Status check_changed_requeue(const ControlOptions& options,
                                    const std::vector<Resolved>& targets) {
   // With a key, this may be a repetition that finds the jobs requeued.
   for (const Resolved& target : targets)
@@ -217,13 +214,7 @@ absl::Status check_changed_requeue(Session& session, const ControlOptions& optio
           "job ", target.text, " is ", name_of(target.state),
           ", but only finished jobs can be requeued with other resources; select them with "
           "--state or --cause"));
-  ASSIGN_OR_RETURN(
-      const auto status,
-      session.read<ClusterStatus>("cannot read the cluster version", client::cluster_status));
-  if (version_of(status.version + ".0") >= version_of("0.5.0")) return absl::OkStatus();
-  return absl::FailedPreconditionError(  // older rules would ignore the changes
-      "requeueing with other resources needs release 0.5 on all controllers; until then, use "
-      "'xce requeue --hold', 'xce modify' and 'xce release'");
+  return absl::OkStatus();
 }
 
 // A change replaces all of a job's generic resources, but --gpus means only its GPUs.
@@ -269,15 +260,11 @@ std::vector<Resolved> take_ended(std::vector<Resolved>* targets) {
   return ended;
 }
 
-// In 0.4, a list of jobs succeeded if any of them did. That still holds if the others need no change.
-absl::StatusOr<bool> skips_needless_changes(Session& session, const ControlOptions& options,
-                                            const std::vector<Resolved>& targets) {
+// A command on a list of jobs succeeds if any of them does, and the others need no change.
+bool skips_needless_changes(const ControlOptions& options, const std::vector<Resolved>& targets) {
   const auto is_live_job = [](const Resolved& one) { return !one.array && !is_ended(one.state); };
-  if (targets.size() < 2 || !options.op_key.empty() ||
-      std::none_of(targets.begin(), targets.end(), is_live_job))
-    return false;
-  ASSIGN_OR_RETURN(const Compatibility compatibility, session.compatibility());
-  return compatibility == Compatibility::k04;
+  return targets.size() >= 2 && options.op_key.empty() &&
+         std::any_of(targets.begin(), targets.end(), is_live_job);
 }
 
 bool is_needless_change(const absl::Status& refusal) {
@@ -393,7 +380,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
   ASSIGN_OR_RETURN(Selection selection, select(*session, context.connection, verb, options));
   if (selection.found.empty()) warn_of_unknown_names(*session, options.filter);
   if (verb.action == JobAction::kRequeue && control.modify_mask != 0) {
-    RETURN_IF_ERROR(check_changed_requeue(*session, options, selection.found));
+    RETURN_IF_ERROR(check_changed_requeue(options, selection.found));
   }
   if (options.changes.has("--gpus") && !options.changes.has("--gres") && !selection.found.empty()) {
     RETURN_IF_ERROR(keep_other_resources(*session, selection.found, &control.modify));
@@ -403,7 +390,7 @@ absl::StatusOr<int> run_control(const Context& context, const Verb& verb,
     RETURN_IF_ERROR(warn_of_gpus_per_task(*session, selection.found));
   }
   std::vector<Resolved> ended;
-  ASSIGN_OR_RETURN(const bool skips, skips_needless_changes(*session, options, selection.found));
+  const bool skips = skips_needless_changes(options, selection.found);
   if (verb.action == JobAction::kKill || (skips && verb.action != JobAction::kRequeue))
     ended = take_ended(&selection.found);
   absl::Status status, needless;

@@ -104,8 +104,7 @@ absl::StatusOr<int> run_jobs(const Context& context, const JobsOptions& options)
   if (usual) {
     filter.states = kEndedStates;
     filter.since_ms = now - kRecentMs;
-    ASSIGN_OR_RETURN(const bool history, has_time_index(*session));
-    RETURN_IF_ERROR(list.add(*session, filter, options, history));
+    RETURN_IF_ERROR(list.add(*session, filter, options, true));
   }
   ASSIGN_OR_RETURN(const int code, list.finish());
   if (!usual && options.refs.empty()) warn_of_archived_jobs(*session, filter);
@@ -424,10 +423,6 @@ absl::StatusOr<int> show_array(const Context& context, Session& session, const J
   if (context.json) {
     for (const auto& [state, all] : states) json["indices"][name_of(state)] = all.text();
     json["first_task"] = json_of(first, true);
-    // The keys of release 0.1. By value: inserting a key moves the others.
-    for (const auto& [old_key, key] :
-         {std::pair{"array_id", "id"}, {"task_count", "tasks"}, {"counts", "states"}})
-      json[old_key] = Json(json[key]);
     print_json(json);
     return kOk;
   }

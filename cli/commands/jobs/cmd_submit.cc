@@ -129,10 +129,7 @@ absl::StatusOr<Submitted> submit(Session& session, Submission* job) {
 void report(const Context& context, const SubmitCommand& command, bool array,
             const Submitted& submitted) {
   if (context.json) {
-    Json json = json_of(submitted, array);
-    json["job_id"] = submitted.job;  // the keys of release 0.1
-    json["array"] = array;
-    print_json(json);
+    print_json(json_of(submitted, array));
   } else if (command.quiet) {
     print(absl::StrCat(submitted.job, "\n"));
   } else {
@@ -154,8 +151,7 @@ absl::StatusOr<Json> outlook_of(Session& session, Submission* job) {
 // Whether an error of outlook_of() is about the job, rather than about the question.
 bool refuses_job(const absl::Status& status) {
   const CodedText why = coded_text_of(status);
-  if (why.is(code::kSchedulerCannotSayWhy) || why.is(code::kSchedulerLacksJob) ||
-      why.is(code::kSchedulerLacksPrivacy) || why.is(code::kSchedulerCommandTooLong) ||
+  if (why.is(code::kSchedulerLacksJob) || why.is(code::kSchedulerCommandTooLong) ||
       why.is(code::kHiddenJobDenied))
     return false;
   if (absl::IsResourceExhausted(status))

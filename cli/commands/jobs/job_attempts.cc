@@ -148,8 +148,6 @@ absl::StatusOr<std::string> steps_table(Session& session, const Job& job, int64_
   size_t records = 0;
   bool more = false;
   RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& record) {
-    // Controllers of earlier releases ignore the filter.
-    if (record.spec.step == nullptr || record.spec.step->job != job.id) return false;
     if (steps.empty() ||
         StepSummary::first_id(steps.back().worst) != StepSummary::first_id(record)) {
       more = steps.size() == kShownSteps || records >= kMaxStepRecords;

@@ -10,7 +10,6 @@
 #include "absl/strings/str_join.h"
 #include "frontend/text/labels.h"
 #include "common/base/status_macros.h"
-#include "common/base/version.h"
 #include "model/fit/parts.h"
 #include "model/types/job_queues.h"
 #include "common/text/words.h"
@@ -117,12 +116,6 @@ absl::StatusOr<std::vector<Cell>> array_row(Session& session, JobFilter filter, 
 
 }  // namespace
 
-absl::StatusOr<bool> has_time_index(Session& session) {
-  ASSIGN_OR_RETURN(const auto status,
-                   session.read<ClusterStatus>("cannot list jobs", client::cluster_status));
-  return version_of(status.version + ".0") >= 5;
-}
-
 std::vector<Column> job_columns() {
   return {{"ID"},
           {"NAME", Align::kLeft, 24},
@@ -171,7 +164,7 @@ absl::StatusOr<JobTable> read_job_table(Session& session, const JobFilter& filte
   for (JobFilter part : running_first(filter, recent, now_ms)) {
     part.descending = true;
     part.limit = rows == 0 ? 0 : static_cast<uint32_t>(rows + 1);
-    ASSIGN_OR_RETURN(const bool history, part.since_ms != 0 ? has_time_index(session) : false);
+    const bool history = part.since_ms != 0;
     do {
       ASSIGN_OR_RETURN(const auto page, read_page(session, part, history));
       part.after_id = page.next_after_id;

@@ -12,9 +12,6 @@ namespace xce::cli {
 
 inline constexpr int64_t kRecentMs = 3600 * 1000;
 
-// Whether the controllers can find recent jobs without reading their whole history.
-absl::StatusOr<bool> has_time_index(Session& session);
-
 std::vector<Column> job_columns();
 std::vector<Cell> job_row(const Job& job, int64_t now_ms);
 // The same for recurring jobs, with their schedules.

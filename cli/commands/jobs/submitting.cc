@@ -101,24 +101,6 @@ absl::Status read_sheet(const std::string& path, Submission* job) {
   return absl::OkStatus();
 }
 
-// Asks the cluster only if the answer matters for this script.
-absl::StatusOr<DirectiveForms> directive_forms(const Connection& connection,
-                                               const std::string& name, const std::string& script,
-                                               std::vector<std::string>* warnings) {
-  const auto plain = read_directives(name, script, DirectiveForms::kPlainOnly);
-  if (!plain.ok() || plain->loose.empty()) return DirectiveForms::kPlainOnly;
-  ASSIGN_OR_RETURN(const auto session, Session::open(connection));
-  ASSIGN_OR_RETURN(const Compatibility compatibility, session->compatibility());
-  if (compatibility == Compatibility::k05) return DirectiveForms::kAny;
-  if (isatty(2) == 1) {  // programs may take any message for an error
-    warn_of_lines(name, plain->loose,
-                  "ignoring an #XCE line that is indented or lacks a plain space; begin the line "
-                  "with '#XCE '",
-                  warnings);
-  }
-  return DirectiveForms::kPlainOnly;
-}
-
 // Warns of options that have an effect only together with another one.
 void warn_of_idle_options(const SubmitOptions& options) {
   const auto check = [](bool is_given, bool has_effect, const char* option, const char* other) {
@@ -165,9 +147,7 @@ absl::Status prepare(const Context& context, SubmitOptions options, Submission* 
     if (!notice.empty()) complain(notice);
     RETURN_IF_ERROR(check_script(name, script, XCE_MAX_SCRIPT_BYTES));
     std::vector<std::string> warnings;
-    ASSIGN_OR_RETURN(const DirectiveForms forms,
-                     directive_forms(context.connection, path, script, &warnings));
-    ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script, &warnings, forms));
+    ASSIGN_OR_RETURN(const auto directives, options_of_script(path, script, &warnings));
     for (const std::string& warning : warnings) complain(warning);
     options = merge(options, directives);
     job->set_what(std::move(script), {tail.words.begin() + 1, tail.words.end()});

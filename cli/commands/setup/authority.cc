@@ -47,7 +47,6 @@ using Side = net::TlsSession::Side;
 
 constexpr size_t kMostAtOnce = 256, kMostOfOne = 32;  // connections
 constexpr size_t kMaxRequestBytes = 64 * 1024;
-constexpr size_t kMaxListBytesForOldHosts = 60 * 1024;  // with a certificate, within their 64 KiB
 constexpr char kRenew[] = "renew", kJoin[] = "join ";
 
 absl::StatusOr<Signed> signed_of(const absl::StatusOr<Json>& answer) {
@@ -207,9 +206,8 @@ class Authority {
     Json out = Json::object();
     if (!joins) {
       if (!is_confirmed) out["unconfirmed"] = true;
-      const std::string known_digest = text_of(request, "revoked_digest");
-      const std::string list = list_for(identity, /*old_release=*/known_digest.empty());
-      if (net::pki_digest(list) != known_digest) out["revoked"] = list;
+      const std::string list = read_whole_file(dir_ + "/ca.crl", kMaxAnswerBytes).value_or("");
+      if (net::pki_digest(list) != text_of(request, "revoked_digest")) out["revoked"] = list;
       // Read after the list, so that it includes the list's signer.
       if (const net::Trust trust = net::pki_trust(dir_); !trust.trusted.empty()) {
         out["trusted"] = trust.trusted;
@@ -245,18 +243,6 @@ class Authority {
     }
     return absl::PermissionDeniedError(
         absl::StrCat("the certificates of ", net::to_string(holder), " were revoked"));
-  }
-
-  // A host of release 0.3 cannot read a long list. A worker verifies only controllers, so it can do
-  // with their entries. A controller's machine shares one list among its daemons and needs all.
-  std::string list_for(const net::CertIdentity& who, bool old_release) const {
-    std::string list = read_whole_file(dir_ + "/ca.crl", kMaxAnswerBytes).value_or("");
-    if (!old_release || list.size() <= kMaxListBytesForOldHosts) return list;
-    if (who.role == Role::kWorker && !net::pki_has_issued(dir_, {Role::kScheduler, who.name}))
-      return net::pki_revoked_controllers(dir_).value_or(list);
-    complain(absl::StrCat("the revocation list may be too long for ", net::to_string(who),
-                          ", which runs an older release; upgrade XCE on that machine"));
-    return list;
   }
 
   static Json error_of(const std::string& words) { return Json{{"error", words}}; }

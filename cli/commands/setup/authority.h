@@ -8,17 +8,16 @@
 //   {"name": "host1", "key": "PEM"}      to join
 //   {"key": "PEM", "revoked_digest": "hex"}      to renew; the digest is of the host's list
 //   {"revoked": "PEM", "certificate": "PEM"}  or  {"error": "words"}
-// "revoked" is left out for a join, and when the host already has that list. Release 0.3 sends no
-// digest, always expects a list, and reads at most 64 KiB.
+// "revoked" is left out for a join, and when the host already has that list.
 // Once a replacement of the authority has begun (common/net/replacement.h), the answer to "renew"
 // also has "trusted" and "previous". A host that has followed sends the digest of "trusted" as
-// "follows". Releases before 0.6 know none of these.
+// "follows".
 // Until the authority has exchanged its records with the controllers (record_exchange.h), it may be
 // an old copy, and the answer to "renew" has "unconfirmed".
 // After "login" it is TLS by certificates. The request is {} or {"hours": "48"}, and the answer is
-// {"token": "...", "hours": "48"}; release 0.3 ignores and omits "hours". Since 0.6, "seconds" in
-// both shortens the lifetime. Any other first line is for a voucher (common/net/voucher.h). Every
-// controller serves logins and vouchers: they need no CA key.
+// {"token": "...", "hours": "48"}. "seconds" in both shortens the lifetime. Any other first line is
+// for a voucher (common/net/voucher.h). Every controller serves logins and vouchers: they need no
+// CA key.
 #ifndef XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 #define XCE_CLI_COMMANDS_SETUP_AUTHORITY_H_
 

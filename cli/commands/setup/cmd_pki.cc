@@ -153,7 +153,7 @@ absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options
   const bool has_cluster = is_cluster_authority(context.connection, options.dir);
   // An old copy of the directory first learns the holder's later certificates.
   absl::Status recorded =
-      has_cluster ? exchange_records(context.connection, options.dir).status() : absl::OkStatus();
+      has_cluster ? exchange_records(context.connection, options.dir) : absl::OkStatus();
   const absl::StatusOr<int> certificates = net::pki_revoke(options.dir, identity);
   // Most users have no certificate of their own, because their host vouches for them.
   const bool has_none = absl::IsNotFound(certificates.status()) && !options.name.empty() &&
@@ -162,7 +162,7 @@ absl::StatusOr<int> run_revoke(const Context& context, const PkiOptions& options
   if (role == Role::kUser && (certificates.ok() || has_none))
     tokens = revoke_user_tokens(context, options.name);
   if (has_cluster && recorded.ok() && certificates.ok())
-    recorded = exchange_records(context.connection, options.dir).status();
+    recorded = exchange_records(context.connection, options.dir);
   if (!recorded.ok())
     complain(absl::StrCat("the controllers have not recorded this revocation (", recorded.message(),
                           "); repeat this command when they are available"));

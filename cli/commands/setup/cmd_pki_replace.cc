@@ -64,7 +64,7 @@ std::string waiting_text(const net::Progress& progress) {
 // An old copy of the directory would not wait for the holders of later certificates.
 absl::Status learn_holders(const Context& context, const ReplaceOptions& options) {
   if (!is_cluster_authority(context.connection, options.dir)) return absl::OkStatus();
-  const absl::Status status = exchange_records(context.connection, options.dir).status();
+  const absl::Status status = exchange_records(context.connection, options.dir);
   const bool can_lock_out = options.step == "switch" || options.step == "finish";
   if (status.ok() || options.force || !can_lock_out) return absl::OkStatus();
   return absl::Status(

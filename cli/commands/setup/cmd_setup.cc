@@ -260,7 +260,7 @@ absl::StatusOr<MachineFile> first_controller_file(const Context& context, const 
     return absl::InvalidArgumentError(
         absl::StrCat("--authority is only for the first controller, but ", kSettings,
                      " has the authority at ", machine.authority_address));
-  const absl::Status updated = exchange_records(context.connection, copy).status();
+  const absl::Status updated = exchange_records(context.connection, copy);
   if (absl::IsFailedPrecondition(updated)) return updated;
   ASSIGN_OR_RETURN(MachineFile file, controller_file(copy, machine));
   RETURN_IF_ERROR(add_authority(copy, &file));

@@ -15,7 +15,6 @@
 #include "cli/commands/setup/record_merge.h"
 #include "common/base/detached.h"
 #include "common/base/status_macros.h"
-#include "common/base/version.h"
 #include "common/net/pki.h"
 #include "common/net/records.h"
 #include "common/net/replacement.h"
@@ -26,7 +25,6 @@
 namespace xce::cli {
 namespace {
 
-constexpr ClusterVersion kFirstVersionWithRecords = 7;
 constexpr int kExchangePatienceMs = 2000, kOneRecordPatienceMs = 400;
 constexpr int kChangePollMs = 250;
 constexpr std::chrono::seconds kExchangeRetry(5), kExchangeInterval(3600);
@@ -92,13 +90,13 @@ class RecordKeeper {
  private:
   void exchange() {
     sizes_ = record_sizes(dir_);
-    const absl::StatusOr<bool> kept = exchange_records(connection_, dir_);
-    is_equal_ = kept.value_or(false);
+    const absl::Status kept = exchange_records(connection_, dir_);
+    is_equal_ = kept.ok();
     due_ = std::chrono::steady_clock::now() + (is_equal_ ? kExchangeInterval : kExchangeRetry);
     if (kept.ok()) is_confirmed_ = true;
-    if (std::exchange(last_failure_, kept.status().code()) != kept.status().code() && !kept.ok())
+    if (std::exchange(last_failure_, kept.code()) != kept.code() && !kept.ok())
       complain(absl::StrCat("cannot exchange the certificates' records with the controllers: ",
-                            kept.status().message()));
+                            kept.message()));
   }
 
   const Connection connection_;
@@ -121,14 +119,10 @@ bool is_cluster_authority(const Connection& connection, const std::string& dir) 
   return trusted.ok() && own.ok() && net::pki_share_authority(*own, *trusted);
 }
 
-absl::StatusOr<bool> exchange_records(const Connection& connection, const std::string& dir) {
+absl::Status exchange_records(const Connection& connection, const std::string& dir) {
   if (!is_cluster_authority(connection, dir)) return replaced_authority_error(dir);
   ASSIGN_OR_RETURN(const auto session,
                    Session::open(with_patience(connection, kExchangePatienceMs)));
-  ASSIGN_OR_RETURN(
-      const auto cluster,
-      session->read<ClusterStatus>("cannot read the cluster's version", client::cluster_status));
-  if (version_of(cluster.version + ".0") < kFirstVersionWithRecords) return false;
   ASSIGN_OR_RETURN(const auto log, session->read<std::vector<CertificateRecord>>(
                                        "cannot list certificates", client::certificates));
   if (trusts_revoked_authority(dir, log)) return replaced_authority_error(dir);
@@ -138,8 +132,7 @@ absl::StatusOr<bool> exchange_records(const Connection& connection, const std::s
   const MissingRecords missing = missing_records(own, log, now_s);
   // The directory comes first, because the write can revoke this connection's certificate.
   RETURN_IF_ERROR(net::pki_add_records(dir, missing.in_directory));
-  RETURN_IF_ERROR(write_records(*session, missing.in_log));
-  return true;
+  return write_records(*session, missing.in_log);
 }
 
 void try_to_record_certificate(const Connection& connection, const std::string& path) {

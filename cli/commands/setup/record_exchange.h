@@ -15,9 +15,9 @@ namespace xce::cli {
 // Whether `dir` has an authority that the connection trusts.
 bool is_cluster_authority(const Connection& connection, const std::string& dir);
 
-// Gives each side the records that it lacks. Returns false if the cluster's version is too old to
-// keep any. FailedPrecondition: the directory is from before a replacement of the authority.
-absl::StatusOr<bool> exchange_records(const Connection& connection, const std::string& dir);
+// Gives each side the records that it lacks. FailedPrecondition: the directory is from before a
+// replacement of the authority.
+absl::Status exchange_records(const Connection& connection, const std::string& dir);
 
 // Sends the record of one certificate file. It gives up quickly and silently, because the next
 // exchange sends it too.

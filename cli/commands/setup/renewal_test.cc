@@ -10,13 +10,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/setup/enrollment.h"
-#include "common/base/json_parse.h"
-#include "common/net/exchange.h"
 #include "common/net/key_pair.h"
 #include "common/net/records.h"
 #include "common/net/testing/failing_renames.h"
 #include "common/net/testing/test_authority.h"
-#include "common/stream/socket.h"
 
 namespace xce::cli {
 namespace {
@@ -46,18 +43,6 @@ class RenewalTest : public net::TestAuthority {
   void revoke_many(size_t count) {
     record_old_certificates("many", count);
     ASSERT_TRUE(net::pki_revoke(ca_, {Role::kWorker, "many"}).ok());
-  }
-  // The line that answers a request of release 0.3 for the revocation list.
-  std::string ask_as_release_03(const net::TlsFiles& files) const {
-    const net::Deadline until = net::deadline_in(10000);
-    stream::Socket socket(net::dial(settings_.authority_address, until).value(),
-                          net::TlsContext::load(files).value(), net::TlsSession::Side::kClient);
-    net::send_line(socket.fd(), "renew");
-    socket.write("{\"key\":\"\"}\n");
-    std::string line;
-    while (net::wait_ready(socket.fd(), socket.events(), until) && socket.move(&line) == 0) {
-    }
-    return line;
   }
 
   RenewalSettings settings_;
@@ -201,31 +186,6 @@ TEST_F(RenewalTest, DoesNotSendAListThatTheHostHas) {
     ASSERT_TRUE(renew_certificates(settings_, false).ok());
     EXPECT_EQ(contents(settings_.pki_dir + "/ca.crl"), list);
   }
-}
-
-TEST_F(RenewalTest, GivesAWorkerOfRelease03AListThatItCanRead) {
-  ASSERT_EQ(join(), absl::OkStatus());
-  const auto list_in = [](const std::string& line) {
-    return parse_json<Json>(line).at("revoked").get<std::string>();
-  };
-  const net::TlsFiles stolen = net::pki_issue(ca_, {Role::kController, "2"}).value();
-  ASSERT_TRUE(net::pki_revoke(ca_, {Role::kController, "2"}).ok());
-  EXPECT_EQ(list_in(ask_as_release_03(worker_)), contents(ca_ + "/ca.crl"));
-
-  revoke_many(1400);
-  const std::string answer = ask_as_release_03(worker_);
-  EXPECT_LE(answer.size(), 64U * 1024);
-  ASSERT_TRUE(write_new_file(settings_.pki_dir + "/ca.crl", list_in(answer), 0644).ok());
-  net::TlsSession client(net::TlsContext::load(worker_).value(), net::TlsSession::Side::kClient);
-  net::TlsSession server(net::TlsContext::load(stolen).value(), net::TlsSession::Side::kServer);
-  std::string plain;
-  ASSERT_TRUE(server.feed(client.take_output(), &plain).ok());
-  EXPECT_TRUE(absl::StrContains(client.feed(server.take_output(), &plain).message(), "revoked"));
-
-  // The same name as a scheduler: a controller's machine, whose list must stay complete.
-  const net::TlsFiles scheduler = net::pki_issue(ca_, {Role::kScheduler, "host1"}).value();
-  for (const net::TlsFiles& files : {worker_, scheduler})
-    EXPECT_TRUE(list_in(ask_as_release_03(files)) == contents(ca_ + "/ca.crl"));
 }
 
 }  // namespace

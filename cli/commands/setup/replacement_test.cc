@@ -93,7 +93,7 @@ TEST_F(ReplacementTest, ListsTheHoldersOfValidCertificatesThatHaveNotFollowed) {
   ASSERT_TRUE(net::pki_issue(ca_, {Role::kUser, "expired"}, -1).ok());
   for (const Step step : {kSteps[0], kSteps[1]}) {
     ASSERT_TRUE(step(ca_).ok());
-    ASSERT_TRUE(renew(address_, worker_, "").ok());  // as an older release does
+    ASSERT_TRUE(renew(address_, worker_, "").ok());  // without saying what it has followed
     EXPECT_EQ(lagging(), "controller 1, worker host1");
     ASSERT_TRUE(renew_worker());
     EXPECT_EQ(lagging(), "controller 1");

@@ -70,7 +70,7 @@ class ClusterTest(unittest.TestCase):
     def submit(self, *flags):
         """Submits a job that adds a line to `attempts`, and runs until finish() is called."""
         script = "echo $XCE_HOST >>attempts; until [ -e finish ]; do sleep 0.1; done"
-        self.job = self.xce("submit", "--memory=100M", *flags, "--", "sh", "-c", script)["job_id"]
+        self.job = self.xce("submit", "--memory=100M", *flags, "--", "sh", "-c", script)["id"]
 
     def await_attempts(self, count):
         """Returns the first host of each attempt."""
