@@ -14,9 +14,7 @@ sys.path.insert(0, "packaging")
 import from_help
 
 XCE = str((Path("bazel-bin" if Path("bazel-bin").exists() else ".") / "cli/xce").absolute())
-# The help does not list the second one, which is the older name of a part of `base-release`.
-ROOTS = (["xce"], ["xce", "cluster", "compatibility"])
-PAGES = {tuple(page.words[1:]): page for root in ROOTS for page in from_help.read(XCE, root)}
+PAGES = {tuple(page.words[1:]): page for page in from_help.read(XCE, ["xce"])}
 BLOCK = re.compile(r"^ *```(\w*)[^\n]*\n(.*?)^ *```$", re.M | re.S)
 SPAN = re.compile(r"`([^`]+)`")
 # At the start of a shell command, up to its end.

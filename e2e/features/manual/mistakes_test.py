@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Evident mistakes get a message and keep their meaning, and a terminal shows what has changed."""
 
+import base64
 import json
+import random
 import shlex
 import unittest
 from typing import Any
@@ -182,13 +184,12 @@ class MistakesTest(messages_test.ShellTest):
 
     def test_a_terminal_shows_the_old_values_of_hosts_and_the_cluster(self) -> None:
         host = self.json_of("hosts")["hosts"][0]["name"]
-        self.addCleanup(self.sh, f"xce undrain {host}; xce cluster compatibility 0.4")
+        self.addCleanup(self.sh, f"xce undrain {host}")
         self.sh("echo 'SwitchName=r1 Nodes=n[1-2]' | xce topology import -")
         release = self.sh("xce cluster slurm-release").strip()
         for command, change in {
             f"xce drain {host} --reason fan": f"host {host}: drained no -> yes",
             f"scontrol update NodeName={host} Reason=disk": f"host {host}: reason fan -> disk",
-            "xce cluster compatibility 0.5": "cluster: compatibility 0.4 -> 0.5",
             f"xce cluster slurm-release {release}": f"slurm_release default -> {release}",
             "xce topology clear": "rack r1: hosts n[1-2] -> none",
         }.items():
@@ -277,6 +278,17 @@ class MistakesTest(messages_test.ShellTest):
         (self.home / "other.sh").write_text("#!/bin/sh\ntrue\n")
         said = self.sh(f"xce requeue --hold {job} --script other.sh", succeeds=False)
         self.assertIn("belongs to daemon", said)
+        # The controllers keep 64 MiB of finished jobs, and archive some older ones at each write.
+        filler = base64.b64encode(random.Random(1).randbytes(750_000))
+        (self.home / "large.sh").write_bytes(b"#!/bin/sh\nexit\n" + filler)
+        self.sh("for i in {1..75}; do xce kill $(xce submit --quiet --hold large.sh); done")
+        self.sh(
+            "while xce jobs --all --user daemon --json | grep -q daemon; do\n"
+            "  xce submit --wait -- true\n"
+            "done"
+        )
+        said = self.sh(f"xce requeue --hold {job} --resubmit", succeeds=False)
+        self.assertIn("belongs to daemon, but a copy would run as you; run this as its owner", said)
 
     def test_a_task_is_not_refunded_again_with_its_array(self) -> None:
         for first, second in (("", "_2"), ("_2", "")):
