@@ -145,10 +145,7 @@ int Notifier::list_due() {
     ++requested;
     std::vector<Job> page;
     if (pages.next(&page) < 0) break;
-    for (const Job& job : page) {
-      if (!job.spec.options->notifies()) return requested;  // release 0.2 lists all jobs
-      queue_.offer(delivery_of(job), monotonic_ms());
-    }
+    for (const Job& job : page) queue_.offer(delivery_of(job), monotonic_ms());
   }
   return requested;
 }

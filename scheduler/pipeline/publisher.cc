@@ -209,14 +209,7 @@ int Publisher::attempt(const Decision& decision, Result* result) {
     return link_->write(Dispatches{decision.epoch, decision.dispatches, {}}, result);
   if (!decision.evictions.empty())
     return link_->write(Dispatches{decision.epoch, {}, decision.evictions}, result);
-  PendReasons reasons{decision.epoch, decision.reasons};
-  const int rc = link_->write(reasons);
-  if (rc != -E_XCE_INVALID) return rc;
-  for (PendReason& item : reasons.items) {  // a cluster of version 0.2 takes words alone
-    item.why = Why::kNone;
-    item.tasks = 0;
-  }
-  return link_->write(reasons);
+  return link_->write(PendReasons{decision.epoch, decision.reasons});
 }
 
 void Publisher::succeeded(const Decision& decision, const std::vector<int>& item_status,

@@ -18,7 +18,8 @@ const Queue& queue_named(const View& view, const std::string& name) {
   throw BadRequest(code::kTrialQueueUnknown(name));
 }
 
-// A primary before 0.6 passes the job on unchecked, and the policy does not expect these.
+// A primary with a submit filter also passes on jobs that it would refuse. The policy does not
+// expect these.
 void check_bounds(const JobSpec& spec) {
   constexpr size_t kMostHosts = 10'000, kMostTextBytes = 4096, kShownBytes = 60;
   const JobOptions& options = spec.options.get();
@@ -42,15 +43,9 @@ void check_bounds(const JobSpec& spec) {
 
 Job read_trial_job(const View& view, const std::string& text) {
   JsonRequest question = parse_request(text.c_str());
+  for (const char* const key : {"compatibility", "kept_meanings"})  // from a primary of 0.7
+    question.erase(key);
   Job job;
-  if (const auto named = question.find(kTrialCompatibility); named != question.end()) {
-    if (*named == name_of(Compatibility::k04)) job.compatibility = Compatibility::k04;
-    question.erase(named);
-  }
-  if (const auto kept = question.find(kTrialKeptMeanings); kept != question.end()) {
-    if (kept->is_number_unsigned()) job.kept_meanings = kept->get<uint8_t>();
-    question.erase(kept);
-  }
   JobSpec& spec = job.spec = read_submission(question);
   fit::count_hosts_of_parts(&spec);
   check_bounds(spec);
@@ -59,7 +54,6 @@ Job read_trial_job(const View& view, const std::string& text) {
   spec.queue = queue_named(view, spec.queue).name;
   for (const std::string& name : spec.options->queues) queue_named(view, name);
   for (const std::string& name : fit::queues_of_parts(spec)) queue_named(view, name);
-  job.slurm_rules = spec.options->slurm;
   begin_by_calendar(&job);
   return job;
 }

@@ -193,11 +193,9 @@ class Ec2Test(ProviderTest):
     def test_user_data_sets_up_joins_and_watches(self):
         self.expect_user_data_to_work(self.program)
 
-    def test_user_data_works_on_an_image_with_an_earlier_release(self):
-        releases = list(history.COMMITS)
-        for release in releases[releases.index("0.5") :]:  # the first with pools
-            tree = history.unpack(release, new_folder(), "scheduler/providers")
-            self.expect_user_data_to_work(f"{sys.executable} {tree}/scheduler/providers/ec2.py")
+    def test_user_data_works_on_an_image_with_the_previous_release(self):
+        tree = history.unpack(list(history.COMMITS)[-1], new_folder(), "scheduler/providers")
+        self.expect_user_data_to_work(f"{sys.executable} {tree}/scheduler/providers/ec2.py")
 
     def expect_user_data_to_work(self, program_of_image):
         folder, host = new_folder(), self.instance("n0")
@@ -214,15 +212,6 @@ class Ec2Test(ProviderTest):
         wait_for("the notice", lambda: len(lines_of(log)) == 3)
         notice = "host notice --reason EC2 spot interruption: terminate at 2030-01-02T03:04:05Z"
         self.assertEqual(lines_of(log), ["set up", "join -", notice])
-
-    def test_the_watcher_gets_only_options_that_an_image_with_release_0_5_knows(self):
-        self.expect("start", self.hosts[:1], "running")
-        user_data = base64.b64decode(self.launches[0]["UserData"]).decode()
-        [command] = re.findall(r"^ExecStart=.*", user_data, re.MULTILINE)
-        self.assertEqual(
-            re.findall(r"--\S+", command), ["--xce", "--metadata-url", "--notice-before"]
-        )
-        self.assertIn("\nEnvironment=XCE_KEEP_WATCHING=1\n", user_data)
 
     def test_refuses_bad_settings_before_any_request(self):
         long_script = write_script(self.folder / "long", "#" * 16000)

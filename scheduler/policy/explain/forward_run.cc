@@ -178,7 +178,7 @@ void ForwardRun::end_past_reservations() {
     const JobRecord& job = *view_.find(id);
     if (job.place != Place::kHolding) {
       view_.jobs().hold_back(id);
-    } else if (!job.key.outlasts_reservation && !is_leaving(job)) {
+    } else if (!is_leaving(job)) {
       view_.jobs().rewrite(id, [this](JobRecord* stopped) {
         stopped->stopping = true;
         stopped->restarts = false;

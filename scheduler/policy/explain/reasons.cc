@@ -316,7 +316,7 @@ class QueueFront {
                           job.key.requeued.behind_job == first_->key.requeued.behind_job;
     const CodedText& words = reason.words;
     if (reason.why == Why::kResources)
-      return {in_front ? Why::kResources : Why::kPriority, words, false, !in_front};
+      return {in_front ? Why::kResources : Why::kPriority, words};
     // Clients warn about Why::kNoHost, so only the code changes.
     return {Why::kNoHost, in_front ? code::kHostsUnavailableBehindTasks(words.code(), words)
                                    : code::kHostsUnavailableBehindJobs(words.code(), words)};
@@ -349,7 +349,6 @@ class Pass {
   bool offer(JobId id, const Reason& reason, bool repeat_at_once = false) {
     const JobRecord* job = view_.find(id);
     if (job == nullptr || reason.why == Why::kNone) return true;
-    // Only the text is compared, because a cluster of an older version drops the code.
     const uint64_t hash = fnv1a(reason.words.text());
     if (hash == job->reason_hash && reason.why == job->why) return true;
     if (!repeat_at_once && job->reason_hash != 0 && reason.why == job->why &&
@@ -361,17 +360,11 @@ class Pass {
     const bool ends = job->dead_dependency == DeadDependency::kCluster
                           ? limits_.end_hopeless
                           : job->dead_dependency == DeadDependency::kEnd;
-    // Tasks that wait for their own partners, or for each other, may be only a part of the
-    // controllers' record.
-    const bool alone = (job->waits && !job->waits->partners().empty()) ||
-                       (job->serial_tasks && job->array_id != 0);
+    // Tasks that wait for their own partners may be only a part of the controllers' record.
+    const bool alone = job->waits && !job->waits->partners().empty();
     items_.push_back(
         PendReason{id, reason.words, hopeless && ends, reason.why, alone ? job->tasks : 0});
     if (items_.back().hopeless) items_.back().job_version = job->version + 1;
-    if (reason.lacks_resources && job->waits_for_resources) {
-      items_.back().why = Why::kResources;
-      items_.back().behind_others = true;
-    }
     view_.set_reason(id, reason.why, hash, now_ms_);
     return true;
   }

@@ -22,7 +22,6 @@ struct Reason {
   Why why = Why::kNone;  // the words may differ within one
   CodedText words;
   bool unknown = false;  // of kNeverDependency: because nothing is known of the other job
-  bool lacks_resources = false;  // of kPriority: it could not start now even if it were first
 };
 
 struct ReasonLimits {

@@ -22,7 +22,7 @@ Loss loss_of(const View& view, const Guarantees& guarantees, const JobRecord& vi
   const int64_t unsaved_ms = std::max<int64_t>(time_ms - saved_ms, 0) + 1;
   const double units = victim.charged_units != 0
                            ? victim.charged_units
-                           : view.usage().units(victim.key, victim.held(), victim.footprint());
+                           : view.usage().units(victim.key.queue, victim.footprint());
   const size_t parts = std::max<size_t>(std::min(hosts, victim.allocs.size()), 1);
   const double work = (static_cast<double>(unsaved_ms) * std::max(units, 1.0) + kRestartWork) /
                       static_cast<double>(parts);

@@ -31,14 +31,12 @@ Why why_of(const Holder& holder) {
 
 uint64_t in_ppm(uint64_t amount) { return saturating_multiply(amount, kWholeDevicePpm); }
 
-// What the jobs count against this field of the quota.
-uint64_t counted_ppm(const Quota& quota, QuotaField field, Resources::Kind resource,
-                     const Sums& sums) {
+// What the jobs count against a limit on this resource.
+uint64_t counted_ppm(Resources::Kind resource, const Sums& sums) {
   switch (resource) {
     case Resources::kCpu: return in_ppm(sums.cpus);
-    case Resources::kGpu: return is_exact(quota, field) ? sums.gpu_ppm : in_ppm(sums.cards);
-    case Resources::kMemory:
-      return in_ppm(is_exact(quota, field) ? sums.blocked_memory_mb : sums.memory_mb);
+    case Resources::kGpu: return sums.gpu_ppm;
+    case Resources::kMemory: return in_ppm(sums.memory_mb);
     case Resources::kNode: return in_ppm(sums.hosts);
     default: return in_ppm(sums.jobs);
   }
@@ -62,11 +60,10 @@ bool check_quota(const Quota& quota, const Holder& holder, const Use& use, const
   for (const auto& [field, of, resource] : kChecks) {
     const std::optional<uint32_t> most = quota_limit(quota, field);
     if (!most) continue;
-    const uint64_t own_ppm = counted_ppm(quota, field, resource, job);
-    const uint64_t used_ppm = of == Limit::kJobSize ? 0 : counted_ppm(quota, field, resource, use);
-    const uint64_t sum_ppm = of == Limit::kRunningHosts && is_exact(quota, field)
-                                 ? in_ppm(use.distinct_hosts_with(job))
-                                 : saturating_add(used_ppm, own_ppm);
+    const uint64_t own_ppm = counted_ppm(resource, job);
+    const uint64_t used_ppm = of == Limit::kJobSize ? 0 : counted_ppm(resource, use);
+    const uint64_t sum_ppm = of == Limit::kRunningHosts ? in_ppm(use.distinct_hosts_with(job))
+                                                        : saturating_add(used_ppm, own_ppm);
     if (own_ppm != 0 && sum_ppm > in_ppm(*most) &&
         !report(
             {why_of(holder), of, *most, holder, Resources::kNames[resource], own_ppm, used_ppm}))
@@ -238,12 +235,12 @@ double load_on_limits(const View& view, const ClassKey& key, const JobUse& job,
     for (const auto& [field, of, resource] : kChecks) {
       const std::optional<uint32_t> most = quota_limit(quota, field);
       if (!most || of == Limit::kJobs) continue;
-      if (of == Limit::kRunningHosts && is_exact(quota, field)) {
+      if (of == Limit::kRunningHosts) {
         const size_t hosts = use.jobs_by_host.size();
         add(use.distinct_hosts_with(job) - hosts, hosts, *most);
       } else {
-        add(counted_ppm(quota, field, resource, job),
-            of == Limit::kJobSize ? 0 : counted_ppm(quota, field, resource, use), in_ppm(*most));
+        add(counted_ppm(resource, job), of == Limit::kJobSize ? 0 : counted_ppm(resource, use),
+            in_ppm(*most));
       }
     }
     for (const Gres& limit : view.rules().gres_limits(holder))
@@ -329,7 +326,7 @@ bool limits_depend_on_hosts(const View& view, const ClassKey& key) {
                          (view.budgets(holder) || !view.rules().gres_limits(holder).empty());
     // Far from the limit, any hosts will do.
     const bool by_name =
-        is_exact(quota, &Quota::max_hosts) &&
+        limits_hosts(quota) &&
         view.running().of(holder).jobs_by_host.size() + key.nodes > quota.max_hosts;
     depends = depends || by_type || by_name || (grows && is_limited(view, holder, quota));
   });

@@ -2,7 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "model/meanings/kept_meanings.h"
 #include "scheduler/policy/policy_testutil.h"
 
 namespace xce::sched {
@@ -45,30 +44,23 @@ TEST(Budgets, CoverUsageRunningJobsAndTheWholeTimeLimit) {
   EXPECT_THAT(s.round(), ElementsAre(2));
 }
 
-TEST(Budgets, CountTheGpusOfAnExclusiveHostUnlessTheJobPaysForItsAllocation) {
-  for (const bool pays_for_allocation : {false, true}) {
-    Story s;
-    s.host("h1", 4, 1000, {{"gpu", 4}});
-    s.put(lab_with_budget("gres/gpu", 10));
-    Job& job = lab_job(&s, 1, 4, 60);
-    job.spec.exclusive = true;
-    job.kept_meanings = pays_for_allocation ? mask_of(KeptMeaning::kPaysForAllocation) : 0;
-    s.tell();
-    EXPECT_EQ(s.round().size(), pays_for_allocation ? 1U : 0U);
-  }
+TEST(Budgets, CountTheGpusOfAnExclusiveHost) {
+  Story s;
+  s.host("h1", 4, 1000, {{"gpu", 4}});
+  s.put(lab_with_budget("gres/gpu", 10));
+  lab_job(&s, 1, 4, 60).spec.exclusive = true;
+  lab_job(&s, 2, 4, 60);
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(2));
 }
 
-TEST(Budgets, CountAFractionAsOneGpuIfTheJobPaysForItsAllocation) {
-  for (const bool pays_for_allocation : {false, true}) {
-    Story s;
-    s.host("h1", 4, 1000, {{"gpu", 1}});
-    s.put(lab_with_budget("gres/gpu", 30));
-    Job& job = lab_job(&s, 1, 1, 60);
-    job.spec.gres = std::vector<Gres>{{"gpu", 1, {}, 250'000}};
-    job.kept_meanings = pays_for_allocation ? mask_of(KeptMeaning::kPaysForAllocation) : 0;
-    s.tell();
-    EXPECT_EQ(s.round().size(), pays_for_allocation ? 0U : 1U);
-  }
+TEST(Budgets, CountAFractionOfAGpuAsThatFraction) {
+  Story s;
+  s.host("h1", 4, 1000, {{"gpu", 1}});
+  s.put(lab_with_budget("gres/gpu", 30));
+  lab_job(&s, 1, 1, 60).spec.gres = std::vector<Gres>{{"gpu", 1, {}, 250'000}};
+  s.tell();
+  EXPECT_THAT(s.round(), ElementsAre(1));
 }
 
 TEST(Budgets, PerJobAreInheritedAndDoNotAddUp) {

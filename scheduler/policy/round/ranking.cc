@@ -346,7 +346,7 @@ void Ranking::charge(const ClassKey& key, const std::vector<Alloc>& allocs) {
   const std::vector<Alloc> footprint = footprint_of(allocs, key.exclusivity(), view_.hosts());
   // A whole number, so that the sum that the next round charges is exact.
   const double unit_s =
-      std::ceil(double{kChargeAtStartS} * view_.usage().units(key, allocs, footprint));
+      std::ceil(double{kChargeAtStartS} * view_.usage().units(key.queue, footprint));
   tree_.charge(who, unit_s);
   charges_[who] += unit_s;
   if (!ranks_.empty()) ranks_ = decltype(ranks_)();  // clear() would visit every bucket again

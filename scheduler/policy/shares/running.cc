@@ -11,8 +11,7 @@ namespace {
 template <typename Change>
 void each_sum(Sums* sums, const Sums& job, const Change& change) {
   change(&sums->jobs, job.jobs);
-  for (const auto member : {&Sums::cpus, &Sums::gpu_ppm, &Sums::blocked_memory_mb, &Sums::cards,
-                            &Sums::hosts, &Sums::memory_mb})
+  for (const auto member : {&Sums::cpus, &Sums::gpu_ppm, &Sums::memory_mb, &Sums::hosts})
     change(&(sums->*member), job.*member);
   for (size_t kind = 0; kind < Resources::kKinds; ++kind)
     change(&sums->reserved_s[kind], job.reserved_s[kind]);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "model/accounting/budget.h"
+#include "model/accounting/quota.h"
 #include "scheduler/policy/shares/accounts.h"
 
 namespace xce::sched {
@@ -20,9 +21,8 @@ struct Sums {
   uint64_t ppm_of(std::string_view kind) const;
 
   uint32_t jobs = 0;
-  uint64_t cpus = 0, gpu_ppm = 0, blocked_memory_mb = 0;
-  // For limits from before 0.6: a fraction is a card, and a host counts once per job.
-  uint64_t cards = 0, hosts = 0, memory_mb = 0;
+  uint64_t cpus = 0, gpu_ppm = 0, memory_mb = 0;
+  uint64_t hosts = 0;  // a host counts once per job; see Use::distinct_hosts_with()
   std::array<uint64_t, Resources::kKinds> reserved_s{};  // their cost up to their time limits
   std::map<std::string, uint64_t> gres_ppm;
 };
@@ -31,6 +31,11 @@ struct JobUse : Sums {
   Resources rates;
   std::vector<std::string> host_names;  // empty if they are not known, or no limit needs them
 };
+
+// Whether the quota limits the number of distinct hosts that running jobs use.
+inline bool limits_hosts(const Quota& quota) {
+  return quota_limit(quota, &Quota::max_hosts).has_value();
+}
 
 struct Use : Sums {
   void add(const JobUse& job, bool counts_hosts);

@@ -45,9 +45,7 @@ struct ClassKey : Demand {
   JobId limited_array = 0;       // the array, if it has a limit of its own
   uint32_t array_limit = 0;
   fit::DefaultTime default_time = fit::DefaultTime::kNever;
-  bool admin_time_limit = false;  // AttemptLog::admin_time_limit, or the rules of 0.4
-  bool outlasts_reservation = false;  // it is not stopped when its reservation ends
-  bool pays_for_allocation = false;   // KeptMeaning::kPaysForAllocation
+  bool admin_time_limit = false;  // AttemptLog::admin_time_limit
   bool other_queue = false;       // the jobs also wait in their own queue, in another class
   Requeued requeued;
   // If age counts: the second at which the jobs became eligible, unless that was their submission.

@@ -7,9 +7,6 @@
 #include <vector>
 
 #include "common/base/hash.h"
-#include "model/meanings/kept_meanings.h"
-#include "model/types/compatibility.h"
-#include "model/types/gpu_fractions.h"
 #include "model/types/pauses.h"
 #include "model/types/precedence.h"
 #include "scheduler/policy/view/restart_delay.h"
@@ -105,16 +102,8 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   record->key.array_limit = record->key.limited_array != 0 ? spec.array_limit : 0;
   // Rounded up to a second, so that jobs that were submitted together form one class.
   record->key.racks.max_racks_until_ms = (max_racks_expiry_ms(job).value_or(0) + 999) / 1000 * 1000;
-  record->key.default_time = fit::default_time_of(job, keeps(job, KeptMeaning::kUnlimitedTime));
-  record->key.admin_time_limit =
-      job.attempts->admin_time_limit ||
-      (keeps(job, KeptMeaning::kOutlastsQueueTime) && spec.options->queues.empty());
-  record->key.outlasts_reservation =
-      !spec.options->reservation.empty() && keeps(job, KeptMeaning::kOutlastsReservation);
-  record->key.need.loose_shards =
-      keeps(job, KeptMeaning::kLooseShards) && shards_in(record->key.need.gres) != 0;
-  record->key.pays_for_allocation = keeps(job, KeptMeaning::kPaysForAllocation);
-  record->waits_for_resources = keeps(job, KeptMeaning::kWaitsForResources);
+  record->key.default_time = fit::default_time_of(job);
+  record->key.admin_time_limit = job.attempts->admin_time_limit;
   record->wording = wording_of(spec);
   record->key.requeued = requeued_of(job.attempts);
   record->dead_dependency = spec.options->dead_dependency;
@@ -153,7 +142,6 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   record->singleton =
       std::any_of(spec.dependencies.begin(), spec.dependencies.end(),
                   [](const Dependency& d) { return d.kind == DependencyKind::kSingleton; });
-  record->serial_tasks = record->singleton && keeps(job, KeptMeaning::kSerialSingleton);
   record->modify_index = job.modify_index;
   record->retry_ms = spec.options->begin_ms > now_ms ? spec.options->begin_ms : 0;
   // The controllers delay a retry by setting its begin time.
@@ -172,7 +160,7 @@ void JobReader::fill(JobRecord* record, const Job& job, int64_t now_ms) {
   const uint64_t hash = job.reason.empty() ? 0 : fnv1a(job.reason.text());
   if (hash != 0 && hash != record->reason_hash) {
     record->reason_hash = hash;
-    record->why = slurm_why(job);
+    record->why = job.why;
   }
   record->allocs = has_hosts(job.state) ? job.allocs.get() : std::vector<Alloc>();
   if (record->planned && record->attempt >= record->planned->attempt) {

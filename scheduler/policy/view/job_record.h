@@ -89,8 +89,6 @@ struct JobRecord {
   bool stopping = false;             // the controllers have ordered it to stop
   bool preempted = false;            // for that reason
   bool singleton = false;            // waits for others of its name and user
-  bool serial_tasks = false;         // and for the earlier tasks of its own array
-  bool waits_for_resources = false;  // KeptMeaning::kWaitsForResources
   bool restarts = true;              // after a preemption, or after the stop that is under way
   bool loses_place = false;          // in the queue, by a preemption
   uint8_t preemptions = 0;           // of its earlier attempts, counted up to kManyPreemptions

@@ -134,8 +134,6 @@ void JobTable::put_alive(const Job& job, JobId first, JobId end) {
   place(&record);
   usage_.update_charge(&record, job, now_ms_);
   tracker_.follow_partners(&record);
-  if (record.serial_tasks && record.end() < end)  // place() may have split off the other tasks
-    tracker_.follow_partners(&jobs_.at(record.end()));
   // Requeued after their end, or not known before.
   if (alive < end - first) tracker_.put_revived(first, end, job.array_id);
   if (alive < end - first || started != (record.started() ? alive : 0))
@@ -463,8 +461,6 @@ void JobTable::place(JobRecord* record) {
     record->place = Place::kHeld;
   } else if (singletons_.first_of_name(*record) != 0 || tracker_.is_blocked(*record)) {
     record->place = Place::kBlocked;
-  } else if (record->serial_tasks && record->tasks > 1) {
-    return split_at(record->id + 1);  // which places both parts
   } else {
     const int64_t due = plausible_due_ms(*record, tracker_.due_ms(*record), now_ms_);
     if (due > now_ms_) record->retry_ms = std::max(record->retry_ms, due);

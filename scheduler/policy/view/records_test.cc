@@ -122,43 +122,6 @@ TEST(Records, TheTasksOfASingletonArrayRunTogether) {
   EXPECT_THAT(s.round(), ElementsAre(4, 5, 6));
 }
 
-TEST(Records, WithTheCompatibility04OnlySlurmsSingletonArraysRunTogether) {
-  for (const bool slurm : {false, true}) {
-    Story s;
-    s.host("h1", 8);
-    Job& array = s.array(1, 3);
-    array.spec.dependencies = {{DependencyKind::kSingleton, 0}};
-    array.compatibility = Compatibility::k04;
-    array.slurm_rules = slurm;
-    s.tell();
-    if (slurm) {
-      EXPECT_THAT(s.round(), ElementsAre(1, 2, 3));
-      continue;
-    }
-    for (JobId id = 1; id <= 3; ++id) {
-      EXPECT_THAT(s.round(), ElementsAre(id));
-      EXPECT_THAT(s.round(), ElementsAre());
-      s.end(id);
-    }
-  }
-}
-
-// The controllers have one record, in which the two reasons would replace each other for ever.
-TEST(Records, EachReasonOfASerialArrayNamesItsTasks) {
-  Story s;
-  s.host("h1", 1);
-  s.job(1).spec.name = "other";
-  Job& array = s.array(2, 4);
-  array.spec.dependencies = {{DependencyKind::kSingleton, 0}};
-  array.compatibility = Compatibility::k04;
-  s.tell();
-  EXPECT_THAT(s.round(), ElementsAre(1));
-  std::map<JobId, uint32_t> tasks;
-  for (const PendReason& item : collect_reasons(&s.view, s.now_ms, {}, nullptr))
-    tasks[item.job] = item.tasks;
-  EXPECT_THAT(tasks, ElementsAre(::testing::Pair(2, 1), ::testing::Pair(3, 3)));
-}
-
 TEST(Records, ConservativeBackfillPlansTheTasksOneByOne) {
   Story s;
   s.host("h1", 2);

@@ -1,5 +1,5 @@
 // Which job of the same name and user a singleton job waits for. The tasks of an array count as one
-// job, except with JobRecord::serial_tasks. PURE.
+// job. PURE.
 #ifndef XCE_SCHEDULER_POLICY_VIEW_SINGLETONS_H_
 #define XCE_SCHEDULER_POLICY_VIEW_SINGLETONS_H_
 
@@ -35,8 +35,7 @@ class Singletons {
     bool blocked = false;  // when they were last judged together
   };
   static Key key_of(const JobRecord& record) {
-    return {record.name_key,
-            record.array_id != 0 && !record.serial_tasks ? record.array_id : record.id};
+    return {record.name_key, record.array_id != 0 ? record.array_id : record.id};
   }
   JobId blocker_of(const Key& key) const;
 

@@ -6,9 +6,9 @@
 
 #include "model/accounting/inheritance.h"
 #include "model/configuration/pool_rules.h"
-#include "model/meanings/kept_meanings.h"
 #include "model/types/gpu_fractions.h"
 #include "scheduler/policy/hosts/host_profile.h"
+#include "scheduler/policy/shares/running.h"
 #include "scheduler/policy/view/part_queues.h"
 #include "scheduler/policy/view/terms_cache.h"
 
@@ -34,10 +34,10 @@ auto counting_of(const Policy& policy) {
   for (const Quota* const quota :
        {&policy.association.quota, &policy.association.user_defaults, &policy.qos.all,
         &policy.qos.each_user, &policy.qos.each_account})
-    hosts = 2 * hosts + (is_exact(*quota, &Quota::max_hosts) ? 1 : 0);
+    hosts = 2 * hosts + (limits_hosts(*quota) ? 1 : 0);
   std::map<std::string, bool> queues;  // that count apart, and whether they count distinct hosts
   for (const QueueQuota& entry : policy.association.queue_limits) {
-    queues[entry.queue] = is_exact(entry.quota, &Quota::max_hosts);
+    queues[entry.queue] = limits_hosts(entry.quota);
     if (queues[entry.queue]) hosts |= 1U << 31U;
   }
   return std::tuple(hosts, limits_accounts(policy.qos), policy.association.guaranteed_gres, queues);
@@ -243,7 +243,7 @@ void SiteRules::replace_reservation(const Reservation& record,
   made->users = ids_of(record.users);
   made->queues = ids_of(record.queues);
   made->accounts = ids_of(record.accounts);
-  if (covers_sub_accounts(record)) made->accounts = with_sub_accounts(accounts_, made->accounts);
+  made->accounts = with_sub_accounts(accounts_, made->accounts);
   made->denied_users = ids_of(record.denied_users);
   made->denied_accounts = with_sub_accounts(accounts_, ids_of(record.denied_accounts));
   if (*kept) {
@@ -339,7 +339,7 @@ const BillingWeights& SiteRules::billing_weights(NameId queue) const {
   return it == queues_.end() ? *kCpus : it->second.weights;
 }
 
-Resources SiteRules::least_resources(const ClassKey& key, bool exact) const {
+Resources SiteRules::least_resources(const ClassKey& key) const {
   const Shape* const shape = key.shape();
   const uint64_t nodes = std::max(key.nodes, 1U);
   const uint64_t more_tasks = shape != nullptr && shape->tasks > nodes ? shape->tasks - nodes : 0;
@@ -349,9 +349,7 @@ Resources SiteRules::least_resources(const ClassKey& key, bool exact) const {
   });
   const auto gpus = static_cast<uint32_t>(std::min<uint64_t>(key.gpus(), UINT32_MAX));
   const Gres cards{"gpu", gpus, {}, fraction_ppm_in(key.need.gres)};
-  const BillingWeights& weights = billing_weights(key.queue);
-  return exact ? weights.exactly(key.cpus(), memory_mb, nodes, {cards})
-               : weights.of(key.cpus(), memory_mb, nodes, {cards});
+  return billing_weights(key.queue).exactly(key.cpus(), memory_mb, nodes, {cards});
 }
 
 const std::vector<Gres>& SiteRules::gres_limits(const Holder& holder) const {

@@ -89,8 +89,8 @@ class SiteRules {
   }
   const Qos* qos(NameId id) const;  // null: none, or not known
   const BillingWeights& billing_weights(NameId queue) const;
-  // The least that a job of this class gets. `exact`: see BillingWeights::exactly().
-  Resources least_resources(const ClassKey& key, bool exact) const;
+  // The least that a job of this class gets.
+  Resources least_resources(const ClassKey& key) const;
   // The holder's limits on generic resources.
   const std::vector<Gres>& gres_limits(const Holder& holder) const;
   bool counts_hosts() const { return counts_hosts_; }  // some limit may count distinct hosts

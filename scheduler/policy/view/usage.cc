@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "common/base/check.h"
-#include "model/meanings/kept_meanings.h"
 #include "model/types/gpu_fractions.h"
 
 namespace xce::sched {
@@ -64,61 +63,42 @@ void Usage::charge_past(const Job& job, FairShare* to) {
   const int64_t from_ms = charged_since_ms(job);
   if (job.spec.step || from_ms <= 0 || job.end_ms <= from_ms) return;
   const Member who{names_.intern(job.spec.user), names_.known(job.spec.account)};
-  ClassKey key;
-  key.queue = names_.known(job.spec.queue);
-  key.racks.exclusive = job.spec.options->exclusive_racks;
-  key.pays_for_allocation = keeps(job, KeptMeaning::kPaysForAllocation);
-  const double units =
-      this->units(key, job.allocs, footprint_of(job.allocs, exclusivity_of(job.spec), hosts_));
+  const double units = this->units(names_.known(job.spec.queue),
+                                   footprint_of(job.allocs, exclusivity_of(job.spec), hosts_));
   to->start(who, units, from_ms);
   to->end(who, units, job.end_ms);
 }
 
-Resources Usage::paid_rates(const ClassKey& key, const std::vector<Alloc>& allocs,
-                            const std::vector<Alloc>& footprint) const {
-  const BillingWeights& weights = rules_.billing_weights(key.queue);
-  if (!key.pays_for_allocation) return weights.exactly(footprint);
-  const bool pays_for_more = paid_exclusivity(key.exclusivity(), true) != Exclusivity::kNone;
-  return weights.of(pays_for_more ? footprint : allocs);
-}
-
-JobUse Usage::use_of(const ClassKey& key, const std::vector<Alloc>& allocs,
-                     const std::vector<Alloc>& footprint, uint32_t held_s) const {
+JobUse Usage::use_of_footprint(const ClassKey& key, const std::vector<Alloc>& footprint,
+                               uint32_t held_s) const {
   JobUse use;
   use.rates = rules_.billing_weights(key.queue).exactly(footprint);
   use.jobs = 1;
   use.cpus = use.rates[Resources::kCpu];
   use.gpu_ppm = use.rates.ppm(Resources::kGpu);
-  use.blocked_memory_mb = use.rates[Resources::kMemory];
+  use.memory_mb = use.rates[Resources::kMemory];
   use.hosts = footprint.size();
-  // A limit of any age counts exclusive racks.
-  for (const Alloc& alloc : key.racks.exclusive ? footprint : allocs) {
-    use.cards += gpus_in(alloc.gres);
-    use.memory_mb += alloc.memory_mb;
-  }
   for (const Alloc& alloc : footprint) {
     for (const Gres& gres : alloc.gres)
       use.gres_ppm[gres.name] += uint64_t{gres.count} * held_ppm(gres);
     if (rules_.counts_hosts()) use.host_names.push_back(alloc.host);
   }
-  if (key.pays_for_allocation) use.rates = paid_rates(key, allocs, footprint);
   reserve_time(key, held_s, &use);
   return use;
 }
 
 JobUse Usage::use_of(const ClassKey& key, const std::vector<Alloc>& allocs) const {
-  if (key.exclusivity() == Exclusivity::kNone) return use_of(key, allocs, allocs, 0);
-  return use_of(key, allocs, footprint_of(allocs, key.exclusivity(), hosts_), 0);
+  if (key.exclusivity() == Exclusivity::kNone) return use_of_footprint(key, allocs, 0);
+  return use_of_footprint(key, footprint_of(allocs, key.exclusivity(), hosts_), 0);
 }
 
 JobUse Usage::least_use(const ClassKey& key) const {
   JobUse use;
-  use.rates = rules_.least_resources(key, /*exact=*/true);
+  use.rates = rules_.least_resources(key);
   use.jobs = 1;
   use.cpus = use.rates[Resources::kCpu];
   use.gpu_ppm = use.rates.ppm(Resources::kGpu);
-  use.cards = key.gpus();
-  use.memory_mb = use.blocked_memory_mb = use.rates[Resources::kMemory];
+  use.memory_mb = use.rates[Resources::kMemory];
   use.hosts = use.rates[Resources::kNode];
   key.each_part([&use](const fit::HostNeed& need, uint64_t hosts) {
     uint64_t typed_ppm = 0;  // a need also counts its types as their kind
@@ -131,7 +111,6 @@ JobUse Usage::least_use(const ClassKey& key) const {
       use.gres_ppm[gres->name] += ppm;
     }
   });
-  if (key.pays_for_allocation) use.rates = rules_.least_resources(key, /*exact=*/false);
   reserve_time(key, 0, &use);
   return use;
 }
@@ -154,13 +133,12 @@ bool Usage::is_outdated(const JobRecord& record) const {
 }
 
 void Usage::count(const JobRecord& record, int by) {
-  const JobUse use = use_of(record.key, record.held(), record.footprint(), record.held_s);
+  const JobUse use = use_of_footprint(record.key, record.footprint(), record.held_s);
   rules_.each_holder(record.key, [&](const Holder& holder, const Quota& quota) {
     // A sum that wraps would keep the holder's jobs pending for ever.
     XCE_CHECK(by > 0 || rules_.needs_recount() || running_.of(holder).cpus >= use.cpus);
-    const bool counts_hosts = is_exact(quota, &Quota::max_hosts);
     if (by > 0)
-      running_.add(holder, use, counts_hosts);
+      running_.add(holder, use, limits_hosts(quota));
     else
       running_.subtract(holder, use);
     if (holder.kind != Holder::kAccount || holder.user != 0 || is_leaving(record)) return;
@@ -215,7 +193,7 @@ void Usage::update_charge(JobRecord* record, const Job& job, int64_t now_ms) {
 
 void Usage::charge(JobRecord* record, int64_t from_ms) {
   if (!fair_share_.on() || record->step) return;
-  const double units = this->units(record->key, record->held(), record->footprint());
+  const double units = this->units(record->key.queue, record->footprint());
   if (units == record->charged_units) return;
   uncharge(record, from_ms);
   record->charged_units = units;
@@ -266,13 +244,12 @@ double Usage::units(NameId queue, const Resources& rates) const {
                           UINT32_MAX);
 }
 
-double Usage::units(const ClassKey& key, const std::vector<Alloc>& allocs,
-                    const std::vector<Alloc>& footprint) const {
-  return units(key.queue, paid_rates(key, allocs, footprint));
+double Usage::units(NameId queue, const std::vector<Alloc>& footprint) const {
+  return units(queue, rules_.billing_weights(queue).exactly(footprint));
 }
 
 double Usage::units(const ClassKey& key) const {
-  return units(key.queue, rules_.least_resources(key, /*exact=*/!key.pays_for_allocation));
+  return units(key.queue, rules_.least_resources(key));
 }
 
 void Usage::reprice(JobRecords* records, int64_t now_ms) {

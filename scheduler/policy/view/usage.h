@@ -65,8 +65,7 @@ class Usage {
 
   // What fair share counts per second: the queue's billing units. In a queue without billing
   // weights, each GPU adds as much as the CPUs that the cluster's GPU hosts have per GPU.
-  double units(const ClassKey& key, const std::vector<Alloc>& allocs,
-               const std::vector<Alloc>& footprint) const;
+  double units(NameId queue, const std::vector<Alloc>& footprint) const;
   // The same for the least that a job of this class gets.
   double units(const ClassKey& key) const;
   // What the running jobs of an account and its sub-accounts use of one of its guarantees. Jobs
@@ -87,11 +86,8 @@ class Usage {
   uint32_t gpu_price() const;
   double with_gpus(NameId queue, double billing, double gpus) const;
   double units(NameId queue, const Resources& rates) const;
-  // What budgets and fair share count of a job with these allocations and their footprint.
-  Resources paid_rates(const ClassKey& key, const std::vector<Alloc>& allocs,
-                       const std::vector<Alloc>& footprint) const;
-  JobUse use_of(const ClassKey& key, const std::vector<Alloc>& allocs,
-                const std::vector<Alloc>& footprint, uint32_t held_s) const;
+  JobUse use_of_footprint(const ClassKey& key, const std::vector<Alloc>& footprint,
+                          uint32_t held_s) const;
 
   Names& names_;
   const SiteRules& rules_;

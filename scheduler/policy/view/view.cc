@@ -143,7 +143,7 @@ bool View::is_overdue(JobId id, int64_t now_ms) const {
 
 int64_t View::latest_end_ms(const ClassKey& key, int64_t start_ms) const {
   int64_t stop_ms = later(start_ms, duration_ms(key));
-  if (const HostReservation* named = reservation(key); named && !key.outlasts_reservation)
+  if (const HostReservation* named = reservation(key))
     stop_ms = std::min(stop_ms, named->times.next(start_ms).end_ms);
   return stop_ms == kNever ? 0 : stop_ms + int64_t{key.grace_s} * 1000;
 }
