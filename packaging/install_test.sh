@@ -15,7 +15,7 @@ for unit in controller scheduler worker jobs apiserver backup; do
   [ -x "$root$program" ] || fail "$file starts $program, which is not installed"
   ! grep -q @PREFIX@ "$file" || fail "$file has @PREFIX@ left"
 done
-grep -qx 'KillMode=process' "$units/xce-worker.service" || fail "stopping the worker would stop its jobs"
+grep -qx 'KillMode=process' "$units/xce-worker.service" || fail "stopping the worker would stop the daemons of prologs"
 grep -qx 'Delegate=yes' "$units/xce-jobs.service" || fail "the worker may make no control groups"
 
 # With these settings each program still says its version; with one that it does not know it says so.

@@ -42,6 +42,7 @@
 #include "worker/agent/reporter.h"
 #include "worker/agent/site_reboot.h"
 #include "worker/agent/supervisor.h"
+#include "worker/agent/unsupported_shepherds.h"
 #include "worker/agent/users.h"
 #include "worker/agent/xid_log.h"
 #include "worker/isolation.h"
@@ -201,7 +202,6 @@ JobSettings job_settings(const Options& options) {
   settings.processes_per_extra_cpu = options.processes_per_extra_cpu;
   settings.memory_per_cpu_mb = static_cast<uint64_t>(options.memory_per_cpu_mb);
   settings.no_new_privs = options.no_new_privs;
-  if (options.visible_devices == "numbers") settings.gpu_names = GpuNames::kNumbers;
   if (options.visible_devices == "uuids") settings.gpu_names = GpuNames::kUuids;
   settings.container_runtime = options.container_runtime;
   settings.container_dir = absolute(options.container_dir);
@@ -256,6 +256,10 @@ int prepare(Options* options, JobSettings* settings) {
   options->data_dir = absolute(options->data_dir);
   if (!options->private_tmp.empty()) options->private_tmp = absolute(options->private_tmp);
   if (options->check_report.empty() && !lock_data_dir(options->data_dir)) return 1;
+  if (const absl::Status old = refuse_unsupported_shepherds(options->data_dir); !old.ok()) {
+    spdlog::error("{}", std::string(old.message()));
+    return 1;
+  }
   if (options->shepherd.empty()) {
     spdlog::error(
         "xce_shepherd was not found in the same directory as xcecd; specify its path with "

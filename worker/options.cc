@@ -243,8 +243,8 @@ ParsedOptions parse_options(int argc, char** argv) {
       "accept jobs submitted as root; this gives root access on this host to anyone who may submit "
       "jobs as another user");
   app.add_option("--visible-devices", o.visible_devices,
-                 "how CUDA_VISIBLE_DEVICES and ROCR_VISIBLE_DEVICES name whole GPUs: numbers, "
-                 "uuids, or auto, which gives UUIDs only under the base releases 0.5 and 0.6+0.5")
+                 "how CUDA_VISIBLE_DEVICES and ROCR_VISIBLE_DEVICES name whole GPUs: numbers "
+                 "or uuids. The value auto means numbers")
       ->check(CLI::IsMember({"auto", "numbers", "uuids"}))
       ->capture_default_str();
   app.add_flag("--no-new-privs", o.no_new_privs,

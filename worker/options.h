@@ -31,7 +31,7 @@ struct Options {
   uint32_t min_uid = 1000;
   bool allow_root_jobs = false;
   bool no_new_privs = false;
-  std::string visible_devices = "auto";
+  std::string visible_devices = "numbers";
   std::string pam;  // service of a session around each job, or the path of its file
   uint64_t min_free_mb = 32;
   uint32_t max_launch_failures = 5;

@@ -6,12 +6,18 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/unique_fd.h"
 #include "libxce/client/testing/mock_master.h"
 #include "libxce/client/testing/program.h"
+#include "worker/shepherd/job_files.h"
+#include "worker/shepherd/record.h"
+#include "worker/shepherd/shepherd.h"
 
 namespace xce {
 namespace {
@@ -110,6 +116,37 @@ TEST(Startup, IsolationThatCannotBeProvidedIsRefused) {
     EXPECT_EQ(worker.wait(), 2) << flag;
     EXPECT_THAT(worker.said(), HasSubstr(flag));
   }
+}
+
+// The job's shepherd counts as alive for as long as the result is open.
+UniqueFd launch_job(const std::string& data_dir, const std::string& name, const std::string& spec) {
+  const std::string dir = data_dir + "/jobs/" + name;
+  std::filesystem::create_directories(dir);
+  std::ofstream(dir + "/" + worker::kSpecFile) << spec;
+  return UniqueFd(worker::create_status_file(dir));
+}
+
+TEST(Startup, IsRefusedWhileJobsOfAnUnsupportedReleaseRun) {
+  const std::string dir = fresh_dir();
+  worker::Record old_spec;
+  old_spec.add("host", "n1");
+  UniqueFd first = launch_job(dir, "7.1", old_spec.encode());
+  UniqueFd second = launch_job(dir, "12.2", old_spec.encode());
+  launch_job(dir, "8.1", old_spec.encode());  // it has ended
+  const UniqueFd supported = launch_job(dir, "9.1", worker::encode_spec({}));
+  const UniqueFd damaged = launch_job(dir, "10.1", "");
+  DeadPort one;
+  const std::vector<std::string> args = {
+      "--jobs-as-root", "--peers", one.address(), "--data-dir", dir, "--call-deadline-ms", "300",
+      "--exit-if-unreachable"};
+  Program refused(args);
+  EXPECT_EQ(refused.wait(), 1);
+  EXPECT_THAT(refused.said(), HasSubstr("started: 7, 12. They keep running. Run a worker of"));
+  EXPECT_FALSE(std::filesystem::exists(dir + "/outbox"));
+  first.reset();
+  second.reset();
+  Program accepted(args);
+  EXPECT_TRUE(accepted.says("ECONNREFUSED")) << accepted.said();
 }
 
 TEST(Startup, ADataDirectoryOfAnotherUserIsRefused) {

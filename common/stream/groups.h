@@ -15,7 +15,7 @@
 
 namespace xce::stream {
 
-// Set for xce_step by a command that serves groups. Commands before release 0.5 ignore kGroupPart.
+// Set for xce_step by a command that serves groups. Only xce_step of release 0.7 reads it.
 inline constexpr char kServesGroups[] = "XCE_STEP_GROUPS";
 
 struct GroupData {

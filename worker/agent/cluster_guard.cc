@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "common/base/new_file.h"
-#include "common/base/version.h"
 #include "worker/agent/clock.h"
 
 namespace xce::worker {
@@ -67,7 +66,6 @@ int ClusterGuard::check(const xce_hello_t& hello, const std::function<bool()>& h
     copy_.reset();
     saved_.clear();
   }
-  is_understood_ = hello.version != nullptr && version_of(hello.version) >= version_of("0.6.0");
   const bool is_own_id = own_.cluster_id == hello.cluster_id;
   if (hello.cluster_id != found_.cluster_id)
     found_ = is_own_id ? own_ : Membership{hello.cluster_id};
@@ -101,7 +99,7 @@ int ClusterGuard::read_lineage() {
   // The time of a restore changes when the controllers' clocks are corrected.
   const bool may_change =
       keeps_out() && found_.cluster_id != own_.cluster_id && found_.restored_ms != 0;
-  if (!is_understood_ || (found_.founder_id != 0 && !may_change)) return 0;
+  if (found_.founder_id != 0 && !may_change) return 0;
   ClusterStatus status;
   if (const int rc = link_->cluster_status(&status); rc < 0) return is_denial(rc) ? 0 : rc;
   if (status.cluster_id != found_.cluster_id) return -E_XCE_NOT_READY;  // others have answered
@@ -142,7 +140,7 @@ void ClusterGuard::examine_own_cluster(const std::function<bool()>& has_jobs) {
   relation_ = is_outdated ? Relation::kOutdated : Relation::kOwn;
 }
 
-// Releases before 0.6 do not name a cluster's founder, so a restored cluster is also recognized by
+// The worker may not know either cluster's founder, so a restored cluster is also recognized by
 // its record of this worker. That is asked only once.
 int ClusterGuard::examine_other_cluster(bool has_jobs) {
   if (stranger_awaits_jobs_ && !has_jobs) stranger_id_ = 0;
@@ -188,7 +186,6 @@ void ClusterGuard::log_change(Relation before) const {
 }
 
 void ClusterGuard::restrict(Join* join) const {
-  if (!is_understood_) return;
   join->cluster_id = cluster_id();
   join->seen_index = keeps_out() ? kKeepsOut : joined_id_ == own_.cluster_id ? own_.index : 0;
 }

@@ -42,11 +42,9 @@ class ClusterGuard {
   int check(const xce_hello_t& hello, const std::function<bool()>& has_jobs);
   // Whether the controllers of the last hello must not be joined.
   bool keeps_out() const { return relation_ > Relation::kRestored; }
-  // Makes controllers of 0.6 and later refuse this join, unless they are those of the last hello
-  // and may be joined. They report the refusal to `xce doctor`.
+  // Makes the controllers refuse this join, unless they are those of the last hello and may be
+  // joined. They report the refusal to `xce doctor`.
   void restrict(Join* join) const;
-  // Whether the controllers of the last hello understand restrict().
-  bool is_understood() const { return is_understood_; }
   // Call after a successful join.
   void joined();
   // Call when the controllers have refused a join because this worker has seen a newer state.
@@ -81,7 +79,6 @@ class ClusterGuard {
   Relation relation_ = Relation::kOwn;
   std::optional<OutdatedCopy> copy_;  // until the current state answers again
   bool copy_has_refused_ = false;     // only its refusal of a join has shown that it is outdated
-  bool is_understood_ = false;
 };
 
 }  // namespace xce::worker

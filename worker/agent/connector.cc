@@ -92,8 +92,6 @@ int Connector::hello(bool* joined) {
   reached_ = true;
   status = guard_.check(hello, [this] { return supervisor_->has_processes(); });
   if (status < 0) return status;
-  // Older controllers would accept the join with which a worker says that it keeps out.
-  if (guard_.keeps_out() && !guard_.is_understood()) return -E_XCE_NOT_READY;
   *joined = hello.joined;
   if (!hello.joined || !reflector_.joined()) return 0;
   kill_former_jobs();
@@ -133,15 +131,13 @@ int Connector::join(Index* revision) {
   }
   if (status == -E_XCE_BUSY && !guard_.keeps_out()) disown_if_replaced();
   if (status < 0) return status;
-  if (guard_.keeps_out()) return -E_XCE_NOT_READY;  // an older primary has taken over meanwhile
   guard_.joined();
   ++joins_;
   if (std::exchange(joined_cluster_id_, guard_.cluster_id()) != guard_.cluster_id())
     first_join_of_cluster_ = joins_;
   spdlog::info("xcecd ready on {}", host.name);
   *revision = answer.revision;
-  supervisor_->post(
-      JoinAnswered{answer.outbox_applied, answer.revision, host.fault, answer.active});
+  supervisor_->post(JoinAnswered{answer.outbox_applied, answer.revision, host.fault});
   reboots_.joined(answer.epoch);
   has_joined_ = true;
   kill_former_jobs();

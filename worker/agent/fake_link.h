@@ -84,6 +84,11 @@ class FakeLink : public client::Link {
     out->outbox_applied = c_->outbox_applied;
     return 0;
   }
+  int cluster_status(ClusterStatus* out) override {
+    absl::MutexLock lock(&c_->mutex);
+    out->cluster_id = out->founder_id = c_->cluster_id;
+    return status();
+  }
   int hosts(std::vector<Host>* out) override {
     absl::MutexLock lock(&c_->mutex);
     out->emplace_back();

@@ -16,8 +16,8 @@ std::string worker_tag(const std::string& controllers, const std::string& given_
 
 // A former job's environment names `host`, and a job directory that is not in `data_dir`.
 struct FormerJobs {
-  // Sends `signal` to each process that has `tag` or names this cluster; workers before 0.6 set no
-  // tag. Returns whether there are any. Signal 0 only looks.
+  // Sends `signal` to each process that has `tag` or names this cluster; the tag changes with the
+  // controllers' addresses. Returns whether there are any. Signal 0 only looks.
   bool signal(uint64_t cluster_id, int signal) const;
   // The cluster of a process that has `tag`, or 0.
   uint64_t cluster_id() const;

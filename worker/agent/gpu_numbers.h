@@ -18,7 +18,7 @@ std::vector<Gpu> number_gpus(std::vector<Gpu> known, const std::vector<Gpu>& fou
 // The list's form on disk. A damaged list, or one from another boot, is read as empty.
 std::string encode_gpus(const std::vector<Gpu>& gpus, const std::string& boot_id);
 std::vector<Gpu> decode_gpus(const std::string& bytes, const std::string& boot_id);
-// The list that running jobs were started with, for when none was saved, as before release 0.5.
+// The list that running jobs were started with, for when the saved one is missing or damaged.
 std::vector<Gpu> gpus_known_to(const std::vector<ShepherdSpec>& running);
 
 // The resources of a host with the `gres` setting `configured`. That setting names and limits the

@@ -31,7 +31,7 @@ struct JobSettings {
   bool no_new_privs = false;                  // set-user-id programs give them nothing
   std::string pam_service;                    // of a session around each job; "": none
   std::vector<std::string> launcher_cgroups;  // for the launcher and shepherds; none: the worker's
-  GpuNames gpu_names = GpuNames::kAuto;
+  GpuNames gpu_names = GpuNames::kNumbers;
   bool isolates_gpus = false;                 // the kernel can close devices to a job
   std::string private_tmp;                    // parent of the jobs' private directories; "": none
   std::shared_ptr<GpuInventory> gpus;         // null: none

@@ -46,7 +46,7 @@ std::string judge_health_check(const Site::Settings& settings, const ProgramEnd&
   return "";
 }
 
-// Older workers read this as a plain spec.
+// A spec with further fields.
 std::string encode_site_file(const ShepherdSpec& spec, const std::string& boot,
                              bool skipped_prolog) {
   std::vector<Record> records;

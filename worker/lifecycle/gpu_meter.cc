@@ -109,7 +109,7 @@ void GpuMeter::report(Key key, Meter* meter) {
   usage.idle_s = meter->reported_idle_s = static_cast<uint32_t>(
       (meter->sampled_ms - meter->idle_since_ms.value_or(meter->sampled_ms)) / 1000);
   Report report;
-  report.kind = NotifyKind::kChkpt;  // without a job, so that older controllers skip it
+  report.kind = NotifyKind::kChkpt;  // without a job, like every SiteEvent
   report.site_event = SiteEvent::kGpuUsage;
   report.site_job = key.job;
   report.attempt = key.attempt;

@@ -8,9 +8,9 @@
 
 namespace xce::worker {
 
-// Why nothing can start in `alloc`, or nothing. An allocation without identities, which an older
-// controller makes, is checked by number alone. A warning does not keep a step from the GPUs that
-// its job already has.
+// Why nothing can start in `alloc`, or nothing. An allocation without identities, such as one
+// that release 0.4 stored, is checked by number alone. A warning does not keep a step from the GPUs
+// that its job already has.
 CodedText gpu_obstacle(const Alloc& alloc, const Hardware& hardware, bool is_step);
 
 }  // namespace xce::worker

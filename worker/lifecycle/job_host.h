@@ -93,7 +93,7 @@ class JobHost : public SitePrograms {
   virtual std::optional<Lease> read_lease() = 0;
   // Puts it into memory that the shepherds share. It never blocks. From any one thread at a time.
   virtual void share_lease(const Lease& lease) = 0;
-  // Writes it to a file, for the shepherds of earlier releases and for the next worker process.
+  // Writes it to a file, for shepherds without that memory and for the next worker process.
   virtual absl::Status write_lease(const Lease& lease) = 0;
 
   // ---- job directories (worker/shepherd/job_files.h)

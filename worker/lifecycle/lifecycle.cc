@@ -12,14 +12,13 @@
 #include "model/types/packed_step.h"
 #include "model/types/pauses.h"
 #include "model/types/verdicts.h"
-#include "worker/lifecycle/before_stop_0_6.h"
 
 namespace xce::worker {
 namespace {
 
 constexpr size_t kMaxTombstones = 65536;
 constexpr uint32_t kSignalKill = 9;
-// Above every Job::signals, for shepherds before 0.6, which ignore Order::restore_id.
+// A worker of 0.7 has added this too, and a shepherd ignores a number below the last one.
 constexpr uint32_t kRestoredSignalNumbers = 1 << 16;
 
 std::string words(Key key) {
@@ -496,7 +495,6 @@ void Lifecycle::on(const Exited& event, int64_t, Actions* out) {
   report.usage = event.usage;
   report.why = event.why;
   report.message = event.message;
-  report.before_stop = it->second.part_of.job == 0 && !may_have_been_stopped(jobs_, event.key);
   end(event.key, &it->second, std::move(report), out);
 }
 

@@ -216,27 +216,10 @@ TEST_F(Story, TheEndOfANoticeRepeatsTheOrderToStop) {
   EXPECT_EQ(tell(Observed{job(JobState::kRunning, 1, Desired::kKill)}), "");
 }
 
-TEST_F(Story, AScriptEndsBeforeAnyOrderToStop) {
-  run_to_running();
-  tell(Observed{step(JobState::kStarting)});
-  exited();
-  EXPECT_TRUE(last_.before_stop);
-}
-
-TEST_F(Story, AnOrderToStopReachesAStepBeforeTheScriptEnds) {
+TEST_F(Story, AStepThatIsStartingGetsTheOrderToStop) {
   run_to_running();
   tell(Observed{step(JobState::kStarting)});
   EXPECT_EQ(tell(Observed{step(JobState::kStarting, 18, Desired::kKill)}), "kill 0");
-  exited();
-  EXPECT_FALSE(last_.before_stop);
-}
-
-TEST_F(Story, AStepMayHaveBeenStoppedBeforeTheWorkerRestarted) {
-  tell(Found{k17, Phase::kRunning, true, false, "/o", "/e", {}});
-  tell(Found{k18, Phase::kRunning, true, false, "/o", "/e", k17});
-  tell(Observed{job(JobState::kRunning)});
-  exited();
-  EXPECT_FALSE(last_.before_stop);
 }
 
 TEST_F(Story, AStepEndsWithItsJobAlsoWhenThatEndedUnwatched) {

@@ -10,7 +10,6 @@
 
 namespace xce::worker {
 
-// Workers before 0.6 read only the first two numbers.
 std::string format_membership(const Membership& membership) {
   std::string text = absl::StrCat(membership.cluster_id, " ", membership.index, " ",
                                   membership.reports, " ", membership.founder_id, " ",

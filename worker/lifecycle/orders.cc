@@ -1,6 +1,5 @@
 #include "worker/lifecycle/orders.h"
 
-#include <algorithm>
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
@@ -8,13 +7,11 @@
 namespace xce::worker {
 namespace {
 
-// Shepherds of earlier releases read only the first number, so that one includes the pauses.
+// In the long form, shepherds read the limit from the second number.
 std::string encode_limit(uint32_t limit_s, ClockStops stops, uint64_t restore_id) {
   if (stops == ClockStops() && restore_id == 0) return absl::StrCat("limit ", limit_s, "\n");
-  const uint64_t sum_s = std::min<uint64_t>(uint64_t{limit_s} + stops.finished_s, UINT32_MAX);
-  return absl::StrCat("limit ", limit_s == 0 || stops.stopped ? 0 : sum_s, " ", limit_s, " ",
-                      stops.finished_s, " ", stops.stopped ? 1 : 0,
-                      restore_id == 0 ? "" : absl::StrCat(" ", restore_id), "\n");
+  return absl::StrCat("limit ", limit_s, " ", limit_s, " ", stops.finished_s, " ",
+                      stops.stopped ? 1 : 0, restore_id == 0 ? "" : absl::StrCat(" ", restore_id), "\n");
 }
 
 }  // namespace
@@ -22,7 +19,7 @@ std::string encode_limit(uint32_t limit_s, ClockStops stops, uint64_t restore_id
 std::string encode_order(const Order& order) {
   switch (order.control) {
     case Control::kKill:
-      // The details are lines of their own, which shepherds of earlier releases ignore.
+      // The details are lines of their own, which a shepherd ignores if it does not know them.
       return absl::StrCat(order.notice_s == 0 ? "" : absl::StrCat("notice ", order.notice_s, "\n"),
                           order.with_steps ? "with-steps\n" : "", "cause ",
                           static_cast<int>(order.cause), " ", order.abandoned ? 1 : 0, " ",

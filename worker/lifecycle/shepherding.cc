@@ -7,8 +7,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
 #include "model/codes/worker.h"
-#include "model/meanings/kept_meanings.h"
-#include "model/types/compatibility.h"
 #include "model/types/verdicts.h"
 
 namespace xce::worker {
@@ -423,8 +421,7 @@ void Shepherding::pass_on(uint32_t signal, SignalTo to) {
 }
 
 bool Shepherding::gets_slurm_signals() const {
-  return spec_.job.spec.options->slurm && !keeps(spec_.job, KeptMeaning::kPlainSuspension) &&
-         !is_ssh_step(spec_.job);
+  return spec_.job.spec.options->slurm && !is_ssh_step(spec_.job);
 }
 
 void Shepherding::set_suspended(bool suspended) {

@@ -168,9 +168,9 @@ TEST(Shepherding, APausePostponesTheWarningAndTheLimit) {
             "20@1000 19@3000 18@101000 18@150000 12@150000 18@160000 15@160000 9@165000 ");
 }
 
-TEST(Shepherding, OlderShepherdsReadALimitThatIncludesThePauses) {
-  EXPECT_EQ(limit_order({100, false}), "limit 160 60 100 0\n");
-  EXPECT_EQ(limit_order({100, true}), "limit 0 60 100 1\n");
+TEST(Shepherding, ALimitWithPausesHasTheFormThatRunningShepherdsRead) {
+  EXPECT_EQ(limit_order({100, false}), "limit 60 60 100 0\n");
+  EXPECT_EQ(limit_order({100, true}), "limit 60 60 100 1\n");
 }
 
 TEST(Shepherding, TheOwnersSuspensionCountsAndOutlastsTheWarning) {

@@ -2,8 +2,7 @@
 //
 // A job's first launch on a host runs the prolog. With --prolog-at-placement, a host without the
 // script begins it when it learns of the attempt, and the job's steps there wait for it. If the
-// script ends before a host's prolog began, the epilog runs alone, as in Slurm. Older controllers
-// do not describe the whole job, so with them both programs run only for a step.
+// script ends before a host's prolog began, the epilog runs alone, as in Slurm.
 //
 // PURE. Not thread safe: the supervisor's.
 #ifndef XCE_WORKER_LIFECYCLE_SITE_JOBS_H_

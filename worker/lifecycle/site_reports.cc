@@ -5,8 +5,6 @@
 namespace xce::worker {
 namespace {
 
-constexpr int64_t kSiteFaultMs = 600'000;
-
 Report site_report(SiteEvent event, Key job, CodedText message = {}) {
   Report report;
   report.kind = NotifyKind::kChkpt;
@@ -28,11 +26,6 @@ Report failure_report(const SiteFailure& failure, const std::string& host) {
 
 }  // namespace
 
-void SiteReports::joined(bool controllers_drain) {
-  controllers_drain_ = controllers_drain;
-  reconciled_ = false;
-}
-
 void SiteReports::reconciled() {
   reconciled_ = true;
   confirmed();
@@ -44,7 +37,7 @@ void SiteReports::confirmed() {
 
 // Epilogs end on other threads. Ends are read first and reported last, so that a failure always
 // drains the host before its job frees it.
-std::vector<CodedText> SiteReports::report(int64_t now_ms) {
+std::vector<CodedText> SiteReports::report() {
   std::vector<Key> ended;
   for (const Key job : awaited_)
     if (!host_->owes_epilog(job)) ended.push_back(job);
@@ -53,8 +46,6 @@ std::vector<CodedText> SiteReports::report(int64_t now_ms) {
     const Report& added = failures_.emplace_back(failure_report(failure, host_name_));
     journal_->add_report(added);
     messages.push_back(added.message);
-    fault_ = added.message.text();
-    fault_until_ms_ = now_ms + kSiteFaultMs;
   }
   for (const Key job : ended) {
     awaited_.erase(job);
@@ -64,7 +55,6 @@ std::vector<CodedText> SiteReports::report(int64_t now_ms) {
 }
 
 CodedText SiteReports::prolog_failure(Key job) const {
-  if (!controllers_drain_) return {};
   for (const Report& each : failures_)
     if (each.site_event == SiteEvent::kPrologFailed && Key{each.site_job, each.attempt} == job)
       return each.message;
@@ -72,12 +62,8 @@ CodedText SiteReports::prolog_failure(Key job) const {
 }
 
 CodedText SiteReports::obstacle_to(Key job) const {
-  if (!controllers_drain_ || failures_.empty() || host_->owes_epilog(job)) return {};
+  if (failures_.empty() || host_->owes_epilog(job)) return {};
   return failures_.front().message;
-}
-
-std::string SiteReports::fault(int64_t now_ms) const {
-  return !controllers_drain_ && now_ms < fault_until_ms_ ? fault_ : "";
 }
 
 }  // namespace xce::worker

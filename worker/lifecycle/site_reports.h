@@ -5,7 +5,6 @@
 #ifndef XCE_WORKER_LIFECYCLE_SITE_REPORTS_H_
 #define XCE_WORKER_LIFECYCLE_SITE_REPORTS_H_
 
-#include <cstdint>
 #include <set>
 #include <string>
 #include <utility>
@@ -23,8 +22,7 @@ class SiteReports {
 
   // Takes up the failures that an earlier worker process could not deliver.
   void recover() { failures_ = journal_->unconfirmed_site_failures(); }
-  // `controllers_drain` is false below cluster version 0.5.
-  void joined(bool controllers_drain);
+  void joined() { reconciled_ = false; }
   // Every job of this host has been observed since the join.
   void reconciled();
   // The controllers have applied more reports.
@@ -32,15 +30,13 @@ class SiteReports {
 
   // The controllers wait for this attempt's epilog.
   void await_epilog(Key job) { awaited_.insert(job); }
-  // Adds what has happened to the journal, and returns the new failures. `now_ms` is monotonic.
-  std::vector<CodedText> report(int64_t now_ms);
+  // Adds what has happened to the journal, and returns the new failures.
+  std::vector<CodedText> report();
 
   // Why the prolog of this attempt has just failed, or nothing.
   CodedText prolog_failure(Key job) const;
   // The failure for which the host is about to be drained, unless the attempt's prolog has begun.
   CodedText obstacle_to(Key job) const;
-  // If the controllers do not drain the host, a failure is its own fault for ten minutes.
-  std::string fault(int64_t now_ms) const;
 
  private:
   const std::string host_name_;
@@ -48,9 +44,7 @@ class SiteReports {
   Journal* const journal_;
   std::set<Key> awaited_;
   std::vector<Report> failures_;  // until every job that was sent before the drain has arrived
-  bool controllers_drain_ = true, reconciled_ = false;
-  std::string fault_;
-  int64_t fault_until_ms_ = 0;
+  bool reconciled_ = false;
 };
 
 }  // namespace xce::worker

@@ -195,7 +195,7 @@ void Supervision::on(const JoinAnswered& input) {
   revision_ = input.revision;
   reconciling_ = !alive().empty();
   site_jobs_.joined();
-  site_reports_.joined(input.controllers_drain);
+  site_reports_.joined();
   // Another cluster's count of reports says nothing about those in the journal.
   if (!is_new_cluster) on(ReportsApplied{input.applied});
   journal_->rebase(input.applied);
@@ -435,15 +435,12 @@ void Supervision::on(const LauncherExited& /*event*/) {
 }
 
 void Supervision::report_site_events() {
-  for (const CodedText& failure : site_reports_.report(clocks_->monotonic_ms()))
+  for (const CodedText& failure : site_reports_.report())
     daemon_->log(Severity::kError, failure.text());
 }
 
 void Supervision::look_at_health() {
-  const int64_t now_ms = clocks_->monotonic_ms();
-  const std::string illness = host_->site_fault();
-  health_.look(now_ms, illness.empty() ? site_reports_.fault(now_ms) : illness,
-               host_->survivors_fault());
+  health_.look(clocks_->monotonic_ms(), host_->site_fault(), host_->survivors_fault());
   if (health_.fault() == fault_) return;
   fault_ = health_.fault().text();
   if (fault_.empty())

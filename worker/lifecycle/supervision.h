@@ -50,8 +50,7 @@ struct ClusterFound {
 };
 struct JoinAnswered {  // the jobs of this host are observed again after it
   uint64_t applied = 0, revision = 0;
-  std::string fault;               // as reported in the join
-  bool controllers_drain = false;  // after a failed prolog or epilog
+  std::string fault;  // as reported in the join
 };
 struct Reconciled {};  // since the join, every job of this host has been observed or disowned
 // The worker has been silent, and has dropped the inputs that it had not handled. The controllers may

@@ -16,7 +16,6 @@
 #include <sstream>
 #include <tuple>
 
-#include "model/meanings/kept_meanings.h"
 #include "worker/shepherd/imex.h"
 #include "worker/shepherd/process_tree.h"
 
@@ -275,9 +274,7 @@ void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec, GpuNames name
   // CUDA gives no numbers to MIG instances, and counts the other cards of their host differently.
   const auto is_mig = [](const Gpu& gpu) { return gpu.present() && gpu.is_mig_instance(); };
   spec->gpus_by_number =
-      (names == GpuNames::kAuto ? keeps(spec->job, KeptMeaning::kGpuNumbers)
-                                : names == GpuNames::kNumbers) &&
-      std::none_of(host.begin(), host.end(), is_mig);
+      names == GpuNames::kNumbers && std::none_of(host.begin(), host.end(), is_mig);
   spec->amd_gpus = !host.empty() && host.back().amd;
   std::vector<std::string>& all = spec->host_gpu_devices;
   for (const Gpu& gpu : host) all.insert(all.end(), gpu.devices.begin(), gpu.devices.end());

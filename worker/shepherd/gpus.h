@@ -47,14 +47,13 @@ bool has_left_driver(const Gpu& gpu, const std::string& root);
 // The type by which users ask for a model: "NVIDIA H100 80GB HBM3" is an "h100".
 std::string gpu_type(const std::string& model);
 
-// How CUDA_VISIBLE_DEVICES and ROCR_VISIBLE_DEVICES name whole GPUs. With kAuto, the job's
-// compatibility decides.
-enum class GpuNames : uint8_t { kAuto, kNumbers, kUuids };
+// How CUDA_VISIBLE_DEVICES and ROCR_VISIBLE_DEVICES name whole GPUs.
+enum class GpuNames : uint8_t { kNumbers, kUuids };
 
 // Fills in the spec's GPU fields from `spec->gpus` and the host's list. An index beyond the list,
 // which only a configured GPU can have, is taken to be /dev/nvidiaINDEX.
 void assign_gpus(const std::vector<Gpu>& host, ShepherdSpec* spec,
-                 GpuNames names = GpuNames::kAuto);
+                 GpuNames names = GpuNames::kNumbers);
 
 // Rules for devices.deny, such as "c 195:1 rwm", for the GPUs that the job does not have. NVIDIA's
 // files in `dev` are created on first use, so they need not exist.

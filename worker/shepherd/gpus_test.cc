@@ -137,13 +137,12 @@ TEST(GpuVariables, AreOnlyThoseOfTheVendor) {
   EXPECT_EQ(variables(true, true), Env{"ROCR_VISIBLE_DEVICES=0,1"});
 }
 
-TEST(GpuVariables, NameWholeCardsAsTheJobOrTheSiteChooses) {
+TEST(GpuVariables, NameWholeCardsAsTheSiteChooses) {
   std::vector<Gpu> host;
   for (const std::string bus : {"c", "a", "b"})  // the library counts by address
     host.push_back({"", {"card" + bus}, false, bus, "GPU-" + bus});
-  const auto visible = [&host](Compatibility rules, GpuNames names, bool ruled) {
+  const auto visible = [&host](GpuNames names, bool ruled) {
     ShepherdSpec spec;
-    spec.job.compatibility = rules;
     spec.gpus = {0, 2};
     assign_gpus(host, &spec, names);
     std::vector<std::string> env;
@@ -151,13 +150,11 @@ TEST(GpuVariables, NameWholeCardsAsTheJobOrTheSiteChooses) {
     return env.at(0) + " " + env.at(1);
   };
   const std::string start = "XCE_GPU_UUIDS=GPU-c,GPU-b CUDA_VISIBLE_DEVICES=";
-  EXPECT_EQ(visible(Compatibility::k04, GpuNames::kAuto, false), start + "2,1");
-  EXPECT_EQ(visible(Compatibility::k04, GpuNames::kAuto, true), start + "1,0");
-  EXPECT_EQ(visible(Compatibility::k04, GpuNames::kUuids, true), start + "GPU-c,GPU-b");
-  EXPECT_EQ(visible(Compatibility::k05, GpuNames::kAuto, true), start + "GPU-c,GPU-b");
-  EXPECT_EQ(visible(Compatibility::k05, GpuNames::kNumbers, false), start + "2,1");
+  EXPECT_EQ(visible(GpuNames::kNumbers, false), start + "2,1");
+  EXPECT_EQ(visible(GpuNames::kNumbers, true), start + "1,0");
+  EXPECT_EQ(visible(GpuNames::kUuids, true), start + "GPU-c,GPU-b");
   host[1].devices.emplace_back("nvidia-caps/nvidia-cap3");  // a MIG instance
-  EXPECT_EQ(visible(Compatibility::k04, GpuNames::kNumbers, false), start + "GPU-c,GPU-b");
+  EXPECT_EQ(visible(GpuNames::kNumbers, false), start + "GPU-c,GPU-b");
 }
 
 TEST(GpuType, IsTheWordByWhichPeopleKnowTheModel) {

@@ -4,7 +4,6 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "model/meanings/kept_meanings.h"
 #include "worker/shepherd/process_tree.h"
 
 namespace xce::worker {
@@ -50,9 +49,8 @@ std::vector<std::string> rules_against_imex_channels(const ShepherdSpec& spec) {
   };
   if (spec.imex_major == 0) return rules;
   const uint32_t own = imex_channel_of(spec);
-  if (own == 0 && !keeps(spec.job, KeptMeaning::kOpenImexChannel))
-    return {"c " + std::to_string(spec.imex_major) + ":* rwm"};
-  close(0, own);  // a job of 0.4 without a channel may use the site's channel0
+  if (own == 0) return {"c " + std::to_string(spec.imex_major) + ":* rwm"};
+  close(0, own);
   close(own + 1, spec.imex_channels);
   return rules;
 }

@@ -122,12 +122,7 @@ bool kill_if_abandoned(const std::string& dir) {
   return kill && flock(kill.get(), LOCK_EX | LOCK_NB) == 0 && write(kill.get(), "1", 1) == 1;
 }
 
-}  // namespace
-
-bool is_cgroup_v2(const std::string& dir) {
-  return access((dir + "/cgroup.controllers").c_str(), F_OK) == 0;
-}
-
+// The paths of the cgroups directly below `parent` whose names start with `prefix`.
 std::vector<std::string> child_cgroups(const std::string& parent, const std::string& prefix) {
   std::vector<std::string> children;
   DIR* const dir = opendir(parent.c_str());
@@ -138,6 +133,12 @@ std::vector<std::string> child_cgroups(const std::string& parent, const std::str
   }
   closedir(dir);
   return children;
+}
+
+}  // namespace
+
+bool is_cgroup_v2(const std::string& dir) {
+  return access((dir + "/cgroup.controllers").c_str(), F_OK) == 0;
 }
 
 std::vector<pid_t> cgroup_members(const std::string& dir) {

@@ -25,9 +25,6 @@ std::vector<std::string> find_job_cgroups(const std::string& given,
 
 bool is_cgroup_v2(const std::string& dir);
 
-// The paths of the cgroups directly below `parent` whose names start with `prefix`.
-std::vector<std::string> child_cgroups(const std::string& parent, const std::string& prefix);
-
 // The processes in the cgroup `dir`, without those in cgroups below it.
 std::vector<pid_t> cgroup_members(const std::string& dir);
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "model/meanings/kept_meanings.h"
 #include "model/wire/codec.h"
 #include "worker/shepherd/record.h"
 #include "worker/shepherd/release_0_1.h"
@@ -125,8 +124,6 @@ std::string output_path(const Job& job, std::string_view pattern) {
   const Step* const step = job.spec.step.get();
   // A step has its job's array ID and index, and must not share that job's file.
   if (pattern.empty()) pattern = job.array_id != 0 && !step ? "xce-%A_%a.out" : "xce-%j.out";
-  const bool has_slurm_patterns =
-      job.spec.options->slurm && !keeps(job, KeptMeaning::kPlainPatterns);
   std::string path;
   for (size_t i = 0; i < pattern.size(); ++i) {
     if (pattern[i] != '%' || i + 1 == pattern.size()) {
@@ -138,7 +135,7 @@ std::string output_path(const Job& job, std::string_view pattern) {
     while (i + 2 < pattern.size() && pattern[i + 1] >= '0' && pattern[i + 1] <= '9')
       digits = std::min<size_t>(digits * 10 + (pattern[++i] - '0'), kMostDigits);
     const char letter = pattern[++i];
-    if (has_slurm_patterns && (letter == 'b' || letter == 'r')) {
+    if (job.spec.options->slurm && (letter == 'b' || letter == 'r')) {
       path += padded(letter == 'b' ? job.array_index % 10 : job.starts, digits);
       continue;
     }

@@ -15,7 +15,6 @@
 #include <utility>
 
 #include "worker/shepherd/job_cgroup.h"
-#include "worker/shepherd/old_jobs.h"
 #include "worker/shepherd/process_tree.h"
 #include "worker/shepherd/record.h"
 
@@ -60,11 +59,6 @@ JobsUnit prepare_cgroups() {
   return unit;
 }
 
-// On cgroup v2, the cgroup of the unit itself.
-std::string unit_cgroup(const JobsUnit& unit) {
-  return unit.shepherds.substr(0, unit.shepherds.rfind('/'));
-}
-
 bool write_file(const std::string& path, const std::string& bytes) {
   std::ofstream out(path, std::ios::binary);
   if (out << bytes << std::flush) return true;
@@ -77,7 +71,6 @@ bool write_file(const std::string& path, const std::string& bytes) {
   prctl(PR_SET_NAME, "xce-keeper");
   for (;;) {
     sleep(kSweepIntervalS);
-    remove_ended_old_jobs(unit_cgroup(unit));
     for (const std::string& parent : unit.job_parents) {
       for (const std::string& cgroup : kill_abandoned_cgroups(parent))
         std::cerr << "<4>killing the processes in " << cgroup
@@ -110,7 +103,6 @@ std::optional<JobsUnit> read_jobs_unit(const std::string& runtime_dir) {
 
 int start_jobs_unit(const std::string& runtime_dir) {
   const JobsUnit unit = prepare_cgroups();
-  if (unit_cgroup(unit) + "/shepherds" == unit.shepherds) adopt_old_jobs(unit_cgroup(unit));
   Record record;
   record.add("job_parents", unit.job_parents);
   record.add("launcher_cgroups", unit.launcher_cgroups);
@@ -131,7 +123,6 @@ int stop_jobs_unit(const std::string& runtime_dir) {
     std::cerr << "xce_shepherd: cannot read " << runtime_dir << kCgroupsFile << "\n";
     return 1;
   }
-  stop_old_jobs(unit_cgroup(*unit));
   for (std::set<pid_t> asked;; usleep(kStopPollUs)) {
     std::set<pid_t> running = shepherds_in(unit->shepherds);
     if (running.empty()) return 0;

@@ -1,5 +1,5 @@
 // The file with the host's lease (worker/lifecycle/lease.h). It also names the shared memory that has
-// the current lease (shared_lease.h). Shepherds of releases before 0.5 know only the file.
+// the current lease (shared_lease.h).
 //
 // Times are of CLOCK_BOOTTIME, which goes on while the machine sleeps; the file names its boot, as
 // that clock starts anew with each. I/O; thread safe: functions of their

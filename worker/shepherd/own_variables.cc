@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "model/meanings/kept_meanings.h"
 #include "model/types/packed_step.h"
 #include "submission/layout/job_variables.h"
 #include "submission/sheet/sheet_rows.h"
@@ -36,8 +35,7 @@ size_t first_place_of(const Job& job, size_t hosts) {
 
 // Slurm's commands have removed the outer job's variables already, and have added some for this job.
 bool replaces_outer_slurm_variables(const ShepherdSpec& spec) {
-  return !spec.job.spec.options->slurm && layout::is_of_slurm_job(spec.env) &&
-         !keeps(spec.job, KeptMeaning::kOuterSlurmVariables);
+  return !spec.job.spec.options->slurm && layout::is_of_slurm_job(spec.env);
 }
 
 }  // namespace

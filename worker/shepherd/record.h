@@ -48,8 +48,8 @@ class Record {
     }
   }
 
-  // The text is the field NAME, which is all that releases before 0.5 read and write. The code is
-  // in NAME_code and NAME_arguments.
+  // The text is the field NAME. The code is in NAME_code and NAME_arguments, which records from
+  // before 0.5 lack.
   void add(std::string_view name, const CodedText& value);
   void get(std::string_view name, CodedText* value) const;
 

@@ -4,7 +4,6 @@
 
 #include "common/base/crc32c.h"
 #include "model/codes/worker.h"
-#include "model/meanings/kept_meanings.h"
 #include "worker/shepherd/job_files.h"
 
 namespace xce::worker {
@@ -128,8 +127,7 @@ TEST(JobFiles, OutputPatterns) {
   options.slurm = true;
   of_slurm.spec.options = options;
   EXPECT_EQ(output_path(of_slurm, "%3b.%r"), "/w/007.2");
-  of_slurm.kept_meanings = meanings_of_earlier_job(BaseRelease::k05);
-  EXPECT_EQ(output_path(of_slurm, "%3b.%r"), "/w/%3b.%r");
+  EXPECT_EQ(output_path(of_slurm, "%%3b.%%r"), "/w/%3b.%r");
   spec.job.allocs = {{"n1"}};
   EXPECT_EQ(output_path(spec.job, "%5j_%3a.%N.%J.%s.%t"), "/w/00017_002.n1.17.batch.0");
   EXPECT_EQ(output_path(spec.job, "100%5"), "/w/100%5");

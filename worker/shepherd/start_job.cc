@@ -64,7 +64,7 @@ struct ChildSays {
   int stage;
   int error;
   char reason[256];  // of PAM or the container
-  OutputStart output_start = {};  // with kStageReady; releases before 0.5 do not send it
+  OutputStart output_start = {};  // with kStageReady
 };
 
 int open_output(const std::string& path) {

@@ -166,11 +166,9 @@ absl::StatusOr<Plan> read_plan(const std::vector<std::string>& arguments,
   if (absl::SimpleAtoi(text_of(variable, "XCE_STEP_ID"), &id)) id -= plan.place;
   plan.name = StrCat(text_of(variable, "XCE_JOB_ID"), ".", id);
   plan.cores = read_cores(text_of(variable, "XCE_CORES"));
-  // A variable instead of an option, because xce_step of 0.4 refuses an unknown binding.
   if (text_of(variable, "XCE_GPU_BIND") == "closest")
     for (const absl::string_view list : absl::StrSplit(text_of(variable, "XCE_GPU_CORES"), ';'))
       plan.gpu_cores.push_back(read_cores(std::string(list)));
-  plan.serves_groups = variable(stream::kServesGroups) != nullptr;
   // Without the command that started them, the hosts have no way to one another. One task needs
   // nobody, and a program that it starts without the socket of PMI would miss that. But libpmi2
   // needs the socket even then, so a user can ask for it.

@@ -47,7 +47,6 @@ struct Plan {
   uint32_t place = 0;              // of this one among them
   std::vector<uint32_t> cores;     // that the step may use here; empty: any
   std::optional<stream::Meeting> meeting;
-  bool serves_groups = false;  // the command does: see stream::kServesGroups
 
   const std::vector<uint32_t>& ranks() const { return layout.ranks(place); }
 };

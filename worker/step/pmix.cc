@@ -268,8 +268,7 @@ void Server::exchange(const std::string& name, const std::vector<pmix_proc_t>& m
                                   : static_cast<uint32_t>(hosts.size());
   // The command's IDs have 32 bits.
   if (host_count <= 1) return done((uint64_t{plan_.place} + 1) << 32 | ++local_groups_, part);
-  if (!plan_.meeting || !plan_.serves_groups)
-    return refuse("MPI Sessions on several hosts need srun or xce of release 0.5 or later");
+  if (!plan_.meeting) return refuse("MPI Sessions on several hosts need srun or xce run");
   const std::string key = absl::StrCat(absl::CEscape(name), " ", absl::StrJoin(ranks, ","));
   const std::lock_guard<std::mutex> lock(mutex_);
   exchanges_[key] = std::move(done);  // the library runs one operation per key at a time

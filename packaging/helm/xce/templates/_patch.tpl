@@ -3,7 +3,7 @@ Applies a component's podPatch to a pod's metadata and spec, much as "kubectl pa
 own merge functions replace every list, so they cannot change one container.
 */}}
 
-{{/* Takes the pod as YAML, and the component's values. Releases before 0.7 have no podPatch. */}}
+{{/* Takes the pod as YAML, and the component's values. */}}
 {{- define "xce.patched" -}}
 {{- $patch := (last .).podPatch }}
 {{- if not $patch }}
