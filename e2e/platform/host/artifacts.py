@@ -10,7 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 GUEST = ROOT / "e2e/platform/host/guest"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "xce"
-RELEASE_0_3 = "30daa40"
+RELEASE_0_7 = "541ed750"
 DEBIAN_SUITES = {11: "bullseye", 12: "bookworm", 13: "trixie"}
 NATIVE_DEBIAN = 12  # the others need the portable packages
 
@@ -32,15 +32,15 @@ def build_packages(source: Path, out: Path, portable: bool = False, image: bool 
     return out
 
 
-def packages_of_0_3() -> Path:
-    """Returns the packages of release 0.3, built once from this repository's history."""
-    cached = CACHE / "packages-0.3"
+def packages_of_0_7() -> Path:
+    """Returns the packages of release 0.7, built once from this repository's history."""
+    cached = CACHE / "packages-0.7"
     if not cached.exists():
-        print("building the packages of release 0.3", flush=True)
+        print("building the packages of release 0.7", flush=True)
         with _scratch_in_cache() as scratch:
             source = Path(scratch) / "source"
             subprocess.run(["git", "clone", "-q", "--no-checkout", ROOT, source], check=True)
-            subprocess.run(["git", "checkout", "-q", RELEASE_0_3], cwd=source, check=True)
+            subprocess.run(["git", "checkout", "-q", RELEASE_0_7], cwd=source, check=True)
             try:
                 build_packages(source, Path(scratch) / "packages").rename(cached)
             finally:

@@ -10,14 +10,6 @@ from machine import CheckError, Machine
 PAGE = ROOT / "docs/admin/deploy.md"
 PROMPT = re.compile(r"(?:(\w+)@)?(\w+)[#$] (.+)")
 INSTALL_TIMEOUT_S = 1200
-# In 0.3, `xce join` refuses a machine that is already a controller, so the two tables are merged.
-JOIN_BY_HAND = """
-cp /etc/xce/xce.toml controller.toml
-xce join --again worker.xce
-sed -n '/^\\[worker\\]/,$p' /etc/xce/xce.toml | cat controller.toml - > merged.toml
-cat merged.toml > /etc/xce/xce.toml
-systemctl restart xce-certificates
-"""
 
 
 def as_user(user: str, command: str) -> str:
@@ -54,11 +46,8 @@ def deploy(machine: Machine, packages: Path) -> None:
     machine.erase()
     machine.power_on()
     machine.copy_in(packages.glob("*.deb"), "/root")
-    is_0_3 = any(packages.glob("xce_0.3.*"))
     for user, command in page_commands():
         print(f"  {user}: {command}", flush=True)
         code, output = machine.attempt(as_user(user, command), INSTALL_TIMEOUT_S)
-        if is_0_3 and command == "xce join worker.xce":
-            machine.sh(JOIN_BY_HAND)
-        elif code != 0:
+        if code != 0:
             raise CheckError(f"exit code {code} from: {command}\n{output}")

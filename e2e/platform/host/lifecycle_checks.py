@@ -1,6 +1,6 @@
 """Checks of what happens to jobs when the worker, its packages or the machine come and go."""
 
-from artifacts import packages_of_0_3
+from artifacts import packages_of_0_7
 from deploy import INSTALL_TIMEOUT_S, deploy
 from host import SHARED, STEP, Host, WaitingJob, expect, expect_in
 from machine import BOOT_TIMEOUT_S, wait_for
@@ -142,9 +142,9 @@ def cgroup_v1(host: Host) -> None:
         _expect_undisturbed(host, job)
 
 
-def upgrade_from_0_3(host: Host) -> None:
-    """Jobs that release 0.3 started survive the upgrade with their limits, until a reboot."""
-    deploy(host.machine, packages_of_0_3())
+def upgrade_from_0_7(host: Host) -> None:
+    """Jobs that release 0.7 started survive the upgrade with their limits, until a reboot."""
+    deploy(host.machine, packages_of_0_7())
     host.configure()
     jobs = _start_two(host)
     until_reboot = host.start(first=f"trap 'touch {SHARED}/saved; exit' TERM")

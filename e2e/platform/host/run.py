@@ -35,11 +35,11 @@ SHORT: list[Check] = [
     isolation_checks.memory_limit,
     isolation_checks.device_isolation,
 ]
-# These need cgroup v1 or the packages of release 0.3, which are built for Debian 12.
+# These need cgroup v1 or the packages of release 0.7, which are built for Debian 12.
 NATIVE_ONLY: list[Check] = [
     lifecycle_checks.cgroup_v1,
     cost_checks.short_job_cost,
-    lifecycle_checks.upgrade_from_0_3,
+    lifecycle_checks.upgrade_from_0_7,
 ]
 ALL: list[Check] = [
     *SHORT,
@@ -87,14 +87,14 @@ ALL: list[Check] = [
 
 def name_of(check: Check) -> str:
     """Returns the check's name on the command line."""
-    return check.__name__.replace("_0_3", "_0.3").replace("_", "-")
+    return check.__name__.replace("_0_7", "_0.7").replace("_", "-")
 
 
 def parse_arguments() -> argparse.Namespace:
     """Parses the command line. `checks` holds the selected functions."""
     listing = "\n".join(f"  {name_of(check):21} {check.__doc__}" for check in ALL)
     parser = argparse.ArgumentParser(
-        prog="./dev test-host",
+        prog="./dev test host",
         description=__doc__,
         epilog=f"checks:\n{listing}",
         formatter_class=argparse.RawDescriptionHelpFormatter,
@@ -156,8 +156,8 @@ def run_checks(arguments: argparse.Namespace, scratch: Path) -> int:
     if not any(packages.glob("xce-worker_*.deb")):
         raise CheckError(f"{packages} contains no xce-worker package")
     needed = artifacts.dependencies(packages)
-    if lifecycle_checks.upgrade_from_0_3 in arguments.checks:
-        needed.update(artifacts.dependencies(artifacts.packages_of_0_3()))
+    if lifecycle_checks.upgrade_from_0_7 in arguments.checks:
+        needed.update(artifacts.dependencies(artifacts.packages_of_0_7()))
     work = (arguments.keep or scratch).resolve()
     work.mkdir(parents=True, exist_ok=True)
     machine = Machine(work, artifacts.base_image(arguments.debian, needed))
@@ -167,7 +167,7 @@ def run_checks(arguments: argparse.Namespace, scratch: Path) -> int:
         if running != str(arguments.debian):
             raise CheckError(f"the machine in {work} runs Debian {running}, not {arguments.debian}")
     try:
-        deployed = machine.pid() or arguments.checks == [lifecycle_checks.upgrade_from_0_3]
+        deployed = machine.pid() or arguments.checks == [lifecycle_checks.upgrade_from_0_7]
         if not deployed and not run_step("deployment", partial(deploy, machine, packages), machine):
             return 0
         return sum(

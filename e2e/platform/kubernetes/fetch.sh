@@ -1,5 +1,5 @@
 #!/bin/bash
-# Puts the programs that ./dev test-kubernetes needs into the cache, and prints their directory.
+# Puts the programs that ./dev test kubernetes needs into the cache, and prints their directory.
 # Quick when they exist already. The container runtime is only unpacked, for the virtual machine.
 set -euo pipefail
 

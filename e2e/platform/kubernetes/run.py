@@ -30,7 +30,7 @@ def parse_arguments() -> argparse.Namespace:
     """Parses the command line. `names` holds the selected checks, in their usual order."""
     listing = "\n".join(f"  {name:13} {check.__doc__}" for name, check in BY_NAME.items())
     parser = argparse.ArgumentParser(
-        prog="./dev test-kubernetes",
+        prog="./dev test kubernetes",
         description=__doc__,
         epilog=f"checks:\n{listing}",
         formatter_class=argparse.RawDescriptionHelpFormatter,

@@ -1,4 +1,4 @@
-// The cluster's simulation: many seeds, or one with its trace. `./dev sim --seeds N [--seed S]`.
+// The cluster's simulation: many seeds, or one with its trace. See `./dev help stress`.
 #include <malloc.h>
 #include <signal.h>
 #include <spdlog/sinks/stdout_sinks.h>
@@ -57,7 +57,7 @@ RunReport simulate(const Flags& flags, const RunOptions& options) {
 }
 
 std::string command(const Flags& flags, const std::string& rule) {
-  return absl::StrCat("./dev sim --seed ", running, flags.only.empty() ? "" : " --only ",
+  return absl::StrCat("./dev stress sim --seed ", running, flags.only.empty() ? "" : " --only ",
                       flags.only, " --rule ", rule, " --trace");
 }
 

@@ -87,7 +87,7 @@ TEST_F(LongSimulation, KeepsItsPromisesWithManySeeds) {
   uint64_t successors = 0;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     const RunReport report = simulate_controllers(seed);
-    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only controllers --seed " << seed;
+    ASSERT_EQ(report.wrong, "") << "again: ./dev stress sim --only controllers --seed " << seed;
     stale_snapshot_answers += report.stale_snapshot_answers;
     successors += report.successors;
   }
@@ -101,7 +101,7 @@ TEST_F(LongSimulation, TheWholeSystemKeepsItsGuaranteesUnderEveryOperation) {
   uint64_t restarts = 0, stale_writes = 0, scheduler_resumes = 0;
   for (uint64_t seed = 1; seed <= kSystemSeeds; ++seed) {
     const RunReport report = simulate_system(seed);
-    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only system --seed " << seed;
+    ASSERT_EQ(report.wrong, "") << "again: ./dev stress sim --only system --seed " << seed;
     sent.add(report.coverage);
     restarts += report.restarts;
     stale_writes += report.stale_writes;
@@ -121,7 +121,7 @@ TEST_F(LongSimulation, PoolsNeitherLeakNorRepeatInstancesWithAFaultyProvider) {
   Coverage sent;
   for (uint64_t seed = 1; seed <= kPoolSeeds; ++seed) {
     const RunReport report = simulate_pools(seed);
-    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only pools --seed " << seed;
+    ASSERT_EQ(report.wrong, "") << "again: ./dev stress sim --only pools --seed " << seed;
     sent.add(report.coverage);
   }
   expect_each_situation(sent, kFirstPoolSituation, kFirstDisasterSituation);
@@ -149,7 +149,7 @@ TEST_F(LongSimulation, NobodyDoesOrSeesMoreThanTheirRoleAllows) {
   Coverage sent;
   for (uint64_t seed = 1; seed <= kRoleSeeds; ++seed) {
     const RunReport report = simulate_roles(seed);
-    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only roles --seed " << seed;
+    ASSERT_EQ(report.wrong, "") << "again: ./dev stress sim --only roles --seed " << seed;
     sent.add(report.coverage);
   }
   expect_each_situation(sent, kFirstRoleSituation, kFirstPoolSituation);
@@ -160,7 +160,7 @@ TEST_F(LongSimulation, RestoresEmptyDisksAndClockStepsHarmNoJob) {
   Coverage reached;
   for (uint64_t seed = 1; seed <= kDisasterSeeds; ++seed) {
     const RunReport report = simulate_disasters(seed);
-    ASSERT_EQ(report.wrong, "") << "again: ./dev sim --only disasters --seed " << seed;
+    ASSERT_EQ(report.wrong, "") << "again: ./dev stress sim --only disasters --seed " << seed;
     reached.add(report.coverage);
   }
   expect_each_situation(reached, kFirstDisasterSituation, kEndOfSituations, 10);

@@ -19,7 +19,7 @@ SiteResult check_seeds(uint64_t first, uint64_t last) {
     for (const Site& site : sites_of(seed)) {
       const SiteResult result = run_site(site);
       for (const Finding& finding : result.findings)
-        ADD_FAILURE() << "./dev planning " << seed << " 1 --trace: " << finding.kind << ": "
+        ADD_FAILURE() << "./dev stress planning " << seed << " 1 --trace: " << finding.kind << ": "
                       << finding.details;
       total.count(result);
     }

@@ -64,7 +64,6 @@ SiteCluster::SiteCluster(const Site* site, std::string* trace, Findings* finding
   Entry first;
   first.time_ms = now_ms_;
   first.version = own_version();
-  first.initial_compatibility = Compatibility::k05;
   state_.apply(++index_, first);
   apply(Role::kScheduler, "s", Join{Role::kScheduler});
   for (const HostAttrs& host : site_.hosts) join(host, "");

@@ -154,10 +154,8 @@ class MaintenanceTest(SiteTest):
         run("xce", "drain", "n1", "--reason", "fan")
         self.assertRegex(run("sinfo", "-hR"), r"^fan +root +\d{4}-\S+ n1\n$")
         self.assertRegex(run("scontrol", "show", "node", "n1"), r"Reason=fan \[root@\d{4}-\S+\]")
-        self.assertRegex(run("xce", "hosts"), r" fan\n", "as in 0.4, outside a terminal")
-        run("xce", "cluster", "compatibility", "0.5")
-        self.addCleanup(run, "xce", "cluster", "compatibility", "0.4")
-        self.assertRegex(run("xce", "hosts"), r"fan \(by root, \d{4}-")
+        self.assertRegex(run("xce", "hosts"), r" fan\n", "outside a terminal")
+        self.assertRegex(run("script", "-qec", "xce hosts", "/dev/null"), r"fan \(by root, \d{4}-")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""./dev soak --hosts: multi-host jobs run while hosts fail, half of the time during a failover.
+"""./dev stress soak --hosts: multi-host jobs run while hosts fail, often during a failover.
 
 It checks that two attempts of a job never run at once, that a stale attempt never publishes a
 checkpoint, that every job reaches a final state, and that every requeued job completes.

@@ -147,9 +147,7 @@ class GpuUsageTest(ClusterTest):
         self.assertNotIn(own, ("none", "0", str(taken)))
         if self.host("n1")["enforces"]["gpus"] == "cgroup":
             self.assertEqual(lines, [f"{own}: {own}"] * 2)
-            for release, opened in (("0.5", "none:"), ("0.4", "none: 0")):
-                self.admin(f"xce cluster compatibility {release}")
-                self.assertEqual(self.sh("srun --quiet --gres gpu:1 sh open_channels"), opened)
+            self.assertEqual(self.sh("srun --quiet --gres gpu:1 sh open_channels"), "none:")
         wait_until("the removal", lambda: all(channels_on(host) == files for host in HOSTS))
 
         for host in HOSTS:

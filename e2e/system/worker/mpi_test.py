@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Real MPI clients on one host and on several. ./dev test-mpi adds clients and PMIx libraries."""
+"""Real MPI clients on one host and on several. ./dev test mpi adds clients and PMIx libraries."""
 
 import itertools
 

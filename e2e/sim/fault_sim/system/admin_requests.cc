@@ -323,16 +323,11 @@ AdminRequest apply_configuration(Caller& caller) {
   if (caller.random.one_in(2))
     change.put.host_weights.push_back({some_host(caller), few(caller.random, 3)});
   change.check_only = caller.random.one_in(5);
-  const uint64_t meanings = caller.random.below(12);
-  change.put.compatibility = static_cast<Compatibility>(meanings % 3);
-  change.put.base_release = static_cast<BaseRelease>(meanings / 3);
-  if (change.put.compatibility != Compatibility::kUnset)
-    change.put.slurm_release = change.put.queues[0].max_running % 2 == 0 ? "24.11" : "22.05";
+  if (caller.random.below(12) % 3 != 0)
+    change.put.slurm_release = change.put.queues[0].max_running % 2 == 0 ? "24.11" : "25.11";
   return {change,
           absl::StrCat(change.check_only ? "check" : "apply", " a configuration with queue ",
-                       now.name, " at max-running=", change.put.queues[0].max_running,
-                       ", base-release=", name_of(change.put.base_release),
-                       " and compatibility=", name_of(change.put.compatibility))};
+                       now.name, " at max-running=", change.put.queues[0].max_running)};
 }
 
 std::string maintain(Caller& caller) {
@@ -411,7 +406,7 @@ void set_up_site(Caller& caller) {
   low.queue.idle_gpu_warn_s = kIdleGpuWarnS;
   low.queue.idle_gpu_end_s = kIdleGpuEndS;
   caller.write(low);
-  if (caller.scene.setup.has(Feature::kGrace)) {  // an older cluster refuses it
+  if (caller.scene.setup.has(Feature::kGrace)) {
     QueueControl notice = about_queue(QueueAction::kUpdate, "low");
     notice.queue.preempt_notice_s = kPreemptNoticeS;
     notice.mask = bit_of(QueueChange::preempt_notice_s);

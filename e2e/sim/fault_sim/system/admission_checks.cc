@@ -9,7 +9,6 @@
 #include "model/accounting/inheritance.h"
 #include "model/accounting/quota.h"
 #include "model/fit/parts.h"
-#include "model/types/compatibility.h"
 #include "model/types/gpu_fractions.h"
 #include "model/types/job_queues.h"
 
@@ -78,10 +77,6 @@ bool too_long(const JobSpec& spec, uint32_t most_s) {
   return most_s != 0 && (spec.time_limit_s == 0 || spec.time_limit_s > most_s);
 }
 
-bool has_time_limit_of_04(const Job& job) {
-  return !follows_slurm(job) && job.spec.options->queues.empty();
-}
-
 bool exceeds_job_budget(const Scene& scene, const JobSpec& spec, uint64_t cpus) {
   const Policy* const account = find_policy(scene, association_key(spec.account));
   if (account == nullptr || account->association.job_budgets.empty()) return false;
@@ -108,8 +103,7 @@ std::string excess_in_size(const Scene& scene, const JobSpec& spec, const Queue&
 // The rule that should have refused the job in this queue, or "".
 std::string obstacle_to(const Scene& scene, const Job& job, const Queue& queue, Decided decided) {
   const JobSpec& spec = job.spec;
-  if (decided.queue && !queue.open && !(decided.requeued && follows_04(job)))
-    return "its queue is closed";
+  if (decided.queue && !queue.open) return "its queue is closed";
   if (decided.queue && queue.exclusive && is_waiting(job.state) && !spec.exclusive)
     return "it does not get whole hosts";
   const bool is_in_group =
@@ -157,7 +151,7 @@ std::string exceeded_limit(const Scene& scene, const Job& job) {
   const Queue& queue = scene.state.queues().at(job.spec.queue);
   if (!queue.active) return "its queue is stopped";
   if (job.spec.time_limit_s != 0 && too_long(job.spec, queue.max_time_s) &&
-      !job.attempts->admin_time_limit && !has_time_limit_of_04(job))
+      !job.attempts->admin_time_limit)
     return "it exceeds its queue's time limit";
   std::vector<Scope> scopes = account_scopes(scene, job.spec, queue);
   for (Scope& scope : queue_scopes(queue, job.spec.user)) scopes.push_back(std::move(scope));

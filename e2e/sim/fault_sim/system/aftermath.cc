@@ -8,7 +8,6 @@
 #include "e2e/sim/fault_sim/system/racks.h"
 #include "e2e/sim/fault_sim/system/requests.h"
 #include "model/fit/parts.h"
-#include "model/types/compatibility.h"
 
 namespace xce::sim {
 namespace {
@@ -48,17 +47,11 @@ std::optional<JobAction> help_for(const Scene& scene, const JobFacts& job,
   if (is_ended(record.state)) return std::nullopt;
   const bool awaits_own_steps =
       record.awaits_earlier_run && record.attempts->predecessor == record.id;
-  // With the compatibility 0.4, it waits until a reservation of that name exists again.
-  const std::string& reservation = record.spec.options->reservation;
-  const bool lacks_reservation = is_waiting(record.state) && !follows_slurm(record) &&
-                                 !reservation.empty() &&
-                                 scene.state.reservations().count(reservation) == 0;
   // The limits that coordinators have set are not lifted.
   if (is_waiting(record.state) && is_delegated_account(record.spec.account))
     return JobAction::kKill;
   if (is_waiting(record.state) && has_outgrown_hosts(scene, record)) return JobAction::kKill;
   if (!record.spec.options->calendar.empty() || (some_dead && awaits_own_steps) ||
-      lacks_reservation ||
       (is_waiting(record.state) &&
        !fits_in_racks(scene.setup, record.spec, unusable_for(scene, record.spec, dead))))
     return JobAction::kKill;

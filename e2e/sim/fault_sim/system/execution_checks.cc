@@ -1,7 +1,6 @@
 #include "e2e/sim/fault_sim/system/execution_checks.h"
 
 #include "e2e/sim/fault_sim/system/job_maker.h"
-#include "model/types/compatibility.h"
 
 namespace xce::sim {
 namespace {
@@ -36,12 +35,11 @@ void ExecutionChecks::started(const AttemptFacts& attempt, const Execution& exec
   if (attempt.spec.options->calendar.empty() && !singleton) return;
   const JobFacts& own = scene_.history.jobs.at(attempt.job);
   if (own.released_early) return;
-  const bool tasks_run_together = own.record.array_id != 0 && follows_slurm(own.record);
   for (const auto& [id, job] : scene_.history.jobs) {
     const JobSpec& spec = job.record.spec;
     if (id >= attempt.job || spec.name != attempt.spec.name || spec.user != attempt.spec.user)
       continue;
-    if (tasks_run_together && job.record.array_id == own.record.array_id) continue;
+    if (own.record.array_id != 0 && job.record.array_id == own.record.array_id) continue;
     for (const auto& [number, old] : job.attempts) {
       // A singleton does not keep an earlier job from being requeued.
       if (singleton && old.placed >= attempt.placed) continue;

@@ -57,7 +57,6 @@ struct AttemptFacts {
   bool prolog_failed = false;
   bool skipped_step = false;  // its script went on after a stop had ended or refused its step
   // From the log.
-  bool by_verdict = false;
   uint64_t placed = 0, stop_ordered = 0, cancelled = 0, released = 0;
   uint64_t decided = 0;  // when it began to wait for epilogs, or else was released
   uint32_t shortest_limit_s = 0, longest_limit_s = 0;

@@ -153,10 +153,7 @@ std::string control_job(Caller& caller, EventKind kind, Sender sender) {
   const bool twice = !in_job && caller.random.one_in(4);
   if (twice) details += " twice with one key";
   const int status = twice ? control_twice(caller, control) : caller.write(control);
-  const bool is_filtered =
-      control.modify_mask != 0 || (caller.scene.compatibility == Compatibility::k05 &&
-                                   caller.scene.compatibility_since < began);
-  if (status > 0 && kind == EventKind::kRequeue && is_filtered && was_banned(caller, began))
+  if (status > 0 && kind == EventKind::kRequeue && was_banned(caller, began))
     caller.scene.findings.broken(Rule::kAdmission, "the requeue of job ", caller.job,
                                  " passed the submit filter");
   return with_outcome(absl::StrCat(name_of(kind), " job ", caller.job, details), status);

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_join.h"
 #include "model/accounting/budget.h"
-#include "model/meanings/kept_meanings.h"
 
 namespace xce::sim {
 
@@ -57,13 +56,11 @@ LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, const Holding& 
                          const std::vector<Gres>& all) {
     uint64_t gpu_ppm = 0;
     for (const Gres& gres : all)
-      gpu_ppm += holding.counts_footprint && gres.fraction_ppm != 0 ? gres.fraction_ppm
-                                                                    : gres.count * kPpm;
+      gpu_ppm += gres.fraction_ppm != 0 ? gres.fraction_ppm : gres.count * kPpm;
     const Amounts amounts{cpus, memory_mb, 1, gpu_ppm};
     for (size_t i = 0; i < amounts.size(); ++i)
       by_host[host][i] = std::max(by_host[host][i], amounts[i]);
   };
-  const bool pays_for_hosts = job.spec.exclusive && holding.counts_footprint;
   std::set<std::string> racks;
   for (const Alloc& alloc : job.allocs) {
     count(alloc.host, alloc.cpus, alloc.memory_mb, alloc.gres);
@@ -76,10 +73,9 @@ LedgerChecker::Amounts LedgerChecker::blocked_by(const Job& job, const Holding& 
                was_there = hosts_before_.count(name) != 0;
     const bool counts =
         holding.placed_on.count(name) == 0 && (is_there == was_there ? is_there : most);
-    const bool is_blocked = by_host.count(name) != 0 ? pays_for_hosts || !racks.empty()
+    const bool is_blocked = by_host.count(name) != 0 ? job.spec.exclusive || !racks.empty()
                                                      : racks.count(host.location) != 0 && counts;
-    if (is_blocked && scene_.state.version() >= kFootprintVersion)
-      count(name, host.attrs.cpus, host.attrs.memory_mb, host.attrs.gres);
+    if (is_blocked) count(name, host.attrs.cpus, host.attrs.memory_mb, host.attrs.gres);
   }
   Amounts sum{0, 0, 0, 0, 1};
   for (const auto& [name, amounts] : by_host)
@@ -101,10 +97,6 @@ void LedgerChecker::job_changed(const Job& job) {
   holding.paused = job.attempts->paused_at_ms != 0;
   // A job pays at the rates of its start, less the hosts that it has lost.
   if (std::exchange(holding.hosts, job.allocs.size()) != job.allocs.size()) {
-    if (fresh) {
-      holding.counts_footprint = scene_.state.version() >= kFootprintVersion &&
-                                 !scene_.state.keeps(job, KeptMeaning::kPaysForAllocation);
-    }
     for (const Alloc& alloc : job.allocs) holding.placed_on.insert(alloc.host);
     for (Amounts* const rates : {&holding.least, &holding.most}) {
       const Amounts blocked = blocked_by(job, holding, rates == &holding.most);
@@ -144,8 +136,6 @@ void LedgerChecker::follow_boots(uint64_t seconds) {
   for (const auto& [name, host] : scene_.state.hosts()) {
     const Instance& instance = host.instance_of_pool;
     if (!instance.unused() || instance.started_ms == 0 || instance.stopping()) continue;
-    const Job* const owner = scene_.state.job(instance.owner_job);
-    if (owner != nullptr && scene_.state.keeps(*owner, KeptMeaning::kFreeBoot)) continue;
     const Alloc& share = instance.planned_share[0];
     Boot& boot = boots_[instance.key];
     boot.key = {instance.owner_account, instance.owner_user, instance.owner_queue};

@@ -31,7 +31,6 @@ class LedgerChecker {
   using Amounts = std::array<uint64_t, kResources.size()>;
   static constexpr size_t kGpus = 3;  // which a Holding has in millionths
   static constexpr uint64_t kPpm = 1'000'000;
-  static constexpr ClusterVersion kFootprintVersion = 6;
   using Key = std::array<std::string, 3>;  // account, user, queue
 
   struct Holding {  // of one attempt
@@ -44,7 +43,7 @@ class LedgerChecker {
     std::string first_host;
     std::set<std::string> placed_on;  // including the hosts that it has lost
     bool was_unreachable = false;     // its first host
-    bool open = false, paused = false, counts_footprint = false;
+    bool open = false, paused = false;
   };
 
   void pass(uint64_t seconds);

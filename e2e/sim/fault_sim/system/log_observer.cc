@@ -6,14 +6,12 @@
 #include <variant>
 
 #include "controller/service/request.h"
-#include "controller/state/compat/rules.h"
 #include "e2e/sim/fault_sim/system/code_checks.h"
 #include "e2e/sim/fault_sim/system/gpu_checks.h"
 #include "e2e/sim/fault_sim/system/job_maker.h"
 #include "e2e/sim/fault_sim/system/outcome_checks.h"
 #include "model/accounting/inheritance.h"
 #include "model/codes/gpu_usage.h"
-#include "model/types/compatibility.h"
 #include "model/types/job_queues.h"
 #include "model/types/pauses.h"
 #include "model/types/reservation.h"
@@ -55,7 +53,7 @@ void check_reservation_ends(Scene& scene, const Entry& entry, const state::Appli
       attempt->reservation_ended = true;
     const Job* const record = scene.state.job(id);
     if (expired && record != nullptr && has_hosts(record->state) &&
-        record->desired != Desired::kKill && follows_slurm(*record))
+        record->desired != Desired::kKill)
       scene.findings.broken(Rule::kTimeLimit, attempt->name(), " outlives its reservation");
   }
 }
@@ -114,8 +112,6 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
     check_origin(entry.commands[i], applied.results[i]);
     if (applied.results[i].status == 0) accepted(entry.commands[i], applied.results[i]);
   }
-  if (std::exchange(scene_.compatibility, scene_.state.meanings().current) != Compatibility::k05)
-    scene_.compatibility_since = scene_.world.now();
   check_reservation_ends(scene_, entry, applied);
   for (const Event& event : applied.events) {
     const auto* const record = std::get_if<Job>(&event);
@@ -140,8 +136,7 @@ void LogObserver::applied(const Entry& entry, const state::Applied& applied) {
     const Job& record = scene_.history.jobs.at(id).record;
     if (!record.admin_hold && changes_.by_admin.count(id) == 0)
       check_admitted(scene_, record, decided);
-    if (decided.requeued && record.spec.priority > 0 && changes_.by_admin.count(id) == 0 &&
-        scene_.state.version() >= state::kVersion06)
+    if (decided.requeued && record.spec.priority > 0 && changes_.by_admin.count(id) == 0)
       scene_.findings.broken(Rule::kAdmission, "job ", id,
                              " keeps its priority in a user's requeue");
     if (decided.account && changes_.by_admin.empty() && !changes_.unlimited)
@@ -230,7 +225,6 @@ void LogObserver::accepted_control(const Command& command, const JobControl& con
                            " stores a checkpoint although it is not running");
   if (control.modify.account.get() == kUnknownAccount && result.count != 0 &&
       job.record.spec.account.get() != kUnknownAccount &&
-      scene_.state.version() >= state::kVersion06 &&
       scene_.state.policies().count(association_key(job.record.spec.account)) != 0)
     scene_.findings.broken(Rule::kAdmission, "job ", id, " moves to an unknown account");
   job.changed = scene_.world.now();
@@ -351,7 +345,6 @@ void LogObserver::attempt_changed(JobFacts& job, AttemptFacts& attempt) {
     attempt.decided = now;
   if (has_hosts(record.state)) {
     note_gpus(attempt, record);
-    attempt.by_verdict = record.by_verdict;
     if (record.attempt == attempt.number) check_hosts_of_parts(scene_, attempt, record);
     const uint32_t limit_s = record.spec.time_limit_s;
     attempt.shortest_limit_s =

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "controller/state/compat/rules.h"
 #include "e2e/sim/fault_sim/system/admission_checks.h"
 #include "e2e/sim/fault_sim/system/gpu_checks.h"
 #include "model/fit/parts.h"
@@ -75,16 +74,10 @@ bool was_stopped(const Execution* script) {
   return script != nullptr && script->stop != stream::StopKind::kNone;
 }
 
-// The script's exit code if it ended before its shepherd began to stop it. An attempt without
-// verdicts must also have ended before the controllers' order.
+// The script's exit code if it ended before its shepherd began to stop it.
 std::optional<int> own_exit_code(const AttemptFacts& attempt) {
   const Execution* const script = attempt.script();
-  if (attempt.by_verdict)
-    return script == nullptr || was_stopped(script) ? std::nullopt : script->exit_code;
-  if (script == nullptr || script->alive() || script->signalled != 0 ||
-      (attempt.stop_ordered != 0 && attempt.stop_ordered <= script->ended))
-    return std::nullopt;
-  return script->exit_code;
+  return script == nullptr || was_stopped(script) ? std::nullopt : script->exit_code;
 }
 
 // After a failed prolog, the record names that failure even if the time limit ended the attempt.
@@ -102,10 +95,7 @@ void check_result(Scene& scene, const AttemptFacts& attempt, const Attempt& reco
   if (exited && code != recorded.exit_code)
     scene.findings.broken(Rule::kResult, attempt.name(), " is ", name_of(recorded.state),
                           " with exit code ", recorded.exit_code, ", which its script never gave");
-  const bool has_exact_times =
-      scene.state.version() >= state::kVersion06 && !scene.troubles.any(Trouble::kClock, "", 0);
-  if (recorded.state == JobState::kCompleted &&
-      (was_stopped(script) || (attempt.skipped_step && (attempt.by_verdict || has_exact_times))))
+  if (recorded.state == JobState::kCompleted && (was_stopped(script) || attempt.skipped_step))
     scene.findings.broken(Rule::kResult, attempt.name(),
                           " is COMPLETED, but XCE stopped its script or its step");
   if (recorded.state == JobState::kFailed && code == kPeerDiedExitCode &&

@@ -55,7 +55,6 @@ Setup make_setup(Random& random) {
   setup.fair_share = random.one_in(4);
   setup.features = static_cast<uint32_t>(random.next());
   setup.features |= static_cast<uint32_t>(random.next());  // three quarters of them
-  setup.starts_as_05 = setup.features % 3 == 0;
   setup.prolog_at_placement = setup.features % 5 < 3;
   for (size_t kind = 0; !needs_pools(static_cast<EventKind>(kind)); ++kind)
     if (kind == 0 || random.below(5) < 2) setup.kinds.push_back(static_cast<EventKind>(kind));
@@ -185,7 +184,7 @@ std::string Setup::describe() const {
       filter ? " submit-filter" : "", prolog ? " prolog" : "",
       prolog && prolog_at_placement ? "-at-placement" : "", diskless ? " fixed-worker-ids" : "",
       has(Feature::kAccounts) ? " accounts" : "", has(Feature::kRacks) ? " racks" : "",
-      starts_as_05 ? " base-release=0.5" : "", has_roles ? " roles" : "", about_pools);
+      has_roles ? " roles" : "", about_pools);
 }
 
 Plan make_plan(Random random, Extra extra) {

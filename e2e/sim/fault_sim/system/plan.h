@@ -156,7 +156,6 @@ struct Setup {
   bool prolog_at_placement = false;
   bool diskless = false, watcher = false, conservative_backfill = false, fair_share = false;
   uint32_t features = 0;
-  bool starts_as_05 = false;  // its base release, which the administrator may change
   bool has_roles = false;
   Focus focus = Focus::kNone;
   std::vector<EventKind> kinds;  // that this seed uses

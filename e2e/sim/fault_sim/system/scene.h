@@ -58,8 +58,6 @@ struct Scene {
   std::map<std::string, std::unique_ptr<ComputeHost>> hosts = {};
   std::set<std::string> pooled = {};  // hosts that have power only as an instance of a pool
   std::map<std::string, uint64_t> banned_since = {};  // users whom the submit filter rejects
-  Compatibility compatibility = Compatibility::kUnset;
-  uint64_t compatibility_since = 0;  // while it is 0.5
   // Only role runs change these four.
   std::vector<Rights> rights = {{}};                 // the newest is last
   std::map<const Command*, SiteRole> acted_as = {};  // for accepted commands of the newest entry

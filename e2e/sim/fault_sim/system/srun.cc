@@ -55,14 +55,8 @@ bool Srun::may_return() {
 }
 
 bool Srun::returns_for_stop(const std::function<bool()>& is_over) {
-  constexpr uint64_t kPauseWithoutVerdicts = kSecond;  // see frontend/session/stops_0_6.h
   for (; !is_over(); Process::sleep(kLookEvery)) {
     const bool refused = step_.message.is(code::kStepJobBeingKilled);
-    if (!attempt_.by_verdict) {
-      if (!refused && !has_lost_record()) continue;
-      Process::sleep(kPauseWithoutVerdicts);
-      return !is_over();
-    }
     const bool stopped = has_stopped_task();
     if (refused || (stopped && !stream::stops_job(request_.kind))) return true;
     if ((stopped || has_lost_record()) && may_return()) return true;

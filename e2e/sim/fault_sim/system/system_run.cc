@@ -129,7 +129,6 @@ class SystemRun {
     options.snapshot_retry_ms = 200;
     service::ServiceOptions service;
     service.lease_ms = setup.lease_ms;
-    if (setup.starts_as_05) service.initial_base = {BaseRelease::k05, Compatibility::k05};
     service.host_grace_ms = setup.host_grace_ms;
     service.host_timeout_ms = setup.host_timeout_ms;
     service.mass_silence_timeout_ms = setup.mass_silence_timeout_ms;
