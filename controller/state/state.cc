@@ -285,7 +285,7 @@ void remember(Tables& tables, const Command& command, const Result& result) {
 // Converts what is stored, for the rules that begin with the entry's version. Returns what to log.
 std::vector<std::string> begin_rules(ApplyContext& context, const Entry& entry) {
   Tables& tables = context.tables;
-  const auto begins = [&](Rule rule) {
+  const auto begins = [&](const Rule& rule) {
     return !tables.follows(rule) && rule.holds_at(entry.version);
   };
   if (begins(rule::kHoldFlags)) convert_holds_of_04(context);

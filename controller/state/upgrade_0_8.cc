@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -19,7 +18,7 @@ namespace {
 // The records that one kind of change has affected.
 class Affected {
  public:
-  explicit Affected(std::string_view change) : change_(change) {}
+  explicit Affected(const char* change) : change_(change) {}
 
   template <typename Name>
   void add(const Name& name) {
@@ -34,7 +33,7 @@ class Affected {
  private:
   static constexpr size_t kMaxNamed = 100;
 
-  std::string_view change_;
+  const char* change_;
   std::vector<std::string> names_;
   size_t count_ = 0;
 };

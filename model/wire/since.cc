@@ -119,16 +119,6 @@ std::optional<NewerFeature> first_newer(capnp::DynamicStruct::Reader message,
   return first_newer_in(message, "", 0, version);
 }
 
-bool clear_if_newer(capnp::DynamicStruct::Builder message, const char* name,
-                    ClusterVersion version) {
-  const auto field = message.getSchema().getFieldByName(name);
-  if (!message.has(field, capnp::HasMode::NON_DEFAULT) ||
-      version_in(field.getProto().getAnnotations()) <= version)
-    return false;
-  message.clear(field);
-  return true;
-}
-
 xce::Op without_newer(const xce::Op& op, ClusterVersion version) {
   capnp::MallocMessageBuilder message;
   auto root = message.initRoot<Op>();

@@ -29,10 +29,6 @@ struct NewerFeature {
 std::optional<NewerFeature> first_newer(capnp::DynamicStruct::Reader message,
                                         ClusterVersion version);
 
-// Clears the field of that name if it is set and newer than `version`. Returns whether it did.
-bool clear_if_newer(capnp::DynamicStruct::Builder message, const char* name,
-                    ClusterVersion version);
-
 // The same without the fields that are newer than `version`.
 xce::Op without_newer(const xce::Op& op, ClusterVersion version);
 void clear_newer(capnp::DynamicStruct::Builder message, ClusterVersion version);

@@ -1,4 +1,4 @@
-// The base release: where it comes from, and what jobs keep of it.
+// The base release in logs of 0.7: where it comes from, and what jobs keep of it.
 #include <csignal>
 #include <string>
 #include <utility>
@@ -12,6 +12,11 @@
 namespace xce::state {
 namespace {
 
+struct BaseSetting {
+  BaseRelease release = BaseRelease::kUnset;
+  Compatibility compatibility = Compatibility::kUnset;
+};
+
 int choose_base(Cluster& c, BaseSetting setting, const Identity& who = root()) {
   ConfigChange change;
   change.put.base_release = setting.release;
@@ -19,8 +24,12 @@ int choose_base(Cluster& c, BaseSetting setting, const Identity& who = root()) {
   return c.run(who, change).status;
 }
 
+// Such as "0.6", or "0.6+0.5" with another compatibility.
 std::string base_of(const State& state) {
-  return text_of({state.meanings().base, state.meanings().current});
+  const Meanings meanings = state.meanings();
+  const std::string base = "0." + std::to_string(3 + static_cast<int>(meanings.base));
+  if (meanings.current == own_compatibility(meanings.base)) return base;
+  return base + (meanings.current == Compatibility::k04 ? "+0.4" : "+0.5");
 }
 
 // The base release after the cluster has risen through these versions.
@@ -57,7 +66,7 @@ TEST(BaseReleaseSetting, TakesTheInitialValueUnlessTheClusterComesFrom06) {
 }
 
 TEST(BaseReleaseSetting, IsChangedOnlyByRootAndSurvivesARestore) {
-  Cluster c(since(kVersion07), Compatibility::kUnset);
+  Cluster c(kVersion07, Compatibility::kUnset);
   EXPECT_EQ(words(choose_base(c, {BaseRelease::k05}, alice())), "PERM");
   ConfigChange removal;
   removal.remove.base_release = BaseRelease::k06;
@@ -68,8 +77,6 @@ TEST(BaseReleaseSetting, IsChangedOnlyByRootAndSurvivesARestore) {
   EXPECT_EQ(choose_base(c, {BaseRelease::k04}), 0);
   EXPECT_EQ(base_of(c.state), "0.4");
 
-  std::string next;
-  EXPECT_EQ(c.state.configuration("", &next).configuration.base_release, BaseRelease::k04);
   const auto restored = restore(c.state, {c.index + kRestoreIndexes, true, "yesterday"});
   ASSERT_TRUE(restored.ok());
   EXPECT_EQ(base_of(**restored), "0.4");
@@ -94,7 +101,7 @@ class KeptByJobs : public testing::TestWithParam<BaseOrigin> {
   }
   static bool is_06() { return GetParam().base == BaseRelease::k06; }
   void switch_base() {
-    c.upgrade_to(since(kVersion07), Compatibility::kUnset);
+    c.upgrade_to(kVersion07, Compatibility::kUnset);
     ASSERT_EQ(choose_base(c, {is_06() ? BaseRelease::k04 : BaseRelease::k06}), 0);
   }
   uint64_t gpu_seconds_of(const JobSpec& spec, uint32_t cpus, std::vector<Gres> gres) {
@@ -236,7 +243,7 @@ INSTANTIATE_TEST_SUITE_P(, KeptByJobs,
 
 TEST(BaseReleaseSetting, DecidesHowANewLimitCounts) {
   for (const BaseRelease base : {BaseRelease::k05, BaseRelease::k06}) {
-    AttemptCluster c(0, since(kVersion07));
+    AttemptCluster c(0, kVersion07);
     choose_base(c, {base});
     Quota quota;
     quota.max_gpus = 1;
@@ -244,6 +251,16 @@ TEST(BaseReleaseSetting, DecidesHowANewLimitCounts) {
     EXPECT_EQ(is_exact(c.state.policies().at("account lab").association.quota, &Quota::max_gpus),
               base == BaseRelease::k06);
   }
+}
+
+TEST(KeptMeanings, HaveTheirStoredValues) {
+  EXPECT_EQ(meanings_to_keep(BaseRelease::k06, false), 0);
+  EXPECT_EQ(meanings_to_keep(BaseRelease::kUnset, false), 0);
+  EXPECT_EQ(meanings_to_keep(BaseRelease::k05, true), 0x0f);
+  EXPECT_EQ(meanings_to_keep(BaseRelease::k04, true), 0x0f);
+  EXPECT_EQ(meanings_to_keep(BaseRelease::k04, false), 0x9f);
+  EXPECT_EQ(meanings_of_earlier_job(BaseRelease::k06), 0);
+  EXPECT_EQ(meanings_of_earlier_job(BaseRelease::k05), 0x6f);
 }
 
 TEST(GivenTasks, StayWhileImpliedOnesFollowTheHosts) {

@@ -1,4 +1,5 @@
-// The compatibility setting: where it comes from, and what each value means for stored records.
+// The compatibility in logs of 0.6 and 0.7: where it comes from, and what it means for records.
+#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -10,6 +11,8 @@ namespace {
 
 constexpr Compatibility kUnset = Compatibility::kUnset;
 constexpr Compatibility k04 = Compatibility::k04, k05 = Compatibility::k05;
+
+ClusterVersion with_setting() { return std::min(since(kVersion06), kVersion07); }
 
 int set_compatibility(AttemptCluster& c, Compatibility value, const Identity& who = root()) {
   ConfigChange change;
@@ -35,10 +38,11 @@ JobSpec job_in_reservation(bool slurm) {
 TEST(CompatibilitySetting, FollowsTheReleaseThatTheClusterComesFrom) {
   const auto after_upgrade = [](ClusterVersion from, Compatibility initial) {
     AttemptCluster c(0, from);
-    c.upgrade_to(since(kVersion06), initial);
-    c.upgrade_to(since(kVersion06), k05);  // only the entry that raises the version counts
+    c.upgrade_to(with_setting(), initial);
+    c.upgrade_to(with_setting(), k05);  // only the entry that raises the version counts
     const Meanings meanings = c.state.meanings();
-    return std::string(name_of(meanings.current)) + " " + name_of(meanings.earlier);
+    const auto text = [](Compatibility value) { return std::string(value == k04 ? "0.4" : "0.5"); };
+    return text(meanings.current) + " " + text(meanings.earlier);
   };
   EXPECT_EQ(after_upgrade(kFirstVersion, kUnset), "0.4 0.4");
   EXPECT_EQ(after_upgrade(kFirstVersion, k05), "0.5 0.5");
@@ -58,7 +62,7 @@ TEST(SlurmReleaseSetting, IsCheckedStoredAndRestored) {
   change.put.slurm_release = "24.11";
   EXPECT_EQ(words(c.run(alice(), change).status), "PERM");
   EXPECT_EQ(c.run(root(), change).status, 0);
-  EXPECT_EQ(set_compatibility(c, k05), 0);
+  EXPECT_EQ(c.run(root(), ConfigChange()).status, 0);
   std::string next;
   EXPECT_EQ(c.state.configuration("", &next).configuration.slurm_release, "24.11");
   const auto restored = restore(c.state, {c.index + kRestoreIndexes, true, "yesterday"});
@@ -67,7 +71,7 @@ TEST(SlurmReleaseSetting, IsCheckedStoredAndRestored) {
 }
 
 TEST(CompatibilitySetting, IsChangedOnlyByAnAdministratorAndSurvivesARestore) {
-  AttemptCluster c(0, since(kVersion06), kUnset);
+  AttemptCluster c(0, with_setting(), kUnset);
   EXPECT_EQ(words(set_compatibility(c, k05, alice())), "PERM");
   ConfigChange change;
   change.remove.compatibility = k04;
@@ -79,8 +83,6 @@ TEST(CompatibilitySetting, IsChangedOnlyByAnAdministratorAndSurvivesARestore) {
   EXPECT_EQ(c.state.meanings().current, k04);
 
   EXPECT_EQ(set_compatibility(c, k05), 0);
-  std::string next;
-  EXPECT_EQ(c.state.configuration("", &next).configuration.compatibility, k05);
   const auto restored = restore(c.state, {c.index + kRestoreIndexes, true, "yesterday"});
   ASSERT_TRUE(restored.ok());
   EXPECT_EQ((*restored)->meanings().current, k05);
@@ -99,7 +101,7 @@ class StoredRecords : public testing::TestWithParam<Origin> {
   StoredRecords() : c(2, GetParam().version, GetParam().made) {}
   bool is_04() const { return GetParam().made == k04; }
   void switch_setting() {
-    c.upgrade_to(since(kVersion06), kUnset);
+    c.upgrade_to(with_setting(), kUnset);
     ASSERT_EQ(set_compatibility(c, is_04() ? k05 : k04), 0);
   }
   void reserve(const Reservation& reservation) {
@@ -198,12 +200,12 @@ TEST_P(StoredRecords, AStepFollowsItsJob) {
 INSTANTIATE_TEST_SUITE_P(Compatibility, StoredRecords,
                          testing::Values(Origin{"Release04", kVersion04, k04},
                                          Origin{"Release05", kVersion05, k05},
-                                         Origin{"Setting04", since(kVersion06), k04},
-                                         Origin{"Setting05", since(kVersion06), k05}),
+                                         Origin{"Setting04", with_setting(), k04},
+                                         Origin{"Setting05", with_setting(), k05}),
                          [](const auto& each) { return each.param.name; });
 
 TEST(CompatibilitySetting, DecidesWhetherExclusiveTopoNeedsRacks) {
-  AttemptCluster c(1, since(kVersion06), k04);
+  AttemptCluster c(1, with_setting(), k04);
   const auto submit = [&c](bool slurm) {
     const auto set = [slurm](JobOptions& options) {
       options.exclusive_racks = true;

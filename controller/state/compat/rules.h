@@ -28,9 +28,16 @@ inline constexpr ClusterVersion kVersion07 = 7;
 inline constexpr ClusterVersion kVersion08 = 8;
 
 // Operations ask Tables::follows() for a rule by its name, and never compare versions themselves.
-struct Rule {
-  ClusterVersion since;
-  constexpr bool holds_at(ClusterVersion version) const { return version >= since; }
+class Rule {
+ public:
+  constexpr explicit Rule(ClusterVersion since) : since_(since) {}
+  Rule(const Rule&) = delete;  // its address identifies it
+
+  constexpr ClusterVersion since() const { return since_; }
+  bool holds_at(ClusterVersion version) const;
+
+ private:
+  ClusterVersion since_;
 };
 
 namespace rule {
@@ -278,7 +285,7 @@ inline std::string cut_text(ClusterVersion version, const std::string& text, siz
 }
 
 // The maximum number of running and waiting step rows in a job with this number of hosts.
-constexpr size_t max_steps(ClusterVersion version, size_t hosts = 1) {
+inline size_t max_steps(ClusterVersion version, size_t hosts = 1) {
   if (rule::kStepRecords.holds_at(version) && hosts > 1000) return 10 * hosts;
   return rule::kNumberedSteps.holds_at(version) ? 10'000 : 1000;
 }

@@ -86,7 +86,7 @@ struct Tables {
     progress = 0;
     if (on_progress) on_progress();
   }
-  bool follows(Rule rule) const { return rule.holds_at(version); }
+  bool follows(const Rule& rule) const { return rule.holds_at(version); }
   // For the replay of old logs (compat/meanings.h): whether a job or a reservation has the meanings
   // of 0.4, and whether a job has those that 0.5 adopted from Slurm.
   template <typename Record>

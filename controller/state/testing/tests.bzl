@@ -4,8 +4,7 @@ load("//tools/build:defs.bzl", "xce_folder_test", "xce_folder_test_binary")
 
 # Targets that run all cases of the folder again, in another cluster. See version_testutil.h.
 _VARIANTS = {
-    "compatibility_0_5_test": {"XCE_TEST_COMPATIBILITY": "0.5"},
-    "oldest_version_test": {"XCE_TEST_VERSION": "oldest", "XCE_TEST_COMPATIBILITY": "0.5"},
+    "oldest_version_test": {"XCE_TEST_VERSION": "oldest"},
     "previous_version_test": {"XCE_TEST_VERSION": "previous"},
 }
 

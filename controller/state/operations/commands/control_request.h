@@ -72,7 +72,7 @@ struct Request {
   mutable CodedText last_reason = {};
   mutable ClusterVersion workers_release = 0;  // see check_change()
 
-  bool follows(Rule rule) const { return context.tables.follows(rule); }
+  bool follows(const Rule& rule) const { return context.tables.follows(rule); }
   // A reason that names the caller. The many jobs of one request share it.
   const CodedText& reason(code::Code<1> by_user) const {
     if (!last_reason.is(by_user)) last_reason = by_user(who);
