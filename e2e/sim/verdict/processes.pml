@@ -1,25 +1,16 @@
 /*
- * The processes and faults that both protocols share. A protocol defines the following first:
+ * The processes and faults. verdict.pml defines the following first:
  *
- *   The controller   on_order(), on_script_report(report), on_step_end(), on_step_refused()
- *   The first host   on_script_exit(), on_exit_record()
+ *   The controller   on_order(), on_script_report(report), on_step_end()
  *   srun             on_task_end(message), on_step_record()
- *   Conditions       REFUSES_STEPS, REPORTS_VERDICT, MARKS_TASK_ENDS, KILLS_PARENT_FIRST
- *   ACTION           d_step, or atomic if any of the above makes a choice
+ *   Conditions       REFUSES_STEPS, MARKS_TASK_ENDS, KILLS_PARENT_FIRST
  *
- * -DORDERS_ONLY         Only the controllers stop the step. Its host and srun stay healthy.
  * -DHEALTHY_FIRST_HOST  The first host never stops the script alone, and srun never crashes.
  * -DSET_E               The script is `set -e; srun task`.
  * -DLIVENESS            The faults may cease, and hosts may then stay silent.
  * -DNO_POLL             The shepherd decides without polling the script.
  * -DNO_GIVING_UP        The controllers may wait forever for a silent first host.
  */
-
-#ifdef ORDERS_ONLY
-#define HOST_FAULTS false
-#else
-#define HOST_FAULTS true
-#endif
 
 #ifdef HEALTHY_FIRST_HOST
 #define FIRST_HOST_FAULTS false
@@ -63,7 +54,7 @@ inline decide() {
 #endif
   to_host[FIRST] = NONE;
   if
-  :: verdict == STOPPING && REPORTS_VERDICT -> status[FIRST] = STOPPING
+  :: verdict == STOPPING -> status[FIRST] = STOPPING
   :: else
   fi;
   printf("shepherd: the verdict is %e\n", verdict)
@@ -76,8 +67,7 @@ inline exit_script(result, interrupted) {
   :: !(interrupted) && script == SUCCEEDED && verdict == NONE ->
      observe(truth, (nothing_has_happened -> FINISHED_FIRST : FINISHED))
   :: else
-  fi;
-  on_script_exit()
+  fi
 }
 
 inline note_stopper(cause) { observe(task_stopped_by, (script == RUNNING -> cause : NONE)) }
@@ -120,13 +110,13 @@ end:
   :: SEND(to_primary, SECOND, second_report)
 
   /* The controller. Each action is one committed entry. */
-  :: ACTION { to_primary[FIRST] != NONE ->
+  :: d_step { to_primary[FIRST] != NONE ->
        if
        :: outcome == NONE -> on_script_report(to_primary[FIRST])
        :: else
        fi;
        to_primary[FIRST] = NONE }
-  :: ACTION { to_primary[SECOND] != NONE ->
+  :: d_step { to_primary[SECOND] != NONE ->
        if
        :: step_is_live -> end_step(to_primary[SECOND])
        :: else
@@ -135,16 +125,16 @@ end:
   :: d_step { srun == REQUESTING && !stop_ordered && !REFUSES_STEPS ->
        printf("controller: starts the step\n");
        step_record = RUNNING; srun = RUNNING }
-  :: ACTION { srun == REQUESTING && REFUSES_STEPS ->
+  :: d_step { srun == REQUESTING && REFUSES_STEPS ->
        printf("controller: refuses the step\n");
-       srun = FAILED; observe(step_cut_short, true); on_step_refused() }
+       srun = FAILED; observe(step_cut_short, true) }
   :: d_step { step_record == RUNNING && (verdict_logged || outcome != NONE) ->
        printf("controller: stops the step\n");
        step_record = STOPPING }
 #ifndef NO_GIVING_UP
   :: d_step { silent[FIRST] && outcome == NONE -> give_up_first_host() }
 #endif
-  :: ACTION { silent[SECOND] && step_is_live -> end_step(LOST) }
+  :: d_step { silent[SECOND] && step_is_live -> end_step(LOST) }
 
   /* The script's shepherd. The script can exit between any two of these actions. */
   :: d_step { shepherd_can_decide && (to_host[FIRST] == STOPPING || srun == ASKING) -> decide() }
@@ -154,15 +144,14 @@ end:
   :: d_step { verdict == STOPPING && script == RUNNING && !script_signalled && !script_has_record ->
        printf("shepherd: signals the script\n");
        script_signalled = true }
-  :: ACTION { script == RUNNING && script_signalled ->
+  :: d_step { script == RUNNING && script_signalled ->
        printf("script: saves and exits with 0\n");
        exit_script(SUCCEEDED, true) }
-  :: ACTION { verdict != NONE && script != RUNNING && !script_has_record ->
+  :: d_step { verdict != NONE && script != RUNNING && !script_has_record ->
        status[FIRST] = (verdict == STOPPING -> STOPPED
                                              : (script == SUCCEEDED -> COMPLETED : FAILED));
        printf("shepherd: kills what the script has left, and records %e\n", status[FIRST]);
-       forget_first_host();
-       on_exit_record() }
+       forget_first_host() }
 
   /* srun. It also returns if the shepherd dies instead of answering. */
   :: d_step { srun == RUNNING && link != OPEN && link != CLOSED && !silent[SECOND] ->
@@ -220,40 +209,40 @@ active proctype environment() {
   :: d_step { task == RUNNING ->
        printf("task: finishes\n");
        task = SUCCEEDED }
-  :: ACTION { script == RUNNING && srun_has_returned ->
+  :: d_step { script == RUNNING && srun_has_returned ->
        printf("script: exits with the status of srun\n");
        exit_script(srun, script_signalled || step_cut_short) }
-  :: ACTION { ANY_SCRIPT && script == RUNNING && srun == FAILED ->
+  :: d_step { ANY_SCRIPT && script == RUNNING && srun == FAILED ->
        printf("script: ignores the status of srun, and exits with 0\n");
        exit_script(SUCCEEDED, script_signalled || step_cut_short) }
-  :: ACTION { ANY_SCRIPT && script == RUNNING && !srun_has_returned && !script_signalled ->
+  :: d_step { ANY_SCRIPT && script == RUNNING && !srun_has_returned && !script_signalled ->
        printf("script: finishes without waiting for a step\n");
        exit_script(SUCCEEDED, false) }
-  :: ACTION { ANY_SCRIPT && script == RUNNING && task_stopped_by == ORDER ->
+  :: d_step { ANY_SCRIPT && script == RUNNING && task_stopped_by == ORDER ->
        printf("script: sees the task end through a pipe, and exits with 0\n");
        exit_script(SUCCEEDED, true) }
-  :: ACTION { ANY_SCRIPT && script == RUNNING && task == SAVED && task_stopped_by == LEASE ->
+  :: d_step { ANY_SCRIPT && script == RUNNING && task == SAVED && task_stopped_by == LEASE ->
        printf("script: sees the task end through a pipe, and exits with 0\n");
        exit_script(SUCCEEDED, script_signalled);
        observe(truth, (script_signalled -> INTERRUPTED : BYPASSED)) }
 
   /* Stops. LEASE also represents a shutdown and a restore. */
-  :: ACTION { !stop_ordered && outcome == NONE ->
+  :: d_step { !stop_ordered && outcome == NONE ->
        printf("controller: orders a stop\n");
        on_order() }
   :: d_step { FIRST_HOST_FAULTS && shepherd_can_decide && script == RUNNING ->
        printf("first host: the lease or the time limit expires\n");
        decide() }
-  :: d_step { HOST_FAULTS && step_can_be_stopped ->
+  :: d_step { step_can_be_stopped ->
        printf("second host: the lease expires\n");
        step_cause = LEASE }
-  :: d_step { HOST_FAULTS && step_can_be_stopped ->
+  :: d_step { step_can_be_stopped ->
        printf("second host: the job's time limit expires\n");
        step_cause = JOB_LIMIT }
-  :: d_step { HOST_FAULTS && step_can_be_stopped ->
+  :: d_step { step_can_be_stopped ->
        printf("second host: the step's own time limit expires\n");
        step_cause = STEP_LIMIT }
-  :: d_step { HOST_FAULTS && task == RUNNING && link == CLOSED && step_can_be_stopped ->
+  :: d_step { task == RUNNING && link == CLOSED && step_can_be_stopped ->
        printf("xce_step: gives up srun, and stops the task\n");
        task = SAVED; note_stopper(LEASE) }
 
@@ -268,20 +257,20 @@ active proctype environment() {
        printf("fault: a failover loses the reports that were not committed\n");
        to_primary[FIRST] = NONE; to_primary[SECOND] = NONE }
   :: d_step { outcome == NONE -> give_up_first_host() }
-  :: ACTION { HOST_FAULTS && step_is_live -> end_step(LOST) }
-  :: d_step { HOST_FAULTS && task != NONE && link != CLOSED ->
+  :: d_step { step_is_live -> end_step(LOST) }
+  :: d_step { task != NONE && link != CLOSED ->
        printf("fault: the link to srun breaks for good\n");
        link = CLOSED }
   :: d_step { !script_has_record ->
        printf("fault: the script's shepherd crashes\n");
        lose_script() }
-  :: d_step { HOST_FAULTS && task != NONE && status[SECOND] == NONE && !step_unsupervised ->
+  :: d_step { task != NONE && status[SECOND] == NONE && !step_unsupervised ->
        printf("fault: the step's shepherd crashes, or hangs past its lease\n");
        step_unsupervised = true }
-  :: d_step { HOST_FAULTS && FIRST_HOST_FAULTS && srun_is_alive ->
+  :: d_step { FIRST_HOST_FAULTS && srun_is_alive ->
        printf("fault: srun crashes\n");
        srun = FAILED; link = CLOSED }
-  :: ACTION { FIRST_HOST_FAULTS && script == RUNNING ->
+  :: d_step { FIRST_HOST_FAULTS && script == RUNNING ->
        printf("fault: the script's shepherd hangs past its lease; the guard kills the script\n");
        exit_script(KILLED, true) }
   :: d_step { FIRST_HOST_FAULTS && !KILLS_PARENT_FIRST && ANY_SCRIPT && srun_is_alive ->

@@ -1,4 +1,4 @@
-/* The state of one attempt, and the properties that both protocols are checked against. */
+/* The state of one attempt, and the properties that the protocol is checked against. */
 
 #define NONE 0
 #define FIRST 0  /* the host of the script and srun */

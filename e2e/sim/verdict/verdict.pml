@@ -7,9 +7,6 @@
 
 #include "state.pml"
 
-#define ACTION d_step
-#define REPORTS_VERDICT true
-
 #ifdef NO_WAITING
 #define REFUSES_STEPS (stop_ordered || verdict_logged || outcome != NONE)
 #else
@@ -74,11 +71,6 @@ inline on_step_record() {
   fi
 #endif
 }
-
-/* These events matter only for timestamps. */
-inline on_step_refused() { skip }
-inline on_script_exit() { skip }
-inline on_exit_record() { skip }
 
 #include "processes.pml"
 

@@ -85,26 +85,6 @@ class ModelTest(unittest.TestCase):
         self.assertIn(event, verifier.counterexample(claim) or f"{claim} holds")
 
 
-class TimestampsTest(ModelTest):
-    def test_clock_skew_gives_both_wrong_outcomes(self) -> None:
-        model = self.build("timestamps.pml", "ORDERS_ONLY", "PROMPT_DATE")
-        self.assert_refuted(model, "unfinished_never_completes", "the host is behind")
-        self.assert_refuted(model, "finished_never_runs_again", "the host is ahead")
-
-    def test_dating_the_exit_after_the_cleanup_repeats_a_finished_job(self) -> None:
-        model = self.build("timestamps.pml", "ORDERS_ONLY", "EXACT_CLOCKS")
-        self.assert_refuted(model, "finished_never_runs_again", "kills what the script has left")
-
-    def test_a_host_that_stops_a_step_alone_completes_an_unfinished_job(self) -> None:
-        model = self.build("timestamps.pml", "EXACT_CLOCKS", "PROMPT_DATE", "SET_E")
-        self.assert_refuted(model, "unfinished_never_completes", "srun: returns SUCCEEDED")
-
-    def test_outcomes_are_right_without_those_three_causes(self) -> None:
-        model = self.build("timestamps.pml", "ORDERS_ONLY", "EXACT_CLOCKS", "PROMPT_DATE")
-        self.assert_holds(model, "unfinished_never_completes")
-        self.assert_holds(model, "finished_never_runs_again")
-
-
 class VerdictTest(ModelTest):
     model: Verifier
     liveness: Verifier
