@@ -1,7 +1,7 @@
 // Copies the usage of fair share from the controllers' ledger into the view.
 //
-// It has its own thread, and never holds the view's lock during a call. If a read fails, or the
-// cluster has no ledger, the view keeps counting the jobs that it sees.
+// It has its own thread, and never holds the view's lock during a call. If a read fails, the view
+// keeps counting the jobs that it sees.
 #ifndef XCE_SCHEDULER_PIPELINE_LEDGER_READER_H_
 #define XCE_SCHEDULER_PIPELINE_LEDGER_READER_H_
 
