@@ -17,7 +17,6 @@ from pathlib import Path
 
 sys.path.extend(["packaging", "python"])
 import from_help
-import meanings
 import reference
 from testing import cluster
 
@@ -92,7 +91,7 @@ def served_sections() -> dict[str, str]:
         site.xce("pool", "add", "spare", "--provider", "/bin/false", "--cpus", 1, "--max", 1)
         site.xce("submit", "--hold", "--", "true")
         api = site.launcher.start_api_server("api", "--rate", "5")
-        openapi = json.loads(fetch(api, "/openapi.json?compatibility=0.5", '"paths"'))
+        openapi = json.loads(fetch(api, "/openapi.json", '"paths"'))
         cluster.wait_until(
             "the rate limit applies",
             lambda: HTTPStatus.TOO_MANY_REQUESTS in (get(api, WHOAMI)[0] for _ in range(1000)),
@@ -118,7 +117,6 @@ def sections() -> dict[str, str]:
         "flags": reference.settings(helps(*DAEMONS)),
         **reference.functions({f"xce/{h.name}": h.read_text() for h in headers}),
         "records": reference.record_settings(json.loads(keys)),
-        "meanings": meanings.tables(),
         "rights": reference.rights(json.loads(rights)),
         **{
             f"provider-{name}": reference.provider_settings(
