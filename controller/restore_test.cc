@@ -228,10 +228,11 @@ TEST_F(RestoreTest, SalvagesABackupThatIsTruncatedAnywhere) {
     ASSERT_GE(left, jobs);
     jobs = left;
   }
-  EXPECT_EQ(jobs, 3u);
+  EXPECT_EQ(jobs, 2u);  // those of the state
   write(good.substr(0, good.size() - 100));
+  EXPECT_EQ(read_backup(file(), true).value().lost.back(), "the whole job history");
   ASSERT_TRUE(run(true).ok());
-  EXPECT_EQ(history::Store::open(dir_ + "/data/history", 0).value()->find({})->jobs.size(), 1u);
+  EXPECT_TRUE(history::Store::open(dir_ + "/data/history", 0).value()->find({})->jobs.empty());
 }
 
 TEST_F(RestoreTest, SalvagesABackupThatIsDamagedAnywhere) {

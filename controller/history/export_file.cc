@@ -13,7 +13,6 @@
 #include "common/base/status_macros.h"
 #include "controller/history/keys.h"
 #include "controller/history/release_0_1.h"
-#include "controller/history/table_scan.h"
 
 namespace xce::history {
 namespace {
@@ -193,46 +192,91 @@ absl::StatusOr<ExportContents> check_entries(rocksdb::Iterator* it) {
   return contents;
 }
 
+// Whether the padding in the file's footer is still zero. No checksum covers these bytes.
+bool has_clean_footer(std::string_view file) {
+  // The kind of checksum, four varints padded to 40 bytes, the format's version, a magic number.
+  constexpr size_t kFooterBytes = 53, kNumbersBytes = 40;
+  if (file.size() < kFooterBytes) return false;
+  int numbers = 0;
+  for (const char byte : file.substr(file.size() - kFooterBytes + 1, kNumbersBytes)) {
+    if (numbers == 4 && byte != 0) return false;
+    if (numbers < 4 && static_cast<uint8_t>(byte) < 0x80) ++numbers;
+  }
+  return numbers == 4;
+}
+
+// RocksDB's reader on a table file in memory.
+class TableInMemory {
+ public:
+  explicit TableInMemory(std::string_view file)
+      : env_(rocksdb::NewCompositeEnv(std::make_shared<OneFileInMemory>(file))),
+        reader_(options_with(env_.get())) {}
+
+  rocksdb::Status open() { return reader_.Open("history"); }
+  rocksdb::Status verify() { return reader_.VerifyChecksum(); }
+  // It stops at a damaged block.
+  std::unique_ptr<rocksdb::Iterator> iterator() {
+    rocksdb::ReadOptions reading;
+    reading.fill_cache = false;
+    return std::unique_ptr<rocksdb::Iterator>(reader_.NewIterator(reading));
+  }
+
+ private:
+  static rocksdb::Options options_with(rocksdb::Env* env) {
+    rocksdb::Options options;
+    options.env = env;
+    return options;
+  }
+
+  const std::unique_ptr<rocksdb::Env> env_;
+  rocksdb::SstFileReader reader_;
+};
+
+// The first of the keys above `after` that can be read up to the file's end; empty if there is none.
+std::string first_key_of_tail(TableInMemory* table, const std::string& after) {
+  std::string first;
+  const auto it = table->iterator();
+  for (it->SeekToLast(); it->Valid() && view_of(it->key()) > after; it->Prev())
+    first = view_of(it->key());
+  return first;
+}
+
 }  // namespace
 
 absl::StatusOr<ExportContents> check_export(std::string_view file) {
   if (!has_clean_footer(file)) return absl::DataLossError("its last bytes are invalid");
-  const std::unique_ptr<rocksdb::Env> env =
-      rocksdb::NewCompositeEnv(std::make_shared<OneFileInMemory>(file));
-  rocksdb::Options options;
-  options.env = env.get();
-  rocksdb::SstFileReader reader(options);
-  rocksdb::Status status = reader.Open("history");
-  if (status.ok()) status = reader.VerifyChecksum();
+  TableInMemory table(file);
+  rocksdb::Status status = table.open();
+  if (status.ok()) status = table.verify();
   if (!status.ok()) return absl::DataLossError(status.ToString());
-  rocksdb::ReadOptions reading;
-  reading.fill_cache = false;
-  const std::unique_ptr<rocksdb::Iterator> it(reader.NewIterator(reading));
-  return check_entries(it.get());
+  return check_entries(table.iterator().get());
 }
 
 absl::StatusOr<ExportContents> salvage_export(std::string_view file, const TakeRows& take) {
-  RowAssembler assembler(take);
-  std::string last_key;
-  bool index_lost = false, rows_lost = false;
-  const std::string first_row_key(1, kShare);
-  for (size_t at = 0, expected_at = 0; at < file.size() && last_key != kWrittenKey;) {
-    std::optional<TableBlock> block = read_table_block(file.substr(at));
-    if (!block || block->entries.front().first <= last_key) {
-      ++at;
-      continue;
-    }
-    index_lost |= at != expected_at && last_key < first_row_key;
-    rows_lost |= at != expected_at && block->entries.front().first > first_row_key;
-    expected_at = at += block->bytes;
-    last_key = block->entries.back().first;
-    for (auto& [key, value] : block->entries) RETURN_IF_ERROR(assembler.add(key, std::move(value)));
+  TableInMemory table(file);
+  if (!table.open().ok()) {
+    ExportContents nothing;
+    nothing.lost.emplace_back("the whole job history");
+    return nothing;
   }
-  index_lost |= last_key < first_row_key;
-  rows_lost |= last_key != kWrittenKey;
+  RowAssembler assembler(take);
+  std::string head_end;  // the last key before the damage
+  auto it = table.iterator();
+  for (it->SeekToFirst(); it->Valid(); it->Next()) {
+    head_end = view_of(it->key());
+    RETURN_IF_ERROR(assembler.add(head_end, it->value().ToString()));
+  }
+  const bool has_gap = !it->status().ok();
+  const std::string tail_begin = has_gap ? first_key_of_tail(&table, head_end) : "";
+  if (!tail_begin.empty()) {
+    it = table.iterator();
+    for (it->Seek(tail_begin); it->Valid(); it->Next())
+      RETURN_IF_ERROR(assembler.add(view_of(it->key()), it->value().ToString()));
+  }
   ASSIGN_OR_RETURN(ExportContents contents, assembler.finish());
   // The index comes first in the file, and is the only source of the IDs of lost rows.
-  if (index_lost && rows_lost)
+  const std::string first_row_key(1, kShare);
+  if (has_gap && head_end < first_row_key && (tail_begin.empty() || tail_begin > first_row_key))
     contents.lost.emplace_back("a part of the job history, with finished jobs of unknown IDs");
   return contents;
 }

@@ -23,7 +23,9 @@ struct ExportContents {
 // Verifies every checksum and decodes every row. DataLoss: the file is damaged.
 absl::StatusOr<ExportContents> check_export(std::string_view file);
 
-// Passes every intact row to `take`, in batches. Fails only if `take` fails.
+// Passes the rows before the first damaged block and after the last one to `take`, in batches.
+// RocksDB finds blocks through the file's end, so without that there are none. Fails only if `take`
+// fails.
 using TakeRows = std::function<absl::Status(const std::vector<Row>&)>;
 absl::StatusOr<ExportContents> salvage_export(std::string_view file, const TakeRows& take);
 

@@ -68,20 +68,22 @@ TEST_F(ExportFileTest, CountsTheJobsOfAnIntactFile) {
   EXPECT_EQ(contents->next_id, kJobs + 1);
 }
 
-TEST_F(ExportFileTest, LosesNothingWithItsLastBytes) {
-  const std::string_view cut(file_.data(), file_.size() - 100);
-  EXPECT_FALSE(check_export(cut).ok());
-  EXPECT_EQ(salvage(cut), "");
-  ASSERT_EQ(found_.size(), kJobs);
-  for (const auto& [id, job] : found_) EXPECT_NE(job->spec.body, nullptr) << id;
+TEST_F(ExportFileTest, ReportsThatATruncationLosesEverything) {
+  for (const size_t size : {file_.size() - 1, file_.size() / 2, size_t{1}}) {
+    const std::string_view cut(file_.data(), size);
+    EXPECT_FALSE(check_export(cut).ok()) << size;
+    EXPECT_EQ(salvage(cut), "the whole job history") << size;
+    EXPECT_TRUE(found_.empty()) << size;
+  }
 }
 
-TEST_F(ExportFileTest, NamesTheJobsThatATruncationLoses) {
-  const std::string lost = salvage(std::string_view(file_).substr(0, file_.size() / 2));
-  EXPECT_GE(found_.size(), kJobs / 2);  // Alice's come first
-  EXPECT_EQ(found_.count(kJobs), 0U);
-  EXPECT_TRUE(absl::StartsWith(lost, "finished jobs ")) << lost;
-  EXPECT_TRUE(absl::StrContains(lost, absl::StrCat(kJobs - 2, ", ", kJobs))) << lost;
+TEST_F(ExportFileTest, ReportsUnknownJobsIfTheDamageReachesFromTheIndexIntoTheRows) {
+  std::string damaged = file_;
+  damaged[0] ^= 1;
+  damaged[file_.size() / 2] ^= 1;
+  EXPECT_TRUE(absl::StrContains(salvage(damaged), "finished jobs of unknown IDs"));
+  EXPECT_GT(found_.size(), 0U);
+  EXPECT_LT(found_.size(), kJobs);
 }
 
 TEST_F(ExportFileTest, ADamagedPlaceIsNoticedAndCostsOneBlock) {
