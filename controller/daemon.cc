@@ -183,25 +183,30 @@ void Daemon::run() { uv_run(&loop_, UV_RUN_DEFAULT); }
 void Daemon::stop() { uv_async_send(&stopper_); }
 
 void Daemon::apply(uint64_t index, uint64_t, std::string_view entry) {
+  const ClusterVersion before = state_.version();
   service_.apply(index, entry);
-  check_version();
+  follow_version(before, index);
   heap_.advise();
 }
 
 void Daemon::replay(uint64_t index, uint64_t, std::string_view entry) {
+  const ClusterVersion before = state_.version();
   service_.replay(index, entry);
-  check_version();
+  follow_version(before, index);
   heap_.advise();
 }
 
 void Daemon::skip(uint64_t index, std::string_view entry) {
+  const ClusterVersion before = state_.version();
   service_.apply(index, entry, true);
-  check_version();
+  follow_version(before, index);
 }
 
-void Daemon::check_version() {
+void Daemon::follow_version(ClusterVersion before, uint64_t index) {
   if (state_.version() > own_version())
     replica_.fail(absl::FailedPreconditionError(too_old(state_.version())));
+  else if (state_.version() != before)
+    replica_.want_snapshot(index);  // so that no later start replays entries under the old rules
 }
 
 std::string Daemon::describe(std::string_view entry) const { return describe_entry(entry); }

@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "absl/status/status.h"
+#include "common/base/version.h"
 #include "controller/client_port/audit_log.h"
 #include "controller/client_port/connection.h"
 #include "controller/client_port/gateway.h"
@@ -70,7 +71,8 @@ class Daemon : private consensus::StateMachine, private consensus::Listener {
   void replay(uint64_t index, uint64_t term, std::string_view entry) override;
   void skip(uint64_t index, std::string_view entry) override;
   std::optional<StateDigest> take_digest() override { return service_.take_digest(); }
-  void check_version();  // the cluster's, which the next entry is for
+  // `before` is the cluster's version before the entry at `index`, which has just been applied.
+  void follow_version(ClusterVersion before, uint64_t index);
   std::string describe(std::string_view entry) const override;
   absl::Status open(const std::string& data_dir) override;
   bool can_apply() const override { return loading_ == nullptr && !history_.full(); }

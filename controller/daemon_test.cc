@@ -5,11 +5,18 @@
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <string>
 #include <thread>
 
+#include "controller/consensus/snapshots/backup_file.h"
+#include "controller/consensus/snapshots/snapshot_file.h"
+#include "controller/history/store.h"
+#include "controller/saved_state/state_codec.h"
 #include "controller/service/testing/test_client.h"
+#include "controller/state/compat/rules.h"
 #include "xce/errnox.h"
 
 namespace xce::service::testing {
@@ -95,6 +102,76 @@ TEST_F(DaemonTest, SubmitsAndListsAndRemembers) {
   TestClient client(again.daemon.port());
   ASSERT_EQ(hello(&client), 0);
   EXPECT_EQ(listed(&client), 10u);
+}
+
+class OldDataTest : public DaemonTest {
+ protected:
+  static constexpr Index kFoundedAt = 1;
+
+  // Makes a data directory whose snapshot has the version 0.4.
+  void SetUp() override {
+    DaemonTest::SetUp();
+    state::State old;
+    old.apply(kFoundedAt, Entry{state::kVersion04, 1000});
+    consensus::Founding founding;
+    founding.data_dir = dir_ + "/data";
+    founding.self = 1;
+    founding.host = "localhost";
+    founding.port = 9990;
+    founding.index = kFoundedAt;
+    founding.term = 1;
+    founding.segment_bytes = options().consensus.segment_bytes;
+    std::filesystem::create_directory(founding.data_dir);
+    const auto save = [&](const std::function<bool(std::string_view)>& write) {
+      const auto history = history::Store::open(founding.data_dir + "/history", 0).value();
+      return history->write({}, kFoundedAt).ok() && history->sync().ok() && save_state(old, write);
+    };
+    ASSERT_EQ(consensus::found_with_state(nullptr, founding, save), absl::OkStatus());
+  }
+
+  // The newest cluster version among the snapshots.
+  ClusterVersion saved_version() const {
+    ClusterVersion newest = 0;
+    for (const auto& file :
+         std::filesystem::directory_iterator(consensus::snapshots_directory(dir_ + "/data"))) {
+      if (file.path().extension() != ".snap") continue;
+      const auto reader =
+          consensus::SnapshotReader::open(consensus::posix_file_system(), file.path());
+      if (!reader.ok()) continue;  // it has just been replaced
+      const auto state = load_state([&](char* to, size_t n) { return (*reader)->read(to, n); });
+      newest = std::max(newest, state.value()->version());
+    }
+    return newest;
+  }
+  // Waits for at most ten seconds.
+  bool saves_own_version() const {
+    for (int i = 0; i < 1000 && saved_version() != own_version(); ++i)
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    return saved_version() == own_version();
+  }
+};
+
+TEST_F(OldDataTest, AChangeOfVersionForcesASnapshot) {
+  ASSERT_EQ(saved_version(), state::kVersion04);
+  const Running running(options());
+  ASSERT_TRUE(running.started.ok()) << running.started;
+  EXPECT_TRUE(saves_own_version());
+}
+
+TEST_F(OldDataTest, AChangeOfVersionInAReplayForcesASnapshot) {
+  {
+    DaemonOptions full_disk = options();
+    full_disk.consensus.snapshot_hook = [](consensus::SnapshotStep) { return ENOSPC; };
+    Running running(full_disk);
+    ASSERT_TRUE(running.started.ok()) << running.started;
+    TestClient client(running.daemon.port());
+    ASSERT_EQ(hello(&client), 0);
+    ASSERT_EQ(client.submit("job")->reply().getStatus(), 0);
+  }
+  ASSERT_EQ(saved_version(), state::kVersion04);
+  const Running again(options());
+  ASSERT_TRUE(again.started.ok()) << again.started;
+  EXPECT_TRUE(saves_own_version());
 }
 
 TEST_F(DaemonTest, AUsedPortIsNamed) {

@@ -260,14 +260,6 @@ int main(int argc, char** argv) {
                  "Drain a host after this many outages in 24 hours. Only outages that interrupt "
                  "jobs are counted; 0: never")
       ->capture_default_str();
-  app.add_option("--initial-base-release", flags.initial_base_release,
-                 "Base release that the cluster gets when it is created, or upgraded from 0.5 or "
-                 "earlier. Change it later with 'xce cluster base-release'. Default: 0.6 for a new "
-                 "cluster, otherwise the one that it had")
-      ->envname("XCE_INITIAL_BASE_RELEASE");
-  app.add_option("--initial-compatibility", flags.initial_compatibility,
-                 "Like --initial-base-release, but only for the conflicts of releases 0.4 and 0.5")
-      ->envname("XCE_INITIAL_COMPATIBILITY");
   app.add_option("--login-hosts", flags.login_hosts,
                  "Login hosts, such as login[1-2]. Any user except root can submit and control "
                  "jobs from these hosts. On any other host, users can do so only while they have a "

@@ -15,8 +15,6 @@
 #include "controller/fence_program.h"
 #include "common/base/host_port.h"
 #include "common/base/loopback.h"
-#include "model/meanings/base_release.h"
-#include "model/types/compatibility.h"
 #include "xce/cluster.h"
 #include "xce/config.h"
 
@@ -234,21 +232,6 @@ absl::Status set_recovery(const Flags& flags, service::ServiceOptions* out) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<BaseSetting> initial_base_of(const Flags& flags) {
-  const std::string &base = flags.initial_base_release, &part = flags.initial_compatibility;
-  if (!base.empty() && !part.empty())
-    return InvalidArgumentError(
-        "give only one of --initial-base-release and --initial-compatibility");
-  if (const auto setting = base_setting_named(base)) return *setting;
-  if (const auto value = compatibility_named(part)) return BaseSetting{BaseRelease::kUnset, *value};
-  if (!base.empty())
-    return InvalidArgumentError(
-        StrCat("--initial-base-release ", base, " must be ", kBaseSettings));
-  if (!part.empty())
-    return InvalidArgumentError(StrCat("--initial-compatibility ", part, " must be 0.4 or 0.5"));
-  return BaseSetting();
-}
-
 }  // namespace
 
 absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
@@ -275,7 +258,6 @@ absl::StatusOr<service::DaemonOptions> make_options(const Flags& flags) {
   if (flags.history_max_mb != 0 && (flags.history_max_mb < 64 || flags.history_max_mb > 1 << 30))
     return InvalidArgumentError(StrCat("--history-max-mb ", flags.history_max_mb,
                                        " must be 0 (no limit) or between 64 and ", 1 << 30));
-  ASSIGN_OR_RETURN(out.service.initial_base, initial_base_of(flags));
   if (flags.data_dir.empty()) return InvalidArgumentError("--data-dir is empty");
   out.consensus.data_dir = flags.data_dir;
   out.consensus.heartbeat_ms = flags.heartbeat_ms;

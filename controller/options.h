@@ -34,7 +34,6 @@ struct Flags {
   uint32_t drain_after_losses = 3;
   std::string fence_program;
   std::string login_hosts;
-  std::string initial_base_release, initial_compatibility;
   std::string submit_filter;
   int submit_filter_timeout_s = 5;
   std::string submit_filter_failure = "accept";

@@ -57,7 +57,6 @@ xce::Op site_op(unsigned which) {
       change.put.associations = {account.association};
       change.put.pools = {xce::Pool{"p", "scripts", {}, "n1", /*cpus=*/1}};
       change.put.pools[0].max_hosts = 1;
-      change.put.compatibility = xce::Compatibility::k05;
       return change;
     }
     case wire::Op::POOL_CTRL: return xce::PoolControl{0, {{xce::InstanceAction::kNotice, "h1"}}};

@@ -47,7 +47,7 @@ Identity identity(Role role) {
 
 std::unique_ptr<state::State> small_state(ClusterVersion version) {
   auto state = std::make_unique<state::State>();
-  if (version != state->version()) state->apply(1, Entry{version, 1700000000000});
+  state->apply(1, Entry{version, 1700000000000});
   Join worker;
   worker.role = Role::kWorker;
   worker.instance = 5;

@@ -13,8 +13,8 @@ namespace xce::fuzz {
 
 Identity identity(Role role);
 
-// The versions at which an input is applied. The first version is that of a new cluster's first
-// entry, and an entry can raise it to any other.
+// The versions at which an input is applied. The first version is the one at which stored logs
+// begin, and an entry can raise it to any other.
 inline std::array<ClusterVersion, 2> versions() { return {own_version(), kFirstVersion}; }
 
 // A state with a queue, a host with a running job, a pending array and a scheduler.

@@ -14,7 +14,7 @@
 #include "common/base/check.h"
 #include "common/base/crash_point.h"
 #include "common/base/host_port.h"
-#include "common/base/supported_daemons.h"
+#include "common/base/supported_releases.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/service.h"
 #include "common/net/address.h"
@@ -312,12 +312,11 @@ void Gateway::on_frame(Connection* connection, const std::vector<uint64_t>& payl
     refuse(connection, request.seq, coded_text_of(status));
     return;
   }
-  if (const Role role = decoded.hello.role;
-      (role == Role::kScheduler || role == Role::kWorker || role == Role::kApiserver) &&
-      is_unsupported_daemon(request.release)) {
-    const CodedText why =
-        code::kDaemonReleaseUnsupported(name_of(role), version_text(request.release), kRelease,
-                                        version_text(oldest_daemon_version()));
+  if (is_unsupported(request.release)) {
+    const Role role = decoded.hello.role;
+    const CodedText why = code::kDaemonReleaseUnsupported(
+        role == Role::kUser ? "client" : name_of(role), version_text(request.release), kRelease,
+        version_text(oldest_supported_version()));
     on_complaint(absl::StrCat("client from ", connection->address(), " refused: ", why.text()));
     refuse(connection, request.seq, why);
     connection->close_after_flush();

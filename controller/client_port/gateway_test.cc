@@ -105,23 +105,6 @@ TEST(Gateway, HandshakesThatArePutOffAreDoneAllTheSame) {
   std::filesystem::remove_all(dir);
 }
 
-TEST(Gateway, RefusesASchedulerOfRelease01) {
-  Gateway gateway(Limits(), nullptr, [](std::vector<Inbound>) {});
-  ASSERT_TRUE(gateway.listen("127.0.0.1", 0).ok());
-  gateway.start();
-  TestClient client(gateway.port());
-  ASSERT_TRUE(client.send_preamble());
-  const auto answer = client.call([](wire::Request::Builder request) {
-    auto hello = request.initOp().initHello();
-    hello.setRole(wire::Role::SCHEDULER);
-    hello.setVersion("0.1.0");
-  });
-  ASSERT_NE(answer, nullptr);
-  EXPECT_EQ(answer->reply().getStatus(), E_XCE_AUTH);
-  EXPECT_NE(std::string(answer->reply().getMessage()).find("release 0.1"), std::string::npos);
-  gateway.stop();
-}
-
 TEST(Gateway, ClosesTheConnectionAfterATlsCloseNotify) {
   std::string dir = ::testing::TempDir() + "/gateway.XXXXXX";
   ASSERT_NE(mkdtemp(dir.data()), nullptr);

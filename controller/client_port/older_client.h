@@ -1,4 +1,4 @@
-// Jobs and policies as the programs of earlier releases must get them. PURE.
+// Jobs as the workers and schedulers of the previous release must get them. PURE.
 #ifndef XCE_CONTROLLER_CLIENT_PORT_OLDER_CLIENT_H_
 #define XCE_CONTROLLER_CLIENT_PORT_OLDER_CLIENT_H_
 
@@ -6,9 +6,8 @@
 #include <tuple>
 
 #include "common/base/version.h"
-#include "model/types/event.h"
 #include "model/types/job.h"
-#include "model/types/packed_step.h"
+#include "model/types/types.h"
 
 namespace xce::service {
 
@@ -25,13 +24,7 @@ struct Recipient {
 };
 
 // The job as the recipient must get it, or nothing if it needs no change.
-std::optional<Job> job_for_older(const Job& job, const Recipient& recipient,
-                                 StepUnpacker* steps = nullptr);
-// Older programs would take the topology or a pool for a license, so they get neither.
-bool is_hidden_from(const Recipient& recipient, const Policy& policy);
-bool is_hidden_from(const Recipient& recipient, const Event& event);
-// How many jobs of a page fit into one reply, if the recipient needs their steps unpacked.
-size_t rows_for(const std::vector<Job>& page, const Recipient& recipient);
+std::optional<Job> job_for_older(const Job& job, const Recipient& recipient);
 
 }  // namespace xce::service
 

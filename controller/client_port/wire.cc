@@ -4,7 +4,6 @@
 #include <capnp/serialize.h>
 #include <kj/exception.h>
 
-#include <algorithm>
 #include <cstdint>
 
 #include "model/codes/coded_status.h"
@@ -102,8 +101,7 @@ absl::Status read_what(OpReader op, size_t bytes, Decoded* out) {
 
 void write_job_for(const Recipient& recipient, const Job& job, wire::Detail detail,
                    wire::Job::Builder to) {
-  thread_local StepUnpacker steps;
-  const std::optional<Job> older = job_for_older(job, recipient, &steps);
+  const std::optional<Job> older = job_for_older(job, recipient);
   wire::write_job(older ? *older : job, detail, to);
 }
 
@@ -114,12 +112,11 @@ struct BodyWriter {
   void operator()(std::monostate) {}
   void operator()(const JobPageBody& from) {
     auto page = to.initJobs();
-    const size_t rows = rows_for(from.jobs, recipient);
-    auto jobs = page.initJobs(rows);
-    for (size_t i = 0; i < rows; ++i)
+    auto jobs = page.initJobs(from.jobs.size());
+    for (size_t i = 0; i < from.jobs.size(); ++i)
       write_job_for(recipient, from.jobs[i],
                     from.full ? wire::Detail::kFull : wire::Detail::kSummary, jobs[i]);
-    page.setNextAfterId(rows < from.jobs.size() ? from.jobs[rows - 1].id : from.next_after_id);
+    page.setNextAfterId(from.next_after_id);
     page.setTotal(from.total);
   }
   void operator()(const HelloReply& from) { wire::write_fields(from, to.initHello()); }
@@ -150,10 +147,7 @@ struct BodyWriter {
     wire::write_list(from, to.initReservations(from.size()));
   }
   void operator()(const std::vector<Policy>& from) {
-    // The topology's key sorts last.
-    const size_t rows = from.size() - (!from.empty() && is_hidden_from(recipient, from.back()));
-    auto policies = to.initPolicies(rows);
-    for (size_t i = 0; i < rows; ++i) wire::write_fields(from[i], policies[i]);
+    wire::write_list(from, to.initPolicies(from.size()));
   }
   void operator()(const ConfigPage& from) { wire::write_fields(from, to.initConfig()); }
   void operator()(const WorkloadPage& from) { wire::write_fields(from, to.initWorkload()); }
@@ -257,15 +251,10 @@ std::string encode_push(const push::Batch& batch, const Recipient& recipient) {
   SmallMessage message;
   auto to = message.initRoot<wire::ServerMessage>().initPush();
   to.setRevision(batch.revision);
-  const auto is_sent = [&recipient](const push::Item& item) {
-    const auto* const event = std::get_if<push::EventPtr>(&item);
-    return event == nullptr || !is_hidden_from(recipient, **event);
-  };
-  auto events = to.initEvents(std::count_if(batch.items.begin(), batch.items.end(), is_sent));
+  auto events = to.initEvents(batch.items.size());
   const wire::Detail detail = batch.full ? wire::Detail::kFull : wire::Detail::kSummary;
-  size_t sent = 0;
-  for (const push::Item& item : batch.items)
-    if (is_sent(item)) std::visit(ItemWriter{detail, events[sent++], recipient}, item);
+  for (size_t i = 0; i < batch.items.size(); ++i)
+    std::visit(ItemWriter{detail, events[i], recipient}, batch.items[i]);
   return wire::flatten(message);
 }
 

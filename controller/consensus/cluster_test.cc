@@ -158,7 +158,6 @@ TEST(ClusterTest, ReadsShareAQuestionAndCostNoEntry) {
   }
 }
 
-// Voters that do not answer (an older controller does not know the question): an entry does it.
 TEST(ClusterTest, WhereNobodyAnswersTheQuestionAnEntryServesReads) {
   TestCluster cluster(3);
   cluster.use_proxies();

@@ -3,6 +3,7 @@
 #ifndef XCE_CONTROLLER_CONSENSUS_COMPACTION_H_
 #define XCE_CONTROLLER_CONSENSUS_COMPACTION_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -43,7 +44,7 @@ class Compaction {
   // A snapshot from the primary has replaced a wrong state, and the log has stayed.
   void on_repaired(const SnapshotMeta& meta);
   // Takes a snapshot as soon as this entry is applied, unless one has it already.
-  void want_snapshot(uint64_t index) { wanted_ = index; }
+  void want_snapshot(uint64_t index) { wanted_ = std::max(wanted_, index); }
   void cancel();
   void stop();  // for good
 

@@ -10,7 +10,7 @@
 #include "controller/consensus/log/release_0_1.h"
 #include "controller/consensus/recovery.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
-#include "common/base/supported_daemons.h"
+#include "common/base/supported_releases.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/service.h"
 
@@ -375,11 +375,11 @@ Hello Node::own_hello() {
 Greeting Node::check_hello(const Hello& hello, bool dialled) {
   if (!raft_->running()) return {};
   const std::string release = hello.release.empty() ? "0.1.0" : hello.release;  // 0.1 sends none
-  if (is_unsupported_daemon(version_of(release)))
+  if (is_unsupported(version_of(release)))
     return {absl::StrCat("controller ", hello.node, " runs release ", release,
                          ", which cannot share a cluster with release ", kRelease,
                          "; upgrade that controller too, or first upgrade the whole cluster to ",
-                         version_text(oldest_daemon_version()))};
+                         version_text(oldest_supported_version()))};
   Greeting greeting = registry_.check(hello, dialled);
   if (greeting.refused.empty()) greeting.refused = applier_.compare_skips(hello.node, hello.skips);
   if (greeting.refused.empty()) releases_[hello.node] = hello.release;

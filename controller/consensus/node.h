@@ -77,6 +77,8 @@ class Node final : public Replica, private Raft::Events, private Transport::Even
   void stop();
   // StateMachine::can_apply() is true again.
   void resume() { advance(); }
+  // Takes a snapshot as soon as this entry has been applied. May be called while it is applied.
+  void want_snapshot(uint64_t index) { compaction_.want_snapshot(index); }
   // The state machine's own disk has failed: the node stops taking part, for good.
   void fail(absl::Status status) override;
 

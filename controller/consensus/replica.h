@@ -107,8 +107,7 @@ class Replica {
   virtual void tell_cut_off(uint32_t hosts) = 0;
   // For the leader: notifies a node that its report is the reason for the transfer that follows.
   virtual void confirm_cut_off(NodeId to) = 0;
-  // Whether the leader of the previous term confirmed this node's report. Leaders older than 0.6
-  // never confirm.
+  // Whether the leader of the previous term confirmed this node's report.
   virtual bool is_cut_off_confirmed() const = 0;
   // Reports this controller's alarms to the leader, which forgets them unless they are repeated.
   virtual void report_alarms(const std::vector<Alarm>& /*alarms*/) {}

@@ -170,15 +170,15 @@ TEST_F(StrangerTest, WhoComesFirstIsNotBelieved) {
   EXPECT_NE(later.answer().find("a different data directory"), std::string::npos);
 }
 
-TEST_F(StrangerTest, RefusesAControllerOfRelease01) {
+TEST_F(StrangerTest, RefusesAControllerBeforeThePreviousRelease) {
   reach();
   Hello old = hello(2);
   old.release.clear();
   FakePeer peer(&cluster_, &node_);
   peer.hello(old);
   EXPECT_NE(peer.answer().find("controller 2 runs release 0.1"), std::string::npos);
-  const std::string oldest = version_text(own_version() - 2);
-  old.release = version_text(own_version() - 3) + ".2";
+  const std::string oldest = version_text(own_version() - 1);
+  old.release = version_text(own_version() - 2) + ".2";
   FakePeer unsupported(&cluster_, &node_);
   unsupported.hello(old);
   EXPECT_NE(unsupported.answer().find("first upgrade the whole cluster to " + oldest),

@@ -59,7 +59,8 @@ FilterVerdict judge_in_queue(const Request& request, JobId requeue_of, const Run
   FilterVerdict verdict = run(submission_input(std::get<JobSpec>(*op), requeue_of, false), op);
   JobSpec& spec = std::get<JobSpec>(*op);
   if (is_final(verdict) || spec.recovery->retry_memory_percent == 0) return verdict;
-  JobSpec shown = request.hides_filter_changes ? with_memory_of(spec, asked) : spec;
+  // The filter would take its own changes for the user's request.
+  JobSpec shown = with_memory_of(spec, asked);
   const FilterVerdict on_retries = judge_retries(request, requeue_of, run, &shown);
   spec.recovery = shown.recovery;
   return is_final(on_retries) ? on_retries : verdict;
@@ -186,8 +187,7 @@ FilterVerdict judge_request(Request* request, const RunFilter& run) {
   for (const Job& job : std::exchange(request->filter_jobs, {})) {
     JobSpec changed = state::with_changes(job.spec, control.modify, control.modify_mask);
     FilterVerdict verdict;
-    if (Op copy = changed; !modifies && !request->hides_filter_changes)
-      verdict = judge_job(*request, job.id, run, &copy);
+    if (Op copy = changed; !modifies) verdict = judge_job(*request, job.id, run, &copy);
     if (!is_final(verdict) && state::renews_retry_limit(control) &&
         changed.recovery->retry_memory_limit_mb != 0) {
       state::set_retry_memory_limit(0, &changed);

@@ -46,7 +46,7 @@ FilterVerdict judge_with(const Filter& filter, Request* request) {
   });
 }
 
-// As written for release 0.4, which had no other kinds of submissions.
+// It treats all kinds of submissions alike.
 Filter above_64_mib(const std::string& answer) {
   return [answer](const JsonRequest& input) {
     return input.at("action") == "submit" && input.at("job").at("memory_mb") > 64 ? answer : "";
@@ -140,36 +140,30 @@ TEST(Judge, TheFilterSeesTheLargestMemoryOfARetry) {
   EXPECT_EQ(verdict.message, "a retry could get 128 MiB of memory: too much");
 }
 
-TEST(Judge, AFilterFor04NeverSeesItsOwnChanges) {
+TEST(Judge, TheFilterNeverSeesItsOwnChanges) {
   const Filter filter = [](const JsonRequest& input) {
     return input.at("job").at("queue") == "express" ? R"({"reject": true})"
                                                     : R"({"set": {"queue": "express"}})";
   };
-  for (const bool hides : {false, true}) {
-    Request request = request_for(job_of(16, 2));
-    request.hides_filter_changes = hides;
-    EXPECT_EQ(judge_with(filter, &request).rejected, !hides);
-    EXPECT_EQ(std::get<JobSpec>(std::get<Op>(request.what)).queue, "express");
-    EXPECT_EQ(retry_limit_mb(request), 64U);
-  }
+  Request request = request_for(job_of(16, 2));
+  EXPECT_FALSE(judge_with(filter, &request).rejected);
+  EXPECT_EQ(std::get<JobSpec>(std::get<Op>(request.what)).queue, "express");
+  EXPECT_EQ(retry_limit_mb(request), 64U);
 }
 
-TEST(Judge, AFilterFor04SeesOnlyTheChangesOfARequeue) {
+TEST(Judge, TheFilterSeesTheChangesOfARequeueAndThenItsJob) {
   JobControl control{{7}, JobAction::kRequeue};
   control.modify_mask = bit_of(JobChange::memory_mb);
   control.modify.memory_mb = 200;
-  for (const bool hides : {false, true}) {
-    Request request = request_for(control);
-    request.hides_filter_changes = hides;
-    request.filter_jobs.emplace_back().spec = job_of(16);
-    std::string actions;
-    const Filter filter = [&actions](const JsonRequest& input) {
-      actions += input.at("action").get<std::string>() + " ";
-      return "";
-    };
-    EXPECT_FALSE(judge_with(filter, &request).rejected);
-    EXPECT_EQ(actions, hides ? "modify " : "modify submit ");
-  }
+  Request request = request_for(control);
+  request.filter_jobs.emplace_back().spec = job_of(16);
+  std::string actions;
+  const Filter filter = [&actions](const JsonRequest& input) {
+    actions += input.at("action").get<std::string>() + " ";
+    return "";
+  };
+  EXPECT_FALSE(judge_with(filter, &request).rejected);
+  EXPECT_EQ(actions, "modify submit ");
 }
 
 TEST(Judge, AFilterThatLowersMemoryLimitsTheRetries) {

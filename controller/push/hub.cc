@@ -10,7 +10,6 @@
 #include "controller/push/job_digest.h"
 #include "model/access/privacy.h"
 #include "model/types/fields.h"
-#include "model/types/packed_step.h"
 #include "model/types/size.h"
 #include "model/wire/redaction.h"
 
@@ -25,16 +24,11 @@ int64_t bytes_of(const Event& event, bool full) {
   return static_cast<int64_t>(encoded_bytes(event, full));
 }
 
-int64_t bytes_to_unpack(const EventPtr& event) {
-  const Job* const job = std::get_if<Job>(event.get());
-  return job == nullptr ? 0 : static_cast<int64_t>(xce::bytes_to_unpack(*job));
-}
-
-int64_t item_bytes(const Item& item, bool full, bool unpacked) {
+int64_t item_bytes(const Item& item, bool full) {
   constexpr int64_t kOtherItemBytes = 128;
   const auto* const event = std::get_if<EventPtr>(&item);
   if (event == nullptr) return kOtherItemBytes;
-  return bytes_of(**event, full) + (unpacked ? bytes_to_unpack(*event) : 0);
+  return bytes_of(**event, full);
 }
 
 EventPtr with_alloc(const Event& digest, const Alloc& alloc) {
@@ -288,8 +282,6 @@ void Hub::join(ConnId conn, Role role, std::string_view host, std::shared_ptr<Fl
 
 void Hub::send_digests(ConnId conn) { consumers_.at(conn).takes_digests = true; }
 
-void Hub::count_steps_unpacked(ConnId conn) { consumers_.at(conn).unpacks = true; }
-
 void Hub::reveal_jobs_of(ConnId conn, const std::string& user, bool administrator) {
   if (administrator || user != kEveryUser)
     consumers_.at(conn).viewer = administrator ? kEveryUser : user;
@@ -367,11 +359,11 @@ Hub::BatchStart Hub::start_of(const Consumer& consumer) const {
   const auto end = private_end_.find(consumer.viewer);
   const bool sees_more = end != private_end_.end() && consumer.next < end->second;
   return {consumer.next, consumer.role == Role::kScheduler && consumer.next < short_steps_end_,
-          sees_more ? consumer.viewer : "", consumer.unpacks, consumer.restriction.get()};
+          sees_more ? consumer.viewer : "", consumer.restriction.get()};
 }
 
 std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(const BatchStart& start) {
-  const auto& [position, short_steps, viewer, unpacks, restriction] = start;
+  const auto& [position, short_steps, viewer, restriction] = start;
   const auto known = batches_.find(start);
   if (known != batches_.end()) return known->second;
   auto batch = std::make_shared<Batch>();
@@ -385,8 +377,7 @@ std::pair<std::shared_ptr<const Batch>, uint64_t> Hub::batch_at(const BatchStart
       ++i;
       continue;
     }
-    const int64_t bytes = shortened ? bytes_of(*entry.for_schedulers, false)
-                                    : entry.bytes + (unpacks ? bytes_to_unpack(entry.event) : 0);
+    const int64_t bytes = shortened ? bytes_of(*entry.for_schedulers, false) : entry.bytes;
     if (!batch->items.empty() && batch->estimated_bytes + bytes > options_.batch_bytes) break;
     batch->items.emplace_back(entry.has_private ? for_viewer(event, viewer) : event);
     batch->estimated_bytes += bytes;
@@ -435,7 +426,7 @@ bool Hub::flush_own(ConnId conn, Consumer* consumer, Out* out) {
       Own& own = consumer->own.front();
       if (const auto alloc = std::exchange(own.alloc, nullptr))
         own.item = with_alloc(*std::get<EventPtr>(own.item), *alloc);
-      const int64_t bytes = item_bytes(own.item, batch->full, consumer->unpacks);
+      const int64_t bytes = item_bytes(own.item, batch->full);
       if (!batch->items.empty() && batch->estimated_bytes + bytes > options_.batch_bytes) break;
       last = own.index;
       batch->items.push_back(std::move(own.item));

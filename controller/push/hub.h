@@ -69,8 +69,6 @@ class Hub {
   // From now on, this joined worker gets a job's full record only when it may have to launch it,
   // and otherwise a digest (job_digest.h) with its own allocation.
   void send_digests(ConnId conn);
-  // This consumer's release needs steps unpacked, so fewer of them fit into a batch.
-  void count_steps_unpacked(ConnId conn);
   // From now on, this consumer gets the private fields (model/wire/redaction.h) of the user's jobs,
   // or as an administrator of all jobs. Other consumers, except workers, get only public fields.
   void reveal_jobs_of(ConnId conn, const std::string& user, bool administrator);
@@ -125,7 +123,7 @@ class Hub {
     std::deque<Own> own;      // a narrow one's events; items for this consumer alone
     bool sent_own = false;    // in the flush under way
     std::vector<JobId> jobs;  // that it watches
-    bool takes_digests = false, unpacks = false;
+    bool takes_digests = false;
     std::string viewer;  // the user whose private fields it gets; kEveryUser; or empty
     Restriction restriction;
     bool worker() const { return role == Role::kWorker; }
@@ -144,8 +142,8 @@ class Hub {
   void job_to_workers(Index index, const Job& job, const std::vector<std::string>& hosts,
                       const std::function<void()>& count_progress);
   void to_watchers(Index index, const EventPtr& event);
-  // A ring position, whether steps are shortened, and a Consumer's viewer, unpacks and restriction.
-  using BatchStart = std::tuple<uint64_t, bool, std::string, bool, const Viewer*>;
+  // A ring position, whether steps are shortened, and a Consumer's viewer and restriction.
+  using BatchStart = std::tuple<uint64_t, bool, std::string, const Viewer*>;
   BatchStart start_of(const Consumer& consumer) const;
   // The shared batch that starts there; made once a flush.
   std::pair<std::shared_ptr<const Batch>, uint64_t> batch_at(const BatchStart& start);

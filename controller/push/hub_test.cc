@@ -176,7 +176,7 @@ Job wide_job(ConnId hosts, JobState state) {
   return job;
 }
 
-// What workers 1 to `hosts` get of this record. Worker 3 is of an older release.
+// What workers 1 to `hosts` get of this record. Worker 3 takes no digests.
 Hub::Out sent_to_workers(ConnId hosts, const Job& job) {
   Hub hub;
   for (ConnId conn = 1; conn <= hosts; ++conn) {

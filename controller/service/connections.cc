@@ -7,7 +7,6 @@
 #include "common/net/digest.h"
 #include "controller/service/access/caller_roles.h"
 #include "controller/service/access/host_credentials.h"
-#include "controller/state/compat/rules.h"
 #include "model/codes/access.h"
 #include "model/codes/service.h"
 #include "model/configuration/records.h"
@@ -48,10 +47,6 @@ void Connections::open(const Request& hello) {
   connection.session = session;
   connection.load = hello.load;
   if (!hello.who->instance_key.empty()) with_credential_.emplace(hello.who->name, hello.conn);
-  connection.is_older = hello.release != 0 && hello.release < state::kVersion05;
-  // Older API servers pass each event on to all of their users.
-  connection.redacts_events =
-      hello.who->role == Role::kApiserver && hello.release >= state::kVersion06;
   if (hello.who->role == Role::kScheduler && hello.release != 0 && hello.release < own_version())
     older_schedulers_[hello.conn] = {hello.who->name, hello.release, session};
 }
@@ -96,8 +91,9 @@ const ConnectionInfo* Connections::join(ConnId id) {
   hub_->join(
       id, connection.who->role, connection.who->name, connection.flow,
       set_subscriber(id, is_user ? with_current_role(*state_, connection.joiner) : connection.who));
-  if (connection.is_older) hub_->count_steps_unpacked(id);
-  if (connection.redacts_events) hub_->reveal_jobs_of(id, "", /*administrator=*/true);
+  // An API server hides private fields from other users itself.
+  if (connection.who->role == Role::kApiserver)
+    hub_->reveal_jobs_of(id, "", /*administrator=*/true);
   // Digests are part of the protocol that a worker accepts by announcing short leases.
   const auto host = state_->hosts().find(connection.who->name);
   if (connection.who->role == Role::kWorker && host != state_->hosts().end() &&
@@ -113,10 +109,6 @@ const ConnectionInfo* Connections::join(ConnId id) {
 
 void Connections::reset_joins() {
   for (auto& [id, connection] : connections_) connection.joined = false;
-}
-
-uint64_t Connections::joined_term() const {
-  return state_->version() >= state::kVersion07 ? node_->role().term : 0;
 }
 
 void Connections::end_pushes_of_instance(const std::string& host) {
@@ -201,8 +193,8 @@ void Connections::subscribe(const Request& request) {
   }
   count_watches(&connection, who.user, what.jobs.size());
   const auto describe_subscriber = [&] {
-    if (connection.is_older) hub_->count_steps_unpacked(request.conn);
-    if (connection.redacts_events) hub_->reveal_jobs_of(request.conn, "", /*administrator=*/true);
+    if (who.role == Role::kApiserver)
+      hub_->reveal_jobs_of(request.conn, "", /*administrator=*/true);
     if (who.role == Role::kUser)
       hub_->reveal_jobs_of(request.conn, who.user, state::is_privileged(who));
   };
@@ -221,22 +213,12 @@ void Connections::subscribe(const Request& request) {
   replies_->succeed(request);
 }
 
-// An older API server would pass each event on to all of its users.
-std::shared_ptr<const Viewer> Connections::restriction_for(const ConnectionInfo& connection) const {
-  if (connection.who->role != Role::kApiserver || connection.redacts_events)
-    return restriction_of(*state_, *connection.subscriber);
-  Identity stranger;
-  stranger.role = Role::kUser;
-  stranger.user = "somebody on " + connection.who->name;
-  return restriction_of(*state_, stranger);
-}
-
 push::Hub::Restriction Connections::set_subscriber(ConnId id, std::shared_ptr<const Identity> who) {
   if (who->role != Role::kUser && who->role != Role::kApiserver) return nullptr;
   ConnectionInfo& connection = connections_.at(id);
   connection.subscriber = std::move(who);
   connection.sees_private_fields = state::is_privileged(*connection.subscriber);
-  connection.restriction = restriction_for(connection);
+  connection.restriction = restriction_of(*state_, *connection.subscriber);
   return connection.restriction;
 }
 
@@ -246,7 +228,7 @@ void Connections::check_rights(ConnId id, ConnectionInfo* connection) {
   const auto hash = [](const auto& viewer) { return viewer ? settings_hash(*viewer) : 0; };
   if (state::refusal_if_blocked(state_->access(), *connection->subscriber).empty() &&
       connection->sees_private_fields == state::is_privileged(*connection->subscriber) &&
-      hash(connection->restriction) == hash(restriction_for(*connection)))
+      hash(connection->restriction) == hash(restriction_of(*state_, *connection->subscriber)))
     return;
   connection->subscriber = nullptr;
   hub_->end(id);
@@ -320,10 +302,12 @@ HelloReply Connections::hello_body(const Request& request) const {
   body.version = kRelease;
   body.scheduler_epoch = state_->scheduler().epoch;
   body.members = members();
-  body.compatibility = state_->meanings().current;
-  body.earlier_compatibility = state_->meanings().earlier;
-  body.base_release = state_->meanings().base;
-  body.earlier_base_release = state_->meanings().earlier_base;
+  // Only programs of 0.7 read these.
+  const state::Meanings meanings = state_->meanings();
+  body.compatibility = meanings.current;
+  body.earlier_compatibility = meanings.earlier;
+  body.base_release = meanings.base;
+  body.earlier_base_release = meanings.earlier_base;
   body.slurm_release = state_->slurm_release();
   const ConnectionInfo* const connection = find(request.conn);
   body.joined = connection != nullptr && connection->joined && hub_->subscribed(request.conn) &&
@@ -333,7 +317,7 @@ HelloReply Connections::hello_body(const Request& request) const {
     const auto host = state_->hosts().find(request.who->name);
     body.host_known = host != state_->hosts().end();
     // A resent join gets the answer of the primary that applied it, and changes nothing.
-    if (body.host_known && host->second.joined_term != joined_term()) body.joined = false;
+    if (body.host_known && host->second.joined_term != node_->role().term) body.joined = false;
     if (body.joined && body.host_known) body.lease_ms = host->second.lease_ms;
   }
   return body;

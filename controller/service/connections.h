@@ -33,8 +33,6 @@ struct ConnectionInfo {
   ClientId session;        // derived from the client id and the identity
   uint64_t hello_seq = 0;  // of its first request
   bool joined = false;
-  bool is_older = false;        // its release is before 0.5
-  bool redacts_events = false;  // an API server that hides private fields from other users
   ClusterVersion left_out = 0;  // the version needed for fields omitted from its join; 0: none
   std::string watcher;          // the user whose limit its watched jobs count against
   size_t watches = 0;
@@ -79,8 +77,6 @@ class Connections {
   const ConnectionInfo* join(ConnId id);
   // Requires every daemon to join again.
   void reset_joins();
-  // The Host::joined_term of hosts that have joined this primary; 0 if the cluster records none.
-  uint64_t joined_term() const;
   // A host was removed: ends the subscriptions of everyone who relies on a credential for it.
   void end_pushes_of_instance(const std::string& host);
   // Refuses the request and closes its connection if the log has revoked its certificate.
@@ -120,7 +116,6 @@ class Connections {
 
  private:
   bool is_active_scheduler(const ConnectionInfo& connection) const;
-  std::shared_ptr<const Viewer> restriction_for(const ConnectionInfo& connection) const;
   // Returns the restriction of the connection's events. Workers and schedulers have none.
   push::Hub::Restriction set_subscriber(ConnId id, std::shared_ptr<const Identity> who);
   void check_rights(ConnId id, ConnectionInfo* connection);
@@ -140,7 +135,7 @@ class Connections {
   std::map<ConnId, OlderScheduler> older_schedulers_;
   std::optional<OlderScheduler> closed_scheduler_;  // it was active when its connection closed
   std::vector<HostPort> announced_members_;
-  state::Meanings announced_meanings_ = state::Meanings().at(kFirstVersion);
+  state::Meanings announced_meanings_ = state_->meanings();
   std::string announced_slurm_release_;
   uint64_t rights_version_ = 0;
   std::deque<std::pair<uint64_t, ConnId>> announcements_;  // by the time at which they are due

@@ -159,24 +159,21 @@ TEST_F(Leading, ARestartedLeaderContinuesTheTimeOfItsLog) {
   EXPECT_EQ(service_.agreed_time_ms(), kLogMs);
 }
 
-// Without logged steps, steady time may have missed one, so the log's time decides.
-TEST_F(Leading, ANewPrimaryCatchesUpWithSteadyTimeOnlyIfStepsAreLogged) {
+TEST_F(Leading, ANewPrimaryCatchesUpWithSteadyTime) {
   constexpr int64_t kLogMs = 1'700'000'000'000;
   add_controller(2);
   add_controller(3);
   replica_.statuses[1].clock_ms = 1;
-  for (const bool logs_steps : {true, false}) {
-    int64_t passed_ms = 0;
-    Timekeeper time({[&] { return passed_ms * 1000; }, [&] { return kLogMs + passed_ms; }}, 1,
-                    &replica_);
-    time.compare_clocks(logs_steps);
-    time.follow_entry(kLogMs, 0, 0);
-    passed_ms = 4000;
-    time.follow_entry(kLogMs + 100, 0, 4000);
-    time.steady().lead(kLogMs + 100, 0);
-    for (; passed_ms < 8000; passed_ms += 200) time.compare_clocks(logs_steps);
-    EXPECT_EQ(time.time_ms() - kLogMs, logs_steps ? 8000 : 4100);
-  }
+  int64_t passed_ms = 0;
+  Timekeeper time({[&] { return passed_ms * 1000; }, [&] { return kLogMs + passed_ms; }}, 1,
+                  &replica_);
+  time.compare_clocks();
+  time.follow_entry(kLogMs, 0, 0);
+  passed_ms = 4000;
+  time.follow_entry(kLogMs + 100, 0, 4000);
+  time.steady().lead(kLogMs + 100, 0);
+  for (; passed_ms < 8000; passed_ms += 200) time.compare_clocks();
+  EXPECT_EQ(time.time_ms() - kLogMs, 8000);
 }
 
 // A new primary, a scheduler and a pending job. No worker has joined this primary yet.

@@ -1,4 +1,5 @@
-// What a controller refuses and sends while programs of earlier releases are connected.
+// What a controller refuses and sends while programs of the previous release are connected. This
+// program claims to be release 0.7, because the tests need fields that are new in their release.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -7,16 +8,17 @@
 #include <utility>
 #include <vector>
 
-#include "controller/client_port/older_client.h"
-#include "controller/client_port/wire.h"
+#include "common/base/version.h"
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
-#include "controller/service/writes/dependency_limits.h"
 #include "controller/service/writes/scheduler_release.h"
 #include "model/types/job_queues.h"
 #include "model/wire/codec.h"
 #include "model/wire/since.h"
 #include "xce/errnox.h"
+
+// Linked before the library, whose own definition then takes no part.
+const char xce::kRelease[] = "0.7.0";
 
 namespace xce::service::testing {
 namespace {
@@ -24,45 +26,38 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-JobSpec waiting_for(size_t dependencies, DependencyKind kind = DependencyKind::kAfterOk) {
+constexpr char kPrevious[] = "0.6.0";
+
+JobSpec plain_job() {
   JobSpec spec;
   spec.body = std::make_shared<const JobBody>(JobBody{"", {"true"}, {}});
-  spec.dependencies = std::vector<Dependency>(dependencies, Dependency{kind, 1});
   return spec;
 }
 
-JobControl giving(JobId id, size_t dependencies) {
-  JobControl control;
-  control.ids = {id};
-  control.action = JobAction::kModify;
-  control.modify.dependencies = waiting_for(dependencies).dependencies;
-  control.modify_mask = bit_of(JobChange::dependencies);
-  return control;
-}
-
 JobSpec in_one_rack() {
-  JobSpec spec = waiting_for(0);
+  JobSpec spec = plain_job();
   JobOptions options;
   options.max_racks = 1;
   spec.options = options;
   return spec;
 }
 
-// Needs a scheduler of 0.6, as does the next function.
-JobSpec in_parts() {
-  JobSpec spec = waiting_for(0);
+// Needs a scheduler of 0.7, as does the next function.
+JobSpec with_total_gpus() {
+  JobSpec spec = plain_job();
   JobOptions options;
-  options.parts = {{1, 1}, {1, 1}};
+  options.total_gpus = {{"gpu", 2}};
   spec.options = options;
   return spec;
 }
 
-PolicyControl qos_with_gpu_limit() {
+PolicyControl qos_with_job_budget() {
   PolicyControl control;
-  control.complete = control.with_preemption = control.with_resource_limits = true;
+  control.complete = control.with_preemption = true;
+  control.with_resource_limits = control.with_job_limits = true;
   control.policy.kind = PolicyKind::kQos;
   control.policy.qos.name = "steady";
-  control.policy.qos.max_gres = {{"gpu:t4", 2}};
+  control.policy.qos.job_budgets = {{"cpu", 600}};
   return control;
 }
 
@@ -101,12 +96,21 @@ uint64_t take_over(TestClient& scheduler) {
   return scheduler.join(Role::kScheduler)->reply().getBody().getJoined().getEpoch();
 }
 
+Join worker_join() {
+  Join join;
+  join.role = Role::kWorker;
+  join.instance = 7;
+  join.host.cpus = 4;
+  join.host.memory_mb = 1000;
+  join.host.version = kRelease;
+  return join;
+}
+
 class OlderPeersTest : public ::testing::Test {
  protected:
   void SetUp() override {
     root_ = connect(Role::kUser, kRelease);
-    set_controllers("0.4.0");
-    ASSERT_EQ(write(waiting_for(0)), 0) << message_;
+    ASSERT_EQ(write(plain_job()), 0) << message_;
   }
 
   std::unique_ptr<TestClient> connect(Role role, const char* release) {
@@ -145,14 +149,8 @@ class OlderPeersTest : public ::testing::Test {
   }
 
   std::unique_ptr<TestClient> join_worker() {
-    Join join;
-    join.role = Role::kWorker;
-    join.instance = 7;
-    join.host.cpus = 4;
-    join.host.memory_mb = 1000;
-    join.host.version = kRelease;
     auto worker = connect(Role::kWorker, kRelease);
-    EXPECT_EQ(send(*worker, 1, join)->reply().getStatus(), 0);
+    EXPECT_EQ(send(*worker, 1, worker_join())->reply().getStatus(), 0);
     return worker;
   }
 
@@ -163,190 +161,66 @@ class OlderPeersTest : public ::testing::Test {
     return wire::read_job(answer->reply().getBody().getJobs().getJobs()[0]);
   }
 
-  Harness harness_{{}, {}, /*release=*/""};
+  Harness harness_{{}, {}, kPrevious};
   std::unique_ptr<TestClient> root_;
   std::string message_;  // of the latest write
   uint64_t clients_ = 0, writes_ = 0;
 };
 
-TEST_F(OlderPeersTest, LongDependencyListsNeedEveryControllerToDecodeThem) {
-  EXPECT_EQ(write(waiting_for(1024)), 0) << message_;
-  EXPECT_EQ(write(waiting_for(1025)), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("more than 1024 dependencies requires release 0.5"));
-  JobControl unused = giving(2, 1025);
-  unused.modify_mask = bit_of(JobChange::priority);
-  EXPECT_EQ(write(unused), E_XCE_INVALID);
-  set_controllers(kRelease);
-  EXPECT_EQ(write(giving(2, 1025)), 0) << message_;
-  EXPECT_EQ(write(waiting_for(100'000)), 0) << message_;
-  EXPECT_EQ(write(waiting_for(100'001)), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("at most 100000"));
+TEST_F(OlderPeersTest, ARequestThatIsTooEarlyIsSentAgainUnlessAControllerIsOld) {
+  EXPECT_EQ(write(with_total_gpus()), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("requires release 0.7"));
+  // Nothing is committed, so that no tick can raise the version first.
+  harness_.on_loop([&] {
+    harness_.replica().automatic = false;
+    harness_.replica().statuses[0].release = kRelease;
+  });
+  EXPECT_EQ(write(with_total_gpus()), E_XCE_NOMASTER);
 }
 
-TEST_F(OlderPeersTest, LongDependencyListsAreNotMultipliedWithoutBound) {
-  set_controllers(kRelease);
-  EXPECT_EQ(write(waiting_for(1025, DependencyKind::kAfterCorr)), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("1024 aftercorr"));
-  JobSpec array = waiting_for(50'000);
-  for (uint32_t index = 0; index < 201; ++index) array.array.push_back(index);
-  EXPECT_EQ(write(array), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("at most 200 jobs or array tasks"));
-  JobSpec large;
-  large.body =
-      std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n" + std::string(2'800'000, '#'), {}, {}});
-  ASSERT_EQ(write(large), 0) << message_;
-  EXPECT_EQ(write(giving(2, 100'000)), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("job 2 would be too large"));
+// The primary gives each join its term, which is a field of 0.7.
+TEST_F(OlderPeersTest, AWorkerLosesItsNewerFieldsOnlyIfAControllerIsOld) {
+  join_worker();
+  harness_.on_loop([&] {
+    EXPECT_EQ(harness_.state().hosts().at("s1").joined_term, 0U);
+    harness_.replica().automatic = false;
+    harness_.replica().statuses[0].release = kRelease;
+  });
+  --clients_;  // the same worker
+  EXPECT_EQ(send(*connect(Role::kWorker, kRelease), 2, worker_join())->reply().getStatus(),
+            E_XCE_NOMASTER);
 }
 
-TEST_F(OlderPeersTest, PagesOfJobsWithLongListsFitAFrame) {
+TEST_F(OlderPeersTest, AnApiServerOfThePreviousReleaseGetsPrivateFields) {
   set_controllers(kRelease);
-  for (int i = 0; i < 3; ++i) ASSERT_EQ(write(waiting_for(100'000)), 0) << message_;
-  size_t jobs = 0;
-  JobId after = 0;
-  do {
-    const auto answer = root_->call([after](wire::Request::Builder request) {
-      request.initOp().initJobList().setAfterId(after);
-    });
-    ASSERT_EQ(answer->reply().getStatus(), 0);
-    const auto page = answer->reply().getBody().getJobs();
-    jobs += page.getJobs().size();
-    after = page.getNextAfterId();
-  } while (after != 0);
-  EXPECT_EQ(jobs, 4U);
-}
-
-TEST_F(OlderPeersTest, EachSubscriberGetsAListThatItCanDecode) {
-  set_controllers(kRelease);
-  std::vector<std::pair<std::unique_ptr<TestClient>, size_t>> subscribers;
-  subscribers.emplace_back(connect(Role::kUser, kRelease), 2000);
-  subscribers.emplace_back(connect(Role::kUser, "0.4.0"), 1024);
-  subscribers.emplace_back(connect(Role::kApiserver, kRelease), 2000);
-  for (const auto& [client, expected] : subscribers)
-    client->call([](wire::Request::Builder request) { request.initOp().initSubscribe(); });
-  ASSERT_EQ(write(waiting_for(2000)), 0) << message_;
-  for (const auto& [client, expected] : subscribers) {
-    const auto pushed = client->push();
-    ASSERT_NE(pushed, nullptr);
-    size_t got = 0;
-    for (const auto event : pushed->push().getEvents())
-      if (event.isJob()) got = event.getJob().getSpec().getDependencies().size();
-    EXPECT_EQ(got, expected);
-  }
-  const Job shortened = job_seen_by(Role::kUser, "0.3.0", 2);
-  EXPECT_EQ(shortened.spec.dependencies.size(), 1024U);
-  EXPECT_THAT(shortened.reason, HasSubstr("only the first 1024 of 2000 dependencies"));
-}
-
-TEST_F(OlderPeersTest, OnlyAnApiServerThatRedactsEventsGetsPrivateFields) {
-  set_controllers(kRelease);
-  std::vector<std::pair<std::unique_ptr<TestClient>, std::string>> subscribers;
-  subscribers.emplace_back(connect(Role::kApiserver, "0.5.0"), "");
-  subscribers.emplace_back(connect(Role::kApiserver, kRelease), "secret");
-  for (const auto& [client, expected] : subscribers)
-    client->call([](wire::Request::Builder request) { request.initOp().initSubscribe(); });
-  JobSpec spec = waiting_for(1);
-  JobOptions options = spec.options;
+  const auto server = connect(Role::kApiserver, kPrevious);
+  server->call([](wire::Request::Builder request) { request.initOp().initSubscribe(); });
+  JobSpec spec = plain_job();
+  JobOptions options;
   options.command = "secret";
   spec.options = std::move(options);
   ASSERT_EQ(write(spec), 0) << message_;
-  for (const auto& [client, expected] : subscribers) {
-    const auto pushed = client->push();
-    ASSERT_NE(pushed, nullptr);
-    std::string got = "no event";
-    for (const auto event : pushed->push().getEvents())
-      if (event.isJob()) got = event.getJob().getSpec().getOptions().getCommand().cStr();
-    EXPECT_EQ(got, expected);
-  }
-}
-
-TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithALongListAsHeld) {
-  set_controllers(kRelease);
-  ASSERT_EQ(write(waiting_for(2000)), 0) << message_;
-  const Job job = job_seen_by(Role::kScheduler, kRelease, 2);
-  EXPECT_EQ(job.state, JobState::kPending);
-  const Job seen = job_for_older(job, {Role::kScheduler, 4}).value_or(job);
-  EXPECT_EQ(seen.state, JobState::kHeld);
-  EXPECT_TRUE(seen.spec.dependencies.empty());
-}
-
-TEST_F(OlderPeersTest, RefusesDaemonsBefore05ButNotTheirClients) {
-  const auto hello = [this](Role role, const char* release) {
-    TestClient client(harness_.port());
-    client.client_hi = client.client_lo = ++clients_;
-    client.send_preamble();
-    const auto answer = client.call([&](wire::Request::Builder request) {
-      auto op = request.initOp().initHello();
-      op.setRole(static_cast<wire::Role>(role));
-      op.setName("s1");
-      op.setUser("root");
-      op.setVersion(release);
-    });
-    message_ = answer->reply().getMessage().cStr();
-    return answer->reply().getStatus();
-  };
-  for (const Role role : {Role::kWorker, Role::kScheduler, Role::kApiserver}) {
-    EXPECT_EQ(hello(role, "0.5.0"), 0) << message_;
-    for (const char* release : {"0.1.0", "0.2.0", "0.3.1", "0.4.0"}) {
-      EXPECT_EQ(hello(role, release), E_XCE_AUTH) << name_of(role) << " " << release;
-      EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.5 or later"));
-    }
-  }
-  EXPECT_EQ(hello(Role::kUser, "0.1.0"), 0) << message_;
+  const auto pushed = server->push();
+  ASSERT_NE(pushed, nullptr);
+  std::string got = "no event";
+  for (const auto event : pushed->push().getEvents())
+    if (event.isJob()) got = event.getJob().getSpec().getOptions().getCommand().cStr();
+  EXPECT_EQ(got, "secret");
 }
 
 TEST_F(OlderPeersTest, RefusesWhatAConnectedSchedulerWouldIgnore) {
   set_controllers(kRelease);
-  const auto of_06 = connect(Role::kScheduler, "0.6.0");
-  EXPECT_EQ(write(in_parts()), 0) << message_;
-  const auto of_05 = connect(Role::kScheduler, "0.5.0");
-  EXPECT_EQ(write(qos_with_gpu_limit()), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("scheduler 's1' runs release 0.5"));
-  EXPECT_EQ(write(in_parts()), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.6"));
+  const auto current = connect(Role::kScheduler, kRelease);
+  EXPECT_EQ(write(with_total_gpus()), 0) << message_;
+  const auto older = connect(Role::kScheduler, kPrevious);
+  EXPECT_EQ(write(qos_with_job_budget()), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("scheduler 's1' runs release 0.6"));
+  EXPECT_EQ(write(with_total_gpus()), E_XCE_INVALID);
+  EXPECT_THAT(message_, HasSubstr("upgrade it to release 0.7"));
   EXPECT_EQ(write(in_one_rack()), 0) << message_;
 }
 
-TEST_F(OlderPeersTest, TheCompatibilitySettingChangesOnlyToWhatTheSchedulersFollow) {
-  set_controllers(kRelease);
-  const auto of_05 = connect(Role::kScheduler, "0.5.0");
-  ConfigChange change;
-  change.put.compatibility = Compatibility::k05;
-  EXPECT_EQ(write(change), 0) << message_;
-  change.put.compatibility = Compatibility::k04;
-  EXPECT_EQ(write(change), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("does not support this compatibility setting"));
-}
-
-TEST_F(OlderPeersTest, TheBaseReleaseChangesOnlyToWhatTheSchedulersFollow) {
-  set_controllers(kRelease);
-  const auto of_06 = connect(Role::kScheduler, "0.6.0");
-  ConfigChange change;
-  change.put.base_release = BaseRelease::k06;
-  EXPECT_EQ(write(change), 0) << message_;
-  change.put.base_release = BaseRelease::k05;
-  EXPECT_EQ(write(change), E_XCE_INVALID);
-  EXPECT_THAT(message_, HasSubstr("does not support this base release"));
-}
-
-TEST_F(OlderPeersTest, TheNewerPatternsInTheFileNamesOfAnOlderSbatchAreEscaped) {
-  JobSpec spec = waiting_for(0);
-  JobOptions options;
-  options.slurm = true;
-  spec.options = options;
-  spec.stdout_path = std::string("5%reads-%j");
-  for (const auto& [release, stored] :
-       {std::pair{"0.5.0", "5%%reads-%j"}, std::pair{"0.6.0", "5%reads-%j"}}) {
-    const auto client = connect(Role::kUser, release);
-    const JobId id = send(*client, 1, spec)->reply().getBody().getSubmitted().getJobId();
-    const auto shown =
-        client->call([id](wire::Request::Builder request) { request.initOp().setJobInfo(id); });
-    EXPECT_STREQ(shown->reply().getBody().getJobs().getJobs()[0].getSpec().getStdoutPath().cStr(),
-                 stored);
-  }
-}
-
-TEST(SchedulerRelease, Is05ForPreemptionRightsSeveralQueuesRacksAndLongLists) {
+TEST(SchedulerRelease, Is05ForPreemptionRightsSeveralQueuesAndRacks) {
   PolicyControl account;
   account.with_preemption = true;
   account.policy.association.account = "lab";
@@ -355,98 +229,68 @@ TEST(SchedulerRelease, Is05ForPreemptionRightsSeveralQueuesRacksAndLongLists) {
   QueueControl queue;
   queue.queue.name = "night";
   queue.queue.min_run_s = 60;
-  JobSpec job = waiting_for(0);
+  JobSpec job = plain_job();
   set_queues({"default", "night"}, &job);
-  for (const Op& op : {Op(account), Op(queue), Op(job), Op(in_one_rack()), Op(waiting_for(1025))})
+  for (const Op& op : {Op(account), Op(queue), Op(job), Op(in_one_rack())})
     EXPECT_EQ(scheduler_release_for_op(op).version, 5);
 }
 
 TEST_F(OlderPeersTest, TheActiveSchedulerCountsUntilAnotherTakesOver) {
   set_controllers(kRelease);
-  auto old = connect(Role::kScheduler, "0.5.0");
+  auto old = connect(Role::kScheduler, kPrevious);
   ASSERT_EQ(old->join(Role::kScheduler)->reply().getStatus(), 0);
   old.reset();
   ASSERT_TRUE(harness_.eventually(
       [&] { return harness_.service().telemetry().cluster.scheduler.empty(); }));
   const auto current = connect(Role::kScheduler, kRelease);
-  EXPECT_EQ(write(in_parts()), E_XCE_INVALID);
+  EXPECT_EQ(write(with_total_gpus()), E_XCE_INVALID);
   ASSERT_EQ(current->join(Role::kScheduler)->reply().getStatus(), 0);
-  EXPECT_EQ(write(in_parts()), 0) << message_;
+  EXPECT_EQ(write(with_total_gpus()), 0) << message_;
 }
 
 TEST_F(OlderPeersTest, AnActiveSchedulerStartsNoJobWhoseSettingsItIgnores) {
   set_controllers(kRelease);
-  ASSERT_EQ(write(qos_with_gpu_limit()), 0) << message_;
-  JobSpec steady = waiting_for(0);
+  ASSERT_EQ(write(qos_with_job_budget()), 0) << message_;
+  JobSpec steady = plain_job();
   JobOptions options;
   options.qos = "steady";
   steady.options = options;
   ASSERT_EQ(write(steady), 0) << message_;
   const auto worker = join_worker();
-  // A 0.5 scheduler cannot become active now, so its session starts as 0.6.
-  const auto earlier = connect(Role::kScheduler, "0.6.0");
+  // An older scheduler cannot become active now, so its session starts under this release.
+  const auto earlier = connect(Role::kScheduler, kRelease);
   const uint64_t epoch = take_over(*earlier);
   --clients_;
-  const auto scheduler = connect(Role::kScheduler, "0.5.0");
+  const auto scheduler = connect(Role::kScheduler, kPrevious);
   ASSERT_EQ(take_over(*scheduler), epoch);
   EXPECT_THAT(place(*scheduler, epoch, {1, 2}), ElementsAre(0, E_XCE_STALE));
 
   Dispatches preempting;
   preempting.evictions = {Eviction{1, 1}};
-  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 6, &preempting); });
+  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 7, &preempting); });
   EXPECT_EQ(preempting.evictions.size(), 1U);
-  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 5, &preempting); });
+  harness_.on_loop([&] { void_decisions_of_older_scheduler(harness_.state(), 6, &preempting); });
   EXPECT_TRUE(preempting.evictions.empty());
 }
 
 TEST_F(OlderPeersTest, AnOlderSchedulerSeesAJobWithNewerOptionsAsHeld) {
   set_controllers(kRelease);
-  ASSERT_EQ(write(in_parts()), 0) << message_;
-  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.5.0", 2).state, JobState::kHeld);
-  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.5.0", 1).state, JobState::kPending);
-  EXPECT_EQ(job_seen_by(Role::kScheduler, "0.6.0", 2).state, JobState::kPending);
-  EXPECT_EQ(job_seen_by(Role::kUser, "0.5.0", 2).state, JobState::kPending);
+  ASSERT_EQ(write(with_total_gpus()), 0) << message_;
+  EXPECT_EQ(job_seen_by(Role::kScheduler, kPrevious, 2).state, JobState::kHeld);
+  EXPECT_EQ(job_seen_by(Role::kScheduler, kPrevious, 1).state, JobState::kPending);
+  EXPECT_EQ(job_seen_by(Role::kScheduler, kRelease, 2).state, JobState::kPending);
+  EXPECT_EQ(job_seen_by(Role::kUser, kPrevious, 2).state, JobState::kPending);
 }
 
 TEST_F(OlderPeersTest, ASchedulerThatWouldIgnoreASettingCannotTakeOver) {
   set_controllers(kRelease);
-  ASSERT_EQ(write(qos_with_gpu_limit()), 0) << message_;
-  const auto of_05 = connect(Role::kScheduler, "0.5.0");
-  const auto refused = of_05->join(Role::kScheduler);
+  ASSERT_EQ(write(qos_with_job_budget()), 0) << message_;
+  const auto older = connect(Role::kScheduler, kPrevious);
+  const auto refused = older->join(Role::kScheduler);
   EXPECT_EQ(refused->reply().getStatus(), E_XCE_INVALID);
   EXPECT_THAT(refused->reply().getMessage().cStr(),
-              HasSubstr("not support limits on generic resources"));
-  EXPECT_EQ(connect(Role::kScheduler, "0.6.0")->join(Role::kScheduler)->reply().getStatus(), 0);
-}
-
-TEST(OlderClient, BeforeRelease04GetsUsageWithoutSteps) {
-  Job job;
-  job.usage = Usage{2030, 900, 5000};
-  AttemptLog log;
-  log.usage_has_steps = true;
-  log.script_usage = Usage{30, 100, 5000};
-  job.attempts = log;
-  Answer answer;
-  answer.body = JobPageBody{{job}};
-  const auto cpu_ms_for = [&answer](ClusterVersion release) {
-    uint64_t cpu_ms = 0;
-    const auto take = [&cpu_ms](capnp::MessageReader& message) {
-      const auto page = message.getRoot<wire::ServerMessage>().getReply().getBody().getJobs();
-      cpu_ms = page.getJobs()[0].getUsage().getCpuMs();
-    };
-    wire::read_message(encode_answer(answer, {Role::kUser, release}), take);
-    return cpu_ms;
-  };
-  EXPECT_EQ(cpu_ms_for(3), 30U);
-  EXPECT_EQ(cpu_ms_for(4), 2030U);
-  EXPECT_EQ(cpu_ms_for(0), 2030U);
-}
-
-TEST(OlderClient, BeforeRelease05SeesASuspensionAsAnAdminHold) {
-  Job job;
-  job.admin_suspend = true;
-  EXPECT_TRUE(job_for_older(job, {Role::kUser, 4}).value_or(job).admin_hold);
-  EXPECT_FALSE(job_for_older(job, {Role::kUser, 5}).value_or(job).admin_hold);
+              HasSubstr("not support budgets per job"));
+  EXPECT_EQ(connect(Role::kScheduler, kRelease)->join(Role::kScheduler)->reply().getStatus(), 0);
 }
 
 TEST(SchedulerRelease, IsNeededOnlyForWhatSchedulersEnforce) {
@@ -511,12 +355,10 @@ TEST_F(OlderPeersTest, AClientThatReplacesRecordsKeepsTheSettingsOfLaterReleases
     return answer->reply().getBody().getConfig().getDigest();
   };
   const uint64_t before = digest();
-  for (const char* release : {"0.5.0", "0.6.0"}) {
-    const Op older = wire::without_newer(change, version_of(release));
-    EXPECT_EQ(send(*connect(Role::kUser, release), 1, older)->reply().getStatus(), 0) << release;
-    EXPECT_EQ(digest(), before) << release;
-  }
-  ASSERT_EQ(write(wire::without_newer(change, version_of("0.6.0"))), 0) << message_;
+  const Op older = wire::without_newer(change, version_of(kPrevious));
+  EXPECT_EQ(send(*connect(Role::kUser, kPrevious), 1, older)->reply().getStatus(), 0);
+  EXPECT_EQ(digest(), before);
+  ASSERT_EQ(write(older), 0) << message_;
   EXPECT_NE(digest(), before);
 }
 

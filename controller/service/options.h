@@ -11,7 +11,6 @@
 #include "controller/push/hub.h"
 #include "controller/service/monitors/fencer.h"
 #include "controller/service/request.h"
-#include "model/meanings/base_release.h"
 #include "model/types/host_names.h"
 
 namespace xce::service {
@@ -31,7 +30,6 @@ struct ServiceOptions {
   uint32_t drain_after = 3;        // see Host::drain_after
   std::shared_ptr<Fencer> fencer;  // null: none
 
-  BaseSetting initial_base;  // see Entry::initial_compatibility
 
   uint64_t answer_ms = 5000;  // time for a daemon to answer a query
   // How long the active scheduler may be absent before standby schedulers are notified. If it

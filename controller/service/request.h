@@ -143,7 +143,6 @@ struct Request {
   uint64_t origin_cluster_id = 0;
   // For the submit filter: the jobs that the request would run again or change, as they are now.
   std::vector<Job> filter_jobs = {};
-  bool hides_filter_changes = false;  // from the filter's run for the job's largest retry
   uint64_t largest_memory_mb = 0;  // of any host
   ClusterVersion release = 0;      // of the connection's hello; 0: it names none
   std::string failed_check = {};   // of a hello's sender; see common/base/check.h

@@ -186,7 +186,7 @@ void Service::closed(ConnId conn) {
 
 // Reads are answered no faster than their answers leave: a few hundred lists would fill the memory.
 bool Service::nothing_to_serve() const {
-  if (will_serve_soon(node_, time_)) return true;
+  if (will_serve_soon(node_, time_) || writer_.awaits_version()) return true;
   return queue_.empty() || (outbox_ != nullptr && is_read(queue_.next().request.ask) &&
                             outbox_->full(kMaxOutboxBytes));
 }
@@ -451,6 +451,7 @@ void Service::record(Index index, Entry entry, size_t bytes, state::Applied* app
   if (archive_ != nullptr && !applied->departed.empty())
     archive_->add(index, std::move(applied->departed));
   if (applied->limits_changed) tell_limits();
+  for (const std::string& line : applied->migration) spdlog::info("{}", line);
 }
 
 void Service::restored() {
@@ -490,7 +491,8 @@ void Service::role_changed(const RoleInfo& role) {
   node_.set_role(role, now_ms);
   if (!was_serving && serving()) {
     time_.steady().lead(state_->now_ms(), state_->ledger().head().clock_offset_ms);
-    time_.compare_clocks(logs_steps(*state_));
+    time_.compare_clocks();
+    writer_.update_common_version();
     spdlog::info("this node is the primary in term {}; the log is applied up to entry {}",
                  role.term, state_->applied());
     hosts_.restart(now_ms);
@@ -558,8 +560,9 @@ void Service::tick() {
   replica_->report_alarms(alarms_.list());
   connections_.announce_members();
   if (std::exchange(has_new_certificates_, false)) connections_.close_revoked();
-  time_.compare_clocks(logs_steps(*state_));
+  time_.compare_clocks();
   writer_.update_common_version();
+  if (writer_.awaits_version()) return;
   if (hosts_.scan_due(now_ms)) {
     reach_.check(now_ms);
     const int64_t time_ms = time_of_state(time_, *state_);

@@ -1,4 +1,4 @@
-// Tells when a new cluster has reached this build's version.
+// Tells when a cluster with older data has reached this build's version.
 #ifndef XCE_E2E_FRAMEWORK_CLUSTER_VERSION_H_
 #define XCE_E2E_FRAMEWORK_CLUSTER_VERSION_H_
 

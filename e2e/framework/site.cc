@@ -28,7 +28,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "e2e/framework/cluster.h"
-#include "e2e/framework/cluster_version.h"
 #include "e2e/framework/run.h"
 #include "e2e/framework/site_control.h"
 #include "libxce/client/operations.h"
@@ -102,8 +101,6 @@ void write_settings(const std::string& etc, const Cluster& cluster, const Client
 
 // Queues and accounts.
 absl::Status furnish(xcecli_ctx_t ctx) {
-  if (!await_own_version(ctx))
-    return absl::DeadlineExceededError("the controllers do not agree on a version");
   QueueControl normal, quick, old;
   normal.queue.name = "normal";
   normal.queue.is_default = true;

@@ -11,7 +11,6 @@
 #include "common/base/utf8.h"
 #include "controller/state/tables/limit_table.h"
 #include "model/json/json.h"
-#include "model/types/compatibility.h"
 #include "model/wire/redaction.h"
 
 namespace xce::service {
@@ -58,8 +57,6 @@ struct FieldsOf {
     fields["administrators"] = settings.access.administrators;
     fields["operators"] = settings.access.operators;
     fields["private_data"] = settings.access.private_data;
-    fields["base_release"] = name_of(settings.base.release);
-    fields["compatibility"] = name_of(settings.base.compatibility);
     fields["blocked_users"] = settings.access.blocked_users;
     fields["slurm_release"] = settings.slurm_release;
     fields["default_queue"] = settings.default_queue;

@@ -58,8 +58,6 @@ ClusterStatus StatusReporter::cluster_status() const {
   status.last_election_took_ms = node_->elections().last_took_ms;
   status.ready = node_->serving();
   status.version = version_text(state_->version());
-  status.compatibility = state_->meanings().current;
-  status.base_release = state_->meanings().base;
   status.slurm_release = state_->slurm_release();
   status.disk = node_->disk();
   if (!node_->serving() || !scheduler_->gone()) status.scheduler = state_->scheduler().name;

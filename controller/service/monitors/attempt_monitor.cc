@@ -5,7 +5,6 @@
 #include <iterator>
 #include <utility>
 
-#include "controller/state/compat/rules.h"
 #include "libxce/failover/worker_search.h"
 #include "model/types/gpu_devices.h"
 #include "spdlog/spdlog.h"
@@ -28,11 +27,9 @@ JobControl about_attempt(JobAction action, const Job& job) {
   return control;
 }
 
-// The time that the host's worker may need to find a primary that has begun to serve.
-uint64_t find_primary_ms(const Host& host, uint64_t spread_ms) {
-  const auto spread = static_cast<int64_t>(spread_ms);
-  const bool is_old = version_of(host.attrs.version) == state::kVersion04;
-  return is_old ? client::old_worker_search_ms(spread) : client::worker_search_ms(spread);
+// The time that a worker may need to find a primary that has begun to serve.
+uint64_t find_primary_ms(uint64_t spread_ms) {
+  return client::worker_search_ms(static_cast<int64_t>(spread_ms));
 }
 
 // Whether a host of an expedited job has missed its heartbeats. Once the job's processes there have
@@ -67,7 +64,6 @@ void AttemptMonitor::on_job(const Job& job, uint64_t now_ms) {
 
 void AttemptMonitor::scan(uint64_t now_ms, int64_t time_ms, uint64_t write_stall_ms,
                           std::vector<Op>* ops) {
-  if (state_->version() < state::kVersion04) return;
   if (now_ms - now_ms_ > kStalledScanMs) resumed_ms_ = now_ms;
   now_ms_ = now_ms;
   time_ms_ = time_ms;
@@ -164,7 +160,7 @@ uint64_t AttemptMonitor::short_silence_ms(const Host& host, const ShortLease& le
   // A stall of this process is an outage too, after which the worker may be backing off.
   const uint64_t serving_ms = std::max(liveness_->since_ms(), resumed_ms_);
   if (!liveness_->heard_since(host.attrs.name, serving_ms))
-    not_before_ms = std::max(not_before_ms, serving_ms + find_primary_ms(host, spread_ms_));
+    not_before_ms = std::max(not_before_ms, serving_ms + find_primary_ms(spread_ms_));
   return silence_ms(host, not_before_ms);
 }
 
@@ -217,7 +213,7 @@ void AttemptMonitor::report_quiet_neighbours(const Host& host) {
     const std::string& name = other->attrs.name;
     if (other->location != host.location || short_leases_.count(name) != 0) continue;
     if (!liveness_->heard_since(name, serving_ms) &&
-        now_ms_ < serving_ms + find_primary_ms(*other, spread_ms_) + kLateHeartbeatMs)
+        now_ms_ < serving_ms + find_primary_ms(spread_ms_) + kLateHeartbeatMs)
       continue;
     Outage& outage = outages_[name];
     outage.heard_ms = liveness_->last_heard(name);

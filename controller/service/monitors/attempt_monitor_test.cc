@@ -120,23 +120,6 @@ TEST_F(AttemptTimers, ANewPrimaryCountsFromItsElection) {
   EXPECT_EQ(runs_for_ms(id, 10'000), 4200u) << "1,500 ms to find it, then 2,700 ms";
 }
 
-TEST_F(AttemptTimers, ANewPrimaryWaitsOutTheBackOffOfAWorkerOfRelease04) {
-  Join join;
-  join.role = Role::kWorker;
-  join.host = c.state.hosts().at("n2").attrs;
-  join.host.version = "0.4.0";
-  join.instance = 1;
-  join.lease_ms = 30000;
-  join.short_leases = true;
-  join.short_lease_ms = 2000;
-  ASSERT_EQ(c.run(state::a_daemon(Role::kWorker, "n2"), join).status, 0);
-  const JobId id = start(false, state::expedited());
-  silent = {"n2"};
-  pass(kTickMs);
-  elect();
-  EXPECT_EQ(runs_for_ms(id, 20'000), 13'700u);
-}
-
 TEST_F(AttemptTimers, AfterItsOwnStallAPrimaryWaitsAsAfterAnElection) {
   const JobId id = start(false, state::expedited());
   silent = {"n2"};

@@ -4,7 +4,6 @@
 #include <utility>
 #include <variant>
 
-#include "controller/state/compat/rules.h"
 #include "model/types/host_choice.h"
 
 namespace xce::service {
@@ -36,7 +35,6 @@ void IdleGpuMonitor::restart() {
 
 void IdleGpuMonitor::on_applied(const Entry& entry, const state::Applied& applied,
                                 uint64_t now_ms) {
-  if (!state::rule::kGpuUsage.holds_at(state_->version())) return;
   for (size_t i = 0; i < entry.commands.size() && i < applied.results.size(); ++i) {
     const auto* const notify = std::get_if<Notify>(&entry.commands[i].op);
     if (notify == nullptr || entry.commands[i].who.role != Role::kWorker) continue;

@@ -76,13 +76,8 @@ void DaemonQueries::ask_scheduler(const Request& request, const state::State& st
     replies_->fail(request, code::kNoSchedulerConnected());
     return;
   }
-  const bool is_older = connections_->older_scheduler(scheduler) != nullptr;
-  if (viewer.is_restricted() && is_older) {
-    replies_->fail(request, code::kSchedulerLacksPrivacy());
-    return;
-  }
-  const DryRunContext context{state,    *request.who,      viewer, time_of_state(*time_, state),
-                              is_older, has_submit_filter_};
+  const DryRunContext context{state, *request.who, viewer, time_of_state(*time_, state),
+                              has_submit_filter_};
   if (Result refused = admit_dry_run(context, &command); refused.status != 0) {
     Answer reply = replies_->answer_to(request);
     reply.status = refused.status;

@@ -100,12 +100,7 @@ Result admit_dry_run(const DryRunContext& context, std::string* command) {
     return dry_run_refusal(E_XCE_INVALID, code::kTrialQueueUnknown(queue));
   }
   if (tried.status != 0) return dry_run_refusal(E_XCE_INVALID, tried.message);
-  Json question = trial_job_json(std::move(spec));
-  if (!context.has_older_scheduler) {
-    question[kTrialCompatibility] = name_of(job.compatibility);
-    if (job.kept_meanings != 0) question[kTrialKeptMeanings] = job.kept_meanings;
-  }
-  *command = command->substr(0, kVerbBytes) + json_text(question);
+  *command = command->substr(0, kVerbBytes) + json_text(trial_job_json(std::move(spec)));
   return {};
 }
 

@@ -15,7 +15,6 @@ struct DryRunContext {
   const Identity& who;
   const Viewer& viewer;
   int64_t now_ms = 0;
-  bool has_older_scheduler = false;
   bool has_submit_filter = false;
 };
 

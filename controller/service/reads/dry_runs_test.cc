@@ -31,7 +31,7 @@ class DryRuns : public ::testing::Test {
   }
   Result ask(const std::string& fields, const Viewer& viewer = {}) {
     command = R"(why {"command": ["true"], )" + fields + "}";
-    return admit_dry_run({c.state, state::alice(), viewer, c.time_ms, false, has_filter}, &command);
+    return admit_dry_run({c.state, state::alice(), viewer, c.time_ms, has_filter}, &command);
   }
 
   state::AttemptCluster c{0, own_version()};
@@ -51,7 +51,6 @@ TEST_F(DryRuns, TheSchedulerGetsTheJobThatASubmissionCreates) {
     ASSERT_EQ(made.status, 0) << fields;
     Json asked = parse_json<Json>(command.substr(command.find('{')));
     EXPECT_EQ(asked["time_limit_s"], 3600) << fields;
-    asked.erase(kTrialCompatibility);
     EXPECT_EQ(asked, trial_job_json(c.job(made.job).spec));
   }
 }

@@ -10,7 +10,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "controller/state/compat/rules.h"
 #include "model/codes/service.h"
 #include "model/types/size.h"
 
@@ -62,8 +61,6 @@ void answer_corrections(const VisibleState& state, const LedgerQuery& query,
 void answer_ledger(const VisibleState& state, int64_t time_ms, const Request& request,
                    Answer* answer) {
   const auto& query = std::get<LedgerQuery>(request.what);
-  if (!state::rule::kLedger.holds_at(state.version()))
-    return answer->refuse(code::kFeatureNeedsRelease("0.5"));
   if (query.since_ms < 0 || (query.until_ms != 0 && query.until_ms < query.since_ms))
     return answer->refuse(code::kLedgerPeriodInvalid());
   if (query.corrections) return answer_corrections(state, query, request.after, answer);

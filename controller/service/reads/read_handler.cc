@@ -5,9 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "controller/service/access/rights.h"
 #include "controller/service/reads/access_reads.h"
-#include "controller/service/reads/earlier_output.h"
 #include "controller/service/reads/ledger_read.h"
 #include "controller/service/reads/site_reads.h"
 #include "controller/service/time/state_time.h"
@@ -86,12 +84,7 @@ void ReadHandler::answer_output(const Request& request) {
   const auto ask_worker = [this](const Request& asked, const Job& job) {
     if (!VisibleState(*state_, *asked.who).sees(job))
       return replies_->fail(asked, code::kHiddenJobDenied(std::get<OutputRequest>(asked.what).job));
-    const Stream stream = std::get<OutputRequest>(asked.what).stream;
-    const CodedText refusal = earlier_output_refusal(*state_, job, stream);
-    if (refusal.empty() || !may_see(job, *asked.who))
-      daemons_->ask_worker(asked, job);
-    else
-      replies_->fail(asked, refusal);
+    daemons_->ask_worker(asked, job);
   };
   if (const Job* job = state_->job(id)) return ask_worker(request, *job);
   if (!has_archive_ || id == 0 || id >= state_->next_job()) {

@@ -9,7 +9,6 @@
 #include "common/base/utf8.h"
 #include "controller/push/job_digest.h"
 #include "controller/service/access/rights.h"
-#include "controller/state/compat/rules.h"
 #include "model/codes/service.h"
 #include "model/types/size.h"
 #include "model/wire/redaction.h"
@@ -185,27 +184,6 @@ void answer_list(const std::map<std::string, Record>& all, const std::string& af
   answer_visited<Record>(visit_all, answer);
 }
 
-// Clients before 0.5 do not know `all_hosts`, so they get the names of the current hosts. Each such
-// reservation has its own page.
-void answer_reservations(const VisibleState& state, const Request& request, Answer* answer) {
-  answer_list(state.reservations(), request.after, answer);
-  if (request.release == 0 || request.release >= state::kVersion05) return;
-  auto& page = std::get<std::vector<Reservation>>(answer->body);
-  const auto first =
-      std::find_if(page.begin(), page.end(), [](const Reservation& one) { return one.all_hosts; });
-  if (first == page.end()) return;
-  if (first == page.begin()) {
-    state.visit_hosts("", [first](const std::string& name, const Host&) {
-      first->hosts.push_back(name);
-      return true;
-    });
-  }
-  const auto end = first == page.begin() ? first + 1 : first;
-  if (end != page.end()) answer->next_after = std::prev(end)->name;
-  page.erase(end, page.end());
-  answer->bytes += static_cast<int64_t>(encoded_bytes(page.front()));
-}
-
 void answer_limits(const VisibleState& state, const Request& request, Answer* answer) {
   const auto& asked = std::get<std::string>(request.what);
   auto found = state.limit_use(asked.empty() ? state::owner_of(state.who()) : asked);
@@ -288,7 +266,7 @@ void answer_read(const VisibleState& state, const Request& request, Answer* answ
       answer_visited<Host>([&](const auto& visit) { state.visit_hosts(after, visit); }, answer);
       break;
     case OpCode::kQueueList: answer_list(state.queues(), after, answer); break;
-    case OpCode::kReservationList: answer_reservations(state, request, answer); break;
+    case OpCode::kReservationList: answer_list(state.reservations(), request.after, answer); break;
     case OpCode::kPolicyList:
       answer_visited<Policy>([&](const auto& visit) { state.visit_policies(after, visit); },
                              answer);

@@ -10,7 +10,6 @@
 
 #include "controller/client_port/wire.h"
 #include "controller/service/reads/ledger_read.h"
-#include "controller/state/compat/rules.h"
 #include "controller/state/snapshot.h"
 #include "controller/state/state.h"
 #include "common/net/frame.h"
@@ -52,40 +51,6 @@ class Reads : public ::testing::Test {
   }
   state::State state_;
 };
-
-TEST_F(Reads, AClientOf04GetsTheNamesOfAllReservedHosts) {
-  Identity who;
-  who.role = Role::kWorker;
-  Join join{Role::kWorker};
-  join.host.cpus = 1;
-  who.name = join.host.name = "n1";
-  ASSERT_EQ(apply(who, join).status, 0);
-  who = person("root");
-  who.uid = 0;
-  for (const std::string name : {"a", "b", "c"}) {
-    Reservation made;
-    made.name = name;
-    made.users = {"ann"};
-    made.end_ms = 100'000;
-    made.overlap = true;
-    made.all_hosts = name == "b";
-    if (!made.all_hosts) made.hosts = {"n1"};
-    ASSERT_EQ(apply(who, ReservationControl{ReservationAction::kCreate, made}).message, "");
-  }
-  for (const ClusterVersion release : {state::kVersion04, state::kVersion05}) {
-    Request request;
-    request.ask = OpCode::kReservationList;
-    request.release = release;
-    std::string seen;
-    do {
-      const Answer answer = ask(request);
-      for (const Reservation& one : std::get<std::vector<Reservation>>(answer.body))
-        seen += one.name + std::to_string(one.hosts.size());
-      request.after = answer.next_after;
-    } while (!request.after.empty());
-    EXPECT_EQ(seen, release == state::kVersion04 ? "a1b1c1" : "a1b0c1");
-  }
-}
 
 TEST_F(Reads, OnlyTheFirstHostOfAWideJobListsAllItsHosts) {
   Identity daemon;

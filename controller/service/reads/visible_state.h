@@ -28,7 +28,6 @@ class VisibleState {
   const Identity& who() const { return who_; }
 
   // Visible to everyone.
-  ClusterVersion version() const { return state_.version(); }
   int64_t now_ms() const { return state_.now_ms(); }
   JobId next_job() const { return state_.next_job(); }
   const std::map<std::string, Queue>& queues() const { return state_.queues(); }

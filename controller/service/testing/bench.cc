@@ -72,7 +72,7 @@ Bench::Bench()
   replica_.on_keep_alive = [this] { end_silence(); };
   replica_.apply = [this](Index index, std::string_view entry) { apply(index, entry); };
   service_.role_changed(replica_.view);
-  pass(0);  // raises the cluster's version; a worker that joined earlier would get no jobs
+  pass(0);  // commits the first entry
 }
 
 ConnId Bench::connect(Role role, const std::string& name, const std::string& user, uint32_t uid,

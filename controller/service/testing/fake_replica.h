@@ -196,8 +196,8 @@ class FakeArchive : public history::Archive {
 
 class Harness {
  public:
-  // The log's first entry raises the cluster's version to `release`, and is not counted in
-  // FakeReplica::proposals. With "", the log is empty and the cluster has the first version.
+  // The log's first entry gives the cluster the version of `release`, and is not counted in
+  // FakeReplica::proposals.
   explicit Harness(ServiceOptions options = {}, Limits limits = {}, const char* release = kRelease)
       : service_(
             std::move(options), Runner::clock(), &state_, &replica_,
@@ -220,7 +220,7 @@ class Harness {
     service_.tick();
     service_.turn();
     replica_.commit();
-    if (state_.version() != std::max(kFirstVersion, version_of(release))) std::abort();
+    if (state_.version() != version_of(release)) std::abort();
     replica_.proposals = 0;
     gateway_.start();
     thread_ = std::thread([this] { uv_run(&loop_, UV_RUN_DEFAULT); });

@@ -5,19 +5,12 @@
 #include <cstdint>
 
 #include "controller/service/time/timekeeper.h"
-#include "controller/state/compat/rules.h"
 #include "controller/state/state.h"
 
 namespace xce::service {
 
-// Whether the state follows the steps of the clocks.
-inline bool logs_steps(const state::State& state) {
-  return state::rule::kClockSteps.holds_at(state.version());
-}
-
 // The step of the clock that the state has not followed yet, or 0.
 inline int64_t pending_step_ms(const Timekeeper& time, const state::State& state) {
-  if (!logs_steps(state)) return 0;
   return time.steady().offset_ms() - state.ledger().head().clock_offset_ms;
 }
 

@@ -25,7 +25,7 @@ void Timekeeper::on_new_entry(int64_t time_ms, uint64_t now_ms) {
   if (cluster_clock_.is_latest(time_ms, now_ms)) steady_.drop_anchor();
 }
 
-void Timekeeper::compare_clocks(bool logs_steps) {
+void Timekeeper::compare_clocks() {
   std::vector<NodeClock> known;
   std::vector<int64_t> clocks;
   size_t voters = 0;
@@ -37,7 +37,7 @@ void Timekeeper::compare_clocks(bool logs_steps) {
     if (node.voter) clocks.push_back(clock_ms);
   }
   const uint64_t now = now_ms();
-  cluster_clock_.agree(std::move(clocks), voters, now, logs_steps ? steady_.expected_ms(now) : 0);
+  cluster_clock_.agree(std::move(clocks), voters, now, steady_.expected_ms(now));
   const int64_t offset_ms = steady_.offset_ms();
   const int64_t shown_ms = cluster_clock_.time_ms(now);
   if (cluster_clock_.is_present(shown_ms, now)) steady_.measure(shown_ms, now);

@@ -46,8 +46,7 @@ class Timekeeper {
   const SteadyClock& steady() const { return steady_; }
   SteadyClock& steady() { return steady_; }
   // Adjusts the cluster time and the warning to the clocks that the controllers report.
-  // logs_steps: the state records the clocks' steps, so the primary can rely on steady time.
-  void compare_clocks(bool logs_steps);
+  void compare_clocks();
 
  private:
   const Clock clock_;

@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <string>
 #include <variant>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "controller/state/compat/rules.h"
 #include "controller/state/restore.h"
 #include "model/codes/jobs.h"
 #include "model/codes/restores.h"
@@ -22,14 +20,6 @@ constexpr char kForeignWorkerRemedy[] =
     "data directory";
 
 std::string foreign_worker_key(ConnId conn) { return absl::StrCat("foreign-worker/", conn); }
-
-// An older controller would report the ID of its data directory whenever it is the primary.
-bool has_older_controller(const consensus::Replica& replica) {
-  const std::vector<NodeStatus> nodes = replica.nodes();
-  return std::any_of(nodes.begin(), nodes.end(), [](const NodeStatus& node) {
-    return !node.release.empty() && version_of(node.release) < state::kVersion06;
-  });
-}
 
 // Whether a job of another cluster asks for a step of itself, and would get one of the job that has
 // the same ID here. Only a restored attempt can have started under another cluster ID, and only
@@ -51,15 +41,13 @@ bool is_foreign_step(const state::State& state, const Request& request, uint64_t
 uint64_t public_cluster_id(const state::State& state, const consensus::Replica& replica) {
   if (state.lineage().cluster_id != 0) return state.lineage().cluster_id;
   // A cluster that was restored, or founded before 0.6, has the ID of its data directories.
-  if (state.applied() != 0 || has_older_controller(replica)) return replica.cluster_id();
+  if (state.applied() != 0) return replica.cluster_id();
   const consensus::RoleInfo role = replica.role();
   return role.role == consensus::NodeRole::kLeader && role.ready ? replica.founding_id() : 0;
 }
 
-// The snapshots of older controllers lack the ID, so every entry repeats it until they are gone.
 uint64_t cluster_id_to_propose(const state::State& state, const consensus::Replica& replica) {
-  const bool is_final = state.lineage().cluster_id != 0 && state.version() >= state::kVersion06;
-  return is_final ? 0 : public_cluster_id(state, replica);
+  return state.lineage().cluster_id != 0 ? 0 : public_cluster_id(state, replica);
 }
 
 CodedText foreign_write_refusal(const state::State& state, const consensus::Replica& replica,

@@ -1,6 +1,7 @@
 #include "controller/service/writes/dependency_limits.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <variant>
 
 #include "model/codes/service.h"
@@ -9,6 +10,8 @@
 namespace xce::service {
 namespace {
 
+// Lists up to this length are cheap enough to need no further limits.
+constexpr size_t kMaxShortList = 1024;
 // Jobs times dependencies, in one request. Every event of every job carries the whole list.
 constexpr size_t kMaxListedDependencies = 10'000'000;
 // The scheduler evaluates all of these again whenever one of them changes.
@@ -26,7 +29,7 @@ CodedText long_modification_refusal(const state::State& state, const JobControl&
     const Job* const job = state.job(id);
     // An archived job may be a task of an array whose other tasks still wait.
     if (control.whole_array && (job != nullptr ? job->array_id != 0 : id < state.next_job()))
-      return code::kLongDependenciesOnArray(id, kMaxDependencies04);
+      return code::kLongDependenciesOnArray(id, kMaxShortList);
     if (job == nullptr) continue;
     JobSpec modified = job->spec;
     modified.dependencies = control.modify.dependencies;
@@ -38,14 +41,10 @@ CodedText long_modification_refusal(const state::State& state, const JobControl&
 
 }  // namespace
 
-bool has_long_dependencies(const Op& op) {
-  const JobSpec* const spec = spec_carried_by(op);
-  return spec != nullptr && spec->dependencies.size() > kMaxDependencies04;
-}
-
 CodedText dependency_refusal(const state::State& state, const Op& op) {
-  if (!has_long_dependencies(op)) return {};
-  const JobSpec& spec = *spec_carried_by(op);
+  const JobSpec* const carried = spec_carried_by(op);
+  if (carried == nullptr || carried->dependencies.size() <= kMaxShortList) return {};
+  const JobSpec& spec = *carried;
   const auto* const control = std::get_if<JobControl>(&op);
   const auto corresponding = static_cast<size_t>(
       std::count_if(spec.dependencies.begin(), spec.dependencies.end(),

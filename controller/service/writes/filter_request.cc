@@ -101,15 +101,8 @@ bool needs_filter(const Op& op) {
   return control != nullptr && (control->action == JobAction::kModify || is_requeue(*control));
 }
 
-bool is_unfiltered_requeue(const state::State& state, const Op& op) {
-  const auto* const control = std::get_if<JobControl>(&op);
-  return control != nullptr && is_requeue(*control) && control->modify_mask == 0 &&
-         state.meanings().current == Compatibility::k04;
-}
-
 bool prepare_for_filter(const state::State& state, Request* request) {
   Op& op = std::get<Op>(request->what);
-  request->hides_filter_changes = state.meanings().current == Compatibility::k04;
   auto* const spec = std::get_if<JobSpec>(&op);
   if (spec != nullptr) {
     add_defaults(state, spec);

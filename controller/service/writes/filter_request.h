@@ -15,8 +15,6 @@ inline constexpr size_t kMaxFilteredJobs = 500;
 
 // Submissions except for steps, modifications and requeues.
 bool needs_filter(const Op& op);
-// A filter for 0.4 expects no requeues, and would take its earlier changes for the user's request.
-bool is_unfiltered_requeue(const state::State& state, const Op& op);
 
 // Fills in the default queue and account of a submission, and Request::filter_jobs and
 // largest_memory_mb. False: a requeue names more than kMaxFilteredJobs.

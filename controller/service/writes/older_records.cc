@@ -60,8 +60,6 @@ ConfigChange stored_records(const state::State& state, const Configuration& put)
     // Other hosts replace a number of hosts, as they do in an update.
     return old != nullptr && old->hosts == given.hosts && !given.all_hosts ? old : nullptr;
   });
-  // The controllers set this themselves.
-  for (Reservation& old : stored.put.reservations) old.compatibility = Compatibility::kUnset;
   return stored;
 }
 

@@ -3,10 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <variant>
-#include <vector>
 
-#include "controller/service/writes/dependency_limits.h"
-#include "controller/state/compat/rules.h"
 #include "model/accounting/inheritance.h"
 
 namespace xce::service {
@@ -20,12 +17,6 @@ DaemonRelease release_for_changes(const Queue& given, uint32_t mask) {
   XCE_QUEUE_CHANGES(XCE_TAKE)
 #undef XCE_TAKE
   return scheduler_release_for(changed);
-}
-
-// This limit is in the decoder of 0.4, not in the schema.
-DaemonRelease release_for_dependencies(const std::vector<Dependency>& dependencies) {
-  if (dependencies.size() <= kMaxDependencies04) return {};
-  return {state::kVersion05, "more than 1024 dependencies"};
 }
 
 // The release that the settings of the job's queue, accounts and QOS need.
@@ -44,9 +35,7 @@ ClusterVersion release_for_settings_of(const state::State& state, const JobSpec&
 struct ReleaseForOp {
   DaemonRelease operator()(const JobSpec& spec) const { return scheduler_release_for_job(spec); }
   DaemonRelease operator()(const JobControl& control) const {
-    const DaemonRelease needed = scheduler_release_for(control.modify);
-    if ((control.modify_mask & bit_of(JobChange::dependencies)) == 0) return needed;
-    return newer_of(needed, release_for_dependencies(control.modify.dependencies));
+    return scheduler_release_for(control.modify);
   }
   DaemonRelease operator()(const QueueControl& control) const {
     if (control.action == QueueAction::kUpdate)
@@ -75,7 +64,7 @@ DaemonRelease scheduler_release_for_op(const Op& op) { return std::visit(Release
 
 DaemonRelease scheduler_release_for_job(const JobSpec& spec) {
   if (spec.step != nullptr) return {};  // no scheduler places it
-  return newer_of(release_for_dependencies(spec.dependencies), scheduler_release_for(spec));
+  return scheduler_release_for(spec);
 }
 
 DaemonRelease scheduler_release_for_site(const state::State& state) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "common/base/supported_releases.h"
 #include "controller/service/access/rights.h"
 #include "controller/service/release_0_1.h"
 #include "controller/service/time/state_time.h"
@@ -10,17 +11,12 @@
 #include "controller/service/writes/dependency_limits.h"
 #include "controller/service/writes/filter_request.h"
 #include "controller/service/writes/host_list_limits.h"
-#include "controller/service/writes/older_file_names.h"
 #include "controller/service/writes/older_records.h"
 #include "controller/service/writes/scheduler_release.h"
 #include "controller/service/writes/work.h"
-#include "controller/state/compat/rules.h"
-#include "controller/state/operations/jobs/recovery.h"
 #include "controller/state/operations/site/queues.h"
 #include "model/codes/ledger.h"
 #include "model/codes/service.h"
-#include "model/meanings/base_release.h"
-#include "model/types/compatibility.h"
 #include "model/types/job_queues.h"
 #include "model/types/reservation.h"
 #include "model/types/size.h"
@@ -156,37 +152,23 @@ void WriteHandler::add(Request request) {
       if (change.action == InstanceAction::kStray) change.host.clear();
   }
   if (auto* spec = std::get_if<JobSpec>(&command.op)) set_owner(*request.who, spec);
-  if (request.release != 0 && request.release < state::kVersion06)
-    escape_older_file_names(&command.op);
-  if (state_->version() < state::kVersion04) {
-    // There are no newer fields that an older client could have dropped.
-    if (auto* control = std::get_if<PolicyControl>(&command.op)) control->complete = false;
-  } else if (request.filter) {
+  if (request.filter) {
     command.filter_rejected = request.filter->rejected;
     command.filter_message = std::move(request.filter->message);
   }
-  // Jobs of older workers do not know their cluster.
+  if (auto* change = std::get_if<ConfigChange>(&command.op))
+    keep_newer_settings(*state_, request.release, change);
+  // A process that was given only XCE_JOB_ID and XCE_ATTEMPT, as over ssh, names no cluster.
   const bool is_from_this_cluster =
       request.origin_cluster_id == 0
           ? state_->job(request.origin_job) != nullptr
           : request.origin_cluster_id == public_cluster_id(*state_, *replica_);
-  if (auto* control = std::get_if<PolicyControl>(&command.op);
-      control != nullptr && state_->version() < state::kVersion06)
-    control->with_resource_limits = false;
-  if (auto* control = std::get_if<PolicyControl>(&command.op);
-      control != nullptr && state_->version() < state::kVersion07)
-    control->with_job_limits = false;
-  if (auto* change = std::get_if<ConfigChange>(&command.op))
-    keep_newer_settings(*state_, request.release, change);
-  if (state_->version() < state::kVersion05) {
-    if (auto* spec = std::get_if<JobSpec>(&command.op)) state::set_retry_memory_limit(0, spec);
-    if (auto* control = std::get_if<PolicyControl>(&command.op)) control->with_preemption = false;
-  } else if (is_from_this_cluster) {
+  if (is_from_this_cluster) {
     command.origin_job = request.origin_job;
     command.origin_attempt = request.origin_attempt;
   }
   if (auto* dispatches = std::get_if<Dispatches>(&command.op))
-    dispatches->term = connections_->joined_term();
+    dispatches->term = node_->role().term;
   if (!check_version(request, &command.op)) return;
   if (!check_clock(request, command.op) || !check_schedulers(request, command.op)) return;
   if (auto* dispatches = std::get_if<Dispatches>(&command.op)) {
@@ -241,11 +223,8 @@ bool WriteHandler::pass_filter(Request& request) {
       replies_->fail(request, code::kFilterBusy());
       return false;
     }
-    if (!request.filter->rejected) return true;
-    if (spec != nullptr) spec->body = nullptr;
-    if (state_->version() >= state::kVersion04) return true;
-    replies_->fail(request, unless_resent(request, code::kFilterRejected(request.filter->message)));
-    return false;
+    if (request.filter->rejected && spec != nullptr) spec->body = nullptr;
+    return true;
   }
   const Identity& who = *request.who;
   if (spec != nullptr && !spec->options->admin_comment.empty() &&
@@ -253,8 +232,7 @@ bool WriteHandler::pass_filter(Request& request) {
     replies_->fail(request, code::kAdminCommentNeedsAdmin());
     return false;
   }
-  if (!options_->submit_filter || !needs_filter(op) || is_unfiltered_requeue(*state_, op))
-    return true;
+  if (!options_->submit_filter || !needs_filter(op)) return true;
   if (spec != nullptr) set_owner(who, spec);
   if (!prepare_for_filter(*state_, &request)) {
     replies_->fail(request, code::kTooManyFilteredJobs(kMaxFilteredJobs));
@@ -297,7 +275,6 @@ bool WriteHandler::prepare_join(const Request& request, Join* join) {
   drop_cluster_claim(join);
   join->instance_key = request.who->instance_key;
   join->host_key = request.who->host_key;
-  // In an older cluster it is left out, so these daemons join again after the upgrade.
   const bool places_jobs = join->role == Role::kWorker || join->role == Role::kScheduler;
   join->term = places_jobs ? node_->role().term : 0;
   if (join->role != Role::kWorker) return true;
@@ -305,7 +282,7 @@ bool WriteHandler::prepare_join(const Request& request, Join* join) {
   join->host.name = name;
   join->lease_ms = options_->lease_ms;
   join->short_lease_ms = join->short_leases && join->lease_ms != 0 ? options_->short_lease_ms : 0;
-  join->drain_after = state_->version() >= state::kVersion04 ? options_->drain_after : 0;
+  join->drain_after = options_->drain_after;
   if (std::any_of(name.begin(), name.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; })) {
     replies_->fail(request, code::kHostNameControlCharacters());
     return false;
@@ -345,7 +322,10 @@ void WriteHandler::add_own(Op op) {
 }
 
 void WriteHandler::propose(uint64_t now_ms) {
-  writes_.set_initial_base(options_->initial_base);
+  if (awaits_version() && writes_.idle()) {
+    update_common_version();
+    add_own(Tick{});
+  }
   if (!writes_.idle()) writes_.set_cluster_id(cluster_id_to_propose(*state_, *replica_));
   writes_.set_clock(time_->steady().offset_ms(), time_->steady().serving_since_ms());
   writes_.propose(now_ms, time_->time_ms(), common_version_);
@@ -379,17 +359,27 @@ void WriteHandler::add_ticks(uint64_t now_ms) {
 // ---- cluster versions ---------------------------------------------------------------------------
 
 void WriteHandler::update_common_version() {
+  // A new cluster does not wait for founders that are down. Otherwise such a controller may run any
+  // release that could join.
+  const bool is_new = state_->applied() == 0;
   common_version_ = own_version();
-  for (const NodeStatus& node : replica_->nodes())
+  for (const NodeStatus& node : replica_->nodes()) {
+    if (!node.connected && is_new) continue;
     common_version_ =
         std::min(common_version_, node.connected ? version_of(node.release) : ClusterVersion{0});
+  }
+  common_version_ = std::max(common_version_, oldest_supported_version());
+}
+
+bool WriteHandler::awaits_version() const {
+  return node_->serving() &&
+         (state_->applied() == 0 || state_->version() < oldest_supported_version());
 }
 
 // The version that an operation needs, if the cluster has not reached it; otherwise 0.
 ClusterVersion WriteHandler::missing_version(const Op& op) const {
   if (own_version() <= state_->version()) return 0;
-  ClusterVersion needed = wire::version_needed(op);
-  if (has_long_dependencies(op)) needed = std::max(needed, state::kVersion05);
+  const ClusterVersion needed = wire::version_needed(op);
   return needed > state_->version() ? needed : 0;
 }
 
@@ -401,8 +391,8 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
   if (needed != 0 && is_daemon) needed = state_->version() + 1;
   if (needed != 0) update_common_version();
   if (needed != 0 && needed <= common_version_) {
-    // This happens in a new cluster's first moments. The version takes effect after the next entry,
-    // and libxce retries.
+    // The last controller has just been upgraded. The version takes effect after the next entry, and
+    // libxce retries.
     add_own(Tick{});
     replies_->fail(request, code::kClusterVersionChanging());
     return false;
@@ -414,10 +404,7 @@ bool WriteHandler::check_version(const Request& request, Op* op) {
     needed = missing_version(*op);
   }
   if (needed == 0) return true;
-  const std::string release = version_text(needed);
-  replies_->fail(request, has_long_dependencies(*op)
-                              ? code::kDependenciesNeedRelease(kMaxDependencies04, release)
-                              : code::kFeatureNeedsRelease(release));
+  replies_->fail(request, code::kFeatureNeedsRelease(version_text(needed)));
   return false;
 }
 
@@ -426,20 +413,8 @@ bool WriteHandler::check_schedulers(const Request& request, const Op& op) {
   const OlderScheduler* const oldest =
       joins ? connections_->older_scheduler(request.conn) : connections_->oldest_scheduler();
   if (oldest == nullptr) return true;
-  DaemonRelease needed = joins ? scheduler_release_for_site(*state_) : scheduler_release_for_op(op);
-  // An older scheduler has only the meanings of its own release.
-  if (const auto* const change = std::get_if<ConfigChange>(&op)) {
-    const BaseRelease base = change->put.base_release;
-    Compatibility wanted = change->put.compatibility;
-    if (base != BaseRelease::kUnset && wanted == Compatibility::kUnset)
-      wanted = own_compatibility(base);
-    if (base != BaseRelease::kUnset && base != state_->meanings().base &&
-        base != base_release_at(oldest->release))
-      needed = newer_of(needed, {state::kVersion07, "this base release"});
-    if (wanted != Compatibility::kUnset && wanted != state_->meanings().current &&
-        wanted != compatibility_at(oldest->release))
-      needed = newer_of(needed, {state::kVersion06, "this compatibility setting"});
-  }
+  const DaemonRelease needed =
+      joins ? scheduler_release_for_site(*state_) : scheduler_release_for_op(op);
   if (needed.version <= oldest->release) return true;
   // The active scheduler may always rejoin, or upgrading the controllers could stop all scheduling.
   if (joins && oldest->session == state_->scheduler().client) {
@@ -462,7 +437,7 @@ void WriteHandler::on_done(const Waiter& waiter, const Writes::Fate& fate) {
   switch (fate.kind) {
     case Writes::Fate::kResult:
       reply.index = fate.index;
-      fill_result(waiter.ask, *fate.result, connections_->joined_term(), &reply);
+      fill_result(waiter.ask, *fate.result, node_->role().term, &reply);
       if (waiter.ask == OpCode::kJoin && (reply.status == 0 || !reply.message.empty()))
         on_joined_(waiter.conn, reply.status == 0 ? CodedText() : reply.message);
       if (is_one_way(waiter.ask)) {

@@ -48,8 +48,11 @@ class WriteHandler {
   void refuse_queued() { writes_.refuse_added(); }
   // Must be called for each applied entry, before the replica reports its proposal as done.
   void set_applied(AppliedEntry entry) { applied_ = std::move(entry); }
-  // Finds the newest cluster version that every controller supports.
+  // Finds the version with which entries are stamped: the newest that every controller supports.
   void update_common_version();
+  // Whether this is the primary of a cluster that has no entry yet, or whose version is no longer
+  // supported. Nothing may be served until the tick that propose() then adds has been applied.
+  bool awaits_version() const;
 
   const Writes& queue() const { return writes_; }
 

@@ -63,8 +63,6 @@ void Writes::propose_entry() {
   entry.serving_since_ms = serving_since_ms_;
   entry.version = version_;
   entry.cluster_id = cluster_id_;
-  entry.initial_compatibility = initial_base_.compatibility;
-  entry.initial_base_release = initial_base_.release;
   auto proposal = std::make_shared<Proposal>();
   while (!added_.empty()) {
     const Added& next = added_.next();

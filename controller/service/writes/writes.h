@@ -16,7 +16,6 @@
 #include "controller/service/writes/fair_queue.h"
 #include "common/base/histogram.h"
 #include "common/base/version.h"
-#include "model/meanings/base_release.h"
 #include "model/types/command.h"
 
 namespace xce::service {
@@ -59,8 +58,6 @@ class Writes {
   }
   // The Entry::cluster_id of the following proposals.
   void set_cluster_id(uint64_t id) { cluster_id_ = id; }
-  // Likewise Entry::initial_base_release and initial_compatibility.
-  void set_initial_base(BaseSetting value) { initial_base_ = value; }
   // Takes back what was added and not proposed: each waiter gets kNotApplied.
   void refuse_added();
   // Nothing is added or under way.
@@ -101,7 +98,6 @@ class Writes {
   int64_t wall_ms_ = 0, clock_offset_ms_ = 0, serving_since_ms_ = 0;
   ClusterVersion version_ = 0;
   uint64_t cluster_id_ = 0;
-  BaseSetting initial_base_;
   Histogram commands_{{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 4096}};
 };
 
