@@ -154,20 +154,5 @@ TEST(CFields, RefusesASpecWithACountButNoPointer) {
   }
 }
 
-TEST(CFields, RefusesAFieldThatAnOlderPrimaryWouldIgnore) {
-  MockMaster primary([](const Seen&) {
-    Answer answer;
-    answer.release = "0.3.0";
-    return answer;
-  });
-  Client client({primary.port()});
-  ASSERT_EQ(xcecli_start(client), 0) << error().message;
-  const FieldsPtr more = own(xce_fields_new());
-  ASSERT_EQ(xce_fields_set_bool(more.get(), "create_output_dirs", true), 0);
-  const xce_job_spec_t spec = spec_of_true();
-  EXPECT_EQ(xcecli_jobsub_with(client, &spec, more.get(), nullptr), -E_XCE_INVALID);
-  EXPECT_EQ(primary.count(Which::JOB_SUBMIT), 0U);
-}
-
 }  // namespace
 }  // namespace xce::client

@@ -197,27 +197,6 @@ TEST(JsonCalls, RefusedRequestsHaveSpecificCodes) {
   }
 }
 
-TEST(JsonCalls, AnOlderPrimaryLosesDefaultsButNoRequestedField) {
-  MockMaster primary([](const Seen&) {
-    Answer answer;
-    answer.release = "0.3.0";
-    return answer;
-  });
-  Client client({primary.port()});
-  ASSERT_EQ(xcecli_start(client), 0) << error().message;
-  const json plain = {{"command", {"true"}}, {"stdout_path", "a/out"}, {"slurm_variables", true}};
-  const json fields = {
-      {"create_output_dirs", true}, {"resource_limits", "CORE=0"}, {"fill_hosts", true}};
-  for (const auto& field : fields.items()) {
-    json request = plain;
-    request[field.key()] = field.value();
-    EXPECT_TRUE(ask(client, "jobsub", request).is_null()) << field.key();
-    EXPECT_STREQ(xcecli_error_argument(-E_XCE_INVALID, "field"), field.key().c_str());
-  }
-  EXPECT_FALSE(ask(client, "jobsub", plain).is_null()) << error().message;
-  EXPECT_EQ(primary.count(Which::JOB_SUBMIT), 1U);
-}
-
 TEST(JsonCalls, APartlyRefusedControlHasANotice) {
   MockMaster primary([](const Seen& seen) {
     Answer answer;

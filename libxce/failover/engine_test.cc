@@ -51,6 +51,8 @@ class Driver {
     header.members = members_;
     header.spread_ms = spread_ms_;
     header.cluster_id = cluster_id_;
+    header.release = older_release_;
+    header.is_older = !older_release_.empty();
     for (const Dial& dial : dialled_)
       if (dial.connection == connection) header.node = dial.to.port;
     engine_.received(connection, header, now_);
@@ -108,6 +110,7 @@ class Driver {
   int64_t now_ = 1000;
   uint64_t term_ = 3, applied_ = 7, cluster_id_ = 0;
   int64_t spread_ms_ = 0;
+  std::string older_release_;
   std::vector<Address> members_;
   std::vector<Dial> dialled_;
   std::vector<Send> sent_;
@@ -383,6 +386,20 @@ TEST_F(EngineTest, ARefusalOfAResentWriteSettlesItOnlyIfItComesFromTheStateMachi
     EXPECT_EQ(result->message.text().find("may have been applied") != std::string::npos, unknown)
         << result->message;
   }
+}
+
+TEST_F(EngineTest, AWriteThatIsTooNewForTheNextPrimaryIsNotSentAgain) {
+  NewCall what{Category::kWrite, now_, now_ + 10000};
+  what.check_older = [](const std::string& release) { return CodedText("too new for " + release); };
+  const CallId id = call(what);
+  close(connect());
+  older_release_ = "0.7.1";
+  connect();
+  EXPECT_EQ(sent_.size(), 1u);
+  ASSERT_NE(result_of(id), nullptr);
+  EXPECT_EQ(result_of(id)->status, -E_XCE_INVALID);
+  EXPECT_EQ(result_of(id)->message.text(),
+            "too new for 0.7.1; an earlier attempt may have been applied");
 }
 
 TEST_F(EngineTest, WhatWasInFlightIsSentAgainUnderItsNumber) {

@@ -82,7 +82,6 @@ void fill_body(wire::Op::Which which, const Answer& a, wire::Body::Builder body)
     case wire::Op::CLUSTER_STATUS: {
       auto status = body.initCluster();
       status.setNodeId(a.node_id);
-      if (!a.cluster_version.empty()) status.setVersion(a.cluster_version);
       status.setRole("follower");
       break;
     }
@@ -258,9 +257,7 @@ bool MockMaster::handle(int fd, uint64_t connection, const std::vector<uint64_t>
   if (request.getOp().isJobSubmit()) {
     seen.submit_key = request.getOp().getJobSubmit().getSubmitKey().cStr();
     seen.body_hash = request.getOp().getJobSubmit().getBodyHash();
-    seen.has_resource_limits = request.getOp().getJobSubmit().getOptions().hasResourceLimits();
   }
-  if (request.getOp().isQueueCtrl()) seen.queue_mask = request.getOp().getQueueCtrl().getMask();
   if (request.getOp().isJobList()) seen.limit = request.getOp().getJobList().getLimit();
   if (request.getOp().isNotify() && request.getOp().getNotify().getItems().size() > 0)
     seen.report_ms = request.getOp().getNotify().getItems()[0].getTimeMs();

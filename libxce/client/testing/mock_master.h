@@ -33,8 +33,6 @@ struct Seen {
   bool for_administrator = false;
   int64_t report_ms = 0;  // the time of the first report of a notify
   uint32_t limit = 0;     // rows that a joblist asks for
-  bool has_resource_limits = false;  // of a submission
-  uint32_t queue_mask = 0;           // of a queue change
   uint64_t from = 0;      // of a subscribe
 };
 
@@ -56,7 +54,6 @@ struct Answer {
   uint16_t redirect_port = 0;
   std::vector<uint16_t> members;  // ports of all controllers, told in hello
   std::string release;            // told in hello
-  std::string cluster_version;    // of a cluster status
   int64_t server_ms = 0;          // the cluster's time, told in hello
   bool joined = false;            // told in hello: set by the mock for a connection that has joined
 };
