@@ -54,8 +54,6 @@ class ClientTest(ClusterTest):
     def test_settings_in_the_form_of_options_are_explained(self):
         with self.assertRaisesRegex(TypeError, "gres takes a dictionary"):
             self.client.submit(["true"], gres="gpu:1", gpus=None)
-        with self.assertRaisesRegex(xce.Error, "gres takes a dictionary"):
-            self.client.submit(["true"], gres="gpu:1")
         with self.assertRaisesRegex(ValueError, "sheet takes the text"):
             self.client.submit(["true"], sheet=__file__)
         with self.assertRaisesRegex(xce.Error, "did you mean 'stdout_path'"):

@@ -111,14 +111,6 @@ class InterruptTest(ClusterTest):
         self.assertRegex(said, "waiting for 6 jobs .* before raising ZeroDivisionError; press Ctrl")
         self.wait_until_no_job_is_left()
 
-    def test_ctrl_c_waits_for_the_jobs_if_the_base_release_is_0_5(self):
-        self.addCleanup(self.cluster.xce, "cluster", "base-release", "0.6")
-        self.cluster.xce("cluster", "base-release", "0.5")
-        with self.assertRaises(KeyboardInterrupt), self.executor() as executor:
-            job = executor.run(["true"])
-            raise KeyboardInterrupt
-        self.assertEqual((job.result(0), self.client.job(job.id).state), (0, "COMPLETED"))
-
     def test_jobs_with_a_key_stay_and_are_named(self):
         self.assertIn("leaving 6 jobs", self.interrupt("ready(); futures[0].result()", key="k"))
         self.assertEqual(sum(job.tasks for job in self.client.jobs("active")), 6)

@@ -156,35 +156,17 @@ class KeysTest(ClusterTest):
         first, again = self.script(source, 1, 2), self.script(source, 0, 1, 2)
         self.assertEqual((again.split()[::2], again.split()[2:]), (["0", "1", "2"], first.split()))
 
-    def test_variable_that_differs_only_between_runs_gives_a_warning_and_the_same_jobs(self):
+    def test_every_variable_that_the_program_sets_counts(self):
         source = """
-            import os, sys, time, xce
-            os.environ["STARTED"] = str(time.time())
+            import os, sys, xce
+            os.environ["SEED"] = sys.argv[2]
             with xce.Executor(**{sys.argv[1]: sys.argv[1]}) as executor:
-                os.environ["PORT"] = str(os.getpid())
-                jobs = [executor.submit(os.urandom, 8) for _ in range(int(sys.argv[2]))]
-                print(*executor.map(os.urandom, [4, 5]))
-            print(*(job.result() for job in jobs), sep="\\n")
+                job = executor.submit(lambda: os.environ["seed".upper()])
+                print(job.result(), job.id)
         """
         for setting in ("key", "submit_key"):
-            first, second = self.script(source, setting, 1), self.script(source, setting, 2)
-            self.assertIn("other values of PORT, STARTED", self.stderr)
-            self.assertEqual(second.splitlines()[:2], first.splitlines())
-            self.assertEqual(self.script(source, setting, 2), second)
-
-    def test_variable_that_one_run_has_varied_counts_in_later_runs(self):
-        source = """
-            import os, sys, time, xce
-            os.environ["STARTED"] = str(time.time())
-            with xce.Executor(**{sys.argv[1]: sys.argv[1]}) as executor:
-                for os.environ["SEED"] in sys.argv[2:]:
-                    job = executor.submit(lambda: os.environ["seed".upper()])
-                    print(job.result(), job.id)
-        """
-        first = self.script(source, "key", 1, 2).splitlines()
-        self.assertEqual(self.script(source, "key", 3).split()[0], "3")
-        self.assertEqual(self.script(source, "key", 2, 1).splitlines(), first[::-1])
-        self.assertEqual(self.script(source, "submit_key", 1, 2).split()[::2], ["1", "2"])
+            first, second, third = (self.script(source, setting, seed) for seed in (1, 2, 1))
+            self.assertEqual((first.split()[0], second.split()[0], third), ("1", "2", first))
 
     def test_explicit_environment_counts_in_every_run(self):
         source = """
@@ -213,25 +195,11 @@ class KeysTest(ClusterTest):
             self.assertEqual(explicit.split()[0], "None")
             self.assertEqual(self.script(source, setting), explicit)
 
-    def test_every_variable_that_the_program_sets_counts_if_the_cluster_follows_0_5(self):
-        source = """
-            import os, sys, xce
-            os.environ["SEED"] = sys.argv[2]
-            with xce.Executor(key=sys.argv[1]) as executor:
-                print(executor.submit(lambda: os.environ["seed".upper()]).result(), end="")
-        """
-        self.addCleanup(self.cluster.xce, "cluster", "compatibility", "0.4")
-        for release, expected in (("0.4", "111"), ("0.5", "121")):
-            self.cluster.xce("cluster", "compatibility", release)
-            results = "".join(self.script(source, release, seed) for seed in (1, 2, 1))
-            self.assertEqual(results, expected, release)
-
     def test_batch_with_the_name_that_release_0_5_gave_it_is_found(self):
         source = """
             import dataclasses, functools, os, sys, xce
             os.environ["THREADS"] = "1"
-            if sys.argv[1:]:  # 0.5 hashed line numbers, and treated every environment as explicit
-                xce._settings.Inherited = type("Never", (), {"__new__": lambda _, env: env})
+            if sys.argv[1:]:  # 0.5 hashed line numbers
                 rules = xce._fingerprint._Rules
                 xce._fingerprint._Rules = functools.partial(rules, with_lines=True)
             @dataclasses.dataclass

@@ -64,10 +64,10 @@ class ObjectsTest(ClusterTest):
             + COMPARE
         )
 
-    def test_exception_that_earlier_releases_raised_as_job_failed_is_of_both_classes(self):
+    def test_exception_keeps_its_class_although_its_constructor_takes_other_arguments(self):
         self.script(
             """
-            import copy, xce
+            import xce
             class Refused(Exception):
                 def __init__(self, message, *, status):
                     super().__init__(message)
@@ -77,11 +77,10 @@ class ObjectsTest(ClusterTest):
             def fail(error): raise error
             with xce.Executor() as executor:
                 job = executor.submit(fail, Refused("no", status=429))
-                both, plain = job.exception(), executor.submit(fail, Bad("liver")).exception()
-                again = executor.submit(lambda error: (error.status, str(error)), both)
-            assert isinstance(both, Refused) and isinstance(both, xce.JobFailed), type(both).mro()
-            assert (both.job.id, str(both)) == (job.id, f"in job {job.id}: Refused: no"), both
-            assert again.result() == (429, "no") and copy.copy(both).status == 429
+                refused, plain = job.exception(), executor.submit(fail, Bad("liver")).exception()
+                again = executor.submit(lambda error: (error.status, str(error)), refused)
+            assert (type(refused), str(refused), refused.status) == (Refused, "no", 429), refused
+            assert again.result() == (429, "no")
             assert (type(plain), str(plain)) == (Bad, "bad liver"), plain
             """
         )

@@ -140,22 +140,6 @@ class ScriptTest(ClusterTest):
         edited = "((122, 'beside'), 2000)"
         self.assertEqual(said.splitlines(), [edited, edited, "((111, 'beside'), 1000)"])
 
-    def test_snapshot_is_off_by_default_if_the_base_release_is_0_4(self):
-        self.addCleanup(self.cluster.xce, "cluster", "base-release", "0.6")
-        self.cluster.xce("cluster", "base-release", "0.4")
-        said = self.script("""
-            import pathlib, subprocess, xce
-            pathlib.Path("edited.py").write_text("def value(): return 1")
-            import edited
-            executors = xce.Executor(hold=True), xce.Executor(hold=True, snapshot=True)
-            jobs = [executor.submit(edited.value) for executor in executors]
-            pathlib.Path("edited.py").write_text("def value(): return 22")
-            for job in jobs:
-                subprocess.run(["xce", "release", str(job.id)], stdout=subprocess.DEVNULL)
-                print(job.result())
-        """)
-        self.assertEqual(said.split(), ["22", "1"])
-
     def test_snapshot_is_bounded_and_leaves_out_installed_packages(self):
         self.write("big.py", "#" * 2000)
         self.write("target/library.py", "#" * 5000)

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""A keyed run that began with the package of release 0.4 or 0.5 resumes with today's."""
+"""A keyed run that began with the package of an earlier release resumes with today's."""
 
 import sys
 import tempfile
@@ -14,6 +14,7 @@ import history
 
 OLD = {}  # the environment that selects the package of 0.4
 OF_0_5 = {}
+OF_0_7 = {}
 SWEEP = """
     import os, sys, xce
     class Square:
@@ -43,7 +44,7 @@ SWEEP = """
 def setUpModule():
     folder = tempfile.TemporaryDirectory()
     unittest.addModuleCleanup(folder.cleanup)
-    for release, env in (("0.4", OLD), ("0.5", OF_0_5)):
+    for release, env in (("0.4", OLD), ("0.5", OF_0_5), ("0.7", OF_0_7)):
         tree = history.unpack(release, Path(folder.name, release), "python", "VERSION")
         env["PYTHONPATH"] = str(tree / "python")
 
@@ -88,20 +89,29 @@ class UpgradeTest(ClusterTest):
         record.write_text("999999")
         self.assertEqual(self.script(source), before)
 
-    def test_variable_of_the_script_counts_only_if_the_jobs_differ_in_it(self):
+    def test_results_are_reused_only_for_the_variables_that_the_script_had_set(self):
         source = """
-            import os, sys, time, xce
-            os.environ["STARTED"] = str(time.time())
-            with xce.Executor(key="varied") as executor:
-                for os.environ["SEED"] in sys.argv[1:]:
-                    job = executor.submit(lambda: os.environ["seed".upper()])
+            import os, sys, xce
+            with xce.Executor(**{sys.argv[1]: sys.argv[2]}) as executor:
+                for seed in sys.argv[3:]:
+                    os.environ.update({"SEED": seed} if seed != "None" else {})
+                    job = executor.submit(lambda: os.environ.get("seed".upper()))
                     print(job.result(), job.id)
         """
-        before = self.script(source, 1, 2, **OLD).splitlines()
-        new, *reused = self.script(source, 0, 2, 1).splitlines()
-        self.assertEqual((new.split()[0], reused), ("0", before[::-1]))
+        for key, setting, packages in (
+            ("from-0.4", "key", [OLD]),
+            ("from-0.4-and-0.7", "key", [OLD, OF_0_7]),
+            ("from-0.7", "key", [OF_0_7]),
+            ("submitted-by-0.7", "submit_key", [OF_0_7]),
+        ):
+            with self.subTest(key):
+                [before] = {self.script(source, setting, key, 1, 2, **each) for each in packages}
+                new, *reused = self.script(source, setting, key, 0, 2, 1).splitlines()
+                self.assertEqual((new.split()[0], reused), ("0", before.splitlines()[::-1]))
+                if OLD not in packages:  # which did not record the variables
+                    self.assertEqual(self.script(source, setting, key, None).split()[0], "None")
 
-    def test_keys_of_both_releases_resume_under_both_settings(self):
+    def test_keys_of_each_release_resume(self):
         source = """
             import os, sys, xce
             os.environ["THREADS"] = "1"
@@ -110,13 +120,9 @@ class UpgradeTest(ClusterTest):
                 jobs.append(executor.options(env={"A": "1"}, work_dir="/").submit(os.urandom, 8))
             print([(job.id, job.result()) for job in jobs])
         """
-        self.addCleanup(self.cluster.xce, "cluster", "compatibility", "0.4")
-        for setting in ("0.4", "0.5"):
-            self.cluster.xce("cluster", "compatibility", setting)
-            for release, package in (("0.4", OLD), ("0.5", OF_0_5)):
-                key = f"{release}-under-{setting}"
-                before = self.script(source, key, **package)
-                self.assertEqual(self.script(source, key), before, key)
+        for release, package in (("0.4", OLD), ("0.5", OF_0_5), ("0.7", OF_0_7)):
+            before = self.script(source, release, **package)
+            self.assertEqual(self.script(source, release), before, release)
 
     def test_calls_that_were_stored_but_never_submitted_run(self):
         source = """

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from typing import Any
 
 from xce._connection import Connection
-from xce._errors import Error
 
 MAX_JOBS = 100_000  # the size limit of an array
 # A small map gets one job per call, since its calls are probably long. A large one gets several
@@ -32,17 +31,9 @@ def slots(connection: Connection, request: dict[str, Any]) -> int:
     """Estimates how many such jobs the cluster can run at once, with its pools at their maximum."""
     hosts = connection.call("workerlist")["hosts"]
     cpus = sum(host["cpus"] for host in hosts if not host.get("instance_of_pool"))
-    cpus += sum(pool["cpus"] * pool["max_hosts"] for pool in _pools(connection))
+    pools = connection.call("poollist")["pools"]
+    cpus += sum(pool["cpus"] * pool["max_hosts"] for pool in pools)
     return int(cpus // max(1, request.get("cpus", 1) * request.get("nodes", 1)))
-
-
-def _pools(connection: Connection) -> Any:
-    try:
-        return connection.call("poollist")["pools"]
-    except Error as error:
-        if error.name != "EINVAL":  # libxce 0.4 does not know the operation
-            raise
-        return []
 
 
 def _longest_job_s(connection: Connection, request: dict[str, Any]) -> int:

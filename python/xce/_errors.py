@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import contextlib
 import logging
-import operator
 from collections.abc import Mapping
 from typing import Literal
 
@@ -45,14 +43,6 @@ class Error(Exception):
         return "check" if self.outcome_unknown else self._retry_class
 
 
-class SettingTypeError(Error, TypeError):
-    """A setting has the wrong type. Releases up to 0.5 raised a plain Error."""
-
-
-class SettingValueError(Error, ValueError):
-    """A setting has an unusable value. Releases up to 0.5 raised a plain Error."""
-
-
 class JobFailed(Exception):
     """A job ended without a result: it was killed, lost its host, timed out or crashed."""
 
@@ -73,22 +63,3 @@ class JobExit(SystemExit, JobFailed):
 
 
 JobExit.__name__ = JobExit.__qualname__ = "SystemExit"  # as other executors report it
-
-
-def also_job_failed(error: BaseException, twin: BaseException, job: JobInfo) -> BaseException:
-    """Makes `error` also a JobFailed, which is what releases up to 0.5 raised in its place.
-
-    Its text then names its class, as theirs did. `twin` is a copy, which is pickled instead.
-    """
-    cls = type(error)
-    members: dict[str, object] = {
-        "__module__": cls.__module__,
-        "__qualname__": cls.__qualname__,
-        "__str__": lambda _: f"in job {job.id}: {cls.__name__}: {twin}",
-        "__reduce_ex__": lambda *_: (operator.getitem, ((twin,), 0)),
-    }
-    if not hasattr(error, "job"):
-        members["job"] = job
-    with contextlib.suppress(TypeError):  # the class allows no such subclass
-        object.__setattr__(error, "__class__", type(cls.__name__, (cls, JobFailed), members))
-    return error

@@ -42,8 +42,7 @@ class Executor(concurrent.futures.Executor):
     With `max_workers`, the calls of `submit` share up to that many jobs, whose interpreters stay
     warm, and a map runs up to that many jobs at once.
 
-    Jobs run your own modules as they were at submission, unless `snapshot` is False. That is the
-    default if the cluster's base release is 0.4.
+    Jobs run your own modules as they were at submission, unless `snapshot` is False.
 
     Raises Error within seconds if there is no cluster.
     """
@@ -54,7 +53,7 @@ class Executor(concurrent.futures.Executor):
         *,
         key: str | None = None,
         folder: str | os.PathLike[str] | None = None,
-        snapshot: bool | None = None,
+        snapshot: bool = True,
         **settings: Any,
     ) -> None:
         if key is not None and not (isinstance(key, str) and key):
@@ -177,21 +176,19 @@ class Executor(concurrent.futures.Executor):
         exc_tb: TracebackType | None,
     ) -> None:
         tracker = self._session.tracker
-        stops = self._session.workspace.keyed or tracker.stops_on_interrupt
-        if isinstance(exc_val, KeyboardInterrupt) and stops:
+        if isinstance(exc_val, KeyboardInterrupt):
             tracker.interrupt()
         elif exc_type is not None and (ids := tracker.unfinished_ids()):
             log.warning(
                 "xce: waiting for %s before raising %s; press Ctrl-C to %s",
                 _interrupts.name_jobs(ids),
                 exc_type.__name__,
-                "kill the jobs" if stops and not self._session.workspace.keyed else "stop waiting",
+                "stop waiting" if self._session.workspace.keyed else "kill the jobs",
             )
         try:
             self.shutdown()
         except KeyboardInterrupt:
-            if stops:
-                tracker.interrupt()
+            tracker.interrupt()
             raise
 
     def _start_map(

@@ -2,9 +2,8 @@
 
 Calls match if they have the same function, arguments and context: the settings that are a part of
 what runs, such as the directory. Much of the environment differs from one run to the next, so the
-context has only the variables that the call mentions by name, or that the program passes as `env`.
-_candidates.py decides whether those that the program has set in `os.environ` must match. With the
-cluster's base release 0.5, they always must.
+context has only the variables that the call mentions by name, that the program passes as `env`, or
+that it has set in `os.environ`.
 """
 
 from __future__ import annotations
@@ -23,10 +22,9 @@ from typing import Any
 
 from xce import _fingerprint, _inputs, _settings
 from xce._batch import Batch
-from xce._candidates import Candidates, Parameters, agree
+from xce._candidates import Candidates
 from xce._connection import Connection
 from xce._errors import Error, log
-from xce._meanings import Meanings
 from xce._workspace import Workspace
 
 _CONTEXT = (
@@ -43,17 +41,16 @@ _NAME = re.compile(r"(\w+)\.(\d+)")
 _PREFIX = "v2"  # the names of release 0.4 are a bare digest and a number
 _MAX_NAMED_VARIABLES = 10
 
-# By a key's directory and a call's digest. A program may create an executor for each value.
-_parameters: dict[tuple[Path, str], Parameters] = collections.defaultdict(Parameters)
+# Where a call's batches may be: their digest, and the `variables` of their manifests.
+_Place = tuple[str, dict[str, str]]
 
 
 class Keys:
     """Thread-safe. A batch's name is a digest and a number, which counts identical calls."""
 
-    def __init__(self, workspace: Workspace, connection: Connection, meanings: Meanings) -> None:
+    def __init__(self, workspace: Workspace, connection: Connection) -> None:
         self._workspace = workspace
         self._connection = connection
-        self._every_variable_counts = meanings.every_variable_counts
         self._first_env = _settings.environment()
         self._set_by_script = _set_by_script(self._first_env)
         self._lock = threading.Lock()
@@ -62,7 +59,6 @@ class Keys:
         self._stored: dict[str, list[str]] = collections.defaultdict(list)  # by digest
         self._candidates: dict[str, Candidates] = {}  # by digest
         self._old_jobs: dict[str, dict[str, Any] | None] = {}
-        self._old_parameters: dict[str, Parameters] = {}  # by digest
         found = filter(None, map(_NAME.fullmatch, os.listdir(workspace.calls)))
         for number, digest in sorted((int(match[2]), match[1]) for match in found):
             self._highest[digest] = number
@@ -77,71 +73,49 @@ class Keys:
         code, found = _fingerprint.with_names(work, env.keys(), inputs.add)
         mentioned = found.mentioned.union(re.findall(r"\w+", " ".join(request.get("command", ()))))
         significant = self._significant(env, mentioned)
-        inherited = (
-            isinstance(request["env"], _settings.Inherited) and not self._every_variable_counts
-        )
-        required = {k: v for k, v in significant.items() if not inherited or k in mentioned}
-        variables = {k: v for k, v in significant.items() if k not in required}
         context = {name: request[name] for name in _CONTEXT if name in request}
-        digest = _digest(code, context, required)
-        # Release 0.5 required all significant variables to match.
-        exact = [_digest(code, context, significant)]
-        code_0_5 = found.differs_from_0_5 and _fingerprint.of_release_0_5(work, inputs.add)
-        if code_0_5:
-            exact.insert(0, _digest(code_0_5, context, significant))
+        digest = _digest(code, context, significant)
+        places: list[_Place] = [(digest, {})]
+        if code_0_5 := found.differs_from_0_5 and _fingerprint.of_release_0_5(work, inputs.add):
+            places.insert(0, (_digest(code_0_5, context, significant), {}))
+        # The names that releases 0.6 and 0.7 gave cover only the variables that the call mentions.
+        digest_0_7 = _digest(code, context, {k: significant[k] for k in significant.keys() & mentioned})
+        if variables := {k: _hash(v, 8) for k, v in significant.items() if k not in mentioned}:
+            places.append((digest_0_7, variables))
         settings = {k: v for k, v in request.items() if k not in ("env", *_inputs.DEPENDENCY_KINDS)}
         notes: dict[str, Any] = {"settings": _hash(settings, 16), "env": _hashes(env)}
         old = _fingerprint.of_release_0_4(work) if self._has_old and not inputs.futures else None
         with self._lock:
-            parameters: set[str] = set()
-            if variables:
-                notes["variables"] = {name: _hash(value, 8) for name, value in variables.items()}
-                seen = _parameters[self._workspace.calls, digest]
-                seen.see(notes["variables"])
-                notes["parameters"] = sorted(parameters := seen.names)
-            if "submit_key" in request:
-                name = self._only_name(digest, exact, notes, inherited)
-            else:
-                name = self._next_name(digest, exact, notes, inherited)
+            choose = self._only_name if "submit_key" in request else self._next_name
+            name = choose(digest, places, notes)
             if old and not (self._workspace.calls / name).exists():
-                if variables:
-                    parameters = parameters | self._parameters_of_0_4(old[:40])
-                required.update((k, v) for k, v in variables.items() if k in parameters)
-                self._adopt(old[:40], name, {**context, "env": required}, notes)
+                former = digest_0_7 if variables else None
+                self._adopt(old[:40], name, former, {**context, "env": significant}, notes)
         return name, notes
 
-    def _next_name(
-        self, digest: str, exact: list[str], notes: dict[str, Any], inherited: bool
-    ) -> str:
+    def _next_name(self, digest: str, places: list[_Place], notes: dict[str, Any]) -> str:
         """Takes the batch of an identical call of an earlier run, or else names a new one."""
-        for each in (*exact, digest):
+        for each, variables in places:
             if each not in self._stored:
                 continue
             if each not in self._candidates:
                 names = self._stored[each]
                 self._candidates[each] = Candidates((n, self._manifest(n)) for n in names)
-            wanted = notes if each == digest else {"settings": notes["settings"]}
-            if name := self._candidates[each].take(wanted, exactly=not inherited):
+            if name := self._candidates[each].take(variables, notes["settings"]):
                 self._compare(self._manifest(name).get("env"), notes["env"])
                 return name
         self._highest[digest] += 1
         return f"{digest}.{self._highest[digest]}"
 
-    def _only_name(
-        self, digest: str, exact: list[str], notes: dict[str, Any], inherited: bool
-    ) -> str:
+    def _only_name(self, digest: str, places: list[_Place], notes: dict[str, Any]) -> str:
         """Repeats under a submit key are one job."""
-        for each in exact:
-            if (self._workspace.calls / f"{each}.0").exists():
-                # Batch 0 may belong to a call that inherited other variables.
-                is_other = not inherited and self._manifest(f"{each}.0").get("variables")
-                return f"{each}.1" if is_other else f"{each}.0"
-        first = self._manifest(f"{digest}.0")
-        variables = first.get("variables", {}), notes.get("variables", {})
-        if first and not agree(*variables, notes.get("parameters", ())):
-            return f"{exact[-1]}.0"
-        self._compare(first.get("env"), notes["env"])
-        return f"{digest}.0"
+        for each, variables in places:
+            manifest = self._manifest(f"{each}.0")
+            if manifest and manifest.get("variables", {}) == variables:
+                self._compare(manifest.get("env"), notes["env"])
+                return f"{each}.0"
+        # Batch 0 may belong to a call for which the program had set more variables.
+        return f"{digest}.{1 if self._manifest(f'{digest}.0') else 0}"
 
     def _significant(self, env: dict[str, str], mentioned: set[str]) -> dict[str, str]:
         first = self._first_env
@@ -169,13 +143,19 @@ class Keys:
                 ", ".join(names[:_MAX_NAMED_VARIABLES]) + f" and {more} more" * (more > 0),
             )
 
-    def _adopt(self, digest: str, name: str, context: dict[str, Any], notes: Any) -> None:
-        """Links `name` to a batch of release 0.4, whose own name ignored the context."""
+    def _adopt(
+        self, digest: str, name: str, former: str | None, context: dict[str, Any], notes: Any
+    ) -> None:
+        """Links `name` to a batch of release 0.4, whose own name ignored the context.
+
+        A batch is linked only once, unless that was under the call's `former` digest.
+        """
         calls = self._workspace.calls
         ranked: list[tuple[int, int, dict[str, str] | None]] = []  # differences, position, env
         candidates = self._stored.get(digest, [])
         for position, old in enumerate(candidates):
-            if os.path.lexists(calls / old / "adopted"):
+            mark = calls / old / "adopted"
+            if mark.is_symlink() and mark.readlink().stem != former:
                 continue
             job = self._old_job(old)
             if job is None or not job.get("env"):  # the cluster no longer knows all of it
@@ -195,15 +175,8 @@ class Keys:
             self._compare(best, notes["env"])
             with contextlib.suppress(FileExistsError):  # another process does the same
                 (calls / name).symlink_to(old)
+                (calls / old / "adopted").unlink(missing_ok=True)
                 (calls / old / "adopted").symlink_to(name)
-
-    def _parameters_of_0_4(self, digest: str) -> set[str]:
-        """Returns the variables in which the jobs of identical calls differ."""
-        if digest not in self._old_parameters:
-            seen = self._old_parameters[digest] = Parameters()
-            for name in self._stored.get(digest, ()):
-                seen.see(_as_dict((self._old_job(name) or {}).get("env") or {}))
-        return self._old_parameters[digest].names
 
     def _old_job(self, name: str) -> dict[str, Any] | None:
         if name not in self._old_jobs:

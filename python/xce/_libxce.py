@@ -54,6 +54,7 @@ def _lib() -> ctypes.CDLL:
         "xce_free_json": (None, [c_void_p]),
         "xce_is_retriable": (ctypes.c_bool, [c_int]),
         "xcecli_ctx_free": (None, [c_void_p]),
+        "xcecli_error_json": (c_int, [c_int, POINTER(c_void_p)]),
         "xcecli_json": (c_int, [c_void_p, c_char_p, c_char_p, POINTER(c_void_p)]),
         "xcecli_set_deadline": (None, [c_void_p, c_int]),
         "xcecli_set_disconnect_handler": (c_int, [c_void_p, _DisconnectHandler, c_void_p]),
@@ -87,10 +88,9 @@ def _check(status: int) -> int:
 
 
 def _last_reason(status: int) -> dict[str, Any]:
-    """The cause of this thread's last error. A libxce older than 0.5 reports none."""
-    describe = getattr(_lib(), "xcecli_error_json", None)
+    """The cause of this thread's last error."""
     text = c_void_p()
-    if describe is None or (size := describe(status, byref(text))) < 0:
+    if (size := _lib().xcecli_error_json(status, byref(text))) < 0:
         return {}
     error = json.loads(_take_text(text, size))
     return {key: error[key] for key in ("reason_code", "reason_arguments", "retry_class")}

@@ -9,7 +9,6 @@ from __future__ import annotations
 import io
 import marshal
 import pickle
-from pathlib import Path
 from typing import IO
 
 from xce import _host_records as records
@@ -17,11 +16,6 @@ from xce._host_loader import Scope
 from xce._host_pickler import Dumper
 
 _NOT_KEPT = "release 0.4 ran this call, and kept no results after the job's first exception\n"
-
-
-def could_not_write(reason: str, folder: Path) -> bool:
-    """For libxce 0.4, which gives a job's reason without its code."""
-    return f"cannot write {folder}" in reason
 
 
 def is_result(file: IO[bytes]) -> bool:

@@ -14,7 +14,6 @@ from xce._errors import Error
 from xce._future import Job
 from xce._inline import Inline
 from xce._keys import Keys
-from xce._meanings import Meanings
 from xce._tasks import CallTask, ChunkTask, CommandTask, Submission
 from xce._tracker import Tracker
 
@@ -26,22 +25,21 @@ class Session:
         self,
         folder: str | PathLike[str] | None,
         key: str | None,
-        snapshot: bool | None,
+        snapshot: bool,
         max_workers: int | None,
     ) -> None:
         self.connection = connect()
         try:
-            status = self.connection.call("clusterstatus")
-            meanings, cluster_id = Meanings.of(status), status["cluster_id"]
+            cluster_id = self.connection.call("clusterstatus")["cluster_id"]
             self.workspace = _workspace.Workspace(_workspace.private_root(folder), cluster_id, key)
             self.workspace.sweep(self.connection)
-            self._keys = None if key is None else Keys(self.workspace, self.connection, meanings)
+            self._keys = None if key is None else Keys(self.workspace, self.connection)
         except BaseException:
             self.connection.close()
             raise
-        self._snapshot = meanings.takes_snapshots if snapshot is None else snapshot
+        self._snapshot = snapshot
         self._inline = Inline(self.connection)
-        self.tracker = Tracker(self.connection, self._on_close, meanings.stops_on_interrupt)
+        self.tracker = Tracker(self.connection, self._on_close)
         self.pool: _pool.Pool | None = None
         if max_workers is not None:
             self.pool = _pool.Pool(max_workers, self.connection, self.workspace, self.tracker)

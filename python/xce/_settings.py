@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Union
 
 from xce import _libxce
-from xce._errors import Error, SettingTypeError, SettingValueError, log
+from xce._errors import Error, log
 from xce._future import Job
 from xce._inputs import DEPENDENCY_KINDS
 
@@ -36,10 +36,6 @@ _OPTIONS = {
 }
 
 
-class Inherited(dict[str, str]):
-    """The program's environment, as opposed to one that it passes as `env`."""
-
-
 def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any]:
     """Returns the fields `base`, overridden by `settings`. None removes a field.
 
@@ -57,13 +53,11 @@ def merge(base: Mapping[str, Any], settings: Mapping[str, Any]) -> dict[str, Any
         elif name == "work_dir" and value is not None:
             fields[name] = os.path.abspath(value)
         elif name == "gres" and not isinstance(value, (Mapping, type(None))):
-            raise SettingTypeError(f'gres takes a dictionary such as {{"gpu": 1}}, not {value!r}')
+            raise TypeError(f'gres takes a dictionary such as {{"gpu": 1}}, not {value!r}')
         elif name == "total_gpus" and isinstance(value, (int, str)):
             fields.update(_parse(name, value))
         elif name == "sheet" and value is not None and _names_file(value):
-            raise SettingValueError(
-                f"sheet takes the text of a sheet, as in open({str(value)!r}).read()"
-            )
+            raise ValueError(f"sheet takes the text of a sheet, as in open({str(value)!r}).read()")
         elif name != "gpus":
             fields[name] = os.fspath(value) if isinstance(value, os.PathLike) else value
     if "gpus" in settings:
@@ -85,12 +79,7 @@ def _parse(name: str, value: object) -> dict[str, Any]:
     except Error as error:
         if error.name != "EINVAL":
             raise
-        problem = str(error)
-    try:
-        _libxce.validate("parse_submission")
-    except Error:
-        raise Error(f"the setting '{name}' needs libxce 0.5 or later", "ENOSYS") from None
-    raise ValueError(problem)
+        raise ValueError(str(error)) from None
 
 
 def _jobs(name: str, value: Any) -> list[Job[Any] | int]:
@@ -123,7 +112,7 @@ def submission(fields: Mapping[str, Any]) -> dict[str, Any]:
         for name in sorted(plain.keys() - known):
             raise Error(_unknown_setting(name, known)) from None
         raise
-    return {"work_dir": os.getcwd(), "env": Inherited(environment()), **fields}
+    return {"work_dir": os.getcwd(), "env": environment(), **fields}
 
 
 def command_words(command: Command) -> list[str]:

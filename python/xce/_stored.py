@@ -7,7 +7,6 @@ read, stays in the folder, and a value is loaded only if the program asks for it
 from __future__ import annotations
 
 import contextlib
-import copy
 import functools
 import io
 import os
@@ -19,7 +18,7 @@ from typing import IO, Any
 from xce import _host_records as records
 from xce import _release_0_4
 from xce._batch import Batch
-from xce._errors import JobExit, JobFailed, also_job_failed
+from xce._errors import JobExit, JobFailed
 from xce._future import Deferred
 from xce._host_loader import Loader, Scope
 from xce._job_info import JobInfo
@@ -157,16 +156,10 @@ class Stored:
             where = job.describe() if job.ended else f"in job {job.id}:"
             return JobFailed(f"{where}\n{text}{self._explanation}".strip(), job)
         remote = JobFailed(f"in job {job.id}:\n{text}", job)
-
-        def load() -> Any:
-            return Loader(CLIENT, contents.classes).load(io.BytesIO(pickled))
-
         try:
-            error: BaseException = load()
+            error: BaseException = Loader(CLIENT, contents.classes).load(io.BytesIO(pickled))
         except Exception:  # it could not be pickled, or the client lacks its class
             return remote
-        if not _constructor_takes_args(error):
-            error = also_job_failed(load(), error, job)
         if not isinstance(error, Exception) and job.state in ("KILLED", "TIMEOUT", "LOST"):
             return JobFailed(f"{job.describe()}\n{text}", job)  # its signal handler exited
         if type(error) is SystemExit:
@@ -190,12 +183,3 @@ class Stored:
         if not self._released:
             self._released = True
             self.batch.release_result(self.index)
-
-
-def _constructor_takes_args(error: BaseException) -> bool:
-    """Whether pickle's own way of rebuilding the exception works."""
-    try:
-        copy.copy(error)
-    except Exception:
-        return False
-    return True

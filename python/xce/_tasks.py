@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from xce import _host_records as records
-from xce import _host_runner, _inputs, _release_0_4, _script
+from xce import _host_runner, _inputs, _script
 from xce._batch import Batch
 from xce._connection import Connection
 from xce._errors import Error, JobFailed, log
@@ -216,8 +216,6 @@ class CallTask(ChunkTask):
 def missed_folder(job: JobInfo, logs: Path, tail: Callable[[], str]) -> bool:
     """Whether the job failed before it called anything, because it could not use the folder."""
     if job.why == "launch":
-        if "reason_code" not in job.fields:
-            return _release_0_4.could_not_write(job.reason, logs)
         file = job.reason_arguments.get("file", "")
         return job.reason_code in _UNWRITABLE_OUTPUT and file.startswith(str(logs))
     return job.exit_code == _host_runner.NO_FILES_CODE and _host_runner.NO_FILES_TEXT in tail()

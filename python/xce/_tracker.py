@@ -71,11 +71,8 @@ class _Entry:
 class Tracker:
     """Thread-safe. Results are loaded, and done callbacks run, on the collector's thread."""
 
-    def __init__(
-        self, connection: Connection, on_close: Callable[[], None], stops_on_interrupt: bool
-    ) -> None:
+    def __init__(self, connection: Connection, on_close: Callable[[], None]) -> None:
         self._connection = connection
-        self.stops_on_interrupt = stops_on_interrupt  # otherwise Ctrl-C ends only the current wait
         self._on_close = on_close
         self.before_interrupt: Callable[[], None] = _nothing
         self._watcher = Watcher()
@@ -341,14 +338,13 @@ def _wait_for_all() -> None:
     trackers = list(_live)
     for tracker in trackers:
         tracker.close()
-    stopping = [tracker for tracker in trackers if tracker.stops_on_interrupt]
     if _interrupts.ended_program():
-        _stop(stopping)
+        _stop(trackers)
     try:
         for tracker in trackers:
             tracker.join()
     except KeyboardInterrupt:
-        _stop(stopping)
+        _stop(trackers)
 
 
 def _stop(trackers: list[Tracker]) -> None:
