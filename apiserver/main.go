@@ -114,13 +114,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 		log.Error("cannot set up authentication (--auth-key)", zap.Error(err))
 		return exitUsage
 	}
-	prepare := func(folder string) {
-		// Only a warning, because release 0.6 accepts any directory.
-		if err := backend.MakeDataDir(folder); err != nil {
-			log.Warn("the directory for cluster statistics is not safe (--data-dir)", zap.Error(err))
-		}
-	}
-	if options.Samples, err = samples.Open(settings.DataDir, prepare); err != nil {
+	if options.Samples, err = samples.Open(settings.DataDir, backend.MakeDataDir); err != nil {
 		log.Error("cannot open the directory for cluster statistics (--data-dir)", zap.Error(err))
 		return exitFailure
 	}

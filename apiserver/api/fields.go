@@ -26,7 +26,6 @@ func (s *Server) describeSelection(registry huma.Registry, list *huma.Schema) *h
 	either := &huma.Schema{AnyOf: []*huma.Schema{schemaOf("Job"), schemaOf("SelectedJobFields")}}
 	either.PrecomputeMessages()
 	registry.SchemaFromRef(list.Ref).Properties["jobs"].Items = either
-	s.description.job = either
 	return either
 }
 

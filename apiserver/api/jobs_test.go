@@ -220,13 +220,17 @@ func TestABodyMayBeginWithAByteOrderMark(t *testing.T) {
 	require.Equal(t, plain.Code, s.do("POST", "/api/v1/jobs", "\ufeff"+body).Code)
 }
 
-func TestTheLastValueOfARepeatedKeyCounts(t *testing.T) {
+func TestARepeatedKeyIsRefusedAndNamed(t *testing.T) {
 	s := newServer(t)
-	w := s.do("POST", "/api/v1/jobs", `{"command": ["x"], "cpus": 1, "cpus": 2, "env": {"A": "1", "A": "2"}}`)
-	require.Equal(t, 201, w.Code, w.Body.String())
-	require.Equal(t, 2.0, s.fake.specs[0]["cpus"])
-	require.Equal(t, []any{"A=2"}, s.fake.specs[0]["env"])
-	require.Equal(t, 400, s.do("POST", "/api/v1/jobs", `{"command": ["x"], "cpus": 1, "cpus": "2"}`).Code)
+	for key, body := range map[string]string{
+		"cpus": `{"command": ["x"], "cpus": 1, "cpus": 2}`,
+		"SEED": `{"command": ["x", "x"], "env": {"command": "", "SEED": "1", "SEED": "2"}}`,
+	} {
+		w := s.do("POST", "/api/v1/jobs", body)
+		require.Equal(t, 400, w.Code, w.Body.String())
+		require.Contains(t, w.Body.String(), `\"`+key+`\" is repeated`)
+	}
+	require.Empty(t, s.fake.specs)
 }
 
 func TestAnUnknownParameterIsRefusedAmongVeryMany(t *testing.T) {

@@ -192,24 +192,13 @@ func TestTheDocumentIsServed(t *testing.T) {
 	}
 }
 
-func TestTheTypeOfAJobFollowsTheCompatibilitySetting(t *testing.T) {
+func TestEveryFormOfTheDescriptionAllowsSelectedFieldsAlsoDuringAnOutage(t *testing.T) {
 	s := newServer(t)
-	const union = `{"anyOf":[{"$ref":"#/components/schemas/Job"},`
-	hasUnion := func(path string) bool {
+	s.fake.err = notThere()
+	for _, path := range []string{"/openapi.json", "/openapi.yaml", "/openapi-3.0.json", "/openapi-3.0.yaml"} {
 		w := s.do("GET", path, "")
 		require.Equal(t, 200, w.Code, path)
-		require.Contains(t, w.Body.String(), `"SelectedJobFields":{`, path)
-		return strings.Contains(w.Body.String(), union)
+		require.Regexp(t, `anyOf\W+ref\W+components/schemas/Job\W+ref\W+components/schemas/SelectedJobFields`, w.Body.String(), path)
 	}
-	for _, setting := range []string{"0.4", "0.5", "0.4", "0.5"} {
-		s.fake.compatibility = setting
-		require.Equal(t, setting == "0.5", hasUnion("/openapi.json"))
-		require.Equal(t, setting == "0.5", hasUnion("/openapi-3.0.json"))
-		require.False(t, hasUnion("/openapi.json?compatibility=0.4"))
-		require.True(t, hasUnion("/openapi.json?compatibility=0.5"))
-	}
-	s.fake.err = notThere()
-	require.True(t, hasUnion("/openapi.json"), "an outage keeps the last setting")
 	require.Contains(t, s.do("GET", "/openapi.yaml", "").Body.String(), "openapi: 3.1")
-	s.problem(s.do("GET", "/openapi.json?compatibility=0.6", ""), 400)
 }

@@ -17,7 +17,7 @@ const (
 	rightsFreshFor   = time.Second
 	maxCachedTokens  = 8192
 	maxTokenListings = 4           // in progress
-	listTokenEvery   = time.Minute // while it stays unlisted, as with controllers before 0.6
+	listTokenEvery   = time.Minute // while it stays unlisted
 )
 
 // rightsCache asks the controllers for a person's rights and the state of their token, and keeps

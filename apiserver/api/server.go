@@ -3,7 +3,6 @@
 package api
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -104,8 +103,6 @@ type Server struct {
 	remembered remembered
 	document   *huma.OpenAPI // of the interface, after Handler
 	schemas    map[string]*huma.Schema
-
-	description description
 }
 
 // New makes a server of backend, whose pushes arrive in hub.
@@ -297,13 +294,4 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	writeJSON(w, status, state)
-}
-
-// jsonFormat skips the byte order mark that some editors put at the start of a file. It accepts a
-// repeated key, as release 0.6 did and huma's own format does not.
-var jsonFormat = huma.Format{
-	Marshal: huma.DefaultJSONFormat.Marshal,
-	Unmarshal: func(data []byte, value any) error {
-		return json.Unmarshal(bytes.TrimPrefix(data, []byte("\ufeff")), value)
-	},
 }

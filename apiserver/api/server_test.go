@@ -52,9 +52,7 @@ type fake struct {
 	pool       object          // of the one pool, "h"
 	persons    []*model.Person // who asked
 	keys       []string        // of writes
-
-	compatibility string
-	access        fakeRights
+	access     fakeRights
 }
 
 func (f *fake) Schemas() (json.RawMessage, error) { return backend.Check("schemas", nil) }
@@ -198,8 +196,6 @@ func (f *fake) answer(operation string, request any) (any, error) {
 		return Outlook{Hosts: []string{"h"}, Obstacles: []Obstacle{}, Suggestions: []Suggestion{}}, nil
 	case "correctionlist":
 		return object{"corrections": []any{whole("Correction", object{"user": request.(*correctionFilter).User})}}, nil
-	case "compatibility":
-		return object{"compatibility": f.compatibility}, nil
 	case "tokenlist":
 		return object{"tokens": []any{whole("Token", object{"id": "01"})}}, nil
 	case "auditdenial":

@@ -8,14 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func anyFolder(string) {}
+func anyFolder(string) error { return nil }
 
 func TestAnotherProgramsFileIsRefusedAndKept(t *testing.T) {
 	for _, name := range []string{"samples.jsonl", "hosts.json"} {
 		for _, text := range []string{"notes", `{"sample": "A1"}` + "\n", `{"time":"2026-01-05T12:00:00Z"}`, `{"web": [{"ip": "a"}]}`} {
 			folder := t.TempDir()
 			require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o644))
-			_, err := Open(folder, func(string) { t.Error("prepared too early") })
+			_, err := Open(folder, func(string) error { t.Error("prepared too early"); return nil })
 			require.ErrorContains(t, err, name+" is not a file of the API server", text)
 			kept, err := os.ReadFile(filepath.Join(folder, name))
 			require.NoError(t, err)

@@ -57,7 +57,7 @@ type Store struct {
 
 // Open reads what a folder has; "" keeps the samples in memory alone. It calls prepare after
 // it has recognized the folder's files, and before it writes any.
-func Open(folder string, prepare func(folder string)) (*Store, error) {
+func Open(folder string, prepare func(folder string) error) (*Store, error) {
 	s := &Store{}
 	if folder == "" {
 		return s, nil
@@ -70,7 +70,9 @@ func Open(folder string, prepare func(folder string)) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	prepare(folder)
+	if err := prepare(folder); err != nil {
+		return nil, err
+	}
 	for _, line := range bytes.Split(text, []byte("\n")) {
 		var one Sample
 		if json.Unmarshal(line, &one) == nil && !one.Time.IsZero() { // a crash may have cut the last one short

@@ -1,6 +1,6 @@
 // The guarantees and limits of accounts and users, and how much of each is in use. Pure.
 import { amountOf, gpuTypeOf, sum } from "./footprint.js";
-import { gpusOf, WAITING } from "./words.js";
+import { WAITING } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 /** @typedef {import("./footprint.js").Alloc} Alloc */
@@ -16,19 +16,14 @@ import { gpusOf, WAITING } from "./words.js";
 
 /** @param {Counted[]} jobs */
 const blocked = (jobs) => jobs.flatMap((one) => one.footprint);
-/** What a limit from before release 0.6 counts. @param {Counted[]} jobs @returns {Alloc[]} */
-const allocated = (jobs) =>
-  jobs.flatMap(({ job, footprint }) =>
-    job.exclusive_racks || footprint.length === 0 ? footprint : job.allocations,
-  );
 /** @param {Counted[]} jobs @param {(job: Resource) => boolean} is */
 const tasks = (jobs, is) => jobs.reduce((total, { job }) => total + (is(job) ? job.tasks : 0), 0);
 /** @param {Resource} job */
 const waits = (job) => WAITING.includes(job.state);
 
 /**
- * The limits on sums: the bit of each in `zero_limits` and `exact_limits`, its unit and its use.
- * @type {Record<string, [number, string, (jobs: Counted[], exact: boolean, account: string) => number]>}
+ * The limits on sums: the bit of each in `zero_limits`, its unit and its use.
+ * @type {Record<string, [number, string, (jobs: Counted[], account: string) => number]>}
  */
 const LIMITS = {
   max_running: [0, "running jobs", (jobs) => tasks(jobs, (job) => !waits(job))],
@@ -36,29 +31,13 @@ const LIMITS = {
   max_pending: [
     1,
     "pending jobs",
-    (jobs, _, account) => tasks(jobs, (job) => waits(job) && job.account === account),
+    (jobs, account) => tasks(jobs, (job) => waits(job) && job.account === account),
   ],
   max_cpus: [2, "CPUs", (jobs) => sum(blocked(jobs), (one) => one.cpus)],
-  max_gpus: [
-    3,
-    "GPUs",
-    (jobs, exact) =>
-      exact
-        ? sum(blocked(jobs), (one) => amountOf(one, "gpu"))
-        : sum(allocated(jobs), (one) => gpusOf(one.gres)),
-  ],
+  max_gpus: [3, "GPUs", (jobs) => sum(blocked(jobs), (one) => amountOf(one, "gpu"))],
   max_submitted: [6, "unfinished jobs", (jobs) => tasks(jobs, () => true)],
-  max_hosts: [
-    10,
-    "hosts",
-    (jobs, exact) =>
-      exact ? new Set(blocked(jobs).map((one) => one.host)).size : blocked(jobs).length,
-  ],
-  max_memory_mb: [
-    11,
-    "memory",
-    (jobs, exact) => sum((exact ? blocked : allocated)(jobs), (one) => one.memory_mb),
-  ],
+  max_hosts: [10, "hosts", (jobs) => new Set(blocked(jobs).map((one) => one.host)).size],
+  max_memory_mb: [11, "memory", (jobs) => sum(blocked(jobs), (one) => one.memory_mb)],
 };
 
 /**
@@ -77,7 +56,7 @@ export function limitsOf(holder, defaults) {
     meters.push({
       unit,
       most: quota[name] || 0,
-      used: (jobs) => useOf(jobs, Boolean((quota.exact_limits >> bit) & 1), holder.account),
+      used: (jobs) => useOf(jobs, holder.account),
       countsWaiting: name === "max_pending" || name === "max_submitted",
     });
   }

@@ -24,14 +24,13 @@ func TestAnAccountsMetersCountWhatItsJobsBlock(t *testing.T) {
 		maps.Copy(job, more)
 		jobs = append(jobs, job)
 	}
-	for account, exactLimits := range map[string]int{"new": 1<<3 | 1<<10 | 1<<11, "old": 0} {
-		add(account, "node01", 64, object{}, object{"exclusive": true})
-		add(account, "node02", 1, object{"gpu:h100": 1}, object{"gpu_fraction": 0.25})
-		add(account, "node02", 32, object{"gpu:h100": 1}, object{"gres": object{"gpu": 1}})
-		add(account, "node03", 1, object{"gpu:a100": 3}, nil)
-		accounts = append(accounts, object{"account": account, "user": "", "quota": object{
-			"max_gpus": 20, "max_hosts": 9, "max_memory_mb": 1 << 20, "exact_limits": exactLimits}})
-	}
+	add("new", "node01", 64, object{}, object{"exclusive": true})
+	add("new", "node02", 1, object{"gpu:h100": 1}, object{"gpu_fraction": 0.25})
+	add("new", "node02", 32, object{"gpu:h100": 1}, object{"gres": object{"gpu": 1}})
+	add("new", "node03", 1, object{"gpu:a100": 3}, nil)
+	accounts = append(accounts, object{"account": "new", "user": "",
+		"quota":           object{"max_gpus": 20, "max_hosts": 9, "max_memory_mb": 1 << 20},
+		"guaranteed_cpus": 100, "guaranteed_gpus": 8, "guaranteed_gres": object{"gpu:h100": 2}})
 	add("racks", "node04", 1, object{}, object{"exclusive_racks": true})
 	withGpu, withoutGpu := object{"gres": object{"gpu": 1}}, object{"gres": object{}}
 	for _, parts := range [][]object{{withGpu, withGpu}, {withGpu, withoutGpu}} {
@@ -44,10 +43,6 @@ func TestAnAccountsMetersCountWhatItsJobsBlock(t *testing.T) {
 		object{"account": "parts", "user": "", "guaranteed_cpus": 100, "guaranteed_gpus": 8},
 		object{"account": "racks", "user": "", "quota": object{"max_cpus": 500, "max_gpus": 20}},
 		object{"account": "new", "user": "bob", "max_gres": object{"gpu:h100": 6, "gpu:a1": 0}})
-	for _, account := range accounts[:2] {
-		maps.Copy(account.(object), object{"guaranteed_cpus": 100, "guaranteed_gpus": 8,
-			"guaranteed_gres": object{"gpu:h100": 2}})
-	}
 	cluster.more = object{"report": sampleReport(), "users": object{"users": []any{}},
 		"licenses": object{"licenses": []any{}}, "reservations": object{"reservations": []any{}},
 		"accounts": object{"accounts": accounts}, "jobs": object{"jobs": jobs}}
@@ -61,7 +56,6 @@ func TestAnAccountsMetersCountWhatItsJobsBlock(t *testing.T) {
 	const guarantees = "64 of 100 CPUs 5 of 8 GPUs 0.25 of 2 gpu:h100"
 	require.ElementsMatch(t, []string{
 		"new " + guarantees + " 8.25 of 20 GPUs 3 of 9 hosts 259 GiB of 1024 GiB memory",
-		"old " + guarantees + " 5 of 20 GPUs 4 of 9 hosts 4 GiB of 1024 GiB memory",
 		"parts 0 of 100 CPUs 1 of 8 GPUs",
 		"stopping 2 of 8 CPUs 6 of 9 CPUs",
 		"racks 128 of 500 CPUs 8 of 20 GPUs",

@@ -37,7 +37,6 @@ async function submissionOf(form) {
   try {
     const answer = await ask("/api/v1/submissions/parse", { method: "POST", body });
     const { fields, warnings } = await answer.json();
-    delete fields.create_output_dirs; // the default, which older controllers may do without
     return { job: fields, notes: warnings };
   } catch (error) {
     return { job: null, notes: [error.status ? error.message : "The server is not responding."] };
