@@ -12,14 +12,12 @@ import os
 import re
 import shlex
 import sys
-import tempfile
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import compile_flags
 import findings
 import toolbox
-import tree
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "build"))
 import combine
@@ -32,84 +30,6 @@ _TEST_MACROS = {"TEST(", "TEST_F(", "TEST_P("}  # They look like file-local func
 
 def _is_header(path: str) -> bool:
     return path.endswith((".h", ".hpp"))
-
-
-def _generate_once(name: str, sources: list[str], generate: Callable[[Path], None]) -> Path:
-    """Calls generate(include root), once per version of the sources, and returns that root."""
-    digest = hashlib.sha256("".join(p + _digest(p) for p in sources).encode()).hexdigest()
-    folder = toolbox.CACHE / f"{name}-{digest[:16]}"
-    if sources and not folder.exists():
-        with tempfile.TemporaryDirectory(dir=toolbox.CACHE) as scratch:
-            output = Path(scratch, "output")
-            output.mkdir()
-            generate(output)
-            try:
-                output.rename(folder)
-            except OSError:
-                if not folder.exists():  # Otherwise a concurrent run has created it.
-                    raise
-    return folder
-
-
-def _generate_schema_headers() -> Path:
-    schemas = [path for path in tree.list_files() if path.endswith(".capnp")]
-
-    def compile_schemas(output: Path) -> None:
-        for group in tree.by_folder(schemas).values():
-            toolbox.output_of(["capnp", "compile", f"-oc++:{output}", *group])
-
-    return _generate_once("schemas", schemas, compile_schemas)
-
-
-def _generate_code_headers() -> Path:
-    parts = [path for path in tree.list_files() if re.fullmatch(r"model/codes/\w+\.toml", path)]
-    script = "model/codes/generate.py"
-
-    def run_generator(output: Path) -> None:
-        folder = output / "model/codes"
-        folder.mkdir(parents=True)
-        toolbox.output_of([sys.executable, script, str(folder), *parts])
-
-    return _generate_once("codes", [script, *parts] if parts else [], run_generator)
-
-
-def _generate_model_headers() -> Path:
-    schema = "model/schema/client.capnp"
-    script = "model/types/generate_model.py"
-
-    def run_generator(output: Path) -> None:
-        text = output / "schema.txt"
-        text.write_text(toolbox.output_of(["capnp", "compile", "-ocapnp", schema]), "utf-8")
-        toolbox.output_of([sys.executable, "-B", script, str(text), str(output)])
-
-    sources = [script, "model/types/schema_text.py", schema]
-    return _generate_once("model", sources if Path(schema).exists() else [], run_generator)
-
-
-def _common_flags() -> list[str]:
-    """Returns the include paths and the macros that Bazel gives the compiler."""
-    pmix = toolbox.output_of(["pkg-config", "--variable=includedir", "pmix"]).strip()
-    flags = ["-w", "-iquote", ".", "-iquote", str(_generate_schema_headers())]
-    flags += ["-iquote", str(_generate_code_headers()), "-iquote", str(_generate_model_headers())]
-    flags += ["-Ilibxce/include", "-isystem", pmix]
-    mpi = toolbox.output_of(["pkg-config", "--variable=includedir", "mpich"]).strip()
-    flags += ["-isystem", mpi]
-    for build_file in sorted(Path("third_party").glob("*/BUILD.bazel")):
-        for defines in re.findall(r"\bdefines = \[(.*?)\]", build_file.read_text("utf-8"), re.S):
-            flags += [f"-D{define}" for define in re.findall(r'"(.*?)"', defines)]
-    return flags
-
-
-@functools.cache
-def _digest(path: str) -> str:
-    return hashlib.sha256(Path(path).read_bytes()).hexdigest()
-
-
-def _write_atomically(path: Path, text: str) -> None:
-    path.parent.mkdir(exist_ok=True)
-    with tempfile.NamedTemporaryFile("w", encoding="utf-8", dir=path.parent, delete=False) as file:
-        file.write(text)
-    os.replace(file.name, path)
 
 
 def _cache_path(key: list[str]) -> Path:
@@ -154,11 +74,12 @@ def _analyse_file(path: str, common_flags: list[str]) -> _Report:
     flags += common_flags
     rule = toolbox.output_of(["clang-14", "-M", *flags, path]).replace("\\\n", " ")
     inputs = [os.path.normpath(name) for name in shlex.split(rule.partition(": ")[2])]
-    cached = _cache_path([_digest(p) for p in (__file__, str(_CONFIG), *inputs)] + flags + inputs)
+    digests = [toolbox.digest(p) for p in (__file__, str(_CONFIG), *inputs)]
+    cached = _cache_path(digests + flags + inputs)
     if not cached.exists():
         command = ["clang-tidy-14", "--quiet", f"--config-file={_CONFIG}", path, "--", *flags]
         reported = findings.parse(toolbox.run(command), _FINDING)
-        _write_atomically(cached, "".join(finding.text + "\n" for finding in reported))
+        toolbox.write_atomically(cached, "".join(finding.text + "\n" for finding in reported))
     output = cached.read_text("utf-8")
     if "[clang-diagnostic-error]" in output:
         raise toolbox.ToolError(f"{output}clang could not compile {path}")
@@ -169,7 +90,7 @@ def _analyse_unit(unit: list[str], common_flags: list[str]) -> _Report:
     path = unit[0]
     if len(unit) > 1:
         path = f"{_cache_path(unit)}.cc"
-        _write_atomically(Path(path), "".join(f'#include "{p}"  // NOLINT\n' for p in unit))
+        toolbox.write_atomically(Path(path), "".join(f'#include "{p}"  // NOLINT\n' for p in unit))
     try:
         return _analyse_file(path, common_flags)
     except toolbox.ToolError as error:
@@ -183,7 +104,7 @@ def _analyse_unit(unit: list[str], common_flags: list[str]) -> _Report:
 
 def check(paths: list[str]) -> list[str]:
     """Returns the findings in the given files."""
-    analyse = functools.partial(_analyse_unit, common_flags=_common_flags())
+    analyse = functools.partial(_analyse_unit, common_flags=compile_flags.common())
     total = _Report(set(), [], [])
     with ThreadPoolExecutor(toolbox.CPUS) as pool:
         for report in pool.map(analyse, _plan_units([p for p in paths if not _is_header(p)])):

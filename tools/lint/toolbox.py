@@ -46,6 +46,20 @@ def folder() -> Path:
     return CACHE / f"tools-{hashlib.sha256(pins).hexdigest()[:16]}"
 
 
+@functools.cache
+def digest(path: str) -> str:
+    """Returns the hash of a file's contents, as they were at the first call."""
+    return hashlib.sha256(Path(path).read_bytes()).hexdigest()
+
+
+def write_atomically(path: Path, text: str) -> None:
+    """Writes a file of the cache, which concurrent runs may read."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8", dir=path.parent, delete=False) as file:
+        file.write(text)
+    os.replace(file.name, path)
+
+
 def _environment() -> dict[str, str]:
     bins = [str(folder() / name) for name in ("bin", "venv/bin", "node_modules/.bin")]
     return os.environ | {

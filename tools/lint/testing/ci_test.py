@@ -11,6 +11,7 @@ DEV = """\
 case "$*" in
   "test unit cluster system") {test} ;;
   lint) {lint} ;;
+  "lint --includes") echo 4 passed, 0 failed ;;
   "lint --self-test") echo 1 passed, 0 failed ;;
 esac
 """
@@ -26,12 +27,12 @@ class CiTest(ScratchTest):
         return self.lines[-1], done.returncode
 
     def test_the_last_line_is_the_total(self):
-        self.assertEqual(self.run_ci(), ("111 passed, 0 failed", 0))
+        self.assertEqual(self.run_ci(), ("115 passed, 0 failed", 0))
 
     def test_a_failure_in_one_stage_fails_the_job_and_the_others_still_run(self):
         failure = "echo 8 passed, 2 failed; exit 1"
-        self.assertEqual(self.run_ci(lint=failure), ("109 passed, 2 failed", 1))
-        self.assertEqual(self.run_ci(test=failure), ("19 passed, 2 failed", 1))
+        self.assertEqual(self.run_ci(lint=failure), ("113 passed, 2 failed", 1))
+        self.assertEqual(self.run_ci(test=failure), ("23 passed, 2 failed", 1))
 
     def test_the_summary_repeats_why_a_stage_failed(self):
         self.run_ci(test="echo the cause; exit 1")
@@ -39,12 +40,12 @@ class CiTest(ScratchTest):
 
     def test_a_stage_that_crashes_or_checks_nothing_counts_as_failed(self):
         for lint in ("exit 3", "echo no counts", "echo 0 passed, 0 failed"):
-            self.assertEqual(self.run_ci(lint=lint), ("101 passed, 1 failed", 1))
+            self.assertEqual(self.run_ci(lint=lint), ("105 passed, 1 failed", 1))
         build_error = "echo 100 passed, 0 failed; exit 1"
-        self.assertEqual(self.run_ci(test=build_error), ("111 passed, 1 failed", 1))
+        self.assertEqual(self.run_ci(test=build_error), ("115 passed, 1 failed", 1))
 
     def test_the_linters_run_beside_the_tests_that_wait(self):
         test = 'touch "$XCE_WAITING_MARK"; timeout 60 cat linted'
         lint = "echo 100 passed, 0 failed | timeout 60 tee linted"
         os.mkfifo(self.root / "linted")
-        self.assertEqual(self.run_ci(test, lint), ("201 passed, 0 failed", 0))
+        self.assertEqual(self.run_ci(test, lint), ("205 passed, 0 failed", 0))
