@@ -1,4 +1,4 @@
-"""Compares this build's speed and memory with an earlier release's.
+"""Compares this build's speed and memory with the last release's.
 
 Both releases' daemons get the same load, from this build's benchmark, in alternating runs. Run it
 on a quiet machine. The last line is "N passed, N failed", and counts the runs that completed.
@@ -53,7 +53,7 @@ def table(release: str, rounds: Sequence[tuple[Figures, Figures]]) -> str:
 def _parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="./dev bench", description=__doc__)
     add = parser.add_argument
-    add("--against", choices=("0.4", "0.5", "0.6"), required=True, help="the earlier release")
+    add("--against", choices=[releases.LAST], required=True, help="the last release")
     add("--old-bin", type=Path, metavar="DIR", help="a bazel-bin folder of that release")
     add("--rounds", type=int, default=3, metavar="N", help="runs of each build (default: 3)")
     add("--quick", action="store_true", help="run fewer repetitions")

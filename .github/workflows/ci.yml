@@ -113,7 +113,7 @@ jobs:
           key: fuzz-${{ github.run_id }}
           restore-keys: fuzz-
 
-      - name: Keep the builds of earlier releases
+      - name: Keep the build of the last release
         uses: actions/cache@v6
         with:
           path: ~/.cache/xce/release-*

@@ -6,7 +6,7 @@ stub: a tiny library, compiled with -g, that has the real library's soname and s
 an empty definition of each exported function as the headers declare it. The stub also exports one
 function per type and per integer macro, so that those which no function mentions are compared too.
 
-As a program, `abi.py LIBRARY` prints the exports.txt to keep with a release's headers.
+As a program, `abi.py LIBRARY` prints the exports.txt to record for a release.
 """
 
 import re
@@ -43,9 +43,7 @@ def exports_of(library: Path) -> str:
 
 
 def _stub_source(include_dir: Path, work: Path) -> str:
-    # The union of `job` and `job_id` has the layout of the plain member, but abidiff reports it.
-    includes = "#define XCE_NO_JOB_ID\n"
-    includes += "".join(f'#include "xce/{h.name}"\n' for h in sorted(include_dir.glob("xce/*.h")))
+    includes = "".join(f'#include "xce/{h.name}"\n' for h in sorted(include_dir.glob("xce/*.h")))
     source, prototypes = work / "includes.c", work / "prototypes.txt"
     source.write_text(includes)
     gcc: list[str | Path] = ["gcc", "-I", include_dir, source]

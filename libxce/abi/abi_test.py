@@ -1,6 +1,7 @@
 #!/usr/bin/env -S python3 -B
-"""Binaries built against release 0.3 or later work with this build of libxce.so."""
+"""Binaries built against the last release work with this build of libxce.so."""
 
+import functools
 import shutil
 import sys
 import tempfile
@@ -10,10 +11,10 @@ from pathlib import Path
 import abi
 
 sys.path.append("e2e/releases/compat")
+import accepted_differences
 import history
 
 TODAY = abi.Interface(Path("libxce/include"), abi.exports_of(Path("libxce/abi/libxce.so.0")))
-RELEASES: dict[str, abi.Interface] = {}
 ADVICE = "The C structs are frozen: programs access new fields by name (xce/fields.h)."
 
 COMPATIBLE_EDIT = ("types.h", "} xce_why_t;", ", XCE_WHY_APPENDED} xce_why_t;")
@@ -22,12 +23,7 @@ BREAKING_EDITS = {
     "an input struct grows": ("types.h", "} xce_job_spec_t;", "int more;} xce_job_spec_t;", "more"),
     "an array item grows": ("types.h", "} xce_queue_t;", "int more;} xce_queue_t;", "more"),
     "a nested struct grows": ("types.h", "} xce_usage_t;", "int more;} xce_usage_t;", "more"),
-    "a struct with job_id grows": (
-        "client.h",
-        "} xce_error_t;",
-        "long more;} xce_error_t;",
-        "more",
-    ),
+    "an error grows": ("client.h", "} xce_error_t;", "long more;} xce_error_t;", "more"),
     "padding is used": ("types.h", "} xce_submitted_t;", "bool more;} xce_submitted_t;", "more"),
     "members swap places": ("types.h", "uint32_t uid, gid;", "uint32_t gid, uid;", "offset"),
     "a member changes type": ("types.h", "int32_t exit_code;", "float exit_code;", "exit_code"),
@@ -39,18 +35,16 @@ BREAKING_EDITS = {
 }
 
 
-def setUpModule() -> None:
+@functools.cache
+def last_release() -> abi.Interface:
     folder = Path(unittest.enterModuleContext(tempfile.TemporaryDirectory()))
-    releases = list(history.COMMITS)
-    for name in releases[releases.index("0.3") :]:
-        headers = history.unpack(name, folder / name, "libxce/include") / "libxce/include"
-        RELEASES[name] = abi.Interface(
-            headers, Path("e2e/releases/compat", name, "exports.txt").read_text()
-        )
+    headers = history.unpack(history.LAST, folder, "libxce/include") / "libxce/include"
+    accepted_differences.apply_to_headers(headers)
+    return abi.Interface(headers, Path("e2e/releases/compat/exports.txt").read_text())
 
 
 def changes_after_edit(header: str, old: str, new: str) -> str:
-    """Compares release 0.3 with today's interface after replacing a text in one header.
+    """Compares the last release with today's interface after replacing a text in one header.
 
     Every comparison also has a compatible change, which must not hide a breaking one.
     """
@@ -62,16 +56,13 @@ def changes_after_edit(header: str, old: str, new: str) -> str:
             text = path.read_text()
             assert before in text, f"{name} does not contain {before}"
             path.write_text(text.replace(before, after, 1))
-        return abi.breaking_changes(RELEASES["0.3"], abi.Interface(include_dir, TODAY.exports))
+        return abi.breaking_changes(last_release(), abi.Interface(include_dir, TODAY.exports))
 
 
 class Abi(unittest.TestCase):
-    def test_is_compatible_with_every_release(self) -> None:
-        self.assertLessEqual({"0.3", "0.4", "0.5", "0.6"}, set(RELEASES))
-        for name, release in RELEASES.items():
-            with self.subTest(release=name):
-                if report := abi.breaking_changes(release, TODAY):
-                    self.fail(f"{report}\n{ADVICE}")
+    def test_is_compatible_with_the_last_release(self) -> None:
+        if report := abi.breaking_changes(last_release(), TODAY):
+            self.fail(f"{report}\n{ADVICE}")
 
     def test_the_check_rejects_breaking_edits(self) -> None:
         for name, (header, old, new, word) in BREAKING_EDITS.items():
@@ -86,7 +77,7 @@ class Abi(unittest.TestCase):
         ]:
             with self.subTest(old=old, new=new):
                 changed = abi.Interface(TODAY.include_dir, TODAY.exports.replace(old, new))
-                self.assertIn(word, abi.breaking_changes(RELEASES["0.3"], changed))
+                self.assertIn(word, abi.breaking_changes(last_release(), changed))
 
     def test_the_check_accepts_an_appended_enumerator_and_a_new_type(self) -> None:
         added = "} xce_why_t; typedef struct { int more; } xce_more_t;"

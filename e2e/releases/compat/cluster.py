@@ -1,4 +1,4 @@
-"""A one-host cluster of any release, started with the daemon flags that release 0.1 had."""
+"""A one-host cluster of this build or of the last release."""
 
 import contextlib
 import os
@@ -54,28 +54,24 @@ def _link_programs(built: Path, folder: Path) -> None:
     """Fills a folder for PATH. Daemons are run in place: they find their helpers beside them."""
     folder.mkdir()
     slurm = built / "slurm/xce-slurm"
-    if slurm.exists():
-        for name in subprocess.check_output([slurm, "--list"], text=True).split():
-            (folder / name).symlink_to(slurm)
+    for name in subprocess.check_output([slurm, "--list"], text=True).split():
+        (folder / name).symlink_to(slurm)
     for program in PROGRAMS:
         (folder / Path(program).name).symlink_to(built / program)
 
 
 @contextlib.contextmanager
-def running(built: Path, directory: Path, **variables: str) -> Iterator[Cluster]:
+def running(built: Path, directory: Path) -> Iterator[Cluster]:
     """Runs the programs under `built` (laid out like bazel-bin) in the empty `directory`.
 
-    The examples of all releases are copied to examples/ there; the oldest copy of a file wins.
-    All programs get the environment `variables`.
+    The last release's examples are copied to examples/ there.
     """
     built = built.absolute()
     _link_programs(built, directory / "bin")
     (directory / ".curlrc").write_text(CURLRC)
-    for release in reversed(history.COMMITS):
-        history.unpack(release, directory, "examples")
+    history.unpack(history.LAST, directory, "examples")
     env = {"PATH": f"{directory}/bin:/usr/bin:/bin", "HOME": str(directory), "LANG": "C.UTF-8"}
-    launcher = Launcher(directory, built, env | variables)
-    launcher.config = None  # release 0.1 has no such flag
+    launcher = Launcher(directory, built, env)
     launcher.env["XCE_MASTERS"] = launcher.masters
     cluster = Cluster(directory, launcher.env)
 
@@ -91,8 +87,7 @@ def running(built: Path, directory: Path, **variables: str) -> Iterator[Cluster]
         launcher.start_controller("c1")
         launcher.start_scheduler("scheduler")
         worker = ["--cpus", "4", "--memory-mb", "4096", "--gres", "gpu:2"]
-        if os.geteuid() == 0 and "--jobs-as-root" in cluster.shell("xcecd --help").stdout:
-            worker.append("--jobs-as-root")  # required since 0.2
+        worker += ["--jobs-as-root"] * (os.geteuid() == 0)
         launcher.start_worker("n1", *worker)
         server = f"http://{launcher.start_api_server('apiserver')}"
         launcher.env |= {"SERVER": server, "API": f"{server}/api/v1"}

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""The example programs, command lines and REST calls of every release work with this build."""
+"""The example programs, command lines and REST calls of the last release still work."""
 
 import contextlib
 import json
@@ -12,21 +12,17 @@ import cluster
 import facts
 import history
 import session
-from accepted_differences import Accepted
+from accepted_differences import DIFFERENCES
 
 ROOT = Path.cwd()  # the runfiles, laid out like bazel-bin and the source tree together
 LIBRARY = ROOT / "libxce/abi/libxce.so.0"
 HEADERS = ROOT / "libxce/include"
-RELEASES = list(history.COMMITS)
-STABLE_ABI = RELEASES[RELEASES.index("0.3") :]  # these also have a Python package
-# The options that the upgrade page gives a release's programs. They need a cluster of their own.
-OWN_OPTIONS = {"0.1": {"XCE_ARRAY_ROWS": "tasks"}}
 
 
 class OldPrograms(unittest.TestCase):
     cluster: cluster.Cluster
     steps: list[session.Step]
-    trees: dict[str, Path]
+    tree: Path
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -34,16 +30,9 @@ class OldPrograms(unittest.TestCase):
         cls.addClassCleanup(stack.close)
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         cls.cluster = stack.enter_context(cluster.running(ROOT, directory))
-        cls.trees = {release: history.unpack(release, directory / release) for release in RELEASES}
+        cls.tree = history.unpack(history.LAST, directory / "release")
         # First, because its job ids are those of a new cluster.
-        cls.steps = list(session.run(cls.cluster, RELEASES[-1]))
-
-    def steps_for(self, release: str) -> list[session.Step]:
-        if release not in OWN_OPTIONS:
-            return self.steps
-        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        with cluster.running(ROOT, directory, **OWN_OPTIONS[release]) as own:
-            return list(session.run(own, release))
+        cls.steps = list(session.run(cls.cluster))
 
     def succeed(self, line: str) -> str:
         done = self.cluster.shell(f"export LD_LIBRARY_PATH={LIBRARY.parent}; {line}")
@@ -56,55 +45,51 @@ class OldPrograms(unittest.TestCase):
         files = shlex.join([f"-I{headers}", str(source), str(LIBRARY)])
         self.succeed(f"{compiler} -Wall -Wextra -Wpedantic -Werror {files} -o program")
 
-    def run_c_examples(self, release: str, headers: Path) -> None:
+    def run_c_examples(self, headers: Path) -> None:
         for name, key in [("submit.c", ""), ("submit_and_wait.cc", "key-$RANDOM-$$")]:
-            source = self.trees[release] / "libxce/examples" / name
-            masters = "$XCE_MASTERS" if "HOST:PORT" in source.read_text() else ""
+            source = self.tree / "libxce/examples" / name
             self.compile(source, headers)
-            said = self.succeed(f"./program {masters} {key} sh -c 'echo ran'")
+            said = self.succeed(f"./program {key} sh -c 'echo ran'")
             self.assertRegex(said, r"^job \d+ (is in state \d|ended with exit code 0)\n$")
             job = said.split()[1]
             self.assertEqual(self.succeed(f"xce wait --quiet {job} && xce logs {job}"), "ran\n")
 
     def test_command_lines_and_rest_calls_give_the_recorded_results(self) -> None:
-        recordings = sorted(session.HERE.glob("*/recorded.json"))
-        self.assertTrue(recordings)
-        for recording in recordings:
-            release = recording.parent.name
-            accepted = Accepted("recording", release)
-            rows = json.loads(recording.read_text())
-            steps = self.steps_for(release)
-            self.assertEqual([row[0] for row in rows], [s.line for s in steps[: len(rows)]])
-            for (line, recorded), step in zip(rows, steps, strict=False):
-                with self.subTest(release=release, line=line):
-                    lost = facts.missing(recorded, step.observations)
-                    lost = [fact for fact in lost if not accepted.accepts(line, fact)]
-                    self.assertFalse(lost, f"no longer true. The output:\n{step.output[:3000]}")
-            self.assertEqual(accepted.unused(), [], "these differences no longer occur")
+        rows = json.loads((session.HERE / "recorded.json").read_text())
+        self.assertEqual([line for line, _ in rows], [step.line for step in self.steps])
+        occurred = set()
+        for (line, recorded), step in zip(rows, self.steps, strict=True):
+            lost = []
+            for fact in facts.missing(recorded, step.observations):
+                accepted = {each for each in DIFFERENCES if each.covers(line, fact)}
+                occurred |= accepted
+                lost += [] if accepted else [fact]
+            with self.subTest(line=line):
+                self.assertFalse(lost, f"no longer true. The output:\n{step.output[:3000]}")
+        self.assertEqual(set(DIFFERENCES) - occurred, set(), "these differences do not occur")
+
+    def test_the_changelog_has_each_accepted_difference(self) -> None:
+        newest = " ".join((ROOT / "CHANGELOG.md").read_text().split("\n## ")[1].split())
+        self.assertEqual([each for each in DIFFERENCES if each.changelog not in newest], [])
 
     def test_c_examples_work_when_recompiled(self) -> None:
-        for release in RELEASES:
-            with self.subTest(release=release):
-                self.run_c_examples(release, HEADERS)
+        self.run_c_examples(HEADERS)
 
     def test_c_binaries_work_without_recompiling(self) -> None:
-        self.assertTrue(STABLE_ABI)
-        for release in STABLE_ABI:
-            with self.subTest(release=release):
-                headers = self.trees[release] / "libxce/include"
-                self.run_c_examples(release, headers)
-                self.compile(session.HERE / "layout.c", headers)
-                self.assertEqual(self.succeed("./program $XCE_MASTERS"), "ok\n")
+        headers = self.tree / "libxce/include"
+        self.run_c_examples(headers)
+        self.compile(session.HERE / "layout.c", headers)
+        self.assertEqual(self.succeed("./program $XCE_MASTERS"), "ok\n")
 
-    def test_python_example_of_0_3_works_with_every_releases_package_and_todays(self) -> None:
-        readme = (self.trees["0.3"] / "python/README.md").read_text()
+    def test_python_example_works_with_the_releases_package_and_todays(self) -> None:
+        readme = (self.tree / "python/README.md").read_text()
         example = readme.split("```python\n")[1].split("```")[0]
         (self.cluster.directory / "futures.py").write_text(example)
         (self.cluster.directory / "Makefile").write_text("test:\n")
-        for tree in [*(self.trees[release] for release in STABLE_ABI), ROOT]:
+        for tree in (self.tree, ROOT):
             with self.subTest(package=tree.name):
                 said = self.succeed(f"PYTHONPATH={tree}/python python3 -B futures.py")
-                self.assertRegex(said, r"^1024\n11\n\d+ 0\n$")
+                self.assertEqual(said, "1024\n4999950000\n0\n14\n")
 
 
 if __name__ == "__main__":

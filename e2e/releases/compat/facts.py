@@ -24,6 +24,7 @@ SOMETIMES_NULL_KEYS = frozenset(["estimated_start_time", "last_contact_ms"])
 # Every cluster has another ID, and every worker another tag.
 _CLUSTER_ID = re.compile(r"XCE_CLUSTER_ID=\d+")
 _WORKER_TAG = re.compile(r"XCE_WORKER_TAG=[0-9a-f]+")
+_JOB_ID = re.compile(r'\.(id|job|job_id|array_id|step_of)="?\d')
 
 # One observation, described from the weakest fact (it exists) to the strongest (its value).
 Observation = tuple[str, ...]
@@ -101,6 +102,11 @@ def observe(line: str, exit_code: int, stdout: str, stderr: str) -> Iterator[Obs
         text = _CLUSTER_ID.sub("XCE_CLUSTER_ID=NUMBER", stdout)
         text = _WORKER_TAG.sub("XCE_WORKER_TAG=HEX", text)
         yield from ((f"prints {said}",) for said in text.splitlines())
+
+
+def without_id(observation: Observation) -> Observation:
+    """Drops the value of a job ID, and keeps its key and type."""
+    return tuple(fact for fact in observation if not _JOB_ID.search(fact))
 
 
 def strongest(observations: list[Observation]) -> list[str]:

@@ -3,7 +3,7 @@
 import subprocess
 from pathlib import Path
 
-# Oldest first.
+# Oldest first. The earlier ones serve the tests of data that their programs have stored.
 COMMITS = {
     "0.1": "b5722cf4b3882d6c0f9adc0c8a509fb06f4528a3",
     "0.2": "7f598ac9addcfa9d020f9118b12936b40d70e2cb",
@@ -11,7 +11,9 @@ COMMITS = {
     "0.4": "71fe57e6d758b50c2f4670021d872df87ce11af6",
     "0.5": "5574a87af7826ab818ecedf23bbc5e5dfc8ed51f",
     "0.6": "5b295fc1c9ce221f1fda5895518a8e0af3579f3b",
+    "0.7": "541ed75080cefcc36f6f65106fce344d239faf5b",
 }
+LAST = list(COMMITS)[-1]
 # Bazel's runfiles link to the source tree. A commit's hash fixes its files, so reading them without
 # declaring them as inputs cannot make a cached test result wrong.
 _GIT_DIR = Path(__file__).resolve().parents[3] / ".git"

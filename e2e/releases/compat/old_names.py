@@ -39,7 +39,7 @@ def _members(body: str) -> list[_Member]:
     return members
 
 
-def _use_struct(name: str, body: str, in_order: bool) -> Iterator[str]:
+def _use_struct(name: str, body: str) -> Iterator[str]:
     members = _members(body)
     yield f"struct old_{name} {{{body}}};"
     yield f"void use_{name}(const struct old_{name}* old, {name}* out);"
@@ -50,7 +50,7 @@ def _use_struct(name: str, body: str, in_order: bool) -> Iterator[str]:
     designated = ", ".join(f".{member} = old->{member}" for member in scalars)
     yield f"  const {name} designated = {{{designated}}};"
     yield "  *out = designated;"
-    if in_order and len(scalars) == len(members):
+    if len(scalars) == len(members):
         yield f"  const {name} positional = {{{', '.join(f'old->{m}' for m in scalars)}}};"
         yield "  *out = positional;"
     yield "}"
@@ -65,22 +65,18 @@ def _use_enum(name: str, body: str) -> Iterator[str]:
         yield f"SAME_VALUE({constant.strip()}, {value});"
 
 
-def program(headers: dict[str, str], reordered: frozenset[str] = frozenset()) -> str:
-    """The program for `headers` (file name: text).
-
-    The structs named in `reordered` are not initialized by position.
-    """
+def program(headers: dict[str, str]) -> str:
+    """The program for `headers` (file name: text)."""
     text = re.sub(r"/\*.*?\*/", "", "\n".join(headers.values()), flags=re.DOTALL)
     lines = [*(f'#include "xce/{name}"' for name in headers), PROLOGUE]
     for macro in re.findall(r"^#define (\w+)", text, re.MULTILINE):
         lines.append(f"#ifndef {macro}\n#error {macro} is gone\n#endif")
     text = " ".join(re.sub(r"^#(.*\\\n)*.*", "", text, flags=re.MULTILINE).split())
-    text = text.replace("XCE_JOB_MEMBER", "uint64_t job")
     for kind, body, name in re.findall(r"typedef (struct|enum) \{(.*?)\} (\w+);", text):
         if kind == "enum":
             lines += _use_enum(name, body)
         else:
-            lines += _use_struct(name, body, name not in reordered)
+            lines += _use_struct(name, body)
     for result, name, parameters in re.findall(r"XCE_API ([^;(]*?[ *])(\w+)\(([^;]*)\);", text):
         lines.append(f"{result} (*use_{name})({parameters}) = {name};")
     for result, name, parameters in re.findall(r"typedef (\w+) \(\*(\w+)\)\(([^;]*)\);", text):

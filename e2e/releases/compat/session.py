@@ -9,10 +9,15 @@ from cluster import Cluster
 
 HERE = Path(__file__).parent
 
-# `await ID STATE` polls until the job is in that state.
+# `await ID STATE` polls until the job is in that state. `keep_array` copies a submission's JSON,
+# and sets $array for the following lines.
 PRELUDE = r"""set -o pipefail
+[ ! -e array.json ] || array=$(jq .id array.json)
+keep_array() { tee array.json; }
 await() { until xce job "$1" --json | grep -q "\"state\":\"$2\""; do sleep 0.02; done; }
 """
+# How many IDs an array takes is not promised, so no ID is compared from this heading on.
+_ARRAYS = "## Arrays"
 
 
 @dataclass(frozen=True)
@@ -24,16 +29,13 @@ class Step:
     observations: list[facts.Observation]
 
 
-def _numbers(release: str) -> list[int]:
-    return [int(number) for number in release.split(".")]
-
-
-def run(cluster: Cluster, release: str) -> Iterator[Step]:
-    """Runs the command lines that `release` and the releases before it had, in order."""
+def run(cluster: Cluster) -> Iterator[Step]:
+    """Runs the command lines in order."""
+    fixed_ids = True
     for line in (HERE / "commands.txt").read_text().splitlines():
-        if line.startswith("## ") and _numbers(line[3:]) > _numbers(release):
-            return
+        fixed_ids = fixed_ids and line != _ARRAYS
         if line and not line.startswith("#"):
             done = cluster.shell(PRELUDE + line)
             seen = facts.observe(line, done.returncode, done.stdout, done.stderr)
-            yield Step(line, done.stdout + done.stderr, list(seen))
+            kept = seen if fixed_ids else map(facts.without_id, seen)
+            yield Step(line, done.stdout + done.stderr, list(kept))
