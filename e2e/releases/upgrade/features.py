@@ -1,4 +1,4 @@
-"""Options that an earlier release lacks. Each must be honoured or refused, but never ignored."""
+"""Options that need several daemons. Each must be honoured or refused, but never ignored."""
 
 from dataclasses import dataclass
 from pathlib import Path

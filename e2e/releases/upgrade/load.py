@@ -4,7 +4,7 @@ import itertools
 import os
 import threading
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from cluster import Cluster
 from failure import Failure, wait_until
@@ -12,6 +12,7 @@ from plan import WORKERS
 
 _PAUSE_S = 0.7  # between the submissions of one client
 _ARRAY_TASKS = 3
+_STOP_LINE = "stop"  # in the ledger, where the long jobs may end
 
 
 @dataclass(frozen=True)
@@ -35,7 +36,7 @@ def _same_job(name: str, submit: Callable[[], object]) -> list[Job]:
 
 
 class Load:
-    """One thread per kind of client, and one job that runs from start() until stop()."""
+    """One thread per kind of client, and long jobs that run from start() until stop()."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.jobs: list[Job] = []
@@ -49,15 +50,39 @@ class Load:
             for client in clients.items()
         ]
 
-    def start(self) -> Job:
-        """Returns the long job, once it runs a step on every host. It is not among `jobs`."""
+    def start(self) -> list[Job]:
+        """Returns the long jobs and tasks, once they run. They are not among `jobs`."""
+        # A stored singleton array whose tasks ran one at a time must continue to do so.
+        long_jobs = [
+            self._start_wide_job(),
+            *self._start_array("limited", 2, "--array-limit=2"),
+            *self._start_array("serial", 1, "--singleton"),
+        ]
+        for thread in self._threads:
+            thread.start()
+        return long_jobs
+
+    def _start_array(self, name: str, running: int, option: str) -> list[Job]:
+        """The first `running` tasks run until stop(). The last waits for their end."""
+        begin, end = (_note(f"{name}.{at}.$XCE_ARRAY_INDEX") for at in ("begin", "end"))
+        submit = ("xce", "submit", "--quiet", "-o", os.devnull, "--name", name, option)
+        script = f"{begin}; until [ -e stop ]; do sleep 1; done; {end}"
+        array = self._cluster.run(*submit, f"--array=0-{running}", "--", "sh", "-c", script)
+        tasks = [
+            Job(f"{array}_{i}", (f"{name}.begin.{i}", f"{name}.end.{i}"))
+            for i in range(running + 1)
+        ]
+        first = {task.lines[0] for task in tasks[:-1]}
+        wait_until(f"the array {name} runs", lambda: first <= set(self.ledger()))
+        return [*tasks[:-1], replace(tasks[-1], after=(_STOP_LINE,))]
+
+    def _start_wide_job(self) -> Job:
+        """It runs a step on every host."""
         task = f"{_note('long.begin.$SLURM_PROCID')}; until [ -e stop ]; do sleep 1; done"
         script = f"srun sh -c '{task}' && srun sh -c '{_note('long.end.$SLURM_PROCID')}'"
         number = self._sbatch(script, f"--nodes={len(WORKERS)}", "--output=long.out")
         begin, end = ([f"long.{at}.{i}" for i in range(len(WORKERS))] for at in ("begin", "end"))
         wait_until("the long job runs", lambda: set(begin) <= set(self.ledger()))
-        for thread in self._threads:
-            thread.start()
         return Job(number, (*begin, *end))
 
     def advance(self, rounds: int = 1) -> None:
@@ -69,12 +94,15 @@ class Load:
         wait_until("the submitted jobs end", lambda: not submitted & self.unfinished())
 
     def stop(self) -> None:
-        """Stops submitting, and lets the long job finish."""
+        """Stops submitting, and lets the long jobs finish."""
         self._stopping.set()
         for thread in self._threads:
             if thread.is_alive():
                 thread.join()
-        (self._cluster.folder / "stop").touch()
+        if not (stop := self._cluster.folder / "stop").exists():
+            with (self._cluster.folder / "ledger").open("a") as ledger:
+                print(_STOP_LINE, file=ledger)
+            stop.touch()
 
     def unfinished(self) -> set[str]:
         """Returns the IDs of all jobs and arrays that have not ended."""

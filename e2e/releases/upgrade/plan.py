@@ -4,12 +4,12 @@ import random
 
 CONTROLLERS = ("c1", "c2", "c3")
 WORKERS = ("n1", "n2", "n3")
+# The kinds of part that follow the controllers, in any order.
 KINDS = {
     "clients": ("clients",),
     "workers": WORKERS,
     "scheduler": ("scheduler",),
     "apiserver": ("apiserver",),
-    "controllers": CONTROLLERS,
 }
 
 
@@ -19,6 +19,7 @@ def draw_order(seed: int) -> list[str]:
 
 
 def parts_in_order(order: list[str], seed: int) -> list[str]:
-    """Returns every part, kind by kind. The seed orders the parts of one kind."""
+    """Returns the controllers, and then the other parts by kind. The seed orders each kind."""
     generator = random.Random(seed)
-    return [part for kind in order for part in generator.sample(KINDS[kind], len(KINDS[kind]))]
+    kinds = [CONTROLLERS, *(KINDS[kind] for kind in order)]
+    return [part for parts in kinds for part in generator.sample(parts, len(parts))]

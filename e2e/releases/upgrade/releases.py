@@ -11,6 +11,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT))
 from e2e.releases.compat.history import COMMITS, unpack  # noqa: E402
+from e2e.releases.compat.history import LAST as LAST  # noqa: E402
 from e2e.releases.compat.history import Unavailable as Unavailable  # noqa: E402
 
 CONTROLLER = "controller/xce_controller"
@@ -28,7 +29,7 @@ _CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "xce
 class Release:
     """The programs and the client library of one release."""
 
-    version: str  # such as 0.4
+    version: str  # such as 0.7
     folder: Path
 
 
@@ -58,10 +59,8 @@ def _run(folder: Path, *command: str) -> None:
 
 
 def _build(tree: Path) -> None:
-    # Until 0.6, the only build was the optimized one.
-    config = ["--config=release"] if "build:release" in (tree / ".bazelrc").read_text() else []
     labels = ["//" + ":".join(name.rsplit("/", 1)) for name in PROGRAMS]
-    _run(tree, "bazel", "build", *config, *labels)
+    _run(tree, "bazel", "build", "--config=release", *labels)
 
 
 def build_current() -> Release:

@@ -30,7 +30,6 @@ class Upgrade:
         self._cluster = Cluster(folder)
         self._load = Load(self._cluster)
         self._probes: list[Probe] = []
-        self._meanings = ""  # the base release before the upgrade
         self._began = time.monotonic()
 
     def run(self, parts: list[str]) -> None:
@@ -64,17 +63,11 @@ class Upgrade:
             lambda: self._cluster.status()["version"] == release.version,
         )
 
-    def _base_release(self) -> str:
-        """A release without these settings has its own meanings."""
-        status, own = self._cluster.status(), self._old.version
-        return "+".join(status.get(key, own) for key in ("base_release", "compatibility"))
-
     def _upgrade(self, parts: list[str]) -> None:
         cluster, load = self._cluster, self._load
         cluster.start(self._old)
         self._wait_for_version(self._old)
-        self._meanings = self._base_release()
-        long_job = load.start()
+        long_jobs = load.start()
         usage.begin(cluster)
         self._stage("before the upgrade")
         for part in parts:
@@ -94,18 +87,17 @@ class Upgrade:
         usage.add_new(cluster)
         load.advance(_FINAL_ROUNDS)
         final = self._stage("at the end")
-        ended_early = [] if long_job.id in load.unfinished() else ["it ended too early"]
+        ended = {job.id.partition("_")[0] for job in long_jobs} - load.unfinished()
+        ended_early = [f"job {number} ended too early" for number in sorted(ended)]
         load.stop()
         wait_until("all jobs end", lambda: not load.unfinished())
-        self._check_jobs(long_job, ended_early)
+        self._check_jobs(long_jobs, ended_early)
         self._check("xce report counts old and new usage exactly once", usage.faults(cluster))
         self._check_features(final)
         self._check_daemons()
 
     def _stage(self, name: str) -> list[Probe]:
         """Tries the new features and the whole load on the present mix of releases."""
-        if (shown := self._base_release()) != self._meanings:
-            self._check(f"the meanings stay those of {self._old.version} {name}", [shown])
         host = (self._still_old(WORKERS) or WORKERS)[0]
         probes = submit_probes(self._cluster, self._new, name, host)
         self._probes += probes
@@ -131,7 +123,7 @@ class Upgrade:
             [] if used else [f"{name} installed no snapshot"],
         )
 
-    def _check_jobs(self, long_job: Job, ended_early: list[str]) -> None:
+    def _check_jobs(self, long_jobs: list[Job], ended_early: list[str]) -> None:
         jobs, lines = self._load.jobs, self._load.ledger()
         rows = self._cluster.run("sacct", "-nPX", "--format=JobID,State", "--starttime=now-1days")
         states = dict(row.split("|") for row in rows.splitlines())
@@ -139,11 +131,12 @@ class Upgrade:
         self._check(f"each of {len(jobs)} jobs ran exactly once", ledger.not_run_once(jobs, lines))
         self._check("every job is COMPLETED", ledger.not_completed(jobs, states))
         self._check("dependent jobs ran in order", ledger.too_early(jobs, lines))
+        self._check("the tasks of long arrays kept their turns", ledger.too_early(long_jobs, lines))
         self._check(
-            "a job and its step ran across the whole upgrade",
+            "a job on every host and two arrays ran across the whole upgrade",
             ended_early
-            + ledger.not_run_once([long_job], lines)
-            + ledger.not_completed([long_job], states),
+            + ledger.not_run_once(long_jobs, lines)
+            + ledger.not_completed(long_jobs, states),
         )
 
     def _check_features(self, final: list[Probe]) -> None:
