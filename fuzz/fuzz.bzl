@@ -3,7 +3,7 @@
 load("//tools/build:defs.bzl", "xce_cc_binary", "xce_cc_test")
 
 def xce_fuzz_target(name, deps):
-    """NAME_fuzz.cc with corpus/NAME: the test NAME_fuzz_test, and NAME_fuzzer for ./dev fuzz.
+    """NAME_fuzz.cc with corpus/NAME: the test NAME_fuzz_test, and NAME_fuzzer for ./dev stress fuzz.
 
     NAME_fuzzer has no main of its own: it links with --config=fuzz only.
     """

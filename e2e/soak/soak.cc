@@ -1,5 +1,5 @@
-// ./dev soak: clients of every kind work while a fault strikes every few seconds, each role in turn
-// (plan.h) and a hostile user (mallory.h) does his worst. At the end the books must balance:
+// ./dev stress soak: clients of every kind work while a fault strikes every few seconds, each role
+// in turn (plan.h) and a hostile user (mallory.h) does his worst. The books must then balance:
 // acknowledged = finished + pending + running, each job ran once, nothing is left behind, memory,
 // descriptors and threads stayed flat, and a reader of the stream of changes knows it all. Prints a
 // table; keeps the evidence when something is wrong. Bounded by --minutes and --faults.
@@ -370,7 +370,7 @@ void keep_evidence(Cluster* cluster, const Settings& settings) {
   }
   fprintf(stderr, "soak: logs, data directories and the jobs' ledger are kept in %s\n",
           place.c_str());
-  fprintf(stderr, "soak: the same faults again: ./dev soak --seed %llu --minutes %g%s\n",
+  fprintf(stderr, "soak: the same faults again: ./dev stress soak --seed %llu --minutes %g%s\n",
           static_cast<unsigned long long>(settings.seed), settings.minutes,
           settings.tls ? " --tls" : "");
 }

@@ -2,7 +2,7 @@
 //
 // This directory holds the rules by which Slurm turns such options into a layout: job_layout.h for
 // the allocation, step_layout.h for the tasks inside it, and task_counts.h and binding.h for what
-// the workers derive from that. "./dev slurm-diff" compares the result with Slurm's.
+// the workers derive from that. "./dev compare slurm" compares the result with Slurm's.
 #ifndef XCE_SUBMISSION_LAYOUT_REQUEST_H_
 #define XCE_SUBMISSION_LAYOUT_REQUEST_H_
 

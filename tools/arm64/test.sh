@@ -1,5 +1,5 @@
 #!/bin/bash
-# ./dev test-arm64 [TEST...]: builds for both architectures, and runs e2e/system/worker/arm64_test.py.
+# ./dev test arm64 [TEST...]: builds for both architectures, and runs e2e/system/worker/arm64_test.py.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 [ "$(id -u)" = 0 ] || { echo "test-arm64: these tests need root" >&2 && exit 1; }

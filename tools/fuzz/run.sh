@@ -1,9 +1,9 @@
 #!/bin/bash
-# ./dev fuzz TARGET|all [--seconds N] [--seed S] [--keep DIR]: fuzzes a target of //fuzz with
+# ./dev stress fuzz TARGET|all [--seconds N] [--seed S] [--keep DIR]: fuzzes a target of //fuzz with
 # libFuzzer, ASan and UBSan, or a target named Fuzz... with Go's fuzzer, which takes no seed. The
 # search continues from the inputs in the user's cache. A failing input is saved in DIR (default:
 # that cache), and the command that replays it is printed.
-# ./dev fuzz TARGET --input FILE: runs the target once, on that input.
+# ./dev stress fuzz TARGET --input FILE: runs the target once, on that input.
 set -euo pipefail
 here=${OLDPWD:-$PWD} # where the user ran ./dev, which has changed directory once
 cd "$(dirname "$(readlink -f "$0")")/../.."
@@ -54,7 +54,7 @@ save() {
   local path=$keep/$1-${2##*/}
   mkdir -p "$keep"
   mv "$2" "$path"
-  printf 'again: ./dev fuzz %s --input %q\n' "$1" "$(realpath --relative-base=. "$path")"
+  printf 'again: ./dev stress fuzz %s --input %q\n' "$1" "$(realpath --relative-base=. "$path")"
 }
 
 # NAME: searches, or replays $input. Go reads and writes inputs only in the package's testdata/.

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Runs ./dev fuzz in a tree whose Bazel, Go and fuzzer are stand-ins."""
+"""Runs ./dev stress fuzz in a tree whose Bazel, Go and fuzzer are stand-ins."""
 
 import re
 import shlex
@@ -50,7 +50,7 @@ class Fuzz(unittest.TestCase):
     def fuzz(self, arguments: str, folder: str = ".") -> int:
         """Returns the exit code. Sets `output` and `again`."""
         done = subprocess.run(
-            [str(self.root / "dev"), "fuzz", *shlex.split(arguments)],
+            [str(self.root / "dev"), "stress", "fuzz", *shlex.split(arguments)],
             cwd=self.root / folder,
             env={"PATH": f"{self.root}/bin:/usr/bin:/bin", "HOME": str(self.root)},
             stdout=subprocess.PIPE,
@@ -59,7 +59,7 @@ class Fuzz(unittest.TestCase):
             check=False,
         )
         self.output = done.stdout
-        self.again = re.findall(r"^again: \./dev fuzz (.*)", done.stdout, re.MULTILINE)
+        self.again = re.findall(r"^again: \./dev stress fuzz (.*)", done.stdout, re.MULTILINE)
         return done.returncode
 
     def test_a_failing_input_is_kept_and_the_printed_command_replays_it(self) -> None:

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs the programs that ./dev test-mpi needs from conda-forge, and prints their directory.
+# Installs the programs that ./dev test mpi needs from conda-forge, and prints their directory.
 # Quick when they exist already. Needs root: jobs run as another user, who must be able to read them.
 set -euo pipefail
 umask 022

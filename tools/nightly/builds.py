@@ -24,9 +24,7 @@ _MINUTES = {
     "machine-image": 5,
     # The programs of earlier releases.
     "0.3": 8,
-    "0.4": 14,
-    "0.5": 18,
-    "0.6": 22,
+    "0.7": 30,
 }
 
 

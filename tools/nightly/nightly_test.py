@@ -25,15 +25,10 @@ case "$*" in
 esac
 """
 ROOT_PARTS = ["soak-hosts", "slurm-diff", "portable", "debian-11", "debian-13", "mpi", "arm64"]
-ROOT_PARTS += ["releases", "citations", "slurm-queries", "slurm-timelines", "kubernetes"]
-ROOT_PARTS += ["slurm-sequences"]
-ROOT_PARTS += [f"release-diff-{release}" for release in ("0.4", "0.5", "0.6")]
+ROOT_PARTS += ["slurm-queries", "slurm-sequences", "slurm-timelines", "kubernetes"]
 ROOT_PARTS += [f"{a}-{b}" for a in ("release", "tsan") for b in ("e2e", "unit")]
 ROOT_PARTS += ["asan-clusters", "asan-simulators", "asan-unit"]
 PLATFORMS = ["test-host", "portable", "debian-11", "debian-13", "kubernetes", "arm64"]
-NAMES_IN_0_6 = """soak soak-hosts sim fixed-seeds planning upgrade releases release-diff bench
-  asan-e2e asan-unit slurm-diff slurm-queries fuzz tsan-e2e tsan-unit mutants slurm-schema
-  slurm-tools test-host portable debian-11 debian-13 kubernetes mpi python arm64"""
 CHECKER = "bazel-bin/e2e/failover/checker/linearizability_test"
 WORKFLOW = yaml.load((ROOT / ".github/workflows/ci.yml").read_text(), yaml.BaseLoader)
 
@@ -81,6 +76,10 @@ class Nightly(unittest.TestCase):
         self.listed = re.findall(r"^(\S+), about \S+ minutes:$", done.stdout, re.MULTILINE)
         return done.returncode
 
+    def commands(self):
+        """Returns the name of each command that was called, with its subcommand."""
+        return {re.match(r"\S+( [a-z]\w*)?", call)[0] for call in self.calls}
+
     def parts_of_workflow(self, cron):
         """Runs the workflow's steps for this trigger, and returns the parts of all its jobs."""
         plan, soak = WORKFLOW["jobs"]["plan"], WORKFLOW["jobs"]["soak"]
@@ -120,10 +119,10 @@ class Nightly(unittest.TestCase):
 
     def test_no_arguments_run_the_ha_soak(self):
         self.assertEqual(self.shell(".ci/soak"), 0, self.output)
-        kinds = {call.split()[0] for call in self.calls}
-        self.assertEqual(kinds, {"build", "--minutes", "soak", "history", "sim"})
+        expected = {"build", "--minutes", "stress soak", "history", "stress sim"}
+        self.assertEqual(self.commands(), expected)
         self.assertRegex("\n".join(self.calls), r"(?m)^--minutes 10 --seed \d+ --tls$")
-        self.assertRegex("\n".join(self.calls), r"(?m)^soak --hosts --minutes 10 ")
+        self.assertRegex("\n".join(self.calls), r"(?m)^stress soak --hosts --minutes 10 ")
 
     def test_the_ha_soak_takes_an_hour(self):
         self.soak("--job ha --list")
@@ -133,8 +132,8 @@ class Nightly(unittest.TestCase):
         self.assertEqual(self.soak("--job ha", uid=1000), 1)
         self.assertIn("skipped soak-hosts: it needs root", self.output)
         self.assertRegex(self.total, r"^[1-9]\d* passed, 1 failed$")
-        self.assertEqual(self.soak("--job older-releases --minutes 1"), 1)
-        self.assertEqual(self.total, "2 passed, 1 failed")
+        self.assertEqual(self.soak("--job debian-11 --minutes 1"), 1)
+        self.assertEqual(self.total, "1 passed, 1 failed")
 
     def test_options_alone_apply_to_all_parts(self):
         for arguments in ("--list", "--minutes 120 --list"):
@@ -147,13 +146,8 @@ class Nightly(unittest.TestCase):
         self.assertEqual(self.soak("all --list"), 0)
         self.assertEqual(self.output, unlimited)
 
-    def test_the_names_of_release_0_6_still_select_parts(self):
-        self.assertEqual(self.soak(f"{' '.join(NAMES_IN_0_6.split())} --list"), 0, self.output)
-        self.assertEqual(set(NAMES_IN_0_6.split()) - set(self.listed), {"release-diff", "asan-e2e"})
-        self.assertIn("release-diff-0.4", self.listed)
-
-    def test_asan_e2e_runs_the_simulators_apart_from_the_other_tests(self):
-        self.assertEqual(self.soak("asan-e2e"), 0, self.output)
+    def test_asan_runs_the_simulators_apart_from_the_other_tests(self):
+        self.assertEqual(self.soak("asan-clusters asan-simulators"), 0, self.output)
         self.assertCountEqual(
             [call.split(" -- ")[1] for call in self.calls],
             ["//e2e/... -//e2e/sim/...", "//e2e/sim/..."],
@@ -167,11 +161,12 @@ class Nightly(unittest.TestCase):
 
     def test_a_large_budget_runs_every_part(self):
         self.assertEqual(self.soak("--minutes 1000"), 0, self.output)
-        expected = {"build", "--minutes", "sim", "test", "fuzz", "mutants", "test-host"}
-        expected |= {"test-upgrade", "test-python", "bench", "planning", "history"}
-        expected |= {"soak", "slurm-diff", "test-portable", "test-mpi", "test-arm64"}
-        expected |= {"test-releases", "release-diff", "test-kubernetes", "compare"}
-        self.assertEqual({call.split()[0] for call in self.calls}, expected)
+        expected = {"build", "--minutes", "history", "test", "bench", "lint"}
+        expected |= {f"stress {kind}" for kind in ("sim", "planning", "soak", "fuzz", "mutants")}
+        expected |= {f"test {suite}" for suite in ("host", "upgrade", "python", "portable")}
+        expected |= {f"test {suite}" for suite in ("mpi", "arm64", "kubernetes")}
+        expected |= {"compare slurm", "compare builds"}
+        self.assertEqual(self.commands(), expected)
         every_tier = [call.split()[1] for call in self.calls if "cluster system nightly" in call]
         self.assertCountEqual(
             every_tier, ["--config=release", "--config=tsan"] * 2 + ["--config=asan"] * 3
@@ -199,7 +194,9 @@ class Nightly(unittest.TestCase):
     def test_the_fixed_seeds_come_first_on_every_day(self):
         for day in (1, 2):
             self.soak(f"sim fixed-seeds --minutes 30 --list --date 2027-03-0{day}")
-            self.assertLess(self.output.index("XCE_ALL_SEEDS"), self.output.index("./dev sim"))
+            self.assertLess(
+                self.output.index("XCE_ALL_SEEDS"), self.output.index("./dev stress sim")
+            )
 
     def test_a_small_budget_rotates_and_names_what_it_skips(self):
         parts = [part.name for part in PARTS if part.name not in ROOT_PARTS]
@@ -213,7 +210,7 @@ class Nightly(unittest.TestCase):
 
     def test_the_budget_stops_a_command_and_its_children(self):
         began = time.monotonic()
-        self.soak("sim --minutes 0.05", "sim*) sleep 600 & echo $! >child; wait ;;")
+        self.soak("sim --minutes 0.05", "*sim*) sleep 600 & echo $! >child; wait ;;")
         self.assertLess(time.monotonic() - began, 60)
         self.assertIn("skipped the rest of sim: the budget ended", self.output)
         self.assertEqual(self.total, "0 passed, 0 failed")
@@ -231,34 +228,38 @@ class Nightly(unittest.TestCase):
 
     def test_each_failure_has_the_command_that_repeats_it(self):
         cases = """
-          sim*) echo "  again: ./dev sim --seeds 1 --seed 7 --trace"
-                echo "  again: ./dev sim --seeds 1 --seed 7 --trace --events 1"; exit 1 ;;
+          "stress sim"*) echo "  again: ./dev stress sim --seeds 1 --seed 7 --trace"
+                echo "  again: ./dev stress sim --seeds 1 --seed 7 --trace --events 1"; exit 1 ;;
           *tsan*) printf '//e2e:a_test: FAILED\\n//b:b_test: 2 skipped\\n9 passed, 1 failed\\n' ;;
-          mutants*) printf 'a  caught x\\nb  SURVIVED not seen\\nc  BROKEN stale\\n'; exit 1 ;;
-          test-host) printf 'FAILED reboot (3 s): no\\n4 passed, 1 failed\\n'; exit 1 ;;
-          "fuzz json"*) exit 1 ;;
+          *mutants*) printf 'a  caught x\\nb  SURVIVED not seen\\nc  BROKEN stale\\n'; exit 1 ;;
+          "test host") printf 'FAILED reboot (3 s): no\\n4 passed, 1 failed\\n'; exit 1 ;;
+          *"fuzz json"*) exit 1 ;;
         """
         self.assertEqual(self.soak("sim tsan-e2e mutants test-host fuzz", cases), 1)
         expected = [
-            "./dev sim --seeds 1 --seed 7 --trace",
+            "./dev stress sim --seeds 1 --seed 7 --trace",
             "./dev test --config=tsan //e2e:a_test",
-            "./dev mutants b",
-            "./dev mutants c",
-            "./dev test-host reboot",
-            "./dev fuzz json --seconds 600 --seed 20270131 --keep soak-evidence",
+            "./dev stress mutants b",
+            "./dev stress mutants c",
+            "./dev test host reboot",
+            "./dev stress fuzz json --seconds 600 --seed 20270131 --keep soak-evidence",
         ]
         self.assertCountEqual(self.again, expected)
         self.assertEqual(self.total, "14 passed, 6 failed")
 
     def test_a_fuzz_failure_is_repeated_with_its_input_from_the_evidence(self):
-        cases = '"fuzz json"*) echo "again: ./dev fuzz json --input ${8@Q}/crash"; exit 1 ;;'
+        cases = (
+            '*"fuzz json"*) echo "again: ./dev stress fuzz json --input ${9@Q}/crash"; exit 1 ;;'
+        )
         self.assertEqual(self.soak("fuzz", cases, XCE_SOAK_EVIDENCE="my logs"), 1)
-        self.assertEqual(self.calls[0], "fuzz frame --seconds 600 --seed 20270131 --keep my logs")
-        self.assertEqual(self.again, ["./dev fuzz json --input 'my logs'/crash"])
+        self.assertEqual(
+            self.calls[0], "stress fuzz frame --seconds 600 --seed 20270131 --keep my logs"
+        )
+        self.assertEqual(self.again, ["./dev stress fuzz json --input 'my logs'/crash"])
         self.assertEqual(self.total, "1 passed, 1 failed")
 
     def test_a_command_that_checks_nothing_or_cannot_build_fails(self):
-        self.soak("test-host soak", "test-host) echo 0 passed, 0 failed ;; build*) exit 1 ;;")
+        self.soak("test-host soak", "*host) echo 0 passed, 0 failed ;; build*) exit 1 ;;")
         self.assertEqual(self.total, "0 passed, 2 failed")
         self.assertEqual(len(self.calls), 2, "no cluster was started")
 
@@ -268,37 +269,25 @@ class Nightly(unittest.TestCase):
         self.soak("soak test-host", cases, **{f"XCE_SOAK_{k}": v for k, v in variables.items()})
         clusters = [f"--minutes 0.5 --seed {seed}" for seed in ("5", "6 --tls", "7")]
         self.assertCountEqual(self.calls, ["build --config=release //e2e/soak", *clusters])
-        self.assertEqual(self.again, ["./dev soak --minutes 0.5 --seed 6 --tls"])
+        self.assertEqual(self.again, ["./dev stress soak --minutes 0.5 --seed 6 --tls"])
         self.assertTrue((self.root / "e/seed-6").is_dir())
         self.assertEqual(self.total, "2 passed, 1 failed")
 
-    def test_upgrades_start_from_each_release_and_keep_the_logs_of_a_failure(self):
+    def test_upgrades_have_their_own_seeds_and_keep_the_logs_of_a_failure(self):
         cases = """*2027013101) mkdir left; echo "upgrade: logs, and more are kept in left"
           echo 14 passed, 2 failed; exit 1 ;;"""
         self.assertEqual(self.soak("upgrade --minutes 22", cases), 1)
-        runs = ["--from 0.5 --seed 2027013100", "--from 0.6 --seed 2027013101"]
-        self.assertEqual(self.calls, [f"test-upgrade {flags}" for flags in runs])
-        self.assertEqual(self.again, [f"./dev test-upgrade {runs[1]}"])
+        runs = ["test upgrade --seed 2027013100", "test upgrade --seed 2027013101"]
+        self.assertEqual(self.calls, runs)
+        self.assertEqual(self.again, [f"./dev {runs[1]}"])
         self.assertTrue((self.root / "soak-evidence/upgrade-2027013101").is_dir())
         self.assertEqual(self.total, "15 passed, 2 failed")
 
     def test_python_runs_on_its_oldest_and_newest_version(self):
         cases = "*3.14) echo FAILED 3.14 keys_test; echo 10 passed, 1 failed; exit 1 ;;"
         self.assertEqual(self.soak("python", cases), 1)
-        self.assertEqual(self.calls, ["test-python 3.9", "test-python 3.14"])
-        self.assertEqual(self.again, ["./dev test-python 3.14 keys_test"])
-
-    def test_a_failed_suite_of_an_earlier_release_is_repeated_alone(self):
-        cases = "*) echo 'FAILED 0.4 a/b:c_test (3 s): 2 ran'; echo 1 passed, 1 failed; exit 1 ;;"
-        self.assertEqual(self.soak("releases", cases), 1)
-        self.assertEqual(self.again, ["./dev test-releases 0.4 a/b:c_test"])
-
-    def test_a_scenario_that_differs_is_repeated_alone(self):
-        cases = "*0.5\\ --seeds*) echo 'FAILED seed 7: differs'; echo 1 passed, 1 failed; exit 1 ;;"
-        self.assertEqual(self.soak("release-diff", cases), 1)
-        expected = ["0.4", "0.4", "0.5", "0.5", "0.6", "0.6", "--slurm"]
-        self.assertCountEqual([call.split()[2] for call in self.calls], expected)
-        self.assertEqual(self.again, ["./dev release-diff --from 0.5 --seeds 1 --seed 7 --shrink"])
+        self.assertEqual(self.calls, ["test python 3.9", "test python 3.14"])
+        self.assertEqual(self.again, ["./dev test python 3.14 keys_test"])
 
     def test_a_regression_against_slurm_is_repeated_alone_but_a_known_gap_is_not(self):
         lines = "known gap seed 5: a\\nrace seed 6: b\\nFAILED seed 7: c\\n2 passed, 1 failed\\n"
@@ -306,7 +295,7 @@ class Nightly(unittest.TestCase):
         parts = "slurm-diff slurm-queries slurm-sequences slurm-timelines"
         self.assertEqual(self.soak(parts, cases), 1)
         kinds = ("seeds", "queries", "sequences", "timelines")
-        self.assertCountEqual(self.again, [f"./dev slurm-diff --{k} 1 --seed 7" for k in kinds])
+        self.assertCountEqual(self.again, [f"./dev compare slurm --{k} 1 --seed 7" for k in kinds])
 
     def test_a_seed_on_which_the_builds_differ_is_repeated_alone(self):
         cases = "*) echo 'FAILED seed 7: the builds differ'; echo 1 passed, 1 failed; exit 1 ;;"

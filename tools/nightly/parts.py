@@ -15,10 +15,8 @@ _QUERIES_PER_MINUTE = 500
 _TIMELINES_PER_MINUTE = 2
 _SEQUENCES_PER_MINUTE = 6
 _PLANNING_SEEDS_PER_MINUTE = 250
-_SCENARIOS_PER_MINUTE = 5
 _MINUTES_PER_MUTANT = 2
-_UPGRADE_FROM = ("0.5", "0.6")
-_COMPARED_RELEASES = ("0.4", "0.5", "0.6")
+_LAST_RELEASE = "0.7"
 _BUILD_SEEDS_PER_MINUTE = 40
 _TIERS = "unit cluster system nightly"  # the tier platform has parts of its own
 _UNIT_TESTS = "//... -//e2e/..."
@@ -89,13 +87,13 @@ def _soak(settings: Settings, minutes: float) -> Stages:
         tls = settings.soak_tls == "all" or (settings.soak_tls == "some" and seed % 2 == 0)
         flags = f"--minutes {minutes:g} --seed {seed}{' --tls' if tls else ''}"
         line = f"bazel-bin/e2e/soak/soak {flags}"
-        clusters.append(Command(f"seed-{seed}", line, again=f"./dev soak {flags}"))
+        clusters.append(Command(f"seed-{seed}", line, again=f"./dev stress soak {flags}"))
     build = Command("soak-build", "./dev build --config=release //e2e/soak", prepares=True)
     return [[build], clusters]
 
 
 def _soak_hosts(settings: Settings, minutes: float) -> Stages:
-    line = f"./dev soak --hosts --minutes {minutes:g} --seed {settings.soak_seed}"
+    line = f"./dev stress soak --hosts --minutes {minutes:g} --seed {settings.soak_seed}"
     return [[Command("soak-hosts", line)]]
 
 
@@ -117,28 +115,29 @@ def _linearizability(settings: Settings, minutes: float) -> Stages:
 
 def _sim(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _SIM_SEEDS_PER_DAY
-    line = f"./dev sim --seeds {_SIM_SEEDS_PER_DAY} --seed {seed} --minutes {minutes:g}"
-    each = (r"\s*again: (\./dev sim (?!.*--events).*)", "{}")  # not the same seed, once shrunk
+    line = f"./dev stress sim --seeds {_SIM_SEEDS_PER_DAY} --seed {seed} --minutes {minutes:g}"
+    # Leaves out the line with the same seed, once shrunk.
+    each = (r"\s*again: (\./dev stress sim (?!.*--events).*)", "{}")
     return [[Command("sim", line, each_failure=each)]]
 
 
 def _planning(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _SIM_SEEDS_PER_DAY
-    run = "./dev planning"
+    run = "./dev stress planning"
     line = f"{run} {seed} {round(minutes * _PLANNING_SEEDS_PER_MINUTE)}"
     return [[Command("planning", line, each_failure=(r"seed (\d+): .*", run + " {} 1 --trace"))]]
 
 
 def _slurm_diff(settings: Settings, minutes: float) -> Stages:
     seed = _FIRST_LAYOUT_SEEDS[day_number(settings.date) % len(_FIRST_LAYOUT_SEEDS)]
-    line = f"./dev slurm-diff --seeds {round(minutes * _DIFF_SEEDS_PER_MINUTE)} --seed {seed}"
-    each = (r"FAILED seed (\d+): .*", "./dev slurm-diff --seeds 1 --seed {}")
+    line = f"./dev compare slurm --seeds {round(minutes * _DIFF_SEEDS_PER_MINUTE)} --seed {seed}"
+    each = (r"FAILED seed (\d+): .*", "./dev compare slurm --seeds 1 --seed {}")
     return [[Command("slurm-diff", line, each_failure=each)]]
 
 
 def _slurm_queries(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _DIFF_SEEDS_PER_DAY
-    run = "./dev slurm-diff --queries"
+    run = "./dev compare slurm --queries"
     line = f"{run} {max(1, round(minutes * _QUERIES_PER_MINUTE))} --seed {seed}"
     each = (r"FAILED seed (\d+): .*", run + " 1 --seed {}")
     return [[Command("slurm-queries", line, each_failure=each)]]
@@ -146,7 +145,7 @@ def _slurm_queries(settings: Settings, minutes: float) -> Stages:
 
 def _slurm_sequences(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _DIFF_SEEDS_PER_DAY
-    run = "./dev slurm-diff --sequences"
+    run = "./dev compare slurm --sequences"
     line = f"{run} {min(1000, max(1, round(minutes * _SEQUENCES_PER_MINUTE)))} --seed {seed}"
     each = (r"FAILED seed (\d+): .*", run + " 1 --seed {}")
     return [[Command("slurm-sequences", line, each_failure=each)]]
@@ -154,7 +153,7 @@ def _slurm_sequences(settings: Settings, minutes: float) -> Stages:
 
 def _slurm_timelines(settings: Settings, minutes: float) -> Stages:
     seed = day_number(settings.date) * _TIMELINE_SEEDS_PER_DAY
-    run = "./dev slurm-diff --timelines"
+    run = "./dev compare slurm --timelines"
     line = f"{run} {max(1, round(minutes * _TIMELINES_PER_MINUTE))} --seed {seed}"
     each = (r"FAILED seed (\d+): .*", run + " 1 --seed {}")
     return [[Command("slurm-timelines", line, each_failure=each)]]
@@ -164,9 +163,9 @@ def _fuzz(settings: Settings, minutes: float) -> Stages:
     seconds = max(1, int(minutes * 60 / len(settings.fuzzers)))
     flags = f"--seconds {seconds} --seed {day_number(settings.date)}"
     keep = f"--keep {shlex.quote(str(settings.evidence))}"
-    each = (r"again: (\./dev fuzz .*)", "{}")
+    each = (r"again: (\./dev stress fuzz .*)", "{}")
     return [
-        [Command(f"fuzz-{name}", f"./dev fuzz {name} {flags} {keep}", each_failure=each)]
+        [Command(f"fuzz-{name}", f"./dev stress fuzz {name} {flags} {keep}", each_failure=each)]
         for name in settings.fuzzers
     ]
 
@@ -176,8 +175,8 @@ def _mutants(settings: Settings, minutes: float) -> Stages:
     count = min(len(every), max(1, int(minutes / _MINUTES_PER_MUTANT)))
     first = settings.date.toordinal() * count
     names = [every[(first + i) % len(every)] for i in range(count)]
-    each = (r"(\S+) +(?:SURVIVED|BROKEN) .*", "./dev mutants {}")
-    return [[Command("mutants", f"./dev mutants {' '.join(names)}", each_failure=each)]]
+    each = (r"(\S+) +(?:SURVIVED|BROKEN) .*", "./dev stress mutants {}")
+    return [[Command("mutants", f"./dev stress mutants {' '.join(names)}", each_failure=each)]]
 
 
 def _tests(config: str, kind: str, targets: str, minutes: float, *more_builds: str) -> Part:
@@ -197,17 +196,17 @@ def _builds(settings: Settings, minutes: float) -> Stages:
 
 
 def _test_host(_settings: Settings, _minutes: float) -> Stages:
-    each = (r"FAILED (?!deployment )(\S+) \(.*", "./dev test-host {}")
-    return [[Command("host", "./dev test-host", each_failure=each)]]
+    each = (r"FAILED (?!deployment )(\S+) \(.*", "./dev test host {}")
+    return [[Command("host", "./dev test host", each_failure=each)]]
 
 
 def _test_kubernetes(_settings: Settings, _minutes: float) -> Stages:
-    each = (r"FAILED (?!node |install )(\S+) \(.*", "./dev test-kubernetes {}")
-    return [[Command("kubernetes", "./dev test-kubernetes", each_failure=each)]]
+    each = (r"FAILED (?!node |install )(\S+) \(.*", "./dev test kubernetes {}")
+    return [[Command("kubernetes", "./dev test kubernetes", each_failure=each)]]
 
 
 def _test_debian(release: int) -> Callable[[Settings, float], Stages]:
-    test = f"./dev test-host --debian {release}"
+    test = f"./dev test host --debian {release}"
     each = (r"FAILED (?!deployment )(\S+) \(.*", test + " {}")
     return lambda _settings, _minutes: [
         [Command(f"debian-{release}", f"{test} --short", each_failure=each)]
@@ -216,32 +215,8 @@ def _test_debian(release: int) -> Callable[[Settings, float], Stages]:
 
 def _upgrade(settings: Settings, minutes: float) -> Stages:
     first = day_number(settings.date) * _UPGRADE_SEEDS_PER_DAY
-    stages = []
-    for number in range(max(len(_UPGRADE_FROM), int(minutes))):  # a run takes about a minute
-        release, seed = _UPGRADE_FROM[number % len(_UPGRADE_FROM)], first + number
-        line = f"./dev test-upgrade --from {release} --seed {seed}"
-        stages.append([Command(f"upgrade-{seed}", line)])
-    return stages
-
-
-def _release_diff(release: str) -> Part:
-    test = f"./dev release-diff --from {release}"
-    each = (r"FAILED seed (\d+): .*", test + " --seeds 1 --seed {} --shrink")
-    name = f"release-diff-{release}"
-
-    def stages(settings: Settings, minutes: float) -> Stages:
-        seed = day_number(settings.date) * _DIFF_SEEDS_PER_DAY
-        search = f"{test} --seeds {max(1, round(minutes * _SCENARIOS_PER_MINUTE))} --seed {seed}"
-        return [
-            [Command(f"{name}-kept", f"{test} --kept", each_failure=each)],
-            [Command(f"{name}-seeds", search, each_failure=each)],
-        ]
-
-    return Part(name, 3, 7, stages, ("release", release), _ROOT)
-
-
-def _bench(_settings: Settings, _minutes: float) -> Stages:
-    return [[Command(f"bench-{old}", f"./dev bench --against {old}")] for old in _UPGRADE_FROM]
+    seeds = range(first, first + max(1, int(minutes)))  # a run takes about a minute
+    return [[Command(f"upgrade-{seed}", f"./dev test upgrade --seed {seed}")] for seed in seeds]
 
 
 def _fixed_seeds(_settings: Settings, _minutes: float) -> Stages:
@@ -251,20 +226,15 @@ def _fixed_seeds(_settings: Settings, _minutes: float) -> Stages:
 
 
 def _portable(_settings: Settings, _minutes: float) -> Stages:
-    return [[Command("portable", "./dev test-portable")]]
+    return [[Command("portable", "./dev test portable")]]
 
 
 def _test_python(_settings: Settings, _minutes: float) -> Stages:
-    each = (r"FAILED (\S+ \S+)", "./dev test-python {}")
+    each = (r"FAILED (\S+ \S+)", "./dev test python {}")
     return [
-        [Command(f"python-{version}", f"./dev test-python {version}", each_failure=each)]
+        [Command(f"python-{version}", f"./dev test python {version}", each_failure=each)]
         for version in _PYTHON_VERSIONS
     ]
-
-
-def _releases(_settings: Settings, _minutes: float) -> Stages:
-    each = (r"FAILED (\d+\.\d+ \S+) \(.*", "./dev test-releases {}")
-    return [[Command("releases", "./dev test-releases", each_failure=each)]]
 
 
 def _command(name: str, arguments: str) -> Callable[[Settings, float], Stages]:
@@ -273,8 +243,8 @@ def _command(name: str, arguments: str) -> Callable[[Settings, float], Stages]:
 
 _SIMULATOR = ("release", "release-simulator")
 _BOTH_SIMULATORS = (*_SIMULATOR, "development", "development-simulator")
-_SLURM = ("development", _COMPARED_RELEASES[-1])  # a seed that differs runs on the last release
-_RELEASE_DIFFS = [_release_diff(release) for release in _COMPARED_RELEASES]
+_BOTH_RELEASES = ("release", _LAST_RELEASE)
+_SLURM = ("development", _LAST_RELEASE)  # a seed that differs runs on the last release
 
 # Each of these belongs to one job of jobs.py.
 PARTS = [
@@ -284,11 +254,9 @@ PARTS = [
     Part("sim", 2, 20, _sim, _SIMULATOR),
     Part("fixed-seeds", 10, 0, _fixed_seeds, _SIMULATOR, leads=True),  # the tiers run only some
     Part("planning", 2, 7, _planning, _SIMULATOR),
-    Part("upgrade", 20, 8, _upgrade, ("release", *_UPGRADE_FROM)),
-    Part("releases", 50, 0, _releases, ("development",), _ROOT),
-    *_RELEASE_DIFFS,
-    Part("citations", 1, 0, _command("citations", "compare citations --slurm"), (), _ROOT),
-    Part("bench", 16, 0, _bench, ("release", *_UPGRADE_FROM)),
+    Part("upgrade", 20, 8, _upgrade, _BOTH_RELEASES),
+    Part("bench", 8, 0, _command("bench", f"bench --against {_LAST_RELEASE}"), _BOTH_RELEASES),
+    Part("includes", 90, 0, _command("includes", "lint --includes --all"), ()),
     Part("builds", 15, 5, _builds, _BOTH_SIMULATORS),
     # Only these two run the nightly tier on the build that is released.
     _tests("release", "e2e", "//e2e/...", 60, "release-simulator"),
@@ -309,9 +277,9 @@ PARTS = [
     Part("debian-11", 30, 0, _test_debian(11), ("portable", "machine-image"), _ROOT_AND_MAMBA),
     Part("debian-13", 30, 0, _test_debian(13), ("portable", "machine-image"), _ROOT_AND_MAMBA),
     Part("kubernetes", 75, 0, _test_kubernetes, ("release", "machine-image"), _ROOT_AND_MAMBA),
-    Part("mpi", 10, 0, _command("test-mpi", "test-mpi"), ("release",), _ROOT_AND_MAMBA),
+    Part("mpi", 10, 0, _command("test-mpi", "test mpi"), ("release",), _ROOT_AND_MAMBA),
     Part("python", 15, 0, _test_python, ("development",), ("micromamba",)),
-    Part("arm64", 35, 0, _command("test-arm64", "test-arm64"), ("arm64", "development"), _ROOT),
+    Part("arm64", 35, 0, _command("test-arm64", "test arm64"), ("arm64", "development"), _ROOT),
 ]
 
 _SCHEMA_TEST = "test //e2e/system/slurm:rest_schema_test"
@@ -322,12 +290,7 @@ _EXCERPTS = [
     Part("slurm-tools", 15, 0, _command("slurm-tools", _TOOL_TESTS), ("release",), _ROOT),
 ]
 EVERYTHING = "all"
-_GROUPS = {
-    "release-diff": [*(part.name for part in _RELEASE_DIFFS), "citations"],
-    "asan-e2e": ["asan-clusters", "asan-simulators"],
-    EVERYTHING: [part.name for part in PARTS],
-}
-NAMES = [*(part.name for part in PARTS + _EXCERPTS), *_GROUPS]
+NAMES = [*(part.name for part in PARTS + _EXCERPTS), EVERYTHING]
 
 
 def select(names: Iterable[str]) -> list[Part]:
@@ -336,5 +299,5 @@ def select(names: Iterable[str]) -> list[Part]:
     for name in names:
         if name not in NAMES:
             raise ValueError(f"there is no part '{name}'; the parts are: {', '.join(NAMES)}")
-        wanted.update(_GROUPS.get(name, [name]))
+        wanted.update([part.name for part in PARTS] if name == EVERYTHING else [name])
     return [part for part in PARTS + _EXCERPTS if part.name in wanted]

@@ -1,4 +1,4 @@
-"""./dev test-portable: checks the portable packages, and runs jobs with them on glibc 2.28.
+"""./dev test portable: checks the portable packages, and runs jobs with them on glibc 2.28.
 
 usage: check.py PACKAGES TOOLCHAIN
 
