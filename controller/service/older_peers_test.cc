@@ -288,8 +288,7 @@ TEST_F(OlderPeersTest, ASchedulerThatWouldIgnoreASettingCannotTakeOver) {
   const auto older = connect(Role::kScheduler, kPrevious);
   const auto refused = older->join(Role::kScheduler);
   EXPECT_EQ(refused->reply().getStatus(), E_XCE_INVALID);
-  EXPECT_THAT(refused->reply().getMessage().cStr(),
-              HasSubstr("not support budgets per job"));
+  EXPECT_THAT(refused->reply().getMessage().cStr(), HasSubstr("not support budgets per job"));
   EXPECT_EQ(connect(Role::kScheduler, kRelease)->join(Role::kScheduler)->reply().getStatus(), 0);
 }
 

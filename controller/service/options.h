@@ -30,7 +30,6 @@ struct ServiceOptions {
   uint32_t drain_after = 3;        // see Host::drain_after
   std::shared_ptr<Fencer> fencer;  // null: none
 
-
   uint64_t answer_ms = 5000;  // time for a daemon to answer a query
   // How long the active scheduler may be absent before standby schedulers are notified. If it
   // disconnects from a serving primary, they are notified at once.
