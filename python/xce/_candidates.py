@@ -2,7 +2,7 @@
 
 The batches can differ in their settings. Those of releases 0.6 and 0.7 can also differ in the
 `variables` of their manifests: the environment variables that the program had set, and that the
-batch's name does not cover.
+call does not mention.
 """
 
 from __future__ import annotations

@@ -78,10 +78,12 @@ class Keys:
         places: list[_Place] = [(digest, {})]
         if code_0_5 := found.differs_from_0_5 and _fingerprint.of_release_0_5(work, inputs.add):
             places.insert(0, (_digest(code_0_5, context, significant), {}))
-        # The names that releases 0.6 and 0.7 gave cover only the variables that the call mentions.
-        digest_0_7 = _digest(code, context, {k: significant[k] for k in significant.keys() & mentioned})
+        # Releases 0.6 and 0.7 put the variables that the call does not mention into the manifest.
+        # Its name covered them only if the name without them was taken under a submit key.
+        named = {k: v for k, v in significant.items() if k in mentioned}
+        digest_0_7 = _digest(code, context, named)
         if variables := {k: _hash(v, 8) for k, v in significant.items() if k not in mentioned}:
-            places.append((digest_0_7, variables))
+            places += [(digest, variables), (digest_0_7, variables)]
         settings = {k: v for k, v in request.items() if k not in ("env", *_inputs.DEPENDENCY_KINDS)}
         notes: dict[str, Any] = {"settings": _hash(settings, 16), "env": _hashes(env)}
         old = _fingerprint.of_release_0_4(work) if self._has_old and not inputs.futures else None
