@@ -15,11 +15,11 @@ namespace xce::worker {
 
 // What a worker knows about a cluster.
 struct Membership {
-  uint64_t cluster_id = 0;  // 0: not known
-  Index index = 0;          // the last log entry that it had applied
-  uint64_t reports = 0;     // how many of this host's reports it had applied
-  uint64_t founder_id = 0;  // its ID before any restore; 0: not known
-  int64_t restored_ms = 0;  // when it was last restored; 0: never, or not known
+  uint64_t cluster_id = 0;              // 0: not known
+  Index index = 0;                      // the last log entry that it had applied
+  uint64_t reports = 0;                 // how many of this host's reports it had applied
+  uint64_t founder_id = 0;              // its ID before any restore; 0: not known
+  int64_t restored_ms = 0;              // when it was last restored; 0: never, or not known
   int64_t local_restored_ms = 0;        // the same, by the worker's clock
   std::vector<uint64_t> left_ids = {};  // the last clusters that the worker has left, oldest first
   std::string host = {};                // the name to which `reports` belongs; "": not known

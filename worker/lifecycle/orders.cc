@@ -11,7 +11,8 @@ namespace {
 std::string encode_limit(uint32_t limit_s, ClockStops stops, uint64_t restore_id) {
   if (stops == ClockStops() && restore_id == 0) return absl::StrCat("limit ", limit_s, "\n");
   return absl::StrCat("limit ", limit_s, " ", limit_s, " ", stops.finished_s, " ",
-                      stops.stopped ? 1 : 0, restore_id == 0 ? "" : absl::StrCat(" ", restore_id), "\n");
+                      stops.stopped ? 1 : 0, restore_id == 0 ? "" : absl::StrCat(" ", restore_id),
+                      "\n");
 }
 
 }  // namespace

@@ -19,7 +19,8 @@ auto scalars(const ClassKey& k) {
                   k.limited_array, k.array_limit, k.need.cpus, k.need.memory_mb, k.need.exclusive,
                   k.account, k.qos, k.need.tasks, k.need.all_memory, k.need.whole_host,
                   k.need.memory_per_cpu_mb, k.admin_time_limit, k.requeued.behind_job,
-                  k.requeued.time_s, k.other_queue, k.late_s, k.default_time, k.need.tasks_per_share);
+                  k.requeued.time_s, k.other_queue, k.late_s, k.default_time,
+                  k.need.tasks_per_share);
 }
 
 Position position_of(const ClassKey& key, JobId id) {

@@ -83,16 +83,16 @@ struct JobRecord {
   uint32_t suspended_s = 0;      // the length of its finished pauses
   uint32_t counted_limit_s = 0;  // in JobTable::longest_limit_s(); 0: it is not counted
   Member charged_to;
-  bool step = false;                 // runs inside another job: holds and counts nothing by itself
-  bool paused = false;               // its end is unknown
-  bool in_epilog = false;            // it has ended, and is about to release its hosts
-  bool stopping = false;             // the controllers have ordered it to stop
-  bool preempted = false;            // for that reason
-  bool singleton = false;            // waits for others of its name and user
-  bool restarts = true;              // after a preemption, or after the stop that is under way
-  bool loses_place = false;          // in the queue, by a preemption
-  uint8_t preemptions = 0;           // of its earlier attempts, counted up to kManyPreemptions
-  uint8_t vain_preemptions = 0;      // see restart_delay.h
+  bool step = false;             // runs inside another job: holds and counts nothing by itself
+  bool paused = false;           // its end is unknown
+  bool in_epilog = false;        // it has ended, and is about to release its hosts
+  bool stopping = false;         // the controllers have ordered it to stop
+  bool preempted = false;        // for that reason
+  bool singleton = false;        // waits for others of its name and user
+  bool restarts = true;          // after a preemption, or after the stop that is under way
+  bool loses_place = false;      // in the queue, by a preemption
+  uint8_t preemptions = 0;       // of its earlier attempts, counted up to kManyPreemptions
+  uint8_t vain_preemptions = 0;  // see restart_delay.h
   Wording wording;
   Index modify_index = 0;
   std::vector<Alloc> allocs;
