@@ -71,7 +71,7 @@ Table hosts_table(const std::vector<Host>& hosts, const std::vector<Reservation>
   }
   table.remove_if_empty("POOL");
   table.remove_if_empty("LOCATION");
-  // For scripts, the other columns keep their places. On a terminal, the reason is last and can wrap.
+  // Scripts find the other columns in their places. On a terminal, the reason is last, to wrap.
   if (terminal_width() == 0)
     for (const char* title : {"LOCATION", "POOL"}) table.move_to_end(title);
   return table;

@@ -64,8 +64,8 @@ class ConfigReader {
       else if (name == "undefined")
         read_undefined(*node);
       else if (node->is_value())
-        throw TomlError(*node, absl::StrCat("unknown key '", name,
-                                            "'; remove it, or move it into its table"));
+        throw TomlError(
+            *node, absl::StrCat("unknown key '", name, "'; remove it, or move it into its table"));
       else
         throw TomlError(*node,
                         absl::StrCat("unknown table '", name,

@@ -138,7 +138,8 @@ class DefaultsTest(messages_test.ShellTest):
     def test_the_schema_of_a_job_allows_selected_fields(self) -> None:
         paths = json.loads(self.sh("curl -sSf $API/openapi.json"))["paths"]
         content = paths["/api/v1/jobs/{id}"]["get"]["responses"]["200"]["content"]
-        names = [one["$ref"].split("/")[-1] for one in content["application/json"]["schema"]["anyOf"]]
+        forms = content["application/json"]["schema"]["anyOf"]
+        names = [form["$ref"].split("/")[-1] for form in forms]
         self.assertEqual(names, ["Job", "SelectedJobFields"])
 
 
