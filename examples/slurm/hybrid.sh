@@ -7,6 +7,5 @@
 #SBATCH --hint=nomultithread
 
 export OMP_NUM_THREADS=${SLURM_CPUS_PER_TASK:-1}
-export SRUN_CPUS_PER_TASK=$SLURM_CPUS_PER_TASK   # srun does not take it over by itself
 srun --cpu-bind=cores bash -c 'echo "threads $OMP_NUM_THREADS"' | sort | uniq -c |
   awk '{ print $1 " ranks with " $3 " threads each" }'

@@ -76,15 +76,6 @@ def refused_change(folder: pathlib.Path) -> None:
 
 
 def partial_refusals(folder: pathlib.Path) -> None:
-    setting = cases.sh("xce cluster compatibility", folder).strip()
-    cases.sh("xce cluster compatibility 0.5", folder)
-    try:
-        partial_refusals_of_0_5(folder)
-    finally:
-        cases.sh(f"xce cluster compatibility {setting}", folder)
-
-
-def partial_refusals_of_0_5(folder: pathlib.Path) -> None:
     ended = xce_submit(folder, "--wait -- true")
     job = xce_submit(folder, "--name partial --begin 1h -A lab -- true")
     for command, done in {

@@ -65,46 +65,37 @@ def salloc_and_ordinary_jobs(folder: pathlib.Path) -> None:
     expect_match(folder, "salloc -Q -N1 srun true : true", "needs hosts of its own", code=1)
 
 
-def the_release_decides_what_parts_share(folder: pathlib.Path) -> None:
+def parts_share_some_settings(folder: pathlib.Path) -> None:
     say = "sh -c 'echo $SLURM_CPUS_PER_TASK $SLURM_JOB_NODELIST $SLURM_STEP_TASKS_PER_NODE'"
-    step = f"srun -Q -w n2 -c2 {say} : -w n1 -n2 -c3 true"
-    expect(folder, step, "2 n[2,1] 1,2")
-    expect(folder, f"XCE_SLURM_RELEASE=24.11 {step}", "3 n[1-2] 2,1")
-    for release, file in (("22.05", "slurm-$id.out"), ("24.11", "last.out")):
-        job = f"XCE_SLURM_RELEASE={release} sbatch --parsable -W -n1 : -o last.out --wrap 'echo a'"
-        expect(folder, f"id=$({job}) && cat {file}", "a")
+    expect(folder, f"srun -Q -w n2 -c2 {say} : -w n1 -n2 -c3 true", "3 n[1-2] 2,1")
+    expect(folder, "sbatch -Q -W -n1 : -o last.out --wrap 'echo a' >/dev/null; cat last.out", "a")
 
 
-def memory_per_cpu_is_inherited_only_by_default(folder: pathlib.Path) -> None:
+def memory_per_cpu_is_not_inherited(folder: pathlib.Path) -> None:
     job = "salloc -Q -n1 --mem-per-cpu=50 : -n1 sh -c 'echo :$SLURM_MEM_PER_CPU_HET_GROUP_1'"
-    expect(folder, job, ":50")
-    expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", ":")
+    expect(folder, job, ":")
 
 
-def a_step_inherits_the_first_parts_tasks_only_with_24_11(folder: pathlib.Path) -> None:
+def a_step_inherits_the_first_parts_tasks(folder: pathlib.Path) -> None:
     step = "'srun --het-group=1 echo b'"
     job = f"sbatch -Q -W -o out -n3 : -N2 --ntasks-per-node=2 --wrap {step}; grep -c b out"
-    expect(folder, job, "4")
-    expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "3")
+    expect(folder, job, "3")
     job = f"sbatch -Q -W -o out -n3 : -N1 --wrap {step} || true; cat out"
-    expect(folder, job, "b")
-    expect_match(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "inherits SLURM_NTASKS=3; give it")
+    expect_match(folder, job, "inherits SLURM_NTASKS=3; give it")
 
 
-def memory_options_of_parts_conflict_only_with_24_11(folder: pathlib.Path) -> None:
+def memory_options_of_parts_conflict(folder: pathlib.Path) -> None:
     for job in (
         "srun -Q --mem=100 : --mem-per-cpu=50 true",
         "salloc -Q --mem-per-cpu=50 : --mem=100 srun : true",
     ):
-        cases.sh(job, folder)
-        expect_match(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "mutually exclusive", code=1)
-    job = "salloc -Q --mem-per-cpu=50 : --mem=100 srun --mem=10 : true"
-    cases.sh(f"XCE_SLURM_RELEASE=24.11 {job}", folder)
+        expect_match(folder, job, "mutually exclusive", code=1)
+    cases.sh("salloc -Q --mem-per-cpu=50 : --mem=100 srun --mem=10 : true", folder)
 
 
 def a_task_can_start_steps_in_the_job_of_its_srun(folder: pathlib.Path) -> None:
     inner = "sh -c 'env | grep -c ^SLURM_NTASKS_HET; srun --overlap --het-group=1 echo b'"
-    expect(folder, f"XCE_SLURM_RELEASE=24.11 srun -Q -n1 {inner} : -n2 true", "0\nb\nb")
+    expect(folder, f"srun -Q -n1 {inner} : -n2 true", "0\nb\nb")
 
 
 def each_partition_limits_the_time(folder: pathlib.Path) -> None:
@@ -139,10 +130,10 @@ ALL = [
     a_filter_for_a_later_part_cancels_nothing,
     parts_cannot_require_the_same_host,
     salloc_and_ordinary_jobs,
-    the_release_decides_what_parts_share,
-    memory_per_cpu_is_inherited_only_by_default,
-    a_step_inherits_the_first_parts_tasks_only_with_24_11,
-    memory_options_of_parts_conflict_only_with_24_11,
+    parts_share_some_settings,
+    memory_per_cpu_is_not_inherited,
+    a_step_inherits_the_first_parts_tasks,
+    memory_options_of_parts_conflict,
     a_task_can_start_steps_in_the_job_of_its_srun,
     each_partition_limits_the_time,
     a_group_admits_a_later_part,

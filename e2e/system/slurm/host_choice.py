@@ -4,7 +4,6 @@
 The site has four hosts, of which n3 and n4 have two GPUs each.
 """
 
-import os
 import pathlib
 import sys
 
@@ -77,7 +76,7 @@ def cpus_for_memory(folder: pathlib.Path) -> None:
     memory = "printenv SLURM_MEM_PER_CPU SLURM_MEM_PER_CPU_HET_GROUP_1"
     (folder / "parts").write_text(f"#!/bin/sh\nsrun {show}\nsrun --het-group=1 {show}\n{memory}\n")
     for command in (f"sbatch -Q -W -o out {parts} parts >&2", f"salloc -Q {parts} sh parts > out"):
-        expect(folder, f"XCE_SLURM_RELEASE=24.11 {command}; xargs < out", "8 3 2560 2731")
+        expect(folder, f"{command}; xargs < out", "8 3 2560 2731")
 
 
 def unraised_requests(folder: pathlib.Path) -> None:
@@ -102,7 +101,6 @@ def minimum_sizes(folder: pathlib.Path) -> None:
 
 
 def total_of_gpus(folder: pathlib.Path) -> None:
-    os.environ["XCE_AS_IN_SLURM"] = "1"
     other = submit(folder, "-w n3 --gres=gpu:1 --wrap 'sleep 300'")
     await_state(folder, other, "RUNNING")
     for options in ("-N1-2 --gpus=3", "-N2 -G3", "-G3", "-n3 -G3", "-G3 --cpus-per-gpu=1"):

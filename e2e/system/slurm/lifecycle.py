@@ -56,13 +56,11 @@ def script_that_a_signal_kills_is_not_retried(folder: pathlib.Path) -> None:
 
 
 @case
-def newer_file_patterns_follow_the_release(folder: pathlib.Path) -> None:
-    for release, name in (("22.05", "50%run.%2b.%r"), ("24.11", "500un.02.%r")):
-        (folder / release).mkdir()
-        pattern = f"{release}/50%run.%2b.%%r"
-        sbatch = f"XCE_SLURM_RELEASE={release} sbatch --wait --array 12"
-        cases.sh(f"{sbatch} -o {pattern} --wrap 'srun -o {pattern}.step echo x'", folder)
-        checks.expect(folder, f"ls {release}", f"{name}\n{name}.step")
+def file_patterns_include_the_last_digit_and_the_restarts(folder: pathlib.Path) -> None:
+    pattern = "50%run.%2b.%%r"
+    step = f"srun -o {pattern}.step echo x"
+    cases.sh(f"sbatch --wait --array 12 -o {pattern} --wrap '{step}'", folder)
+    checks.expect(folder, "ls", "500un.02.%r\n500un.02.%r.step")
 
 
 @case

@@ -8,8 +8,6 @@ import sys
 import cases
 from checks import AS_NOBODY, eventually, expect, expect_match, submit
 
-NEWER = "XCE_SLURM_RELEASE=24.11"
-
 
 def a_script_may_come_from_another_users_pipe(folder: pathlib.Path) -> None:
     folder.chmod(0o777)
@@ -34,20 +32,10 @@ def an_outcome_of_an_unknown_job_is_refused(folder: pathlib.Path) -> None:
     array = submit(folder, "-H -a 1-2 --wrap true")
     for wanted in ("afterok:424242", "afternotok:424242", f"afterok:{array}_1:{array}_9"):
         refusal = "submission failed: Job dependency problem$"
-        expect_match(folder, f"{NEWER} sbatch -d {wanted} --wrap true", refusal, code=1)
+        expect_match(folder, f"sbatch -d {wanted} --wrap true", refusal, code=1)
     job = submit(folder, f"-H -d afterany:424242,afterok:{array}_2 --wrap true")
-    update = f"{NEWER} scontrol update jobid={job} dependency=afterok:424242"
+    update = f"scontrol update jobid={job} dependency=afterok:424242"
     expect_match(folder, update, "Job dependency problem", code=1)
-
-
-def the_default_release_only_warns_of_an_unknown_job(folder: pathlib.Path) -> None:
-    job = submit(folder, "-H --wrap true")
-    for command, output in (
-        ("sbatch -H -d afterok:424242 --wrap true", r"\ASubmitted batch job \d+\s*\Z"),
-        (f"scontrol update jobid={job} dependency=afternotok:424242", r"\A\Z"),
-    ):
-        expect_match(folder, command, output)
-        expect_match(folder, f"script -qec '{command}' /dev/null", "there is no job 424242, so")
 
 
 def a_drained_host_is_selected_and_has_an_event(folder: pathlib.Path) -> None:
@@ -202,7 +190,6 @@ ALL = [
     a_script_may_come_from_another_users_pipe,
     a_list_of_tasks_costs_few_requests,
     an_outcome_of_an_unknown_job_is_refused,
-    the_default_release_only_warns_of_an_unknown_job,
     a_drained_host_is_selected_and_has_an_event,
     an_array_is_unfinished_until_its_last_task_ends,
     accounts_and_qos_may_be_typed_in_capitals,

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The imitated release, the queues' defaults for srun, and refusals at limits. Run it in a site."""
+"""The reported release, the queues' defaults for srun, and refusals at limits. Run it in a site."""
 
 import pathlib
 import sys
@@ -16,41 +16,42 @@ UNEVEN_TASKS = "-Q -n2 sh -c '[ $SLURM_PROCID = 1 ] || exit $1; sleep $2; echo f
 
 
 def the_variable_overrides_the_setting(folder: pathlib.Path) -> None:
-    expect(folder, "xce cluster slurm-release; sinfo -V", "22.05\nslurm 22.05.8")
-    cases.sh("xce cluster slurm-release 24.11", folder)
+    expect(folder, "xce cluster slurm-release; sinfo -V", "24.11\nslurm 24.11.5")
+    cases.sh("xce cluster slurm-release 25.05", folder)
     try:
         for command in ("sinfo -V", "scontrol version", "sacctmgr version"):
-            expect(folder, command, "slurm 24.11.5")
-        expect_match(folder, "scontrol show config", r"^SLURM_VERSION += 24\.11\.5$")
-        expect_match(folder, "xce config export", '^slurm_release = "24.11"$')
-        expect(folder, "XCE_SLURM_RELEASE=23.02 sinfo -V", "slurm 23.02.8")
-        expect(folder, "XCE_MASTERS=127.0.0.1:0 sinfo -V", "slurm 22.05.8")
-        expect(folder, f"{ONE_HOST_STEP}; cat out", "driver")
+            expect_match(folder, command, r"\Aslurm 25\.05\.\d+$")
+        expect_match(folder, "scontrol show config", r"^SLURM_VERSION += 25\.05\.\d+$")
+        expect_match(folder, "xce config export", '^slurm_release = "25.05"$')
+        expect(folder, "XCE_SLURM_RELEASE=24.11 sinfo -V", "slurm 24.11.5")
+        expect(folder, "XCE_MASTERS=127.0.0.1:0 sinfo -V", "slurm 24.11.5")
     finally:
-        cases.sh("xce cluster slurm-release 22.05", folder)
-    expect_match(folder, f"{ONE_HOST_STEP}; cat out", r"can't honor .*\ndriver\ndriver$")
-    expect_match(folder, "XCE_SLURM_RELEASE=24 squeue", "XCE_SLURM_RELEASE: invalid", code=1)
-    expect_match(folder, "xce cluster slurm-release 24", "expected one of 22.05", code=2)
+        cases.sh("xce cluster slurm-release 24.11", folder)
+    for refused in ("24", "24.05"):
+        variable = f"XCE_SLURM_RELEASE={refused} squeue"
+        expect_match(folder, variable, r"XCE_SLURM_RELEASE: .*24\.11", code=1)
+        expect_match(folder, f"xce cluster slurm-release {refused}", r"24\.11", code=2)
+
+
+def a_step_on_one_host_has_that_hosts_tasks(folder: pathlib.Path) -> None:
+    expect(folder, f"{ONE_HOST_STEP}; cat out", "driver")
 
 
 def the_helper_of_mpirun_gets_all_cpus(folder: pathlib.Path) -> None:
     helper = "srun -n1 $OMPI_MCA_plm_slurm_args printenv SLURM_CPUS_ON_NODE"
-    salloc = "XCE_SLURM_RELEASE=24.11 salloc -Q -N1 -n2 -c2"
+    salloc = "salloc -Q -N1 -n2 -c2"
     expect(folder, f"{salloc} srun -n1 printenv SLURM_CPUS_ON_NODE", "2")
     expect(folder, f"{salloc} sh -c '{helper}'", "4")
 
 
 def a_range_of_hosts_grows_despite_tasks_per_socket(folder: pathlib.Path) -> None:
     job = "salloc -Q -N1-2 --ntasks-per-node=2 --ntasks-per-socket=4 printenv SLURM_NTASKS"
-    expect(folder, f"XCE_SLURM_RELEASE=22.05 {job}", "2")
-    expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "4")
+    expect(folder, job, "4")
 
 
 def packing_exceeds_tasks_per_node(folder: pathlib.Path) -> None:
     step = "srun -m block,pack printenv SLURM_STEP_TASKS_PER_NODE | uniq"
-    job = f"salloc -Q -N2 --ntasks-per-node=2 --exclusive {step}"
-    expect(folder, f"XCE_SLURM_RELEASE=22.05 {job}", "2(x2)")
-    expect(folder, f"XCE_SLURM_RELEASE=24.11 {job}", "4")
+    expect(folder, f"salloc -Q -N2 --ntasks-per-node=2 --exclusive {step}", "4")
 
 
 def the_import_takes_the_release_of_the_installed_slurm(folder: pathlib.Path) -> None:
@@ -61,8 +62,8 @@ def the_import_takes_the_release_of_the_installed_slurm(folder: pathlib.Path) ->
         cases.sh("PATH=$PWD:$PATH xce import /dev/null --apply", folder)
         expect(folder, "xce cluster slurm-release", "25.05")
     finally:
-        cases.sh("xce import /dev/null --slurm-release 22.05 --apply", folder)
-    expect(folder, "xce cluster slurm-release", "22.05")
+        cases.sh("xce import /dev/null --slurm-release 24.11 --apply", folder)
+    expect(folder, "xce cluster slurm-release", "24.11")
 
 
 def a_queue_gives_srun_its_defaults(folder: pathlib.Path) -> None:
@@ -89,6 +90,7 @@ def a_submit_limit_is_named_as_in_slurm(folder: pathlib.Path) -> None:
 def main() -> int:
     every_case = (
         the_variable_overrides_the_setting,
+        a_step_on_one_host_has_that_hosts_tasks,
         the_helper_of_mpirun_gets_all_cpus,
         a_range_of_hosts_grows_despite_tasks_per_socket,
         packing_exceeds_tasks_per_node,

@@ -282,8 +282,9 @@ def commands_print_json(folder: pathlib.Path) -> None:
     same(shown[0]["current_working_directory"], str(folder))
     same(printed(folder, "scontrol show job 999999 --json")["jobs"], [])
     same(printed(folder, "scontrol show res --json")["reservations"][0]["name"], "repair")
-    old = printed(folder, f"squeue --json -j {number}")["jobs"][0]
-    same((old["job_state"], old["cpus_per_task"]), ("PENDING", 1))
+    default = printed(folder, f"squeue --json -j {number}")
+    same(default["meta"]["plugin"]["data_parser"], "data_parser/v0.0.42")
+    same(default["jobs"][0]["cpus_per_task"]["number"], 1)
     new = printed(folder, f"XCE_SLURM_RELEASE=25.05 squeue --json -j {number}")
     same(new["meta"]["plugin"]["data_parser"], "data_parser/v0.0.43")
     same(new["jobs"][0]["job_state"], ["PENDING"])

@@ -51,7 +51,6 @@ def modifications(folder: pathlib.Path) -> None:
 
 
 def requeues(folder: pathlib.Path) -> None:
-    cases.sh("xce cluster compatibility 0.5", folder)
     install("#!/bin/sh\n")
     jobs = [submit(folder, f"-H -t 5 {array} --wrap true") for array in ("", "-a 0-3")]
     cases.sh(f"scancel {' '.join(jobs)}", folder)

@@ -158,10 +158,8 @@ def a_crontab_with_singleton(folder: pathlib.Path) -> None:
     cases.sh("scrontab -r", folder)
 
 
-def meanings_of_0_5(folder: pathlib.Path) -> None:
-    header = "squeue --only-job-state | head -n 1 | xargs"
-    expect_match(folder, header, "^JOBID PARTITION NAME")
-    expect(folder, f"XCE_SLURM_RELEASE=24.11 {header}", "JOBID ST")
+def options_of_later_releases(folder: pathlib.Path) -> None:
+    expect(folder, "squeue --only-job-state | head -n 1 | xargs", "JOBID ST")
     job = submit(folder, "-H --wrap true")
     expect(folder, f"sacct -nPX --whole-hetjob -j {job} -o jobid", job)
     parts = submit(folder, "-H -n1 : -n1 --wrap true")
@@ -294,7 +292,7 @@ ALL = (
     stale_attempt,
     scrontab,
     a_crontab_with_singleton,
-    meanings_of_0_5,
+    options_of_later_releases,
     holds_of_an_administrator,
 )
 

@@ -62,7 +62,7 @@ def recorded() -> Answers:
     for line in map(json.loads, RECORDING.read_text().splitlines()):
         of_seed = answers[line["seed"]]
         if layouts.generate(line["seed"]).jobs[len(of_seed)] != line["job"]:
-            sys.exit("the generator has changed; run ./dev slurm-diff --blocks 18 --record")
+            sys.exit("the generator has changed; run ./dev compare slurm --blocks 18 --record")
         of_seed.append(line["slurm"])
     return answers
 
@@ -99,7 +99,7 @@ def compare(slurm: Answers, xce: Answers) -> int:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="./dev slurm-diff", description=__doc__)
+    parser = argparse.ArgumentParser(prog="./dev compare slurm", description=__doc__)
     parser.add_argument("--blocks", type=int, required=True, metavar="N", help="try N topologies")
     parser.add_argument("--seed", type=int, default=1, help="seed of the first one")
     parser.add_argument("--built", default="bazel-bin", help="folder of XCE's programs")

@@ -20,10 +20,9 @@ from rules import faults
 
 HERE = pathlib.Path(__file__).resolve().parent
 RECORDED = HERE / "answers.jsonl"
-RELEASES = ("22.05", "24.11")
 OUTPUTS = ("config", "partitions", "nodes", "written")
 MAX_CONFIGS = 1000
-Answer = tuple[str, int, dict[str, str]]  # the release, the seed, and its OUTPUTS
+Answer = tuple[int, dict[str, str]]  # the seed, and its OUTPUTS
 
 
 def without_empty_settings(text: str) -> str:
@@ -33,27 +32,25 @@ def without_empty_settings(text: str) -> str:
     )
 
 
-def ask_slurm(release: str, seeds: range) -> list[Answer]:
+def ask_slurm(seeds: range) -> list[Answer]:
     """Leaves out, and reports, the files that Slurm refuses."""
-    subprocess.run([HERE.parent / "diff/fetch_slurm.sh", release], check=True)
+    subprocess.run([HERE.parent / "diff/fetch_slurm.sh"], check=True)
     with tempfile.TemporaryDirectory() as top:
         folders = {seed: pathlib.Path(top, str(seed)) for seed in seeds}
         for seed, folder in folders.items():
             folder.mkdir()
             for name, text in generate(seed).items():
                 (folder / name).write_text(text)
-        slurm = [str(HERE.parent / "diff/real_slurm.sh"), "--release", release, "--no-daemons"]
+        slurm = [str(HERE.parent / "diff/real_slurm.sh"), "--no-daemons"]
         subprocess.run([*slurm, HERE / "read_files.sh", *folders.values()], check=True)
         answers = []
         for seed, folder in folders.items():
             if (folder / "written").exists():
                 texts = {name: (folder / name).read_text() for name in OUTPUTS}
-                answers.append(
-                    (release, seed, {n: without_empty_settings(texts[n]) for n in texts})
-                )
+                answers.append((seed, {n: without_empty_settings(texts[n]) for n in texts}))
             else:
                 last_line = (folder / "log").read_text().splitlines()[-1]
-                print(f"Slurm {release} refuses seed {seed}: {last_line}")
+                print(f"Slurm refuses seed {seed}: {last_line}")
         return answers
 
 
@@ -65,13 +62,13 @@ def written_out(slurm: dict[str, str]) -> str:
 
 
 def passes(built: pathlib.Path, answer: Answer) -> bool:
-    release, seed, slurm = answer
+    seed, slurm = answer
     files = generate(seed)
-    given = import_into_cluster(built, release, files, with_hosts=True)
-    written = import_into_cluster(built, release, {**files, "slurm.conf": written_out(slurm)})
+    given = import_into_cluster(built, files, with_hosts=True)
+    written = import_into_cluster(built, {**files, "slurm.conf": written_out(slurm)})
     found = list(faults(slurm, given, written))
     if found:
-        print(f"FAILED seed {seed}: with Slurm {release}", *found, sep="\n  ")
+        print(f"FAILED seed {seed}: the import differs from Slurm", *found, sep="\n  ")
         for name, text in files.items():
             print(f"  {name}:", *text.splitlines(), sep="\n    ")
     return not found
@@ -82,7 +79,6 @@ def main() -> int:
     add = parser.add_argument
     add("--configs", type=int, default=20, metavar="N", help="number of files")
     add("--seed", type=int, default=0, metavar="S", help="first seed (default: 0)")
-    add("--slurm", choices=RELEASES, help="only this release (default: both)")
     add("--built", type=pathlib.Path, default="bazel-bin", help=argparse.SUPPRESS)
     mode = parser.add_mutually_exclusive_group().add_argument
     mode("--record", action="store_true", help="only write Slurm's answers to answers.jsonl")
@@ -91,12 +87,10 @@ def main() -> int:
     if not 1 <= arguments.configs <= MAX_CONFIGS or arguments.seed < 0:
         parser.error(f"--configs must be 1 to {MAX_CONFIGS}, and --seed at least 0")
     seeds = range(arguments.seed, arguments.seed + arguments.configs)
-    releases = [arguments.slurm] if arguments.slurm else RELEASES
     if arguments.recorded:
         answers = [json.loads(line) for line in RECORDED.read_text().splitlines()]
-        answers = [answer for answer in answers if answer[0] in releases]
     else:
-        answers = [answer for release in releases for answer in ask_slurm(release, seeds)]
+        answers = ask_slurm(seeds)
     if arguments.record:
         RECORDED.write_text("".join(json.dumps(answer) + "\n" for answer in answers))
         return 0

@@ -34,7 +34,7 @@ def start_advised_workers(launcher: Launcher, rows: list[dict[str, Any]]) -> Non
 
 
 def import_into_cluster(
-    built: pathlib.Path, release: str, files: dict[str, str], with_hosts: bool = False
+    built: pathlib.Path, files: dict[str, str], with_hosts: bool = False
 ) -> Imported:
     """Needs root."""
     with tempfile.TemporaryDirectory() as folder:
@@ -43,7 +43,7 @@ def import_into_cluster(
         launcher = Launcher(pathlib.Path(folder), built, {"HOME": folder})
 
         def run(program: str, command: str) -> str:
-            env = {**launcher.env, "XCE_MASTERS": launcher.masters, "XCE_AS_IN_SLURM": "1"}
+            env = {**launcher.env, "XCE_MASTERS": launcher.masters}
             words = [str(built / program), *command.split()]
             done = subprocess.run(
                 words, cwd=folder, env=env, capture_output=True, text=True, check=False
@@ -54,7 +54,7 @@ def import_into_cluster(
 
         try:
             launcher.start_controller("c1")
-            options = f"--slurm-release {release} --scheduler-config xce.toml --apply --json"
+            options = "--slurm-release 24.11 --scheduler-config xce.toml --apply --json"
             rows = json.loads(run("cli/xce", f"import slurm.conf {options}"))["import"]
             settings = (
                 run("cli/xce", "config export") + pathlib.Path(folder, "xce.toml").read_text()

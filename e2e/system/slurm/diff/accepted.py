@@ -80,35 +80,6 @@ def _task_counts_disagree(d: Difference) -> bool:
     return tasks != int(nodes) * per_node
 
 
-def _runs_all_implied_tasks(d: Difference) -> bool:
-    """Slurm's srun counts its tasks before it knows the nodes, and then runs too few."""
-    job = d.job
-    if d.case.tool != "srun" or "ntasks" in job or d.values("tasks")[0] == "":
-        return False
-    nodes = int(d.model.get("job.SLURM_NNODES", 0))
-    gpus = nodes * int(d.model.get("job.SLURM_GPUS_ON_NODE", "0").split()[-1])
-    implied = (
-        int(job.get("ntasks-per-node", 0)) * nodes
-        or int(job.get("ntasks-per-gpu", 0)) * gpus
-        or (gpus // int(job["gpus-per-task"]) if "gpus-per-task" in job else 0)
-    )
-    slurm, model = (int(tasks or 0) for tasks in d.values("tasks"))
-    return d.follows_from_sizes and nodes > 1 and slurm < model == implied
-
-
-def _overloads_no_host(d: Difference) -> bool:
-    if d.job.keys() >= {"ntasks-per-gpu", "cpus-per-task"} and "CPUS_" in d.name:
-        allocated = counts(d.slurm.get("job.SLURM_JOB_CPUS_PER_NODE", ""))
-        return set(allocated) == {int(d.job["cpus-per-task"])}
-    if not d.part.startswith("step") or "overcommit" in d.job | d.step or not d.follows_from_sizes:
-        return False
-    cpus = counts(d.slurm.get("job.SLURM_JOB_CPUS_PER_NODE", ""))
-    tasks = counts(d.values("SLURM_STEP_TASKS_PER_NODE")[0])
-    each = int(d.step.get("cpus-per-task", 1))
-    pairs = zip(sorted(tasks, reverse=True), sorted(cpus, reverse=True), strict=False)
-    return any(count * each > there for count, there in pairs)
-
-
 def _keeps_mincpus(d: Difference) -> bool:
     cpus = counts(d.model.get("job.SLURM_JOB_CPUS_PER_NODE", ""))
     if {str(count) for count in cpus} != {d.job.get("mincpus")}:
@@ -166,7 +137,7 @@ def _shares_all_cpus(d: Difference) -> bool:
     lenient = "overcommit" in given and exact and d.values("result") == ("refused", "ok")
     has = {str(count) for count in counts(d.model.get("job.SLURM_JOB_CPUS_PER_NODE", ""))}
     sees_all = d.name == "SLURM_CPUS_ON_NODE" and set(d.values(d.name)[1].split()) <= has
-    return shares and (sees_all or lenient)
+    return shares and ((sees_all and all(d.values("tasks"))) or lenient)
 
 
 def _accepts_more_jobs(d: Difference) -> bool:
@@ -207,8 +178,6 @@ RULES: dict[str, Callable[[Difference], bool]] = {
     "more jobs are accepted": _accepts_more_jobs,
     "an impossible step is refused": lambda d: d.values("result") == ("waits", "refused"),
     "a step that shares CPUs shares all": _shares_all_cpus,
-    "srun runs all the tasks that its options imply": _runs_all_implied_tasks,
-    "a step overloads no host": _overloads_no_host,
     "--mincpus always holds": _keeps_mincpus,
     "SLURM_DISTRIBUTION is set": _sets_distribution,
 }

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterable, Iterator
 import accepted
 import equivalent
 import heterogeneous
-import newer
 import options
 from case import Case
 from observe import Answer
@@ -15,8 +14,6 @@ import model
 
 # A rule's name, a key, and its new value.
 Change = tuple[str, str, str]
-RELEASES = ("22.05", "24.11")
-Answers = tuple[Answer, Answer]  # of these releases
 JOB_MEMORY = tuple(f"job.SLURM_MEM_PER_{unit}" for unit in model.MEMORY.values())
 SUBMITTED_LIMITS = {"stack": ("8192000", "4194304"), "files": ("900", "700")}
 
@@ -31,11 +28,6 @@ def runs_more(first: Answer, second: Answer) -> bool:
     return any(key.endswith(".tasks") and key not in first for key in second)
 
 
-def needs_24_11(case: Case) -> bool:
-    """Whether 22.05 is not asked."""
-    return case.hooks or heterogeneous.covers(case)
-
-
 def _of_environment(case: Case, slurm: Answer, host_limits: Answer) -> Iterator[Change]:
     given = [options.of_job(case), *map(options.by_name, case.steps)]
     for key, value in slurm.items():
@@ -48,11 +40,10 @@ def _of_environment(case: Case, slurm: Answer, host_limits: Answer) -> Iterator[
             yield "a value in --export overrides the shell's", key, "given"
 
 
-def _of_sizes(case: Case, slurm: Answer, imitated: bool = False) -> Iterator[Change]:
-    """`imitated`: the answer is from 24.11, which XCE imitates."""
+def _of_sizes(case: Case, slurm: Answer) -> Iterator[Change]:
     if not model.covers(case):
         return
-    predicted = model.predict(case, imitated)
+    predicted = model.predict(case)
     for key, (_, value) in differences(slurm, predicted).items():
         part, _, name = key.rpartition(".")
         difference = accepted.Difference(case, part, name, slurm, predicted)
@@ -73,22 +64,22 @@ def _apply(changes: Iterable[Change], answer: Answer, rules: set[str]) -> Answer
 
 
 def _of_heterogeneous(
-    case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer, release: str
+    case: Case, ask_slurm: Callable[[Case], Answer], host_limits: Answer
 ) -> tuple[Answer, set[str]]:
-    """24.11's answer. In XCE, the job's script also has the usual variables of its first part."""
-    new = ask_slurm(case)[1]
-    changes = list(_of_environment(case, new, host_limits))
-    if case.tool != "srun" and "job.tasks" in new:
-        alone = expected(heterogeneous.first_part(case), ask_slurm, host_limits, release)[0]
-        if any(key in new for key in JOB_MEMORY):  # which the first part may have from a later one
+    """In XCE, the job's script also has the usual variables of its first part."""
+    slurm = ask_slurm(case)
+    changes = list(_of_environment(case, slurm, host_limits))
+    if case.tool != "srun" and "job.tasks" in slurm:
+        alone = expected(heterogeneous.first_part(case), ask_slurm, host_limits)[0]
+        if any(key in slurm for key in JOB_MEMORY):  # which the first part may have from a later one
             alone = {key: value for key, value in alone.items() if key not in JOB_MEMORY}
         changes += (
             ("a heterogeneous job has the variables of its first part", key, value)
             for key, value in alone.items()
-            if key.startswith("job.") and key not in (*new, "job.SLURM_CPUS_PER_TASK")
+            if key.startswith("job.") and key not in (*slurm, "job.SLURM_CPUS_PER_TASK")
         )
     rules: set[str] = set()
-    return _apply(changes, new, rules), rules
+    return _apply(changes, slurm, rules), rules
 
 
 def _of_hooks(slurm: Answer) -> Answer:
@@ -96,30 +87,18 @@ def _of_hooks(slurm: Answer) -> Answer:
 
 
 def expected(
-    case: Case, ask_slurm: Callable[[Case], Answers], host_limits: Answer, release: str = "22.05"
+    case: Case, ask_slurm: Callable[[Case], Answer], host_limits: Answer
 ) -> tuple[Answer, set[str]]:
-    """Returns XCE's answer as this release, and the rules by which it differs from Slurm's."""
+    """Returns XCE's answer, and the rules by which it differs from Slurm's."""
     if case.hooks:  # the job must be as without them, and no rule applies to their variables
-        plain = dataclasses.replace(case, hooks=False)
-        answer, rules = expected(plain, ask_slurm, host_limits, release)
-        return answer | _of_hooks(ask_slurm(case)[1]), rules
+        answer, rules = expected(dataclasses.replace(case, hooks=False), ask_slurm, host_limits)
+        return answer | _of_hooks(ask_slurm(case)), rules
     if heterogeneous.covers(case):
-        return _of_heterogeneous(case, ask_slurm, host_limits, release)
-    old, new = ask_slurm(case)
-    slurm = new if release == "24.11" else old
-    if found := equivalent.rewrite(case, old):
-        answer, rules = expected(found[1], ask_slurm, host_limits, release)
+        return _of_heterogeneous(case, ask_slurm, host_limits)
+    slurm = ask_slurm(case)
+    if found := equivalent.rewrite(case, slurm):
+        answer, rules = expected(found[1], ask_slurm, host_limits)
         return answer, rules | {found[0]} if differences(answer, slurm) else set()
     rules = set()
-    if release == "24.11":
-        changes = (*_of_environment(case, new, host_limits), *_of_sizes(case, new, imitated=True))
-        return _apply(changes, new, rules), rules
-    old = _apply((*_of_environment(case, old, host_limits), *_of_sizes(case, old)), old, rules)
-    # The accepted differences apply to 24.11 only where 22.05 has no answer to apply them to.
-    of_sizes = (
-        (rule, key, value)
-        for rule, key, value in _of_sizes(case, new)
-        if newer.only_newer_runs(old, new, key.rpartition(".")[0])
-    )
-    new = _apply((*_of_environment(case, new, host_limits), *of_sizes), new, set())
-    return _apply(newer.changes(case, old, new), old, rules), rules
+    changes = (*_of_environment(case, slurm, host_limits), *_of_sizes(case, slurm))
+    return _apply(changes, slurm, rules), rules

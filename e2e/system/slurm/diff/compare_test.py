@@ -5,8 +5,6 @@ import unittest
 
 import accepted
 import compare
-import imitation
-import newer
 import recorded
 from case import Case
 from generate import generate
@@ -19,7 +17,7 @@ LIMITS = {"stack": "111", "files": "222"}
 # Rule -> a seed, a key, XCE's value, and a plausible wrong one.
 EXAMPLES = {
     "steps see the GPUs of --exclusive": (1, "step0.SLURM_GPUS_ON_NODE", "- - 2 2", "2"),
-    "--ntasks wins over other task counts": (13, "step0.tasks", "3", "2"),
+    "--ntasks wins over other task counts": (168, "job.tasks", "1", "2"),
     "uneven CPU counts go to other hosts": (279, "job.SLURM_JOB_CPUS_PER_NODE", "1,2", "3,0"),
     "--gpu-bind always applies": (120, "step1.CUDA_VISIBLE_DEVICES", "1", "0"),
     "a step's options override inherited ones": (50, "step1.tasks", "3", "4"),
@@ -27,28 +25,23 @@ EXAMPLES = {
     "an impossible step is refused": (134, "step2.result", "refused", "ok"),
     "a step that shares CPUs shares all": (91, "step1.SLURM_CPUS_ON_NODE", "16", "1"),
     "a job does not inherit the sizes of another": (86, "step0.tasks", "1", "3"),
-    "a job gets the time that is left": (104, "states", "COMPLETED/10:00", "COMPLETED/5:00"),
-    "srun runs all the tasks that its options imply": (494, "job.SLURM_NODEID", "0 0 1 1", "0"),
-    "a step overloads no host": (824, "job.SLURM_CPUS_ON_NODE", "4", "16"),
+    "a job gets the time that is left": (105, "states", "COMPLETED/1:00:00", "COMPLETED/45:00"),
     "--mincpus always holds": (381, "step2.tasks", "6", "5"),
     "a value in --export overrides the shell's": (116, "job.FOO", "given", "other"),
     "limits that are not propagated are the host's": (6, "job.files", "222", "64"),
     "TMPDIR is set": (13, "step0.TMPDIR", "/tmp", "/var/tmp"),
-    "SLURM_DISTRIBUTION is set": (3, "step1.SLURM_DISTRIBUTION", "cyclic", "block"),
+    "SLURM_DISTRIBUTION is set": (3, "step1.SLURM_DISTRIBUTION", "block", "cyclic"),
     "a heterogeneous job has the variables of its first part": (
         400050,
         "job.SLURM_NNODES",
         "1",
         "3",
     ),
-    newer.ADDS: (200076, "job.SLURM_MEM_PER_CPU", "50", "100"),
-    newer.RUNS: (200256, "step1.tasks", "2", "8"),
-    newer.AGREES: (200138, "step2.SLURM_CPUS_ON_NODE", "4", "6"),
 }
 
 
-def expected(case: Case, release: str = "22.05") -> tuple[Answer, set[str]]:
-    return compare.expected(case, SLURM.__getitem__, LIMITS, release)
+def expected(case: Case) -> tuple[Answer, set[str]]:
+    return compare.expected(case, SLURM.__getitem__, LIMITS)
 
 
 class RulesTest(unittest.TestCase):
@@ -62,11 +55,11 @@ class RulesTest(unittest.TestCase):
                 answer, rules = expected(generate(seed))
                 self.assertIn(rule, rules)
                 self.assertEqual(answer[key], right)
-                for value in (wrong, "", SLURM[generate(seed)][0].get(key, "")):
+                for value in (wrong, "", SLURM[generate(seed)].get(key, "")):
                     self.assertIn(key, compare.differences(answer, answer | {key: value}))
 
     def test_no_rule_accepts_that_no_task_ran(self) -> None:
-        for case, (slurm, _) in SLURM.items():
+        for case, slurm in SLURM.items():
             answer, rules = expected(case)
             if rules or "job.tasks" in slurm:
                 nothing = {key: value for key, value in answer.items() if "." not in key}
@@ -75,10 +68,10 @@ class RulesTest(unittest.TestCase):
     def test_slurm_wins_over_the_model_where_no_rule_applies(self) -> None:
         case = Case("srun", (("-n2",),))
         slurm = model.predict(case) | {"job.tasks": "7"}
-        self.assertEqual(compare.expected(case, lambda _: (slurm, slurm), LIMITS), (slurm, set()))
+        self.assertEqual(compare.expected(case, lambda _: slurm, LIMITS), (slurm, set()))
 
     def test_the_first_part_adds_no_second_variable_for_memory(self) -> None:
-        answer, _ = expected(generate(400590), "24.11")
+        answer, _ = expected(generate(400590))
         self.assertEqual(answer["job.SLURM_MEM_PER_NODE"], "100")
         self.assertNotIn("job.SLURM_MEM_PER_CPU", answer)
 
@@ -88,35 +81,13 @@ class RulesTest(unittest.TestCase):
         self.assertFalse(compare.runs_more(job | {"step0.tasks": "1"}, job))
         self.assertFalse(compare.runs_more(job, {"job.tasks": "2", "job.FOO": "a"}))
 
-    def test_the_model_chooses_only_between_the_releases(self) -> None:
-        case = Case("srun", (("-n2",),))
-        for old, new, right in (("2", "7", "2"), ("7", "2", "2"), ("7", "8", "7")):
-            base = model.predict(case)
-            slurm = {case: (base | {"job.tasks": old}, base | {"job.tasks": new})}
-            answer, _ = compare.expected(case, slurm.__getitem__, LIMITS)
-            self.assertEqual(answer["job.tasks"], right)
-
-    def test_what_only_the_newer_release_runs_is_required_despite_the_model(self) -> None:
-        ran = model.predict(Case("srun", (("-N4",),)))
-        case, slurm = Case("srun", (("-N5",),)), ({"result": "refused"}, ran)
-        self.assertEqual(compare.expected(case, lambda _: slurm, LIMITS), (ran, {newer.RUNS}))
-
-    def test_the_model_agrees_with_slurm_where_no_rule_applies(self) -> None:
-        for case in filter(model.covers, SLURM):
-            found = compare.differences(expected(case)[0], model.predict(case))
-            self.assertEqual(found, {}, str(case))
-
-    def test_24_11_needs_no_rule_about_22_05(self) -> None:
-        used = set().union(*(expected(case, "24.11")[1] for case in SLURM))
-        self.assertFalse(used & {newer.ADDS, newer.RUNS, newer.AGREES})
-
-    def test_the_model_of_24_11_differs_only_in_the_listed_cases(self) -> None:
+    def test_the_model_differs_only_in_the_known_gaps(self) -> None:
         differing = {
             case
             for case in filter(model.covers, SLURM)
-            if compare.differences(expected(case, "24.11")[0], model.predict(case, newer=True))
+            if compare.differences(expected(case)[0], model.predict(case))
         }
-        self.assertEqual(differing, set(map(generate, imitation.DIFFERING_SEEDS)))
+        self.assertEqual(differing, set(map(generate, recorded.DIFFERING_SEEDS)))
 
 
 if __name__ == "__main__":

@@ -1,34 +1,25 @@
 #!/bin/bash
-# usage: fetch_slurm.sh [22.05|24.11|26.05]
+# usage: fetch_slurm.sh [24.11|26.05]
 #
 # Unpacks Debian's Slurm and MariaDB into the cache, for real_slurm.sh. Installing them would start
-# their daemons and put a second sbatch on PATH. 22.05, the default, uses the libraries of Debian 12.
-# 24.11 comes with a root of Debian 13. 26.05, for e2e/system/slurm/blocks, is only a controller and its
-# clients in a root of Debian unstable.
+# their daemons and put a second sbatch on PATH. 24.11, the default, comes with a root of Debian 13.
+# 26.05, for e2e/system/slurm/blocks, is only a controller and its clients in a root of Debian
+# unstable.
 set -euo pipefail
-release=${1:-22.05}
+release=${1:-24.11}
 target=${XDG_CACHE_HOME:-$HOME/.cache}/xce/slurm-$release
-packages=(slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin slurm-client mariadb-server-core
-  mariadb-client-core)
 
 fail() {
   echo "fetch_slurm.sh: $*" >&2
   exit 1
 }
 
-unpack_debian_12() {
-  mkdir "$work/partial"
-  apt-get -y -qq --no-install-recommends --download-only --reinstall \
-    -o "Dir::Cache::archives=$work" -o APT::Sandbox::User=root install "${packages[@]}"
-  for package in "$work"/*.deb; do dpkg-deb --extract "$package" "$work/root"; done
-  [ ! -d "$work/root/lib" ] || cp -a "$work/root/lib" "$work/root/usr/"
-}
-
 # Only the upstream version is pinned, because Debian's mirrors drop superseded revisions.
 unpack_debian_13() {
   local version=24.11.5
-  packages+=(base-files bash coreutils dash findutils grep hostname iproute2 libc-bin mawk mount
-    munge python3 sed slurm-wlm-jwt-plugin slurmrestd util-linux)
+  local packages=(slurmctld slurmd slurmdbd slurm-wlm-mysql-plugin slurm-client mariadb-server-core
+    mariadb-client-core base-files bash coreutils dash findutils grep hostname iproute2 libc-bin
+    mawk mount munge python3 sed slurm-wlm-jwt-plugin slurmrestd util-linux)
   unshare --mount mmdebstrap --quiet --mode=root --variant=extract --include="${packages[*]}" \
     --aptopt='Acquire::Check-Valid-Until "false"' trixie "$work/root"
   grep -qF "$version" "$work/root/usr/sbin/slurmdbd" ||
@@ -51,10 +42,9 @@ work=$(mktemp -d "$target.XXXXXX")
 trap 'rm -rf --one-file-system "$work"' EXIT
 mkdir "$work/root"
 case $release in
-  22.05) unpack_debian_12 ;;
   24.11) unpack_debian_13 ;;
   26.05) unpack_debian_unstable ;;
-  *) fail "the release must be 22.05, 24.11 or 26.05" ;;
+  *) fail "the release must be 24.11 or 26.05" ;;
 esac
 for name in slurmctld slurmd slurmstepd; do
   [ -e "$work/root/usr/sbin/$name" ] || ln -s "$name-wlm" "$work/root/usr/sbin/$name"

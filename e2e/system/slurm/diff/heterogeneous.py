@@ -1,4 +1,4 @@
-"""Cases with heterogeneous jobs and steps. They are compared with Slurm 24.11 only."""
+"""Cases with heterogeneous jobs and steps."""
 
 import dataclasses
 import itertools

@@ -1,4 +1,4 @@
-"""Cases on hosts with a prolog and an epilog. They are compared with Slurm 24.11 only."""
+"""Cases on hosts with a prolog and an epilog."""
 
 import dataclasses
 import random

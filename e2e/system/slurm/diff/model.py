@@ -3,7 +3,6 @@
 The model does not decide what is right. Its values count only where a rule in accepted.py applies.
 """
 
-import dataclasses
 from collections.abc import Iterable
 
 import generate
@@ -24,7 +23,6 @@ OF_JOBS = (
     "ntasks-per-gpu",
     "gpus",
     "gpus-per-node",
-    "gpus-per-task",
     "cpus-per-gpu",
     "distribution",
 )
@@ -62,8 +60,8 @@ def _memory(given: Named) -> Answer:
     }
 
 
-def added_variables(typed: Named, own_job: bool) -> Answer:
-    """The variables that srun's options set in Slurm 24.11, but not always in 22.05."""
+def _variables_of_srun(typed: Named, own_job: bool) -> Answer:
+    """The variables that srun's options set."""
     found = _echo(typed, ("gpus", "gpus-per-node", "cpus-per-gpu", "ntasks-per-node"))
     return found | _memory(typed) if own_job else found
 
@@ -88,8 +86,6 @@ def _of_job(tool: str, job: Named, allocation: Allocation) -> Answer:
     }
     if tool != "srun":
         found |= _echo(job, OF_STEPS + OF_JOBS) | _memory(job)
-        if allocation.newer:
-            found.pop("SLURM_GPUS_PER_TASK", None)
         per_host = options.gpus_per_host(job)
         if tool == "salloc" and "gpus-per-task" in job and per_host:
             found["SLURM_NTASKS_PER_NODE"] = str(per_host // number(job, "gpus-per-task"))
@@ -111,7 +107,7 @@ def _of_job(tool: str, job: Named, allocation: Allocation) -> Answer:
 
 
 def _of_tasks(
-    step: Named, placed: model_step.Step, outer: Answer, added: Answer, newer: bool
+    step: Named, placed: model_step.Step, outer: Answer, added: Answer
 ) -> Answer:
     ranks = model_step.ranks(step, placed.tasks)
     gpus = _per_task(
@@ -119,7 +115,7 @@ def _of_tasks(
         for host, local in ranks
     )
     counted = number(step, "ntasks") or "ntasks-per-node" in step
-    by_cpus = newer and "cpus-per-task" in step and not counted
+    by_cpus = "cpus-per-task" in step and not counted
     default = "cyclic" if len(ranks) == len(placed.hosts) and not by_cpus else "block"
     distribution = step.get("distribution", default).replace("*", "block").partition("=")[0]
     found = outer | _echo(step, OF_STEPS)
@@ -139,8 +135,8 @@ def _of_tasks(
     if "HOSTNAME" in outer:
         found["HOSTNAME"] = _per_task("other" if placed.hosts[host] else "own" for host, _ in ranks)
     per_node, nodes = number(step, "ntasks-per-node"), len(placed.hosts)
-    holds = len(ranks) <= per_node * nodes if newer else len(ranks) // nodes <= per_node
-    if newer and model_step.packs_freely(step):
+    holds = len(ranks) <= per_node * nodes
+    if model_step.packs_freely(step):
         holds = number(step, "ntasks") <= per_node
     found |= {name: added[name] for name in added if holds or name != "SLURM_NTASKS_PER_NODE"}
     return found if "preserve-env" in step else found | _sizes(len(ranks), placed.tasks)
@@ -154,8 +150,8 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
         step = model_step.inherit(job, typed, allocation)
     except Refused:
         return {"result": "refused"}
-    if allocation.newer:  # these limit the step's CPUs even if it inherits them
-        typed = {name: step[name] for name in step if name.startswith("cpus-per-")} | typed
+    # These limit the step's CPUs even if it inherits them.
+    typed = {name: step[name] for name in step if name.startswith("cpus-per-")} | typed
     each = number(job, "gpus-per-task")
     try:
         placed = model_step.lay_out(step, typed, allocation, each)
@@ -165,19 +161,15 @@ def _of_step(job: Named, typed: Named, allocation: Allocation, outer: Answer) ->
             memory_mb = options.megabytes(job["mem"]) or HOST_MEMORY_MB
         require(options.megabytes(typed.get("mem", "0")) <= memory_mb)
     except Refused:
-        recounts = allocation.tasks and not allocation.newer
-        if recounts and "nodes" in typed and "ntasks-per-node" in step:
-            return _of_step(job, typed, dataclasses.replace(allocation, tasks=0), outer)
         return {"result": "refused"}
     if each and placed.gpus == [tasks * each for tasks in placed.tasks]:
         step = {"gpus-per-task": str(each)} | step
     per_gpu = number(job, "ntasks-per-gpu")
-    if allocation.newer and placed.tasks == [gpus * per_gpu for gpus in placed.gpus]:
+    if placed.tasks == [gpus * per_gpu for gpus in placed.gpus]:
         step = step if "gpus-per-task" in step else {"ntasks-per-gpu": str(per_gpu)} | step
-    if allocation.newer:
-        allocation.next_host = placed.hosts[-1] + 1
-    added = added_variables(typed, False)
-    return _of_tasks(step, placed, outer, added, allocation.newer) | {"result": "ok"}
+    allocation.next_host = placed.hosts[-1] + 1
+    added = _variables_of_srun(typed, False)
+    return _of_tasks(step, placed, outer, added) | {"result": "ok"}
 
 
 def _of_own_step(job: Named, allocation: Allocation, outer: Answer) -> Answer:
@@ -188,11 +180,11 @@ def _of_own_step(job: Named, allocation: Allocation, outer: Answer) -> Answer:
     step = {name: job[name] for name in job.keys() - settled} | {"ntasks": str(allocation.tasks)}
     sizes = {"ntasks", "ntasks-per-node", "cpus-per-task"}
     exact = "exclusive" in job and job.keys() & sizes
-    exact = exact or (allocation.newer and job.keys() >= {"exclusive", "cpus-per-gpu"})
+    exact = exact or job.keys() >= {"exclusive", "cpus-per-gpu"}
     placed = model_step.lay_out(step, {"exact": ""} if exact else {}, allocation)
     if "exclusive" not in job:
         placed.gpus = allocation.gpus
-    found = _of_tasks(step, placed, outer, added_variables(job, True), allocation.newer)
+    found = _of_tasks(step, placed, outer, _variables_of_srun(job, True))
     if not job.keys() & {"distribution", "mem", "mem-per-cpu"}:
         del found["SLURM_DISTRIBUTION"]
     if not job.keys() & {"nodes", "nodelist"}:
@@ -200,12 +192,11 @@ def _of_own_step(job: Named, allocation: Allocation, outer: Answer) -> Answer:
     return found
 
 
-def predict(case: Case, newer: bool = False) -> Answer:
-    """With `newer`, XCE imitates Slurm 24.11."""
+def predict(case: Case) -> Answer:
     job = options.of_job(case)
     try:
         require(len(job.keys() & MEMORY) < 2)
-        allocation = allocate(job, case.tool == "srun", newer)
+        allocation = allocate(job, case.tool == "srun")
         outer = _of_job(case.tool, job, allocation)
         parts = {"job": _of_own_step(job, allocation, outer) if case.tool == "srun" else outer}
     except Refused:

@@ -27,7 +27,6 @@ class Sizes:
     tasks_per_node: int
     gpus_per_node: int
     gpus_per_task: int
-    newer: bool  # XCE imitates 24.11
 
 
 @dataclasses.dataclass
@@ -36,7 +35,6 @@ class Allocation:
     slots: list[int]  # tasks per host
     cpus: list[int]
     gpus: list[int]
-    newer: bool = False  # XCE imitates 24.11
     next_host: int = 0  # the first that a step tries
 
 
@@ -57,7 +55,7 @@ def deal(room: list[int], tasks: int, each: int = 1) -> list[int]:
     return dealt
 
 
-def _sizes(job: Named, named: list[int], of_srun: bool, newer: bool) -> Sizes:
+def _sizes(job: Named, named: list[int]) -> Sizes:
     nodes = job.get("nodes", "0").split("-")
     low, high = int(nodes[0]), int(nodes[-1])
     tasks, per_node = number(job, "ntasks"), number(job, "ntasks-per-node")
@@ -67,10 +65,8 @@ def _sizes(job: Named, named: list[int], of_srun: bool, newer: bool) -> Sizes:
     if "contiguous" in job and len(named[:low]) > 1:
         low = max(low, named[-1] - named[0] + 1)
         require(low <= min(high or MANY, tasks or MANY))
-    if of_srun and not newer and 0 < high * per_node < tasks:
-        per_node = 0
     gpus = options.gpus_per_host(job), number(job, "gpus-per-task")
-    return Sizes(max(low, 1), high, tasks, per_node, *gpus, newer)
+    return Sizes(max(low, 1), high, tasks, per_node, *gpus)
 
 
 def _apply_gpus(job: Named, s: Sizes, of_srun: bool) -> None:
@@ -83,9 +79,8 @@ def _apply_gpus(job: Named, s: Sizes, of_srun: bool) -> None:
         require(not rest and s.min_nodes <= nodes <= min(s.max_nodes or MANY, s.tasks or MANY))
         s.min_nodes = s.max_nodes = nodes
     elif total and s.tasks_per_node and not (s.tasks or s.max_nodes or s.gpus_per_task):
-        if of_srun or s.newer or 2 * s.tasks_per_node < total:
-            s.min_nodes = ceil(total / 2)
-    if s.newer and s.gpus_per_task and not s.tasks:
+        s.min_nodes = ceil(total / 2)
+    if s.gpus_per_task and not s.tasks:
         require(of_srun or job.keys() & {"gpus", "nodes"})
         if "nodes" in job and not s.tasks_per_node:  # one task per host
             require(s.gpus_per_node in (0, s.gpus_per_task))
@@ -133,16 +128,16 @@ def _spread(tasks: int, nodes: int, room: int, fills: bool) -> list[int]:
 def _least_cpus(job: Named, s: Sizes, each: int) -> int:
     """What --mincpus gives each host."""
     least = number(job, "mincpus")
-    if not s.newer or not least or job.keys() & {"overcommit", "exclusive"}:
+    if not least or job.keys() & {"overcommit", "exclusive"}:
         return least
     require(least <= (s.tasks_per_node or MANY) * each)
     return 0 if "ntasks" in job else least // each * each
 
 
-def allocate(job: Named, of_srun: bool, newer: bool) -> Allocation:
+def allocate(job: Named, of_srun: bool) -> Allocation:
     """Raises Refused."""
     named = options.hosts(job.get("nodelist", ""))
-    s = _sizes(job, named, of_srun, newer)
+    s = _sizes(job, named)
     if job.keys() & options.GPU_OPTIONS:
         _apply_gpus(job, s, of_srun)
     hosts = _candidates(job, named[: s.min_nodes])
@@ -150,15 +145,13 @@ def allocate(job: Named, of_srun: bool, newer: bool) -> Allocation:
         require(any(set(range(first, first + s.min_nodes)) <= set(hosts) for first in hosts))
     nodes = max(s.min_nodes, min(s.max_nodes, len(hosts), s.tasks or MANY))
     if not s.tasks and s.tasks_per_node:
-        if not newer and (s.tasks_per_node == 1 or "ntasks-per-socket" in job):
-            nodes = s.min_nodes
         s.max_nodes, s.tasks = nodes, nodes * s.tasks_per_node
 
     each = number(job, "cpus-per-gpu") * s.gpus_per_task or number(job, "cpus-per-task") or 1
     usable = min(HOST_CPUS, HOST_MEMORY_MB // options.megabytes(job.get("mem-per-cpu", "1")))
     cyclic = job.get("distribution", "").startswith("cyclic")
     fills = number(job, "mincpus") // each <= 1 and not cyclic
-    if newer and job.keys() >= {"ntasks", "gpus"} and s.tasks % number(job, "gpus") == 0:
+    if job.keys() >= {"ntasks", "gpus"} and s.tasks % number(job, "gpus") == 0:
         fills = False
     least = max(_least_cpus(job, s, each), number(job, "cpus-per-gpu") * s.gpus_per_node)
     room = s.tasks_per_node or MANY
@@ -168,10 +161,7 @@ def allocate(job: Named, of_srun: bool, newer: bool) -> Allocation:
         slots = [1] * nodes
     else:
         if s.tasks_per_node and s.tasks > 1 and (s.tasks % room or s.tasks < s.min_nodes * room):
-            if newer:
-                room = ceil(s.tasks / max(s.min_nodes, ceil(s.tasks / room)))
-            else:
-                least = max(least, room * each)
+            room = ceil(s.tasks / max(s.min_nodes, ceil(s.tasks / room)))
         room = min(room, usable // each, number(job, "ntasks-per-socket") or MANY)
         room = min(room, 2 // s.gpus_per_task) if s.gpus_per_task else room
         slots = _spread(s.tasks or nodes, nodes, room, fills)
@@ -189,7 +179,7 @@ def allocate(job: Named, of_srun: bool, newer: bool) -> Allocation:
         cpus, gpus = [HOST_CPUS] * nodes, [HOST_GPUS[host] for host in sorted(hosts[:nodes])]
     if least or job.keys() & {"exclusive", "overcommit"}:
         slots = _slots(job, s.tasks, cpus)
-    return Allocation(s.tasks, slots, cpus, gpus, newer)
+    return Allocation(s.tasks, slots, cpus, gpus)
 
 
 def _slots(job: Named, tasks: int, cpus: list[int]) -> list[int]:

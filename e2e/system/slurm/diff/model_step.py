@@ -20,10 +20,8 @@ class Step:
 
 def inherit(job: Named, typed: Named, allocation: Allocation) -> Named:
     """A step's own options, and those that it has from its job."""
-    names = {"ntasks-per-node", "overcommit", "distribution", "cpus-per-gpu"}
-    if allocation.newer:
-        names.add("cpus-per-task")
-    if allocation.newer and typed.get("gres") == "none" and "cpus-per-gpu" in job:
+    names = {"ntasks-per-node", "overcommit", "distribution", "cpus-per-gpu", "cpus-per-task"}
+    if typed.get("gres") == "none" and "cpus-per-gpu" in job:
         require("gpus" not in job)
         typed = {name: typed[name] for name in typed.keys() - {"gres"}}
         names |= {"gpus-per-task", "ntasks-per-gpu"}
@@ -32,8 +30,7 @@ def inherit(job: Named, typed: Named, allocation: Allocation) -> Named:
     found = {name: job[name] for name in names & job.keys()}
     if "gpus-per-node" in found:  # which is in a variable, unlike --gres
         found.pop("gres", None)
-    recounts = allocation.newer and "ntasks-per-node" in found | typed
-    recounts = recounts and "nodes" in typed
+    recounts = "ntasks-per-node" in found | typed and "nodes" in typed
     found |= {"ntasks": "0" if recounts else str(allocation.tasks)} | typed
     if recounts and "ntasks" not in typed and allocation.tasks:
         found["nodes"] = str(min(number(typed, "nodes"), allocation.tasks))
@@ -54,7 +51,7 @@ def _candidates(step: Named, count: int, first: int) -> list[int]:
 
 
 def packs_freely(step: Named) -> bool:
-    """Whether 24.11 fills the hosts beyond --ntasks-per-node."""
+    """Whether the step fills the hosts beyond --ntasks-per-node."""
     packs = step.get("distribution", "").endswith(",pack")
     return packs and not step.keys() & {"nodes", "overcommit"}
 
@@ -71,11 +68,11 @@ def _place(step: Named, job: Allocation) -> tuple[list[int], list[int]]:
     require(nodes <= len(hosts))
     if tasks not in (0, nodes * per_node):
         per_node = 0
-    tasks = tasks or (least if packs and not job.newer else nodes) * per_node
-    if job.newer and packs_freely(step):
+    tasks = tasks or nodes * per_node
+    if packs_freely(step):
         per_node = 0
     if not tasks:
-        require(not job.newer or all(job.cpus[host] >= each for host in hosts[:nodes]))
+        require(all(job.cpus[host] >= each for host in hosts[:nodes]))
         tasks = sum(max(job.cpus[host] // each, 1) for host in hosts[:nodes]) if each else nodes
     room = [MANY if "overcommit" in step else cpus // (each or 1) for cpus in job.cpus]
     if gpus_each:

@@ -91,7 +91,11 @@ def _job_script(case: Case, probe: pathlib.Path, log: pathlib.Path) -> str:
 
 def _run(command: str, folder: pathlib.Path) -> tuple[int | None, str, str]:
     """Exit code (None: it timed out), output and errors."""
-    environment = {name: os.environ[name] for name in ("PATH", "HOME") if name in os.environ}
+    environment = {
+        name: value
+        for name, value in os.environ.items()
+        if name in ("PATH", "HOME") or name.startswith("XCE_")
+    }
     with subprocess.Popen(
         ["sh", "-c", command],
         cwd=folder,

@@ -1,8 +1,8 @@
 #!/bin/bash
-# usage: real_slurm.sh [--release 22.05|24.11] [--rest] [MODE] COMMAND [ARGUMENT...]
+# usage: real_slurm.sh [--rest] [MODE] COMMAND [ARGUMENT...]
 #
-# Runs a command in a cluster of Debian's Slurm with the shape of "e2e/framework/site --gpu-hosts 2".
-# With --rest, which needs 24.11, slurmrestd serves $SLURMRESTD_URL to holders of a `scontrol token`.
+# Runs a command in a cluster of Debian's Slurm 24.11 with the shape of "e2e/framework/site --gpu-hosts 2".
+# With --rest, slurmrestd serves $SLURMRESTD_URL to holders of a `scontrol token`.
 # With --suite, only n4 has GPUs, and the cluster records what Slurm's regression tests ask for.
 # With --queries, it has the name, the job IDs and the GPUs of "site", and a license.
 # With --hook PROGRAM, that program is the prolog and the epilog on every host of a job.
@@ -20,29 +20,20 @@ if [ "${1:-}" != --inside ]; then
   exec unshare --net --mount --uts --pid --fork --mount-proc --kill-child "$0" --inside "$@"
 fi
 shift
-release=22.05
-if [ "${1:-}" = --release ]; then
-  release=$2
-  shift 2
-fi
 tokens=()
 if [ "${1:-}" = --rest ]; then
   shift
-  [ "$release" != 22.05 ] || {
-    echo "real_slurm.sh: --rest needs --release 24.11" >&2
-    exit 1
-  }
   tokens=(AuthAltTypes=auth/jwt AuthAltParameters=jwt_key=/run/cluster/jwt.key)
 fi
-unpacked=${XDG_CACHE_HOME:-$HOME/.cache}/xce/slurm-$release
+unpacked=${XDG_CACHE_HOME:-$HOME/.cache}/xce/slurm-24.11
 hosts=(n1 n2 n3 n4)
 settings=('AccountingStorageEnforce=limits,qos' MinJobAge=30)
-daemons=true n3_gpus=Gres=gpu:2 gpu_hosts='n[3-4]' cluster=reference first_job=70001
+daemons=true suite=false n3_gpus=Gres=gpu:2 gpu_hosts='n[3-4]' cluster=reference first_job=70001
 if [ "${1:-}" = --suite ]; then
   shift
   settings=(JobAcctGatherType=jobacct_gather/linux JobAcctGatherFrequency=1 MinJobAge=3600
     AccountingStorageTRES=gres/gpu AccountingStoreFlags=job_comment AuthInfo=cred_expire=5)
-  n3_gpus='' gpu_hosts=n4
+  suite=true n3_gpus='' gpu_hosts=n4
 elif [ "${1:-}" = --queries ]; then
   shift
   settings=('AccountingStorageEnforce=associations,limits,qos' MinJobAge=3600 Licenses=matlab:4
@@ -72,13 +63,14 @@ fi
 mount -t tmpfs -o mode=755 tmpfs /run
 dir=/run/cluster
 mkdir -p "$dir"/{state,spool,db} /run/munge
-if [ "$release" = 22.05 ]; then
+if "$suite"; then
+  # Slurm's tests also need this machine's expect and compiler.
   mount -t overlay -o "lowerdir=$unpacked/usr:/usr" overlay /usr
 else
   # Every program and library is Debian 13's, and the caller's files keep their paths.
   mount --bind -o ro "$unpacked/usr" /usr
-  PATH=/usr/sbin:/usr/bin
 fi
+PATH=/usr/sbin:/usr/bin
 cp -a /etc "$dir/etc"
 mkdir -p "$dir/etc/slurm"
 mount --bind "$dir/etc" /etc
@@ -141,8 +133,7 @@ CONF
 mknod "$dir/gpu0" c 1 3
 mknod "$dir/gpu1" c 1 5
 echo "NodeName=$gpu_hosts Name=gpu File=$dir/gpu[0-1]" >/etc/slurm/gres.conf
-touch /etc/slurm/cgroup.conf
-[ "$release" = 22.05 ] || echo CgroupPlugin=disabled >/etc/slurm/cgroup.conf
+echo CgroupPlugin=disabled >/etc/slurm/cgroup.conf
 (umask 077 && cat >/etc/slurm/slurmdbd.conf) <<CONF
 DbdHost=login
 SlurmUser=root

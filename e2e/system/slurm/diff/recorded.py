@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """The recorded answers of Slurm. As a program, it replays them with the Slurm commands on PATH.
 
-Each line of the file is a case, 22.05's answer, and the values that differ in 24.11's.
-"./dev slurm-diff --record --seeds N" writes it.
+Each line of the file is a case and Slurm's answer. "./dev compare slurm --record --seeds N" writes
+it. With --hooks, the program replays the cases that need a site with hook.sh.
 """
 
 import json
@@ -11,7 +11,10 @@ import sys
 
 import compare
 from case import Case
-from observe import host_limits, observe
+from generate import generate
+from observe import Answer, host_limits, observe
+
+import model
 
 PATH = pathlib.Path(__file__).resolve().parent / "answers.jsonl"
 # Later seeds that are recorded too, because each once showed a kind of difference.
@@ -25,32 +28,32 @@ REGRESSION_SEEDS = (
     400010, 400050, 400160, 400200, 400265, 400290, 400360, 400400, 400430, 400590,
     6200040, 6200080, 6200150, 6200320, 6200500, 6200540, 6200580, 6200720, 400220,
 )  # fmt: skip
+# The known gaps among these cases. XCE must give the model's answer to them, instead of Slurm's.
+DIFFERING_SEEDS = (3, 544, 691, 824, 1374, 200156, 200517)
 
 
-def write(answers: list[tuple[Case, compare.Answers]]) -> None:
+def write(answers: dict[Case, Answer]) -> None:
     with PATH.open("w") as file:
-        for case, (old, new) in answers:
-            changed = {key: pair[1] for key, pair in compare.differences(old, new).items()}
-            texts = (json.dumps(values, separators=(",", ":")) for values in (old, changed))
-            print(case.to_json(), *texts, sep="\t", file=file)
+        for case, answer in answers.items():
+            text = json.dumps(answer, separators=(",", ":"), sort_keys=True)
+            print(case.to_json(), text, sep="\t", file=file)
 
 
-def read() -> list[tuple[Case, compare.Answers]]:
-    found = []
-    for line in PATH.read_text().splitlines():
-        case, *texts = line.split("\t")
-        old, changed = map(json.loads, texts)
-        new = {key: value for key, value in (old | changed).items() if value}
-        found.append((Case.from_json(case), (old, new)))
-    return found
+def read() -> dict[Case, Answer]:
+    rows = (line.split("\t") for line in PATH.read_text().splitlines())
+    return {Case.from_json(case): json.loads(answer) for case, answer in rows}
 
 
 def main() -> int:
-    slurm = dict(read())
-    cases = [case for case in slurm if not compare.needs_24_11(case)]
+    slurm = read()
+    cases = [case for case in slurm if case.hooks == ("--hooks" in sys.argv)]
+    gaps = set(map(generate, DIFFERING_SEEDS))
     failed = 0
     for case in cases:
-        expected, _ = compare.expected(case, slurm.__getitem__, host_limits())
+        if case in gaps:
+            expected = model.predict(case)
+        else:
+            expected, _ = compare.expected(case, slurm.__getitem__, host_limits())
         answer, messages = observe(case)
         if found := compare.differences(expected, answer):
             failed += 1

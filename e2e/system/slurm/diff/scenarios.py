@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks what the generated cases cannot: concurrent steps, signals, scripts and messages.
 
-Runs in the test site. "real_slurm.sh scenarios.py" runs those that Slurm 22.05 also passes.
+Runs in the test site. "real_slurm.sh scenarios.py" runs those that Slurm also passes.
 """
 
 import pathlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs generated cases on two releases of Slurm and on XCE.
+"""Runs generated cases on Slurm 24.11 and on XCE.
 
 A value must equal Slurm's, or that of XCE's last release. A case with any other value is shrunk.
 """
@@ -95,32 +95,31 @@ class System:
         self._hooked.close()
 
 
-def real_slurm(release: str, count: int) -> System:
-    command = [str(HERE / "real_slurm.sh"), "--release", release]
+def real_slurm(count: int) -> System:
+    command = [str(HERE / "real_slurm.sh")]
     return System(command, [*command, "--hook", str(HOOK)], count, "reference.py")
 
 
-def xce_site(command: list[str], release: str, count: int) -> System:
+def xce_site(command: list[str], count: int) -> System:
     site = [*command, "--gpu-hosts", "2"]
-    imitate = ["sh", "-c", 'xce cluster slurm-release "$0" >/dev/null && exec "$@"', release]
-    return System([*site, *imitate], [*site, "--hook", str(HOOK), *imitate], count, "observe.py")
+    return System(site, [*site, "--hook", str(HOOK)], count, "observe.py")
 
 
-class CachedSlurm:
+class Reference:
     """Slurm's answers are kept in a file, because it needs about a second for each."""
 
-    def __init__(self, clusters: System, release: str) -> None:
-        self._clusters = clusters
+    def __init__(self, count: int) -> None:
+        self._clusters = real_slurm(count)
         version = zlib.crc32(b"".join((HERE / name).read_bytes() for name in SOURCES))
         cache = (
             pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "xce"
         )
         cache.mkdir(parents=True, exist_ok=True)
-        self._path = cache / f"slurm-answers-{release}-{version:08x}.jsonl"
+        self._path = cache / f"slurm-answers-{version:08x}.jsonl"
         lines = self._path.read_text().splitlines() if self._path.exists() else []
         self._known = {key: (answer, messages) for key, answer, messages in map(json.loads, lines)}
 
-    def ask(self, case: Case) -> tuple[Answer, str]:
+    def observe(self, case: Case) -> tuple[Answer, str]:
         key = case.to_json()
         if key not in self._known:
             try:
@@ -131,30 +130,14 @@ class CachedSlurm:
                 file.write(json.dumps([key, *self._known[key]]) + "\n")
         return self._known[key]
 
-
-class References:
-    """Both releases of Slurm, and the one that XCE imitates."""
-
-    def __init__(self, count: int, imitated: str) -> None:
-        self._imitated = imitated
-        self._clusters = {name: real_slurm(name, count) for name in compare.RELEASES}
-        self._cached = {name: CachedSlurm(real, name) for name, real in self._clusters.items()}
-
-    def ask(self, case: Case) -> compare.Answers:
-        old, new = (self.observe(release, case)[0] for release in compare.RELEASES)
-        return old, new
-
-    def observe(self, release: str, case: Case) -> tuple[Answer, str]:
-        if release == "22.05" and compare.needs_24_11(case):
-            return {}, ""
-        return self._cached[release].ask(case)
+    def ask(self, case: Case) -> Answer:
+        return self.observe(case)[0]
 
     def expected(self, case: Case) -> tuple[Answer, set[str]]:
-        return compare.expected(case, self.ask, host_limits(), self._imitated)
+        return compare.expected(case, self.ask, host_limits())
 
     def close(self) -> None:
-        for clusters in self._clusters.values():
-            clusters.close()
+        self._clusters.close()
 
 
 class Result(NamedTuple):
@@ -168,7 +151,7 @@ class Result(NamedTuple):
 class Comparison:
     """Asks Slurm and this build, and the last release if those differ. Thread safe."""
 
-    def __init__(self, slurm: References, xce: System, last: System, shrinks: bool) -> None:
+    def __init__(self, slurm: Reference, xce: System, last: System, shrinks: bool) -> None:
         self._slurm, self._xce, self._last, self._shrinks = slurm, xce, last, shrinks
 
     def _run(self, case: Case) -> tuple[Values, str]:
@@ -188,10 +171,10 @@ class Comparison:
         return case, values, messages
 
     def _printed(self, case: Case, ours: str) -> list[str]:
-        printed = {f"Slurm {name}": self._slurm.observe(name, case)[1] for name in compare.RELEASES}
+        printed = {"Slurm": self._slurm.observe(case)[1], "XCE": ours}
         return [
             f"  {name} printed: {line}"
-            for name, messages in (printed | {"XCE": ours}).items()
+            for name, messages in printed.items()
             for line in messages.splitlines()
             if "job allocation" not in line
         ]
@@ -214,42 +197,29 @@ class Comparison:
                 kinds = {ONLY_XCE_RUNS}
             if self._shrinks:
                 case, values, messages = self._shrink(case, values, messages)
-            old, new = self._slurm.ask(case)
-            details = [
-                f"  {key} in Slurm: 22.05 {old.get(key, '')!r}, 24.11 {new.get(key, '')!r}"
-                for key in values
-            ] + self._printed(case, messages)
+            slurm = self._slurm.ask(case)
+            details = [f"  {key} in Slurm: {slurm.get(key, '')!r}" for key in values]
+            details += self._printed(case, messages)
         title = f"{known_gaps.label(outcome)} seed {seed}: {case}"
         return Result(outcome, kinds, "\n".join([title, known_gaps.describe(values), *details]))
 
 
-def record(answers: list[tuple[Case, compare.Answers]], slurm: References) -> None:
+def record(answers: dict[Case, Answer], slurm: Reference) -> None:
     """Writes these answers, and those to the other cases that the rules ask about."""
-    known = dict(answers)
 
-    def ask(case: Case) -> compare.Answers:
-        if case not in known:
-            known[case] = slurm.ask(case)
-            answers.append((case, known[case]))
-        return known[case]
+    def ask(case: Case) -> Answer:
+        return answers.setdefault(case, slurm.ask(case))
 
-    for case in list(known):
+    for case in list(answers):
         compare.expected(case, ask, host_limits())
     recorded.write(answers)
 
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
-        prog="./dev slurm-diff",
+        prog="./dev compare slurm",
         description=__doc__,
-        epilog="To compare what happens to jobs later, see ./dev slurm-diff --timelines 1 --help. "
-        "To compare queries, see ./dev slurm-diff --queries 1 --help.",
-    )
-    parser.add_argument(
-        "--slurm",
-        choices=compare.RELEASES,
-        default="24.11",
-        help="release that XCE imitates (default: 24.11)",
+        epilog="For the other comparisons with Slurm, see ./dev help compare.",
     )
     parser.add_argument(
         "--seeds", type=int, default=100, metavar="N", help="number of cases (default: 100)"
@@ -277,7 +247,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def compare_seeds(
     seeds: list[int],
-    slurm: References,
+    slurm: Reference,
     pool: concurrent.futures.Executor,
     arguments: argparse.Namespace,
 ) -> list[Result]:
@@ -286,7 +256,7 @@ def compare_seeds(
         [str(ROOT / "bazel-bin/e2e/framework/site")],
         programs.site(programs.find(arguments.old_bin)),
     )
-    xce, last = (xce_site(site, arguments.slurm, arguments.clusters) for site in sites)
+    xce, last = (xce_site(site, arguments.clusters) for site in sites)
     results = []
     try:
         for result in pool.map(Comparison(slurm, xce, last, not arguments.no_shrink).check, seeds):
@@ -300,7 +270,7 @@ def compare_seeds(
     return results
 
 
-def summarize(results: list[Result], release: str) -> int:
+def summarize(results: list[Result]) -> int:
     """Prints the counts, and returns the number of failures."""
     kinds = collections.Counter(kind for result in results for kind in result.kinds)
     if skipped := kinds.pop(KILLS_SLURM, 0):
@@ -308,7 +278,7 @@ def summarize(results: list[Result], release: str) -> int:
     if only_xce := kinds.pop(ONLY_XCE_RUNS, 0):
         print(f"In {only_xce} of the failed cases, {ONLY_XCE_RUNS}.")
     identical = sum(not result.outcome and not result.kinds for result in results)
-    print(f"{identical} cases are identical to {release}. Cases with documented differences:")
+    print(f"{identical} cases are identical to Slurm. Cases with documented differences:")
     for rule, count in kinds.most_common():
         print(f"{count:6} {rule}")
     outcomes = [result.outcome for result in results if result.outcome]
@@ -321,26 +291,23 @@ def summarize(results: list[Result], release: str) -> int:
 def main() -> int:
     arguments = parse_arguments()
     seeds = list(range(arguments.seed, arguments.seed + arguments.seeds))
-    if arguments.slurm == "22.05":
-        seeds = [seed for seed in seeds if not compare.needs_24_11(generate(seed))]
-    for release in compare.RELEASES:
-        if subprocess.run([HERE / "fetch_slurm.sh", release], check=False).returncode:
-            return 2
-    slurm = References(arguments.clusters, arguments.slurm)
+    if subprocess.run([HERE / "fetch_slurm.sh"], check=False).returncode:
+        return 2
+    slurm = Reference(arguments.clusters)
     pool = concurrent.futures.ThreadPoolExecutor(arguments.clusters)
     try:
         if arguments.record:
             cases = map(generate, sorted({*seeds, *recorded.REGRESSION_SEEDS}))
-            record(list(pool.map(lambda case: (case, slurm.ask(case)), cases)), slurm)
+            record(dict(pool.map(lambda case: (case, slurm.ask(case)), cases)), slurm)
             return 0
         results = compare_seeds(seeds, slurm, pool, arguments)
     except OSError as error:
-        print(f"slurm-diff: {error}", file=sys.stderr)
+        print(f"compare slurm: {error}", file=sys.stderr)
         return 2
     finally:
         pool.shutdown(cancel_futures=True)
         slurm.close()
-    return 1 if summarize(results, arguments.slurm) else 0
+    return 1 if summarize(results) else 0
 
 
 if __name__ == "__main__":

@@ -7,6 +7,8 @@ from pathlib import Path
 from e2e.releases.upgrade import releases
 
 VERSION = list(releases.COMMITS)[-1]
+# Release 0.7 has today's meanings of Slurm's commands only with these variables.
+AS_SLURM = {"XCE_SLURM_RELEASE": "24.11", "XCE_AS_IN_SLURM": "1"}
 
 
 def add_option(parser: argparse.ArgumentParser) -> None:

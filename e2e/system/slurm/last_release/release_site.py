@@ -1,4 +1,4 @@
-"""Runs a command in the site of e2e/framework/site.cc, with the programs of any release.
+"""Runs a command in the site of e2e/framework/site.cc, with the programs of the last release.
 
 That program starts only the daemons of its own release. This one needs root, and a mount namespace
 of its own.
@@ -14,10 +14,13 @@ import sys
 import tempfile
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[4]))
 sys.path.append(str(Path(__file__).resolve().parents[4] / "e2e/framework"))
 import descendants
 from launcher import Launcher
 from waiting import Waiter
+
+from e2e.system.slurm.last_release.programs import AS_SLURM
 
 _HOSTS = {"n1": "small", "n2": "small", "n3": "small", "n4": "big"}  # with their features
 _WORKER_FLAGS = "--cpus 16 --memory-mb 64000 --jobs-as-root --no-limit-memory"
@@ -27,6 +30,7 @@ _SETUP = (
     "queue add short --hosts n[1-2] --max-time 10m --memory-per-cpu 100",
     "queue remove default",
     "qos add normal",
+    "cluster slurm-release 24.11",  # for steps that do not inherit AS_SLURM
     "account add lab",
     "account add lab --user root",
 )
@@ -111,7 +115,7 @@ def main() -> int:
             _wait_until("the site is ready", lambda: _is_ready(launcher))
             for line in _SETUP:
                 subprocess.run(["xce", *line.split()], stdout=subprocess.DEVNULL, check=True)
-            return subprocess.run(arguments.command, check=False).returncode
+            return subprocess.call(arguments.command, env=os.environ | AS_SLURM)
         finally:
             try:
                 launcher.stop_all()

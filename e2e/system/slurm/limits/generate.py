@@ -132,4 +132,6 @@ def generate(seed: int) -> list[str]:
     for step in range(STEPS):
         submissions = [one.submit] * (5 if step >= STEPS // 3 else 0)
         commands.append(one.random.choice(changes + submissions)())
+        if " qos+=" in commands[-1] or " qos-=" in commands[-1]:
+            commands.append("scontrol reconfigure")  # until then, Slurm enforces the former list
     return commands + one.queries()

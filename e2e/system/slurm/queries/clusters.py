@@ -12,7 +12,6 @@ import scene
 from query import START_S, Answer, Query
 
 HERE = pathlib.Path(__file__).resolve().parent
-RELEASE = "24.11"
 PER_SCENE = 1000  # queries; a scene is good for a few minutes
 # The files on which Slurm's answers depend.
 SOURCES = ("ask.py", "clusters.py", "query.py", "scene.py", "../diff/real_slurm.sh")
@@ -22,19 +21,18 @@ Cluster = list[str]
 
 def xce(built: pathlib.Path, own_site: Cluster | None = None) -> Cluster:
     """`own_site` replaces the program e2e/framework/site of that folder."""
-    imitate = 'xce cluster slurm-release "$0" >/dev/null && exec "$@"'
-    site = [*(own_site or [str(built / "e2e/framework/site")]), "sh", "-c", imitate, RELEASE]
+    site = own_site or [str(built / "e2e/framework/site")]
     server = (built / "apiserver/xce_apiserver").resolve()
     return [*site, "python3", "-B", str(HERE.parent / "with_api_server.py"), str(server)]
 
 
 def slurm() -> Cluster:
-    """Downloads the release if necessary."""
-    subprocess.run([HERE.parent / "diff/fetch_slurm.sh", RELEASE], check=True)
+    """Downloads Slurm if necessary."""
+    subprocess.run([HERE.parent / "diff/fetch_slurm.sh"], check=True)
     # The database, too, ends a report at its nearest full hour. See ask.py.
     zone = scene.time_zone(int(time.time()), START_S // 3600 * 3600 + scene.REPORT_MINUTE * 60)
     script = str(HERE.parent / "diff/real_slurm.sh")
-    return ["env", f"TZ={zone}", script, "--release", RELEASE, "--rest", "--queries"]
+    return ["env", f"TZ={zone}", script, "--rest", "--queries"]
 
 
 def ask(cluster: Cluster, queries: list[Query]) -> dict[Query, Answer]:
@@ -74,7 +72,7 @@ def reference(queries: dict[int, Query]) -> dict[Query, Answer]:
     """Slurm's answers to these seeds' queries, from the cache where possible."""
     version = zlib.crc32(b"".join((HERE / name).read_bytes() for name in SOURCES))
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"))
-    folder = cache / f"xce/slurm-queries-{RELEASE}-{version:08x}"
+    folder = cache / f"xce/slurm-queries-{version:08x}"
     folder.mkdir(parents=True, exist_ok=True)
     answers: dict[Query, Answer] = {}
     for part in sorted({seed // PER_SCENE for seed in queries}):

@@ -5,7 +5,7 @@ Each prints only what must be equal in Slurm and XCE, such as a relation between
 
 from query import WHEN, Column, Query
 
-# Each of these is in Slurm's getopt tables, but not in the manual of 22.05.
+# Each of these is in Slurm's getopt tables, but not in the lists of generate.py.
 _UNLISTED = (
     "sacct -X -j 1 --fields=jobid",
     "sacct --help-fields",

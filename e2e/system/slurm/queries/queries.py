@@ -25,7 +25,7 @@ MAX_QUERIES = 100_000
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="./dev slurm-diff", description=__doc__)
+    parser = argparse.ArgumentParser(prog="./dev compare slurm", description=__doc__)
     add = parser.add_argument
     add("--queries", type=int, default=1000, metavar="N", help="number of queries")
     add("--seed", type=int, default=0, metavar="S", help="first seed (default: 0)")
@@ -168,5 +168,5 @@ if __name__ == "__main__":
     try:
         sys.exit(main())
     except (OSError, subprocess.CalledProcessError) as error:
-        print(f"slurm-diff: {error}", file=sys.stderr)
+        print(f"compare slurm: {error}", file=sys.stderr)
         sys.exit(2)

@@ -24,7 +24,7 @@ FIXED_SEEDS = (
 _OPEN_HEADER = """\
 # The recorded seeds that XCE answers differently from Slurm, each with what differs. These are open
 # faults. queries_test reports them, and fails on any other difference. To drop fixed seeds, run
-# ./dev slurm-diff --queries 300 --update-open
+# ./dev compare slurm --queries 300 --update-open
 """
 
 

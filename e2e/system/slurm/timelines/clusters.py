@@ -13,14 +13,15 @@ HERE = pathlib.Path(__file__).resolve().parent
 Cluster = list[str]
 
 
-def xce(built: pathlib.Path, release: str = "24.11") -> Cluster:
-    return [str(HERE / "xce_cluster.sh"), "--release", release, str(built.resolve())]
+def xce(built: pathlib.Path, variables: dict[str, str] | None = None) -> Cluster:
+    settings = (f"{name}={value}" for name, value in (variables or {}).items())
+    return [str(HERE / "xce_cluster.sh"), *settings, str(built.resolve())]
 
 
-def slurm(release: str) -> Cluster:
-    """Downloads the release if necessary."""
-    subprocess.run([HERE.parent / "diff/fetch_slurm.sh", release], check=True)
-    return [str(HERE.parent / "diff/real_slurm.sh"), "--release", release, "--timelines"]
+def slurm() -> Cluster:
+    """Downloads Slurm if necessary."""
+    subprocess.run([HERE.parent / "diff/fetch_slurm.sh"], check=True)
+    return [str(HERE.parent / "diff/real_slurm.sh"), "--timelines"]
 
 
 def play(

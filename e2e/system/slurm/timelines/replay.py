@@ -35,7 +35,7 @@ def main() -> int:
     for seed, got in clusters.play(clusters.xce(pathlib.Path()), expected, PATIENCE_S).items():
         if text := report.describe(expected[seed], got):
             failed += 1
-            print(f"FAILED ./dev slurm-diff --timelines 1 --seed {seed}\n{text}")
+            print(f"FAILED ./dev compare slurm --timelines 1 --seed {seed}\n{text}")
     print(f"{len(expected) - failed} passed, {failed} failed")
     return 1 if failed else 0
 

@@ -29,11 +29,10 @@ SOURCES = "answer.py event.sh events.py hook.sh job.py play.py queries.py ../dif
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="./dev slurm-diff", description=__doc__)
+    parser = argparse.ArgumentParser(prog="./dev compare slurm", description=__doc__)
     add = parser.add_argument
     add("--timelines", type=int, required=True, metavar="N", help="number of timelines")
     add("--seed", type=int, default=0, metavar="S", help="first seed (default: 0)")
-    add("--slurm", choices=("22.05", "24.11"), default="24.11", help="reference (default: 24.11)")
     add("--at-once", type=int, default=25, metavar="N", help="timelines per cluster (default: 25)")
     add("--self-check", action="store_true", help="compare Slurm with a second run of Slurm")
     add("--fresh", action="store_true", help="replace Slurm's cached answers")
@@ -47,15 +46,15 @@ def parse_arguments() -> argparse.Namespace:
     return arguments
 
 
-def reference(release: str, seeds: range, fresh: bool) -> dict[int, Timeline]:
+def reference(seeds: range, fresh: bool) -> dict[int, Timeline]:
     """Slurm's timelines. They are cached, because each takes minutes."""
     version = zlib.crc32(b"".join((clusters.HERE / name).read_bytes() for name in SOURCES.split()))
     cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache"))
-    folder = cache / f"xce/slurm-timelines-{release}-{version:08x}"
+    folder = cache / f"xce/slurm-timelines-{version:08x}"
     folder.mkdir(parents=True, exist_ok=True)
     paths = {seed: folder / f"{seed}.json" for seed in seeds}
     if missing := [seed for seed in seeds if fresh or not paths[seed].exists()]:
-        played = clusters.play(clusters.slurm(release), {seed: [] for seed in missing})
+        played = clusters.play(clusters.slurm(), {seed: [] for seed in missing})
         for seed, timeline in played.items():
             paths[seed].write_text(json.dumps(timeline))
     return {seed: json.loads(path.read_text()) for seed, path in paths.items()}
@@ -87,18 +86,18 @@ def main() -> int:
     arguments = parse_arguments()
     seeds = range(arguments.seed, arguments.seed + arguments.timelines)
     if arguments.record:
-        replay.record(reference(arguments.slurm, seeds, arguments.fresh))
+        replay.record(reference(seeds, arguments.fresh))
         return 0
     if arguments.self_check:
-        cluster, last = clusters.slurm(arguments.slurm), None
+        cluster, last = clusters.slurm(), None
     else:
-        folders = BUILT, programs.find(arguments.old_bin)
-        cluster, last = (clusters.xce(folder, arguments.slurm) for folder in folders)
+        cluster = clusters.xce(BUILT)
+        last = clusters.xce(programs.find(arguments.old_bin), programs.AS_SLURM)
     kinds = collections.defaultdict(list)
     outcomes = []
     corrected = 0
     for i in range(0, len(seeds), arguments.at_once):
-        expected = reference(arguments.slurm, seeds[i : i + arguments.at_once], arguments.fresh)
+        expected = reference(seeds[i : i + arguments.at_once], arguments.fresh)
         if not arguments.self_check:
             for seed, timeline in expected.items():
                 expected[seed] = accepted.expected(timeline)
@@ -109,7 +108,7 @@ def main() -> int:
         for seed, got in differing.items():
             outcome, values = judged.get(seed, (Outcome.FAILED, {}))
             outcomes.append(outcome)
-            print(f"{known_gaps.label(outcome)} seed {seed}: differs from Slurm {arguments.slurm}")
+            print(f"{known_gaps.label(outcome)} seed {seed}: differs from Slurm")
             print(report.describe(expected[seed], got), flush=True)
             if third := known_gaps.third_values(values):
                 print(f"  Third values:\n{known_gaps.describe(third)}", flush=True)
@@ -129,5 +128,5 @@ if __name__ == "__main__":
     try:
         sys.exit(main())
     except (OSError, subprocess.CalledProcessError) as error:
-        print(f"slurm-diff: {error}", file=sys.stderr)
+        print(f"compare slurm: {error}", file=sys.stderr)
         sys.exit(2)

@@ -1,16 +1,16 @@
 #!/bin/bash
-# usage: xce_cluster.sh [--release RELEASE] BUILT DIR COMMAND [ARGUMENT...]
+# usage: xce_cluster.sh [NAME=VALUE...] BUILT DIR COMMAND [ARGUMENT...]
 #
 # XCE's counterpart of "real_slurm.sh --timelines DIR", with the programs in the folder BUILT. The
 # daemons and jobs end with the command, because they share its PID namespace. Cgroups would outlive
-# it, so none are used. XCE imitates Slurm's RELEASE.
+# it, so none are used. They all get the given variables.
 set -euo pipefail
 [ $$ = 1 ] || exec unshare --pid --fork --mount-proc --kill-child "$0" "$@"
-release=
-if [ "$1" = --release ]; then
-  release=$2
-  shift 2
-fi
+unset "${!XCE_@}"
+while [[ $1 =~ ^[A-Z_]+= ]]; do
+  export "${1?}"
+  shift
+done
 built=$1 dir=$2
 shift 2
 
@@ -30,9 +30,8 @@ mkdir "$dir/bin"
 for name in sacct sacctmgr sbatch scancel scontrol sinfo squeue sreport srun sshare sstat; do
   ln -s "$built/slurm/xce-slurm" "$dir/bin/$name"
 done
-unset "${!XCE_@}"
 [ ! -d /etc/xce ] || mount -t tmpfs tmpfs /etc/xce
-export PATH=$dir/bin:$PATH XDG_CONFIG_HOME=$dir XCE_SLURM_RELEASE=$release
+export PATH=$dir/bin:$PATH XDG_CONFIG_HOME=$dir
 
 start controller/xce_controller --single --listen 127.0.0.1:0 --port-file "$dir/port" \
   --data-dir "$dir/controller"
