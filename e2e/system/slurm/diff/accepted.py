@@ -80,6 +80,16 @@ def _task_counts_disagree(d: Difference) -> bool:
     return tasks != int(nodes) * per_node
 
 
+def _overloads_no_host(d: Difference) -> bool:
+    if not d.part.startswith("step") or "overcommit" in d.job | d.step or not d.follows_from_sizes:
+        return False
+    cpus = counts(d.slurm.get("job.SLURM_JOB_CPUS_PER_NODE", ""))
+    tasks = counts(d.values("SLURM_STEP_TASKS_PER_NODE")[0])
+    each = int(d.step.get("cpus-per-task", 1))
+    pairs = zip(sorted(tasks, reverse=True), sorted(cpus, reverse=True), strict=False)
+    return any(count * each > there for count, there in pairs)
+
+
 def _keeps_mincpus(d: Difference) -> bool:
     cpus = counts(d.model.get("job.SLURM_JOB_CPUS_PER_NODE", ""))
     if {str(count) for count in cpus} != {d.job.get("mincpus")}:
@@ -178,6 +188,7 @@ RULES: dict[str, Callable[[Difference], bool]] = {
     "more jobs are accepted": _accepts_more_jobs,
     "an impossible step is refused": lambda d: d.values("result") == ("waits", "refused"),
     "a step that shares CPUs shares all": _shares_all_cpus,
+    "a step overloads no host": _overloads_no_host,
     "--mincpus always holds": _keeps_mincpus,
     "SLURM_DISTRIBUTION is set": _sets_distribution,
 }

@@ -26,6 +26,7 @@ EXAMPLES = {
     "a step that shares CPUs shares all": (91, "step1.SLURM_CPUS_ON_NODE", "16", "1"),
     "a job does not inherit the sizes of another": (86, "step0.tasks", "1", "3"),
     "a job gets the time that is left": (105, "states", "COMPLETED/1:00:00", "COMPLETED/45:00"),
+    "a step overloads no host": (6210, "step2.result", "refused", "waits"),
     "--mincpus always holds": (381, "step2.tasks", "6", "5"),
     "a value in --export overrides the shell's": (116, "job.FOO", "given", "other"),
     "limits that are not propagated are the host's": (6, "job.files", "222", "64"),
