@@ -61,7 +61,7 @@ void slurm_beside(Run* run) {
   for (const auto& [name, what] : commands) {
     Row row{"command-" + name, what, (*ours)[name], "/s"};
     if (theirs.ok()) {
-      row.beside = absl::StrFormat("Slurm 22.05 with MUNGE, %.0f /s", (*theirs)[name]);
+      row.beside = absl::StrFormat("Slurm 24.11 with MUNGE, %.0f /s", (*theirs)[name]);
       row.ratio = row.value / (*theirs)[name];
     }
     run->report.add(std::move(row));

@@ -4,7 +4,7 @@
 set -euo pipefail
 allowed='ld-linux.*|lib(c|m|ssl|crypto)'
 [ "$1" = release ] || allowed+='|libstdc\+\+|libgcc_s'
-export HOME=$TEST_TMPDIR XCE_SLURM_RELEASE=22.05
+export HOME=$TEST_TMPDIR XCE_SLURM_RELEASE=24.11
 failed=0
 
 loaded_by() { # COMMAND...: prints the libraries that it loads, also after its start

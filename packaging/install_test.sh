@@ -47,14 +47,14 @@ _xce
 tools/install.sh --built . --destdir "$TEST_TMPDIR/slurm" --slurm "$prefix"
 commands=$TEST_TMPDIR/slurm$prefix/lib/xce/slurm
 for name in sbatch srun squeue scancel sacct sinfo scontrol; do
-  [ "$("$commands/$name" --version)" = 'slurm 22.05.8' ] || fail "$name does not work"
+  [ "$("$commands/$name" --version)" = 'slurm 24.11.5' ] || fail "$name does not work"
 done
 [[ $(PATH=$commands "$commands/srun" --help) == *'[pyxis]'* ]] || fail "srun does not find enroot"
 [ ! -e "$root$prefix/bin/sbatch" ] || fail "sbatch hides a real one"
 
 # The optional links in PREFIX/bin need no environment.
 tools/install.sh --built . --destdir "$TEST_TMPDIR/slurm" --slurm-compat "$prefix"
-[ "$(env -i "$TEST_TMPDIR/slurm$prefix/bin/sbatch" --version)" = 'slurm 22.05.8' ] || fail "the link to sbatch does not work"
+[ "$(env -i "$TEST_TMPDIR/slurm$prefix/bin/sbatch" --version)" = 'slurm 24.11.5' ] || fail "the link to sbatch does not work"
 [ -s "$TEST_TMPDIR/slurm$prefix/share/man/man1/sbatch.1" ] || fail "the link to sbatch has no manual page"
 install -D /bin/true "$TEST_TMPDIR/real$prefix/bin/srun"
 ! tools/install.sh --built . --destdir "$TEST_TMPDIR/real" --slurm-compat "$prefix" || fail "a real srun was replaced"

@@ -107,8 +107,8 @@ constexpr struct {
     {"srun", "tres-per-task", "SLURM_TRES_PER_TASK"},
 };
 
-// Release 0.4 ignored the variables of these options. A site's login scripts may set them, so a value
-// that XCE cannot honor gives a warning instead of stopping every submission.
+// A site's login scripts may set the variables of these options, so a value that XCE cannot honor
+// gives a warning instead of stopping every submission.
 constexpr std::string_view kOnlyWarnedVariables[] = {
     "bb", "container", "container-id", "cpu-freq", "gpu-freq", "gpus-per-socket", "gres-flags"};
 

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <optional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -13,27 +14,7 @@
 namespace xce::slurm {
 namespace {
 
-// A newer release of XCE may have stored a value that this one lacks.
-Release release_of_cluster(const cli::Session& session) {
-  return nearest_release(session.slurm_release()).value_or(Release());
-}
-
-// The longer wait outlasts a failover, and ends before the notice about a missing primary.
-Release release_of_any_cluster() {
-  constexpr int kConfiguredClusterMs = 900, kLocalClusterMs = 150;
-  const auto masters = cli::find_masters("", cli::config_files());
-  const bool is_configured = !masters.ok() || masters->origin != "the default";
-  const auto session = connect(is_configured ? kConfiguredClusterMs : kLocalClusterMs);
-  if (session.ok()) return release_of_cluster(**session);
-  if (is_configured && ::isatty(STDERR_FILENO) == 1)
-    cli::complain(
-        absl::StrCat("warning: cannot read the cluster's release, so this is the default: ",
-                     session.status().message()));
-  return {};
-}
-
-}  // namespace
-
+// Nothing if the variable is unset or empty.
 absl::StatusOr<std::optional<Release>> release_of_variable() {
   const char* const text = std::getenv("XCE_SLURM_RELEASE");
   if (text == nullptr || *text == '\0') return std::optional<Release>();
@@ -43,9 +24,25 @@ absl::StatusOr<std::optional<Release>> release_of_variable() {
       absl::StrCat("XCE_SLURM_RELEASE: ", release.status().message()));
 }
 
+// The longer wait outlasts a failover, and ends before the notice about a missing primary.
+Release release_of_any_cluster() {
+  constexpr int kConfiguredClusterMs = 900, kLocalClusterMs = 150;
+  const auto masters = cli::find_masters("", cli::config_files());
+  const bool is_configured = !masters.ok() || masters->origin != "the default";
+  const auto session = connect(is_configured ? kConfiguredClusterMs : kLocalClusterMs);
+  if (session.ok()) return release_of_setting((*session)->slurm_release());
+  if (is_configured && ::isatty(STDERR_FILENO) == 1)
+    cli::complain(
+        absl::StrCat("warning: cannot read the cluster's release, so this is the default: ",
+                     session.status().message()));
+  return {};
+}
+
+}  // namespace
+
 absl::StatusOr<Release> imitated_release(cli::Session& session) {
   ASSIGN_OR_RETURN(const std::optional<Release> chosen, release_of_variable());
-  return chosen ? *chosen : release_of_cluster(session);
+  return chosen ? *chosen : release_of_setting(session.slurm_release());
 }
 
 int print_version() {

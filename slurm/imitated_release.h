@@ -1,8 +1,6 @@
-// Finds the release of Slurm that a command imitates. I/O; main thread.
+// Finds the release of Slurm that a command reports. I/O; main thread.
 #ifndef XCE_SLURM_IMITATED_RELEASE_H_
 #define XCE_SLURM_IMITATED_RELEASE_H_
-
-#include <optional>
 
 #include "absl/status/statusor.h"
 #include "frontend/session/session.h"
@@ -10,13 +8,11 @@
 
 namespace xce::slurm {
 
-// XCE_SLURM_RELEASE, unless it is unset or empty. InvalidArgument names the variable.
-absl::StatusOr<std::optional<Release>> release_of_variable();
-
-// XCE_SLURM_RELEASE, or else the cluster's setting, or else 22.05. It costs no request.
+// XCE_SLURM_RELEASE, or else the cluster's setting, or else the default. It costs no request.
+// InvalidArgument names the variable.
 absl::StatusOr<Release> imitated_release(cli::Session& session);
 
-// Prints "slurm 22.05.8", and returns the exit code. Waits at most a second for the cluster.
+// Prints "slurm 24.11.5", and returns the exit code. Waits at most a second for the cluster.
 int print_version();
 
 }  // namespace xce::slurm

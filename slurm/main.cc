@@ -51,8 +51,6 @@ int run(const Command& command, const std::vector<std::string>& words) {
   if (typed->has("version")) return print_version();
   if (const absl::Status words_read = check_words(command, *typed); !words_read.ok())
     return complain_of_usage(command, words_read);
-  if (const auto release = release_of_variable(); !release.ok())
-    return complain_of_usage(command, release.status());
   if (const absl::Status applied = apply_submit_variables(command); !applied.ok())
     return complain_of_usage(command, applied);
   given->add(*typed);

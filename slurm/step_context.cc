@@ -3,19 +3,15 @@
 #include <vector>
 
 #include "common/base/status_macros.h"
-#include "slurm/imitated_release.h"
-#include "submission/layout/release_changes.h"
 
 namespace xce::slurm {
 
 absl::Status add_step_context(cli::Session& session, const Job& job, const Given& given,
                               Surroundings* around) {
-  ASSIGN_OR_RETURN(around->release, imitated_release(session));
   const bool may_leave_out_hosts =
       given.has("jobid") && job.allocs.size() > 1 &&
       (given.typed("nodes") || given.typed("ntasks") || given.has("distribution"));
-  if (!may_leave_out_hosts || around->release.number() < layout::change::kStepsTakeTurns.since)
-    return absl::OkStatus();
+  if (!may_leave_out_hosts) return absl::OkStatus();
   JobFilter filter;
   filter.steps = Steps::kOnly;
   filter.steps_of = {job.id};

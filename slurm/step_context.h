@@ -10,7 +10,7 @@
 
 namespace xce::slurm {
 
-// Sets the imitated release and, if the layout can depend on it, the previous step's last host.
+// Sets the previous step's last host, if the layout can depend on it.
 absl::Status add_step_context(cli::Session& session, const Job& job, const Given& given,
                               Surroundings* around);
 

@@ -10,7 +10,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "common/text/parse.h"
-#include "model/meanings/grace_time.h"
 #include "model/settings/settings.h"
 
 namespace xce::cli {
@@ -45,14 +44,12 @@ bool is_root_only(const Queue& queue) {
 
 std::string comment_line(Queue queue, bool job_requeue) {
   std::string line = kSavedQueueComment + queue.name;
-  if (grace_time_is_grace_period(queue)) queue.grace_s = 0;  // the partition's line has it
   if (!is_root_only(queue)) line += saved_names("AllowUsers", queue.allowed_users);
   if (queue.allow_sub_accounts == queue.allowed_accounts.empty())  // not what the import assumes
     line += saved_setting("AllowSubAccounts", saved_flag(queue.allow_sub_accounts));
   for (const RecordSetting& setting : settings_of(&queue))
     if (*setting.saved_key != '\0' && setting.type != SettingType::kYesNo)
       line += saved_setting(setting.saved_key, saved_count(*setting.value<uint32_t>()));
-  if (queue.grace_s == 0 && queue.preempt_notice_s != 0) line += " GraceSeconds=0";
   if (queue.requeue != job_requeue) line += saved_setting("Requeue", saved_flag(queue.requeue));
   if (queue.kill_on_bad_exit) line += saved_setting("KillOnBadExit", saved_flag(true));
   return line + "\n";
@@ -68,7 +65,7 @@ std::string partition_line(const Queue& queue) {
       saved_names("AllowQos", queue.allowed_qos, "ALL"), saved_names("DenyQos", queue.denied_qos),
       " Default=", saved_flag(queue.is_default), saved_setting("QoS", queue.limits_qos),
       saved_setting("DefaultTime", saved_time(queue.default_time_s)),
-      " GraceTime=", grace_time_s(queue),
+      " GraceTime=", queue.preempt_notice_s,
       " MaxNodes=", queue.max_nodes == 0 ? "UNLIMITED" : saved_count(queue.max_nodes),
       " MaxTime=", queue.max_time_s == 0 ? "UNLIMITED" : saved_time(queue.max_time_s),
       saved_setting("Nodes", queue.hosts.empty() ? "ALL" : queue.hosts),

@@ -28,6 +28,14 @@ constexpr char kNeighboringCpus[] =
 constexpr SlurmKeys kSlurmKeys[] = {
     // ---- The cluster
     {"",
+     "SerializerParameters SerializerPlugins SlurmrestdHttpAuthParameters SlurmrestdParameters "
+     "SlurmstepdParameters",
+     kNoEffect, kOfDaemons},
+    {"", "DefRuntimePlugin", kNoEquivalent, "jobs choose a container with --container-image"},
+    {"", "DefSegmentSize", kNoEquivalent, kFilterDefault},
+    {"", "RelayIODefaultEnabled RelayIOParameters RelayIOPlugin", kNoEquivalent,
+     "a job's output goes only to its files", "NO"},
+    {"",
      "DefMemPerCPU JobRequeue KillOnBadExit KillWait Licenses MaxMemPerCPU NodeName NodeSet "
      "PartitionName "
      "PreemptExemptTime PreemptMode PreemptType PriorityDecayHalfLife PriorityFavorSmall "
@@ -334,7 +342,8 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"NodeName", "NodeHostname", kByHand, "give each worker its NodeName with xcecd --name"},
     {"NodeName", "Reason", kByHand, "give it to 'xce drain'"},
     {"NodeName", "CpuBind", kNoEquivalent, "use srun --cpu-bind"},
-    {"NodeName", "Parameters RestrictedCoresPerGPU", kNoEquivalent, "XCE has no such setting"},
+    {"NodeName", "HRES MaxDrainedTres Parameters RestrictedCoresPerGPU", kNoEquivalent,
+     "XCE has no such setting"},
     {"NodeName", "Weight", kConverted},
     {"NodeName", "BcastAddr NodeAddr Port", kNoEffect, "the workers connect to the controllers"},
     {"State", "CLOUD FUTURE IDLE UNKNOWN", kNoEffect,
@@ -352,7 +361,7 @@ constexpr SlurmKeys kSlurmKeys[] = {
     {"PartitionName", "Alternate", kNoEquivalent,
      "XCE has no alternate queues; a closed queue refuses new jobs"},
     {"PartitionName", "CpuBind", kNoEquivalent, "use srun --cpu-bind"},
-    {"PartitionName", "DefCpuPerGPU", kNoEquivalent, kFilterDefault},
+    {"PartitionName", "DefCpuPerGPU DefSegmentSize", kNoEquivalent, kFilterDefault},
     {"PartitionName", "DefMemPerGPU DefMemPerNode", kNoEquivalent, "use DefMemPerCPU",
      "0 UNLIMITED"},
     {"PartitionName", "DisableRootJobs", kNoEquivalent,

@@ -1,4 +1,4 @@
-// Every key of slurm.conf in Slurm 22.05 to 26.05, and what XCE makes of it. PURE.
+// Every key of slurm.conf up to Slurm 26.11, also obsolete ones, and what XCE makes of it. PURE.
 #ifndef XCE_FRONTEND_TEXT_SLURM_KEYS_H_
 #define XCE_FRONTEND_TEXT_SLURM_KEYS_H_
 

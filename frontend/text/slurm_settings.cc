@@ -206,7 +206,7 @@ constexpr Key<QueueSettings> kPartition[] = {
     {"AllowAccounts", read_allowed_accounts},
     {"AllowGroups", read_groups},
     {"GraceTime",
-     [](Text value, QueueSettings* to) { return read_count(value, &to->queue.grace_s); }},
+     [](Text value, QueueSettings* to) { return read_count(value, &to->queue.preempt_notice_s); }},
     {"KillOnBadExit", read_kill_on_bad_exit},
     {"WaitTime",
      [](Text value, QueueSettings* to) { return read_count(value, &to->queue.wait_time_s); }},

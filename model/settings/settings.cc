@@ -145,8 +145,8 @@ RecordSettings settings_of(Queue* record) {
           .slurm("PreemptExemptTime")
           .saved("MinRunSeconds"),
       XCE_QUEUE("requeue", requeue, kYesNo).saved("Requeue"),
-      XCE_QUEUE("grace", grace_s, kDuration).slurm("GraceTime").saved("GraceSeconds"),
-      XCE_QUEUE("preempt_notice", preempt_notice_s, kDuration),
+      XCE_QUEUE("grace", grace_s, kDuration).saved("GraceSeconds"),
+      XCE_QUEUE("preempt_notice", preempt_notice_s, kDuration).slurm("GraceTime"),
       XCE_QUEUE("idle_gpu_warn", idle_gpu_warn_s, kDuration)
           .slurm("IdleGpuWarnTime")
           .saved("IdleGpuWarnSeconds"),

@@ -95,17 +95,17 @@ class Scripts(Provider):
         return Path(folder)
 
     def _resume_file(self, instances: Sequence[Instance]) -> dict[str, Any]:
-        """Returns the content of SLURM_RESUME_FILE. "all_nodes" and "nodes" are Slurm 22.05's."""
+        """Returns the content of SLURM_RESUME_FILE."""
         jobs = []
         for job in sorted({instance.job for instance in instances} - {0}):
             hosts = hostlist.fold(instance.host for instance in instances if instance.job == job)
             jobs.append(
                 {"job_id": job, "partition": self.pool, "oversubscribe": "OK", "exclusive": "NO"}
-                | dict.fromkeys(("nodes", "nodes_alloc", "nodes_resume"), hosts)
+                | dict.fromkeys(("nodes_alloc", "nodes_resume"), hosts)
                 | dict.fromkeys(("extra", "features", "reservation"))
             )
         hosts = hostlist.fold(instance.host for instance in instances)
-        return {"all_nodes": hosts, "all_nodes_resume": hosts, "jobs": jobs}
+        return {"all_nodes_resume": hosts, "jobs": jobs}
 
     def _run(
         self,

@@ -35,17 +35,15 @@ Policy with_partition(Policy policy, const std::string& partition) {
   return policy;
 }
 
-absl::Status change_partitions(const std::vector<std::string>& partitions, bool separately,
+absl::Status change_partitions(const std::vector<std::string>& partitions,
                                const std::function<absl::Status(Policy*)>& change, Policy* record) {
   const Policy before = *record;
   const size_t count = partitions_of(before.association).size();
   if (count == 1 && before.association.queue_limits.empty()) return change(record);
   Association& of = record->association;
   if (partitions.size() == count) RETURN_IF_ERROR(change(record));
-  const bool keeps_sharing = partitions.size() == count && !separately;
-  if (!keeps_sharing) of.quota = before.association.quota;
+  of.quota = before.association.quota;
   for (const std::string& partition : partitions) {
-    if (keeps_sharing && queue_quota(before.association, partition) == nullptr) continue;
     const Policy old = with_partition(before, partition);
     Policy one = old;
     RETURN_IF_ERROR(change(&one));

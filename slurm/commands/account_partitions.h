@@ -20,10 +20,9 @@ std::vector<std::string> selected_partitions(const AccountRequest& request, cons
 // The record of one of those associations.
 Policy with_partition(Policy policy, const std::string& partition);
 
-// Applies `change` to each of these associations of the record. If these are all of them, those
-// that share their limits continue to, unless `separately`. InvalidArgument: it changes, for only
-// some of them, what all must share.
-absl::Status change_partitions(const std::vector<std::string>& partitions, bool separately,
+// Applies `change` to each of these associations of the record. InvalidArgument: it changes, for
+// only some of them, what all must share.
+absl::Status change_partitions(const std::vector<std::string>& partitions,
                                const std::function<absl::Status(Policy*)>& change, Policy* record);
 
 // The record must keep at least one of its associations.

@@ -128,7 +128,7 @@ void limit_each_partition(Association* of) {
 absl::StatusOr<std::optional<Policy>> added_again(const Policy& wanted,
                                                   const std::vector<Setting>& settings,
                                                   const AccountTable& table, Policy there,
-                                                  bool as_in_slurm, Words* warnings) {
+                                                  Words* warnings) {
   const Association& asked = wanted.association;
   Association& of = there.association;
   const Words partitions = partitions_of(of), asked_partitions = partitions_of(asked);
@@ -150,9 +150,7 @@ absl::StatusOr<std::optional<Policy>> added_again(const Policy& wanted,
         key_of(there),
         " has the same QOS, shares and budgets in all partitions; add the partition without "
         "those, and change them with 'modify user'"));
-  const bool has_own_limits =
-      as_in_slurm ? is_limited(of, table) || is_limited(asked, table)
-                  : settings_hash(merged.association.quota) != settings_hash(of.quota);
+  const bool has_own_limits = is_limited(of, table) || is_limited(asked, table);
   if (!has_own_limits && of.queues.empty()) return std::optional<Policy>();
   Association shared = asked;
   shared.qos = of.qos;
@@ -160,9 +158,8 @@ absl::StatusOr<std::optional<Policy>> added_again(const Policy& wanted,
   shared.job_budgets = of.job_budgets;
   if (!share_all_but_limits(shared, asked))
     warnings->push_back(key_of(there) + " has the same QOS and budgets in all partitions");
-  Association extended = of, further = asked;
-  if (!as_in_slurm) further.quota = merged.association.quota;  // it keeps the limits not named
-  add_partitions(further, &extended);
+  Association extended = of;
+  add_partitions(asked, &extended);
   if (has_own_limits) of = extended;
   of.queues = extended.queues;
   of.is_default = of.is_default || asked.is_default;
@@ -195,13 +192,13 @@ absl::StatusOr<std::vector<Policy>> added(const AccountRequest& request, const A
       if (kind == AccountEntity::kUser) policy.association.user = name;
       RETURN_IF_ERROR(apply_settings(settings, table, &policy));
       if (!table.is_stored(key_of(policy))) {
-        if (request.as_in_slurm) limit_each_partition(&policy.association);
+        limit_each_partition(&policy.association);
         out.push_back(std::move(policy));
         continue;
       }
       ASSIGN_OR_RETURN(std::optional<Policy> more,
                        added_again(policy, settings, table, table.all().at(key_of(policy)),
-                                   request.as_in_slurm, warnings));
+                                   warnings));
       if (more) out.push_back(*std::move(more));
     }
   }
@@ -222,10 +219,10 @@ bool extends_inherited_lists(AccountChain chain, const Words& accounts) {
 }
 
 // Slurm passes QOS+= and QOS-= on an account down to the lists that were themselves set with += or
-// -=. XCE does not record how a list was set, so they reach all lists. With `as_in_slurm`, an
-// addition reaches only those that += could have made.
+// -=. XCE does not record how a list was set, so a removal reaches all lists, and an addition
+// those that += could have made.
 absl::Status pass_down(const AccountRequest& request, const AccountTable& table,
-                       std::vector<Policy>* records, Words* warnings) {
+                       std::vector<Policy>* records) {
   std::vector<Setting> relative;
   for (const Setting& setting : request.settings)
     if (begins_with(setting.key, "QOS") && (setting.key.find_first_of("+-") != std::string::npos ||
@@ -246,10 +243,6 @@ absl::Status pass_down(const AccountRequest& request, const AccountTable& table,
     std::vector<Setting> passed;
     std::copy_if(relative.begin(), relative.end(), std::back_inserter(passed),
                  [follows](const Setting& one) { return follows || removes_qos(one); });
-    if (!request.as_in_slurm && passed.size() != relative.size()) {
-      warnings->push_back(key + " also gets the added QOS, although it has a narrower list");
-      passed = relative;
-    }
     if (passed.empty()) continue;
     records->push_back(policy);
     RETURN_IF_ERROR(apply_settings(passed, table, &records->back()));
@@ -259,7 +252,7 @@ absl::Status pass_down(const AccountRequest& request, const AccountTable& table,
 
 absl::StatusOr<std::vector<Policy>> modified(const AccountRequest& request,
                                              const AccountTable& table,
-                                             std::vector<Policy> records, Words* warnings) {
+                                             std::vector<Policy> records) {
   if (request.settings.empty() && !request.reset_usage) {
     if (request.new_admin_level) return std::vector<Policy>();  // see changed_roles()
     return absl::InvalidArgumentError(
@@ -268,14 +261,14 @@ absl::StatusOr<std::vector<Policy>> modified(const AccountRequest& request,
   for (Policy& policy : records) {
     const auto change = [&](Policy* one) { return apply_settings(request.settings, table, one); };
     RETURN_IF_ERROR(change_partitions(selected_partitions(request, policy.association),
-                                      request.as_in_slurm, change, &policy));
+                                      change, &policy));
     for (const Setting& setting : request.settings)
       if (has_key(setting, "DefaultAccount", 8) &&
           !table.is_stored(association_key(setting.value, policy.association.user)))
         return absl::InvalidArgumentError(
             absl::StrCat("user ", policy.association.user, " is not in account ", setting.value));
   }
-  RETURN_IF_ERROR(pass_down(request, table, &records, warnings));
+  RETURN_IF_ERROR(pass_down(request, table, &records));
   return records;
 }
 
@@ -482,7 +475,7 @@ absl::StatusOr<std::vector<Policy>> changed(const AccountRequest& request, Accou
     }
     records = with_users(records, table);
   } else if (change == AccountChange::kModify) {
-    ASSIGN_OR_RETURN(records, modified(request, table, std::move(records), warnings));
+    ASSIGN_OR_RETURN(records, modified(request, table, std::move(records)));
   }
   // Once a cluster has a QOS, jobs and accounts can only name those that it has.
   const std::string normal = absl::StrCat("qos ", kNormalQos);

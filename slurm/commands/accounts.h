@@ -65,10 +65,6 @@ struct AccountRequest {
   bool own_limits_only = false;  // WOPLimits
   bool reset_usage = false;      // RawUsage=0
   bool coordinators = false;     // WithCoord
-  bool is_newer = false;         // the columns and rows are those of Slurm 24.11
-  // Otherwise a user's partitions share the limits that are set for all of them, and QOS+= on an
-  // account reaches all lists below it.
-  bool as_in_slurm = false;
   // AdminLevel as a condition, which `add` takes as a setting, and after "set".
   std::optional<SiteRole> admin_level, new_admin_level;
   AccessPolicy access;  // the cluster's, which the caller fills in

@@ -115,6 +115,12 @@ constexpr auto kJobAmounts = TEXT(amounts_text(row.each, cli::kJobResourceLimits
 constexpr auto kUserAmounts = TEXT(amounts_text(row.qos.each_user, cli::kGroupResourceLimits));
 
 // An abbreviation means the first field that begins with it.
+// In MiB, without a unit.
+std::string group_memory_text(const AccountRow& row) {
+  const std::optional<uint32_t> mb = shown_limit(row.group, &Quota::max_memory_mb);
+  return mb ? absl::StrCat(*mb) : "";
+}
+
 constexpr Field<AccountRow> kAccountFields[] = {
     {"User", 0, "User", 10, TEXT(row.of.user)},
     {"Account", 0, "Account", 10, TEXT(row.of.account)},
@@ -129,19 +135,19 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"DefaultWCKey", 0, "Def WCKey", 9, kUnset},
     {"Description", 0, "Descr", 20, description_text},
     {"Fairshare", 0, "Share", 9, kShares},
-    {"Flags", 0, "Flags", 20, TEXT(row.qos.deny_on_limit ? "DenyOnLimit" : "")},
+    {"Flags", 0, "Flags", 40, TEXT(row.qos.deny_on_limit ? "DenyOnLimit" : "")},
     {"GraceTime", 0, "GraceTime", 10, TEXT("00:00:00")},
     {"GrpCPUs", 0, "GrpCPUs", 8, GROUP(max_cpus)},
     {"GrpCPUMins", 0, "GrpCPUMins", 11, TEXT(budget_text(row.budgets, "cpu"))},
     {"GrpCPURunMins", 0, "GrpCPURunMins", 13, kUnset},
     {"GrpJobs", 0, "GrpJobs", 7, GROUP(max_running)},
     {"GrpJobsAccrue", 0, "GrpJobsAccrue", 13, kUnset},
-    {"GrpMemory", 0, "GrpMem", 7, GROUP(max_memory_mb)},
+    {"GrpMemory", 0, "GrpMem", 7, group_memory_text},
     {"GrpNodes", 0, "GrpNodes", 8, GROUP(max_hosts)},
     {"GrpSubmitJobs", 0, "GrpSubmit", 9, GROUP(max_submitted)},
     {"GrpTRES", 0, "GrpTRES", 13, TEXT(amounts_text(row.group, cli::kGroupResourceLimits))},
     {"GrpTRESMins", 0, "GrpTRESMins", 13, TEXT(budgets_text(row.budgets))},
-    {"GrpTRESRunMins", 0, "GrpTRESRunMin", 13, kUnset},
+    {"GrpTRESRunMins", 0, "GrpTRESRunMins", 13, kUnset},
     {"GrpWall", 0, "GrpWall", 11, TEXT(budget_text(row.budgets, "wall"))},
     {"GuaranteedTRES", 0, "GuaranteedTRES", 20, guarantees_text},
     {"ID", 0, "ID", 6, kUnset},
@@ -178,7 +184,7 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"MinTRESPerJob", 0, "MinTRES", 13, TEXT(minimums_text(row.qos))},
     {"Name", 0, "Name", 10, TEXT(row.qos.name)},
     {"Organization", 0, "Org", 20, organization_text},
-    {"ParentName", 0, "Par Name", 10, parent_text},
+    {"ParentName", 0, "ParentName", 10, parent_text},
     {"Partition", 0, "Partition", 10, TEXT(row.queue)},
     {"Preempt", 0, "Preempt", 10, TEXT(absl::StrJoin(row.qos.preempts, ","))},
     {"PreemptExemptTime", 0, "PreemptExemptTime", 19,
@@ -194,22 +200,6 @@ constexpr Field<AccountRow> kAccountFields[] = {
     {"WCKeys", 0, "WCKey", 10, kUnset},
 };
 
-// Scripts may rely on the headers and values of XCE 0.5, so those of Slurm need a newer release.
-std::vector<Field<AccountRow>> sacctmgr_fields(bool is_newer) {
-  std::vector<Field<AccountRow>> fields(std::begin(kAccountFields), std::end(kAccountFields));
-  if (!is_newer) return fields;
-  for (Field<AccountRow>& field : fields) {
-    const std::string_view name = field.name;
-    if (name == "ParentName" || name == "GrpTRESRunMins") field.header = field.name;
-    if (name == "Flags") field.width = 40;
-    if (name == "GrpMemory")
-      field.text = [](const AccountRow& row) {
-        const std::optional<uint32_t> mb = shown_limit(row.group, &Quota::max_memory_mb);
-        return mb ? absl::StrCat(*mb) : "";
-      };
-  }
-  return fields;
-}
 #undef TEXT
 #undef GROUP
 #undef EACH
@@ -219,13 +209,10 @@ std::string default_format(const AccountRequest& request) {
   const std::string limits =
       "share,priority,grpjobs,grptres,grpsubmit,grpwall,grptresmins,maxjobs,maxtres,"
       "maxtrespernode,maxsubmit,maxwall,maxtresmins,qos,defaultqos,grptresrunmins";
-  std::string of_user = limits, of_account = limits;
-  if (request.is_newer) {
-    const std::string each = "maxjobs,maxnodes,maxcpus,maxsubmit,maxwall,maxcpumins,qos,defaultqos";
-    of_user = "share,priority," + each;
-    of_account =
-        "share,priority,grpjobs,grpnodes,grpcpus,grpmem,grpsubmit,grpwall,grpcpumins," + each;
-  }
+  const std::string each = "maxjobs,maxnodes,maxcpus,maxsubmit,maxwall,maxcpumins,qos,defaultqos";
+  const std::string of_user = "share,priority," + each;
+  const std::string of_account =
+      "share,priority,grpjobs,grpnodes,grpcpus,grpmem,grpsubmit,grpwall,grpcpumins," + each;
   const bool more = request.associations;
   const std::string coordinators = request.coordinators ? ",coordinators" : "";
   switch (request.entity->kind) {
@@ -237,12 +224,10 @@ std::string default_format(const AccountRequest& request) {
              (more ? ",cluster,parent,user," + of_account : "") + coordinators;
     case AccountEntity::kAssociation: return "cluster,account,user,partition," + limits;
     case AccountEntity::kQos:
-      return absl::StrCat(
-          "name,priority,gracetime,preempt,preemptexempttime,preemptmode,flags,usagethres,"
-          "usagefactor,grptres,grptresmins,grptresrunmins,grpjobs,grpsubmit,grpwall,maxtres,"
-          "maxtrespernode,maxtresmins,maxwall,maxtrespu,maxjobspu,maxsubmitpu,maxtrespa,",
-          request.is_newer ? "maxtresrunminspa,maxtresrunminspu," : "",
-          "maxjobspa,maxsubmitpa,mintres");
+      return "name,priority,gracetime,preempt,preemptexempttime,preemptmode,flags,usagethres,"
+             "usagefactor,grptres,grptresmins,grptresrunmins,grpjobs,grpsubmit,grpwall,maxtres,"
+             "maxtrespernode,maxtresmins,maxwall,maxtrespu,maxjobspu,maxsubmitpu,maxtrespa,"
+             "maxtresrunminspa,maxtresrunminspu,maxjobspa,maxsubmitpa,mintres";
     case AccountEntity::kCluster:
     case AccountEntity::kCoordinator: break;
   }
@@ -327,10 +312,9 @@ void describe_account(const AccountTable& table, AccountRow* row) {
 // Rows with the same key keep their order.
 std::string sort_key(const AccountRequest& asked, const AccountRow& row) {
   const AccountEntity::Kind kind = asked.entity->kind;
-  const std::string lineage = asked.is_newer ? row.lineage : "";
-  if (kind == AccountEntity::kUser) return row.of.user + '\1' + lineage;
-  if (kind == AccountEntity::kQos) return asked.is_newer && row.qos.name == kNormalQos ? "" : "1";
-  return kind == AccountEntity::kAssociation ? lineage : "";
+  if (kind == AccountEntity::kUser) return row.of.user + '\1' + row.lineage;
+  if (kind == AccountEntity::kQos) return row.qos.name == kNormalQos ? "" : "1";
+  return kind == AccountEntity::kAssociation ? row.lineage : "";
 }
 
 // Accounts without a parent are shown below "root", which the cluster need not store.
@@ -348,7 +332,7 @@ absl::StatusOr<std::vector<AccountRow>> account_rows(const AccountRequest& asked
   if (!asked.settings.empty())
     return absl::InvalidArgumentError("Unknown condition: " + asked.settings[0].key);
   if (asked.new_admin_level) return absl::InvalidArgumentError("Unknown condition: AdminLevel");
-  const AccountTable table(asked.is_newer ? with_root_account(all) : all);
+  const AccountTable table(with_root_account(all));
   const AccountEntity::Kind kind = asked.entity->kind;
   if (kind == AccountEntity::kCoordinator)
     return absl::InvalidArgumentError("to list coordinators, use 'show account withcoord'");
@@ -373,7 +357,7 @@ absl::StatusOr<std::vector<AccountRow>> account_rows(const AccountRequest& asked
   }
   Coordinations coordinations(table);
   for (AccountRow& row : rows) {
-    if (asked.is_newer && kind == AccountEntity::kAccount) describe_account(table, &row);
+    if (kind == AccountEntity::kAccount) describe_account(table, &row);
     row.admin_level = admin_level_text(listed_role(asked.access, row.of.user));
     row.coordinators = kind == AccountEntity::kUser ? coordinations.by_user[row.of.user]
                                                     : coordinations.by_account[row.of.account];
@@ -437,15 +421,13 @@ absl::StatusOr<std::string> shown(const AccountRequest& request, const Given& gi
                                   const std::vector<Policy>& all) {
   const AccountRequest asked = with_options(request, given);
   ASSIGN_OR_RETURN(const auto rows, account_rows(asked, all));
-  const std::vector<Field<AccountRow>> fields = sacctmgr_fields(asked.is_newer);
-  return table_text(Fields<AccountRow>(fields),
+  return table_text(Fields<AccountRow>(kAccountFields),
                     asked.format.empty() ? default_format(asked) : asked.format, given, rows);
 }
 
 absl::StatusOr<json::Content> shown_content(const AccountRequest& request, const Given& given,
                                             const std::vector<Policy>& all, int version) {
-  AccountRequest asked = with_options(request, given);
-  asked.is_newer = true;
+  const AccountRequest asked = with_options(request, given);
   ASSIGN_OR_RETURN(const auto rows, account_rows(asked, all));
   return json::accounts_content(subject_of(asked.entity->kind), rows, asked.associations, version);
 }

@@ -73,37 +73,30 @@ TEST(Accounts, AreListedAsClientsAsk) {
   EXPECT_FALSE(AccountRequest::of({"planet"}).ok());
 }
 
-std::string newer_text_of(const std::string& text, const std::vector<Policy>& records = all()) {
+std::string table_of(const std::string& text, const std::vector<Policy>& records = all()) {
   Given given;
   given.add("parsable2");
-  AccountRequest request = request_of(text);
-  request.is_newer = true;
-  return shown(request, given, records).value();
+  return shown(request_of(text), given, records).value();
 }
 
-TEST(Accounts, TheDefaultColumnsFollowTheImitatedRelease) {
+TEST(Accounts, TheDefaultColumnsAreThoseOfSlurm) {
   constexpr char kEach[] = "MaxJobs|MaxNodes|MaxCPUs|MaxSubmit|MaxWall|MaxCPUMins|QOS|Def QOS\n";
-  EXPECT_EQ(newer_text_of("user none withassoc"),
+  EXPECT_EQ(table_of("user none withassoc"),
             std::string("User|Def Acct|Admin|Cluster|Account|Partition|Share|Priority|") + kEach);
-  EXPECT_EQ(newer_text_of("account none withassoc"),
+  EXPECT_EQ(table_of("account none withassoc"),
             std::string("Account|Descr|Org|Cluster|ParentName|User|Share|Priority|GrpJobs|GrpNodes|"
                         "GrpCPUs|GrpMem|GrpSubmit|GrpWall|GrpCPUMins|") +
                 kEach);
-  EXPECT_EQ(text_of("account none withassoc", {"parsable2"}),
-            "Account|Descr|Org|Cluster|Par Name|User|Share|Priority|GrpJobs|GrpTRES|GrpSubmit|"
-            "GrpWall|GrpTRESMins|MaxJobs|MaxTRES|MaxTRESPerNode|MaxSubmit|MaxWall|MaxTRESMins|QOS|"
-            "Def QOS|GrpTRESRunMin\n");
 }
 
-TEST(Accounts, EveryParentHasARowInANewerRelease) {
+TEST(Accounts, EveryParentHasARow) {
   constexpr char kTree[] = "assoc user= format=account,parent";
   constexpr char kRows[] = "Account|ParentName\nroot|\nlab|root\nphysics|root\n";
-  EXPECT_EQ(newer_text_of(kTree), kRows);
+  EXPECT_EQ(table_of(kTree), kRows);
   std::vector<Policy> stored = all();
   stored.push_back(member("root", ""));
-  EXPECT_EQ(newer_text_of(kTree, stored), kRows);
-  EXPECT_EQ(newer_text_of("account parent=root format=account"), "Account\nlab\nphysics\n");
-  EXPECT_EQ(text_of(kTree), "lab|root\nphysics|root\n");
+  EXPECT_EQ(table_of(kTree, stored), kRows);
+  EXPECT_EQ(table_of("account parent=root format=account"), "Account\nlab\nphysics\n");
 }
 
 TEST(Accounts, AUserHasARecordInEachAccount) {
@@ -185,17 +178,8 @@ TEST(Accounts, AnAddedQosReachesAllListsBelowAndNamesTheNarrowerOnes) {
   records[0].association.qos = {"normal"};
   records[1].association.qos = {"normal", "low"};
   records[2].association.qos = {"low"};
-  std::vector<std::string> warnings;
-  const auto made =
-      changed(request_of("account lab set qos+=high"), AccountChange::kModify, records, &warnings);
-  ASSERT_TRUE(made.ok()) << made.status();
-  ASSERT_EQ(made->size(), 3U);
-  EXPECT_EQ(made->at(1).association.qos, (std::vector<std::string>{"normal", "low", "high"}));
-  EXPECT_EQ(made->at(2).association.qos, (std::vector<std::string>{"low", "high"}));
-  EXPECT_THAT(warnings, testing::ElementsAre(HasSubstr("account lab user bob also gets")));
-  AccountRequest request = request_of("account lab set qos+=high");
-  request.as_in_slurm = true;
-  const auto fewer = changed(request, AccountChange::kModify, records);
+  const auto fewer =
+      changed(request_of("account lab set qos+=high"), AccountChange::kModify, records);
   ASSERT_TRUE(fewer.ok()) << fewer.status();
   ASSERT_EQ(fewer->size(), 2U);
   EXPECT_EQ(fewer->back().association.user, "ann");
@@ -255,8 +239,7 @@ TEST(Accounts, SettingsOfAnotherPartitionAreNeverDropped) {
 class ChangedAccounts : public testing::Test {
  protected:
   void apply(AccountChange change, const std::string& text) {
-    AccountRequest request = request_of(text);
-    request.as_in_slurm = as_in_slurm_;
+    const AccountRequest request = request_of(text);
     const auto records = changed(request, change, stored_);
     ASSERT_TRUE(records.ok()) << text << ": " << records.status();
     for (const Policy& record : *records) {
@@ -273,35 +256,11 @@ class ChangedAccounts : public testing::Test {
   }
 
   std::vector<Policy> stored_ = all();
-  bool as_in_slurm_ = false;
 };
-
-TEST_F(ChangedAccounts, PartitionsShareAUsersLimitsUntilOneGetsOthers) {
-  const auto dan = [this] { return stored_.back().association; };
-  apply(AccountChange::kAdd, "user dan account=lab partition=a,b MaxJobs=2");
-  apply(AccountChange::kAdd, "user dan account=lab partition=c");
-  apply(AccountChange::kAdd, "user dan account=lab partition=d MaxJobs=2");
-  apply(AccountChange::kModify, "user dan set MaxSubmit=9");
-  EXPECT_EQ(dan().queues.size(), 4U);
-  EXPECT_EQ(dan().quota.max_running, 2U);
-  EXPECT_EQ(dan().quota.max_submitted, 9U);
-  EXPECT_TRUE(dan().queue_limits.empty());
-  apply(AccountChange::kAdd, "user dan account=lab partition=e MaxJobs=1");
-  apply(AccountChange::kModify, "user dan where partition=a set MaxJobs=3");
-  apply(AccountChange::kModify, "user dan set MaxSubmit=8");
-  EXPECT_EQ(show("assoc user=dan format=part,maxjobs,maxsubmit"),
-            "a|3|8\nb|2|8\nc|2|8\nd|2|8\ne|1|8\n");
-  EXPECT_EQ(dan().queue_limits.size(), 2U);
-  apply(AccountChange::kAdd, "user dan account=lab partition=e,f");
-  apply(AccountChange::kAdd, "user dan account=lab partition=g MaxSubmit=5");
-  EXPECT_THAT(show("assoc user=dan format=part,maxjobs,maxsubmit"),
-              testing::EndsWith("f|2|8\ng|2|5\n"));
-}
 
 // Slurm 22.05 has printed these rows after the same commands.
 TEST_F(ChangedAccounts, EachPartitionOfAUserHasItsOwnLimits) {
   const auto rows = [this] { return show("assoc user=dan format=part,maxjobs,maxsubmit,maxtresmins"); };
-  as_in_slurm_ = true;
   apply(AccountChange::kModify, "account lab set MaxJobs=7 MaxTRESMins=cpu=99");
   apply(AccountChange::kAdd, "user dan account=lab partition=normal,short MaxJobs=2");
   apply(AccountChange::kAdd, "user dan account=lab partition=mm");

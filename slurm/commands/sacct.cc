@@ -19,14 +19,12 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "libxce/client/access.h"
-#include "libxce/client/implicit_fields.h"
 #include "model/types/attempts.h"
 #include "slurm/commands.h"
 #include "slurm/display/accounting_rules.h"
 #include "slurm/display/array_ids.h"
 #include "slurm/display/attempt_rows.h"
 #include "slurm/display/completing.h"
-#include "slurm/display/newer_fields.h"
 #include "slurm/display/print_json.h"
 #include "slurm/display/show.h"
 #include "slurm/stored_names.h"
@@ -62,7 +60,6 @@ struct Question : AccountingRules {
   std::vector<std::string> features, reasons, groups;
   Range nodes, cpus, minutes;
   bool attempts = false, each_task = false;
-  bool only_held = false;  // --nnodes and --ncpus count what a job holds, not what it asks for
 };
 
 // "4", "2-4".
@@ -90,7 +87,8 @@ bool takes(const Question& question, const Job& job) {
   const bool featured =
       std::all_of(question.features.begin(), question.features.end(),
                   [&](const std::string& one) { return features.find(one) != features.npos; });
-  const uint64_t counts = question.only_held && job.allocs.empty() ? 0 : 1;
+  // --nnodes and --ncpus count what a job holds, not what it asks for.
+  const uint64_t counts = job.allocs.empty() ? 0 : 1;
   return question.is_in_period(job) && featured && question.choice.takes(job) &&
          (has(question.groups, group_text(job)) ||
           has(question.groups, absl::StrCat(job.spec.gid))) &&
@@ -172,7 +170,7 @@ struct Form {
   bool warns_of_parts = false;  // at the first heterogeneous job, that --whole-hetjob is ignored
 };
 
-// Newer releases have renamed three fields. The old names still work, but ALL omits them.
+// Slurm has renamed three fields. The old names still work, but ALL omits them.
 void omit_old_names(const std::string& format, std::vector<Column<JobRow>>* columns) {
   const std::vector<std::string> names = cli::split_commas(format);
   const auto is_all = [](const std::string& name) { return same_name(name, "all"); };
@@ -183,7 +181,7 @@ void omit_old_names(const std::string& format, std::vector<Column<JobRow>>* colu
   columns->erase(std::remove_if(columns->begin(), columns->end(), is_old), columns->end());
 }
 
-int read_form(const Given& given, bool newer, Form* form) {
+int read_form(const Given& given, Form* form) {
   const char* const variable = std::getenv("SACCT_FORMAT");
   const std::string format = given.has("format")   ? absl::StrJoin(given.texts("format"), ",")
                              : given.has("brief")  ? kBrief
@@ -191,13 +189,12 @@ int read_form(const Given& given, bool newer, Form* form) {
                              : variable != nullptr ? variable
                                                    : kUsual;
   std::vector<std::string> unknown;
-  form->columns = columns_of(newer ? newer_account_fields() : account_fields(),
-                             Spelling::kBeginnings, format, &unknown);
+  form->columns = columns_of(account_fields(), Spelling::kBeginnings, format, &unknown);
   if (!unknown.empty())
     return complain(absl::StrCat("Invalid field requested: \"", unknown[0], "\""));
-  if (newer) omit_old_names(format, &form->columns);
+  omit_old_names(format, &form->columns);
   for (Column<JobRow>& column : form->columns)
-    column.asked.numbers = newer && column.field != nullptr && overflows_column(column.field->name);
+    column.asked.numbers = column.field != nullptr && overflows_column(column.field->name);
   form->json = wants_json(given);
   form->warns_of_parts = given.has("whole-hetjob");
   form->look = parsed_look(given, &form->columns);
@@ -317,7 +314,6 @@ absl::Status show(cli::Session& session, const Question& question, Facts* facts,
     RETURN_IF_ERROR(read_jobs(session, filter, question.refs, false, keep));
     facts->array_heirs = heirs_of_named_arrays(question, alive);
   } else {
-    client::set_implicit(session.ctx(), client::kImplicitSubmitBound, true);  // only saves work
     filter.submitted_until_ms = question.window.until_ms + 1;
     filter.states = kAliveStates;
     RETURN_IF_ERROR(read_jobs(session, filter, {}, false, keep));
@@ -382,8 +378,7 @@ int run(const Given& given) {
   Question question;
   if (const int code = read_question(given, &question); code != 0) return code;
   Form form;
-  // A name that no release has is refused without a cluster.
-  if (const int code = read_form(given, true, &form); code != 0) return code;
+  if (const int code = read_form(given, &form); code != 0) return code;
   const auto session = connect();
   if (!session.ok()) return complain(kCall, session.status());
   if (const absl::Status read = use_stored_names(**session, &question.choice); !read.ok())
@@ -392,9 +387,6 @@ int run(const Given& given) {
   if (!facts.ok()) return complain(kCall, facts.status());
   if (const absl::Status status = read_billing_weights(**session, &*facts); !status.ok())
     return complain(kCall, status);
-  if (const int code = read_form(given, facts->is_newer(), &form); code != 0) return code;
-  question.set_newer(facts->is_newer());
-  question.only_held = facts->is_newer();
   facts->expands_patterns = given.has("expand-patterns");
   if (const int code = read_time(given, *facts, &question); code != 0) return code;
   if (given.has("noconvert")) facts->unit = '-';
@@ -404,7 +396,9 @@ int run(const Given& given) {
   Printer printer(**session, question, std::move(form), *facts);
   const absl::Status status = show(**session, question, &*facts, &printer);
   if (status.ok() && wants_json(given))
-    return print_sacct_json(**session, given, printer.json_rows());
+    return print_json(**session, given, "sacct", [&printer](int version) {
+      return json::accounted_jobs_content(printer.json_rows(), version);
+    });
   return status.ok() ? 0 : complain(kCall, status);
 }
 

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "frontend/review/review.h"
-#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -20,7 +19,6 @@
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/format.h"
 #include "slurm/display/print_json.h"
-#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
@@ -95,8 +93,7 @@ absl::StatusOr<int> apply(cli::Session& session, const Given& given, const Verb&
   ASSIGN_OR_RETURN(const RoleChanges roles,
                    changed_roles(request, verb.change, all,
                                  cli::may_do_all(access, authz::Right::kConfiguration)));
-  const bool is_delegated =
-      cli::knows_roles(access) && !cli::may_do_all(access, authz::Right::kPolicies);
+  const bool is_delegated = !cli::may_do_all(access, authz::Right::kPolicies);
   if (is_delegated && request.entity->kind != AccountEntity::kQos && !records.empty() &&
       records.front().kind == PolicyKind::kQos)
     records.erase(records.begin());  // the QOS "normal", which only an administrator may create
@@ -190,7 +187,6 @@ absl::StatusOr<int> answer(const Given& given) {
                    session->read<std::vector<Policy>>("cannot list accounts", client::policies));
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
   request.access = access.policy;
-  request.as_in_slurm = cli::as_in_slurm();
   if (request.entity != nullptr) request.use_stored_names(all);
   if (verb != nullptr) return apply(*session, given, *verb, request, all, access);
   if (is("dump")) return dump_accounts(words, all, access);
@@ -207,8 +203,6 @@ absl::StatusOr<int> answer(const Given& given) {
     ASSIGN_OR_RETURN(const auto hosts, cli::read_possible_hosts(*session));
     ASSIGN_OR_RETURN(text, shown_resources({words.begin() + 1, words.end()}, given, hosts, all));
   } else {
-    ASSIGN_OR_RETURN(const Release release, imitated_release(*session));
-    request.is_newer = release.at_least(23, 11);
     ASSIGN_OR_RETURN(text, shown(request, given, all));
   }
   cli::print(text);

@@ -16,7 +16,6 @@
 #include "common/base/status_macros.h"
 #include "common/text/words.h"
 #include "frontend/review/review.h"
-#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/job_control.h"
 #include "frontend/session/job_records.h"
@@ -26,14 +25,10 @@
 #include "frontend/text/labels.h"
 #include "frontend/text/slurm_settings.h"
 #include "libxce/client/access.h"
-#include "model/codes/client.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
-#include "model/codes/service.h"
 #include "model/codes/site.h"
-#include "model/meanings/grace_time.h"
-#include "model/meanings/kept_meanings.h"
 #include "model/review/doubtful_values.h"
 #include "model/settings/settings.h"
 #include "model/types/host_names.h"
@@ -50,7 +45,6 @@
 #include "slurm/display/own_task.h"
 #include "slurm/display/read_reservations.h"
 #include "slurm/display/show.h"
-#include "slurm/imitated_release.h"
 #include "slurm/stored_names.h"
 #include "slurm/submit/job_update.h"
 #include "slurm/submit/submitting.h"
@@ -341,9 +335,8 @@ int update_jobs(const std::string& ids, const Settings& settings) {
     return unsupported(cli::read_setting(std::string(update.status().message())));
   if (!update.ok()) return complain(kCall, update.status());
   return with_cluster(kCall, [&](Session& session) -> absl::StatusOr<int> {
-    ASSIGN_OR_RETURN(const Release release, imitated_release(session));
+    RETURN_IF_ERROR(resolve_names(session, &*update));
     std::vector<std::string> doubts;
-    RETURN_IF_ERROR(resolve_names(session, release, &*update, &doubts));
     cli::warn_of_field_mistakes(*update->spec(), absl::ToUnixMillis(absl::Now()), &doubts,
                                 {"StdIn", "StdOut", "StdErr", "WorkDir", "StartTime"});
     warn_on_terminal(doubts);
@@ -351,7 +344,7 @@ int update_jobs(const std::string& ids, const Settings& settings) {
     const bool throttles = (update->for_job({}).modify_mask & bit_of(JobChange::array_limit)) != 0;
     JobList jobs;
     ASSIGN_OR_RETURN(int code, find_jobs(session, {ids}, &jobs, throttles));
-    ASSIGN_OR_RETURN(const UpdatePlan plan, plan_update(session, *update, release, jobs));
+    ASSIGN_OR_RETURN(const UpdatePlan plan, plan_update(session, *update, jobs));
     for (const absl::Status& error : plan.errors)
       code = absl::IsFailedPrecondition(error) ? complain(std::string(error.message()))
                                                : complain(kCall, error);
@@ -560,17 +553,6 @@ Words doubts_about_partition(const Settings& settings) {
   return doubts;
 }
 
-absl::Status settle_grace_time(Session& session, cli::QueueSettings* given) {
-  if ((given->mask & bit_of(QueueChange::grace_s)) == 0) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto queues,
-                   session.read<std::vector<Queue>>("cannot list queues", client::queues));
-  bool is_notice = cli::as_in_slurm();
-  for (const Queue& queue : queues)
-    is_notice |= queue.name == given->queue.name && !grace_time_is_grace_period(queue);
-  if (is_notice) take_grace_time_as_notice(&given->queue, &given->mask);
-  return absl::OkStatus();
-}
-
 int put_queue(QueueAction action, const std::string& name, Settings settings) {
   cli::QueueSettings queue;
   const auto take_settings = [&] {
@@ -589,7 +571,6 @@ int put_queue(QueueAction action, const std::string& name, Settings settings) {
     RETURN_IF_ERROR(use_stored_names(session, &settings));
     const cli::SettingsReview review(session, /*quiet=*/false);
     int code = take_settings();
-    RETURN_IF_ERROR(settle_grace_time(session, &queue));
     const bool first = action == QueueAction::kCreate || queue.mask != 0;
     if (code == 0 && first)
       code = change(session, call, QueueControl{action, queue.queue, queue.mask});
@@ -625,21 +606,6 @@ int delete_queue(const std::string& name, const Settings& settings) {
 
 // ---- reservations
 
-// Earlier releases accepted Nodes=ALL and Flags=MAINT, so these must work during an upgrade.
-absl::Status create_plain_reservation(Session& session, ReservationControl control) {
-  Reservation& made = control.reservation;
-  made.maintenance = false;
-  if (std::exchange(made.all_hosts, false)) {
-    ASSIGN_OR_RETURN(const auto hosts, session.read<std::vector<Host>>("", client::hosts));
-    for (const Host& host : hosts) made.hosts.push_back(host.attrs.name);
-  }
-  RETURN_IF_ERROR(session.write("cannot create it", control).status());
-  cli::write_all(2,
-                 "scontrol: warning: the cluster does not run release 0.5 yet, so this is an "
-                 "ordinary reservation of the current hosts\n");
-  return absl::OkStatus();
-}
-
 // As in Slurm, NodeCnt without PartitionName takes hosts on which a plain sbatch can run.
 absl::Status choose_from_default_queue(Session& session, Reservation* made) {
   if (made->host_count == 0 || !made->hosts_from.empty()) return absl::OkStatus();
@@ -663,10 +629,7 @@ int create_reservation(const std::string& name, const Settings& settings) {
     ASSIGN_OR_RETURN(made, with_settings(made, spelled, now_ms));
     RETURN_IF_ERROR(choose_from_default_queue(session, &made));
     const cli::SettingsReview review(session, /*quiet=*/false);
-    absl::Status status = session.write("cannot create it", control).status();
-    if (coded_text_of(status).is(code::kPrimaryTooOld, code::kFeatureNeedsRelease,
-                                 code::kSchedulerTooOld))
-      status = create_plain_reservation(session, control);
+    const absl::Status status = session.write("cannot create it", control).status();
     if (status.ok()) cli::print("Reservation created: " + made.name + "\n");
     if (status.ok()) review.report();
     return report_write(kCall, control, status);
@@ -710,7 +673,7 @@ int delete_reservation(const std::string& name, const Settings& settings) {
     bool used = false;
     RETURN_IF_ERROR(session.all_jobs(filter, [&](const Job& job) {
       used = !name.empty() && job.spec.options->reservation == name &&
-             job.desired != Desired::kKill && !keeps(job, KeptMeaning::kOutlastsReservation);
+             job.desired != Desired::kKill;
       return !used;
     }));
     if (used) return complain("Requested reservation is in use");

@@ -27,7 +27,6 @@ absl::StatusOr<json::Content> read_jobs_or_steps(const ContentQuery& query, bool
   if (!refs.ok()) return absl::InvalidArgumentError("Invalid job id specified: " + query.name);
   Facts facts;
   facts.now_ms = query.now_ms;
-  facts.release = {24, 11};  // no older release has these documents
   RETURN_IF_ERROR(read_billing_weights(query.session, &facts));
   JobFilter filter;
   if (steps) filter.states = kAliveStates;

@@ -101,7 +101,7 @@ int show_jobs(const Request& request) {
   Facts facts = request.facts;
   if (status.ok()) {
     facts.array_heirs = find_array_heirs(jobs, *refs);
-    order_named_array(*refs, facts, /*last_first=*/facts.is_newer(), &jobs);
+    order_named_array(*refs, facts, /*last_first=*/true, &jobs);
   }
   if (status.ok() && !request.id.empty()) status = share_array_ids(request.session, &jobs);
   if (status.ok()) status = estimate_nodes(request.session, &jobs);
@@ -128,7 +128,7 @@ int show_steps(const Request& request) {
   const auto records = read_steps(request.session, jobs, false);
   if (!records.ok()) return complain("slurm_get_job_steps", records.status());
   std::vector<JobRow> rows = rows_of(jobs, *records, request.facts);
-  if (request.facts.is_newer()) clear_inherited_limits(&rows);
+  clear_inherited_limits(&rows);
   for (const JobRow& row : rows)
     if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, *refs))
       cli::print(step_record(row, request.one_line));
@@ -326,9 +326,8 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
                                   [](const Policy& one) { return !one.qos.preempts.empty(); });
   const bool by_queue =
       std::any_of(queues.begin(), queues.end(), [](const Queue& one) { return one.preemptible; });
-  const char* const no_preemption = facts.is_newer() ? "(null)" : "preempt/none";
   line("PreemptMode", by_qos || by_queue ? "REQUEUE" : "OFF");
-  line("PreemptType", by_qos ? "preempt/qos" : by_queue ? "preempt/partition_prio" : no_preemption);
+  line("PreemptType", by_qos ? "preempt/qos" : by_queue ? "preempt/partition_prio" : "(null)");
   line("PriorityType", "priority/multifactor");
   const std::vector<std::string>& hidden = access.policy.private_data;
   line("PrivateData", hidden.empty() ? "none" : absl::StrJoin(hidden, ","));
@@ -346,8 +345,7 @@ absl::StatusOr<ConfigLines> read_config(cli::Session& session, const Facts& fact
   line("SLURM_VERSION", version_text(release));
   line("TmpFS", "/tmp");
   const std::string topology = topology_plugin(policies);
-  line("TopologyPlugin",
-       topology == "topology/none" && facts.is_newer() ? "topology/default" : topology);
+  line("TopologyPlugin", topology == "topology/none" ? "topology/default" : topology);
   line("WaitTime", absl::StrCat(common_value(queues, &Queue::wait_time_s), " sec"));
   return lines;
 }

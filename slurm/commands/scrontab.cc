@@ -16,7 +16,6 @@
 #include "common/base/user_database.h"
 #include "common/text/script.h"
 #include "frontend/launch/tasks.h"
-#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/text/crontab.h"
@@ -27,7 +26,6 @@
 #include "slurm/commands.h"
 #include "slurm/commands/saved_crontab.h"
 #include "slurm/display/show.h"
-#include "slurm/imitated_release.h"
 #include "slurm/submit/submitting.h"
 #include "submission/native/submit_mistakes.h"
 
@@ -121,7 +119,6 @@ absl::StatusOr<JobSpec> cron_job(cli::Session& session, const CronEntry& entry,
     if (given.has(option))
       return absl::InvalidArgumentError(absl::StrCat("--", option, " cannot be used in a crontab"));
   Surroundings around = surroundings();
-  ASSIGN_OR_RETURN(around.release, imitated_release(session));
   if (const auto user = unix_user_with_id(::getuid()).entry) around.dir = user->home;
   around.environment = around.login;
   around.environment.insert(around.environment.end(), entry.variables.begin(),
@@ -262,11 +259,6 @@ absl::Status serve_crontab(const Given& given) {
     }
   }
   if (given.has("list")) {
-    // Scripts test for a crontab in order to install their entries again.
-    if (installed.jobs.empty() && !installed.table.empty() && !cli::as_in_slurm()) {
-      cli::complain("your last crontab has no entries left; 'scrontab -e' opens its text");
-      installed.table.clear();
-    }
     cli::print(installed.table);
     return installed.table.empty() ? absl::NotFoundError("no crontab for " + user)
                                    : absl::OkStatus();

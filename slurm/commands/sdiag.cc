@@ -19,54 +19,45 @@ std::string stamp_line(int64_t ms) {
   return absl::StrCat(date, " (", ms / 1000, ")\n");
 }
 
-std::string diagnostics(const json::Statistics& of, bool as_json) {
+std::string diagnostics(const json::Statistics& of) {
   // XCE has no agents, no accounting daemon and no separate backfill pass: their values are 0.
   const struct {
     const char* label;  // with the lines before it
-    const char* key;    // in the JSON of a cluster that imitates 22.05
     int64_t value;
   } values[] = {
-      {"Server thread count:  ", "server_thread_count", 1},
-      {"Agent queue size:     ", "agent_queue_size", 0},
-      {"Agent count:          ", "agent_count", 0},
-      {"Agent thread count:   ", "agent_thread_count", 0},
-      {"DBD Agent queue size: ", "dbd_agent_queue_size", 0},
-      {"\nJobs submitted: ", "jobs_submitted", of.submitted},
-      {"Jobs started:   ", "jobs_started", of.started},
-      {"Jobs completed: ", "jobs_completed", of.completed},
-      {"Jobs canceled:  ", "jobs_canceled", of.cancelled},
-      {"Jobs failed:    ", "jobs_failed", of.failed},
-      {"\nJobs pending:   ", "jobs_pending", of.pending},
-      {"Jobs running:   ", "jobs_running", of.running},
-      {"\nMain schedule statistics (microseconds):\n\tLast cycle:   ", "schedule_cycle_last",
-       of.last_round_us},
-      {"\tMax cycle:    ", "schedule_cycle_max", of.longest_round_us},
-      {"\tTotal cycles: ", "schedule_cycle_total", of.rounds},
-      {"\tMean cycle:   ", "schedule_cycle_mean", of.mean_round_us},
-      {"\tMean depth cycle:  ", "schedule_cycle_mean_depth", of.mean_tries},
-      {"\tCycles per minute: ", "schedule_cycle_per_minute", of.rounds_per_minute},
-      {"\tLast queue length: ", "schedule_queue_length", of.queue_length},
-      {"\nBackfilling stats\n\tTotal backfilled jobs (since last slurm start): ",
-       "bf_backfilled_jobs", of.backfilled},
-      {"\tTotal backfilled jobs (since last stats cycle start): ", "bf_last_backfilled_jobs",
-       of.backfilled},
-      {"\tTotal backfilled heterogeneous job components: ", "bf_backfilled_het_jobs", 0},
-      {"\tTotal cycles: ", "bf_cycle_counter", 0},
-      {"\tLast cycle: ", "bf_cycle_last", 0},
-      {"\tMax cycle:  ", "bf_cycle_max", 0},
-      {"\tMean cycle: ", "bf_cycle_mean", 0},
-      {"\tDepth Mean: ", "bf_depth_mean", 0},
+      {"Server thread count:  ", 1},
+      {"Agent queue size:     ", 0},
+      {"Agent count:          ", 0},
+      {"Agent thread count:   ", 0},
+      {"DBD Agent queue size: ", 0},
+      {"\nJobs submitted: ", of.submitted},
+      {"Jobs started:   ", of.started},
+      {"Jobs completed: ", of.completed},
+      {"Jobs canceled:  ", of.cancelled},
+      {"Jobs failed:    ", of.failed},
+      {"\nJobs pending:   ", of.pending},
+      {"Jobs running:   ", of.running},
+      {"\nMain schedule statistics (microseconds):\n\tLast cycle:   ", of.last_round_us},
+      {"\tMax cycle:    ", of.longest_round_us},
+      {"\tTotal cycles: ", of.rounds},
+      {"\tMean cycle:   ", of.mean_round_us},
+      {"\tMean depth cycle:  ", of.mean_tries},
+      {"\tCycles per minute: ", of.rounds_per_minute},
+      {"\tLast queue length: ", of.queue_length},
+      {"\nBackfilling stats\n\tTotal backfilled jobs (since last slurm start): ", of.backfilled},
+      {"\tTotal backfilled jobs (since last stats cycle start): ", of.backfilled},
+      {"\tTotal backfilled heterogeneous job components: ", 0},
+      {"\tTotal cycles: ", 0},
+      {"\tLast cycle: ", 0},
+      {"\tMax cycle:  ", 0},
+      {"\tMean cycle: ", 0},
+      {"\tDepth Mean: ", 0},
   };
   const std::string rule = std::string(55, '*') + "\n";
   std::string text = absl::StrCat(rule, "sdiag output at ", stamp_line(of.now_ms),
                                   "Data since      ", stamp_line(of.since_ms), rule);
-  Json json = {{"req_time", of.now_ms / 1000}, {"req_time_start", of.since_ms / 1000}};
-  for (const auto& one : values) {
-    absl::StrAppend(&text, one.label, one.value, "\n");
-    json[one.key] = one.value;
-  }
-  return as_json ? json_text(Json{{"errors", Json::array()}, {"statistics", json}}, true) + "\n"
-                 : text;
+  for (const auto& one : values) absl::StrAppend(&text, one.label, one.value, "\n");
+  return text;
 }
 
 int run_sdiag(const Given& given) {
@@ -77,12 +68,12 @@ int run_sdiag(const Given& given) {
   if (!now_ms.ok()) return complain(kStatisticsCall, now_ms.status());
   const auto statistics = read_statistics(**session, *now_ms);
   if (!statistics.ok()) return complain(kStatisticsCall, statistics.status());
-  if (wants_json(given) && !prints_old_json(**session, given)) {
+  if (wants_json(given)) {
     return print_json(**session, given, "sdiag", [&statistics](int version) {
       return json::statistics_content(*statistics, version);
     });
   }
-  cli::print(diagnostics(*statistics, wants_json(given)));
+  cli::print(diagnostics(*statistics));
   return 0;
 }
 

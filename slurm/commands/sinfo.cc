@@ -12,7 +12,6 @@
 #include "slurm/commands.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/host_rows.h"
-#include "slurm/display/newer_fields.h"
 #include "slurm/display/print_json.h"
 #include "slurm/display/print_listing.h"
 #include "slurm/display/read_reservations.h"
@@ -32,7 +31,6 @@ struct Question {
   bool header = true, date = false, up = false, down = false;
   Spelling spelling = Spelling::kLetters;
   std::string format, sort;
-  std::string newer_format;  // "": the same as in 22.05
 };
 
 // Words of states, as people ask for them, and as they are shown.
@@ -99,7 +97,7 @@ bool is_wanted(const Host& host, const Question& question, const Facts& facts) {
   if ((question.up && down) || (question.down && !down)) return false;
   const bool has_reason =
       host.is_changing_power() ? is_drained_while_off(host) : host.state != HostState::kUp;
-  const bool overridden = facts.is_newer() && !question.states.empty();  // by --states
+  const bool overridden = !question.states.empty();  // by --states
   if (question.reasons && !has_reason && !overridden) return false;
   if (question.hosts.has_value() && !question.hosts->contains(host.attrs.name)) return false;
   const auto in_all = [&](const std::vector<std::string>& states) {
@@ -111,8 +109,8 @@ bool is_wanted(const Host& host, const Question& question, const Facts& facts) {
     });
   };
   const auto has_and = [](const std::vector<std::string>& states) { return states.size() > 1; };
-  // In newer releases, one '&' makes the commas mean "and" too.
-  if (facts.is_newer() && std::any_of(question.states.begin(), question.states.end(), has_and))
+  // One '&' makes the commas mean "and" too.
+  if (std::any_of(question.states.begin(), question.states.end(), has_and))
     return std::all_of(question.states.begin(), question.states.end(), in_all);
   return question.states.empty() ||
          std::any_of(question.states.begin(), question.states.end(), in_all);
@@ -142,8 +140,7 @@ void read_look(const Given& given, Question* question) {
   } else if (given.has("summarize")) {
     question->format = "%#P %.5a %.10l %.16F %N";
   } else if (is_long) {
-    question->format = "%#P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %N";
-    question->newer_format = "%#9P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %.11i %N";
+    question->format = "%#P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %.11i %N";
   } else {
     question->format = variable != nullptr ? variable : "%#P %.5a %.10l %.6D %.6t %N";
   }
@@ -175,12 +172,9 @@ int read_question(const Given& given, Question* question) {
 }
 
 // Slurm's columns of names are at least nine wide.
-std::string format_for(const Facts& facts, const std::string& format) {
-  return facts.is_newer() ? absl::StrReplaceAll(format, {{"%#P", "%#9P"},
-                                                         {"%.#P", "%.#9P"},
-                                                         {"%#N", "%#9N"},
-                                                         {"%#n", "%#9n"}})
-                          : format;
+std::string with_wide_names(const std::string& format) {
+  return absl::StrReplaceAll(
+      format, {{"%#P", "%#9P"}, {"%.#P", "%.#9P"}, {"%#N", "%#9N"}, {"%#n", "%#9n"}});
 }
 
 int show_reservations(cli::Session& session, const Question& question, Facts facts) {
@@ -190,7 +184,7 @@ int show_reservations(cli::Session& session, const Question& question, Facts fac
   std::vector<ReservationRow> rows;
   for (const Reservation& one : *all) rows.push_back({&one, &facts});
   return print_rows(reservation_fields(), Spelling::kLetters,
-                    format_for(facts, "%#n  %.8s  %.19b  %.19e  %.11d  %N"), "", question.header,
+                    with_wide_names("%#n  %.8s  %.19b  %.19e  %.11d  %N"), "", question.header,
                     &facts, &rows);
 }
 
@@ -204,7 +198,6 @@ int show(cli::Session& session, const Given& given, const Question& question) {
   if (!hosts.ok()) return complain("slurm_load_node", hosts.status());
   if (const absl::Status read = read_reserved_hosts(session, *hosts, &*facts); !read.ok())
     return complain("slurm_load_node", read);
-  if (!facts->is_newer()) facts->gres = kinds_of_gres(*hosts);
   const auto other_queue = [&](const Queue& queue) {
     return !question.queues.empty() && std::find(question.queues.begin(), question.queues.end(),
                                                  queue.name) == question.queues.end();
@@ -219,9 +212,8 @@ int show(cli::Session& session, const Given& given, const Question& question) {
         session, given, rows,
         columns_of(host_fields(), question.spelling, question.format, &unknown));
 
-  const Fields<HostRow> fields = host_fields(*facts);
-  const bool renewed = facts->is_newer() && !question.newer_format.empty();
-  const std::string format = renewed ? question.newer_format : format_for(*facts, question.format);
+  const Fields<HostRow> fields = host_fields();
+  const std::string format = with_wide_names(question.format);
   std::string sort = question.sort;
   if (question.by_host) {
     const auto empty = [](const HostRow& row) { return row.hosts.empty(); };

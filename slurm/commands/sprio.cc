@@ -84,16 +84,14 @@ constexpr Field<PriorityRow> kFields[] = {
 #undef TEXT
 
 // With weights, the usual formats have a column for each factor that counts.
-std::string format_of(const Given& given, const Facts& facts, const Json& weights) {
+std::string format_of(const Given& given, const Json& weights) {
   if (given.has("format")) return given.text("format");
   const bool norm = given.has("norm"), all = !norm && given.has("long");
   const char* const variable = std::getenv("SPRIO_FORMAT");
   if (!norm && !all && variable != nullptr) return variable;
-  if (all && facts.is_newer())
+  if (all)
     return "%.15i %9r %.8u %.8o %.10Y %.10S %.10A %.10B %.10F %.10J %.10P %.10n %.10Q %.11N %.20T";
-  std::string format = norm  ? "%.15i %9r %10y"
-                       : all ? "%.15i %9r %.8u %.10Y %.10S"
-                             : "%.15i %9r %.10Y %.10S";
+  std::string format = norm ? "%.15i %9r %10y" : "%.15i %9r %.10Y %.10S";
   constexpr struct {
     const char *factor, *points, *fraction;
     bool without_weights;
@@ -103,15 +101,15 @@ std::string format_of(const Given& given, const Facts& facts, const Json& weight
                   {"queue", " %.10P", " %10p", true},
                   {"qos", " %.10Q", " %10q", true}};
   for (const auto& column : kColumns)
-    if (weights.is_null() ? column.without_weights : all || weights.value(column.factor, 0.0) != 0)
+    if (weights.is_null() ? column.without_weights : weights.value(column.factor, 0.0) != 0)
       format += norm ? column.fraction : column.points;
-  return all ? format + " %.11N" : format;
+  return format;
 }
 
 int print_priorities(const Given& given, Facts facts, const Json& weights,
                      std::vector<PriorityRow> rows) {
   return print_listing(Fields<PriorityRow>(kFields), Spelling::kLetters,
-                       format_of(given, facts, weights),
+                       format_of(given, weights),
                        given.has("sort") ? given.text("sort") : "i", !given.has("noheader"), &facts,
                        &rows);
 }
@@ -170,9 +168,8 @@ int run(const Given& given) {
   if (given.has("weights")) return print_weights(given, *facts, weights);
   Json jobs = answer->value("jobs", Json::array());
   const size_t ranked = jobs.size();
-  if (facts->is_newer())
-    if (const absl::Status read = drop_throttled_tasks(**session, &jobs); !read.ok())
-      return complain(kCall, read);
+  if (const absl::Status read = drop_throttled_tasks(**session, &jobs); !read.ok())
+    return complain(kCall, read);
   std::vector<PriorityRow> rows;
   const auto has = [](const std::vector<std::string>& list, const std::string& value) {
     return list.empty() || std::find(list.begin(), list.end(), value) != list.end();
@@ -193,7 +190,7 @@ int run(const Given& given) {
                                is_partial ? "" : absl::StrCat(ranked, " "),
                                "jobs in line are ranked; 'squeue -t PD' lists all"));
   }
-  if ((facts->is_newer() ? jobs.empty() : rows.empty()) && !(refs->empty() && users.empty())) {
+  if (jobs.empty() && !(refs->empty() && users.empty())) {
     cli::print("Unable to find jobs matching user/id(s) specified\n");
     return 0;
   }

@@ -13,7 +13,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "common/base/version.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "frontend/text/labels.h"
@@ -22,11 +21,9 @@
 #include "slurm/display/array_ids.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
-#include "slurm/display/newer_fields.h"
 #include "slurm/display/print_json.h"
 #include "slurm/display/print_listing.h"
 #include "slurm/display/show.h"
-#include "slurm/imitated_release.h"
 #include "slurm/stored_names.h"
 
 namespace xce::slurm {
@@ -45,7 +42,7 @@ struct Question {
 };
 
 // What the options ask for, but for who and which.
-void read_look(const Given& given, bool is_newer, Question* question) {
+void read_look(const Given& given, Question* question) {
   const bool is_long = given.has("long"), start = given.has("start");
   const char* const letters = std::getenv("SQUEUE_FORMAT");
   const char* const names = std::getenv("SQUEUE_FORMAT2");
@@ -66,7 +63,7 @@ void read_look(const Given& given, bool is_newer, Question* question) {
                      : is_long       ? "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
                                      : "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
   const bool usual = !question->steps && !start && !is_long;
-  if (usual && question->only_states && is_newer) question->format = "%.18i %.2t";
+  if (usual && question->only_states) question->format = "%.18i %.2t";
   if (given.has("format")) {
     question->format = given.text("format");
   } else if (given.has("Format") || (usual && letters == nullptr && names != nullptr)) {
@@ -84,7 +81,7 @@ int refuse_state(const std::string& word) {
 
 // 0, or the exit code after what was wrong has been said.
 int read_question(const Given& given, Question* question) {
-  read_look(given, /*is_newer=*/false, question);
+  read_look(given, question);
   Choice& choice = question->choice;
   if (given.has("format") && given.has("Format"))
     return complain("-O (--Format) is incompatible with -o (--format)");
@@ -103,10 +100,13 @@ int read_question(const Given& given, Question* question) {
 
   std::string states = given.text("states");
   question->names_states = !states.empty();
-  if (states.empty()) states = given.has("start") ? "PD" : question->json ? "all" : "PD,R,S,CF,CG";
+  const bool lists_ended = question->json && question->only_states;
+  if (states.empty()) states = given.has("start") ? "PD" : lists_ended ? "all" : "PD,R,S,CF,CG";
   auto words_of_states = parse_states(states);
   if (!words_of_states.ok()) return refuse_state(std::string(words_of_states.status().message()));
   choice.states = *std::move(words_of_states);
+  // "all" is valid only on its own.
+  if (choice.states.empty() && cli::split_commas(states).size() > 1) return refuse_state("all");
   choice.users = users_of(given);
   choice.names = cli::split_commas(given.text("name"));
   choice.accounts = cli::split_commas(given.text("account"));
@@ -205,7 +205,7 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
                                       const Facts& facts) {
   std::map<JobId, Job> found;  // a job may end between two questions
   const auto take = [&](const Job& job) {
-    if (question.of_others && !(question.steps && facts.is_newer()) && job.spec.uid == ::getuid()) return;
+    if (question.of_others && !question.steps && job.spec.uid == ::getuid()) return;
     if (question.choice.takes(job)) found[job.id] = job;
   };
   JobFilter filter = question.choice.filter();
@@ -222,12 +222,8 @@ absl::StatusOr<std::vector<Job>> read(cli::Session& session, const Question& que
     if (filter.states != 0) RETURN_IF_ERROR(read_jobs(session, filter, {}, false, take));
     filter.states = states & kEndedStates;
     filter.since_ms = facts.now_ms - kRecentMs;
-    if (filter.states != 0 && !question.steps) {
-      ASSIGN_OR_RETURN(const auto status,
-                       session.read<ClusterStatus>("cannot list jobs", client::cluster_status));
-      const bool has_time_index = version_of(status.version + ".0") >= 5;
-      RETURN_IF_ERROR(read_jobs(session, filter, {}, has_time_index, take));
-    }
+    if (filter.states != 0 && !question.steps)
+      RETURN_IF_ERROR(read_jobs(session, filter, {}, true, take));
   }
   std::vector<Job> jobs;
   for (auto& [id, job] : found) jobs.push_back(std::move(job));
@@ -254,10 +250,6 @@ std::vector<StepRef> with_step_numbers(std::vector<StepRef> refs) {
 int show(cli::Session& session, const Given& given, const Question& question) {
   auto facts = read_facts(session);
   if (!facts.ok()) return complain(kCall, facts.status());
-  // Newer releases take "all" only on its own.
-  if (facts->is_newer() && question.choice.states.empty() &&
-      cli::split_commas(given.text("states")).size() > 1)
-    return refuse_state("all");
   facts->expands_patterns = question.expands_patterns;
   if (question.exact) facts->unit = '-';
   if (question.json || absl::StrContains(absl::AsciiStrToLower(question.format), "tres"))
@@ -265,13 +257,13 @@ int show(cli::Session& session, const Given& given, const Question& question) {
       return complain(kCall, status);
   auto jobs = read(session, question, *facts);
   if (!jobs.ok()) {
-    if (question.date && !question.json && facts->is_newer()) cli::print(date_line(facts->now_ms));
+    if (question.date && !question.json) cli::print(date_line(facts->now_ms));
     return complain(kCall, jobs.status());
   }
   if (!question.steps) facts->array_heirs = find_array_heirs(*jobs, question.refs);
   facts->has_unique_ids = !question.json;  // columns are sorted, so the heir may not come first
   if (question.json && !question.steps)
-    order_named_array(question.refs, *facts, !prints_old_json(session, given), &*jobs);
+    order_named_array(question.refs, *facts, /*last_first=*/true, &*jobs);
   std::vector<JobRow> rows;
   if (question.steps) {
     const auto records = read_steps(session, *jobs, false);
@@ -279,13 +271,13 @@ int show(cli::Session& session, const Given& given, const Question& question) {
     Choice on_hosts;
     on_hosts.hosts = question.choice.hosts;
     std::vector<JobRow> all = rows_of(*jobs, *records, *facts);
-    if (facts->is_newer()) clear_inherited_limits(&all);
-    const auto refs = facts->is_newer() ? with_step_numbers(question.refs) : question.refs;
+    clear_inherited_limits(&all);
+    const auto refs = with_step_numbers(question.refs);
     for (JobRow& row : all)
       if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, refs) &&
           on_hosts.takes(row.job))
         rows.push_back(std::move(row));
-  } else if ((question.json && !prints_old_json(session, given)) ||
+  } else if (question.json ||
              absl::StrContains(absl::AsciiStrToLower(question.format), "derivedec")) {
     auto with_steps = read_job_rows(session, *jobs, *facts);
     if (!with_steps.ok()) return complain(kCall, with_steps.status());
@@ -297,7 +289,7 @@ int show(cli::Session& session, const Given& given, const Question& question) {
     for (JobRow& row : rows) row.job.spec.array_limit = 0;  // "17_[2-9]", without "%2"
   if (question.json) return print_squeue_json(session, given, rows);
   if (question.date) cli::print(date_line(facts->now_ms));
-  return print_listing(question.steps ? step_fields(*facts) : queue_fields(*facts),
+  return print_listing(question.steps ? step_fields() : queue_fields(),
                        question.spelling, question.format, question.sort, question.header, &*facts,
                        &rows);
 }
@@ -316,8 +308,6 @@ int run(const Given& given) {
   if (!session.ok()) return complain(kCall, session.status());
   if (const absl::Status read = use_stored_names(**session, &question.choice); !read.ok())
     return complain(kCall, read);
-  if (question.only_states && imitated_release(**session).value_or(Release()).at_least(23, 11))
-    read_look(given, /*is_newer=*/true, &question);
   if (question.choice.hosts) {
     const auto hosts = cli::read_possible_hosts(**session);
     if (!hosts.ok()) return complain(kCall, hosts.status());
@@ -326,9 +316,6 @@ int run(const Given& given) {
     for (const std::string& name : question.choice.hosts->expand(known.size() + 1))
       if (known.count(name) == 0) return complain("Invalid node name " + name);
   }
-  if (question.json && !given.has("states") && !given.has("start") &&
-      !given.has("only-job-state") && !prints_old_json(**session, given))
-    question.choice.states = *parse_states("PD,R,S,CF,CG");  // only 22.05 lists ended jobs
   return repeat(given, [&] { return show(**session, given, question); });
 }
 
@@ -368,7 +355,7 @@ Command squeue() {
           {"noheader", 'h', kNo, kHonoured, "", "omit the header"},
           {"notme", 0, kNo, kHonoured, "", "only the jobs of other users"},
           {"only-job-state", 0, kNo, kHonoured, "",
-           "an unknown job is not an error; from 23.11, print only IDs and states"},
+           "print only IDs and states; an unknown job is not an error"},
           {"partition", 'p', kNeeded, kHonoured, "PARTITION", "only jobs in these queues"},
           {"priority", 'P', kNo, kHarmless, "PRIORITY",
            "each job is in only one queue, so it is listed once"},

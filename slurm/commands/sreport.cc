@@ -257,7 +257,6 @@ int run(const Given& given) {
     if (!names.ok()) return complain(kCall, names.status());
     names->correct_accounts(&question.accounts);
   }
-  question.users_in_subaccounts = !facts->is_newer();
   const bool tres = given.has("tres");
   if (const std::string error = resources_error(question); !error.empty()) return complain(error);
   if (question.format.empty()) question.format = default_report_format(question, tres);

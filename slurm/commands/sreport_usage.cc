@@ -103,8 +103,7 @@ std::vector<report::Row> rows_by_user(const UsageQuestion& question, const repor
   std::map<std::string, size_t> first_row_of;
   for (const report::Row& row : usage.rows) {
     if (row.account_total) continue;
-    if (!question.users_in_subaccounts && !question.accounts.empty() &&
-        !absl::c_linear_search(question.accounts, row.account)) {
+    if (!question.accounts.empty() && !absl::c_linear_search(question.accounts, row.account)) {
       continue;
     }
     const auto [first, is_new] = first_row_of.try_emplace(row.user, rows.size());

@@ -23,7 +23,6 @@ struct UsageQuestion : report::Query {
   std::vector<std::string> resources = {"cpu"};  // as typed; users are ranked by the first
   size_t most = 10;                              // TopCount
   bool group = false, tree = false, flat = false, as_parent = false;
-  bool users_in_subaccounts = true;  // a report by user includes them, if accounts are named
 };
 
 struct UsageLine {  // in seconds of the resource

@@ -7,14 +7,12 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "frontend/session/terminal.h"
 #include "common/base/argv.h"
 #include "common/base/status_macros.h"
-#include "libxce/client/implicit_fields.h"
 #include "model/fit/parts.h"
 #include "submission/hetjob/variables.h"
 #include "model/types/host_choice.h"
@@ -99,41 +97,6 @@ void report_stopped_job(JobId id) {
                              job->reason.empty() ? "" : ": ", cli::printable(job->reason.text())));
 }
 
-// Whether the step gets less than its job has on one of its hosts. `amounts` may be empty.
-bool is_partial(const std::vector<uint32_t>& amounts, const Step& step, const Job& job,
-                uint64_t (*amount_of)(const Alloc&)) {
-  std::map<std::string_view, uint32_t> asked;
-  for (size_t i = 0; i < amounts.size(); ++i) asked[step.hosts.at(i)] = amounts[i];
-  return std::any_of(job.allocs.begin(), job.allocs.end(), [&](const Alloc& alloc) {
-    const auto found = asked.find(alloc.host);
-    return found != asked.end() && found->second < amount_of(alloc);
-  });
-}
-
-uint64_t allocated_memory_mb(const Alloc& alloc) { return alloc.memory_mb; }
-
-uint64_t allocated_gpus(const Alloc& alloc) {
-  uint64_t gpus = 0;
-  for (const Gres& gres : alloc.gres) gpus += is_kind_of(gres.name, "gpu") ? gres.count : 0;
-  return gpus;
-}
-
-// Older controllers may do without what the user did not ask of the step. They give every step all
-// of its job's GPUs and memory.
-void allow_older_controllers(xcecli_ctx_t ctx, const Given& given, const Job& job,
-                             const cli::TaskRun& tasks) {
-  const bool own_job = tasks.allocation != nullptr;
-  const Step& step = *tasks.step.step;
-  bool asks_for_gpus = false;
-  for (const char* option : {"gres", "gpus", "gpus-per-node", "gpus-per-task", "tres-per-task"})
-    asks_for_gpus = asks_for_gpus || given.typed(option);
-  const bool asks_for_part = (asks_for_gpus && is_partial(step.gpus, step, job, allocated_gpus)) ||
-                             is_partial(step.memory_mb, step, job, allocated_memory_mb);
-  client::set_implicit(ctx, client::kImplicitStepShare, own_job || !asks_for_part);
-  client::set_implicit(ctx, client::kImplicitEnvironment,
-                       own_job || exports_all(given.text("export")));
-}
-
 // Runs the tasks in the job. Returns the exit code.
 int run_in(cli::Session& session, const Job& job, std::vector<SrunPart> parts) {
   const Given& given = parts.front().given;  // has the options of the whole step
@@ -155,7 +118,6 @@ int run_in(cli::Session& session, const Job& job, std::vector<SrunPart> parts) {
   if (given.has("bcast"))
     if (const absl::Status sent = send_program(session, given, &tasks); !sent.ok())
       return refuse(sent);
-  allow_older_controllers(session.ctx(), given, job, tasks);
   run_here(given.text("prolog"), tasks);
   bool killed = false;
   const auto code = cli::run_tasks(session, tasks, [&killed](const cli::TaskEnd& end) {

@@ -20,7 +20,6 @@
 #include "slurm/display/read_shares.h"
 #include "slurm/display/share_tree.h"
 #include "slurm/display/show.h"
-#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
@@ -30,10 +29,10 @@ struct ShareRow {
   size_t depth;  // in the tree of accounts
   std::string account, user;
   Association of = {};  // with its budgets
-  int places = 6;       // of fractions
 
   double number(const char* name) const { return share.value(name, 0.0); }
-  std::string fraction(double value) const { return absl::StrFormat("%.*f", places, value); }
+  // The column rounds it.
+  std::string fraction(double value) const { return absl::StrFormat("%.20f", value); }
   bool is_root() const { return share_tree_parent(share).empty(); }
 };
 
@@ -96,34 +95,28 @@ int run(const Given& given) {
 
   const auto session = connect();
   if (!session.ok()) return complain("slurm_associations_get_shares", session.status());
-  const auto release = imitated_release(**session);
-  if (!release.ok()) return complain("slurm_associations_get_shares", release.status());
-  Facts facts;
-  facts.release = *release;
   for (Column<ShareRow>& column : columns) {
     const std::string_view name = column.field == nullptr ? "" : column.field->name;
-    column.asked.numbers = facts.is_newer() && name != "Account" && name != "User";
+    column.asked.numbers = name != "Account" && name != "User";
   }
   // Of the users only the one who asks, unless others are named.
   UserNames users = users_of(given);
   const std::vector<std::string> accounts = cli::split_commas(given.text("accounts"));
-  if (users.empty() && !given.has("all") && (accounts.empty() || facts.is_newer()))
+  if (users.empty() && !given.has("all"))
     users = {UserName::stored(
         client::caller_name(cli::read_access(**session).value_or(AccessInfo())))};
   const auto shares = read_shares(**session, accounts, users);
   if (!shares.ok()) return complain("slurm_associations_get_shares", shares.status());
-  if (!shares->warning.empty()) cli::complain("warning: " + shares->warning);
   cli::warn_of_private_usage(**session);
   if (wants_json(given))  // Slurm's JSON has the accounts even with --Users
     return print_json(**session, given, "sshare", [&shares](int version) {
-      return json::shares_content(shares->rows, version);
+      return json::shares_content(*shares, version);
     });
   std::map<std::string, size_t> depths;  // of the accounts that are shown
   std::vector<ShareRow> rows;
-  for (const json::Share& one : shares->rows) {
+  for (const json::Share& one : *shares) {
     if (one.user.empty() && given.has("Users")) continue;
     ShareRow row{one.share, 0, one.account, one.user, one.of};
-    if (facts.is_newer()) row.places = 20;  // the column rounds them
     const auto above = depths.find(share_tree_parent(one.share));
     if (above != depths.end()) row.depth = above->second + 1;
     if (row.user.empty()) depths[row.account] = row.depth;

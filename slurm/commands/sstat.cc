@@ -11,7 +11,6 @@
 #include "frontend/session/terminal.h"
 #include "frontend/text/labels.h"
 #include "slurm/commands.h"
-#include "slurm/display/newer_fields.h"
 #include "slurm/display/part_rows.h"
 #include "slurm/display/show.h"
 
@@ -106,13 +105,12 @@ void choose(const std::vector<StepRef>& refs, bool all, std::vector<JobRow>* row
     for (const JobRow& row : *rows) {
       if (!row.step.empty() && !is_ended(row.job.state) && is_meant(row, {ref})) own.push_back(row);
     }
-    const bool newer = !own.empty() && own[0].facts->is_newer();
     if (own.empty())
       complain(absl::StrCat("No steps running for job ", ref.job.id, ref.step.empty() ? "" : ".",
                             ref.step));
     // The script is the first; what it has started says more.
     if (!all && ref.step.empty() && own.size() > 1) own = {own[1]};
-    if (!all && ref.step.empty() && newer && own[0].step == "batch") own.clear();
+    if (!all && ref.step.empty() && !own.empty() && own[0].step == "batch") own.clear();
     chosen.insert(chosen.end(), own.begin(), own.end());
   }
   *rows = std::move(chosen);
@@ -141,12 +139,8 @@ int run(const Given& given) {
   auto facts = read_facts(**session);
   if (!facts.ok()) return complain("slurm_job_step_stat", facts.status());
   if (given.has("noconvert")) facts->unit = '-';
-  for (Column<JobRow>& column : columns) {
-    if (!facts->is_newer() || column.field == nullptr) continue;
-    column.asked.numbers = overflows_column(column.field->name);
-    if (begins_with(column.field->name, "ReqCPUFreq"))
-      column.field = find_name(newer_account_fields(), column.field->name);
-  }
+  for (Column<JobRow>& column : columns)
+    column.asked.numbers = column.field != nullptr && overflows_column(column.field->name);
   std::vector<Job> jobs;
   JobFilter filter;
   filter.states = kAliveStates;

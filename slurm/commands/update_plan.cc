@@ -43,7 +43,6 @@ class UpdateGroups {
 }  // namespace
 
 absl::StatusOr<UpdatePlan> plan_update(cli::Session& session, const JobUpdate& update,
-                                       const Release& release,
                                        const std::vector<cli::Resolved>& targets) {
   std::vector<JobId> ids;
   std::map<JobId, const cli::Resolved*> unread;
@@ -52,11 +51,11 @@ absl::StatusOr<UpdatePlan> plan_update(cli::Session& session, const JobUpdate& u
   }
   UpdateGroups groups;
   RETURN_IF_ERROR(cli::for_each_record(session, std::move(ids), [&](JobId id, const Job& record) {
-    groups.add(*unread.extract(id).mapped(), controls_for_job(update, release, record));
+    groups.add(*unread.extract(id).mapped(), controls_for_job(update, record));
   }));
   for (const cli::Resolved& target : targets) {
     if (target.array || unread.count(target.id) != 0)
-      groups.add(target, controls_for_update(session, update, release, target));
+      groups.add(target, controls_for_update(session, update, target));
   }
   return groups.take();
 }

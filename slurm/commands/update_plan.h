@@ -23,7 +23,6 @@ struct UpdatePlan {
 };
 
 absl::StatusOr<UpdatePlan> plan_update(cli::Session& session, const JobUpdate& update,
-                                       const Release& release,
                                        const std::vector<cli::Resolved>& targets);
 
 }  // namespace xce::slurm

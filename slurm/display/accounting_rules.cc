@@ -57,7 +57,7 @@ bool AccountingRules::is_in_period(const Job& job) const {
 }
 
 bool AccountingRules::is_unrecorded_task(const Job& job) const {
-  if (!newer || refs.empty() || job.state != JobState::kPending) return false;
+  if (refs.empty() || job.state != JobState::kPending) return false;
   if (job.array_id == 0 || job.starts != 0) return false;
   return std::none_of(refs.begin(), refs.end(), [&job](const StepRef& ref) {
     return !ref.job.indices && (ref.job.id == job.array_id || ref.job.id == job.id);
@@ -82,12 +82,11 @@ std::optional<Job> AccountingRules::interrupted_run(
 }
 
 bool AccountingRules::lists_job(const JobRow& row) const {
-  return newer && is_only_pending(window) ? is_of_named_job(row, refs) : is_meant(row, refs);
+  return is_only_pending(window) ? is_of_named_job(row, refs) : is_meant(row, refs);
 }
 
 bool AccountingRules::lists_step(const JobRow& row) const {
   if (!steps) return false;
-  if (!newer) return is_meant(row, refs);
   const bool too_early = is_ended(row.job.state) && row.job.end_ms < window.since_ms;
   const bool too_late = has_end && row.job.start_ms / 1000 > window.until_ms / 1000;
   if (too_early || too_late || is_only_pending(window)) return false;
@@ -101,10 +100,10 @@ void AccountingRules::adjust(JobRow* row) const {
   if (job.state == JobState::kStarting) {
     job.state = row->step.empty() ? JobState::kPending : JobState::kRunning;
   }
-  if (!truncates || (job.start_ms == 0 && !newer)) return;
+  if (!truncates) return;
   row->truncated = true;
   // The start stands in for a missing eligible time, which is not clipped.
-  if (newer && job.eligible_ms == 0) job.eligible_ms = job.start_ms;
+  if (job.eligible_ms == 0) job.eligible_ms = job.start_ms;
   if (job.start_ms != 0) job.start_ms = std::max(job.start_ms, window.since_ms);
   job.end_ms = std::min(job.end_ms != 0 ? job.end_ms : row->facts->now_ms, window.until_ms);
 }

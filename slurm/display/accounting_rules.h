@@ -19,8 +19,6 @@ bool is_of_named_job(const JobRow& row, const std::vector<StepRef>& refs);
 struct AccountingRules {
   // Sets the window's period. A time that is not given depends on `refs` and the window's states.
   void set_period(std::optional<int64_t> since_ms, std::optional<int64_t> until_ms, int64_t now_ms);
-  // Selects the rules of Slurm 24.11 instead of those of 22.05.
-  void set_newer(bool is_newer) { newer = window.only_eligible = is_newer; }
 
   // A job that is named is listed even if it never could start.
   bool is_in_period(const Job& job) const;
@@ -44,7 +42,6 @@ struct AccountingRules {
   bool steps = true;
   bool truncates = false;  // times are clipped to the period
   bool has_end = false;    // the period's end was given
-  bool newer = false;
 };
 
 }  // namespace xce::slurm

@@ -95,7 +95,7 @@ bool Window::has(const Job& job) const {
     return from != 0 && from <= until_ms && (to == 0 || to >= since_ms);
   };
   const int64_t waited_until = job.start_ms != 0 ? job.start_ms : job.end_ms;
-  const int64_t waited_from = only_eligible ? strictly_eligible_time_ms(job) : job.submit_ms;
+  const int64_t waited_from = eligible_time_ms(job);
   if (states.empty())
     return (job.eligible_ms != 0 || !is_waiting(job.state)) && within(waited_from, job.end_ms);
   return std::any_of(states.begin(), states.end(), [&](const std::string& state) {

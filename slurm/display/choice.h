@@ -32,7 +32,6 @@ struct Choice {
 struct Window {
   int64_t since_ms = 0, until_ms = 0;
   std::vector<std::string> states;  // empty: all jobs that could start, ran or ended then
-  bool only_eligible = false;       // a job waits only from its eligible time
 
   bool has(const Job& job) const;
 };

@@ -3,11 +3,13 @@
 #include <cmath>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "model/accounting/inheritance.h"
 #include "model/types/cpu_time.h"
 #include "model/types/gpu_series.h"
 #include "model/types/job_queues.h"
@@ -16,6 +18,7 @@
 #include "submission/slurm/words.h"
 #include "common/text/parse.h"
 #include "slurm/display/job_times.h"
+#include "slurm/display/records.h"
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {
@@ -71,10 +74,6 @@ std::string code_text(const JobRow& row) {
              : exit_text(row.job);
 }
 
-std::string derived_code_text(const JobRow& row) {
-  return absl::StrCat(row.worst_signal != 0 ? 0 : row.worst_step, ":", row.worst_signal);
-}
-
 int64_t ran_s(const JobRow& row) { return elapsed_s(row.job, row.facts->now_ms); }
 int64_t held_s(const JobRow& row) { return ran_s(row) * cpus_of(row.job); }
 
@@ -89,13 +88,40 @@ int64_t waited_s(const JobRow& row) {
 
 // The usage of a step is stored when it ends.
 bool has_step_usage(const JobRow& row) {
-  const bool known = is_ended(row.job.state) || !row.job.usage.empty();
-  return !row.step.empty() && (known || !row.facts->is_newer());
+  return !row.step.empty() && (is_ended(row.job.state) || !row.job.usage.empty());
 }
 
 // The script, as a step, is submitted when it starts.
-std::string since_text(const JobRow& row, int64_t of_job_ms) {
-  return time_text(*row.facts, row.step == "batch" ? row.job.start_ms : of_job_ms, "Unknown");
+int64_t submit_time_ms(const JobRow& row) {
+  return row.step == "batch" ? row.job.start_ms : row.job.submit_ms;
+}
+
+std::string held_cpus_text(const JobRow& row) {
+  return absl::StrCat(row.job.allocs.empty() ? 0 : cpus_of(row.job));
+}
+
+std::string frequency_text(const JobRow& row) { return row.step == "batch" ? "0" : "Unknown"; }
+
+// Slurm spreads a step's tasks round-robin if no host gets a second task or CPU.
+std::string task_layout_text(const Job& step) {
+  if (step.spec.step == nullptr) return "Unknown";
+  const bool thin = step.spec.cpus <= 1 && tasks_of(step) <= nodes_of(step);
+  return thin || step.spec.step->cyclic ? "Cyclic" : "Block";
+}
+
+// XCE stores the QOS that applies, so a job that has the default counts as not having asked.
+std::string requested_qos_text(const Job& job) {
+  const std::string& qos = job.spec.options->qos;
+  return qos == kNormalQos ? "" : qos;
+}
+
+// With --units, Slurm scales the number of hosts like a size in bytes.
+std::string requested_nodes_text(const JobRow& row) {
+  const uint32_t nodes = row.step.empty() ? std::max(row.job.spec.nodes, 1U) : nodes_of(row.job);
+  const char unit = row.facts->unit;
+  const size_t place = std::string_view("KMGTP").find(unit);
+  if (place == std::string_view::npos) return absl::StrCat(nodes);
+  return absl::StrFormat("%.2f%c", std::ldexp(nodes, -10 * static_cast<int>(place + 1)), unit);
 }
 
 std::string memory_text(const JobRow& row, uint64_t kb) {
@@ -141,7 +167,7 @@ constexpr Field<JobRow> field(const char* name, int width, std::string (*text)(c
 constexpr Field<JobRow> kFields[] = {
     field("Account", 10, TEXT(job.spec.account)),
     field("AdminComment", 15, JOB_TEXT(job.spec.options->admin_comment)),
-    field("AllocCPUS", 10, TEXT(absl::StrCat(cpus_of(job)))),
+    field("AllocCPUS", 10, held_cpus_text),
     field("AllocNodes", 10, TEXT(absl::StrCat(job.allocs.size()))),
     field("AllocTRES", 10, held_text),
     field("AssocID", 7, kNothing),
@@ -162,13 +188,17 @@ constexpr Field<JobRow> kFields[] = {
     field("Container", 19, kNothing),
     field("CPUTime", 10, TEXT(long_duration(facts, held_s(row)))),
     field("CPUTimeRAW", 10, TEXT(absl::StrCat(held_s(row)))),
-    field("DBIndex", -10, TEXT(absl::StrCat(place_of(job).job))),
-    field("DerivedExitCode", 15, JOB_TEXT(derived_code_text(row))),
+    field("DBIndex", -21, TEXT(absl::StrCat(place_of(job).job))),
+    field("DerivedExitCode", 15, JOB_TEXT(derived_exit_text(row))),
     field("Elapsed", 10, TEXT(long_duration(facts, ran_s(row)))),
     field("ElapsedRaw", 10, TEXT(absl::StrCat(ran_s(row)))),
-    field("Eligible", 19, TEXT(since_text(row, eligible_time_ms(job)))),
+    field("Eligible", 19,
+          TEXT(time_text(facts, row.step.empty() ? eligible_time_ms(job) : job.start_ms,
+                         "Unknown"))),
     field("End", 19, TEXT(time_text(facts, job.end_ms, "Unknown"))),
     field("ExitCode", 8, code_text),
+    field("Extra", 14, kNothing),
+    field("FailedNode", 8, kNothing),
     field("Flags", 19, kNothing),
     field("GID", 6, JOB_TEXT(absl::StrCat(job.spec.gid))),
     field("Group", 9, JOB_TEXT(group_text(job))),
@@ -176,10 +206,8 @@ constexpr Field<JobRow> kFields[] = {
     field("JobIDRaw", -12,
           TEXT(absl::StrCat(shown_id(row), row.step.empty() ? "" : ".", row.step))),
     field("JobName", 10, TEXT(job.spec.name)),
-    field("Layout", 9,
-          STEP_TEXT(job.spec.step == nullptr ? "Unknown"
-                    : job.spec.step->cyclic  ? "Cyclic"
-                                             : "Block")),
+    field("Layout", 9, STEP_TEXT(task_layout_text(job))),
+    field("Licenses", 10, JOB_TEXT(gres_text(job.spec.options->licenses))),
     field("MaxDiskRead", 12, kNothing),
     field("MaxDiskReadNode", 15, kNothing),
     field("MaxDiskReadTask", 15, kNothing),
@@ -199,33 +227,44 @@ constexpr Field<JobRow> kFields[] = {
     field("MinCPU", 10, kNothing),
     field("MinCPUNode", 10, kNothing),
     field("MinCPUTask", 10, kNothing),
-    field("NCPUS", 10, TEXT(absl::StrCat(cpus_of(job)))),
+    field("NCPUS", 10, held_cpus_text),
     field("NNodes", 8, TEXT(absl::StrCat(nodes_of(job)))),
     field("NodeList", 15, TEXT(job.allocs.empty() ? "None assigned" : hosts_text(job))),
     field("NTasks", 8, STEP_TEXT(absl::StrCat(tasks_of(job)))),
     field("Partition", 10, JOB_TEXT(queues_text(job))),
+    field("Planned", 10, JOB_TEXT(long_duration(facts, waited_s(row)))),
+    field("PlannedCPU", 10, JOB_TEXT(long_duration(facts, waited_s(row) * cpus_of(job)))),
+    field("PlannedCPURAW", 13, JOB_TEXT(absl::StrCat(waited_s(row) * cpus_of(job)))),
     field("Priority", 10, JOB_TEXT(absl::StrCat(priority_of(job)))),
     field("QOS", 10, JOB_TEXT(qos_text(job))),
     field("QOSRAW", 6, kNothing),
+    field("QOSREQ", 10, JOB_TEXT(requested_qos_text(job))),
     field("Reason", 22, JOB_TEXT(is_waiting(job.state) ? reason_word(job) : "None")),
-    field("ReqCPUFreq", 10, TEXT("Unknown")),
-    field("ReqCPUFreqGov", 13, TEXT("Unknown")),
-    field("ReqCPUFreqMax", 13, TEXT("Unknown")),
-    field("ReqCPUFreqMin", 13, TEXT("Unknown")),
-    field("ReqCPUS", 8, TEXT(absl::StrCat(requested_cpus(job)))),
+    field("ReqCPUFreq", 10, frequency_text),
+    field("ReqCPUFreqGov", 13, frequency_text),
+    field("ReqCPUFreqMax", 13, frequency_text),
+    field("ReqCPUFreqMin", 13, frequency_text),
+    field("ReqCPUS", 8,
+          TEXT(absl::StrCat(row.step.empty() ? requested_cpus(job) : cpus_of(job)))),
     field("ReqMem", 10, JOB_TEXT(size_text(facts, memory_mb_of(job), 'M'))),
-    field("ReqNodes", 8, TEXT(absl::StrCat(std::max(job.spec.nodes, 1u)))),
+    field("ReqNodes", 8, requested_nodes_text),
     field("ReqTRES", 10, JOB_TEXT(asked_text(row))),
     field("Reservation", 20, JOB_TEXT(job.spec.options->reservation)),
     field("ReservationId", 8, kNothing),
     field("Reserved", 10, JOB_TEXT(long_duration(facts, waited_s(row)))),
+    field("Restarts", 8, JOB_TEXT(absl::StrCat(restarts_of(job)))),
     field("ResvCPU", 10, JOB_TEXT(long_duration(facts, waited_s(row) * cpus_of(job)))),
     field("ResvCPURAW", 10, JOB_TEXT(absl::StrCat(waited_s(row) * cpus_of(job)))),
-    field("Restarts", 8, JOB_TEXT(absl::StrCat(restarts_of(job)))),
-    field("Start", 19, TEXT(time_text(facts, job.start_ms, "Unknown"))),
+    field("SLUID", 14, kNothing),
+    field("Start", 19,
+          TEXT(time_text(facts, accounted_start_ms(row),
+                         is_ended(job.state) ? "None" : "Unknown"))),
     field("State", 10, state_text),
-    field("Submit", 19, TEXT(since_text(row, job.submit_ms))),
-    field("SubmitLine", 20, JOB_TEXT(facts.is_newer() ? "" : job.spec.options->command)),
+    field("StdErr", 20, JOB_TEXT(file_pattern_text(row, kStderr))),
+    field("StdIn", 20, JOB_TEXT(file_pattern_text(row, kStdin))),
+    field("StdOut", 20, JOB_TEXT(file_pattern_text(row, kStdout))),
+    field("Submit", 19, TEXT(time_text(facts, submit_time_ms(row), "Unknown"))),
+    field("SubmitLine", 20, kNothing),
     field("Suspended", 10, TEXT(long_duration(facts, paused_s(job, facts.now_ms)))),
     field("SystemComment", 15, kNothing),
     field("SystemCPU", 10, TEXT(cpu_text(facts, job.usage->system_cpu_ms))),
@@ -254,12 +293,8 @@ constexpr Field<JobRow> kFields[] = {
     field("User", 9, JOB_TEXT(job.spec.user)),
     field("UserCPU", 10, TEXT(cpu_text(facts, non_system_cpu_ms(job.usage)))),
     field("WCKey", 10, kNothing),
-    field("WCKeyID", 10, kNothing),
+    field("WCKeyID", 10, JOB_TEXT("0")),
     field("WorkDir", 20, JOB_TEXT(job.spec.work_dir)),
-    // Newer names of Reserved and ResvCPU. They are last, so that the others keep their positions.
-    field("Planned", 10, JOB_TEXT(long_duration(facts, waited_s(row)))),
-    field("PlannedCPU", 10, JOB_TEXT(long_duration(facts, waited_s(row) * cpus_of(job)))),
-    field("PlannedCPURAW", 13, JOB_TEXT(absl::StrCat(waited_s(row) * cpus_of(job)))),
 };
 #undef STEP_TEXT
 #undef JOB_TEXT
@@ -267,6 +302,21 @@ constexpr Field<JobRow> kFields[] = {
 
 }  // namespace
 
+std::string derived_exit_text(const JobRow& row) {
+  return absl::StrCat(row.worst_signal != 0 ? 0 : row.worst_step, ":", row.worst_signal);
+}
+
 Fields<JobRow> account_fields() { return kFields; }
+
+bool overflows_column(std::string_view field_name) {
+  for (const char* const name :
+       {"AllocCPUS",  "CPUTime",       "CPUTimeRAW", "DBIndex",   "Elapsed",
+        "ElapsedRaw", "GID",           "NCPUS",      "NTasks",    "Planned",
+        "PlannedCPU", "PlannedCPURAW", "Priority",   "ReqCPUS",   "Reserved",
+        "Restarts",   "ResvCPU",       "ResvCPURAW", "Suspended", "UID"}) {
+    if (field_name == name) return true;
+  }
+  return false;
+}
 
 }  // namespace xce::slurm

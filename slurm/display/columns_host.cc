@@ -97,15 +97,15 @@ std::string names_text(const HostRow& row) {
   std::vector<std::string> names;
   for (const Host* host : row.hosts) names.push_back(host->attrs.name);
   std::sort(names.begin(), names.end(), is_before);
-  if (row.facts->sorting && row.facts->is_newer() && names.empty()) return "~";  // after any name
+  if (row.facts->sorting && names.empty()) return "~";  // after any name
   return row.facts->sorting && !names.empty() ? names[0] : fold(names);
 }
 
 // Sorts like the numbers that Slurm has for states, which is the reverse of rank_of().
 std::string state_text(const HostRow& row, bool in_short) {
   if (row.facts->sorting) {
-    const bool reserved = row.facts->is_newer() && !row.hosts.empty() &&
-                          row.facts->reserved.count(row.hosts[0]->attrs.name) != 0;
+    const bool reserved =
+        !row.hosts.empty() && row.facts->reserved.count(row.hosts[0]->attrs.name) != 0;
     return absl::StrCat(9 - rank_of(row), reserved ? "+" : "");  // a flag raises the number
   }
   if (row.hosts.empty()) return "n/a";
@@ -205,36 +205,41 @@ std::string part_of(const std::string& text, size_t place) {
   return text.substr(at, text.find(':', at) - at);
 }
 
+std::string reservation_name_text(const HostRow& row) {
+  if (row.hosts.empty()) return "";
+  const auto found = row.facts->reserved.find(row.hosts[0]->attrs.name);
+  return found == row.facts->reserved.end() ? "" : found->second.reservation;
+}
+
 bool is_active(const ReservationRow& row) {
   return row.reservation->start_ms <= row.facts->now_ms &&
          row.facts->now_ms < row.reservation->end_ms;
 }
 
-constexpr Apart kQueue = Apart::kQueue, kApart = Apart::kAlways, kExact = Apart::kExact;
+constexpr Apart kApart = Apart::kAlways, kExact = Apart::kExact;
 
 constexpr Field<HostRow> kFields[] = {
     // of the queue
-    {"Partition", 'P', "PARTITION", 0, TEXT(queue.name + (queue.is_default ? "*" : "")), kQueue},
-    {"PartitionName", 'R', "PARTITION", 0, TEXT(queue.name), kQueue},
-    {"Available", 'a', "AVAIL", 0, TEXT(queue_state(queue)), kQueue},
-    {"Time", 'l', "TIMELIMIT", 0, TEXT(limit_text(facts, queue.max_time_s, "infinite")), kQueue},
+    {"Partition", 'P', "PARTITION", 0, TEXT(queue.name + (queue.is_default ? "*" : "")), kApart},
+    {"PartitionName", 'R', "PARTITION", 0, TEXT(queue.name), kApart},
+    {"Available", 'a', "AVAIL", 0, TEXT(queue_state(queue)), kApart},
+    {"Time", 'l', "TIMELIMIT", 0, TEXT(limit_text(facts, queue.max_time_s, "infinite")), kApart},
     {"DefaultTime", 'L', "DEFAULTTIME", 0, TEXT(limit_text(facts, queue.default_time_s, "n/a")),
-     kQueue},
+     kApart},
     {"Size", 's', "JOB_SIZE", 0,
      TEXT(queue.max_nodes == 0   ? "1-infinite"
           : queue.max_nodes == 1 ? "1"
-                                 : absl::StrCat("1-", queue.max_nodes)),
-     kQueue},
-    {"Groups", 'g', "GROUPS", 0, TEXT(names_or(queue.allowed_groups, "all")), kQueue},
-    {"PriorityTier", 'p', "PRIO_TIER", 0, TEXT(absl::StrCat(std::max(queue.priority, 1))), kQueue},
-    {"Priority", 0, "PRIO_TIER", 0, TEXT(absl::StrCat(std::max(queue.priority, 1))), kQueue},
+                                 : absl::StrCat("1-", queue.max_nodes)), kApart},
+    {"Groups", 'g', "GROUPS", 0, TEXT(names_or(queue.allowed_groups, "all")), kApart},
+    {"PriorityTier", 'p', "PRIO_TIER", 0, TEXT(absl::StrCat(std::max(queue.priority, 1))), kApart},
+    {"Priority", 0, "PRIO_TIER", 0, TEXT(absl::StrCat(std::max(queue.priority, 1))), kApart},
     {"PriorityJobFactor", 'I', "PRIO_JOB_FACTOR", 0,
-     TEXT(absl::StrCat(std::max(queue.priority_factor, 1U))), kQueue},
-    {"PreemptMode", 'M', "PREEMPT_MODE", 0, TEXT(queue.preemptible ? "REQUEUE" : "OFF"), kQueue},
-    {"Root", 'r', "ROOT", 0, TEXT("no"), kQueue},
-    {"OverSubscribe", 'h', "OVERSUBSCRIBE", 0, TEXT(queue.exclusive ? "EXCLUSIVE" : "NO"), kQueue},
-    {"AllocNodes", 'S', "ALLOCNODES", 0, TEXT("all"), kQueue},
-    {"MaxCPUsPerNode", 'B', "MAX_CPUS_PER_NODE", 0, TEXT("UNLIMITED"), kQueue},
+     TEXT(absl::StrCat(std::max(queue.priority_factor, 1U))), kApart},
+    {"PreemptMode", 'M', "PREEMPT_MODE", 0, TEXT(queue.preemptible ? "REQUEUE" : "OFF"), kApart},
+    {"Root", 'r', "ROOT", 0, TEXT("no"), kApart},
+    {"OverSubscribe", 'h', "OVERSUBSCRIBE", 0, TEXT(queue.exclusive ? "EXCLUSIVE" : "NO"), kApart},
+    {"AllocNodes", 'S', "ALLOCNODES", 0, TEXT("all"), kApart},
+    {"MaxCPUsPerNode", 'B', "MAX_CPUS_PER_NODE", 0, TEXT("UNLIMITED"), kApart},
     // of its hosts
     {"NodeList", 'N', "NODELIST", 0, names_text},
     {"Nodes", 'D', "NODES", 0, TEXT(absl::StrCat(row.hosts.size()))},
@@ -248,8 +253,8 @@ constexpr Field<HostRow> kFields[] = {
      HOST_TEXT("n/a", full_host_state(host) + reserved_flags(host, facts)), kApart},
     {"Reason", 'E', "REASON", 0,
      HOST_TEXT("none", facts.sorting && takes_jobs(host) ? "" : reason_of(host)), kApart},
-    {"User", 'u', "USER", 0, HOST_TEXT("Unknown", reason_user(host)), kApart},
-    {"UserLong", 'U', "USER", 0, HOST_TEXT("Unknown", reason_user_long(host)), kApart},
+    {"User", 'u', "USER", 0, HOST_TEXT("root", reason_user(host)), kApart},
+    {"UserLong", 'U', "USER", 0, HOST_TEXT("root(0)", reason_user_long(host)), kApart},
     {"TimeStamp", 'H', "TIMESTAMP", 0,
      HOST_TEXT("Unknown", time_text(facts, reason_time_ms(host), "Unknown")), kApart},
     {"NodeHost", 'n', "HOSTNAMES", 0, HOST_TEXT("", host.attrs.name), kApart},
@@ -271,7 +276,8 @@ constexpr Field<HostRow> kFields[] = {
     {"FreeMem", 'e', "FREE_MEM", 0, free_memory_range, kExact},
     {"CPUsLoad", 'O', "CPU_LOAD", 0, load_range, kExact},
     {"Weight", 'w', "WEIGHT", 0,
-     HOST_TEXT("1", absl::StrCat(std::max(host.weight, kDefaultHostWeight))), kApart},
+     HOST_TEXT("0", absl::StrCat(std::max(host.weight, kDefaultHostWeight))), kApart},
+    {"Reservation", 'i', "RESERVATION", 0, reservation_name_text, kApart},
     // what XCE does not have or know
     {"Disk", 'd', "TMP_DISK", 0, HOST_TEXT("0", absl::StrCat(host.attrs.tmp_mb)), kApart},
     {"Cluster", 'V', "CLUSTER", 0, TEXT("N/A")},
@@ -327,11 +333,8 @@ std::vector<HostRow> joined(const std::vector<HostRow>& rows,
   std::map<std::vector<std::string>, size_t> places;
   std::set<std::pair<size_t, const Host*>> known;  // one host may be in several queues
   std::vector<HostRow> out;
-  const bool newer = !rows.empty() && rows[0].facts->is_newer();
-  const bool of_queues = std::any_of(columns.begin(), columns.end(), [newer](const auto& column) {
-    if (column.field == nullptr) return false;
-    return newer ? begins_with(column.field->name, "Partition")
-                 : column.field->apart == Apart::kQueue;
+  const bool of_queues = std::any_of(columns.begin(), columns.end(), [](const auto& column) {
+    return column.field != nullptr && begins_with(column.field->name, "Partition");
   });
   for (const HostRow& row : rows) {
     if (row.hosts.empty() && !of_queues) continue;

@@ -21,9 +21,9 @@ namespace {
     return __VA_ARGS__;                               \
   }
 // What XCE has nothing of.
-constexpr auto kNothing = TEXT("");
 constexpr auto kNull = TEXT("(null)");
 constexpr auto kNone = TEXT("N/A");
+constexpr auto kNoFederation = TEXT("NA");
 constexpr auto kZero = TEXT("0");
 
 std::string number_or(uint32_t number, const char* none) {
@@ -39,10 +39,6 @@ std::string disk_text(const Facts& facts, uint32_t mb) {
 std::string shape_text(const JobOptions& options) {
   return absl::StrCat(number_or(options.min_sockets, "*"), ":", number_or(options.min_cores, "*"),
                       ":", number_or(options.min_threads, "*"));
-}
-
-std::string listed_file(const JobRow& row, File file) {
-  return row.facts->expands_patterns ? expanded_file(row.job, file) : file_text(row.job, file);
 }
 
 std::string limit_text(const JobRow& row) {
@@ -66,18 +62,36 @@ std::string place_text(const JobRow& row) {
 }
 
 std::string per_host(const JobRow& row) {
-  const std::string gres = gres_text(largest_request(row.job).gres, "gres:");
+  const std::string gres = gres_text(largest_request(row.job).gres, "gres/");
   return gres.empty() ? "N/A" : gres;
 }
 std::string per_job(const JobRow& row) {
-  const std::string gres =
-      gres_text(row.job.spec.options->total_gpus, row.facts->is_newer() ? "gres/" : "gres:");
+  const std::string gres = gres_text(row.job.spec.options->total_gpus, "gres/");
   return gres.empty() ? "N/A" : gres;
 }
-std::string per_task(const JobRow& row) {
-  const std::string gres = gres_text(row.job.spec.options->task_gres, "gres:");
-  return gres.empty() ? "N/A" : gres;
+std::string per_task(const JobRow& row, const char* none) {
+  const std::string gres = gres_text(row.job.spec.options->task_gres, "gres/");
+  if (row.job.spec.cpus <= 1) return gres.empty() ? none : gres;
+  return absl::StrCat("cpu=", row.job.spec.cpus, gres.empty() ? "" : ",", gres);
 }
+
+std::string min_cpus_text(const JobRow& row) {
+  const JobSpec& spec = row.job.spec;
+  const uint32_t of_tasks = spec.options->tasks_per_host * std::max(spec.cpus, 1U);
+  if (of_tasks > spec.options->min_cpus) return absl::StrCat(of_tasks);
+  return absl::StrCat(std::max(largest_request(row.job).cpus, spec.options->min_cpus));
+}
+
+// Unlike the other sizes, those in squeue's list of resources ignore --noconvert.
+std::string converted_tres_text(const JobRow& row) {
+  if (row.facts->unit == '\0') return job_tres_text(*row.facts, row.job);
+  Facts facts = *row.facts;
+  facts.unit = '\0';
+  return job_tres_text(facts, row.job);
+}
+
+// As a step, the script holds nothing of its own here, unlike in sacct.
+bool is_script(const JobRow& row) { return row.step == "batch"; }
 
 std::string het_value(const JobRow& row, const std::string& value) {
   return row.het_job_id == 0 ? "N/A" : value;
@@ -99,9 +113,9 @@ constexpr Field<JobRow> kFields[] = {
     {"Comment", 'k', "COMMENT", 0, TEXT(or_null(job.spec.comment))},
     {"Command", 'o', "COMMAND", 0, TEXT(or_null(job.spec.options->command))},
     {"WorkDir", 'Z', "WORK_DIR", 0, TEXT(job.spec.work_dir)},
-    {"STDIN", 0, "STDIN", 0, TEXT(listed_file(row, kStdin))},
-    {"STDOUT", 0, "STDOUT", 0, TEXT(listed_file(row, kStdout))},
-    {"STDERR", 0, "STDERR", 0, TEXT(listed_file(row, kStderr))},
+    {"STDIN", 0, "STDIN", 0, TEXT(file_pattern_text(row, kStdin))},
+    {"STDOUT", 0, "STDOUT", 0, TEXT(file_pattern_text(row, kStdout))},
+    {"STDERR", 0, "STDERR", 0, TEXT(or_null(file_pattern_text(row, kStderr)))},
     // whose
     {"UserName", 'u', "USER", 0, TEXT(job.spec.user)},
     {"UserID", 'U', "UID", 0, TEXT(absl::StrCat(job.spec.uid))},
@@ -128,10 +142,8 @@ constexpr Field<JobRow> kFields[] = {
      TEXT(!job.allocs.empty() ? job.allocs[0].host : facts.sorting ? "" : "n/a")},
     {"SchedNodes", 'Y', "SCHEDNODES", 0, kNull},
     {"Dependency", 'E', "DEPENDENCY", 0, TEXT(or_null(dependency_text(job)))},
-    {"exit_code", 0, "EXIT_CODE", 0,
-     TEXT(absl::StrCat(job.exit_signal != 0 ? job.exit_signal : job.exit_code * 256))},
-    {"DerivedEC", 0, "DERIVED_EC", 0,
-     TEXT(absl::StrCat(row.worst_signal != 0 ? row.worst_signal : row.worst_step * 256))},
+    {"exit_code", 0, "EXIT_CODE", 0, TEXT(exit_text(job))},
+    {"DerivedEC", 0, "DERIVED_EC", 0, derived_exit_text},
     {"RestartCnt", 0, "RESTART_COUNT", 0, TEXT(absl::StrCat(restarts_of(job)))},
     {"Requeue", 0, "REQUEUE", 0, TEXT(job.spec.options->never_again ? "0" : "1")},
     {"BatchFlag", 0, "BATCH_FLAG", 0, TEXT(job.spec.options->launch == Launch::kHold ? "0" : "1")},
@@ -139,10 +151,11 @@ constexpr Field<JobRow> kFields[] = {
     {"SubmitTime", 'V', "SUBMIT_TIME", 0, TEXT(time_text(facts, job.submit_ms, "N/A"))},
     {"EligibleTime", 0, "ELIGIBLE_TIME", 0, TEXT(time_text(facts, eligible_time_ms(job), "N/A"))},
     {"AccrueTime", 0, "ACCRUE_TIME", 0, TEXT(time_text(facts, accrue_time_ms(job), "N/A"))},
-    {"LastSchedEval", 0, "LAST_SCHED_EVAL", 0, TEXT(time_text(facts, job.eligible_ms, "N/A"))},
-    {"StartTime", 'S', "START_TIME", 0, TEXT(time_text(facts, start_time_ms(job), "N/A"))},
+    {"LastSchedEval", 0, "LAST_SCHED_EVAL", 0,
+     TEXT(time_text(facts, std::max(job.submit_ms, job.start_ms), "N/A"))},
+    {"StartTime", 'S', "START_TIME", 0, TEXT(time_text(facts, start_or_end_time_ms(job), "N/A"))},
     {"EndTime", 'e', "END_TIME", 0,
-     TEXT(time_text(facts, expected_end_ms(job), facts.sorting ? "0" : "N/A"))},
+     TEXT(time_text(facts, planned_end_time_ms(job), facts.sorting ? "0" : "N/A"))},
     {"TimeUsed", 'M', "TIME", 0, TEXT(short_duration(facts, elapsed_s(job, facts.now_ms)))},
     {"TimeLimit", 'l', "TIME_LIMIT", 0, limit_text},
     {"TimeLeft", 'L', "TIME_LEFT", 0, left_text},
@@ -163,16 +176,15 @@ constexpr Field<JobRow> kFields[] = {
     {"MaxNodes", 0, "MAX_NODES", 0,
      TEXT(absl::StrCat(std::max(job.spec.options->max_nodes, nodes_of(job))))},
     {"MaxCPUs", 0, "MAX_CPUS", 0, TEXT(absl::StrCat(cpus_of(job)))},
-    {"MinCpus", 'c', "MIN_CPUS", 0,
-     TEXT(absl::StrCat(std::max(largest_request(job).cpus, job.spec.options->min_cpus)))},
+    {"MinCpus", 'c', "MIN_CPUS", 0, min_cpus_text},
     {"cpus-per-task", 0, "CPUS_PER_TASK", 0, TEXT(absl::StrCat(job.spec.cpus))},
     {"MinMemory", 'm', "MIN_MEMORY", 0, TEXT(size_text(facts, least_memory_mb(job), 'M'))},
     {"MinTmpDisk", 'd', "MIN_TMP_DISK", 0, TEXT(disk_text(facts, job.spec.options->min_tmp_mb))},
-    {"tres-alloc", 0, "TRES_ALLOC", 0, TEXT(job_tres_text(facts, job))},
-    {"tres", 0, "TRES_ALLOC", 0, TEXT(job_tres_text(facts, job))},
+    {"tres-alloc", 0, "TRES_ALLOC", 0, converted_tres_text},
+    {"tres", 0, "TRES_ALLOC", 0, converted_tres_text},
     {"gres", 0, "TRES_PER_NODE", 0, per_host},
     {"tres-per-node", 'b', "TRES_PER_NODE", 0, per_host},
-    {"tres-per-task", 0, "TRES_PER_TASK", 0, per_task},
+    {"tres-per-task", 0, "TRES_PER_TASK", 0, TEXT(per_task(row, "N/A"))},
     {"tres-per-job", 0, "TRES_PER_JOB", 0, per_job},
     {"tres-per-socket", 0, "TRES_PER_SOCKET", 0, kNone},
     {"tres-bind", 0, "TRES_BIND", 0, kNone},
@@ -203,7 +215,6 @@ constexpr Field<JobRow> kFields[] = {
     {"SPerBoard", 0, "SOCKETS_PER_BOARD", 0, kZero},
     // what only Slurm has
     {"WCKey", 'w', "WCKEY", 0, kNull},
-    {"SelectJobInfo", 's', "", 0, kNothing},
     {"admin_comment", 0, "ADMIN_COMMENT", 0, TEXT(or_null(job.spec.options->admin_comment))},
     {"system_comment", 0, "SYSTEM_COMMENT", 0, kNull},
     {"AllocNodes", 0, "ALLOC_NODES", 0, kNull},
@@ -213,6 +224,7 @@ constexpr Field<JobRow> kFields[] = {
     {"BurstBufferState", 0, "BURST_BUFFER_STATE", 0, kNull},
     {"Cluster", 0, "CLUSTER", 0, TEXT(facts.cluster)},
     {"Container", 0, "CONTAINER", 0, kNull},
+    {"ContainerID", 0, "CONTAINERID", 0, kNull},
     {"HetJobID", 0, "HET_JOB_ID", 0, TEXT(het_value(row, absl::StrCat(row.het_job_id)))},
     {"HetJobIDSet", 0, "HET_JOB_ID_SET", 0, TEXT(het_value(row, het_ids_text(row)))},
     {"HetJobOffset", 0, "HET_JOB_OFFSET", 0, TEXT(het_value(row, absl::StrCat(row.het_offset)))},
@@ -220,12 +232,12 @@ constexpr Field<JobRow> kFields[] = {
     {"Network", 0, "NETWORK", 0, kNull},
     {"Profile", 0, "PROFILE", 0, TEXT("NotSet")},
     {"Reboot", 0, "REBOOT", 0, kZero},
-    {"Origin", 0, "ORIGIN", 0, kNone},
-    {"OriginRaw", 0, "ORIGIN_RAW", 0, kNone},
-    {"SiblingsActive", 0, "ACTIVE_SIBLINGS", 0, kNone},
-    {"SiblingsActiveRaw", 0, "ACTIVE_SIBLINGS_RAW", 0, kNone},
-    {"SiblingsViable", 0, "VIABLE_SIBLINGS", 0, kNone},
-    {"SiblingsViableRaw", 0, "VIALBLE_SIBLINGS_RAW", 0, kNone},
+    {"Origin", 0, "ORIGIN", 0, kNoFederation},
+    {"OriginRaw", 0, "ORIGIN_RAW", 0, kNoFederation},
+    {"SiblingsActive", 0, "ACTIVE_SIBLINGS", 0, kNoFederation},
+    {"SiblingsActiveRaw", 0, "ACTIVE_SIBLINGS_RAW", 0, kNoFederation},
+    {"SiblingsViable", 0, "VIABLE_SIBLINGS", 0, kNoFederation},
+    {"SiblingsViableRaw", 0, "VIALBLE_SIBLINGS_RAW", 0, kNoFederation},
 };
 
 constexpr Field<JobRow> kStepFields[] = {
@@ -239,16 +251,20 @@ constexpr Field<JobRow> kStepFields[] = {
     {"UserName", 'u', "USER", 0, TEXT(job.spec.user)},
     {"UserID", 'U', "UID", 0, TEXT(absl::StrCat(job.spec.uid))},
     {"Partition", 'P', "PARTITION", 0, TEXT(queues_text(job))},
-    {"StartTime", 'S', "START_TIME", 0, TEXT(time_text(facts, job.start_ms, "N/A"))},
+    {"StartTime", 'S', "START_TIME", 0, TEXT(time_text(facts, job.start_ms, "N/A")),
+     Apart::kNever, /*left_heading=*/true},
     {"TimeUsed", 'M', "TIME", 0, TEXT(short_duration(facts, elapsed_s(job, facts.now_ms)))},
     {"TimeLimit", 'l', "TIME_LIMIT", 0, limit_text},
     {"Nodes", 'N', "NODELIST", 0, TEXT(hosts_text(facts, job))},
     {"NumTasks", 'A', "TASKS", 0, TEXT(absl::StrCat(tasks_of(job)))},
-    {"NumCPUs", 0, "NUM_CPUS", 0, TEXT(absl::StrCat(cpus_of(job)))},
-    {"tres-per-node", 'b', "TRES_PER_NODE", 0, TEXT(or_null(gres_text(job.spec.gres, "gres:")))},
+    {"NumCPUs", 0, "NUM_CPUS", 0, TEXT(absl::StrCat(is_script(row) ? 0 : cpus_of(job)))},
+    {"tres-per-node", 'b', "TRES_PER_JOB", 0,  // Slurm's heading
+     TEXT(or_null(is_script(row) || job.allocs.empty() ? ""
+                                                       : gres_text(job.allocs[0].gres, "gres/")))},
     {"tres-per-job", 0, "TRES_PER_JOB", 0, kNull},
     {"tres-per-step", 0, "TRES_PER_STEP", 0, kNull},
-    {"tres-per-task", 0, "TRES_PER_TASK", 0, kNull},
+    {"tres-per-task", 0, "TRES_PER_TASK", 0,
+     TEXT(is_script(row) ? "(null)" : per_task(row, "(null)"))},
     {"tres-per-socket", 0, "TRES_PER_SOCKET", 0, kNull},
     {"tres-bind", 0, "TRES_BIND", 0, kNull},
     {"tres-freq", 0, "TRES_FREQ", 0, kNull},
@@ -256,7 +272,8 @@ constexpr Field<JobRow> kStepFields[] = {
     {"mem-per-tres", 0, "MEM_PER_TRES", 0, kNull},
     {"Cluster", 0, "CLUSTER", 0, TEXT(facts.cluster)},
     {"Container", 0, "CONTAINER", 0, kNull},
-    {"CPUFreq", 0, "CPU_FREQ", 0, TEXT("0-0:0")},
+    {"ContainerID", 0, "CONTAINERID", 0, kNull},
+    {"CPUFreq", 0, "CPU_FREQ", 0, TEXT(is_script(row) ? "0-0:0" : "Unknown-Unknown:Unknown")},
     {"Network", 0, "NETWORK", 0, kNull},
     {"ResvPort", 0, "RESV_PORTS", 0, kNull},
 };

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "model/codes/scheduler.h"
-#include "model/types/compatibility.h"
 #include "submission/slurm/words.h"
 
 namespace xce::slurm {
@@ -87,7 +86,6 @@ void explain_by_hosts(const std::vector<HostRow>& rows, Job* task) {
       ++(is_drained ? drained : is_up ? up : unreachable);
     }
   }
-  task->behind_others = false;
   task->why = up >= task->spec.nodes ? Why::kResources : Why::kNoHost;
   if (task->why == Why::kNoHost)
     task->reason = code::kNoHostAcceptingJobs(drained, unreachable, "");
@@ -102,8 +100,7 @@ void plan_hosts_after_epilogs(const std::vector<HostRow>& rows, std::vector<Job>
   for (Job* const task : tasks_behind_epilogs(&jobs)) explain_by_hosts(rows, task);
   std::set<std::string> queues;
   for (const Job& job : jobs) {
-    if (job.state == JobState::kPending && slurm_why(job) == Why::kResources &&
-        job.spec.nodes > 1) {
+    if (job.state == JobState::kPending && job.why == Why::kResources && job.spec.nodes > 1) {
       queues.insert(job.spec.queue);
     }
   }

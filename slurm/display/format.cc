@@ -230,15 +230,12 @@ std::vector<size_t> sorted_places(const std::vector<std::vector<std::string>>& k
 }
 
 std::string fill(std::string_view text,
-                 const std::function<std::string(std::string_view name)>& value, bool one_line,
-                 bool newer) {
+                 const std::function<std::string(std::string_view name)>& value, bool one_line) {
   std::string out;
   while (!text.empty()) {
     const size_t end = std::min(text.find('\n'), text.size());
     std::string_view line = text.substr(0, end);
     text.remove_prefix(std::min(end + 1, text.size()));
-    if (take(&line, newer ? '<' : '>')) continue;
-    take(&line, newer ? '>' : '<');
     bool show = !take(&line, '?');
     std::string filled;
     while (!line.empty()) {

@@ -21,7 +21,7 @@
 
 namespace xce::slurm {
 
-enum class Apart { kNever, kExact, kAlways, kQueue };
+enum class Apart { kNever, kExact, kAlways };
 
 // What can be shown of one kind of row (a job, a step, hosts of a queue).
 template <typename Row>
@@ -32,8 +32,8 @@ struct Field {
   int width;           // unless the format gives one; negative: on the left
   std::string (*text)(const Row& row);
   // sinfo: hosts that differ in it are rows of their own; kExact: if it is told to be exact.
-  // kQueue: it is the same for all hosts of a queue.
   Apart apart = Apart::kNever;
+  bool left_heading = false;  // in a listing, even if the values are right-justified
 };
 
 inline constexpr int kUsual = -1;   // the field's own width
@@ -191,11 +191,9 @@ bool sort_rows(Fields<Row> fields, std::string_view sort, std::vector<Row>* rows
 }
 
 // Fills a template: "{name}" stands for a value. A line that begins with '?' is left out when its
-// values are empty. one_line: the lines become one, with a blank between them. Before the
-// '?' may be '<' for a line of older releases only, or '>' for one of `newer` releases only.
+// values are empty. one_line: the lines become one, with a blank between them.
 std::string fill(std::string_view text,
-                 const std::function<std::string(std::string_view name)>& value, bool one_line,
-                 bool newer = false);
+                 const std::function<std::string(std::string_view name)>& value, bool one_line);
 
 }  // namespace xce::slurm
 

@@ -104,13 +104,6 @@ TEST(Format, ATemplateLeavesOutEmptyLinesThatAskForIt) {
   EXPECT_EQ(fill(lines, value, true), "JobId=17 Name=\n");
 }
 
-TEST(Format, ATemplateHasLinesForOlderAndNewerReleases) {
-  const auto value = [](std::string_view) { return std::string(); };
-  const char* const lines = "A=1\n<B=2\n>C=3\n>?D={d}";
-  EXPECT_EQ(fill(lines, value, true), "A=1 B=2\n");
-  EXPECT_EQ(fill(lines, value, true, true), "A=1 C=3\n");
-}
-
 TEST(Format, AColumnOfJobIdsGrowsOnlyForIdsThatSlurmCannotHave) {
   const Field<std::string> id{"JobID", 'i', "JobID", -12, [](const std::string& row) { return row; }};
   std::vector<std::string> unknown;

@@ -11,7 +11,6 @@
 #include "model/review/pool_hosts.h"
 #include "submission/slurm/words.h"
 #include "slurm/display/completing.h"
-#include "slurm/display/json.h"
 #include "slurm/display/records.h"
 
 namespace xce::slurm {
@@ -194,7 +193,6 @@ TEST_F(HostRows, SeveralFlagsGiveOneSuffix) {
   EXPECT_EQ(text("%T"), "allocated+\n");
   facts_.reserved["n1"] = {"repair", true};
   EXPECT_EQ(text("%T"), "allocated$\n");
-  EXPECT_NE(host_json(rows_of(queues_, hosts_, facts_)).find("MAINTENANCE"), std::string::npos);
   HostReboot reboot;
   reboot.phase = RebootPhase::kWaiting;
   reboot.keep_scheduling = true;

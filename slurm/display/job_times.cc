@@ -3,20 +3,22 @@
 #include <algorithm>
 
 namespace xce::slurm {
+namespace {
 
-int64_t eligible_time_ms(const Job& job) {
+// The eligible time, without regard to the array's limit.
+int64_t ready_time_ms(const Job& job) {
   if (job.state == JobState::kHeld) return 0;
   if (job.eligible_ms == 0) return is_waiting(job.state) ? 0 : job.start_ms;
   return std::max(job.eligible_ms, job.spec.options->begin_ms);
 }
 
-int64_t strictly_eligible_time_ms(const Job& job) {
-  return is_waiting(job.state) && job.why == Why::kArrayLimit ? 0 : eligible_time_ms(job);
+}  // namespace
+
+int64_t eligible_time_ms(const Job& job) {
+  return is_waiting(job.state) && job.why == Why::kArrayLimit ? 0 : ready_time_ms(job);
 }
 
-int64_t accrue_time_ms(const Job& job) {
-  return job.why == Why::kBegin ? 0 : eligible_time_ms(job);
-}
+int64_t accrue_time_ms(const Job& job) { return job.why == Why::kBegin ? 0 : ready_time_ms(job); }
 
 int64_t start_time_ms(const Job& job) {
   if (!is_waiting(job.state)) return job.start_ms;

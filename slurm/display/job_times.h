@@ -11,10 +11,9 @@
 namespace xce::slurm {
 
 // From when nothing but the cluster keeps the job waiting. With --begin, that is in the future.
+// Tasks that wait for their array's limit have none.
 int64_t eligible_time_ms(const Job& job);
-// The same, but tasks that wait for their array's limit have none.
-int64_t strictly_eligible_time_ms(const Job& job);
-// From when the job's age counts.
+// From when the job's age counts, which it also does behind its array's limit.
 int64_t accrue_time_ms(const Job& job);
 // When it started, or is expected to.
 int64_t start_time_ms(const Job& job);

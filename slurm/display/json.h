@@ -1,5 +1,4 @@
-// The JSON documents of Slurm 22.05, and the values that they share with later ones (slurm/json).
-// Keys for which XCE has no value have Slurm's empty value.
+// The resources of a job as Slurm's JSON documents (slurm/json) list them.
 #ifndef XCE_SLURM_DISPLAY_JSON_H_
 #define XCE_SLURM_DISPLAY_JSON_H_
 
@@ -7,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "slurm/display/host_rows.h"
 #include "slurm/display/rows.h"
 
 namespace xce::slurm {
@@ -23,11 +21,6 @@ Tres tres_named(const std::string& name, uint64_t count);  // "cpu", "gres/gpu"
 std::vector<Tres> allocated_tres(const JobRow& row);
 std::vector<Tres> requested_tres(const JobRow& row);
 Job without_allocation(Job job);
-
-std::string queue_json(const std::vector<JobRow>& rows);    // squeue: "jobs"
-std::string account_json(const std::vector<JobRow>& rows);  // sacct: "jobs" with their "steps"
-// sinfo: "nodes". One row a host and queue.
-std::string host_json(const std::vector<HostRow>& rows);
 
 }  // namespace xce::slurm
 

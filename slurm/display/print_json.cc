@@ -12,7 +12,6 @@
 #include "common/base/status_macros.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
-#include "slurm/display/json.h"
 #include "slurm/display/show.h"
 #include "slurm/imitated_release.h"
 #include "slurm/json/document.h"
@@ -21,8 +20,6 @@ namespace xce::slurm {
 namespace {
 
 constexpr char kParserPrefix[] = "data_parser/";
-// For commands that have no JSON in Slurm 22.05.
-constexpr int kVersionForOldRelease = 42;
 
 std::string json_option_value(const Given& given) {
   return given.text(given.has("json") ? "json" : "yaml");
@@ -34,13 +31,10 @@ std::optional<int> requested_version(const Given& given) {
   return json::find_version(std::string(absl::StripPrefix(value, kParserPrefix)));
 }
 
-bool has_old_json(const Release& release) { return !release.at_least(23, 2); }
-
 absl::StatusOr<json::Document> new_document(cli::Session& session, const Given& given) {
   ASSIGN_OR_RETURN(const Release release, imitated_release(session));
   json::Document document;
-  document.version = requested_version(given).value_or(
-      has_old_json(release) ? kVersionForOldRelease : json::version_of(release));
+  document.version = requested_version(given).value_or(json::version_of(release));
   document.release = json::release_for(document.version, release);
   document.user = UserName::with_uid(::getuid()).text();
   document.group = group_name(::getgid());
@@ -109,11 +103,6 @@ std::optional<int> check_json_option(const Given& given) {
   return 0;
 }
 
-bool prints_old_json(cli::Session& session, const Given& given) {
-  const absl::StatusOr<Release> release = imitated_release(session);  // print_json() reports errors
-  return !requested_version(given) && release.ok() && has_old_json(*release);
-}
-
 int print_json(cli::Session& session, const Given& given, const char* command,
                const MakeContent& make) {
   absl::StatusOr<json::Document> document = new_document(session, given);
@@ -136,10 +125,6 @@ int print_json(cli::Session& session, const Given& given, const char* command,
 }
 
 int print_squeue_json(cli::Session& session, const Given& given, const std::vector<JobRow>& rows) {
-  if (prints_old_json(session, given)) {
-    cli::print(queue_json(rows));
-    return 0;
-  }
   return print_json(session, given, "squeue", [&](int version) -> absl::StatusOr<json::Content> {
     if (given.has("only-job-state")) return states_of_tasks(session, rows, version);
     return given.has("steps") ? json::steps_content(rows, version)
@@ -147,21 +132,8 @@ int print_squeue_json(cli::Session& session, const Given& given, const std::vect
   });
 }
 
-int print_sacct_json(cli::Session& session, const Given& given, const std::vector<JobRow>& rows) {
-  if (prints_old_json(session, given)) {
-    cli::print(account_json(rows));
-    return 0;
-  }
-  return print_json(session, given, "sacct",
-                    [&rows](int version) { return json::accounted_jobs_content(rows, version); });
-}
-
 int print_sinfo_json(cli::Session& session, const Given& given, const std::vector<HostRow>& rows,
                      const std::vector<Column<HostRow>>& columns) {
-  if (prints_old_json(session, given)) {
-    cli::print(host_json(rows));
-    return 0;
-  }
   std::vector<HostRow> groups;
   if (given.has("Node")) {
     const auto has_host = [](const HostRow& row) { return !row.hosts.empty(); };

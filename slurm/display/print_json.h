@@ -28,18 +28,13 @@ bool wants_json(const Given& given);
 // Returns nothing if the command is to run.
 std::optional<int> check_json_option(const Given& given);
 
-// Whether a command that has the form of Slurm 22.05 prints that one.
-bool prints_old_json(cli::Session& session, const Given& given);
-
 // Prints a document in the version that the option or else the imitated release selects. These
 // functions return the exit code.
 using MakeContent = std::function<absl::StatusOr<json::Content>(int version)>;
 int print_json(cli::Session& session, const Given& given, const char* command,
                const MakeContent& make);
 
-// These three also have the form of 22.05.
 int print_squeue_json(cli::Session& session, const Given& given, const std::vector<JobRow>& rows);
-int print_sacct_json(cli::Session& session, const Given& given, const std::vector<JobRow>& rows);
 // `rows` has one row per host and queue. Hosts are grouped as in a table with `columns`.
 int print_sinfo_json(cli::Session& session, const Given& given, const std::vector<HostRow>& rows,
                      const std::vector<Column<HostRow>>& columns);

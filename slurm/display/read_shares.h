@@ -12,14 +12,11 @@
 
 namespace xce::slurm {
 
-struct ShareList {
-  std::vector<json::Share> rows;  // in the order of share_tree()
-  std::string warning;            // "": the list is complete
-};
-
-// The rows of these accounts, with those of these users. An empty list selects all.
-absl::StatusOr<ShareList> read_shares(cli::Session& session, std::vector<std::string> accounts,
-                                      const UserNames& users);
+// The rows of these accounts, with those of these users, in the order of share_tree(). An empty
+// list selects all.
+absl::StatusOr<std::vector<json::Share>> read_shares(cli::Session& session,
+                                                     std::vector<std::string> accounts,
+                                                     const UserNames& users);
 
 }  // namespace xce::slurm
 

@@ -10,12 +10,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "model/accounting/budget.h"
-#include "model/meanings/grace_time.h"
 #include "model/types/host_names.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
 #include "slurm/display/json.h"
-#include "slurm/display/newer_fields.h"
 #include "slurm/display/reservation_words.h"
 
 namespace xce::slurm {
@@ -35,7 +33,7 @@ constexpr char kJob[] =
     "   StartTime={Start} EndTime={End} Deadline={Deadline}\n"
     "?   CronJob={Cron}\n"
     "?   PreemptTime={PreemptedAt}\n"
-    "   SuspendTime={PausedAt} SecsPreSuspend={RanBefore} LastSchedEval={Evaluated} "
+    "   SuspendTime={PausedAt} SecsPreSuspend={RanBefore} LastSchedEval={LastSchedEval} "
     "Scheduler=Main\n"
     "   Partition={Partition} AllocNode:Sid=(null):0\n"
     "   ReqNodeList={Wanted} ExcNodeList={Refused}\n"
@@ -43,9 +41,8 @@ constexpr char kJob[] =
     "?   BatchHost={FirstHost}\n"
     "   NumNodes={Nodes} NumCPUs={NumCPUs} NumTasks={NumTasks} CPUs/Task={cpus-per-task} "
     "ReqB:S:C:T=0:{MinSockets}:{Cores}:{Threads}\n"
-    "<   TRES={tres-alloc}\n"
-    ">   ReqTRES={AskedTres}\n"
-    ">   AllocTRES={HeldTres}\n"
+    "   ReqTRES={AskedTres}\n"
+    "   AllocTRES={HeldTres}\n"
     "   Socks/Node={Sockets} NtasksPerN:B:S:C={NTPerNode}:0:{PerSocket}:* CoreSpec=*\n"
     "   MinCPUsNode={MinCpus} {MemoryKey}={MinMemory} MinTmpDiskNode={MinTmpDisk}\n"
     "   Features={Feature} DelayBoot=00:00:00\n"
@@ -56,14 +53,13 @@ constexpr char kJob[] =
     "?   AdminComment={AdminNote}\n"
     "?   Comment={Note}\n"
     "   StdErr={ErrorFile}\n"
-    "   StdIn={STDIN}\n"
+    "   StdIn={InputFile}\n"
     "   StdOut={OutputFile}\n"
     "?   Switches={SwitchLimit}\n"
     "?   SegmentSize={SegmentSize}\n"
     "?   SpreadSegments={SpreadSegments}\n"
     "?   ConsolidateSegments={ConsolidateSegments}\n"
     "?   Exclusive={ExclusiveRacks}\n"
-    "<   Power=\n"
     "?   TresPerJob={PerJob}\n"
     "?   TresPerNode={PerNode}\n"
     "?   TresPerTask={PerTask}";
@@ -76,8 +72,8 @@ constexpr char kStep[] =
     "   ResvPorts=(null)\n"
     "   CPUFreqReq=Default{Distribution}\n"
     "   SrunHost:Pid=(null):0\n"
-    ">?   TresPerNode={PerNode}\n"
-    ">?   TresPerTask={PerTask}";
+    "?   TresPerNode={PerNode}\n"
+    "?   TresPerTask={PerTask}";
 
 constexpr char kHost[] =
     "NodeName={NodeList} Arch={Arch} CoresPerSocket={Cores}\n"
@@ -95,24 +91,21 @@ constexpr char kHost[] =
     "?   NextState={NextState}\n"
     "   Partitions={Queues}\n"
     "   BootTime={Booted} SlurmdStartTime={Joined}\n"
-    "<   LastBusyTime=Unknown\n"
-    ">   LastBusyTime=Unknown ResumeAfterTime=None\n"
+    "   LastBusyTime=Unknown ResumeAfterTime=None\n"
     "   CfgTRES={AllTres}\n"
     "   AllocTRES={UsedTres}\n"
-    "<   CapWatts=n/a\n"
     "   CurrentWatts=0 AveWatts=0\n"
-    "<   ExtSensorsJoules=n/s ExtSensorsWatts=0 ExtSensorsTemp=n/s\n"
-    "<?   ReservationName={Reservation}\n"
     "?   Reason={Why}\n"
-    ">?   ReservationName={Reservation}";
+    "?   ReservationName={Reservation}";
 
 constexpr char kPartition[] =
     "PartitionName={PartitionName}\n"
     "   AllowGroups={Groups} {Accounts} {Qos}\n"
     "   AllocNodes=ALL Default={Default} QoS={LimitsQos}\n"
-    "   DefaultTime={DefaultLimit} DisableRootJobs=NO ExclusiveUser=NO{Topo} "
+    "   DefaultTime={DefaultLimit} DisableRootJobs=NO ExclusiveUser=NO ExclusiveTopo=NO "
     "GraceTime={Grace} Hidden=NO\n"
-    "   MaxNodes={MaxNodes} MaxTime={Limit} MinNodes=0 LLN=NO MaxCPUsPerNode=UNLIMITED{Socket}\n"
+    "   MaxNodes={MaxNodes} MaxTime={Limit} MinNodes=0 LLN=NO MaxCPUsPerNode=UNLIMITED "
+    "MaxCPUsPerSocket=UNLIMITED\n"
     "   Nodes={Nodes}\n"
     "   PriorityJobFactor={PriorityJobFactor} PriorityTier={PriorityTier} RootOnly={RootOnly} "
     "ReqResv=NO OverSubscribe={OverSubscribe}\n"
@@ -134,7 +127,7 @@ constexpr char kReservation[] =
     "PartitionName={PartitionName} Flags={Flags}\n"
     "   TRES=cpu={Cores}\n"
     "   Users={Users} Groups=(null) Accounts={Accounts} Licenses=(null) State={State} "
-    "BurstBuffer=(null){Watts}\n"
+    "BurstBuffer=(null)\n"
     "   MaxStartDelay=(null)";
 
 constexpr char kLicense[] =
@@ -148,8 +141,8 @@ std::string column(Fields<Row> fields, std::string_view name, const Row& row) {
 }
 
 template <typename Value>
-std::string record(const char* text, const Value& value, bool one_line, bool newer = false) {
-  return fill(text, value, one_line, newer) + (one_line ? "" : "\n");
+std::string record(const char* text, const Value& value, bool one_line) {
+  return fill(text, value, one_line) + (one_line ? "" : "\n");
 }
 
 // For a line that is left out unless the column has a value.
@@ -185,28 +178,18 @@ std::string job_value(const JobRow& row, std::string_view name) {
     std::replace(why.begin(), why.end(), ' ', '_');
     return why;
   }
-  const bool newer = facts.is_newer();
-  if (name == "Eligible")
-    return unknown(newer ? strictly_eligible_time_ms(job) : eligible_time_ms(job));
+  if (name == "Eligible") return unknown(eligible_time_ms(job));
   if (name == "Accruing") return unknown(accrue_time_ms(job));
-  if (name == "Evaluated" && newer) return column(queue_fields(facts), "LastSchedEval", row);
-  if (name == "Evaluated") return unknown(job.state == JobState::kHeld ? 0 : job.eligible_ms);
   if (const std::string& calendar = job.spec.options->calendar; name == "Cron")
     return calendar.empty() ? "" : absl::StrCat("Yes CrontabSpec=\"", calendar, "\"");
   if (name == "InReservation") return job.spec.options->reservation;
   if (name == "HeldTres") return job.allocs.empty() ? "(null)" : job_tres_text(facts, job);
   if (name == "AskedTres") return job_tres_text(facts, without_allocation(job));
-  if (name == "PerJob") return gres_text(job.spec.options->total_gpus, newer ? "gres/" : "gres:");
-  if (newer && (name == "PerNode" || name == "PerTask")) {
-    const char* const field = name == "PerNode" ? "tres-per-node" : "tres-per-task";
-    return unless_none(column(queue_fields(facts), field, row));
-  }
-  if (name == "Start" && newer) return unknown(start_or_end_time_ms(job));
-  if (name == "Start") {
-    const int64_t expected_ms = std::max(job.estimated_start_ms, job.spec.options->begin_ms);
-    return unknown(job.start_ms != 0 ? job.start_ms : expected_ms);
-  }
-  if (name == "End") return unknown(newer ? planned_end_time_ms(job) : expected_end_ms(job));
+  if (name == "PerJob") return unless_none(column(queue_fields(), "tres-per-job", row));
+  if (name == "PerNode") return unless_none(column(queue_fields(), "tres-per-node", row));
+  if (name == "PerTask") return unless_none(column(queue_fields(), "tres-per-task", row));
+  if (name == "Start") return unknown(start_or_end_time_ms(job));
+  if (name == "End") return unknown(planned_end_time_ms(job));
   const JobOptions& options = job.spec.options;
   if (name == "MinTime")
     return options.min_time_s == 0 ? "N/A" : long_duration(facts, options.min_time_s);
@@ -235,13 +218,11 @@ std::string job_value(const JobRow& row, std::string_view name) {
   if (name == "ConsolidateSegments") return options.consolidate_segments ? "Yes" : "";
   if (name == "ExclusiveRacks") return options.exclusive_racks ? "TOPO" : "";
   if (name == "AdminNote") return job.spec.options->admin_comment;
+  if (name == "InputFile") return file_text(job, kStdin);
   if (name == "OutputFile") return expanded_file(job, kStdout);
   if (name == "ErrorFile") return expanded_file(job, kStderr);
   if (name == "Note") return job.spec.comment;
-  if (name == "PerNode") return gres_text(job.spec.gres, "gres:");
-  if (name == "PerTask") return gres_text(job.spec.options->task_gres, "gres:");
-  // The newer column has the pattern of the file's name.
-  return column(name == "STDIN" ? queue_fields() : queue_fields(facts), name, row);
+  return column(queue_fields(), name, row);
 }
 
 std::string queue_value(const HostRow& row, std::string_view name) {
@@ -259,9 +240,7 @@ std::string queue_value(const HostRow& row, std::string_view name) {
   if (name == "Accounts") return lists("Accounts", queue.allowed_accounts, queue.denied_accounts);
   if (name == "Qos") return lists("Qos", queue.allowed_qos, queue.denied_qos);
   if (name == "LimitsQos") return queue.limits_qos.empty() ? "N/A" : queue.limits_qos;
-  if (name == "Topo") return facts.is_newer() ? " ExclusiveTopo=NO" : "";
-  if (name == "Socket") return facts.is_newer() ? " MaxCPUsPerSocket=UNLIMITED" : "";
-  if (name == "Grace") return absl::StrCat(grace_time_s(queue));
+  if (name == "Grace") return absl::StrCat(queue.preempt_notice_s);
   if (name == "Weights") return queue.billing_weights;
   const auto if_set = [&facts](uint32_t s) { return s == 0 ? "" : long_duration(facts, s); };
   if (name == "MinRun") return if_set(queue.min_run_s);
@@ -348,26 +327,23 @@ std::string job_record(const JobRow& row, bool one_line, bool details) {
     text.insert(text.find("   MinCPUsNode="), allocation_lines(row.job));
   }
   const auto value = [&](std::string_view name) { return job_value(row, name); };
-  return record(text.c_str(), value, one_line, row.facts->is_newer());
+  return record(text.c_str(), value, one_line);
 }
 
 std::string step_record(const JobRow& row, bool one_line) {
   const Job& job = row.job;
-  const bool newer = row.facts->is_newer();
-  const Fields<JobRow> fields = step_fields(*row.facts);
+  const Fields<JobRow> fields = step_fields();
   const auto value = [&](std::string_view name) -> std::string {
     if (name == "HostCount") return absl::StrCat(nodes_of(job));
     if (name == "TimeLimit" && limit_s(job) != 0) return long_duration(*row.facts, limit_s(job));
     if (name == "PerNode") return unless_none(column(fields, "tres-per-node", row));
     if (name == "PerTask") return unless_none(column(fields, "tres-per-task", row));
-    if (name == "Distribution" && (!newer || row.step == "batch")) return "";
-    if (name == "Distribution") return " Dist=" + column(newer_account_fields(), "Layout", row);
+    if (name == "Distribution" && row.step == "batch") return "";
+    if (name == "Distribution") return " Dist=" + column(account_fields(), "Layout", row);
     if (name != "Tres") return column(fields, name, row);
-    if (newer) return row.step == "batch" ? "(null)" : column(account_fields(), "AllocTRES", row);
-    return tres_text(*row.facts, cpus_of(job), memory_mb_of(job), nodes_of(job), gres_of(job),
-                     false);
+    return row.step == "batch" ? "(null)" : column(account_fields(), "AllocTRES", row);
   };
-  return record(kStep, value, one_line, newer);
+  return record(kStep, value, one_line);
 }
 
 std::string host_record(const Host& host, const std::vector<std::string>& queues,
@@ -377,7 +353,7 @@ std::string host_record(const Host& host, const std::vector<std::string>& queues
   const HostAttrs& attrs = host.attrs;
   const std::string& architecture = attrs.hardware.get().architecture;
   const auto value = [&](std::string_view name) -> std::string {
-    // Workers before release 0.5 report none, and were built only for x86-64.
+    // A host of a pool has reported none before its first start.
     if (name == "Arch") return architecture.empty() ? "x86_64" : architecture;
     if (name == "UsedCpus") return absl::StrCat(busy_cpus(host));
     if (name == "State")
@@ -402,7 +378,7 @@ std::string host_record(const Host& host, const std::vector<std::string>& queues
     return absl::StrCat(text, " [", reason_user(host), "@",
                         time_text(facts, reason_time_ms(host), ""), "]");
   };
-  return record(kHost, value, one_line, facts.is_newer());
+  return record(kHost, value, one_line);
 }
 
 std::string queue_record(const HostRow& row, bool one_line) {
@@ -418,7 +394,6 @@ std::string reservation_record(const ReservationRow& row, const std::vector<Host
     if (std::count(one.hosts.begin(), one.hosts.end(), host.attrs.name) > 0)
       cpus += one.cpus == 0 ? host.attrs.cpus : one.cpus;
   const auto value = [&](std::string_view name) -> std::string {
-    if (name == "Watts") return row.facts->is_newer() ? "" : " Watts=n/a";
     return name == "Cores" ? absl::StrCat(cpus) : column(reservation_fields(), name, row);
   };
   return record(kReservation, value, one_line);
@@ -446,6 +421,14 @@ std::string expanded_file(const Job& job, File file) {
              {"%a", absl::StrCat(job.array_id != 0 && job.tasks == 1 ? job.array_index : kNoTask)},
              {"%u", job.spec.user},
              {"%x", job.spec.name}});
+}
+
+std::string file_pattern_text(const JobRow& row, File file) {
+  if (file == kStderr && row.job.spec.stderr_path.empty()) return "";
+  if (row.facts->expands_patterns) return expanded_file(row.job, file);
+  Job unopened;
+  unopened.spec = row.job.spec;
+  return file_text(unopened, file);
 }
 
 std::string held_gres_text(const Alloc& alloc) {

@@ -26,6 +26,10 @@ std::string license_record(const License& license, bool one_line);
 std::string expanded_file(const Job& job, File file);
 std::string held_gres_text(const Alloc& alloc);  // "gpu:2(IDX:0-1)"
 
+// The name as it was asked for, with its patterns unless the facts expand them; "": the errors go
+// to the output file.
+std::string file_pattern_text(const JobRow& row, File file);
+
 }  // namespace xce::slurm
 
 #endif  // XCE_SLURM_DISPLAY_RECORDS_H_

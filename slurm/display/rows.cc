@@ -121,7 +121,7 @@ void add_record(const Job& record, Job* step) {
 }
 
 // The dependencies on the job that the reason names. All of them if they are alternatives, or if
-// the reason names none, as that of an older scheduler.
+// the reason names none.
 std::vector<Dependency> failed_dependencies(const Job& job) {
   const std::string_view named = argument_of(job.reason, "job");
   std::vector<Dependency> failed;
@@ -167,7 +167,7 @@ JobRow row_of_step(const Job& step, int step_part, const JobRow& job) {
   row.het_size = job.het_size;
   row.step_part = step_part;
   const uint32_t per_cpu_mb = job.job.spec.options->memory_per_cpu_mb;
-  if (job.facts->is_newer() && per_cpu_mb != 0 && memory_mb_of(step) == 0) {
+  if (per_cpu_mb != 0 && memory_mb_of(step) == 0) {
     JobOptions options = step.spec.options;
     options.memory_per_cpu_mb = per_cpu_mb;  // the step shows its share of the job's memory
     row.job.spec.options = std::move(options);
@@ -434,7 +434,9 @@ uint32_t restarts_of(const Job& job) {
 }
 
 int64_t priority_of(const Job& job) {
-  return job.state == JobState::kHeld ? 0 : std::max(job.spec.priority, 1);
+  const bool was_held = job.state == JobState::kKilled && job.start_ms == 0 &&
+                        job.eligible_ms == 0 && job.spec.dependencies.empty();
+  return job.state == JobState::kHeld || was_held ? 0 : std::max(job.spec.priority, 1);
 }
 
 std::string dependency_text(const Job& job) {

@@ -7,12 +7,12 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "model/fit/parts.h"
 #include "model/types/host.h"
 #include "model/types/job.h"
-#include "submission/slurm/release.h"
 #include "submission/slurm/words.h"
 #include "slurm/display/format.h"
 
@@ -34,13 +34,9 @@ struct Facts {
     bool planned = false;  // a pending job waits for the host's free CPUs
   };
   std::map<std::string, Reserved> reserved = {};  // by host; see read_reserved_hosts()
-  Release release = {};
   bool expands_patterns = false;  // in the names of files
   std::map<JobId, JobId> array_heirs = {};  // by array; see array_ids.h
   bool has_unique_ids = false;              // the same
-
-  // Whether the output is that of Slurm 24.11 rather than 22.05.
-  bool is_newer() const { return release.at_least(23, 11); }
 };
 
 // A job, or a step of one.
@@ -105,7 +101,7 @@ int64_t expected_end_ms(const Job& job);  // 0: not known
 JobSpec largest_request(const Job& job);
 uint64_t least_memory_mb(const Job& job);  // a processor or a host, as it was asked for
 uint32_t restarts_of(const Job& job);
-int64_t priority_of(const Job& job);          // 0: it is held; nothing else has 0
+int64_t priority_of(const Job& job);          // 0: it is held, or was cancelled while held
 std::string dependency_text(const Job& job);  // "afterok:17(unfulfilled)"; "": none is open
 enum File { kStdin, kStdout, kStderr };
 std::string file_text(const Job& job, File file);
@@ -141,12 +137,16 @@ struct TaskUsage {
 TaskUsage task_usage_of(const JobRow& step);
 // "3:0": its code and the signal that ended it.
 std::string exit_text(const Job& job);
+// The same for the worst step of a job.
+std::string derived_exit_text(const JobRow& row);
 
 // ---- tables -------------------------------------------------------------------------------------
 
 Fields<JobRow> queue_fields();    // squeue
 Fields<JobRow> step_fields();     // squeue --steps
-Fields<JobRow> account_fields();  // sacct
+Fields<JobRow> account_fields();  // sacct, in alphabetical order
+// Whether this field of sacct or sstat is a number or duration that Slurm does not cut.
+bool overflows_column(std::string_view field_name);
 
 }  // namespace xce::slurm
 

@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "slurm/display/json.h"
 #include "slurm/display/records.h"
 
 namespace xce::slurm {
@@ -288,13 +287,6 @@ TEST(JobRows, ARecordHasAnEqualsSignInEveryWord) {
     end = std::min(record.find(' ', at), record.size() - 1);
     EXPECT_NE(record.substr(at, end - at).find('='), record.npos) << record.substr(at, end - at);
   }
-}
-
-TEST(JobRows, JsonHasTheKeysThatClientsRead) {
-  const std::string all = queue_json({{job(17, "work", JobState::kRunning), "", &kFacts}});
-  for (const char* const part :
-       {"\"job_id\": 17", "\"job_state\": \"RUNNING\"", "\"nodes\": \"n1\"", "\"user_id\": 1000"})
-    EXPECT_NE(all.find(part), all.npos) << part;
 }
 
 TEST(RestoredRows, AFinishedJobKeepsItsSteps) {

@@ -18,11 +18,9 @@
 #include "model/fit/parts.h"
 #include "model/types/packed_step.h"
 #include "slurm/display/host_rows.h"
-#include "slurm/display/older_scheduler.h"
 #include "slurm/display/own_task.h"
 #include "slurm/display/part_rows.h"
 #include "slurm/display/pending_tasks.h"
-#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
@@ -176,7 +174,6 @@ int refuse_for_part(const NamedPart& part) {
 absl::StatusOr<Facts> read_facts(cli::Session& session) {
   Facts facts;
   ASSIGN_OR_RETURN(facts.now_ms, session.now_ms());
-  ASSIGN_OR_RETURN(facts.release, imitated_release(session));
   if (const char* const format = std::getenv("SLURM_TIME_FORMAT")) facts.time_format = format;
   if (const char* const most = std::getenv("SLURM_BITSTR_LEN"))
     facts.most_indices = std::strtoul(most, nullptr, 10);
@@ -320,7 +317,7 @@ absl::StatusOr<Json> ask_scheduler(cli::Session& session, const std::string& que
   const auto asked = session.call(what, [&](xcecli_ctx_t ctx) {
     return xcecli_schedadmin(ctx, question.c_str(), answer.data(), answer.size());
   });
-  if (!asked.ok()) return explain_older_scheduler(asked.status());
+  if (!asked.ok()) return asked.status();
   Json json = try_parse_json<Json>(answer.c_str());
   if (json.is_discarded()) return absl::InternalError("the scheduler's reply is not valid JSON");
   return json;

@@ -72,7 +72,7 @@ TEST(Show, WrongOptionsAreSaidBeforeAnybodyIsAsked) {
   EXPECT_EQ(run(sacct, "nobody:1", format("nonsense")).code, 1);
 }
 
-TEST(AccountingRules, ANewerReleaseListsOnlyTheStepsThatRanInThePeriod) {
+TEST(AccountingRules, ListsOnlyTheStepsThatRanInThePeriod) {
   AccountingRules rules;
   rules.set_period(10'000, 20'000, 90'000);
   const auto lists = [&rules](int64_t start_ms, int64_t end_ms) {
@@ -82,9 +82,6 @@ TEST(AccountingRules, ANewerReleaseListsOnlyTheStepsThatRanInThePeriod) {
     row.job.end_ms = end_ms;
     return rules.lists_step(row);
   };
-  EXPECT_TRUE(lists(5'000, 9'000));
-  EXPECT_TRUE(lists(21'000, 30'000));
-  rules.set_newer(true);
   EXPECT_FALSE(lists(5'000, 9'000));
   EXPECT_TRUE(lists(5'000, 10'000));
   EXPECT_TRUE(lists(20'500, 30'000));

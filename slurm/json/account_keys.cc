@@ -81,6 +81,17 @@ int64_t raw_shares(const Association& of) {
   return of.parent_shares ? kParentShares : int64_t{std::max(of.shares, 1U)};
 }
 
+// Shares as an object. Null: there are none, as at the root.
+const Table<const Association*>& shares_object_table() {
+  static const auto* const kTable = new Table<const Association*>(
+      "shares_object",
+      {{"set", AS_BOOLEAN(row != nullptr && !row->parent_shares)},
+       {"parent", AS_BOOLEAN(row != nullptr && row->parent_shares)},
+       {"infinite", kFalse},
+       {"number", AS_INTEGER(row == nullptr || row->parent_shares ? 0 : raw_shares(*row))}});
+  return *kTable;
+}
+
 // Slurm also sets it for every account below the root.
 bool is_default_association(const AccountRow& row) {
   return row.of.user.empty() ? row.of.account != "root" : row.of.account == row.default_account;
@@ -107,7 +118,9 @@ const Table<AccountRow>& association_table() {
           {"parent_account", AS_TEXT(parent_text(row))},
           {"lineage", AS_TEXT(row.lineage)},
           {"is_default", AS_BOOLEAN(is_default_association(row))},
-          {"shares_raw", AS_INTEGER(raw_shares(row.of))},
+          {"shares_raw", AS_INTEGER(raw_shares(row.of)), until(45)},
+          {"shares_raw", AS_OBJECT(shares_object_table, &row.of), since(46)},
+          {"tres/decay/half_life", kEmptyList, since(46)},
           {"qos", AS_TEXTS(qos_names(row))},
           {"default/qos", AS_TEXT(row.default_qos)},
           {"max/jobs/per/count", AS_OPTIONAL(limit_of(row.group, &Quota::max_running))},
@@ -162,6 +175,7 @@ const Table<AccountRow>& qos_table() {
           {"limits/max/tres/per/account", AS_LIST(tres_table, group_tres(row.qos.each_account))},
           {"limits/max/tres/minutes/total", AS_LIST(tres_table, budget_tres(row.budgets)),
            since(42)},
+          {"limits/tres/decay/half_life", kEmptyList, since(46)},
           {"usage_factor", AS_OPTIONAL_NUMBER(1.0)},
           {"limits/factor usage_threshold",
            Shape{Kind::kOptionalNumber, R"({"set":false,"infinite":true,"number":0.0})"}},
@@ -305,7 +319,11 @@ const Table<Share>& share_table() {
           {"parent", AS_TEXT(share_tree_parent(row.share))},
           {"cluster", AS_TEXT(kClusterName)},
           {"shares",
-           AS_OPTIONAL(only_if(!share_tree_parent(row.share).empty(), raw_shares(row.of)))},
+           AS_OPTIONAL(only_if(!share_tree_parent(row.share).empty(), raw_shares(row.of))),
+           until(45)},
+          {"shares",
+           AS_OBJECT(shares_object_table, share_tree_parent(row.share).empty() ? nullptr : &row.of),
+           since(46)},
           {"shares_normalized", AS_OPTIONAL_NUMBER(share_number(row, "share"))},
           {"usage", AS_INTEGER(static_cast<int64_t>(share_number(row, "used_cpu_s")))},
           {"usage_normalized", AS_OPTIONAL_NUMBER(share_number(row, "cluster_used"))},

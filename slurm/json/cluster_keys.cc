@@ -90,6 +90,9 @@ const Table<Statistics>& statistics_table() {
            "bf_exit/state_changed",
            kZero},
           {"bf_cycle_max bf_table_size_sum", kZero, since(41)},
+          {"bf_exit/config_changed bf_exit/job_changed bf_exit/node_changed bf_exit/node_unavail "
+           "bf_exit/part_changed bf_exit/resv_changed",
+           kZero, since(46)},
           {"bf_when_last_cycle", kSetToZero},
           {"bf_active", kFalse},
           {"rpcs_by_message_type rpcs_by_user", kEmptyList},
@@ -109,6 +112,11 @@ const Table<License>& license_table() {
           {"Remote", kFalse},
           {"Reserved LastConsumed LastDeficit LastUpdate", kZero},
           {"Nodes", kNoText, since(44)},
+          {"ConfTotal", AS_INTEGER(row.total), since(46)},
+          {"Base", kEmptyList, since(46)},
+          {"BaseUsage", kZero, since(46)},
+          {"DisableHRES DisableLayer", kFalse, since(46)},
+          {"LayerName ParentName", kNoText, since(46)},
       });
   return *kTable;
 }

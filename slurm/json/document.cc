@@ -12,12 +12,12 @@ namespace {
 
 using DocumentKeys = std::vector<Key<Document>>;
 
-constexpr Release kIntroducedIn[] = {{23, 11}, {24, 5}, {24, 11}, {25, 5}, {25, 11}, {26, 5}};
+constexpr Release kIntroducedIn[] = {{23, 11}, {24, 5}, {24, 11}, {25, 5},
+                                     {25, 11}, {26, 5}, {26, 11}};
 static_assert(std::size(kIntroducedIn) == kLastVersion - kFirstVersion + 1);
 
 bool has_version(const Release& release, int version) {
-  const Release& first = kIntroducedIn[version - kFirstVersion];
-  return release.at_least(first.year, first.month);
+  return release.number() >= kIntroducedIn[version - kFirstVersion].number();
 }
 
 const Table<Note>& warning_table() {

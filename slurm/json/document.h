@@ -12,7 +12,7 @@
 
 namespace xce::slurm::json {
 
-// The newest version that a release of Slurm has. Releases before the first version get that one.
+// The newest version that a release of Slurm has.
 int version_of(const Release& release);
 // The release that a document reports: the imitated one, unless that is too old to have the
 // version.

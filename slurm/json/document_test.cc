@@ -132,6 +132,9 @@ TEST(JsonDocument, KeysFollowTheVersion) {
   EXPECT_EQ(job_json(running_job(), 40).at("job_resources").at("nodes"), "n1");
   EXPECT_TRUE(job_json(running_job(), 44).contains("power"));
   EXPECT_FALSE(job_json(running_job(), 45).contains("power"));
+  EXPECT_TRUE(job_json(running_job(), 45).contains("container_type"));
+  EXPECT_FALSE(job_json(running_job(), 46).contains("container_type"));
+  EXPECT_EQ(job_json(running_job(), 46).at("runtime").at("type"), "");
 }
 
 TEST(JsonDocument, CompletingFollowsABaseState) {
@@ -165,10 +168,9 @@ TEST(JsonDocument, AListCanBeWrittenBetweenTheEnds) {
 }
 
 TEST(JsonDocument, AReleaseSelectsItsNewestVersion) {
-  EXPECT_EQ(version_of({23, 2}), 40);
   EXPECT_EQ(version_of({24, 11}), 42);
-  EXPECT_EQ(version_of({26, 11}), 45);
-  EXPECT_EQ(release_for(42, {22, 5}).year, 24);
+  EXPECT_EQ(version_of({26, 11}), 46);
+  EXPECT_EQ(release_for(46, {24, 11}).number(), 2611);
   EXPECT_EQ(release_for(42, {26, 5}).year, 26);
 }
 

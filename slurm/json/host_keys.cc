@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "model/meanings/grace_time.h"
 #include "model/types/host_names.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/reservation_words.h"
@@ -117,7 +116,11 @@ const Table<NodeRow>& node_table() {
           {"cpu_load", AS_INTEGER(row.host().load->load_average_percent)},
           {"free_mem",
            AS_OPTIONAL(only_if(!row.host().load.empty(), unused_memory_mb(row.host())))},
-          {"gres_drained", AS_TEXT("N/A")},
+          {"gres_drained", AS_TEXT("N/A"), until(45)},
+          {"drained_tres hres", kEmptyList, since(46)},
+          {"gres_chunks max_drained_tres", kNoText, since(46)},
+          {"kv", kEmptyObject, since(46)},
+          {"parameters", kNoTexts, since(46)},
           {"boards", kOne},
           {"weight", AS_INTEGER(std::max(row.host().weight, kDefaultHostWeight))},
           {"burstbuffer_network_address cluster_name comment extra instance_id instance_type "
@@ -194,14 +197,14 @@ const Table<HostRow>& partition_table() {
           {"qos/assigned", AS_TEXT(row.queue->limits_qos)},
           {"defaults/time", AS_OPTIONAL(unset_if_zero(minutes_of(row.queue->default_time_s)))},
           {"defaults/memory_per_cpu",
-           AS_INTEGER(per_cpu_number(row.queue->default_memory_per_cpu_mb))},
+           AS_INTEGER(per_cpu_number(row.queue->default_memory_per_cpu_mb)), until(45)},
           {"defaults/partition_memory_per_cpu",
            AS_OPTIONAL(unset_if_zero(row.queue->default_memory_per_cpu_mb))},
           {"defaults/partition_memory_per_node",
            AS_OPTIONAL(only_if(row.queue->default_memory_per_cpu_mb == 0, 0))},
           {"maximums/time", AS_OPTIONAL(infinite_if_zero(minutes_of(row.queue->max_time_s)))},
           {"maximums/nodes", AS_OPTIONAL(infinite_if_zero(row.queue->max_nodes))},
-          {"grace_time", AS_INTEGER(grace_time_s(*row.queue))},
+          {"grace_time", AS_INTEGER(row.queue->preempt_notice_s)},
           {"priority/job_factor", AS_INTEGER(column_number(row, "PriorityJobFactor"))},
           {"priority/tier", AS_INTEGER(column_number(row, "PriorityTier"))},
           {"preempt_mode", AS_FLAG(row.queue->preemptible ? "REQUEUE" : "DISABLED"), since(45)},
@@ -209,12 +212,15 @@ const Table<HostRow>& partition_table() {
           {"partition/oversubscribe", AS_TEXT("NO"), since(45)},
           {"alternate cluster defaults/job node_sets nodes/allowed_allocation", kNoText},
           {"topology", kNoText, since(43)},
-          {"maximums/memory_per_cpu", AS_INTEGER(per_cpu_number(row.queue->max_memory_per_cpu_mb))},
+          {"maximums/memory_per_cpu", AS_INTEGER(per_cpu_number(row.queue->max_memory_per_cpu_mb)),
+           until(45)},
           {"minimums/nodes", kZero},
           {"cpus/task_binding", kZero, until(44)},
           {"cpus/task_binding", kNoTexts, since(45)},
-          {"maximums/shares maximums/oversubscribe/jobs", AS_INTEGER(row.queue->exclusive ? 0 : 1)},
-          {"maximums/oversubscribe/flags", kNoTexts},
+          {"maximums/shares maximums/oversubscribe/jobs", AS_INTEGER(row.queue->exclusive ? 0 : 1),
+           until(45)},
+          {"maximums/oversubscribe/flags", kNoTexts, until(45)},
+          {"kv", kEmptyObject, since(46)},
           {"select_type", kNoTexts, since(41)},
           {"maximums/cpus_per_node maximums/cpus_per_socket", kNoLimit},
           {"maximums/partition_memory_per_cpu",
@@ -358,6 +364,7 @@ const Table<ReservedHosts>& reservation_table() {
           {"core_specializations", kEmptyList},
           {"max_start_delay", kZero},
           {"purge_completed/time", AS_OPTIONAL(300)},  // unused; Slurm's default
+          {"kv", kEmptyObject, since(46)},
           {"watts", kEmptyObject, until(44)},
       });
   return *kTable;

@@ -11,7 +11,6 @@
 #include "slurm/display/array_ids.h"
 #include "slurm/display/completing.h"
 #include "slurm/display/job_times.h"
-#include "slurm/display/newer_fields.h"
 #include "slurm/display/records.h"
 #include "slurm/json/keys.h"
 
@@ -93,32 +92,24 @@ Optional memory_per_node(const Job& job) {
 
 Optional time_limit_minutes(const Job& job) { return infinite_if_zero(minutes_of(limit_s(job))); }
 
-int64_t eligible_s(const Job& job) { return strictly_eligible_time_ms(job) / 1000; }
+int64_t eligible_s(const Job& job) { return eligible_time_ms(job) / 1000; }
 
-// The text of a column of Slurm 24.11, or "" where that shows no value.
+// The text of a column, or "" where that shows no value.
 std::string column_value(Fields<JobRow> fields, const char* name, const JobRow& row) {
   const std::string text = find_name(fields, name)->text(row);
   return text == "N/A" || text == "(null)" ? "" : text;
 }
 
-Facts facts_of_24_11() {
-  Facts facts;
-  facts.release = {24, 11};
-  return facts;
-}
-
 std::string squeue_value(const char* name, const JobRow& row) {
-  static const Fields<JobRow> kColumns = queue_fields(facts_of_24_11());
-  return column_value(kColumns, name, row);
+  return column_value(queue_fields(), name, row);
 }
 
 std::string step_value(const char* name, const JobRow& row) {
-  static const Fields<JobRow> kColumns = step_fields(facts_of_24_11());
-  return column_value(kColumns, name, row);
+  return column_value(step_fields(), name, row);
 }
 
 std::string sacct_value(const char* name, const JobRow& row) {
-  return column_value(newer_account_fields(), name, row);
+  return column_value(account_fields(), name, row);
 }
 
 // A script has no CPU frequency, where that of a step is unknown.
@@ -289,8 +280,8 @@ const Table<JobRow>& job_table() {
           {"job_state", AS_TEXTS(state_flags(row.job))},
           {"state_reason", AS_TEXT(reason_word(row.job))},
           {"state_description", AS_TEXT(reason_description(row.job))},
-          {"hold", AS_BOOLEAN(newer_priority_of(row.job) == 0)},
-          {"priority", AS_OPTIONAL(newer_priority_of(row.job))},
+          {"hold", AS_BOOLEAN(priority_of(row.job) == 0)},
+          {"priority", AS_OPTIONAL(priority_of(row.job))},
           {"nice", AS_INTEGER(std::max<int64_t>(-int64_t{row.job.spec.priority}, 0))},
           {"dependency", AS_TEXT(dependency_text(row.job))},
           {"requeue", AS_BOOLEAN(!row.job.spec.options->never_again)},
@@ -377,7 +368,12 @@ const Table<JobRow>& job_table() {
            "network scheduled_nodes selinux_context system_comment tres_bind tres_freq "
            "tres_per_socket wckey",
            kNoText},
-          {"container_type", kNoText, since(45)},
+          {"container_type", kNoText, {45, 45}},
+          {"layout runtime/type", kNoText, since(46)},
+          {"kv", kEmptyObject, since(46)},
+          {"max_pids", kNotSet, since(46)},
+          {"relay_io", kFalse, since(46)},
+          {"slurm_rc", kZero, since(46)},
           {"association_id core_spec sockets_per_board", kZero},
           {"memory_update_delay memory_update_margin", kZero, since(45)},
           {"thread_spec", Shape{Kind::kInteger, "32766"}},
@@ -438,6 +434,9 @@ const Table<JobRow>& step_table() {
            "tres/frequency tres/per/cpu tres/per/memory tres/per/socket tres/per/step",
            kNoText},
           {"srun/pid", kZero},
+          {"runtime/type step_dependency", kNoText, since(46)},
+          {"state_reason", AS_TEXT("None"), since(46)},
+          {"max_pids", kNotSet, since(46)},
           {"cpu/frequency/min cpu/frequency/max cpu/frequency/governor",
            AS_OPTIONAL(cpu_frequency(row))},
       });
@@ -587,6 +586,13 @@ std::string requested_path(const Job& job, const std::string& name) {
   return name.empty() || name[0] == '/' ? name : job.spec.work_dir + "/" + name;
 }
 
+uint64_t billed_s(const JobRow& row) {
+  for (const Tres& tres : allocated_tres(row)) {
+    if (tres.type == "billing") return tres.count * elapsed_s(row.job, row.facts->now_ms);
+  }
+  return 0;
+}
+
 const Table<AccountedJob>& accounted_job_table() {
   static const auto* const kTable = new Table<AccountedJob>(
       "accounted_job",
@@ -612,8 +618,8 @@ const Table<AccountedJob>& accounted_job_table() {
           {"comment/administrator", AS_TEXT(row.job.spec.options->admin_comment)},
           {"state/current", AS_FLAG(state_word(row.job))},
           {"state/reason", AS_TEXT(is_waiting(row.job.state) ? reason_word(row.job) : "None")},
-          {"hold", AS_BOOLEAN(newer_priority_of(row.job) == 0)},
-          {"priority", AS_OPTIONAL(newer_priority_of(row.job))},
+          {"hold", AS_BOOLEAN(priority_of(row.job) == 0)},
+          {"priority", AS_OPTIONAL(priority_of(row.job))},
           {"restart_cnt", AS_INTEGER(restarts_of(row.job)), since(42)},
           {"exit_code", AS_OBJECT(exit_table, accounted_exit(row.job))},
           {"derived_exit_code", AS_OBJECT(exit_table, Exit{row.worst_step, row.worst_signal})},
@@ -656,6 +662,10 @@ const Table<AccountedJob>& accounted_job_table() {
            kNoText},
           {"qosreq", AS_TEXT(sacct_value("QOSREQ", row)), since(42)},
           {"sluid original_sluid", kNoText, since(45)},
+          {"billing_raw", AS_INTEGER(billed_s(row)), since(46)},
+          {"kv", kEmptyObject, since(46)},
+          {"layout", kNoText, since(46)},
+          {"slurm_rc", kZero, since(46)},
           {"association/id reservation/id", kZero},
           {"flags wckey/flags", kNoTexts},
       });

@@ -18,7 +18,7 @@
 namespace xce::slurm::json {
 
 // A version is the last number of its name: 42 is v0.0.42.
-inline constexpr int kFirstVersion = 40, kLastVersion = 45;
+inline constexpr int kFirstVersion = 40, kLastVersion = 46;
 std::string version_name(int version);
 std::optional<int> find_version(std::string_view name);
 

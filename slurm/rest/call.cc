@@ -27,7 +27,7 @@ std::string Cursor::text() const {
 Call::Call(xcecli_ctx_t ctx, const Request& its_request, int version)
     : request(its_request), cursor(Cursor::of(its_request)), ctx_(ctx) {
   document.version = version;
-  document.release = json::release_for(version, release());
+  document.release = json::release_for(version, release_of_setting(client::slurm_release(ctx_)));
   document.client = request.client;
   document.user = request.user;
   // A refusal must not wait for the name service.
@@ -35,11 +35,6 @@ Call::Call(xcecli_ctx_t ctx, const Request& its_request, int version)
     document.group = group_name(request.gid);
   }
   document.now_ms = cursor.now_ms;
-}
-
-Release Call::release() const {
-  if (ctx_ == nullptr) return {};
-  return nearest_release(client::slurm_release(ctx_)).value_or(Release());
 }
 
 cli::Session& Call::session() {

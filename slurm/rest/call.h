@@ -53,7 +53,6 @@ class Call {
   Call(xcecli_ctx_t ctx, const Request& its_request, int version);
 
   cli::Session& session();
-  Release release() const;  // that the cluster imitates
   bool has_asked() const { return session_ != nullptr; }
   int version() const { return document.version; }
 

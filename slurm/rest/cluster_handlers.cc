@@ -71,11 +71,10 @@ absl::StatusOr<json::Content> get_accounting_ping(Call& call) {
 }
 
 absl::StatusOr<json::Content> get_shares(Call& call) {
-  ASSIGN_OR_RETURN(const ShareList shares,
+  ASSIGN_OR_RETURN(const auto shares,
                    read_shares(call.session(), cli::split_commas(call.parameter("accounts")),
                                typed_users(call.parameter("users"))));
-  if (!shares.warning.empty()) call.warn(shares.warning);
-  return json::shares_content(shares.rows, call.version());
+  return json::shares_content(shares, call.version());
 }
 
 absl::StatusOr<json::Content> get_diag(Call& call) {

@@ -256,7 +256,7 @@ class FieldReader {
 
 using Reader = FieldReader;
 
-// All fields of versions 0.0.40 to 0.0.45. Each is accepted in every version. If two stand for the
+// All fields of versions 0.0.40 to 0.0.46. Each is accepted in every version. If two stand for the
 // same option, the later one wins.
 constexpr JobField kJobFields[] = {
     // identity
@@ -266,6 +266,7 @@ constexpr JobField kJobFields[] = {
     {"extra", Form::kText, "extra"},
     {"mcs_label", Form::kText, "mcs-label"},
     {"wckey", Form::kText, "wckey"},
+    {"user", Form::kText, nullptr, &Reader::own_user},
     {"user_id", Form::kText, nullptr, &Reader::own_user},
     {"group_id", Form::kText, nullptr, &Reader::own_group},
     // hosts
@@ -375,11 +376,15 @@ constexpr JobField kJobFields[] = {
     {"end_time", Form::kUnsupported},
     {"immediate", Form::kUnsupported},
     {"job_id", Form::kUnsupported},
+    {"layout", Form::kUnsupported},
+    {"max_pids", Form::kUnsupported},
     {"memory_update_delay", Form::kUnsupported},
     {"memory_update_margin", Form::kUnsupported},
     {"minimum_boards_per_node", Form::kUnsupported},
     {"minimum_sockets_per_board", Form::kUnsupported},
     {"power_flags", Form::kUnsupported},
+    {"relay_io", Form::kUnsupported},
+    {"runtime", Form::kUnsupported},
     {"selinux_context", Form::kUnsupported},
     {"site_factor", Form::kUnsupported},
     {"spank_environment", Form::kUnsupported},

@@ -23,7 +23,6 @@ constexpr int64_t kListedAfterEndMs = 3'600'000;  // the MinJobAge of scontrol s
 absl::StatusOr<Facts> job_facts(Call& call) {
   Facts facts;
   facts.now_ms = call.cursor.now_ms;
-  facts.release = call.release();
   RETURN_IF_ERROR(read_billing_weights(call.session(), &facts));
   return facts;
 }
@@ -80,7 +79,6 @@ absl::Status read_period(Call& call, AccountingQuery* query) {
 
 absl::StatusOr<AccountingQuery> accounting_query(Call& call) {
   AccountingQuery query;
-  query.set_newer(true);  // as in all releases that have these versions
   const bool names_job = !call.argument.empty();
   ASSIGN_OR_RETURN(query.refs,
                    parse_job_ids(call, names_job ? call.argument : call.parameter("step")));

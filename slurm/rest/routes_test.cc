@@ -24,7 +24,7 @@ JsonRequest document_for(const Request& request, int status) {
 }
 
 TEST(Routes, UnknownVersionsAndOperationsAreNotFound) {
-  for (const char* path : {"/slurm/v0.0.39/ping", "/slurm/v0.0.46/ping", "/slurm/v0.0.42/nope",
+  for (const char* path : {"/slurm/v0.0.39/ping", "/slurm/v0.0.47/ping", "/slurm/v0.0.42/nope",
                            "/slurm/v0.0.42/job", "/slurm/v0.0.42/ping/more", "/slurm/", ""}) {
     const Answer given = answer(nullptr, request_for("GET", path)).value();
     EXPECT_EQ(given.status, kNotFound) << path;
@@ -49,7 +49,7 @@ TEST(Routes, RefusesMistakesBeforeAskingTheCluster) {
   Request filtered = request_for("GET", "/slurmdb/v0.0.42/jobs");
   filtered.query["exit_code"] = "0";
   document_for(filtered, kUnprocessable);
-  Request submission = request_for("POST", "/slurm/v0.0.45/job/submit");
+  Request submission = request_for("POST", "/slurm/v0.0.46/job/submit");
   submission.body = "{x";
   document_for(submission, kBadRequest);
   submission.body = R"({"job": {"script": "#!/bin/sh\ntrue\n", "environment": ["A=1"]}})";
@@ -88,7 +88,7 @@ TEST(Routes, AnUpdateNamesOneJob) {
 TEST(Routes, TheOpenApiDocumentDefinesAllThatItRefersTo) {
   const JsonRequest document = document_for(request_for("GET", "/openapi/v3"), kOk);
   EXPECT_TRUE(document.at("paths").at("/slurm/v0.0.40/job/submit").contains("post"));
-  EXPECT_TRUE(document.at("paths").at("/slurmdb/v0.0.45/jobs/").contains("get"));
+  EXPECT_TRUE(document.at("paths").at("/slurmdb/v0.0.46/jobs/").contains("get"));
   const JsonRequest leaves = document.flatten();
   for (const auto& leaf : leaves.items()) {
     if (leaf.key().rfind("/$ref") == std::string::npos) continue;

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
-#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/unstarted_hosts.h"
 #include "libxce/client/change_checks.h"
 #include "model/types/job_queues.h"
@@ -54,8 +53,6 @@ absl::StatusOr<JobSpec> spec_of_request(Call& call, JobRequest job) {
     ASSIGN_OR_RETURN(job.around.queues,
                      call.session().read<std::vector<Queue>>("cannot list queues", client::queues));
   }
-  job.around.release = call.release();
-  job.around.may_keep_total_gpus = cli::as_in_slurm();
   Why why = Why::kNone;
   auto asked = submission_of(job.given, job.around, std::move(job.program), &why);
   if (!asked.ok() && why == Why::kNone) return call.reject(std::string(asked.status().message()));
@@ -64,8 +61,7 @@ absl::StatusOr<JobSpec> spec_of_request(Call& call, JobRequest job) {
   warn_of_job_fields(call, spec);
   set_queues(asked->queues, &spec);
   settle_script_files(&spec);
-  const absl::Status found =
-      find_awaited(call.session(), asked->awaited, call.release(), &spec, &asked->warnings);
+  const absl::Status found = find_awaited(call.session(), asked->awaited, &spec);
   for (const std::string& warning : asked->warnings) call.warn(warning);
   if (absl::IsInvalidArgument(found)) return refuse_job(call, found, Why::kBadDependency);
   RETURN_IF_ERROR(found);
@@ -88,8 +84,7 @@ absl::Status send_job(Call& call, JobSpec spec, const JsonRequest& body) {
   spec.body_hash = hash_of_request(body);
   Result result;
   const auto write = [&](xcecli_ctx_t ctx) { return client::write(ctx, spec, &result); };
-  absl::Status status = call.session().call("", write).status();
-  if (fix_gpus_for_older_cluster(status, &spec)) status = call.session().call("", write).status();
+  const absl::Status status = call.session().call("", write).status();
   call.document.submitted = result.job;
   call.document.message = result.message.text();
   if (status.ok() && client::may_lack_resources(result.message)) warn_of_job_resources(call, spec);

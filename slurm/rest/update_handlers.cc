@@ -47,17 +47,14 @@ absl::StatusOr<cli::Resolved> job_to_update(Call& call) {
 }
 
 absl::Status send_job_update(Call& call, JobUpdateRequest asked, const cli::Resolved& job) {
-  std::vector<std::string> doubts;
-  if (absl::Status found = resolve_names(call.session(), call.release(), &asked.update, &doubts);
-      !found.ok()) {
+  if (absl::Status found = resolve_names(call.session(), &asked.update); !found.ok()) {
     call.why = Why::kBadDependency;
     return found;
   }
-  for (const std::string& doubt : doubts) call.warn(doubt);
   warn_of_job_fields(call, *asked.update.spec());
   warn_of_job_resources(call, *asked.update.spec());
   ASSIGN_OR_RETURN(std::vector<JobControl> controls,
-                   controls_for_update(call.session(), asked.update, call.release(), job));
+                   controls_for_update(call.session(), asked.update, job));
   if (asked.holds || asked.releases) {
     controls.emplace_back().action = asked.holds ? JobAction::kHold : JobAction::kRelease;
   }

@@ -21,7 +21,6 @@
 #include "submission/hetjob/step_parts.h"
 #include "submission/hetjob/variables.h"
 #include "submission/layout/job_variables.h"
-#include "submission/layout/release_changes.h"
 #include "submission/slurm/environment.h"
 #include "submission/slurm/part_options.h"
 #include "submission/slurm/sizes.h"
@@ -54,10 +53,6 @@ absl::Status check_srun_parts(const SrunParts& parts, size_t groups) {
 }
 
 bool has_batch_script(const Job& job) { return job.spec.options->launch != Launch::kHold; }
-
-bool shares_values(const SrunPart& part) {
-  return part.around.release.number() >= layout::change::kPartsShareValues.since;
-}
 
 HostNames hosts_named_by(const SrunPart& part) {
   return HostNames::parse(part.given.text("nodelist")).value_or(HostNames());
@@ -196,8 +191,7 @@ void select_request_variables(const Job& job, const SrunPart& part, bool alone, 
 // Gives each part's tasks their environment. `seen` has the hosts of the groups that the step uses.
 void describe_job_to_tasks(const Job& job, const std::vector<Job>& views, std::vector<Alloc> seen,
                            SrunParts* parts) {
-  const bool shares = shares_values(parts->front());
-  const bool sorts = shares && !views.empty() && parts->size() > 1;
+  const bool sorts = !views.empty() && parts->size() > 1;
   std::vector<std::string> used;
   for (const SrunPart& part : *parts)
     used.insert(used.end(), part.tasks.places->hosts.begin(), part.tasks.places->hosts.end());
@@ -212,16 +206,16 @@ void describe_job_to_tasks(const Job& job, const std::vector<Job>& views, std::v
   for (SrunPart& part : *parts) {
     const Job* const view = views.empty() ? nullptr : &views[part.group];
     Environment env = environment_on_hosts(allocs, view, part.tasks);
-    if (shares) override_hosts(used, &env);
-    if (shares && view != nullptr) select_request_variables(job, part, parts->size() == 1, &env);
+    override_hosts(used, &env);
+    if (view != nullptr) select_request_variables(job, part, parts->size() == 1, &env);
     // Slurm's srun sets these for one part after the other, and starts the first part last.
-    if (shares && !all.empty()) copy_variables(kVariablesThatPartsShare, all.back(), &env, false);
-    if (shares && part.tasks.allocation != nullptr)
+    if (!all.empty()) copy_variables(kVariablesThatPartsShare, all.back(), &env, false);
+    if (part.tasks.allocation != nullptr)
       put_variable("SLURM_JOB_NAME=" + parts->back().tasks.step.name, &env);
     if (sorts) part.tasks.step_options.emplace_back("--sort-hosts");
     all.push_back(std::move(env));
   }
-  if (shares && all.size() > 1) copy_variables(kVariablesThatPartsShare, all.back(), &all[0], true);
+  if (all.size() > 1) copy_variables(kVariablesThatPartsShare, all.back(), &all[0], true);
   for (size_t i = 0; i < all.size(); ++i) {
     JobSpec& step = (*parts)[i].tasks.step;
     step.body = std::make_shared<const JobBody>(JobBody{"", step.body->args, std::move(all[i])});
@@ -371,7 +365,7 @@ absl::StatusOr<std::vector<std::string>> place_each_part(const Job& job,
     ASSIGN_OR_RETURN(const Job own, views.empty() ? hosts_left_for(job, *parts, i)
                                                   : absl::StatusOr<Job>(views[part.group]));
     std::string inherited;
-    if (!views.empty() && part.tasks.allocation == nullptr && shares_values(part)) {
+    if (!views.empty() && part.tasks.allocation == nullptr) {
       RETURN_IF_ERROR(check_inherited_memory(has_batch_script(job), *parts, i));
       inherited = inherit_task_count(has_batch_script(job), &part);
     }

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "common/base/status_macros.h"
 #include "model/types/job_queues.h"
-#include "submission/slurm/file_names.h"
 #include "submission/slurm/words.h"
 
 namespace xce::slurm {
@@ -81,13 +80,6 @@ absl::StatusOr<uint32_t> set_directly(const cli::Setting& setting, JobSpec* to) 
   return bit_of(JobChange::admin_comment);
 }
 
-// Whether NumNodes recounts the tasks of --ntasks-per-node. Slurm 22.05 keeps a given number.
-bool tasks_follow_nodes(const JobSpec& spec, const Release& release) {
-  const uint64_t per_host = spec.options->tasks_per_host;
-  const bool is_implied = !spec.options->tasks_given && spec.options->tasks == per_host * spec.nodes;
-  return per_host != 0 && (is_implied || release.at_least(23, 11));
-}
-
 }  // namespace
 
 absl::StatusOr<JobUpdate> JobUpdate::of(const std::vector<cli::Setting>& settings,
@@ -149,11 +141,11 @@ absl::StatusOr<JobUpdate> JobUpdate::of(const std::vector<cli::Setting>& setting
   return update;
 }
 
-JobControl JobUpdate::for_job(const Job& job, const Release& release) const {
+JobControl JobUpdate::for_job(const Job& job) const {
   JobControl control = control_;
   JobSpec& to = control.modify;
   for (Rare<std::string>* const path : {&to.stdout_path, &to.stderr_path})
-    *path = script_pattern(escape_newer_patterns(path->get(), release));
+    *path = script_pattern(path->get());
   const auto will_have = [&](JobChange what, uint32_t given, uint32_t there) {
     return (control.modify_mask & bit_of(what)) != 0 ? given : there;
   };
@@ -162,7 +154,7 @@ JobControl JobUpdate::for_job(const Job& job, const Release& release) const {
     JobOptions options = to.options;
     options.tasks_given = true;
     to.options = std::move(options);
-  } else if (tasks_follow_nodes(job.spec, release) && (control.modify_mask & kNodes) == kNodes) {
+  } else if (per_host != 0 && (control.modify_mask & kNodes) == kNodes) {
     JobOptions options = to.options;
     options.tasks = static_cast<uint32_t>(std::min<uint64_t>(per_host * to.nodes, UINT32_MAX));
     to.options = std::move(options);

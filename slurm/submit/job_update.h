@@ -9,7 +9,6 @@
 #include "absl/status/statusor.h"
 #include "frontend/text/slurm_settings.h"
 #include "model/types/command.h"
-#include "submission/slurm/release.h"
 #include "submission/slurm/submit.h"
 
 namespace xce::slurm {
@@ -26,8 +25,7 @@ class JobUpdate {
   JobSpec* spec() { return &control_.modify; }
 
   // The change of that job, or of the array that it is of, but for the ids. A mask of 0: none.
-  // `release` decides which patterns a file name has.
-  JobControl for_job(const Job& job, const Release& release = {}) const;
+  JobControl for_job(const Job& job) const;
   bool holds() const { return holds_; }  // as a priority of 0 does
   bool has_relative_time() const { return has_relative_time_; }
 

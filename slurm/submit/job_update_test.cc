@@ -37,7 +37,7 @@ TEST(JobUpdate, ProcessorsAreSharedByTheTasks) {
   EXPECT_EQ(update_of({"NumCPUs=8", "NumNodes=2"}).for_job(job).modify.cpus, 4u);
 }
 
-TEST(JobUpdate, GivenTasksFollowTheNodesOnlyInNewerReleases) {
+TEST(JobUpdate, TasksPerNodeFollowTheNodes) {
   for (const bool given : {false, true}) {
     Job job;
     JobOptions options;
@@ -47,8 +47,8 @@ TEST(JobUpdate, GivenTasksFollowTheNodesOnlyInNewerReleases) {
     job.spec.options = options;
     job.spec.nodes = 2;
     const JobControl control = update_of({"NumNodes=3"}).for_job(job);
-    EXPECT_EQ((control.modify_mask & bit_of(JobChange::tasks)) == 0, given);
-    EXPECT_EQ(update_of({"NumNodes=3"}).for_job(job, {24, 11}).modify.options->tasks, 6U);
+    EXPECT_NE(control.modify_mask & bit_of(JobChange::tasks), 0U);
+    EXPECT_EQ(control.modify.options->tasks, 6U);
     EXPECT_TRUE(update_of({"NumTasks=4"}).for_job(job).modify.options->tasks_given);
   }
 }
@@ -78,12 +78,10 @@ TEST(JobUpdate, ARelativeTimeLimitLeavesAnUnlimitedJobUnlimited) {
   }
 }
 
-TEST(JobUpdate, AFileNameHasOnlyThePatternsOfTheImitatedRelease) {
-  const JobUpdate update = update_of({"StdOut=top-5%reads.%j", "StdErr=%3b"});
-  const JobSpec plain = update.for_job({}, {22, 5}).modify;
-  EXPECT_EQ(plain.stdout_path.get(), "top-5%%reads.%j");
-  EXPECT_EQ(plain.stderr_path.get(), "%%3b");
-  EXPECT_EQ(update.for_job({}, {23, 11}).modify.stdout_path.get(), "top-5%reads.%j");
+TEST(JobUpdate, AFileNameKeepsItsPatternsUnlessItHasABackslash) {
+  const JobSpec named = update_of({"StdOut=top-5%reads.%j", "StdErr=%3b"}).for_job({}).modify;
+  EXPECT_EQ(named.stdout_path.get(), "top-5%reads.%j");
+  EXPECT_EQ(named.stderr_path.get(), "%3b");
   EXPECT_EQ(update_of({"StdOut=a\\%r"}).for_job({}).modify.stdout_path.get(), "a%%r");
 }
 

@@ -19,7 +19,7 @@
 #include "submission/slurm/container.h"
 #include "submission/slurm/environment.h"
 #include "submission/slurm/file_names.h"
-#include "submission/slurm/release_variables.h"
+#include "submission/slurm/inherited_cpus.h"
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/words.h"
 #include "slurm/display/rows.h"
@@ -125,8 +125,7 @@ void take_added_cpus(const JobSpec& granted, layout::Request* request) {
     request->memory_mb = per_thread_mb * request->threads_per_cpu;
 }
 
-// How many GPUs each task has for itself; 0 if tasks share them or are bound in another way. Every
-// release of xce_step can do this kind of binding.
+// How many GPUs each task has for itself; 0 if tasks share them or are bound in another way.
 uint32_t own_gpus_per_task(const layout::StepLayout& placed) {
   const Step& step = placed.step;
   absl::string_view text = placed.gpu_binding;
@@ -203,7 +202,6 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   const bool own_job = run->allocation != nullptr;
   ASSIGN_OR_RETURN(layout::Request all, request_of(given, around.hosts));
   ASSIGN_OR_RETURN(const layout::Request typed, request_of(given, around.hosts, !own_job));
-  all.release = around.release.number();
   all.last_step_host = around.last_step_host;
   if (!own_job) inherit_cpus_per_task(around.environment, typed, &all);
   if (own_job) take_added_cpus(job.spec, &all);
@@ -233,7 +231,7 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   set("SLURM_OVERCOMMIT", all.overcommit);
   set("SLURM_DIST_PLANESIZE", all.distribution.plane);
   // An srun that makes its own job gets this variable from Slurm only with parts or these options.
-  const bool of_part = fit::is_view_of_part(job) && all.follows(layout::change::kPartsShareValues);
+  const bool of_part = fit::is_view_of_part(job);
   if (!own_job || of_part || given.has("distribution") || given.has("mem") ||
       given.has("mem-per-cpu"))
     put_variable("SLURM_DISTRIBUTION=" + placed.distribution, &env);
@@ -249,7 +247,7 @@ absl::StatusOr<std::vector<std::string>> place_in(const Job& job, const Given& g
   for (std::string* file : {&run->in, &run->out, &run->err}) {
     // Without a name of its own, a step names its files after the job and not after its program.
     if (!own_job && !given.has("job-name")) put_job_name(job.spec.name, file);
-    *file = script_pattern(escape_newer_patterns(*file, around.release), job.array_id != 0);
+    *file = script_pattern(*file, job.array_id != 0);
   }
   run->job = job;
   run->places = {step.hosts, step.tasks};

@@ -20,7 +20,6 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "frontend/session/as_in_slurm.h"
 #include "frontend/session/caller.h"
 #include "frontend/session/terminal.h"
 #include "frontend/session/unstarted_hosts.h"
@@ -30,15 +29,11 @@
 #include "common/base/user_database.h"
 #include "libxce/client/access.h"
 #include "libxce/client/change_checks.h"
-#include "libxce/client/implicit_fields.h"
-#include "model/codes/client.h"
 #include "model/codes/coded_status.h"
 #include "model/codes/racks.h"
 #include "model/codes/scheduler.h"
-#include "model/codes/service.h"
 #include "libxce/client/why_json.h"
 #include "model/fit/parts.h"
-#include "model/fit/total_gpus.h"
 #include "model/json/json.h"
 #include "model/types/host_names.h"
 #include "model/types/job_queues.h"
@@ -50,7 +45,6 @@
 #include "slurm/command.h"
 #include "slurm/display/host_rows.h"
 #include "slurm/display/show.h"
-#include "slurm/imitated_release.h"
 
 extern char** environ;  // POSIX
 
@@ -115,7 +109,7 @@ void suggest_resources_on_terminal(cli::Session& session, const JobSpec& spec) {
 }
 
 absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited,
-                          const Release& release, JobSpec* job, std::vector<std::string>* doubts) {
+                          JobSpec* job) {
   std::vector<Dependency> found;
   bool all = true;
   ASSIGN_OR_RETURN(const KnownJobs known, known_jobs(session, awaited));
@@ -142,11 +136,9 @@ absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awa
     const bool needs_outcome =
         one.kind == DependencyKind::kAfterOk || one.kind == DependencyKind::kAfterNotOk;
     if (needs_outcome && ids.size() < (one.job.indices ? one.job.indices->size() : 1)) {
-      const std::string problem = absl::StrCat(
-          "there is no ", one.job.indices ? "such task in array " : "job ", one.job.id);
-      if (release.at_least(23, 11))
-        return absl::InvalidArgumentError("Job dependency problem: " + problem);
-      doubts->push_back(problem + ", so the dependency on it counts as met");
+      return absl::InvalidArgumentError(
+          absl::StrCat("Job dependency problem: there is no ",
+                       one.job.indices ? "such task in array " : "job ", one.job.id));
     }
     all = all && !ids.empty();
     if (one.kind == DependencyKind::kAfterCorr && !one.job.indices && !ids.empty())
@@ -186,12 +178,6 @@ absl::StatusOr<std::string> unknown_queue(cli::Session& session,
     if (std::none_of(queues.begin(), queues.end(), [&](const Queue& q) { return q.name == name; }))
       return name;
   return "";
-}
-
-bool needs_newer_cluster(const absl::Status& status) {
-  const CodedText refusal = coded_text_of(status);
-  return refusal.is(code::kPrimaryTooOld) || refusal.is(code::kFeatureNeedsRelease) ||
-         refusal.is(code::kSchedulerTooOld);
 }
 
 // Slurm's message for a job that its queue can never run, which names what the queue lacks.
@@ -382,12 +368,6 @@ Why last_refusal() {
   return static_cast<Why>(last.why);
 }
 
-bool fix_gpus_for_older_cluster(const absl::Status& refusal, JobSpec* job) {
-  if (job->options->total_gpus.empty() || !needs_newer_cluster(refusal)) return false;
-  *job = fit::with_gpus_per_host(*job);
-  return true;
-}
-
 int submit_with(const Given& typed, Program program, const std::string& call, const Go& go) {
   const auto given = with_files(typed);
   if (!given.ok()) return complain(std::string(given.status().message()));
@@ -395,57 +375,37 @@ int submit_with(const Given& typed, Program program, const std::string& call, co
   if (given->has("immediate") && given->text("immediate").empty() && given->has("hold"))
     return complain(call + ": Job is in held state, pending scheduler release");
   Surroundings around = surroundings();
-  around.may_keep_total_gpus = cli::as_in_slurm();
   if (const absl::Status read = add_cluster(*given, &around); !read.ok())
     return say_refused(call, {}, read, why);
-  auto asked = submission_of(*given, around, program, &why);
+  auto asked = submission_of(*given, around, std::move(program), &why);
   if (!asked.ok() && why == Why::kNone)
     return complain(std::string(asked.status().message())), kUsage;
   if (!asked.ok()) return say_refused(call, {}, asked.status(), why);
-  // Only now is the release known. The first reading reports wrong options without a cluster.
   const auto session = connect(kPatientMs);
-  if (session.ok()) around.release = imitated_release(**session).value_or(Release());
-  if (around.release.number() != Release().number())
-    asked = submission_of(*given, around, std::move(program), &why);
-  if (!asked.ok()) return say_refused(call, {}, asked.status(), why);
   for (const std::string& warning : asked->warnings) cli::complain("Warning: " + warning);
   JobSpec& job = asked->spec;
-  std::vector<std::string> doubts = doubts_about(*given, job);
+  const std::vector<std::string> doubts = doubts_about(*given, job);
   absl::Status status = session.status();
   if (status.ok()) {
-    status = find_awaited(**session, asked->awaited, around.release, &job, &doubts);
+    status = find_awaited(**session, asked->awaited, &job);
     if (absl::IsInvalidArgument(status)) why = Why::kBadDependency;
   }
   if (!given->has("quiet")) warn_on_terminal(doubts);
   if (status.ok()) status = use_stored_names(**session, &job);
   if (!status.ok()) return say_refused(call, job, status, why);
-  client::set_implicit((*session)->ctx(), client::kImplicitLimits, !given->has("propagate"));
   const auto unknown = unknown_queue(**session, asked->queues);
   if (!unknown.ok()) return say_refused(call, job, unknown.status(), why);
   if (!unknown->empty()) asked->queues = {*unknown};
-  std::vector<std::vector<std::string>> tries = {asked->queues};
-  for (size_t i = 0; i < tries.size(); ++i) {
-    set_queues(tries[i], &job);
+  set_queues(asked->queues, &job);
+  do {
     print_request(*given, job);
     const absl::StatusOr<int> code = go(**session, job);
     if (code.ok()) return *code;
     status = code.status();
-    if (fix_gpus_for_older_cluster(status, &job)) {
-      tries.push_back(tries[i]);
-      continue;
-    }
-    if (!job.options->queues.empty() && needs_newer_cluster(status)) {
-      cli::complain("Warning: until the cluster is upgraded, a job waits only in the first of its "
-                    "partitions that accepts it");
-      for (const std::string& queue : asked->queues) tries.push_back({queue});
-      continue;
-    }
     const bool refused =
         !absl::IsCancelled(status) && !absl::IsAborted(status) && !absl::IsUnknown(status);
     why = refused ? last_refusal() : Why::kNone;
-    if (why == Why::kNone) break;
-    if (respell_refused_names(**session, why, &job)) tries.push_back(tries[i]);
-  }
+  } while (why != Why::kNone && respell_refused_names(**session, why, &job));
   if (why != Why::kNone) suggest_resources_on_terminal(**session, job);
   return say_refused(call, job, status, why, session->get());
 }

@@ -12,7 +12,6 @@
 #include "frontend/launch/tasks.h"
 #include "frontend/session/session.h"
 #include "submission/slurm/options.h"
-#include "submission/slurm/release.h"
 #include "submission/slurm/submit.h"
 
 namespace xce::slurm {
@@ -24,9 +23,6 @@ Surroundings surroundings();  // this process's
 // Adds the cluster's hosts and queues if the options depend on them.
 absl::Status add_cluster(const Given& given, Surroundings* around);
 
-// Whether an older cluster has refused the job's total of GPUs. The job then has GPUs per host.
-bool fix_gpus_for_older_cluster(const absl::Status& refusal, JobSpec* job);
-
 // With --verbose, lists the options on standard error.
 void print_options(const Given& given);
 
@@ -37,18 +33,17 @@ absl::StatusOr<std::string> read_file(const std::string& path);
 // --export-file.
 absl::StatusOr<Given> with_files(const Given& given);
 
-// The jobs that one waits for become its dependencies. A condition on an unknown job counts as met.
-// For afterok and afternotok, that adds to `doubts`, or from release 23.11 is InvalidArgument.
-absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited,
-                          const Release& release, JobSpec* job, std::vector<std::string>* doubts);
+// The jobs that one waits for become its dependencies. A condition on an unknown job counts as met,
+// except that afterok and afternotok are InvalidArgument.
+absl::Status find_awaited(cli::Session& session, const std::vector<Awaited>& awaited, JobSpec* job);
 
 // Only on a terminal: Slurm accepts these values silently, and programs take messages for errors.
 void warn_on_terminal(const std::vector<std::string>& doubts);
 // The same for the misspelled generic resources of a job, or of a change of one.
 void suggest_resources_on_terminal(cli::Session& session, const JobSpec& spec);
 
-// Makes the job that the options ask for, finds the jobs that it waits for, and calls `go` with it
-// for each of its queues until one takes it. Says what is wrong. Gives the exit code: that of `go`,
+// Makes the job that the options ask for, finds the jobs that it waits for, and calls `go` with it.
+// Says what is wrong. Gives the exit code: that of `go`,
 // which may be any, or an error's. call: what has failed when the cluster refuses the job.
 using Go = std::function<absl::StatusOr<int>(cli::Session& session, JobSpec job)>;
 int submit_with(const Given& given, Program program, const std::string& call, const Go& go);

@@ -48,33 +48,30 @@ JobFilter filter_of(const cli::Resolved& job) {
   return filter;
 }
 
-absl::Status resolve_names(cli::Session& session, const Release& release, JobUpdate* update,
-                           std::vector<std::string>* doubts) {
-  RETURN_IF_ERROR(find_awaited(session, update->awaited(), release, update->spec(), doubts));
+absl::Status resolve_names(cli::Session& session, JobUpdate* update) {
+  RETURN_IF_ERROR(find_awaited(session, update->awaited(), update->spec()));
   return use_stored_names(session, update->spec());
 }
 
 absl::StatusOr<std::vector<JobControl>> controls_for_update(cli::Session& session,
                                                             const JobUpdate& update,
-                                                            const Release& release,
                                                             const cli::Resolved& target) {
   Job first;
   RETURN_IF_ERROR(session.all_jobs(filter_of(target), [&first](const Job& job) {
     first = job;
     return false;
   }));
-  if (!target.array) return controls_for_job(update, release, first);
+  if (!target.array) return controls_for_job(update, first);
   if (update.has_relative_time()) {
     RETURN_IF_ERROR(read_common_time_limit(session, target, &first.spec.time_limit_s));
   }
-  return controls_of(update, update.for_job(first, release));
+  return controls_of(update, update.for_job(first));
 }
 
-absl::StatusOr<std::vector<JobControl>> controls_for_job(const JobUpdate& update,
-                                                         const Release& release, const Job& job) {
+absl::StatusOr<std::vector<JobControl>> controls_for_job(const JobUpdate& update, const Job& job) {
   constexpr uint32_t kSizes = bit_of(JobChange::nodes) | bit_of(JobChange::wanted_hosts) |
                               bit_of(JobChange::cpus) | bit_of(JobChange::tasks);
-  JobControl change = update.for_job(job, release);
+  JobControl change = update.for_job(job);
   if (has_hosts(job.state) && (change.modify_mask & kSizes) != 0) {
     return absl::FailedPreconditionError(
         "resizing a running job is not supported; cancel it and submit it again");

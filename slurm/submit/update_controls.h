@@ -3,7 +3,6 @@
 #ifndef XCE_SLURM_SUBMIT_UPDATE_CONTROLS_H_
 #define XCE_SLURM_SUBMIT_UPDATE_CONTROLS_H_
 
-#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -17,20 +16,17 @@ namespace xce::slurm {
 JobFilter filter_of(const cli::Resolved& job);
 
 // Looks up the jobs, the account and the QOS that the update names. Call it once, before
-// controls_for_update(). `doubts`: see find_awaited().
-absl::Status resolve_names(cli::Session& session, const Release& release, JobUpdate* update,
-                           std::vector<std::string>* doubts);
+// controls_for_update().
+absl::Status resolve_names(cli::Session& session, JobUpdate* update);
 
 // In the order in which to send them, and without their jobs. FailedPrecondition: the update cannot
 // apply to this target.
 absl::StatusOr<std::vector<JobControl>> controls_for_update(cli::Session& session,
                                                             const JobUpdate& update,
-                                                            const Release& release,
                                                             const cli::Resolved& target);
 
 // The same for a single job whose record has been read, without I/O.
-absl::StatusOr<std::vector<JobControl>> controls_for_job(const JobUpdate& update,
-                                                         const Release& release, const Job& job);
+absl::StatusOr<std::vector<JobControl>> controls_for_job(const JobUpdate& update, const Job& job);
 
 }  // namespace xce::slurm
 

@@ -43,17 +43,15 @@ class JobSettler {
       out_.warnings.push_back(
           absl::StrCat("--nodes lists sizes with gaps; using only the smallest, ", r_.min_nodes));
     }
-    if (r_.follows(change::kGpusPerTaskNeedTasks)) RETURN_IF_ERROR(check_tasks_for_gpus());
+    RETURN_IF_ERROR(check_tasks_for_gpus());
     RETURN_IF_ERROR(settle_named_hosts());
     RETURN_IF_ERROR(settle_contiguous_hosts());
-    if (r_.of_srun && !r_.follows(change::kTasksPerNodeIsMaximum)) drop_tasks_per_node();
     RETURN_IF_ERROR(settle_hosts_by_gpus());
     RETURN_IF_ERROR(settle_tasks());
     RETURN_IF_ERROR(share_total_gpus());
     room_for_several_ = r_.min_cpus / cpus_per_task() > 1;
-    tasks_follow_gpus_ = r_.follows(change::kTasksFollowTotalGpus) && has_task_count &&
-                         total() != 0 && r_.tasks % total() == 0;
-    if (r_.follows(change::kMinCpusFollowsTasks)) RETURN_IF_ERROR(lower_min_cpus(has_task_count));
+    tasks_follow_gpus_ = has_task_count && total() != 0 && r_.tasks % total() == 0;
+    RETURN_IF_ERROR(lower_min_cpus(has_task_count));
     fill_hosts_and_tasks(spec, options);
     options->tasks_given = has_task_count && options->tasks_per_host != 0;
     fill_resources(spec, options);
@@ -163,25 +161,12 @@ class JobSettler {
     return absl::OkStatus();
   }
 
-  // Drops --ntasks-per-node if --ntasks does not fit on --nodes with it.
-  void drop_tasks_per_node() {
-    const uint32_t most = product(r_.max_nodes, r_.tasks_per_node);
-    if (most == 0 || r_.tasks <= most) return;
-    out_.warnings.push_back(absl::StrCat("can't honor --ntasks-per-node set to ", r_.tasks_per_node,
-                                         " with ", r_.tasks, " tasks on ", r_.max_nodes, " nodes"));
-    r_.tasks_per_node = 0;
-  }
-
-  // --ntasks-per-node counts for each host that --gpus needs. In Slurm 22.05, sbatch and salloc
-  // instead spread the tasks of one host if there are enough of them.
+  // --ntasks-per-node counts for each host that --gpus needs.
   void add_hosts_for_total_gpus() {
     if (r_.tasks != 0 || r_.max_nodes != 0 || per_task() != 0) return;
     if (r_.tasks_per_node == 0 || most_gpus_ == 0) return;
     const uint32_t hosts = std::max(divide_up(total(), most_gpus_), nodes());
-    const bool for_each_host = r_.of_srun || r_.follows(change::kTasksFollowTotalGpus);
-    if (hosts > (for_each_host ? nodes() : product(nodes(), r_.tasks_per_node))) {
-      r_.min_nodes = r_.max_nodes = hosts;
-    }
+    if (hosts > nodes()) r_.min_nodes = r_.max_nodes = hosts;
   }
 
   absl::Status settle_hosts_by_gpus() {
@@ -209,9 +194,7 @@ class JobSettler {
   absl::Status settle_tasks() {
     if (r_.tasks == 0 && r_.tasks_per_node != 0) {
       r_.tasks = product(nodes(), r_.tasks_per_node);
-      const bool grows = r_.follows(change::kRangeGrowsWithOneTask) ||
-                         (r_.tasks_per_node > 1 && r_.tasks_per_socket == 0);
-      tasks_follow_hosts_ = grows && r_.max_nodes > nodes() && total() == 0;
+      tasks_follow_hosts_ = r_.max_nodes > nodes() && total() == 0;
       // Otherwise the scheduler could spread these tasks over more hosts, with fewer on each.
       const bool may_spread = r_.max_nodes == 0 || r_.tasks_per_socket != 0;
       if (may_spread && total() == 0 && !tasks_follow_hosts_) r_.max_nodes = nodes();
@@ -264,16 +247,13 @@ class JobSettler {
   // Whether the scheduler can divide the total among at least `least` and at most `most` hosts.
   bool keeps_total_gpus(uint32_t least, uint32_t most) const {
     const bool has_shards = shards_in(r_.other_gres) != 0;
-    if (!r_.may_keep_total_gpus || r_.gpus->size() != 1 || most == 1 || least == total() ||
+    if (r_.is_part || r_.gpus->size() != 1 || most == 1 || least == total() ||
         total() > fit::kMaxTotalGpus || has_shards || r_.overcommit ||
         (r_.tasks_per_node | r_.tasks_per_socket) != 0 ||
         r_.distribution.hosts == Distribution::kArbitrary) {
       return false;
     }
-    // Otherwise 22.05 fills the first hosts with tasks, whatever GPUs they have.
-    const bool tasks_follow_gpus =
-        r_.follows(change::kTasksFollowTotalGpus) || r_.tasks_per_gpu != 0 || least == 1;
-    return r_.tasks == 0 || (r_.tasks % total() == 0 && tasks_follow_gpus);
+    return r_.tasks % total() == 0;
   }
 
   // A total stays one, or becomes a number per task or per host.
@@ -355,14 +335,10 @@ class JobSettler {
       for (Gres& gres : *r_.gpus_per_node) gres.count = product(gres.count, each);
       return;
     }
-    // In 22.05, each host gets CPUs for --ntasks-per-node tasks, even if the job has fewer.
+    // --ntasks-per-node is a maximum, and the tasks are spread evenly below it.
     if (const uint32_t each = r_.tasks_per_node;
         each != 0 && r_.tasks > 1 && (r_.tasks % each != 0 || r_.tasks < product(nodes(), each))) {
-      if (r_.follows(change::kTasksPerNodeIsMaximum)) {
-        r_.tasks_per_node = divide_up(r_.tasks, std::max(nodes(), divide_up(r_.tasks, each)));
-      } else {
-        options->min_cpus = std::max(r_.min_cpus, product(each, spec->cpus));
-      }
+      r_.tasks_per_node = divide_up(r_.tasks, std::max(nodes(), divide_up(r_.tasks, each)));
     }
     options->tasks = r_.tasks;
     options->tasks_per_host = r_.tasks_per_node;

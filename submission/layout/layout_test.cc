@@ -5,7 +5,7 @@
 #include "submission/layout/binding.h"
 #include "submission/layout/early_warning.h"
 #include "submission/layout/job_layout.h"
-#include "submission/layout/newer_values.h"
+#include "submission/layout/node_sizes.h"
 #include "submission/layout/step_layout.h"
 
 namespace xce::layout {
@@ -58,8 +58,6 @@ TEST(StepLayout, TheJobsTasksPerGpuStillBindAStepWithItsOwnGpuCount) {
   Request all = typed;
   all.tasks = 4;
   all.tasks_per_gpu = 2;
-  EXPECT_EQ(lay_out_step(all, typed, two_hosts())->gpu_binding, "");
-  all.release = 2411;
   EXPECT_EQ(lay_out_step(all, typed, two_hosts())->gpu_binding, "single:2");
   all.tasks = typed.tasks = 2;
   EXPECT_EQ(lay_out_step(all, typed, two_hosts())->gpu_binding, "");
@@ -88,15 +86,7 @@ TEST(Binding, ReadsListsWithRepetitions) {
   }
 }
 
-TEST(NewerValues, BindingsGetTheSpellingThatEveryWorkerReads) {
-  EXPECT_EQ(older_gpu_binding("Map:1,0"), "map_gpu:1,0");
-  EXPECT_EQ(older_gpu_binding("mask:0x2,0x1"), "mask_gpu:0x2,0x1");
-  EXPECT_EQ(older_gpu_binding("per_task:2"), "per_task:2");
-  EXPECT_EQ(gpu_part_of_binding("gres/nic:none+gres/gpu:map:1,0").value(), "map:1,0");
-  EXPECT_FALSE(gpu_part_of_binding("gres/gpu:closest+gres/nic:closest").ok());
-}
-
-TEST(NewerValues, SizesWithoutGapsAreARangeAndOthersTheSmallest) {
+TEST(NodeSizes, SizesWithoutGapsAreARangeAndOthersTheSmallest) {
   const auto range_of = [](const char* text) {
     Request request;
     if (!read_node_sizes(text, &request)) return Numbers{};
@@ -110,7 +100,7 @@ TEST(NewerValues, SizesWithoutGapsAreARangeAndOthersTheSmallest) {
   }
 }
 
-TEST(NewerValues, AnExclusiveAllocationDoesNotConfineItsStep) {
+TEST(NodeSizes, AnExclusiveAllocationDoesNotConfineItsStep) {
   Request request;
   request.tasks = 2;
   request.exclusive = Request::kWholeHosts;
@@ -141,11 +131,12 @@ TEST(JobLayout, ATotalOfGpusIsLeftToTheSchedulerUnlessTheClusterIsTooOld) {
   Request request;
   request.gpus = std::vector{Gres{"gpu", 6}};
   request.cpus_per_gpu = 2;
+  request.is_part = true;
   JobSpec spec;
   JobOptions options;
   ASSERT_TRUE(lay_out_job(request, 4, &spec, &options).ok());
   EXPECT_TRUE(options.total_gpus.empty());
-  request.may_keep_total_gpus = true;
+  request.is_part = false;
   spec = {};
   options = {};
   ASSERT_TRUE(lay_out_job(request, 4, &spec, &options).ok());

@@ -2,7 +2,7 @@
 //
 // This directory holds the rules by which Slurm turns such options into a layout: job_layout.h for
 // the allocation, step_layout.h for the tasks inside it, and task_counts.h and binding.h for what
-// the workers derive from that. "./dev slurm-diff" compares the result with Slurm's.
+// the workers derive from that. "./dev compare slurm" checks the result against Slurm.
 #ifndef XCE_SUBMISSION_LAYOUT_REQUEST_H_
 #define XCE_SUBMISSION_LAYOUT_REQUEST_H_
 
@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "model/types/job.h"
-#include "submission/layout/release_changes.h"
 #include "submission/layout/task_counts.h"
 
 namespace xce::layout {
@@ -46,12 +45,12 @@ struct Request {
   bool step_gets_allocation = false;  // --exclusive=allocation, which does not imply --exact
   bool of_srun = false;  // srun drops some contradicting options that sbatch and salloc refuse
 
-  bool may_keep_total_gpus = false;  // for the scheduler to divide (model/fit/total_gpus.h)
+  // Of a heterogeneous job. A part has a fixed number of hosts, so it cannot leave a total of GPUs
+  // for the scheduler to divide (model/fit/total_gpus.h).
+  bool is_part = false;
 
-  int release = kOldestSlurm;  // that is imitated
   std::string last_step_host;  // the last host of the job's previous step; may be empty
 
-  bool follows(ReleaseChange change) const { return release >= change.since; }
   bool asks_for_gpus() const { return gpus || gpus_per_node || gpus_per_task; }
 };
 

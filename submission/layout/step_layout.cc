@@ -19,8 +19,6 @@ namespace {
 constexpr char kTooFewCpus[] = "More processors requested than permitted";
 constexpr char kTooFewGpus[] = "Invalid generic resource (gres) specification";
 constexpr size_t kMaxOrderBytes = 100'000;  // it becomes one argument of a program
-// Slurm 22.05 does so too, but scripts for XCE's default release may rely on seeing all the GPUs.
-constexpr ReleaseChange kInheritedTasksPerGpuBind{2311};
 
 std::string too_few_tasks(uint32_t tasks, uint32_t nodes) {
   return absl::StrCat("can't run ", tasks, " processes on ", nodes, " nodes, setting nnodes to ",
@@ -62,8 +60,7 @@ class StepSettler {
   // How many tasks fit on a host.
   uint32_t room_on(const Alloc& host) const {
     uint32_t room = host.cpus / cpus_per_task();
-    const bool needs_cpus = tasks_by_cpus_ && r_.follows(change::kStepsInheritCpus);
-    if (r_.overcommit && (room != 0 || !needs_cpus)) room = kMaxTasks;
+    if (r_.overcommit && (room != 0 || !tasks_by_cpus_)) room = kMaxTasks;
     if (r_.tasks_per_node != 0) room = std::min(room, r_.tasks_per_node);
     const uint32_t per_task = count_of(r_.gpus_per_task);
     return per_task == 0 ? room : std::min(room, gpus_on(host) / per_task);
@@ -84,10 +81,9 @@ class StepSettler {
   // GPU options on the command line replace those that the job has left in the environment.
   absl::Status settle_gpu_options() {
     inherited_per_task_ = count_of(r_.gpus_per_task);
-    if (r_.follows(kInheritedTasksPerGpuBind)) inherited_per_gpu_ = r_.tasks_per_gpu;
+    inherited_per_gpu_ = r_.tasks_per_gpu;
     const bool wants_none = typed_.gpus_per_node && typed_.gpus_per_node->empty();
-    const bool keeps_gpus =
-        wants_none && r_.cpus_per_gpu != 0 && r_.follows(change::kStepsInheritCpus);
+    const bool keeps_gpus = wants_none && r_.cpus_per_gpu != 0;
     if (keeps_gpus) {  // --cpus-per-gpu needs them, and overrides --gres=none
       if (r_.gpus) return absl::InvalidArgumentError("--cpus-per-gpu contradicts --gres=none");
       r_.gpus_per_node.reset();
@@ -168,7 +164,7 @@ class StepSettler {
           absl::StrCat("--relative and --nodes option incompatible with count of allocated nodes (",
                        *r_.relative, "+", least, ">", job_.allocs.size(), ")"));
     }
-    if (r_.follows(change::kStepsTakeTurns) && !r_.relative) begin_behind_last_step();
+    if (!r_.relative) begin_behind_last_step();
     if (found == named_.size() && !hosts_.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError("Requested node configuration is not available");
   }
@@ -197,14 +193,8 @@ class StepSettler {
           absl::StrCat("Only allocated ", available, " nodes asked for ", nodes_));
     }
     if (r_.tasks_per_node == 0) return absl::OkStatus();
-    const bool is_maximum = r_.follows(change::kTasksPerNodeIsMaximum);
-    if (r_.distribution.pack && r_.tasks == 0 && !is_maximum) {
-      r_.tasks = product(least_nodes(), r_.tasks_per_node);
-      out_.keeps_tasks_per_node = true;
-      return absl::OkStatus();
-    }
     const uint32_t most = product(nodes_, r_.tasks_per_node);
-    if (is_maximum && r_.distribution.pack && r_.min_nodes == 0 && !r_.overcommit && !r_.of_srun) {
+    if (r_.distribution.pack && r_.min_nodes == 0 && !r_.overcommit && !r_.of_srun) {
       // The option can determine the number of tasks, but it limits no host.
       out_.keeps_tasks_per_node = r_.tasks <= r_.tasks_per_node;
       if (r_.tasks == 0) r_.tasks = most;
@@ -212,8 +202,7 @@ class StepSettler {
       return absl::OkStatus();
     }
     if (r_.tasks == 0) r_.tasks = most;
-    out_.keeps_tasks_per_node =
-        is_maximum ? r_.tasks <= most : r_.tasks / nodes_ <= r_.tasks_per_node;
+    out_.keeps_tasks_per_node = r_.tasks <= most;
     if (r_.tasks > most && !r_.of_srun) {  // the layout of srun's own job has warned already
       out_.warnings.push_back(absl::StrCat("can't honor --ntasks-per-node set to ",
                                            r_.tasks_per_node, " with ", r_.tasks, " tasks on ",
@@ -380,10 +369,9 @@ class StepSettler {
   }
 
   absl::Status give_cpus() {
-    const Request& counted = r_.follows(change::kStepsInheritCpus) ? r_ : typed_;
     const bool exclusive = r_.exclusive != Request::kShared && !r_.step_gets_allocation;
     const bool exact =
-        !r_.whole && (r_.exact || exclusive || r_.cpus_per_task != 0 || counted.cpus_per_gpu != 0);
+        !r_.whole && (r_.exact || exclusive || r_.cpus_per_task != 0 || r_.cpus_per_gpu != 0);
     out_.step.share = r_.overlap || r_.overcommit ? StepShare::kNone
                       : exact                     ? StepShare::kExact
                                                   : StepShare::kWhole;
@@ -425,8 +413,7 @@ class StepSettler {
     const Distribution& distribution = r_.distribution;
     out_.step.cyclic = distribution.hosts == Distribution::kCyclic;
     if (distribution.plane != 0) out_.order = absl::StrCat("plane=", distribution.plane);
-    const bool in_blocks =
-        r_.tasks > nodes_ || (tasks_by_cpus_ && r_.follows(change::kStepsInheritCpus));
+    const bool in_blocks = r_.tasks > nodes_ || tasks_by_cpus_;
     out_.distribution = !distribution.text.empty() ? distribution.text
                         : in_blocks                ? "block"
                                                    : "cyclic";
@@ -452,16 +439,11 @@ class StepSettler {
 absl::StatusOr<StepLayout> lay_out_step(const Request& all, const Request& typed, const Job& job) {
   if (job.allocs.empty()) return absl::InvalidArgumentError("the job is not running");
   // A part of a heterogeneous job may inherit fewer tasks than it has hosts. This acts like -N.
-  const bool has_few_tasks =
-      all.follows(change::kNodesRecountTasks) && all.tasks != 0 && all.tasks < all.min_nodes;
-  const bool may_recount =
+  const bool has_few_tasks = all.tasks != 0 && all.tasks < all.min_nodes;
+  const bool recounts =
       typed.tasks == 0 && (typed.min_nodes != 0 || has_few_tasks) && all.tasks_per_node != 0;
-  const bool recounts = may_recount && all.follows(change::kNodesRecountTasks) && all.tasks != 0;
-  if (!recounts) {
-    absl::StatusOr<StepLayout> placed = StepSettler(all, typed, job).run();
-    if (placed.ok() || !may_recount) return placed;
-  }
-  // --ntasks-per-node decides. In 22.05, that is only if the job's tasks do not fit on --nodes.
+  if (!recounts) return StepSettler(all, typed, job).run();
+  // --nodes times --ntasks-per-node replaces the job's number of tasks.
   Request recounted = all, own = typed;
   recounted.tasks = 0;
   if (has_few_tasks) own.min_nodes = recounted.min_nodes = recounted.max_nodes = all.tasks;
@@ -481,8 +463,8 @@ absl::StatusOr<StepLayout> lay_out_only_step(Request request, const Job& job) {
   request.min_nodes = request.max_nodes = static_cast<uint32_t>(job.allocs.size());
   request.memory_mb = 0;
   request.relative.reset();
-  const bool has_size = request.tasks + request.tasks_per_node + request.cpus_per_task != 0 ||
-                        (request.cpus_per_gpu != 0 && request.follows(change::kStepsInheritCpus));
+  const bool has_size =
+      request.tasks + request.tasks_per_node + request.cpus_per_task + request.cpus_per_gpu != 0;
   request.whole = !has_size || request.exclusive == Request::kShared;
   if (request.tasks_per_node == 0) request.tasks = sizes.tasks;
   if (request.exclusive == Request::kShared) {

@@ -178,15 +178,15 @@ void add_sizes_of_salloc(const PartRequests& asked, const std::vector<Given>& pa
 
 // The first part's environment, and the variables that say what each part has asked for.
 std::vector<std::string> environment_with_parts(const PartRequests& asked,
-                                                const std::vector<Given>& parts, bool shares) {
+                                                const std::vector<Given>& parts) {
   const bool batch = !asked.front().spec.body->script.empty();
   std::vector<std::string> env;
-  if (shares && !batch) add_sizes_of_salloc(asked, parts, &env);
+  if (!batch) add_sizes_of_salloc(asked, parts, &env);
   for (const std::string& entry : asked.front().spec.body->env)
     if (!absl::StartsWith(entry, "SLURM_CPUS_PER_TASK=")) env.push_back(entry);  // as in Slurm
   for (size_t part = 0; part < asked.size(); ++part) {
     const bool hides_tasks =
-        shares && batch && parts[part].has("ntasks-per-node") && !parts[part].has("ntasks");
+        batch && parts[part].has("ntasks-per-node") && !parts[part].has("ntasks");
     for (const std::string& entry : asked[part].spec.body->env) {
       const size_t equals = entry.find('=');
       if (equals == std::string::npos || !describes_request_of_part(entry)) continue;
@@ -263,11 +263,10 @@ absl::StatusOr<Submission> heterogeneous_submission_of(const Given& given,
     return absl::InvalidArgumentError("a heterogeneous job cannot be an array");
   }
   std::vector<std::string> warnings;
-  const bool shares = around.release.number() >= layout::change::kPartsShareValues.since;
   std::vector<Given> parts = given.parts();
-  if (shares) RETURN_IF_ERROR(check_memory_of_parts(parts));
-  if (shares && program.has_typed_parts) pass_options_to_first_part(&parts);
-  ASSIGN_OR_RETURN(parts, complete_parts(parts, &warnings, /*passes_memory_per_cpu=*/!shares));
+  RETURN_IF_ERROR(check_memory_of_parts(parts));
+  if (program.has_typed_parts) pass_options_to_first_part(&parts);
+  ASSIGN_OR_RETURN(parts, complete_parts(parts, &warnings, /*passes_memory_per_cpu=*/false));
   const Surroundings later = surroundings_of_later_parts(around);
   if (later.environment.size() > kMaxVariablesOfPart)
     return absl::InvalidArgumentError(
@@ -277,14 +276,13 @@ absl::StatusOr<Submission> heterogeneous_submission_of(const Given& given,
   for (const Given& part : parts) {
     RETURN_IF_ERROR(check_options_of_part(part));
     Surroundings own = asked.empty() ? around : later;
-    own.may_keep_total_gpus = false;  // a part has a fixed number of hosts
+    own.is_part = true;
     ASSIGN_OR_RETURN(asked.emplace_back(), submission_of(part, own, program, refused));
     if (program.script.empty()) continue;
     program.script = "#";  // only the first part's script and arguments are kept
     program.args.clear();
   }
-  ASSIGN_OR_RETURN(Submission job,
-                   join_parts(asked, around, environment_with_parts(asked, parts, shares)));
+  ASSIGN_OR_RETURN(Submission job, join_parts(asked, around, environment_with_parts(asked, parts)));
   job.warnings.insert(job.warnings.end(), warnings.begin(), warnings.end());
   return job;
 }

@@ -11,9 +11,8 @@ struct KnownRelease {
   Release release;
   int micro;
 };
-constexpr KnownRelease kKnownReleases[] = {{{22, 5}, 8},  {{23, 2}, 8},  {{23, 11}, 11},
-                                           {{24, 5}, 8},  {{24, 11}, 5}, {{25, 5}, 5},
-                                           {{25, 11}, 2}, {{26, 5}, 5}};
+constexpr KnownRelease kKnownReleases[] = {
+    {{24, 11}, 5}, {{25, 5}, 5}, {{25, 11}, 2}, {{26, 5}, 5}, {{26, 11}, 2}};
 
 }  // namespace
 
@@ -53,6 +52,10 @@ std::optional<Release> nearest_release(std::string_view version) {
   for (const KnownRelease& known : kKnownReleases)
     if (known.release.number() <= given.number()) nearest = known.release;
   return nearest;
+}
+
+Release release_of_setting(std::string_view stored) {
+  return nearest_release(stored).value_or(Release());
 }
 
 }  // namespace xce::slurm

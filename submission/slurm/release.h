@@ -1,5 +1,5 @@
-// The release of Slurm that the commands imitate. Pure. submission/layout/release_changes.h lists the
-// behavior that depends on it.
+// The release of Slurm that the commands report. It also chooses the version of their JSON, and
+// nothing else. PURE.
 #ifndef XCE_SUBMISSION_SLURM_RELEASE_H_
 #define XCE_SUBMISSION_SLURM_RELEASE_H_
 
@@ -11,27 +11,28 @@
 
 namespace xce::slurm {
 
+// The default is the oldest release that XCE supports.
 struct Release {
-  int year = 22, month = 5;
+  int year = 24, month = 11;
 
-  bool at_least(int other_year, int other_month) const {
-    return year != other_year ? year > other_year : month >= other_month;
-  }
-  int number() const { return year * 100 + month; }  // 2205
+  int number() const { return year * 100 + month; }  // 2411
 };
 
-// The last number of the version that is reported: 8 for 22.05.8.
+// The last number of the version that is reported: 5 for 24.11.5.
 int micro_version(const Release& release);
-// "22.05.8"
+// "24.11.8"
 std::string version_text(const Release& release);
-// "22.05"
+// "24.11"
 std::string release_name(const Release& release);
 
-// Reads "24.11". InvalidArgument lists the releases that can be imitated.
+// Reads "24.11". InvalidArgument lists the supported releases.
 absl::StatusOr<Release> release_named(std::string_view name);
-// The newest release that can be imitated and is not newer than `version`, such as "24.11.5-1", or
-// else the oldest. Nothing if the text does not begin with a version.
+// The newest supported release that is not newer than `version`, such as "24.11.5-1", or else the
+// oldest. Nothing if the text does not begin with a version.
 std::optional<Release> nearest_release(std::string_view version);
+// The release for a cluster's stored setting, which may be empty, or come from an older or a newer
+// release of XCE.
+Release release_of_setting(std::string_view stored);
 
 }  // namespace xce::slurm
 

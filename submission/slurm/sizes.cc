@@ -18,7 +18,7 @@
 #include "model/types/host_choice.h"
 #include "model/types/host_names.h"
 #include "submission/layout/binding.h"
-#include "submission/layout/newer_values.h"
+#include "submission/layout/node_sizes.h"
 
 namespace xce::slurm {
 namespace {
@@ -194,6 +194,22 @@ std::string binding_type(const std::string& text) {
   return type;
 }
 
+// What --tres-bind says about GPUs: "closest" of "gres/gpu:closest+gres/nic:none". Text that names
+// no resource is returned as it is.
+absl::StatusOr<std::string> gpu_part_of_binding(absl::string_view text) {
+  if (!absl::StartsWith(text, "gres/")) return std::string(text);
+  std::string gpus;
+  for (absl::string_view part : absl::StrSplit(text, '+')) {
+    if (absl::ConsumePrefix(&part, "gres/gpu:")) {
+      gpus = std::string(part);
+    } else if (!absl::StartsWith(part, "gres/") || !absl::EndsWith(part, ":none")) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "Invalid --tres-bind specification: ", part.substr(0, 200), "; XCE binds only gres/gpu"));
+    }
+  }
+  return gpus;
+}
+
 }  // namespace
 
 absl::StatusOr<Request> request_of(const Given& given, const std::vector<Host>& hosts,
@@ -229,8 +245,10 @@ absl::StatusOr<std::string> gpu_binding_of(const Given& given) {
   const bool overridden = given.typed("gpu-bind") && !given.typed("tres-bind");
   const char* const option = given.has("tres-bind") && !overridden ? "tres-bind" : "gpu-bind";
   const std::string text = given.text(option);
-  ASSIGN_OR_RETURN(const std::string gpus, layout::gpu_part_of_binding(text));
-  const std::string type = layout::older_gpu_binding(binding_type(gpus));
+  ASSIGN_OR_RETURN(const std::string gpus, gpu_part_of_binding(text));
+  std::string type = absl::AsciiStrToLower(binding_type(gpus));
+  if (absl::StartsWith(type, "map:") || absl::StartsWith(type, "mask:"))
+    type.insert(type.find(':'), "_gpu");  // as xce_step reads it
   if (type == "closest" || type == "none") return type;
   if (type.empty() || (!absl::StrContains(type, "_cpu") && layout::Binding::parse(type)))
     return type;

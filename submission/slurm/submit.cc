@@ -24,8 +24,8 @@
 #include "submission/slurm/environment.h"
 #include "submission/slurm/file_names.h"
 #include "submission/slurm/heterogeneous.h"
+#include "submission/slurm/inherited_cpus.h"
 #include "submission/slurm/racks.h"
-#include "submission/slurm/release_variables.h"
 #include "submission/slurm/sizes.h"
 #include "submission/slurm/when.h"
 #include "submission/slurm/words.h"
@@ -386,8 +386,6 @@ std::vector<std::string> variables_of(const Given& given, const Draft& draft,
     out.push_back("SLURM_DISTRIBUTION=" + request.distribution.text);
   if (request.distribution.hosts == layout::Distribution::kArbitrary)
     out.push_back("SLURM_ARBITRARY_NODELIST=" + given.text("nodelist"));
-  if (request.gpus_per_task && !given.has("gpus-per-task"))
-    add("SLURM_GPUS_PER_TASK", layout::count_of(request.gpus_per_task));
   constexpr const char* kMemory[] = {"", "NODE", "CPU", "GPU"};
   if (request.memory_mb != 0)
     out.push_back(absl::StrCat("SLURM_MEM_PER_", kMemory[request.memory], "=", request.memory_mb));
@@ -409,13 +407,17 @@ std::vector<std::string> variables_of(const Given& given, const Draft& draft,
       {"tres-per-task", "SLURM_TRES_PER_TASK"},
       {"gpus", "SLURM_GPUS"},
       {"gpus-per-node", "SLURM_GPUS_PER_NODE"},
-      {"gpus-per-task", "SLURM_GPUS_PER_TASK"},
       {"cpus-per-gpu", "SLURM_CPUS_PER_GPU"},
       {"reservation", "SLURM_JOB_RESERVATION"},
       {"dependency", "SLURM_JOB_DEPENDENCY"}};
   for (const auto& [option, name] : kAsGiven)
     if (given.has(option)) out.push_back(absl::StrCat(name, "=", given.text(option)));
   layout::set_cpus_in_tres(request.cpus_per_task, &out);  // which -c may have overridden
+  // Slurm also lists the CPUs here, and then refuses steps after a change of SLURM_CPUS_PER_TASK.
+  std::string task_gpus;
+  for (const Gres& gpus : request.gpus_per_task.value_or(std::vector<Gres>()))
+    absl::StrAppend(&task_gpus, task_gpus.empty() ? "" : ",", "gres/", gpus.name, "=", gpus.count);
+  if (!task_gpus.empty()) out.push_back("SLURM_TRES_PER_TASK=" + task_gpus);
   return out;
 }
 
@@ -465,14 +467,6 @@ std::vector<std::string> environment_of(const Given& given, bool batch, Draft& d
   return out;
 }
 
-// A 0.5 primary takes a complete list of limits that starts with AS as inherited, not as requested.
-// So requested limits have AS at the end.
-void mark_as_requested(std::string* limits) {
-  const size_t comma = limits->find(',');
-  if (comma == std::string::npos || !absl::StartsWith(*limits, "AS=")) return;
-  *limits = absl::StrCat(limits->substr(comma + 1), ",", limits->substr(0, comma));
-}
-
 }  // namespace
 
 absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings& around,
@@ -500,9 +494,8 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   RETURN_IF_ERROR(check_deadline(draft, refused));
   ASSIGN_OR_RETURN(layout::Request request, request_of(given, around.hosts));
   request.of_srun = program.of_srun;
-  request.release = around.release.number();
   RETURN_IF_ERROR(gpu_binding_of(given).status());
-  request.may_keep_total_gpus = around.may_keep_total_gpus;
+  request.is_part = around.is_part;
   JobSpec& spec = draft.spec;
   auto sizes = layout::lay_out_job(request, most_gpus(request, draft), &spec, &draft.options);
   if (!sizes.ok()) {
@@ -519,13 +512,10 @@ absl::StatusOr<Submission> submission_of(const Given& given, const Surroundings&
   if (!batch && sizes->tasks_per_node != 0) request.tasks_per_node = sizes->tasks_per_node;
   for (const std::string& entry : variables_of(given, draft, request, sizes->tasks))
     put_variable(entry, &environment);
-  rename_job_variables(request, &environment);
+  add_mpirun_options(request, &environment);
   if (batch) {
     ASSIGN_OR_RETURN(draft.options.resource_limits, select_limits(given, around.limits));
-    if (given.has("propagate")) mark_as_requested(&draft.options.resource_limits);
   }
-  for (Rare<std::string>* path : {&spec.stdin_path, &spec.stdout_path, &spec.stderr_path})
-    *path = escape_newer_patterns(path->get(), around.release);
   draft.options.create_output_dirs = batch;
   if (!program.typed.empty()) draft.options.command = absolute(program.typed, around.dir);
   draft.options.must_fit = draft.options.slurm = true;

@@ -12,7 +12,6 @@
 #include "model/types/host.h"
 #include "model/types/job.h"
 #include "submission/slurm/options.h"
-#include "submission/slurm/release.h"
 #include "common/text/parse.h"
 
 namespace xce::slurm {
@@ -29,9 +28,8 @@ struct Surroundings {
   // The cluster's, if the options depend on them: see needs_hosts() and heterogeneous.h.
   std::vector<Host> hosts = {};
   std::vector<Queue> queues = {};
-  Release release = {};             // that is imitated
   std::string last_step_host = {};  // see layout::Request
-  bool may_keep_total_gpus = false;  // likewise
+  bool is_part = false;             // likewise
 };
 
 // What is to run, and what it is called unless --job-name says otherwise.

@@ -202,12 +202,6 @@ TEST_F(Submit, PartialExportStartsFromALogin) {
   EXPECT_FALSE(ask({{"export", "ALL,A=1"}}).spec.options->login_environment);
 }
 
-TEST_F(Submit, RequestedLimitsDifferFromInheritedOnes) {
-  around_.limits = "AS=1,CORE=2,STACK=3";
-  EXPECT_EQ(ask({}).spec.options->resource_limits, around_.limits);
-  EXPECT_EQ(ask({{"propagate", "ALL"}}).spec.options->resource_limits, "CORE=2,STACK=3,AS=1");
-}
-
 TEST_F(Submit, PropagatesTheChosenLimits) {
   around_.limits = "CORE=0,STACK=unlimited";
   EXPECT_EQ(ask({}).spec.options->resource_limits, "CORE=0,STACK=unlimited");

@@ -8,7 +8,6 @@
 #include "model/codes/scheduler.h"
 #include "model/codes/site.h"
 #include "model/codes/worker.h"
-#include "model/types/compatibility.h"
 
 namespace xce::slurm {
 namespace {
@@ -45,7 +44,7 @@ StateWords words_of(const Job& job) {
 Why why_of(const Job& job) {
   if (is_completing(job)) return job.attempts->outcome_why;
   if (is_ended(job.state) && has_failed_prolog(job)) return Why::kNone;
-  if (job.why != Why::kNone) return slurm_why(job);
+  if (job.why != Why::kNone) return job.why;
   if (job.reason.is(code::kWaitingForPredecessor)) return Why::kDependency;
   if (job.reason.is(code::kWaitingForEarlierSteps)) return Why::kNone;
   switch (job.state) {

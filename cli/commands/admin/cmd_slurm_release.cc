@@ -21,8 +21,8 @@ absl::StatusOr<int> run_slurm_release(const Context& context, const std::string&
     RETURN_IF_ERROR(session->write("cannot change the Slurm release", change).status());
     review.report();
   }
-  std::string release = wanted.empty() ? session->slurm_release() : wanted;
-  if (release.empty()) release = slurm::release_name({});
+  const std::string release = slurm::release_name(
+      slurm::release_of_setting(wanted.empty() ? session->slurm_release() : wanted));
   if (context.json)
     print_json(Json{{"slurm_release", release}});
   else
@@ -36,8 +36,9 @@ absl::StatusOr<int> run_slurm_release(const Context& context, const std::string&
 void register_slurm_release(Registry* registry, CLI::App* cluster) {
   auto [command, release] = registry->add_with<std::string>(
       "slurm-release", "show or choose the release of Slurm that its commands imitate",
-      "  xce cluster slurm-release\n  xce cluster slurm-release 24.11", run_slurm_release, cluster);
-  command.app->add_option("RELEASE", release, "from 22.05 to 26.05 (administrators only)");
+      "  xce cluster slurm-release\n  xce cluster slurm-release 25.11", run_slurm_release, cluster);
+  command.app->add_option("RELEASE", release,
+                          "from 24.11 (the default) to 26.11 (administrators only)");
 }
 
 }  // namespace xce::cli

@@ -156,13 +156,6 @@ void check_names(const ClusterFacts& cluster, Check check) {
     check.warning(mistake, "correct the setting, unless it is intended; see 'xce config export'");
 }
 
-void check_slurm_release(const ClusterFacts& cluster, Check check) {
-  if (!cluster.slurm_release.empty()) return;
-  check.otherwise_ok(
-      "Slurm's commands imitate release 22.05; for tools that need a newer one, run 'xce cluster "
-      "slurm-release 24.11'");
-}
-
 void check_isolation(const ClusterFacts& cluster, Check check) {
   if (hosts_where(cluster, [](const Host&) { return true; }).empty()) return;
   const std::string old =
@@ -226,7 +219,6 @@ std::vector<Finding> check_cluster(const ClusterFacts& cluster, const MachineFac
   check_pools(cluster, {"pools", &findings});
   check_preemption(cluster, {"preemption", &findings});
   check_names(cluster, {"names", &findings});
-  check_slurm_release(cluster, {"slurm", &findings});
   check_isolation(cluster, {"isolation", &findings});
   check_own_gpus(cluster, machine, {"gpus", &findings});
   return findings;

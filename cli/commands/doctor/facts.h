@@ -86,7 +86,6 @@ struct ClusterFacts {
   Properties pools_at_limit;  // by name: for how long its spending limit covers no further host
   std::vector<Policy> policies;
   bool hides_accounts = false;               // the policies include only the caller's accounts
-  std::string slurm_release;                 // "": none has been chosen
   std::vector<std::string> likely_mistakes;  // in the queues, accounts and other settings
 };
 

@@ -223,7 +223,6 @@ absl::Status read_cluster(const cli::Connection& connection, ClusterFacts* facts
   ASSIGN_OR_RETURN(facts->policies,
                    session->read<std::vector<Policy>>("cannot list pools", client::policies));
   ASSIGN_OR_RETURN(const AccessInfo access, cli::read_access(*session));
-  facts->slurm_release = session->slurm_release();
   facts->hides_accounts = access.viewer.hides_accounts;
   for (const Policy& policy : facts->policies)
     if (policy.kind == PolicyKind::kPool) facts->pools.push_back(policy.pool);

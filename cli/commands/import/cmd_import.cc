@@ -15,7 +15,6 @@
 #include "cli/commands/topology/full_names.h"
 #include "cli/commands/topology/topology_file.h"
 #include "frontend/review/review.h"
-#include "frontend/session/as_in_slurm.h"
 #include "common/base/files.h"
 #include "common/base/new_file.h"
 #include "common/base/status_macros.h"
@@ -130,9 +129,8 @@ absl::StatusOr<int> apply(const Context& context, SlurmImport& import) {
                    session->read<std::vector<Host>>("cannot list hosts", client::hosts));
   import.keep_default_tier(all_queues);
   std::vector<SlurmImport::Change> changes = import.changes(queues, policies);
-  const std::string stored = session->slurm_release();
-  if (!import.release().empty() &&
-      import.release() != (stored.empty() ? slurm::release_name({}) : stored)) {
+  const slurm::Release current = slurm::release_of_setting(session->slurm_release());
+  if (!import.release().empty() && import.release() != slurm::release_name(current)) {
     ConfigChange change;
     change.put.slurm_release = import.release();
     changes.push_back({"the Slurm release", change});
@@ -211,7 +209,7 @@ absl::Status set_scheduler_settings(const std::string& path, const ImportReport&
 
 absl::StatusOr<int> run_import(const Context& context, const ImportOptions& options) {
   const std::string& config = options.scheduler_config;
-  SlurmImport import(options.accept_wider, !config.empty(), as_in_slurm());
+  SlurmImport import(options.accept_wider, !config.empty());
   RETURN_IF_ERROR(find_site_release(options.slurm_release, &import));
   RETURN_IF_ERROR(import.read(options.files, read_file));
   read_topology(options.files.conf, &import);

@@ -71,7 +71,6 @@ struct ImportReport {
   }
 
   bool accept_wider = false;  // leave out restrictions that XCE cannot enforce
-  bool as_in_slurm = false;   // Slurm's meanings instead of those of earlier releases
   bool any_closed = false;
   bool sets_scheduler = false;  // the caller writes scheduler_settings to an xce.toml
   std::map<std::string, std::string> scheduler_settings;  // TOML values by key; "": not set

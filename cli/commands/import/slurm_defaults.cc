@@ -36,9 +36,7 @@ bool is_passive_default(const Setting& setting) {
   });
 }
 
-std::vector<Setting> omitted_cluster_settings(const std::vector<Setting>& given,
-                                              const std::string& release) {
-  const bool is_old = !release.empty() && release < "23.11";
+std::vector<Setting> omitted_cluster_settings(const std::vector<Setting>& given) {
   std::vector<Setting> omitted;
   const auto add = [&](const char* key, const char* value) {
     const auto has_key = [key](const Setting& one) { return same_word(one.key, key); };
@@ -52,16 +50,16 @@ std::vector<Setting> omitted_cluster_settings(const std::vector<Setting>& given,
   add("KillWait", "30");
   add("MailProg", "/bin/mail");
   add("MaxArraySize", "1001");
-  if (release != "22.05") add("MaxBatchRequeue", "5");
+  add("MaxBatchRequeue", "5");
   add("MaxJobCount", "10000");
   add("MaxStepCount", "40000");
   add("MaxTasksPerNode", "512");
   add("PriorityDecayHalfLife", "7-00:00:00");
   add("PriorityMaxAge", "7-00:00:00");
-  add("PriorityType", is_old ? "priority/basic" : "priority/multifactor");
+  add("PriorityType", "priority/multifactor");
   add("ReturnToService", "0");
-  add("SelectType", is_old ? "select/linear" : "select/cons_tres");
-  if (!same_word(value_of(given, "SelectType") + value_of(omitted, "SelectType"), "select/linear"))
+  add("SelectType", "select/cons_tres");
+  if (!same_word(value_of(given, "SelectType"), "select/linear"))
     add("SelectTypeParameters", "CR_Core_Memory");
   for (const PassiveDefault& known : kPassiveDefaults)
     if (known.matters_beside != nullptr && !value_of(given, known.matters_beside).empty())

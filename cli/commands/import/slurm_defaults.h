@@ -4,16 +4,14 @@
 #ifndef XCE_CLI_COMMANDS_IMPORT_SLURM_DEFAULTS_H_
 #define XCE_CLI_COMMANDS_IMPORT_SLURM_DEFAULTS_H_
 
-#include <string>
 #include <vector>
 
 #include "frontend/text/slurm_settings.h"
 
 namespace xce::cli {
 
-// The defaults of the cluster's keys that `given` lacks. An empty `release` means the newest.
-std::vector<Setting> omitted_cluster_settings(const std::vector<Setting>& given,
-                                              const std::string& release);
+// The defaults of the cluster's keys that `given` lacks.
+std::vector<Setting> omitted_cluster_settings(const std::vector<Setting>& given);
 
 // Whether this is a default that matters only beside another setting, or never. It counts as
 // omitted, so omitted_cluster_settings() returns it if it does matter.

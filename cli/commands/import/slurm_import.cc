@@ -19,7 +19,6 @@
 #include "common/base/status_macros.h"
 #include "frontend/text/slurm_keys.h"
 #include "model/configuration/record_name.h"
-#include "model/meanings/grace_time.h"
 #include "common/text/parse.h"
 
 namespace xce::cli {
@@ -35,9 +34,6 @@ constexpr size_t kMaxConfigFiles = 1000;
 constexpr char kFirstQueue[] = "default";  // of a new cluster
 constexpr char kSavedQueueKey[] = "XceQueue";  // replaces kSavedQueueComment
 constexpr char kByDefault[] = "Slurm's default";  // the place of a setting that the file omits
-constexpr char kAsInSlurm[] = "import with XCE_AS_IN_SLURM=1";
-constexpr uint32_t kGraceChanges =
-    bit_of(QueueChange::grace_s) | bit_of(QueueChange::preempt_notice_s);
 constexpr char kWholeHosts[] = "select/linear";
 constexpr auto kMade = ImportReport::kMade, kByHand = ImportReport::kByHand,
                kMissing = ImportReport::kMissing, kNoEffect = ImportReport::kNoEffect;
@@ -144,15 +140,7 @@ bool SlurmImport::has_slurm_partitions() const {
 
 void SlurmImport::take_omitted_settings() {
   report_.where = kByDefault;
-  for (const Setting& setting : omitted_cluster_settings(globals_, release_)) {
-    const bool affects_jobs = setting.key == "JobRequeue" || setting.key == "KillWait" ||
-                              setting.value == kWholeHosts || setting.value == "priority/basic";
-    if (affects_jobs && !report_.as_in_slurm)
-      report_.add(kByHand, text_of(setting),
-                  absl::StrCat("not applied; add this line to the file, or ", kAsInSlurm));
-    else
-      take_global(setting);
-  }
+  for (const Setting& setting : omitted_cluster_settings(globals_)) take_global(setting);
 }
 
 void SlurmImport::report_memory_limits(const ReadFile& read_file) {
@@ -322,22 +310,12 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
   // Slurm ignores a Deny list beside an Allow list.
   if (!made.allowed_accounts.empty()) made.denied_accounts.clear();
   if (!made.allowed_qos.empty()) made.denied_qos.clear();
-  if (report_.as_in_slurm) take_grace_time_as_notice(&made, &queue->mask);
-  if (made.grace_s != 0)
-    report_.add(kByHand, absl::StrCat("GraceTime=", made.grace_s),
-                absl::StrCat("imported as the grace period of queue ", made.name,
-                             "; to warn a preempted job's steps before its script, ", kAsInSlurm));
-  if (kill_wait_s_ > made.grace_s) {
+  if (kill_wait_s_ != 0) {
     made.grace_s = kill_wait_s_;
     if (names_kill_wait_) queue->mask |= bit_of(QueueChange::grace_s);
   }
-  if (made.allow_sub_accounts && release_ < "23.02")
-    report_.add(kByHand, "AllowAccounts=" + absl::StrJoin(made.allowed_accounts, ","),
-                "XCE also allows sub-accounts, unlike Slurm 22.05; to exclude them, run: xce queue "
-                "modify " +
-                    made.name + " --allow-sub-accounts no");
   const bool by_partition = same_word(value_of(globals_, "PreemptType"), "preempt/partition_prio");
-  if (made.preemptible && (report_.as_in_slurm ? !by_partition : priorities_.preempts_by_qos())) {
+  if (made.preemptible && !by_partition) {
     made.preemptible = false;
     report_.add(kNoEffect, "PreemptMode=REQUEUE",
                 "only PreemptType=preempt/partition_prio preempts by partition");
@@ -355,10 +333,6 @@ void SlurmImport::apply_cluster_rules(const Settings& settings, QueueSettings* q
 }
 
 bool SlurmImport::complete_saved_queue(const Settings& comment, QueueSettings* queue) {
-  // Only a queue whose GraceTime is its notice is saved with GraceSeconds.
-  const auto is_grace = [](const Setting& each) { return same_word(each.key, "GraceSeconds"); };
-  if (std::any_of(comment.begin(), comment.end(), is_grace))
-    take_grace_time_as_notice(&queue->queue, &queue->mask);
   queue->mask = kAllChanges<QueueChange>;
   bool closed = false;
   for (const Setting& setting : comment)
@@ -483,8 +457,7 @@ void SlurmImport::take_kill_wait(const Setting& setting) {
   // In a queue, 0 would mean the default.
   kill_wait_s_ = static_cast<uint32_t>(std::clamp<int64_t>(*seconds, 1, kLongestGraceS));
   report_.add(kMade, text_of(setting),
-              absl::StrCat("a grace period of ", kill_wait_s_, " s in each queue",
-                           report_.as_in_slurm ? "" : " without a longer GraceTime"));
+              absl::StrCat("a grace period of ", kill_wait_s_, " s in each queue"));
 }
 
 void SlurmImport::take_queue_default(const Setting& setting) {
@@ -572,7 +545,6 @@ std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string
     const bool there = queues.count(name) != 0;
     QueueControl control{there ? QueueAction::kUpdate : QueueAction::kCreate, settings.queue,
                          there ? settings.mask : 0};
-    if (there && (settings.mask & kGraceChanges) == 0) control.queue.grace_time_is_notice = false;
     if (!there || settings.mask != 0) out.push_back({"queue " + name, control});
     for (const QueueAction action : settings.actions)
       out.push_back({"queue " + name, QueueControl{action, settings.queue, 0}});
@@ -584,9 +556,7 @@ std::vector<SlurmImport::Change> SlurmImport::changes(const std::set<std::string
   }
   for (const Policy& policy : licenses_) put(policy);
   if (!topology_.topology.empty()) put(topology_);
-  // A cluster that is being upgraded knows no weights, and needs none for the default.
-  const auto is_default = [](const HostWeight& one) { return one.weight == kDefaultHostWeight; };
-  if (!std::all_of(weights_.begin(), weights_.end(), is_default)) {
+  if (!weights_.empty()) {
     ConfigChange change;
     change.put.host_weights = weights_;
     out.push_back({"the weights of hosts", change});

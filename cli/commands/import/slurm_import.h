@@ -29,9 +29,7 @@ class SlurmImport {
   using ReadFile = std::function<absl::StatusOr<std::string>(const std::string& path)>;
 
   // ImportReport documents the arguments.
-  explicit SlurmImport(bool accept_wider = false, bool sets_scheduler = false,
-                       bool as_in_slurm = false) {
-    report_.as_in_slurm = as_in_slurm;
+  explicit SlurmImport(bool accept_wider = false, bool sets_scheduler = false) {
     report_.accept_wider = accept_wider;
     report_.sets_scheduler = sets_scheduler;
   }
@@ -39,7 +37,7 @@ class SlurmImport {
   SlurmImport& operator=(const SlurmImport&) = delete;
 
   // Notes the release that the Slurm commands are to imitate, such as "24.11", or "" if it is not
-  // known. `source` has reported `version`. Call it before read().
+  // known. `source` has reported `version`.
   void take_release(const std::string& source, const std::string& version,
                     const std::string& release);
   const std::string& release() const { return release_; }

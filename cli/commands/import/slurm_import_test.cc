@@ -46,10 +46,6 @@ absl::Status read(SlurmImport* import, std::map<std::string, std::string> files)
                       });
 }
 
-struct ImportAsInSlurm : SlurmImport {
-  ImportAsInSlurm() : SlurmImport(false, false, /*as_in_slurm=*/true) {}
-};
-
 template <typename T>
 const T& op_of(const std::vector<SlurmImport::Change>& changes, size_t i) {
   return std::get<T>(changes.at(i).op);
@@ -131,7 +127,7 @@ TEST(SlurmImport, PreemptTypeDecidesBetweenQosAndQueues) {
   changes = by_queue.changes({}, {});
   EXPECT_TRUE(op_of<QueueControl>(changes, 2).queue.preemptible);
   EXPECT_EQ(op_of<QueueControl>(changes, 2).queue.min_run_s, 300U);
-  ImportAsInSlurm by_nothing;
+  SlurmImport by_nothing;
   ASSERT_TRUE(read(&by_nothing, {{"slurm.conf", conf}}).ok());
   EXPECT_FALSE(op_of<QueueControl>(by_nothing.changes({}, {}), 0).queue.preemptible);
 }
@@ -180,7 +176,7 @@ TEST(SlurmImport, AFileMeansTheSameWithItsDefaultsWrittenOut) {
       "PriorityType=priority/multifactor PrivateData=none ReturnToService=0 "
       "SelectType=select/cons_tres SelectTypeParameters=CR_Core_Memory SlurmdTimeout=300 "
       "WaitTime=0";
-  ImportAsInSlurm plain, full;
+  SlurmImport plain, full;
   ASSERT_TRUE(read(&plain, {{"slurm.conf", conf}}).ok());
   ASSERT_TRUE(read(&full, {{"slurm.conf", conf + written_out}}).ok());
   const Queue queue = op_of<QueueControl>(plain.changes({}, {}), 0).queue;
@@ -200,7 +196,7 @@ TEST(SlurmImport, AFileMeansTheSameWithItsDefaultsWrittenOut) {
 }
 
 TEST(SlurmImport, DefaultsChangeNoQueueThatExistsAndOutrankNone) {
-  ImportAsInSlurm import;
+  SlurmImport import;
   ASSERT_TRUE(read(&import, {{"slurm.conf", "PartitionName=a\nPartitionName=b"}}).ok());
   Queue old;
   old.name = "a";
@@ -208,15 +204,6 @@ TEST(SlurmImport, DefaultsChangeNoQueueThatExistsAndOutrankNone) {
   const auto changes = import.changes({"a"}, {});
   EXPECT_EQ(op_of<QueueControl>(changes, 0).mask, bit_of(QueueChange::hosts));
   EXPECT_EQ(op_of<QueueControl>(changes, 1).queue.priority, 0);
-}
-
-TEST(SlurmImport, TheDefaultsAreThoseOfTheSitesRelease) {
-  ImportAsInSlurm import;
-  import.take_release("the test", "22.05", "22.05");
-  ASSERT_TRUE(read(&import, {{"slurm.conf", "PriorityWeightAge=9\nPartitionName=p"}}).ok());
-  EXPECT_EQ(import.report().scheduler_settings.at("priority_weight_age"), "");
-  EXPECT_TRUE(op_of<QueueControl>(import.changes({}, {}), 0).queue.exclusive) << "select/linear";
-  EXPECT_EQ(op_of<QueueControl>(import.changes({"p"}, {}), 0).mask, bit_of(QueueChange::hosts));
 }
 
 TEST(SlurmImport, NamesNewMemoryLimitsFirst) {

@@ -20,7 +20,7 @@ bool may_hold_password(const std::string& key) {
 void add_key_row(const SlurmKeys* row, const std::string& shown, const std::string& value,
                  bool is_neutral, ImportReport* report) {
   if (row == nullptr)
-    report->add(ImportReport::kMissing, shown, "unknown setting; Slurm 22.05 to 26.05 lack it");
+    report->add(ImportReport::kMissing, shown, "unknown setting; Slurm up to 26.11 lacks it");
   else if (row->effect == SlurmKeys::kNoEffect)
     report->add(ImportReport::kNoEffect, shown, row->xce);
   else if (is_neutral)

@@ -20,9 +20,8 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
 
-std::unique_ptr<SlurmImport> import_of(const std::string& conf, const std::string& release = "") {
+std::unique_ptr<SlurmImport> import_of(const std::string& conf) {
   auto import = std::make_unique<SlurmImport>();
-  if (!release.empty()) import->take_release("the test", release, release);
   EXPECT_TRUE(import->read({"f", "", "", ""}, [&conf](const std::string&) { return conf; }).ok());
   return import;
 }
@@ -119,8 +118,8 @@ TEST(SlurmImport, TheClustersDefaultsForStepsBecomeThoseOfItsQueues) {
   EXPECT_TRUE(first.kill_on_bad_exit);
   EXPECT_EQ(first.wait_time_s, 600U);
   EXPECT_EQ(first.grace_s, 60U);
-  EXPECT_EQ(std::get<QueueControl>(changes.at(1).op).queue.grace_s, 90U);
-  EXPECT_EQ(std::get<QueueControl>(changes.at(1).op).queue.preempt_notice_s, 0U);
+  EXPECT_EQ(std::get<QueueControl>(changes.at(1).op).queue.grace_s, 60U);
+  EXPECT_EQ(std::get<QueueControl>(changes.at(1).op).queue.preempt_notice_s, 90U);
   EXPECT_FALSE(import_of("WaitTime=long\nPartitionName=a Nodes=ALL")->report().any_closed);
 }
 
@@ -132,18 +131,6 @@ TEST(SlurmImport, AHalfLifeAloneDoesNotTurnFairShareOn) {
   EXPECT_FALSE(sets_half_life(""));
   EXPECT_FALSE(sets_half_life("PriorityWeightFairshare=0"));
   EXPECT_TRUE(sets_half_life("PriorityWeightFairshare=1"));
-}
-
-TEST(SlurmImport, OnlyOldReleasesExcludeSubAccounts) {
-  const std::string conf = "PartitionName=a Nodes=ALL Default=YES AllowAccounts=lab";
-  const auto advice = [&conf](const std::string& release) {
-    std::string text;
-    const auto import = import_of(conf, release);
-    for (const ImportReport::Row& row : import->report().rows) text += row.xce;
-    return text;
-  };
-  EXPECT_THAT(advice("22.05"), HasSubstr("sub-accounts"));
-  EXPECT_THAT(advice("24.11"), Not(HasSubstr("sub-accounts")));
 }
 
 }  // namespace

@@ -192,9 +192,7 @@ absl::StatusOr<int> run_setup(const Context& context, const SetupOptions& option
   print(absl::StrCat("Copy each file to its machine, and run 'xce join FILE' there as root:\n  ",
                      absl::StrJoin(files, "\n  "), "    for all workers; valid for ",
                      kTokenHours / 24, " days\nThen remove ", options.dir,
-                     ": anyone who has these files can control the cluster.\n"
-                     "Slurm's commands imitate release 22.05; for tools that need a newer one, "
-                     "run 'xce cluster slurm-release 24.11'.\n"));
+                     ": anyone who has these files can control the cluster.\n"));
   return kOk;
 }
 

@@ -229,7 +229,6 @@ class Cluster {
         options_.no_worker
             ? "  xce pool add --help    it has no host yet\n"
             : "  xce run -- echo hello\n  xce submit --array 0-9 -- sleep 5\n  xce jobs\n",
-        "To choose the release that Slurm's commands imitate:\n  xce cluster slurm-release 24.11\n"
         "In a browser:\n  http://",
         web_, "/#token=", token_,
         "\n"

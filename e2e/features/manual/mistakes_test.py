@@ -106,9 +106,7 @@ class MistakesTest(messages_test.ShellTest):
         self.assertIn(f"'scrontab --job {job}' prints its crontab", self.sh("scancel -n sync"))
         self.assertEqual(self.sh(f"scrontab --job {job}"), table)
         disabled = "# mine\n#DISABLED: #SCRON -J sync\n#DISABLED: @yearly ./sync-archive\n"
-        self.assertEqual(self.sh("scrontab -l 2>said", succeeds=False), "")
-        self.assertRegex((self.home / "said").read_text(), "(?s)'scrontab -e'.*no crontab")
-        self.assertEqual(self.sh("XCE_AS_IN_SLURM=1 scrontab -l"), disabled)
+        self.assertEqual(self.sh("scrontab -l"), disabled)
         self.sh("EDITOR='sed -i s/#DISABLED:.//' scrontab -e")
         self.assertEqual(len(self.json_of("jobs --recurring --name sync")["jobs"]), 1)
         (self.home / "table").write_text("#SCRON -J sync -o ~/log\n@yearly true\n")

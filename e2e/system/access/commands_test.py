@@ -322,12 +322,12 @@ class RolesTest(unittest.TestCase):
         self.admin("scontrol write config slurm.conf")
         self.apply(SITE)
         self.admin("xce account modify rival --coordinators mail --max-gres gpu:h100:1")
-        self.admin("xce import slurm.conf --accounts dump --slurm-release 22.05 --apply")
+        self.admin("xce import slurm.conf --accounts dump --slurm-release 24.11 --apply")
         self.assertEqual(self.roles(), (["games"], ["bin"], {"rival": ["daemon", "mail"]}))
         self.assertIn("1 gpu:h100", self.admin("xce account show rival"))
         self.assertEqual(self.admin("xce cluster privacy"), "jobs")
         self.admin.write("slurm.conf", "PrivateData=usage,users,reservations\n")
-        line = "xce import slurm.conf --slurm-release 22.05 --apply"
+        line = "xce import slurm.conf --slurm-release 24.11 --apply"
         self.refuses(self.admin, line, 0, "PrivateData=reservations is not converted")
         self.assertEqual(self.admin("xce cluster privacy"), "accounts,jobs,usage")
 

@@ -207,7 +207,7 @@ class CauseTest(VerdictCase):
 
     def test_grace_time_is_a_notice_for_the_steps(self) -> None:
         run("xce", "queue", "add", "spare", "--priority", -10, "--preemptible", "yes")
-        run("env", "XCE_AS_IN_SLURM=1", "scontrol", "update", "PartitionName=spare", "GraceTime=15")
+        run("scontrol", "update", "PartitionName=spare", "GraceTime=15")
         command = f"{SRUN} sh task; trap 'echo stopped; exit' TERM; srun -N1 -n1 echo collected"
         victim = self.start("-p spare --open-mode=append", f"{command}; sleep 1000 & wait")
         self.sbatch("--exclusive -w n2", "true")

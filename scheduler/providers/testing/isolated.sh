@@ -44,8 +44,8 @@ case $1 in
     shift
     ;;
   --slurm)
-    flock "$cache/slurm-22.05.lock" e2e/system/slurm/diff/fetch_slurm.sh
-    export UNPACKED_SLURM=$cache/slurm-22.05
+    flock "$cache/slurm-24.11.lock" e2e/system/slurm/diff/fetch_slurm.sh
+    export UNPACKED_SLURM=$cache/slurm-24.11
     shift
     ;;
 esac

@@ -59,7 +59,7 @@ def start():
     etc = Path("/etc/slurm")
     etc.mkdir(exist_ok=True)
     (etc / "slurm.conf").write_text(CONFIG.format(dir=DIR, ports=(free_port(), free_port())))
-    (etc / "cgroup.conf").touch()
+    (etc / "cgroup.conf").write_text("CgroupPlugin=disabled\n")
     (etc / "gres.conf").write_text(f"Name=gpu Type=h100 File={DIR}/gpu[0-1]\n")
     for index, minor in enumerate(("3", "5")):
         run("mknod", DIR / f"gpu{index}", "c", "1", minor)

@@ -1,4 +1,4 @@
-#include "submission/layout/newer_values.h"
+#include "submission/layout/node_sizes.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -6,12 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 
 namespace xce::layout {
 namespace {
@@ -36,28 +32,6 @@ std::optional<NodeSizes> parse_node_sizes(absl::string_view text) {
 }
 
 }  // namespace
-
-absl::StatusOr<std::string> gpu_part_of_binding(absl::string_view text) {
-  if (!absl::StartsWith(text, "gres/")) return std::string(text);
-  std::string gpus;
-  for (absl::string_view part : absl::StrSplit(text, '+')) {
-    if (absl::ConsumePrefix(&part, "gres/gpu:")) {
-      gpus = std::string(part);
-    } else if (!absl::StartsWith(part, "gres/") || !absl::EndsWith(part, ":none")) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "Invalid --tres-bind specification: ", part.substr(0, 200), "; XCE binds only gres/gpu"));
-    }
-  }
-  return gpus;
-}
-
-std::string older_gpu_binding(absl::string_view text) {
-  std::string binding = absl::AsciiStrToLower(text);
-  if (absl::StartsWith(binding, "map:") || absl::StartsWith(binding, "mask:")) {
-    binding.insert(binding.find(':'), "_gpu");
-  }
-  return binding;
-}
 
 bool read_node_sizes(absl::string_view text, Request* request) {
   std::vector<std::pair<uint32_t, uint32_t>> ranges;
