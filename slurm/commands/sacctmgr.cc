@@ -12,6 +12,7 @@
 #include "common/base/status_macros.h"
 #include "slurm/commands/host_events.h"
 #include "slurm/display/show.h"
+#include "slurm/imitated_release.h"
 #include "submission/slurm/words.h"
 #include "slurm/commands.h"
 #include "slurm/commands/account_roles.h"
