@@ -75,7 +75,7 @@ def refused_change(folder: pathlib.Path) -> None:
     expect(folder, f"{once}; {once}; squeue -h -j {array}_1 -o '%T %C'", "PENDING 2")
 
 
-def partial_refusals(folder: pathlib.Path) -> None:
+def ended_jobs_among_several(folder: pathlib.Path) -> None:
     ended = xce_submit(folder, "--wait -- true")
     job = xce_submit(folder, "--name partial --begin 1h -A lab -- true")
     for command, done in {
@@ -83,13 +83,13 @@ def partial_refusals(folder: pathlib.Path) -> None:
         "release": "Released",
         "modify -t 5m": "Modified",
     }.items():
-        expect(folder, f"xce {command} {ended} {job} 2>err", f"{done} job {job}", code=1)
-        expect_match(folder, "cat err", f"job {ended} is COMPLETED")
+        said = f"{done} job {job}\nJob {ended} has already ended (COMPLETED)"
+        expect(folder, f"xce {command} {ended} {job}", said)
     expect(folder, "xce suspend --name partial", "Suspending 0 jobs")
     array = xce_submit(folder, "--begin 1h --array 1-200 -- true")
     cases.sh(f"xce kill {array}_7", folder)
     expect(folder, f"xce hold {array}", f"Held job array {array}")
-    expect_match(folder, f"xce release '{array}[1-200]'", "only 199 of 200 jobs: .*KILLED", code=1)
+    expect_match(folder, f"xce release '{array}[1-200]'", "^Released 199 jobs")
     cases.sh(f"xce kill {job} {array}", folder)
 
 
@@ -361,7 +361,7 @@ ALL = [
     sample_sheet,
     failures_by_cause,
     refused_change,
-    partial_refusals,
+    ended_jobs_among_several,
     partial_refusals_of_another_user,
     following_a_requeued_job,
     progress,

@@ -71,7 +71,9 @@ def _of_heterogeneous(
     changes = list(_of_environment(case, slurm, host_limits))
     if case.tool != "srun" and "job.tasks" in slurm:
         alone = expected(heterogeneous.first_part(case), ask_slurm, host_limits)[0]
-        if any(key in slurm for key in JOB_MEMORY):  # which the first part may have from a later one
+        if any(
+            key in slurm for key in JOB_MEMORY
+        ):  # which the first part may have from a later one
             alone = {key: value for key, value in alone.items() if key not in JOB_MEMORY}
         changes += (
             ("a heterogeneous job has the variables of its first part", key, value)

@@ -106,9 +106,7 @@ def _of_job(tool: str, job: Named, allocation: Allocation) -> Answer:
     return found
 
 
-def _of_tasks(
-    step: Named, placed: model_step.Step, outer: Answer, added: Answer
-) -> Answer:
+def _of_tasks(step: Named, placed: model_step.Step, outer: Answer, added: Answer) -> Answer:
     ranks = model_step.ranks(step, placed.tasks)
     gpus = _per_task(
         ",".join(map(str, model_step.visible_gpus(step, local, placed.gpus[host])))

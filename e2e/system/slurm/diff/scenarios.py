@@ -139,10 +139,6 @@ scontrol show job ${job}_5 | grep -c "^JobId=$job "; scancel $job""",
         "echo 'echo first' >part; sbatch -Q -W -o out --bbf=part --wrap 'echo second'; cat out",
         "first second",
     ),
-    "a GPU count that is not a number is invalid": (
-        "srun --gres=gpu:a100:many true 2>&1 | grep -c 'Invalid generic resource'",
-        "1",
-    ),
     "host names expand in Slurm's order": (
         "scontrol show hostnames 'a[0-1]b[2-3]c[4],n1,n1'",
         "a0b2c4 a1b2c4 a0b3c4 a1b3c4 n1 n1",
@@ -150,16 +146,16 @@ scontrol show job ${job}_5 | grep -c "^JobId=$job "; scancel $job""",
     "fewer tasks than --ntasks-per-node allows are spread evenly": (
         """sbatch -Q -W -o out -N2 -n6 --ntasks-per-node=8 --wrap \
 'echo $SLURM_JOB_CPUS_PER_NODE; srun printenv SLURM_STEP_TASKS_PER_NODE | uniq'; cat out""",
-        "8(x2) 3(x2)",
+        "3(x2) 3(x2)",
     ),
-    "the GPUs per node and per task give the number of tasks": (
-        """sbatch -Q -W -o out -N2 --gpus-per-node=2 --gpus-per-task=1 \\
---wrap 'srun hostname'; wc -l <out""",
-        "4",
+    "several GPUs per node with one per task need a number of tasks": (
+        """job() { sbatch -Q -W -o out -N2 --gpus-per-node=2 --gpus-per-task=1 "$@"; }
+job --wrap true 2>/dev/null; echo $?; job --ntasks-per-node=2 --wrap 'srun hostname'; wc -l <out""",
+        "1 4",
     ),
-    "an inherited --cpus-per-gpu does not confine a step": (
+    "an inherited --cpus-per-gpu confines a step": (
         "salloc -Q --exclusive --gres=gpu:2 --cpus-per-gpu=1 srun -n1 printenv SLURM_CPUS_ON_NODE",
-        "16",
+        "2",
     ),
     "--ntasks-per-node holds with --ntasks-per-socket": (
         "sbatch -N2-4 --ntasks-per-node=4 --ntasks-per-socket=2 --wrap true 2>/dev/null; echo $?",
@@ -184,6 +180,10 @@ cat mine.0.out mine.err""",
     ),
 }
 XCE_ONLY = {
+    "a GPU count that is not a number is invalid": (
+        "srun --gres=gpu:a100:many true 2>&1 | grep -c 'Invalid generic resource'",
+        "1",
+    ),
     "an empty variable of scancel counts as unset": (
         """job=$(sbatch --parsable -H --wrap true); export SCANCEL_ACCOUNT=
 scancel 2>/dev/null; squeue -h -j $job -o %T; scancel $job; squeue -h -j $job -o %T""",
@@ -238,7 +238,7 @@ grep -c '^PartitionName=short .*MaxTime=00:10:00 Nodes=n.1-2. ' saved; grep ^Kil
 done; srun --resv-ports=0 --core-spec=0 --mem-bind=local --send-libs=no echo ran 2>&1""",
         "--extra --core-spec --reboot ran",
     ),
-    "an option that release 0.3 accepted only prints a warning": (
+    "an option without an effect only prints a warning": (
         """for o in mcs-label=a network=a accel-bind=g resv-ports mem-bind=map_mem:0 send-libs; do
   srun --$o echo ran 2>&1 | cut -d' ' -f3
 done""",
@@ -274,10 +274,11 @@ squeue -h -j $a,$b -S -Q -o %j; scancel $a $b""",
     ),
     "JSON reports a job's options and its failed steps": (
         """job=$(sbatch --parsable -W --time-min=5 --contiguous --wrap 'srun false; true')
-squeue --json -j $job | grep -c '"time_minimum": 5\\|"contiguous": true'
-sacct --json -j $job | tr -d ' \\n' | grep -c '"derived_exit_code":{[^}]*"ERROR"'
+show() { python3 -c "import json, sys; job = json.load(sys.stdin)['jobs'][0]; print($1)"; }
+squeue --json -t all -j $job | show 'job["time_minimum"]["number"], job["contiguous"]'
+sacct --json -j $job | show '*job["derived_exit_code"]["status"]'
 """,
-        "2 1",
+        "5 True ERROR",
     ),
 }
 
