@@ -8,7 +8,6 @@ their present contents and headers. The last line is "N passed, N failed".
 import argparse
 import functools
 import hashlib
-import itertools
 import json
 import os
 import re
@@ -26,8 +25,12 @@ import tree
 _DEFAULT_LIMIT = 80  # about four minutes on two cores
 _RECENT_COMMITS = 500
 _COMPILER = ["clang-22", "-std=c++17", "-fsyntax-only", "-fno-caret-diagnostics"]
-# These have flags of their own, and no precompiled header.
-_LEFT_OUT = ("third_party/", "tools/build/testdata/")
+_LEFT_OUT = (
+    "e2e/features/formats/needed_rules.cc",  # includes a file that only Bazel generates
+    "e2e/features/formats/recorder/",  # is compiled in the tree of release 0.7
+    "third_party/",  # these two have flags of their own
+    "tools/build/testdata/",
+)
 
 
 def _newest_first(sources: list[str]) -> list[str]:
@@ -87,7 +90,7 @@ def main() -> int:
     flags = compile_flags.common()
     sources = args.files or _newest_first(every)
     waiting = [source for source in sources if not _has_passed(source, flags)]
-    chosen = list(itertools.islice(waiting, args.limit))
+    chosen = waiting[: args.limit]
     with ThreadPoolExecutor(toolbox.CPUS) as pool:
         errors = list(filter(None, pool.map(functools.partial(_compile, flags=flags), chosen)))
     cached, left = len(sources) - len(waiting), len(waiting) - len(chosen)
