@@ -11,6 +11,7 @@
 #include <string>
 #include <thread>
 
+#include "controller/consensus/recovery.h"
 #include "controller/consensus/snapshots/backup_file.h"
 #include "controller/consensus/snapshots/snapshot_file.h"
 #include "controller/history/store.h"

@@ -10,6 +10,7 @@
 #include "controller/push/job_digest.h"
 #include "model/access/privacy.h"
 #include "model/types/fields.h"
+#include "model/types/packed_step.h"
 #include "model/types/size.h"
 #include "model/wire/redaction.h"
 
