@@ -53,11 +53,11 @@ TEST(OlderRelease, SendsNothingToAnUnsupportedPrimaryAndNamesTheNeededRelease) {
   EXPECT_EQ(client.submit(), -E_XCE_INVALID);
   EXPECT_EQ(error().outcome, XCE_NOT_APPLIED);
   EXPECT_STREQ(xcecli_error_code(-E_XCE_INVALID), "primary_release_unsupported");
-  EXPECT_EQ(error().message, absl::StrCat("the primary controller runs release ", release,
-                                          ", but this program of release ", kRelease,
-                                          " needs controllers of release ",
-                                          version_text(oldest_supported_version()),
-                                          " or later; upgrade the controllers first"));
+  EXPECT_EQ(error().message,
+            absl::StrCat("the primary controller runs release ", release,
+                         ", but this program of release ", kRelease,
+                         " needs controllers of release ", version_text(oldest_supported_version()),
+                         " or later; upgrade the controllers first"));
   EXPECT_EQ(primary.count(Which::JOB_LIST) + primary.count(Which::JOB_SUBMIT), 0U);
 }
 
