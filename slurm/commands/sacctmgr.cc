@@ -12,7 +12,6 @@
 #include "common/base/status_macros.h"
 #include "slurm/commands/host_events.h"
 #include "slurm/display/show.h"
-#include "slurm/imitated_release.h"
 #include "submission/slurm/words.h"
 #include "slurm/commands.h"
 #include "slurm/commands/account_roles.h"
@@ -20,6 +19,7 @@
 #include "slurm/commands/accounts_show.h"
 #include "slurm/display/format.h"
 #include "slurm/display/print_json.h"
+#include "slurm/imitated_release.h"
 
 namespace xce::slurm {
 namespace {
