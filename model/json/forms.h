@@ -253,6 +253,10 @@ struct JsonForm<CodedText> : JsonForm<std::string> {
 };
 void describe_code(const std::string& name, Json* properties);
 
+// Only hidden fields have these types, but the visitors are compiled for those fields too.
+inline const char* name_of(Compatibility value) { return schema_name(value); }
+inline const char* name_of(BaseRelease value) { return schema_name(value); }
+
 template <typename T>
 struct JsonForm<T, std::enable_if_t<std::is_enum_v<T>>> {
   // Those that have a word. The primary's own host actions have none, and lie between the others.

@@ -14,7 +14,7 @@
 #include "e2e/framework/run.h"
 #include "e2e/features/formats/answers.h"
 #include "e2e/features/formats/conversation.h"
-#include "common/base/supported_daemons.h"
+#include "common/base/supported_releases.h"
 #include "common/net/frame.h"
 #include "model/wire/codec.h"
 
@@ -40,28 +40,6 @@ int operation_of(const std::vector<uint64_t>& request) {
   capnp::FlatArrayMessageReader message(
       kj::arrayPtr(reinterpret_cast<const capnp::word*>(request.data()), request.size()));
   return message.getRoot<wire::Request>().getOp().which();
-}
-
-// The frame of a request. Users' requests depend on those of the recorded daemons, so a daemon that
-// would be refused for its age names the oldest supported release instead.
-std::string frame_to_replay(const Message& recorded) {
-  std::string frame(recorded.bytes.data(), recorded.bytes.size());
-  if (frame.size() == net::kPreambleSize) return frame;
-  const std::vector<uint64_t> payload = payload_of(recorded);
-  if (operation_of(payload) != wire::Op::HELLO) return frame;
-  capnp::FlatArrayMessageReader reader(
-      kj::arrayPtr(reinterpret_cast<const capnp::word*>(payload.data()), payload.size()));
-  capnp::MallocMessageBuilder request;
-  request.setRoot(reader.getRoot<wire::Request>());
-  auto hello = request.getRoot<wire::Request>().getOp().getHello();
-  if (hello.getRole() == wire::Role::USER ||
-      !is_unsupported_daemon(version_of(hello.getVersion().cStr())))
-    return frame;
-  hello.setVersion(version_text(oldest_daemon_version()) + ".0");
-  const auto words = capnp::messageToFlatArray(request);
-  frame.clear();
-  net::append_frame({words.asChars().begin(), words.asChars().size()}, &frame);
-  return frame;
 }
 
 // Before release 0.4, a queue counted steps among its running jobs.
@@ -156,8 +134,10 @@ TEST_P(Kept, ABackupIsRestored) {
   EXPECT_GT(compared, 5u);
 }
 
-// An old client says all that it ever said.
-TEST_P(Kept, ClientsAreAnsweredAsBefore) {
+class KeptOfSupportedRelease : public Kept {};
+
+// A client of the release before says all that it ever said.
+TEST_P(KeptOfSupportedRelease, ClientsAreAnsweredAsBefore) {
   std::filesystem::remove_all(dir_ + "/c1");
   ASSERT_NO_FATAL_FAILURE(go_on(0));
   ASSERT_TRUE(e2e::await_own_version(e2e::Client(cluster_->masters()).ctx()));
@@ -170,7 +150,7 @@ TEST_P(Kept, ClientsAreAnsweredAsBefore) {
     auto& client = clients[message.connection];
     if (client == nullptr) client = std::make_unique<service::testing::TestClient>(port);
     if (!message.answer) {
-      ASSERT_TRUE(client->send_raw(frame_to_replay(message)));
+      ASSERT_TRUE(client->send_raw({message.bytes.data(), message.bytes.size()}));
       if (message.bytes.size() == net::kPreambleSize) continue;
       operations.insert(operation_of(payload_of(message)));
       continue;
@@ -201,6 +181,8 @@ TEST_P(Kept, ClientsAreAnsweredAsBefore) {
 INSTANTIATE_TEST_SUITE_P(Of, Kept, ::testing::ValuesIn(releases()), [](const auto& info) {
   return "Release" + std::to_string(version_of(info.param + ".0"));
 });
+INSTANTIATE_TEST_SUITE_P(Of, KeptOfSupportedRelease,
+                         ::testing::Values(version_text(oldest_supported_version())));
 
 }  // namespace
 }  // namespace xce::formats

@@ -1,6 +1,9 @@
-"""Starts the daemons and the CLI of one build, for record_0_1.py and release_0_1_test.py."""
+"""Starts the daemons and the CLI of one build, for the recordings of 0.1 and 0.7 and their tests."""
 
+import contextlib
 import json
+import random
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -16,6 +19,16 @@ MEMBERS = {node: f"127.77.0.{node}:9990" for node in (1, 2, 3)}
 NOBODY = 65534
 LIMIT_S = 60
 wait_until = Waiter(LIMIT_S, TimeoutError)
+
+
+def free_addresses(count: int) -> list[str]:
+    """Chooses ports below the ephemeral range, which outgoing connections cannot take."""
+    addresses: set[str] = set()
+    while len(addresses) < count:
+        port = random.randrange(10_000, 32_000)
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            addresses.add(f"127.0.0.1:{port}")
+    return list(addresses)
 
 
 def peers_flag(nodes: list[int]) -> list[str]:

@@ -1,20 +1,17 @@
 #!/usr/bin/env python3
 """Opens what release 0.1 wrote (record_0_1.py) with the current programs."""
 
-import contextlib
 import json
 import os
-import random
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 from typing import Any
 
-from programs import LIMIT_S, MEMBERS, Programs, peers_flag, wait_until
+from programs import LIMIT_S, MEMBERS, Programs, free_addresses, peers_flag, wait_until
 
 ARCHIVE = Path("e2e/features/formats/kept/0.1/data.tar.xz")
 # The points of the migration, in order. The recorded history takes three batches.
@@ -27,16 +24,6 @@ CRASH_POINTS = [
     "upgrade.before_tag",
     "upgrade.after_tag",
 ]
-
-
-def free_addresses(count: int) -> list[str]:
-    """Chooses ports below the ephemeral range, which outgoing connections cannot take."""
-    addresses: set[str] = set()
-    while len(addresses) < count:
-        port = random.randrange(10_000, 32_000)
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            addresses.add(f"127.0.0.1:{port}")
-    return list(addresses)
 
 
 def with_documented_change(value: dict[str, Any]) -> dict[str, Any]:

@@ -5,46 +5,20 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "controller/saved_state/state_codec.h"
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/testing/state_testutil.h"
+#include "e2e/features/formats/recorded_log.h"
 #include "e2e/framework/run.h"
-#include "model/wire/codec.h"
 
 namespace xce::formats {
 namespace {
 
 using state::State;
-
-struct Recorded {
-  Entry entry;
-  std::string outcome, snapshot;
-};
-
-std::unique_ptr<State> load(std::string_view bytes) {
-  auto loaded = service::load_state([&bytes](char* to, size_t n) {
-    n = bytes.copy(to, n);
-    bytes.remove_prefix(n);
-    return n;
-  });
-  EXPECT_TRUE(loaded.ok()) << loaded.status();
-  return loaded.ok() ? *std::move(loaded) : std::make_unique<State>();
-}
-
-std::unique_ptr<State> save_and_load(const State& state) {
-  std::string bytes;
-  service::save_state(state, [&bytes](std::string_view part) {
-    bytes += part;
-    return true;
-  });
-  return load(bytes);
-}
 
 // Applies an entry of the current release.
 std::vector<Result> apply_new(State* state, std::vector<Command> commands = {}) {
@@ -77,16 +51,7 @@ class Replay01 : public ::testing::Test {
   }
   void TearDown() override { e2e::remove_tree(dir_); }
 
-  std::vector<Recorded> read(const std::string& name) const {
-    std::ifstream in(dir_ + "/" + name, std::ios::binary);
-    std::vector<Recorded> log;
-    for (std::string bytes; read_text(in, &bytes);) {
-      Recorded& each = log.emplace_back();
-      each.entry = wire::decode_entry(bytes);
-      EXPECT_TRUE(read_text(in, &each.outcome) && read_text(in, &each.snapshot));
-    }
-    return log;
-  }
+  RecordedLog read(const std::string& name) const { return read_log(dir_ + "/" + name); }
 
   // Snapshots of the log "large".
   static constexpr size_t kArrayWaits = 3, kJobsArchived = 4;
