@@ -120,8 +120,8 @@ TEST(RestoredSteps, AStepThatEndedAfterTheBackupDoesNotStopItsJob) {
 
 TEST(RestoredSteps, EveryOtherLossStopsTheJob) {
   for (const std::string loss :
-       {"wipe", "reboot", "shepherd", "new step", "no restore", "old worker", "0.4"}) {
-    StepCluster c(loss == "0.4" ? kVersion04 : since(kVersion05), loss == "old worker" ? 0 : 1);
+       {"wipe", "reboot", "shepherd", "new step", "no restore", "old worker"}) {
+    StepCluster c(since(kVersion05), loss == "old worker" ? 0 : 1);
     if (loss != "no restore") c.restore_backup();
     if (loss == "wipe") c.join_with("n2", 2);
     if (loss == "reboot") c.join_with("n2", 1, "second");

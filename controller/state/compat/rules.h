@@ -1,6 +1,7 @@
 // Rules of the state machine that differ between releases. Controllers of several releases must apply
 // an entry alike, so a new rule names the version of the cluster from which on it holds
-// (docs/internals/storage.md). PURE.
+// (docs/internals/storage.md). A feature that needs a newer field or operation needs no rule, because
+// the primary keeps those out of the log. PURE.
 #ifndef XCE_CONTROLLER_STATE_COMPAT_RULES_H_
 #define XCE_CONTROLLER_STATE_COMPAT_RULES_H_
 
@@ -77,8 +78,6 @@ inline constexpr Rule kHoldWhileRunning{kSlurmVersion};
 inline constexpr Rule kNumberedSteps{kSlurmVersion};
 // The bits of JobChange that each release added. For queues: queue_changes.h.
 inline constexpr Rule kJobChangesOf03{kSlurmVersion}, kJobChangesOf04{kVersion04};
-// grace_time.h.
-inline constexpr Rule kGraceTimeIsNotice{kVersion07};
 
 // attempts.h and lost_hosts.h.
 inline constexpr Rule kAttempts{kVersion04};
@@ -99,22 +98,14 @@ inline constexpr Rule kFitWarnings{kVersion04};
 inline constexpr Rule kAdmitOnEveryRoute{kVersion05};
 // holds.h.
 inline constexpr Rule kHoldFlags{kVersion05};
-// pausing.h and lent_cpus.h.
-inline constexpr Rule kPauses{kVersion05};
 // unfenced.h.
 inline constexpr Rule kUnfencedRuns{kVersion05};
-// A reservation can be updated, and includes the sub-accounts of its accounts.
-inline constexpr Rule kReservationUpdates{kVersion05}, kReservedSubAccounts{kVersion05};
 // reservation_ends.h.
 inline constexpr Rule kReservationEnds{kVersion05};
 // epilogs.h. Also, a failed prolog holds its job, and resuming a host reports a remaining fault.
 inline constexpr Rule kSitePrograms{kVersion05};
 // A drain records its user and time (drains.h).
 inline constexpr Rule kDrainAuthors{kVersion05};
-// reboots.h.
-inline constexpr Rule kReboots{kVersion05};
-// origin.h.
-inline constexpr Rule kCheckOrigin{kVersion05};
 // failed_tasks.h.
 inline constexpr Rule kFailedTasks{kVersion05};
 // A scheduler's decision is stale if the job or its limits have changed since.
@@ -137,14 +128,10 @@ inline constexpr Rule kRequeueWithChanges{kVersion05};
 inline constexpr Rule kRequeueToBack{kVersion05};
 // A job records whether an administrator chose its time limit.
 inline constexpr Rule kAdminTimeLimit{kVersion05};
-// A step that ended after a restored backup was taken does not fail its attempt.
-inline constexpr Rule kForgottenSteps{kVersion05};
 // A step whose tasks are terminated while its attempt is being stopped is KILLED, not FAILED.
 inline constexpr Rule kStoppedSteps{kVersion05};
 // A job keeps kMaxEarlierAttempts instead of only kMaxDetailedAttempts.
 inline constexpr Rule kLongAttemptLog{kVersion05};
-// An attempt records where its output begins.
-inline constexpr Rule kOutputStart{kVersion05};
 // A job that returns to the queue remembers the host and the files of its output.
 inline constexpr Rule kEarlierOutput{kVersion06};
 // Steps are compared with the limits apart from jobs.
@@ -160,13 +147,9 @@ inline constexpr Rule kWordingIsFree{kVersion05};
 inline constexpr Rule kStepRecords{kVersion05};
 // The scheduler chooses a job's devices, and may give it a fraction of a GPU.
 inline constexpr Rule kChosenDevices{kVersion05};
-// Allocations and attempts name their GPUs, and an attempt whose GPU fails is stopped.
-inline constexpr Rule kDeviceIdentities{kVersion05};
 // Attempts record the use of their GPUs, and a queue can act on idle GPUs.
 inline constexpr Rule kGpuUsage{kVersion05};
-// A job on several hosts of an NVLink domain gets an IMEX channel.
-inline constexpr Rule kImexChannels{kVersion05};
-// So does a job on several hosts that has only one of them in the domain.
+// A job on several hosts gets an IMEX channel even if only one of them is in an NVLink domain.
 inline constexpr Rule kImexForLoneHosts{kVersion06};
 // A held GPU is known by its host and number, even if its resource has been renamed.
 inline constexpr Rule kCardsByNumber{kVersion06};
@@ -174,27 +157,15 @@ inline constexpr Rule kCardsByNumber{kVersion06};
 inline constexpr Rule kDataLossIsNoProof{kVersion06};
 // When its owner holds a job that a restore has held, the hold becomes the owner's.
 inline constexpr Rule kOwnerTakesOverHold{kVersion06};
-// Hosts have locations, and placements must meet the job's rules about racks.
-inline constexpr Rule kRacks{kVersion05};
-// A job can wait in several queues.
-inline constexpr Rule kSeveralQueues{kVersion05};
-// A job can be preempted for a QOS or a guarantee, and not before its minimum run time.
-inline constexpr Rule kPreemptionRights{kVersion05};
-// Pools start and stop hosts, and a host can get a spot or maintenance notice.
-inline constexpr Rule kPools{kVersion05};
 
 // A step of the cluster's clock moves the stored times with it (clock_steps.h).
 inline constexpr Rule kClockSteps{kVersion06};
 // An attempt is charged only for the time in which it is known to have run (charges.h).
 inline constexpr Rule kChargeKnownTime{kVersion06};
-// An administrator can correct the ledger (corrections.h).
-inline constexpr Rule kLedgerCorrections{kVersion06};
 // Searching the hosts for a submission, and admitting jobs again, take a fixed amount of work.
 inline constexpr Rule kBoundedWork{kVersion06};
 // The cluster, its jobs and its reservations have a compatibility (meanings.h).
 inline constexpr Rule kCompatibility{kVersion06};
-// The cluster stores the release that the Slurm commands imitate.
-inline constexpr Rule kSlurmRelease{kVersion06};
 // A job pays for what it blocks, and for fractions of GPUs. New limits count in the same way.
 // A QOS counts the jobs of all its queues together.
 inline constexpr Rule kFootprints{kVersion06};
@@ -210,16 +181,12 @@ inline constexpr Rule kKeepPreemptionReason{kVersion06};
 inline constexpr Rule kPrologsOnEveryHost{kVersion06};
 // A Slurm job's warning signal that is due from the start comes later (early_warning.h).
 inline constexpr Rule kDelayedEarlyWarnings{kVersion06};
-// A submission gets a warning if too few hosts have a container runtime.
-inline constexpr Rule kContainerWarnings{kVersion06};
 // A pool backs off if a host is stopped before it has joined, and a host for a multi-host job ends
 // a back-off only by running a job. A host that has joined is not stopped for having failed to.
 // A start during a back-off is refused.
 inline constexpr Rule kPoolProgress{kVersion06};
 // A pool's hosts have owners and meters, and their cost is counted per day and month.
 inline constexpr Rule kPoolSpending{kVersion06};
-// A job on hosts that joined with a pool's credential gets the addresses of its hosts.
-inline constexpr Rule kHostAddresses{kVersion06};
 // A job fits only if each host that it names has room, and if contiguous hosts are neighbors.
 inline constexpr Rule kFitOnChosenHosts{kVersion06};
 // A change of a job's time limit keeps the shorter limits that its steps asked for.

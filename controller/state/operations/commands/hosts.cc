@@ -149,7 +149,7 @@ Result join_host(ApplyContext& context, const Join& join) {
   if (name.empty()) return refuse(code::kHostNameEmpty());
   if (join.host.cpus == 0) return refuse(code::kHostHasNoCpus(name));
   if (Result r = check_host_gres(join.host.gres); r.status) return r;
-  if (Result r = check_hardware(context.tables, join.host.hardware); r.status) return r;
+  if (Result r = check_hardware(join.host.hardware); r.status) return r;
   if (Result r = check_host_size(join.host);
       r.status && context.tables.follows(rule::kBoundedSizes))
     return r;

@@ -358,7 +358,6 @@ bool may_change_instance(const Identity& who, const InstanceChange& change) {
 
 Result control_pools(ApplyContext& context, const Command& command, const PoolControl& control) {
   const Identity& who = command.who;
-  if (!context.tables.follows(rule::kPools)) return refuse(code::kUnknownHostAction());
   for (const InstanceChange& change : control.items)
     if (!may_change_instance(who, change)) return refuse(code::kPoolChangeDenied());
   if (who.role != Role::kScheduler) {

@@ -44,7 +44,7 @@ Verdict resume(const Request& request, const Tasks& of) {
   if (of.job.desired == Desired::kRun && of.job.state != JobState::kSuspended) return unchanged();
   if (Verdict no = check_admin_suspend(request, of); no.status) return no;
   Job& job = own(request, of);
-  if (job.admin_suspend && request.follows(rule::kPauses)) {
+  if (job.admin_suspend) {
     const int64_t now_ms = request.context.now_ms;
     end_pause(request.context, job, now_ms);
     edit_attempts(job, [now_ms](AttemptLog& log) { log.resumed_at_ms = now_ms; });

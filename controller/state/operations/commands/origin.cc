@@ -8,8 +8,7 @@ namespace xce::state {
 
 Result check_origin(const Tables& tables, const Command& command) {
   const uint32_t attempt = command.origin_attempt;
-  if (attempt == 0 || !tables.follows(rule::kCheckOrigin) || command.who.role != Role::kUser)
-    return {};
+  if (attempt == 0 || command.who.role != Role::kUser) return {};
   const Job* const job = tables.jobs.find(command.origin_job);
   // The state no longer says how an archived job's attempts ended.
   if (job == nullptr && command.origin_job != 0 && command.origin_job < tables.jobs.next_id())

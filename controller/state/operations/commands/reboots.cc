@@ -134,7 +134,6 @@ Result check_reboot_options(const HostControl& control) {
 }
 
 Result control_reboots(ApplyContext& context, const Identity& who, const HostControl& control) {
-  if (!context.tables.follows(rule::kReboots)) return refuse(code::kUnknownHostAction());
   std::set<std::string> names(control.hosts.begin(), control.hosts.end());
   if (!control.name.empty()) names.insert(control.name);
   if (control.all)

@@ -119,7 +119,7 @@ void started(ApplyContext& context, Job& job, const Report& report) {
   ++job.starts;
   note_start(context, job);
   if (job.admin_suspend) begin_pause(context, job);
-  if (context.tables.follows(rule::kOutputStart) && !report.output_start.empty())
+  if (!report.output_start.empty())
     edit_attempts(job, [&report](AttemptLog& log) { log.output_start = report.output_start; });
   if (!job.reason.is(code::kPreemptedByNotice, code::kPoolLimitReached))
     job.reason = message_of(context, report);
@@ -133,8 +133,7 @@ void started(ApplyContext& context, Job& job, const Report& report) {
 // join_host() detects a reboot, and a new data directory if the worker has an ID for it.
 bool ended_after_backup(Tables& tables, const Job& step, const ScriptEnd& end) {
   const bool restored = tables.jobs.next_id() - step.id > kRestoreJobIds;
-  return tables.follows(rule::kForgottenSteps) && restored &&
-         end.reason.is(code::kAttemptUnknownToWorker) &&
+  return restored && end.reason.is(code::kAttemptUnknownToWorker) &&
          tables.hosts.find(step.allocs.front().host)->attrs.data_dir_id != 0;
 }
 

@@ -100,8 +100,7 @@ int place_one(ApplyContext& context, const Dispatch& item, uint64_t term) {
   const std::string chosen = item.queue.empty() ? job->spec.queue : item.queue;
   if (!names_queue(job->spec, chosen)) return E_XCE_STALE;
   std::optional<Job> moved;
-  if (waits_in_queues(*job) && context.tables.follows(rule::kSeveralQueues))
-    job = &moved.emplace(moved_to_queue(context.tables, *job, chosen));
+  if (waits_in_queues(*job)) job = &moved.emplace(moved_to_queue(context.tables, *job, chosen));
   if (has_changed(context.tables, *job, item.job_version) ||
       has_newer_rules(context.tables, *job, item))
     return E_XCE_STALE;

@@ -41,7 +41,7 @@ Result admit(const Tables& tables, const Admission& admission, JobSpec& spec) {
       !why.empty() && admission.route != Route::kModify)
     return refuse(why);
   drop_whole_hosts_of_queue(spec);
-  const bool has_queues = !spec.options->queues.empty() && tables.follows(rule::kSeveralQueues);
+  const bool has_queues = !spec.options->queues.empty();
   Result result = has_queues                   ? admit_to_queues(tables, admission, spec)
                   : fit::has_part_queues(spec) ? admit_to_part_queues(tables, admission, spec)
                                                : admit_to_queue(tables, admission, spec);

@@ -182,8 +182,7 @@ CodedText shortage_warning(const Tables& tables, const HostChoice& choice, const
 
 // This is never a refusal, because workers notice a runtime as soon as it is installed.
 bool lacks_container_hosts(const Tables& tables, const HostChoice& choice, const JobSpec& spec) {
-  if (!fit::needs_container_runtime(spec.options) || !tables.follows(rule::kContainerWarnings))
-    return false;
+  if (!fit::needs_container_runtime(spec.options)) return false;
   if (!spend_on_search(tables,
                        kWorkPerExpandedName * choice.wanted().expansion_work(kMaxNodes + 1)))
     return false;

@@ -74,8 +74,7 @@ void check_share(ApplyContext& context, Job& job, const Alloc& alloc, const Host
 
 }  // namespace
 
-Result check_hardware(const Tables& tables, const Hardware& hardware) {
-  if (!tables.follows(rule::kDeviceIdentities)) return {};
+Result check_hardware(const Hardware& hardware) {
   if (hardware.gpus.size() > kMaxHostGpus || hardware.network_cards.size() > kMaxNetworkCards)
     return refuse(code::kHostHasTooManyDevices(kMaxHostGpus, kMaxNetworkCards));
   if (longest_text(hardware) > kMaxDeviceTextBytes)
@@ -97,9 +96,7 @@ Result check_hardware(const Tables& tables, const Hardware& hardware) {
 void on_hardware(ApplyContext& context, Host& host) {
   const std::vector<GpuDevice>& gpus = host.attrs.hardware->gpus;
   const auto is_in_service = [](const GpuDevice& gpu) { return why_out_of_service(gpu).empty(); };
-  if (!context.tables.follows(rule::kDeviceIdentities) ||
-      std::all_of(gpus.begin(), gpus.end(), is_in_service))
-    return;
+  if (std::all_of(gpus.begin(), gpus.end(), is_in_service)) return;
   withdraw_faulty_gpus(host.attrs.hardware, &host.attrs.gres);
   const IdSet held = context.tables.jobs.of_host(host.attrs.name);  // a copy: steps may end
   for (const JobId id : held) {
@@ -111,7 +108,7 @@ void on_hardware(ApplyContext& context, Host& host) {
 }
 
 void check_gpus_at_start(ApplyContext& context, Job& job) {
-  if (job.spec.step || !context.tables.follows(rule::kDeviceIdentities)) return;
+  if (job.spec.step) return;
   for (const Alloc& alloc : job.allocs)
     if (!alloc.gres.empty())
       check_share(context, job, alloc, *context.tables.hosts.find(alloc.host));

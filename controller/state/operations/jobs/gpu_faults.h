@@ -1,5 +1,4 @@
-// What the failure of its GPUs does to a job. PURE. All of this follows
-// rule::kDeviceIdentities; docs/internals/attempts.md explains it.
+// What the failure of its GPUs does to a job. docs/internals/attempts.md explains it. PURE.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_GPU_FAULTS_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_GPU_FAULTS_H_
 
@@ -8,7 +7,7 @@
 namespace xce::state {
 
 // Refuses a description of devices that is too large or contradicts itself.
-Result check_hardware(const Tables& tables, const Hardware& hardware);
+Result check_hardware(const Hardware& hardware);
 
 // The host has reported its devices. Stops offering the GPUs with a fault or a warning, and stops
 // the jobs of those with a fault. A job that has not started yet is left to its worker, which

@@ -26,7 +26,6 @@ std::vector<DeviceId> identities_of(const Gres& gres, const Hardware& hardware) 
 }  // namespace
 
 void identify_gpus(const Tables& tables, const Job& job, std::vector<Alloc>* allocs) {
-  if (!tables.follows(rule::kDeviceIdentities)) return;
   bool any = false;
   for (Alloc& alloc : *allocs) {
     for (Gres& gres : alloc.gres) {

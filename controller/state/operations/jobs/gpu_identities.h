@@ -1,4 +1,4 @@
-// Which GPUs a job has. Follows rule::kDeviceIdentities. PURE.
+// Which GPUs a job has. PURE.
 #ifndef XCE_CONTROLLER_STATE_OPERATIONS_JOBS_GPU_IDENTITIES_H_
 #define XCE_CONTROLLER_STATE_OPERATIONS_JOBS_GPU_IDENTITIES_H_
 

@@ -70,7 +70,7 @@ uint32_t free_channel(const Domain& domain, const Job& job) {
 
 bool choose_imex_channels(const Tables& tables, const Job& job, std::vector<Alloc>* allocs) {
   for (Alloc& alloc : *allocs) alloc.imex_channel = 0;
-  if (allocs->size() < 2 || !tables.follows(rule::kImexChannels)) return true;
+  if (allocs->size() < 2) return true;
   Domains domains = spanned_domains(tables, allocs);
   if (domains.empty()) return true;
   for (const JobId id : tables.jobs.monitored())  // includes every job on several hosts

@@ -61,7 +61,7 @@ void return_borrowed_cpus(ApplyContext& context, const Job& job, const std::stri
 }  // namespace
 
 bool lend_cpus(ApplyContext& context, Job& job) {
-  if (!context.tables.follows(rule::kPauses) || job.spec.step || job.spec.exclusive) return false;
+  if (job.spec.step || job.spec.exclusive) return false;
   if (!context.tables.follows_slurm(job)) return false;
   std::vector<uint32_t> lent;
   for (const Alloc& alloc : job.allocs) {

@@ -7,8 +7,7 @@
 namespace xce::state {
 
 bool begin_pause(ApplyContext& context, Job& job) {
-  if (!context.tables.follows(rule::kPauses) || is_paused(job) || job.state == JobState::kStarting)
-    return false;
+  if (is_paused(job) || job.state == JobState::kStarting) return false;
   if (!job.spec.step) pause_charge(context, job);
   edit_attempts(job, [&context](AttemptLog& log) { log.paused_at_ms = context.now_ms; });
   return true;

@@ -162,7 +162,6 @@ CodedText rack_shortage(const Tables& tables, const JobSpec& spec, const HostCho
 
 bool racks_permit(const Tables& tables, const Job& job, const std::vector<Alloc>& allocs,
                   int64_t now_ms) {
-  if (!tables.follows(rule::kRacks)) return true;
   std::vector<std::string_view> locations;
   locations.reserve(allocs.size());
   for (const Alloc& alloc : allocs) {

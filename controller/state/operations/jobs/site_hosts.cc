@@ -41,7 +41,7 @@ bool is_loopback(const std::string& address) {
 // Empty unless a pool has named one of the hosts. Programs such as torchrun also pass their
 // machine's own name to their peers, which is of use only if no other machine has it.
 std::string addresses_of(const Tables& tables, const Allocation& allocs) {
-  if (!tables.follows(rule::kHostAddresses) || !tables.policies.has(PolicyKind::kPool)) return "";
+  if (!tables.policies.has(PolicyKind::kPool)) return "";
   std::vector<const HostAttrs*> hosts;
   std::map<std::string, size_t> uses;  // of each machine name
   bool is_needed = false, has_network = false;

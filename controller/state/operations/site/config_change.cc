@@ -27,7 +27,7 @@ void store_record(ApplyContext& context, const Queue& given) {
   Queue next = given;
   next.pending = queue.pending;
   next.running = queue.running;
-  if (context.tables.follows(rule::kGraceTimeIsNotice) && !context.tables.follows(rule::kOneBehavior))
+  if (!context.tables.follows(rule::kOneBehavior))
     next.grace_time_is_notice = grace_time_becomes_notice(queue, next, /*mask=*/0);
   context.touch(queue = std::move(next));
 }
@@ -140,8 +140,7 @@ Result change_config(ApplyContext& context, const Command& command, const Config
       context.tables.follows(rule::kCompatibility))
     context.tables.meanings.current = change.put.compatibility;
   if (!change.remove.slurm_release.empty()) context.tables.slurm_release.clear();
-  if (!slurm_release.empty() && context.tables.follows(rule::kSlurmRelease))
-    context.tables.slurm_release = slurm_release;
+  if (!slurm_release.empty()) context.tables.slurm_release = slurm_release;
   each_record(change.remove, [&context](const auto& record) { erase_record(context, record); });
   each_record(put, [&context](const auto& record) { store_record(context, record); });
   if (changes_weights || !put.topology.empty() || !change.remove.topology.empty())

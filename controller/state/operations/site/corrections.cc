@@ -152,7 +152,6 @@ CodedText apply_correction(ApplyContext& context, LedgerCorrector& corrector,
 Result correct_ledger(ApplyContext& context, const Command& command,
                       const LedgerCorrection& asked) {
   Tables& tables = context.tables;
-  if (!tables.follows(rule::kLedgerCorrections)) return refuse(code::kFeatureNeedsRelease("0.6"));
   if (!has_right(command.who, authz::Right::kUsage)) return refuse(code::kCorrectionNeedsAdmin());
   if (Result r = check_correction_form(asked); r.status != 0) return r;
   Result result;

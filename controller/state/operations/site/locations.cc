@@ -18,7 +18,6 @@ std::string_view location_of(const PolicyTable& policies, const HostAttrs& host)
 }  // namespace
 
 void locate_host(ApplyContext& context, Host& host) {
-  if (!context.tables.follows(rule::kRacks)) return;
   const std::string_view location = location_of(context.tables.policies, host.attrs);
   const uint32_t weight = context.tables.host_weights.of(host.attrs.name);
   if (location == host.location && weight == host.weight) return;

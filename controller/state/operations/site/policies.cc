@@ -252,9 +252,6 @@ Result control_policy(ApplyContext& context, const Command& command, const Polic
     return refuse(code::kPolicyChangeDenied());
   const bool is_topology = control.policy.kind == PolicyKind::kTopology;
   const bool is_pool = control.policy.kind == PolicyKind::kPool;
-  if ((is_topology && !context.tables.follows(rule::kRacks)) ||
-      (is_pool && !context.tables.follows(rule::kPools)))
-    return refuse(code::kUnknownPolicyKind());
   // A scheduler signs the credentials of a pool's hosts, so it must not define pools too.
   if (is_pool && command.who.role == Role::kScheduler) return refuse(code::kPoolChangeDenied());
   PolicyTable& policies = context.tables.policies;

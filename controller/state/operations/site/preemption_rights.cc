@@ -91,7 +91,6 @@ Result check_guarantee(const PolicyTable& policies, const Association* changed,
 bool may_preempt(const Tables& tables, const Job& victim, JobId for_job, int64_t now_ms) {
   const auto queue = tables.queues.find(victim.spec.queue);
   if (queue == tables.queues.end()) return false;
-  if (!tables.follows(rule::kPreemptionRights)) return queue->second.preemptible;
   const Qos* const qos = tables.policies.qos(victim.spec.options->qos);
   const int64_t min_run_s = std::max(queue->second.min_run_s, qos != nullptr ? qos->min_run_s : 0);
   const int64_t since_ms = victim.start_ms != 0 ? victim.start_ms : tables.now_ms;

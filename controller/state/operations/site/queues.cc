@@ -97,7 +97,7 @@ Result update(ApplyContext& context, Queue& queue, const Queue& given, uint32_t 
   Queue to = merged(queue, given, mask);
   if (Result r = check(to); r.status) return r;
   if (Result r = check_limits_qos(context.tables, to); r.status) return r;
-  if (context.tables.follows(rule::kGraceTimeIsNotice) && !context.tables.follows(rule::kOneBehavior))
+  if (!context.tables.follows(rule::kOneBehavior))
     to.grace_time_is_notice =
         given.grace_time_is_notice || grace_time_becomes_notice(queue, to, mask);
   queue = std::move(to);

@@ -38,7 +38,6 @@ struct ReservationCandidate {
   bool account_in(const Names& names) const {
     if (names.empty() || spec.account.empty()) return false;
     if (is_one_of(names, spec.account)) return true;
-    if (!tables.follows(rule::kReservedSubAccounts)) return false;
     if (&names == &reservation.accounts && tables.follows_04(reservation)) return false;
     const AccountChain chain = account_chain(tables.policies.all(), spec.account, "");
     return std::any_of(chain.begin(), chain.end(), [&names](const Association* link) {
@@ -178,9 +177,7 @@ Result control_reservation(ApplyContext& context, const Command& command,
     context.reservations_removed.insert(name);
     return {};
   }
-  if (control.action == ReservationAction::kUpdate &&
-      context.tables.follows(rule::kReservationUpdates))
-    return update_reservation(context, control);
+  if (control.action == ReservationAction::kUpdate) return update_reservation(context, control);
   return create_reservation(context, control.reservation);
 }
 
