@@ -205,7 +205,7 @@ void Daemon::skip(uint64_t index, std::string_view entry) {
 void Daemon::follow_version(ClusterVersion before, uint64_t index) {
   if (state_.version() > own_version())
     replica_.fail(absl::FailedPreconditionError(too_old(state_.version())));
-  else if (state_.version() != before)
+  else if (state_.version() > before)
     replica_.want_snapshot(index);  // so that no later start replays entries under the old rules
 }
 

@@ -14,9 +14,6 @@ namespace {
 constexpr uint64_t kDoubtfulMs = 500;  // for one that refuses us to think better of it
 constexpr size_t kMaxContacts = 16;
 
-// Before 0.6, only applied entries show that a log has had a primary.
-bool has_had_primary(const Hello& hello) { return hello.was_led || hello.skips.applied > 1; }
-
 }  // namespace
 
 void PeerRegistry::open(DataDir* dir, std::map<NodeId, InstanceId> founders) {
@@ -123,14 +120,15 @@ Greeting PeerRegistry::check(const Hello& hello, bool dialled) {
   const bool looked_at = candidate_ && member == &candidate_->member && candidate_->probing;
   // Founders that lost their disks together have a log with the same indexes and terms as this one,
   // so Raft would take their entries for this cluster's.
-  const bool was_led = has_had_primary(hello);
-  if (looked_at && was_led && !is_on_record(hello, configurations.members().find(hello.node)))
+  if (looked_at && hello.was_led &&
+      !is_on_record(hello, configurations.members().find(hello.node)))
     return {absl::StrCat("the data directory of controller ", hello.node,
                          " has a log that may be another cluster's. Stop that controller, run "
                          "`xce_controller --prepare-join --replace-data` there, and start it")};
   // Founders that a survivor has refused had no primary, so an empty directory that this one has
   // met holds nothing. The peer may return with its old one.
-  if (was_led && is_empty_founder() && is_refused_by_survivor_ && !is_on_record(hello, member))
+  if (hello.was_led && is_empty_founder() && is_refused_by_survivor_ &&
+      !is_on_record(hello, member))
     instances_.erase(hello.node);
   if (looked_at && dialled) candidate_->member.tag = hello.instance.lo;
   if (member->tag != 0 || (!looked_at && instances_.count(hello.node) != 0)) {
@@ -163,7 +161,7 @@ bool PeerRegistry::is_empty_founder() const {
 
 // Without each other's votes, empty founders cannot elect a primary.
 std::string PeerRegistry::refusal_beside_survivor(const Hello& hello) {
-  if (!is_empty_founder() || has_had_primary(hello)) return "";
+  if (!is_empty_founder() || hello.was_led) return "";
   if (hello.serving) survivors_.erase(hello.node);  // it has been emptied too
   if (survivors_.empty()) return "";
   return absl::StrCat("controllers with empty data directories do not found a new cluster, because "
@@ -244,7 +242,7 @@ void PeerRegistry::on_refused(NodeId peer, const Hello& hello, const std::string
     candidate_->until_ms = std::min(candidate_->until_ms, raft_->now_ms() + kDoubtfulMs);
     return;
   }
-  if (hello.node == peer && has_had_primary(hello) && !hello.retry && is_empty_founder()) {
+  if (hello.node == peer && hello.was_led && !hello.retry && is_empty_founder()) {
     // Otherwise, only this node has refused the connection.
     if (!hello.refused.empty() && hello.cluster == dir_->cluster()) is_refused_by_survivor_ = true;
     // So that other empty founders are checked again.
