@@ -26,11 +26,7 @@ bool state::Rule::holds_at(ClusterVersion version) const {
 namespace formats {
 
 std::vector<NamedRule> recorded_rules() {
-  std::vector<NamedRule> rules = {
-#define XCE_RULE(name) {#name, &state::rule::name},
-#include "e2e/features/formats/rule_names.inc"
-#undef XCE_RULE
-  };
+  std::vector<NamedRule> rules = all_rules();
   const auto is_newer = [](const NamedRule& each) { return each.rule->since() > state::kVersion07; };
   rules.erase(std::remove_if(rules.begin(), rules.end(), is_newer), rules.end());
   return rules;

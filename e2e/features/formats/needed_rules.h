@@ -17,6 +17,7 @@ struct NamedRule {
   const state::Rule* rule = nullptr;
 };
 
+std::vector<NamedRule> all_rules();
 // The rules that releases up to 0.7 introduced.
 std::vector<NamedRule> recorded_rules();
 

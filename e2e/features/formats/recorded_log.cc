@@ -47,6 +47,10 @@ std::unique_ptr<state::State> save_and_load(const state::State& state) {
 std::string replay(const RecordedLog& log, state::State* state) {
   for (Index index = state->applied() + 1; index <= log.size(); ++index) {
     const Recorded& each = log[index - 1];
+    if (each.outcome == kRestored) {
+      state->swap(*load(each.snapshot));
+      continue;
+    }
     if (const std::string outcome = outcome_of(state->replay(index, each.entry));
         outcome != each.outcome)
       return absl::StrCat("entry ", index, " gave ", outcome, " instead of ", each.outcome);

@@ -30,6 +30,9 @@ inline bool read_text(std::istream& in, std::string* text) {
   return static_cast<bool>(in.read(text->data(), static_cast<std::streamsize>(length)));
 }
 
+// The outcome of an entry that stands for a restore. Its snapshot is the restored state.
+inline constexpr const char* kRestored = "restored";
+
 // The replies to an entry's commands, without their wording, and the jobs that it archived.
 inline std::string outcome_of(const state::Applied& applied) {
   std::ostringstream out;

@@ -24,6 +24,7 @@
 #include "controller/saved_state/state_codec.h"
 #include "controller/state/compat/release_0_1.h"
 #include "controller/state/testing/chaos_testutil.h"
+#include "e2e/features/formats/recorder/restores.h"
 #include "e2e/features/formats/replay.h"
 #include "model/schema/log.capnp.h"
 #include "model/wire/codec.h"
@@ -61,9 +62,11 @@ class Recording {
   void add(const Entry& entry, ClusterVersion version, bool with_snapshot) {
     const std::string bytes = encode_at(entry, version);
     write_text(out_, bytes);
-    write_text(out_, outcome_of(state_.apply(state_.applied() + 1, wire::decode_entry(bytes))));
+    const bool restores = entry.cluster_id == kRestoreMark;
+    if (restores) restore_in_place(&state_, state_.applied() + 1);
+    write_text(out_, restores ? kRestored : outcome_of(state_.apply(state_.applied() + 1, wire::decode_entry(bytes))));
     std::string snapshot;
-    if (with_snapshot) {
+    if (with_snapshot || restores) {
       service::save_state(state_, [&snapshot](std::string_view part) {
         snapshot += part;
         return true;
@@ -104,13 +107,27 @@ void record_random_log(const Path& out, ClusterVersion version, BaseRelease base
     }
     recording.add(entry, entry.version, round % kThird == 0);
   }
-  recording.save(out, version, std::string("random") + name_of(base));
+  const std::string of_base = "0." + std::to_string(3 + static_cast<int>(base));
+  recording.save(out, version, base == BaseRelease::kUnset ? "random" : "random" + of_base);
+}
+
+// Only the reply to a command with a session is stored, and tests mostly send none.
+void add_sessions(std::vector<Entry>* entries) {
+  uint64_t sessions = 0;
+  for (Entry& entry : *entries) {
+    for (Command& command : entry.commands) {
+      if (command.who.role != Role::kUser || command.op_seq != 0) continue;
+      command.client = {UINT64_MAX, ++sessions};
+      command.op_seq = command.lowest_unanswered = 1;
+    }
+  }
 }
 
 void record_captured_log(const Path& out, ClusterVersion version, const Path& file) {
   std::vector<Entry> entries;
   std::ifstream in(file, std::ios::binary);
   for (std::string bytes; read_text(in, &bytes);) entries.push_back(wire::decode_entry(bytes));
+  add_sessions(&entries);
   Recording recording;
   const size_t interval = std::max<size_t>(4, entries.size() / 4);
   for (size_t i = 1; i <= entries.size(); ++i)

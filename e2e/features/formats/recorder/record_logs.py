@@ -26,6 +26,7 @@ def label(program: str) -> str:
 
 def build_recorder(tree: Path) -> None:
     shutil.copytree(HERE, tree / PACKAGE, dirs_exist_ok=True)
+    shutil.copy(HERE.parent / "replay.h", (tree / PACKAGE).parent)
     (tree / PACKAGE / "BUILD.in").rename(tree / PACKAGE / "BUILD.bazel")
     build = ["./dev", "build", "--check_visibility=false"]
     subprocess.run([*build, f"//{PACKAGE}:record_logs"], cwd=tree, check=True)
