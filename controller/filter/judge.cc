@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "controller/filter/protocol.h"
 #include "controller/state/operations/commands/control.h"
-#include "controller/state/operations/jobs/recovery.h"
+#include "controller/state/operations/jobs/attempts/recovery.h"
 #include "model/fit/parts.h"
 #include "model/types/job_queues.h"
 

@@ -12,7 +12,7 @@
 #include "common/base/site_program.h"
 #include "controller/filter/protocol.h"
 #include "controller/state/operations/commands/control.h"
-#include "controller/state/operations/jobs/recovery.h"
+#include "controller/state/operations/jobs/attempts/recovery.h"
 #include "model/json/json.h"
 #include "model/types/job_queues.h"
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "controller/state/compat/rules.h"
-#include "controller/state/operations/jobs/attempt_log.h"
-#include "controller/state/operations/jobs/restored_attempts.h"
+#include "controller/state/operations/jobs/attempts/attempt_log.h"
+#include "controller/state/operations/jobs/attempts/restored_attempts.h"
 #include "controller/state/snapshot.h"
 #include "model/codes/site.h"
 

@@ -1,5 +1,5 @@
 // What a restored cluster does about work that the lost cluster may have continued.
-#include "controller/state/operations/jobs/restored_attempts.h"
+#include "controller/state/operations/jobs/attempts/restored_attempts.h"
 
 #include <cstdint>
 #include <memory>

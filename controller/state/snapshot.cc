@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "controller/state/operations/jobs/racks.h"
+#include "controller/state/operations/jobs/admission/racks.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/host_charges.h"
 #include "controller/state/state_impl.h"

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "controller/state/compat/file_patterns.h"
-#include "controller/state/operations/jobs/holds.h"
+#include "controller/state/operations/jobs/admission/holds.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/operations/site/resource_limits.h"
 #include "model/types/reservation.h"

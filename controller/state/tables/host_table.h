@@ -36,7 +36,7 @@ class HostTable {
   void allocate(const Alloc& alloc, JobId job, bool exclusive);
   void release(const Alloc& alloc, JobId job, uint32_t lent_cpus = 0);
 
-  // See operations/jobs/lent_cpus.h.
+  // See operations/jobs/attempts/lent_cpus.h.
   void lend(Host& host, JobId job, uint32_t cpus);
   // Takes back as many of the job's lent CPUs as are free. Returns how many remain lent.
   uint32_t reclaim(const std::string& name, JobId job, uint32_t lent_cpus);

@@ -18,8 +18,8 @@ def state_tests(deps = [], parts = {}, once = [], variants = True):
         versions or depend on none
       variants: False if no test of the package has a cluster
     """
-    for src in native.glob(["*_test.cc"]):
-        name = src[:-len(".cc")]
+    for src in native.glob(["**/*_test.cc"]):
+        name = src.split("/")[-1][:-len(".cc")]
         xce_folder_test(
             name = name,
             timeout = "moderate",

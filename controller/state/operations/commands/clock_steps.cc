@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/calendar/calendar.h"
-#include "controller/state/operations/jobs/attempt_log.h"
-#include "controller/state/operations/jobs/recovery.h"
+#include "controller/state/operations/jobs/attempts/attempt_log.h"
+#include "controller/state/operations/jobs/attempts/recovery.h"
 #include "controller/state/operations/site/charges.h"
 #include "controller/state/operations/site/pools.h"
 #include "controller/state/operations/site/tokens.h"

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "controller/state/operations/jobs/admission.h"
+#include "controller/state/operations/jobs/admission/admission.h"
 #include "controller/state/tables/tables.h"
 #include "model/codes/bounded_work.h"
 #include "model/codes/code.h"

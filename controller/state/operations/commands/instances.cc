@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "controller/state/operations/commands/scheduler.h"
-#include "controller/state/operations/jobs/drains.h"
-#include "controller/state/operations/jobs/epilogs.h"
-#include "controller/state/operations/jobs/lost_hosts.h"
-#include "controller/state/operations/jobs/notices.h"
-#include "controller/state/operations/jobs/reasons.h"
+#include "controller/state/operations/jobs/attempts/drains.h"
+#include "controller/state/operations/jobs/attempts/epilogs.h"
+#include "controller/state/operations/jobs/attempts/lost_hosts.h"
+#include "controller/state/operations/jobs/attempts/notices.h"
+#include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/operations/site/footprints.h"
 #include "controller/state/operations/site/host_charges.h"
 #include "controller/state/operations/site/locations.h"

@@ -1,8 +1,8 @@
 // The orders of orders.h as they were before cluster version 0.5. Old logs are replayed with them, so
 // nothing here may change, not even the length of a message.
 #include "controller/state/operations/commands/orders.h"
-#include "controller/state/operations/jobs/attempts.h"
-#include "controller/state/operations/jobs/moves.h"
+#include "controller/state/operations/jobs/attempts/attempts.h"
+#include "controller/state/operations/jobs/attempts/moves.h"
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
 

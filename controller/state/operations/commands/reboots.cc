@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/operations/jobs/drains.h"
-#include "controller/state/operations/jobs/reasons.h"
+#include "controller/state/operations/jobs/attempts/drains.h"
+#include "controller/state/operations/jobs/attempts/reasons.h"
 #include "controller/state/tables/tables.h"
 #include "model/codes/jobs.h"
 #include "model/codes/pools.h"

@@ -1,6 +1,6 @@
 #include "controller/state/operations/commands/removed_workers.h"
 
-#include "controller/state/operations/jobs/drains.h"
+#include "controller/state/operations/jobs/attempts/drains.h"
 #include "model/codes/reasons.h"
 
 namespace xce::state {
