@@ -26,7 +26,8 @@ class Affected {
   }
   void report(std::vector<std::string>* lines) const {
     if (count_ == 0) return;
-    std::string& line = lines->emplace_back(absl::StrCat(change_, ": ", absl::StrJoin(names_, ", ")));
+    std::string& line =
+        lines->emplace_back(absl::StrCat(change_, ": ", absl::StrJoin(names_, ", ")));
     if (count_ > kMaxNamed) absl::StrAppend(&line, " and ", count_ - kMaxNamed, " more");
   }
 
@@ -39,8 +40,9 @@ class Affected {
 };
 
 bool is_singleton(const JobSpec& spec) {
-  return std::any_of(spec.dependencies.begin(), spec.dependencies.end(),
-                     [](const Dependency& each) { return each.kind == DependencyKind::kSingleton; });
+  return std::any_of(
+      spec.dependencies.begin(), spec.dependencies.end(),
+      [](const Dependency& each) { return each.kind == DependencyKind::kSingleton; });
 }
 
 // A job's remaining time is at most its limit, unless it is paused.
@@ -102,7 +104,8 @@ void clear_jobs(ApplyContext& context, std::vector<std::string>* lines) {
   std::vector<JobId> with_meanings, without_reservation;
   for (const auto& record : jobs.all()) {
     context.count_progress();
-    const Job& job = record.second != nullptr ? *record.second : jobs.step_with(record.first)->common();
+    const Job& job =
+        record.second != nullptr ? *record.second : jobs.step_with(record.first)->common();
     if (stores_meanings(job)) with_meanings.push_back(record.first);
     if (is_waiting(job.state) && !job.spec.step && !job.spec.options->reservation.empty() &&
         named_reservation(context.tables, job.spec) == nullptr)
@@ -117,7 +120,8 @@ void clear_jobs(ApplyContext& context, std::vector<std::string>* lines) {
     context.touch(job);
   }
   if (!with_meanings.empty())
-    lines->push_back(absl::StrCat("cleared the meanings of ", with_meanings.size(), " job records"));
+    lines->push_back(
+        absl::StrCat("cleared the meanings of ", with_meanings.size(), " job records"));
   Affected held("jobs that were held, because their reservation no longer exists");
   for (const JobId id : without_reservation) {
     hold_if_reservation_is_gone(context, jobs.at(id));

@@ -26,7 +26,8 @@ inline std::string escape_slurm_patterns(std::string name) {
 // The same for all of a job's files. Returns whether a name has changed.
 inline bool escape_slurm_patterns(JobSpec* spec) {
   bool changed = false;
-  for (Rare<std::string>* const path : {&spec->stdin_path, &spec->stdout_path, &spec->stderr_path}) {
+  for (Rare<std::string>* const path :
+       {&spec->stdin_path, &spec->stdout_path, &spec->stderr_path}) {
     std::string escaped = escape_slurm_patterns(path->get());
     if (escaped == path->get()) continue;
     *path = std::move(escaped);

@@ -1,9 +1,9 @@
 // Rules that changed after release 0.6, beside their successors.
 #include <string>
 
+#include "controller/state/compat/grace_time.h"
 #include "controller/state/tables/bounds.h"
 #include "controller/state/testing/state_testutil.h"
-#include "controller/state/compat/grace_time.h"
 
 namespace xce::state {
 namespace {

@@ -35,7 +35,8 @@ class Logs : public ::testing::TestWithParam<ClusterVersion> {
  protected:
   void SetUp() override {
     const std::string archive = "e2e/features/formats/kept/" + version_text(GetParam());
-    const e2e::Finished unpacked = e2e::run("/bin/tar", {"-C", dir_, "-xf", archive + "/logs.tar.xz"});
+    const e2e::Finished unpacked =
+        e2e::run("/bin/tar", {"-C", dir_, "-xf", archive + "/logs.tar.xz"});
     ASSERT_EQ(unpacked.code, 0) << unpacked.err;
     logs_ = logs_in(dir_);
     ASSERT_FALSE(logs_.empty());

@@ -27,7 +27,9 @@ namespace formats {
 
 std::vector<NamedRule> recorded_rules() {
   std::vector<NamedRule> rules = all_rules();
-  const auto is_newer = [](const NamedRule& each) { return each.rule->since() > state::kVersion07; };
+  const auto is_newer = [](const NamedRule& each) {
+    return each.rule->since() > state::kVersion07;
+  };
   rules.erase(std::remove_if(rules.begin(), rules.end(), is_newer), rules.end());
   return rules;
 }

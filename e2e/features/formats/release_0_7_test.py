@@ -44,7 +44,9 @@ class Release07Test(unittest.TestCase):
 
     def expect_recorded_jobs(self, and_names):
         jobs, count, keys = self.jobs(), len(self.recorded), self.recorded[0]
-        self.assertEqual(without_migrated(jobs[:count], keys), without_migrated(self.recorded, keys))
+        self.assertEqual(
+            without_migrated(jobs[:count], keys), without_migrated(self.recorded, keys)
+        )
         self.assertEqual([job["name"] for job in jobs[count:]], and_names)
 
     def test_the_last_entry_is_dropped_if_the_others_continue_without_it(self):

@@ -4,15 +4,15 @@
 #include <utility>
 
 #include "controller/state/operations/jobs/admission/admission.h"
-#include "controller/state/operations/jobs/attempts/attempt_log.h"
-#include "controller/state/operations/jobs/attempts/attempts.h"
 #include "controller/state/operations/jobs/admission/base_release_0_4.h"
 #include "controller/state/operations/jobs/admission/holds.h"
+#include "controller/state/operations/jobs/admission/several_queues.h"
+#include "controller/state/operations/jobs/attempts/attempt_log.h"
+#include "controller/state/operations/jobs/attempts/attempts.h"
 #include "controller/state/operations/jobs/attempts/lent_cpus.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
 #include "controller/state/operations/jobs/attempts/pausing.h"
 #include "controller/state/operations/jobs/attempts/recovery.h"
-#include "controller/state/operations/jobs/admission/several_queues.h"
 #include "model/codes/jobs.h"
 #include "model/codes/reasons.h"
 #include "model/codes/site.h"

@@ -64,7 +64,9 @@ class Recording {
     write_text(out_, bytes);
     const bool restores = entry.cluster_id == kRestoreMark;
     if (restores) restore_in_place(&state_, state_.applied() + 1);
-    write_text(out_, restores ? kRestored : outcome_of(state_.apply(state_.applied() + 1, wire::decode_entry(bytes))));
+    write_text(
+        out_, restores ? kRestored
+                       : outcome_of(state_.apply(state_.applied() + 1, wire::decode_entry(bytes))));
     std::string snapshot;
     if (with_snapshot || restores) {
       service::save_state(state_, [&snapshot](std::string_view part) {

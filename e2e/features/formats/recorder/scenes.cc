@@ -41,7 +41,8 @@ TEST(Scene, LongName) {
 TEST(Scene, LargeEndedJobs) {
   Cluster c;
   JobSpec spec = a_job();
-  spec.body = std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n" + std::string(200'000, '#'), {}, {}});
+  spec.body =
+      std::make_shared<const JobBody>(JobBody{"#!/bin/sh\n" + std::string(200'000, '#'), {}, {}});
   std::vector<uint32_t> indices(400);
   std::iota(indices.begin(), indices.end(), 0);
   spec.array = indices;
@@ -67,7 +68,8 @@ TEST(Scene, PendingReasonWithoutText) {
 TEST(Scene, StepThatRepeatsItsHost) {
   AttemptCluster c(2);
   JobSpec spec = a_job();
-  spec.step = std::make_shared<const Step>(Step{c.start(a_job()), std::vector<std::string>(1001, "n1")});
+  spec.step =
+      std::make_shared<const Step>(Step{c.start(a_job()), std::vector<std::string>(1001, "n1")});
   c.run(alice(), spec);
 }
 
@@ -77,13 +79,16 @@ TEST(Scene, StepOnManyHosts) {
 }
 
 TEST(Scene, CalendarThat03Refused) {
-  Cluster().run(alice(), Cluster::with([](JobOptions& options) { options.calendar = "@annually"; }));
+  Cluster().run(alice(),
+                Cluster::with([](JobOptions& options) { options.calendar = "@annually"; }));
 }
 
 TEST(Scene, DispatchAfterTheReservationHasEnded) {
   AttemptCluster c(1);
-  c.run(root(), ReservationControl{ReservationAction::kCreate, reservation_until(c.time_ms + 1000)});
-  const JobId id = c.run(alice(), Cluster::with([](JobOptions& options) { options.reservation = "r"; })).job;
+  c.run(root(),
+        ReservationControl{ReservationAction::kCreate, reservation_until(c.time_ms + 1000)});
+  const JobId id =
+      c.run(alice(), Cluster::with([](JobOptions& options) { options.reservation = "r"; })).job;
   c.time_ms += 2000;
   c.dispatch(c.plan(id, {"n1"}));
 }
@@ -99,7 +104,8 @@ TEST(Scene, ReservationLosesItsHostCount) {
 
 TEST(Scene, PreemptedJobThatCannotRestart) {
   AttemptCluster c(1);
-  const JobId id = c.start(Cluster::with([](JobOptions& options) { options.never_again = true; }), {"n1"});
+  const JobId id =
+      c.start(Cluster::with([](JobOptions& options) { options.never_again = true; }), {"n1"});
   c.preempt(id);
   Report report = c.report("n1", NotifyKind::kFinish, id);
   report.outcome = JobState::kKilled;

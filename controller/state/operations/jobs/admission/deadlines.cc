@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "controller/state/operations/jobs/steps/failed_tasks.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
+#include "controller/state/operations/jobs/steps/failed_tasks.h"
 #include "model/codes/reasons.h"
 
 namespace xce::state {

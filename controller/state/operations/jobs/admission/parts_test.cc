@@ -1,9 +1,9 @@
 // Jobs with several parts, and the test whether a job fits that the scheduler shares.
 #include "model/codes/parts.h"
 
+#include "controller/state/compat/queue_changes.h"
 #include "controller/state/testing/attempts_testutil.h"
 #include "model/fit/parts.h"
-#include "controller/state/compat/queue_changes.h"
 #include "model/types/size.h"
 
 namespace xce::state {

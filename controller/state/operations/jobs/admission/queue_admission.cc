@@ -9,8 +9,8 @@
 #include "controller/state/operations/jobs/admission/fitting.h"
 #include "controller/state/operations/jobs/admission/job_shape.h"
 #include "controller/state/operations/jobs/admission/memory_per_cpu.h"
-#include "controller/state/operations/jobs/attempts/recovery.h"
 #include "controller/state/operations/jobs/admission/shards.h"
+#include "controller/state/operations/jobs/attempts/recovery.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "controller/state/operations/site/minimum_sizes.h"
 #include "controller/state/operations/site/queues.h"
@@ -220,8 +220,8 @@ Result admit_sized(const Tables& tables, const Admission& admission, const Queue
   const bool awaits_reservation =
       keeps_terms_of_04(tables, admission) && named_reservation(tables, spec) == nullptr;
   if (Result r = check_reservation(tables, spec); r.status && !awaits_reservation) return r;
-  if (is_new || (route == Route::kModify &&
-                 shards_on_one_gpu(spec) > shards_on_one_gpu(*admission.before)))
+  if (is_new ||
+      (route == Route::kModify && shards_on_one_gpu(spec) > shards_on_one_gpu(*admission.before)))
     if (Result r = check_shards(tables, spec); r.status) return r;
   if (is_new) return check_hosts(tables, spec, spec.options->must_fit);
   // The other routes may take many jobs at once, and searching the hosts for each is too slow.

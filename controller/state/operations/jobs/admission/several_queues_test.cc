@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/testing/attempts_testutil.h"
 #include "controller/state/compat/queue_changes.h"
+#include "controller/state/testing/attempts_testutil.h"
 #include "model/types/job_queues.h"
 
 namespace xce::state {

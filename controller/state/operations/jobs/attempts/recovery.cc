@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/admission/fitting.h"
+#include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/attempts/restored_attempts.h"
 #include "controller/state/operations/site/account_rules.h"
 #include "model/accounting/budget.h"

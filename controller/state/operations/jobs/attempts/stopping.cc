@@ -2,10 +2,10 @@
 
 #include <string>
 
-#include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/admission/holds.h"
-#include "controller/state/operations/jobs/steps/lost_steps_0_6.h"
+#include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/attempts/moves.h"
+#include "controller/state/operations/jobs/steps/lost_steps_0_6.h"
 #include "model/codes/reasons.h"
 #include "model/codes/steps.h"
 #include "model/types/verdicts.h"

@@ -5,8 +5,8 @@
 
 #include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/attempts/notices.h"
-#include "controller/state/operations/jobs/steps/steps.h"
 #include "controller/state/operations/jobs/attempts/stopping.h"
+#include "controller/state/operations/jobs/steps/steps.h"
 #include "model/codes/reasons.h"
 #include "model/types/verdicts.h"
 

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/operations/jobs/admission/fitting.h"
+#include "controller/state/operations/jobs/attempts/attempt_log.h"
 #include "controller/state/tables/roles.h"
 #include "model/codes/jobs.h"
 #include "model/types/host_names.h"
