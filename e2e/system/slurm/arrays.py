@@ -89,7 +89,9 @@ def ended_jobs_among_several(folder: pathlib.Path) -> None:
     array = xce_submit(folder, "--begin 1h --array 1-200 -- true")
     cases.sh(f"xce kill {array}_7", folder)
     expect(folder, f"xce hold {array}", f"Held job array {array}")
-    expect_match(folder, f"xce release '{array}[1-200]'", "^Released 199 jobs")
+    cases.sh(f"xce release '{array}[1-200]' >out", folder)
+    expect(folder, "grep -c ^Released out", "199")
+    expect(folder, "tail -n 1 out", f"Job {array}[7] has already ended (KILLED)")
     cases.sh(f"xce kill {job} {array}", folder)
 
 

@@ -67,9 +67,11 @@ def cpus_for_memory(folder: pathlib.Path) -> None:
     for options, printed in (
         ("-c4 --mem=32G", "9"),
         ("-c1 --mem-per-cpu=8G", "3"),
-        ("-c4 --mem=32G : -p small -c1 --mem=20G", "6 9"),
+        ("-c4 --mem=32G : -p small -c1 --mem=20G", "6 6"),  # the last part sets the variable
     ):
         expect(folder, f"srun -Q -p small {options} {show} | sort | xargs", printed)
+    sizes = "-p small -c4 --mem=32G : -p small -c1 --mem=20G"
+    expect(folder, f"srun -Q {sizes} printenv SLURM_CPUS_ON_NODE | sort | xargs", "6 9")
     expect(folder, f"srun -Q -p small -c1 --mem-per-cpu=8G {show} SLURM_MEM_PER_CPU", "3\n2731")
     expect(folder, f"salloc -Q -p small -c4 --mem=32G sh -c {program}", "9")
     parts = "-p small -c4 --mem-per-cpu=5G : -p small -c1 --mem-per-cpu=8G"

@@ -28,7 +28,7 @@ def the_variable_overrides_the_setting(folder: pathlib.Path) -> None:
     finally:
         cases.sh("xce cluster slurm-release 24.11", folder)
     for refused in ("24", "24.05"):
-        variable = f"XCE_SLURM_RELEASE={refused} squeue"
+        variable = f"XCE_SLURM_RELEASE={refused} sinfo -V"
         expect_match(folder, variable, r"XCE_SLURM_RELEASE: .*24\.11", code=1)
         expect_match(folder, f"xce cluster slurm-release {refused}", r"24\.11", code=2)
 

@@ -59,7 +59,7 @@ ADMINISTRATORS_TESTS = """accounting.py import_rights.py migration.py ondemand.p
     racks.py releases.py reservations.py rest.py suspension.py""".split()
 # The cases of the other tests that need root.
 FOR_ROOT = {
-    "arrays.py": """cancelling_by_filter cancelling_filtered_ids partial_refusals
+    "arrays.py": """cancelling_by_filter cancelling_filtered_ids ended_jobs_among_several
         partial_refusals_of_another_user refused_change""",
     "hetjobs.py": "a_group_admits_a_later_part",
     "lifecycle.py": "drain_forms sreport_counts_every_attempt sreport_follows_the_account_tree",
