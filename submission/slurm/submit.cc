@@ -417,7 +417,9 @@ std::vector<std::string> variables_of(const Given& given, const Draft& draft,
   std::string task_gpus;
   for (const Gres& gpus : request.gpus_per_task.value_or(std::vector<Gres>()))
     absl::StrAppend(&task_gpus, task_gpus.empty() ? "" : ",", "gres/", gpus.name, "=", gpus.count);
-  if (!task_gpus.empty()) out.push_back("SLURM_TRES_PER_TASK=" + task_gpus);
+  const bool is_listed =
+      given.has("tres-per-task") && absl::StrContains(given.text("tres-per-task"), "gres/gpu");
+  if (!task_gpus.empty() && !is_listed) out.push_back("SLURM_TRES_PER_TASK=" + task_gpus);
   return out;
 }
 
