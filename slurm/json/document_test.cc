@@ -47,18 +47,6 @@ TEST(JsonDocument, TextCannotControlATerminal) {
             std::string::npos);
 }
 
-TEST(JsonDocument, TheOldestFormOfAccountingListsTheMemoryOfAJobWithoutAny) {
-  const Facts facts;
-  Job job = running_job();
-  job.allocs = {{"n1", 2, 0}};
-  const JsonRequest document = JsonRequest::parse(account_json({{job, "", &facts}}));
-  for (const char* const list : {"requested", "allocated"}) {
-    const JsonRequest& resources = document.at("jobs").at(0).at("tres").at(list);
-    EXPECT_EQ(resources.at(1).dump(), R"({"count":0,"id":2,"name":null,"type":"mem"})");
-    EXPECT_EQ(resources.at(2).at("type"), "node");
-  }
-}
-
 // Every subject with at least one item.
 std::vector<Content> sample_contents(int version) {
   const Facts facts;
@@ -146,17 +134,15 @@ TEST(JsonDocument, CompletingFollowsABaseState) {
   EXPECT_EQ(job_json(job, 42).at("job_state").dump(), R"(["CANCELLED","COMPLETING"])");
 }
 
-TEST(JsonDocument, BothFormsOfAccountingHaveTheQueuesBilling) {
+TEST(JsonDocument, AccountingHasTheQueuesBilling) {
   Facts facts;
   facts.billing_weights["day"] = "cpu=1,gres/gpu=10";
   const std::vector<JobRow> rows = {{running_job(), "", &facts}};
-  for (const JsonRequest& document :
-       {parsed(accounted_jobs_content(rows, 42), 42), JsonRequest::parse(account_json(rows))}) {
-    const JsonRequest& allocated = document.at("jobs").at(0).at("tres").at("allocated");
-    const JsonRequest& billing = allocated.at(allocated.size() - 2);  // before the GPUs
-    EXPECT_EQ(billing.at("type"), "billing");
-    EXPECT_EQ(billing.at("count"), 12);
-  }
+  const JsonRequest document = parsed(accounted_jobs_content(rows, 42), 42);
+  const JsonRequest& allocated = document.at("jobs").at(0).at("tres").at("allocated");
+  const JsonRequest& billing = allocated.at(allocated.size() - 2);  // before the GPUs
+  EXPECT_EQ(billing.at("type"), "billing");
+  EXPECT_EQ(billing.at("count"), 12);
 }
 
 TEST(JsonDocument, AListCanBeWrittenBetweenTheEnds) {
