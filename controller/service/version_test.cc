@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "common/base/supported_releases.h"
-#include "controller/client_port/older_client.h"
 #include "controller/service/testing/fake_replica.h"
 #include "controller/service/testing/test_client.h"
 #include "controller/state/compat/rules.h"
@@ -174,31 +173,6 @@ TEST(SupportedReleases, ClientsAndDaemonsBeforeThePreviousReleaseAreRefused) {
       EXPECT_TRUE(client.closed());
     }
   }
-}
-
-TEST(SupportedReleases, OnlyWorkersAndSchedulersOf07GetJobsWithSlurmRules) {
-  const Harness harness;
-  TestClient root(harness.port());
-  ASSERT_EQ(root.hello(Role::kUser, "", "root", 0), 0);
-  ASSERT_EQ(root.submit("job")->reply().getStatus(), 0);
-  const auto has_slurm_rules = [&harness](Role role, const std::string& release) {
-    TestClient client(harness.port());
-    greet(&client, role, release);
-    const auto answer =
-        client.call([](wire::Request::Builder request) { request.initOp().setJobInfo(1); });
-    return answer->reply().getBody().getJobs().getJobs()[0].getSlurmRules();
-  };
-  EXPECT_TRUE(has_slurm_rules(Role::kScheduler, "0.7.0"));
-  EXPECT_TRUE(has_slurm_rules(Role::kWorker, "0.7.0"));
-  EXPECT_FALSE(has_slurm_rules(Role::kUser, "0.7.0"));
-  EXPECT_FALSE(has_slurm_rules(Role::kScheduler, kRelease));
-  EXPECT_FALSE(has_slurm_rules(Role::kWorker, kRelease));
-}
-
-TEST(SupportedReleases, AJobKeepsItsCompatibilityFor07UntilTheMigration) {
-  Job job;
-  job.compatibility = Compatibility::k04;
-  EXPECT_FALSE(job_for_older(job, {Role::kScheduler, state::kVersion07}).has_value());
 }
 
 }  // namespace

@@ -10,7 +10,6 @@
 #include "controller/state/operations/jobs/admission/holds.h"
 #include "controller/state/operations/site/reservations.h"
 #include "controller/state/operations/site/resource_limits.h"
-#include "model/types/reservation.h"
 
 namespace xce::state {
 namespace {
@@ -45,18 +44,10 @@ bool is_singleton(const JobSpec& spec) {
       [](const Dependency& each) { return each.kind == DependencyKind::kSingleton; });
 }
 
-// A job's remaining time is at most its limit, unless it is paused.
-bool may_outlast(const Job& job, const Reservation& reservation, int64_t now_ms) {
-  if (job.spec.time_limit_s == 0 || job.state != JobState::kRunning) return true;
-  const int64_t limit_ms = int64_t{job.spec.time_limit_s} * 1000;
-  return now_ms + limit_ms >= Timetable(reservation).next(job.placed_ms).end_ms;
-}
-
 // Call while the old meanings still apply.
 void protect_jobs(ApplyContext& context, std::vector<std::string>* lines) {
   Tables& tables = context.tables;
   Affected serial("singleton arrays that got a limit of 1 running task");
-  Affected outlasting("running jobs that left their reservation, so that its end cannot stop them");
   Affected escaped("jobs in whose file names %b or %r was escaped");
   JobId last_array = 0;
   for (const auto& record : tables.jobs.all()) {
@@ -73,15 +64,6 @@ void protect_jobs(ApplyContext& context, std::vector<std::string>* lines) {
       changed = true;
       if (std::exchange(last_array, job.array_id) != job.array_id) serial.add(job.array_id);
     }
-    if (const Reservation* const named = named_reservation(tables, spec);
-        named != nullptr && has_hosts(job.state) && !tables.follows_slurm(job) &&
-        may_outlast(job, *named, context.now_ms)) {
-      JobOptions options = spec.options;
-      options.reservation.clear();
-      spec.options = std::move(options);
-      changed = true;
-      outlasting.add(id);
-    }
     if (spec.options->slurm && tables.keeps(job, KeptMeaning::kPlainPatterns) &&
         escape_slurm_patterns(&spec)) {
       changed = true;
@@ -91,40 +73,51 @@ void protect_jobs(ApplyContext& context, std::vector<std::string>* lines) {
     tables.jobs.set_spec(job, std::move(spec));
     context.touch(job);
   }
-  for (const Affected* const affected : {&serial, &outlasting, &escaped}) affected->report(lines);
+  serial.report(lines);
+  escaped.report(lines);
 }
 
-bool stores_meanings(const Job& job) {
-  return job.compatibility != Compatibility::kUnset || job.slurm_rules || job.kept_meanings != 0 ||
-         job.behind_others;
-}
-
+// Call while the old meanings still apply.
 void clear_jobs(ApplyContext& context, std::vector<std::string>* lines) {
-  JobTable& jobs = context.tables.jobs;
-  std::vector<JobId> with_meanings, without_reservation;
-  for (const auto& record : jobs.all()) {
+  Tables& tables = context.tables;
+  std::vector<JobId> ids;
+  ids.reserve(tables.jobs.all().size());
+  for (const auto& record : tables.jobs.all()) ids.push_back(record.first);
+  if (!ids.empty())
+    lines->push_back(absl::StrCat("cleared the meanings of ", ids.size(), " job records"));
+  Affected outlasting("running jobs that the end of their reservation will not stop");
+  for (const JobId id : ids) {
     context.count_progress();
-    const Job& job =
-        record.second != nullptr ? *record.second : jobs.step_with(record.first)->common();
-    if (stores_meanings(job)) with_meanings.push_back(record.first);
-    if (is_waiting(job.state) && !job.spec.step && !job.spec.options->reservation.empty() &&
-        named_reservation(context.tables, job.spec) == nullptr)
-      without_reservation.push_back(record.first);
-  }
-  for (const JobId id : with_meanings) {
-    Job& job = jobs.at(id);
-    if (job.behind_others && job.why == Why::kResources) job.why = Why::kPriority;
+    Job& job = tables.jobs.at(id);
+    const bool outlasts = has_hosts(job.state) && !job.spec.step &&
+                          !job.spec.options->reservation.empty() && !tables.follows_slurm(job);
+    if (outlasts) outlasting.add(id);
+    job.slurm_rules = !outlasts;
     job.compatibility = Compatibility::kUnset;
-    job.slurm_rules = job.behind_others = false;
     job.kept_meanings = 0;
-    context.touch(job);
+    if (std::exchange(job.behind_others, false) && job.why == Why::kResources)
+      job.why = Why::kPriority;
+    // Ended jobs are archived in the order of their modify_index, which must stay.
+    if (!is_ended(job.state)) context.touch(job);
   }
-  if (!with_meanings.empty())
-    lines->push_back(
-        absl::StrCat("cleared the meanings of ", with_meanings.size(), " job records"));
+  outlasting.report(lines);
+}
+
+void hold_jobs_without_reservation(ApplyContext& context, std::vector<std::string>* lines) {
+  Tables& tables = context.tables;
+  std::vector<JobId> ids;
+  for (const JobState state : {JobState::kPending, JobState::kHeld}) {
+    for (const JobId id : tables.jobs.of_state(state)) {
+      context.count_progress();
+      const JobSpec& spec = tables.jobs.at(id).spec;
+      if (!spec.step && !spec.options->reservation.empty() &&
+          named_reservation(tables, spec) == nullptr)
+        ids.push_back(id);
+    }
+  }
   Affected held("jobs that were held, because their reservation no longer exists");
-  for (const JobId id : without_reservation) {
-    hold_if_reservation_is_gone(context, jobs.at(id));
+  for (const JobId id : ids) {
+    hold_if_reservation_is_gone(context, tables.jobs.at(id));
     held.add(id);
   }
   held.report(lines);
@@ -164,11 +157,12 @@ std::vector<std::string> upgrade_to_0_8(ApplyContext& context) {
   Tables& tables = context.tables;
   std::vector<std::string> lines;
   protect_jobs(context, &lines);
+  clear_jobs(context, &lines);
   clear_reservations(context, &lines);
   if (const Meanings old = std::exchange(tables.meanings, {}); !(old == Meanings().at(kVersion08)))
     lines.emplace_back("cleared the cluster's base release, which was not the default");
   tables.version = kVersion08;
-  clear_jobs(context, &lines);
+  hold_jobs_without_reservation(context, &lines);
   count_footprints_in_limits(context, &lines);
   for (auto& [name, queue] : tables.queues)
     if (std::exchange(queue.grace_time_is_notice, false)) context.touch(queue);

@@ -2,11 +2,14 @@
 // of earlier releases (compat/meanings.h), so that all jobs, reservations and limits behave alike.
 // Recorded charges and the history stay as they are. PURE.
 //
-// An unfinished job that the change itself would harm gets its old behavior in ordinary terms:
+// An unfinished job that the change itself would harm is protected:
 //
 //   a singleton array whose tasks ran one at a time   a limit of 1 running task
-//   a running job that may outlast its reservation    no longer belongs to that reservation
+//   a running job that may outlast its reservation    may do so in this attempt
 //   %b or %r as text in a file name                   %%b or %%r
+//
+// From then on, Job::slurm_rules is set in every job but those attempts. With it, a worker or
+// scheduler of 0.7 treats singleton arrays, time limits, reservations and suspensions as 0.8 does.
 #ifndef XCE_CONTROLLER_STATE_UPGRADE_0_8_H_
 #define XCE_CONTROLLER_STATE_UPGRADE_0_8_H_
 

@@ -25,6 +25,7 @@ class UpgradeTo08 : public testing::Test {
   // Returns the lines for the log.
   std::vector<std::string> upgrade() {
     c.upgrade_to(kVersion08);
+    EXPECT_EQ(c.state.check_invariants(), std::vector<std::string>{});
     return c.applied.migration;
   }
   void reserve(int64_t duration_ms) {
@@ -35,10 +36,8 @@ class UpgradeTo08 : public testing::Test {
     reservation.end_ms = c.time_ms + duration_ms;
     ASSERT_EQ(c.run(root(), ReservationControl{ReservationAction::kCreate, reservation}).status, 0);
   }
-  static JobSpec in_reservation(uint32_t time_limit_s) {
-    JobSpec spec = Cluster::with([](JobOptions& options) { options.reservation = "r"; });
-    spec.time_limit_s = time_limit_s;
-    return spec;
+  static JobSpec in_reservation() {
+    return Cluster::with([](JobOptions& options) { options.reservation = "r"; });
   }
 
   AttemptCluster c;
@@ -62,6 +61,7 @@ TEST_F(UpgradeTo08, ClearsTheMeaningsOfTheClusterAndItsJobs) {
   for (const JobId id : {running, step, ended, c.run(alice(), a_job()).job}) {
     EXPECT_EQ(c.job(id).compatibility, Compatibility::kUnset) << id;
     EXPECT_EQ(c.job(id).kept_meanings, 0) << id;
+    EXPECT_TRUE(c.job(id).slurm_rules) << id;
   }
   EXPECT_EQ(c.job(running).state, JobState::kRunning);
   EXPECT_TRUE(c.run(root(), change).message.is(code::kBaseReleaseRemoved));
@@ -92,23 +92,25 @@ TEST_F(UpgradeTo08, ASerialSingletonArrayGetsALimitOfOne) {
   EXPECT_EQ(c.job(submit(false)).spec.array_limit, 0U);
 }
 
-TEST_F(UpgradeTo08, TheEndOfAReservationStopsOnlyJobsThatStartLater) {
+TEST_F(UpgradeTo08, TheEndOfAReservationStopsOnlyAttemptsThatStartLater) {
   reserve(600'000);
-  const JobId unlimited = c.start(in_reservation(0), {"n1"});
-  const JobId brief = c.start(in_reservation(60), {"n1"});
-  const JobId later = c.run(alice(), in_reservation(0)).job;
-  EXPECT_THAT(upgrade(), Contains(EndsWith("cannot stop them: " + std::to_string(unlimited))));
-  EXPECT_EQ(c.job(brief).spec.options->reservation, "r");
-  c.end(brief, JobState::kCompleted);
-  c.start_again(later, {"n1"});
+  const JobId running = c.start(in_reservation(), {"n1"});
+  const JobId restarted = c.start(in_reservation(), {"n1"});
+  const JobId later = c.run(alice(), in_reservation()).job;
+  EXPECT_THAT(upgrade(), Contains(EndsWith("will not stop: 1, 2")));
+  ASSERT_EQ(c.order(alice(), JobAction::kRequeue, restarted), 0);
+  c.end(restarted, JobState::kKilled);
+  EXPECT_EQ(c.job(restarted).spec.options->reservation, "r");
+  for (const JobId id : {restarted, later}) c.start_again(id, {"n1"});
   c.pass(601'000);
-  EXPECT_EQ(c.job(unlimited).desired, Desired::kRun);
+  EXPECT_EQ(c.job(running).desired, Desired::kRun);
+  EXPECT_EQ(c.job(restarted).desired, Desired::kKill);
   EXPECT_EQ(c.job(later).desired, Desired::kKill);
 }
 
 TEST_F(UpgradeTo08, HoldsAJobThatWaitsForAnEndedReservation) {
   reserve(60'000);
-  const JobId id = c.run(alice(), in_reservation(0)).job;
+  const JobId id = c.run(alice(), in_reservation()).job;
   c.pass(61'000);
   ASSERT_EQ(c.job(id).state, JobState::kPending);
   EXPECT_THAT(upgrade(), Contains(EndsWith("no longer exists: " + std::to_string(id))));

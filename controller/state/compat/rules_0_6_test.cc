@@ -1,7 +1,6 @@
 // Rules that changed after release 0.6, beside their successors.
 #include <string>
 
-#include "controller/state/compat/grace_time.h"
 #include "controller/state/tables/bounds.h"
 #include "controller/state/testing/state_testutil.h"
 
@@ -21,6 +20,12 @@ TEST(LongText, IsCutBetweenCharacters) {
 
 TEST(LongText, IsCutAtAnyByteInALogOf06) {
   EXPECT_EQ(stored_fault(kVersion06), std::string(kMaxReasonBytes - 1, 'x') + "\xc3");
+}
+
+// The GraceTime that the commands of 0.7 show.
+uint32_t grace_time_s(const Queue& queue) {
+  const bool is_notice = queue.grace_time_is_notice || queue.preempt_notice_s != 0;
+  return is_notice ? queue.preempt_notice_s : queue.grace_s;
 }
 
 // A queue that got GraceTime=60 under 0.6, after the upgrade.

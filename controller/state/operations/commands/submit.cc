@@ -251,7 +251,8 @@ void complete_job(const Tables& tables, int64_t now_ms, Job& job) {
   if (spec.nodes == 0) spec.nodes = 1;
   wait_for_calendar(now_ms, spec);
   job.compatibility = tables.meanings.current;
-  job.slurm_rules = job.compatibility == Compatibility::k04 && spec.options->slurm;
+  job.slurm_rules = tables.follows(rule::kOneBehavior) ||  // see upgrade_0_8.h
+                    (job.compatibility == Compatibility::k04 && spec.options->slurm);
   job.kept_meanings = meanings_to_keep(tables.meanings.base, tables.follows_slurm(job));
 }
 

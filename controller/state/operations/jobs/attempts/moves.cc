@@ -69,6 +69,7 @@ void place(ApplyContext& context, Job& job, std::vector<Alloc> allocs) {
   jobs.set_state(job, JobState::kStarting);
   ++job.attempt;
   if (context.tables.follows(rule::kChargeFromPlacement)) job.placed_ms = context.now_ms;
+  if (context.tables.follows(rule::kOneBehavior)) job.slurm_rules = true;  // see upgrade_0_8.h
   job.desired = Desired::kRun;
   job.kill_signal = 0;
   job.reason.clear();

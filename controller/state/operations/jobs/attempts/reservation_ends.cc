@@ -29,6 +29,11 @@ std::vector<JobId> jobs_with_reservation(ApplyContext& context,
   return found;
 }
 
+// From version 0.8 on, only an attempt that was running at the upgrade may (upgrade_0_8.h).
+bool may_outlast_reservation(const Tables& tables, const Job& job) {
+  return tables.follows(rule::kOneBehavior) ? !job.slurm_rules : !tables.follows_slurm(job);
+}
+
 bool outlives_occurrence(const Job& job, const Timetable& times, int64_t now_ms) {
   if (times.next(job.placed_ms).end_ms <= now_ms) return true;
   // An update may have moved the end to before the placement.
@@ -48,7 +53,7 @@ void stop_jobs_of_ended_reservations(ApplyContext& context) {
            context, {JobState::kStarting, JobState::kRunning, JobState::kSuspended})) {
     Job& job = tables.jobs.at(id);
     const Reservation* const named = named_reservation(tables, job.spec);
-    if (named == nullptr || job.desired == Desired::kKill || !tables.follows_slurm(job) ||
+    if (named == nullptr || job.desired == Desired::kKill || may_outlast_reservation(tables, job) ||
         !outlives_occurrence(job, Timetable(*named), context.now_ms)) {
       continue;
     }
