@@ -264,7 +264,10 @@ absl::StatusOr<Submission> heterogeneous_submission_of(const Given& given,
   }
   std::vector<std::string> warnings;
   std::vector<Given> parts = given.parts();
-  RETURN_IF_ERROR(check_memory_of_parts(parts));
+  if (absl::Status memory = check_memory_of_parts(parts); !memory.ok()) {
+    *refused = Why::kBadResources;
+    return memory;
+  }
   if (program.has_typed_parts) pass_options_to_first_part(&parts);
   ASSIGN_OR_RETURN(parts, complete_parts(parts, &warnings, /*passes_memory_per_cpu=*/false));
   const Surroundings later = surroundings_of_later_parts(around);
