@@ -2,8 +2,8 @@
 # Unpacks the regression tests of Debian's Slurm source package into the cache. They are under the
 # GPL and are never copied into this repository.
 set -euo pipefail
-archive=slurm-wlm_22.05.8.orig.tar.gz
-sha256=8c8f6a26a5d51e6c63773f2e02653eb724540ee8b360125c8d7732314ce737d6
+archive=slurm-wlm_24.11.5.orig.tar.gz
+sha256=e1a5547edd212c38b5e3230a284133f777b32746551f094aaa81cc4af375e332
 target=${XDG_CACHE_HOME:-$HOME/.cache}/xce/slurm-suite-${sha256:0:8}
 [ ! -d "$target" ] || exit 0
 mkdir -p "$(dirname "$target")"

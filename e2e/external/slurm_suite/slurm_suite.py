@@ -13,7 +13,7 @@ import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME", pathlib.Path.home() / ".cache")) / "xce"
-SUITE = CACHE / "slurm-suite-8c8f6a26"  # see fetch_suite.sh
+SUITE = CACHE / "slurm-suite-e1a5547e"  # see fetch_suite.sh
 # The tests of srun, scontrol, sinfo, squeue, scancel, sacct, sbcast, salloc, sbatch, sstat, sprio,
 # sdiag, arrays and GPUs. The others need Slurm's daemons, plugins or C library.
 GROUPS = (1, 2, 4, 5, 6, 12, 14, 15, 17, 23, 25, 27, 28, 38, 39)
@@ -67,7 +67,7 @@ def all_tests() -> list[str]:
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="./dev slurm-suite", description=__doc__)
+    parser = argparse.ArgumentParser(prog="./dev test slurm-suite", description=__doc__)
     parser.add_argument("tests", nargs="*", metavar="TEST", help="only these, such as 17.4")
     parser.add_argument(
         "--clusters", type=int, default=4, metavar="N", help="1 to 16 at a time (default: 4)"
