@@ -44,7 +44,7 @@ void check_bounds(const JobSpec& spec) {
 Job read_trial_job(const View& view, const std::string& text) {
   JsonRequest question = parse_request(text.c_str());
   for (const char* const key : {"compatibility", "kept_meanings"})  // from a primary of 0.7
-    question.erase(key);
+    if (question.is_object()) question.erase(key);
   Job job;
   JobSpec& spec = job.spec = read_submission(question);
   fit::count_hosts_of_parts(&spec);
