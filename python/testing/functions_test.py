@@ -124,7 +124,7 @@ class OutcomeTest(ClusterTest):
         executor = self.executor()
         self.assertRaises(TypeError, executor.submit, id, threading.Lock())
         self.assertIsInstance(executor.submit(threading.Lock).exception(TIMEOUT_S), TypeError)
-        with self.assertRaisesRegex(xce.JobFailed, "NeedsTwoArguments: this and that"):
+        with self.assertRaisesRegex(NeedsTwoArguments, "^this and that$"):
             executor.submit(fail).result(TIMEOUT_S)
         self.assertEqual(self.stored(), [])
 

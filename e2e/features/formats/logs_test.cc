@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,14 +21,16 @@ namespace {
 
 using state::State;
 
-// What an upgrade must not change about any job.
-std::vector<std::string> jobs_of(const State& state) {
-  std::vector<std::string> jobs;
-  for (const Job* const job : state.jobs(JobFilter{}, 1'000'000).jobs) {
-    jobs.push_back(absl::StrCat(job->id, "+", job->tasks, " attempt ", job->attempt, " ",
-                                is_waiting(job->state) ? "waits" : name_of(job->state), " desired ",
-                                static_cast<int>(job->desired)));
-  }
+// What an upgrade must not change about any job, whether it is in the state or has been archived.
+std::set<std::string> jobs_of(const State& state, const std::vector<Job>& archived = {}) {
+  std::set<std::string> jobs;
+  const auto add = [&jobs](const Job& job) {
+    jobs.insert(absl::StrCat(job.id, "+", job.tasks, " attempt ", job.attempt, " ",
+                             is_waiting(job.state) ? "waits" : name_of(job.state), " desired ",
+                             static_cast<int>(job.desired)));
+  };
+  for (const Job* const job : state.jobs(JobFilter{}, 1'000'000).jobs) add(*job);
+  for (const Job& job : archived) add(job);
   return jobs;
 }
 
@@ -65,10 +68,12 @@ TEST_P(Logs, UpgradeWithoutHarmToAnyJobAndContinue) {
     const std::unique_ptr<State> state = load(read_log(file).back().snapshot);
     // The first entry converts the records of 0.1.
     state->apply(state->applied() + 1, {state::kVersion07, state->now_ms(), {}});
-    const std::vector<std::string> before = jobs_of(*state);
-    state->apply(state->applied() + 1, {own_version(), state->now_ms(), {}});
+    const std::set<std::string> before = jobs_of(*state);
+    const state::Applied upgrade =
+        state->apply(state->applied() + 1, {own_version(), state->now_ms(), {}});
     EXPECT_EQ(state->version(), own_version());
-    EXPECT_EQ(jobs_of(*state), before);
+    EXPECT_EQ(jobs_of(*state, upgrade.departed), before);
+    EXPECT_EQ(state->check_invariants(), std::vector<std::string>{});
     EXPECT_EQ(save_and_load(*state)->fingerprint(), state->fingerprint());
     state::Chaos chaos(GetParam());
     for (int round = 0; round < 100; ++round)

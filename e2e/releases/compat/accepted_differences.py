@@ -22,6 +22,7 @@ DIFFERENCES = [
     Difference("^xce cluster compatibility", "", "`xce cluster compatibility` are gone"),
     Difference("^xce_controller --help", "^--initial-(base|compat)", "`--initial-base-release`"),
     Difference("", r"\.(compatibility|base_release)\b", "no `base_release` and `compatibility`"),
+    Difference("", r"\.exact_limits\b", "no `exact_limits` in JSON"),
     Difference("^xce cluster slurm-release", "^prints 22.05", "behave like Slurm 24.11"),
     Difference("xce submit .*--json", r"^\.(job_id|array)\b", "no longer prints `job_id`"),
     Difference(

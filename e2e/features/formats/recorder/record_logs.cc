@@ -116,11 +116,12 @@ void record_random_log(const Path& out, ClusterVersion version, BaseRelease base
 // Only the reply to a command with a session is stored, and tests mostly send none.
 void add_sessions(std::vector<Entry>* entries) {
   uint64_t sessions = 0;
-  for (Entry& entry : *entries) {
-    for (Command& command : entry.commands) {
+  for (Index applied = 0; applied < entries->size(); ++applied) {
+    for (Command& command : (*entries)[applied].commands) {
       if (command.who.role != Role::kUser || command.op_seq != 0) continue;
       command.client = {UINT64_MAX, ++sessions};
       command.op_seq = command.lowest_unanswered = 1;
+      command.session_start_index = applied;
     }
   }
 }
