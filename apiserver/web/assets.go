@@ -5,24 +5,43 @@ import (
 	"io/fs"
 	"net/http"
 	"regexp"
+	"strings"
 	"sync"
 	"time"
 )
 
-// assets holds the scripts and style sheets by name. Their indentation and the comments that fill
-// whole lines are removed, so a string must not depend on them. Line numbers stay as in the sources.
-var assets = sync.OnceValue(func() map[string][]byte {
-	unneeded := regexp.MustCompile(`(?m)^ *(//.*|/\*\*([^*]|\*[^/])*\*/$)?`)
-	lineEnds := func(text []byte) []byte {
-		return bytes.Repeat([]byte("\n"), bytes.Count(text, []byte("\n")))
+// lexeme matches what compact removes or protects. Its groups are the parts that stay.
+var lexeme = regexp.MustCompile(`(?m)` + strings.Join([]string{
+	`^ *(?://.*|/\*\*(?:[^*]|\*[^/])*\*/$)?`, // indentation, and comments that fill their lines
+	`/\*\* .*? \*/ ?| ?//.*`,                 // other comments
+	`("(?:[^"\\\n]|\\.)*")`,
+	`(\x60(?:[^\x60$\\\n]|\$\{[^\x60}\n]*\})*\x60)`, // a template without another one inside
+	`([\x60'/].*)`,                                  // other literals take a parser to delimit, so the rest of their line stays
+	` ?([{}=?&|<>]) ?|([,:;]) `,
+}, "|"))
+
+// compact removes comments, indentation and the spaces around most punctuation from a script or a
+// style sheet. Line numbers stay as in the source. No string may span lines.
+func compact(source []byte) (out []byte) {
+	at := 0
+	for _, match := range lexeme.FindAllSubmatchIndex(source, -1) {
+		lines := bytes.Count(source[match[0]:match[1]], []byte("\n"))
+		out = append(out, source[at:match[0]]...)
+		out = lexeme.Expand(out, []byte("$1$2$3$4$5"+strings.Repeat("\n", lines)), source, match)
+		at = match[1]
 	}
+	return append(out, source[at:]...)
+}
+
+// assets holds the compacted scripts and style sheets by name.
+var assets = sync.OnceValue(func() map[string][]byte {
 	all := map[string][]byte{}
 	for _, pattern := range []string{"*.js", "*.css"} {
 		// The files are in the binary, so nothing here can fail.
 		names, _ := fs.Glob(files, pattern)
 		for _, name := range names {
 			content, _ := files.ReadFile(name)
-			all[name] = unneeded.ReplaceAllFunc(content, lineEnds)
+			all[name] = compact(content)
 		}
 	}
 	return all

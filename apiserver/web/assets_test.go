@@ -7,25 +7,26 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestAScriptLosesOnlyItsIndentationAndWholeLineComments(t *testing.T) {
-	for _, name := range []string{"timeline.js", "lanes.js", "dashboard.css"} {
-		requireSameCode(t, name)
+func TestCompactingKeepsLiteralsAndLines(t *testing.T) {
+	for source, want := range map[string]string{
+		"  // note\n/**\n * Text.\n */\n  f(a, b); // note\n": "\n\n\n\nf(a,b);\n",
+		`const a = (/** @type {T} */ b) => b ? - -1 : 2;`:     `const a=(b)=>b?- -1 :2;`,
+		`f("a, \" // b: ", c)`:                                `f("a, \" // b: ",c)`,
+		"f(`a, ${b ? c : d}: `, e)":                           "f(`a, ${b ? c : d}: `,e)",
+		"f(a, `${b ? `c, d` : e}, `, g)":                      "f(a,`${b ? `c, d` : e}, `, g)",
+		`f(a, /", /, 'b, c')`:                                 `f(a,/", /, 'b, c')`,
+		".a :is(b, c) > * {\n  top: calc(1px + 2px);\n}":      ".a :is(b,c)>*{\ntop:calc(1px + 2px);\n}",
+	} {
+		require.Equal(t, want, string(compact([]byte(source))))
 	}
 }
 
-func requireSameCode(t *testing.T, name string) {
-	source, err := files.ReadFile(name)
-	require.NoError(t, err)
-	lines := strings.Split(string(source), "\n")
-	inComment := false
-	for i := range lines {
-		line := strings.TrimLeft(lines[i], " ")
-		isType := strings.HasPrefix(line, "/** ") && strings.HasSuffix(line, " */") && strings.Count(line, "*") == 3
-		inComment = inComment || line == "/**"
-		if lines[i] = line; inComment || isType || strings.HasPrefix(line, "//") {
-			lines[i] = ""
-		}
-		inComment = inComment && line != "*/"
+func TestAServedScriptHasTheLinesOfItsSource(t *testing.T) {
+	for _, name := range []string{"timeline.js", "lanes.js", "dashboard.css"} {
+		source, err := files.ReadFile(name)
+		require.NoError(t, err)
+		served := get("/assets/" + name).Body.String()
+		require.Less(t, len(served), len(source), name)
+		require.Equal(t, strings.Count(string(source), "\n"), strings.Count(served, "\n"), name)
 	}
-	require.Equal(t, lines, strings.Split(get("/assets/"+name).Body.String(), "\n"), name)
 }
