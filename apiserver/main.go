@@ -147,6 +147,7 @@ func run(settings *config.Config, log *zap.Logger) int {
 		log.Warn("cannot notify systemd", zap.Error(err))
 	}
 
+	hub.Observe = options.Samples.NoteEvent
 	collecting, stopCollecting := context.WithCancel(context.Background())
 	collected := make(chan struct{})
 	primary := func() string { return client.Connection().Master }

@@ -17,6 +17,9 @@ const (
 
 // Hub keeps the newest events and gives each to every subscriber. The zero Hub is ready for use.
 type Hub struct {
+	// Observe gets each published event, and must not block. Set it before the first one.
+	Observe func(*model.Event)
+
 	mu          sync.Mutex
 	ring        []model.Event // ascending
 	whole       uint64        // the lowest revision from which on no event is missing in ring
@@ -83,6 +86,9 @@ func (h *Hub) Publish(event model.Event) {
 	defer h.mu.Unlock()
 	if h.closed {
 		return
+	}
+	if h.Observe != nil {
+		h.Observe(&event)
 	}
 	h.keep(event)
 	for s := range h.subscribers {

@@ -23,6 +23,7 @@ type Ask func(ctx context.Context, operation string, request any) (json.RawMessa
 func (s *Store) Collect(ctx context.Context, ask Ask, primary func() string, log *zap.Logger) {
 	for due := time.Now(); ; {
 		s.lookAtElection(ctx, ask, primary())
+		s.readEvents()
 		if !time.Now().Before(due) {
 			pause := retryAfter
 			one, err := s.look(ctx, ask, time.Now())
@@ -57,7 +58,6 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 			UsedCPUs float64 `json:"used_cpus"`
 			Gres     map[string]float64
 			UsedGres map[string]float64 `json:"used_gres"`
-			Instance struct{ Phase string } `json:"instance_of_pool"`
 		}
 	}
 	var failed struct{ Total int }
@@ -80,8 +80,8 @@ func (s *Store) look(ctx context.Context, ask Ask, now time.Time) (Sample, error
 	s.noteElection(cluster)
 	statuses := make([]hostStatus, 0, len(workers.Hosts))
 	for _, host := range workers.Hosts {
-		if host.Instance.Phase == "starting" || host.Instance.Phase == "stopping" {
-			continue // its state is GONE, but that is not an outage
+		if host.isChangingPower() {
+			continue
 		}
 		statuses = append(statuses, host.hostStatus)
 		if host.State != "UP" && host.State != "DRAINED" {

@@ -19,15 +19,23 @@ type HostChange struct {
 }
 
 type hostStatus struct {
-	Name string
+	Name     string
+	Index    uint64                 `json:"modify_index"`
+	Instance struct{ Phase string } `json:"instance_of_pool"`
 	HostChange
+}
+
+// isChangingPower says that a pool starts or stops the host. It is then GONE, but has no outage.
+func (h hostStatus) isChangingPower() bool {
+	return h.Instance.Phase == "starting" || h.Instance.Phase == "stopping"
 }
 
 // hostLog keeps the latest changes of each host. Hosts that have always been healthy take no space.
 type hostLog struct {
 	mu      sync.Mutex
 	changes map[string][]HostChange
-	path    string // empty: memory only
+	sampled map[string]uint64 // the modify_index of each host in the last sample
+	path    string            // empty: memory only
 	unsaved bool
 }
 
@@ -47,23 +55,43 @@ func (l *hostLog) open(path string) error {
 func (l *hostLog) observe(hosts []hostStatus, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	next := map[string][]HostChange{}
+	l.sampled = map[string]uint64{}
 	for _, host := range hosts {
-		changes, previous := l.changes[host.Name], HostChange{State: "UP"}
-		if len(changes) > 0 {
-			previous = changes[len(changes)-1]
-		}
-		if host.Time = previous.Time; host.HostChange != previous {
-			host.Time = now
-			changes = append(slices.Clone(changes[max(0, len(changes)-changesKept+1):]), host.HostChange)
+		l.record(host, now)
+		l.sampled[host.Name] = host.Index
+	}
+	for name := range l.changes {
+		if _, exists := l.sampled[name]; !exists {
+			delete(l.changes, name)
 			l.unsaved = true
 		}
-		if len(changes) > 0 {
-			next[host.Name] = changes
-		}
 	}
-	l.unsaved = l.unsaved || len(next) != len(l.changes)
-	l.changes = next
+}
+
+// observeOne records the host of an event, unless the last sample is newer.
+func (l *hostLog) observeOne(host hostStatus, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if host.Index >= l.sampled[host.Name] {
+		l.record(host, now)
+	}
+}
+
+// record runs under the lock.
+func (l *hostLog) record(host hostStatus, now time.Time) {
+	changes, previous := l.changes[host.Name], HostChange{State: "UP"}
+	if len(changes) > 0 {
+		previous = changes[len(changes)-1]
+	}
+	if host.Time = previous.Time; host.HostChange == previous {
+		return
+	}
+	if l.changes == nil {
+		l.changes = map[string][]HostChange{}
+	}
+	host.Time, l.unsaved = now, true
+	kept := changes[max(0, len(changes)-changesKept+1):]
+	l.changes[host.Name] = append(slices.Clone(kept), host.HostChange)
 }
 
 func (l *hostLog) save() error {

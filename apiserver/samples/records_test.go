@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"xce.example/apiserver/model"
 )
 
 func TestSharesAddUpAllocationsOverPagesAndSkipSteps(t *testing.T) {
@@ -56,14 +58,27 @@ func TestAShortRecordKeepsEverySampleInALongRange(t *testing.T) {
 	require.Len(t, s.Since(noon.Add(-24*time.Hour), minute(10).Time, 300), 10)
 }
 
+func TestAnEventRecordsAChangeBetweenSamplesUnlessTheSampleIsNewer(t *testing.T) {
+	s := &Store{}
+	s.hosts.observe([]hostStatus{{Name: "n1", Index: 5, HostChange: HostChange{State: "UP"}}}, noon)
+	for i, state := range []string{"UNREACHABLE", "UP", "DRAINED", "UP"} {
+		text := fmt.Sprintf(`{"host": {"name": "n1", "state": %q, "modify_index": %d}}`, state, 4+i)
+		s.NoteEvent(&model.Event{Kind: "host", JSON: json.RawMessage(text)})
+	}
+	s.readEvents()
+	changes := s.HostChanges("n1")
+	require.Len(t, changes, 2)
+	require.Equal(t, "DRAINED UP", changes[0].State+" "+changes[1].State)
+}
+
 func TestHostChangesAreBoundedAndSurviveARestart(t *testing.T) {
 	folder := t.TempDir()
 	s, err := Open(folder, anyFolder)
 	require.NoError(t, err)
-	healthy := hostStatus{"healthy", HostChange{State: "UP"}}
+	healthy := hostStatus{Name: "healthy", HostChange: HostChange{State: "UP"}}
 	drained := func(i int) HostChange { return HostChange{State: "DRAINED", Drained: true, DrainReason: fmt.Sprint(i)} }
 	for i := range 2 * (changesKept + 5) {
-		s.hosts.observe([]hostStatus{healthy, {"flaky", drained(i / 2)}}, minute(i).Time)
+		s.hosts.observe([]hostStatus{healthy, {Name: "flaky", HostChange: drained(i / 2)}}, minute(i).Time)
 	}
 	require.NoError(t, s.hosts.save())
 	s, err = Open(folder, anyFolder)

@@ -52,6 +52,7 @@ type Store struct {
 
 	estimates map[uint64][]Estimate // by job
 	hosts     hostLog
+	events    hostEvents
 	elections electionLog
 }
 
