@@ -118,6 +118,7 @@ func (s *Server) registerCluster(api huma.API) {
 		"statistics over time: job counts, resource usage and failovers", looks)
 	over.Description = "Sampled once per minute by this API server."
 	huma.Register(api, over, s.listSamples)
+	s.registerControllers(api)
 	s.registerRecords(api)
 	s.registerPlan(api)
 	s.registerWhy(api)

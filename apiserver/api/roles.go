@@ -15,6 +15,7 @@ type whoBody struct {
 	Role          string `json:"role" doc:"role of the token: viewer, user or admin"`
 	Authenticated bool   `json:"authenticated" doc:"whether the caller was authenticated with a token"`
 
+	Home        string            `json:"home" doc:"the user's home directory; empty if the API server's host does not know the user"`
 	TokenID     string            `json:"token_id" doc:"ID of the caller's token; empty without one"`
 	ClusterRole string            `json:"cluster_role" doc:"user, coordinator, operator or administrator"`
 	Rights      map[string]string `json:"rights" doc:"the rights of that role, each of which covers own, account or all. A viewer token can only read"`
@@ -79,6 +80,9 @@ func (s *Server) whoami(ctx context.Context, _ *struct{}) (*whoOutput, error) {
 		Authenticated: s.options.Verifier != nil, TokenID: person.Token.ID, ClusterRole: rights.Role,
 		Rights: map[string]string{}, Coordinated: append([]string{}, rights.Coordinated...),
 		Hidden: []string{}}
+	if known, err := s.options.Users.Find(person.User); err == nil && known.UID == person.UID {
+		who.Home = known.Home
+	}
 	maps.Copy(who.Rights, rights.Scopes)
 	for i, hidden := range []bool{rights.HidesJobs, rights.HidesUsage, rights.HidesAccounts} {
 		if hidden {

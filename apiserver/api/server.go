@@ -25,6 +25,8 @@ type Backend interface {
 	// Ask runs an operation of libxce that reads, Change one that writes: xcecli_json has their names, requests and answers.
 	Ask(ctx context.Context, operation string, request any) (json.RawMessage, error)
 	Change(ctx context.Context, operation string, request any) (json.RawMessage, error)
+	// Controllers asks each controller by itself, which needs no primary.
+	Controllers(ctx context.Context) (model.Controllers, error)
 	// ParseSubmission runs libxce's parse_submission, which needs no controller.
 	ParseSubmission(request any) (json.RawMessage, error)
 	// ParseTime runs libxce's parse_time, which needs none either.

@@ -64,6 +64,12 @@ func (f *fake) ParseSubmission(request any) (json.RawMessage, error) {
 	return backend.Check("parse_submission", request)
 }
 
+func (f *fake) Controllers(context.Context) (model.Controllers, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return model.Controllers{Controllers: []model.Controller{{Address: "head1:9990"}}}, f.err
+}
+
 func (f *fake) ParseTime(text string) (json.RawMessage, error) {
 	return backend.Check("parse_time", map[string]string{"text": text})
 }

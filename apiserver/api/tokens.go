@@ -34,8 +34,14 @@ func (s *Server) registerTokens(api huma.API) {
 		func(ctx context.Context, in *listTokensInput) (*plain, error) {
 			return s.pass(ctx, "tokenlist", object{"user": cmp.Or(in.User, model.PersonOf(ctx).User)})
 		})
-	huma.Register(api, op("revoke-token", http.MethodDelete, "/{id}", "Revoke a token", changing),
+	one := op("revoke-token", http.MethodDelete, "/{id}", "Revoke a token", looks)
+	one.Description = "A viewer token can revoke only itself."
+	huma.Register(api, one,
 		func(ctx context.Context, in *revokeTokenInput) (*saidOutput, error) {
+			isOwn := in.ID == model.PersonOf(ctx).Token.ID && in.User == ""
+			if p := s.lacks(ctx, changing); p != nil && !isOwn {
+				return nil, p
+			}
 			return s.revoke(ctx, &in.TokensOf, "revoke", in.ID)
 		})
 	all := op("revoke-tokens", http.MethodDelete, "", "Revoke all tokens of a user", changing)

@@ -61,6 +61,7 @@ import (
 	"runtime/cgo"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 	"unsafe"
@@ -102,6 +103,10 @@ type Client struct {
 	joined atomic.Bool   // the controllers push to the connection, as they said last
 	first  chan error    // how the first attempt to join ended
 	ended  chan struct{} // closed when xcecli_reflect has returned; nil before Start
+
+	config   Config
+	surveyMu sync.Mutex
+	survey   *survey // the newest one
 }
 
 const (
@@ -158,16 +163,16 @@ func CheckPeers(config *Config) error {
 	return err
 }
 
-// RegisterToBackend makes the connection's context from the whole candidate list, once (A1.1-A1.5). No I/O yet: Start connects. Pushes go to hub.
-func RegisterToBackend(config *Config, hub *events.Hub, log *zap.Logger) (*Client, error) {
+// clientConfig gives libxce's form of the configuration, and the candidates as host:port.
+func clientConfig(config *Config) (*C.xce_client_config_t, []string, error) {
 	cluster, err := candidates(config)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var c_config C.xce_client_config_t
 	C.xce_client_config_init(&c_config)
 	if rc := C.xce_cluster_config_to_client_config(cluster, &c_config); rc < 0 {
-		return nil, fmt.Errorf("invalid list of controllers: %s", statusText(int(-rc)))
+		return nil, nil, fmt.Errorf("invalid list of controllers: %s", statusText(int(-rc)))
 	}
 	c_config.role = C.HostRole_apiserver
 	c_config.call_deadline_ms = C.int(config.Timeout.Milliseconds())
@@ -177,21 +182,26 @@ func RegisterToBackend(config *Config, hub *events.Hub, log *zap.Logger) (*Clien
 	defer C.free(unsafe.Pointer(name))
 	C.xce_backend_set_name(&c_config, name)
 
-	if err := setTLS(&c_config, config); err != nil {
+	return &c_config, addresses(cluster), setTLS(&c_config, config)
+}
+
+// RegisterToBackend makes the connection's context from the whole candidate list, once (A1.1-A1.5). No I/O yet: Start connects. Pushes go to hub.
+func RegisterToBackend(config *Config, hub *events.Hub, log *zap.Logger) (*Client, error) {
+	c_config, peers, err := clientConfig(config)
+	if err != nil {
 		return nil, err
 	}
-
-	client := &Client{health: &Health{}, hub: hub, log: log, peers: addresses(cluster), once: config.ExitIfUnreachable, first: make(chan error, 1)}
+	client := &Client{health: &Health{}, hub: hub, log: log, peers: peers, once: config.ExitIfUnreachable, first: make(chan error, 1), config: *config}
 	clibLog.Store(log)
 	C.xce_backend_log_to_go()
-	if err := client.init(&c_config); err != nil {
+	if err := client.init(c_config); err != nil {
 		return nil, err
 	}
 	client.caller = newCaller(client.health, config.Slots, config.Timeout)
 	client.handle = cgo.NewHandle(client)
 	for i := range client.peers {
 		var line [1024]C.char
-		C.xce_candidate_line(&c_config, C.int(i), &line[0], C.size_t(len(line)))
+		C.xce_candidate_line(c_config, C.int(i), &line[0], C.size_t(len(line)))
 		log.Info(C.GoString(&line[0]))
 	}
 	return client, nil
@@ -418,14 +428,18 @@ func (c *Client) Load() (running, waiting, slots int) {
 	return len(c.caller.slots), int(c.caller.waiting.Load()), cap(c.caller.slots)
 }
 
-// Connection says how things stand, without asking anybody.
-func (c *Client) Connection() model.Connection {
+func (c *Client) currentMaster() string {
 	var master [C.XCE_MAXHOSTNAME_LEN + 16]C.char
 	C.xcecli_current_master(c.ctx, &master[0], C.size_t(len(master)))
+	return C.GoString(&master[0])
+}
+
+// Connection says how things stand, without asking anybody.
+func (c *Client) Connection() model.Connection {
 	state := model.Connection{
 		Joined:       c.joined.Load(),
 		Degraded:     c.health.IsDegraded(),
-		Master:       C.GoString(&master[0]),
+		Master:       c.currentMaster(),
 		Peers:        c.peers,
 		LastAnswerMs: -1,
 	}

@@ -136,7 +136,7 @@ var trials = []trial{
 
 // Everybody may read these, by the beginning of their paths.
 var publicReads = map[string]string{
-	"": "access accounts cluster cluster/samples corrections events history hosts jobs licenses limits " +
+	"": "access accounts cluster cluster/controllers cluster/samples corrections events history hosts jobs licenses limits " +
 		"plan pools qos queues report reservations tokens topology users whoami /livez /readyz /metrics",
 	slurmAPI: "ping diag licenses shares jobs jobs/state nodes partitions reservations",
 	slurmDB:  "ping jobs accounts associations clusters qos tres users",

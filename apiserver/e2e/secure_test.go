@@ -63,6 +63,9 @@ func TestPeopleOverTLS(t *testing.T) {
 	require.Equal(t, http.StatusUnauthorized, status)
 	require.Equal(t, "E_XCE_AUTH", problem["code"])
 
+	_, controllers := as(viewer, "GET", "/api/v1/cluster/controllers", "")
+	require.Equal(t, true, controllers["primary_found"], controllers)
+
 	status, made := as(ann, "POST", "/api/v1/jobs", `{"command": ["sleep", "1"], "hold": true, "env": {"PASSWORD": "x"}}`)
 	require.Equal(t, http.StatusCreated, status, made)
 	path := fmt.Sprintf("/api/v1/jobs/%v", made["id"])

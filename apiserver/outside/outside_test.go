@@ -42,7 +42,7 @@ func TestNameServicesThatHangAreAskedByFew(t *testing.T) {
 	hang := make(chan struct{})
 	u := NewUsers(func(name string) (*user.User, error) {
 		if name == "ann" {
-			return &user.User{Username: name, Uid: "7", Gid: "8"}, nil
+			return &user.User{Username: name, Uid: "7", Gid: "8", HomeDir: "/home/ann"}, nil
 		}
 		asked.Add(1)
 		<-hang
@@ -50,7 +50,7 @@ func TestNameServicesThatHangAreAskedByFew(t *testing.T) {
 	})
 	found, err := u.Find("ann")
 	require.NoError(t, err)
-	require.Equal(t, User{"ann", 7, 8}, found)
+	require.Equal(t, User{"ann", 7, 8, "/home/ann"}, found)
 	began := time.Now()
 	for i := range 1000 {
 		_, err := u.Find([]string{"bob", "carl"}[i%2])

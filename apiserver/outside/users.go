@@ -22,13 +22,14 @@ var ErrNoAnswer = errors.New("the user database (NSS) on the API server's host i
 type User struct {
 	Name     string
 	UID, GID uint32
+	Home     string
 }
 
 // UserOf takes the numbers of a user; ok is false when there are none.
 func UserOf(who *user.User) (found User, ok bool) {
 	uid, uidErr := strconv.ParseUint(who.Uid, 10, 32)
 	gid, gidErr := strconv.ParseUint(who.Gid, 10, 32)
-	return User{who.Username, uint32(uid), uint32(gid)}, uidErr == nil && gidErr == nil
+	return User{who.Username, uint32(uid), uint32(gid), who.HomeDir}, uidErr == nil && gidErr == nil
 }
 
 // Users looks users up, each once a minute. An older answer serves while the name services are away.
