@@ -30,6 +30,8 @@ func (c *cluster) write(name, text string) string {
 	return path
 }
 
+const patience = time.Minute // for the page to show something
+
 // tab is the cluster's page in a Chromium of its own, which reaches nothing but loopback.
 type tab struct {
 	c   *cluster
@@ -39,7 +41,7 @@ type tab struct {
 func (c *cluster) browse() *tab {
 	allocator, end := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:], chromedp.NoSandbox, chromedp.DisableGPU,
 		chromedp.ExecPath(installed(c.t, "chromium-headless-shell")), chromedp.Env("HOME="+os.TempDir()), chromedp.WSURLReadTimeout(time.Minute),
-		chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.*"))...)
+		chromedp.IgnoreCertErrors, chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.*"))...)
 	ctx, _ := chromedp.NewContext(allocator, chromedp.WithErrorf(func(string, ...any) {}))
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	c.t.Cleanup(func() { _ = chromedp.Cancel(ctx); cancel(); end() })
@@ -57,7 +59,7 @@ func (b *tab) do(actions ...chromedp.Action) {
 func (b *tab) until(format string, values ...any) {
 	b.c.t.Helper()
 	script := fmt.Sprintf(format, values...)
-	b.c.eventually(time.Minute, script, func() (yes bool) { return chromedp.Run(b.ctx, chromedp.Evaluate(script, &yes)) == nil && yes })
+	b.c.eventually(patience, script, func() (yes bool) { return chromedp.Run(b.ctx, chromedp.Evaluate(script, &yes)) == nil && yes })
 }
 
 func (b *tab) shows(selector, text string) {
@@ -73,6 +75,17 @@ func (b *tab) fill(selector, text string) {
 func (b *tab) press(text string) {
 	b.c.t.Helper()
 	b.until("![...document.querySelectorAll('a, button')].findLast((one) => one.checkVisibility() && one.innerText.startsWith(%q)).click()", text)
+}
+
+func (b *tab) confirm() {
+	b.c.t.Helper()
+	b.until("!document.querySelector('#proposal[open] #proposal-do').click()")
+}
+
+// visit opens another view without loading the page again.
+func (b *tab) visit(address string) {
+	b.c.t.Helper()
+	b.until("history.pushState(null, '', %q), dispatchEvent(new PopStateEvent('popstate'))", address)
 }
 
 func TestSingleSignOnAtARealProvider(t *testing.T) {
@@ -103,6 +116,7 @@ func TestThePageSubmitsOnceWhileControllersDieAndChartsTheJob(t *testing.T) {
 	b := c.browse()
 	b.shows("#age", "live")
 	b.press("Submit a job")
+	b.fill("#proposal [name=script]", "#!/bin/sh\n#XCE -o /dev/null")
 	b.fill("#proposal [name=name]", "once")
 	primary := c.primary()
 	kill(c.controllers[primary])

@@ -1,6 +1,7 @@
 // What can be done to jobs.
-import { propose } from "./changes.js";
 import { make } from "./dom.js";
+import { propose } from "./proposal.js";
+import { arrayRequeueWarning, requeueWarning } from "./warnings.js";
 
 export const VERBS = {
   hold: "Hold",
@@ -46,6 +47,7 @@ export const actions = (states, id, what, path, more) =>
                 [make("p", {}, what.touches), make("p", {}, OUTCOME[action])],
                 VERBS[action],
                 [{ name: `${id}`, path: `${path}/${id}/${action}` }],
+                action === "requeue" ? () => (path === "jobs" ? requeueWarning([id]) : arrayRequeueWarning(id)) : undefined,
               ),
           },
           VERBS[action],

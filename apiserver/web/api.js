@@ -1,25 +1,12 @@
 // Requests to the REST interface.
+import { become, token } from "./identity.js";
 
-const TOKEN = "xce-token",
-  PATIENCE_MS = 12000;
-let onUnauthorized = () => {};
-
-export const whenUnauthorized = (listener) => {
-  onUnauthorized = listener;
-};
-export const setToken = (token) => sessionStorage.setItem(TOKEN, token); // forgotten with the tab
-export const hasToken = () => Boolean(sessionStorage.getItem(TOKEN));
-
-// `xce up` prints an address with a token: it is for this tab, and not for the browser's history.
-if (location.hash.startsWith("#token=")) {
-  setToken(decodeURIComponent(location.hash.slice("#token=".length)));
-  history.replaceState(null, "", location.pathname + location.search);
-}
+const PATIENCE_MS = 12000;
 
 // An answer that is no error, else throws an Error with status, code and retryable as the interface tells them.
 export async function ask(path, { method = "GET", body, key, cache } = {}) {
   const headers = {};
-  if (hasToken()) headers.Authorization = `Bearer ${sessionStorage.getItem(TOKEN)}`;
+  if (token) headers.Authorization = `Bearer ${token}`;
   if (key) headers["Idempotency-Key"] = key;
   if (body) headers["Content-Type"] = "application/json";
   const answer = await fetch(path, {
@@ -28,10 +15,12 @@ export async function ask(path, { method = "GET", body, key, cache } = {}) {
     cache,
     body: body && JSON.stringify(body),
     signal: AbortSignal.timeout(PATIENCE_MS),
+  }).catch(() => {
+    throw new Error("the server is not responding");
   });
   if (answer.ok) return answer;
   const problem = await answer.json().catch(() => ({}));
-  if (answer.status === 401) onUnauthorized(problem.detail);
+  if (answer.status === 401 && token) become("", problem.detail);
   throw Object.assign(new Error(problem.detail || `${answer.status} ${answer.statusText}`), {
     status: answer.status,
     code: problem.code,

@@ -2,10 +2,11 @@
 import { actions } from "./actions.js";
 import { get } from "./api.js";
 import { failureTable, taskCharts, taskTable } from "./array_tasks.js";
-import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
+import { archivedNote, isArchived } from "./job_ids.js";
 import { commandLine, facts, scriptOf } from "./parts.js";
-import { amountFields, requeueWith, resizeButton } from "./resize.js";
+import { propose } from "./proposal.js";
+import { amountFields, requeueWith, resizeButton, warnOfRerun } from "./resize.js";
 import { mayControl } from "./rights.js";
 import { sheetOf } from "./sheet.js";
 import { ago, asks, count, FAILED, indicesOf, kindOf, taskStates } from "./words.js";
@@ -54,6 +55,7 @@ function requeueFailed(id, cells, all) {
       ],
       "Requeue",
       (form) => cells.map((cell) => requeueWith(`task ${cell.index}`, cell.id, cell.job, form)),
+      warnOfRerun(cells.map((cell) => cell.id), cells[0].job),
     );
   return make("button", { type: "button", onclick: ask }, "Requeue failed tasks");
 }
@@ -66,15 +68,24 @@ export async function refreshArray(id) {
       failedTasks > 0 && array.tasks > cells.length
         ? await cellsOf(id, `&state=${FAILED.join()}`)
         : cells.filter((cell) => FAILED.includes(cell.state));
+  // The task that ended last is archived last.
+  const last = array.end_time && cells.reduce((a, b) => (b.job.end_time > a.job.end_time ? b : a), cells[0]),
+    archived = last && array.tasks === cells.length && (await isArchived(last.job));
   if (!isShown(id)) return;
-  latest = { id, array, cells, first, failed, failedTasks };
+  latest = { id, array, cells, first, failed, failedTasks, archived };
   draw();
+}
+
+// A change or a requeue can give some tasks another request.
+function requestsOf(cells) {
+  const groups = [...Map.groupBy(cells, (cell) => asks(cell.job))];
+  return groups.map(([words, own]) => make("div", {}, words, groups.length > 1 && ` (${count(own.length, "task")})`));
 }
 
 const isShown = (id) => new URLSearchParams(location.search).get("array") === String(id);
 
 function draw() {
-  const { id, array, cells, first, failed, failedTasks } = latest;
+  const { id, array, cells, first, failed, failedTasks, archived } = latest;
   if (!isShown(id)) return;
   const states = taskStates(array),
     sheet = sheetOf(first),
@@ -96,7 +107,7 @@ function draw() {
       { class: "story" },
       `${count(array.tasks, "task")}: ${states}${array.limit ? `; at most ${array.limit} run at once` : ""}`,
     ),
-    mayControl(array.user, first?.account) && actions(
+    archived ? archivedNote(id) : mayControl(array.user, first?.account) && actions(
       Object.keys(array.states),
       id,
       {
@@ -136,13 +147,14 @@ function draw() {
     taskCharts(cells),
     failureTable(array, failed, sheet, draw),
     failed.length > 0 &&
+      !archived &&
       mayControl(array.user, first?.account) &&
       make("p", { class: "actions" }, requeueFailed(id, failed, failedTasks)),
     facts([
       ["User", array.user],
       ["Queue", array.queue],
       ["Submitted", ago(array.submit_time)],
-      ["Request per task", first && asks(first)],
+      ["Request per task", requestsOf(cells)],
       ["Command", !first?.script && commandLine(first?.args || [])],
     ]),
     scriptOf(first),

@@ -139,7 +139,8 @@ export function taskTable(array, tasks, failed, sheet, redraw) {
     { name: "State", cell: (task) => badge(task.state), key: (task) => task.state },
     ...MEASURES.map(({ name, of, words }) => ({
       name,
-      cell: (/** @type {Task} */ task) => (of(task) ? words(of(task)) : "–"),
+      cell: (/** @type {Task} */ task) =>
+        of(task) || (name === "Time" && hasRun(task)) ? words(of(task)) : "–",
       key: of,
     })),
     { name: "Hosts or reason", cell: (task) => story(task.job) },

@@ -96,15 +96,20 @@ func (p *page) script(code string) (text string) {
 	return text
 }
 
+const textsOf = "[...document.querySelectorAll(%q)].map((one) => one.innerText).join(' | ')"
+
 func (p *page) text(selector string) string {
 	p.t.Helper()
-	return p.script(fmt.Sprintf("[...document.querySelectorAll(%q)].map((one) => one.innerText).join(' | ')", selector))
+	return p.script(fmt.Sprintf(textsOf, selector))
 }
 
-// shows waits until an element has that text.
+// shows waits until an element has that text. The page may be loaded again meanwhile.
 func (p *page) shows(selector, text string) {
 	p.t.Helper()
-	require.Eventually(p.t, func() bool { return strings.Contains(p.text(selector), text) }, 3*time.Minute, 100*time.Millisecond, "%s shows no %q", selector, text)
+	require.Eventually(p.t, func() bool {
+		var shown string
+		return chromedp.Run(p.ctx, chromedp.Evaluate(fmt.Sprintf(textsOf, selector), &shown)) == nil && strings.Contains(shown, text)
+	}, 3*time.Minute, 100*time.Millisecond, "%s shows no %q", selector, text)
 }
 
 func (p *page) click(selector string) { p.t.Helper(); p.do(chromedp.Click(selector, chromedp.ByQuery)) }

@@ -1,11 +1,12 @@
-// Changes of the cluster: each says first what it will touch, then is sent until it has an answer, under one Idempotency-Key. What is under way stays
+// Changes of the cluster: each is sent until it has an answer, under one Idempotency-Key. What is under way stays
 // in this tab's storage, so that neither a dying primary nor a reload loses a change or does it twice.
 import { ask } from "./api.js";
 import { byId, make, show } from "./dom.js";
+import { dropDraft } from "./drafts.js";
+import { CHANGES, store, stored } from "./identity.js";
 import { count } from "./words.js";
 
-const STORE = "xce-changes",
-  AT_ONCE = 8,
+const AT_ONCE = 8,
   PAUSE_MS = 500,
   MOST_PAUSE_MS = 5000,
   REFUSED_SHOWN = 5,
@@ -17,13 +18,10 @@ const newKey = () =>
     .join("");
 const pause = (ms) => new Promise((wake) => setTimeout(wake, ms));
 
+// An unknown outcome stays until the user closes it.
 function keep() {
-  const open = work.changes.filter((change) => change.done < change.requests.length);
-  try {
-    sessionStorage.setItem(STORE, JSON.stringify(open));
-  } catch {
-    /* full: a reload would forget it */
-  }
+  const open = work.changes.filter((change) => !change.over || change.unknown);
+  store(CHANGES, open.length > 0 && open);
 }
 
 // Sends a request, and then those in its `rest`, until one of them fails.
@@ -41,8 +39,11 @@ async function sendInOrder(change, at) {
   return answer;
 }
 
-// Sends one request until the cluster has said yes or no.
+// Sends one request until the cluster has said yes or no. Once an attempt may have been applied, only the cluster's
+// answer under the same key makes the outcome known: a later attempt that does not reach the cluster says nothing.
 async function insist(change, request, at) {
+  let unsure = change.resumed,
+    problem = "";
   for (let rest = PAUSE_MS; !change.stopped; rest = Math.min(MOST_PAUSE_MS, rest * 1.5)) {
     try {
       const answer = await ask(`/api/v1/${request.path}`, {
@@ -51,23 +52,24 @@ async function insist(change, request, at) {
         key: `${change.key}-${at}`,
       });
       change.waits = "";
-      return answer.json();
-    } catch (error) {
+      return await answer.json();
+    } catch ({ status, code, retryable, message }) {
       // A server error without a problem body comes from a proxy; the key makes a repetition safe.
-      const again = error.retryable ?? error.status >= 500;
-      if (error.status && error.status !== 401 && !again) {
-        const unknown = error.status >= 500;
-        if (unknown) change.unknown = (change.unknown ?? 0) + 1;
-        change.refused.push(
-          `${request.name}${unknown ? " may have been applied" : ""}: ${error.message}`,
-        );
-        return null;
+      unsure ||= !status || (status >= 500 && !(status === 503 && code));
+      if (!(retryable ?? !(status < 500))) {
+        unsure &&= status >= 500 || status === 401 || status === 403;
+        problem = message;
+        break;
       }
-      change.waits = error.status ? error.message : "the server is not responding";
+      change.unsure ||= unsure;
+      change.waits = change.unsure ? "it may have been applied" : message;
       showWork();
       await pause(rest);
     }
   }
+  if (unsure) change.unknown = (change.unknown ?? 0) + 1;
+  if (unsure) change.refused.unshift(`${request.name}: may have been applied${problem && ` (${problem})`}`);
+  else change.refused.push(`${request.name}: ${problem || "not applied"}`);
   return null;
 }
 
@@ -77,30 +79,31 @@ async function send(change) {
   const ended = new Set();
   await Promise.all(
     Array.from({ length: AT_ONCE }, async () => {
-      while (next < change.requests.length && !change.stopped) {
+      while (next < change.requests.length) {
         const at = next++;
         answer = await sendInOrder(change, at);
+        if (change.stopped && !answer) break;
         ended.add(at);
         const before = change.done;
         while (ended.delete(change.done)) change.done++; // all up to here have their answers
-        if (
-          change.done === change.requests.length ||
-          Math.floor(before / 100) !== Math.floor(change.done / 100)
-        )
-          keep();
+        if (Math.floor(before / 100) !== Math.floor(change.done / 100)) keep();
         showWork();
       }
     }),
   );
-  if (change.stopped) work.changes = work.changes.filter((one) => one !== change);
+  change.over = true;
+  if (change.refused.length === 0) dropDraft(change.title, change.draft);
   keep();
   showWork();
   work.after(change, answer);
 }
 
-function failures({ refused, unknown = 0 }) {
+function outcome({ refused, unknown = 0, stopped, done, requests }) {
+  if (refused.length === 0) return "done";
   return [
-    refused.length > unknown && count(refused.length - unknown, "refusal"),
+    stopped
+      ? `stopped${requests.length > 1 ? ` after ${done} of ${requests.length}` : ""}`
+      : refused.length > unknown && count(refused.length - unknown, "refusal"),
     unknown > 0 && count(unknown, "unknown outcome"),
   ]
     .filter(Boolean)
@@ -112,10 +115,10 @@ function showWork() {
     byId("changes"),
     work.changes.map((change) => {
       const all = change.requests.length,
-        over = change.done === all;
+        { over } = change;
       const end = () => {
         change.stopped = true;
-        work.changes = work.changes.filter((one) => one !== change);
+        if (over) work.changes = work.changes.filter((one) => one !== change);
         keep();
         showWork();
       };
@@ -129,14 +132,9 @@ function showWork() {
           "span",
           {},
           `${change.title.replace("?", "")}: `,
-          over
-            ? change.refused.length
-              ? failures(change)
-              : "done"
-            : all > 1
-              ? `${change.done} of ${all}`
-              : "sent",
-          !over && change.waits && ` – ${change.waits}; retrying until there is a response`,
+          over ? outcome(change) : all > 1 ? `${change.done} of ${all}` : "sent",
+          !over && change.waits && ` – ${change.waits}`,
+          !over && (change.stopped ? "; stopping" : change.waits && "; retrying until there is a response"),
         ),
         change.notices?.map((notice, i) => make("small", {}, i < NOTICES_SHOWN ? notice : "... and more")),
         change.refused.length > 0 &&
@@ -152,43 +150,23 @@ function showWork() {
   );
 }
 
-function start(title, requests) {
-  const change = { key: newKey(), title, requests, done: 0, refused: [] };
+// Sends the requests. Returns why the cluster has refused them, if it is certain that nothing was applied.
+export async function startChange(title, requests, draft) {
+  const change = { key: newKey(), title, requests, draft, done: 0, refused: [] };
   work.changes = [
-    ...work.changes.filter((one) => one.done < one.requests.length || one.refused.length > 0),
+    ...work.changes.filter((one) => !one.over || one.unknown || (one.refused.length > 0 && one.title !== title)),
     change,
   ];
   keep();
   showWork();
-  send(change);
+  await send(change);
+  return requests.length === 1 && !requests[0].rest && !change.unknown && !change.stopped && change.refused[0];
 }
 
 // Goes on with what a reload has interrupted. `after` hears of each change that has ended, with the last answer.
 export function resumeChanges(after) {
   work.after = after;
-  work.changes = JSON.parse(sessionStorage.getItem(STORE) || "[]");
-  for (const change of work.changes) send(change);
+  work.changes = stored(CHANGES) ?? [];
+  for (const change of work.changes) if (!change.over) send(Object.assign(change, { resumed: true }));
   showWork();
-}
-
-// Asks whether to do it. `what` are elements or text that say what will be touched; `requests` have name, path, method and body, or are made by a
-// function when the dialog is confirmed, from its form. That function may be asynchronous, and returns null to keep the dialog open.
-export function propose(title, what, button, requests) {
-  const dialog = byId("proposal"),
-    form = byId("proposal-form");
-  byId("proposal-title").textContent = title;
-  show(byId("proposal-what")); // forgets what was typed into an earlier one
-  show(byId("proposal-what"), what);
-  byId("proposal-do").textContent = button;
-  form.onsubmit = async (event) => {
-    if (event.submitter !== byId("proposal-do")) return;
-    event.preventDefault();
-    const proposed = form.onsubmit;
-    const made = await (typeof requests === "function" ? requests(new FormData(form)) : requests);
-    // Meanwhile, a second click may have sent it, or the user may have left the dialog.
-    if (!made || !dialog.open || form.onsubmit !== proposed) return;
-    dialog.close();
-    if (made.length > 0) start(title, made);
-  };
-  dialog.showModal();
 }

@@ -2,7 +2,7 @@
 import { get } from "./api.js";
 import { byId, make, show } from "./dom.js";
 import { figure, round } from "./plot.js";
-import { ago } from "./words.js";
+import { ago, lapse } from "./words.js";
 
 const RANGES = { hour: 3600e3, day: 86400e3, week: 7 * 86400e3, month: 30 * 86400e3 };
 const EVERY_MS = 30000,
@@ -58,7 +58,7 @@ function draw(samples, from, to) {
   show(
     byId("failovers"),
     last &&
-      `◆ ${marks.length === 1 ? "1 failover" : `${marks.length} failovers`}, most recently ${ago(last.time)}, when controller ${last.leader_id} took over in ${last.took_ms} ms`,
+      `◆ ${marks.length === 1 ? "1 failover" : `${marks.length} failovers`}, most recently ${ago(last.time)}, when controller ${last.leader_id} took over in ${lapse(last.took_ms)}`,
   );
 }
 

@@ -1,15 +1,17 @@
 // Rows that are chosen, and what is done to all of them. The list is frozen when the question is asked: what comes later is not touched.
 import { VERBS } from "./actions.js";
 import { get } from "./api.js";
-import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
+import { firstPages } from "./lists.js";
+import { propose } from "./proposal.js";
 import { mayControl } from "./rights.js";
-import { count } from "./words.js";
+import { requeueWarning } from "./warnings.js";
+import { count, indicesOf, WAITING } from "./words.js";
 
 const MOST = 10000,
   NAMED = 12;
 const OFFERED = ["hold", "release", "requeue", "kill"];
-const chosen = new Map(); // by id of the job or array: { id, name, user, state, array }
+const chosen = new Map(); // by id of the job or array: { id, name, user, state, array, filter }
 let changed = () => {};
 export const whenChosen = (listener) => {
   changed = listener;
@@ -34,6 +36,7 @@ export const briefOf = (job) => ({
   user: job.user,
   state: job.state,
   array: Boolean(job.array_id),
+  filter: String(filterOf() ?? ""),
 });
 
 // All that match the address, an array as one.
@@ -55,11 +58,32 @@ async function chooseAll(filter, note) {
   changed();
 }
 
-function ask(action) {
-  const rows = [...chosen.values()],
-    arrays = rows.filter((row) => row.array),
+// A requeue of a whole array would also run its completed tasks again. So a row stands for those of its tasks that
+// the list was filtered for, and that do not wait.
+async function tasksOf(row) {
+  if (!row.array) return [row];
+  const fields = ["id", "state", "array_index", "indices"],
+    { jobs } = await firstPages(`jobs?array_id=${row.id}&${row.filter}`, fields, MOST / 1000 + 1);
+  return jobs
+    .filter((job) => !WAITING.includes(job.state))
+    .flatMap((job) =>
+      [...indicesOf(job)].map((index, i) => ({ ...row, id: job.id + i, label: `${row.id}_${index}`, state: job.state, array: false })),
+    );
+}
+
+async function ask(action) {
+  let rows = [...chosen.values()];
+  const requeues = action === "requeue";
+  if (requeues) {
+    const all = [];
+    for (const row of rows) all.push(await tasksOf(row));
+    rows = all.flat();
+    if (rows.length > MOST) throw new Error(`more than ${count(MOST, "job")}; use xce requeue`);
+    if (rows.length === 0) throw new Error("none of the selected tasks has started");
+  }
+  const arrays = rows.filter((row) => row.array),
     states = {};
-  for (const row of rows) states[row.state] = (states[row.state] || 0) + 1;
+  for (const row of rows) if (!row.array) states[row.state] = (states[row.state] || 0) + 1;
   const users = [...new Set(rows.map((row) => row.user))];
   const what = [
     make(
@@ -68,7 +92,7 @@ function ask(action) {
       `${count(rows.length - arrays.length, "job")}${arrays.length ? ` and ${count(arrays.length, "array")} (all unfinished tasks)` : ""}`,
       `, owned by ${users.slice(0, 5).join(", ")}${users.length > 5 ? " and others" : ""}.`,
     ),
-    make(
+    rows.length > arrays.length && make(
       "p",
       {},
       `Job states at the time you selected them: ${Object.entries(states)
@@ -78,19 +102,19 @@ function ask(action) {
     make(
       "ul",
       {},
-      rows.slice(0, NAMED).map((row) => make("li", {}, `${row.name || "no name"} ${row.id}`)),
+      rows.slice(0, NAMED).map((row) => make("li", {}, `${row.name || "no name"} ${row.label ?? row.id}`)),
       rows.length > NAMED &&
         make("li", {}, `and ${count(rows.length - NAMED, "more").replace("mores", "more")}`),
     ),
     make("p", { class: "quiet" }, "Jobs that are submitted later are not affected."),
   ];
-  propose(`${VERBS[action]} ${count(rows.length, "row")}?`, what, VERBS[action], () => {
+  propose(`${VERBS[action]} ${count(rows.length, requeues ? "job" : "row")}?`, what, VERBS[action], () => {
     chooseNone();
     return rows.map((row) => ({
-      name: `${row.id}`,
+      name: `${row.label ?? row.id}`,
       path: `${row.array ? "arrays" : "jobs"}/${row.id}/${action}`,
     }));
-  });
+  }, requeues ? () => requeueWarning(rows.map((row) => row.id)) : undefined);
 }
 
 let filterOf = () => null; // what the address lists, when it is narrower than everything
@@ -113,7 +137,7 @@ export function showChoice(note = "", busy = false) {
     byId("choice"),
     make("b", {}, `${count(chosen.size, "row")} selected`),
     OFFERED.map((action) =>
-      button(VERBS[action], () => ask(action), { class: action === "kill" ? "danger" : "" }),
+      button(VERBS[action], () => ask(action).catch((error) => showChoice(error.message)), { class: action === "kill" ? "danger" : "" }),
     ),
     filter && button("Select all matching", all, { disabled: busy }),
     button("Clear selection", chooseNone),

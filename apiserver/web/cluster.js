@@ -1,12 +1,13 @@
 // The cluster at a glance: figures, hosts as a map, queues with their waits, controllers.
 import { get } from "./api.js";
-import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
 import { countHosts, isAway, isInService, powerOf, wrongWith } from "./host_status.js";
 import { hostAddress } from "./parts.js";
+import { propose } from "./proposal.js";
 import { byRack } from "./racks.js";
 import { hidesJobs } from "./rights.js";
-import { ago, count, gpusOf, memory, since, span } from "./words.js";
+import { drainWarning } from "./warnings.js";
+import { ago, count, gpusOf, lapse, memory, since, span } from "./words.js";
 
 const NAMED = 40; // so many hosts have room for their names
 const WAITS_MS = 10000,
@@ -184,6 +185,7 @@ export function hostActions(host) {
       (form) => [
         { name: host.name, path: `${path}/drain?reason=${encodeURIComponent(form.get("reason"))}` },
       ],
+      () => drainWarning(host.name),
     );
   const resume = () =>
     propose(
@@ -272,7 +274,6 @@ export async function showQueues(queues) {
 export function troubles(cluster) {
   const me = cluster.leader_id === cluster.answered_by;
   return [
-    !cluster.leader_id && "There is no primary controller, so nothing can be changed.",
     !cluster.scheduler && "No scheduler is active, so no jobs will start.",
     cluster.disk && cluster.disk !== "ok" && `Controller ${cluster.answered_by}: ${cluster.disk}.`,
     ...cluster.nodes
@@ -310,11 +311,11 @@ export function showControllers(cluster) {
       );
     }),
   );
-  byId("controllers-note").textContent = [
+  show(byId("controllers-note"), [
     cluster.last_election_time &&
-      `last election ${ago(cluster.last_election_time)}, took ${cluster.last_election_took_ms} ms`,
+      `last election ${ago(cluster.last_election_time)}, took ${lapse(cluster.last_election_took_ms)}`,
     cluster.scheduler && `scheduler ${cluster.scheduler}`,
   ]
     .filter(Boolean)
-    .join(" · ");
+    .join(" · "));
 }

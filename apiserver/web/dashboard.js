@@ -1,5 +1,5 @@
 // The page: asks the REST interface every two seconds and shows what it says. What is shown is in the address, so a view can be bookmarked and sent.
-import { get, setToken, whenUnauthorized } from "./api.js";
+import { get } from "./api.js";
 import { resumeChanges } from "./changes.js";
 import { setFilter, showChoice, whenChosen } from "./choice.js";
 import { showCharts } from "./chart.js";
@@ -11,10 +11,14 @@ import {
   showQueues,
   troubles,
 } from "./cluster.js";
+import { readCluster } from "./connection.js";
 import { byId, make, show } from "./dom.js";
+import { claimDrafts } from "./drafts.js";
 import { showFreeGpus } from "./free_gpus.js";
+import { become, signInReason, signOut, token } from "./identity.js";
 import { refreshJob } from "./job.js";
-import { CHOICES, filterOf, nextPage, PHONE, readJobs, showJobs } from "./jobs.js";
+import { idOf } from "./job_ids.js";
+import { CHOICES, filterOf, nextPage, PHONE, readJobs, showJobs, zoneOf } from "./jobs.js";
 import { showMaintenance } from "./maintenance.js";
 import { setWho } from "./rights.js";
 import { submit } from "./submit.js";
@@ -29,7 +33,7 @@ const address = () => new URLSearchParams(location.search);
 // These pages are loaded when they are first opened. A browser does not repeat a failed import.
 const load = (file) =>
   import(file).catch(() => {
-    throw Object.assign(new Error("this view could not be loaded; reload the page"), { status: 500 });
+    throw new Error("this view could not be loaded; reload the page");
   });
 const VIEWS = {
   timeline: async (at) => (await load("./timeline.js")).refreshTimeline(at.get("over")),
@@ -52,21 +56,25 @@ async function read() {
     show(byId("job"));
     show(byId("job-details"));
     byId("output-part").hidden = true;
+    byId("output-search").value = "";
     state.page = page;
-    state.leader = null; // only the cluster's page reads it
-    showAge();
   }
   byId("one").hidden = !job && !array && !Object.hasOwn(VIEWS, view);
   byId("cluster").hidden = !byId("one").hidden;
   byId("maintenance").hidden = byId("cluster").hidden && view !== "hosts";
+  const cluster = await readCluster();
+  state.leader = cluster.leader_id;
   if (Object.hasOwn(VIEWS, view)) return VIEWS[view](at);
-  if (job) return refreshJob(Number(job));
+  if (job) {
+    const id = await idOf(job);
+    if (String(id) === job) return refreshJob(id);
+    return address().get("job") === job && go(`?job=${id}`, true);
+  }
   if (array) return (await load("./array.js")).refreshArray(Number(array));
-  const [parts, hosts, { queues }, cluster] = await Promise.all([
+  const [parts, hosts, { queues }] = await Promise.all([
     readJobs(at),
     allHosts(),
     get("queues"),
-    get("cluster"),
     showMaintenance(),
     showCharts(at.get("over")).catch((error) => show(byId("failovers"), error.message)),
   ]);
@@ -80,7 +88,6 @@ async function read() {
     byId("troubles"),
     troubles(cluster).map((words) => make("li", {}, words)),
   );
-  state.leader = cluster.leader_id;
   document.title = `${cluster.jobs_running} running, ${cluster.jobs_pending} pending – XCE`;
   return showQueues(queues);
 }
@@ -96,12 +103,8 @@ async function refresh() {
     state.lastOk = began;
     state.problem = "";
   } catch (error) {
-    state.problem =
-      error.status === 401
-        ? "a token is required"
-        : error.status
-          ? error.message
-          : "the server is not responding";
+    state.problem = error.status === 401 ? "a token is required" : error.message;
+    if (error.status === 401) askForToken();
     if (error.status === 404) {
       state.lastOk = began;
       show(byId("job"), make("p", { class: "empty" }, error.message));
@@ -163,6 +166,7 @@ function showFilter() {
 function filterChanged() {
   const q = new URLSearchParams([...new FormData(byId("filter"))].filter(([, value]) => value));
   if (address().get("over")) q.set("over", address().get("over"));
+  if (q.has("from") || q.has("to")) q.set("zone", zoneOf(address()));
   go(q.size ? `?${q}` : location.pathname, true);
 }
 
@@ -225,21 +229,23 @@ async function showWho() {
   byId("submit").hidden = !who || who.role === "viewer";
   document.body.classList.toggle("viewer", who?.role === "viewer");
   if (!who) return;
+  claimDrafts(who.user);
   byId("mine").href = `?user=${encodeURIComponent(who.user)}`;
   byId("mine").hidden = false;
 }
 
-whenUnauthorized((why) => {
-  if (why) byId("login-why").textContent = why;
-  if (document.querySelector("dialog[open]")) return;
+function askForToken() {
+  if (token || document.querySelector("dialog[open]")) return;
+  if (signInReason) byId("login-why").textContent = `You are signed out: ${signInReason}.`;
   byId("login").showModal();
   fetch("/auth/offered").then((answer) => (byId("sign-on").hidden = answer.status !== 204));
-});
-byId("login-form").addEventListener("submit", () => {
-  setToken(byId("login-token").value.trim());
-  byId("login-token").value = "";
-  state.who = null;
-  refresh();
+}
+byId("login-form").addEventListener("submit", () => become(byId("login-token").value.trim()));
+byId("sign-out").hidden = !token;
+byId("sign-out").addEventListener("click", signOut);
+byId("find").addEventListener("submit", (event) => {
+  event.preventDefault();
+  go(`?job=${encodeURIComponent(event.target.elements.job.value.trim())}`);
 });
 byId("filter").addEventListener("submit", (event) => event.preventDefault());
 byId("filter").addEventListener("input", filterChanged);

@@ -165,6 +165,7 @@ func TestSubmitSaysWhatItMakesAndMakesItOnce(t *testing.T) {
 	p := browse(t, cluster, "", 1280, 900)
 	p.shows("#jobs", "sweep")
 	p.click("#submit")
+	p.fill("script", "true")
 	p.do(chromedp.SendKeys("#proposal [name=name]", "fresh", chromedp.ByQuery), chromedp.SendKeys("#proposal [name=gpus]", "2", chromedp.ByQuery))
 	p.shows("#proposal output", "Submits one job with 1 CPU, 2 GPUs to the queue batch.")
 	p.picture("submit")
@@ -180,6 +181,7 @@ func TestAnUnknownOutcomeIsNotShownAsARefusal(t *testing.T) {
 	p := browse(t, cluster, "", 1280, 900)
 	p.shows("#jobs", "sweep")
 	p.click("#submit")
+	p.fill("script", "true")
 	p.click("#proposal-do")
 	p.shows("#changes", "no answer in time") // the request is repeated after the proxy's error
 	require.Contains(t, p.text("#changes"), "1 unknown outcome")
@@ -190,7 +192,7 @@ func TestATokenIsAskedForAndForgottenByTheForm(t *testing.T) {
 	cluster := newMock(6, 0)
 	cluster.token = "T"
 	p := browse(t, cluster, "", 1280, 900)
-	p.shows("#login[open]", "this server requires a token")
+	p.shows("#login[open]", "This server requires a token")
 	p.axe()
 	p.do(chromedp.SendKeys("#login-token", " T "+kb.Enter, chromedp.ByQuery))
 	p.shows("#jobs", "sweep")

@@ -2,10 +2,18 @@
 import { get } from "./api.js";
 import { hostActions } from "./cluster.js";
 import { make } from "./dom.js";
-import { isAway, isInService, powerOf, reasonsOf, stateOf, wrongWith } from "./host_status.js";
+import {
+  isAway,
+  isInService,
+  powerOf,
+  reasonsOf,
+  stateOf,
+  statusHistory,
+  wrongWith,
+} from "./host_status.js";
 import { badge, dateTime, facts, jobLink, level, showIn, table } from "./parts.js";
 import { hidesJobs, may, visible } from "./rights.js";
-import { ago, asks, gpusOf, isGpu, LIVE, memory, story, when } from "./words.js";
+import { ago, asks, FAILED, gpusOf, isGpu, LIVE, memory, story, when } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -88,7 +96,7 @@ export async function refreshHost(name) {
   const [one, running, failed, { changes }] = await Promise.all([
     get(`hosts/${host}`, true),
     get(`jobs?host=${host}&state=${LIVE.join()}&limit=1000`),
-    get(`jobs?host=${host}&state=FAILED,LOST&order=desc&limit=20`),
+    get(`jobs?host=${host}&state=${FAILED.join()}&order=desc&limit=20`),
     get(`hosts/${host}/changes`),
   ]);
   if (new URLSearchParams(location.search).get("host") !== name) return;
@@ -146,12 +154,12 @@ export async function refreshHost(name) {
     ),
     table(
       "Status history",
-      ["Noticed", "Status"],
-      changes
+      ["Since", "Status"],
+      statusHistory(one, changes, Date.now())
         .toReversed()
-        .map((/** @type {Resource} */ change) => [
-          dateTime(change.time),
-          wrongWith(change) || "back in service",
+        .map(({ from, text }) => [
+          dateTime(new Date(from).toISOString()),
+          text || "back in service",
         ]),
       "No outages or drains have been recorded.",
     ),

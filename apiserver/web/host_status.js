@@ -45,6 +45,22 @@ export function wrongWith(host) {
 }
 
 /**
+ * The recorded changes of a host, oldest first, and its present status if that is not recorded yet.
+ * The text is "" while nothing is wrong.
+ * @param {Resource} host @param {Resource[]} changes @param {number} now
+ */
+export function statusHistory(host, changes, now) {
+  const states = changes.map((one) => ({ from: Date.parse(one.time), text: wrongWith(one) })),
+    // Changes record neither of these, and a faulty GPU leaves its host in service.
+    text = wrongWith({ ...host, hardware: null, reboot: null });
+  if (text !== (states.at(-1)?.text ?? "")) {
+    const since = text && (isAway(host) ? host.unreachable_time : host.drained_time);
+    states.push({ from: Math.max(Date.parse(since) || now, states.at(-1)?.from ?? 0), text });
+  }
+  return states;
+}
+
+/**
  * Every count of hosts comes from here. A host is up if it is in service. One that a pool is
  * starting or stopping is not counted.
  * @param {Resource[]} hosts

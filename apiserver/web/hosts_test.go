@@ -65,12 +65,15 @@ func TestAHostWithAFailedGPUIsSortedBeforeTheHealthyOnes(t *testing.T) {
 	require.Equal(t, "node05 | node06 | node04 | node01 | node02 | node03", p.text("#job td:first-child"))
 }
 
-func TestOnlyThePageThatReadsThePrimaryNamesIt(t *testing.T) {
-	p := browse(t, newMock(6, 0), "", 1400, 900)
-	p.shows("#age", "is primary")
-	p.click("nav a[href='?view=hosts']")
-	p.shows("#job h2", "Hosts")
-	require.NotContains(t, p.text("#age"), "is primary")
+func TestAPageThatKeepsItsDataIsNotLiveWhileTheClusterIsDown(t *testing.T) {
+	cluster := newMock(6, 0)
+	cluster.more = object{"report": sampleReport()}
+	p := browse(t, cluster, "?view=report", 1400, 900)
+	p.shows("#age", "live, controller 2 is primary")
+	cluster.with(func() { cluster.down = true })
+	p.visit("?view=report")
+	p.shows("#age", "old: the controllers do not answer")
+	require.Contains(t, p.text("#hours-table"), "bob")
 }
 
 func TestMaintenanceOfTheNextWeekHasABanner(t *testing.T) {

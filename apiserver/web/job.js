@@ -4,6 +4,7 @@ import { actions } from "./actions.js";
 import { attemptTable, timeline } from "./attempts.js";
 import { byId, make, show } from "./dom.js";
 import { gpuChart, idleGpuWarning } from "./job_gpus.js";
+import { archivedNote, isArchived } from "./job_ids.js";
 import { stepTable, usageByHost, usageSummary } from "./job_usage.js";
 import { outlookOf } from "./outlook.js";
 import { refreshOutput } from "./output.js";
@@ -209,7 +210,8 @@ function assignedGpus(job) {
 
 export async function refreshJob(id) {
   const job = await get(`jobs/${id}`);
-  const [array, before, { planned, why }, moved, charts, page] = await Promise.all([
+  const [archived, array, before, { planned, why }, moved, charts, page] = await Promise.all([
+    isArchived(job),
     wholeArray(job),
     dependencies(job),
     outlookOf(job),
@@ -236,7 +238,7 @@ export async function refreshJob(id) {
     ),
     idleGpuWarning(job) ?? make("p", { class: "story" }, story(job)),
     planned,
-    mayControl(job.user, job.account) && actions(
+    archived ? archivedNote(id) : mayControl(job.user, job.account) && actions(
       [job.state],
       id,
       {

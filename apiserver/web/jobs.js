@@ -2,6 +2,7 @@
 import { get } from "./api.js";
 import { briefOf, choose, isChosen } from "./choice.js";
 import { byId, make, show } from "./dom.js";
+import { dateTime } from "./parts.js";
 import { mayControl, ownName, visible } from "./rights.js";
 import { asks, count, FAILED, kindOf, LIVE, queuesOf, story, WAITING, when } from "./words.js";
 
@@ -10,11 +11,11 @@ const PARTS = {
   running: LIVE,
   waiting: WAITING,
   ended: ["COMPLETED", "KILLED", ...FAILED],
+  completed: ["COMPLETED"],
   failed: FAILED,
   killed: ["KILLED"],
 };
 const FILTERS = ["user", "queue", "name", "name_contains", "account", "host"];
-const SEARCHES = ["name_contains", "account", "from", "to"]; // these also find archived jobs
 export const PHONE = matchMedia("(max-width: 700px)"); // as in the style sheet
 export const CHOICES = ["state", "sort", "from", "to", ...FILTERS];
 
@@ -48,6 +49,12 @@ async function list(path, filter, rows, seen) {
   return { rows: found, total, token };
 }
 
+// A page that ends with the last match still has a token.
+async function isLast(path, filter, token) {
+  const next = await get(`${path}?${new URLSearchParams({ ...Object.fromEntries(filter), page_token: token, limit: 1 })}`);
+  return next.jobs.length === 0 && !next.next_page_token;
+}
+
 async function arrayOf(row) {
   if (!row.job.array_id) return;
   const mark = row.rows.map((job) => `${job.id} ${job.modify_index}`).join();
@@ -56,22 +63,32 @@ async function arrayOf(row) {
   arrays.set(row.id, { mark, array: row.array });
 }
 
-// The local midnight that begins the given day, or a later one. The server refuses what is no date.
-function midnight(day, daysLater) {
-  const time = new Date(`${day}T00:00`);
-  time.setDate(time.getDate() + daysLater);
-  return Number.isNaN(time.getTime()) ? day : new Date(Math.max(1, time.getTime())).toISOString();
+// The time zone of the dates is in the address, so that a shared address finds the same jobs.
+export function zoneOf(address) {
+  try {
+    return Intl.DateTimeFormat("en", { timeZone: address.get("zone") ?? undefined }).resolvedOptions().timeZone;
+  } catch {
+    return "UTC";
+  }
+}
+
+// The midnight that begins the given day, or a later one. The server refuses what is no date.
+function midnight(day, daysLater, timeZone) {
+  const utc = Date.parse(`${day}T00:00Z`) + daysLater * 86400e3;
+  if (Number.isNaN(utc)) return day;
+  const offset = (time) => Date.parse(`${new Date(time).toLocaleString("sv", { timeZone })}Z`) - time;
+  return new Date(Math.max(1, utc - offset(utc - offset(utc)) || 1)).toISOString();
 }
 
 // The address as a filter of the interface, or null when it lets everything through.
 export function filterOf(address) {
   const q = new URLSearchParams(
-      FILTERS.filter((name) => address.get(name)).map((name) => [name, address.get(name)]),
+      FILTERS.map((name) => [name, address.get(name)?.trim()]).filter(([, value]) => value),
     ),
     state = address.get("state");
   if (state) q.set("state", (PARTS[state] || [state]).join());
-  if (address.get("from")) q.set("submitted_since", midnight(address.get("from"), 0));
-  if (address.get("to")) q.set("submitted_until", midnight(address.get("to"), 1));
+  if (address.get("from")) q.set("submitted_since", midnight(address.get("from"), 0, zoneOf(address)));
+  if (address.get("to")) q.set("submitted_until", midnight(address.get("to"), 1, zoneOf(address)));
   return q.size ? q : null;
 }
 
@@ -111,14 +128,17 @@ export async function readJobs(address) {
     q.set("steps", "none"); // the job's page lists them
     q.set("limit", alone ? 100 : rows * 2);
     if (alone && address.get("page_token")) q.set("page_token", address.get("page_token"));
-    const archived =
-      !sort &&
-      ["ended", "failed", "killed"].includes(part) &&
-      SEARCHES.some((name) => address.get(name));
-    const found = await list(archived ? "history" : "jobs", q, rows, seen);
+    // Sorting the archive would read all of it.
+    const ended = part === "all" ? [true] : q.get("state").split(",").map((one) => !/^(active|pending|held|starting|running|suspended)$/i.test(one)),
+      archived = !sort && filterOf(address) !== null && ended.every(Boolean),
+      path = archived ? "history" : "jobs";
+    const found = await list(path, q, rows, seen);
+    if (alone && !sort && found.token && (await isLast(path, q, found.token))) found.token = null;
     out.push({
       part,
       ...found,
+      total: archived ? 0 : found.total, // of the archive, only this page is counted
+      omitsArchive: alone && !archived && ended.some(Boolean),
       rows: alone ? found.rows : found.rows.slice(0, rows),
       more: !alone && (found.token !== null || found.rows.length > rows),
     });
@@ -150,7 +170,7 @@ function progress(array) {
   );
 }
 
-function rowOf({ id, job, array }, part) {
+function rowOf({ id, job, array }, part, zone) {
   const state = array ? array.state : job.state;
   return make(
     "tr",
@@ -174,7 +194,7 @@ function rowOf({ id, job, array }, part) {
       make(
         "small",
         {},
-        array ? `array of ${count(array.tasks, "task")}, each ${asks(job)}` : asks(job),
+        array ? `array of ${count(array.tasks, "task")}; task ${job.array_index}: ${asks(job)}` : asks(job),
       ),
     ),
     make("td", { class: "who" }, job.user, make("small", {}, queuesOf(job))),
@@ -185,7 +205,12 @@ function rowOf({ id, job, array }, part) {
       array && progress(array),
       array && job.hosts.length ? "" : story(job),
     ),
-    make("td", { class: "when" }, when(array || job)),
+    make(
+      "td",
+      { class: "when", title: `submitted ${dateTime(job.submit_time)}` },
+      when(array || job),
+      zone && make("small", {}, new Date(job.submit_time).toLocaleString("sv", { timeZone: zone }).slice(0, 16)),
+    ),
   );
 }
 
@@ -194,6 +219,7 @@ const TITLES = {
   running: "Running",
   waiting: "Pending",
   ended: "Finished",
+  completed: "Completed",
   failed: "Failed",
   killed: "Killed",
   all: "All jobs",
@@ -213,7 +239,14 @@ const totalWords = ({ rows, total, more, token }) =>
 
 export function showJobs(parts, address) {
   const alone = parts.length === 1,
-    filtered = CHOICES.some((name) => address.get(name));
+    filtered = CHOICES.some((name) => address.get(name)),
+    zone = (address.get("from") || address.get("to")) && zoneOf(address);
+  show(
+    byId("jobs-note"),
+    zone && `Times of submission are in the time zone ${zone}. `,
+    parts.some((part) => part.omitsArchive) &&
+      'Archived jobs are not searched. To include them, choose the order "running first".',
+  );
   const more = (part) => {
     const q = new URLSearchParams(address);
     if (part === "mine") q.set("user", ownName());
@@ -233,7 +266,7 @@ export function showJobs(parts, address) {
           part.more && make("a", { href: more(part.part) }, "all"),
         ),
       ),
-    ...part.rows.map((row) => rowOf(row, part.part)),
+    ...part.rows.map((row) => rowOf(row, part.part, zone)),
   ]);
   if (parts.every((part) => part.rows.length === 0 && !part.token))
     body.push(

@@ -59,6 +59,8 @@ type row struct {
 	Account      string         `json:"account"`
 	GPUFraction  float64        `json:"gpu_fraction"`
 	Env          []string       `json:"env"`
+	Reservation  string         `json:"reservation"`
+	Archived     bool           `json:"-"`
 }
 
 // mock answers as a cluster would. Names hold markup: it must stay text.
@@ -80,6 +82,8 @@ type mock struct {
 	asked  []string       // paths and queries of all reads
 	slow   time.Duration  // the next read of the queues takes this long
 	token  string         // that requests must carry; "": none
+
+	endsLate bool // a full last page has a token, as it has in a search of a real cluster
 
 	changes []string         // the path and body of each change that was carried out
 	refused map[string]fault // the answers to changes, by path
@@ -168,7 +172,7 @@ type fault struct {
 	detail string
 }
 
-func (m *mock) list(q map[string][]string) any {
+func (m *mock) list(q map[string][]string, history bool) any {
 	get := func(name string) string {
 		if values := q[name]; len(values) > 0 {
 			return values[0]
@@ -178,6 +182,9 @@ func (m *mock) list(q map[string][]string) any {
 	states := strings.ToUpper(get("state"))
 	var found []*row
 	for _, r := range m.rows {
+		if r.Archived && !history && get("id") == "" && get("array_id") == "" {
+			continue
+		}
 		if get("steps") == "none" && r.StepOf != 0 || get("step_of") != "" && get("step_of") != strconv.Itoa(r.StepOf) {
 			continue
 		}
@@ -196,7 +203,7 @@ func (m *mock) list(q map[string][]string) any {
 	}
 	limit, _ := strconv.Atoi(cmp.Or(get("limit"), "100"))
 	var next any
-	if len(found) > limit {
+	if len(found) > limit || m.endsLate && len(found) == limit {
 		found = found[:limit]
 		next = order + "-" + strconv.Itoa(found[limit-1].ID)
 	}
@@ -233,8 +240,12 @@ func (m *mock) array(id int) any {
 			state = word
 		}
 	}
+	var end *time.Time
+	if all == 1 {
+		end = one.End
+	}
 	return map[string]any{"id": id, "name": one.Name, "user": one.User, "queue": one.Queue, "state": state, "tasks": all, "limit": 0, "states": states, "submit_time": one.Submit,
-		"start_time": one.Start, "end_time": nil, "exit_codes": map[string]int{"0": 7, "1": 1}, "failed": []int{4},
+		"start_time": one.Start, "end_time": end, "exit_codes": map[string]int{"0": 7, "1": 1}, "failed": []int{4},
 		"failures": []any{map[string]any{"cause": "exit:1", "tasks": 1, "indices": "4", "reason": "<i>bad</i> input"}}, "modify_index": m.index}
 }
 
@@ -247,7 +258,7 @@ func (m *mock) read(path string, q map[string][]string) any {
 		if path == "history" && q["state"] == nil {
 			q["state"] = []string{"COMPLETED,FAILED,KILLED"}
 		}
-		return m.list(q)
+		return m.list(q, path == "history")
 	case strings.HasSuffix(path, "/why"):
 		return fault{429, "E_XCE_BUSY", "no scheduler is connected"}
 	case parts[0] == "jobs":
@@ -355,7 +366,7 @@ func (m *mock) change(path string, body map[string]any) any {
 	return map[string]any{"id": id, "action": parts[2]}
 }
 
-// parse stands in for the server's parser. It knows two options and three lines.
+// parse stands in for the server's parser. It knows a few options and lines.
 func parse(r *http.Request) any {
 	var request struct {
 		Script  string
@@ -368,6 +379,12 @@ func parse(r *http.Request) any {
 	fields, warnings := map[string]any{"script": request.Script, "name": request.Options["name"]}, []string{}
 	if gpus, err := strconv.Atoi(request.Options["gpus"]); err == nil {
 		fields["gres"] = map[string]int{"gpu": gpus}
+	}
+	if folder := request.Options["workdir"]; folder != "" {
+		fields["work_dir"] = folder
+	}
+	if _, queue, found := strings.Cut(request.Script, "#XCE --queue "); found {
+		fields["queue"] = strings.TrimSpace(queue)
 	}
 	if strings.Contains(request.Script, "#XCE --part") {
 		fields["parts"] = partsInTwoQueues

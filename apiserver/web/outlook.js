@@ -12,23 +12,21 @@ import { count, since, span } from "./words.js";
 const KEPT_MS = 10000, // each answer costs the scheduler a simulation
   PATIENCE_MS = 1000;
 
-/** The last answer that has arrived. @type {Resource | null} */
+/** The last answer that has arrived. @type {{ key: string, why: Resource } | null} */
 let latest = null;
-let wantedId = 0;
+let wantedKey = "";
 
-const readWhy = keptFor(KEPT_MS, async (/** @type {number} */ id) => {
-  wantedId = id;
-  const why = await get(`jobs/${id}/why`).catch((error) => ({
-    job_id: id,
-    problem: error.message,
-  }));
-  if (id === wantedId) latest = why;
+const readWhy = keptFor(KEPT_MS, async (/** @type {string} */ key) => {
+  wantedKey = key;
+  const why = await get(`jobs/${parseInt(key)}/why`).catch((error) => ({ problem: error.message }));
+  if (key === wantedKey) latest = { key, why };
 });
 
-/** A slow answer does not hold up the page: a later refresh shows it. @param {number} id */
-async function whyOf(id) {
-  await Promise.race([readWhy(id), new Promise((done) => setTimeout(done, PATIENCE_MS))]);
-  return latest?.job_id === id ? latest : null;
+/** A slow answer does not hold up the page: a later refresh shows it. @param {Resource} job */
+async function whyOf(job) {
+  const key = `${job.id} ${job.modify_index}`; // an answer ends with the job's next change
+  await Promise.race([readWhy(key), new Promise((done) => setTimeout(done, PATIENCE_MS))]);
+  return latest?.key === key ? latest.why : null;
 }
 
 /** @param {string[]} hosts @param {string} time */
@@ -76,7 +74,7 @@ export async function dryRun(body) {
   const request = { method: "POST", body };
   const why = await ask("/api/v1/submissions/dry-run", request)
     .then((reply) => reply.json())
-    .catch((error) => ({ problem: error.status ? error.message : "the server is not responding" }));
+    .catch((error) => ({ problem: error.message }));
   if (why.problem) return make("p", { class: "problem" }, `The dry run failed: ${why.problem}`);
   const time = why.estimated_start_time,
     wait = -since(time),
@@ -96,7 +94,7 @@ export async function dryRun(body) {
 /** Returns two parts of the job's page. @param {Resource} job */
 export async function outlookOf(job) {
   if (job.state !== "PENDING") return {};
-  const [plan, why] = await Promise.all([readPlan(), whyOf(job.id)]);
+  const [plan, why] = await Promise.all([readPlan(), whyOf(job)]);
   // The plan is newer, but has only the first jobs in line.
   const start = plan.starts.find((one) => one.job_id === job.id),
     time = start?.start_time ?? why?.estimated_start_time;

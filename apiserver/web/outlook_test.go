@@ -46,6 +46,7 @@ func TestADryRunSaysWhenAJobWouldStartAndSubmitsNothing(t *testing.T) {
 	p := browse(t, cluster, "", 1280, 900)
 	p.shows("#jobs", "sweep")
 	p.click("#submit")
+	p.fill("script", "true")
 	p.fill("gpus", "2")
 	p.click("#try")
 	p.shows("#dry-run", "It would start in about ")

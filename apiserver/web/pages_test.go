@@ -121,7 +121,8 @@ func TestADeadHostHasOneStatus(t *testing.T) {
 	p := browse(t, cluster, "?view=host&host=node06", 1280, 900)
 	p.shows("#job", "No contact since")
 	require.Equal(t, "gone", p.text("#job h2 .state"))
-	require.Equal(t, 1, strings.Count(p.text("#job"), "gone"))
+	require.Equal(t, 1, strings.Count(p.text("#job > :not(#status-history-table)"), "gone"))
+	require.Equal(t, "gone", p.text("#status-history-table td:last-child"))
 	require.NotRegexp(t, "down|Connected since|free", p.text("#job"))
 }
 

@@ -1,8 +1,8 @@
 // The report page: who used what in a month, from the usage ledger.
 import { ask, get } from "./api.js";
 import { make } from "./dom.js";
-import { dateTime, showIn, table } from "./parts.js";
-import { round } from "./plot.js";
+import { keptFor } from "./lists.js";
+import { showIn, table } from "./parts.js";
 import { span } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
@@ -15,23 +15,19 @@ const KEEP_MS = 30000,
   MAX_ROWS = 1000,
   GPU_TYPE = "gres/gpu:",
   GROUPS = ["account,user", "account", "user", "queue"];
-/** @type {{ query: string, time: number, report: Resource }} */
-const last = { query: "", time: 0, report: {} };
-let downloadError = "";
+let failedDownload = { query: "", message: "" };
 
-/**
- * A recent report. After a failure it has no rows, and the error as its notice.
- * @param {string} query @returns {Promise<Resource>}
- */
-export async function reportOf(query) {
-  if (last.query === query && Date.now() - last.time < KEEP_MS) return last.report;
-  const report = await get(`report?${query}`).catch((error) => {
-    if (error.status === 401) throw error;
+/** A recent report. One that is refused has no rows, and the refusal as its notice. */
+export const reportOf = keptFor(KEEP_MS, (/** @type {string} */ query) =>
+  get(`report?${query}`).catch((error) => {
+    if (![400, 403, 404].includes(error.status)) throw error;
     return { rows: [], notices: [`cannot read the usage: ${error.message}`] };
-  });
-  Object.assign(last, { query, time: Date.now(), report });
-  return report;
-}
+  }),
+);
+
+/** @param {string} time */
+const inUtc = (time) =>
+  new Date(time).toLocaleString([], { dateStyle: "medium", timeStyle: "short", timeZone: "UTC" });
 
 /** The covered period and the notices. @param {Resource} report */
 export const notesOf = (report) => [
@@ -39,13 +35,14 @@ export const notesOf = (report) => [
     make(
       "p",
       { class: "quiet" },
-      `Hours used from ${dateTime(report.since_time)} to ${dateTime(report.until_time)}.`,
+      `Hours used from ${inUtc(report.since_time)} to ${inUtc(report.until_time)} (UTC).`,
     ),
   ...report.notices.map((/** @type {string} */ text) => make("p", {}, `Note: ${text}`)),
 ];
 
 /** @param {number | undefined} seconds */
-export const inHours = (seconds) => (seconds ? round(seconds / 3600) : "–");
+export const inHours = (seconds) =>
+  seconds ? (seconds / 3600).toLocaleString("en", { maximumFractionDigits: 2 }) : "–";
 
 /** @param {string} query @param {string} month */
 async function download(query, month) {
@@ -54,9 +51,9 @@ async function download(query, month) {
     const href = URL.createObjectURL(await answer.blob());
     Object.assign(document.createElement("a"), { href, download: `xce-${month}.csv` }).click();
     setTimeout(() => URL.revokeObjectURL(href), 60000);
-    downloadError = "";
+    failedDownload.query = "";
   } catch (error) {
-    downloadError = `The download failed. ${error}`;
+    failedDownload = { query, message: `The download failed. ${error}` };
   }
 }
 
@@ -142,7 +139,7 @@ export async function refreshReport() {
       chooser("By", "by", by, GROUPS),
       make("button", { type: "button", onClick: () => download(query, month) }, "Download CSV"),
     ),
-    downloadError && make("p", { role: "alert" }, downloadError),
+    failedDownload.query === query && make("p", { role: "alert" }, failedDownload.message),
     notesOf(report),
     report.rows.length > MAX_ROWS &&
       make("p", {}, `Showing ${MAX_ROWS} of ${report.rows.length} rows. The CSV has all of them.`),

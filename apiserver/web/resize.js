@@ -1,7 +1,9 @@
 // Changing what a job requests, and running a finished job again with other resources.
-import { propose } from "./changes.js";
 import { make } from "./dom.js";
-import { gpusOf, isGpu, kindOf, queuesOf } from "./words.js";
+import { totalsOf } from "./job_usage.js";
+import { propose } from "./proposal.js";
+import { fitWarning, requeueWarning, timeLimitWarning } from "./warnings.js";
+import { gpusOf, isGpu, kindOf, queuesOf, span } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -28,7 +30,7 @@ const gpuNames = (gres) => Object.keys(gres ?? {}).filter(isGpu);
 /** By field of a job. They cover each option that `xce why` suggests. @type {Record<string, Field>} */
 const FIELDS = {
   memory_mb: amount("Memory per host, GiB", "memory_mb", 1024),
-  time_limit_s: amount("Time limit, minutes", "time_limit_s", 60),
+  time_limit_s: amount("Total time limit, minutes", "time_limit_s", 60),
   cpus: amount("CPUs per task", "cpus"),
   gres: {
     label: "GPUs per host",
@@ -84,6 +86,16 @@ function changeOf(job, form) {
   return given.length > 0 ? Object.fromEntries(given) : null;
 }
 
+/** @param {Resource} job @returns {import("./proposal.js").Warn} */
+const warnOfSize = (job) => async (form) => {
+  const change = changeOf(job, form);
+  return change && !job.parts?.length ? fitWarning({ ...job, ...change }) : "";
+};
+
+/** @param {number[]} ids @param {Resource} job @returns {import("./proposal.js").Warn} */
+export const warnOfRerun = (ids, job) => async (form) =>
+  (await Promise.all([requeueWarning(ids), warnOfSize(job)(form)])).join(" ").trim();
+
 /**
  * The request that requeues a finished job with the form's changes. The job is held until it has
  * them, so that it cannot start with the old values.
@@ -118,16 +130,30 @@ export function resizeButton(job, state, path, id) {
       amountFields(job),
       "Run again",
       (/** @type {FormData} */ form) => [requeueWith(what, id, job, form)],
+      warnOfRerun([id], job),
     );
+  const isRunning = kindOf(state) === "running";
+  const scope =
+    path === "arrays"
+      ? "This changes the waiting tasks, and also the running ones if you set only the time limit."
+      : isRunning &&
+        `The job has run for ${span(totalsOf(job).wall)}, which counts against its limit.`;
+  /** @type {import("./proposal.js").Warn} */
+  const warn = async (form) =>
+    (await timeLimitWarning(
+      `${path === "jobs" ? "id" : "array_id"}=${id}`,
+      changeOf(job, form)?.time_limit_s,
+    )) || (isRunning ? "" : warnOfSize(job)(form));
   const change = () =>
     propose(
       `Change ${what}?`,
-      amountFields(job, kindOf(state) === "running"),
+      [scope && make("p", {}, scope), amountFields(job, isRunning)],
       "Change",
       (/** @type {FormData} */ form) => {
         const body = changeOf(job, form);
         return body ? [{ name: what, path: `${path}/${id}`, method: "PATCH", body }] : [];
       },
+      warn,
     );
   const text = ended ? "Run again with more" : "Change";
   return make("button", { type: "button", onclick: ended ? rerun : change }, text);

@@ -10,6 +10,7 @@ export function setWho(person) {
   who = person;
 }
 export const ownName = () => who?.user;
+export const ownHome = () => who?.home;
 export const ownToken = () => who?.token_id;
 export const hidesJobs = () => Boolean(who?.hidden?.includes("jobs"));
 /** @param {string} noun */

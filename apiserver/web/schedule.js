@@ -1,5 +1,5 @@
 // Turns jobs, reservations and outages into periods on hosts, for the timeline. Pure.
-import { isAway, wrongWith } from "./host_status.js";
+import { statusHistory } from "./host_status.js";
 import { occurrenceOf } from "./occurrence.js";
 import { count, indicesOf, kindOf } from "./words.js";
 
@@ -152,11 +152,9 @@ export function reservationsByHost(reservations, span) {
   const all = reservations.map((one) => {
     /** @type {Period[]} */
     const periods = [];
-    const text = one.maintenance
-      ? "maintenance"
-      : one.cpus
-        ? `${one.cpus} CPUs reserved`
-        : "reserved";
+    const owners = [one.users, one.accounts, one.queues].flat().filter(Boolean).join(", "),
+      use = one.maintenance ? "maintenance" : one.cpus ? `${one.cpus} CPUs reserved` : "reserved",
+      text = `${use}${owners && ` for ${owners}`}${one.comment ? `: ${one.comment}` : ""}`;
     for (let time = span.from; time < span.to;) {
       const [from, to] = occurrenceOf(one, time).map((end) => (end ? Date.parse(end) : Infinity));
       if (to <= time || from > span.to) break;
@@ -174,13 +172,7 @@ export function reservationsByHost(reservations, span) {
  * @param {Span} span @returns {Period[]}
  */
 export function outagesOf(host, changes, span) {
-  const states = changes.map((one) => ({ from: Date.parse(one.time), text: wrongWith(one) })),
-    // Changes record neither of these, and a faulty GPU leaves its host in service.
-    text = wrongWith({ ...host, hardware: null, reboot: null });
-  if (text !== (states.at(-1)?.text ?? "")) {
-    const since = text && (isAway(host) ? host.unreachable_time : host.drained_time);
-    states.push({ from: Math.max(Date.parse(since) || span.now, states.at(-1)?.from ?? 0), text });
-  }
+  const states = statusHistory(host, changes, span.now);
   return states
     .map((state, i) => ({
       kind: "outage",

@@ -1,8 +1,9 @@
 // Submitting a job. Fields that are filled in override the script's #XCE or #SBATCH lines.
 import { ask } from "./api.js";
-import { propose } from "./changes.js";
 import { byId, make, show } from "./dom.js";
 import { dryRun } from "./outlook.js";
+import { propose } from "./proposal.js";
+import { ownHome, ownName } from "./rights.js";
 import { asks, count, span } from "./words.js";
 
 const TYPING_MS = 250;
@@ -14,6 +15,20 @@ const field = (words, name, more = {}) =>
     words,
     make("input", { name, autocomplete: "off", spellcheck: false, ...more }),
   );
+
+// As from a login shell, a job has its user's variables and starts in the home directory. If the API server does not
+// know that directory, the worker supplies both.
+function atHome(job) {
+  if (!ownHome()) return job;
+  const env = job.env ?? [],
+    login = Object.entries({ HOME: ownHome(), USER: ownName(), LOGNAME: ownName() })
+      .filter(([name]) => !env.some((one) => one.startsWith(`${name}=`)))
+      .map(([name, value]) => `${name}=${value}`);
+  return { work_dir: ownHome(), ...job, env: [...login, ...env] };
+}
+
+const belowHome = (folder) =>
+  ownHome() && /^(~$|~\/|[^~/])/.test(folder) ? `${ownHome()}/${folder.replace(/^~\/?/, "")}` : folder;
 
 // The server parses the script and the fields, with the parser of the commands.
 async function submissionOf(form) {
@@ -28,19 +43,19 @@ async function submissionOf(form) {
     gpus: given("gpus"),
     time: given("minutes", "m"),
     array: given("array"),
-    workdir: given("folder"),
+    workdir: belowHome(given("folder")),
   };
   const body = {
-    script: `${form.get("script")}\n`.replaceAll("\r\n", "\n"), // a form's own line ends
+    script: given("script") ? `${form.get("script")}\n`.replaceAll("\r\n", "\n") : undefined, // a form's own line ends
     options: Object.fromEntries(Object.entries(options).filter(([, value]) => value)),
   };
   try {
     const answer = await ask("/api/v1/submissions/parse", { method: "POST", body });
     const { fields, warnings } = await answer.json();
     delete fields.create_output_dirs; // the default, which older controllers may do without
-    return { job: fields, notes: warnings };
+    return { job: atHome(fields), notes: warnings };
   } catch (error) {
-    return { job: null, notes: [error.status ? error.message : "The server is not responding."] };
+    return { job: null, notes: [error.message] };
   }
 }
 
@@ -52,6 +67,7 @@ function summaryOf(job, queues) {
     `with ${asks({ nodes: 1, cpus: 1, ...job })}`,
     job.time_limit_s && `for up to ${span(job.time_limit_s * 1000)}`,
     queue && !partsHaveQueues && `to the queue ${queue}`,
+    job.work_dir && `in ${job.work_dir}`,
   ]
     .filter(Boolean)
     .join(" ");
@@ -65,11 +81,12 @@ export function submit(queues) {
   const explain = async (data) => {
     clearTimeout(timer);
     const turn = ++newest,
-      { job, notes } = await submissionOf(data);
+      { job, notes } = await submissionOf(data),
+      unknown = (job?.queues ?? [job?.queue]).find((name) => name && !queues.some((one) => one.name === name));
     if (turn === newest && byId("submit-summary"))
       show(
         byId("submit-summary"),
-        job && `${summaryOf(job, queues)}.`,
+        unknown && queues.length > 0 ? `There is no queue ${unknown}.` : job && `${summaryOf(job, queues)}.`,
         notes.map((note) => make("span", { class: "problem" }, note)),
       );
     return job;
@@ -102,7 +119,7 @@ export function submit(queues) {
         rows: 8,
         required: true,
         spellcheck: false,
-        defaultValue: "#!/bin/sh\n",
+        placeholder: "#!/bin/sh",
       }),
     ),
     make(
@@ -129,7 +146,7 @@ export function submit(queues) {
     field("GPUs per host", "gpus", { type: "number", min: 0, step: "any" }),
     field("Time limit, minutes", "minutes", { type: "number", min: 1 }),
     field("Array, such as 0-99", "array"),
-    field("Working directory", "folder", { placeholder: "/home/..." }),
+    field("Working directory", "folder", { placeholder: ownHome() || "your home directory" }),
   );
   const requests = async (data) => {
     const body = await explain(data);

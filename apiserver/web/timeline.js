@@ -3,6 +3,7 @@ import { make } from "./dom.js";
 import { heightOf, inLanes } from "./lanes.js";
 import { dateTime, hostAddress, showIn, table } from "./parts.js";
 import { racksOf } from "./racks.js";
+import { removeButton } from "./reservations.js";
 import { hidesJobs } from "./rights.js";
 import { outagesOf, privateJobsOf } from "./schedule.js";
 import { changesOf, keepRunning, RANGE_HOURS, readHosts, readSchedule } from "./timeline_data.js";
@@ -18,6 +19,7 @@ import { count } from "./words.js";
 const MAX_ROWS_IN_VIEW = 24, // of the lowest kind, as in the style sheet
   SPARE_ROWS = 4, // above and below, so that the Tab key always finds a next row
   MAX_LISTED = 200,
+  LABEL_PX = 60, // a label that is nearer to the end of the axis would be cut off
   SETTLE_MS = 150;
 const WAITING = ""; // in place of a host's name
 const LEGEND = {
@@ -74,7 +76,9 @@ function axis(span) {
   return make(
     "div",
     { class: "axis", "aria-hidden": "true" },
-    ticksOf(span).map((time) => label("span", time, words(new Date(time)))),
+    ticksOf(span)
+      .filter((time) => place(time) < 1 - LABEL_PX / innerWidth)
+      .map((time) => label("span", time, words(new Date(time)))),
     label("b", span.now, "now"),
   );
 }
@@ -88,7 +92,11 @@ const jobsOf = (schedule, name) =>
 /** @param {Schedule} schedule @param {string} name */
 function lanesOf(schedule, name) {
   let lanes = view.lanes.get(name);
-  if (!lanes) view.lanes.set(name, (lanes = inLanes(jobsOf(schedule, name))));
+  if (!lanes) {
+    // A reservation has a lane for its label, which jobs would otherwise hide.
+    const reserved = name === WAITING ? [] : schedule.reservationsOf(name);
+    view.lanes.set(name, (lanes = [...inLanes(jobsOf(schedule, name)), ...inLanes(reserved)]));
+  }
   return lanes;
 }
 
@@ -182,9 +190,9 @@ function selection(schedule) {
       ["What", "Details", "From", "Until"],
       periods
         .slice(0, MAX_LISTED)
-        .map(({ name, job, text, from, to }) => [
+        .map(({ kind, name, job, text, from, to }) => [
           job ? make("a", { href: `?job=${job}` }, name) : name,
-          text,
+          [text, kind === "reserved" && removeButton(name)],
           at(from),
           at(to),
         ]),

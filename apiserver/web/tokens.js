@@ -1,8 +1,8 @@
 // The page of the user's own tokens.
 import { get } from "./api.js";
-import { propose } from "./changes.js";
 import { make } from "./dom.js";
 import { dateTime, showIn, table } from "./parts.js";
+import { propose } from "./proposal.js";
 import { mayChange, ownToken } from "./rights.js";
 
 /** @param {import("./parts.js").Resource} token */
@@ -19,7 +19,8 @@ function row({ id, name, role, issued_time, expires_time, revoked_time }) {
     dateTime(expires_time),
     revoked_time
       ? "revoked"
-      : mayChange() && make("button", { type: "button", class: "danger", onclick }, "Revoke"),
+      : (own || mayChange()) &&
+        make("button", { type: "button", class: "danger", onclick }, "Revoke"),
   ];
 }
 

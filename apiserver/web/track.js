@@ -123,8 +123,8 @@ class TimeTrack extends HTMLElement {
   }
 
   /**
-   * A job's label is in its bar, or else after it if its lane is free there. That of a band follows
-   * the jobs and the other labels in the band.
+   * A label is in its bar, or else after it if its lane is free there. That of a band without a
+   * lane follows the bars and the other labels in the band.
    * @param {CanvasRenderingContext2D} pen
    */
   drawLabels(pen) {
@@ -144,7 +144,7 @@ class TimeTrack extends HTMLElement {
         end = write(box, box.x, right) || write(box, right, box.end);
       taken.push([box.x, Math.max(right, end)]);
     }
-    for (const box of this.boxes.filter((one) => one.isBand)) {
+    for (const box of this.boxes.filter((one) => one.isBand && one.period.kind !== "reserved")) {
       const right = box.x + box.width,
         from = taken.reduce((at, [x, end]) => (x < right ? Math.max(at, end) : at), box.x);
       taken.push([from, write(box, from, right)]);

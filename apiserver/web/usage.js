@@ -1,14 +1,15 @@
 // The usage page: users and accounts over time, with shares, budgets, licenses and reservations.
 import { accountUse } from "./account_use.js";
 import { get } from "./api.js";
-import { propose } from "./changes.js";
 import { firstHourOf, rangeLinks, samplesOver } from "./chart.js";
 import { make } from "./dom.js";
 import { occurrenceOf } from "./occurrence.js";
 import { dateTime, hostLinks, level, showIn, table } from "./parts.js";
 import { figure, round } from "./plot.js";
 import { inHours, notesOf, reportOf } from "./report.js";
-import { may, visible } from "./rights.js";
+import { removeButton } from "./reservations.js";
+import { hidesJobs, ownName, visible } from "./rights.js";
+import { count } from "./words.js";
 
 /** @typedef {import("./parts.js").Resource} Resource */
 
@@ -31,10 +32,18 @@ function hoursOf(samples, group, resource) {
   return new Map([...hours].filter(([, n]) => n > 0).sort((a, b) => b[1] - a[1]));
 }
 
+/** The largest users of CPUs and of GPUs in turn. Each has one color in both charts. @param {Resource[]} samples @param {string} group */
+function coloredNames(samples, group) {
+  const [cpus, gpus] = ["cpus", "gpus"].map((one) => [...hoursOf(samples, group, one).keys()]);
+  const names = [...COLORS, "others"].flatMap((_, i) => [cpus[i], gpus[i]]);
+  return [...new Set(names.filter(Boolean))].slice(0, COLORS.length);
+}
+
 /** @param {Resource} record @param {string} title @param {string} group @param {string} resource */
 function chart({ samples, from, to }, title, group, resource) {
   const all = [...hoursOf(samples, group, resource).keys()],
-    names = all.filter(Boolean).slice(0, COLORS.length);
+    colored = coloredNames(samples, group),
+    names = colored.filter((name) => all.includes(name));
   if (all.length === 0) return null;
   /** @param {string} name @param {string} kind @param {(name: string) => boolean} includes */
   const line = (name, kind, includes) => ({
@@ -47,7 +56,9 @@ function chart({ samples, from, to }, title, group, resource) {
       ),
     ),
   });
-  const lines = names.map((name, i) => line(name, COLORS[i], (other) => other === name));
+  const lines = names.map((name) =>
+    line(name, COLORS[colored.indexOf(name)], (other) => other === name),
+  );
   if (all.length > names.length)
     lines.push(line("others", "quiet", (other) => !names.includes(other)));
   return figure({
@@ -59,11 +70,11 @@ function chart({ samples, from, to }, title, group, resource) {
   });
 }
 
-/** Looks up CPU and GPU hours by name. @param {Resource[]} rows @param {string} kind @param {string} key */
-const ledgerHours = (rows, kind, key) => (/** @type {string} */ name) => {
-  const own = rows.filter((row) => row.kind === kind && row[key] === name);
+/** CPU and GPU hours of the rows that have these values. @param {Resource[]} rows @param {Resource} wanted */
+const ledgerHours = (rows, wanted) => {
+  const own = rows.filter((row) => Object.keys(wanted).every((key) => row[key] === wanted[key]));
   return ["cpu", "gres/gpu"].map((resource) =>
-    inHours(own.reduce((sum, row) => sum + row.used_s[resource], 0)),
+    inHours(own.reduce((sum, row) => sum + (row.used_s[resource] ?? 0), 0)),
   );
 };
 
@@ -81,14 +92,6 @@ const budgetsOf = (account) =>
     );
   });
 
-/** @param {string} name */
-function removeButton(name) {
-  const request = { name, path: `reservations/${encodeURIComponent(name)}`, method: "DELETE" },
-    onclick = () =>
-      propose(`Remove reservation ${name}?`, "Other jobs can use its hosts.", "Remove", [request]);
-  return [" ", make("button", { type: "button", onclick }, "Remove")];
-}
-
 /** @param {string | null} range */
 export async function refreshUsage(range) {
   const [record, { users }, { accounts }, { licenses }, { reservations }] = await Promise.all([
@@ -103,8 +106,12 @@ export async function refreshUsage(range) {
     accountUse(accounts),
   ]);
   if (new URLSearchParams(location.search).get("view") !== "usage") return;
-  const userHours = ledgerHours(report.rows, "usage", "user"),
-    accountHours = ledgerHours(report.rows, "account_total", "account");
+  // A user whose jobs have left the controllers' memory, or who has only corrections, is not listed.
+  for (const { kind, user } of report.rows.filter(
+    (/** @type {Resource} */ row) => !hidesJobs() || row.user === ownName(),
+  ))
+    if (kind === "usage" && user && !users.some((/** @type {Resource} */ one) => one.name === user))
+      users.push({ name: user, running: 0, pending: 0 });
   /** @param {Resource[]} list @param {(row: Resource) => any[]} cells */
   const rows = (list, cells) => list.slice(0, MAX_ROWS).map(cells);
   document.title = "Usage – XCE";
@@ -138,7 +145,7 @@ export async function refreshUsage(range) {
           make("a", { href: `?user=${encodeURIComponent(user.name)}` }, user.name),
           user.running,
           user.pending,
-          ...userHours(user.name),
+          ...ledgerHours(report.rows, { kind: "usage", user: user.name }),
         ],
       ),
       `No ${visible("jobs")} have been submitted yet.`,
@@ -151,7 +158,10 @@ export async function refreshUsage(range) {
         one.user,
         one.shares || 1, // 0 means the default
         budgetsOf(one),
-        ...(one.user ? ["", ""] : accountHours(one.account)),
+        ...ledgerHours(report.rows, {
+          account: one.account,
+          ...(one.user ? { kind: "usage", user: one.user } : { kind: "account_total" }),
+        }),
       ]),
     ),
     use,
@@ -166,10 +176,13 @@ export async function refreshUsage(range) {
     ),
     table(
       "Reservations",
-      ["Name", "Hosts", "Start", "End", "For", "Except", "Options"],
+      ["Name", "Hosts", "Start", "End", "For", "Except", "Options", "Comment"],
       rows(reservations, (one) => [
-        [one.name, may("reservations") && removeButton(one.name)],
-        one.all_hosts ? "all" : hostLinks(one.hosts),
+        [one.name, removeButton(one.name)],
+        [
+          one.all_hosts ? "all" : hostLinks(one.hosts),
+          one.cpus > 0 && make("small", {}, `${count(one.cpus, "CPU")} each`),
+        ],
         ...occurrenceOf(one, Date.now()).map(dateTime),
         [...one.users, ...one.accounts, ...one.queues].join(", "),
         [...one.denied_users, ...one.denied_accounts].join(", "),
@@ -180,6 +193,7 @@ export async function refreshUsage(range) {
         ]
           .filter(Boolean)
           .join(", "),
+        one.comment,
       ]),
     ),
   );

@@ -22,6 +22,7 @@ export function span(ms) {
     s < 86400 ? [s / 3600, "h", (s / 60) % 60, "min"] : [s / 86400, "d", (s / 3600) % 24, "h"];
   return `${Math.floor(big)} ${word}${small >= 1 ? ` ${Math.floor(small)} ${rest}` : ""}`;
 }
+export const lapse = (ms) => (ms < 10000 ? `${ms} ms` : span(ms));
 export const since = (time) => Date.now() - Date.parse(time);
 export const ago = (time) => (since(time) < 2000 ? "now" : `${span(since(time))} ago`);
 export const count = (n, word) => `${n.toLocaleString("en")} ${word}${n === 1 ? "" : "s"}`;
@@ -111,5 +112,7 @@ export function queuesOf(job) {
 // When: how long it has run, waited, or been over.
 export function when(job) {
   if (job.end_time) return ago(job.end_time);
-  return job.submit_time ? `for ${span(since(job.start_time || job.submit_time))}` : "";
+  const began = job.start_time || job.attempts?.at(-1)?.end_time || job.submit_time;
+  const requeued = !job.start_time && job.attempt > 0 && job.eligible_time;
+  return began ? `for ${span(since(requeued && since(requeued) > 0 ? requeued : began))}` : "";
 }
