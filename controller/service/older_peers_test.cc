@@ -180,15 +180,13 @@ TEST_F(OlderPeersTest, ARequestThatIsTooEarlyIsSentAgainUnlessAControllerIsOld) 
 
 // The primary gives each join its term, which is a field of 0.7.
 TEST_F(OlderPeersTest, AWorkerLosesItsNewerFieldsOnlyIfAControllerIsOld) {
-  join_worker();
+  const auto worker = join_worker();
   harness_.on_loop([&] {
     EXPECT_EQ(harness_.state().hosts().at("s1").joined_term, 0U);
     harness_.replica().automatic = false;
     harness_.replica().statuses[0].release = kRelease;
   });
-  --clients_;  // the same worker
-  EXPECT_EQ(send(*connect(Role::kWorker, kRelease), 2, worker_join())->reply().getStatus(),
-            E_XCE_NOMASTER);
+  EXPECT_EQ(send(*worker, 2, worker_join())->reply().getStatus(), E_XCE_NOMASTER);
 }
 
 TEST_F(OlderPeersTest, AnApiServerOfThePreviousReleaseGetsPrivateFields) {

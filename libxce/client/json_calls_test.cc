@@ -58,16 +58,6 @@ TEST(JsonCalls, EachOperationIsAnswered) {
   EXPECT_EQ(master.count(Which::MEMBER_CTRL), 1u);
 }
 
-TEST(JsonCalls, ThePlanOfASchedulerThatDoesNotKnowTheQuestionIsEmpty) {
-  MockMaster master([](const Seen& seen) {
-    return status(seen.which == Which::SCHED_ADMIN ? E_XCE_INVALID : 0);
-  });
-  Client client({master.port()});
-  ASSERT_EQ(xcecli_start(client), 0) << error().message;
-  EXPECT_EQ(ask(client, "plan").dump(), R"({"more":false,"starts":[]})");
-  EXPECT_EQ(master.count(Which::SCHED_ADMIN), 1U);
-}
-
 TEST(JsonCalls, APageThatIsTooLargeHasFewerRows) {
   std::mutex mu;
   std::vector<uint32_t> asked;

@@ -69,7 +69,7 @@ TEST(Fields, OfEachStructAreListed) {
   expect_listed<xce::Joined, Joined>();
   expect_listed<xce::Submitted, Submitted>();
   expect_listed<xce::ClusterConf, ClusterConf>();
-  expect_listed<xce::ClusterStatus, ClusterStatus>();
+  expect_listed<xce::ClusterStatus, ClusterStatus>({"compatibility", "baseRelease"});  // reserved
   expect_listed<xce::BackupPart, BackupPart>();
   expect_listed<xce::OutputChunk, LogChunk>();
   expect_listed<xce::OutputQuery, LogQuery>();

@@ -83,7 +83,7 @@ TEST(Choice, TheClusterSendsEveryJobThatIsWantedAndNoOtherUnfinishedOne) {
 
 TEST(Window, AJobRanWhileItWasRunningThen) {
   Job job;
-  job.submit_ms = 1000;
+  job.submit_ms = job.eligible_ms = 1000;
   job.start_ms = 2000;
   job.end_ms = 3000;
   job.state = JobState::kFailed;
@@ -102,15 +102,16 @@ TEST(Window, AJobRanWhileItWasRunningThen) {
   EXPECT_FALSE(has(4000, 5000, nullptr));
 }
 
-TEST(Window, JobsThatCannotStartAreThereOnlyIfAskedFor) {
+TEST(Window, JobsWaitOnlyFromTheirEligibleTime) {
   Job job;
   job.submit_ms = 1000;
   job.state = JobState::kHeld;
   EXPECT_FALSE((Window{0, 5000, {}}.has(job)));
-  EXPECT_TRUE((Window{0, 5000, {"PENDING"}}.has(job)));
+  EXPECT_FALSE((Window{0, 5000, {"PENDING"}}.has(job)));
   job.state = JobState::kPending;
   job.eligible_ms = 2000;
   EXPECT_TRUE((Window{0, 5000, {}}.has(job)));
+  EXPECT_TRUE((Window{0, 5000, {"PENDING"}}.has(job)));
 }
 
 }  // namespace

@@ -75,7 +75,7 @@ TEST(PartRows, EachPartOfAHeterogeneousJobIsARow) {
 
 TEST(PartRows, AnyOtherJobShowsItsLargestPart) {
   EXPECT_EQ(squeue_of_parts("%i %c %m %b", running_job_with_parts(false)),
-            "17 4 500M gres:gpu:1\n");
+            "17 4 500M gres/gpu:1\n");
 }
 
 TEST(PartRows, AStepIsListedOnceForEachPart) {

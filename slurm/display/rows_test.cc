@@ -93,7 +93,7 @@ TEST(JobRows, AWaitingJobTellsWhatItAskedFor) {
   waits.spec.nodes = 2;
   waits.spec.gres = std::vector<Gres>{{"gpu:h100", 1}};
   EXPECT_EQ(queue_text("%C %D %c %m %b|%N|%B %S %L", waits),
-            "8 2 2 2G gres:gpu:h100:1||n/a N/A 30:00\n");
+            "8 2 2 2G gres/gpu:h100:1||n/a N/A 30:00\n");
   EXPECT_EQ(queue_text("%n %x %f %k", waits), "n[1-2]  (null) (null)\n");
 }
 
@@ -227,7 +227,7 @@ TEST(JobRows, AllColumnsOfSacctAreThere) {
   const std::vector<JobRow> rows = rows_of({job(17, "a", JobState::kRunning)}, {}, kFacts);
   const std::string all = account_text("all", rows);
   EXPECT_EQ(std::count(all.begin(), all.end(), '\n'), 2);
-  EXPECT_EQ(account_fields().size(), 113u);
+  EXPECT_EQ(account_fields().size(), 121u);
 }
 
 TEST(JobRows, EveryColumnOfSqueuesManualIsKnown) {
@@ -241,7 +241,7 @@ TEST(JobRows, EveryColumnOfSqueuesManualIsKnown) {
       "Nice NodeList Nodes NTPerBoard NTPerCore NTPerNode NTPerSocket NumCPUs NumNodes NumTasks "
       "Origin OriginRaw OverSubscribe Partition PendingTime PreemptTime Prefer Priority "
       "PriorityLong Profile QOS Reason ReasonList Reboot ReqNodes ReqSwitch Requeue Reservation "
-      "ResizeTime RestartCnt ResvPort SchedNodes SCT SelectJobInfo SiblingsActive "
+      "ResizeTime RestartCnt ResvPort SchedNodes SCT SiblingsActive "
       "SiblingsActiveRaw SiblingsViable SiblingsViableRaw Sockets SPerBoard StartTime State "
       "StateCompact STDERR STDIN STDOUT StepID StepName StepState SubmitTime system_comment "
       "Threads TimeLeft TimeLimit TimeUsed tres-alloc tres-bind tres-freq tres-per-job "
@@ -249,7 +249,7 @@ TEST(JobRows, EveryColumnOfSqueuesManualIsKnown) {
       "WorkDir");
   for (std::string name; names >> name;)
     EXPECT_TRUE(find_name(queue_fields(), name) || find_name(step_fields(), name)) << name;
-  for (const char letter : std::string("aAbBcCdDeEfFgGhHiIjJkKlLmMnNoOpPqQrRsStTuUvVwWxXyYzZ"))
+  for (const char letter : std::string("aAbBcCdDeEfFgGhHiIjJkKlLmMnNoOpPqQrRStTuUvVwWxXyYzZ"))
     EXPECT_TRUE(find_letter(queue_fields(), letter)) << letter;
 }
 

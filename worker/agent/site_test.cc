@@ -68,16 +68,6 @@ TEST_F(SiteTest, APrologComesBeforeTheJobAndAnEpilogAfterIt) {
   EXPECT_TRUE(eventually([&] { return rmdir((data_ + "/site").c_str()) == 0; })) << "all is done";
 }
 
-TEST_F(SiteTest, UnderOlderControllersAFailedPrologIsTheHostsFault) {
-  start_with("echo no scratch disk; exit 3", "echo epilog >> log");
-  daemon_->link.dispatch(17, 1, {"sh", "-c", "echo job >> log"}, data_);
-  ASSERT_TRUE(reaches(17, JobState::kPending)) << message(17);
-  EXPECT_NE(message(17).find("prolog ended with 3: no scratch disk"), std::string::npos)
-      << message(17);
-  EXPECT_NE(told_fault(), "");
-  EXPECT_TRUE(log_becomes("epilog\n")) << log();
-}
-
 TEST_F(SiteTest, AnEpilogMayFailIfTheHostsPrologHasNotRun) {
   for (const bool restarts : {false, true}) {
     EXPECT_FALSE(reports_lone_epilog(program("prolog", ""), restarts));

@@ -1,4 +1,4 @@
-"""Starts the daemons and the CLI of one build, for the recordings of 0.1 and 0.7 and their tests."""
+"""Starts the daemons and the CLI of one build, for the recordings of 0.1 and 0.7."""
 
 import contextlib
 import json

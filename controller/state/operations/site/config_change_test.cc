@@ -67,8 +67,8 @@ TEST_F(ConfigChangeTest, StoresEverySettingOfAnyConfiguration) {
   for (uint64_t seed = 0; seed < 50; ++seed) {
     Configuration wanted = ConfigGenerator(seed).configuration();
     ASSERT_EQ(run(root(), change_to(wanted)).message, "") << seed;
-    for (Reservation& one : wanted.reservations)
-      one.compatibility = state.meanings().current;  // only the controllers set it
+    for (Reservation& one : wanted.reservations)  // only the controllers set this
+      one.compatibility = state.version() < kVersion08 ? state.meanings().current : Compatibility();
     ASSERT_EQ(settings_hash(read().configuration), settings_hash(wanted)) << seed;
     ASSERT_THAT(state.check_invariants(), testing::IsEmpty());
   }

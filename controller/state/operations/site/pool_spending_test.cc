@@ -20,7 +20,7 @@ constexpr uint64_t kCostPerS = 1000;  // of PoolCluster::defined()
 
 class PoolSpendingTest : public ::testing::Test, protected PoolCluster {
  protected:
-  PoolSpendingTest() : PoolCluster(since(kVersion06)) {}
+  explicit PoolSpendingTest(ClusterVersion version = since(kVersion06)) : PoolCluster(version) {}
 
   void pass_s(int seconds) {
     for (int i = 0; i < seconds; ++i) {
@@ -88,8 +88,12 @@ TEST_F(PoolSpendingTest, AJobPaysForItsShareDuringTheBootAndForTheHostUntilItIsR
   EXPECT_EQ(used("alice", kPoolCostResource), 29U);  // 8 s at 3.6 per hour, rounded up
 }
 
-TEST_F(PoolSpendingTest, AJobWithTheMeaningsOf05DoesNotPayForTheBoot) {
-  upgrade_to(since(kVersion07));
+class PoolSpendingOf07 : public PoolSpendingTest {
+ protected:
+  PoolSpendingOf07() : PoolSpendingTest(kVersion07) {}
+};
+
+TEST_F(PoolSpendingOf07, AJobWithTheMeaningsOf05DoesNotPayForTheBoot) {
   ConfigChange change;
   change.put.base_release = BaseRelease::k05;
   ASSERT_EQ(run(root(), change).status, 0);

@@ -84,8 +84,8 @@ bool skips_limits(const Tables& tables, const Admission& admission, const JobSpe
 
 bool needs_open_queue(const Tables& tables, const Admission& admission, const JobSpec& spec) {
   if (admission.job != nullptr && tables.follows_04(*admission.job)) return false;
-  if (admission.job != nullptr && admission.automatic && tables.follows(rule::kOneBehavior))
-    return false;
+  const bool is_retry = admission.route == Route::kRepeat && admission.job != nullptr;
+  if (is_retry && admission.automatic && tables.follows(rule::kOneBehavior)) return false;
   return is_new_to_queue(admission, spec) || admission.route == Route::kRepeat ||
          (admission.route == Route::kRelease && !is_privileged(admission.who));
 }
@@ -278,8 +278,8 @@ Result admit_to_queue(const Tables& tables, const Admission& admission, JobSpec&
   if (queue == tables.queues.end()) return refuse(code::kNoSuchQueue(spec.queue));
   if (admission.automatic) {
     const Identity owner = owner_identity(tables, spec);
-    return admit_to(tables, {admission.route, owner, 1, nullptr, admission.job}, queue->second,
-                    spec);
+    return admit_to(tables, {admission.route, owner, 1, nullptr, admission.job, /*automatic=*/true},
+                    queue->second, spec);
   }
   // API servers, operators and administrators submit with the rights of the job's user, but control
   // jobs with those of root.
