@@ -94,6 +94,7 @@ TEST_F(Pacing, RequestsAndTicksWaitForAPausedEntry) {
 }
 
 TEST_F(Pacing, APrimaryAnswersPingsAndRepeatedHellosDuringAPausedEntry) {
+  state_.apply(1, {own_version(), 1, {}});  // requests wait for a first entry
   service_.role_changed(replica_.view);
   send(1, OpCode::kHello, Role::kApiserver);
   send(2, OpCode::kHello, Role::kWorker);

@@ -117,8 +117,9 @@ TEST(EarlyWarning, OnlyOneThatIsDueFromTheStartIsDelayed) {
   EXPECT_EQ(slurm_warning_s(55, 60), 55U);
 }
 
-TEST(JobLayout, TotalGpusTakeAsManyHostsAsTheyNeed) {
+TEST(JobLayout, TheTotalGpusOfAPartTakeAsManyHostsAsTheyNeed) {
   Request request;
+  request.is_part = true;
   request.gpus = std::vector{Gres{"gpu", 8}};
   JobSpec spec;
   JobOptions options;
@@ -127,7 +128,7 @@ TEST(JobLayout, TotalGpusTakeAsManyHostsAsTheyNeed) {
   EXPECT_EQ(spec.gres[0], (Gres{"gpu", 4}));
 }
 
-TEST(JobLayout, ATotalOfGpusIsLeftToTheSchedulerUnlessTheClusterIsTooOld) {
+TEST(JobLayout, ATotalOfGpusIsLeftToTheSchedulerUnlessItIsOfAPart) {
   Request request;
   request.gpus = std::vector{Gres{"gpu", 6}};
   request.cpus_per_gpu = 2;

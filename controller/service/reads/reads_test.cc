@@ -206,6 +206,7 @@ TEST_F(Reads, AllPagesOfTheLedgerEndAtTheTimeOfTheFirst) {
     return answer;
   };
   state::State of_first_version;
+  of_first_version.apply(1, {kFirstVersion, 1, {}});
   state_.swap(of_first_version);
   EXPECT_EQ(read_at(1).message.code(), "feature_needs_release");
   state::Ledger ledger;

@@ -36,7 +36,7 @@ TEST(StoredLimits, KeepTheirWayOfCountingUntilTheyChange) {
   quota.max_gpus = quota.max_hosts = 4;
   c.put_account("lab", "", quota);
   c.upgrade_to(kVersion06);  // a direct upgrade to 0.7 would keep the base release 0.5
-  c.upgrade_to(since(kVersion06));
+  c.upgrade_to(kVersion07);
   const auto stored = [&] { return c.state.policies().at("account lab").association.quota; };
   const auto put = [&] {
     Policy policy = c.state.policies().at("account lab");

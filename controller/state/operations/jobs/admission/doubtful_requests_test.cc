@@ -72,14 +72,14 @@ TEST(DoubtfulRequests, NamedHostsThatFillNoSegmentsGetAWarning) {
   EXPECT_EQ(c.on_hosts(4, "n[1-3]"), kBreaksRacks);
 }
 
-TEST(DoubtfulRequests, MoreShardsThanAGpuHasGetAWarning) {
-  DoubtingCluster c;
+TEST(DoubtfulRequests, MoreShardsThanAGpuHasGetAWarningInLogsOf07) {
+  DoubtingCluster c(kVersion07);
   EXPECT_EQ(c.with_shards(4), "");
   EXPECT_EQ(c.with_shards(5), "shards_exceed_gpu");
 }
 
 TEST(DoubtfulRequests, OnlyTheNamedHostCountsForShards) {
-  DoubtingCluster c;
+  DoubtingCluster c(kVersion07);
   Join join{Role::kWorker, c.host("n2").attrs, 1, 30000};
   join.host.gres = {{"gpu", 1}, {"shard", 8}};
   c.run(a_daemon(Role::kWorker, "n2"), join);

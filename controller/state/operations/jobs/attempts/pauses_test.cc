@@ -155,7 +155,7 @@ TEST_F(Loans, OutlastTheLossOfAnotherHost) {
 }
 
 TEST(LoansOf04, AreNotMade) {
-  AttemptCluster c(1, since(kVersion06), Compatibility::k04);
+  AttemptCluster c(1, kVersion07, Compatibility::k04);
   JobControl control{{c.start(a_job(), {"n1"})}, JobAction::kSuspend};
   control.lend_cpus = true;
   EXPECT_EQ(c.run(root(), control).status, 0);
