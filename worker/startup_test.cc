@@ -128,6 +128,8 @@ UniqueFd launch_job(const std::string& data_dir, const std::string& name, const 
 
 TEST(Startup, IsRefusedWhileJobsOfAnUnsupportedReleaseRun) {
   const std::string dir = fresh_dir();
+  std::filesystem::create_directories(dir);
+  std::ofstream(dir + "/lock").close();  // by which a worker recognizes its directory
   worker::Record old_spec;
   old_spec.add("host", "n1");
   UniqueFd first = launch_job(dir, "7.1", old_spec.encode());

@@ -59,7 +59,7 @@ class FakeLink : public client::Link {
   int write(const Op& op, Result* result) override {
     const auto* join = std::get_if<Join>(&op);
     if (join == nullptr) return notify(std::get<Notify>(op).items);
-    const int rc = this->join(join->host, result);
+    const int rc = this->join(*join, result);
     std::function<void()> then;
     {
       absl::MutexLock lock(&c_->mutex);
@@ -68,9 +68,11 @@ class FakeLink : public client::Link {
     if (then) then();
     return rc;
   }
-  int join(const HostAttrs& host, Result* out) {
+  int join(const Join& join, Result* out) {
     absl::MutexLock lock(&c_->mutex);
     if (status() < 0) return status();
+    // As a primary refuses the worker of another cluster, or of a newer state.
+    if (join.cluster_id != c_->cluster_id || join.seen_index == ~Index{0}) return -E_XCE_INVALID;
     if (c_->failing_joins > 0) {
       --c_->failing_joins;
       return -E_XCE_NOT_READY;
@@ -79,7 +81,7 @@ class FakeLink : public client::Link {
     if (!c_->joinable) return -E_XCE_NOT_READY;
     ++c_->joins;
     joined_generation_ = c_->generation;
-    c_->fault = host.fault;
+    c_->fault = join.host.fault;
     out->revision = c_->index;
     out->outbox_applied = c_->outbox_applied;
     return 0;
