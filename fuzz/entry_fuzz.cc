@@ -1,11 +1,8 @@
 // A log entry: read and applied.
-#include <algorithm>
-
 #include "fuzz/fuzz.h"
 #include "fuzz/state_check.h"
 #include "common/base/version.h"
 #include "model/wire/codec.h"
-#include "model/wire/since.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   xce::Entry entry;
@@ -14,12 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   } catch (const xce::wire::CodecError&) {
     return 0;
   }
-  for (const xce::ClusterVersion version : xce::fuzz::versions()) {
-    // A primary keeps the fields and operations of later versions out of its log.
-    if (std::any_of(entry.commands.begin(), entry.commands.end(), [version](const auto& command) {
-          return xce::wire::version_needed(command.op) > version;
-        }))
-      continue;
+  for (const xce::ClusterVersion version : xce::fuzz::versions_for(entry)) {
     const auto state = xce::fuzz::small_state(version);
     const auto applied = state->apply(state->applied() + 1, entry);
     xce::fuzz::require(applied.results.size() == entry.commands.size(), "one result a command");

@@ -36,7 +36,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   } catch (const xce::wire::CodecError& error) {
     require(false, std::string("what was proposed can be applied: ") + error.what());
   }
-  for (const xce::ClusterVersion version : xce::fuzz::versions()) {
+  for (const xce::ClusterVersion version : xce::fuzz::versions_for(read)) {
     const auto state = xce::fuzz::small_state(version);
     const auto applied = state->apply(state->applied() + 1, read);
     require(applied.results.size() == 1, "one result a command");

@@ -7,6 +7,7 @@
 
 #include "controller/saved_state/state_codec.h"
 #include "fuzz/fuzz.h"
+#include "model/wire/since.h"
 
 namespace xce::fuzz {
 namespace {
@@ -43,6 +44,13 @@ Identity identity(Role role) {
   who.uid = 1000;
   who.name = kHost;
   return who;
+}
+
+std::array<ClusterVersion, 2> versions_for(const Entry& entry) {
+  ClusterVersion oldest = kFirstVersion;
+  for (const Command& command : entry.commands)
+    oldest = std::max(oldest, wire::version_needed(command.op));
+  return {own_version(), oldest};
 }
 
 std::unique_ptr<state::State> small_state(ClusterVersion version) {

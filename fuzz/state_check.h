@@ -13,9 +13,9 @@ namespace xce::fuzz {
 
 Identity identity(Role role);
 
-// The versions at which an input is applied. The first version is the one at which stored logs
-// begin, and an entry can raise it to any other.
-inline std::array<ClusterVersion, 2> versions() { return {own_version(), kFirstVersion}; }
+// The versions at which an entry is applied: this release's, and the oldest whose log could hold its
+// commands. The entry can raise that to any other.
+std::array<ClusterVersion, 2> versions_for(const Entry& entry);
 
 // A state with a queue, a host with a running job, a pending array and a scheduler.
 std::unique_ptr<state::State> small_state(ClusterVersion version);

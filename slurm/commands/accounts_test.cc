@@ -66,7 +66,7 @@ TEST(Accounts, AreListedAsClientsAsk) {
             "lab|ann\nphysics|ann\n");
   EXPECT_EQ(text_of("user format=user,defaultaccount"), "ann|lab\nbob|physics\n");
   EXPECT_EQ(text_of("user nobody"), "");
-  EXPECT_EQ(text_of("qos format=name"), "high\nnormal\n");
+  EXPECT_EQ(text_of("qos format=name"), "normal\nhigh\n");
   EXPECT_EQ(text_of("cluster format=cluster"), "xce\n");
   EXPECT_EQ(text_of("account format=colour"), "Unknown field 'colour'");
   EXPECT_EQ(text_of("account colour=red"), "Unknown condition: colour");

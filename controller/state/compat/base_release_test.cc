@@ -27,7 +27,7 @@ int choose_base(Cluster& c, BaseSetting setting, const Identity& who = root()) {
 // Such as "0.6", or "0.6+0.5" with another compatibility.
 std::string base_of(const State& state) {
   const Meanings meanings = state.meanings();
-  const std::string base = "0." + std::to_string(3 + static_cast<int>(meanings.base));
+  std::string base = "0." + std::to_string(3 + static_cast<int>(meanings.base));
   if (meanings.current == own_compatibility(meanings.base)) return base;
   return base + (meanings.current == Compatibility::k04 ? "+0.4" : "+0.5");
 }
