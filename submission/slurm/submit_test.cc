@@ -67,14 +67,16 @@ TEST_F(Submit, TasksAndHostsFollowFromOneAnother) {
   EXPECT_EQ(refusal("nodes", "4-2"), "Invalid --nodes specification: 4-2");
 }
 
-TEST_F(Submit, GpusOfTheWholeJobAreSharedOut) {
-  EXPECT_EQ(ask({{"gpus", "2"}}).spec.gres[0], (Gres{"gpu", 2}));
-  EXPECT_EQ(ask({{"gpus", "h100:8"}, {"nodes", "2"}}).spec.gres[0], (Gres{"gpu:h100", 4}));
-  EXPECT_EQ(ask({{"gpus", "4"}, {"ntasks", "4"}}).spec.options->task_gres[0], (Gres{"gpu", 1}));
-  const JobSpec one = ask({{"gpus", "4"}, {"ntasks", "8"}}).spec;
-  EXPECT_EQ(one.gres[0], (Gres{"gpu", 4}));
-  EXPECT_EQ(one.options->max_nodes, 1u) << "of one host";
-  const Submission uneven = ask({{"gpus", "3"}, {"nodes", "2"}});
+TEST_F(Submit, GpusOfTheWholeJobAreATotalUnlessHostsHaveEqualTasks) {
+  using Total = std::vector<Gres>;
+  EXPECT_EQ(ask({{"gpus", "2"}}).spec.options->total_gpus, (Total{{"gpu", 2}}));
+  const Submission typed = ask({{"gpus", "h100:3"}, {"nodes", "2"}});
+  EXPECT_EQ(typed.spec.options->total_gpus, (Total{{"gpu:h100", 3}}));
+  EXPECT_TRUE(typed.spec.gres.empty());
+  EXPECT_TRUE(typed.warnings.empty());
+  EXPECT_EQ(ask({{"gpus", "4"}, {"ntasks", "8"}}).spec.options->total_gpus, (Total{{"gpu", 4}}));
+  const Submission uneven = ask({{"gpus", "3"}, {"nodes", "2"}, {"ntasks-per-node", "1"}});
+  ASSERT_EQ(uneven.spec.gres.size(), 1U);
   EXPECT_EQ(uneven.spec.gres[0], (Gres{"gpu", 2}));
   EXPECT_EQ(uneven.warnings,
             std::vector<std::string>{"--gpus=3 cannot be divided evenly among the nodes; "
