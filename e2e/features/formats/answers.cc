@@ -32,6 +32,8 @@ std::string difference(const nlohmann::json& before, const nlohmann::json& now) 
   if (before.is_object() && now.is_object()) {
     for (const auto& [name, value] : before.items()) {
       if (!now.contains(name)) return name + " is gone";
+      // A migration is a change of the record.
+      if (name == "modify_index" && now[name] > value) continue;
       const std::string found = difference(value, now[name]);
       if (!found.empty()) return absl::StrCat(name, " / ", found);
     }

@@ -51,6 +51,17 @@ void uncount_steps(nlohmann::json& recorded) {
   }
 }
 
+// The keys that release 0.8 has removed. Those of an array's summary repeated others.
+void erase_removed_keys(nlohmann::json& recorded) {
+  if (recorded.is_object()) {
+    recorded.erase("exact_limits");
+    if (recorded.contains("task_count"))
+      for (const char* key : {"array_id", "task_count", "counts"}) recorded.erase(key);
+  }
+  if (recorded.is_structured())
+    for (nlohmann::json& inner : recorded) erase_removed_keys(inner);
+}
+
 class Kept : public e2e::ClusterTest, public ::testing::WithParamInterface<std::string> {
  protected:
   void SetUp() override {
@@ -61,6 +72,7 @@ class Kept : public e2e::ClusterTest, public ::testing::WithParamInterface<std::
     ASSERT_EQ(unpacked.code, 0) << unpacked.err;
     before_ = nlohmann::json::parse(e2e::read_file(dir_ + "/answers.json"));
     if (GetParam() == "0.2" || GetParam() == "0.3") uncount_steps(before_);
+    erase_removed_keys(before_);
   }
   void TearDown() override {
     ClusterTest::TearDown();

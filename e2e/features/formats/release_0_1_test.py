@@ -41,7 +41,7 @@ def uncount_steps(recorded: dict[str, Any]) -> None:
 
 def differences(old: Any, new: Any, where: str) -> list[str]:
     """Compares two JSON values. The new one may have more keys."""
-    if old == new:
+    if old == new or (where.endswith("/modify_index") and new > old):  # a migration is a change
         return []
     if isinstance(old, dict) and isinstance(new, dict):
         return [

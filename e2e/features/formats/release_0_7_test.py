@@ -16,6 +16,10 @@ ARCHIVE = Path("e2e/features/formats/kept/0.7/cluster.tar.xz")
 MIGRATED = {"modify_index", "array_limit"}
 
 
+def by_id(jobs):
+    return sorted(jobs, key=lambda job: job["id"])
+
+
 def without_migrated(jobs, like):
     return [{key: job.get(key) for key in like if key not in MIGRATED} for job in jobs]
 
@@ -25,7 +29,7 @@ class Release07Test(unittest.TestCase):
         self.directory = Path(tempfile.mkdtemp(prefix="xce-0.7."))
         self.addCleanup(shutil.rmtree, self.directory)
         subprocess.run(["tar", "-C", self.directory, "--no-same-owner", "-xf", ARCHIVE], check=True)
-        self.recorded = json.loads((self.directory / "jobs.json").read_text())
+        self.recorded = by_id(json.loads((self.directory / "jobs.json").read_text()))
         self.addresses = dict(zip(MEMBERS, free_addresses(len(MEMBERS)), strict=True))
         self.cluster = Programs(Path.cwd(), self.directory, list(self.addresses.values()))
         self.addCleanup(lambda: self.cluster.kill(*self.cluster.running))
@@ -37,7 +41,7 @@ class Release07Test(unittest.TestCase):
             self.cluster.start_controller(f"c{node}", args)
 
     def jobs(self):
-        return self.cluster.xce("jobs", "--all")["jobs"]
+        return by_id(self.cluster.xce("jobs", "--all")["jobs"])
 
     def version(self):
         return self.cluster.xce("cluster", "status")["version"]
