@@ -155,7 +155,8 @@ class MaintenanceTest(SiteTest):
         self.assertRegex(run("sinfo", "-hR"), r"^fan +root +\d{4}-\S+ n1\n$")
         self.assertRegex(run("scontrol", "show", "node", "n1"), r"Reason=fan \[root@\d{4}-\S+\]")
         self.assertRegex(run("xce", "hosts"), r" fan\n", "outside a terminal")
-        self.assertRegex(run("script", "-qec", "xce hosts", "/dev/null"), r"fan \(by root, \d{4}-")
+        on_terminal = run("script", "-qec", "stty cols 200; xce hosts", "/dev/null")
+        self.assertRegex(on_terminal, r"fan \(by root, \d{4}-")
 
 
 if __name__ == "__main__":
