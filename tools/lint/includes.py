@@ -26,7 +26,6 @@ _DEFAULT_LIMIT = 80  # about four minutes on two cores
 _RECENT_COMMITS = 500
 _COMPILER = ["clang-22", "-std=c++17", "-fsyntax-only", "-fno-caret-diagnostics"]
 _LEFT_OUT = (
-    "e2e/features/formats/needed_rules.cc",  # includes a file that only Bazel generates
     "e2e/features/formats/recorder/",  # is compiled in the tree of release 0.7
     "third_party/",  # these two have flags of their own
     "tools/build/testdata/",
