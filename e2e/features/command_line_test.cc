@@ -122,11 +122,12 @@ TEST_F(CommandLine, WhatRunsComesFirstAnArrayIsOneRowAndAllFitsTheTerminal) {
 }
 
 TEST_F(CommandLine, AWaitingArrayShowsTheReasonOfItsFirstTask) {
-  xce({"submit", "--array", "1-4", "--singleton", "--cpus", "999", "--", "true"});
+  xce({"submit", "--array", "1-4", "--cpus", "999", "--", "true"});
+  ASSERT_EQ(xce({"modify", "1[2-4]", "--cpus", "998"}).code, 0);
   ASSERT_TRUE(wait_until(
       [&] {
         const std::string tasks = xce({"jobs", "1"}).out;
-        return absl::StrContains(tasks, "999 cpus") && absl::StrContains(tasks, "same name");
+        return absl::StrContains(tasks, "999 cpus") && absl::StrContains(tasks, "998 cpus");
       },
       milliseconds(20000)));
   EXPECT_THAT(xce({"jobs"}).out, testing::HasSubstr("4 pending (no host has 999 cpus"));
