@@ -41,7 +41,11 @@ var assets = sync.OnceValue(func() map[string][]byte {
 		names, _ := fs.Glob(files, pattern)
 		for _, name := range names {
 			content, _ := files.ReadFile(name)
-			all[name] = compact(content)
+			// A minified library has literals that compact cannot delimit.
+			if !strings.Contains(name, ".min.") {
+				content = compact(content)
+			}
+			all[name] = content
 		}
 	}
 	return all

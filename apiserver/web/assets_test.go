@@ -30,3 +30,9 @@ func TestAServedScriptHasTheLinesOfItsSource(t *testing.T) {
 		require.Equal(t, strings.Count(string(source), "\n"), strings.Count(served, "\n"), name)
 	}
 }
+
+func TestAMinifiedLibraryIsServedUnchanged(t *testing.T) {
+	source, err := files.ReadFile("uPlot.iife.min.js")
+	require.NoError(t, err)
+	require.Equal(t, string(source), get("/assets/uPlot.iife.min.js").Body.String())
+}
