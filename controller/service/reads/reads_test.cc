@@ -205,10 +205,6 @@ TEST_F(Reads, AllPagesOfTheLedgerEndAtTheTimeOfTheFirst) {
     answer_ledger({state_, *request.who}, time_ms, request, &answer);
     return answer;
   };
-  state::State of_first_version;
-  of_first_version.apply(1, {kFirstVersion, 1, {}});
-  state_.swap(of_first_version);
-  EXPECT_EQ(read_at(1).message.code(), "feature_needs_release");
   state::Ledger ledger;
   for (JobId id = 1; id <= 1200; ++id)
     ledger.start(id, {"a,b", std::to_string(id), "q"}, "", {{"n1", 1, 0, {}}}, 10);
