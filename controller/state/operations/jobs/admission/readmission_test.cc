@@ -49,8 +49,9 @@ std::vector<Obstacle> obstacles() {
 }
 
 struct Lab : AttemptCluster {
-  explicit Lab(Compatibility compatibility = tested_compatibility())
-      : AttemptCluster(4, since(kVersion05), compatibility) {
+  explicit Lab(Compatibility compatibility = tested_compatibility(),
+               ClusterVersion version = since(kVersion05))
+      : AttemptCluster(4, version, compatibility) {
     put_account("lab");
     put_account("lab", "alice");
   }
@@ -87,6 +88,10 @@ TEST_P(Readmission, HoldsARetryAndRefusesItsRelease) {
   const JobId id = c.start_one();
   raise();
   c.end(id, JobState::kFailed, 1);
+  if (!GetParam().stops_restarts && c.state.version() >= kVersion08) {
+    EXPECT_EQ(c.shows(id), "PENDING");
+    ASSERT_EQ(c.order(alice(), JobAction::kHold, id), 0);
+  }
   EXPECT_NE(c.order(alice(), JobAction::kRelease, id), 0);
   EXPECT_EQ(c.shows(id), "HELD");
 }
@@ -115,7 +120,7 @@ INSTANTIATE_TEST_SUITE_P(Obstacles, Readmission, testing::ValuesIn(obstacles()),
                          [](const auto& each) { return each.param.name; });
 
 TEST(Routes, TheOwnerReleasesAHeldRetryOnceItIsAdmittedAgain) {
-  Lab c(Compatibility::k05);
+  Lab c(Compatibility::k05, kVersion07);
   const JobId id = c.start_one();
   c.set_queue(QueueAction::kClose);
   c.end(id, JobState::kFailed, 1);
