@@ -84,7 +84,7 @@ absl::Status send_job(Call& call, JobSpec spec, const JsonRequest& body) {
   spec.body_hash = hash_of_request(body);
   Result result;
   const auto write = [&](xcecli_ctx_t ctx) { return client::write(ctx, spec, &result); };
-  const absl::Status status = call.session().call("", write).status();
+  absl::Status status = call.session().call("", write).status();
   call.document.submitted = result.job;
   call.document.message = result.message.text();
   if (status.ok() && client::may_lack_resources(result.message)) warn_of_job_resources(call, spec);
